@@ -221,11 +221,22 @@ func TestEveryOperationMeetsEveryKind(t *testing.T) {
 		w.On("new")
 		w.wantEveryKind("recover", "--phrase-file", v.Kit, "--target", v.Path("online"))
 	})
+	t.Run("copy", func(t *testing.T) { v.in(t).copyToSecondVault() })
 	t.Run("from disks", func(t *testing.T) { v.in(t).recoverFromDisks() })
 	t.Run("python", func(t *testing.T) { v.in(t).rescueWithPython() })
 	t.Run("locked", func(t *testing.T) { v.in(t).findLocked() })
 	t.Run("damage", func(t *testing.T) { v.in(t).loseEveryItem() })
 	t.Run("put back", func(t *testing.T) { v.in(t).putBack() })
+}
+
+// copyToSecondVault uses a machine of its own, so that the first one keeps its single vault.
+func (v *everyKind) copyToSecondVault() {
+	v.Run(0, "loss", "accept", "--bucket", "tax") // or else the move doubts that it has everything
+	v.On("mover")
+	v.Run(0, "recover", "--phrase-file", v.Kit)
+	v.wantEveryKind("vault", "move", "--yes", "--no-switch")
+	v.wantEveryKind("copy", "--to", "shop-new", "--dry-run")
+	v.wantEveryKind("copy", "--to", "shop-new", "--dry-run", "--buckets")
 }
 
 func (v *everyKind) recoverFromDisks() {
@@ -306,6 +317,14 @@ func (v *everyKind) loseEveryItem() {
 	}
 	if n := strings.Count(out, `"message_type":"damage"`); n != len(datakind.All()) {
 		v.Errorf("check names %d items:\n%s", n, out)
+	}
+	v.On("salvager")
+	v.Run(0, "recover", "--phrase-file", v.Kit)
+	out, _ = v.Run(exit.Unread.Code, "vault", "move", "--yes", "--json")
+	for _, kind := range datakind.All() {
+		if !strings.Contains(out, `"message_type":"move_lost","v":1,"kind":"`+string(kind)) || !v.reportIn(out).Of(kind).Damaged {
+			v.Errorf("vault move does not name the lost item among the %s:\n%s", kind.Plural(), out)
+		}
 	}
 }
 

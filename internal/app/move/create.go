@@ -1,8 +1,11 @@
 package move
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -41,8 +44,16 @@ func (m *Move) Guardians(old ledger.Charter) (known []guardian.Public, unknown [
 	return known, unknown
 }
 
+// Target returns what this machine calls the new vault.
+func (m *Move) Target() string {
+	if m.Stage == Moved {
+		return m.Name
+	}
+	return m.NewName
+}
+
 // Created reports whether this machine has the new vault.
-func (m *Move) Created() bool { return has(m.Home, m.NewName, m.New) || has(m.Home, m.Name, m.New) }
+func (m *Move) Created() bool { return has(m.Home, m.Target(), m.New) }
 
 // Kit returns the kit that a run of this move has written; the zero value if there is none.
 func (m *Move) Kit() setup.Written {
@@ -76,6 +87,10 @@ func (m *Move) Create(ctx context.Context, c vault.CreateOptions, kitFile string
 	}
 	m.NewName, m.Height, m.NextLog = freeName(m.Home, m.Name, "-new"), 0, 0
 	c.Name, c.Options = m.NewName, m.Options
+	if old, err := m.Home.Load(m.Name); err == nil {
+		g, _ := ledger.ReadGrant(old.Grant) // without it the caller's name for the device stays
+		c.Device = cmp.Or(g.Name, c.Device)
+	}
 	c.KeepKit = func(k local.Kit) error {
 		m.New, k.Name = k.Vault, m.Name
 		if err := m.save(); err != nil {
@@ -83,8 +98,18 @@ func (m *Move) Create(ctx context.Context, c vault.CreateOptions, kitFile string
 		}
 		return setup.KeepKit(m.Home, k, kitFile)
 	}
-	if _, _, err := vault.Create(ctx, m.Home, c); err != nil {
+	p, _, err := vault.Create(ctx, m.Home, c)
+	if err != nil {
 		return err
 	}
-	return m.Home.SetAside(m.NewName, true)
+	return errors.Join(m.Home.SetAside(m.NewName, true), m.renameOldCards(p))
+}
+
+// renameOldCards frees the names of the guardians' cards, which are those that the old vault's cards have.
+func (m *Move) renameOldCards(p local.Profile) error {
+	charter, err := p.FirstCharter()
+	for _, card := range m.Kit().Cards(m.Name, charter) {
+		err = errors.Join(err, os.Rename(card, fmt.Sprintf("%s.old-%.8s", card, m.Old.Hex())))
+	}
+	return err
 }

@@ -44,7 +44,8 @@ type pass struct {
 	buckets bucketcopy.Result
 }
 
-// Pass carries what the new vault lacks, reads that back, and sets Result. It leaves this machine with the old vault.
+// Pass carries what the new vault lacks, reads that back, and sets Result. It does not switch.
+// After the switch it carries only snapshots and objects, since the buckets have gone on in the new vault.
 func (m *Move) Pass(ctx context.Context) error {
 	from, err := m.openSource(ctx)
 	if err != nil {
@@ -58,7 +59,7 @@ func (m *Move) Pass(ctx context.Context) error {
 	if err := m.Review(ctx, from.Survey); err != nil {
 		return err
 	}
-	if err := errors.Join(m.save(), m.Home.SetAside(m.NewName, true)); err != nil {
+	if err := errors.Join(m.save(), m.Home.SetAside(m.Target(), m.Stage != Moved)); err != nil {
 		return err
 	}
 	p := pass{Move: m, from: from, result: m.newResult(from)}
@@ -71,6 +72,17 @@ func (m *Move) Pass(ctx context.Context) error {
 	return m.save()
 }
 
+// CarryLate is Pass for a finished move. It returns what that has done, and keeps the Result of the move.
+func (m *Move) CarryLate(ctx context.Context) (Result, error) {
+	moved := m.Result
+	if err := m.Pass(ctx); err != nil {
+		return Result{}, err
+	}
+	late := m.Result
+	m.Result = moved
+	return late, m.save()
+}
+
 func (p *pass) lose(i Item) {
 	p.result.Lost++
 	p.Lost(i)
@@ -79,7 +91,7 @@ func (p *pass) lose(i Item) {
 func (p *pass) carrySnapshots(ctx context.Context) error {
 	o := p.Options
 	o.Adds = true
-	to, err := vault.Open(ctx, p.Home, p.NewName, o)
+	to, err := vault.Open(ctx, p.Home, p.Target(), o)
 	if err != nil {
 		return err
 	}
@@ -94,10 +106,13 @@ func (p *pass) carrySnapshots(ctx context.Context) error {
 	if p.result.Thin, err = plan.CheckPresent(ctx); err != nil {
 		return fmt.Errorf("check earlier copies: %w", err)
 	}
-	if plan.NotStrict = p.from.notStrict; len(plan.Todo) > 0 {
+	run := func(b vault.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, vault.Result) {}) }
+	if plan.NotStrict = p.from.notStrict; len(plan.Todo) == 0 {
+		err = run(vault.Backup{}) // it still passes on new holds
+	} else {
 		p.Step(fmt.Sprintf("carrying snapshots and objects: %d", len(plan.Todo)))
+		err = p.Carrying(ctx, to, run)
 	}
-	err = p.Carrying(ctx, to, func(b vault.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, vault.Result) {}) })
 	if err = errors.Join(err, plan.Unsaved); err != nil {
 		return err
 	}
@@ -134,6 +149,10 @@ func (p *pass) countSnapshots(plan *carry.Copy) {
 }
 
 func (p *pass) carryBuckets(ctx context.Context) (err error) {
+	if p.Stage == Moved {
+		p.result.Kinds.Leave("the buckets have gone on in the new vault since the switch", datakind.InBuckets()...)
+		return nil
+	}
 	if p.from.Unreadable != nil {
 		p.result.Kinds.Leave("the buckets cannot be read; --buckets-at TIME takes an earlier state", datakind.InBuckets()...)
 		p.lose(Item{datakind.BucketObjects, "in every bucket", p.from.Unreadable})
@@ -169,7 +188,7 @@ func (p *pass) readBack(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(h.Cache)
-	s, err := vault.Open(ctx, h, p.NewName, p.Options)
+	s, err := vault.Open(ctx, h, p.Target(), p.Options)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (m *Move) pauseWriters(ctx context.Context) (*pause, error) {
 		if err := m.stop(ctx, s); err != nil {
 			return p, fmt.Errorf("stop %s: %w", s.Name, err)
 		}
-		o.Wait = max(o.Wait, gatewayStop)
+		o.Wait, o.Waits = max(o.Wait, gatewayStop), nil
 	}
 	unlock, err := gateway.Exclude(ctx, gateway.Config{Home: m.Home, Name: m.Name, Options: o}, len(p.services) > 0)
 	if err != nil {

@@ -197,6 +197,9 @@ func (s *source) count(snap catalog.Snapshot) {
 
 // surveyBuckets goes on without buckets that cannot be read: the snapshots may still be saved.
 func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
+	if m.Stage == Moved {
+		return nil
+	}
 	state := bucketview.Inspect(ctx, s.Replica)
 	if state != nil {
 		s.writer, s.Doubts = state.Commit.Lane, append(s.Doubts, m.doubtsOf(state)...)

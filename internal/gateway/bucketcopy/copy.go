@@ -45,10 +45,8 @@ func Copy(ctx context.Context, from *Source, to bucketvault.Config, o Options) (
 	if err != nil {
 		return r, err
 	}
-	if state := store.State(); state.Writable {
+	if err = awaitWritable(ctx, store); err == nil {
 		r, err = copyInto(ctx, from, store.Store, bucketpast.Of(store), o)
-	} else {
-		err = fmt.Errorf("write to vault %s: %w: %s", to.Name, table.ErrUnavailable, state.Why)
 	}
 	closing := ctx
 	if err != nil {

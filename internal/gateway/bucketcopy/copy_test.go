@@ -144,6 +144,35 @@ func TestRemovedBucketLeavesTheCopy(t *testing.T) {
 	})
 }
 
+func TestBucketThatTheDestinationHasRemovedIsCopiedAnew(t *testing.T) {
+	inPair(t, versioned, func(t *testing.T, p *pair) {
+		p.copy()
+		p.to.edit(func(e *bucket.Editor) error { _, err := e.Remove(); return err })
+		for _, content := range []string{"first", "second"} {
+			p.from.put("a", content, bucket.Lock{})
+			p.copy()
+			p.wantEqual()
+		}
+	})
+}
+
+func TestCopyOutlastsAStallOfTheDestination(t *testing.T) {
+	inPair(t, versioned, func(t *testing.T, p *pair) {
+		set := func(mode memvault.Mode) {
+			for _, n := range p.to.memory.Nodes[:2] {
+				n.Set(mode)
+			}
+		}
+		p.from.put("a", "content", bucket.Lock{})
+		set(memvault.Down)
+		time.AfterFunc(20*time.Second, func() { set(memvault.Up) })
+		p.copy()
+		p.from.put("b", "more", bucket.Lock{})
+		p.copy()
+		p.wantEqual()
+	})
+}
+
 func TestLostContentIsNamedAndComesLater(t *testing.T) {
 	inPair(t, versioned, func(t *testing.T, p *pair) {
 		p.from.put("a", "first", bucket.Lock{})
@@ -202,6 +231,17 @@ func TestLocksAreHeldAlsoWhereARewindHasDroppedThem(t *testing.T) {
 		if again, _ := p.to.Holds(t.Context()); len(again) != len(held) {
 			t.Errorf("a repeated copy has raised the holds from %d to %d", len(held), len(again))
 		}
+	})
+}
+
+func TestLockedContentThatTheBucketHasLostComesFromItsHold(t *testing.T) {
+	inPair(t, locking, func(t *testing.T, p *pair) {
+		p.from.put("tax", "the books", compliance())
+		_, err := p.from.keeper.Upkeep(t.Context())
+		check(t, err)
+		p.unread[p.from.keys.ID(seal.KindData, []byte("the books"))] = true
+		p.copy()
+		p.wantEqual()
 	})
 }
 

@@ -2,12 +2,14 @@ package bucketcopy
 
 import (
 	"context"
+	"slices"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/vault/datakind"
+	"holdfast/seal"
 )
 
 // This file holds the rule of what the destination gets for content that cannot be read.
@@ -40,6 +42,24 @@ func (l Loss) Name() string {
 		return l.Bucket + "/" + l.Key
 	}
 	return l.Bucket + "/" + l.Key + " (version " + string(l.Version) + ")"
+}
+
+// sendSpares takes content from the holds of locked versions. It may outlast the bucket's own, which compaction has moved.
+func (m *mirror) sendSpares(ctx context.Context, t *transfer, chunks []table.Chunk) error {
+	wanted := map[seal.ChunkID]bool{}
+	for _, c := range chunks {
+		wanted[c.ID] = true
+	}
+	for v, err := range m.source.Locked.Versions(ctx, m.Name) {
+		if err == nil {
+			spare := slices.DeleteFunc(slices.Clone(v.Spare), func(c table.Chunk) bool { return !wanted[c.ID] })
+			_, err = t.send(ctx, m.source.Locked, spare) // what cannot be read here either is named as lost
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // account counts a change that a step has ended with, and names a version that it has lost.

@@ -37,7 +37,6 @@ type mirror struct {
 	store    Store // nil in a dry run
 	lost     func(Loss)
 
-	rows       digest
 	step       step
 	incomplete map[bucket.UploadID]error // uploads that lack a part
 }
@@ -84,8 +83,8 @@ const (
 // run relies on the order of the passes: a version finds its content in the row that it had before.
 //
 // SPEC: Parts are written before their versions, older versions before the current objects, and deletions last.
-func (m *mirror) run(ctx context.Context) (err error) {
-	if m.rows, m.Refused, err = admit(tablestore.Paged(ctx, m.to), m.source, m.Name); err != nil || m.Refused != nil {
+func (m *mirror) run(ctx context.Context) error {
+	if err := m.begin(ctx); err != nil || m.Refused != nil {
 		return err
 	}
 	for now := otherRows; now <= removals; now++ {
@@ -105,6 +104,19 @@ func (m *mirror) run(ctx context.Context) (err error) {
 		}
 	}
 	return nil
+}
+
+// begin forgets the origin of a bucket that the destination has emptied, so that the digest starts from nothing.
+func (m *mirror) begin(ctx context.Context) error {
+	there, key := tablestore.Paged(ctx, m.to), origin{}.row(m.Name).Key
+	empty, refusal, err := admit(there, m.source, m.Name)
+	if m.Refused = refusal; err != nil || !empty || m.store == nil {
+		return err
+	}
+	if _, noted, err := there.Get(key); err != nil || !noted {
+		return err
+	}
+	return m.store.Update(ctx, func(tx table.Tx) error { tx.Delete(key); return nil })
 }
 
 // take returns the pass in which a difference is due, and acts on it if that is now.
@@ -200,14 +212,15 @@ func (m *mirror) flush(ctx context.Context) (err error) {
 	if m.step = (step{}); len(s.changes) == 0 {
 		return nil
 	}
-	sent, rows := s.content, m.rows
+	sent := s.content
+	s.spare = m.sendSpares
 	if m.store != nil {
-		sent, err = s.write(ctx, m.from, m.store, m.source.Number, func(tx table.Tx, kept []change) error { return m.apply(tx, kept, &rows) })
+		sent, err = s.write(ctx, m.from, m.store, m.source.Number, m.apply)
 	}
 	if err != nil {
 		return err
 	}
-	m.Bytes, m.rows = m.Bytes+sent, rows
+	m.Bytes += sent
 	for _, c := range s.changes {
 		if err := m.account(ctx, c); err != nil {
 			return err
@@ -216,8 +229,13 @@ func (m *mirror) flush(ctx context.Context) (err error) {
 	return m.flush(ctx)
 }
 
-// apply notes the bucket's new digest in the same transaction as the changes.
-func (m *mirror) apply(tx table.Tx, changes []change, rows *digest) error {
+// apply notes the bucket's new digest in the same transaction as the changes. Applying them twice does no harm.
+func (m *mirror) apply(tx table.Tx, changes []change) error {
+	last, _, err := tx.Get(origin{}.row(m.Name).Key)
+	if err != nil {
+		return err
+	}
+	rows := parseOrigin(last).rows
 	for _, c := range changes {
 		old, found, err := tx.Get(c.Key)
 		if err != nil {
@@ -233,7 +251,7 @@ func (m *mirror) apply(tx table.Tx, changes []change, rows *digest) error {
 		rows.toggle(c.Row)
 		tx.Put(c.Row)
 	}
-	if noted := (origin{m.source.Vault, m.source.Number, *rows}).row(m.Name); *rows == (digest{}) {
+	if noted := (origin{m.source.Vault, m.source.Number, rows}).row(m.Name); rows == (digest{}) {
 		tx.Delete(noted.Key)
 	} else {
 		tx.Put(noted)

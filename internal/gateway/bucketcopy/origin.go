@@ -72,13 +72,14 @@ func copiedFrom(v table.View, vault ident.CID) (names []string, err error) {
 	return names, nil
 }
 
-// admit returns the digest of a bucket in the destination, and why it must not be changed.
+// admit returns why a bucket of the destination must not be changed, and whether it has no rows.
 //
 // SPEC: A copy changes a bucket of the destination only if it has no rows, or exactly those that the last copy from the same vault has left.
-func admit(to table.View, from *Source, name string) (rows digest, refusal, err error) {
+func admit(to table.View, from *Source, name string) (empty bool, refusal, err error) {
+	var rows digest
 	for row, err := range rowsOf(to, bucket.Prefix(name)) {
 		if err != nil {
-			return rows, nil, err
+			return false, nil, err
 		}
 		rows.toggle(row)
 	}
@@ -92,5 +93,5 @@ func admit(to table.View, from *Source, name string) (rows digest, refusal, err 
 	case from.Number < last.number && !from.MayGoBack:
 		refusal = ErrOlder
 	}
-	return rows, refusal, err
+	return rows == digest{}, refusal, err
 }

@@ -3,7 +3,10 @@ package bucketcopy
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"holdfast/internal/bucket/table"
 	"holdfast/seal"
@@ -14,6 +17,13 @@ import (
 const (
 	stepWeight  = 512 << 10
 	stepContent = 64 << 20
+)
+
+// A copy outlasts a stall of the destination's nodes, as a gateway's clients do.
+const (
+	mostAttempts = 5
+	stallLimit   = time.Minute
+	stallLook    = 200 * time.Millisecond
 )
 
 // change is one row that a step puts or deletes.
@@ -29,6 +39,7 @@ type change struct {
 type step struct {
 	changes         []change
 	weight, content int64
+	spare           spareFunc // may be nil
 }
 
 // add reports whether the step is full.
@@ -56,46 +67,81 @@ func byPlace(a, b table.Chunk) int {
 
 // transfer sends the content of one step, each distinct chunk once.
 type transfer struct {
-	from  table.Reader
+	spare spareFunc
 	to    table.Upload
 	index map[seal.ChunkID]int // in the upload, by the source's ID
 	bytes int64
 }
 
-// write stores a step's content, marks the changes whose content cannot be read, and calls apply with the others,
+// write is attempt, repeated if the destination's nodes stall and come back.
+func (s *step) write(ctx context.Context, from table.Reader, to Store, after uint64, apply applyFunc) (sent int64, err error) {
+	for range mostAttempts {
+		if sent, err = s.attempt(ctx, from, to, after, apply); !errors.Is(err, table.ErrUnavailable) || awaitWritable(ctx, to) != nil {
+			break
+		}
+	}
+	return sent, err
+}
+
+// awaitWritable gives a store time to start, or to restart its journal.
+func awaitWritable(ctx context.Context, to Store) error {
+	tick, limit := time.NewTicker(stallLook), time.After(stallLimit)
+	defer tick.Stop()
+	for state := to.State(); !state.Writable || state.Stale; state = to.State() {
+		select {
+		case <-tick.C:
+		case <-limit:
+			return fmt.Errorf("write to the destination: %w: %s", table.ErrUnavailable, state.Why)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// spareFunc sends what it can of some chunks from another place.
+type spareFunc func(context.Context, *transfer, []table.Chunk) error
+
+type applyFunc func(table.Tx, []change) error
+
+// attempt stores a step's content, marks the changes whose content cannot be read, and calls apply with the others,
 // whose chunks are then the destination's. It returns how much content it has sent.
-func (s *step) write(ctx context.Context, from table.Reader, to Store, after uint64, apply func(table.Tx, []change) error) (int64, error) {
-	t := transfer{from: from, to: to.NewUpload(), index: map[seal.ChunkID]int{}}
+func (s *step) attempt(ctx context.Context, from table.Reader, to Store, after uint64, apply applyFunc) (int64, error) {
+	t := transfer{spare: s.spare, to: to.NewUpload(), index: map[seal.ChunkID]int{}}
 	defer t.to.Close()
-	if err := t.sendAll(ctx, s.changes); err != nil {
+	if err := t.sendAll(ctx, from, s.changes); err != nil {
 		return 0, err
 	}
 	return t.bytes, to.UpdateAfter(ctx, after, func(tx table.Tx) error { return apply(tx, t.placed(tx, s.changes)) })
 }
 
 // sendAll reads row by row only after a failure, to find out which rows it concerns.
-func (t *transfer) sendAll(ctx context.Context, changes []change) error {
+func (t *transfer) sendAll(ctx context.Context, from table.Reader, changes []change) error {
 	var all []table.Chunk
-	for _, c := range changes {
+	for i, c := range changes {
 		if c.foreign {
+			changes[i].lost = nil // of an earlier attempt
 			all = append(all, c.Chunks...)
 		}
 	}
-	unread, err := t.send(ctx, all)
+	unread, err := t.send(ctx, from, slices.Clone(all))
+	if unread != nil && err == nil && t.spare != nil {
+		err = t.spare(ctx, t, all)
+	}
 	for i := 0; unread != nil && err == nil && i < len(changes); i++ {
 		if c := &changes[i]; c.foreign {
-			c.lost, err = t.send(ctx, slices.Clone(c.Chunks))
+			c.lost, err = t.send(ctx, from, slices.Clone(c.Chunks))
 		}
 	}
 	return err
 }
 
 // send reorders the chunks. Unread is a failure of the source, and err any other.
-func (t *transfer) send(ctx context.Context, chunks []table.Chunk) (unread, err error) {
+func (t *transfer) send(ctx context.Context, from table.Reader, chunks []table.Chunk) (unread, err error) {
 	chunks = slices.DeleteFunc(chunks, func(c table.Chunk) bool { _, sent := t.index[c.ID]; return sent })
 	slices.SortFunc(chunks, byPlace)
 	chunks = slices.Compact(chunks)
-	unread = t.from.Read(ctx, chunks, func(i int, plain []byte) error {
+	unread = from.Read(ctx, chunks, func(i int, plain []byte) error {
 		if _, sent := t.index[chunks[i].ID]; sent {
 			return nil
 		}

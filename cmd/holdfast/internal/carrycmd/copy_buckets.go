@@ -31,6 +31,7 @@ func copyBuckets(ctx context.Context, a *cli.App, f copyFlags) error {
 	if len(f.Refs) > 0 || f.Filter.Chooses() || f.Filter.Objects || f.join {
 		return exit.Usagef("--buckets copies buckets and pins alone; copy snapshots and objects in a run of their own")
 	}
+	defer cli.CollectSooner()()
 	s, st, err := a.SyncedToRead(ctx)
 	if err != nil {
 		return err

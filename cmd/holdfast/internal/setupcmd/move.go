@@ -25,9 +25,10 @@ import (
 
 // moveFlags are the flags of vault move that setup lacks.
 type moveFlags struct {
-	leave, skip             []string
-	strict, at              string
-	noSwitch, anyway, again bool
+	leave, skip      []string
+	strict, at       string
+	noSwitch, anyway bool
+	late, again      bool
 }
 
 // mover is one run of vault move. The session puts setup's questions about the new vault.
@@ -88,10 +89,12 @@ func (f *moveFlags) define(c *cobra.Command) {
 	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time` (default: now)")
 	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
 	fl.BoolVar(&f.anyway, "switch-anyway", false, "switch even if items are lost, or newer data may exist")
+	fl.BoolVar(&f.late, "late", false, "after the switch: carry the snapshots and objects that have reached the old vault since")
 	fl.BoolVar(&f.again, "again", false, "move a vault that an earlier move has made")
 }
 
 func (m *mover) run(ctx context.Context) error {
+	defer cli.CollectSooner()()
 	config, err := m.config()
 	if err != nil {
 		return err
@@ -113,6 +116,8 @@ func (m *mover) run(ctx context.Context) error {
 	m.hintsAbout(m.move.Old)
 	var undone []string
 	switch {
+	case m.late:
+		return m.carryLate(ctx)
 	case m.move.Stage == move.Moved:
 		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again", m.name, typed.FormatTime(m.move.Switched))
 	case m.move.Stage == move.Copying && (m.timers.Dry || m.noSwitch):

@@ -96,6 +96,25 @@ func (m *mover) conclude(undone []string) error {
 	return nil
 }
 
+// carryLate lists strict holds as the move did, which a plain copy would not.
+func (m *mover) carryLate(ctx context.Context) (err error) {
+	if m.move.Stage != move.Moved {
+		return exit.Usagef("--late is for a vault that has been moved; run the command without it")
+	}
+	if m.move.Result, err = m.move.CarryLate(ctx); err != nil {
+		return err
+	}
+	r := m.move.Result
+	m.showResult(r)
+	if m.emitEnd(nil); r.Lost > 0 {
+		return exit.WithHint(fmt.Errorf("%s could not be carried", prose.Plural(int(r.Lost), "item")), exit.Unread, "the warnings say why")
+	}
+	if !r.Proven() {
+		return exit.WithHint(errors.New("only the known snapshots were carried"), exit.Network, "run the same command when more members answer")
+	}
+	return nil
+}
+
 func (m *mover) showBehind(b move.Behind) {
 	m.say("\nNothing was deleted. The old vault is now called %s, and these stayed in it:", m.move.OldName)
 	item := func(is bool, text string) {
@@ -136,7 +155,7 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	}
 	if len(r.Behind.Devices) > 0 {
 		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:",
-			fmt.Sprintf("holdfast copy --vault %s --to %s --objects --join", m.move.OldName, m.name))
+			"holdfast vault move --late --vault "+m.name)
 	}
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":", "holdfast status --vault "+m.name)

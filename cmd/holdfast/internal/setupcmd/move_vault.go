@@ -21,7 +21,7 @@ import (
 // rulesFor takes the old vault's value for each time that no flag gives. It returns the new vault's limit of strict holds.
 func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 	if m.move.Created() {
-		p, err := m.home.Load(m.move.NewName)
+		p, err := m.home.Load(m.move.Target())
 		if err == nil {
 			m.charter, err = p.FirstCharter()
 		}
@@ -53,7 +53,7 @@ func (m *mover) warnOfLateFlags() {
 		"expiry-after": time.Duration(has.Expiry.After) * time.Second, "strict-holds": has.StrictHolds,
 	} {
 		if want, err := cli.ParseSpan(m.cmd.Flag(flag).Value.String()); m.given(flag) && m.shown == "" && (err != nil || want != is) {
-			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT", flag, m.move.NewName)
+			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT", flag, m.move.Target())
 		}
 	}
 }
@@ -161,7 +161,7 @@ func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.
 
 // announceKit writes the pages and tells the guardians, until a pass has ended: later, a missing page has been printed.
 func (m *mover) announceKit(ctx context.Context) error {
-	p, err := m.home.Load(m.move.NewName)
+	p, err := m.home.Load(m.move.Target())
 	if err == nil {
 		m.charter, err = p.FirstCharter()
 	}
