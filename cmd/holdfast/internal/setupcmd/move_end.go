@@ -150,7 +150,7 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 		if d.Gateway {
 			commands = append(commands, "holdfast serve s3 --vault NAME --take-over --phrase-file NEW-KIT")
 		}
-		add("join_device", "Device "+d.Name+" still uses the old vault. It must join the new one, and name that in its jobs"+
+		add("join_device", "Device "+d.Name+" still uses the old vault. If it is yours, it must join the new one, and name that in its jobs"+
 			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
 	}
 	if len(r.Behind.Devices) > 0 {
