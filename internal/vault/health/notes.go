@@ -45,7 +45,10 @@ func (f Facts) weakRelays() concern.Concern {
 	relayed, relays := f.Relayed()
 	c := note(WeakRelays, RelaysAreWeak+": "+prose.Some(relayed)+" can be reached only through "+prose.Some(relays),
 		"ask the relayed operators to open a port")
-	if NeedsRelay(f.Status.Reach.Relayed) {
+	switch needed := NeedsRelay(f.Status.Reach.Relayed); {
+	case needed && f.Closed: // there, a node with an open port relays by itself
+		c.Next = "ask one more operator to open a port"
+	case needed:
 		c.Next = "ask one more operator to set relay = true"
 	}
 	c.Wait = waitIf(f.awaitsAnswers()) // another relay may be off for a moment

@@ -22,8 +22,10 @@ import (
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/health"
+	"holdfast/p2p"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
+	"holdfast/vault/poll"
 )
 
 // jobEventMessage is sent on a route by run and schedule check, for a job's alarm and for its end.
@@ -64,7 +66,10 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 func failureText(failed error) string {
 	e := exit.Explain(failed)
 	text, subject := prose.Cut(prose.Gist(e.Message), 2000), subjectOf(e.Exit)
-	if subject != "" {
+	switch {
+	case errors.Is(failed, poll.ErrNetwork) && errors.Is(failed, p2p.ErrUnreachable): // the run's log has the addresses that were tried
+		text = "the vault's operators cannot be reached"
+	case subject != "":
 		text = subject + "; " + text
 	}
 	after, afterFailed := errors.AsType[jobs.AfterError](failed)
