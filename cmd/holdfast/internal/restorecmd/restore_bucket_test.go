@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/node/settings"
 	"holdfast/testnet"
+	"holdfast/vault/status"
 )
 
 // bucketShop has a bucket with some objects in a commit, and one in an open log of a gateway that was killed.
@@ -213,8 +215,10 @@ func (s *bucketShop) isStaleWithHalfOfTheNodes() {
 	s.prints(exit.Attention, []string{"status", "--exit-code"}, "not safe", "ATTENTION: the newest writes to the buckets")
 	s.prints(exit.Network, []string{"whatif", "--lose", "operator=" + s.Net.OperatorOf("node-4")}, "not known: ")
 	a, out, errs := clitest.New()
-	root.Execute(s.Context(), []string{"watch", "--once"}, a) // it also fails, for lack of members
-	s.Has(out.String()+errs.String(), "the newest writes to the buckets")
+	code := root.Execute(s.Context(), []string{"watch", "--once"}, a)
+	if code != exit.Network.Code || strings.Contains(out.String(), "the newest writes") { // an absence is sent only after a day
+		s.Errorf("watch exits with %d:\n%s%s", code, out, errs)
+	}
 }
 
 // isRepaired destroys a holder. Its rows of the closed logs are missed, and rebuilt.
