@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 )
@@ -13,7 +14,11 @@ import (
 //
 // SPEC: Before it writes, a device that can read them gives such objects a plain hold of 100 years.
 func (s *Session) holdExposed(ctx context.Context) {
-	exposed, err := s.Catalog.ExposedObjects(ctx)
+	lanes := []ident.PublicKey{s.Device()}
+	if s.Rights() == ledger.Full {
+		lanes = s.DeviceLanes()
+	}
+	exposed, err := s.Catalog.ExposedObjects(ctx, lanes)
 	if err != nil {
 		s.Options.Log.Debug("cannot look for objects that need holds", "error", err)
 		return
@@ -21,9 +26,7 @@ func (s *Session) holdExposed(ctx context.Context) {
 	var wanted []Hold
 	until := s.Options.Now().Add(catalog.ObjectHoldTerm)
 	for _, l := range exposed {
-		if s.Rights() == ledger.Full || l.Entry.Lane == s.Device() {
-			wanted = append(wanted, Hold{Snapshot: l.CID, Until: until})
-		}
+		wanted = append(wanted, Hold{Snapshot: l.CID, Until: until})
 	}
 	if len(wanted) == 0 {
 		return

@@ -208,6 +208,7 @@ func TestEveryOperationMeetsEveryKind(t *testing.T) {
 	for name, args := range map[string][]string{
 		"check":     {"check", "--read-data"},
 		"status":    {"status", "--verbose"},
+		"stats":     {"stats"},
 		"drill":     {"drill"},
 		"whatif":    {"whatif", "--lose", "operator=op-1"},
 		"hold list": {"hold", "list"},

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/ident"
 )
 
 const (
@@ -28,12 +29,16 @@ type Compacted struct {
 
 // Compact appends the live content of logs that are mostly dead, or of very many tiny ones, again, and commits.
 // Writes go on meanwhile. The space returns when the older commits expire. A log that cannot be read stops no other.
-func (s *Store) Compact(ctx context.Context) (done Compacted, err error) {
+// Held are commits of Keep that stay, so emptying their logs would free nothing.
+func (s *Store) Compact(ctx context.Context, held ...ident.CID) (done Compacted, err error) {
 	e, err := s.writing()
 	if err != nil {
 		return done, err
 	}
 	costs, err := s.costs(ctx)
+	if err == nil {
+		costs, err = s.withoutKept(ctx, costs, held)
+	}
 	if err != nil {
 		return done, err
 	}
@@ -65,6 +70,32 @@ func (s *Store) Compact(ctx context.Context) (done Compacted, err error) {
 		return Compacted{}, err
 	}
 	return done, nil
+}
+
+// withoutKept leaves out the logs that some commits of Keep refer to. It passes over a commit that cannot be read.
+func (s *Store) withoutKept(ctx context.Context, costs []cost, entries []ident.CID) ([]cost, error) {
+	if len(entries) == 0 {
+		return costs, nil
+	}
+	standing, err := s.ledger.Sync(ctx)
+	if err != nil {
+		return nil, err
+	}
+	named, segments := map[ident.CID]bool{}, map[ident.CID]bool{}
+	for _, entry := range entries {
+		named[entry] = true
+	}
+	for _, c := range standing.Commits {
+		if !named[c.Entry] {
+			continue
+		}
+		if m, err := s.manifests.read(ctx, c, standing.Terms); err == nil && m.Kept != nil {
+			for _, l := range m.Kept.Logs {
+				segments[l.Segment] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(costs, func(c cost) bool { l, _ := s.closedLog(c.log); return segments[l.Segment] }), nil
 }
 
 // limits says what one compaction may do.

@@ -20,9 +20,10 @@ const (
 
 // isolate moves the content of some rows out of the logs that have much else, and returns the rows with their new
 // places. Content stays where it is if it cannot be read or if there is no room, so neither prevents a hold.
+// The copies leave the room for compaction, since they may free nothing.
 func (c copies) isolate(ctx context.Context, rows []table.Row) ([]table.Row, error) {
 	e := c.epoch
-	shared := e.store.mostlyOther(rows, e.journal.Spare(journal.RoomForCompaction))
+	shared := e.store.mostlyOther(rows, e.journal.Spare(journal.RoomForRows))
 	if len(shared) == 0 {
 		return rows, nil
 	}

@@ -30,7 +30,7 @@ func (s *Store) Keep(ctx context.Context, sets [][]table.Row) (made []Commit, er
 	}
 	runs, sets := make([]*upload, len(sets)), slices.Clone(sets)
 	for i := range sets {
-		content := e.newCopies(journal.RoomForCompaction)
+		content := e.newCopies(journal.RoomForRows)
 		defer content.Close()
 		if sets[i], err = content.isolate(ctx, sets[i]); err != nil {
 			return nil, err

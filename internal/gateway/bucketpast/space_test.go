@@ -140,6 +140,7 @@ func (em emptying) delete(w *world, keys []string) {
 
 func (em emptying) try(t *testing.T, w *world) {
 	w.limit(em.quota)
+	w.decide(bucketloss.Decision{Bucket: shop, Accept: true, Always: true})
 	keys := em.fill(w, "")
 	old := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !strings.HasPrefix(key, "old") })
 	junk := &crowd{world: w, keySize: 200}
@@ -162,6 +163,9 @@ func (em emptying) try(t *testing.T, w *world) {
 	em.twelfths = 0
 	deleted, room := len(old)*em.objectSize, len(em.fill(w, "new"))*em.objectSize
 	t.Logf("%d KiB stored, %d KiB deleted, room for %d KiB", len(keys)*em.objectSize>>10, deleted>>10, room>>10)
+	if em.junk { // it stays, in 4 MiB of each quota that content must leave free
+		deleted -= 8 << 20
+	}
 	if room < deleted/4 {
 		t.Error("too little of the room has returned")
 	}
@@ -227,14 +231,13 @@ func (w *world) ReadRow(ctx context.Context, segment ident.CID, row int, offset 
 	return w.Client.ReadRow(ctx, segment, row, offset, dst)
 }
 
-// A lost log is the emptiest, and holds a locked version.
+// The lost log is the emptiest.
 func TestALostLogStopsNeitherCompactionNorHolds(t *testing.T) {
 	inWorld(t, locking, func(t *testing.T, w *world) {
 		add := func(key string, dead int) {
 			w.put(key, noise(100<<10))
 			w.put("dead", noise(dead))
 			w.dropVersion("dead")
-			w.lock(key, bucket.Lock{Mode: bucket.Governance, Until: w.Now().Add(30 * day)})
 			w.commit()
 		}
 		add("lost", 2<<20)
@@ -243,7 +246,13 @@ func TestALostLogStopsNeitherCompactionNorHolds(t *testing.T) {
 		w.stop()
 		w.start() // without its cache
 		w.lose(entries[len(entries)-1])
-		if r := w.upkeep(); r.Compacted.Logs != 1 || r.Compacted.Unreadable != 1 || r.Held != 2 {
+		if r := w.upkeep(); r.Compacted.Logs != 1 || r.Compacted.Unreadable != 1 {
+			t.Errorf("the upkeep has done %+v", r)
+		}
+		for _, key := range []string{"lost", "alive"} {
+			w.lock(key, bucket.Lock{Mode: bucket.Governance, Until: w.Now().Add(30 * day)})
+		}
+		if r := w.upkeep(); r.Held != 2 {
 			t.Errorf("the upkeep has done %+v", r)
 		}
 	})
@@ -327,6 +336,28 @@ func TestLogsOfLockedDataAreNotCopied(t *testing.T) {
 		w.lock("archive", bucket.Lock{Hold: bucket.HoldOn})
 		if w.upkeep(); w.stored(isHeld) < 2<<20 || w.stored(anyCommit) > 3<<20 {
 			t.Errorf("the hold keeps %d bytes of %d", w.stored(isHeld), w.stored(anyCommit))
+		}
+	})
+}
+
+// Half of each log is locked, and there is no room to copy it all.
+func TestLocksTakeNoRoomFromCompaction(t *testing.T) {
+	effort.Slow(t)
+	inWorld(t, locking, func(t *testing.T, w *world) {
+		w.limit(24 << 20)
+		w.decide(bucketloss.Decision{Bucket: shop, Accept: true, Always: true})
+		keys := emptying{objectSize: 256 << 10}.fill(w, "")
+		for i := 0; i < len(keys); i += 2 {
+			w.lock(keys[i], bucket.Lock{Hold: bucket.HoldOn})
+		}
+		if w.passDays(1); w.store.State().Needs > 0 {
+			t.Fatalf("after the holds, the vault needs %d bytes more", w.store.State().Needs)
+		}
+		for i := 1; i < len(keys); i += 2 {
+			w.dropVersion(keys[i])
+		}
+		if w.passDays(6); w.store.State().Needs > 0 || w.checkContent(w.store) != (len(keys)+1)/2 {
+			t.Errorf("after compaction, the vault needs %d bytes more", w.store.State().Needs)
 		}
 	})
 }

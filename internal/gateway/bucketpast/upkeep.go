@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket/table"
@@ -61,14 +63,14 @@ type Report struct {
 	NotHeld, NotFreed error // why holds, and why compaction or routine expiry, were not carried out in full
 }
 
-// Upkeep compacts, makes holds and asks for routine expiry. A step that fails does not stop the others.
+// Upkeep makes holds, compacts and asks for routine expiry. A step that fails does not stop the others.
 func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	began := k.vault.Now()
-	if r.Compacted, err = k.store.Compact(ctx); err != nil {
+	r.Held, r.NotHeld = k.holdLocked(ctx)
+	if r.Compacted, err = k.compact(ctx); err != nil {
 		err = fmt.Errorf("compact the logs: %w", err)
 	}
 	var expiring error
-	r.Held, r.NotHeld = k.holdLocked(ctx)
 	r.Deleted, expiring = k.expire(ctx)
 	r.NotFreed = errors.Join(err, expiring)
 	if err := errors.Join(r.NotHeld, r.NotFreed); err != nil {
@@ -78,6 +80,16 @@ func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 		tx.Put(table.Row{Key: []byte(upkeepKey), Value: binary.BigEndian.AppendUint64(nil, uint64(began.UnixMilli()))})
 		return nil
 	})
+}
+
+// SPEC: A log that a hold keeps, or that cannot be read, is passed over.
+func (k *Keeper) compact(ctx context.Context) (tablestore.Compacted, error) {
+	kept, err := k.vault.Holds(ctx)
+	if err != nil {
+		return tablestore.Compacted{}, err
+	}
+	maps.DeleteFunc(kept, func(_ ident.CID, holds ledger.Kept) bool { return holds.Until <= k.vault.Now().UnixMilli() })
+	return k.store.Compact(ctx, slices.Collect(maps.Keys(kept))...)
 }
 
 // Run calls Upkeep whenever it is due and the store writes, and done after each round. It returns when ctx ends.

@@ -26,6 +26,7 @@ func sources() []source {
 		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: func(_ context.Context, s *vault.Session) ([]concern.Concern, error) {
 			return lossalarm.OfForeign(s.Replica)
 		}},
+		{kinds: []concern.Kind{ObjectsExposed}, ask: exposedObjects},
 	}
 }
 

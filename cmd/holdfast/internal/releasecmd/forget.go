@@ -18,7 +18,6 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/newstext"
-	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/forget"
@@ -74,15 +73,6 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// holdObjects protects the objects of earlier releases before anything is deleted. Only then does it wait for the lock.
-func holdObjects(ctx context.Context, a *cli.App, s *vault.Session) {
-	if exposed, _ := s.Catalog.ExposedObjects(ctx); len(exposed) > 0 && s.Rights() == ledger.Full { // the choice reports a failure
-		if _, err := s.Begin(ctx); err != nil {
-			a.Warn("routine expiry can delete objects that an earlier release has stored, and they cannot be held now: %v", err)
-		}
-	}
-}
-
 func runForget(ctx context.Context, a *cli.App, args []string, f deleting.ForgetFlags) error {
 	s, _, err := a.SyncedPromptly(ctx)
 	if err != nil {
@@ -90,7 +80,7 @@ func runForget(ctx context.Context, a *cli.App, args []string, f deleting.Forget
 	}
 	defer s.Close()
 	if f.Apply {
-		holdObjects(ctx, a, s)
+		holdObjectsFirst(ctx, a, s)
 	}
 	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: args, Filter: f.Filter, Policy: f.Policy, Early: f.Phrase != ""})
 	if err != nil {

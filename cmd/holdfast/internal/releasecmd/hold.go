@@ -52,7 +52,7 @@ func HoldCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&f.until, "until", "", "end of the hold: a `time` such as 2034-12-31, or from now, such as 7y")
 	c.Flags().BoolVar(&f.strict, "strict", false, "let nothing delete the snapshots before that time, not even guardians")
 	snaps.FilterFlags(c, &f.filter)
-	c.AddCommand(holdListCommand(a))
+	c.AddCommand(holdListCommand(a), holdObjectsCommand(a))
 	return c
 }
 
