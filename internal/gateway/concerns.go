@@ -56,7 +56,8 @@ func (b *board) look() concern.Look {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	checked := slices.Sorted(maps.Keys(b.byKind))
-	l := concern.Look{Time: time.Now(), Judged: func(k concern.Kind) bool { return k != kindLost && slices.Contains(checked, k) }}
+	judged := func(k concern.Kind) bool { return k != bucketview.GatewayLost && slices.Contains(checked, k) }
+	l := concern.Look{Time: time.Now(), Judged: judged}
 	for _, kind := range checked {
 		l.Concerns = append(l.Concerns, b.byKind[kind]...)
 	}
@@ -82,7 +83,7 @@ func (g *Gateway) loadReport() {
 	if !g.cfg.ReadOnly {
 		r, _ = bucketview.ReadGatewayReport(g.cfg.Home, g.cfg.Name) // the first check replaces a damaged one
 	}
-	g.started, g.board, g.unheld = time.Now(), newBoard(r.Concerns), r.Unheld
+	g.board, g.unheld, g.lost = newBoard(r.Concerns), r.Unheld, r.Lost
 }
 
 // saveReport leaves the gateway's own concerns for status. That it was replaced needs no person once it has stopped.
@@ -93,9 +94,10 @@ func (g *Gateway) saveReport(stopped bool) {
 	g.saving.Lock()
 	defer g.saving.Unlock()
 	own := slices.DeleteFunc(g.board.look().Concerns, func(c concern.Concern) bool {
-		return !slices.Contains(bucketview.GatewayKinds(), c.Kind) || stopped && c.Kind == bucketview.GatewayReplaced
+		return !slices.Contains(bucketview.GatewayKinds(), c.Kind) || c.Kind == bucketview.GatewayLost ||
+			stopped && c.Kind == bucketview.GatewayReplaced
 	})
-	r := bucketview.GatewayReport{Concerns: own, Stopped: stopped, Unheld: g.unheld}
+	r := bucketview.GatewayReport{Concerns: own, Stopped: stopped, Unheld: g.unheld, Lost: g.lost}
 	if err := r.Save(g.cfg.Home, g.cfg.Name); err != nil {
 		g.warn("holdfast status cannot show the gateway's alarms: %v", err)
 	}

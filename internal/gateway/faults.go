@@ -19,9 +19,6 @@ const (
 	roomAfter = 30 * time.Second
 	// uncommittedAfter is three times the usual time between two commits.
 	uncommittedAfter = 3 * time.Hour
-
-	// kindLost never ends on a route, because no check of the gateway shows that lost data is back.
-	kindLost concern.Kind = "gateway_lost"
 )
 
 // spells is what the gateway remembers from one check to the next.
@@ -33,16 +30,15 @@ type spells struct {
 // condition is all that decides about the faults of the gateway that writes.
 type condition struct {
 	Status
-	now, started time.Time
+	now time.Time
 	spells
 	expires bool // the charter has routine expiry
-	metLoss bool // a read has found that its data is lost
 }
 
 // faults returns the concerns of each kind that can be judged in this condition. One cause gives one concern: while
 // writes are refused, room and commits are not judged.
 func (c condition) faults() map[concern.Kind][]concern.Concern {
-	found := map[concern.Kind][]concern.Concern{kindLost: c.losses()}
+	found := map[concern.Kind][]concern.Concern{}
 	judge := func(stands bool, one concern.Concern) {
 		if found[one.Kind] = nil; stands {
 			found[one.Kind] = []concern.Concern{one}
@@ -116,31 +112,6 @@ func (c condition) uncommitted() concern.Concern {
 	return one
 }
 
-// losses have the start of the process in their keys, so that a later loss is told again.
-func (c condition) losses() (all []concern.Concern) {
-	add := func(key, subject, next string) {
-		all = append(all, concern.Concern{
-			Kind: kindLost, Key: fmt.Sprint(key, "/", c.started.Unix()), Severity: concern.Critical, Subject: subject,
-			Next: next + "; a restart of the gateway ends the reminders",
-		})
-	}
-	if c.Losses > 0 {
-		add("writes", "the nodes have lost writes that the gateway had acknowledged",
-			"upload the last hour's objects again, and run holdfast check")
-	}
-	if c.metLoss {
-		add("objects", "a client has asked for data that the nodes have lost", "run holdfast check, and upload the lost objects again")
-	}
-	return all
-}
-
-// noteLoss looks at the error of a request.
-func (g *Gateway) noteLoss(err error) {
-	if errors.Is(err, table.ErrLost) {
-		g.metLoss.Store(true)
-	}
-}
-
 // checkFaults reports the faults of the present condition.
 func (g *Gateway) checkFaults(s Status, past *spells) {
 	now := time.Now()
@@ -152,7 +123,8 @@ func (g *Gateway) checkFaults(s Status, past *spells) {
 	if s.Full {
 		past.lastFull = now
 	}
-	c := condition{Status: s, spells: *past, now: now, started: g.started, expires: g.expires.Load(), metLoss: g.metLoss.Load()}
+	c := condition{Status: s, spells: *past, now: now, expires: g.expires.Load()}
+	g.checkLost(s.Losses)
 	for kind, all := range c.faults() {
 		g.report(kind, all...)
 	}

@@ -108,7 +108,15 @@ func TestOneCauseIsOneAlarmOfAGateway(t *testing.T) {
 		r.stop()
 		r = newRig(t, home)
 		defer r.stop()
-		r.spend(t, time.Hour, well()) // a restart has brought nothing back
+		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name); len(all) != 1 || all[0].Kind != bucketview.GatewayLost {
+			t.Errorf("after a restart, status has %+v, %v", all, err)
+		}
+		r.spend(t, 25*time.Hour, well(), "gateway_lost again")
+		r.lost[0].Until = time.Now().Add(-time.Second)
+		r.spend(t, 25*time.Hour, well()) // it lapses, and has not recovered
+		lost := well()
+		lost.Losses = 1
+		r.spend(t, time.Hour, lost, "gateway_lost")
 		r.spend(t, time.Hour, Status{Stats: tablestore.Stats{Trouble: tablestore.ErrOtherWriter}}, "gateway_replaced")
 	})
 }

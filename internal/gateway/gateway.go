@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -63,11 +64,12 @@ type Gateway struct {
 	expires  atomic.Bool                       // the charter has routine expiry
 	stopping atomic.Bool
 
-	started time.Time
-	board   *board
-	saving  sync.Mutex  // of the report, and guards unheld
-	unheld  time.Time   // since when locked versions wait for their holds
-	metLoss atomic.Bool // a request has failed with table.ErrLost
+	board        *board
+	saving       sync.Mutex // of the report, and guards the three fields below
+	unheld       time.Time  // since when locked versions wait for their holds
+	lost         []bucketview.Lost
+	lostRestarts uint64      // that lost has counted
+	metLoss      atomic.Bool // a request has failed with table.ErrLost
 
 	requests sync.RWMutex // shared by each request that may use the store
 	servers  sync.WaitGroup

@@ -102,7 +102,7 @@ func (g statusMetrics) Collect(to chan<- prometheus.Metric) {
 
 // collectConcerns also gives a zero for each of the gateway's own kinds.
 func collectConcerns(to chan<- prometheus.Metric, all []concern.Concern) {
-	counts := map[concern.Kind]float64{kindLost: 0}
+	counts := map[concern.Kind]float64{}
 	for _, kind := range bucketview.GatewayKinds() {
 		counts[kind] = 0
 	}

@@ -49,6 +49,7 @@ func (g *Gateway) leaveReport(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, unheldTime)
 		defer cancel()
 		g.lookForUnheld(ctx, s)
+		g.checkLost(s.Stats().Losses)
 	}
 	g.saveReport(true)
 }

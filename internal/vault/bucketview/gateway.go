@@ -27,6 +27,8 @@ const (
 	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
 
+	// GatewayLost says that the nodes have lost data. It lapses, and a route is never told that it has recovered.
+	GatewayLost concern.Kind = "gateway_lost"
 	// GatewayIdle says that no gateway has tried to make holds. Only other commands can find that.
 	GatewayIdle concern.Kind = "gateway_idle"
 )
@@ -35,7 +37,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayIdle,
+		GatewayLost, GatewayIdle,
 	}
 }
 
@@ -50,6 +52,14 @@ type GatewayReport struct {
 	Concerns []concern.Concern `json:"concerns"`
 	Stopped  bool              `json:"stopped"`
 	Unheld   time.Time         `json:"unheld,omitzero"` // since when locked versions wait for their first holds
+	Lost     []Lost            `json:"lost,omitempty"`
+}
+
+// Lost is a concern of the kind GatewayLost.
+type Lost struct {
+	concern.Concern
+	What  string    `json:"what"` // writes or objects
+	Until time.Time `json:"until"`
 }
 
 // ReadGatewayReport returns an empty report if there is none.
@@ -66,7 +76,7 @@ func ReadGatewayReport(h local.Home, name string) (r GatewayReport, err error) {
 
 // Save replaces the report. One with nothing to say leaves no file.
 func (r GatewayReport) Save(h local.Home, name string) error {
-	if len(r.Concerns) == 0 && r.Unheld.IsZero() {
+	if len(r.Concerns)+len(r.Lost) == 0 && r.Unheld.IsZero() {
 		if err := os.Remove(h.GatewayReportFile(name)); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -87,6 +97,11 @@ func GatewayConcerns(h local.Home, name string) ([]concern.Concern, error) {
 		if r.Stopped {
 			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " +
 				c.Next + gone
+		}
+	}
+	for _, l := range r.Lost {
+		if !time.Now().After(l.Until) {
+			r.Concerns = append(r.Concerns, l.Concern)
 		}
 	}
 	explained := slices.ContainsFunc(r.Concerns, func(c concern.Concern) bool {

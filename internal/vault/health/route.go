@@ -63,6 +63,8 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 		return fresh && (f.Verdict().Safe() || Has(all, BucketsHidden))
 	}
 	switch kind {
+	case bucketview.GatewayLost: // it lapses, and nothing has come back
+		return false
 	case Blind, KeepRulesStuck:
 		return true
 	case JobFailed, JobMissed, JobUnknown: // a run that has only begun may yet fail
