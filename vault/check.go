@@ -47,6 +47,7 @@ type Health struct {
 	Damaged      []datakind.Damage // the items that cannot be read whole, up to a million
 	DamagedCount int64
 
+	named   map[fileOfLane]int // indexes into Damaged
 	short   bucketview.Short
 	unread  map[ident.CID]error // short segments of which nothing can be read
 	amiss   int                 // of the closed ones, those that no revoked device has made
@@ -86,7 +87,7 @@ const maxListed = 1000
 func (s *Session) newHealth() Health {
 	return Health{
 		Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}},
-		Kinds: datakind.NewReport(), short: bucketview.Short{}, unread: map[ident.CID]error{},
+		Kinds: datakind.NewReport(), short: bucketview.Short{}, unread: map[ident.CID]error{}, named: map[fileOfLane]int{},
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 
 // This file names the files and objects that a check cannot read.
 
-// maxNamed bounds Health.Damaged, at about 200 MiB.
+// maxNamed bounds Health.Damaged, at about 400 MiB.
 const maxNamed = 1 << 20
 
 // name notes an item that cannot be read whole.
@@ -43,7 +43,27 @@ func (n *namer) name(ctx context.Context, path string, failure error) {
 			d.ID = id.String()
 		}
 	}
-	n.health.name(d)
+	n.health.nameOnce(n.snap.Link.Entry.Lane, d)
+}
+
+// fileOfLane is a file or object, in whichever snapshots of a device.
+type fileOfLane struct {
+	lane     ident.PublicKey
+	path, id string
+}
+
+// nameOnce notes a file of a snapshot. Of several snapshots with the same damaged path it keeps the newest, and counts all.
+func (h *Health) nameOnce(lane ident.PublicKey, d datakind.Damage) {
+	file := fileOfLane{lane, d.Name, d.ID}
+	if i, named := h.named[file]; named {
+		d.Snapshots, d.Lost = h.Damaged[i].Snapshots+1, d.Lost || h.Damaged[i].Lost
+		h.Damaged[i] = d
+		return
+	}
+	if d.Snapshots = 1; len(h.Damaged) < maxNamed {
+		h.named[file] = len(h.Damaged)
+	}
+	h.name(d)
 }
 
 // object returns the CID of the object at a path, or the zero one. The check has only a brief form of the snapshot.

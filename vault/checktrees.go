@@ -1,10 +1,12 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
@@ -94,43 +96,75 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ide
 // that a walk never ends.
 type trees map[seal.ChunkID]bool
 
-func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, walked trees, h *Health) (err error) {
-	var begun []seal.ChunkID
-	damage := namer{session: s, health: h, snap: snap}
-	first := func(id seal.ChunkID) bool {
-		if walked[id] {
-			return false
-		}
-		walked[id], begun = true, append(begun, id)
-		return true
-	}
-	defer func() {
-		if err != nil { // some were not walked to their end
-			damage.nameTree(ctx, err)
-			for _, id := range begun {
-				delete(walked, id)
-			}
-		}
-	}()
-	if !first(snap.Info.Root) {
+// treeWalk is the check of one snapshot.
+type treeWalk struct {
+	namer
+	source snapshot.Source
+	walked trees
+
+	begun  []seal.ChunkID // the tree objects that no earlier snapshot has
+	above  []seal.ChunkID // the folders from the root to the present path
+	broken error          // why the first lost folder or list cannot be read
+	again  trees          // those that lead to damage; the next snapshot walks them too, so that it is named as well
+}
+
+func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, walked trees, h *Health) error {
+	w := treeWalk{namer: namer{session: s, health: h, snap: snap}, source: v, walked: walked, again: trees{}}
+	if w.above = []seal.ChunkID{snap.Info.Root}; !w.first(snap.Info.Root) {
 		return nil
 	}
-	return snapshot.Walk(ctx, v, snap.Info.Root, "/", func(path string, n *snapshot.Node) error {
-		if n.Type == snapshot.Dir {
-			if !first(n.Tree) {
-				return snapshot.SkipDir
-			}
-			return nil
-		}
-		var worst error
-		err := snapshot.Rows(ctx, v, n.WithLists(first), func(rows []byte) error {
-			return s.lookUp(ctx, v, rows, snap.Link.Entry.Lane, h, &worst)
+	err := snapshot.Walk(ctx, v, snap.Info.Root, "/", func(path string, n *snapshot.Node) error { return w.visit(ctx, path, n) })
+	if err != nil { // some were not walked to their end
+		w.nameTree(ctx, err)
+		w.walkAgain(w.begun)
+	}
+	for id := range w.again {
+		delete(walked, id)
+	}
+	return cmp.Or(err, w.broken)
+}
+
+func (w *treeWalk) first(id seal.ChunkID) bool {
+	if w.walked[id] {
+		return false
+	}
+	w.walked[id], w.begun = true, append(w.begun, id)
+	return true
+}
+
+func (w *treeWalk) walkAgain(ids []seal.ChunkID) {
+	for _, id := range ids {
+		w.again[id] = true
+	}
+}
+
+// visit names a damaged path and goes on. Only a folder or list that is out of reach ends the walk: the next would take as long.
+func (w *treeWalk) visit(ctx context.Context, path string, n *snapshot.Node) (next error) {
+	w.above = w.above[:min(len(w.above), strings.Count(path, "/"))]
+	before := len(w.begun)
+	var data, list error
+	if n.Type != snapshot.Dir {
+		list = snapshot.Rows(ctx, w.source, n.WithLists(w.first), func(rows []byte) error {
+			return w.session.lookUp(ctx, w.source, rows, w.snap.Link.Entry.Lane, w.health, &data)
 		})
-		if worst != nil {
-			damage.name(ctx, path, worst)
+	} else if w.above = append(w.above, n.Tree); !w.first(n.Tree) {
+		return snapshot.SkipDir
+	} else if len(w.health.short) > 0 {
+		if _, list = w.source.Tree(ctx, n.Tree); list != nil {
+			next = snapshot.SkipDir
 		}
-		return err
-	})
+	}
+	if list != nil && !errors.Is(list, object.ErrLost) {
+		return fmt.Errorf("walk %q: %w", path, list)
+	}
+	if list != nil {
+		w.broken = cmp.Or(w.broken, fmt.Errorf("walk %q: %w", path, list))
+	}
+	if failure := cmp.Or(list, data); failure != nil {
+		w.name(ctx, path, failure)
+		w.walkAgain(slices.Concat(w.above, w.begun[before:]))
+	}
+	return next
 }
 
 // lookUp counts the chunks that a lane's files need and that are in none of its segments which

@@ -2,19 +2,23 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/wire"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/index"
+	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
@@ -56,7 +60,7 @@ func TestEachTreeIsWalkedOnce(t *testing.T) {
 	const snapshots, folders = 40, 30
 	shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}
 	s := &Session{Content: &content.Fetcher{Listed: &content.Listing{Index: index.Mem(ident.PublicKey{}), Held: map[ident.CID]bool{}}}}
-	walked, h := trees{}, Health{Kinds: datakind.NewReport()}
+	walked, h := trees{}, Health{}
 	file := func(name string) snapshot.Node { return snapshot.Node{Name: []byte(name), Type: snapshot.File} }
 	top := make([]snapshot.Node, folders)
 	for i := range top {
@@ -80,5 +84,47 @@ func TestEachTreeIsWalkedOnce(t *testing.T) {
 	}
 	if want := snapshots*2 + 2*folders - 2; len(shelf.read) != want { // the first folder was replaced before
 		t.Errorf("%d of %d trees were read", len(shelf.read), want)
+	}
+}
+
+// losingShelf has lost one tree object.
+type losingShelf struct {
+	*treeShelf
+	lost seal.ChunkID
+}
+
+func (s losingShelf) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) {
+	if id == s.lost {
+		return nil, object.ErrLost
+	}
+	return s.treeShelf.Tree(ctx, id)
+}
+
+// A lost folder hides no later damage, and is named with the newest snapshot that needs it.
+func TestDamageIsNamedInEverySnapshotThatSharesIt(t *testing.T) {
+	t.Parallel()
+	shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}
+	s := &Session{Content: &content.Fetcher{Listed: &content.Listing{Index: index.Mem(ident.PublicKey{}), Held: map[ident.CID]bool{}}}}
+	folder := func(name string, tree seal.ChunkID) snapshot.Node {
+		return snapshot.Node{Name: []byte(name), Type: snapshot.Dir, Tree: tree}
+	}
+	empty := func(name string) snapshot.Node { return snapshot.Node{Name: []byte(name), Type: snapshot.File} }
+	lost, whole := shelf.keep(t, empty("lost")), shelf.keep(t, empty("whole"))
+	file := snapshot.Node{Name: []byte("b"), Type: snapshot.File, Size: 1, Content: snapshot.AppendRow(nil, snapshot.Row{Length: 1})}
+	shared := shelf.keep(t, folder("a", lost), file, folder("c", whole))
+	walked, h := trees{}, Health{Kinds: datakind.NewReport(), short: bucketview.Short{{}: true}, named: map[fileOfLane]int{}}
+	var snap catalog.Snapshot
+	for i := range 3 {
+		snap.Link.CID, snap.Info.Root = ident.SumRaw([]byte{byte(i)}), shelf.keep(t, folder("d", shared), empty(fmt.Sprint("new", i)))
+		if err := s.checkTree(t.Context(), losingShelf{shelf, lost}, snap, walked, &h); !errors.Is(err, object.ErrLost) {
+			t.Fatal(err)
+		}
+	}
+	want := []datakind.Damage{
+		{Kind: datakind.Snapshots, Snapshot: snap.ID(), Snapshots: 3, Name: "/d/a", Lost: true},
+		{Kind: datakind.Snapshots, Snapshot: snap.ID(), Snapshots: 3, Name: "/d/b"},
+	}
+	if !slices.Equal(h.Damaged, want) || shelf.read[whole] > 2 {
+		t.Errorf("named %+v, and read a whole folder %d times", h.Damaged, shelf.read[whole])
 	}
 }

@@ -83,7 +83,7 @@ func (r *reading) countVersions(tree *buckettree.Tree) {
 	if bucket.Internal(tree.Bucket) {
 		return
 	}
-	r.out.Kinds.Add(datakind.BucketObjects, tree.Stats.Files)
+	r.out.Kinds.Add(datakind.BucketObjects, tree.Stats.Files-tree.Versions.Added)
 	r.out.Kinds.Add(datakind.LockedVersions, tree.Versions.Locked)
 	if tree.Versions.LeftOut > 0 {
 		r.out.Kinds.Leave("holdfast check --read-data reads the older versions", datakind.BucketObjects)

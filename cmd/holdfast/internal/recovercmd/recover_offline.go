@@ -277,6 +277,9 @@ func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
 	if len(d.Listed()) == 0 && d.HasBuckets() {
 		return c, exit.WithHint(fmt.Errorf("%w: these disks show only buckets", catalog.ErrNoSnapshot), exit.Failed, hintBuckets)
 	}
+	if n := len(d.Objects()); n > 0 && n == len(d.Listed()) {
+		return c, exit.WithHint(fmt.Errorf("%w: these disks show only objects from put", catalog.ErrNoSnapshot), exit.Failed, "add --objects")
+	}
 	if len(d.Listed()) > len(c.Lost) {
 		return c, exit.WithHint(fmt.Errorf("%w: none is restored without being named", catalog.ErrNoSnapshot), exit.Failed, "--list shows those that these disks have, and --snapshot takes one")
 	}

@@ -115,6 +115,8 @@ func (d *deadDisks) withBucket(ctx context.Context, f offlineFlags, use func(*of
 		return err
 	case errors.As(err, &early):
 		return exit.WithHint(err, exit.Failed, "give --at a later time, or add older disks")
+	case t != nil && errors.As(t.Doubt, &early) && exit.Explain(err).Exit == exit.Lost:
+		return exit.WithHint(t.Doubt, exit.Lost, "for the other objects, give --at a later time, or add older disks")
 	case errors.Is(err, tablestore.ErrNoTable):
 		return exit.WithHint(errors.New("these disks have no buckets of this vault"), exit.Failed, "--list shows what they have")
 	case errors.Is(err, bucket.ErrNoBucket) && t.Doubt != nil:

@@ -23,10 +23,11 @@ const mostDamageLines = 100
 type damageMessage struct {
 	Kind datakind.Kind `json:"kind"`
 	cli.Path
-	Snapshot string `json:"snapshot_id,omitempty"` // the oldest that has the file or object
-	Bucket   string `json:"bucket,omitempty"`
-	ID       string `json:"id,omitempty"` // the CID of an object from put or of an IPFS root, or a version's ID
-	Lost     bool   `json:"lost"`         // false if nodes that do not answer may still have it
+	Snapshot  string `json:"snapshot_id,omitempty"` // the newest in which the path is damaged
+	Snapshots int    `json:"snapshots,omitempty"`   // how many those are
+	Bucket    string `json:"bucket,omitempty"`
+	ID        string `json:"id,omitempty"` // the CID of an object from put or of an IPFS root, or a version's ID
+	Lost      bool   `json:"lost"`         // false if nodes that do not answer may still have it
 }
 
 func (damageMessage) MessageType() string { return "damage" }
@@ -38,7 +39,7 @@ func printDamage(a *cli.App, h vault.Health) {
 			emit = a.EmitErr
 		}
 		for _, d := range h.Damaged {
-			emit(damageMessage{d.Kind, cli.PathOf(d.Name), d.Snapshot, d.Bucket, d.ID, d.Lost})
+			emit(damageMessage{d.Kind, cli.PathOf(d.Name), d.Snapshot, d.Snapshots, d.Bucket, d.ID, d.Lost})
 		}
 		return
 	}
@@ -47,6 +48,9 @@ func printDamage(a *cli.App, h vault.Health) {
 	}
 	if more := h.DamagedCount - mostDamageLines; more > 0 {
 		a.PrintHint("and %d more; to list them: holdfast check --json", more)
+	}
+	if h.Kinds.Of(datakind.IPFSRoots).Damaged {
+		a.Say("to mend a lost IPFS root from another copy: holdfast import car FILE --repair")
 	}
 }
 
@@ -58,7 +62,7 @@ func damagedItem(d datakind.Damage) string {
 	case d.Kind == datakind.Objects && d.ID != "":
 		return fmt.Sprintf("object %s (%s)", d.ID, strings.TrimPrefix(name, "/"))
 	case d.Bucket == "":
-		return fmt.Sprintf("%s of snapshot %.8s", name, d.Snapshot)
+		return fmt.Sprintf("%s of snapshot %.8s", name, d.Snapshot) + prose.Mark(d.Snapshots > 1, fmt.Sprintf(", and of %d earlier", d.Snapshots-1))
 	}
 	version := prose.Mark(d.Kind == datakind.LockedVersions, "locked ") + "version " + d.ID
 	return name + " of bucket " + d.Bucket + prose.Mark(d.ID != "", ", "+version)
