@@ -69,7 +69,7 @@ func (h *Health) nameOnce(lane ident.PublicKey, d datakind.Damage) {
 // object returns the CID of the object at a path, or the zero one. The check has only a brief form of the snapshot.
 func (n *namer) object(ctx context.Context, path string) ident.CID {
 	if n.objects == nil {
-		whole, _ := n.session.Catalog.Resolve(ctx, n.snap.ID(), catalog.Filter{}) // without it, the name has to do
+		whole, _ := n.session.Catalog.Open(ctx, n.snap.Link) // without it, the name has to do
 		n.objects = whole.ObjectsByPath()
 	}
 	return n.objects[path]

@@ -114,7 +114,11 @@ func (v *Vault) Named(ref string) (Snapshot, error) {
 	return v.Describe(snap), nil
 }
 
-// Objects returns the snapshots of put that a recovery restores, oldest first: those that are neither deleted nor in doubt.
+// Objects returns the snapshots of put, oldest first, except those that are surely deleted or were never acknowledged.
+// A doubt about one is no reason to leave it out, since an object's CID proves its content.
 func (v *Vault) Objects() []catalog.Snapshot {
-	return v.where(func(s Snapshot) bool { return s.Kind() == datakind.Objects && s.counts() && !s.Released })
+	return v.where(func(s Snapshot) bool {
+		failed := s.Abandoned && (s.Proof != NoEntry || v.isLeftover(s.meta))
+		return s.Kind() == datakind.Objects && !failed && (!s.Released || s.MaybeUndone)
+	})
 }

@@ -215,3 +215,14 @@ func TestCopyKeepsTheSignOfAnEntryThatDoesNotOpen(t *testing.T) {
 		broken = false
 	}
 }
+
+func TestOnlyASureDeletionLeavesAnObjectOut(t *testing.T) {
+	t.Parallel()
+	v := &Vault{Snapshots: []Snapshot{{}, {Revoked: true}, {Released: true, MaybeUndone: true}, {Released: true}, {Abandoned: true, Proof: Signed}}}
+	for i := range v.Snapshots {
+		v.Snapshots[i].Info.Object = ident.SumRaw([]byte{byte(i)})
+	}
+	if got := v.Objects(); len(got) != 3 || got[2].Info.Object != v.Snapshots[2].Info.Object {
+		t.Errorf("%d objects are taken, want the first three", len(got))
+	}
+}

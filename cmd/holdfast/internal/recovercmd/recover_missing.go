@@ -3,6 +3,7 @@ package recovercmd
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
@@ -70,17 +72,21 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 		if err != nil {
 			return snaps.NotInside(err, snap)
 		}
-		if !whole {
+		if todo.lost = todo.lost || !whole; !whole && snap.Kind() == datakind.Snapshots { // an object has no earlier snapshot
 			incomplete = append(incomplete, snap)
 		}
 	}
-	if todo.lost || len(incomplete) > 0 {
+	if todo.lost {
 		return d.lost(ctx, incomplete, errMissing)
 	}
 	if err := d.unsearched(); err != nil && named == "" {
 		return err
 	}
-	d.Say("%s", todo.verdict(readData))
+	if named == "" && d.HasBuckets() {
+		d.Say("in the snapshots and objects from put, %s; --bucket NAME inspects a bucket", todo.verdict(readData))
+	} else {
+		d.Say("%s", todo.verdict(readData))
+	}
 	if f := d.Findings; named == "" && f.Damaged+f.Unexplained+f.Unclaimed > 0 {
 		d.Warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
 	}
@@ -111,7 +117,7 @@ func (d *deadDisks) toInspect(ctx context.Context, named string) (recoverable, e
 		snap, sub, err := d.named(named)
 		return recoverable{snaps: []catalog.Snapshot{snap}, sub: sub}, err
 	}
-	c, err := d.newest(ctx)
+	c, err := d.newest(ctx, true)
 	for _, s := range c.Lost {
 		d.Warn("%v", errSnapshotLost(s))
 	}
@@ -127,7 +133,7 @@ func (d *deadDisks) toInspect(ctx context.Context, named string) (recoverable, e
 	for _, s := range c.Unfinished {
 		d.Warn("not inspected: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", s.Info.Host, snaps.SourceText(s), s.ID())
 	}
-	return recoverable{c.Snapshots(), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0 || c.Newer.Any(), len(c.Unfinished)}, err
+	return recoverable{slices.Concat(c.Snapshots(), d.Objects()), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0 || c.Newer.Any(), len(c.Unfinished)}, err
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {

@@ -207,7 +207,7 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 }
 
 func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) error {
-	choice, err := d.newest(ctx)
+	choice, err := d.newest(ctx, false)
 	for _, snap := range choice.Lost {
 		r.Run.Lose(snap.Snapshot, errSnapshotLost(snap))
 	}
@@ -255,8 +255,9 @@ func (d *deadDisks) named(arg string) (catalog.Snapshot, string, error) {
 	return snap.Snapshot, sub, err
 }
 
-// newest chooses the newest snapshot of every host and source, and says what it passes over.
-func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
+// newest chooses the newest snapshot of every host and source, and says what it passes over. WithObjects says that
+// the caller also takes the objects from put.
+func (d *deadDisks) newest(ctx context.Context, withObjects bool) (offline.Choice, error) {
 	c, err := d.Newest(ctx)
 	if err != nil {
 		return c, err
@@ -270,8 +271,8 @@ func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
 	for _, s := range c.Passed {
 		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s), s.ID())
 	}
-	d.tellKinds(len(c.Snapshots()))
-	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 {
+	d.tellKinds(len(c.Snapshots()), withObjects)
+	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 || withObjects && len(d.Objects()) > 0 {
 		return c, nil
 	}
 	if len(d.Listed()) == 0 && d.HasBuckets() {

@@ -20,12 +20,15 @@ import (
 )
 
 // tellKinds says that a recovery takes so many snapshots, and which flags take the other kinds of data.
-func (d *deadDisks) tellKinds(snapshots int) {
+func (d *deadDisks) tellKinds(snapshots int, withObjects bool) {
 	r := datakind.NewReport()
 	for _, k := range datakind.All() {
 		r.Handle(k, 0)
 	}
-	if r.Handle(datakind.Snapshots, int64(snapshots)); len(d.Objects()) > 0 {
+	r.Handle(datakind.Snapshots, int64(snapshots))
+	if _, objects := catalog.CountKinds(d.Objects()); withObjects {
+		r.Handle(datakind.Objects, objects)
+	} else if objects > 0 {
 		r.Leave("recover --offline --objects takes them", datakind.Objects)
 	}
 	if d.HasBuckets() {
