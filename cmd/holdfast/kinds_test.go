@@ -44,12 +44,15 @@ type kindCase struct {
 }
 
 func kindCases() map[datakind.Kind]kindCase {
+	inBucket := func(store func(*everyKind, []byte), name, bucket string) kindCase {
+		return kindCase{store, name, []string{"--bucket", bucket}, []string{"extract-bucket", bucket}}
+	}
 	return map[datakind.Kind]kindCase{
 		datakind.Snapshots:      {(*everyKind).backup, "orders.sql of snapshot", nil, []string{"extract", "all"}},
 		datakind.Objects:        {(*everyKind).put, "(report.pdf)", []string{"--objects"}, []string{"extract", "all"}},
-		datakind.BucketObjects:  {(*everyKind).putInBucket, "cat.jpg of bucket photos", []string{"--bucket", "photos"}, []string{"extract-bucket", "photos"}},
-		datakind.LockedVersions: {(*everyKind).lock, "ledger of bucket tax, locked version", []string{"--bucket", "tax"}, []string{"extract-bucket", "tax"}},
-		datakind.IPFSRoots:      {(*everyKind).pin, "(site.car)", []string{"--bucket", "_ipfs"}, []string{"extract-bucket", "_ipfs"}},
+		datakind.BucketObjects:  inBucket((*everyKind).putInBucket, "cat.jpg of bucket photos", "photos"),
+		datakind.LockedVersions: inBucket((*everyKind).lock, "ledger of bucket tax, locked version", "tax"),
+		datakind.IPFSRoots:      inBucket((*everyKind).pin, "(site.car)", "_ipfs"),
 	}
 }
 
@@ -197,7 +200,8 @@ func (v everyKind) in(t *testing.T) *everyKind {
 }
 
 func (v *everyKind) fromDisks(args ...string) []string {
-	return append([]string{"recover", "--offline", "--phrase-file", v.Kit, "--from", v.Net.NodeDir("node-1"), "--from", v.Net.NodeDir("node-3")}, args...)
+	disks := []string{"--from", v.Net.NodeDir("node-1"), "--from", v.Net.NodeDir("node-3")}
+	return slices.Concat([]string{"recover", "--offline", "--phrase-file", v.Kit}, disks, args)
 }
 
 // This is the test of the rule that every operation on a whole vault handles each kind of data, or says what it left out.
@@ -259,7 +263,8 @@ func (v *everyKind) rescueWithPython() {
 	age, err := exec.CommandContext(v.Context(), "go", "tool", "-n", "age").Output()
 	v.Must(err)
 	rescue := func(args ...string) string {
-		from := []string{"-B", "../../docs/rescue/rescue.py", "--from", v.Net.NodeDir("node-2"), "--from", v.Net.NodeDir("node-4"), "--phrase-file", v.Kit}
+		from := []string{"-B", "../../docs/rescue/rescue.py", "--phrase-file", v.Kit}
+		from = append(from, "--from", v.Net.NodeDir("node-2"), "--from", v.Net.NodeDir("node-4"))
 		cmd := exec.CommandContext(v.Context(), python, append(from, args...)...)
 		cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(strings.TrimSpace(string(age)))+":"+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()

@@ -17,7 +17,9 @@ const holdDelay = 48 * time.Hour
 
 // OpenAt reads a bucket at a time whose commits have gone. It has, of each key, the newest locked version that was
 // written by then. If there is none, the error is early.
-func OpenAt(ctx context.Context, commits tablestore.Commits, name string, early *tablestore.TooEarlyError, dir string) (*tablestore.Snapshot, error) {
+func OpenAt(
+	ctx context.Context, commits tablestore.Commits, name string, early *tablestore.TooEarlyError, dir string,
+) (*tablestore.Snapshot, error) {
 	c := timeChoice{prefix: bucket.Prefix(name), at: early.At}
 	s, err := tablestore.OpenKept(ctx, commits, dir, nil, c.choose)
 	if err != nil {

@@ -152,7 +152,9 @@ type unreadable struct{ error }
 func (u unreadable) Unwrap() error { return u.error }
 
 // copyRow appends a row's content to the store, and gives put the row with its new chunks.
-func copyRow(ctx context.Context, s table.Store, from table.Reader, v Version, row table.Row, put func(*bucket.Editor, table.Row) error) error {
+func copyRow(
+	ctx context.Context, s table.Store, from table.Reader, v Version, row table.Row, put func(*bucket.Editor, table.Row) error,
+) error {
 	u := s.NewUpload()
 	defer u.Close()
 	var refused error

@@ -133,7 +133,8 @@ func (w *world) wantLocked(seed uint64, want map[string]found, mayBeDropped bool
 	w.t.Helper()
 	got := w.findLocked()
 	same := func(g, w found) bool {
-		return g.content == w.content && g.lock.Until.Equal(w.lock.Until) && (mayBeDropped || g.state == locked.Current || g.state == locked.Hidden)
+		return g.content == w.content && g.lock.Until.Equal(w.lock.Until) &&
+			(mayBeDropped || g.state == locked.Current || g.state == locked.Hidden)
 	}
 	if !maps.EqualFunc(got, want, same) {
 		w.t.Fatalf("seed %d: found %v, want %v", seed, got, want)
@@ -153,7 +154,8 @@ func TestPutBackUndoesMarkersAndRewinds(t *testing.T) {
 		w.put("replaced", "new")
 		w.outlive()
 		w.shows(w.store, "replaced=new weakened=1")
-		if got, want := w.putBack(locked.Selection{Bucket: shop}), (locked.Outcome{Chosen: 4, Returned: 1, Bytes: 1, Relocked: 1, Uncovered: 1}); got != want {
+		want := locked.Outcome{Chosen: 4, Returned: 1, Bytes: 1, Relocked: 1, Uncovered: 1}
+		if got := w.putBack(locked.Selection{Bucket: shop}); got != want {
 			t.Errorf("put back %+v, want %+v", got, want)
 		}
 		w.shows(w.store, "covered=3 dropped=2 replaced=new weakened=1")

@@ -55,7 +55,9 @@ func (t *Table) Locked(ctx context.Context) (_ *locked.Set, err error) {
 	if t.locked == nil {
 		kept := t.rep.History.Kept()
 		held := func(commit ident.CID) bool { _, ok := kept[commit]; return ok }
-		t.locked, err = locked.Open(ctx, locked.Config{Commits: t.ledger, Present: t, Held: held, Now: t.ledger.Now(), Dir: t.dir, Explain: classified})
+		t.locked, err = locked.Open(ctx, locked.Config{
+			Commits: t.ledger, Present: t, Held: held, Now: t.ledger.Now(), Dir: t.dir, Explain: classified,
+		})
 	}
 	return t.locked, classified(err)
 }

@@ -53,14 +53,15 @@ func listLocked(ctx context.Context, a *cli.App, name string) error {
 	away := n[locked.Hidden] + n[locked.Unlocked] + n[locked.Dropped]
 	a.Say("%s", datakind.LockedVersions.Count(away+n[locked.Current]))
 	if away > 0 {
-		a.Say("to put them back: holdfast bucket put-back %[1]s; to get them as files: holdfast restore --bucket %[1]s --versions locked --target DIR",
-			cmp.Or(name, "NAME"))
+		a.Say("to put them back: holdfast bucket put-back %s", cmp.Or(name, "NAME"))
+		a.Say("to get them as files: holdfast restore --bucket %s --versions locked --target DIR", cmp.Or(name, "NAME"))
 	}
 	if doubt := cmp.Or(t.Doubt, set.Doubt); doubt != nil {
 		return snaps.StaleBucket(doubt)
 	}
 	if names, err := set.Names(ctx); err == nil && name != "" && !slices.Contains(names, name) {
-		return exit.WithHint(fmt.Errorf("the vault has no bucket %s, and no hold of one", name), exit.Failed, "holdfast bucket list shows the buckets")
+		return exit.WithHint(fmt.Errorf("the vault has no bucket %s, and no hold of one", name), exit.Failed,
+			"holdfast bucket list shows the buckets")
 	}
 	return a.Written(nil, "free disk space and run the same command again")
 }

@@ -79,8 +79,10 @@ func (p putBack) run(ctx context.Context, a *cli.App) error {
 	return cmp.Or(err, p.end(done))
 }
 
+type putBackTask = gateway.Task[locked.Selection, gateway.PutBackResult]
+
 // do runs a task, and prints its result.
-func (p putBack) do(ctx context.Context, a *cli.App, t gateway.Task[locked.Selection, gateway.PutBackResult]) (r gateway.PutBackResult, err error) {
+func (p putBack) do(ctx context.Context, a *cli.App, t putBackTask) (r gateway.PutBackResult, err error) {
 	err = gateways.With(ctx, a, t.Writes, func(c *gateway.Client) (err error) {
 		r, err = t.Do(ctx, c, p.Selection, gateway.Streams{})
 		return err
@@ -95,7 +97,8 @@ func (p putBack) end(r gateway.PutBackResult) error {
 	switch {
 	case r.Failed > 0:
 		err := fmt.Errorf("%s could not be put back, such as %s", datakind.LockedVersions.Count(r.Failed), r.Failure)
-		return exit.WithHint(err, exit.Unread, "to get what can be read as files: holdfast restore --bucket "+p.Bucket+" --versions locked --target DIR")
+		return exit.WithHint(err, exit.Unread,
+			"to get what can be read as files: holdfast restore --bucket "+p.Bucket+" --versions locked --target DIR")
 	case !r.Complete:
 		return snaps.StaleBucket(locked.ErrHolds)
 	case r.Chosen == 0:

@@ -2,7 +2,8 @@ package cli
 
 import "holdfast/internal/vault/datakind"
 
-// kindsMessage is printed by recover --offline, and by hold list in a vault with buckets. It says what the command does with each kind of data.
+// kindsMessage is printed by recover --offline, and by hold list in a vault with buckets.
+// It says what the command does with each kind of data.
 type kindsMessage struct {
 	Kinds datakind.Report `json:"kinds"`
 }

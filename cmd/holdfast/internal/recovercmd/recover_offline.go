@@ -47,7 +47,8 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore" +
 		"\n  holdfast recover --offline --from /mnt/* --phrase-file kit.txt --bucket photos --target /srv/photos"
 	f.sourceFlags(c)
-	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots and buckets on the disks, and restore nothing; with --bucket, its locked versions")
+	c.Flags().BoolVar(&f.list, "list", false,
+		"with --offline: list the snapshots and buckets on the disks, and restore nothing; with --bucket, its locked versions")
 	c.Flags().BoolVar(&f.objects, "objects", false, "with --offline: restore the objects from put, as files that are named by their CIDs")
 	c.Flags().StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: locked)")
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -41,7 +41,8 @@ func listLockedHolds(ctx context.Context, a *cli.App, s *vault.Session, st poll.
 	case err != nil:
 		r.Leave("their holds are listed, but not all could be counted: "+prose.OneLine(err.Error()), datakind.LockedVersions)
 	case waiting > 0:
-		r.Leave(fmt.Sprintf("the gateway's next upkeep makes the holds of %d; holdfast bucket locked lists all", waiting), datakind.LockedVersions)
+		r.Leave(fmt.Sprintf("the gateway's next upkeep makes the holds of %d; holdfast bucket locked lists all", waiting),
+			datakind.LockedVersions)
 	case held > 0:
 		a.Say("holdfast bucket locked lists the locked versions")
 	}

@@ -62,7 +62,8 @@ func damagedItem(d datakind.Damage) string {
 	case d.Kind == datakind.Objects && d.ID != "":
 		return fmt.Sprintf("object %s (%s)", d.ID, strings.TrimPrefix(name, "/"))
 	case d.Bucket == "":
-		return fmt.Sprintf("%s of snapshot %.8s", name, d.Snapshot) + prose.Mark(d.Snapshots > 1, fmt.Sprintf(", and of %d earlier", d.Snapshots-1))
+		earlier := prose.Mark(d.Snapshots > 1, fmt.Sprintf(", and of %d earlier", d.Snapshots-1))
+		return fmt.Sprintf("%s of snapshot %.8s%s", name, d.Snapshot, earlier)
 	}
 	version := prose.Mark(d.Kind == datakind.LockedVersions, "locked ") + "version " + d.ID
 	return name + " of bucket " + d.Bucket + prose.Mark(d.ID != "", ", "+version)

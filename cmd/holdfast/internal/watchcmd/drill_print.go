@@ -50,7 +50,8 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 	if plan.Guardians != nil {
 		a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
 	}
-	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots"), prose.FormatSpan(out.Estimate))
+	sources := cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots")
+	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", sources, prose.FormatSpan(out.Estimate))
 	if out.NotEntered == nil {
 		a.Say("the signed report is in the ledger")
 	}
@@ -82,7 +83,9 @@ func drilled(out drill.Outcome) string {
 }
 
 func hasObjects(out drill.Outcome) bool {
-	return slices.ContainsFunc(out.Kinds, func(c datakind.Coverage) bool { return c.Kind == datakind.Objects && c.Count != nil && *c.Count > 0 })
+	return slices.ContainsFunc(out.Kinds, func(c datakind.Coverage) bool {
+		return c.Kind == datakind.Objects && c.Count != nil && *c.Count > 0
+	})
 }
 
 // drillMessage is printed by drill at its end.
