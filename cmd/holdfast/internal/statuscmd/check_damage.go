@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -49,7 +50,7 @@ func printDamage(a *cli.App, h vault.Health) {
 	if more := h.DamagedCount - mostDamageLines; more > 0 {
 		a.PrintHint("and %d more; to list them: holdfast check --json", more)
 	}
-	if h.Kinds.Of(datakind.IPFSRoots).Damaged {
+	if slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Kind == datakind.IPFSRoots && d.Lost }) {
 		a.Say("to mend a lost IPFS root from another copy: holdfast import car FILE --repair")
 	}
 }
