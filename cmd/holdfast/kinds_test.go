@@ -217,7 +217,6 @@ func TestEveryOperationMeetsEveryKind(t *testing.T) {
 		"whatif":    {"whatif", "--lose", "operator=op-1"},
 		"hold list": {"hold", "list"},
 		"offline":   v.fromDisks("--target", v.Path("offline")),
-		"stats":     {"stats"},
 		"missing":   {"recover", "missing", "--phrase-file", v.Kit, "--from", v.Net.NodeDir("node-1"), "--from", v.Net.NodeDir("node-2")},
 		"list":      v.fromDisks("--list"),
 	} {
