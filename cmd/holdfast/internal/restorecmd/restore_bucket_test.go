@@ -24,7 +24,6 @@ import (
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/node/settings"
 	"holdfast/testnet"
-	"holdfast/vault/status"
 )
 
 // bucketShop has a bucket with some objects in a commit, and one in an open log of a gateway that was killed.
