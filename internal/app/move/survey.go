@@ -200,6 +200,14 @@ func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 	if m.Stage == Moved {
 		return nil
 	}
+	losses, err := s.Losses(ctx)
+	if err != nil {
+		s.Doubts = append(s.Doubts, "cannot look for sudden losses in the backups: "+err.Error())
+	}
+	for _, l := range losses {
+		s.Doubts = append(s.Doubts, fmt.Sprintf("a source has suddenly lost data, and keep rules in the new vault do not spare the copy of "+
+			"snapshot %.8s from before that; restore it first, or hold its copy", l.Before))
+	}
 	state := bucketview.Inspect(ctx, s.Replica)
 	if state != nil {
 		s.writer, s.Doubts = state.Commit.Lane, append(s.Doubts, m.doubtsOf(state)...)

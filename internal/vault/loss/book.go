@@ -23,15 +23,16 @@ type Book struct {
 type InBucket struct {
 	Bucket string `cbor:"bucket"`
 	Change Change `cbor:"change"`
-	Since  int64  `cbor:"since"` // of the state before: the last millisecond of a second
-	Found  int64  `cbor:"found"` // when it last went on
+	Since  int64  `cbor:"since"`           // of the state before: the last millisecond of a second
+	Found  int64  `cbor:"found"`           // when it last went on
+	Batch  bool   `cbor:"batch,omitempty"` // the objects were written together
 
 	Kept    bool `cbor:"kept,omitempty"`    // expiry leaves that state out
 	Expired bool `cbor:"expired,omitempty"` // that state is no longer there
 }
 
-// MayRefill reports whether the loss ends by itself if the bucket soon has its size again. Replacing so few objects is no sudden loss.
-func (l InBucket) MayRefill() bool { return l.Change.Before.Items < leastGone }
+// MayRefill reports whether the loss ends by itself if the bucket soon has its size again. Replacing one dump is no sudden loss.
+func (l InBucket) MayRefill() bool { return l.Batch && l.Change.Before.Items < leastGone }
 
 // Drop is a rewind that has removed locked versions, or weakened their locks.
 type Drop struct {
@@ -73,7 +74,7 @@ func (b *Book) Add(bucket string, s Sudden) {
 	if slices.Contains(b.Always, bucket) {
 		return
 	}
-	l := InBucket{Bucket: bucket, Change: s.Change, Since: s.Since.Unix()*1000 - 1, Found: s.Found.UnixMilli()}
+	l := InBucket{Bucket: bucket, Change: s.Change, Since: s.Since.Unix()*1000 - 1, Found: s.Found.UnixMilli(), Batch: s.Batch}
 	var own []int
 	for i, open := range b.Losses {
 		if open.Bucket == bucket {

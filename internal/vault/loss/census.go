@@ -126,6 +126,28 @@ func (c *Counter) compare(earlier Census, settled time.Duration) Change {
 	return Change{Before: earlier.Tally, After: c.census.Tally, Gone: gone}
 }
 
+// span returns how long it took to write a state's objects. It is 0 for files and pins.
+func (s Census) span() time.Duration {
+	var ages []time.Duration
+	for e := range s.entries() {
+		ages = append(ages, age(e, s.Time))
+	}
+	if len(ages) == 0 {
+		return 0
+	}
+	return slices.Max(ages) - slices.Min(ages)
+}
+
+// isBatch reports whether a state consists of objects that were written together, as a dump is.
+func (s Census) isBatch() bool {
+	return len(s.Sample) >= entrySize && binary.BigEndian.Uint32(s.Sample[writtenAt:]) != 0 && s.span() < batchTime
+}
+
+// hasWiped reports whether nearly all objects of several days are gone at once, which no rotation and no prune does.
+func (c *Counter) hasWiped(s Census) bool {
+	return s.Filled >= leastWiped && s.span() >= wipedSpan && 10*c.Since(s).Gone >= 9*s.Filled
+}
+
 // isProbe reports whether a state is one small object that has only just been written, as when a client tests its connection.
 func (s Census) isProbe() bool {
 	return s.Tally.Items == 1 && s.Tally.Bytes < leastBytes && len(s.Sample) == entrySize && age(s.Sample, s.Time) < probeTime

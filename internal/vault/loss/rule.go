@@ -24,7 +24,10 @@ const (
 	leastBytes = 4 << 10 // before a shrinkage
 	shrinkage  = 5       // a factor
 
-	probeTime = 3 * time.Second
+	probeTime  = 3 * time.Second
+	batchTime  = 12 * time.Hour
+	leastWiped = 3 // objects
+	wipedSpan  = 36 * time.Hour
 	// runPause is how long nothing must go for the next loss to be another one. It is longer than any pause between two looks.
 	runPause = 10 * time.Minute
 )

@@ -112,6 +112,15 @@ func losses() []story {
 				p.look(time.Minute)
 			}
 		}, Replaced},
+		{"junk is uploaded before a week of dumps is deleted", true, func(p *place) {
+			for d := range 7 {
+				p.look(day)
+				p.write("dump%d", d, d+1, 500*kb)
+			}
+			p.look(time.Second)
+			p.write("dump%d.enc", 0, 8, 500*kb)
+			p.look(time.Minute)
+		}, func(p *place) { p.remove("dump%d", 0, 7) }, Replaced},
 		{"all pins are removed", false, func(p *place) { p.write("%d", 0, p.between(1, 30), 1); p.look(day) }, empty, Emptied},
 		{"most of a thousand files are encrypted", false, holding(1000, 1000), junk, Replaced},
 		{"most of many files are encrypted and renamed", false, holding(1500, 2000), rename, Replaced},
@@ -321,7 +330,9 @@ func TestTheStateBeforeIsTheLastWholeOne(t *testing.T) {
 	}
 }
 
-func lossOf(bytes int64, at time.Time) Sudden { return Sudden{Change{Before: Tally{1, bytes}}, at, at} }
+func lossOf(bytes int64, at time.Time) Sudden {
+	return Sudden{Change{Before: Tally{1, bytes}}, at, at, true}
+}
 
 func TestBookKeepsTheOldestAndTheLargest(t *testing.T) {
 	var b Book
@@ -369,7 +380,7 @@ func TestADumpMayBeDeletedJustBeforeTheNext(t *testing.T) {
 }
 
 func FuzzParseBook(f *testing.F) {
-	f.Add(Book{[]InBucket{{"shop", Change{Tally{2, 3}, Tally{}, 2}, 999, 1500, true, false}}, []Drop{{"shop", 1, 5, false}}, []string{"tmp"}}.Encode())
+	f.Add(Book{[]InBucket{{"shop", Change{Tally{2, 3}, Tally{}, 2}, 999, 1500, true, true, false}}, []Drop{{"shop", 1, 5, false}}, []string{"tmp"}}.Encode())
 	f.Fuzz(func(t *testing.T, p []byte) {
 		b, err := ParseBook(p)
 		if err != nil {

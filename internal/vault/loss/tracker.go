@@ -29,6 +29,7 @@ type Sudden struct {
 	Change
 	Since time.Time // of the last state before it
 	Found time.Time
+	Batch bool // that state's objects were written together
 }
 
 // Observe judges a census from Count, and then remembers it. Earlier states stay for a window, so that a loss is
@@ -41,16 +42,17 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 	t.Missed = slices.DeleteFunc(t.Missed, func(s Census) bool { return time.UnixMilli(c.census.Time).Sub(time.UnixMilli(s.Time)) > Settled })
 	t.followRun(c)
 	worst, sudden := t.judge(c)
-	if sudden {
+	if sudden || slices.ContainsFunc(t.States, c.hasWiped) {
 		before := t.stateBefore(c)
-		loss = Sudden{c.Since(before), time.UnixMilli(before.Time), time.UnixMilli(c.census.Time)}
+		loss = Sudden{c.Since(before), time.UnixMilli(before.Time), time.UnixMilli(c.census.Time), before.isBatch()}
 		if loss.Kind() == Replaced && len(t.Missed) < mostMissed {
 			t.Missed = append(t.Missed, before)
 		}
 		t.States, t.Gone = []Census{c.census}, 0
 		return loss, true
 	}
-	if n := len(t.States); n > 0 && c.older > 0 && c.older >= t.States[n-1].Tally.Items { // the new state has all of it
+	// A state goes if the new one has all of it. The oldest stays, since junk may be uploaded before the true objects are deleted.
+	if n := len(t.States); n > 1 && c.older > 0 && c.older >= t.States[n-1].Tally.Items {
 		t.States = t.States[:n-1]
 	}
 	t.States, t.Gone = append(t.States, c.census), worst.Gone
@@ -63,7 +65,7 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 func (t *Tracker) judge(c *Counter) (worst Change, sudden bool) {
 	for _, s := range t.States {
 		if change := c.compare(s, Settled); !s.isProbe() && !worst.exceeds(change) {
-			worst, sudden = change, change.sudden(s.Filled, t.usual())
+			worst, sudden = change, change.sudden(s.Filled, t.usual()) || sudden && !change.exceeds(worst)
 		}
 	}
 	return worst, sudden

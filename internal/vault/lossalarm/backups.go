@@ -34,6 +34,10 @@ func InSource(l catalog.Loss) concern.Concern {
 	c.Subject = what + "; " + keeping(fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), l.Kept, l.Change.Before.Bytes)
 	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; after that, or if this was intended: holdfast loss accept %.8[1]s",
 		l.Last.ID())
+	if !l.Last.Open { // this device may not read
+		c.Next = fmt.Sprintf("on a machine that may read, bring it back with: holdfast restore %.8s --target DIR; "+
+			"after that, or if this was intended, run on this machine: holdfast loss accept %.8[1]s", l.Last.ID())
+	}
 	return c
 }
 
@@ -93,7 +97,8 @@ func OfForeign(rep *replica.Replica) ([]concern.Concern, error) {
 	}
 	return []concern.Concern{{
 		Kind: ForeignSnapshot, Key: first.CID.Hex(), Severity: concern.Critical,
-		Subject: "another machine has used this machine's key to store " + what + "; keep rules and holds count only this machine's own",
+		Subject: "another machine has used this machine's key to store " + what + "; keep rules on this machine count only its own, " +
+			"but those on another machine count them all until the device is revoked",
 		Next: fmt.Sprintf("if the key was stolen, revoke it from another machine, or after holdfast recover: "+
 			"holdfast vault device revoke %s --phrase-file KIT; "+
 			"if you copied or restored holdfast's folder yourself: holdfast loss accept --foreign", rep.Device()),
