@@ -1,8 +1,15 @@
 package health
 
 import (
+	"context"
+	"errors"
+
+	"holdfast/internal/concern"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/lossalarm"
+	"holdfast/vault"
 	"holdfast/vault/local"
+	"holdfast/vault/replica"
 )
 
 // Profiles names this machine's profiles of a vault, those that may read first. A gateway or a recovery often has
@@ -20,4 +27,32 @@ func Profiles(h local.Home, id ident.CID) []string {
 		}
 	}
 	return append(readers, others...)
+}
+
+// seesLess reports whether a session may not read, while another profile of its vault on this machine may.
+func seesLess(s *vault.Session) bool {
+	names := Profiles(s.Home, s.Vault())
+	if len(s.Profile.Identities) > 0 || len(names) == 0 {
+		return false
+	}
+	first, err := s.Home.Load(names[0])
+	return err == nil && len(first.Identities) > 0
+}
+
+// foreignSnapshots checks the key of every profile, since a job or a watch looks as only one of them.
+func foreignSnapshots(_ context.Context, s *vault.Session) ([]concern.Concern, error) {
+	all, failed := lossalarm.OfForeign(s.Replica)
+	for _, name := range Profiles(s.Home, s.Vault()) {
+		p, err := s.Home.Load(name)
+		if failed = errors.Join(failed, err); err != nil || p.Device.Public() == s.Device() {
+			continue
+		}
+		found, err := lossalarm.OfForeign(&replica.Replica{Home: s.Home, Profile: p, History: s.History, Releases: s.Releases})
+		for _, c := range found {
+			c.Next += " --vault " + name
+			all = append(all, c)
+		}
+		failed = errors.Join(failed, err)
+	}
+	return all, failed
 }

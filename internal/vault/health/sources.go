@@ -3,6 +3,7 @@ package health
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
@@ -23,9 +24,7 @@ func sources() []source {
 	return []source{
 		{kinds: bucketview.GatewayKinds(), read: bucketview.GatewayConcerns},
 		{kinds: []concern.Kind{lossalarm.SuddenLoss}, ask: lossalarm.OfBackups},
-		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: func(_ context.Context, s *vault.Session) ([]concern.Concern, error) {
-			return lossalarm.OfForeign(s.Replica)
-		}},
+		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: foreignSnapshots},
 		{kinds: []concern.Kind{ObjectsExposed}, ask: exposedObjects},
 	}
 }
@@ -54,10 +53,13 @@ func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
 			f.report(src, found, err)
 		}
 	}
-	if b := f.Status.Buckets; b == nil || b.Err == nil { // a commit that cannot be read is a concern of its own
+	if b := f.Status.Buckets; b == nil || b.Err == nil && !b.Blind { // each of these is a concern of its own
 		book, err := lossalarm.BookOf(b)
 		found := append(lossalarm.OfBuckets(book), lossalarm.OfDrops(book)...)
 		f.report(source{kinds: []concern.Kind{lossalarm.BucketLoss, lossalarm.LocksDropped}}, found, err)
+	}
+	if seesLess(s) { // it must not end an alarm that the other profile has raised
+		f.Asked = slices.DeleteFunc(f.Asked, func(kind concern.Kind) bool { return kind == lossalarm.SuddenLoss || kind == ObjectsExposed })
 	}
 }
 
