@@ -32,6 +32,7 @@ func (o *Object) WithoutLock() table.Row {
 
 // AsMarker returns the row of a delete marker that stands in the place of the latest version of a key.
 func (o *Object) AsMarker() table.Row {
-	marker := Object{Key: o.Key, Marker: true, Modified: o.Modified, Attributes: Attributes{ACL: ACL{Owner: o.ACL.Owner}}, sequence: o.sequence}
+	marker := Object{Key: o.Key, Marker: true, Modified: o.Modified, sequence: o.sequence}
+	marker.ACL.Owner = o.ACL.Owner
 	return table.Row{Key: (&Bucket{Name: o.Bucket}).place(&marker), Value: marker.encode()}
 }

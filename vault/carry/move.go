@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -68,12 +67,4 @@ func (c *Copy) Copies() iter.Seq2[catalog.Snapshot, catalog.Snapshot] {
 			}
 		}
 	}
-}
-
-// KindOf tells an object from put from a snapshot of files.
-func KindOf(snap catalog.Snapshot) datakind.Kind {
-	if snap.Info.Object.Defined() {
-		return datakind.Objects
-	}
-	return datakind.Snapshots
 }

@@ -1,12 +1,13 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"holdfast/internal/typed"
+	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
 )
@@ -18,9 +19,8 @@ var ErrMayNotRead = errors.New("this machine may not read the vault")
 type Config struct {
 	Home    local.Home
 	Options local.Options
-	Program string    // is recorded in the copies
-	Jobs    string    // holdfast.toml, which need not exist
-	At      time.Time // whose state of the buckets is carried; zero for the newest
+	Program string // is recorded in the copies
+	Jobs    string // holdfast.toml, which need not exist
 
 	// Review is shown what each pass has found, before it carries anything. It calls Create unless Created is true.
 	// Its error ends the move.
@@ -54,23 +54,47 @@ func Find(c Config, ref string, again bool) (*Move, error) {
 		return nil, err
 	}
 	ref = typed.Plain(ref)
-	if i := slices.IndexFunc(all, func(n Note) bool { return n.Stage == Switching && (ref == "" || ref == n.Name) }); i >= 0 {
-		return &Move{Config: c, Note: all[i]}, nil // its vaults may be between two names
-	}
-	name, err := c.Home.Find(ref)
-	if err != nil {
-		return nil, err
-	}
-	p, err := c.Home.Load(name)
-	if err != nil {
-		return nil, err
-	}
+	name, unknown := movedName(c.Home, ref)
+	p, _ := c.Home.Load(name) // without a profile, no note has its vault
 	for _, n := range all {
-		if (p.Vault == n.Old || p.Vault == n.New) && (n.Stage != Moved || !again) {
-			return &Move{Config: c, Note: n}, nil
+		// An interruption may have left both vaults in use, or between two names.
+		interrupted := n.Stage != Moved && (ref == n.Name || ref == "" && (unknown != nil || n.Stage == Switching))
+		if !interrupted && (!p.Vault.Defined() || p.Vault != n.Old && p.Vault != n.New || n.Stage == Moved && again) {
+			continue
+		}
+		if n.Stage == Switching && has(c.Home, n.Name, n.Old) { // the old vault may have taken writes since
+			n.Stage = Copying
+		}
+		return &Move{Config: c, Note: n}, nil
+	}
+	if unknown != nil {
+		return nil, unknown
+	}
+	p, err = c.Home.Load(name)
+	return &Move{Config: c, Note: Note{Stage: Copying, Name: name, Old: p.Vault, NewName: freeName(c.Home, name, "-new")}}, err
+}
+
+// movedName returns the name that the new vault is to take. Of several profiles of one vault, as after a recovery,
+// it is the first that may write: jobs and services use that one.
+func movedName(h local.Home, ref string) (string, error) {
+	name, err := h.Find(ref)
+	inUse, _ := h.Names() // Find has reported a folder that cannot be listed
+	inUse = slices.DeleteFunc(inUse, h.IsAside)
+	if err != nil && (ref != "" || len(inUse) == 0) {
+		return "", err
+	}
+	named, _ := h.Load(cmp.Or(name, cmp.Or(inUse...))) // the caller reports a damaged profile
+	same := slices.DeleteFunc(slices.Clone(inUse), func(other string) bool { return !has(h, other, named.Vault) })
+	if err != nil && len(same) < len(inUse) {
+		return "", err
+	}
+	for _, other := range slices.Concat([]string{named.Name}, same) {
+		p, _ := h.Load(other) // it has just been loaded
+		if g, err := ledger.ReadGrant(p.Grant); err == nil && g.Rights.CanAppend() {
+			return other, nil
 		}
 	}
-	return &Move{Config: c, Note: Note{Stage: Copying, Name: name, Old: p.Vault, NewName: freeName(c.Home, name, "-new")}}, nil
+	return cmp.Or(name, named.Name), nil
 }
 
 // Choose adds to what stays behind, for this run and all later ones. Leave names strict holds by their snapshots' IDs,
@@ -103,7 +127,7 @@ func (m *Move) Finish(ctx context.Context) (undone []string, err error) {
 		accepted = m.Result
 	}
 	pause, err := m.pauseWriters(ctx)
-	defer func() { undone = append(undone, pause.end(context.WithoutCancel(ctx))...) }()
+	defer func() { undone = append(undone, m.resume(context.WithoutCancel(ctx), pause)...) }()
 	if err == nil && m.Stage == Copying {
 		if err = m.Pass(ctx); err == nil {
 			err = m.accept(ctx, accepted)

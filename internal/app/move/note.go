@@ -29,18 +29,20 @@ const (
 
 // Note is what a move keeps on this machine, so that the next run goes on with it.
 type Note struct {
-	Stage    Stage     `json:"stage"`
-	Name     string    `json:"name"` // of the old vault until the switch, and then of the new one
-	Old      ident.CID `json:"old"`
-	New      ident.CID `json:"new,omitzero"`
-	NewName  string    `json:"new_name"`           // until the switch
-	OldName  string    `json:"old_name,omitempty"` // after it
-	Leave    []string  `json:"leave,omitempty"`    // see Choose
-	Skip     []string  `json:"skip,omitempty"`
-	Height   int64     `json:"height"`   // up to which the new vault's snapshots were read back
-	NextLog  uint64    `json:"next_log"` // before which its buckets' content was
-	Result   Result    `json:"result"`   // of the last pass
-	Switched time.Time `json:"switched,omitzero"`
+	Stage     Stage     `json:"stage"`
+	Name      string    `json:"name"` // of the old vault until the switch, and then of the new one
+	Old       ident.CID `json:"old"`
+	New       ident.CID `json:"new,omitzero"`
+	NewName   string    `json:"new_name"`           // until the switch
+	OldName   string    `json:"old_name,omitempty"` // after it
+	Leave     []string  `json:"leave,omitempty"`    // see Choose
+	Skip      []string  `json:"skip,omitempty"`
+	BucketsAt time.Time `json:"buckets_at,omitzero"` // whose state of the buckets is carried; zero for the newest
+	Number    uint64    `json:"number"`              // of the last transaction in that state
+	Height    int64     `json:"height"`              // up to which the new vault's snapshots were read back
+	NextLog   uint64    `json:"next_log"`            // before which its buckets' content was
+	Result    Result    `json:"result"`              // of the last pass
+	Switched  time.Time `json:"switched,omitzero"`
 }
 
 func noteDir(h local.Home) string { return filepath.Join(h.Dir, "moves") }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/vault/datakind"
@@ -42,10 +43,10 @@ type pass struct {
 	result  Result
 	copies  []history.Link
 	buckets bucketcopy.Result
+	carried bool // buckets were compared with their copies
 }
 
 // Pass carries what the new vault lacks, reads that back, and sets Result. It does not switch.
-// After the switch it carries only snapshots and objects, since the buckets have gone on in the new vault.
 func (m *Move) Pass(ctx context.Context) error {
 	from, err := m.openSource(ctx)
 	if err != nil {
@@ -59,7 +60,7 @@ func (m *Move) Pass(ctx context.Context) error {
 	if err := m.Review(ctx, from.Survey); err != nil {
 		return err
 	}
-	if err := errors.Join(m.save(), m.Home.SetAside(m.Target(), m.Stage != Moved)); err != nil {
+	if err := errors.Join(m.save(), m.Home.SetAside(m.Name, false), m.Home.SetAside(m.Target(), m.Stage != Moved)); err != nil {
 		return err
 	}
 	p := pass{Move: m, from: from, result: m.newResult(from)}
@@ -124,7 +125,8 @@ func (p *pass) carrySnapshots(ctx context.Context) error {
 func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session) error {
 	stale, err := plan.StaleTags(ctx)
 	for _, s := range stale {
-		to.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); after the switch: holdfast tag %.8s with --add or --remove",
+		to.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); "+
+			"after the switch: holdfast tag %.8s with --add or --remove",
 			s.Source, s.Added, s.Removed, s.Copy)
 	}
 	if err != nil {
@@ -136,21 +138,21 @@ func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session
 func (p *pass) countSnapshots(plan *carry.Copy) {
 	r, counts := &p.result, map[datakind.Kind]int64{}
 	for original, made := range plan.Copies() {
-		counts[carry.KindOf(original)]++
+		counts[original.Kind()] += int64(original.Items())
 		p.copies = append(p.copies, made.Link)
 	}
 	r.Kinds.Handle(datakind.Snapshots, counts[datakind.Snapshots])
 	r.Kinds.Handle(datakind.Objects, counts[datakind.Objects])
 	for _, k := range plan.Skipped {
-		r.Kinds.Of(carry.KindOf(k.Snapshot)).Damaged = true
-		p.lose(Item{carry.KindOf(k.Snapshot), fmt.Sprintf("%.8s of device %s", k.Snapshot.ID(), k.Snapshot.Device), k.Err})
+		r.Kinds.Of(k.Snapshot.Kind()).Damaged = true
+		p.lose(Item{k.Snapshot.Kind(), fmt.Sprintf("%.8s of device %s", k.Snapshot.ID(), k.Snapshot.Device), k.Err})
 	}
 	r.Sent, r.Thin, r.Behind.Checkpoints = r.Sent+plan.Fetched.Restored.Load(), r.Thin || plan.Thin, plan.Checkpoints
 }
 
 func (p *pass) carryBuckets(ctx context.Context) (err error) {
-	if p.Stage == Moved {
-		p.result.Kinds.Leave("the buckets have gone on in the new vault since the switch", datakind.InBuckets()...)
+	if b := p.from.buckets; p.Stage == Moved && b != nil && !b.Empty() && b.Number == p.Number { // so a gateway may serve the new vault
+		p.result.Kinds.Cover(datakind.InBuckets()...)
 		return nil
 	}
 	if p.from.Unreadable != nil {
@@ -165,9 +167,14 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 	}
 	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
 	o := bucketcopy.Options{Choice: p.choice(), Lost: func(l bucketcopy.Loss) { p.lose(Item{l.Kind(), l.Name(), l.Err}) }}
-	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); err != nil {
+	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); errors.Is(err, tablestore.ErrOtherWriter) && p.Stage == Moved {
+		p.result.Kinds.Leave("another gateway has taken the new vault over", datakind.InBuckets()...)
+		p.lose(Item{datakind.BucketObjects, "written to the old vault since the switch", err})
+		return nil
+	} else if err != nil {
 		return err
 	}
+	p.carried = !p.from.buckets.Empty()
 	p.buckets.Fill(p.result.Kinds, p.from.Buckets)
 	for _, b := range p.buckets.Buckets {
 		if p.result.Sent += b.Bytes; b.Refused != nil {
@@ -203,7 +210,7 @@ func (p *pass) readBack(ctx context.Context) error {
 		return err
 	}
 	p.Height, p.result.ReadBack = s.History.Height(s.Device()), p.result.ReadBack+read
-	if err := p.save(); err != nil || p.from.buckets == nil || p.from.buckets.Empty() {
+	if err := p.save(); err != nil || !p.carried {
 		return err
 	}
 	copied, err := bucketcopy.Open(ctx, s, st, time.Time{})
@@ -212,8 +219,11 @@ func (p *pass) readBack(ctx context.Context) error {
 	}
 	defer copied.Close()
 	done, err := bucketcopy.Verify(ctx, p.from.buckets, copied, p.choice(), p.buckets, p.NextLog)
-	if err == nil {
-		p.NextLog, p.result.ReadBack = done.NextLog, p.result.ReadBack+done.Bytes
+	if err != nil {
+		return err
 	}
-	return err
+	if p.NextLog, p.result.ReadBack = done.NextLog, p.result.ReadBack+done.Bytes; p.buckets.Failures() == 0 || p.Stage != Moved {
+		p.Number = p.from.buckets.Number
+	}
+	return nil
 }

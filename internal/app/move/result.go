@@ -4,9 +4,10 @@ import (
 	"slices"
 
 	"holdfast/internal/gateway/bucketcopy"
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
-	"holdfast/vault/carry"
 )
 
 // Item is something that cannot be carried.
@@ -67,20 +68,30 @@ func (m *Move) newResult(s *source) Result {
 // otherDevices lists the enrolled devices that the switch does not reach.
 func (m *Move) otherDevices(s *source) []Device {
 	all := []Device{}
-	own, _ := m.Home.Load(m.Name) // without it every device is listed
 	for _, d := range s.History.Devices() {
-		if g := d.Grant; !d.Revoked && g.ValidAt(s.Now) == nil && (own.Device.IsZero() || g.Device != own.Device.Public()) {
+		if g := d.Grant; !d.Revoked && g.ValidAt(s.Now) == nil && !m.isOwn(g.Device) {
 			all = append(all, Device{g.Name, g.Rights, g.Device == s.writer})
 		}
 	}
 	return all
 }
 
+// isOwn reports whether a device of the old vault is one of this machine's profiles.
+func (m *Move) isOwn(device ident.PublicKey) bool {
+	return slices.ContainsFunc(m.profiles(), func(name string) bool {
+		p, err := m.Home.Load(name)
+		return err == nil && p.Device.Public() == device
+	})
+}
+
 // noteSkipped enters what the owner has left behind.
 func (m *Move) noteSkipped(kinds datakind.Report, s *source) {
 	const why = "they were named to stay behind"
+	if !m.BucketsAt.IsZero() {
+		kinds.Leave("only the state at "+typed.FormatTime(m.BucketsAt)+" is carried, as --buckets-at has asked", datakind.BucketObjects, datakind.IPFSRoots)
+	}
 	for _, snap := range s.skipped {
-		kinds.Leave(why, carry.KindOf(snap))
+		kinds.Leave(why, snap.Kind())
 	}
 	for _, name := range m.Skip {
 		if s.Buckets.Used[name] {

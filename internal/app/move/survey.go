@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -180,8 +181,8 @@ func names(list []string, snap catalog.Snapshot, used map[string]bool) (found bo
 }
 
 func (s *source) count(snap catalog.Snapshot) {
-	if snap.Info.Object.Defined() {
-		s.Survey.Objects++
+	if snap.Kind() == datakind.Objects {
+		s.Survey.Objects += int(snap.Items())
 	} else if !snap.Info.Partial {
 		s.Survey.Snapshots++
 	}
@@ -197,9 +198,6 @@ func (s *source) count(snap catalog.Snapshot) {
 
 // surveyBuckets goes on without buckets that cannot be read: the snapshots may still be saved.
 func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
-	if m.Stage == Moved {
-		return nil
-	}
 	losses, err := s.Losses(ctx)
 	if err != nil {
 		s.Doubts = append(s.Doubts, "cannot look for sudden losses in the backups: "+err.Error())
@@ -212,7 +210,7 @@ func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 	if state != nil {
 		s.writer, s.Doubts = state.Commit.Lane, append(s.Doubts, m.doubtsOf(state)...)
 	}
-	if s.buckets, s.Unreadable = bucketcopy.Open(ctx, s.Session, s.standing, m.At); s.Unreadable != nil {
+	if s.buckets, s.Unreadable = bucketcopy.Open(ctx, s.Session, s.standing, m.BucketsAt); s.Unreadable != nil {
 		s.buckets = nil
 		return ctx.Err()
 	}
@@ -225,13 +223,14 @@ func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 
 // doubtsOf names a gateway that the switch cannot stop, and the sudden losses whose remedy, a rewind, stays behind.
 func (m *Move) doubtsOf(state *bucketview.State) (doubts []string) {
-	if own, err := m.Home.Load(m.Name); state.Running && (err != nil || own.Device.Public() != state.Commit.Lane) {
+	if state.Running && !m.isOwn(state.Commit.Lane) {
 		doubts = append(doubts, fmt.Sprintf("the gateway on device %s still runs, and what it writes from now on stays behind", state.Writer))
 	}
 	book, _ := loss.ParseBook(state.Notice) // status reports one that cannot be read
 	for _, l := range book.Losses {
-		if m.At.IsZero() && !slices.Contains(m.Skip, l.Bucket) {
-			doubts = append(doubts, fmt.Sprintf("bucket %s has suddenly lost data, which is not carried; --buckets-at %s carries all buckets as they were before",
+		if m.BucketsAt.IsZero() && !slices.Contains(m.Skip, l.Bucket) {
+			doubts = append(doubts, fmt.Sprintf("bucket %s has suddenly lost data, which is not carried; "+
+				"--buckets-at %s carries all buckets as they were before",
 				l.Bucket, time.UnixMilli(l.Since).UTC().Format(time.RFC3339Nano)))
 		}
 	}

@@ -44,7 +44,7 @@ func (m *Move) switchOver(ctx context.Context, p *pause) (undone []string, err e
 func (m *Move) exchangeNames() error {
 	h := m.Home
 	if has(h, m.Name, m.Old) {
-		if err := m.copyAccessKeys(); err != nil {
+		if err := errors.Join(m.copyAccessKeys(), h.SetAside(m.Name, true)); err != nil { // no job may take it under its next name
 			return err
 		}
 		if err := h.Rename(m.Name, m.OldName); err != nil {
@@ -84,7 +84,7 @@ func (m *Move) copyAccessKeys() error {
 	return nil
 }
 
-// switchJobs changes the jobs that name the old vault by its ID, or the new one by its first name.
+// switchJobs changes the jobs that name the old vault by its ID or by another profile, or the new one by its first name.
 func (m *Move) switchJobs() (undone []string) {
 	book, files := jobs.OpenBook(m.Home.Dir), []string{m.Jobs}
 	for _, s := range book.Look(time.Now()) {
@@ -114,7 +114,7 @@ func (m *Move) switchFile(file string) error {
 	}
 	d, changed, stale, err := d.WithVault(m.Name, func(ref string) bool {
 		name, _ := m.Home.Find(ref) // one that is not found is not the old vault
-		return ref == m.NewName || ref != "" && name == m.OldName
+		return ref == m.NewName || ref != "" && has(m.Home, name, m.Old)
 	})
 	if err == nil && changed {
 		err = d.Save()

@@ -24,7 +24,8 @@ func copied(t *testing.T) *Move {
 	t.Setenv("PATH", "") // no scheduler of this machine is asked
 	h := local.Home{Dir: t.TempDir()}
 	m := &Move{Config: Config{Home: h, Jobs: filepath.Join(h.Dir, "holdfast.toml")}}
-	m.Note = Note{Stage: Copying, Name: "shop", NewName: "shop-new", Old: ident.SumDagCBOR([]byte("old")), New: ident.SumDagCBOR([]byte("new"))}
+	m.Note = Note{Stage: Copying, Name: "shop", NewName: "shop-new"}
+	m.Old, m.New = ident.SumDagCBOR([]byte("old")), ident.SumDagCBOR([]byte("new"))
 	for name, id := range map[string]ident.CID{"shop": m.Old, "shop-new": m.New} {
 		device, index, err := local.NewDeviceKeys()
 		check(t, err)
@@ -39,7 +40,7 @@ func copied(t *testing.T) *Move {
 }
 
 func TestSwitchIsFinishedAfterAnInterruptionAtAnyStep(t *testing.T) {
-	for done := range 6 {
+	for done := 2; done < 6; done++ {
 		m := copied(t)
 		h := m.Home
 		before, err := h.Load("shop")
@@ -50,10 +51,14 @@ func TestSwitchIsFinishedAfterAnInterruptionAtAnyStep(t *testing.T) {
 		m.Stage, m.OldName = Switching, "shop-old"
 		check(t, m.save())
 		for _, step := range []func() error{
-			m.copyAccessKeys, func() error { return h.Rename("shop", "shop-old") }, func() error { return h.Rename("shop-new", "shop") },
+			func() error { return errors.Join(m.copyAccessKeys(), h.SetAside("shop", true)) },
+			func() error { return h.Rename("shop", "shop-old") }, func() error { return h.Rename("shop-new", "shop") },
 			func() error { return h.SetAside("shop", false) }, func() error { return h.SetAside("shop-old", true) },
 		}[:done] {
 			check(t, step())
+		}
+		if usual, _ := h.Find(""); usual == "shop-old" {
+			t.Errorf("after %d steps, jobs take the old vault", done)
 		}
 
 		next, err := Find(m.Config, "", false)
@@ -76,6 +81,21 @@ func TestSwitchIsFinishedAfterAnInterruptionAtAnyStep(t *testing.T) {
 		another, err := Find(m.Config, "", true)
 		if err != nil || same.Stage != Moved || another.Stage != Copying || another.Old != m.New {
 			t.Errorf("later runs find %+v, and with again %+v: %v", same.Note, another.Note, err)
+		}
+	}
+}
+
+// The old vault may have taken writes since, so the last pass must run again.
+func TestInterruptionBeforeTheFirstRenamingGoesBackToCopying(t *testing.T) {
+	for name, interrupt := range map[string]func(*Move) error{
+		"in the creation":  func(m *Move) error { return m.Home.SetAside("shop-new", false) },
+		"after the note":   func(m *Move) error { m.Stage = Switching; return m.save() },
+		"before the names": func(m *Move) error { m.Stage = Switching; return errors.Join(m.save(), m.Home.SetAside("shop", true)) },
+	} {
+		m := copied(t)
+		check(t, interrupt(m))
+		if next, err := Find(m.Config, "", false); err != nil || next.Stage != Copying || next.New != m.New {
+			t.Errorf("%s: %+v, %v", name, next, err)
 		}
 	}
 }

@@ -74,7 +74,8 @@ func copiedFrom(v table.View, vault ident.CID) (names []string, err error) {
 
 // admit returns why a bucket of the destination must not be changed, and whether it has no rows.
 //
-// SPEC: A copy changes a bucket of the destination only if it has no rows, or exactly those that the last copy from the same vault has left.
+// SPEC: A copy changes a bucket of the destination only if it has no rows, or exactly those that the last copy from
+// the same vault has left.
 func admit(to table.View, from *Source, name string) (empty bool, refusal, err error) {
 	var rows digest
 	for row, err := range rowsOf(to, bucket.Prefix(name)) {

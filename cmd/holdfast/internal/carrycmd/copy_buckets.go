@@ -91,7 +91,8 @@ func (c bucketCopy) checkDestination(from, to *vault.Session) error {
 	for _, l := range c.contents.Locks {
 		if l.Weakened(c.from.Now, limit(from), limit(to)) {
 			c.Warn("compliance mode in bucket %s gets shorter strict holds in vault %s, or none; "+
-				"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT", l.Bucket, to.Name(), to.Name())
+				"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT",
+				l.Bucket, to.Name(), to.Name())
 		}
 	}
 	return nil
@@ -126,7 +127,8 @@ func (c bucketCopy) print(r bucketcopy.Result, kinds datakind.Report) {
 	if c.dryRun {
 		has, read = "would have", "to read"
 	}
-	c.Say("the copy %s %s; %s %s", has, cmp.Or(kinds.Handled(), "no bucket objects and no IPFS roots"), prose.FormatSize(summary.BytesRead), read)
+	c.Say("the copy %s %s; %s %s", has, cmp.Or(kinds.Handled(), "no bucket objects and no IPFS roots"),
+		prose.FormatSize(summary.BytesRead), read)
 	tellOmissions(c.App, kinds)
 }
 
@@ -136,8 +138,8 @@ func (c bucketCopy) end(r bucketcopy.Result, from *vault.Session, st poll.Standi
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(int(n), "item")), exit.Unread,
 			"the warnings say why; the same command tries only these again")
 	case c.from.Doubt != nil:
-		return exit.WithHint(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Name(), c.from.Doubt), exit.Network,
-			"run the same command when more nodes answer; holdfast status names the silent ones")
+		return exit.WithHint(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Name(), c.from.Doubt),
+			exit.Network, "run the same command when more nodes answer; holdfast status names the silent ones")
 	}
 	return c.Written(partlyKnown(from, st), "free disk space and run the same command again")
 }

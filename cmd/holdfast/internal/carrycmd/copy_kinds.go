@@ -18,8 +18,8 @@ import (
 func countSnapshots(kinds datakind.Report, all []catalog.Snapshot, handled map[ident.CID]bool, why string) {
 	counts := map[datakind.Kind]int64{}
 	for _, snap := range all {
-		if kind := carry.KindOf(snap); handled[snap.Link.CID] {
-			counts[kind]++
+		if kind := snap.Kind(); handled[snap.Link.CID] {
+			counts[kind] += int64(snap.Items())
 		} else {
 			kinds.Leave(why, kind)
 		}
@@ -41,7 +41,7 @@ func kindsOf(ctx context.Context, from *vault.Session, f copyFlags, plan *carry.
 	}
 	chosen := len(f.Refs) > 0 || f.Filter.Chooses()
 	all = slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { // a checkpoint, a replaced one, or one whose copy was deleted
-		return !handled[snap.Link.CID] && !chosen && (f.Filter.Objects || carry.KindOf(snap) == datakind.Snapshots)
+		return !handled[snap.Link.CID] && !chosen && (f.Filter.Objects || snap.Kind() == datakind.Snapshots)
 	})
 	countSnapshots(kinds, all, handled, "only the chosen ones are copied")
 	if !chosen && kinds.Of(datakind.Objects).LeftOut != "" {
@@ -51,7 +51,7 @@ func kindsOf(ctx context.Context, from *vault.Session, f copyFlags, plan *carry.
 		kinds.Leave("checkpoints are copied only if you name them", datakind.Snapshots)
 	}
 	for _, k := range plan.Skipped {
-		kinds.Leave("the warnings say why", carry.KindOf(k.Snapshot))
+		kinds.Leave("the warnings say why", k.Snapshot.Kind())
 	}
 	for _, kind := range datakind.InBuckets() {
 		if kinds.Handle(kind, 0); from.Catalog.HasBuckets() {

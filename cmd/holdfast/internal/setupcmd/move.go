@@ -84,12 +84,13 @@ func (f *flags) defineForMove(c *cobra.Command) {
 func (f *moveFlags) define(c *cobra.Command) {
 	fl := c.Flags()
 	fl.StringVar(&f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
-	fl.StringArrayVar(&f.leave, "leave", nil, "carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
+	fl.StringArrayVar(&f.leave, "leave", nil,
+		"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
 	fl.StringArrayVar(&f.skip, "skip", nil, "do not carry the snapshot with this ID, or this bucket; can be repeated")
-	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time` (default: now)")
+	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time`, or newest (default: as in the last run, or newest)")
 	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
 	fl.BoolVar(&f.anyway, "switch-anyway", false, "switch even if items are lost, or newer data may exist")
-	fl.BoolVar(&f.late, "late", false, "after the switch: carry the snapshots and objects that have reached the old vault since")
+	fl.BoolVar(&f.late, "late", false, "after the switch: carry what has reached the old vault since")
 	fl.BoolVar(&f.again, "again", false, "move a vault that an earlier move has made")
 }
 
@@ -112,14 +113,17 @@ func (m *mover) run(ctx context.Context) error {
 		return err
 	}
 	m.name = m.move.Name
-	m.move.Choose(m.leave, m.skip)
+	if err := m.choose(); err != nil {
+		return err
+	}
 	m.hintsAbout(m.move.Old)
 	var undone []string
 	switch {
 	case m.late:
 		return m.carryLate(ctx)
 	case m.move.Stage == move.Moved:
-		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again", m.name, typed.FormatTime(m.move.Switched))
+		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
+			m.name, typed.FormatTime(m.move.Switched))
 	case m.move.Stage == move.Copying && (m.timers.Dry || m.noSwitch):
 		err = m.move.Pass(ctx)
 	case m.timers.Dry:
@@ -152,17 +156,27 @@ func (m *mover) config() (c move.Config, err error) {
 			return progress.Carrying(ctx, m.App, s, run)
 		},
 	}
-	if m.at != "" {
-		if c.At, err = typed.ParsePast(m.at, time.Now()); err != nil {
-			return c, exit.Usagef("--buckets-at: %w", err)
-		}
-	}
 	if err := m.readFiles(); err != nil {
 		return c, err
 	}
 	c.Home, c.Jobs = m.home, m.draft.File
 	c.Options, err = m.PromptOptions()
 	return c, err
+}
+
+// choose adds what the flags leave behind to what earlier runs have.
+func (m *mover) choose() (err error) {
+	m.move.Choose(m.leave, m.skip)
+	switch m.at {
+	case "":
+	case "newest":
+		m.move.BucketsAt = time.Time{}
+	default:
+		if m.move.BucketsAt, err = typed.ParsePast(m.at, time.Now()); err != nil {
+			return exit.Usagef("--buckets-at: %w", err)
+		}
+	}
+	return nil
 }
 
 func (m *mover) readFiles() error {
@@ -197,10 +211,11 @@ func (m *mover) explain(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "run the same command again; it sends only what is missing")}
 	case errors.Is(err, move.ErrMayNotRead):
-		return exit.WithHint(err, exit.NoRight, fmt.Sprintf("run the command on a machine with full rights; or first, with the kit or with guardians' shares: "+
-			"holdfast recover --name %.54s-read --phrase-file KIT", m.name))
+		return exit.WithHint(err, exit.NoRight, fmt.Sprintf("run the command on a machine with full rights; "+
+			"or first, with the kit or with guardians' shares: holdfast recover --name %.54s-read --phrase-file KIT", m.name))
 	case errors.Is(err, move.ErrNoSuchItem):
-		return exit.WithHint(err, exit.Usage, "--leave takes what the same command lists with --dry-run; --skip takes a bucket, or 8 digits of a snapshot's ID")
+		return exit.WithHint(err, exit.Usage,
+			"--leave takes what the same command lists with --dry-run; --skip takes a bucket, or 8 digits of a snapshot's ID")
 	case errors.As(err, new(*gateway.RunningError)):
 		return exit.WithHint(fmt.Errorf("all data so far is carried, but %w", err), exit.Busy,
 			"stop the gateway, and run the same command again: it sends only the last differences")

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/app/move"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 )
 
 func (m *mover) showLost(i move.Item) {
@@ -47,7 +48,8 @@ func (m *mover) accept(ctx context.Context, r move.Result) error {
 func unproven(r move.Result) error {
 	const hint = "remove the cause that is named above, and run the same command again; if nodes are gone for good, add --switch-anyway"
 	if r.Lost > 0 {
-		return exit.WithHint(fmt.Errorf("this machine was not switched: %s could not be carried", prose.Plural(int(r.Lost), "item")), exit.Unread, hint)
+		lost := prose.Plural(int(r.Lost), "item")
+		return exit.WithHint(fmt.Errorf("this machine was not switched: %s could not be carried", lost), exit.Unread, hint)
 	}
 	return exit.WithHint(errors.New("this machine was not switched: the old vault may have data that the new one lacks"), exit.Network, hint)
 }
@@ -85,7 +87,8 @@ func (m *mover) conclude(undone []string) error {
 		}
 		return nil
 	}
-	m.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.", m.name, m.name)
+	m.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
+		m.name, m.name)
 	m.showBehind(r.Behind)
 	todo := slices.Concat(m.papersOf(m.charter), m.left, m.todoAfter(r, undone))
 	m.say("\nWhat you still have to do:")
@@ -110,7 +113,7 @@ func (m *mover) carryLate(ctx context.Context) (err error) {
 		return exit.WithHint(fmt.Errorf("%s could not be carried", prose.Plural(int(r.Lost), "item")), exit.Unread, "the warnings say why")
 	}
 	if !r.Proven() {
-		return exit.WithHint(errors.New("only the known snapshots were carried"), exit.Network, "run the same command when more members answer")
+		return exit.WithHint(errors.New("the old vault may have data that the new one lacks"), exit.Network, "remove the cause that is named above, and run the same command again")
 	}
 	return nil
 }
@@ -124,6 +127,7 @@ func (m *mover) showBehind(b move.Behind) {
 	}
 	item(true, "the ledger, which old receipts refer to, with its requests, news and drills; the copies have new snapshot IDs")
 	item(b.Past, "the past of the buckets: a rewind in the new vault reaches back only to this move")
+	item(!m.move.BucketsAt.IsZero(), "all writes to the buckets after "+typed.FormatTime(m.move.BucketsAt))
 	item(b.Deleted > 0, prose.Plural(b.Deleted, "deleted snapshot")+", which may still be in the trash")
 	item(b.Checkpoints > 0, prose.Plural(b.Checkpoints, "checkpoint")+" that later snapshots have replaced")
 	item(len(m.move.Leave) > 0, "the strict holds and locks of "+strings.Join(m.move.Leave, ", "))
@@ -145,19 +149,21 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 		add("tell_guardians", "Ask each guardian to confirm their share of the new vault. An invited one needs no flags:",
 			"holdfast guardian confirm --key FILE --vault "+m.move.New.String()+" --bootstrap ADDR")
 	}
+	late := "holdfast vault move --late --vault " + m.name
 	for _, d := range r.Behind.Devices {
 		commands := []string{fmt.Sprintf("holdfast vault join --name NAME --rights %s --phrase-file NEW-KIT", d.Rights)}
 		if d.Gateway {
+			add("copy_late", "If a gateway still runs on device "+d.Name+", stop it. Then carry its last writes, on this machine:", late)
 			commands = append(commands, "holdfast serve s3 --vault NAME --take-over --phrase-file NEW-KIT")
 		}
 		add("join_device", "Device "+d.Name+" still uses the old vault. If it is yours, it must join the new one, and name that in its jobs"+
 			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
 	}
 	if len(r.Behind.Devices) > 0 {
-		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:",
-			"holdfast vault move --late --vault "+m.name)
+		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late)
 	}
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
-	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":", "holdfast status --vault "+m.name)
+	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
+		"holdfast status --vault "+m.name)
 	return all
 }

@@ -65,7 +65,8 @@ func (m *mover) planOf(s move.Survey, limit time.Duration) movePlanMessage {
 		p.Buckets = append(p.Buckets, b.Name)
 	}
 	for _, h := range s.Holds {
-		p.StrictHolds = append(p.StrictHolds, strictHoldJSON{h.Snapshot.ID(), h.Snapshot.Device, cli.Time(h.Until), h.Left, h.Weakened(s.Now, limit)})
+		hold := strictHoldJSON{h.Snapshot.ID(), h.Snapshot.Device, cli.Time(h.Until), h.Left, h.Weakened(s.Now, limit)}
+		p.StrictHolds = append(p.StrictHolds, hold)
 	}
 	for _, l := range s.Buckets.Locks {
 		p.Locks = append(p.Locks, locksOf(l, l.Weakened(s.Now, move.Rules(s.Charter).StrictHolds, limit)))
@@ -109,9 +110,10 @@ type moveMessage struct {
 	Switched bool   `json:"switched"`
 	Kit      string `json:"kit,omitempty"` // where the new one was written
 	move.Result
-	Left    []string   `json:"left_behind"` // as --leave has named them
-	Skipped []string   `json:"skipped"`
-	Todo    []todoJSON `json:"todo"`
+	Left      []string   `json:"left_behind"` // as --leave has named them
+	Skipped   []string   `json:"skipped"`
+	BucketsAt *cli.Time  `json:"buckets_at,omitzero"` // later writes to the buckets stayed behind
+	Todo      []todoJSON `json:"todo"`
 }
 
 func (moveMessage) MessageType() string { return "move" }
@@ -121,6 +123,7 @@ func (m *mover) emitEnd(todo []todoJSON) {
 	end := moveMessage{
 		Name: n.Name, OldVault: n.Old.String(), NewVault: n.New.String(), OldName: n.Name, NewName: n.NewName, Kit: m.written.File,
 		Result: n.Result, Left: prose.ListOf(n.Leave), Skipped: prose.ListOf(n.Skip), Todo: append([]todoJSON{}, todo...),
+		BucketsAt: cli.TimeIfSet(n.BucketsAt),
 	}
 	if end.Doubts = prose.ListOf(end.Doubts); n.Stage == move.Moved {
 		end.Switched, end.OldName, end.NewName = true, n.OldName, n.Name

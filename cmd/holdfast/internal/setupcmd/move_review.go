@@ -56,7 +56,8 @@ func (m *mover) showContents(s move.Survey) {
 		datakind.Snapshots.Count(int64(s.Snapshots)), datakind.Objects.Count(int64(s.Objects)), datakind.BucketObjects.Count(versions),
 		prose.FormatSize(size), prose.Plural(buckets, "bucket"), datakind.IPFSRoots.Count(s.Buckets.Roots))
 	for _, d := range s.Revoked {
-		m.Warn("device %s is revoked, so its %s may include a thief's; they are carried unless --skip names them", d.Device, prose.Plural(d.Snapshots, "snapshot"))
+		m.Warn("device %s is revoked, so its %s may include a thief's; they are carried unless --skip names them",
+			d.Device, prose.Plural(d.Snapshots, "snapshot"))
 	}
 }
 
@@ -71,11 +72,13 @@ func (m *mover) settleLocks(ctx context.Context, s move.Survey, limit time.Durat
 		m.say("It has no strict holds and no locked versions.")
 		return nil
 	}
-	m.say("\nStrict holds and locks keep their data until their dates, also in the new vault. If the words or a key were stolen, some may be a thief's:")
+	m.say("\nStrict holds and locks keep their data until their dates, also in the new vault. " +
+		"If the words or a key were stolen, some may be a thief's:")
 	for _, line := range lines {
 		m.line("  %s", line)
 	}
-	m.say("To leave one behind, add --leave with the snapshot's ID, BUCKET or BUCKET/PREFIX. Its data is still carried, unless --skip names it.")
+	m.say("To leave one behind, add --leave with the snapshot's ID, BUCKET or BUCKET/PREFIX. " +
+		"Its data is still carried, unless --skip names it.")
 	if m.move.Created() && len(m.leave) > 0 {
 		m.Warn("--leave cannot end the holds that an earlier run has made in the new vault")
 	}
@@ -146,7 +149,8 @@ func (m *mover) agree(ctx context.Context, question string) error {
 	case m.yes:
 		return nil
 	case !m.asks(true):
-		return exit.WithHint(fmt.Errorf("there is no terminal to ask on: %s", question), exit.Usage, "check the list that --dry-run shows, and add --yes")
+		return exit.WithHint(fmt.Errorf("there is no terminal to ask on: %s", question), exit.Usage,
+			"check the list that --dry-run shows, and add --yes")
 	}
 	answer, err := m.AskLine(ctx, question+" [y/N]")
 	if answer = strings.ToLower(typed.Plain(answer)); err == nil && answer != "y" && answer != "yes" {

@@ -29,7 +29,9 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 		return move.Rules(m.charter).StrictHolds, err
 	}
 	old := move.Rules(s.Charter)
-	was := [...]time.Duration{retention: old.Retention, cooling: old.Cooling, trash: old.Trash, expiry: time.Duration(old.Expiry.After) * time.Second}
+	was := [...]time.Duration{
+		retention: old.Retention, cooling: old.Cooling, trash: old.Trash, expiry: time.Duration(old.Expiry.After) * time.Second,
+	}
 	for i, t := range waitingTimes {
 		m.times[i] = cmp.Or(m.times[i], fmt.Sprintf("%ds", was[i]/time.Second))
 		if _, err := t.parse(m.times[i]); err != nil {
@@ -53,7 +55,8 @@ func (m *mover) warnOfLateFlags() {
 		"expiry-after": time.Duration(has.Expiry.After) * time.Second, "strict-holds": has.StrictHolds,
 	} {
 		if want, err := cli.ParseSpan(m.cmd.Flag(flag).Value.String()); m.given(flag) && m.shown == "" && (err != nil || want != is) {
-			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT", flag, m.move.Target())
+			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT",
+				flag, m.move.Target())
 		}
 	}
 }
@@ -154,7 +157,8 @@ func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.
 		return err
 	}
 	m.written = m.move.Kit()
-	m.say("\nThe new vault is created, with %s. Until the switch this machine calls it %s.", prose.Plural(len(m.chosen), "operator"), m.move.NewName)
+	m.say("\nThe new vault is created, with %s. Until the switch this machine calls it %s.",
+		prose.Plural(len(m.chosen), "operator"), m.move.NewName)
 	m.noteMissed(wanted)
 	return nil
 }
