@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
+	"holdfast/vault/local"
 )
 
 // switchOver gives the new vault the old one's name. Each step does only what is missing.
@@ -113,7 +114,10 @@ func (m *Move) switchFile(file string) error {
 		return err
 	}
 	d, changed, stale, err := d.WithVault(m.Name, func(ref string) bool {
-		name, _ := m.Home.Find(ref) // one that is not found is not the old vault
+		name, err := m.Home.Find(ref)
+		if errors.Is(err, local.ErrAmbiguous) && ref != "" { // as an ID is, if the vault has several profiles
+			return strings.HasPrefix(m.Old.Hex(), ref) || strings.HasPrefix(m.Old.String(), ref)
+		}
 		return ref == m.NewName || ref != "" && has(m.Home, name, m.Old)
 	})
 	if err == nil && changed {
