@@ -74,7 +74,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		from.FindForeign()
 	}
 	revoked := revokedIn(from, to)
-	replaced := superseded(ctx, from, all, chosen, revoked)
+	replaced := superseded(from, all, sel.asDeleted(ctx, from, chosen), revoked)
 	for _, snap := range all {
 		for _, made := range there[snap.Original()] {
 			if made.Info.CarriedFrom() == snap.ID() && !to.Releases.IsForgotten(made.Link.CID) {
@@ -91,6 +91,9 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && replaced[snap.Link.CID]:
+			if sel.everything {
+				from.Warn("snapshot %.8s stays behind, because another version of the same backup is carried", snap.ID())
+			}
 		case !named && snap.Info.Partial && !wanted[snap.Link.CID]:
 			c.Checkpoints++
 		case len(whole) == 0 && len(listed) > 0:

@@ -62,7 +62,12 @@ func (r *readBack) isNew(id seal.ChunkID) bool {
 }
 
 func (r *readBack) snapshot(ctx context.Context, s *vault.Session, l history.Link) error {
-	snap, err := s.Catalog.Resolve(ctx, l.CID.Hex(), catalog.Filter{})
+	lane := s.History.Lanes[l.Entry.Lane]
+	i, found := slices.BinarySearchFunc(lane, l, func(a, b history.Link) int { return int(a.Entry.Height - b.Entry.Height) })
+	if !found || lane[i].CID != l.CID || s.Releases.IsForgotten(l.CID) {
+		return catalog.ErrNoSnapshot
+	}
+	snap, err := s.Catalog.Open(ctx, lane[i])
 	if err != nil {
 		return err
 	}

@@ -18,10 +18,10 @@ import (
 // what a recovery would, except that an open request counts as passed: it should not spread a secret.
 // Another machine's replacement counts only if it is chosen itself, and does not speak for another device.
 // A revoked device's never does, whoever has carried it since.
-func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Snapshot, revoked func(catalog.Snapshot) error) map[ident.CID]bool {
+func superseded(s *vault.Session, all, chosen []catalog.Snapshot, revoked func(catalog.Snapshot) error) map[ident.CID]bool {
 	listed := entriesOf(chosen)
 	early := maps.Clone(listed) // the replacements that do not count yet
-	for _, snap := range catalog.Preferred(afterRequests(ctx, s, chosen)) {
+	for _, snap := range catalog.Preferred(chosen) {
 		delete(early, snap.Link.CID)
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool {
@@ -30,6 +30,14 @@ func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Sna
 	out := catalog.ReplacedBy(all, func(snap catalog.Snapshot) bool { return !errors.Is(revoked(snap), errRevoked) })
 	maps.Copy(out, early)
 	return out
+}
+
+// asDeleted is afterRequests, except in a move: the old vault is given up, so a mere request must not drop an original.
+func (sel Selection) asDeleted(ctx context.Context, s *vault.Session, snaps []catalog.Snapshot) []catalog.Snapshot {
+	if sel.everything {
+		return snaps
+	}
+	return afterRequests(ctx, s, snaps)
 }
 
 // afterRequests marks the snapshots as Forgotten whose deletion is requested. It marks none if too few members

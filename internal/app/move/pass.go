@@ -145,7 +145,14 @@ func (p *pass) countSnapshots(plan *carry.Copy) {
 	r.Kinds.Handle(datakind.Objects, counts[datakind.Objects])
 	for _, k := range plan.Skipped {
 		r.Kinds.Of(k.Snapshot.Kind()).Damaged = true
-		p.lose(Item{k.Snapshot.Kind(), fmt.Sprintf("%.8s of device %s", k.Snapshot.ID(), k.Snapshot.Device), k.Err})
+		name := fmt.Sprintf("%.8s of device %s", k.Snapshot.ID(), k.Snapshot.Device)
+		err := fmt.Errorf("restore what can still be read of it before the old nodes go: %w", k.Err)
+		if k.Snapshot.Kind() == datakind.Snapshots {
+			p.lose(Item{datakind.Snapshots, name, err})
+		}
+		for _, id := range k.Snapshot.ObjectsByPath() {
+			p.lose(Item{datakind.Objects, id.String() + " in snapshot " + name, err})
+		}
 	}
 	r.Sent, r.Thin, r.Behind.Checkpoints = r.Sent+plan.Fetched.Restored.Load(), r.Thin || plan.Thin, plan.Checkpoints
 }

@@ -237,4 +237,6 @@ func (m *Move) doubtsOf(state *bucketview.State) (doubts []string) {
 	return doubts
 }
 
-func (m *Move) choice() bucketcopy.Choice { return bucketcopy.Choice{Skip: m.Skip, Leave: m.Leave} }
+func (m *Move) choice() bucketcopy.Choice {
+	return bucketcopy.Choice{Skip: m.Skip, Leave: m.Leave, OnlyAdd: m.Stage == Moved}
+}

@@ -175,6 +175,8 @@ func (r Result) Fill(kinds datakind.Report, c Contents) {
 	if refused(roots.Bucket, datakind.IPFSRoots) {
 		counts[datakind.IPFSRoots] = 0
 	}
+	refused("*", datakind.BucketObjects)
+	refused("*", datakind.IPFSRoots)
 	for _, kind := range datakind.InBuckets() {
 		kinds.Handle(kind, counts[kind])
 	}

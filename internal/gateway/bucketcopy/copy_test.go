@@ -135,6 +135,25 @@ func TestDoubtfulSourceDoesNotSetTheCopyBack(t *testing.T) {
 	})
 }
 
+func TestCopyThatOnlyAddsRemovesNothing(t *testing.T) {
+	inPair(t, versioned, func(t *testing.T, p *pair) {
+		first := p.from.put("a", "first", bucket.Lock{})
+		p.copy()
+		p.choice.OnlyAdd = true
+		p.from.put("a", "second", bucket.Lock{})
+		p.copy()
+		p.wantEqual()
+		before := dump(t, p.to.source())
+		p.from.edit(func(e *bucket.Editor) error {
+			_, err := e.Delete(bucket.Deletion{Key: "a", Version: first.Version()})
+			return err
+		})
+		if got := p.copy(); !errors.Is(got.Refused, ErrRemoves) || dump(t, p.to.source()) != before {
+			t.Errorf("%+v", got)
+		}
+	})
+}
+
 func TestRemovedBucketLeavesTheCopy(t *testing.T) {
 	inPair(t, versioned, func(t *testing.T, p *pair) {
 		p.copy()

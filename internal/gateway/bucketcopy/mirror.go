@@ -36,6 +36,7 @@ type mirror struct {
 	from, to table.Reader
 	store    Store // nil in a dry run
 	lost     func(Loss)
+	onlyAdd  bool
 
 	step       step
 	incomplete map[bucket.UploadID]error // uploads that lack a part
@@ -43,6 +44,9 @@ type mirror struct {
 
 // mirrorAll copies every bucket that the source has, and empties the copies of those that it has removed.
 func mirrorAll(ctx context.Context, from *Source, to table.Reader, store Store, o Options) (all []Outcome, err error) {
+	if from.Unreadable != nil { // its empty table must not empty earlier copies
+		return []Outcome{{Name: "*", Refused: from.Unreadable}}, nil
+	}
 	names, err := copiedFrom(tablestore.Paged(ctx, to), from.Vault)
 	if err != nil {
 		return nil, err
@@ -60,6 +64,7 @@ func mirrorAll(ctx context.Context, from *Source, to table.Reader, store Store, 
 		}
 		m := mirror{
 			Outcome: Outcome{Name: name}, source: from, from: wanted{from, o.Choice}, to: to, store: store, lost: o.Lost,
+			onlyAdd:    o.OnlyAdd,
 			incomplete: map[bucket.UploadID]error{},
 		}
 		err := m.run(ctx)
@@ -110,6 +115,9 @@ func (m *mirror) run(ctx context.Context) error {
 func (m *mirror) begin(ctx context.Context) error {
 	there, key := tablestore.Paged(ctx, m.to), origin{}.row(m.Name).Key
 	empty, refusal, err := admit(there, m.source, m.Name)
+	if err == nil && refusal == nil && m.onlyAdd {
+		refusal, err = m.removes(ctx)
+	}
 	if m.Refused = refusal; err != nil || !empty || m.store == nil {
 		return err
 	}
@@ -117,6 +125,26 @@ func (m *mirror) begin(ctx context.Context) error {
 		return err
 	}
 	return m.store.Update(ctx, func(tx table.Tx) error { tx.Delete(key); return nil })
+}
+
+// removes returns ErrRemoves as a refusal unless every row of the destination stays, or is a version that only moves.
+func (m *mirror) removes(ctx context.Context) (refusal, _ error) {
+	for d, err := range differences(ctx, m.from, m.to, m.Name) {
+		var had, stays *bucket.Object
+		if err == nil {
+			had, err = bucket.VersionIn(d.Now)
+		}
+		if err == nil && had != nil {
+			stays, err = sameVersion(tablestore.Paged(ctx, m.from), had)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if d.Now.Key != nil && (stays == nil || stays.Digest != had.Digest || !stays.Lock.Covers(had.Lock, m.source.Now)) {
+			return ErrRemoves, nil
+		}
+	}
+	return nil, nil
 }
 
 // take returns the pass in which a difference is due, and acts on it if that is now.

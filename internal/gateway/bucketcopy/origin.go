@@ -18,6 +18,7 @@ import (
 var (
 	ErrTaken   = errors.New("the destination has a bucket of that name which does not come from this vault")
 	ErrChanged = errors.New("the bucket was changed in the destination since the last copy")
+	ErrRemoves = errors.New("its copy would remove or overwrite data in the destination; holdfast copy --buckets --to VAULT does that")
 	ErrOlder   = errors.New("the nodes that answer show an older state than the one that was copied before")
 )
 

@@ -26,7 +26,9 @@ type Source struct {
 	Doubt  error // why it may lack writes that were acknowledged
 	// MayGoBack lets it replace a copy of a later state: it is known to be the newest, or a person has chosen it.
 	MayGoBack bool
-	Locked    *locked.Set // nil if the vault has no buckets
+	// Unreadable says why the table cannot be read. The Source then has only the locked versions that holds keep.
+	Unreadable error
+	Locked     *locked.Set // nil if the vault has no buckets
 
 	view *bucketview.Table // nil if the vault has no buckets
 }
@@ -50,6 +52,11 @@ func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time)
 		return snap, err
 	}
 	view, err := bucketview.OpenWith(ctx, s.Replica, st, open)
+	if err != nil && at.IsZero() && len(bucketview.Held(s.Replica)) > 0 {
+		if view, err = bucketview.OpenWithHolds(ctx, s.Replica, st); err == nil {
+			from.Unreadable = cmp.Or(view.Doubt, tablestore.ErrNoTable)
+		}
+	}
 	if errors.Is(err, tablestore.ErrNoTable) { // a gateway has only made its claim
 		return from, nil
 	}
