@@ -34,7 +34,7 @@ func (s *site) run(args ...string) (int, string) {
 
 // A week of nights: backups, retention and a look at the status, with an operator who is away
 // for two days, a log that grows while it is read, and one disk that is not mounted. The disk
-// is the only alarm, and on a night on which nothing happens nothing is printed.
+// is the only alarm, of its backup and of the status. On a night on which nothing happens nothing is printed.
 func TestWeekOfNights(t *testing.T) {
 	effort.Slow(t)
 	s := &site{t: t}
@@ -100,7 +100,8 @@ func TestWeekOfNights(t *testing.T) {
 		}
 		s.ahead.Add(int64(24 * time.Hour))
 	}
-	if len(alarms) != 1 || !strings.Contains(alarms[0], disk+" held files in the last snapshot and holds none now") {
+	if len(alarms) != 2 || !strings.Contains(alarms[0], disk+" held files in the last snapshot and holds none now") ||
+		!strings.HasPrefix(alarms[1], "status") || !strings.Contains(alarms[1], "was emptied of 1 file") {
 		t.Errorf("%d alarms, and not the disk's alone:\n%s", len(alarms), strings.Join(alarms, "\n"))
 	}
 	if len(noise) > 0 {
