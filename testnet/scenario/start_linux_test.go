@@ -17,7 +17,8 @@ import (
 
 // onlyParsed are the commands of the pages that the story does not run, with the reason.
 var onlyParsed = map[string]string{
-	"holdfast ui": "it opens a browser; its pages have their own tests",
+	"holdfast ui":         "it opens a browser; its pages have their own tests",
+	"holdfast vault move": "it ends the story's vault; the script move runs it",
 }
 
 // TestStartPages fails if a page has a command that the story does not run, or shows output that does not appear.

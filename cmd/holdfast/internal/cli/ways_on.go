@@ -188,5 +188,8 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 		return err
 	}
 	e := exit.Explain(err)
+	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
+		return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint)
+	}
 	return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint+"; "+w.Summary())
 }
