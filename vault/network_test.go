@@ -33,7 +33,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	effort.Crowd()
 	effort.InMemory()
 	os.Exit(leaktest.Run(m))
 }
