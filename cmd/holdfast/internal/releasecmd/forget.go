@@ -50,7 +50,7 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 			}
 			warnRepeated()
 			if a.CheckOnly {
-				return deleting.CheckedRules{deleting.KeepRules{Policy: f.Policy, Hold: f.Hold}}
+				return deleting.CheckedRules{KeepRules: deleting.KeepRules{Policy: f.Policy, Hold: f.Hold}}
 			}
 			return runForget(c.Context(), a, args, f)
 		},
