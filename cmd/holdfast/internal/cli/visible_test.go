@@ -87,7 +87,7 @@ func TestAllOutputIsMadeVisible(t *testing.T) {
 				if slices.Contains([]string{"fmt.Print", "fmt.Println", "fmt.Printf", "print", "println"}, callee) {
 					t.Errorf("%s calls %s", name, callee)
 				}
-				if slices.Contains([]string{"Terminal", "cli.Terminal", "Writef", "cli.Writef", "ShowGuardians", "guardiancmd.ShowGuardians", "showAlone"}, callee) {
+				if slices.Contains([]string{"Terminal", "cli.Terminal", "Writef", "cli.Writef", "ShowGuardians", "guarding.ShowGuardians", "showAlone"}, callee) {
 					for _, arg := range n.Args {
 						handed[arg] = true
 					}

@@ -138,7 +138,8 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 	}
 	key := n.Request.Device.String()
 	if a.JSON {
-		a.Emit(addedMessage{GrantFields: vaulttext.GrantFields{n.Request.Name, key, n.Rights}, Quota: n.Quota, Vault: s.Vault().String(), Invite: f.invite})
+		grant := vaulttext.GrantFields{Name: n.Request.Name, Device: key, Rights: n.Rights}
+		a.Emit(addedMessage{GrantFields: grant, Quota: n.Quota, Vault: s.Vault().String(), Invite: f.invite})
 		return nil
 	}
 	a.Printf("device %s %s\nrights %s\ninvite %s\n", n.Request.Name, key, n.Rights, cli.FileName(f.invite))
