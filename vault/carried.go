@@ -26,7 +26,7 @@ type Carry struct {
 	// KeepSource makes List the entry's source in any case. Copies from two vaults may share host and paths.
 	KeepSource bool
 	// Write stores the tree, and returns its root and its Files, Dirs, Others and Bytes. It is called
-	// again, with another Store, if reused data turns out to be in a release.
+	// again, with another Store, if reused data turns out to be in a release. It may enter in Info what the tree lacks.
 	Write func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error)
 	// Barred are segments that the snapshot must not refer to: their chunks are stored again. A metadata
 	// segment bars all segments of its entry. Session.Retire keeps later backups away from them.
@@ -72,11 +72,11 @@ func (r reusing) Reuse(kind seal.Kind, id seal.ChunkID) bool { return r.commit.k
 
 // carry writes the tree into the commit.
 func (c *commit) carry(ctx context.Context) (snapshot.Snapshot, error) {
+	root, n, err := c.job.Carry.Write(ctx, reusing{sink{c.writer}, c})
 	snap, origin := c.job.Carry.Info, *c.common.Carried
 	origin.Unfinished = false
 	snap.Vault, snap.Lane, snap.Program, snap.Parent, snap.Carried = c.Vault(), c.Device(), c.job.Program, ident.CID{}, &origin
 	snap.OwnName = snap.OwnName && origin.Lane.IsZero()
-	root, n, err := c.job.Carry.Write(ctx, reusing{sink{c.writer}, c})
 	snap.Root, snap.Stats.Files, snap.Stats.Dirs, snap.Stats.Others, snap.Stats.Bytes = root, n.Files, n.Dirs, n.Others, n.Bytes
 	return snap, err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -16,7 +17,8 @@ type Selection struct {
 	Refs   []string
 	Filter catalog.Filter
 
-	everything bool // see PlanMove
+	everything bool               // see PlanMove
+	skip       map[ident.CID]bool // snapshots that a move leaves behind
 }
 
 // Skipped is a snapshot that could not be dealt with.

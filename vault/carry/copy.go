@@ -35,7 +35,11 @@ type Copy struct {
 	NotStrict map[ident.CID]bool
 	// Checkpoints counts the checkpoints that are left out.
 	Checkpoints int
+	// Lacks names what the copies of a move do not have, after Run. MoreLacks says that there is too much to name.
+	Lacks     []Lack
+	MoreLacks bool
 
+	gaps     *snapshot.Gaps // nil unless it is a move
 	from, to *vault.Session
 	origins  lineage // as of the plan
 	pairs    []pair
@@ -61,7 +65,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, fmt.Errorf("list the destination: %w", err)
 	}
-	c := &Copy{from: from, to: to, named: named, Unsaved: passRevocations(from, to, there)}
+	c := &Copy{from: from, to: to, named: named, gaps: sel.gaps(), Unsaved: passRevocations(from, to, there)}
 	chosen, err := sel.list(ctx, from)
 	if err != nil {
 		return nil, err
@@ -75,18 +79,13 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	}
 	revoked := revokedIn(from, to)
 	replaced := superseded(from, all, sel.asDeleted(ctx, from, chosen), revoked)
-	for _, snap := range all {
-		for _, made := range there[snap.Original()] {
-			if made.Info.CarriedFrom() == snap.ID() && !to.Releases.IsForgotten(made.Link.CID) {
-				c.pairs = append(c.pairs, pair{snap, made})
-			}
-		}
-	}
+	c.findPairs(all, there)
 	c.origins = newLineage(from, to)
 	c.findSeries(ctx, all, there)
 	wanted := sel.checkpoints(from, all)
 	for _, snap := range chosen {
 		whole, lacking := c.origins.copiesOf(ctx, snap, there[snap.Original()], named || revoked(snap) != nil)
+		gapped, incomplete := c.onlyIncomplete(snap, whole)
 		switch listed := slices.DeleteFunc(slices.Clone(lacking), c.origins.deleted); {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
@@ -98,6 +97,8 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			c.Checkpoints++
 		case len(whole) == 0 && len(listed) > 0:
 			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(listed[len(listed)-1])})
+		case incomplete:
+			c.planIncomplete(ctx, gapped, sel)
 		case len(whole)+len(lacking) > 0:
 			c.notePresent(snap, whole)
 		case sel.distrust(from, snap) != nil:
@@ -112,6 +113,17 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		return c, nil
 	}
 	return c, c.skipUndecided(sel, all, replaced)
+}
+
+// findPairs notes the earlier copies that were made of snapshots of the source.
+func (c *Copy) findPairs(all []catalog.Snapshot, there map[string][]catalog.Snapshot) {
+	for _, snap := range all {
+		for _, made := range there[snap.Original()] {
+			if made.Info.CarriedFrom() == snap.ID() && !c.to.Releases.IsForgotten(made.Link.CID) {
+				c.pairs = append(c.pairs, pair{snap, made})
+			}
+		}
+	}
 }
 
 // skipUndecided adds to Skipped what the filter could not judge, and might otherwise have been copied.
@@ -245,21 +257,33 @@ func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (
 	earlier, end := c.earlier(ctx, snap)
 	defer end()
 	info, source := c.describe(snap)
+	var lacks *lacking
 	b.Carry = &vault.Carry{
 		Info: info, List: source, KeepSource: true, Barred: c.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
-			return snapshot.Copier{From: v, To: to, Earlier: earlier}.Copy(ctx, snap.Info.Root)
+			lacks = c.watchGaps(snap)
+			root, stats, err := snapshot.Copier{From: v, To: to, Earlier: earlier, Gaps: c.gaps}.Copy(ctx, snap.Info.Root)
+			if err == nil {
+				b.Carry.Info, err = lacks.mark(info)
+			}
+			return root, stats, err
 		},
 	}
-	return c.to.Backup(ctx, b)
+	r, err := c.to.Backup(ctx, b)
+	if err == nil {
+		c.noteLacks(lacks)
+	}
+	return r, err
 }
 
-// earlier opens the last copy of the same source; nil if there is none. One that another machine has
-// made with this device's key could give any file any content.
+// earlier opens the last copy of the snapshot, or else of the same source; nil if there is none. One that another
+// machine has made with this device's key could give any file any content.
 func (c *Copy) earlier(ctx context.Context, snap catalog.Snapshot) (_ *snapshot.EarlierCopy, end func()) {
 	c.to.FindForeign()
+	isOwn := func(p pair) bool { return p.from.Link.CID == snap.Link.CID && p.incomplete() }
+	again := slices.ContainsFunc(c.pairs, isOwn)
 	for _, p := range slices.Backward(c.pairs) {
-		if !p.from.SameSource(snap) || c.to.IsForeign(p.to.Link.CID) {
+		if !p.from.SameSource(snap) || again && !isOwn(p) || c.to.IsForeign(p.to.Link.CID) {
 			continue
 		}
 		from, err := c.from.Catalog.Read(ctx, p.from, &c.Fetched)
@@ -267,7 +291,11 @@ func (c *Copy) earlier(ctx context.Context, snap catalog.Snapshot) (_ *snapshot.
 			break
 		}
 		to := c.to.Content.Reader(nil) // the commit loads the index of its lane
-		return &snapshot.EarlierCopy{From: from, To: to, FromRoot: p.from.Info.Root, ToRoot: p.to.Info.Root}, func() { from.Close(); to.Close() }
+		return p.trees(from, to), func() { from.Close(); to.Close() }
 	}
 	return nil, func() {}
+}
+
+func (p pair) trees(from, to snapshot.Source) *snapshot.EarlierCopy {
+	return &snapshot.EarlierCopy{From: from, To: to, FromRoot: p.from.Info.Root, ToRoot: p.to.Info.Root, Incomplete: p.incomplete()}
 }

@@ -14,9 +14,10 @@ import (
 // This file holds the rule of what a move carries beyond a copy.
 
 // PlanMove is PlanCopy for a vault that is given up. It also takes objects, the snapshots of revoked devices, and
-// the checkpoints that may have the only copy of a file. Skip are the snapshots that stay behind.
+// the checkpoints that may have the only copy of a file. It carries a snapshot without its lost files.
+// Skip are the snapshots that stay behind.
 func PlanMove(ctx context.Context, from, to *vault.Session, skip map[ident.CID]bool) (*Copy, error) {
-	c, err := PlanCopy(ctx, from, to, Selection{Filter: catalog.Filter{Objects: true}, everything: true})
+	c, err := PlanCopy(ctx, from, to, Selection{Filter: catalog.Filter{Objects: true}, everything: true, skip: skip})
 	if err != nil {
 		return nil, err
 	}

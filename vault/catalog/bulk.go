@@ -65,7 +65,7 @@ func bulkOf[T string | []byte](items []T) (n int) {
 
 // brief keeps of a description only the root, the origin and whether it is private.
 func (s Snapshot) brief() Snapshot {
-	s.objects = s.objectCount()
+	s.objects, s.unread = s.objectCount(), s.UnreadCount()
 	s.Info = snapshot.Snapshot{Root: s.Info.Root, Carried: s.Info.Carried, Private: s.Info.Private}
 	return s
 }

@@ -66,6 +66,7 @@ type Snapshot struct {
 
 	newer   error // why it may not be the latest, if it was chosen as that
 	objects int   // from put, if Info is brief
+	unread  int64 // Info.Stats.Unread, if Info is brief
 }
 
 // ID is the name by which people call it.

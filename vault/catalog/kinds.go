@@ -18,6 +18,9 @@ func (s Snapshot) Kind() datakind.Kind {
 // Items returns how many items of its Kind it stands for.
 func (s Snapshot) Items() int64 { return int64(max(1, s.objectCount())) }
 
+// UnreadCount is Info.Stats.Unread, also of a brief snapshot.
+func (s Snapshot) UnreadCount() int64 { return max(s.Info.Stats.Unread, s.unread) }
+
 func (s Snapshot) objectCount() int {
 	if s.Info.Object.Defined() {
 		return max(1, len(s.Info.Objects))

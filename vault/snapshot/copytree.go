@@ -25,12 +25,15 @@ type Copier struct {
 	Exclude func(path string, n *Node) bool
 	// Earlier, if set, spares fetching what is unchanged since an earlier copy between two vaults.
 	Earlier *EarlierCopy
+	// Gaps, if set, leaves out what is lost in a copy between two vaults.
+	Gaps *Gaps
 }
 
-// EarlierCopy is a tree and its complete copy.
+// EarlierCopy is a tree and its copy.
 type EarlierCopy struct {
 	From, To         Source
 	FromRoot, ToRoot seal.ChunkID
+	Incomplete       bool // the copy lacks files, so none of its folders is reused as a whole
 }
 
 // MaxCopied bounds the nodes of a tree that is copied: a few tree objects can stand for any number.
@@ -42,7 +45,7 @@ var ErrManyNodes = fmt.Errorf("%w: too many files and folders", ErrTree)
 // maxRemembered bounds the directories, and the files, whose copies are kept in memory.
 const maxRemembered = 1 << 17
 
-// Copy returns the new root and counts what is below it. Anything that cannot be read is an error.
+// Copy returns the new root and counts what is below it. Anything that cannot be read is an error, unless Gaps takes it.
 func (c Copier) Copy(ctx context.Context, root seal.ChunkID) (seal.ChunkID, Stats, error) {
 	run := copying{Copier: c, dirs: map[seal.ChunkID]copiedDir{}, files: map[[32]byte]copiedFile{}}
 	at := copyPlace{tree: root}
@@ -59,6 +62,7 @@ type copying struct {
 	dirs  map[seal.ChunkID]copiedDir
 	files map[[32]byte]copiedFile // by Node.body
 	kept  int                     // rows in files
+	gaps  int                     // nodes that are left out as lost
 }
 
 type copiedDir struct {
@@ -77,14 +81,15 @@ func (c *copying) dir(ctx context.Context, at copyPlace) (done copiedDir, err er
 	if done, ok := c.dirs[at.tree]; ok {
 		return done, nil
 	}
-	if c.Exclude == nil && at.tree == at.before {
+	gaps := c.gaps
+	if c.Exclude == nil && at.tree == at.before && !c.Earlier.Incomplete {
 		own := Copier{From: c.Earlier.To, To: c.To, SameKeys: true}
 		done.tree, done.stats, err = own.Copy(ctx, at.became)
 	}
 	if err != nil || done.tree == (seal.ChunkID{}) { // a damaged earlier copy is no obstacle
 		done, err = c.nodes(ctx, at)
 	}
-	if err == nil && c.Exclude == nil && len(c.dirs) < maxRemembered {
+	if err == nil && c.Exclude == nil && c.gaps == gaps && len(c.dirs) < maxRemembered {
 		c.dirs[at.tree] = done
 	}
 	return done, err
@@ -122,6 +127,11 @@ func (c *copying) nodes(ctx context.Context, at copyPlace) (done copiedDir, err 
 			if err = c.file(ctx, &n, before, became); err != nil {
 				err = fmt.Errorf("copy %q: %w", path, err)
 			}
+		}
+		if c.Gaps != nil && c.Gaps.Lost(err) {
+			c.gaps++
+			c.Gaps.Found(path, err)
+			continue
 		}
 		if err == nil {
 			err = done.stats.addCopied(below.stats)
@@ -163,15 +173,16 @@ func (e *EarlierCopy) open(ctx context.Context, at copyPlace) *earlierDir {
 
 // find returns the nodes of the same name and type, or zero ones. Names must be asked for in order.
 func (e *earlierDir) find(ctx context.Context, n *Node) (before, became *Node) {
-	for e.from != nil && string(e.before.Name) < string(n.Name) {
-		var err, failed error
-		e.before, err = e.from.read(ctx)
-		e.became, failed = e.to.read(ctx)
-		if err != nil || failed != nil || string(e.before.Name) != string(e.became.Name) || e.before.Type != e.became.Type {
-			e.from = nil
+	reach := func(d *dirReader, at **Node) bool {
+		for e.from != nil && string((*at).Name) < string(n.Name) {
+			var err error
+			if *at, err = d.read(ctx); err != nil {
+				e.from = nil
+			}
 		}
+		return e.from != nil && string((*at).Name) == string(n.Name) && (*at).Type == n.Type
 	}
-	if e.from == nil || string(e.before.Name) != string(n.Name) || e.before.Type != n.Type {
+	if !reach(e.from, &e.before) || !reach(e.to, &e.became) {
 		return &Node{}, &Node{}
 	}
 	return e.before, e.became

@@ -41,7 +41,7 @@ func (c *copying) file(ctx context.Context, n, before, became *Node) error {
 	return n.checkContent()
 }
 
-func (c *copying) rows(ctx context.Context, n *Node, unchanged bool, became *Node) ([]byte, error) {
+func (c *copying) rows(ctx context.Context, n *Node, unchanged bool, became *Node) (rows []byte, err error) {
 	if c.SameKeys {
 		return repack(ctx, c.From, c.To, n)
 	}
@@ -50,7 +50,11 @@ func (c *copying) rows(ctx context.Context, n *Node, unchanged bool, became *Nod
 			return rows, nil
 		}
 	}
-	return recut(ctx, c.From, c.To, n)
+	err = c.Gaps.fetch(n, func() (err error) {
+		rows, err = recut(ctx, c.From, c.To, n)
+		return err
+	})
+	return rows, err
 }
 
 // repack stores those chunks of a file that cannot be reused, and returns the rows of all.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/vault/datakind"
@@ -138,7 +139,7 @@ func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session
 func (p *pass) countSnapshots(plan *carry.Copy) {
 	r, counts := &p.result, map[datakind.Kind]int64{}
 	for original, made := range plan.Copies() {
-		counts[original.Kind()] += int64(original.Items())
+		counts[original.Kind()] += made.Items()
 		p.copies = append(p.copies, made.Link)
 	}
 	r.Kinds.Handle(datakind.Snapshots, counts[datakind.Snapshots])
@@ -154,7 +155,26 @@ func (p *pass) countSnapshots(plan *carry.Copy) {
 			p.lose(Item{datakind.Objects, id.String() + " in snapshot " + name, err})
 		}
 	}
+	p.nameLacks(plan)
 	r.Sent, r.Thin, r.Behind.Checkpoints = r.Sent+plan.Fetched.Restored.Load(), r.Thin || plan.Thin, plan.Checkpoints
+}
+
+// nameLacks reports the files and objects that carried snapshots do not have.
+func (p *pass) nameLacks(plan *carry.Copy) {
+	for _, k := range plan.Lacks {
+		name := fmt.Sprintf("path %q of device %s", k.Path, k.Snapshot.Device)
+		if k.Object.Defined() {
+			name = k.Object.String()
+		}
+		p.result.Kinds.Of(k.Snapshot.Kind()).Damaged = true
+		from := prose.Plural(k.Snapshots, "snapshot")
+		err := fmt.Errorf("it is missing from the copy of %s, such as %.8s: %w", from, k.Snapshot.ID(), k.Err)
+		p.lose(Item{k.Snapshot.Kind(), name, err})
+	}
+	if plan.MoreLacks {
+		err := errors.New("too many paths are lost to name them here; holdfast check on the old vault lists them")
+		p.lose(Item{datakind.Snapshots, "content at further paths", err})
+	}
 }
 
 func (p *pass) carryBuckets(ctx context.Context) (err error) {

@@ -264,6 +264,30 @@ func TestLockedContentThatTheBucketHasLostComesFromItsHold(t *testing.T) {
 	})
 }
 
+func TestLockedVersionsComeFromTheirHoldsWithoutATable(t *testing.T) {
+	inPair(t, locking, func(t *testing.T, p *pair) {
+		p.from.put("plain", "copied earlier", bucket.Lock{})
+		p.copy()
+		earlier := dump(t, p.to.source())
+		p.from.put("tax", "the books", compliance())
+		_, err := p.from.keeper.Upkeep(t.Context())
+		check(t, err)
+		from := p.from.source()
+		from.Reader, from.Unreadable = noTable{}, table.ErrUnavailable
+		from.Locked, err = locked.Open(t.Context(), locked.Config{Commits: p.from, Present: noTable{}, Now: from.Now, Dir: t.TempDir()})
+		check(t, err)
+		defer from.Locked.Close()
+		_, err = p.try(from)
+		check(t, err)
+		if got := locksOf(t, p.to.source()); len(got) != 1 || !strings.HasPrefix(got[0], "tax") {
+			t.Errorf("locked in the copy: %q", got)
+		}
+		if got := dump(t, p.to.source()); got != earlier {
+			t.Errorf("the earlier copy was\n%s\nand is now\n%s", earlier, got)
+		}
+	})
+}
+
 func TestLocksThatAreLeftBehindMakeNoHold(t *testing.T) {
 	inPair(t, locking, func(t *testing.T, p *pair) {
 		p.from.put("junk/a", "a thief's", compliance())

@@ -1,0 +1,92 @@
+package snapshot
+
+import (
+	"context"
+	"fmt"
+)
+
+// Gaps lets a Copier leave out the files and folders whose data is lost. One value serves all trees of a source vault.
+type Gaps struct {
+	Lost  func(error) bool             // reports whether an error proves a loss
+	Found func(path string, why error) // is told of each path that a copy lacks
+
+	files map[[32]byte]error // the lost ones by Node.body, which are not fetched again
+}
+
+// fetch calls read, unless the file is known to be lost. G may be nil.
+func (g *Gaps) fetch(n *Node, read func() error) error {
+	if g == nil {
+		return read()
+	}
+	if err := g.files[n.body()]; err != nil {
+		return err
+	}
+	err := read()
+	if g.Lost(err) && len(g.files) < maxRemembered {
+		if g.files == nil {
+			g.files = map[[32]byte]error{}
+		}
+		g.files[n.body()] = err
+	}
+	return err
+}
+
+// Back reports whether anything that an incomplete copy lacks can be read now. If not, Found has been told of all of it.
+func (g *Gaps) Back(ctx context.Context, e *EarlierCopy) (bool, error) {
+	return g.backIn(ctx, e, copyPlace{before: e.FromRoot, became: e.ToRoot})
+}
+
+func (g *Gaps) backIn(ctx context.Context, e *EarlierCopy, at copyPlace) (back bool, err error) {
+	from, err := newDirReader(ctx, e.From, at.before, at.level)
+	if err != nil {
+		return false, err
+	}
+	to, err := newDirReader(ctx, e.To, at.became, at.level)
+	if err != nil {
+		return false, err
+	}
+	became, failed := to.read(ctx)
+	for !back && err == nil {
+		if failed != nil && !isEnd(failed) {
+			return false, failed
+		}
+		var n *Node
+		if n, err = from.read(ctx); err != nil {
+			break
+		}
+		path := at.path + "/" + string(n.Name)
+		if failed != nil || string(became.Name) != string(n.Name) {
+			why := g.try(ctx, e.From, n, at.level+1)
+			if back = why == nil; !back {
+				g.Found(path, why)
+			}
+			continue
+		}
+		if n.Type == Dir {
+			below := copyPlace{path: path, level: at.level + 1, before: n.Tree, became: became.Tree}
+			from.rest()
+			to.rest()
+			back, err = g.backIn(ctx, e, below)
+		}
+		became, failed = to.read(ctx)
+	}
+	if isEnd(err) {
+		err = nil
+	}
+	return back, err
+}
+
+// try reads a file, or lists a folder.
+func (g *Gaps) try(ctx context.Context, from Source, n *Node, level int) error {
+	if n.Type != Dir {
+		return g.fetch(n, func() error { return Chunks(ctx, from, n, func(Row, []byte) error { return nil }) })
+	}
+	d, err := newDirReader(ctx, from, n.Tree, level)
+	for err == nil {
+		_, err = d.read(ctx)
+	}
+	if isEnd(err) {
+		return nil
+	}
+	return fmt.Errorf("list the folder: %w", err)
+}
