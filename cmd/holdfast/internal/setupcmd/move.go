@@ -37,7 +37,6 @@ type mover struct {
 	moveFlags
 	move  *move.Move
 	shown string // the strict holds and locks that were listed last
-	named int    // lost items
 }
 
 // errPlanned ends a dry run.
