@@ -168,7 +168,7 @@ func (w *treeWalk) visit(ctx context.Context, path string, n *snapshot.Node) (ne
 }
 
 // lookUp counts the chunks that a lane's files need and that are in none of its segments which
-// the ledger names and nobody has let go of. Worst gets the reason why one of them cannot be read.
+// the ledger names and has not released. Worst gets the reason why one of them cannot be read.
 func (s *Session) lookUp(ctx context.Context, v snapshot.Source, rows []byte, lane ident.PublicKey, h *Health, worst *error) error {
 	for row := range slices.Chunk(rows, snapshot.RowSize) {
 		places, err := s.Content.Listed.Places(seal.KindData, snapshot.RowAt(row, 0).ID)

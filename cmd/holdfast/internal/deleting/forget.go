@@ -81,7 +81,7 @@ func RunNamed(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice
 		fmt.Sprintf("holdfast release show %s lists them all, and holdfast release run %s deletes them all; to delete only these, veto that request first", id, id))
 }
 
-// AskFor makes the requests for what nobody has asked for yet.
+// AskFor requests the deletions that have not been requested yet.
 func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.Snapshot, f ForgetFlags) error {
 	if len(leave) == 0 {
 		return nil

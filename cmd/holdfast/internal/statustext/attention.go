@@ -8,7 +8,7 @@ import (
 	"holdfast/internal/concern"
 )
 
-// ErrAttention says that somebody has to look.
+// ErrAttention says that the vault has a concern which needs a person.
 var ErrAttention = errors.New("the vault needs attention")
 
 // Attention returns the error with which a concern ends a command.

@@ -76,8 +76,8 @@ func (w *watcher) unreached(ctx context.Context, why error) health.Facts {
 	return health.Unreached(ctx, h, w.vault, why)
 }
 
-// lookOn looks as a device, and as somebody without one where that fails: a thief may have
-// revoked the device so that nobody is told.
+// lookOn looks as a device, and as a visitor where that fails: a thief may have
+// revoked the device to silence its alarms.
 func lookOn(a *cli.App, device, visit look) look {
 	return func(ctx context.Context) (health.Facts, error) {
 		f, refused := device(ctx)
