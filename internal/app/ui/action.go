@@ -1,88 +1,268 @@
 package ui
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"crypto/rand"
 	"net/http"
-	"slices"
-
-	"holdfast/internal/network/invitation"
-	"holdfast/internal/network/mailbox"
-	"holdfast/internal/vault/invite"
-	"holdfast/ledger"
-	"holdfast/p2p"
-	"holdfast/p2p/mailrpc"
-	"holdfast/vault/guardian"
-	"holdfast/vault/requests"
+	"net/url"
+	"strings"
 )
 
-// action is the work behind a button. Without an error, a zero concern means that the page itself shows the result.
-type action func(context.Context, *task) (concern, error)
+// action is one thing that an owner can do: a form, a preview, the kit, and a task with its result. Its texts
+// are do_NAME, do_NAME_about and do_NAME_go.
+type action struct {
+	Name     string
+	Tab      string // of the vault, under which it is shown; empty for an action of the machine
+	Template string // may redefine the blocks "fields" and "report" of the template "action"
+	Kit      bool   // Do needs it
 
-// act starts an action and goes back to its page, which shows the template "outcome". A second press does
-// nothing while the first is running. An action must not use the request.
-func (s *Server) act(w http.ResponseWriter, r *http.Request, key taskKey, title phrase, work action) {
-	t := &task{view: taskView{Title: title}}
-	s.start(key, t, func(ctx context.Context) concern {
-		result, err := work(ctx, t)
-		if err != nil {
-			t.log(err.Error())
-			return concern{Tone: bad, Text: explain(err)}
-		}
-		return result
-	})
-	s.goBack(w, r)
+	// Form is called for every request, and must not wait for the network. It may be nil.
+	Form func(*order) form
+	// Preview changes nothing, and may be nil. Do gets exactly the values that were previewed.
+	// After an error or a report with a bad tone, the same step is offered again.
+	Preview, Do func(context.Context, *order) (report, error)
 }
 
-// latest returns the task of a kind that was started last, among those with some names or else among all.
-func (s *Server) latest(kind string, names ...string) (last *taskView) {
+// report is a preview or a result.
+type report struct {
+	concern
+	Points []phrase
+	Lines  []copyLine
+	Kit    bool // of a preview: Do needs the kit
+	Final  bool // of a preview: there is nothing to confirm
+	Body   any  // for the action's own template
+}
+
+// copyLine is a text to copy, such as an invitation.
+type copyLine struct {
+	Label phrase
+	Text  string
+}
+
+func refuse(text phrase) (report, error) { return report{concern: concern{Tone: bad, Text: text}}, nil }
+
+func succeed(text, next phrase) (report, error) {
+	return report{concern: concern{Tone: good, Text: text, Next: next}}, nil
+}
+
+// attempt is how far one use of an action has come. It never holds the kit.
+type attempt struct {
+	address string // with the random value "run", so that only the page that has begun it shows it
+	values  url.Values
+	preview *report
+	token   string // names the preview; a confirmation of another one does nothing
+	result  *report
+	worked  bool // the action's last task belongs to it
+	unseen  bool // no page has shown the end of that task
+}
+
+// actionView is the view model of the template "action".
+type actionView struct {
+	Title, About, Go phrase
+	Form             *form   // nil after the first step
+	Report           *report // nil before the second
+	Kit, Done        bool
+	Token, Back      string
+	Outcome          *taskView
+}
+
+func textOf(name, part string) phrase { return say("do_" + strings.ReplaceAll(name, "-", "_") + part) }
+
+// actionURL takes names that alternate with values.
+func actionURL(base, name string, pairs []string) string {
+	query := url.Values{}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		query.Add(pairs[i], pairs[i+1])
+	}
+	return strings.TrimSuffix(base+"/do/"+name+"?"+query.Encode(), "?")
+}
+
+func (s *Server) doURL(name string, pairs ...string) string { return actionURL(s.root(), name, pairs) }
+
+func (v *vaultState) doURL(name string, pairs ...string) string { return actionURL(v.url, name, pairs) }
+
+func (s *Server) button(name string, pairs ...string) link {
+	return link{URL: s.doURL(name, pairs...), Text: textOf(name, "")}
+}
+
+func (v *vaultState) button(name string, pairs ...string) link {
+	return link{URL: v.doURL(name, pairs...), Text: textOf(name, "")}
+}
+
+// serveAction adds the routes of an action. Like all others, they stand behind guard.
+func (s *Server) serveAction(handle func(method, path string, h http.HandlerFunc), a action) {
+	for method, serve := range map[string]func(http.ResponseWriter, *http.Request, *order){"GET": a.show, "POST": a.post} {
+		h := func(w http.ResponseWriter, r *http.Request, v *vaultState) {
+			serve(w, r, &order{Server: s, Vault: v, Values: r.URL.Query(), Language: s.voiceFor(r).Tag})
+		}
+		if a.Tab != "" {
+			handle(method, "/vault/{vault}/do/"+a.Name, s.inVault(h))
+		} else {
+			handle(method, "/do/"+a.Name, func(w http.ResponseWriter, r *http.Request) { h(w, r, nil) })
+		}
+	}
+}
+
+func (a action) key(o *order) taskKey { return taskKey{"do " + a.Name, o.vaultName()} }
+
+// addressOf is the same for all requests of one page.
+func addressOf(r *http.Request) string { return r.URL.EscapedPath() + "?" + r.URL.Query().Encode() }
+
+// attemptAt returns the attempt that a page has begun, or else an empty one, and the last task of the action.
+func (s *Server) attemptAt(key taskKey, r *http.Request) (attempt, *taskView) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, t := range s.tasks {
-		if key.kind != kind || len(names) > 0 && !slices.Contains(names, key.name) {
-			continue
-		}
-		if v := t.snapshot(); last == nil || v.Started.After(last.Started) {
-			last = v
-		}
+	at, t := s.attempts[key], s.tasks[key]
+	if at.address != addressOf(r) {
+		at = attempt{address: addressOf(r)}
 	}
-	return last
+	if t == nil {
+		return at, nil
+	}
+	last := t.snapshot()
+	if !last.Running && at.unseen {
+		at.unseen = false
+		s.attempts[key] = at
+	}
+	return at, last
 }
 
-func refusal(text phrase) (concern, error) { return concern{Tone: bad, Text: text}, nil }
+func (s *Server) keepAttempt(key taskKey, at attempt) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.attempts[key] = at
+}
 
-// explain says in plain words what has failed, and what to do.
-func explain(err error) phrase {
-	var foreignLine invitation.KindError
-	if errors.As(err, &foreignLine) {
-		switch foreignLine.Got {
-		case invitation.Guardian:
-			return say("error_for_guardian")
-		case invitation.Recovery:
-			return say("error_for_recovery")
-		}
-		return say("error_for_network")
+// entrance returns the address of a new attempt, or that of one whose end has not been seen.
+func (s *Server) entrance(key taskKey, r *http.Request) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if at := s.attempts[key]; at.unseen {
+		return at.address
 	}
-	for _, known := range []struct {
-		text   phrase
-		causes []error
-	}{
-		{say("error_no_line"), []error{invitation.ErrNone, invitation.ErrMistyped, invitation.ErrSeveral}},
-		{say("error_version"), []error{invitation.ErrVersion}},
-		{say("error_spent"), []error{invitation.ErrUsed, invitation.ErrExpired, invite.ErrUnknown, invite.ErrWithdrawn}},
-		{say("error_words"), []error{invite.ErrWords, invite.ErrNoAnswer}},
-		{say("error_old_nodes"), []error{mailbox.ErrOld}},
-		{say("error_address"), []error{mailrpc.ErrAddress}},
-		{say("error_code"), []error{mailrpc.ErrCode}},
-		{say("error_many_keys"), []error{guardian.ErrManyKeys}},
-		{say("error_carried_out"), []error{requests.ErrCarriedOut}},
-		{say("error_no_say"), []error{requests.ErrNoSay}},
-		{say("error_request_ended"), []error{requests.ErrNoRequest, requests.ErrNothingReleased, ledger.ErrSettled}},
-		{say("error_network"), []error{p2p.ErrUnreachable, context.DeadlineExceeded}},
-	} {
-		if slices.ContainsFunc(known.causes, func(cause error) bool { return errors.Is(err, cause) }) {
-			return known.text
+	query := r.URL.Query()
+	query.Set("run", strings.ToLower(rand.Text()[:10]))
+	return r.URL.EscapedPath() + "?" + query.Encode()
+}
+
+func (a action) show(w http.ResponseWriter, r *http.Request, o *order) {
+	if !o.Values.Has("run") {
+		http.Redirect(w, r, o.entrance(a.key(o), r), http.StatusSeeOther)
+		return
+	}
+	at, last := o.attemptAt(a.key(o), r)
+	view := actionView{Title: textOf(a.Name, ""), About: textOf(a.Name, "_about"), Go: textOf(a.Name, "_go"), Back: o.root() + "/"}
+	if last != nil && (at.worked || last.Running) {
+		view.Outcome = last
+	}
+	switch {
+	case at.result != nil:
+		view.Report, view.Done = at.result, true
+	case at.preview != nil:
+		view.Report, view.Token, view.Kit = at.preview, at.token, a.Kit || at.preview.Kit
+	default:
+		if at.values != nil {
+			o.Values = at.values
+		}
+		view.Form = new(a.formOf(o).filled(o.Values, at.values != nil))
+		if view.Kit = a.Kit && a.Preview == nil && view.Form.Obstacle.Tone == ""; a.Preview != nil {
+			view.Go = say("continue")
 		}
 	}
-	return say("error_other")
+	o.render(w, r, a.page(o, view))
+}
+
+func (a action) page(o *order, view actionView) page {
+	p := page{Template: cmp.Or(a.Template, "action"), Title: say("side_machine")}
+	switch {
+	case o.Vault != nil:
+		p, view.Back = vaultPage(o.Vault, a.Tab, p.Template, nil), o.Vault.tabURL(a.Tab)
+	case o.hasNode():
+		p.Place, view.Back = o.root()+"/node", o.root()+"/node"
+	}
+	p.Body, p.Live = view, liveQuick
+	return p
+}
+
+func (a action) formOf(o *order) form {
+	if a.Form == nil {
+		return form{}
+	}
+	return a.Form(o)
+}
+
+// post takes one step. It does nothing while a task of the action is running, or once the attempt has a result.
+func (a action) post(w http.ResponseWriter, r *http.Request, o *order) {
+	defer http.Redirect(w, r, addressOf(r), http.StatusSeeOther)
+	o.posting.Lock()
+	defer o.posting.Unlock()
+	at, last := o.attemptAt(a.key(o), r)
+	if r.ParseForm() != nil || at.result != nil || last != nil && last.Running {
+		return
+	}
+	kit, step := kitOf(r.PostForm), r.PostForm.Get("step")
+	switch confirms := r.PostForm.Has("token"); {
+	case confirms && (at.preview == nil || r.PostForm.Get("token") != at.token):
+	case confirms && step == "edit":
+		o.keepAttempt(a.key(o), attempt{address: at.address, values: at.values})
+	case confirms:
+		o.Values, o.Previewed = at.values, *at.preview
+		a.begin(o, at, kit)
+	default:
+		o.take(r.PostForm)
+		if at = (attempt{address: at.address, values: o.Values}); step == "edit" || r.PostForm.Has("edit") {
+			o.keepAttempt(a.key(o), at)
+		} else {
+			a.begin(o, at, kit)
+		}
+	}
+}
+
+// begin starts the next step of an attempt as a task.
+func (a action) begin(o *order, at attempt, kit givenKit) {
+	at.worked, at.unseen = true, true
+	o.keepAttempt(a.key(o), at)
+	previews, title := a.Preview != nil && at.preview == nil, say("do_working")
+	if previews {
+		title = say("do_previewing")
+	}
+	o.begin(a.key(o), title, func(ctx context.Context, t *task) (concern, error) {
+		o.task = t
+		got, err := a.step(ctx, o, at.preview != nil, kit)
+		if err != nil || got.Tone == bad {
+			return got.concern, err
+		}
+		if previews {
+			at.preview, at.token = &got, rand.Text()
+		} else {
+			at.result = &got
+		}
+		o.keepAttempt(a.key(o), at)
+		return concern{}, nil
+	})
+}
+
+func (a action) step(ctx context.Context, o *order, confirmed bool, kit givenKit) (report, error) {
+	if !confirmed {
+		if fault := a.formOf(o).check(o.Values); fault.Key != "" {
+			return refuse(fault)
+		}
+		if a.Preview != nil {
+			return a.Preview(ctx, o)
+		}
+	}
+	if o.Previewed.Final {
+		return o.Previewed, nil
+	}
+	if a.Kit || o.Previewed.Kit {
+		var fault phrase
+		if o.kit, fault = kit.read(); fault.Key != "" {
+			return refuse(fault)
+		}
+	}
+	if o.Vault != nil {
+		defer o.Vault.changed()
+	}
+	return a.Do(ctx, o)
 }

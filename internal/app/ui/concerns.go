@@ -17,7 +17,7 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 	for _, c := range health.Page.Select(append(all, health.OfJobs(s.recordedJobs(v))...)) {
 		rows := rowsOf(v, f, c)
 		if rows == nil && c.Kind != health.Blind { // in English, as its source words it; the verdict itself may be what is unknown
-			rows = []concern{{toneOf(c), say("as_is", "text", c.Subject), say("as_is", "text", c.Next), ""}}
+			rows = []concern{{toneOf(c), say("as_is", "text", c.Subject), say("as_is", "text", c.Next), "", nil}}
 		}
 		if c.NeedsPerson() {
 			alarms = append(alarms, rows...)
@@ -47,37 +47,37 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return sourceRowsOf(v, f, c)
 	case health.Blind:
 		for _, part := range f.Unseen {
-			rows = append(rows, concern{watch, say("unseen_" + string(part)), say("next_unseen"), ""})
+			rows = append(rows, concern{watch, say("unseen_" + string(part)), say("next_unseen"), "", nil})
 		}
 	case health.DrillFailed, health.DrillOverdue:
 		if i := slices.IndexFunc(f.Drills, func(d overview.Drill) bool { return d.Key == c.Key }); i >= 0 {
 			d := f.Drills[i]
-			return []concern{{watch, say("drill_alarm", "device", d.Device, "state", drillMark(d).Word), say("next_drill"), ""}}
+			return []concern{{watch, say("drill_alarm", "device", d.Device, "state", drillMark(d).Word), say("next_drill"), "", nil}}
 		}
 	case health.JobFailed, health.JobMissed, health.JobUnknown:
-		return []concern{{watch, say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key), say("next_job"), v.url + "/jobs"}}
+		return []concern{{watch, say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key), say("next_job"), v.url + "/jobs", nil}}
 	case health.BucketsAlarm:
 		if f.Buckets != nil {
 			return []concern{bucketRow(f.Buckets)}
 		}
 	case health.ChangeUrgent:
-		return []concern{{watch, say("change_is_urgent", "names", f.Urgent), say("next_follow"), ""}}
+		return []concern{{watch, say("change_is_urgent", "names", f.Urgent), say("next_follow"), "", nil}}
 	case health.ChangeDue:
-		return []concern{{still, say("change_is_due"), say("next_follow"), ""}}
+		return []concern{{still, say("change_is_due"), say("next_follow"), "", nil}}
 	case health.VotedTwice, health.SignedTwice:
-		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), ""}}
+		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), "", nil}}
 	case health.VotesLost:
-		return []concern{{watch, say("lost_votes", "n", f.LostVotes), stepOf(f.NextForVotes), ""}}
+		return []concern{{watch, say("lost_votes", "n", f.LostVotes), stepOf(f.NextForVotes), "", nil}}
 	case health.RunsOut:
-		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), ""}}
+		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), "", nil}}
 	case health.OperatorLeaving:
-		return []concern{{watch, say("ending", "names", f.Leaving), say("next_status"), ""}}
+		return []concern{{watch, say("ending", "names", f.Leaving), say("next_status"), "", nil}}
 	case health.HistoryWithheld:
-		return []concern{{watch, say("history_withheld"), say("next_status"), ""}}
+		return []concern{{watch, say("history_withheld"), say("next_status"), "", nil}}
 	case health.WeakRelays:
-		return []concern{{still, say("weak_relays", "relayed", f.Relayed, "relays", f.Relays), say("next_relay"), ""}}
+		return []concern{{still, say("weak_relays", "relayed", f.Relayed, "relays", f.Relays), say("next_relay"), "", nil}}
 	case health.NarrowSpread:
-		return []concern{{still, say("narrow_spread"), say("next_status"), ""}}
+		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}
 	return rows
 }
@@ -89,9 +89,9 @@ func requestRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 	}
 	r, url := f.Requests[i], v.url+"/deletions"
 	if c.Kind == health.RequestOpen {
-		return []concern{{bad, askedFor(r), howToVeto(f, r), url}}
+		return []concern{{bad, askedFor(r), howToVeto(f, r), url, nil}}
 	}
-	return []concern{{watch, say("in_trash", "n", r.Snapshots), say("next_unnoticed", "id", short(r.ID)), url}}
+	return []concern{{watch, say("in_trash", "n", r.Snapshots), say("next_unnoticed", "id", short(r.ID)), url, nil}}
 }
 
 func sourceRowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern) {
@@ -99,10 +99,10 @@ func sourceRowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []c
 		switch {
 		case src.Device != c.Key:
 		case c.Kind == health.SourceEmpty && src.Empty:
-			rows = append(rows, concern{watch, say("source_was_empty", "source", sourceName(src)), say("next_source_empty"), ""})
+			rows = append(rows, concern{watch, say("source_was_empty", "source", sourceName(src)), say("next_source_empty"), "", nil})
 		case c.Kind == health.SourceOverdue && src.Overdue:
 			text := say("source_is_overdue", "source", sourceName(src), "time", src.Last)
-			rows = append(rows, concern{watch, text, say("next_source"), v.url + "/jobs"})
+			rows = append(rows, concern{watch, text, say("next_source"), v.url + "/jobs", nil})
 		}
 	}
 	return rows

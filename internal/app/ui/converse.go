@@ -10,8 +10,13 @@ const mostTypes = 64
 
 // converse is runProgram with a secret on standard input, and returns what the command has said.
 func (s *Server) converse(t *task, input string, args ...string) (transcript, error) {
+	return s.converseIn("", t, input, args)
+}
+
+// converseIn is converse for a command that needs a vault.
+func (s *Server) converseIn(vault string, t *task, input string, args []string) (transcript, error) {
 	out, errs := &output{task: t, heard: transcript{}}, &output{task: t, heard: transcript{}}
-	err := s.execute(input, out, errs, args)
+	err := s.execute(vault, input, out, errs, args)
 	maps.Copy(out.heard, errs.heard)
 	return out.heard, err
 }
@@ -39,6 +44,7 @@ func failed(t *task, heard transcript, verdict phrase, err error) concern {
 	t.change(func(v *taskView) { v.Unfolded = true })
 	next, known := map[string]phrase{
 		"E_WRONG_PHRASE": say("exit_words"), "E_NO_VAULT": say("exit_no_vault"), "E_BUSY": say("exit_busy"), "E_FULL": say("exit_full"), "E_NETWORK": say("exit_network"),
+		"E_NO_RIGHT": say("exit_no_right"),
 	}[name]
 	if !known {
 		next = say("exit_other")

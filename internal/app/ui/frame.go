@@ -137,9 +137,13 @@ func (s *Server) sideBar(place string) (groups []linkGroup) {
 func vaultPage(v *vaultState, tab, template string, body any) page {
 	p := page{Template: template, Title: say("as_is", "text", v.name), Body: body, Place: v.url}
 	for _, name := range []string{"overview", "snapshots", "jobs", "deletions", "people"} {
-		p.Tabs = append(p.Tabs, link{URL: v.url + "/" + strings.TrimPrefix(name, "overview"), Text: say("tab_" + name), Current: name == tab})
+		p.Tabs = append(p.Tabs, link{URL: v.tabURL(name), Text: say("tab_" + name), Current: name == tab})
 	}
 	return p
+}
+
+func (v *vaultState) tabURL(tab string) string {
+	return v.url + "/" + strings.TrimPrefix(tab, "overview")
 }
 
 // ageView says how old the facts on a page are.

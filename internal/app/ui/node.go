@@ -21,6 +21,7 @@ type nodeView struct {
 	Status  *node.Status // nil unless the node has just answered
 	Used    float64      // percent
 	Network participantsView
+	Actions []link
 }
 
 func (s *Server) hasNode() bool {
@@ -68,6 +69,6 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	view := s.nodeView(patience)
-	view.Network = s.participants()
+	view.Network, view.Actions = s.participants(), []link{s.button("invite")}
 	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: liveSlow})
 }

@@ -19,12 +19,13 @@ const longLine = 64 << 10
 // hold no secret: other users can read them. It sends no signal: Ctrl-C reaches the child from the terminal,
 // and a second signal would end a job before its after hook.
 func (s *Server) runProgram(t *task, args ...string) error {
-	return s.execute("", &output{task: t}, &output{task: t}, args)
+	return s.execute("", "", &output{task: t}, &output{task: t}, args)
 }
 
-func (s *Server) execute(input string, out, errs *output, args []string) error {
+func (s *Server) execute(vault, input string, out, errs *output, args []string) error {
 	c := exec.Command(s.cfg.Program, append([]string{"--json"}, args...)...)
-	c.Env = append(os.Environ(), local.EnvHome+"="+s.cfg.Home.Dir, local.EnvCache+"="+s.cfg.Home.Cache, local.EnvVault+"=", "HOLDFAST_COMPAT=none")
+	c.Env = append(os.Environ(), local.EnvHome+"="+s.cfg.Home.Dir, local.EnvCache+"="+s.cfg.Home.Cache,
+		local.EnvVault+"="+vault, "HOLDFAST_COMPAT=none")
 	if input != "" {
 		c.Stdin = strings.NewReader(input)
 	}

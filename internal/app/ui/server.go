@@ -53,6 +53,8 @@ type Server struct {
 	learned  slot[[]invite.Learned]
 	wizard   wizard
 	recovery recovery
+	actions  []action
+	posting  sync.Mutex // one step of an action is taken at a time
 
 	now     func() time.Time
 	names   func() ([]string, error)
@@ -68,6 +70,7 @@ type Server struct {
 	vaults   map[string]*vaultState
 	guarding map[ident.CID]*wardState
 	tasks    map[taskKey]*task
+	attempts map[taskKey]attempt // the last one of each action
 }
 
 // New returns a Server with a new secret. The error is language.ErrUnknown for an unknown language.
@@ -75,6 +78,8 @@ func New(cfg Config) (*Server, error) {
 	store := guardian.StoreIn(cfg.Home.Dir)
 	s := &Server{
 		cfg: cfg, secret: strings.ToLower(rand.Text()), vaults: map[string]*vaultState{}, tasks: map[taskKey]*task{},
+		attempts: map[taskKey]attempt{}, actions: actions(),
+
 		now:   func() time.Time { return time.Now().Round(0) }, // the wall clock also counts a laptop's sleep
 		names: cfg.Home.Names, askNode: node.Ask,
 		open: func(name string) library { return overview.Vault{Home: cfg.Home, Name: name} },
@@ -132,6 +137,9 @@ func (s *Server) routes() http.Handler {
 	handle("POST", "/vault/{vault}/jobs", s.inVault(s.startJob))
 	handle("GET", "/vault/{vault}/deletions", s.inVault(s.showDeletions))
 	handle("GET", "/vault/{vault}/people", s.inVault(s.showPeople))
+	for _, a := range s.actions {
+		s.serveAction(handle, a)
+	}
 	handle("GET", "/start", s.showStart)
 	handle("GET", "/guard", s.showGuardian)
 	handle("POST", "/guard", s.acceptInvitation)

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -80,3 +81,43 @@ func (s *Server) task(key taskKey) *taskView {
 	}
 	return nil
 }
+
+// buttonWork is the work behind a button. Without an error, a zero concern means that the page itself shows the result.
+type buttonWork func(context.Context, *task) (concern, error)
+
+// act starts the work of a button and goes back to its page, which shows the template "outcome". A second press does
+// nothing while the first is running. The work must not use the request.
+func (s *Server) act(w http.ResponseWriter, r *http.Request, key taskKey, title phrase, work buttonWork) {
+	s.begin(key, title, work)
+	s.goBack(w, r)
+}
+
+// begin is start for work that can fail.
+func (s *Server) begin(key taskKey, title phrase, work buttonWork) bool {
+	t := &task{view: taskView{Title: title}}
+	return s.start(key, t, func(ctx context.Context) concern {
+		result, err := work(ctx, t)
+		if err != nil {
+			t.log(err.Error())
+			return concern{Tone: bad, Text: explain(err)}
+		}
+		return result
+	})
+}
+
+// latest returns the task of a kind that was started last, among those with some names or else among all.
+func (s *Server) latest(kind string, names ...string) (last *taskView) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, t := range s.tasks {
+		if key.kind != kind || len(names) > 0 && !slices.Contains(names, key.name) {
+			continue
+		}
+		if v := t.snapshot(); last == nil || v.Started.After(last.Started) {
+			last = v
+		}
+	}
+	return last
+}
+
+func refusal(text phrase) (concern, error) { return concern{Tone: bad, Text: text}, nil }

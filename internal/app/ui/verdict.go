@@ -15,6 +15,7 @@ type concern struct {
 	Tone       tone
 	Text, Next phrase
 	URL        string // where the rest is; may be empty
+	Buttons    []link // the actions that resolve it
 }
 
 // verdictView is the sentence on top.

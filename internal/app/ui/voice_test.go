@@ -48,9 +48,29 @@ func TestEveryKeyExists(t *testing.T) {
 			keys = append(keys, c[0]+value)
 		}
 	}
+	for _, a := range actions() {
+		keys = append(keys, textOf(a.Name, "").Key, textOf(a.Name, "_about").Key, textOf(a.Name, "_go").Key)
+	}
 	for _, key := range keys {
 		if english.Text[key] == "" {
 			t.Errorf("en.toml lacks %s", key)
+		}
+	}
+}
+
+func TestTheTextsNeedNoJargon(t *testing.T) {
+	for tag, jargon := range map[string]string{
+		language.English: `(?i)\b((shard|segment|chunk|member|bootstrap|ledger|charter|roster|zone)s?|k|heads)\b`,
+		"zh-Hans":        `分片|分段|成员|引导|账本|章程|名册|故障域`,
+	} {
+		f, err := language.Load(files, tag)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for key, text := range f.Text {
+			if word := regexp.MustCompile(jargon).FindString(text); word != "" {
+				t.Errorf("%s: %s says %q", tag, key, word)
+			}
 		}
 	}
 }
