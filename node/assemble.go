@@ -59,7 +59,7 @@ func (n *Node) proverAt(chain ledger.Chain, node ident.PublicKey) release.Prover
 // assemble makes what works in the background, and registers what peers may ask for.
 func (n *Node) assemble() {
 	net := rpc.Over[p2p.Stream](n.host)
-	n.client = ledgerrpc.NewClient(net, ledgerrpc.Limits{})
+	n.client = ledgerrpc.NewClient(net, ledgerrpc.Limits{Background: true})
 	n.announce = upkeep.NewAnnouncer(n.host, n.keys.Node, n.volume, n.now, n.log)
 	n.takeover = findings.NewTakeover(upkeep.RepairRulesOf(n.config).After, n.now, func(p *volume.Stores, vault ident.CID) (findings.Contact, bool) {
 		return n.puller.Informed(p, vault)
@@ -89,7 +89,7 @@ func (n *Node) assemble() {
 		CheckDevices: n.revoked.Check,
 		OnClosed:     n.logs.Closed,
 	}
-	n.holders = shardrpc.NewClient(net, shardrpc.Limits{})
+	n.holders = shardrpc.NewClient(net, shardrpc.Limits{Background: true})
 	n.mender = upkeep.NewMender(upkeep.MenderConfig{Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Log: n.log, Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
 		return traffic.Holder{Holder: n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters())), Vault: chain.ID(), Throttle: n.throttle, Class: traffic.ClassRepair}
 	}})

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/p2p/internal/admit"
 	"holdfast/p2p/internal/conn"
+	"holdfast/p2p/rpc"
 )
 
 // Host is one program's place in a network. Its methods may be called at the same
@@ -45,6 +46,7 @@ type Host struct {
 	publisher publisher
 	memory    *memory
 	traffic   *conn.Traffic
+	queues    rpc.Queues
 
 	interfaces    func() []netip.Addr // this machine's addresses
 	own           *ownAddrs

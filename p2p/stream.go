@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/internal/conn"
+	"holdfast/p2p/rpc"
 )
 
 // Stream is one conversation with the holder of a key. Errors wrap ErrBusy if the
@@ -74,7 +75,7 @@ func (s *stream) reason(err error) error {
 	var timeout net.Error
 	switch {
 	case errors.As(err, &reset) && reset.ErrorCode == network.StreamResourceLimitExceeded:
-		return fmt.Errorf("%w (%v)", ErrBusy, err)
+		return busy(err)
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return os.ErrDeadlineExceeded
 	case isUnsupported(err):
@@ -110,6 +111,9 @@ func (h *Host) Open(ctx context.Context, node ident.PublicKey, protocol string) 
 	return &stream{s, node, h.traffic.Over(s.Conn()), h.host.Network()}, nil
 }
 
+// Queues returns the queues in which the requests of all clients over this host wait.
+func (h *Host) Queues() *rpc.Queues { return &h.queues }
+
 // Moved returns how many bytes the connection has moved, of all its streams; 0 if that is
 // not known.
 func (s *stream) Moved() int64 {
@@ -118,6 +122,8 @@ func (s *stream) Moved() int64 {
 	}
 	return s.conn.Moved()
 }
+
+func busy(err error) error { return fmt.Errorf("%w: %w (%v)", rpc.ErrBusy, ErrBusy, err) }
 
 func unsupported(err error) error {
 	return fmt.Errorf("%w: the node does not speak this protocol (%v)", ErrNotFound, err)
@@ -128,7 +134,7 @@ func openFailure(ctx context.Context, err error) error {
 		return fmt.Errorf("%w (%v)", ctx.Err(), err)
 	}
 	if errors.Is(err, network.ErrResourceLimitExceeded) {
-		return fmt.Errorf("%w (%v)", ErrBusy, err)
+		return busy(err)
 	}
 	if isUnsupported(err) {
 		return unsupported(err)

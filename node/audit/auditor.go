@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -183,7 +184,7 @@ func (a *Auditor) sign(ctx context.Context, at place) Contact {
 // of a node that serves, but for those that say that it does not serve now.
 func contactOf(err error) Contact {
 	switch {
-	case err == nil, errors.Is(err, shardrpc.ErrForbidden), errors.Is(err, shardrpc.ErrUnknownVault):
+	case err == nil, errors.Is(err, rpc.ErrQueued), errors.Is(err, shardrpc.ErrForbidden), errors.Is(err, shardrpc.ErrUnknownVault):
 		return Served
 	case errors.Is(err, shardrpc.ErrPaused):
 		return Paused

@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -162,6 +164,9 @@ func (w *visit) audit(ctx context.Context, peer Peer, challenges []shardrpc.Chal
 	ctx, cancel := context.WithTimeout(ctx, w.auditor.Patience)
 	defer cancel()
 	outcomes, err := peer.Audit(ctx, challenges)
+	if errors.Is(err, rpc.ErrQueued) {
+		err = fmt.Errorf("%w: %w", ErrNotAsked, err)
+	}
 	if late && errors.Is(err, ErrNotAsked) {
 		return nil, context.DeadlineExceeded
 	}

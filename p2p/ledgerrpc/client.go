@@ -26,9 +26,7 @@ func NewClient(o rpc.Opener, l Limits) *Client {
 // node share their streams.
 func (c *Client) Member(node ident.PublicKey, grant ident.Signed) *Member {
 	return &Member{node: node, grant: grant, pool: c.pools.Get(node, func() *rpc.Pool {
-		return rpc.NewPool(c.limits, nil, func(ctx context.Context) (rpc.Stream, error) {
-			return c.opener.Open(ctx, node, Protocol)
-		})
+		return rpc.PoolTo(c.opener, node, Protocol, c.limits, nil)
 	})}
 }
 

@@ -18,7 +18,7 @@ func Over(h *p2p.Host) Client { return Client{rpc.Over[p2p.Stream](h)} }
 
 // ask sends nothing to a node that does not serve the protocol.
 func (c Client) ask(ctx context.Context, node ident.PublicKey, r request) (a answer, serves bool, err error) {
-	pool := rpc.NewPool(rpc.Limits{}, nil, func(ctx context.Context) (rpc.Stream, error) { return c.Opener.Open(ctx, node, Protocol) })
+	pool := rpc.PoolTo(c.Opener, node, Protocol, rpc.Limits{}, nil)
 	defer pool.Close()
 	err = pool.Do(ctx, func(call *rpc.Call) error {
 		if err := call.Ask(refusals, r, &a); err != nil {

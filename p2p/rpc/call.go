@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/wire"
@@ -20,9 +21,10 @@ type Call struct {
 	settled  bool
 }
 
-func newCall(s Stream, l Limits, greeting [][]byte) *Call {
+func newCall(s Stream, l Limits, greeting [][]byte, progress *atomic.Int64) *Call {
 	c := &Call{link: newLink(s, l), greeting: greeting}
 	c.in.moves, c.out.moves = newMoves(s, l), newMoves(s, l)
+	c.in.progress, c.out.progress = progress, progress
 	return c
 }
 

@@ -16,6 +16,9 @@ var (
 	ErrBroken   = errors.New("the stream broke")
 	ErrProtocol = errors.New("the peer violates the protocol")
 	ErrClosed   = errors.New("closed")
+	// ErrQueued says that a request ran out of time behind others of this program, which the peer was
+	// serving. It was not sent, and says nothing against the peer.
+	ErrQueued = errors.New("the request was not sent, because this program has too many open there")
 )
 
 // Refusals that every protocol has.

@@ -33,6 +33,10 @@ type Limits struct {
 	Spare   int           // 4 idle streams are kept
 	Keep    time.Duration // 1 min: for so long; below the server's Idle
 
+	// Background makes the pool's requests leave room for others, except those made to answer a peer.
+	// Its idle streams are kept for 15 seconds by default.
+	Background bool
+
 	// Refused, if it is not nil, is told the number of every refusal that a server
 	// sends. It must not block.
 	Refused func(number uint64)
@@ -56,6 +60,9 @@ func (l Limits) withDefaults() Limits {
 	l.Bytes = cmp.Or(l.Bytes, 256<<20)
 	l.Streams = cmp.Or(l.Streams, 16)
 	l.Spare = cmp.Or(l.Spare, 4)
+	if l.Background {
+		l.Keep = cmp.Or(l.Keep, 15*time.Second)
+	}
 	l.Keep = cmp.Or(l.Keep, time.Minute)
 	return l
 }

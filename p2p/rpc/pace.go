@@ -59,6 +59,8 @@ type pacedReader struct {
 	limits Limits
 	left   int // bytes to the end of the stride
 	moves  *moves
+
+	progress *atomic.Int64 // counts the reads that brought bytes; may be nil
 }
 
 // allow gives the peer d for the next stride; every later one gets Progress. Zero
@@ -81,6 +83,9 @@ func (r *pacedReader) Read(p []byte) (int, error) {
 		_ = r.stream.SetReadDeadline(after(r.limits.Progress))
 		n, err = r.stream.Read(p)
 	}
+	if n > 0 && r.progress != nil {
+		r.progress.Add(1)
+	}
 	if r.left -= n; r.left <= 0 {
 		r.allow(r.limits.Progress)
 	}
@@ -94,6 +99,8 @@ type pacedWriter struct {
 	left    int
 	written bool // a byte may have gone out since the flag was cleared
 	moves   *moves
+
+	progress *atomic.Int64 // counts whole strides; may be nil
 }
 
 func (w *pacedWriter) Write(p []byte) (int, error) {
@@ -107,7 +114,9 @@ func (w *pacedWriter) Write(p []byte) (int, error) {
 		w.written = true
 		n, err := w.stream.Write(p[done:min(len(p), done+w.left)])
 		done += n
-		w.left -= n
+		if w.left -= n; w.left <= 0 && w.progress != nil {
+			w.progress.Add(1)
+		}
 		if w.moves.renew(err) {
 			_ = w.stream.SetWriteDeadline(after(w.limits.Progress))
 			continue

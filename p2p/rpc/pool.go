@@ -2,104 +2,164 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"holdfast/internal/ident"
 )
 
 // Pool keeps the streams to one peer for one protocol and one greeting. It is safe
 // for concurrent use.
 type Pool struct {
-	open     func(ctx context.Context) (Stream, error)
+	dial     func(ctx context.Context) (Stream, error)
 	greeting [][]byte
 	limits   Limits
-	slots    chan struct{}
 	over     *atomic.Bool // the client is closed; nil for a pool of no client
+	queues   *Queues
+	target   target
 
-	mu     sync.Mutex
-	idle   []*idleCall
-	closed bool
+	// Guarded by the lock of the queues.
+	open, idle int
+	closed     bool
 }
 
 type idleCall struct {
+	pool  *Pool
 	call  *Call
 	timer *time.Timer
 }
 
-// NewPool makes an empty pool. The greeting, frames and parts whose one answer is a
+// NewPool makes an empty pool with a queue of its own. The greeting, frames and parts whose one answer is a
 // frame, goes before the first request on each stream, and in the same write if it
 // is short; without a greeting it is nil.
 func NewPool(l Limits, greeting [][]byte, open func(ctx context.Context) (Stream, error)) *Pool {
-	l = l.withDefaults()
-	return &Pool{open: open, greeting: greeting, limits: l, slots: make(chan struct{}, l.Streams)}
+	return &Pool{dial: open, greeting: greeting, limits: l.withDefaults(), queues: new(Queues)}
 }
 
-// Do runs f on a stream, an idle one or a new one, when one of the pool's slots is
-// free. If the end of ctx comes first, the stream is reset at once and the error is
-// the context's cause. If an idle stream turns out to be closed by the peer, f runs
-// once more on a new one: every request may be repeated.
-func (p *Pool) Do(ctx context.Context, f func(c *Call) error) error {
-	select {
-	case p.slots <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+// PoolTo makes an empty pool for a protocol of a node. It shares its queue with all such pools of the opener's host.
+func PoolTo(o Opener, node ident.PublicKey, protocol string, l Limits, greeting [][]byte) *Pool {
+	p := NewPool(l, greeting, func(ctx context.Context) (Stream, error) { return o.Open(ctx, node, protocol) })
+	if shared := queuesOf(o); shared != nil {
+		p.queues, p.target = shared, target{node, protocol}
 	}
-	defer func() { <-p.slots }()
-	c, err := p.take()
+	return p
+}
+
+// queuesOf returns the queues of a host, or nil if it keeps none.
+func queuesOf(host any) *Queues {
+	if h, ok := host.(interface{ Queues() *Queues }); ok {
+		return h.Queues()
+	}
+	return nil
+}
+
+// A request that is refused for load is repeated so often, after a pause that doubles.
+const (
+	busyRetries = 6
+	busyPause   = 25 * time.Millisecond
+)
+
+func isBusy(err error) bool { return errors.Is(err, ErrBusy) }
+
+// Do runs f on a stream, an idle one or a new one, when it is the request's turn in the queue. F must
+// not wait for another request. If the end of ctx comes first, the stream is reset at once and the error is or wraps
+// the context's cause. Every request may be repeated: f runs again if an idle stream turns out to be
+// closed, if the peer has no room for a stream, and if it is busy while this host has other requests open there.
+func (p *Pool) Do(ctx context.Context, f func(c *Call) error) error {
+	for try := 0; ; try++ {
+		t, err := p.enter(ctx, try > 0)
+		if err != nil {
+			return err
+		}
+		err = t.do(ctx, f)
+		var refusal *Refusal
+		noStream := isBusy(err) && !errors.As(err, &refusal)
+		if noStream {
+			p.closeIdle(func(*idleCall) bool { return true })
+		}
+		if ownLoad := t.leave(err); !ownLoad && !noStream || try == busyRetries {
+			return err
+		}
+		if try == 0 {
+			t.repeat(1)
+			defer t.repeat(-1)
+		}
+		select {
+		case <-time.After(busyPause << try):
+		case <-ctx.Done():
+			return errors.Join(context.Cause(ctx), err)
+		}
+	}
+}
+
+func (t *ticket) do(ctx context.Context, f func(c *Call) error) error {
+	c, err := t.take()
 	if err != nil {
 		return err
 	}
 	if c != nil {
-		stale, err := p.run(ctx, c, f)
+		stale, err := t.run(ctx, c, f)
 		if !stale || ctx.Err() != nil {
 			return err
 		}
 	}
-	s, err := p.open(ctx)
+	t.pool.closeIdle(func(*idleCall) bool { return t.queue.open+len(t.queue.idle) > t.most() })
+	s, err := t.pool.dial(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = p.run(ctx, newCall(s, p.limits, p.greeting), f)
+	_, err = t.run(ctx, newCall(s, t.pool.limits, t.pool.greeting, &t.queue.progress), f)
 	return err
 }
 
 // run runs f on a stream, and then ends the stream or puts it aside: nobody looks at
 // the call after that. Stale says that the stream was closed by the peer before.
-func (p *Pool) run(ctx context.Context, c *Call, f func(c *Call) error) (stale bool, err error) {
+func (t *ticket) run(ctx context.Context, c *Call, f func(c *Call) error) (stale bool, err error) {
 	stop := context.AfterFunc(ctx, c.stream.Reset)
 	err = f(c)
 	stale = err != nil && c.stale(err)
 	if !stop() {
 		c.stream.Reset()
+		t.lingers = abandonedFor
 		if err != nil {
 			err = context.Cause(ctx)
 		}
 		return stale, err
 	}
 	if c.settled {
-		p.keep(c)
-	} else {
+		t.lingers = answeredFor
+	}
+	if !c.settled || superseded(c.stream) || !t.keep(c) {
 		c.stream.Reset()
 	}
 	return stale, err
 }
 
-// take returns the idle stream that was used last, or nil.
-func (p *Pool) take() (*Call, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+// take returns the pool's idle stream that was used last, or nil.
+func (t *ticket) take() (*Call, error) {
+	p, q := t.pool, t.queue
+	p.queues.mu.Lock()
+	defer p.queues.mu.Unlock()
 	if p.isClosed() {
 		return nil, ErrClosed
 	}
-	for len(p.idle) > 0 {
-		i := p.idle[len(p.idle)-1]
-		p.idle = p.idle[:len(p.idle)-1]
-		if i.timer.Stop() {
-			return i.call, nil
+	for i, idle := range slices.Backward(q.idle) {
+		if idle.pool == p {
+			return q.removeIdle(i), nil
 		}
 	}
 	return nil, nil
+}
+
+// removeIdle takes an idle stream out of the queue. The lock is held.
+func (q *peerQueue) removeIdle(i int) *Call {
+	idle := q.idle[i]
+	idle.timer.Stop()
+	idle.pool.idle--
+	q.idle = slices.Delete(q.idle, i, i+1)
+	return idle.call
 }
 
 // isClosed is for a caller that holds the lock.
@@ -114,37 +174,44 @@ func superseded(s Stream) bool {
 	return ok && known.Superseded()
 }
 
-// keep puts a settled stream aside for a while.
-func (p *Pool) keep(c *Call) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.isClosed() || len(p.idle) >= p.limits.Spare || superseded(c.stream) {
-		c.stream.Reset()
-		return
+// keep puts a settled stream aside for a while, and reports whether there was room for it.
+func (t *ticket) keep(c *Call) bool {
+	p := t.pool
+	p.queues.mu.Lock()
+	defer p.queues.mu.Unlock()
+	if p.isClosed() || p.idle >= p.limits.Spare {
+		return false
 	}
-	i := &idleCall{call: c}
-	i.timer = time.AfterFunc(p.limits.Keep, func() { p.drop(i) })
-	p.idle = append(p.idle, i)
+	kept := &idleCall{pool: p, call: c}
+	kept.timer = time.AfterFunc(p.limits.Keep, func() { p.closeIdle(func(i *idleCall) bool { return i == kept }) })
+	t.queue.idle = append(t.queue.idle, kept)
+	p.idle++
+	return true
 }
 
-// drop is what the timer of an idle stream does; nobody else ends that stream then.
-func (p *Pool) drop(gone *idleCall) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.idle = slices.DeleteFunc(p.idle, func(i *idleCall) bool { return i == gone })
-	gone.call.stream.Reset()
+// closeIdle ends the idle streams of the pool's queue that are unwanted, asked under the lock from the oldest on.
+// A reset can wait for a peer that reads nothing, so it is sent without the lock.
+func (p *Pool) closeIdle(unwanted func(*idleCall) bool) {
+	var gone []*Call
+	p.queues.mu.Lock()
+	for q, i := p.queues.to[p.target], 0; q != nil && i < len(q.idle); {
+		if unwanted(q.idle[i]) {
+			gone = append(gone, q.removeIdle(i))
+		} else {
+			i++
+		}
+	}
+	p.queues.mu.Unlock()
+	for _, c := range gone {
+		c.stream.Reset()
+	}
 }
 
 // Close ends the idle streams and refuses new requests with ErrClosed. Requests
 // under way go on; their streams are not kept.
 func (p *Pool) Close() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.queues.mu.Lock()
 	p.closed = true
-	for _, i := range p.idle {
-		if i.timer.Stop() {
-			i.call.stream.Reset()
-		}
-	}
-	p.idle = nil
+	p.queues.mu.Unlock()
+	p.closeIdle(func(i *idleCall) bool { return i.pool == p })
 }

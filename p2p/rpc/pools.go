@@ -71,7 +71,7 @@ func (p *Pool) size() int {
 
 // isIdle reports whether the pool has no stream.
 func (p *Pool) isIdle() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.slots) == 0 && len(p.idle) == 0
+	p.queues.mu.Lock()
+	defer p.queues.mu.Unlock()
+	return p.open+p.idle == 0
 }

@@ -18,7 +18,7 @@ func TestPoolsOfManyPeers(t *testing.T) {
 		})
 	}
 	used, forgotten := get(0), get(1)
-	used.slots <- struct{}{}
+	used.open++
 	if get(1) != forgotten {
 		t.Error("another pool for the same peer")
 	}

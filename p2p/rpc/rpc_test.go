@@ -100,6 +100,7 @@ func key(b byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{b}).Publi
 
 // world is a server and a client's pool.
 type world struct {
+	open   func(context.Context) (rpc.Stream, error)
 	server *pipenet.Host
 	pool   *rpc.Pool
 	opened atomic.Int64
@@ -110,10 +111,11 @@ func newWorld(t *testing.T, l rpc.Limits, handle func(context.Context, rpc.Strea
 	w := &world{server: net.Host(key(1))}
 	client := net.Host(key(2))
 	w.server.Handle(protocol, handle)
-	w.pool = rpc.NewPool(l, nil, func(ctx context.Context) (rpc.Stream, error) {
+	w.open = func(ctx context.Context) (rpc.Stream, error) {
 		w.opened.Add(1)
 		return client.Open(ctx, key(1), protocol)
-	})
+	}
+	w.pool = rpc.NewPool(l, nil, w.open)
 	t.Cleanup(func() {
 		w.pool.Close()
 		w.server.Close()
@@ -295,8 +297,9 @@ func TestTooManyRequests(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	errs := make(chan error, 3)
-	for range 3 {
-		go func() { _, err := w.ask(ctx, "hang"); errs <- err }()
+	for range 3 { // programs with one key, each with its own queue
+		own := &world{pool: rpc.NewPool(l, nil, w.open)}
+		go func() { _, err := own.ask(ctx, "hang"); errs <- err }()
 	}
 	wantErr(t, <-errs, rpc.ErrBusy) // two hang, one is told so
 	cancel()

@@ -60,6 +60,9 @@ func (o over[S]) Open(ctx context.Context, node ident.PublicKey, protocol string
 	return s, nil
 }
 
+// Queues returns those of the host, or nil.
+func (o over[S]) Queues() *Queues { return queuesOf(o.host) }
+
 func (o over[S]) Handle(protocol string, f func(ctx context.Context, s Stream)) {
 	o.host.Handle(protocol, func(ctx context.Context, s S) { f(ctx, s) })
 }

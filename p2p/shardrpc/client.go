@@ -52,9 +52,7 @@ func (c *Client) remote(node ident.PublicKey, vault ident.CID, cred Credential) 
 	}
 	key := holderKey{node, ident.SumRaw(bytes.Join(hello, nil))}
 	return remote{node: node, pool: c.holders.Get(key, func() *rpc.Pool {
-		return rpc.NewPool(c.limits, hello, func(ctx context.Context) (rpc.Stream, error) {
-			return c.opener.Open(ctx, node, Protocol)
-		})
+		return rpc.PoolTo(c.opener, node, Protocol, c.limits, hello)
 	})}
 }
 

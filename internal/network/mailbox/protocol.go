@@ -85,7 +85,7 @@ func sendLetters(x *rpc.Exchange, letters []ident.Signed) error {
 type Client struct{ Opener rpc.Opener }
 
 func (c Client) ask(ctx context.Context, node ident.PublicKey, q request) (parts [][]byte, err error) {
-	pool := rpc.NewPool(rpc.Limits{}, nil, func(ctx context.Context) (rpc.Stream, error) { return c.Opener.Open(ctx, node, Protocol) })
+	pool := rpc.PoolTo(c.Opener, node, Protocol, rpc.Limits{}, nil)
 	defer pool.Close()
 	err = pool.Do(ctx, func(call *rpc.Call) error {
 		var a answer

@@ -21,7 +21,7 @@ func Over(h *p2p.Host) Client { return Client{rpc.Over[p2p.Stream](h)} }
 
 // ask returns the answer with its one part, if it has one.
 func (c Client) ask(ctx context.Context, node ident.PublicKey, r request, parts ...[]byte) (a answer, part []byte, err error) {
-	pool := rpc.NewPool(rpc.Limits{}, nil, func(ctx context.Context) (rpc.Stream, error) { return c.Opener.Open(ctx, node, Protocol) })
+	pool := rpc.PoolTo(c.Opener, node, Protocol, rpc.Limits{}, nil)
 	defer pool.Close()
 	r.Parts = rpc.Lengths(parts)
 	err = pool.Do(ctx, func(call *rpc.Call) error {

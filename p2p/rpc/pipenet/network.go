@@ -28,6 +28,7 @@ type Host struct {
 	net    *Network
 	key    ident.PublicKey
 	served sync.WaitGroup
+	queues rpc.Queues
 
 	mu        sync.Mutex
 	handlers  map[string]func(context.Context, rpc.Stream)
@@ -46,6 +47,9 @@ func (n *Network) Host(key ident.PublicKey) *Host {
 	n.hosts[key] = h
 	return h
 }
+
+// Queues returns the queues that all clients over this host share.
+func (h *Host) Queues() *rpc.Queues { return &h.queues }
 
 // Handle implements rpc.Registrar.
 func (h *Host) Handle(protocol string, f func(ctx context.Context, s rpc.Stream)) {
