@@ -204,7 +204,7 @@ const (
 // shutdown.
 func (n *Node) Run(ctx context.Context) error {
 	n.log.Info("node starts", "node", p2p.PeerID(n.keys.Cert.Node), "operator", n.keys.Cert.Name, "network", n.keys.Cert.Network, "addrs", n.host.Addrs())
-	g := &bg.Group{Log: n.log}
+	g := &bg.Group{Log: n.log, Rounds: bg.RoundsOf(ctx)}
 	loop := func(name string, every time.Duration, f func(ctx context.Context) error) {
 		g.Go(name, bg.NewLoop(name, every, f, bg.Log(n.log)).Run)
 	}

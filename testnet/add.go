@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"holdfast/internal/node/keeper"
 	"holdfast/node/identity"
@@ -56,7 +55,7 @@ func (n *Network) makeNode(d nodeDesc) (addr string, err error) {
 		return "", err
 	}
 	d.Addr = addr
-	if err := n.initNode(d, c, time.Now); err != nil || !keeper.Closed(n.NodeDir(nodeName(0))) {
+	if err := n.initNode(d, c, n.clock(d.Name)); err != nil || !keeper.Closed(n.NodeDir(nodeName(0))) {
 		return addr, err
 	}
 	return addr, n.admit(d)

@@ -32,7 +32,7 @@ func (n *Network) admit(nodes ...nodeDesc) error {
 		if passes[i], err = pass.Begin(n.Home(d.Name), keys.Signed.CID()); err != nil {
 			return err
 		}
-		if l, err = admitted(l, founder, keys, passes[i].Key().Public()); err != nil {
+		if l, err = admitted(l, founder, keys, passes[i].Key().Public(), n.clock(d.Name)()); err != nil {
 			return err
 		}
 		operators[i] = keys.Cert.Operator
@@ -49,13 +49,13 @@ func (n *Network) admit(nodes ...nodeDesc) error {
 	return nil
 }
 
-func admitted(l *network.List, founder, keys identity.Keyring, pass ident.PublicKey) (*network.List, error) {
+func admitted(l *network.List, founder, keys identity.Keyring, pass ident.PublicKey, now time.Time) (*network.List, error) {
 	if l == nil {
-		return network.Found(keys.Node, keys.Signed, pass, time.Now())
+		return network.Found(keys.Node, keys.Signed, pass, now)
 	}
 	request, err := network.SignOperatorRequest(l.ID(), keys.Node, keys.Signed, pass)
 	if err != nil {
 		return nil, err
 	}
-	return l.Admit(network.Speaker{Operator: founder.Cert.Operator, Node: founder.Node}, request, 0, time.Now())
+	return l.Admit(network.Speaker{Operator: founder.Cert.Operator, Node: founder.Node}, request, 0, now)
 }

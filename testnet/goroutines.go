@@ -93,6 +93,14 @@ func (g *goroutines) stop(_ context.Context, name, _ string) error {
 func (g *goroutines) freeze(string, string) error { return errInProcess }
 func (g *goroutines) thaw(string, string) error   { return errInProcess }
 
+// clock returns the clock of a node.
+func (n *Network) clock(name string) func() time.Time {
+	if g, ok := n.runner.(*goroutines); ok {
+		return g.clock(name)
+	}
+	return time.Now
+}
+
 // Written returns how many bytes the nodes that run inside this process have sent since they started.
 func (n *Network) Written() (total int64) {
 	g, ok := n.runner.(*goroutines)

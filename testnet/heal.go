@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"time"
 
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -65,7 +64,7 @@ func (n *Network) renewIfWiped(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	_, err = identity.Renew(dir, key, operator, time.Now)
+	_, err = identity.Renew(dir, key, operator, n.clock(name))
 	return err
 }
 

@@ -15,6 +15,8 @@ import (
 type Group struct {
 	// Log is told of goroutines that fail; nil is slog.Default.
 	Log *slog.Logger
+	// Rounds learns of the loops that the goroutines run; it may be nil.
+	Rounds *Rounds
 
 	mu     sync.Mutex
 	tasks  map[*task]struct{}
@@ -29,7 +31,7 @@ type task struct {
 // Go runs f in a goroutine. Its context ends with Close. An error of f, other than
 // context.Canceled, is logged. After Close, f is not run, and Go returns false.
 func (g *Group) Go(name string, f func(ctx context.Context) error) bool {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(WithRounds(context.Background(), g.Rounds))
 	t := &task{name, cancel}
 	if !g.add(t) {
 		cancel()

@@ -79,6 +79,10 @@ func (l *Loop) Run(ctx context.Context) error {
 		return ErrRunTwice
 	}
 	defer l.end()
+	if r := RoundsOf(ctx); r != nil {
+		r.loops.Store(l, nil)
+		defer r.loops.Delete(l)
+	}
 	due, tick := l.atOnce, l.interval(l.first)
 	for ctx.Err() == nil {
 		if waiting, ok := l.begin(due); ok {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/vault/news"
@@ -22,11 +23,11 @@ const tellEvery = time.Minute
 type board struct {
 	mu      sync.Mutex
 	byKind  map[concern.Kind][]concern.Concern
-	changed chan struct{}
+	changed func() // is called after each change
 }
 
-func newBoard(standing []concern.Concern) *board {
-	b := &board{byKind: map[concern.Kind][]concern.Concern{}, changed: make(chan struct{}, 1)}
+func newBoard(standing []concern.Concern, changed func()) *board {
+	b := &board{byKind: map[concern.Kind][]concern.Concern{}, changed: changed}
 	for _, c := range standing {
 		b.byKind[c.Kind] = append(b.byKind[c.Kind], c)
 	}
@@ -42,22 +43,19 @@ func (b *board) set(kind concern.Kind, all []concern.Concern) (fresh []concern.C
 		return nil, false
 	}
 	b.byKind[kind] = slices.Clone(all)
-	select {
-	case b.changed <- struct{}{}:
-	default:
-	}
+	b.changed()
 	return slices.DeleteFunc(slices.Clone(all), func(c concern.Concern) bool {
 		return slices.ContainsFunc(before, func(old concern.Concern) bool { return old.Key == c.Key })
 	}), true
 }
 
 // look returns the standing concerns, the most severe first.
-func (b *board) look() concern.Look {
+func (b *board) look(now time.Time) concern.Look {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	checked := slices.Sorted(maps.Keys(b.byKind))
 	judged := func(k concern.Kind) bool { return k != bucketview.GatewayLost && slices.Contains(checked, k) }
-	l := concern.Look{Time: time.Now(), Judged: judged}
+	l := concern.Look{Time: now, Judged: judged}
 	for _, kind := range checked {
 		l.Concerns = append(l.Concerns, b.byKind[kind]...)
 	}
@@ -83,7 +81,8 @@ func (g *Gateway) loadReport() {
 	if !g.cfg.ReadOnly {
 		r, _ = bucketview.ReadGatewayReport(g.cfg.Home, g.cfg.Name) // the first check replaces a damaged one
 	}
-	g.board, g.unheld, g.lost = newBoard(r.Concerns), r.Unheld, r.Lost
+	g.telling = g.newTelling()
+	g.board, g.unheld, g.lost = newBoard(r.Concerns, g.telling.Trigger), r.Unheld, r.Lost
 }
 
 // saveReport leaves the gateway's own concerns for status. That it was replaced needs no person once it has stopped.
@@ -93,7 +92,7 @@ func (g *Gateway) saveReport(stopped bool) {
 	}
 	g.saving.Lock()
 	defer g.saving.Unlock()
-	own := slices.DeleteFunc(g.board.look().Concerns, func(c concern.Concern) bool {
+	own := slices.DeleteFunc(g.board.look(g.now()).Concerns, func(c concern.Concern) bool {
 		return !slices.Contains(bucketview.GatewayKinds(), c.Kind) || c.Kind == bucketview.GatewayLost ||
 			stopped && c.Kind == bucketview.GatewayReplaced
 	})
@@ -103,24 +102,18 @@ func (g *Gateway) saveReport(stopped bool) {
 	}
 }
 
-// tell keeps the routes informed. It shares its record with watch and jobs, so that each route gets a message once.
-func (g *Gateway) tell(ctx context.Context) error {
-	teller := concern.Teller{File: string(news.Watched(g.cfg.Home, g.cfg.vault)) + "-told"}
-	tick := time.NewTicker(tellEvery)
-	defer tick.Stop()
-	for said := ""; ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-g.board.changed:
-		case <-tick.C:
-		}
-		switch err := teller.Tell(ctx, g.cfg.Routes(), g.board.look()); {
+// newTelling returns the loop that keeps the routes informed. It shares its record with watch and jobs, so that each
+// route gets a message once.
+func (g *Gateway) newTelling() *bg.Loop {
+	teller, said := concern.Teller{File: string(news.Watched(g.cfg.Home, g.cfg.vault)) + "-told"}, ""
+	return bg.NewLoop("send the gateway's alarms", tellEvery, func(ctx context.Context) error {
+		switch err := teller.Tell(ctx, g.cfg.Routes(), g.board.look(g.now())); {
 		case err == nil:
 			said = ""
 		case ctx.Err() == nil && err.Error() != said:
 			said = err.Error()
 			g.warn("an alarm was not sent, and is tried again every minute: %s", said)
 		}
-	}
+		return nil
+	})
 }

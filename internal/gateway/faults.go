@@ -114,7 +114,7 @@ func (c condition) uncommitted() concern.Concern {
 
 // checkFaults reports the faults of the present condition.
 func (g *Gateway) checkFaults(s Status, past *spells) {
-	now := time.Now()
+	now := g.now()
 	if s.Ready {
 		past.refusing = time.Time{}
 	} else if past.refusing.IsZero() {

@@ -29,7 +29,7 @@ type rig struct {
 
 func newRig(t *testing.T, home string) *rig {
 	r := &rig{}
-	c := Config{Home: local.Home{Dir: home}, Name: "shop", Options: local.Options{Warn: func(string) {}}}
+	c := Config{Home: local.Home{Dir: home}, Name: "shop", Options: local.Options{Warn: func(string) {}, Now: time.Now}}
 	c.vault = ident.SumRaw([]byte("vault"))
 	check(t, os.MkdirAll(c.Home.VaultDir(c.Name), 0o700))
 	c.Routes = func() []concern.Route {
@@ -42,7 +42,7 @@ func newRig(t *testing.T, home string) *rig {
 	r.Gateway = &Gateway{cfg: c}
 	r.loadReport()
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { _ = r.tell(ctx) }()
+	go func() { _ = r.telling.Run(ctx) }()
 	r.stop = func() { cancel(); synctest.Wait(); r.saveReport(true) }
 	return r
 }
@@ -78,7 +78,7 @@ func TestFullGatewayIsToldUntilItHasRoom(t *testing.T) {
 		r.spend(t, time.Minute, full)
 		r.spend(t, 25*time.Hour, full, "gateway_full again")
 		r.stop()
-		all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name)
+		all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name, time.Now())
 		if err != nil || len(all) != 1 || !strings.HasPrefix(all[0].Next, "start the gateway") {
 			t.Errorf("after a stop, status has %+v, %v", all, err)
 		}
@@ -87,7 +87,7 @@ func TestFullGatewayIsToldUntilItHasRoom(t *testing.T) {
 		r.spend(t, 5*time.Minute, Status{}) // room cannot be checked yet
 		r.spend(t, time.Minute, full)
 		r.spend(t, time.Minute, well(), "gateway_full over")
-		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name); len(all) > 0 || err != nil {
+		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name, time.Now()); len(all) > 0 || err != nil {
 			t.Errorf("at the end, status has %+v, %v", all, err)
 		}
 	})
@@ -108,7 +108,7 @@ func TestOneCauseIsOneAlarmOfAGateway(t *testing.T) {
 		r.stop()
 		r = newRig(t, home)
 		defer r.stop()
-		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name); len(all) != 1 || all[0].Kind != bucketview.GatewayLost {
+		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name, time.Now()); len(all) != 1 || all[0].Kind != bucketview.GatewayLost {
 			t.Errorf("after a restart, status has %+v, %v", all, err)
 		}
 		r.spend(t, 25*time.Hour, well(), "gateway_lost again")

@@ -65,6 +65,7 @@ type Gateway struct {
 	stopping atomic.Bool
 
 	board        *board
+	telling      *bg.Loop
 	saving       sync.Mutex // of the report, and guards the three fields below
 	unheld       time.Time  // since when locked versions wait for their holds
 	lost         []bucketview.Lost
@@ -84,7 +85,7 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 		return nil, err
 	}
 	g := &Gateway{cfg: c, unlock: func() {}, tasks: tasks(), failed: make(chan error, 1)}
-	g.work.Log = slog.New(slog.DiscardHandler)
+	g.work.Log, g.work.Rounds = slog.New(slog.DiscardHandler), bg.RoundsOf(ctx)
 	g.notOpen("the gateway is starting")
 	if !c.ReadOnly {
 		var running *place
@@ -142,7 +143,7 @@ func (g *Gateway) Start(ctx context.Context, doors ...Door) (Status, error) {
 	g.work.Go("watch", func(ctx context.Context) error { return g.watch(ctx, s.State) })
 	g.work.Go("open", g.keepOpening)
 	if !g.cfg.ReadOnly && g.cfg.Routes != nil {
-		g.work.Go("tell", g.tell)
+		g.work.Go("tell", g.telling.Run)
 	}
 	return s, nil
 }
@@ -192,10 +193,10 @@ func (g *Gateway) keepOpening(ctx context.Context) error {
 
 func (g *Gateway) watch(ctx context.Context, last table.State) error {
 	var past spells
-	for pause(ctx, watchEvery) {
+	return every(ctx, "check the gateway", watchEvery, func() {
 		now := g.Status()
 		if g.stopping.Load() {
-			continue
+			return
 		}
 		if now.State != last && g.cfg.Changed != nil {
 			last = now.State
@@ -204,16 +205,12 @@ func (g *Gateway) watch(ctx context.Context, last table.State) error {
 		if !g.cfg.ReadOnly {
 			g.checkFaults(now, &past)
 		}
-	}
-	return nil
+	})
 }
 
 // followCharter copies what requests need, since the charter cannot be read while the members are asked.
 func (g *Gateway) followCharter(ctx context.Context, s *bucketvault.Store) error {
-	for pause(ctx, watchEvery) {
-		g.copyCharter(s)
-	}
-	return nil
+	return every(ctx, "follow the charter", watchEvery, func() { g.copyCharter(s) })
 }
 
 func (g *Gateway) copyCharter(s *bucketvault.Store) {
@@ -264,6 +261,24 @@ func (g *Gateway) Close(ctx context.Context) error {
 }
 
 func (g *Gateway) warn(format string, args ...any) { g.cfg.Options.Warn(fmt.Sprintf(format, args...)) }
+
+func (g *Gateway) now() time.Time { return g.cfg.Options.Now() }
+
+// every runs a round after each pause, until ctx ends.
+func every(ctx context.Context, name string, pause time.Duration, round func(), opts ...bg.Option) error {
+	return bg.NewLoop(name, pause, func(context.Context) error { round(); return nil }, opts...).Run(ctx)
+}
+
+// whenDue runs a round once the store is writable and the first wait has passed. Each round returns the wait before the next.
+func (g *Gateway) whenDue(ctx context.Context, s *bucketvault.Store, name string, first time.Duration, round func() time.Duration) error {
+	due := g.now().Add(first)
+	return every(ctx, name, watchEvery, func() {
+		if s.State().Writable && !g.now().Before(due) {
+			wait := round()
+			due = g.now().Add(wait)
+		}
+	}, bg.AtOnce())
+}
 
 // pause reports whether d has passed before ctx has ended.
 func pause(ctx context.Context, d time.Duration) bool {

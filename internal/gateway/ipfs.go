@@ -114,18 +114,14 @@ func (o peerOrigin) Fetch(ctx context.Context, want []cid.Cid, got func(cid.Cid,
 // collect removes unused IPFS blocks daily, by the members' time.
 func (g *Gateway) collect(ctx context.Context, s *bucketvault.Store) error {
 	blocks := &chore{kind: bucketview.GatewayCollect, severity: concern.Warning, undone: "unused IPFS blocks are not removed"}
-	for wait := firstCollect; pause(ctx, wait); {
-		if wait = firstCollect; !s.State().Writable {
-			continue
-		}
-		wait = collectEvery
+	return g.whenDue(ctx, s, "collect IPFS blocks", firstCollect, func() time.Duration {
 		_, err := ipfs.Collect(ctx, s, s.Vault.Now(), ipfs.DefaultKeep)
-		if err != nil {
-			wait = expireEvery
-		}
 		if ctx.Err() == nil {
 			g.attempted(blocks, err)
 		}
-	}
-	return nil
+		if err != nil {
+			return expireEvery
+		}
+		return collectEvery
+	})
 }

@@ -26,7 +26,7 @@ func (g *Gateway) noteLoss(err error) {
 // checkLost reports the losses that stand, with those since the last call. Restarts is tablestore.Stats.Losses.
 func (g *Gateway) checkLost(restarts uint64) {
 	g.saving.Lock()
-	now := time.Now()
+	now := g.now()
 	g.lost = slices.DeleteFunc(g.lost, func(l bucketview.Lost) bool { return now.After(l.Until) })
 	add := func(what, subject, next string) {
 		g.lost = append(g.lost, bucketview.Lost{What: what, Until: now.Add(lostStands), Concern: concern.Concern{

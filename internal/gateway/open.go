@@ -38,7 +38,10 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 	c.Options.Waits = func() { c.Options.Warn(tablestore.ErrWaits.Error()) } // a commit waits without a limit
 	s, err := bucketvault.OpenStore(ctx,
 		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
-		tablestore.Config{Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, Log: newStoreLog(c.Options.Warn, writable)})
+		tablestore.Config{
+			Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, Now: c.Options.Now,
+			Log: newStoreLog(c.Options.Warn, writable),
+		})
 	opened.Store(s)
 	return s, markTooEarly(err)
 }

@@ -21,9 +21,9 @@ type Status struct {
 func (g *Gateway) Status() Status {
 	store := g.Store()
 	if store == nil {
-		return Status{Stats: tablestore.Stats{State: table.State{Stale: true, Unsure: true, Why: *g.why.Load()}}, Concerns: g.board.look().Concerns}
+		return Status{Stats: tablestore.Stats{State: table.State{Stale: true, Unsure: true, Why: *g.why.Load()}}, Concerns: g.board.look(g.now()).Concerns}
 	}
-	s := Status{Stats: store.Stats(), Open: true, Concerns: g.board.look().Concerns}
+	s := Status{Stats: store.Stats(), Open: true, Concerns: g.board.look(g.now()).Concerns}
 	s.Ready = !g.stopping.Load() && (s.Writable || s.Full && !s.Stale || g.cfg.ReadOnly)
 	return s
 }

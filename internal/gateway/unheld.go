@@ -17,13 +17,13 @@ const (
 )
 
 func (g *Gateway) watchUnheld(ctx context.Context, s *bucketvault.Store) error {
-	for seen := uint64(0); pause(ctx, unheldEvery); {
+	var seen uint64
+	return every(ctx, "look for locks without holds", unheldEvery, func() {
 		if records := s.Stats().Records; records != seen {
 			seen = records
 			g.lookForUnheld(ctx, s)
 		}
-	}
-	return nil
+	})
 }
 
 func (g *Gateway) lookForUnheld(ctx context.Context, s *bucketvault.Store) {
@@ -37,7 +37,7 @@ func (g *Gateway) noteUnheld(unheld bool) {
 	if !unheld {
 		g.unheld = time.Time{}
 	} else if g.unheld.IsZero() {
-		g.unheld = time.Now()
+		g.unheld = g.now()
 	}
 	g.saving.Unlock()
 	g.saveReport(false)

@@ -107,16 +107,12 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 // It goes by the members' time, so that a wrong clock here expires nothing early.
 func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
 	rules := &chore{kind: bucketview.GatewayLifecycle, severity: concern.Warning, undone: "the buckets' lifecycle rules are not applied"}
-	for wait := time.Duration(0); pause(ctx, wait); {
-		if wait = watchEvery; !s.State().Writable {
-			continue
-		}
-		wait = expireEvery
+	return g.whenDue(ctx, s, "apply lifecycle rules", 0, func() time.Duration {
 		removed, err := s.Losses.Expire(ctx, s.Vault.Now())
 		g.meters.expired.Add(float64(removed))
 		if ctx.Err() == nil {
 			g.attempted(rules, err)
 		}
-	}
-	return nil
+		return expireEvery
+	})
 }

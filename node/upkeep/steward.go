@@ -174,7 +174,7 @@ func (w *Steward) Hurry(vault ident.CID) {
 	wait := w.every() / settlePart
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.settling[vault] = time.Now().Add(wait)
+	w.settling[vault] = w.Now().Add(wait)
 	w.loop.Trigger()
 	time.AfterFunc(wait, w.loop.Trigger)
 }
@@ -222,7 +222,7 @@ func (w *Steward) plan(ctx context.Context) (jobs []repair.Job, err error) {
 	w.forget(vaults)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	maps.DeleteFunc(w.settling, func(_ ident.CID, until time.Time) bool { return !time.Now().Before(until) })
+	maps.DeleteFunc(w.settling, func(_ ident.CID, until time.Time) bool { return !w.Now().Before(until) })
 	if jobs, w.jobs = w.jobs, nil; len(w.settling) > 0 {
 		jobs = slices.DeleteFunc(jobs, func(j repair.Job) bool { return !w.settling[j.Charter().ID()].IsZero() })
 	}

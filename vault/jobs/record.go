@@ -29,19 +29,24 @@ type Recording struct {
 	Describe func(error) string                 // words a failure of Work
 	Tell     func(context.Context, State) error // sends the state's alarm, if it has a new one
 	Warn     func(error)                        // is told of what could not be stored or sent
+	Now      func() time.Time                   // time.Now if nil
 }
 
 // Record does the work as a run of a job, and returns the job's new state and the work's error. A failure is
 // always recorded, a success only if the run counts. Nothing but ErrRunning keeps the work from being done.
 func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
+	now := r.Now
+	if now == nil {
+		now = time.Now
+	}
 	warn := func(errs ...error) {
 		if err := errors.Join(errs...); err != nil {
 			r.Warn(err)
 		}
 	}
-	run, err := b.Begin(s.Name, time.Now())
+	run, err := b.Begin(s.Name, now())
 	if errors.Is(err, ErrRunning) {
-		running, unstored := b.Blocked(s.Name, time.Now())
+		running, unstored := b.Blocked(s.Name, now())
 		running.Setup = s.Setup
 		warn(unstored, r.Tell(ctx, running))
 		return running, err
@@ -51,10 +56,10 @@ func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
 		r.Await()
 	}
 	before := s
-	before.Since = time.Now() // this run makes up for any that was missed
+	before.Since = now()      // this run makes up for any that was missed
 	warn(r.Tell(ctx, before)) // a killed run, which this one would hide
 	failed := unlessPanic(r.Work)
-	s.Now, s.Unread = time.Now(), nil
+	s.Now, s.Unread = now(), nil
 	switch {
 	case failed != nil:
 		s.Runs, err = run.End(s.Now, r.Describe(failed))

@@ -76,9 +76,9 @@ type openLog struct {
 	out          []bool // the row gets no more appends, and is put when the log is closed
 }
 
-func newOpenLog(number uint64, b *bench) *openLog {
+func newOpenLog(number uint64, b *bench, now time.Time) *openLog {
 	n := len(b.Seats)
-	return &openLog{Log: NewLog(b.Code(), b.Seats), number: number, bench: b, since: time.Now(), acked: make([]int64, n), out: make([]bool, n)}
+	return &openLog{Log: NewLog(b.Code(), b.Seats), number: number, bench: b, since: now, acked: make([]int64, n), out: make([]bool, n)}
 }
 
 // Reseat chooses the seats of all logs that begin later.

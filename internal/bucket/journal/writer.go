@@ -52,6 +52,8 @@ type Config struct {
 	// Cut is told that the batch takes nothing more. The function that it returns is called when the record is
 	// durable, in the order of the records and before any caller learns of it. Both run alone, as a fill does.
 	Cut func(sealed uint32) (durable func(end Position))
+	// Now dates the start of each log; time.Now if nil.
+	Now func() time.Time
 }
 
 // Writer appends records. It is safe for concurrent use.
@@ -82,6 +84,9 @@ type Writer struct {
 
 // NewWriter begins an epoch. The Writer must be closed.
 func NewWriter(cfg Config) *Writer {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	w := &Writer{cfg: cfg, stop: stop, wake: make(chan struct{}, 1), changed: make(chan struct{}), halted: make(chan struct{})}
 	w.spawn = func(f func(context.Context)) context.CancelFunc {
@@ -280,7 +285,7 @@ func (w *Writer) cut() *Batch {
 		return nil
 	}
 	if b.Offset == 0 {
-		w.logs = append(w.logs, newOpenLog(b.Log, w.bench))
+		w.logs = append(w.logs, newOpenLog(b.Log, w.bench, w.cfg.Now()))
 	}
 	if len(w.flight) == 0 {
 		w.progress = time.Now()

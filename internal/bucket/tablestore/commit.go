@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
@@ -265,7 +264,7 @@ func (e *epoch) adopt(h head) error {
 	e.journal.Forget(h.End)
 	e.scales.adopt(h.manifest, e.covers)
 	e.measureLogs(h)
-	e.after, e.planned, e.covers, e.owed, e.committed = h.Commit.Entry, nil, 0, false, time.Now()
+	e.after, e.planned, e.covers, e.owed, e.committed = h.Commit.Entry, nil, 0, false, e.store.now()
 	if len(h.Runs) == 0 {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/ident"
 	"holdfast/seal"
@@ -61,7 +62,7 @@ type epoch struct {
 // begin starts writing after the commit h, which followed the commit before.
 func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoch {
 	e := &epoch{
-		store: s, began: time.Now(), committed: time.Now(), owed: recovered, after: h.Commit.Entry, pins: pins{counts: map[uint64]int{}},
+		store: s, began: s.now(), committed: s.now(), owed: recovered, after: h.Commit.Entry, pins: pins{counts: map[uint64]int{}},
 		pending: s.local.durable.Load(), turn: make(chan struct{}, 1), leaving: make(chan struct{}, 1), sweeper: sweeper{settled: before},
 	}
 	e.life, e.end = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -71,7 +72,7 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
 		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut,
-		Committed: e.scales.committed, Reserve: e.scales.reserve,
+		Committed: e.scales.committed, Reserve: e.scales.reserve, Now: s.now,
 	})
 	if !h.Seatings[0].Tolerant() {
 		s.log.Warn(intolerant, "code", t.Code.String(), "faults", t.Faults)
@@ -89,24 +90,25 @@ func (e *epoch) serve(ctx context.Context) error {
 	var watching sync.WaitGroup
 	watching.Go(func() { e.watch(e.life) })
 	stuck, retry, notBefore := 0, firstRetry, time.Time{}
-	for pause(e.life, time.Second) {
+	_ = bg.NewLoop("commit the buckets", time.Second, func(context.Context) error { // it ends only with the epoch
 		st := e.journal.Status()
 		if stuck++; !e.restartHelps(st) {
 			stuck = 0
 		}
 		if err := e.fault(st, stuck); err != nil {
 			e.end(err)
-		} else if time.Now().After(notBefore) {
+		} else if e.store.now().After(notBefore) {
 			if e.inTurn(e.life, func(ctx context.Context) error { return e.commitIfDue(ctx, st) }) == nil {
 				retry = firstRetry
 			} else {
-				notBefore, retry = time.Now().Add(retry), min(2*retry, 10*lastRetry)
+				notBefore, retry = e.store.now().Add(retry), min(2*retry, 10*lastRetry)
 			}
 		}
 		if st.Leaving {
 			signal(e.leaving)
 		}
-	}
+		return nil
+	}).Run(e.life)
 	e.store.epoch.Store(nil)
 	e.journal.Close()
 	e.turn <- struct{}{} // for good
@@ -133,14 +135,14 @@ func (e *epoch) fault(st journal.Status, stuck int) error {
 // restartHelps is true if a restart is possible, and would not merely repeat the last one. It drops the records in
 // flight, takes new seats, and closes the logs, which frees the space that holders keep for that.
 func (e *epoch) restartHelps(st journal.Status) bool {
-	return st.Stuck && (st.Records > 0 || e.reseat.Load() || time.Since(e.began) > defaultCommitEvery)
+	return st.Stuck && (st.Records > 0 || e.reseat.Load() || e.store.now().Sub(e.began) > defaultCommitEvery)
 }
 
 func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
-	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), time.Since(e.committed)
+	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), e.store.now().Sub(e.committed)
 	due := e.planned != nil || e.reseat.Load() || age >= commitAtLeast || e.owed && age >= every || st.Gaps && age >= mendAfter ||
 		st.Tight && st.Uncommitted >= commitWhenTight ||
-		st.Uncommitted >= cmp.Or(e.store.cfg.CommitAfter, defaultCommitAfter) || !st.Since.IsZero() && time.Since(st.Since) >= every
+		st.Uncommitted >= cmp.Or(e.store.cfg.CommitAfter, defaultCommitAfter) || !st.Since.IsZero() && e.store.now().Sub(st.Since) >= every
 	// A commit that came first has made the status out of date.
 	if !due || e.ending.Load() || e.planned == nil && (e.journal.Refusal() != nil || e.journal.Status().Since != st.Since) {
 		return nil

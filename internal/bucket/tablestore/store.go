@@ -44,10 +44,11 @@ type Config struct {
 	// Without names operators or nodes that are gone for good. If they do not answer, their open logs count as empty.
 	Without []ident.PublicKey
 
-	CommitEvery time.Duration // how long a change may stay uncommitted; 0 is an hour
-	CommitAfter int64         // bytes from which a commit is made sooner; 0 is 256 MiB
-	Log         *slog.Logger  // may be nil
-	Waits       func() bool   // reports whether the Ledger waits for another command now; may be nil
+	CommitEvery time.Duration    // how long a change may stay uncommitted; 0 is an hour
+	CommitAfter int64            // bytes from which a commit is made sooner; 0 is 256 MiB
+	Log         *slog.Logger     // may be nil
+	Waits       func() bool      // reports whether the Ledger waits for another command now; may be nil
+	Now         func() time.Time // decides when a commit is due; time.Now if nil
 }
 
 // Store implements table.Store in a vault.
@@ -285,6 +286,13 @@ func (s *Store) keepSaving(ctx context.Context) {
 			pause(ctx, firstRetry)
 		}
 	}
+}
+
+func (s *Store) now() time.Time {
+	if s.cfg.Now == nil {
+		return time.Now()
+	}
+	return s.cfg.Now()
 }
 
 // pause waits, and reports whether ctx is still alive.

@@ -40,14 +40,14 @@ type allowance struct {
 // a second attempt, so it cannot make a commit fail for long.
 func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ident.PublicKey, closer *journal.Closer, seating journal.Seating) (swept []Closed, left []ident.PublicKey) {
 	settled := w.settled
-	if time.Since(w.last) < settleTime || settled.Epoch > 0 && s.ledger.Now().Sub(settled.Commit.Time) < settleTime {
+	if s.now().Sub(w.last) < settleTime || settled.Epoch > 0 && s.ledger.Now().Sub(settled.Commit.Time) < settleTime {
 		return nil, former
 	}
-	if w.settled, w.last = s.current(), time.Now(); settled.Epoch == 0 {
+	if w.settled, w.last = s.current(), s.now(); settled.Epoch == 0 {
 		return nil, former
 	}
-	if time.Since(w.day) >= 24*time.Hour {
-		w.day, w.spent = time.Now(), map[ident.PublicKey]allowance{}
+	if s.now().Sub(w.day) >= 24*time.Hour {
+		w.day, w.spent = s.now(), map[ident.PublicKey]allowance{}
 	}
 	nodes := append(seatedNodes([]journal.Seating{seating, {Seats: el.Members}}), former...)
 	slices.SortFunc(nodes, ident.PublicKey.Compare)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
@@ -59,27 +60,27 @@ func New(s *tablestore.Store, l tablestore.Ledger) *Watch {
 // committed first, if that can be done within a minute. A look that keeps failing shows in Kept. Run returns when ctx ends.
 func (w *Watch) Run(ctx context.Context, tell func(loss.Book)) {
 	var tried time.Time
-	for rest := time.Duration(0); ; {
-		// A rewind goes to the end of a second, so a census is taken just then.
+	var rest time.Duration
+	// A rewind goes to the end of a second, so a census is taken just then.
+	onTheSecond := bg.After(func(pause time.Duration) <-chan time.Time {
 		now := w.ledger.Now()
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(now.Add(rest + time.Second).Truncate(time.Second).Sub(now)):
-		}
+		return time.After(now.Add(rest + pause).Truncate(time.Second).Sub(now))
+	})
+	_ = bg.NewLoop("look for sudden losses", time.Second, func(ctx context.Context) error { // it ends only with ctx
 		if w.store.State().Stale {
-			continue
+			return nil
 		}
 		began := time.Now()
 		book, err := w.Look(ctx)
 		rest = min(restFactor*time.Since(began), longestRest).Truncate(time.Second)
-		if err == nil && time.Since(tried) >= publishTime && w.publish(ctx) != nil { // the store reports a failed commit
-			tried = time.Now()
+		if err == nil && w.ledger.Now().Sub(tried).Abs() >= publishTime && w.publish(ctx) != nil { // the store reports a failed commit
+			tried = w.ledger.Now()
 		}
 		if err == nil && ctx.Err() == nil {
 			tell(book)
 		}
-	}
+		return nil
+	}, onTheSecond).Run(ctx)
 }
 
 // publish commits if the newest commit lacks the book, which status reads there.

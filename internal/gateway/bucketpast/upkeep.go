@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketloss"
@@ -94,26 +95,21 @@ func (k *Keeper) compact(ctx context.Context) (tablestore.Compacted, error) {
 
 // Run calls Upkeep whenever it is due and the store writes, and done after each round. It returns when ctx ends.
 func (k *Keeper) Run(ctx context.Context, done func(Report, error)) {
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
 	var failed time.Time
-	for ctx.Err() == nil {
+	_ = bg.NewLoop("keep the buckets' past", lookEvery, func(ctx context.Context) error { // it ends only with ctx
 		// Full nodes refuse writes, and only expiry can make room.
 		state, every := k.store.State(), period(k.vault.Charter().Terms())
-		if !state.Stale && time.Since(failed) >= min(every, retryAfter) && k.due(ctx, every) {
+		if !state.Stale && k.vault.Now().Sub(failed).Abs() >= min(every, retryAfter) && k.due(ctx, every) {
 			r, err := k.Upkeep(ctx)
 			if err != nil {
-				failed = time.Now()
+				failed = k.vault.Now()
 			}
 			if ctx.Err() == nil {
 				done(r, err)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
-		}
-	}
+		return nil
+	}, bg.AtOnce()).Run(ctx)
 }
 
 // period returns the time between two rounds.

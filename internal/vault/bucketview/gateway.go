@@ -90,7 +90,7 @@ func (r GatewayReport) Save(h local.Home, name string) error {
 }
 
 // GatewayConcerns returns what the gateway on this machine has last reported. It uses no network.
-func GatewayConcerns(h local.Home, name string) ([]concern.Concern, error) {
+func GatewayConcerns(h local.Home, name string, now time.Time) ([]concern.Concern, error) {
 	r, err := ReadGatewayReport(h, name)
 	gone := "; if this machine no longer serves the vault, delete " + shell.Quote(h.GatewayReportFile(name))
 	for i, c := range r.Concerns {
@@ -100,14 +100,14 @@ func GatewayConcerns(h local.Home, name string) ([]concern.Concern, error) {
 		}
 	}
 	for _, l := range r.Lost {
-		if !time.Now().After(l.Until) {
+		if !now.After(l.Until) {
 			r.Concerns = append(r.Concerns, l.Concern)
 		}
 	}
 	explained := slices.ContainsFunc(r.Concerns, func(c concern.Concern) bool {
 		return c.Kind == GatewayHolds || c.Kind == GatewayUnwritable
 	})
-	if !r.Unheld.IsZero() && time.Since(r.Unheld) > mostUnheld && !explained {
+	if !r.Unheld.IsZero() && now.Sub(r.Unheld) > mostUnheld && !explained {
 		r.Concerns = append(r.Concerns, concern.Concern{
 			Kind: GatewayIdle, Severity: concern.Warning,
 			Subject: "locked objects have waited since " + typed.FormatTime(r.Unheld) + " for the gateway to make their holds at the nodes",

@@ -29,7 +29,7 @@ func TestLocksThatNoGatewayHoldsAreAConcern(t *testing.T) {
 		if err := c.report.Save(h, "shop"); err != nil {
 			t.Fatal(err)
 		}
-		all, err := GatewayConcerns(h, "shop")
+		all, err := GatewayConcerns(h, "shop", time.Now())
 		if err != nil || len(all) > 1 || append(all, concern.Concern{})[0].Kind != c.want {
 			t.Errorf("%s: %+v, %v", name, all, err)
 		}

@@ -33,7 +33,7 @@ func GatherEvents(ctx context.Context, s *vault.Session, standing poll.Standing)
 	drills, unsure := drillbook.Look(ctx, s.Home, drillbook.MembersOf(s.Replica))
 	f.Drills = drills
 	f.Note(PartDrills, unsure)
-	f.addLocal(s.Home)
+	f.addLocal(s.Home, s.Options.Now())
 	return f
 }
 
@@ -68,8 +68,8 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 }
 
 // Visit finds what can be seen without a device, as on a guardian's machine: events, drills, and what runs out.
-func Visit(ctx context.Context, h local.Home, v *visit.Visit) Facts {
-	f := visitor(h, v.Charter().ID())
+func Visit(ctx context.Context, h local.Home, v *visit.Visit, now time.Time) Facts {
+	f := visitor(h, v.Charter().ID(), now)
 	events, doubt := v.News(ctx)
 	drills, unsure := v.Drills(ctx, h)
 	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, append(v.Ends(), v.Departures(ctx)...)
@@ -79,28 +79,28 @@ func Visit(ctx context.Context, h local.Home, v *visit.Visit) Facts {
 }
 
 // Unreached returns what this machine knows by itself of a vault that could not be reached, and why.
-func Unreached(ctx context.Context, h local.Home, id ident.CID, why error) Facts {
-	f := visitor(h, id)
-	f.Drills = drillbook.LookHere(ctx, h, id, time.Now())
+func Unreached(ctx context.Context, h local.Home, id ident.CID, now time.Time, why error) Facts {
+	f := visitor(h, id, now)
+	f.Drills = drillbook.LookHere(ctx, h, id, now)
 	f.Note(PartRequests, why)
 	f.Note(PartDrills, why)
 	return f
 }
 
-func visitor(h local.Home, id ident.CID) Facts {
-	f := Facts{Name: append(Profiles(h, id), id.Hex()[:8])[0], Vault: id, Visitor: true, Now: time.Now()}
-	f.addLocal(h)
+func visitor(h local.Home, id ident.CID, now time.Time) Facts {
+	f := Facts{Name: append(Profiles(h, id), id.Hex()[:8])[0], Vault: id, Visitor: true, Now: now}
+	f.addLocal(h, now)
 	return f
 }
 
 // addLocal adds what needs no network.
-func (f *Facts) addLocal(h local.Home) {
+func (f *Facts) addLocal(h local.Home, now time.Time) {
 	book := jobs.OpenBook(h.Dir)
-	f.Jobs = slices.DeleteFunc(book.Look(time.Now()), func(s jobs.State) bool { return s.Vault != "" && s.Vault != f.Vault.String() })
+	f.Jobs = slices.DeleteFunc(book.Look(now), func(s jobs.State) bool { return s.Vault != "" && s.Vault != f.Vault.String() })
 	for _, s := range f.Jobs {
 		if book.MayCatchUp(s) {
 			f.CatchingUp = append(f.CatchingUp, s.Name)
 		}
 	}
-	f.readSources(h)
+	f.readSources(h, now)
 }

@@ -28,7 +28,7 @@ func with(kinds ...concern.Kind) health.Facts {
 }
 
 func unreached(t *testing.T) health.Facts {
-	return health.Unreached(t.Context(), local.Home{Dir: t.TempDir()}, healthtest.Healthy().Vault, fmt.Errorf("ask members: %w",
+	return health.Unreached(t.Context(), local.Home{Dir: t.TempDir()}, healthtest.Healthy().Vault, time.Now(), fmt.Errorf("ask members: %w",
 		poll.ErrNetwork))
 }
 

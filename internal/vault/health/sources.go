@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
@@ -15,8 +16,8 @@ import (
 // source is another package that finds concerns of its own kinds. It has one of the two functions.
 type source struct {
 	kinds []concern.Kind
-	read  func(h local.Home, name string) ([]concern.Concern, error)       // from this machine's files, also without a network
-	ask   func(context.Context, *vault.Session) ([]concern.Concern, error) // after a Sync
+	read  func(h local.Home, name string, now time.Time) ([]concern.Concern, error) // from this machine's files, also without a network
+	ask   func(context.Context, *vault.Session) ([]concern.Concern, error)          // after a Sync
 }
 
 // sources lists them all. Their concerns reach every outlet.
@@ -30,7 +31,7 @@ func sources() []source {
 }
 
 // readSources reads the files of every profile: all of them share one record of what a route was told.
-func (f *Facts) readSources(h local.Home) {
+func (f *Facts) readSources(h local.Home, now time.Time) {
 	names := Profiles(h, f.Vault)
 	for _, src := range sources() {
 		if src.read == nil || len(names) == 0 {
@@ -39,7 +40,7 @@ func (f *Facts) readSources(h local.Home) {
 		var all []concern.Concern
 		var failed error
 		for _, name := range names {
-			found, err := src.read(h, name)
+			found, err := src.read(h, name, now)
 			all, failed = append(all, found...), errors.Join(failed, err)
 		}
 		f.report(src, all, failed)

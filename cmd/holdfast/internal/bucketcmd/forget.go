@@ -53,10 +53,10 @@ func forgetCommand(a *cli.App) *cobra.Command {
 			if older == "" {
 				return exit.Usagef("--older-than is needed: a duration such as 30d, or a time")
 			}
-			if f.Before, err = typed.ParsePast(older, time.Now()); err != nil {
+			if f.Before, err = typed.ParsePast(older, a.Clock()); err != nil {
 				return exit.Usagef("--older-than: %w", err)
 			}
-			if f.Before.After(time.Now().Add(time.Second)) {
+			if f.Before.After(a.Clock().Add(time.Second)) {
 				return exit.Usagef("--older-than: %s is not over yet", typed.FormatTime(f.Before))
 			}
 			f.DryRun = f.DryRun || !apply

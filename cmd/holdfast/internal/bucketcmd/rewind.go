@@ -62,7 +62,7 @@ func rewindCommand(a *cli.App) *cobra.Command {
 			if r.to == "" {
 				return exit.Usagef("--to is needed: a time, or a duration before now")
 			}
-			if r.To, err = typed.ParsePast(r.to, time.Now()); err != nil {
+			if r.To, err = typed.ParsePast(r.to, a.Clock()); err != nil {
 				return exit.Usagef("--to: %w", err)
 			}
 			return r.run(c.Context(), a)

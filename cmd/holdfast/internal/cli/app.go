@@ -71,6 +71,14 @@ func Stdio() *App {
 	return &App{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Wait: Span(local.DefaultWait)}
 }
 
+// Clock returns the time on this machine.
+func (a *App) Clock() time.Time {
+	if a.Now == nil {
+		return time.Now()
+	}
+	return a.Now()
+}
+
 // Version is what the build says of itself.
 func Version() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +43,7 @@ func configCheck(a *cli.App) *cobra.Command {
 				if err == nil && notify {
 					err = testRoutes(c.Context(), a, book, j)
 				}
-				if s, _ := book.State(j.Name, time.Now()); err == nil {
+				if s, _ := book.State(j.Name, a.Clock()); err == nil {
 					warnUninstalled(a, j, s)
 				}
 				if failed = errors.Join(failed, err); a.JSON {

@@ -2,7 +2,6 @@ package jobcmd
 
 import (
 	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,7 +23,7 @@ func (e *examination) jobs(c *cobra.Command) {
 	} else {
 		e.configuration(c, f)
 	}
-	for _, s := range f.book.Look(time.Now()) {
+	for _, s := range f.book.Look(e.a.Clock()) {
 		e.runs(s)
 	}
 }
@@ -44,7 +43,7 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 		}
 		e.good("configuration", "job %s is valid", j.Name)
 		e.unheld(c.Context(), j)
-		switch s, _ := f.book.State(j.Name, time.Now()); {
+		switch s, _ := f.book.State(j.Name, e.a.Clock()); {
 		case j.Schedule.String() == s.Schedule.String():
 		case j.Schedule.IsZero():
 			e.note(node.Dubious, "schedule", "holdfast schedule remove "+j.Name, "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)

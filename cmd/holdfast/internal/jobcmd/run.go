@@ -62,7 +62,7 @@ func runNamedJob(a *cli.App, c *cobra.Command, name string, dry bool, wait time.
 	if err != nil {
 		return err
 	}
-	s, known := f.book.State(name, time.Now())
+	s, known := f.book.State(name, a.Clock())
 	all, err := LoadJobs(f.Config, []string{name})
 	if err != nil {
 		if known && s.IsFrom(f.Config) && !dry { // the alarm takes the routes of the last readable file
@@ -159,6 +159,7 @@ func (runMessage) MessageType() string { return "job" }
 func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r jobs.Recording) error {
 	defer shell.OutliveOutput()()
 	r.Describe, r.Warn = failureText, func(err error) { a.Warn("job %s: %v", s.Name, err) }
+	r.Now = a.Clock
 	r.Tell = func(ctx context.Context, s jobs.State) error { return tellJob(ctx, book, s) }
 	s, failed := book.Record(ctx, s, r)
 	code := 0

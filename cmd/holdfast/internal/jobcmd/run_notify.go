@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +43,7 @@ func (jobEventMessage) MessageType() string { return "news" }
 // jobEvent is a job's alarm, or without one its recovery.
 func jobEvent(s jobs.State) notify.Message {
 	host := cli.Hostname()
-	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(time.Now()), statustext.JobMessageOf(s), notifying.OriginOf(s.Vault)}
+	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), statustext.JobMessageOf(s), notifying.OriginOf(s.Vault)}
 	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
 		m.Message = host + ": " + alarms[0].String()
 	} else {
@@ -127,7 +126,7 @@ func sendersOf(ctx context.Context, s jobs.State) map[string]func() error {
 
 // tellUnrecorded sends the alarm of a run that cannot be recorded, as when its name belongs to another file.
 func tellUnrecorded(ctx context.Context, a *cli.App, j jobs.Job, failure error) {
-	now := time.Now()
+	now := a.Clock()
 	s := jobs.State{Name: j.Name, Now: now, Setup: jobSetup(j), Runs: jobs.Runs{Started: now, Ended: now, Error: prose.OneLine(failure.Error())}}
 	for _, send := range sendersOf(ctx, s) {
 		if err := send(); err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -36,7 +35,7 @@ func scheduleList(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			listJobs(a, f.book.Look(time.Now()))
+			listJobs(a, f.book.Look(a.Clock()))
 			if err := listOtherTimers(c.Context(), a); err != nil {
 				return err
 			}
@@ -45,7 +44,7 @@ func scheduleList(a *cli.App) *cobra.Command {
 			}
 			all, err := LoadJobs(f.Config, nil)
 			for _, j := range all {
-				s, _ := f.book.State(j.Name, time.Now())
+				s, _ := f.book.State(j.Name, a.Clock())
 				warnUninstalled(a, j, s)
 			}
 			return err
@@ -101,7 +100,7 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 				return err
 			}
 			a.Silent = a.Twice
-			all := f.book.Look(time.Now())
+			all := f.book.Look(a.Clock())
 			listJobs(a, all)
 			for i, s := range all {
 				all[i] = withCurrentRoutes(s, f.Config)
@@ -133,11 +132,11 @@ func scheduleRemove(a *cli.App) *cobra.Command {
 				return err
 			}
 			for _, name := range names {
-				if _, known := f.book.State(name, time.Now()); !known {
+				if _, known := f.book.State(name, a.Clock()); !known {
 					return exit.WithHint(fmt.Errorf("job %q is not installed and has not run", name), exit.Usage, "holdfast schedule list shows the jobs")
 				}
 			}
-			for _, s := range f.book.Look(time.Now()) {
+			for _, s := range f.book.Look(a.Clock()) {
 				if all || slices.Contains(names, s.Name) {
 					err = errors.Join(err, removeJob(c.Context(), a, f.book, s))
 				}

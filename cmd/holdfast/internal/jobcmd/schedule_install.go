@@ -58,7 +58,7 @@ func schedulable(a *cli.App, c *cobra.Command, book jobs.Book, all []jobs.Job) (
 		} else if c.Flags().NArg() > 0 {
 			err = errors.Join(err, misconfigured(j, errors.New("it has no schedule")))
 		} else {
-			s, _ := book.State(j.Name, time.Now())
+			s, _ := book.State(j.Name, a.Clock())
 			warnUninstalled(a, j, s)
 		}
 	}
@@ -118,7 +118,7 @@ func InstallJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job
 
 // HasTimer reports whether a job's schedule is installed as the file has it, and its timer is still there.
 func HasTimer(ctx context.Context, book jobs.Book, j jobs.Job) bool {
-	s, _ := book.State(j.Name, time.Now())
+	s, _ := book.State(j.Name, time.Time{})
 	with := timer.Scheduler(s.Scheduler)
 	if s.Schedule.String() != j.Schedule.String() || !with.Valid() {
 		return with == noScheduler
@@ -149,7 +149,7 @@ func (installMessage) MessageType() string { return "schedule_install" }
 
 // recordTimer notes that runs are expected, and removes the job's timer in another scheduler or under another name.
 func recordTimer(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, f unattended.Flags) error {
-	old, _ := book.State(j.Name, time.Now())
+	old, _ := book.State(j.Name, a.Clock())
 	t := jobs.Timer{
 		Schedule: j.Schedule, Scheduler: string(f.Scheduler), User: f.User && f.Scheduler.Scoped(), Since: old.Now,
 		Home: os.Getenv(cli.EnvHome), Suffix: homeSuffix(),

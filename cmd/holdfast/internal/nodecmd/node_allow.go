@@ -3,7 +3,6 @@ package nodecmd
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -78,7 +77,7 @@ func allowVault(a *cli.App, f allowFlags, arg string) error {
 			return exit.Usagef("--quota 0 is not allowed: leave --quota out for no limit, or take the vault off the list with --remove")
 		}
 	}
-	if one.Until, err = cli.ParseUntil(f.until, time.Now()); err != nil {
+	if one.Until, err = cli.ParseUntil(f.until, a.Clock()); err != nil {
 		return err
 	}
 	if err := policy.Allow(f.dir, one); err != nil {

@@ -32,7 +32,7 @@ func nodeCertificate(a *cli.App) *cobra.Command {
 				return err
 			}
 			before, _, _ := identity.ReadCertificate(dir) // Install reports what is wrong with it
-			cert, err := identity.Install(dir, args[0], time.Now())
+			cert, err := identity.Install(dir, args[0], a.Clock())
 			if err != nil {
 				return err
 			}

@@ -47,7 +47,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 			if cancel {
 				return cancelDrain(c.Context(), a, dir)
 			}
-			if err := policy.Drain(dir, time.Now(), without...); err != nil {
+			if err := policy.Drain(dir, a.Clock(), without...); err != nil {
 				return err
 			}
 			return followDrain(c.Context(), a, dir, without, &drainReport{App: a, dir: dir, noWait: noWait})

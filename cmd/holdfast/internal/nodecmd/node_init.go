@@ -126,7 +126,7 @@ func initNode(a *cli.App, dir, operator string, config settings.Config) error {
 	if err != nil {
 		return err
 	}
-	cert, err := identity.Init(identity.InitConfig{Dir: dir, Config: config, Operator: key, OperatorName: name, Now: time.Now})
+	cert, err := identity.Init(identity.InitConfig{Dir: dir, Config: config, Operator: key, OperatorName: name, Now: a.Clock})
 	if err != nil {
 		return err
 	}

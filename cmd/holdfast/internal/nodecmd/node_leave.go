@@ -45,7 +45,7 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			if cancel {
 				return cancelDrain(c.Context(), a, dir)
 			}
-			if err := policy.Drain(dir, time.Now(), without...); err != nil {
+			if err := policy.Drain(dir, a.Clock(), without...); err != nil {
 				return err
 			}
 			return followDrain(c.Context(), a, dir, without, &leaveReport{App: a, noWait: noWait, owners: ownersOf(c.Context(), dir)})

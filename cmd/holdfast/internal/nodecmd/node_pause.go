@@ -25,7 +25,7 @@ func nodePause(a *cli.App) *cobra.Command {
 			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
-			now := time.Now()
+			now := a.Clock()
 			end, err := cli.ParseUntil(until, now)
 			if err != nil {
 				return err

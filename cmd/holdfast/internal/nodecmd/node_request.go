@@ -55,7 +55,7 @@ func prepareNode(ctx context.Context, a *cli.App, n *nodeFlags, newVolume bool) 
 	case isNew && newVolume:
 		return exit.Usagef("--new-volume is for an existing node; leave out --capacity and --network")
 	case newVolume:
-		return identity.PrepareVolume(n.dir, time.Now)
+		return identity.PrepareVolume(n.dir, a.Clock)
 	case !isNew:
 		return nil
 	case n.capacity == "" || !n.namesNetwork():
@@ -65,11 +65,11 @@ func prepareNode(ctx context.Context, a *cli.App, n *nodeFlags, newVolume bool) 
 		return err
 	}
 	warnLoopback(a, n.config)
-	return identity.Prepare(n.dir, n.config, time.Now)
+	return identity.Prepare(n.dir, n.config, a.Clock)
 }
 
 func requestCertificate(a *cli.App, dir, out string) error {
-	r, text, err := identity.Request(dir, time.Now)
+	r, text, err := identity.Request(dir, a.Clock)
 	if err != nil {
 		return err
 	}

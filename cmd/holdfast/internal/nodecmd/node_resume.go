@@ -1,8 +1,6 @@
 package nodecmd
 
 import (
-	"time"
-
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -36,7 +34,7 @@ func nodeResume(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cert, err := identity.Renew(dir, key, name, time.Now)
+			cert, err := identity.Renew(dir, key, name, a.Clock)
 			if err != nil {
 				return err
 			}

@@ -72,7 +72,7 @@ func certifyRequest(a *cli.App, f certifyFlags, path string) error {
 	if err := cli.PlainName("--zone", zone); err != nil {
 		return err
 	}
-	cert, text, err := identity.Certify(r, key, name, f.zone, time.Now(), life)
+	cert, text, err := identity.Certify(r, key, name, f.zone, a.Clock(), life)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func recertify(ctx context.Context, a *cli.App, f certifyFlags) error {
 		return err
 	}
 	before, _, _ := identity.ReadCertificate(f.dir) // Recertify reports what is wrong with it
-	cert, err := identity.Recertify(f.dir, key, name, time.Now)
+	cert, err := identity.Recertify(f.dir, key, name, a.Clock)
 	if err != nil {
 		return err
 	}

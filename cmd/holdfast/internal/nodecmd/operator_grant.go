@@ -26,7 +26,7 @@ func operatorGrant(a *cli.App) *cobra.Command {
 			if key == "" || quota == "" || out == "" {
 				return exit.Usagef("--key, --quota and --out are needed")
 			}
-			now := time.Now()
+			now := a.Clock()
 			g := ledger.VaultGrant{Issued: ledger.Millis(now)}
 			var err error
 			if g.Vault, err = vaultArg(args[0]); err != nil {

@@ -43,7 +43,7 @@ func HoldCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast hold latest --until 7y\n  holdfast hold 9e07c1aa --until 2034-12-31 --strict\n  holdfast hold list",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
-			if _, err := f.end(args, time.Now()); err != nil {
+			if _, err := f.end(args, a.Clock()); err != nil {
 				return err
 			}
 			return hold(c.Context(), a, args, f)

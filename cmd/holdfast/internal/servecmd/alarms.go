@@ -25,8 +25,7 @@ type alarmMessage struct {
 
 func (alarmMessage) MessageType() string { return "news" }
 
-func alarmOf(n concern.Notice, from notifying.Origin) notify.Message {
-	now := time.Now()
+func alarmOf(n concern.Notice, from notifying.Origin, now time.Time) notify.Message {
 	m := alarmMessage{
 		Kind: string(n.Kind), Who: from.Machine, Open: !n.Over, Message: n.Text(), Time: cli.Time(now), Severity: n.Severity, Origin: from,
 	}
@@ -50,7 +49,7 @@ func (p *process) routes(a *cli.App, c gateway.Config) func() []concern.Route {
 			a.Warn("cannot read [notify], so the last readable routes apply: %s", said)
 		}
 		return concern.Routes(notifying.RoutesOf(s), func(n concern.Notice) notify.Message {
-			return alarmOf(n, notifying.OriginOf(profile.Vault.String()))
+			return alarmOf(n, notifying.OriginOf(profile.Vault.String()), a.Clock())
 		})
 	}
 }

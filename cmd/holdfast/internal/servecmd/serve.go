@@ -84,7 +84,7 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 		return c, nil
 	}
 	if p.at != "" {
-		if c.At, err = typed.ParsePast(p.at, time.Now()); err != nil {
+		if c.At, err = typed.ParsePast(p.at, a.Clock()); err != nil {
 			return c, exit.Usagef("--at: %w", err)
 		}
 	}

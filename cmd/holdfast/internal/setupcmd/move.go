@@ -171,7 +171,7 @@ func (m *mover) choose() (err error) {
 	case "newest":
 		m.move.BucketsAt = time.Time{}
 	default:
-		if m.move.BucketsAt, err = typed.ParsePast(m.at, time.Now()); err != nil {
+		if m.move.BucketsAt, err = typed.ParsePast(m.at, m.Clock()); err != nil {
 			return exit.Usagef("--buckets-at: %w", err)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -122,7 +121,7 @@ func (s *session) save(next jobs.Draft, err error) error {
 func (s *session) newJob(keep jobs.Keep) jobs.NewJob {
 	j := jobs.NewJob{Vault: s.name, Paths: s.unlisted.Paths, Exclude: s.unlisted.Exclude, Keep: keep}
 	j.Name = setup.NameAfter(j.Paths[0], func(name string) bool {
-		old, known := jobs.OpenBook(s.home.Dir).State(name, time.Now())
+		old, known := jobs.OpenBook(s.home.Dir).State(name, s.Clock())
 		return known && !old.IsFrom(s.draft.File) || slices.ContainsFunc(s.draft.Jobs, func(j jobs.Job) bool { return j.Name == name })
 	})
 	if !s.noSchedule {
@@ -184,7 +183,7 @@ func (s *session) scheduleStep(ctx context.Context, book jobs.Book, all []jobs.J
 
 // scheduled ends the step for a job that has its timer. A user's systemd runs it after a logout only with lingering.
 func (s *session) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st state) {
-	if t, _ := book.State(j.Name, time.Now()); t.User && timer.Scheduler(t.Scheduler) == timer.Systemd {
+	if t, _ := book.State(j.Name, s.Clock()); t.User && timer.Scheduler(t.Scheduler) == timer.Systemd {
 		if err := timer.Linger(ctx); err != nil {
 			s.failed("schedule", "Backups stop when you log out", err, timer.LingerCommand())
 			return
@@ -202,7 +201,7 @@ func isSchedule(text string, want jobs.Schedule) bool {
 func (s *session) backupStep(ctx context.Context, book jobs.Book, all []jobs.Job) (failed error) {
 	s.saved = true
 	for _, j := range all {
-		state, _ := book.State(j.Name, time.Now())
+		state, _ := book.State(j.Name, s.Clock())
 		if !state.Succeeded.IsZero() && state.Error == "" && state.Vault == s.id.String() && s.start == startExisting {
 			s.step("backup", statePresent, "Job %s has made its first backup.", j.Name)
 			continue

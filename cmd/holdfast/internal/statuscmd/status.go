@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -160,9 +159,9 @@ func concernsHere(ctx context.Context, a *cli.App) []concern.Concern {
 	}
 	id, unknown := access.VaultID(a)
 	if unknown != nil {
-		return health.OfJobs(jobs.OpenBook(h.Dir).Look(time.Now()))
+		return health.OfJobs(jobs.OpenBook(h.Dir).Look(a.Clock()))
 	}
-	return health.Unreached(ctx, h, id, nil).Concerns()
+	return health.Unreached(ctx, h, id, a.Clock(), nil).Concerns()
 }
 
 // warnDespite names the concerns of a status that has failed. Its error and the news say the rest.

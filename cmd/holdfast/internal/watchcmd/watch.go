@@ -108,7 +108,7 @@ func newWatcher(a *cli.App, f WatchFlags) (*watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &watcher{App: a, vault: where.Vault, passed: news.Watched(h, where.Vault), now: time.Now}
+	w := &watcher{App: a, vault: where.Vault, passed: news.Watched(h, where.Vault), now: a.Clock}
 	w.look = func(ctx context.Context) (health.Facts, error) {
 		access.HintsForVisit(a, where, f.Place)
 		return w.lookAsVisitor(ctx, h, where)
@@ -139,7 +139,7 @@ func watcherWithoutLook(a *cli.App) *watcher {
 	if unknown != nil || err != nil {
 		return nil
 	}
-	return &watcher{App: a, vault: id, passed: news.Watched(h, id), now: time.Now}
+	return &watcher{App: a, vault: id, passed: news.Watched(h, id), now: a.Clock}
 }
 
 // cannotWatch counts a watch that cannot start as a failed check, and returns why. Under a timer,

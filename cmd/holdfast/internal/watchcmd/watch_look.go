@@ -63,7 +63,7 @@ func (w *watcher) lookAsVisitor(ctx context.Context, h local.Home, where lookup.
 		return w.unreached(ctx, err), err
 	}
 	defer v.Close()
-	f := health.Visit(ctx, h, v)
+	f := health.Visit(ctx, h, v, w.now())
 	return f, missed(f)
 }
 
@@ -73,7 +73,7 @@ func missed(f health.Facts) error {
 
 func (w *watcher) unreached(ctx context.Context, why error) health.Facts {
 	h, _ := cli.Home() // a watcher has found it before
-	return health.Unreached(ctx, h, w.vault, why)
+	return health.Unreached(ctx, h, w.vault, w.now(), why)
 }
 
 // lookOn looks as a device, and as a visitor where that fails: a thief may have

@@ -73,7 +73,7 @@ func ForwardNews(ctx context.Context, a *cli.App, vault string, routes []notify.
 		inner.Hints = &cli.HintFlags{Running: a.Hints.Running}
 	}
 	var f health.Facts
-	began := time.Now()
+	began := a.Clock()
 	w, unseen := newWatcher(inner, WatchFlags{})
 	if unseen == nil {
 		limited, cancel := context.WithTimeout(ctx, lookLimit)
@@ -117,8 +117,8 @@ func tellDrill(ctx context.Context, a *cli.App, config configFile, vault ident.C
 	if out.Result == ledger.DrillPassed {
 		err = errors.Join(ForwardNews(ctx, a, vault.String(), routes))
 	} else {
-		w := &watcher{App: a, vault: vault, passed: news.Watched(h, vault), now: time.Now}
-		err = w.tellFailure(ctx, routes, drillbook.LookHere(ctx, h, vault, time.Now()), out.Result, drillCause(out, failure))
+		w := &watcher{App: a, vault: vault, passed: news.Watched(h, vault), now: a.Clock}
+		err = w.tellFailure(ctx, routes, drillbook.LookHere(ctx, h, vault, a.Clock()), out.Result, drillCause(out, failure))
 	}
 	if err != nil {
 		a.Warn("%v", err)
