@@ -23,6 +23,7 @@ import (
 // is closed, and not for every change: a power failure before that may cost the file.
 type file struct {
 	db     *bolt.DB
+	opened *os.File // the library's own
 	path   string
 	tagger *tagger
 	dir    string                // goes with the file; empty for one that stays
@@ -36,16 +37,21 @@ type file struct {
 
 func openFile(path string, key [32]byte, wait time.Duration) (f *file, err error) {
 	err = guard(func() error {
+		var opened *os.File
 		db, err := bolt.Open(path, 0o600, &bolt.Options{
 			Timeout:      wait,
 			FreelistType: bolt.FreelistMapType,
 			NoStatistics: true,
+			OpenFile: func(path string, flag int, perm os.FileMode) (_ *os.File, err error) {
+				opened, err = os.OpenFile(path, flag, perm)
+				return opened, err
+			},
 		})
 		if err != nil {
 			return classifyOpen(err)
 		}
 		db.NoSync = true
-		f = &file{db: db, path: path, tagger: newTagger(key), limit: sizeLimit}
+		f = &file{db: db, opened: opened, path: path, tagger: newTagger(key), limit: sizeLimit}
 		return f.prepare()
 	})
 	if err != nil {
@@ -92,7 +98,7 @@ func (f *file) view(use func(tx)) error {
 	return f.run(func() error {
 		size, gets := int64(0), int64(0)
 		err := f.db.View(func(t *bolt.Tx) error {
-			x := &boltTx{t: t, tagger: f.tagger}
+			x := &boltTx{t: t, tagger: f.tagger, file: f.opened}
 			use(x)
 			size, gets = t.Size(), x.gets
 			return nil
@@ -221,6 +227,8 @@ type boltTx struct {
 	tagger *tagger
 	opened []openedTable
 	gets   int64
+	file   *os.File // nil in an update
+	read   []byte   // see getFixed
 }
 
 type openedTable struct {

@@ -69,6 +69,8 @@ func (t *memoryTx) get(table, key string) []byte {
 	return t.base[k]
 }
 
+func (t *memoryTx) getFixed(table, key string, _ *extent) []byte { return t.get(table, key) }
+
 func (t *memoryTx) put(table, key string, value []byte) error {
 	t.written[table+"/"+key] = value
 	return nil

@@ -67,19 +67,25 @@ type runHead struct {
 	filter filter
 
 	verified sync.Map // number -> block, of a short run
+	extents  []extent // of the blocks of a long run
 }
 
 // shortRun is the most blocks, about 2 MiB, of a run whose blocks stay in memory once their tags are verified.
 // A walk over all chunks looks into each block once for each of its rows.
 const shortRun = 512
 
-// block returns a run's i-th block, or nil if it is damaged.
+// block returns a run's i-th block, or nil if it is damaged. It is valid until the next call.
 func (h *runHead) block(t tx, r run, i int) []byte {
+	if h.extents != nil {
+		table, key := r.table(), blockKey(i)
+		p, _ := t.tags().open(table, key, t.getFixed(table, key, &h.extents[i]))
+		return p
+	}
 	if p, ok := h.verified.Load(i); ok {
 		return p.([]byte)
 	}
 	p, ok := get(t, r.table(), blockKey(i))
-	if ok && h.blocks() <= shortRun {
+	if ok {
 		h.verified.Store(i, bytes.Clone(p))
 	}
 	return p
@@ -99,6 +105,9 @@ func (x *Index) head(t tx, r run) *runHead {
 	fences, ok := get(t, r.table(), keyFences)
 	if bits, whole := get(t, r.table(), keyFilter); ok && whole && len(fences)%keySize == 0 && len(bits) > 0 {
 		h.fences, h.filter = bytes.Clone(fences), bytes.Clone(bits)
+	}
+	if h.blocks() > shortRun {
+		h.extents = make([]extent, h.blocks())
 	}
 	x.heads.Store(r.number, h)
 	return h

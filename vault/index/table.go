@@ -23,6 +23,9 @@ type tx interface {
 	// get returns nil for what is not there. The bytes are valid, and not to be
 	// changed, until the transaction ends.
 	get(table, key string) []byte
+	// getFixed is get for a table that is never written again. It notes in at where the record lies, and
+	// reads it from there the next time. The bytes are valid until the next call.
+	getFixed(table, key string, at *extent) []byte
 	put(table, key string, value []byte) error
 	// tags makes and checks the tags of the records.
 	tags() *tagger

@@ -22,6 +22,15 @@ func Forget(db *bbolt.DB) error {
 	})
 }
 
+// Offset returns where a value lies in the database's file. It is false for one that is only in memory.
+func Offset(tx *bbolt.Tx, value []byte) (int64, bool) {
+	start, at := tx.DB().Info().Data, uintptr(unsafe.Pointer(unsafe.SliceData(value)))
+	if len(value) == 0 || at < start || uint64(at-start) >= uint64(tx.Size()) {
+		return 0, false
+	}
+	return int64(at - start), true
+}
+
 // address makes a pointer of where bbolt has mapped the file: memory that is not Go's,
 // and that stays where it is for as long as the transaction lasts.
 func address(data uintptr) unsafe.Pointer { return *(*unsafe.Pointer)(unsafe.Pointer(&data)) }

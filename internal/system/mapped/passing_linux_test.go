@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"go.etcd.io/bbolt"
+
+	"holdfast/internal/dev/alone"
 )
 
 // mappings is how often this process has a file mapped.
@@ -62,23 +64,25 @@ func TestNoMappingStays(t *testing.T) {
 // What the system refuses while a change is written is no damage, although bbolt keeps nothing of
 // it but the text.
 func TestRefusedWriteIsNoDamage(t *testing.T) {
-	db, err := Open(filepath.Join(t.TempDir(), "x.db"), bbolt.Options{NoSync: true})
-	must(t, err)
-	defer db.Close()
-	signal.Ignore(syscall.SIGXFSZ)
-	defer signal.Reset(syscall.SIGXFSZ)
-	var was syscall.Rlimit
-	must(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &was))
-	must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 64 << 10, Max: was.Max}))
-	err = db.Update(func(tx *bbolt.Tx) error {
-		b, err := tx.CreateBucket([]byte("b"))
-		return errors.Join(err, b.Put([]byte("k"), make([]byte, 1<<20)))
+	alone.Run(t, func() {
+		db, err := Open(filepath.Join(t.TempDir(), "x.db"), bbolt.Options{NoSync: true})
+		must(t, err)
+		defer db.Close()
+		signal.Ignore(syscall.SIGXFSZ)
+		defer signal.Reset(syscall.SIGXFSZ)
+		var was syscall.Rlimit
+		must(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &was))
+		must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 64 << 10, Max: was.Max}))
+		err = db.Update(func(tx *bbolt.Tx) error {
+			b, err := tx.CreateBucket([]byte("b"))
+			return errors.Join(err, b.Put([]byte("k"), make([]byte, 1<<20)))
+		})
+		must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &was))
+		if err == nil || Damaged(err) || db.Failed() != nil {
+			t.Errorf("%v", err)
+		}
+		if err := judge(db.Path(), errors.New("madvise: "+syscall.EAGAIN.Error())); Damaged(err) {
+			t.Error(err)
+		}
 	})
-	must(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &was))
-	if err == nil || Damaged(err) || db.Failed() != nil {
-		t.Errorf("%v", err)
-	}
-	if err := judge(db.Path(), errors.New("madvise: "+syscall.EAGAIN.Error())); Damaged(err) {
-		t.Error(err)
-	}
 }
