@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -20,11 +21,12 @@ const networkPath = "/network"
 // roundWait is how long an order waits for the other nodes, well within changeTimeout.
 const roundWait = 12 * time.Second
 
-// networkOrder is an invitation, a vote, or with neither a look.
+// networkOrder is an invitation, its withdrawal, a vote, or with none of these a look.
 type networkOrder struct {
-	Invite *keeper.Terms `json:"invite,omitempty"`
-	Vote   *networkVote  `json:"vote,omitempty"`
-	Ask    bool          `json:"ask,omitempty"`
+	Invite   *keeper.Terms `json:"invite,omitempty"`
+	Withdraw string        `json:"withdraw,omitempty"` // the invited name
+	Vote     *networkVote  `json:"vote,omitempty"`
+	Ask      bool          `json:"ask,omitempty"`
 }
 
 type networkVote struct {
@@ -33,12 +35,13 @@ type networkVote struct {
 }
 
 type networkAnswer struct {
-	List    []byte              `cbor:"list"`
-	Self    ident.PublicKey     `cbor:"self"`
-	Reports []networkrpc.Report `cbor:"reports,omitempty"`
-	Target  ident.PublicKey     `cbor:"target,omitzero"`
-	Line    string              `cbor:"line,omitempty"`
-	Expires int64               `cbor:"expires,omitempty"` // seconds since 1970
+	List      []byte              `cbor:"list"`
+	Self      ident.PublicKey     `cbor:"self"`
+	Reports   []networkrpc.Report `cbor:"reports,omitempty"`
+	Target    ident.PublicKey     `cbor:"target,omitzero"`
+	Line      string              `cbor:"line,omitempty"`
+	Expires   int64               `cbor:"expires,omitempty"` // seconds since 1970
+	Withdrawn int                 `cbor:"withdrawn,omitempty"`
 }
 
 // NetworkView is a closed network as one node sees it.
@@ -62,6 +65,24 @@ func Invite(ctx context.Context, dir string, t keeper.Terms) (Invitation, error)
 		return Invitation{}, fmt.Errorf("invite: %w", err)
 	}
 	return Invitation{a.Line, time.Unix(a.Expires, 0), v.List.Named(t.Name)}, nil
+}
+
+// Withdrawal is the result of WithdrawInvitations.
+type Withdrawal struct {
+	Count    int
+	SameName []network.Participant // that are not removed
+}
+
+// WithdrawInvitations has the node that runs in dir forget its unused invitations for a name.
+func WithdrawInvitations(ctx context.Context, dir, name string) (Withdrawal, error) {
+	v, a, err := orderNetwork(ctx, dir, networkOrder{Withdraw: name})
+	if err == nil && a.Withdrawn == 0 { // it has taken the order for a look
+		err = errors.New("the node still runs an earlier release; restart it, and run the same command again")
+	}
+	if err != nil {
+		return Withdrawal{}, fmt.Errorf("withdraw: %w", err)
+	}
+	return Withdrawal{a.Withdrawn, v.List.Named(name)}, nil
 }
 
 // VoteRemoval has the node that runs in dir vote for the removal of a participant, named as for
@@ -134,6 +155,10 @@ func (n *Node) obeyNetwork(ctx context.Context, o networkOrder) (a networkAnswer
 		if a.Expires = inv.Expires.Unix(); err != nil {
 			return a, err
 		}
+	case o.Withdraw != "":
+		if a.Withdrawn, err = n.keeper.Withdraw(o.Withdraw); err != nil {
+			return a, err
+		}
 	case o.Vote != nil:
 		if a.Target, err = n.keeper.Vote(o.Vote.Participant, o.Vote.Remove); err != nil {
 			return a, err
@@ -155,5 +180,6 @@ func networkErrors() []passed {
 		{"open-network", keeper.ErrOpen}, {"terms", keeper.ErrTerms}, {"no-list", networkrpc.ErrNoList}, {"storage", networkrpc.ErrStorage},
 		{"name", network.ErrName}, {"stranger", network.ErrStranger}, {"ambiguous", network.ErrAmbiguous},
 		{"removed", network.ErrRemoved}, {"departed", network.ErrDeparted}, {"list-full", network.ErrFull}, {"last", network.ErrLast},
+		{"not-invited", keeper.ErrNotInvited},
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // An inviter's refusals.
 var (
-	ErrUnknown = errors.New("the inviter's node does not know this invitation: ask for a new one")
+	ErrUnknown = errors.New("the inviter's node does not know this invitation, which may have been withdrawn: ask for a new one")
 	ErrUsed    = errors.New("the invitation has been used: ask for a new one")
 	ErrExpired = errors.New("the invitation has expired: ask for a new one")
 	ErrOther   = errors.New("the invitation is for another name or role")

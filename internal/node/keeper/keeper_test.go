@@ -89,6 +89,23 @@ func TestInvitationAdmitsOnce(t *testing.T) {
 	}
 }
 
+func TestWithdrawnInvitationsAdmitNoOne(t *testing.T) {
+	b := newBench(t)
+	used, first, second, other := b.secret("books"), b.secret("books"), b.secret("books"), b.secret("cafe")
+	b.want(t, nil, used, "books", "books node")
+	if count, err := b.Withdraw(" books"); count != 2 || err != nil {
+		t.Fatalf("withdrew %d invitations, and not the two unused ones: %v", count, err)
+	}
+	b.restart()
+	b.want(t, invitation.ErrUnknown, first, "books", "second node")
+	b.want(t, invitation.ErrUnknown, second, "books", "second node")
+	b.want(t, nil, used, "books", "books node")
+	if _, err := b.Withdraw("books"); !errors.Is(err, ErrNotInvited) {
+		t.Errorf("withdrawing a used invitation: %v", err)
+	}
+	b.want(t, nil, other, "cafe", "cafe node")
+}
+
 func TestOneCopyIsEnough(t *testing.T) {
 	for name, harm := range map[string]func(now, before []byte) []byte{
 		"flipped":  func(p, _ []byte) []byte { p[len(p)/2] ^= 1; return p },

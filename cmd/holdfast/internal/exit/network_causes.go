@@ -30,6 +30,7 @@ func networkCauses() []cause {
 		{invitation.ErrUnknown, NoRight, hintNewInvitation},
 		{invitation.ErrInviter, NoRight, hintNewInvitation},
 		{invitation.ErrOther, NoRight, "leave out --operator, or ask for an invitation in the name of that key's operator"},
+		{keeper.ErrNotInvited, Usage, "only the node that has made an invitation can withdraw it; whoever has joined is removed by vote: holdfast network remove NAME"},
 		{join.ErrOtherNetwork, Config, "to take part in a second network, set HOLDFAST_HOME to a new folder and run the same command again"},
 		{join.ErrUnreachable, Network, "the invitation is not used up; ask the inviter to run holdfast node doctor, then run the same command again"},
 		{site.ErrOtherParticipant, Usage, "run the command on the invited machine, or set HOLDFAST_HOME to a new folder"},
