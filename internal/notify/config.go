@@ -77,7 +77,9 @@ func (c *Config) UnmarshalTOML(v any) error {
 		case texts[key] == nil:
 			return fmt.Errorf("unknown key %q", "notify."+written)
 		default:
-			*texts[key], ok = table[written].(string)
+			if *texts[key], ok = table[written].(string); key != "exec" && !strings.HasSuffix(key, "-file") {
+				*texts[key] = typed.Trim(*texts[key])
+			}
 		}
 		if seen[key] = true; !ok {
 			return fmt.Errorf("notify.%s: write a text in quotes", written)
@@ -96,7 +98,7 @@ func addresses(value any) (all []string, ok bool) {
 		if !ok {
 			return nil, false
 		}
-		if strings.TrimSpace(to) != "" {
+		if to = typed.Trim(to); to != "" {
 			all = append(all, to)
 		}
 	}
@@ -156,5 +158,12 @@ func readSecret(path string) (string, error) {
 		return "", nil
 	}
 	p, err := typed.ReadFile(path, secretLimit)
-	return strings.TrimSpace(typed.Text(p)), err
+	if err != nil {
+		return "", err
+	}
+	secret, err := typed.Secret(typed.Text(p), "SMTP_PASSWORD", "SMTP_PASS", "MAIL_PASSWORD", "WEBHOOK_SECRET")
+	if err != nil {
+		err = fmt.Errorf("%s: %w", path, err)
+	}
+	return secret, err
 }

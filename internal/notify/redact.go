@@ -25,6 +25,9 @@ func Redact(text string) string {
 	})
 }
 
+// RedactCommand also hides the passwords and tokens that a command line shows.
+func RedactCommand(line string) string { return redactOutput(line, secretsOf([]string{line}, nil)) }
+
 // redactOutput also removes known secrets from a program's line, and values that are labelled as secret.
 func redactOutput(line string, known []string) string {
 	for _, secret := range known {

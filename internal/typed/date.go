@@ -52,7 +52,7 @@ func readDate(text string, now time.Time) (date, bool) {
 		n, err := strconv.ParseInt(strings.TrimPrefix(text, "@"), 10, 64)
 		return date{time.Unix(n, 0).In(now.Location()), seconds}, err == nil
 	}
-	text, zone := cutZone(text, now.Location())
+	text, zone := cutZone(Hours24(text), now.Location())
 	if d, ok := readIn(withoutWords(text, now.In(zone)), zone); ok {
 		return d, true
 	}

@@ -7,7 +7,8 @@
 //	Letter    keys, shares and requests that went through mail or a word processor
 //	Plain     one code, word or number out of such a text
 //	Lines     the lines of a text, with their numbers for messages
-//	ParseSize, ParseDuration, Name
+//	Secret    a password or key, alone or behind the name of its variable
+//	ParseSize, ParseDuration, ParseClock, Name
 //	ParsePast, ParsePeriod, ParseMoment, which read what FormatTime writes
 //
 // Whatever could be meant in two ways is refused. It does not know what a text is for. It

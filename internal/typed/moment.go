@@ -3,6 +3,7 @@ package typed
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -37,6 +38,25 @@ func ParseMoment(s string, now time.Time) (time.Time, error) {
 		return d.last().Add(time.Nanosecond), nil
 	}
 	return d.start, nil
+}
+
+// ParseLeast is ParseMoment for a promise that must not end early: the years of a duration last until their anniversary.
+func ParseLeast(s string, now time.Time) (time.Time, error) {
+	end, err := ParseMoment(s, now)
+	if span, noSpan := ParseDuration(s, Refused); noSpan == nil && namesYears.MatchString(Plain(s)) {
+		return Anniversary(now, span), nil
+	}
+	return end, err
+}
+
+var namesYears = regexp.MustCompile(`(?i)\d\s*y`)
+
+// Anniversary adds a duration to a time, and the leap days of its whole years. It is never earlier than the plain sum.
+func Anniversary(from time.Time, span time.Duration) time.Time {
+	if end := from.AddDate(int(span/year), 0, 0).Add(span % year); end.After(from.Add(span)) {
+		return end
+	}
+	return from.Add(span)
 }
 
 // ParsePast reads the end of a past period: the last moment of a month, a day or a second, or a duration

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"holdfast/internal/typed"
 )
 
 // Limit is a limit of bandwidth at a time of the day: [[limit]] in node.toml.
@@ -18,17 +20,20 @@ type Limit struct {
 	Down Rate `toml:"down,omitzero"`
 }
 
-// Hour is a time of the day as people write it: 07:00.
+// Hour is a time of the day as people write it: 07:00, 7:00 or 7pm.
 type Hour string
 
-// minutes since midnight.
-func (h Hour) minutes() (int, error) {
-	t, err := time.Parse("15:04", string(h))
-	if err != nil || len(h) != len("15:04") {
-		return 0, fmt.Errorf("%q is not a time of day such as 07:00", string(h))
+// UnmarshalTOML implements toml.Unmarshaler. It also takes TOML's own time of day, which has no quotes.
+func (h *Hour) UnmarshalTOML(v any) error {
+	if t, ok := v.(time.Time); ok && t.Year() == 0 {
+		v = t.Format(time.TimeOnly)
 	}
-	return t.Hour()*60 + t.Minute(), nil
+	*h = Hour(fmt.Sprint(v))
+	return nil
 }
+
+// minutes since midnight.
+func (h Hour) minutes() (int, error) { return typed.ParseClock(string(h)) }
 
 // LeastRate is the smallest limit. With less, a stride of a transfer would not be done
 // within the time that the other side gives it, with several transfers at once.

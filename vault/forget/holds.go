@@ -4,12 +4,16 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/keep"
 )
 
-// renewedFor is the least time for which a snapshot without a natural end is held.
-const renewedFor = 365 * 24 * time.Hour
+const (
+	year = 365 * 24 * time.Hour
+	// renewedFor is the least time for which a snapshot without a natural end is held.
+	renewedFor = year
+)
 
 // Holds returns until when the snapshots have to be held that a policy keeps by their time or
 // tag. It leaves out those that routine expiry cannot reach, and those that are held long enough.
@@ -42,5 +46,9 @@ func holdUntil(d keep.Decision, held time.Time, after time.Duration, now time.Ti
 		return now.Add(span), held.Before(now.Add(span / 2))
 	}
 	until := d.Term.Until
-	return until, until.After(now) && until.After(d.Time.Add(after)) && until.UnixMilli() > held.UnixMilli()
+	needed := until.After(now) && until.After(d.Time.Add(after)) && until.UnixMilli() > held.UnixMilli()
+	if span := until.Sub(d.Time); span%year == 0 { // a rule such as within = "7y"
+		until = typed.Anniversary(d.Time, span)
+	}
+	return until, needed
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"holdfast/internal/notify"
+	"holdfast/internal/typed"
 )
 
 // form is the kind of value that a key takes.
@@ -158,6 +159,9 @@ func (k key) values(v any) (out []string, err error) {
 		}
 		if !ok {
 			return nil, errors.New("write a text in quotes, or a whole number")
+		}
+		if strings.HasPrefix(k.name, "notify.") && k.name != "notify.exec" && !k.file {
+			s = typed.Trim(s)
 		}
 		if err := k.check(s); err != nil {
 			return nil, err

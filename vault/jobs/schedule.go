@@ -70,7 +70,7 @@ var (
 
 // ParseSchedule reads a schedule, or several with semicolons between them. Its error lists the forms.
 func ParseSchedule(text string) (Schedule, error) {
-	plain := strings.Join(strings.Fields(strings.ToLower(typed.Plain(text))), " ")
+	plain := strings.Join(strings.Fields(strings.ToLower(typed.Hours24(typed.Plain(text)))), " ")
 	if len(plain) > longestSchedule {
 		return Schedule{}, fmt.Errorf("the schedule is longer than %d bytes; a cron expression may be shorter", longestSchedule)
 	}

@@ -19,10 +19,7 @@ func (cron) files(t Timer) ([]File, error) {
 	if strings.ContainsAny(script.Path, "\r\n") {
 		return nil, fmt.Errorf("%w: the path of its script has a line break", ErrInexpressible)
 	}
-	for _, v := range t.Env {
-		script.Text += "export " + shell.Quote(v) + "\n"
-	}
-	script.Text += "exec " + shell.Words(t.Args...) + " -qq\n"
+	script.Text = exports(t.Env) + "exec " + shell.Words(t.Args...) + " -qq\n"
 	for _, at := range t.calendar() {
 		table.Text += fmt.Sprintf("%s %s %s %s %s %s # %s\n", field("%d", at.Minutes, 60), field("%d", at.Hours, 24),
 			field("%d", at.Days, 31), field("%d", at.Months, 12), field("%d", at.Weekdays, 7), CronCommand("/bin/sh", script.Path), t.Name)
@@ -30,10 +27,20 @@ func (cron) files(t Timer) ([]File, error) {
 	return []File{script, table}, nil
 }
 
+func exports(env []string) (lines string) {
+	for _, v := range env {
+		lines += "export " + shell.Quote(v) + "\n"
+	}
+	return lines
+}
+
 // CronCommand writes a command for a crontab, where % ends it.
 func CronCommand(args ...string) string { return strings.ReplaceAll(shell.Words(args...), "%", `\%`) }
 
 func (cron) install(ctx context.Context, t Timer, files []File) error {
+	if _, err := readCrontab(ctx); err != nil { // the script of an earlier timer could not be put back
+		return err
+	}
 	isNew := !exists(files[0].Path)
 	if err := write(0o700, files[0]); err != nil {
 		return err

@@ -51,7 +51,7 @@ func TestSystemdForgetsTheLastStartOfOtherTimes(t *testing.T) {
 		{"0 3 * * *", "", "is-active daemon-reload enable", false, true},
 		{"0 3 * * *", "is-active", "is-active stop daemon-reload clean enable", true, true},
 		{"0 4 * * *", "clean", "is-active stop daemon-reload clean enable", true, true},
-		{"0 5 * * *", "enable", "is-active stop daemon-reload clean enable clean start", true, false},
+		{"0 5 * * *", "enable", strings.TrimSpace(strings.Repeat("is-active stop daemon-reload clean enable clean start ", 2)), true, false},
 	} {
 		t.Setenv("FAILS", c.fails)
 		must(t, write(0o700, stamp, File{Path: filepath.Join(dir, "calls")}))

@@ -3,9 +3,11 @@ package timer
 import (
 	"context"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"html"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 )
@@ -14,6 +16,8 @@ type launchd struct{}
 
 // mostLaunchdEntries limits the size of a property list, which names each combination of the fields.
 const mostLaunchdEntries = 2000
+
+const launchdTimes = "<key>StartCalendarInterval</key>"
 
 // launchdPlace returns a timer's file and launchd's domain for it.
 func launchdPlace(t Timer) (path, domain string, err error) {
@@ -32,7 +36,7 @@ func (launchd) files(t Timer) ([]File, error) {
 		}
 	}
 	var b strings.Builder
-	b.WriteString(xml.Header + plistHead(t) + plistEnv(t) + "<key>StartCalendarInterval</key><array>\n")
+	b.WriteString(xml.Header + plistHead(t) + plistEnv(t) + launchdTimes + "<array>\n")
 	for _, at := range entries {
 		b.WriteString("  <dict>" + at + "</dict>\n")
 	}
@@ -56,7 +60,6 @@ func plistHead(t Timer) string {
 	return head + "</array>\n"
 }
 
-// plistEnd closes a property list with the log.
 func plistEnv(t Timer) string {
 	text := "<key>EnvironmentVariables</key><dict>\n"
 	for _, v := range t.Env {
@@ -66,6 +69,7 @@ func plistEnv(t Timer) string {
 	return text + "</dict>\n"
 }
 
+// plistEnd closes a property list with the log.
 func plistEnd(t Timer) string {
 	return "<key>StandardErrorPath</key>" + plistString(t.ownFile(".log")) + "</dict></plist>\n"
 }
@@ -107,15 +111,32 @@ func (launchd) install(ctx context.Context, t Timer, files []File) error {
 		return err
 	}
 	if loaded {
-		if err := call(ctx, "launchctl", "bootout", domain+"/"+t.Name); err != nil {
+		if err := bootOut(ctx, t, domain); err != nil {
 			return err
 		}
 	}
 	if err := write(0o755, files...); err != nil {
-		return err
+		return errors.Join(err, call(ctx, "launchctl", "bootstrap", domain, path)) // the earlier file is still there
 	}
 	return call(ctx, "launchctl", "bootstrap", domain, path)
 }
+
+// bootOut waits until launchd has forgotten a job. The command returns while the job is still ending, in some versions
+// with an error, and bootstrap fails until then. An interruption must not leave the job unloaded, so it is ignored.
+func bootOut(ctx context.Context, t Timer, domain string) error {
+	ctx, target, limit := context.WithoutCancel(ctx), domain+"/"+t.Name, max(t.StopLimit, stopWithin)+stopMargin
+	err := call(ctx, "launchctl", "bootout", target)
+	if status, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || status.ExitCode() != bootOutInProgress) {
+		return err
+	}
+	if !waitUntil(ctx, limit, func() bool { return call(ctx, "launchctl", "print", target) != nil }) {
+		return fmt.Errorf("launchd has not stopped %s within %s", t.Name, limit)
+	}
+	return nil
+}
+
+// bootOutInProgress is the exit code of launchctl for a job that is still ending.
+const bootOutInProgress = 36
 
 func (launchd) remove(ctx context.Context, t Timer) error {
 	path, domain, err := launchdPlace(t)
@@ -123,7 +144,7 @@ func (launchd) remove(ctx context.Context, t Timer) error {
 		return err
 	}
 	if call(ctx, "launchctl", "print", domain+"/"+t.Name) == nil {
-		if err := call(ctx, "launchctl", "bootout", domain+"/"+t.Name); err != nil {
+		if err := bootOut(ctx, t, domain); err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package timer
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,6 +24,22 @@ func (s Scheduler) Rewrite(ctx context.Context, t Timer, texts *strings.Replacer
 		return err
 	}
 	return s.Remove(ctx, t)
+}
+
+// Retime gives an installed timer the times of t. Its command and its variables stay as they were installed.
+func (s Scheduler) Retime(ctx context.Context, t Timer) error {
+	old, unread := s.backend().installed(ctx, t)
+	files, err := s.Files(t)
+	if err := errors.Join(unread, err); err != nil {
+		return err
+	}
+	if s == Launchd { // its one file has the command before the times
+		command, _, _ := strings.Cut(old[0].Text, launchdTimes)
+		_, times, _ := strings.Cut(files[0].Text, launchdTimes)
+		old[0].Text = command + launchdTimes + times
+	}
+	files[0] = old[0]
+	return installOrRestore(ctx, s.backend(), t, files)
 }
 
 func readFiles(paths ...string) (files []File, err error) {

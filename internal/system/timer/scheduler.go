@@ -61,13 +61,13 @@ func (s Scheduler) backend() fullBackend {
 func (s Scheduler) Files(t Timer) ([]File, error) { return s.backend().files(t) }
 
 // Install writes and activates a timer, in place of one with its name. It can be repeated. It never starts the
-// command of a timer with a calendar: a time that has passed before is not made up for.
+// command of a timer with a calendar: a time that has passed before is not made up for. After a failure the earlier timer stays.
 func (s Scheduler) Install(ctx context.Context, t Timer) error {
 	files, err := s.Files(t)
 	if err != nil {
 		return err
 	}
-	return s.backend().install(ctx, t, files)
+	return installOrRestore(ctx, s.backend(), t, files)
 }
 
 // Remove deactivates a timer and removes its files, except a log. The timer need not exist.

@@ -15,6 +15,8 @@ const (
 	restartAfter = 10 * time.Second
 	// stopWithin is how long a service has to end when it is told to.
 	stopWithin = 30 * time.Second
+	// stopMargin is added to such a time when it is waited for.
+	stopMargin = 10 * time.Second
 )
 
 // Service is a command that runs from the machine's start on, and is started again if it fails.
@@ -34,7 +36,8 @@ type Service struct {
 	// Confined lets the command do nothing but use the network and write to Data, where the scheduler can do that.
 	// Neither the program nor Data may then be in a home or a temporary folder.
 	Confined bool
-	// Provided marks a systemd unit that a package or an administrator has written. It is only turned on and off.
+	// Provided marks a systemd unit that a package or an administrator has written. It is turned on and off, and
+	// gets Env from a drop-in.
 	Provided bool
 }
 
@@ -48,6 +51,8 @@ type serviceBackend interface {
 	installService(context.Context, Service, []File) error
 	removeService(context.Context, Service) error
 	hasService(context.Context, Service) bool
+	// installedService reads back what serviceFiles has returned.
+	installedService(context.Context, Service) ([]File, error)
 	stopService(context.Context, Service) error
 	startService(context.Context, Service) error
 }

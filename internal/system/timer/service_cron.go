@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -32,15 +31,12 @@ done
 
 func (cron) serviceFiles(s Service) ([]File, error) {
 	t, args := s.timer(), s.Args
-	if len(s.Env) > 0 {
-		args = slices.Concat([]string{"env"}, s.Env, args)
-	}
 	if s.Account != "" {
 		script := `exec setpriv --reuid="$0" --regid="$(id -g "$0")" --init-groups "$@"` // unlike su, it passes signals on
 		args = append([]string{"/bin/sh", "-c", script, s.Account}, args...)
 	}
 	return []File{
-		{t.ownFile(".sh"), fmt.Sprintf(supervisor, shell.Quote(t.ownFile(".log")), shell.Quote(t.ownFile(".pid")),
+		{t.ownFile(".sh"), exports(s.Env) + fmt.Sprintf(supervisor, shell.Quote(t.ownFile(".log")), shell.Quote(t.ownFile(".pid")),
 			shell.Words(args...), numbers(append([]int{0}, s.Final...), "|"), int(restartAfter.Seconds()))},
 		{"crontab", "@reboot " + CronCommand("/bin/sh", t.ownFile(".sh")) + " # " + s.Name + "\n"},
 	}, nil

@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"syscall"
 )
 
-// StopService tells an installed service to stop, until StartService or the next boot. It may return before the
-// command has ended. Windows ends only the script, and leaves the command that it has started to the caller.
+// StopService tells an installed service to stop, until StartService or the next boot. It waits for as long as a
+// service has to end. Windows ends only the script, and leaves the command that it has started to the caller.
 func (s Scheduler) StopService(ctx context.Context, v Service) error {
 	return s.backend().stopService(ctx, v)
 }
@@ -32,7 +33,8 @@ func (cron) stopService(ctx context.Context, s Service) error {
 			return err
 		}
 	}
-	return nil
+	waitUntil(ctx, stopWithin+stopMargin, func() bool { return runningScript(ctx, s) == nil }) // the caller finds a command that goes on
+	return ctx.Err()
 }
 
 func (cron) startService(ctx context.Context, s Service) error {
@@ -46,6 +48,10 @@ func (launchd) stopService(ctx context.Context, s Service) error {
 	_, domain, err := launchdPlace(s.timer())
 	if err == nil {
 		_ = call(ctx, "launchctl", "kill", "TERM", domain+"/"+s.Name) // it fails for a service that does not run
+		waitUntil(ctx, stopWithin+stopMargin, func() bool {
+			said, _ := tool(ctx, "", "launchctl", "print", domain+"/"+s.Name) // it fails for one that is not loaded
+			return !strings.Contains(said, "state = running")
+		})
 	}
 	return err
 }

@@ -95,18 +95,35 @@ func unitPaths(s Service) (unit, link string, err error) {
 	return filepath.Join(dir, s.Name+".service"), filepath.Join(dir, servicesTarget(s.User)+".wants", s.Name+".service"), err
 }
 
-func (systemd) serviceFiles(s Service) ([]File, error) {
-	if s.Provided {
-		return nil, nil
-	}
+// serviceFile returns the file that an installation writes: the unit, or the drop-in of a provided one.
+func serviceFile(s Service) (string, error) {
 	unit, _, err := unitPaths(s)
-	return []File{{unit, s.Unit()}}, err
+	if s.Provided {
+		return filepath.Join(unit+".d", "50-holdfast-environment.conf"), err
+	}
+	return unit, err
+}
+
+func (systemd) serviceFiles(s Service) ([]File, error) {
+	path, err := serviceFile(s)
+	switch {
+	case !s.Provided:
+		return []File{{path, s.Unit()}}, err
+	case len(s.Env) > 0:
+		return []File{{path, "[Service]\nEnvironment=" + unitWords(s.Env) + "\n"}}, err
+	}
+	return nil, err
 }
 
 // installService does not restart a service that runs: a changed unit applies from its next start.
 func (systemd) installService(ctx context.Context, s Service, files []File) error {
-	isNew := len(files) > 0 && !exists(files[0].Path)
-	err := write(0o755, files...)
+	path, err := serviceFile(s)
+	isNew := !s.Provided && !exists(path)
+	if err == nil && len(files) == 0 {
+		err = removeFiles(path)
+	} else if err == nil {
+		err = write(0o755, files...)
+	}
 	if err == nil {
 		err = systemctl(ctx, s.timer(), "daemon-reload")
 	}
@@ -140,14 +157,12 @@ func Linger(ctx context.Context) error {
 
 // removeService removes the unit also if systemd does not answer.
 func (d systemd) removeService(ctx context.Context, s Service) error {
-	unit, link, err := unitPaths(s)
+	_, link, err := unitPaths(s)
 	if err != nil || !d.hasService(ctx, s) {
 		return err
 	}
-	own := []string{link, unit}
-	if s.Provided {
-		own = own[:1]
-	}
+	written, _ := serviceFile(s) // it has not failed for the link
+	own := []string{link, written}
 	if !systemdRuns(ctx, s.User) {
 		return removeFiles(own...)
 	}

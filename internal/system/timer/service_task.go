@@ -20,18 +20,18 @@ goto again
 `
 
 func (tasks) serviceFiles(s Service) ([]File, error) {
-	t, trigger, logon := s.timer(), "<BootTrigger/>", "S4U"
+	t, trigger := s.timer(), "<BootTrigger/>"
 	if s.User { // only an administrator may set a task for the boot, or for every user's logon
 		u, err := user.Current()
 		if err != nil {
 			return nil, err
 		}
-		trigger, logon = "<LogonTrigger><UserId>"+html.EscapeString(u.Username)+"</UserId></LogonTrigger>", "InteractiveToken"
+		trigger = "<LogonTrigger><UserId>" + html.EscapeString(u.Username) + "</UserId></LogonTrigger>"
 	}
 	command := strings.ReplaceAll(batchEnv(t)+batchWords(s.Args)+` >>"`+t.ownFile(".log")+`" 2>&1`, "%", "%%")
 	return []File{
 		{t.ownFile(".cmd"), fmt.Sprintf(serviceScript, command, numbers(append([]int{0}, s.Final...), " "), int(restartAfter.Seconds())+1)},
-		{t.ownFile(".xml"), fmt.Sprintf(taskXML, trigger, logon, html.EscapeString(t.ownFile(".cmd")))},
+		taskFile(t, trigger),
 	}, nil
 }
 

@@ -31,7 +31,7 @@ const taskXML = `<?xml version="1.0" encoding="UTF-16"?>
     <StartWhenAvailable>true</StartWhenAvailable>
     <ExecutionTimeLimit>PT0S</ExecutionTimeLimit>
   </Settings>
-  <Actions Context="Author"><Exec><Command>"%s"</Command></Exec></Actions>
+  <Actions Context="Author"><Exec>%s</Exec></Actions>
 </Task>
 `
 
@@ -44,14 +44,23 @@ func (tasks) files(t Timer) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	logon := "S4U"
+	return []File{{t.ownFile(".cmd"), taskScript(t)}, taskFile(t, strings.Join(triggers, "\n    "))}, nil
+}
+
+// taskFile returns the task that starts a timer's script without a window. The machine's tasks have no desktop. A user's
+// run on the desktop, so they get a console that is not shown. Its host quotes the command anew and cmd reads that
+// differently, so the script is named from within its folder; but cmd cannot start in a folder of the network.
+func taskFile(t Timer, triggers string) File {
+	script := html.EscapeString(t.ownFile(".cmd"))
+	logon, action := "S4U", `<Command>"`+script+`"</Command>`
 	if t.User {
-		logon = "InteractiveToken"
+		where := `.\` + t.Name + ".cmd</Arguments><WorkingDirectory>" + html.EscapeString(t.Dir) + "</WorkingDirectory>"
+		if strings.HasPrefix(t.Dir, `\\`) {
+			where = `call "` + script + `"</Arguments>`
+		}
+		logon, action = "InteractiveToken", `<Command>%SystemRoot%\System32\conhost.exe</Command><Arguments>--headless cmd.exe /d /c `+where
 	}
-	return []File{
-		{t.ownFile(".cmd"), taskScript(t)},
-		{t.ownFile(".xml"), fmt.Sprintf(taskXML, strings.Join(triggers, "\n    "), logon, html.EscapeString(t.ownFile(".cmd")))},
-	}, nil
+	return File{t.ownFile(".xml"), fmt.Sprintf(taskXML, triggers, logon, action)}
 }
 
 func batchEnv(t Timer) (lines string) {

@@ -28,6 +28,7 @@ func Decode(text string, into any) (toml.MetaData, error) {
 	if len(text) > maxSize {
 		return toml.MetaData{}, fmt.Errorf("%w: it has more than %d bytes", ErrLimit, maxSize)
 	}
+	text = withPlainSyntax(text)
 	if err := scan(text); err != nil {
 		return toml.MetaData{}, err
 	}
@@ -61,7 +62,7 @@ func withAdvice(err error, text string) error {
 	}
 	before := text[:min(max(syntax.Position.Start+syntax.Position.Len, 0), len(text))]
 	line := before[strings.LastIndexByte(strings.TrimRight(before, "\n"), '\n')+1:]
-	if strings.Contains(syntax.Message, `'\`) || strings.Contains(line, `\"`) {
+	if strings.Contains(syntax.Message, `'\`) && strings.Contains(line, `\`) || strings.Contains(line, `\"`) {
 		return fmt.Errorf("line %d: %s: %w", syntax.Position.Line, syntax.Message, ErrBackslash)
 	}
 	return err

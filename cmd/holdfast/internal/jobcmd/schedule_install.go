@@ -72,7 +72,7 @@ func checkTimer(f unattended.Flags) timer.Timer {
 	return timer.Timer{
 		Name: CheckUnit(homeSuffix()), User: f.User, At: jobs.Hourly(47).Calendar(),
 		What: "Report failed and missed holdfast jobs", When: "Check holdfast's jobs every hour",
-		Args: []string{"schedule", "check"}, Env: unattended.DeliveryEnv(true),
+		Args: []string{"schedule", "check"}, Env: unattended.ShellEnv(true),
 	}
 }
 
@@ -81,7 +81,7 @@ func jobTimer(j jobs.Job, f unattended.Flags) timer.Timer {
 	return timer.Timer{
 		Name: JobUnit(j.Name, homeSuffix()), User: f.User, At: j.Schedule.Calendar(),
 		What: "Run the holdfast job " + j.Name, When: "Start the holdfast job " + j.Name + " on schedule",
-		Args: append([]string{"run", j.Name, "--config", j.File}, unattended.WaitArgs(f.Wait)...), Env: unattended.DeliveryEnv(true),
+		Args: append([]string{"run", j.Name, "--config", j.File}, unattended.WaitArgs(f.Wait)...), Env: unattended.ShellEnv(true),
 		StopLimit: jobs.StopLimit, Cleanup: []string{"run", j.Name, "--config", j.File, "--finish"},
 	}
 }
@@ -100,6 +100,9 @@ func InstallJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job
 		return err
 	}
 	for _, j := range all {
+		if f.Scheduler != noScheduler {
+			unattended.WarnUnkept(a, j.Value("before"), j.Value("after"), j.Value("command"), j.Value("notify.exec"))
+		}
 		err := installTimer(ctx, a, jobTimer(j, f), f)
 		if err == nil && !f.Dry {
 			err = recordTimer(ctx, a, book, j, f)

@@ -50,7 +50,7 @@ func serviceInstall(a *cli.App) *cobra.Command {
 		Use: "install", Short: "start the node now, after a failure and after a reboot", Args: cli.Exactly(0),
 		Long: "Installs the node as a service of systemd, launchd or the Task Scheduler, or else of cron, and\n" +
 			"waits until it answers. As root with the Debian package, it turns on the package's unit. The\n" +
-			"command can be repeated.",
+			"command can be repeated. A service that changes is restarted, and comes back if the new one fails.",
 		Example: "  holdfast node service install\n  holdfast node service install --dir /mnt/disk/node --dry-run",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := thisnode.NeedDir(dir); err != nil {
@@ -132,9 +132,10 @@ func removeService(ctx context.Context, a *cli.App, dir string, user, dry bool) 
 		if dry {
 			break
 		}
-		if err := stopService(ctx, s, from); err != nil {
+		if err := thisnode.StopService(ctx, s, from, from.RemoveService); err != nil {
 			return err
 		}
+		unattended.RemoveProgramCopy(s)
 	}
 	switch {
 	case a.JSON:

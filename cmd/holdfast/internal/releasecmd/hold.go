@@ -61,7 +61,7 @@ func (f holdFlags) end(args []string, now time.Time) (time.Time, error) {
 	if len(args) == 0 || f.until == "" {
 		return time.Time{}, exit.Usagef("name the snapshots and the end of the hold, such as: holdfast hold latest --until 7y")
 	}
-	until, err := typed.ParseMoment(f.until, now)
+	until, err := typed.ParseLeast(f.until, now)
 	switch {
 	case err != nil:
 		return until, exit.Usagef("--until: %w", err)
@@ -71,6 +71,19 @@ func (f holdFlags) end(args []string, now time.Time) (time.Time, error) {
 		return until, exit.Usagef("--until %s is more than 100 years ahead", f.until)
 	}
 	return until, nil
+}
+
+// strictEnd returns until when the hold is strict; zero if it is not. The charter counts years of 365 days, so the
+// leap days of a hold as long as its limit are cut. A hold that is longer than that is left for the vault to refuse.
+func (f holdFlags) strictEnd(ch ledger.Charter, until, now time.Time) time.Time {
+	limit := now.Add(time.Duration(ch.StrictHolds) * time.Second)
+	switch plain, _ := typed.ParseMoment(f.until, now); { // end has read it
+	case !f.strict:
+		return time.Time{}
+	case until.After(limit) && !plain.After(limit):
+		return limit
+	}
+	return until
 }
 
 func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
@@ -92,10 +105,15 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 	}
 	snaps.TellUnmatchedFilter(ctx, s, f.filter, a.Warn)
 	var wanted []vault.Hold
-	for _, snap := range chosen {
-		wanted = append(wanted, vault.Hold{Snapshot: snap.Link.CID, Until: until, Strict: f.strict})
+	strictUntil := f.strictEnd(s.Charter(), until, s.Options.Now())
+	for _, snap := range chosen { // the second hold is passed over unless it lasts longer
+		wanted = append(wanted, vault.Hold{Snapshot: snap.Link.CID, Until: strictUntil, Strict: true}, vault.Hold{Snapshot: snap.Link.CID, Until: until})
 	}
 	added, err := s.Hold(ctx, wanted)
+	if len(added) > 0 && f.strict && strictUntil.Before(until) {
+		a.Warn("the vault's limit for strict holds cuts this one short at %s; until %s it is a hold without --strict",
+			typed.FormatTime(strictUntil), typed.FormatTime(until))
+	}
 	if err == nil {
 		err = carry.PassLateHolds(ctx, s, chosen)
 	}

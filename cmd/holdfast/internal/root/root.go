@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -48,7 +49,15 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	if ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))) {
 		err = exit.InterruptedError{Err: err}
 	}
-	return a.Fail(err)
+	return a.Fail(withPastedHint(err, args))
+}
+
+// withPastedHint explains a usage error that a no-break space may have caused: a shell does not split words there.
+func withPastedHint(err error, args []string) error {
+	if exit.Explain(err).Exit != exit.Usage || !strings.ContainsAny(strings.Join(args, ""), "\u00a0\u202f\u3000") {
+		return err
+	}
+	return exit.WithHint(err, exit.Usage, "the command has a no-break space, as text from a web page may have; type its spaces again")
 }
 
 func newRoot(a *cli.App) *cobra.Command {

@@ -22,6 +22,8 @@ const (
 	// keyLockTime is how long a change of the keys waits for another one.
 	keyLockTime = 30 * time.Second
 	maxSecret   = 4 << 10
+	// secretNames are what the AWS tools, rclone, s3cmd and MinIO call the secret.
+	secretNames = "AWS_SECRET_ACCESS_KEY AWS_SECRET_KEY SecretAccessKey secret_access_key secret_key secretKey MINIO_SECRET_KEY MINIO_ROOT_PASSWORD"
 )
 
 // keyMessage is printed by s3 key list for each access key, and by s3 key remove as "s3_key_removed".
@@ -125,10 +127,13 @@ func (f newKey) key(a *cli.App, name string) (keys.Key, error) {
 	}
 	if f.id != "" {
 		secret, err := readSecret(a, f.secret)
+		if err == nil {
+			k.Secret, err = typed.Secret(typed.Text(secret), strings.Fields(secretNames)...)
+		}
 		if err != nil {
 			return k, exit.Usagef("--secret-file: %w", err)
 		}
-		k.ID, k.Secret = f.id, strings.TrimSpace(typed.Text(secret))
+		k.ID, _ = typed.Secret(f.id, "AWS_ACCESS_KEY_ID") // an empty ID is refused below
 	}
 	if _, err := keys.NewSet(k); err != nil {
 		return k, exit.UsageError(err)

@@ -83,7 +83,8 @@ func serviceInstall(a *cli.App, p protocol) *cobra.Command {
 		Use: "install", Short: "start the " + p.title + " endpoint now, after a failure and after a reboot", Args: cli.Exactly(0),
 		Long: "Installs holdfast serve " + p.name + ", with the flags given here, as a service of systemd, launchd or the Task\n" +
 			"Scheduler, or else of cron, and waits until it is ready. The first " + p.secret + " is printed here, and\n" +
-			"never into the service's log. Run it again to change the flags; that restarts the gateway.",
+			"never into the service's log. Run it again to change the flags; that restarts the gateway.\n" +
+			"If the new flags fail, the earlier service comes back.",
 		Example: "  " + p.command("install") + "\n  " + p.command("install") + " " + p.example,
 		RunE:    func(c *cobra.Command, _ []string) error { return gateways.Explain(in.run(c.Context(), a, c.Flags())) },
 	}
@@ -141,7 +142,7 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	if err != nil {
 		return err
 	}
-	own.Args, own.Env = append(own.Args, in.args(flags)...), append(own.Env, unattended.DeliveryEnv(true)...)
+	own.Args, own.Env = append(own.Args, in.args(flags)...), append(own.Env, unattended.ShellEnv(true)...)
 	if file := notifying.NamedFile(""); file != "" && in.process.notifyFile == "" {
 		own.Args = append(own.Args, "--config="+file)
 	}
@@ -164,26 +165,35 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 }
 
 func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Config, s unattended.Service, m serviceMessage) error {
-	before := unattended.SchedulersWith(ctx, s.Service)
-	if err := stopService(ctx, c, s.Service, before); err != nil {
+	if err := in.checkFiles(a); err != nil {
 		return err
 	}
-	doors, readOnly, err := in.rehearse(ctx, a, c)
-	if err != nil {
-		if len(before) > 0 {
-			a.Warn("the earlier service is removed, so vault %s is not served until this command succeeds", c.Name)
-		}
-		return err
-	}
-	if m.Lasting, err = in.InstallService(ctx, a, s); err != nil {
-		return exit.WithHint(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
-			"fix the cause and run the same command again; or start the gateway yourself with holdfast serve "+in.protocol.name)
-	}
-	var why error
+	var doors []gateway.Door
+	var readOnly bool
 	var urls map[string]string
-	if !unattended.AwaitService(ctx, func() bool { urls, why = probe(ctx, c, doors, readOnly); return why == nil }) {
-		return exit.WithHint(fmt.Errorf("the service is installed, but its gateway is not ready: %w", cmp.Or(ctx.Err(), why)), exit.Failed,
-			m.Log+"; fix the cause and run the same command again")
+	var err error
+	m.Lasting, err = in.InstallService(ctx, a, s, unattended.Steps{
+		Stop: func(ctx context.Context, from timer.Scheduler) error {
+			return stopService(ctx, c, s.Service, from, from.StopService)
+		},
+		Rehearse: func(ctx context.Context) (err error) {
+			doors, readOnly, err = in.rehearse(ctx, a, c)
+			return err
+		},
+		Refused: func(err error) error {
+			return exit.WithHint(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
+				"fix the cause and run the same command again; or start the gateway yourself with holdfast serve "+in.protocol.name)
+		},
+		Ready: func(ctx context.Context) (why error) {
+			if unattended.AwaitService(ctx, func() bool { urls, why = probe(ctx, c, doors, readOnly); return why == nil }) {
+				return nil
+			}
+			return exit.WithHint(fmt.Errorf("the new service's gateway is not ready: %w", cmp.Or(ctx.Err(), why)), exit.Failed,
+				m.Log+"; fix the cause and run the same command again")
+		},
+	})
+	if err != nil {
+		return err
 	}
 	if m.Endpoint = urls[in.protocol.name]; a.JSON {
 		a.Emit(m)
@@ -198,6 +208,21 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 		if _, err := protocolOf(d.Name).makeFirst(ctx, a, c, urls[d.Name]); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkFiles finds a mistyped file while an earlier service still serves.
+func (in *installation) checkFiles(a *cli.App) error {
+	routes, err := notifying.Shared(in.process.notifyFile)
+	if err != nil && in.process.notifyFile != "" {
+		return exit.WithHint(err, exit.Config, "give --config a file with a [notify] table")
+	}
+	unattended.WarnUnkept(a, routes.Notify.Exec)
+	if d, ok := in.given.(*s3Door); ok && d.accessLog != "" {
+		log := &accessLog{a: a, path: d.accessLog}
+		defer log.close()
+		return log.open()
 	}
 	return nil
 }
@@ -260,8 +285,10 @@ func removeService(ctx context.Context, a *cli.App, p protocol, user, dry bool) 
 	}
 	found := unattended.SchedulersWith(ctx, s)
 	if !dry {
-		if err := stopService(ctx, c, s, found); err != nil {
-			return err
+		for _, from := range found {
+			if err := stopService(ctx, c, s, from, from.RemoveService); err != nil {
+				return err
+			}
 		}
 		unattended.RemoveProgramCopy(s)
 	}
@@ -278,24 +305,19 @@ func removeService(ctx context.Context, a *cli.App, p protocol, user, dry bool) 
 	return nil
 }
 
-// stopService removes a service from its schedulers, and waits until the gateway that writes has ended.
-func stopService(ctx context.Context, c gateway.Config, s timer.Service, from []timer.Scheduler) error {
-	if len(from) == 0 {
-		return nil
-	}
+// stopService stops or removes a service by a method of its scheduler, and waits until the gateway that writes has ended.
+func stopService(ctx context.Context, c gateway.Config, s timer.Service, from timer.Scheduler, stop func(context.Context, timer.Service) error) error {
 	running, found := gateway.Running(ctx, c.Home, c.Name)
-	for _, scheduler := range from {
-		if err := scheduler.RemoveService(ctx, s); err != nil {
-			return exit.WithHint(fmt.Errorf("remove %s: %w", s.Name, err), exit.Failed, "fix the cause and run the same command again")
-		}
+	if err := stop(ctx, s); err != nil {
+		return exit.WithHint(fmt.Errorf("stop %s: %w", s.Name, err), exit.Failed, "fix the cause and run the same command again")
 	}
-	if found && slices.Contains(from, timer.Windows) { // it ends only its script
+	if found && from == timer.Windows { // it ends only its script
 		if p, err := os.FindProcess(running.PID); err == nil {
 			_ = p.Kill() // a gateway that goes on is reported below
 		}
 	}
 	if found && !unattended.AwaitService(ctx, func() bool { return gateway.Idle(ctx, c.Home, c.Name) }) {
-		return exit.WithHint(cmp.Or(ctx.Err(), errors.New("the service is removed, but the gateway still runs")), exit.Failed,
+		return exit.WithHint(cmp.Or(ctx.Err(), errors.New("the service is stopped, but the gateway still runs")), exit.Failed,
 			fmt.Sprintf("it may have been started by hand; end process %d to stop it", running.PID))
 	}
 	return nil

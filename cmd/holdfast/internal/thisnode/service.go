@@ -2,6 +2,7 @@ package thisnode
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
@@ -39,21 +40,54 @@ func StartServiceWith(ctx context.Context, a *cli.App, dir string, f unattended.
 	r = RunningService{Name: s.Name, Scheduler: f.Scheduler, Log: f.Scheduler.ServiceLog(s.Service)}
 	_, silent := node.Ask(ctx, dir)
 	byHand := silent == nil && len(unattended.SchedulersWith(ctx, s.Service)) == 0
-	if err = nodehost.HandOver(dir); err == nil {
-		r.Lasting, err = f.InstallService(ctx, a, s)
-	}
-	if err != nil {
-		return r, exit.WithHint(fmt.Errorf("the node's service is not installed: %w", err), exit.Failed,
+	refused := func(err error) error {
+		return exit.WithHint(fmt.Errorf("the node's service is not installed: %w", err), exit.Failed,
 			"fix the cause and run holdfast node service install; or start the node yourself with holdfast node run")
 	}
-	if byHand {
+	if err := nodehost.HandOver(dir); err != nil {
+		return r, refused(err)
+	}
+	if c, err := settings.ReadConfig(dir); err == nil {
+		unattended.WarnUnkept(a, c.Notify.Exec)
+	}
+	r.Lasting, err = f.InstallService(ctx, a, s, unattended.Steps{
+		Refused: refused,
+		Stop: func(ctx context.Context, from timer.Scheduler) error {
+			return StopService(ctx, s.Service, from, from.StopService)
+		},
+		Ready: func(ctx context.Context) (err error) {
+			if r.Status, err = AwaitNode(ctx, dir, func(err error) bool { return err == nil }); err != nil && ctx.Err() == nil {
+				err = exit.WithHint(fmt.Errorf("the new service's node does not answer: %w", err), exit.Failed,
+					r.Log+"; fix the cause and run holdfast node service install")
+			}
+			return err
+		},
+	})
+	if err == nil && byHand {
 		a.Warn("the node was already running outside the service; the service takes over when that process ends")
 	}
-	if r.Status, err = AwaitNode(ctx, dir, func(err error) bool { return err == nil }); err != nil && ctx.Err() == nil {
-		err = exit.WithHint(fmt.Errorf("the service is installed, but its node does not answer: %w", err), exit.Failed,
-			r.Log+"; fix the cause and run holdfast node service install")
-	}
 	return r, err
+}
+
+// StopService stops or removes the node's service by a method of its scheduler, and waits until the node has ended.
+func StopService(ctx context.Context, s timer.Service, from timer.Scheduler, stop func(context.Context, timer.Service) error) error {
+	if err := stop(ctx, s); err != nil {
+		return exit.WithHint(fmt.Errorf("stop %s: %w", s.Name, err), exit.Failed, "fix the cause and run the same command again")
+	}
+	if _, silent := node.Ask(ctx, s.Data); silent == nil && from == timer.Windows {
+		if p, err := os.FindProcess(node.PID(s.Data)); err == nil {
+			_ = p.Kill() // a node that goes on is reported below
+		}
+	}
+	_, err := AwaitNode(ctx, s.Data, func(err error) bool { return errors.Is(err, node.ErrNotRunning) })
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case !errors.Is(err, node.ErrNotRunning):
+		return exit.WithHint(errors.New("the service is stopped, but the node still runs"), exit.Failed,
+			fmt.Sprintf("it may have been started by hand; end process %d to stop it", node.PID(s.Data)))
+	}
+	return nil
 }
 
 // PlanService returns the service of a node that is fit to run.
@@ -71,6 +105,7 @@ func PlanService(dir string, f unattended.Flags) (s unattended.Service, err erro
 	if err != nil {
 		return s, err
 	}
+	own.Env = unattended.ShellEnv(!own.Provided)
 	return unattended.PlanService(own, "holdfast node service install")
 }
 

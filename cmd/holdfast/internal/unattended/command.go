@@ -66,18 +66,3 @@ func lastingPath(program, started string) string {
 func HomeEnv(h local.Home) []string {
 	return []string{cli.EnvHome + "=" + cli.Absolute(h.Dir), cli.EnvCache + "=" + cli.Absolute(h.Cache)}
 }
-
-// DeliveryEnv returns the variables of this shell on which a delivery may depend. A timer starts without them.
-// Only a timer that runs users' commands needs the PATH.
-func DeliveryEnv(withPath bool) (env []string) {
-	names := []string{"HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"}
-	if withPath {
-		names = append(names, "PATH")
-	}
-	for _, name := range names {
-		if value := os.Getenv(name); value != "" {
-			env = append(env, name+"="+value)
-		}
-	}
-	return env
-}

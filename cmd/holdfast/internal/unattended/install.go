@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/system/timer"
@@ -67,6 +68,11 @@ func remove(ctx context.Context, t timer.Timer, except timer.Scheduler) (err err
 		return exit.WithHint(fmt.Errorf("remove %s: %w", t.Name, err), exit.Failed, "fix the cause and run the same command again")
 	}
 	return nil
+}
+
+// IsInstalled reports whether any scheduler has a timer from Named.
+func IsInstalled(ctx context.Context, t timer.Timer) bool {
+	return slices.ContainsFunc(timer.Schedulers(), func(s timer.Scheduler) bool { return s.Has(ctx, t) })
 }
 
 // Installed is a timer that Find has found.

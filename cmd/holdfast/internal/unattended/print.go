@@ -5,15 +5,15 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/notify"
 	"holdfast/internal/system/timer"
-	"holdfast/vault/jobs"
 )
 
 // fileMessage is printed by schedule install for each file of a timer, and by watch install, drill install, node service install and s3 service install with --dry-run.
 type fileMessage struct {
 	Unit   string `json:"unit"`
 	Path   string `json:"path"` // "crontab" for lines of the crontab
-	Text   string `json:"text"` // without a proxy's login and the paths of URLs
+	Text   string `json:"text"` // without passwords, a proxy's login and the paths of URLs
 	DryRun bool   `json:"dry_run"`
 }
 
@@ -49,8 +49,16 @@ func withoutSecrets(t timer.Timer) timer.Timer {
 		}
 		return out
 	}
-	t.Args, t.Env = each(t.Args, jobs.Redact), each(t.Env, withoutLogin)
+	t.Args, t.Env = each(t.Args, withoutPasswords), each(t.Env, withoutLogin)
 	return t
+}
+
+// withoutPasswords leaves a path as it is: only an argument of several words can be a command.
+func withoutPasswords(arg string) string {
+	if strings.ContainsAny(arg, " \t\n") {
+		return notify.RedactCommand(arg)
+	}
+	return notify.Redact(arg)
 }
 
 // withoutLogin masks the login in a proxy variable. The value need not be a valid URL.

@@ -1,9 +1,7 @@
 package unattended
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +11,6 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/node/nodehost"
-	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
 )
 
@@ -51,7 +48,8 @@ func PlanService(s timer.Service, install string) (Service, error) {
 
 // PrintService prints what InstallService writes.
 func (f Flags) PrintService(a *cli.App, s Service) error {
-	s.Env = withoutSecrets(timer.Timer{Env: s.Env}).Env
+	shown := withoutSecrets(timer.Timer{Args: s.Args, Env: s.Env})
+	s.Args, s.Env = shown.Args, shown.Env
 	files, err := f.Scheduler.ServiceFiles(s.Service)
 	if err == nil {
 		err = f.PrintFiles(a, s.Name, files)
@@ -60,32 +58,6 @@ func (f Flags) PrintService(a *cli.App, s Service) error {
 		a.Warn("%s is in a temporary folder, so the service would run a copy of it", s.source)
 	}
 	return err
-}
-
-// InstallService installs and starts a service, and removes it from other schedulers. It can be repeated. Lasting
-// says that the service starts after a reboot without a login; if not, a warning has said what to do.
-func (f Flags) InstallService(ctx context.Context, a *cli.App, s Service) (lasting bool, err error) {
-	if s.source != "" {
-		if err := copyProgram(s.source, s.Args[0]); err != nil {
-			return false, err
-		}
-		a.Warn("%s is in a temporary folder, so the service runs a copy of it; to upgrade, run %s with the new program", s.source, s.install)
-	}
-	err = f.Scheduler.InstallService(ctx, s.Service)
-	if lasting = err == nil; errors.Is(err, timer.ErrNotLasting) {
-		a.Warn("%v", err)
-	} else if err != nil {
-		return false, err
-	}
-	for _, other := range SchedulersWith(ctx, s.Service) {
-		if other == f.Scheduler {
-			continue
-		}
-		if err := other.RemoveService(ctx, s.Service); err != nil {
-			a.Warn("the same service is still installed in %s: %v", other, err)
-		}
-	}
-	return lasting, nil
 }
 
 // SchedulersWith returns the schedulers in which a service is installed.
@@ -124,16 +96,4 @@ func RemoveProgramCopy(s timer.Service) {
 
 func programCopy(s timer.Service) string {
 	return filepath.Join(s.Dir, filepath.Base(s.Args[0]))
-}
-
-// copyProgram leaves an equal copy alone: Windows cannot replace one that runs.
-func copyProgram(from, to string) error {
-	program, err := os.ReadFile(from)
-	if old, _ := os.ReadFile(to); err != nil || bytes.Equal(old, program) {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
-		return err
-	}
-	return atomicfile.WriteFile(to, program, 0o700)
 }

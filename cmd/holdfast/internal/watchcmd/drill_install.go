@@ -100,7 +100,8 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 		return err
 	}
 	t.Every, t.What, t.When = drillTick, "Test that a holdfast vault can be restored", "Start a holdfast drill when it is due"
-	t.Args, t.Env = append(drillArgs(a, d, f), unattended.WaitArgs(min(with.Wait, drillTick/2))...), unattended.DeliveryEnv(true)
+	t.Args, t.Env = append(drillArgs(a, d, f), unattended.WaitArgs(min(with.Wait, drillTick/2))...), unattended.ShellEnv(true)
+	unattended.WarnUnkept(a, f.command)
 	if with.Dry {
 		return printDry(a, with, t)
 	}
@@ -142,7 +143,7 @@ func EnsureDrill(ctx context.Context, a *cli.App, config string, with unattended
 		return false, err
 	}
 	t, err := drillTimer(d, with.User)
-	if err != nil || slices.ContainsFunc(timer.Schedulers(), func(s timer.Scheduler) bool { return s.Has(ctx, t) }) {
+	if err != nil || unattended.IsInstalled(ctx, t) {
 		return false, err
 	}
 	return true, installDrill(ctx, a, d, f, with)

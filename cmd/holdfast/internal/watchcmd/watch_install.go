@@ -3,6 +3,7 @@ package watchcmd
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -75,12 +76,20 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 	wait := min(with.Wait, f.every/2) // cron would start the next check beside a waiting one
 	t.Every, t.What, t.When = f.every, "Forward the news of a holdfast vault", "Check a holdfast vault for news regularly"
 	t.Args = slices.Concat([]string{"watch", "--once", "--vault", w.vault.String()}, WatchArgs(f), unattended.WaitArgs(wait))
-	t.Env = unattended.DeliveryEnv(f.Tell.Exec != "" || !f.Tell.HasRoute()) // [notify] may name a command
+	t.Env = unattended.ShellEnv(f.Tell.Exec != "" || !f.Tell.HasRoute()) // [notify] may name a command
 	if with.Dry {
 		return printDry(a, with, t)
 	}
 	if err := with.Check(t); err != nil {
 		return err
+	}
+	routes, test := f.testRoutes(a), notifying.TestMessage(w.vault.String(), "")
+	testFirst := f.Tell.HasRoute() && unattended.IsInstalled(ctx, t) // a mistyped route must not replace one that works
+	if unattended.WarnUnkept(a, f.Tell.Exec); testFirst {
+		if err := notifying.SendTest(ctx, a, routes, test); err != nil {
+			return exit.WithHint(fmt.Errorf("the test message failed, so the earlier watch stays: %w", err), exit.Failed,
+				"correct the route and run the same command again; to install it anyway, first run holdfast watch remove")
+		}
 	}
 	if err := with.Replace(ctx, t); err != nil {
 		return err
@@ -88,11 +97,12 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 	a.Say("%s checks the vault every %s; %s", string(with.Scheduler), prose.FormatSpan(f.every), with.Scheduler.Log(t))
 	with.WarnLogout(a, "watch")
 	warnInterval(ctx, a, f)
-	routes := f.testRoutes(a)
 	if len(routes) == 0 {
 		a.Warn("the watch has no route, so it only writes to its log; give --mail, --webhook or --exec, or write a [notify] table in %s", jobs.FileName)
 	}
-	notifying.TestInstalled(ctx, a, routes, notifying.TestMessage(w.vault.String(), ""), "run the same command again")
+	if !testFirst {
+		notifying.TestInstalled(ctx, a, routes, test, "run the same command again")
+	}
 	return nil
 }
 
