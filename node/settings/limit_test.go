@@ -4,6 +4,7 @@ import (
 	"errors"
 	"reflect"
 	"testing"
+	"time"
 )
 
 func TestRate(t *testing.T) {
@@ -68,7 +69,7 @@ func TestVolumesInConfig(t *testing.T) {
 		"main paused":         func(c *Config) { c.Volumes = []VolumeConfig{{Name: MainVolume, State: VolumePaused}} },
 		"too many":            func(c *Config) { c.Volumes = make([]VolumeConfig, MaxVolumes+1) },
 		"from without to":     func(c *Config) { c.Limits = []Limit{{From: "07:00", Up: 1 << 20}} },
-		"no hour":             func(c *Config) { c.Limits = []Limit{{From: "7:00", To: "24:00", Up: 1 << 20}} },
+		"no hour":             func(c *Config) { c.Limits = []Limit{{From: "7:00", To: "25:00", Up: 1 << 20}} },
 		"a limit of nothing":  func(c *Config) { c.Limits = []Limit{{From: "07:00", To: "08:00"}} },
 		"too slow":            func(c *Config) { c.Limits = []Limit{{Up: LeastRate - 1}} },
 		"more than the limit": func(c *Config) { c.Limits = make([]Limit, MaxLimits+1) },
@@ -77,6 +78,18 @@ func TestVolumesInConfig(t *testing.T) {
 		bad(&c)
 		if err := c.Validate(); !errors.Is(err, ErrConfig) {
 			t.Errorf("%s: %v", what, err)
+		}
+	}
+}
+
+func TestLimitTakesOrdinaryTimes(t *testing.T) {
+	for _, times := range []string{"from = '7:00'\nto = '10 pm'", "from = 07:00:00\nto = '24:00'"} {
+		c, err := parseConfig("[[limit]]\nup = '2MB'\n" + times)
+		if err != nil || checkBandwidth(c.Limits) != nil {
+			t.Fatalf("%q: %v", times, err)
+		}
+		if seven := time.Date(2027, 1, 1, 7, 0, 0, 0, time.UTC); !c.Limits[0].AppliesAt(seven) || c.Limits[0].AppliesAt(seven.Add(-time.Minute)) {
+			t.Errorf("%q does not begin at seven", times)
 		}
 	}
 }
