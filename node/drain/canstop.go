@@ -41,6 +41,16 @@ type StopVault struct {
 	Why      string `json:"why,omitempty"` // not; empty if nothing stands in the way
 	Unknown  string `json:"unknown,omitempty"`
 	Logs     int    `json:"logs,omitempty"` // of buckets, that are neither in a commit nor handed to the members
+
+	// Spare is how many more shards the weakest segment could lose and still be read; negative if it could not be read.
+	Spare *int `json:"spare_left,omitempty"`
+}
+
+// noteSpare keeps the least of the spares that it is given.
+func (v *StopVault) noteSpare(spare int) {
+	if v.Spare == nil || spare < *v.Spare {
+		v.Spare = new(spare)
+	}
 }
 
 // stopView is what is known of a vault when the question is asked.
@@ -121,6 +131,7 @@ func (v stopView) segments(out *StopVault) {
 			least, out.Worst, out.Needed = left-needed, left, needed
 		}
 		out.Segments++
+		out.noteSpare(left - s.Code.K)
 		if left < needed {
 			out.Short++
 		}
@@ -150,6 +161,7 @@ func (v stopView) estimate(out *StopVault) {
 			continue
 		}
 		left, needed := s.code.N-down*s.most-min(v.here.most, s.most), s.code.K+v.charter.Away()
+		out.noteSpare(left - s.code.K)
 		if out.Needed == 0 || left-needed < out.Worst-out.Needed {
 			out.Worst, out.Needed = left, needed
 		}

@@ -22,6 +22,18 @@ type Remedy struct {
 	Waits     bool   // the guardians must approve it
 	Unguarded bool   // it needs guardians, and the vault has none
 	Closed    bool   // the network is closed, so the owner can follow its list
+
+	Pending Pending // the request that the owner has made for it; zero if there is none
+}
+
+// Pending is an open request on the way to other operators: for the first guardians, or for the operators themselves.
+type Pending struct {
+	Request   string    // its ID
+	Appoints  []string  // the first guardians, if it is for those
+	Missing   int       // approvals
+	Undecided []string  // the guardians who can give them
+	Due       time.Time // when its cooling-off ends; zero before that has begun
+	Passed    bool      // the owner can complete it now
 }
 
 // Step is the part of a Remedy that is about one operator.
@@ -140,6 +152,10 @@ func (p *plan) solve(old ident.PublicKey) bool {
 		p.next, p.remedy.Steps = p.after(steps[best]), append(p.remedy.Steps, steps[best])
 		w := p.chain.Waiting(p.next, p.now)
 		p.remedy.Waits, p.remedy.Unguarded = w.Waits(), w.Check() != nil
+	} else if _, seat := p.next.Member(old); seat { // guardians can be appointed while an operator is sought
+		w := p.chain.Waiting(p.after(Step{Old: old, Seat: true}), p.now)
+		spent := slices.ContainsFunc(w.Lowers, func(r ledger.Reason) bool { return r.Rule == ledger.RuleProtection })
+		p.remedy.Unguarded = p.remedy.Unguarded || spent && w.Check() != nil
 	}
 	return true
 }

@@ -18,7 +18,13 @@ type Confirmed struct {
 	Kept int       // members that have shown the newest confirmation
 
 	Reads int64 // the newest version of the charter that the program which confirmed reads; 0 stands for 1
+
+	// Outdated says that this program cannot read the charter in force, so its guardian can neither veto nor recover with it.
+	Outdated bool
 }
+
+// Counts reports whether a guardian has confirmed with a program that can read the vault.
+func (c Confirmed) Counts() bool { return !c.Time.IsZero() && !c.Outdated }
 
 // ConfirmationAge is how long a confirmation says something: people lose keys and papers,
 // and whoever has not looked for a year is to be asked again.
@@ -58,6 +64,7 @@ func Confirmations(ctx context.Context, c poll.Council, charters []ledger.Charte
 		one := Confirmed{Name: g.Name, Key: g.Key}
 		if n := newest[g.Key]; n != nil {
 			one.Time, one.Kept, one.Reads = ledger.Time(n.word.Clock), len(n.shown), n.word.Reads
+			one.Outdated = max(one.Reads, 1) < c.InForce.V
 			spreadConfirmation(ctx, c, answers, n)
 		}
 		out = append(out, one)

@@ -11,6 +11,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/poll"
+	"holdfast/vault/requests"
 )
 
 // Ends lists the operators that leave, and what runs out soon or has run out, the earliest first. It knows the nodes that have
@@ -26,7 +27,10 @@ func (insp *Inspector) AskEnds(ctx context.Context) func() []holders.End {
 
 // endsWith adds the other ends to those of allowances.
 func (insp *Inspector) endsWith(ctx context.Context, allowances []holders.End, nodes []p2p.Node, now time.Time) []holders.End {
-	all := append(holders.FindDepartures(ctx, insp.Host, insp.Chain(), now), holders.CertificateEnds(insp.Charter(), nodes, now)...)
+	all := requests.WithPending(holders.FindDepartures(ctx, insp.Host, insp.Chain(), now), insp.Charter(), func() ([]requests.Case, error) {
+		return insp.requests.OpenCases(ctx)
+	})
+	all = append(all, holders.CertificateEnds(insp.Charter(), nodes, now)...)
 	all = append(all, allowances...)
 	for _, d := range insp.History.Devices() {
 		if e, due := grantEnd(d, d.Grant.Device == insp.Device(), now); due {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"holdfast/vault/holders"
+	"holdfast/vault/requests"
 )
 
 // Ends lists the certificates that run out soon or have run out. Only a device is told of allowances and grants.
@@ -13,5 +14,6 @@ func (v *Visit) Ends() []holders.End {
 
 // Departures lists the members that leave.
 func (v *Visit) Departures(ctx context.Context) []holders.End {
-	return holders.FindDepartures(ctx, v.finder.Host, v.chain, v.council.Now())
+	all := holders.FindDepartures(ctx, v.finder.Host, v.chain, v.council.Now())
+	return requests.WithPending(all, v.Charter(), func() ([]requests.Case, error) { return v.Cases(ctx) })
 }

@@ -142,7 +142,7 @@ func (g *gathering) addPeople(st status.Status) {
 	for _, one := range ch.Guardians {
 		guardian := Guardian{Name: one.Name}
 		for _, c := range st.Guardians {
-			if c.Key == one.Key {
+			if c.Key == one.Key && c.Counts() {
 				guardian.Confirmed = c.Time
 			}
 		}

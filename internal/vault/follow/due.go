@@ -55,6 +55,7 @@ type Item struct {
 	InvitedBy Operator // of a newcomer; zero for the founder
 	Urgent    bool     // it is worth fetching the kit
 	Declined  bool     // the owner wants no change for it
+	Waits     bool     // its change needs guardians; only a Glance says so
 }
 
 // Due lists what the network and the members' answers ask of the charter, in the order in which a vault's few

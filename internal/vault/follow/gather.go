@@ -141,5 +141,12 @@ func (g *Glance) Open(st status.Status) (items []Item, closed bool) {
 			f.Gone = append(f.Gone, h.Node)
 		}
 	}
-	return f.Open(), true
+	items = f.Open()
+	for _, s := range f.Plan().Steps {
+		guarded := len(f.Chain.Current().Guardians) > 0
+		if i := slices.Index(items, s.Item); i >= 0 {
+			items[i].Waits = s.Outcome == NeedsGuardians || guarded && s.Taken() && len(s.Why) > 0
+		}
+	}
+	return items, true
 }

@@ -19,27 +19,33 @@ func departureText(names []string) string {
 // their keys, since any operator can choose any name.
 func departureNext(e holders.End, ch ledger.Charter) string {
 	r := e.Remedy
-	switch _, seat := ch.Member(e.Key); {
-	case r.Closed && len(r.Steps) == 0:
-		return "the vault cannot do without it: have another operator invited, then the owner runs: " + HintFollow
-	case r.Closed && !r.Unguarded:
-		return "the owner runs: " + HintFollow
-	case len(r.Steps) == 0 && seat:
-		return "the vault cannot do without it: find another operator, then the owner runs: holdfast vault change --replace " +
-			e.Key.String() + "=NEW --phrase-file KIT"
-	case len(r.Steps) == 0:
-		return "the vault cannot do without it: find another operator, then the owner runs: holdfast vault change --admit NEW --phrase-file KIT"
-	case r.Unguarded:
-		return "replacing it needs guardians, so the owner appoints them first: holdfast vault change --guardian FILE --guardian FILE --phrase-file KIT"
-	}
+	_, seat := ch.Member(e.Key)
 	var clauses, flags []string
 	for _, s := range r.Steps {
 		clauses, flags = append(clauses, remedyText(s)), append(flags, remedyFlags(s)...)
 	}
-	if r.Waits {
+	find, command := "find another operator", "holdfast vault change "+strings.Join(flags, " ")+" --phrase-file KIT"
+	switch {
+	case r.Closed:
+		find, command, clauses = "have another operator invited", HintFollow, nil
+	case len(r.Steps) == 0 && seat:
+		command = "holdfast vault change --replace " + e.Key.String() + "=NEW --phrase-file KIT"
+	case len(r.Steps) == 0:
+		command = "holdfast vault change --admit NEW --phrase-file KIT"
+	}
+	switch {
+	case len(r.Steps) == 0 && r.Unguarded:
+		return "the vault cannot do without it: " + find + "; also, " + NextWhileWaiting(ch, r.Pending, command)
+	case len(r.Steps) == 0:
+		return "the vault cannot do without it: " + find + ", then the owner runs: " + command
+	case r.Unguarded:
+		return NextWhileWaiting(ch, r.Pending, command)
+	case r.Waits && len(ch.Guardians) > 0:
+		return strings.Join(append(clauses, NextWhileWaiting(ch, r.Pending, command)), "; ")
+	case r.Waits:
 		clauses = append(clauses, "the change is a request that has to wait, and the same command completes it")
 	}
-	return strings.Join(clauses, "; ") + "; the owner runs: holdfast vault change " + strings.Join(flags, " ") + " --phrase-file KIT"
+	return strings.Join(append(clauses, "the owner runs: "+command), "; ")
 }
 
 func remedyText(s holders.Step) string {

@@ -6,22 +6,45 @@ import (
 	"strings"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/vault/holders"
+	"holdfast/vault/requests"
 )
 
 // ofNetwork says what a closed network asks of the charter.
 func (f Facts) ofNetwork() []concern.Concern {
 	switch {
 	case f.Urgent():
-		next := HintFollow
-		if !f.Status.Voters.Accept() { // no change passes without a quorum
-			next = StepText(f.Status.NextForBackups(f.Standing))
-		}
-		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent, so fetch the kit: "+f.DueText(), next)}
+		next, kit := f.nextToFollow()
+		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), next)}
+	case len(f.Due) > 0 && requests.PendingFor(f.Cases, f.Charter).Appoints != nil: // it would void that request
+		return nil
 	case len(f.Due) > 0:
 		return []concern.Concern{note(ChangeDue, "a change is due", HintFollow)}
 	}
 	return nil
+}
+
+// nextToFollow is the step for an urgent change. Kit reports that the owner can take it now.
+func (f Facts) nextToFollow() (next string, kit bool) {
+	if !f.Status.Voters.Accept() { // no change passes without a quorum
+		return StepText(f.Status.NextForBackups(f.Standing)), true
+	}
+	i := slices.IndexFunc(f.Ends, func(e holders.End) bool { return e.Kind == holders.EndDeparture && len(e.Remedy.Steps) == 0 })
+	if i >= 0 && !slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Leaves }) {
+		return departureNext(f.Ends[i], f.Charter), false // no operator can take over yet
+	}
+	var waiting []ident.PublicKey
+	for _, i := range f.Due {
+		if i.Urgent && !i.Waits {
+			return HintFollow, true
+		}
+		waiting = append(waiting, i.Key)
+	}
+	p := requests.PendingFor(f.Cases, f.Charter, waiting...)
+	return NextWhileWaiting(f.Charter, p, HintFollow), p.Request == "" || p.Passed
 }
 
 // Urgent reports whether what is due is worth fetching the kit.

@@ -8,13 +8,16 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/vault/news"
+	"holdfast/vault/requests"
 	"holdfast/vault/status"
 )
 
 // notes lists what a person should do some day. Most fit one line of a terminal with their next step.
 func (f Facts) notes() (all []concern.Concern) {
 	st := f.Status
-	if names := f.unconfirmed(); len(names) > 0 {
+	if outdated := f.guardians(func(g requests.Confirmed) bool { return g.Outdated }); len(outdated) > 0 {
+		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update the old holdfast", "holdfast guardian confirm"))
+	} else if names := f.guardians(func(g requests.Confirmed) bool { return !g.Counts() || g.Old(st.Asked) }); len(names) > 0 {
 		all = append(all, note(KeysUnconfirmed, fewNames(names)+" must check their keys", "holdfast guardian confirm"))
 	} else if len(f.Charter.Secret) > 0 && st.GuardiansErr != nil {
 		all = append(all, note(KeysUnconfirmed, "cannot check whether the guardians have their keys", "try again later"))
@@ -22,7 +25,7 @@ func (f Facts) notes() (all []concern.Concern) {
 	if names := st.Told.Untold(); len(names) > 0 {
 		next := "holdfast guardian mail ADDRESS"
 		if st.Told.Offering == 0 {
-			next = "ask an operator to allow it"
+			next = "an operator runs holdfast node mail"
 		}
 		all = append(all, note(GuardiansUntold, "no mail would warn "+fewNames(names), next))
 	}
@@ -69,10 +72,10 @@ func NeedsRelay(all []status.Relayed) bool {
 	return slices.ContainsFunc(all, func(r status.Relayed) bool { return len(r.Through) < 2 || len(r.Spare) == 0 })
 }
 
-// unconfirmed names the guardians who have not confirmed their shares, or not for a long time.
-func (f Facts) unconfirmed() (names []string) {
+// guardians names those whose confirmations are known, and match.
+func (f Facts) guardians(match func(requests.Confirmed) bool) (names []string) {
 	for _, g := range f.Status.Guardians {
-		if f.Status.GuardiansErr == nil && (g.Time.IsZero() || g.Old(f.Status.Asked)) {
+		if f.Status.GuardiansErr == nil && match(g) {
 			names = append(names, g.Name)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 func (f Facts) ofRequests() (all []concern.Concern) {
 	for _, k := range f.OpenCases() {
 		c := critical(RequestOpen, k.ID(), newstext.Asked(k, f.Charter)+"; "+newstext.WaitsFor(k, f.Charter), newstext.Veto(k, f.Charter))
+		c.Next += newstext.HowToComplete(k)
 		if !k.NeedsAttention() {
 			c.Kind, c.Severity = ExpiryOpen, concern.Note
 		}

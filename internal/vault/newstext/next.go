@@ -14,7 +14,7 @@ import (
 func WaitsFor(k requests.Case, ch ledger.Charter) string {
 	switch n := k.Next(ch); n.Step {
 	case requests.StepApprovals:
-		text := whoMustApprove(n.Missing, n.Undecided)
+		text := WhoMustApprove(n.Missing, n.Undecided)
 		if n.Cooling > 0 {
 			text += ", and then a cooling-off of " + prose.FormatSpan(n.Cooling) + " begins"
 		}
@@ -29,8 +29,8 @@ func WaitsFor(k requests.Case, ch ledger.Charter) string {
 	return fmt.Sprintf("it is %s: %s", k.State, k.Why)
 }
 
-// whoMustApprove names the guardians of whom so many must still approve.
-func whoMustApprove(missing int, names []string) string {
+// WhoMustApprove names the guardians of whom so many must still approve.
+func WhoMustApprove(missing int, names []string) string {
 	if missing >= len(names) {
 		return strings.Join(names, " and ") + " must approve it"
 	}
@@ -43,4 +43,17 @@ func howToApprove(k requests.Case, ch ledger.Charter) string {
 		return ""
 	}
 	return "; to approve it: holdfast guardian approve " + k.ID()[:8]
+}
+
+// Complete is the command that completes a change of the rules which has passed.
+func Complete(request string) string {
+	return fmt.Sprintf("holdfast vault change %.8s --phrase-file KIT", request)
+}
+
+// HowToComplete follows the command for a veto once a change of the rules has passed.
+func HowToComplete(k requests.Case) string {
+	if k.Request.Kind != ledger.RequestCharter || k.State != ledger.StatePassed {
+		return ""
+	}
+	return "; if it is intended, the owner completes it: " + Complete(k.ID())
 }

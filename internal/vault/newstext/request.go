@@ -35,9 +35,9 @@ func Asker(k requests.Case, ch ledger.Charter) string {
 // WhoMayVeto says what can still be done against a request, and how a missing approval is given.
 func WhoMayVeto(k requests.Case, ch ledger.Charter) string {
 	if len(ch.Guardians) > 0 {
-		return Veto(k, ch) + howToApprove(k, ch)
+		return Veto(k, ch) + howToApprove(k, ch) + HowToComplete(k)
 	}
-	return Veto(k, ch)
+	return Veto(k, ch) + HowToComplete(k)
 }
 
 // Veto says who can stop a request, and with which command.

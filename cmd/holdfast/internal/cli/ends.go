@@ -67,8 +67,11 @@ func EndNews(ends []holders.End, ch ledger.Charter, now time.Time) (all []news.N
 		n := news.News{Kind: news.NewsKind(e.Kind + "_expires"), Time: now, Who: e.Name, Charter: ch, Open: true, Until: e.At, Text: health.EndNotice{e}.Line(ch)}
 		stage := fmt.Sprintf("%s/%d", e.At.UTC().Format(month), noticeStage(e.At.Sub(now)))
 		switch {
-		case e.Kind == holders.EndDeparture: // it is news again once there is a remedy
+		case e.Kind == holders.EndDeparture: // it is news again once there is a remedy, and when a request for that has passed
 			n.Kind, stage = NewsLeaving, fmt.Sprintf("%s/%d", now.UTC().Format(month), min(len(e.Remedy.Steps), 1))
+			if p := e.Remedy.Pending; p.Passed {
+				stage += "/" + p.Request[:8]
+			}
 		case e.Over:
 			n.Kind, n.Until, stage = news.NewsKind(e.Kind+"_expired"), time.Time{}, now.UTC().Format(month)
 		}

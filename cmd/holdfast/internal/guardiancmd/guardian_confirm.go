@@ -137,10 +137,7 @@ func PrintGuardianList(a *cli.App, ch ledger.Charter, all []requests.Confirmed, 
 	}
 	a.Printf("%s\n", guarding.GuardedBy(ch))
 	for _, g := range all {
-		word := "not confirmed"
-		if !g.Time.IsZero() {
-			word = "confirmed " + prose.Age(g.Time, now) + " ago" + prose.Mark(g.Old(now), ": ask again")
-		}
+		word := guarding.ConfirmedText(g, now)
 		a.Printf("  guardian %-16s %s   %s\n", visible.Name(g.Name), g.Key.String(), prose.Mark(len(ch.Secret) > 0, word))
 	}
 	if len(ch.Secret) > 0 {

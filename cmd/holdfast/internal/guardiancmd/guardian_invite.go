@@ -3,11 +3,13 @@ package guardiancmd
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/app/guardians"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
@@ -59,7 +61,7 @@ func withdrawInvitation(ctx context.Context, a *cli.App, m invite.Machine, name 
 func printInvited(a *cli.App, i invite.Invitation) {
 	switch {
 	case a.JSON:
-		a.Emit(invitationMessageOf(i))
+		a.Emit(guarding.InvitationMessageOf(i))
 	case i.State == invite.Waiting:
 		a.Printf("%s\n", i.Line)
 		a.Say("send this line to %s, who has until %s to run: holdfast guardian accept CODE", i.Name, typed.FormatTime(i.Expires))
@@ -67,6 +69,7 @@ func printInvited(a *cli.App, i invite.Invitation) {
 	default:
 		a.PrintHint("%s", guarding.Standing(i))
 		a.Say("this invitation is used; if need be, %s", guarding.InviteAgain(i.Name))
+		a.Say("if %s is a guardian and has lost the key: %s", i.Name, guarding.ReplaceCommand(i.Name))
 	}
 }
 
@@ -86,7 +89,7 @@ func guardianInvitations(a *cli.App) *cobra.Command {
 					guarding.WarnOfNodes(a, i.Progress)
 				}
 				if a.JSON {
-					a.Emit(invitationMessageOf(i))
+					a.Emit(guarding.InvitationMessageOf(i))
 				} else {
 					a.PrintHint("%s", guarding.Standing(i))
 				}
@@ -117,14 +120,34 @@ func guardianVerify(a *cli.App) *cobra.Command {
 			case err != nil:
 				return err
 			case a.JSON:
-				a.Emit(invitationMessageOf(i))
+				a.Emit(guarding.InvitationMessageOf(i))
 			default:
 				a.Printf("%s\n", guarding.Standing(i))
-				a.Say("name them with --guardian %s in holdfast setup PATH; or, if the vault exists: holdfast vault change --add-guardian %[1]s --phrase-file KIT", shell.Quote(i.Name))
+				a.Say("%s", afterVerify(c.Context(), a, i))
 			}
 			return nil
 		},
 	}
 	c.Flags().StringVar(&words, "words", "", "the ten words that the guardian has read out (default: ask on the terminal)")
 	return c
+}
+
+// afterVerify says how a verified person becomes a guardian of this machine's vault.
+func afterVerify(ctx context.Context, a *cli.App, i invite.Invitation) string {
+	add := "holdfast vault change --add-guardian " + shell.Quote(i.Name) + " --phrase-file KIT"
+	s, err := a.Open(ctx)
+	if err != nil { // there is no vault yet, or there are several
+		return "name them with --guardian " + shell.Quote(i.Name) + " in holdfast setup PATH; or, if the vault exists: " + add
+	}
+	defer s.Close()
+	switch _, serves := s.Charter().Guardian(i.Key); {
+	case serves:
+		return "the vault has this key already, so there is nothing to change"
+	case guardians.Named(s.Charter(), i.Name):
+		return "to request that this key replaces the old one: " + guarding.ReplaceCommand(i.Name)
+	case len(s.Charter().Guardians) == 0:
+		return "a vault needs two guardians or more; when all are verified, name them in one command: " +
+			strings.Replace(add, " --phrase", " --add-guardian NAME --phrase", 1)
+	}
+	return "next: " + add + "; to take another guardian's place, use --replace-guardian OLD=" + shell.Quote(i.Name) + " instead"
 }

@@ -2,26 +2,8 @@ package guardiancmd
 
 import (
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/invite"
 )
-
-// invitationMessage is printed by guardian invite and guardian verify, and by guardian invitations for each invitation.
-type invitationMessage struct {
-	Name    string         `json:"name"`
-	Line    string         `json:"line"` // to send to the guardian
-	Expires cli.Time       `json:"expires"`
-	State   invite.State   `json:"state"`         // waiting, answered, contested, verified or expired
-	Answers []invite.Words `json:"answers"`       // the words of each key that has answered
-	Key     string         `json:"key,omitempty"` // the guardian's, once it is verified
-	Nodes   int            `json:"nodes"`         // that hold the line's letters
-}
-
-func (invitationMessage) MessageType() string { return "guardian_invitation" }
-
-func invitationMessageOf(i invite.Invitation) invitationMessage {
-	return invitationMessage{i.Name, i.Line, cli.Time(i.Expires), i.State, append([]invite.Words{}, i.Answers...), prose.Mark(!i.Key.IsZero(), i.Key.String()), i.Nodes}
-}
 
 // acceptedMessage is printed by guardian accept.
 type acceptedMessage struct {

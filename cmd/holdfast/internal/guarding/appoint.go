@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -60,24 +59,6 @@ func Serving(c ledger.Charter) (all []guardian.Public) {
 	return all
 }
 
-// WithServing returns a charter's guardians as this machine has noted them, followed by more.
-func WithServing(a *cli.App, c ledger.Charter, more []guardian.Public) ([]guardian.Public, error) {
-	m, err := Machine(a)
-	if err != nil {
-		return nil, err
-	}
-	all := Serving(c)
-	for i, g := range all {
-		if slices.ContainsFunc(more, func(p guardian.Public) bool { return p.Key == g.Key }) {
-			return nil, exit.Usagef("--add-guardian: %s is a guardian of this vault already", g.Name)
-		}
-		if all[i], err = m.Public(g.Name, g.Key); err != nil {
-			return nil, Explain(err, InviteAgain(g.Name))
-		}
-	}
-	return append(all, more...), nil
-}
-
 // Appointed tells the invited among some guardians of one of this machine's vaults. It returns the names of the
 // others, who need the vault's ID and an address.
 func Appointed(ctx context.Context, a *cli.App, vault string, people []guardian.Public) (others []string) {
@@ -96,9 +77,14 @@ func Appointed(ctx context.Context, a *cli.App, vault string, people []guardian.
 		others, err = m.Appointed(ctx, p, people)
 	}
 	if err != nil {
-		a.Warn("not every invited guardian can find the vault yet: %v; holdfast guardian invitations tries again", err)
+		WarnUntold(a, err)
 	}
 	return others
+}
+
+// WarnUntold says that a vault could not be announced to an invited guardian.
+func WarnUntold(a *cli.App, why error) {
+	a.Warn("not every invited guardian can find the vault yet: %v; holdfast guardian invitations tries again", why)
 }
 
 // AskToConfirm says how the guardians of a new vault confirm. Untold is what Appointed has returned.

@@ -17,6 +17,20 @@ func InviteAgain(name string) string {
 	return "make a new line with holdfast guardian invite " + shell.Quote(name) + " --again"
 }
 
+// ReplaceCommand is the one command for a guardian who has lost her key.
+func ReplaceCommand(name string) string {
+	return "holdfast vault change --replace-guardian " + shell.Quote(name) + " --phrase-file KIT"
+}
+
+// PrintLine prints the line of an invitation, or its message.
+func PrintLine(a *cli.App, i invite.Invitation) {
+	if a.JSON {
+		a.Emit(InvitationMessageOf(i))
+	} else {
+		a.Printf("%s\n", i.Line)
+	}
+}
+
 // Invite makes an invitation, or returns the earlier one of that name.
 func Invite(ctx context.Context, a *cli.App, m invite.Machine, t invite.Terms) (invite.Invitation, error) {
 	i, err := m.Invite(ctx, t)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
 	"holdfast/vault/requests"
 	"holdfast/vault/status"
@@ -19,14 +21,18 @@ type guardianMessage struct {
 	Time      *cli.Time `json:"time,omitzero"` // of the confirmation
 	Age       *float64  `json:"age,omitempty"` // of the confirmation, in seconds
 
+	// The guardian has confirmed with a program that cannot read an upgraded vault. In such a vault, confirmed is false.
+	OldProgram bool `json:"old_program,omitempty"`
+
 	ToldBy []string `json:"told_by,omitzero"` // operators that would mail the guardian about a request; only from guardian list
 }
 
 func (guardianMessage) MessageType() string { return "guardian" }
 
 func GuardianMessageOf(g requests.Confirmed, now time.Time) guardianMessage {
-	m := guardianMessage{Name: g.Name, Key: g.Key.String(), Confirmed: !g.Time.IsZero(), Old: g.Old(now), Kept: g.Kept, Time: cli.TimeIfSet(g.Time)}
-	if m.Confirmed {
+	m := guardianMessage{Name: g.Name, Key: g.Key.String(), Confirmed: g.Counts(), Old: g.Old(now), Kept: g.Kept, Time: cli.TimeIfSet(g.Time)}
+	if !g.Time.IsZero() {
+		m.OldProgram = g.Reads < ledger.NewestCharter
 		m.Age = new(max(now.Sub(g.Time), 0).Seconds())
 	}
 	return m
@@ -50,4 +56,22 @@ func SharesOf(ch ledger.Charter, st status.Status) *Shares {
 		s.Confirmations = append(s.Confirmations, GuardianMessageOf(g, st.Asked))
 	}
 	return s
+}
+
+// invitationMessage is printed by guardian invite, guardian verify and vault change --replace-guardian, and by guardian
+// invitations for each invitation.
+type invitationMessage struct {
+	Name    string         `json:"name"`
+	Line    string         `json:"line"` // to send to the guardian
+	Expires cli.Time       `json:"expires"`
+	State   invite.State   `json:"state"`         // waiting, answered, contested, verified or expired
+	Answers []invite.Words `json:"answers"`       // the words of each key that has answered
+	Key     string         `json:"key,omitempty"` // the guardian's, once it is verified
+	Nodes   int            `json:"nodes"`         // that hold the line's letters
+}
+
+func (invitationMessage) MessageType() string { return "guardian_invitation" }
+
+func InvitationMessageOf(i invite.Invitation) invitationMessage {
+	return invitationMessage{i.Name, i.Line, cli.Time(i.Expires), i.State, append([]invite.Words{}, i.Answers...), prose.Mark(!i.Key.IsZero(), i.Key.String()), i.Nodes}
 }

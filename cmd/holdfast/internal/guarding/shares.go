@@ -3,6 +3,7 @@ package guarding
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
@@ -24,13 +25,24 @@ func PrintShares(a *cli.App, ch ledger.Charter, st status.Status) {
 	}
 	a.Printf("%s\n", SharesLine(ch, st.Guardians))
 	for _, g := range st.Guardians {
-		switch {
-		case g.Old(st.Asked):
-			a.Printf("  %s confirmed %s ago: ask again\n", g.Name, prose.Age(g.Time, st.Asked))
-		case !g.Time.IsZero():
-			a.Printf("  %s confirmed %s ago\n", g.Name, prose.Age(g.Time, st.Asked))
+		if !g.Time.IsZero() {
+			a.Printf("  %s %s\n", g.Name, ConfirmedText(g, st.Asked))
 		}
 	}
+}
+
+// ConfirmedText says when a guardian has confirmed, and what is wrong with that.
+func ConfirmedText(g requests.Confirmed, now time.Time) string {
+	text := "confirmed " + prose.Age(g.Time, now) + " ago"
+	switch {
+	case g.Time.IsZero():
+		return "not confirmed"
+	case g.Outdated:
+		return "has an older holdfast that cannot read this vault: ask them to update it, and to confirm again"
+	case g.Reads < ledger.NewestCharter:
+		text += ", with an older holdfast that cannot watch an upgraded vault"
+	}
+	return text + prose.Mark(g.Old(now), ": ask again")
 }
 
 // SharesLine says in one line how many guardians have confirmed their shares, and names
@@ -52,7 +64,7 @@ func SharesLine(ch ledger.Charter, all []requests.Confirmed) string {
 func unconfirmed(all []requests.Confirmed) []string {
 	names := []string{}
 	for _, g := range all {
-		if g.Time.IsZero() {
+		if !g.Counts() {
 			names = append(names, g.Name)
 		}
 	}

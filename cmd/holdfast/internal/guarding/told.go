@@ -8,7 +8,7 @@ import (
 	"holdfast/vault/requests"
 )
 
-const AllowMail = "an operator allows it with mail-guardians = true under [notify] in node.toml"
+const AllowMail = "an operator turns it on with holdfast node mail ADDRESS --smtp HOST:PORT"
 
 // PrintTold says which guardians would hear of a request by mail, and from how many operators.
 func PrintTold(a *cli.App, t requests.Told) {

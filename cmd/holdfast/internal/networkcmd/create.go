@@ -1,6 +1,7 @@
 package networkcmd
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,7 @@ func networkCreate(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			offer, err := o.read(a, network)
+			offer, err := o.read(c.Context(), a, network)
 			if err != nil {
 				return err
 			}
@@ -41,7 +42,7 @@ func networkCreate(a *cli.App) *cobra.Command {
 				return refused(err)
 			}
 			printEntered(a, createdKind, e, &o)
-			if err != nil {
+			if err := errors.Join(err, o.finishMail(a, e)); err != nil {
 				return err
 			}
 			if strings.HasPrefix(network, "test-") {

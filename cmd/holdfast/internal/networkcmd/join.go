@@ -60,7 +60,7 @@ func readInvitation(ctx context.Context, a *cli.App, args []string) (inv invitat
 func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Network, o *offerFlags) (err error) {
 	var offer site.Offer
 	if inv.Kind != invitation.Merchant {
-		if offer, err = o.read(a, inv.Network); err != nil {
+		if offer, err = o.read(ctx, a, inv.Network); err != nil {
 			return err
 		}
 	}
@@ -76,7 +76,7 @@ func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Networ
 		a.Warn("this is a merchant's invitation, so --offer is not used and no node is made")
 	}
 	printEntered(a, joinedKind, e, o)
-	if err != nil {
+	if err := errors.Join(err, o.finishMail(a, e)); err != nil {
 		return err
 	}
 	if !sayUnclaimed(a, e.List, e.Self.Key) {

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/node/site"
+	"holdfast/internal/notify"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -22,6 +23,7 @@ type offerFlags struct {
 	dir, size, router, operator string
 	config                      settings.Config
 	noService                   bool
+	mail                        thisnode.Mail
 
 	service thisnode.RunningService // once it runs
 }
@@ -36,10 +38,12 @@ func (o *offerFlags) add(c *cobra.Command) {
 	f.StringVar(&o.config.Zone, "zone", "", "name for the nodes that can fail together: a site, a provider (default: the operator's name)")
 	f.StringVar(&o.operator, "operator", "", "key file of an operator that exists, as for its second node (default: a new key)")
 	f.BoolVar(&o.noService, "no-service", false, "neither install a service nor start the node")
+	f.StringVar(&o.mail.Address, "mail", "", "your mail address: the node sends its alarms there, and warns guardians of requests (default: ask on a terminal)")
+	o.mail.ServerFlags(f)
 }
 
 // read returns the offer for a network. It notes the size in o.config, and the service once that is started.
-func (o *offerFlags) read(a *cli.App, network string) (offer site.Offer, err error) {
+func (o *offerFlags) read(ctx context.Context, a *cli.App, network string) (offer site.Offer, err error) {
 	if o.size == "" {
 		return offer, exit.WithHint(errors.New("--offer is needed"), exit.Usage, "add the disk space that this machine gives to the others, such as --offer 500GB")
 	}
@@ -58,16 +62,64 @@ func (o *offerFlags) read(a *cli.App, network string) (offer site.Offer, err err
 			return offer, exit.Unreadable(err)
 		}
 	}
+	if err := o.readMail(ctx, a); err != nil {
+		return offer, err
+	}
 	o.config.Router = thisnode.RouterOf(o.router, o.config)
 	offer = site.Offer{Config: o.config, OperatorKey: o.operator}
 	if !o.noService {
 		offer.Start = func(ctx context.Context, dir string) (err error) {
+			if err := o.saveMail(); err != nil {
+				return err
+			}
 			a.Say("starting the node and testing its connection; this can take half a minute")
 			o.service, err = thisnode.StartService(ctx, a, dir)
 			return err
 		}
 	}
 	return offer, nil
+}
+
+// readMail offers mail on a terminal, and tests it before anything is made. Typed answers that fail do not stop the command.
+func (o *offerFlags) readMail(ctx context.Context, a *cli.App) error {
+	asks := o.mail.Address == "" && !a.JSON && a.CanAsk()
+	if _, err := settings.ReadConfig(o.dir); asks && errors.Is(err, settings.ErrNoNode) {
+		if err := o.mail.Ask(ctx, a); err != nil {
+			return err
+		}
+	} else if o.mail.Address == "" && o.mail.NamesServer() {
+		return exit.Usagef("the mail server needs your own address: add --mail ADDRESS")
+	}
+	if o.mail.Address == "" {
+		return nil
+	}
+	err := thisnode.TryMail(ctx, a, o.mail.Over(notify.Config{}))
+	if err != nil && asks && ctx.Err() == nil {
+		a.Warn("the node is made without mail: %v", err)
+		o.mail.Address = ""
+		return nil
+	}
+	return err
+}
+
+// saveMail writes the mail into the node's folder. It can be repeated.
+func (o *offerFlags) saveMail() error {
+	if o.mail.Address == "" {
+		return nil
+	}
+	return o.mail.Save(o.dir)
+}
+
+// finishMail saves the mail of a node that was not started, and says how to get mail if it has none.
+func (o *offerFlags) finishMail(a *cli.App, e site.Entered) error {
+	switch {
+	case !e.Self.Operator, e.Config.Notify.MailGuardians && o.mail.Address == "":
+	case o.mail.Address == "":
+		a.Say("to get the node's alarms by mail, and to let it warn guardians: %s", thisnode.HintMail)
+	case e.Again:
+		a.Say("a node that was running takes up its mail after: holdfast node restart")
+	}
+	return o.saveMail()
 }
 
 // refused gives the failures of create and join the hints that name their flags.

@@ -11,8 +11,8 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/app/leaving"
 	"holdfast/internal/format/prose"
-	"holdfast/node"
 	"holdfast/node/drain"
 	"holdfast/node/policy"
 )
@@ -62,10 +62,10 @@ func nodeDrain(a *cli.App) *cobra.Command {
 }
 
 func cancelDrain(ctx context.Context, a *cli.App, dir string) error {
-	if err := policy.CancelDrain(dir); err != nil {
+	live, err := leaving.Cancel(ctx, dir)
+	if err != nil {
 		return err
 	}
-	live := node.Await(ctx, dir, takenWithin, func(s node.Status) bool { return s.State != node.StateDraining }) == nil
 	if a.JSON {
 		a.Emit(drainCancelledMessage{Dir: dir, Cancelled: true, Live: live})
 		return nil
@@ -87,9 +87,11 @@ type drainReport struct {
 
 func (r *drainReport) over(d drain.Status) bool { return d.Done || r.noWait }
 
-func (r *drainReport) end(d drain.Status) error { return printDrained(r.App, r.dir, d) }
+func (r *drainReport) end(_ context.Context, d drain.Status) error {
+	return printDrained(r.App, r.dir, d)
+}
 
-func (r *drainReport) progress(d drain.Status) bool {
+func (r *drainReport) progress(_ context.Context, d drain.Status) bool {
 	before := r.last
 	r.last = printDraining(r.App, before, d)
 	return r.last != before

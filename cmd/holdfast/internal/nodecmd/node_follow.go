@@ -22,8 +22,8 @@ const drainStuck = time.Minute
 // drainPrinter is what a command says about the drain that it follows.
 type drainPrinter interface {
 	over(d drain.Status) bool // the command waits no longer
-	end(d drain.Status) error
-	progress(d drain.Status) (changed bool)
+	end(ctx context.Context, d drain.Status) error
+	progress(ctx context.Context, d drain.Status) (changed bool)
 }
 
 // followDrain prints progress until the printer has seen enough.
@@ -41,13 +41,13 @@ func followDrain(ctx context.Context, a *cli.App, dir string, without []ident.CI
 			return err
 		case err != nil, unread:
 		case s.Drain != nil && p.over(*s.Drain):
-			return p.end(*s.Drain)
+			return p.end(ctx, *s.Drain)
 		case s.Drain != nil && s.Drain.Receipt != "" && !s.Drain.Done:
 			return endUnconfirmed(a, *s.Drain)
 		case s.State == node.StatePaused:
 			paused = sayOnce(a, paused, "the volume is unavailable, and the drain continues when it is back: "+s.Reason)
 		case s.Drain != nil:
-			if changed := p.progress(*s.Drain); !waitsForVaults(*s.Drain) {
+			if changed := p.progress(ctx, *s.Drain); !waitsForVaults(*s.Drain) {
 				stuck = nil // what is waited for is in the text
 			} else if changed {
 				stuck = time.After(drainStuck)

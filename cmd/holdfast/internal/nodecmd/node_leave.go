@@ -12,15 +12,16 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/app/leaving"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
 	"holdfast/internal/visible"
-	"holdfast/node"
 	"holdfast/node/drain"
-	"holdfast/node/policy"
 )
 
 func nodeLeave(a *cli.App) *cobra.Command {
-	var dir string
+	var dir, notice string
 	var cancel, noWait bool
 	var names []string
 	c := &cobra.Command{
@@ -29,6 +30,8 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			"of its vaults are told at their next backup, status or watch, with the command that replaces it.\n" +
 			"This command says what the node waits for, and ends once no vault needs its shards or its votes,\n" +
 			"and no other node needs it as its only relay.\n" +
+			"If an owner has not answered by the end of the notice, it says what that vault would lose, and\n" +
+			"how to go without it.\n" +
 			"The node goes on leaving if the command is interrupted; run it again to see how far it is.",
 		Example: "  holdfast node leave\n  holdfast node leave --no-wait\n  holdfast node leave --cancel",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -45,16 +48,25 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			if cancel {
 				return cancelDrain(c.Context(), a, dir)
 			}
-			if err := policy.Drain(dir, a.Clock(), without...); err != nil {
+			r := &leaveReport{App: a, dir: dir, noWait: noWait}
+			if r.notice, err = cli.ParseSpan(notice); err != nil {
 				return err
 			}
-			return followDrain(c.Context(), a, dir, without, &leaveReport{App: a, noWait: noWait, owners: ownersOf(c.Context(), dir)})
+			if c.Flags().Changed("dir") {
+				r.dirFlag = " --dir " + shell.Quote(dir)
+			}
+			if err := leaving.Begin(dir, a.Clock(), without...); err != nil {
+				return err
+			}
+			r.owners = leaving.OwnersOf(c.Context(), dir)
+			return followDrain(c.Context(), a, dir, without, r)
 		},
 	}
 	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "stay in the network, and accept new shards again")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "say what the node waits for now, and return")
+	c.Flags().StringVar(&notice, "notice", prose.FormatSpan(leaving.Notice), "how long the owners have to answer, counted from the first node leave")
 	return c
 }
 
@@ -63,6 +75,9 @@ type leaveMessage struct {
 	Safe    bool         `json:"safe"`    // the node can be switched off for good
 	Waiting []string     `json:"waiting"` // what it waits for, in sentences
 	Drain   drain.Status `json:"drain"`
+
+	NoticeEnds cli.Time `json:"notice_ends"`
+	Overdue    []string `json:"overdue"` // after the notice: what each vault would lose without the node, and the command for that
 }
 
 func (leaveMessage) MessageType() string { return "node_leave" }
@@ -70,26 +85,32 @@ func (leaveMessage) MessageType() string { return "node_leave" }
 // leaveReport is what node leave prints. It ends when the node is needed neither for shards nor for votes.
 type leaveReport struct {
 	*cli.App
-	noWait bool
-	owners owners
-	last   []string
+	dir, dirFlag string
+	noWait       bool
+	notice       time.Duration
+	owners       leaving.Owners
+
+	last    []string
+	advised []string // the vaults whose losses were said last
 }
 
 func (r *leaveReport) over(d drain.Status) bool { return d.Left() || r.noWait }
 
-func (r *leaveReport) progress(d drain.Status) bool {
+func (r *leaveReport) progress(ctx context.Context, d drain.Status) bool {
 	before := r.last
 	r.last = awaited(d, r.owners)
-	changed := !slices.Equal(before, r.last)
+	changed, overdue := !slices.Equal(before, r.last), r.overdue(ctx, d)
 	switch {
-	case !changed:
+	case !changed && overdue == nil:
 	case r.JSON:
-		r.Emit(drainProgressMessage{Stage: "drain", ShardsLeft: d.Shards, BytesLeft: d.Bytes, Shards: d.Of, Waits: strings.Join(r.last, "; ")})
+		waits := strings.Join(slices.Concat(r.last, overdue), "; ")
+		r.Emit(drainProgressMessage{Stage: "drain", ShardsLeft: d.Shards, BytesLeft: d.Bytes, Shards: d.Of, Waits: waits})
 	default:
 		if before == nil {
 			r.Say("the node is leaving; keep it running until this command says that it is safe to switch off")
+			r.sayNotice(d)
 		}
-		for _, line := range r.last {
+		for _, line := range slices.Concat(r.last, overdue) {
 			if !slices.Contains(before, line) {
 				r.Say("%s", line)
 			}
@@ -98,46 +119,68 @@ func (r *leaveReport) progress(d drain.Status) bool {
 	return changed
 }
 
-func (r *leaveReport) end(d drain.Status) error {
-	switch {
+func (r *leaveReport) end(ctx context.Context, d drain.Status) error {
+	switch overdue := r.overdue(ctx, d); {
 	case r.JSON:
-		r.Emit(leaveMessage{Safe: d.Left(), Waiting: prose.ListOf(awaited(d, r.owners)), Drain: d})
+		r.Emit(leaveMessage{d.Left(), prose.ListOf(awaited(d, r.owners)), d, cli.Time(d.Since.Add(r.notice)), prose.ListOf(overdue)})
 	case d.Left():
 		r.Printf("safe to switch off: no vault needs this node any more%s; receipt %s\n", printWithout(r.App, d.Without), d.Receipt)
 		r.Say("next: holdfast node service remove, which stops the node; then its disks can be wiped")
 	default:
 		r.Printf("the node is leaving, and must keep running for now\n")
-		for _, line := range awaited(d, r.owners) {
+		for _, line := range slices.Concat(awaited(d, r.owners), overdue) {
 			r.Printf("%s\n", line)
 		}
-		r.Say("next: holdfast node leave, which waits until the node can be switched off")
+		if r.sayNotice(d); overdue == nil {
+			r.Say("next: holdfast node leave, which waits until the node can be switched off")
+		}
 	}
 	return nil
 }
 
-// owners holds the participant's name for the ID of each vault that a closed network knows.
-type owners map[string]string
-
-// ownersOf leaves out what it cannot read, since a vault's ID serves as well.
-func ownersOf(ctx context.Context, dir string) owners {
-	_ = node.SaveUsage(ctx, dir) // it also saves the newest names
-	now, o := time.Now(), owners{}
-	reports, err := node.ReadUsage(dir, node.UsageQuery{Month: node.MonthOf(now), Now: now})
-	if err != nil {
-		return nil
+func (r *leaveReport) sayNotice(d drain.Status) {
+	if ends := d.Since.Add(r.notice); r.Clock().Before(ends) && len(leaving.Unanswered(leaving.Waits(d, r.owners))) > 0 {
+		r.Say("the owners have a notice of %s, until %s; after that, this command says how to go without a vault whose owner has not answered",
+			prose.FormatSpan(r.notice), typed.FormatTime(ends))
 	}
-	for report := range reports {
-		for _, row := range report.Rows {
-			if row.Label != "" {
-				o[row.Vault.String()] = row.Label
-			}
-		}
-	}
-	return o
 }
 
-// vault names a vault by its owner, and by its ID if that is not enough.
-func (o owners) vault(id string) string {
+// overdue says what the vaults would lose that still wait after the notice, and how to go without them.
+// It is nil before that, and while they are the same vaults as at the last call.
+func (r *leaveReport) overdue(ctx context.Context, d drain.Status) []string {
+	ends, waits := d.Since.Add(r.notice), leaving.Unanswered(leaving.Waits(d, r.owners))
+	var vaults []string
+	for _, w := range waits {
+		vaults = append(vaults, w.ID)
+	}
+	if vaults = slices.Compact(slices.Sorted(slices.Values(vaults))); r.Clock().Before(ends) || len(vaults) == 0 || slices.Equal(vaults, r.advised) {
+		return nil
+	}
+	r.advised = vaults
+	lines := []string{"the notice ended on " + typed.FormatTime(ends) + "; if you switch the node off all the same:"}
+	for _, l := range leaving.Losses(ctx, r.dir, waits) {
+		lines = append(lines, "  "+vaultName(l.ID, r.owners)+" "+lossText(l))
+	}
+	return append(lines, "tell the owners; then, to go without them: holdfast node leave"+r.dirFlag+" --without "+strings.Join(vaults, " --without "))
+}
+
+func lossText(l leaving.Loss) string {
+	text := "may lose data; this node cannot tell, so keep its disks"
+	switch {
+	case l.Harm == leaving.None:
+		text = "would lose no data"
+	case l.Harm == leaving.Data:
+		text = "WOULD LOSE DATA, unless other nodes come back; keep this node's disks"
+	case l.Harm == leaving.Margin && l.Spare == 0:
+		text = "would lose no data, but all of its reserve: one more failure would destroy data"
+	case l.Harm == leaving.Margin:
+		text = "would lose no data, but a part of its reserve: " + prose.Plural(l.Spare, "spare piece") + " would be left"
+	}
+	return text + prose.Mark(l.Stops, "; IT WOULD TAKE NO MORE BACKUPS, because too few of its operators would be left")
+}
+
+// vaultName names a vault by its owner, and by its ID if that is not enough.
+func vaultName(id string, o leaving.Owners) string {
 	name, known := o[id]
 	if !known {
 		return "vault " + id
@@ -154,24 +197,18 @@ func (o owners) vault(id string) string {
 const mostAwaited = 12
 
 // awaited says what a leaving node waits for, and from whom.
-func awaited(d drain.Status, o owners) (lines []string) {
-	for _, vault := range d.VotesIn {
-		lines = append(lines, o.vault(vault)+": waiting for its owner to replace this node as a member; the owner's next backup or status shows how")
-	}
+func awaited(d drain.Status, o leaving.Owners) (lines []string) {
 	if len(d.VotesIn) == 0 && d.Voting > 0 { // an older node names none
 		lines = append(lines, "waiting for the owners of "+prose.Plural(d.Voting, "vault")+" to replace this node as a member")
 	}
-	for _, v := range d.Vaults {
-		shards := fmt.Sprintf("%s (%s)", prose.Plural(int(v.Shards), "shard"), prose.FormatSize(v.Bytes))
-		switch {
-		case v.NoRoom && slices.Contains(d.VotesIn, v.Vault): // the same change answers both
-		case v.NoRoom:
-			lines = append(lines, o.vault(v.Vault)+": waiting for its owner to bring in another operator for "+shards)
-		case v.Shards > 0:
-			lines = append(lines, o.vault(v.Vault)+": waiting for the other nodes to take over "+shards)
-		case v.Waits != "":
-			lines = append(lines, o.vault(v.Vault)+": "+v.Waits)
-		}
+	for _, w := range leaving.Waits(d, o) {
+		shards := fmt.Sprintf("%s (%s)", prose.Plural(int(w.Shards), "shard"), prose.FormatSize(w.Bytes))
+		lines = append(lines, vaultName(w.ID, o)+": "+map[leaving.Cause]string{
+			leaving.OwnerReplaces: "waiting for its owner to replace this node as a member; the owner's next backup or status shows how",
+			leaving.OwnerAdds:     "waiting for its owner to bring in another operator for " + shards,
+			leaving.Nodes:         "waiting for the other nodes to take over " + shards,
+			leaving.Other:         w.Detail,
+		}[w.For])
 	}
 	if len(lines) > mostAwaited {
 		lines = append(lines[:mostAwaited], "holdfast node status --json shows the other vaults")

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/app/leaving"
 	"holdfast/node/drain"
 )
 
@@ -14,7 +15,7 @@ func TestLeaveNamesTheOwners(t *testing.T) {
 		d.Vaults = append(d.Vaults, drain.VaultStatus{Vault: id, Shards: 1, NoRoom: true})
 	}
 	var got []string
-	for _, line := range awaited(d, owners{"a": "bakery", "b": "books", "c": "books"}) {
+	for _, line := range awaited(d, leaving.Owners{"a": "bakery", "b": "books", "c": "books"}) {
 		vault, _, _ := strings.Cut(line, ":")
 		got = append(got, vault)
 	}

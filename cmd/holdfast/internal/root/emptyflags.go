@@ -15,14 +15,14 @@ import (
 var neverEmpty = []string{
 	"device", "host", "path", "tag", "include", "exclude", "lose", "only",
 	"add", "remove", "keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
-	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "add-guardian", "words", "operators", "code",
+	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "add-guardian", "replace-guardian", "words", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "strict-holds", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "bucket", "version", "versions", "copy-to", "sort", "mode", "archive",
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "webhook-secret-file", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
 	"allow", "id", "secret-file", "tls-cert", "tls-key", "domain", "external-url", "access-log", "older-than",
-	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at",
+	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at", "notice",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -1,7 +1,6 @@
 package vaultcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -18,7 +17,6 @@ import (
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"
-	"holdfast/vault/guardian"
 )
 
 // ChangeFlags are the flags of `vault change`.
@@ -32,6 +30,7 @@ type ChangeFlags struct {
 	ExpiryNewer                 int64
 	Code                        string
 	guardians, newGuardians     []string
+	replacedGuardians           []string
 	threshold                   int
 	upgrade, yes                bool
 	strictHolds                 string
@@ -58,6 +57,7 @@ func vaultChange(a *cli.App) *cobra.Command {
 			"  holdfast vault change --replace alpha=omega --phrase-file kit.txt\n" +
 			"  holdfast vault change --guardian anna.key.pub --guardian ben.key.pub --guardian cleo.key.pub --threshold 2 --phrase-file kit.txt\n" +
 			"  holdfast vault change --add-guardian Dora --phrase-file kit.txt\n" +
+			"  holdfast vault change --replace-guardian Anna --phrase-file kit.txt\n" +
 			"  holdfast vault change --retention 7d --reason \"less space\" --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := follow.check(c, args); err != nil {
@@ -101,6 +101,7 @@ func (f *ChangeFlags) define(c *cobra.Command) {
 	fl.StringVar(&f.Code, "code", "", "erasure code K/N for new data (default: unchanged, or chosen by the number of operators if the current code allows no backup)")
 	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for every guardian, including those who stay")
 	fl.StringSliceVar(&f.newGuardians, "add-guardian", nil, guarding.NameHelp+", to serve beside the present ones")
+	fl.StringSliceVar(&f.replacedGuardians, "replace-guardian", nil, "replace a guardian who has lost the key (NAME), or with another person (OLD=NEW); invites the successor if need be")
 	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
 	fl.BoolVar(&f.requestOnly, "request-only", false, "only submit the request for a change that has to wait; do not try to complete it")
 	fl.StringVar(&f.reason, "reason", "", "reason shown to the guardians")
@@ -176,15 +177,12 @@ func (f ChangeFlags) times() ([]func(*ledger.Charter), error) {
 }
 
 func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFlags, request string) error {
-	if len(f.guardians) > 0 && len(f.newGuardians) > 0 {
-		return exit.Usagef("--guardian names all guardians, so it cannot be used with --add-guardian")
-	}
-	public, err := guarding.GuardiansOf(append(f.guardians, f.newGuardians...))
+	edit, err := f.guardianEdit()
 	if err != nil {
 		return err
 	}
-	if len(public) == 0 && f.threshold != 0 {
-		return exit.Usagef("--threshold needs --guardian for every guardian: all shares are created again")
+	if edit.Replace, err = successors(ctx, a, f.replacedGuardians); err != nil {
+		return err
 	}
 	s, kit, err := openAsOwner(ctx, a, f.phrase)
 	if err != nil {
@@ -204,42 +202,27 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 		}
 		c.Request = k.Request.CID()
 	}
-	if len(public) > 0 {
-		return f.appoint(ctx, a, s, kit.Entropy, c, public)
+	if len(edit.All)+len(edit.Add)+len(edit.Replace) > 0 {
+		return changeGuardians(ctx, a, s, kit.Entropy, edit, c, f.yes)
 	}
 	return applyChange(ctx, a, s, kit.Entropy, c, f.yes)
 }
 
-// appoint makes a change with new guardians. The invited are told also while it waits, since another machine may complete it.
-func (f ChangeFlags) appoint(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, people []guardian.Public) (err error) {
-	if len(f.newGuardians) > 0 {
-		if people, err = guarding.WithServing(a, s.Charter(), people); err != nil {
-			return err
-		}
-		f.threshold = cmp.Or(f.threshold, max(int(s.Charter().Threshold), guardian.Majority(len(people))))
-	}
-	alter, appoint := c.Alter, charters.AppointGuardians(words, people, f.threshold)
-	c.Alter = func(ch *ledger.Charter) error {
-		if err := alter(ch); err != nil {
-			return err
-		}
-		return appoint(ch)
-	}
-	if err = applyChange(ctx, a, s, words, c, f.yes); err == nil || errors.Is(err, charters.ErrWaits) {
-		guarding.Appointed(ctx, a, s.Name(), people)
-	}
-	return err
-}
-
 // applyChange makes a change, and says what has become of it. With yes it voids requests without asking.
 func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, yes bool) error {
+	return reportOn(ctx, a, s, yes, func() (charters.Changed, error) { return s.Charters.Change(ctx, words, c) })
+}
+
+// reportOn is applyChange for any way to make the change.
+func reportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, change func() (charters.Changed, error)) error {
 	before, voided := s.Charter(), reviewVoiding(a, s, yes)
-	out, err := s.Charters.Change(ctx, words, c)
+	out, err := change()
 	if unusable := new(charters.UnusableError); errors.As(err, &unusable) {
 		out.Unusable = unusable.Operators
 	}
 	if ledger.Upgrades(before, s.Charter()) {
-		a.Say("the charter is upgraded to version %d: every device, watcher and guardian of this vault now needs a current holdfast", s.Charter().V)
+		a.Say("the charter is upgraded to version %d: every device, watcher and guardian of this vault now needs a current holdfast, "+
+			"and its nodes cannot go back to an older one", s.Charter().V)
 	}
 	if err = versionHint(err, false); err != nil && !out.Done && (!out.Request.Defined() || errors.Is(err, charters.ErrKeepsRequests)) {
 		emitUnusable(a, out.Unusable)
@@ -254,6 +237,9 @@ func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.E
 	}
 	if out.Done && len(out.Charter.Secret) > 0 && !ledger.SameShares(before, out.Charter) {
 		a.Say("all shares are new: ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR; invited guardians need none of these flags", s.Vault())
+	}
+	if out.Done && ledger.Appoints(before, out.Charter) {
+		sayAfterAppointment(ctx, a, s)
 	}
 	return waitHint(ctx, s, err, out)
 }

@@ -20,6 +20,8 @@ import (
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/holders"
+	"holdfast/vault/requests"
 )
 
 const followHelp = "In a closed network, --follow-network gathers the arrivals, departures and renewals that are due into\n" +
@@ -89,6 +91,9 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if err := r.takeNames(list); err != nil {
 		return err
 	}
+	if err := r.awaitGuardians(ctx); err != nil {
+		return err
+	}
 	if plan := r.plan(); r.dryRun || !plan.Has(follow.Included) {
 		return r.preview(ctx, plan)
 	}
@@ -103,6 +108,27 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 }
 
 func (r *following) plan() follow.Plan { return r.facts.Plan(r.skip...) }
+
+// pending returns the open request for the first guardians, if there is one.
+func (r *following) pending(ctx context.Context) holders.Pending {
+	open, _ := r.session.Requests.OpenCases(ctx) // a change asks again, and names what it voids
+	return requests.PendingFor(open, r.session.Charter())
+}
+
+func (r *following) nextWithoutGuardians(ctx context.Context) string {
+	return health.NextWhileWaiting(r.session.Charter(), r.pending(ctx), health.HintFollow)
+}
+
+// awaitGuardians keeps a mere arrival from voiding the request for the guardians that an urgent change needs.
+func (r *following) awaitGuardians(ctx context.Context) error {
+	plan := r.plan()
+	urgent := slices.ContainsFunc(plan.Steps, func(s follow.Step) bool { return s.Urgent && s.Taken() })
+	if r.dryRun || urgent || !plan.Has(follow.NeedsGuardians) || r.pending(ctx).Appoints == nil {
+		return nil
+	}
+	return exit.WithHint(cli.Waiting{Err: charters.ErrUnguarded, Text: "nothing was changed, because the vault's first guardians are not appointed yet"},
+		exit.Forbidden, r.nextWithoutGuardians(ctx))
+}
 
 func (r *following) asks() bool { return !r.change.yes && !r.JSON && r.CanAsk() }
 
@@ -174,7 +200,7 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 	case r.dryRun:
 		return nil
 	case plan.Has(follow.NeedsGuardians):
-		return charters.ErrUnguarded
+		return exit.WithHint(charters.ErrUnguarded, exit.Forbidden, r.nextWithoutGuardians(ctx))
 	case plan.Has(follow.NeedsOperator, follow.Unusable):
 		return exit.WithHint(errCannotApply, exit.Failed, "run the same command again when another operator has joined and its node is up")
 	}
@@ -200,6 +226,9 @@ func (r *following) apply(ctx context.Context, words seal.Entropy) error {
 		err = applyChange(ctx, r.App, r.session, words, plan.Change, r.change.yes)
 		if err == nil && len(plan.Change.Expel)+len(plan.Change.Replace) > 0 && r.session.Charter().CID() != before {
 			r.Say("the kit has the addresses of the old operators; print a new one: holdfast vault paper --phrase-file KIT")
+		}
+		if err == nil && plan.Has(follow.NeedsGuardians) {
+			r.Say("next: %s", r.nextWithoutGuardians(ctx))
 		}
 		if err != nil || !plan.Has(follow.Later) || r.session.Charter().CID() == before {
 			return err

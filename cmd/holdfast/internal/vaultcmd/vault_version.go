@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/typed"
 	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -45,7 +46,9 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 		return err
 	}
 	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newstext.WaitsFor(k, s.Charter()))}
-	switch {
+	switch due, cools := k.CoolsUntil(s.Charter()); {
+	case cools && k.State == ledger.StateCooling && out.Needs != ledger.NeedsCooling:
+		return exit.WithHint(err, exit.Forbidden, "run the same command again on "+typed.FormatTime(due)+"; "+newstext.Veto(k, s.Charter()))
 	case out.Needs == ledger.NeedsCooling:
 		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: "+
 			"holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", out.Charter.ID()))
