@@ -5,9 +5,11 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/status"
+	"holdfast/vault/visit"
 )
 
 // Facts are a vault at one moment. All names, paths and reasons in them are foreign text.
@@ -32,13 +34,15 @@ type Facts struct {
 	Holds     []Snapshot
 	Devices   []Device
 	Guardians []Guardian
+	Served    []string // the keys of all guardians that the vault has ever had
 	Threshold int
 	Terms     ledger.Terms
 
 	// Concerns are all that need a person, in English. The fields below name those that they are about.
 	Concerns        []Concern
-	Ending, Leaving []string      // operators and devices whose certificate, allowance or grant ends; operators that leave
-	Urgent          []string      // operators for which a change of the charter is urgent in a closed network
+	Ending, Leaving []string // operators and devices whose certificate, allowance or grant ends; operators that leave
+	Due             []Due    // what a closed network asks of the charter
+	Losses          []SuddenLoss
 	Relayed, Relays []string      // operators that depend on relays, and those of the relays
 	LostVotes       int           // members that have lost their votes
 	NextForVotes    status.Step   // what gives them new ones
@@ -49,6 +53,12 @@ type Facts struct {
 
 // Concern is one thing that needs a person.
 type Concern = concern.Concern
+
+// Due is one thing that has happened to an operator.
+type Due struct {
+	Kind follow.Kind
+	Name string
+}
 
 // Buckets is the state of a vault's buckets.
 type Buckets struct {
@@ -107,6 +117,7 @@ type Request struct {
 	Attention         bool
 	Snapshots         int
 	Approvals, Vetoes []string
+	Changes           []visit.Change // of an open request for a charter
 
 	Asked, Cooled, Deleted, UndoUntil time.Time
 	InTrash                           bool // it can, or may, still be undone
@@ -122,7 +133,7 @@ type Snapshot struct {
 
 // Device is an enrolled machine.
 type Device struct {
-	Name          string
+	Name, Key     string
 	Rights        ledger.Rights
 	Last          time.Time
 	Revoked, This bool

@@ -44,6 +44,7 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		g.addPeople(found.Status)
 		g.addData(found)
 		g.addConcerns(found)
+		g.addLosses(ctx, found)
 	}
 	s.Close()
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
@@ -82,9 +83,7 @@ func (g *gathering) addConcerns(found health.Facts) {
 		}
 	}
 	for _, item := range found.Due {
-		if item.Urgent && !slices.Contains(g.Urgent, item.Name) {
-			g.Urgent = append(g.Urgent, item.Name)
-		}
+		g.Due = append(g.Due, Due{item.Kind, item.Name})
 	}
 	for _, p := range health.Parts() {
 		if err := found.Unchecked[p]; err != nil {
@@ -137,7 +136,17 @@ func (g *gathering) addPeople(st status.Status) {
 	ch := g.s.Charter()
 	g.Rights, g.Threshold, g.Terms = g.s.Rights(), int(ch.Threshold), ch.Terms()
 	for _, d := range g.s.History.Devices() {
-		g.Devices = append(g.Devices, Device{Name: d.Grant.Name, Rights: d.Grant.Rights, Last: d.Last, Revoked: d.Revoked, This: d.Grant.Device == g.s.Device()})
+		g.Devices = append(g.Devices, Device{
+			Name: d.Grant.Name, Key: d.Grant.Device.String(), Rights: d.Grant.Rights, Last: d.Last,
+			Revoked: d.Revoked, This: d.Grant.Device == g.s.Device(),
+		})
+	}
+	for _, earlier := range g.s.Chain().Since(g.s.Vault()) {
+		for _, one := range earlier.Guardians {
+			if key := one.Key.String(); !slices.Contains(g.Served, key) {
+				g.Served = append(g.Served, key)
+			}
+		}
 	}
 	for _, one := range ch.Guardians {
 		guardian := Guardian{Name: one.Name}

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/vault/health"
 	"holdfast/vault/catalog"
 	"holdfast/vault/requests"
+	"holdfast/vault/visit"
 )
 
 func (g *gathering) addRequests(ctx context.Context, found health.Facts) {
@@ -35,6 +36,9 @@ func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {
 		Asked: k.FirstSeen(), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Options.Now()),
 	}
 	r.Cooled, _ = k.CoolsUntil(ch)
+	if next, ok := k.Successor(ch); ok && k.State.Open() {
+		r.Changes = visit.Changes(ch, next)
+	}
 	if k.Request.By != ch.Owner {
 		r.By = cmp.Or(g.s.History.DeviceName(k.Request.By), k.Request.By.Short())
 	}

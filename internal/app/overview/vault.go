@@ -3,11 +3,14 @@ package overview
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/app/guardians"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/invite"
 	"holdfast/internal/vault/restore"
 	"holdfast/ledger/custody"
 	"holdfast/vault"
@@ -67,6 +70,25 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 		Verdict: f.Verdict(), Unsure: f.Doubt != nil,
 		Snapshots: l.Snapshots, Broken: len(l.Broken), Buckets: l.Buckets, Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
 	}, err
+}
+
+// InviteGuardian invites a new guardian, who may be meant to replace some. An empty name is that of the first of
+// those. If too few others could approve that, it returns the invitation together with a *guardians.TooFewError.
+func (v Vault) InviteGuardian(ctx context.Context, name string, old []string) (i invite.Invitation, err error) {
+	s, _, err := v.synced(ctx, local.Options{})
+	if err != nil {
+		return i, err
+	}
+	defer s.Close()
+	m, obstacle := invite.Machine{Home: v.Home}, error(nil)
+	if len(old) > 0 {
+		name, obstacle = cmp.Or(name, old[0]), guardians.CanReplace(m, s.Charter(), old...)
+	}
+	if obstacle != nil && !errors.As(obstacle, new(*guardians.TooFewError)) {
+		return i, obstacle
+	}
+	i, err = guardians.InviteSuccessor(ctx, m, s, name)
+	return i, cmp.Or(err, obstacle)
 }
 
 // Tree lists the snapshots. The caller closes it. Failed reads reach the reader as errors.

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -45,20 +44,11 @@ func newPainting(t *testing.T) *painting {
 	return p
 }
 
-// post waits for the end of the step's task.
-func (p *painting) post(form url.Values, text string) string {
-	p.t.Helper()
-	p.ask("POST", p.url+p.page, form)
-	for {
-		if body := p.until(p.page, text); !strings.Contains(body, "outcome still") {
-			return body
-		}
-	}
-}
+func (p *painting) post(form url.Values, text string) string { return p.step(p.page, form, text) }
 
 func (p *painting) preview(colour string) (token string) {
 	body := p.post(url.Values{"colour": {colour}, "kit": {someWords}}, "would be "+colour+"<")
-	return regexp.MustCompile(`name="token" value="(\w+)"`).FindStringSubmatch(body)[1]
+	return confirmation(body).Get("token")
 }
 
 func TestAnActionDoesOnceWhatWasPreviewed(t *testing.T) {

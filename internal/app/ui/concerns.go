@@ -6,7 +6,9 @@ import (
 
 	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/lossalarm"
 )
 
 // concernsOf words what stands beside the verdict. Jobs are read now, since the page can run them.
@@ -58,20 +60,16 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{watch, say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key), say("next_job"), v.url + "/jobs", nil}}
 	case health.BucketsAlarm:
 		if f.Buckets != nil {
-			return []concern{bucketRow(f.Buckets)}
+			return []concern{bucketRow(v, f.Buckets)}
 		}
-	case health.ChangeUrgent:
-		return []concern{{watch, say("change_is_urgent", "names", f.Urgent), say("next_follow"), "", nil}}
-	case health.ChangeDue:
-		return []concern{{still, say("change_is_due"), say("next_follow"), "", nil}}
+	case lossalarm.SuddenLoss, lossalarm.BucketLoss:
+		return lossRowsOf(v, f, c)
+	case health.ChangeUrgent, health.ChangeDue, health.OperatorLeaving, health.VotesLost:
+		return operatorRowsOf(v, f, c)
 	case health.VotedTwice, health.SignedTwice:
 		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), "", nil}}
-	case health.VotesLost:
-		return []concern{{watch, say("lost_votes", "n", f.LostVotes), stepOf(f.NextForVotes), "", nil}}
 	case health.RunsOut:
 		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), "", nil}}
-	case health.OperatorLeaving:
-		return []concern{{watch, say("ending", "names", f.Leaving), say("next_status"), "", nil}}
 	case health.HistoryWithheld:
 		return []concern{{watch, say("history_withheld"), say("next_status"), "", nil}}
 	case health.WeakRelays:
@@ -82,6 +80,37 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 	return rows
 }
 
+// operatorRowsOf words what has happened to operators. What a closed network makes due is one row, whatever else it causes.
+func operatorRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
+	due := func(kind follow.Kind) (names []string) {
+		for _, d := range f.Due {
+			if d.Kind == kind {
+				names = append(names, d.Name)
+			}
+		}
+		return names
+	}
+	leaving := slices.DeleteFunc(slices.Clone(f.Leaving), func(name string) bool {
+		return slices.ContainsFunc(f.Due, func(d overview.Due) bool { return d.Name == name })
+	})
+	covered := health.Has(f.Concerns, health.ChangeUrgent)
+	switch {
+	case covered && (c.Kind == health.OperatorLeaving && len(leaving) == 0 || c.Kind == health.VotesLost && due(follow.Renew) != nil):
+		return []concern{}
+	case c.Kind == health.OperatorLeaving:
+		return []concern{{Tone: watch, Text: say("due_leaves", "names", f.Leaving), Next: say("next_status")}}
+	case c.Kind == health.VotesLost:
+		return []concern{withStep(v, concern{Tone: watch, Text: say("lost_votes", "n", f.LostVotes)}, f.NextForVotes)}
+	case len(f.Due) == 0:
+		return nil
+	}
+	kind, next := f.Due[0].Kind, say("change_is_due")
+	if c.NeedsPerson() {
+		next = say("next_follow")
+	}
+	return []concern{{Tone: toneOf(c), Text: say("due_"+string(kind), "names", due(kind)), Next: next, Buttons: []link{v.button("follow")}}}
+}
+
 func requestRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	i := slices.IndexFunc(f.Requests, func(r overview.Request) bool { return r.ID == c.Key })
 	if i < 0 {
@@ -89,9 +118,11 @@ func requestRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 	}
 	r, url := f.Requests[i], v.url+"/deletions"
 	if c.Kind == health.RequestOpen {
-		return []concern{{bad, askedFor(r), howToVeto(f, r), url, nil}}
+		next, buttons := adviceOn(v, f, r)
+		return []concern{{bad, askedFor(r), next, url, buttons}}
 	}
-	return []concern{{watch, say("in_trash", "n", r.Snapshots), say("next_unnoticed", "id", short(r.ID)), url, nil}}
+	buttons := []link{v.button("undo", "request", r.ID), v.button("acknowledge")}
+	return []concern{{watch, say("in_trash", "n", r.Snapshots), say("next_trash"), url, buttons}}
 }
 
 func sourceRowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern) {
@@ -108,11 +139,11 @@ func sourceRowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []c
 	return rows
 }
 
-func bucketRow(b *overview.Buckets) concern {
+func bucketRow(v *vaultState, b *overview.Buckets) concern {
 	c := concern{Tone: watch, Text: say("buckets_" + string(b.Alarm)), Next: say("next_start_gateway")}
 	switch {
 	case b.Alarm == bucketview.Unusable:
-		c.Tone, c.Next = bad, say("next_undo")
+		c.Tone, c.Next, c.Buttons = bad, say("next_undo"), []link{v.button("undo")}
 	case b.Alarm == bucketview.Unchecked:
 		c.Next = say("next_unseen")
 	case b.Running:

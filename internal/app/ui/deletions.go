@@ -21,6 +21,8 @@ type requestView struct {
 	Text, Next phrase
 	Mark       mark
 	Stages     []stage
+	Changes    []changeRow
+	Buttons    []link
 }
 
 // stage is a point on a timeline.
@@ -33,19 +35,9 @@ func (s *Server) showDeletions(w http.ResponseWriter, r *http.Request, v *vaultS
 	k := s.know(v)
 	s.render(w, r, s.factsPage(v, k, "deletions", deletionsView{
 		Facts:    k,
-		Requests: pageOf(r, "requests", requestRows, k.Requests, func(one overview.Request) requestView { return requestViewOf(k.Facts, one) }),
+		Requests: pageOf(r, "requests", requestRows, k.Requests, func(one overview.Request) requestView { return requestViewOf(v, k.Facts, one) }),
 		Trash:    pageOf(r, "trash", pageRows, k.Trash, same), Holds: pageOf(r, "holds", pageRows, k.Holds, same),
 	}))
-}
-
-func (s *Server) showPeople(w http.ResponseWriter, r *http.Request, v *vaultState) {
-	k := s.know(v)
-	s.render(w, r, s.factsPage(v, k, "people", peopleView{k, pageOf(r, "devices", pageRows, k.Devices, same)}))
-}
-
-type peopleView struct {
-	Facts   knowledge
-	Devices paged[overview.Device]
 }
 
 // askedFor says who asks for what.
@@ -57,24 +49,15 @@ func askedFor(r overview.Request) phrase {
 	return say("request_"+string(r.Kind), "who", who, "n", r.Snapshots)
 }
 
-func howToVeto(f overview.Facts, r overview.Request) phrase {
-	var names []string
-	for _, g := range f.Guardians {
-		names = append(names, g.Name)
-	}
-	if len(names) > 0 {
-		return say("next_veto_guardian", "names", names)
-	}
-	return say("next_veto_owner", "id", short(r.ID))
-}
-
-func requestViewOf(f overview.Facts, r overview.Request) requestView {
+func requestViewOf(v *vaultState, f overview.Facts, r overview.Request) requestView {
 	view := requestView{ID: short(r.ID), Reason: r.Reason, Text: askedFor(r), Mark: mark{still, say("state_" + string(r.State))}, Stages: stagesOf(f, r)}
+	view.Changes = changeRows(r.Changes)
 	switch {
 	case r.Attention:
-		view.Mark.Tone, view.Next = bad, howToVeto(f, r)
+		view.Mark.Tone = bad
+		view.Next, view.Buttons = adviceOn(v, f, r)
 	case r.InTrash:
-		view.Mark, view.Next = mark{watch, say("stage_trash")}, say("next_trash", "id", view.ID)
+		view.Mark, view.Next, view.Buttons = mark{watch, say("stage_trash")}, say("next_trash"), []link{v.button("undo", "request", r.ID)}
 	}
 	return view
 }

@@ -15,8 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/app/guardians"
 	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/invite"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
@@ -100,6 +102,14 @@ func (f *fake) History(_ context.Context, path string) (h overview.History, _ er
 func (f *fake) Restore(context.Context, overview.Restoring) (restore.Verdict, error) {
 	f.restores.Add(1)
 	return restore.Whole, nil
+}
+
+func (f *fake) InviteGuardian(_ context.Context, name string, old []string) (i invite.Invitation, err error) {
+	i.Name, i.State, i.Line, i.Expires = name, invite.Waiting, "hfinv1"+strings.Repeat("q7x2", 60), noon.Add(14*day)
+	if len(old) > 0 && len(f.facts.Guardians) <= f.facts.Threshold {
+		err = &guardians.TooFewError{Needed: f.facts.Threshold}
+	}
+	return i, err
 }
 
 // machine is a Server on a port of its own, with a clock that the test moves.
@@ -198,7 +208,7 @@ func healthy() *fake {
 		Terms:     ledger.Terms{Cooling: 7 * day, Trash: 14 * day},
 		Drills:    []overview.Drill{{Device: "office", Result: ledger.DrillPassed, Time: noon.Add(-4 * day), Estimate: 52 * time.Minute}},
 		Guardians: []overview.Guardian{{Name: "Anna", ToldBy: []string{"bakery", "clinic"}, Confirmed: noon.Add(-40 * day)}, {Name: "Bashir", Confirmed: noon.Add(-9 * day)}, {Name: "Chen"}},
-		Devices:   []overview.Device{{Name: "office", Rights: ledger.Full, Last: noon.Add(-2 * time.Hour), This: true}, {Name: "till", Rights: ledger.Append, Last: noon.Add(-9 * time.Hour)}, {Name: "old laptop", Revoked: true}},
+		Devices:   []overview.Device{{Name: "office", Rights: ledger.Full, Last: noon.Add(-2 * time.Hour), This: true}, {Name: "till", Key: "key2", Rights: ledger.Append, Last: noon.Add(-9 * time.Hour)}, {Name: "old laptop", Revoked: true}},
 		Holds:     []overview.Snapshot{{ID: "9e07c1aa55", Host: "office", Paths: []string{"/srv/shop"}, Time: noon.Add(-150 * day), Until: noon.Add(2000 * day), Strict: true}},
 		Requests: []overview.Request{
 			{ID: "51c0de7700", By: "office", Kind: ledger.RequestExpiry, State: ledger.StateCertified, Snapshots: 7, Asked: noon.Add(-30 * day), UndoUntil: noon.Add(-16 * day)},

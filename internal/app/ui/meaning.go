@@ -200,18 +200,7 @@ func (out *meaning) addNotes(f visit.Facts) {
 
 func (out *meaning) addRules(vault string, m overview.Matter) {
 	out.Text = say("wants_rules", "vault", vault)
-	for _, c := range m.Facts.Changes {
-		row := changeRow{Rule: say("rule_" + string(c.Rule))}
-		switch c.Unit {
-		case visit.Replaced:
-			row.Before, row.After = []phrase{say("value_present")}, []phrase{say("value_replaced")}
-		case visit.Parties:
-			row.Before, row.After = partiesOf(c.Before.List, c.After.List, say("party_goes"), say("party_goes")), partiesOf(c.After.List, c.Before.List, say("party_new"), say("party_namesake"))
-		default:
-			row.Before, row.After = []phrase{valueOf(c, c.Before)}, []phrase{valueOf(c, c.After)}
-		}
-		out.Changes = append(out.Changes, row)
-	}
+	out.Changes = changeRows(m.Facts.Changes)
 	if len(out.Changes) == 0 {
 		out.Notes = append(out.Notes, say("note_no_changes"))
 	}
@@ -221,6 +210,22 @@ func (out *meaning) addRules(vault string, m overview.Matter) {
 	for _, text := range m.Unapproved {
 		out.Notes = append(out.Notes, say("note_unapproved", "change", text))
 	}
+}
+
+func changeRows(changes []visit.Change) (rows []changeRow) {
+	for _, c := range changes {
+		row := changeRow{Rule: say("rule_" + string(c.Rule))}
+		switch c.Unit {
+		case visit.Replaced:
+			row.Before, row.After = []phrase{say("value_present")}, []phrase{say("value_replaced")}
+		case visit.Parties:
+			row.Before, row.After = partiesOf(c.Before.List, c.After.List, say("party_goes"), say("party_goes")), partiesOf(c.After.List, c.Before.List, say("party_new"), say("party_namesake"))
+		default:
+			row.Before, row.After = []phrase{valueOf(c, c.Before)}, []phrase{valueOf(c, c.After)}
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 func valueOf(c visit.Change, v visit.Value) phrase {

@@ -60,6 +60,9 @@ func (s *Server) nodeView(wait time.Duration) nodeView {
 		}
 		view.Also = append(view.Also, c)
 	}
+	if len(view.Also) > 0 && view.Tone == good {
+		view.Next = phrase{}
+	}
 	return view
 }
 
@@ -69,6 +72,16 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	view := s.nodeView(patience)
-	view.Network, view.Actions = s.participants(), []link{s.button("invite")}
+	view.Network, view.Actions = s.participants(), []link{s.button("invite"), s.button("leave")}
+	if view.Status != nil && view.Status.Drain != nil {
+		p := s.leavingProgress()
+		p.Drain = *view.Status.Drain
+		top, waits := s.leavingRows(p)
+		if view.Actions, view.Also = nil, append(waits, view.Also...); view.Tone != bad {
+			view.concern = top
+		} else {
+			view.Also = append([]concern{top}, view.Also...)
+		}
+	}
 	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: liveSlow})
 }

@@ -171,8 +171,13 @@ func (s *Server) recoverInto(t *task, target, input string, args []string) conce
 		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("recover_repeat")}
 	case err != nil:
 		return failed(t, heard, say("restore_failed"), err)
-	case found.Freshness != ledger.FreshProven.String():
-		return concern{Tone: watch, Text: say("recover_done", "target", target), Next: say("recover_unsure")}
 	}
-	return concern{Tone: good, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
+	done := concern{Tone: good, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
+	if found.Freshness != ledger.FreshProven.String() {
+		done.Tone, done.Next = watch, say("recover_unsure")
+	}
+	if v := s.recoveredVault(); v != nil {
+		done.Buttons = []link{v.button("resume"), v.button("move")}
+	}
+	return done
 }

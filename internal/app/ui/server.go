@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/app/leaving"
 	"holdfast/internal/app/overview"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
@@ -39,6 +40,7 @@ type library interface {
 	Tree(context.Context) (*tree.Tree, error)
 	History(ctx context.Context, path string) (overview.History, error)
 	Restore(context.Context, overview.Restoring) (restore.Verdict, error)
+	InviteGuardian(ctx context.Context, name string, old []string) (invite.Invitation, error)
 }
 
 // Server is the pages, and the work that they have started.
@@ -51,6 +53,8 @@ type Server struct {
 
 	network  slot[participantsView]
 	learned  slot[[]invite.Learned]
+	invited  slot[[]invite.Invitation]
+	leaving  slot[leaving.Progress]
 	wizard   wizard
 	recovery recovery
 	actions  []action
@@ -62,6 +66,7 @@ type Server struct {
 	askNode func(context.Context, string) (node.Status, error)
 
 	askNetwork func(context.Context) (participantsView, error)
+	askLeaving func(context.Context) (leaving.Progress, error)
 	listWards  func() ([]guardian.Guarded, error)
 	openWard   func(ident.CID) ward
 
@@ -80,7 +85,7 @@ func New(cfg Config) (*Server, error) {
 		cfg: cfg, secret: strings.ToLower(rand.Text()), vaults: map[string]*vaultState{}, tasks: map[taskKey]*task{},
 		attempts: map[taskKey]attempt{}, actions: actions(),
 
-		now:   func() time.Time { return time.Now().Round(0) }, // the wall clock also counts a laptop's sleep
+		now: wallClock, askLeaving: cfg.lookAtLeaving,
 		names: cfg.Home.Names, askNode: node.Ask,
 		open: func(name string) library { return overview.Vault{Home: cfg.Home, Name: name} },
 
@@ -93,6 +98,9 @@ func New(cfg Config) (*Server, error) {
 	}
 	return s, s.choose(cfg.Language)
 }
+
+// wallClock also counts a laptop's sleep.
+func wallClock() time.Time { return time.Now().Round(0) }
 
 // root begins the path of every page.
 func (s *Server) root() string { return "/" + s.secret }
@@ -137,6 +145,7 @@ func (s *Server) routes() http.Handler {
 	handle("POST", "/vault/{vault}/jobs", s.inVault(s.startJob))
 	handle("GET", "/vault/{vault}/deletions", s.inVault(s.showDeletions))
 	handle("GET", "/vault/{vault}/people", s.inVault(s.showPeople))
+	handle("POST", "/vault/{vault}/invitation", s.inVault(s.manageCandidate))
 	for _, a := range s.actions {
 		s.serveAction(handle, a)
 	}

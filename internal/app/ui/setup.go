@@ -11,8 +11,6 @@ import (
 	"holdfast/internal/app/setup"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/pass"
-	"holdfast/internal/typed"
-	"holdfast/internal/vault/invite"
 )
 
 // setupStep is one screen of the set-up.
@@ -33,9 +31,8 @@ func setupSteps() []setupStep {
 
 // wizard is how far the set-up has come. It lives in memory: holdfast setup finds what an earlier run has made.
 type wizard struct {
-	mu      sync.Mutex
-	state   wizardState
-	invited slot[[]invite.Invitation]
+	mu    sync.Mutex
+	state wizardState
 }
 
 type wizardState struct {
@@ -75,7 +72,7 @@ func (s *Server) setupState() wizardState {
 type setupView struct {
 	wizardState
 	Stages   []stage
-	Invited  answer[[]invite.Invitation]
+	Invited  invitedView
 	Names    []string // of the invited
 	Verified []string
 	Kit      []string // the files with the words
@@ -83,6 +80,10 @@ type setupView struct {
 }
 
 func (s *Server) showSetup(w http.ResponseWriter, r *http.Request) {
+	if v := s.recoveredVault(); v != nil {
+		http.Redirect(w, r, v.doURL("resume"), http.StatusSeeOther)
+		return
+	}
 	view := setupView{wizardState: s.setupState(), Outcome: s.latest("setup")}
 	class := "done"
 	for _, step := range setupSteps() {
@@ -93,7 +94,7 @@ func (s *Server) showSetup(w http.ResponseWriter, r *http.Request) {
 	}
 	if view.Step == stepGuardians {
 		view.Names, view.Verified = s.people().Invited(), s.verified()
-		view.Invited = s.wizard.invited.ask(s, question[[]invite.Invitation]{every: lineEvery, work: s.people().Invitations}, patience)
+		view.Invited = invitedView{All: s.invitations(), URL: s.root() + "/setup/guardian"}
 	}
 	if names, _ := s.names(); len(names) > 0 {
 		view.Kit = setup.LastKit(s.cfg.Home).Files()
@@ -133,16 +134,20 @@ func (s *Server) stepBack(w http.ResponseWriter, r *http.Request) {
 func (s *Server) readInvitation(w http.ResponseWriter, r *http.Request) {
 	text := r.PostFormValue("line")
 	s.inStep(w, r, stepJoin, phrase{}, func(_ context.Context, _ *task, z *wizardState) (concern, error) {
-		e, err := invitation.Open([]byte(text))
-		if err != nil {
-			return concern{}, err
-		}
-		inv, err := e.Network()
+		inv, err := networkInvitation(text)
 		if err == nil {
 			z.Invitation, z.line = &inv, text
 		}
 		return concern{}, err
 	})
+}
+
+func networkInvitation(text string) (invitation.Network, error) {
+	e, err := invitation.Open([]byte(text))
+	if err != nil {
+		return invitation.Network{}, err
+	}
+	return e.Network()
 }
 
 // Offers reports whether the invitation asks for disk space.
@@ -153,26 +158,33 @@ func (z wizardState) Offers() bool {
 func (s *Server) joinNetwork(w http.ResponseWriter, r *http.Request) {
 	offer, listen := field(r, "offer"), field(r, "listen")
 	s.inStep(w, r, stepJoin, say("join_working"), func(_ context.Context, t *task, z *wizardState) (concern, error) {
-		args := []string{"network", "join", "-", "--dir=" + s.cfg.NodeDir}
-		if z.Offers() {
-			if args = append(args, "--offer="+offer+"GB"); listen != "" {
-				args = append(args, "--listen="+listen)
-			}
+		result := s.join(t, z.line, z.Offers(), offer, listen)
+		if result.Tone != bad {
+			*z = wizardState{Step: stepFolders}
 		}
-		heard, err := s.converse(t, z.line, args...)
-		joined := decoded[joinedMessage](heard, "network_joined")
-		switch {
-		case joined == nil:
-			return failed(t, heard, say("join_failed"), err), nil
-		case err != nil:
-			return failed(t, heard, say("join_not_started"), err), nil
-		}
-		*z = wizardState{Step: stepFolders}
-		if joined.Node.Reach == "shut" {
-			return concern{Tone: watch, Text: say("join_done", "network", joined.Network), Next: say("join_shut")}, nil
-		}
-		return concern{Tone: good, Text: say("join_done", "network", joined.Network)}, nil
+		return result, nil
 	})
+}
+
+// join redeems an invitation. Only an operator offers space, in GB, and listens.
+func (s *Server) join(t *task, line string, operator bool, offer, listen string) concern {
+	args := []string{"network", "join", "-", "--dir=" + s.cfg.NodeDir}
+	if operator {
+		if args = append(args, "--offer="+offer+"GB"); listen != "" {
+			args = append(args, "--listen="+listen)
+		}
+	}
+	heard, err := s.converse(t, line, args...)
+	joined := decoded[joinedMessage](heard, "network_joined")
+	switch {
+	case joined == nil:
+		return failed(t, heard, say("join_failed"), err)
+	case err != nil:
+		return failed(t, heard, say("join_not_started"), err)
+	case joined.Node.Reach == "shut":
+		return concern{Tone: watch, Text: say("join_done", "network", joined.Network), Next: say("join_shut")}
+	}
+	return concern{Tone: good, Text: say("join_done", "network", joined.Network)}
 }
 
 // joinedMessage has the fields of network_joined that the page shows.
@@ -198,13 +210,18 @@ func (s *Server) plan(t *task, z *wizardState, a answers, next setupStep) concer
 	return concern{}
 }
 
-func (s *Server) chooseFolders(w http.ResponseWriter, r *http.Request) {
-	a := answers{Name: field(r, "name")}
-	for line := range strings.Lines(r.PostFormValue("paths")) {
-		if path := strings.Trim(strings.TrimSpace(line), `"`); path != "" { // Explorer copies a path with quotes
-			a.Paths = append(a.Paths, path)
+// linesOf returns the lines that are not empty. Explorer copies a path with quotes.
+func linesOf(text string) (all []string) {
+	for line := range strings.Lines(text) {
+		if line = strings.Trim(strings.TrimSpace(line), `"`); line != "" {
+			all = append(all, line)
 		}
 	}
+	return all
+}
+
+func (s *Server) chooseFolders(w http.ResponseWriter, r *http.Request) {
+	a := answers{Name: field(r, "name"), Paths: linesOf(r.PostFormValue("paths"))}
 	s.inStep(w, r, stepFolders, say("plan_working"), func(_ context.Context, t *task, z *wizardState) (concern, error) {
 		if len(a.Paths) == 0 || slices.ContainsFunc(a.Paths, func(p string) bool { return !filepath.IsAbs(p) }) {
 			return refusal(say("restore_relative"))
@@ -223,22 +240,12 @@ func (s *Server) verified() []string {
 	})
 }
 
-// manageGuardian invites, verifies or withdraws.
 func (s *Server) manageGuardian(w http.ResponseWriter, r *http.Request) {
-	do, name, words, z := r.PostFormValue("do"), field(r, "name"), invite.Words(r.PostFormValue("words")), s.setupState()
-	s.act(w, r, taskKey{"setup", do + " " + typed.Place(name)}, say("act_working"), func(ctx context.Context, _ *task) (_ concern, err error) {
-		defer s.wizard.invited.expire()
-		switch {
-		case z.Step != stepGuardians:
-		case do == "verify":
-			_, err = s.people().Verify(ctx, name, words)
-		case do == "withdraw":
-			err = s.people().Withdraw(ctx, name)
-		default:
-			_, err = s.people().Invite(ctx, invite.Terms{Name: name, Vault: z.Plan.Name, Again: do == "again"})
-		}
-		return concern{}, err
-	})
+	if z := s.setupState(); z.Step == stepGuardians {
+		s.manageInvitation(w, r, "setup", z.Plan.Name)
+	} else {
+		s.goBack(w, r)
+	}
 }
 
 func (s *Server) chooseGuardians(w http.ResponseWriter, r *http.Request) {
@@ -286,18 +293,23 @@ func (s *Server) runSetup(w http.ResponseWriter, r *http.Request) {
 		z.Step, z.End = stepRun, nil
 		s.wizard.set(*z)
 		heard, err := s.converse(t, "", z.Answers.args("--config="+s.cfg.JobsFile, "--language="+tag)...)
-		if z.End = decoded[setupEnd](heard, "setup"); z.End == nil {
-			return failed(t, heard, say("setup_failed"), err), nil
+		if z.End = decoded[setupEnd](heard, "setup"); z.End != nil {
+			s.vault(z.End.Name).changed()
 		}
-		s.vault(z.End.Name).changed()
-		switch {
-		case err == nil && z.End.Complete:
-			return concern{Tone: good, Text: say("setup_done")}, nil
-		case z.End.Saved:
-			return concern{Tone: watch, Text: say("setup_partly"), Next: say("setup_partly_next")}, nil
-		}
-		return failed(t, heard, say("setup_unsaved"), err), nil
+		return setupResult(t, heard, z.End, err), nil
 	})
+}
+
+func setupResult(t *task, heard transcript, end *setupEnd, err error) concern {
+	switch {
+	case end == nil:
+		return failed(t, heard, say("setup_failed"), err)
+	case err == nil && end.Complete:
+		return concern{Tone: good, Text: say("setup_done")}
+	case end.Saved:
+		return concern{Tone: watch, Text: say("setup_partly"), Next: say("setup_partly_next")}
+	}
+	return failed(t, heard, say("setup_unsaved"), err)
 }
 
 // showKit sends the kit's page, or its text. It can run nothing, and has no access to these pages.

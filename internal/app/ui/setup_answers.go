@@ -36,7 +36,7 @@ func (a answers) args(more ...string) []string {
 	}
 	flag("name", a.Name)
 	for _, name := range a.Guardians {
-		flag("guardian", `"`+strings.ReplaceAll(name, `"`, `""`)+`"`) // the flag is a list with commas
+		flag("guardian", listItem(name))
 	}
 	if len(a.Guardians) > 0 {
 		flag("threshold", a.Threshold)
@@ -62,30 +62,38 @@ func (a answers) args(more ...string) []string {
 	return slices.Concat(args, []string{"--"}, a.Paths)
 }
 
+// listItem quotes the value of a flag that is a list with commas.
+func listItem(value string) string { return `"` + strings.ReplaceAll(value, `"`, `""`) + `"` }
+
 // setupPlan has the fields of setup_plan that the page shows: see docs/reference/json.md.
 type setupPlan struct {
-	Name     string   `json:"name"`
-	Paths    []string `json:"paths"`
-	NewVault *struct {
-		Operators []struct {
-			Name        string `json:"name"`
-			Key         string `json:"key"`
-			Fingerprint string `json:"fingerprint"`
-			InvitedBy   string `json:"invited_by"`
-			Own         bool   `json:"own"`
-			Chosen      bool   `json:"chosen"`
-			Obstacle    string `json:"obstacle"`
-			Why         string `json:"why"`
-		} `json:"operators"`
-		Enough      bool          `json:"enough"`
-		Warning     string        `json:"warning"`
-		MayBeLost   int           `json:"may_be_lost"`
-		MayBeDown   int           `json:"may_be_down"`
-		Relay       string        `json:"only_relay"`
-		Replaceable int           `json:"replaceable"`
-		Threshold   int           `json:"threshold"`
-		Times       []waitingTime `json:"times"`
-	} `json:"new_vault"`
+	Name     string    `json:"name"`
+	Paths    []string  `json:"paths"`
+	NewVault *newVault `json:"new_vault"`
+}
+
+type newVault struct {
+	Operators []struct {
+		Name        string `json:"name"`
+		Key         string `json:"key"`
+		Fingerprint string `json:"fingerprint"`
+		InvitedBy   string `json:"invited_by"`
+		Own         bool   `json:"own"`
+		Chosen      bool   `json:"chosen"`
+		Obstacle    string `json:"obstacle"`
+		Why         string `json:"why"`
+	} `json:"operators"`
+	Enough      bool          `json:"enough"`
+	Warning     string        `json:"warning"`
+	MayBeLost   int           `json:"may_be_lost"`
+	MayBeDown   int           `json:"may_be_down"`
+	Relay       string        `json:"only_relay"`
+	Replaceable int           `json:"replaceable"`
+	Threshold   int           `json:"threshold"`
+	Times       []waitingTime `json:"times"`
+	Guardians   []struct {
+		Name string `json:"name"`
+	} `json:"guardians"`
 }
 
 type waitingTime struct {
@@ -105,11 +113,13 @@ type setupEnd struct {
 	Name     string `json:"name"`
 	Complete bool   `json:"complete"`
 	Saved    bool   `json:"saved"`
-	Todo     []struct {
-		Kind    string   `json:"kind"`
-		Message string   `json:"message"`
-		Items   []string `json:"items"`
-	} `json:"todo"`
+	Todo     []todo `json:"todo"`
+}
+
+type todo struct {
+	Kind    string   `json:"kind"`
+	Message string   `json:"message"`
+	Items   []string `json:"items"`
 }
 
 // decoded returns the last message of a type that a command has printed; nil if there is none.

@@ -41,6 +41,15 @@ func (s *Server) vault(name string) *vaultState {
 	return s.vaults[name]
 }
 
+// forgetVault drops all that is known under a name, which now means another vault.
+func (s *Server) forgetVault(v *vaultState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if delete(s.vaults, v.name); v.tree.peek().Value != nil {
+		v.tree.peek().Value.Close()
+	}
+}
+
 // inVault gives a handler the vault that the path names.
 func (s *Server) inVault(h func(http.ResponseWriter, *http.Request, *vaultState)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {

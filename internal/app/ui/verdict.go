@@ -1,6 +1,9 @@
 package ui
 
 import (
+	"fmt"
+	"slices"
+
 	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/health"
 	"holdfast/ledger"
@@ -30,7 +33,7 @@ type verdictView struct {
 // verdictOf puts the worst first. Only current facts without any alarm are called safe.
 func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	all, notes := s.concernsOf(v, k.Facts)
-	data := dataConcern(k.Facts)
+	data := dataConcern(v, k.Facts)
 	var view verdictView
 	switch {
 	case !k.Current:
@@ -48,7 +51,8 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	default:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_safe")}}
 	}
-	all = append(all, notes...)
+	all = once(slices.Concat([]concern{view.concern}, all, notes))
+	view.concern, all = all[0], all[1:]
 	view.Also, view.More = all[:min(len(all), mostConcerns)], max(len(all)-mostConcerns, 0)
 	return view
 }
@@ -64,8 +68,11 @@ func unchecked(k knowledge) verdictView {
 	return view
 }
 
-func dataConcern(f overview.Facts) concern {
-	c := concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0)), Next: stepOf(f.Next)}
+func dataConcern(v *vaultState, f overview.Facts) concern {
+	c := withStep(v, concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0))}, f.Next)
+	if f.Next.Kind == status.StepReplace && health.Has(f.Concerns, health.ChangeUrgent) && !f.Next.Irreplaceable {
+		c.Next = say("next_bring_back", "names", f.Next.Names) // the row of the change has the button
+	}
 	if health.Has(f.Concerns, health.DataLost) {
 		c.Text = say("verdict_gone")
 	}
@@ -82,11 +89,46 @@ func dataConcern(f overview.Facts) concern {
 	return c
 }
 
-func stepOf(s status.Step) phrase {
-	if s.Kind == status.StepReplace && s.Irreplaceable {
-		return say("next_bring_back_or_move", "names", s.Names)
+// withStep gives a concern its next step, as a button if the page can take it.
+func withStep(v *vaultState, c concern, s status.Step) concern {
+	c.Next = say("next_"+string(s.Kind), "names", s.Names, "code", s.Code)
+	switch {
+	case s.Kind == status.StepReplace && s.Irreplaceable:
+		c.Next, c.Buttons = say("next_bring_back_or_move", "names", s.Names), []link{v.button("move")}
+	case s.Kind == status.StepMove:
+		c.Buttons = []link{v.button("move")}
+	case s.Kind == status.StepRenewVotes, s.Kind == status.StepFinishChange:
+		c.Buttons = []link{v.button("renew")}
+	case s.Kind == status.StepUndo:
+		c.Buttons = []link{v.button("undo")}
+	case s.Kind == status.StepBackup, s.Kind == status.StepBackupAgain:
+		c.Buttons = []link{{URL: v.tabURL("jobs"), Text: say("tab_jobs")}}
 	}
-	return say("next_"+string(s.Kind), "names", s.Names, "code", s.Code)
+	return c
+}
+
+// once shows each sentence and each button only once, and "There is nothing to do" only if it stands alone.
+func once(rows []concern) (kept []concern) {
+	said, offered := map[string]bool{}, map[string]bool{}
+	for _, c := range rows {
+		text := fmt.Sprint(c.Text, c.Next, c.Buttons)
+		if c.Next.Key == "next_none" && len(rows) > 1 {
+			c.Next = phrase{}
+		}
+		if c.Buttons = unseenButtons(c.Buttons, offered); !said[text] {
+			said[text], kept = true, append(kept, c)
+		}
+	}
+	return kept
+}
+
+func unseenButtons(all []link, seen map[string]bool) (fresh []link) {
+	for _, b := range all {
+		if !seen[b.URL] {
+			seen[b.URL], fresh = true, append(fresh, b)
+		}
+	}
+	return fresh
 }
 
 func sourceName(src overview.Source) phrase {

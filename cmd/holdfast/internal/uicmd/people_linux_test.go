@@ -19,6 +19,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/webpage/pagetest"
+	"holdfast/testnet"
 )
 
 const (
@@ -37,6 +38,7 @@ type story struct {
 type person struct {
 	*story
 	name, user, home, url string
+	nodeDir               string
 	stop                  func()
 }
 
@@ -69,8 +71,20 @@ func (s *story) installProgram() {
 func (s *story) person(name string) *person {
 	p := &person{story: s, name: name, user: filepath.Join(s.dir, "people", name)}
 	p.home = filepath.Join(p.user, "holdfast")
+	p.nodeDir = filepath.Join(p.home, "node")
+	return p.start()
+}
+
+// operator is the person who runs a node of a test network.
+func (s *story) operator(net *testnet.Network, node string) *person {
+	p := &person{story: s, name: node, user: filepath.Join(s.dir, "people", node), home: net.Home(node), nodeDir: net.NodeDir(node)}
+	return p.start()
+}
+
+func (p *person) start() *person {
+	s := p.story
 	s.write(filepath.Join(p.user, "crontab"), nil)
-	c := p.command("ui", "--no-open", "--language", "en", "--dir", p.nodeDir())
+	c := p.command("ui", "--no-open", "--language", "en", "--dir", p.nodeDir)
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := c.StdoutPipe()
 	s.must(err)
@@ -78,8 +92,8 @@ func (s *story) person(name string) *person {
 	p.stop = sync.OnceFunc(func() {
 		_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // with what it has started
 		_ = c.Wait()
-		if _, err := os.Stat(p.nodeDir()); err == nil {
-			if out, err := p.command("node", "service", "remove", "--dir", p.nodeDir()).CombinedOutput(); err != nil {
+		if _, err := os.Stat(p.nodeDir); err == nil && strings.HasPrefix(p.nodeDir, p.user) {
+			if out, err := p.command("node", "service", "remove", "--dir", p.nodeDir).CombinedOutput(); err != nil {
 				s.Errorf("stop the node: %v\n%s", err, out)
 			}
 		}
@@ -90,8 +104,6 @@ func (s *story) person(name string) *person {
 	p.url = strings.TrimSpace(line)
 	return p
 }
-
-func (p *person) nodeDir() string { return filepath.Join(p.home, "node") }
 
 func (p *person) command(args ...string) *exec.Cmd {
 	bin := filepath.Join(p.dir, "bin")
@@ -203,9 +215,20 @@ func (s *story) pressUntil(button string, values form, result string) {
 	})
 }
 
-// shoot holds the page to what every page must be, and leaves a picture if pagetest.Shots is set.
+// shoot holds the page to what every page must be, and leaves pictures in both languages if pagetest.Shots is set.
 func (s *story) shoot(name string) {
 	s.Helper()
 	s.b.Inspect()
+	if os.Getenv(pagetest.Shots) == "" {
+		return
+	}
 	s.b.Shoot("story-" + name)
+	for _, tag := range []string{"zh-Hans", "en"} {
+		s.b.Click("footer [value=" + tag + "]")
+		s.b.Do("the language changes", chromedp.WaitReady(chromedp.CSS("html[lang="+tag+"] footer")))
+		if tag != "en" {
+			s.b.Inspect()
+			s.b.Shoot("story-" + name + "-zh")
+		}
+	}
 }

@@ -49,7 +49,7 @@ func TestTheStoryInABrowser(t *testing.T) {
 	for i, g := range guardians {
 		owner.invites(i, g)
 	}
-	owner.setsUp()
+	owner.setsUp(form{"retention": "0"})
 	kit, err := os.ReadFile(filepath.Join(owner.home, "kit", "Shop-kit.txt"))
 	s.must(err)
 
@@ -129,7 +129,7 @@ func (p *person) invites(place int, g *person) {
 	p.pressUntil(row+" [value=verify]", nil, `document.querySelector("`+row+` .mark.good") != null`)
 }
 
-func (p *person) setsUp() {
+func (p *person) setsUp(times form) {
 	p.sees("Continue with Anna, Ben, Cleo")
 	p.press("#guardians", nil, "Who keeps your backups?")
 	p.eventually(func() bool { // a busy machine can miss a node, and then asks again
@@ -142,7 +142,7 @@ func (p *person) setsUp() {
 	})
 	p.shoot("setup-operators")
 	p.eventually(func() bool {
-		p.press("#operators", form{"retention": "0"}, "Create the vault Shop like this?")
+		p.press("#operators", times, "Create the vault Shop like this?")
 		if pagetest.Eval[bool](p.b, `document.querySelector("#run") != null`) {
 			return true
 		}
