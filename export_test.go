@@ -2,3 +2,6 @@ package holdfast
 
 // Ended is closed when the reader's call is over.
 func (o *objectReader) Ended() <-chan struct{} { return o.ended }
+
+// HoldsIndex reports whether a session has the index in the cache.
+func (v *Vault) HoldsIndex() bool { return v.indexed.Load() > 0 }

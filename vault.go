@@ -42,6 +42,10 @@ type Vault struct {
 	end     context.CancelFunc
 	running sync.WaitGroup
 	indexed atomic.Int64 // open sessions that use the index in the cache, or wait for it
+
+	gets      []*get          // that wait for the next look; guarded by mu, like looking
+	looking   bool            // serveGets runs
+	lastIndex <-chan struct{} // is closed when the last look has given the index back; only serveGets uses it
 }
 
 // Open opens the vault with this name or ID. An empty name means $HOLDFAST_VAULT, or else the only vault

@@ -83,6 +83,57 @@ func TestManyReadersAreOpenAtOnce(t *testing.T) {
 	}
 }
 
+func TestManyGetsAtOnce(t *testing.T) {
+	v, _ := newVault(t, network, ledger.Full)
+	contents, ids := [][]byte{noise(1, 10), noise(2, 50_000), noise(3, 1<<20+1)}, []holdfast.ID{}
+	for _, content := range contents {
+		id, _, err := v.Put(t.Context(), bytes.NewReader(content))
+		must(t, err)
+		ids = append(ids, id)
+	}
+	gone, cancel := context.WithCancel(t.Context())
+	var all sync.WaitGroup
+	for i := range 150 {
+		all.Go(func() {
+			which := i % 2
+			if i%30 == 0 {
+				which = 2
+			}
+			if got, err := get(t.Context(), v, ids[which]); err != nil || !bytes.Equal(got, contents[which]) {
+				t.Errorf("get %d: %d bytes, %v", i, len(got), err)
+			}
+		})
+		all.Go(func() { // a call that gives up takes no other with it
+			if _, err := get(gone, v, ids[0]); err != nil {
+				wantKind(t, "a cancelled call", err, context.Canceled)
+			}
+		})
+	}
+	cancel()
+	all.Wait()
+}
+
+// A session that cannot have the index in the cache waits for it, and then reads the index from the nodes again.
+func TestAStalledReaderHoldsNoIndex(t *testing.T) {
+	v, _ := newVault(t, network, ledger.Full)
+	for _, size := range []int{1000, 3 << 20} {
+		want := noise(1, size)
+		id, _, err := v.Put(t.Context(), bytes.NewReader(want))
+		must(t, err)
+		stalled, err := v.Get(t.Context(), id)
+		must(t, err)
+		if v.HoldsIndex() {
+			t.Errorf("a reader of %d bytes holds the index", size)
+		}
+		_, _, err = v.Put(t.Context(), strings.NewReader("meanwhile"))
+		must(t, err)
+		if got, err := io.ReadAll(stalled); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%d of %d bytes, %v", len(got), size, err)
+		}
+		must(t, stalled.Close())
+	}
+}
+
 func TestErrorsHaveKinds(t *testing.T) {
 	v, o := newVault(t, network, ledger.Full)
 	ctx := t.Context()

@@ -61,6 +61,15 @@ func (rep *Replica) ReplaceIndex(ctx context.Context) {
 	rep.takeMoves(ctx, rep.askMoves(ctx)(), rep.movesOf)
 }
 
+// LeaveIndex gives the index in the cache back to other sessions, and goes on with a temporary one.
+// Nothing may be reading meanwhile.
+func (rep *Replica) LeaveIndex(ctx context.Context) {
+	if !rep.Options.Serves {
+		rep.Options.Serves = true
+		rep.ReplaceIndex(ctx)
+	}
+}
+
 // openIndex opens the cache on disk. While another command has it, or where it cannot be
 // written, this one does with an index in memory, which it fills from the nodes.
 func (rep *Replica) openIndex() *index.Index {
