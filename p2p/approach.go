@@ -35,7 +35,8 @@ func (h *Host) meetRelayed(c network.Conn, relay Node, behind []ident.PublicKey)
 			continue
 		}
 		_, known := h.nodes.get(key)
-		if isNew := h.noteWay(p, via); isNew && known {
+		rests := h.nodes.namedBehind(key, relay.Certificate.Node) && h.rests(p)
+		if isNew := h.noteWay(p, via); isNew && known && !rests {
 			h.approach(p)
 		}
 	}

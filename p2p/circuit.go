@@ -17,6 +17,8 @@ import (
 	circuitpb "github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/pb"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/util"
 	ma "github.com/multiformats/go-multiaddr"
+
+	"holdfast/p2p/internal/admit"
 )
 
 // This file holds both ends of a circuit. They are libp2p's client of circuit v2, with this package's
@@ -32,7 +34,7 @@ func (h *Host) addCircuits(a *assembled) error {
 	if err != nil {
 		return err
 	}
-	if err := a.swarm.AddTransport(circuits{listener, a}); err != nil || !h.isNode() {
+	if err := a.swarm.AddTransport(circuits{listener, a, h}); err != nil || !h.isNode() {
 		return err
 	}
 	listener.Start()
@@ -43,11 +45,21 @@ func (h *Host) addCircuits(a *assembled) error {
 type circuits struct {
 	*client.Client
 	host *assembled
+	h    *Host
 }
 
-// Dial implements transport.Transport. Each dial has a client of its own: one client tries a peer's
+// Dial implements transport.Transport. It waits while the relay is full.
+func (c circuits) Dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (conn transport.CapableConn, err error) {
+	err = c.h.whenRoom(ctx, func() (err error) {
+		conn, err = c.dial(ctx, a, p)
+		return err
+	})
+	return conn, err
+}
+
+// dial asks the relay once. Each dial has a client of its own: one client tries a peer's
 // relays one after the other, so a silent relay would use up the time of the second.
-func (c circuits) Dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (transport.CapableConn, error) {
+func (c circuits) dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (transport.CapableConn, error) {
 	hop := &hopHost{Host: c.host}
 	hop.watch = func(s network.Stream) { hop.keep = context.AfterFunc(ctx, func() { s.Reset() }) }
 	dialer, err := client.New(hop, c.host.upgrader)
@@ -77,6 +89,16 @@ func (h *hopHost) NewStream(ctx context.Context, p peer.ID, ids ...protocol.ID) 
 		h.watch(s)
 	}
 	return s, err
+}
+
+// Network implements host.Host. A circuit that this host dials does not count as a connection from the relay's
+// address: the limits for one address would allow only five new circuits a second.
+func (h *hopHost) Network() network.Network { return hopNetwork{h.Host.Network()} }
+
+type hopNetwork struct{ network.Network }
+
+func (n hopNetwork) ResourceManager() network.ResourceManager {
+	return admit.FromAnyAddress(n.Network.ResourceManager())
 }
 
 // stopHost is the host as the listener for circuits sees it.

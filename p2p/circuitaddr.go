@@ -103,14 +103,18 @@ const (
 	PathDirect  Path = "direct"  // one side dialled the other
 )
 
-// PathTo returns the best connection that this host has to a node now. It dials nothing. A direct
-// connection may be one that the node opened, so only Node.Relays says how others reach the node.
+// PathTo returns the best connection that this host has to a node now, counting a circuit that was closed as idle.
+// It dials nothing. A direct connection may be one that the node opened, so only Node.Relays says
+// how others reach the node.
 func (h *Host) PathTo(node ident.PublicKey) Path {
 	p, err := peerOf(node)
 	if err != nil {
 		return NoPath
 	}
 	best := NoPath
+	if h.rests(p) {
+		best = PathRelayed
+	}
 	for _, c := range h.host.Network().ConnsToPeer(p) {
 		switch {
 		case c.IsClosed():

@@ -30,7 +30,9 @@ func (h *Host) dialledByCircuit(ctx context.Context, p peer.ID, within time.Dura
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		failed := errNoCircuit
-		for _, err := range fan.Out(parseAddrs(p, h.dials.known(p).Via), func(a ma.Multiaddr) error { return h.freshCircuit(ctx, p, a, within) }) {
+		for _, err := range fan.Out(parseAddrs(p, h.dials.known(p).Via), func(a ma.Multiaddr) error {
+			return h.whenRoom(ctx, func() error { return h.freshCircuit(ctx, p, a, within) })
+		}) {
 			if err == nil {
 				cancel()
 				return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -26,6 +27,9 @@ func (h *Host) connect(ctx context.Context, p peer.ID) error {
 	}
 	tried := h.addrsOf(p, key) // before the dial, which misses an address that arrives meanwhile
 	err = h.dial(ctx, p)
+	for end := time.Now().Add(h.timing.room); errors.Is(err, errRelayFull) && ctx.Err() == nil && time.Now().Before(end); {
+		err = h.dial(ctx, p)
+	}
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -104,6 +108,9 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("%w (%w)", ErrUnreachable, ctx.Err())
+		}
+		if errors.Is(err, errRelayFull) {
+			return fmt.Errorf("%w: %w", ErrUnreachable, errRelayFull)
 		}
 		return fmt.Errorf("%w (%v)", ErrUnreachable, err)
 	}

@@ -87,6 +87,10 @@ func (h *Host) enlist(p peer.ID) {
 	if d == nil {
 		return
 	}
+	if !h.servesDHT(p) {
+		d.RoutingTable().RemovePeer(p)
+		return
+	}
 	if _, err := d.RoutingTable().TryAddPeer(p, true, false); err != nil {
 		h.Log.Debug("routing table", "error", err) // its bucket is full
 	}

@@ -89,6 +89,9 @@ func (h *Host) DialBack(ctx context.Context, node ident.PublicKey, ports []uint1
 	if err != nil {
 		return DialBack{}, err
 	}
+	if h.needsCircuit(p) && !h.isDirect(p) {
+		return DialBack{}, fmt.Errorf("%w: it cannot see this node's address through a relay", ErrRefused)
+	}
 	// The node dials the addresses of the last hello, so that must be a new one.
 	if _, err := h.greet(ctx, p, time.Nanosecond); err != nil {
 		return DialBack{}, err

@@ -49,6 +49,7 @@ type entry struct {
 	source  string    // subnet of that connection; "" if there has been none
 	failed  time.Time // when it last did not answer; zero if it has since
 	sought  time.Time // when its record was last looked up because it could not be reached
+	behind  time.Time // when one of its relays last named it in a hello
 	refusal string    // why it lets this host not in, as it said last; "" if it does
 }
 

@@ -26,5 +26,5 @@
 //   - Finding nodes: hello, greet, join, directory, nodes, survey, search.
 //   - DHT: dht, guard, records, shelf, publish, provide, hint.
 //   - Addresses and NAT: addrs, ownaddrs, scope, prover, dialback, mapports, beside, approach.
-//   - Relays: circuitaddr, circuit, circuitproof, reserve, relay, punch, punchport.
+//   - Relays: circuitaddr, circuit, circuitproof, idle, reserve, relay, punch, punchport.
 package p2p

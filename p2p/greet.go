@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -43,12 +44,13 @@ func (h *Host) greet(ctx context.Context, p peer.ID, fresh time.Duration) (Node,
 
 // reach connects, says hello and admits.
 func (h *Host) reach(ctx context.Context, p peer.ID, key ident.PublicKey) (Node, error) {
-	n, conn, err := Node{}, "", h.dial(ctx, p)
-	if err == nil {
-		n, conn, err = h.sayHello(ctx, p, key)
-	}
+	refusals := h.circuitUse.refusals.Load()
+	n, conn, err := h.dialAndGreet(ctx, p, key)
 	if err != nil {
-		h.nodes.fail(key, h.Now())
+		waited := errors.Is(err, errRelayFull) || ctx.Err() != nil && h.needsCircuit(p) && h.circuitUse.refusals.Load() != refusals
+		if !waited {
+			h.nodes.fail(key, h.Now())
+		}
 		h.nodes.refused(key, err)
 		h.unprotect(p)
 		return Node{}, fmt.Errorf("greet %s: %w", key.Short(), err)
@@ -57,6 +59,20 @@ func (h *Host) reach(ctx context.Context, p peer.ID, key ident.PublicKey) (Node,
 		return Node{}, fmt.Errorf("greet %s: %w", key.Short(), err)
 	}
 	return h.admit(p, n, conn), nil
+}
+
+// helloRetries is how often a hello is repeated that finds no place, or whose circuit was just closed as idle.
+const helloRetries = 3
+
+func (h *Host) dialAndGreet(ctx context.Context, p peer.ID, key ident.PublicKey) (n Node, conn string, err error) {
+	for try := 0; ; try++ {
+		if err = h.dial(ctx, p); err != nil {
+			return Node{}, "", err
+		}
+		if n, conn, err = h.sayHello(ctx, p, key); !errors.Is(err, ErrBusy) || try == helloRetries || !h.sleep(h.timing.retryMin) {
+			return n, conn, err
+		}
+	}
 }
 
 // greeted returns what is known of a node if hellos were exchanged on a connection
@@ -107,7 +123,7 @@ func (h *Host) admit(p peer.ID, n Node, conn string) Node {
 	h.dials.admitted(p)
 	h.protect(p)
 	h.enlist(p)
-	if first { // it may have started anew, and know nothing of us
+	if first && h.servesDHT(p) { // it may have started anew, and know nothing of us
 		h.Log.Debug("node admitted", "node", key.Short(), "operator", known.Certificate.Name)
 		h.publisher.trigger()
 	}

@@ -13,6 +13,8 @@ import (
 	"holdfast/p2p/internal/admit"
 )
 
+var errRelayed = fmt.Errorf("%w: the DHT does not ask relayed nodes", ErrUnreachable)
+
 // guard is the host as the DHT sees it. The DHT puts into its routing table every
 // peer that answers it; with a guard it asks nobody who has not shown a valid
 // certificate. Its own filter would not do: it is asked only once, when a peer
@@ -37,6 +39,9 @@ func (g *guard) NewStream(ctx context.Context, p peer.ID, protocols ...protocol.
 	if err := g.meet(ctx, p); err != nil {
 		return nil, err
 	}
+	if !g.h.servesDHT(p) { // its hello has said so
+		return nil, errRelayed
+	}
 	s, err := g.Host.NewStream(network.WithNoDial(ctx, "hellos were exchanged"), p, protocols...)
 	if err != nil {
 		return nil, err
@@ -50,6 +55,9 @@ func (g *guard) meet(ctx context.Context, p peer.ID) error {
 	key, err := keyOf(p)
 	if err != nil {
 		return err
+	}
+	if !g.h.servesDHT(p) {
+		return errRelayed
 	}
 	if g.h.knownToFail(key) {
 		return fmt.Errorf("%w: the last attempt failed moments ago", ErrUnreachable)

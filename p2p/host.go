@@ -54,6 +54,7 @@ type Host struct {
 	neighbourhood *neighbourhood
 	routed        routed
 	dialling      dialling
+	circuitUse    circuitUse
 	reservations  *reservations // at relays, for this node
 	relay         *relayService // for other nodes; nil if this one never relays
 	services      []io.Closer   // of libp2p, which its host does not close
@@ -108,7 +109,7 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 	}
 	h.shelf = newShelf(maxStored, maxStoredBytes, placeOf(transport.ID()), h.ownerOf)
 	h.alive, h.die = context.WithCancel(context.Background())
-	transport.Network().Notify(&network.NotifyBundle{DisconnectedF: h.onDisconnect})
+	transport.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConnect, DisconnectedF: h.onDisconnect})
 	if err := h.open(transport); err != nil {
 		return nil, errors.Join(err, h.Close())
 	}

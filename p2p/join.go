@@ -169,7 +169,7 @@ func (h *Host) absent() []peer.ID {
 	}
 	var out []peer.ID
 	for _, b := range h.bootstrap {
-		if b.ID != h.host.ID() && !h.admitted(b.ID) {
+		if b.ID != h.host.ID() && !h.admitted(b.ID) && !h.rests(b.ID) {
 			out = append(out, b.ID)
 		}
 	}

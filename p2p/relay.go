@@ -113,14 +113,32 @@ func (h *Host) Relaying() (out []ident.PublicKey) {
 }
 
 // SetStreamHandler implements host.Host. A caller's stream keeps its place for as long as its circuit lasts.
+//
+// SPEC: Nodes may take three quarters of the circuits, so that backups and restores find room.
 func (r *relayService) SetStreamHandler(id protocol.ID, serve network.StreamHandler) {
-	gate := admit.NewGate(circuitsInAll, circuitsPerSubnet).PerSubnet(circuitsPerSubnet)
+	all := admit.NewGate(circuitsInAll, circuitsPerSubnet).PerSubnet(circuitsPerSubnet)
+	nodes := admit.NewGate(circuitsInAll/4*3, circuitsPerSubnet).PerSubnet(circuitsPerSubnet / 4 * 3)
 	r.Host.SetStreamHandler(id, func(s network.Stream) {
-		ctx, cancel := context.WithCancel(r.h.alive)
-		if leave, ok := gate.Admit(s, cancel); ok {
-			pay := func(n int) error { return r.h.Relayed(ctx, n) }
-			serve(hopStream{s, pay, func() { leave(); cancel() }})
+		gates := []*admit.Gate{all}
+		if r.h.admitted(s.Conn().RemotePeer()) {
+			gates = []*admit.Gate{nodes, all}
 		}
+		ctx, cancel := context.WithCancel(r.h.alive)
+		use, leaves := admit.NewUse(r.h.timing.yield), []func(){cancel}
+		end := func() {
+			for _, leave := range leaves {
+				leave()
+			}
+		}
+		for _, g := range gates {
+			leave, ok := g.AdmitWhileUsed(s, cancel, use)
+			if !ok {
+				end()
+				return
+			}
+			leaves = append(leaves, leave)
+		}
+		serve(hopStream{s, func(n int) error { defer use.Note(n); return r.h.Relayed(ctx, n) }, end})
 	})
 }
 

@@ -196,8 +196,10 @@ func (h *Host) reserveAt(p peer.ID) (reservation, error) {
 		return r, err
 	}
 	hop := &hopHost{Host: h.host, watch: func(s network.Stream) { context.AfterFunc(ctx, func() { s.Reset() }) }}
-	_, err = client.Reserve(ctx, hop, peer.AddrInfo{ID: p})
-	return r, err
+	return r, h.whenRoom(ctx, func() error {
+		_, err := client.Reserve(ctx, hop, peer.AddrInfo{ID: p})
+		return err
+	})
 }
 
 // hopsOf chooses where callers dial a relay: one address of each kind, the farthest first.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"holdfast/internal/fan"
@@ -61,17 +60,26 @@ func (h *Host) state() (State, int64) {
 	return state, until.UnixMilli()
 }
 
+// announced is a state as a hello carries it.
+type announced struct {
+	state State
+	until int64
+}
+
 // Tell repeats what this node says of itself, as after a change of its state: in a
-// hello to every node that is connected, and, by and by, in its record. It returns
+// hello to every node that is connected, a new state also to those that rest, and, by and by, in its record. It returns
 // when those have answered, or ctx ends.
 func (h *Host) Tell(ctx context.Context) error {
 	if !h.isNode() {
 		return ErrNotNode
 	}
 	h.publisher.trigger()
+	var now announced
+	now.state, now.until = h.state()
+	before, _ := h.circuitUse.told.Swap(now).(announced)
 	var connected []peer.ID
 	for _, p := range h.everybody() {
-		if h.host.Network().Connectedness(p) == network.Connected {
+		if h.isConnected(p) || now != before && h.rests(p) {
 			connected = append(connected, p)
 		}
 	}

@@ -71,10 +71,9 @@ func (s *stream) failure(verb string, err error) error {
 }
 
 func (s *stream) reason(err error) error {
-	var reset *network.StreamError
 	var timeout net.Error
 	switch {
-	case errors.As(err, &reset) && reset.ErrorCode == network.StreamResourceLimitExceeded:
+	case isTurnedAway(err), wasIdle(err):
 		return busy(err)
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return os.ErrDeadlineExceeded
@@ -123,6 +122,12 @@ func (s *stream) Moved() int64 {
 	return s.conn.Moved()
 }
 
+// isTurnedAway reports whether the other side had no place for a stream.
+func isTurnedAway(err error) bool {
+	var reset *network.StreamError
+	return errors.As(err, &reset) && reset.ErrorCode == network.StreamResourceLimitExceeded
+}
+
 func busy(err error) error { return fmt.Errorf("%w: %w (%v)", rpc.ErrBusy, ErrBusy, err) }
 
 func unsupported(err error) error {
@@ -133,7 +138,7 @@ func openFailure(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("%w (%v)", ctx.Err(), err)
 	}
-	if errors.Is(err, network.ErrResourceLimitExceeded) {
+	if errors.Is(err, network.ErrResourceLimitExceeded) || isTurnedAway(err) || wasIdle(err) {
 		return busy(err)
 	}
 	if isUnsupported(err) {

@@ -175,7 +175,11 @@ func (s *surveyor) greet(ctx context.Context, p peer.ID, patient bool) {
 		bounded, cancel = context.WithTimeout(ctx, s.h.timing.again)
 		defer cancel()
 	}
-	n, err := s.h.greet(bounded, p, s.h.timing.fresh)
+	n, vouched := s.h.vouchedFor(bounded, p)
+	var err error
+	if !vouched {
+		n, err = s.h.greet(bounded, p, s.h.timing.fresh)
+	}
 	for key, _ := keyOf(p); err != nil && s.h.dials.crowdedOut(p); {
 		if _, lookup := s.h.record(ctx, key); lookup != nil {
 			break

@@ -24,6 +24,11 @@ type timing struct {
 	publish   time.Duration // publication without news
 	sweep     time.Duration // looking for nodes whose operators are not let in any more
 	recordAge time.Duration // how long others keep what is published
+
+	idle       time.Duration // a node keeps a circuit that it does not use
+	idleClient time.Duration // and a client
+	room       time.Duration // a stream waits for a place at a relay
+	yield      time.Duration // a circuit may be quiet before a full relay gives its place away
 }
 
 func defaultTiming() timing {
@@ -48,5 +53,10 @@ func defaultTiming() timing {
 		publish:   6 * time.Hour,
 		sweep:     time.Minute,
 		recordAge: 24 * time.Hour,
+
+		idle:       time.Second,
+		idleClient: time.Minute,
+		room:       time.Minute,
+		yield:      10 * time.Second,
 	}
 }

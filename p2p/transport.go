@@ -32,6 +32,10 @@ const muxHeader = 12
 // share below 13 KB/s breaks the connection.
 const muxPatience = time.Minute
 
+// measureEvery is how often the muxer measures the round trip, by which it sizes windows. Its keep-alive pings
+// go on every 30 seconds; measuring as often doubles the traffic of an idle connection.
+const measureEvery = 5 * time.Minute
+
 // newTransport makes a libp2p host that opens no address yet.
 func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *conn.Traffic) (*assembled, error) {
 	key, err := identity(s.Key)
@@ -42,6 +46,7 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 	mux.InitialStreamWindowSize, mux.MaxStreamWindowSize = yamuxWindow, yamuxMaxWindow
 	mux.MaxMessageSize = conn.MuxFrame - muxHeader
 	mux.ConnectionWriteTimeout = muxPatience
+	mux.MeasureRTTInterval = measureEvery
 	muxers := []tptu.StreamMuxer{{ID: yamux.ID, Muxer: admit.ShareMemory(&mux)}}
 	below, err := conn.NewHandshake(key, muxers)
 	if err != nil {

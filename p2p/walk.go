@@ -163,7 +163,7 @@ func (w *walk) ask(ctx context.Context, teller peer.ID, source string, from *wal
 	}
 	for _, n := range nodes {
 		p, err := peerOf(n.Node)
-		if err != nil || p == w.h.host.ID() || !w.isNew(from, p) {
+		if err != nil || p == w.h.host.ID() || w.h.isNode() && w.h.rests(p) || !w.isNew(from, p) {
 			continue
 		}
 		select {

@@ -20,19 +20,27 @@ func (l *List) Majority() int { return len(l.Operators())/2 + 1 }
 func (l *List) Settle(round Round) *List {
 	for {
 		l = l.keepListed()
-		majority := l.Majority()
 		if !l.informedBy(round) {
 			return l
 		}
-		i := slices.IndexFunc(l.participants, func(p *Participant) bool {
-			_, final := l.removed[p.Key]
-			return !final && len(p.Against) >= majority
-		})
+		i := l.outvoted()
 		if i < 0 {
 			return l
 		}
 		l = l.Adopt(l.removalOf(l.participants[i]))
 	}
+}
+
+// Unsettled reports whether a removal has a majority and is not final yet.
+func (l *List) Unsettled() bool { return l.outvoted() >= 0 }
+
+// outvoted returns the index of the first participant whose removal is unsettled, or -1.
+func (l *List) outvoted() int {
+	majority := l.Majority()
+	return slices.IndexFunc(l.participants, func(p *Participant) bool {
+		_, final := l.removed[p.Key]
+		return !final && len(p.Against) >= majority
+	})
 }
 
 func (l *List) informedBy(round Round) bool {

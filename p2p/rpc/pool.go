@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -174,6 +175,12 @@ func superseded(s Stream) bool {
 	return ok && known.Superseded()
 }
 
+// Idle streams beyond a few are left over from a burst. A server has too few for all its clients to keep them long.
+const (
+	fewIdle   = 4
+	burstKeep = 5 * time.Second
+)
+
 // keep puts a settled stream aside for a while, and reports whether there was room for it.
 func (t *ticket) keep(c *Call) bool {
 	p := t.pool
@@ -182,26 +189,42 @@ func (t *ticket) keep(c *Call) bool {
 	if p.isClosed() || p.idle >= p.limits.Spare {
 		return false
 	}
+	keep := p.limits.Keep
+	if p.idle >= fewIdle {
+		keep = min(keep, burstKeep)
+	}
 	kept := &idleCall{pool: p, call: c}
-	kept.timer = time.AfterFunc(p.limits.Keep, func() { p.closeIdle(func(i *idleCall) bool { return i == kept }) })
+	kept.timer = time.AfterFunc(keep, func() { p.closeIdle(func(i *idleCall) bool { return i == kept }) })
 	t.queue.idle = append(t.queue.idle, kept)
 	p.idle++
 	return true
 }
 
-// closeIdle ends the idle streams of the pool's queue that are unwanted, asked under the lock from the oldest on.
+// CloseIdle ends those idle streams to a node, of any protocol, that are unwanted.
+func (qs *Queues) CloseIdle(node ident.PublicKey, unwanted func(Stream) bool) {
+	qs.mu.Lock()
+	all := slices.DeleteFunc(slices.Collect(maps.Keys(qs.to)), func(t target) bool { return t.node != node })
+	qs.mu.Unlock()
+	for _, t := range all {
+		qs.closeIdle(t, func(i *idleCall) bool { return unwanted(i.call.stream) })
+	}
+}
+
+func (p *Pool) closeIdle(unwanted func(*idleCall) bool) { p.queues.closeIdle(p.target, unwanted) }
+
+// closeIdle ends the idle streams of one queue that are unwanted, asked under the lock from the oldest on.
 // A reset can wait for a peer that reads nothing, so it is sent without the lock.
-func (p *Pool) closeIdle(unwanted func(*idleCall) bool) {
+func (qs *Queues) closeIdle(t target, unwanted func(*idleCall) bool) {
 	var gone []*Call
-	p.queues.mu.Lock()
-	for q, i := p.queues.to[p.target], 0; q != nil && i < len(q.idle); {
+	qs.mu.Lock()
+	for q, i := qs.to[t], 0; q != nil && i < len(q.idle); {
 		if unwanted(q.idle[i]) {
 			gone = append(gone, q.removeIdle(i))
 		} else {
 			i++
 		}
 	}
-	p.queues.mu.Unlock()
+	qs.mu.Unlock()
 	for _, c := range gone {
 		c.stream.Reset()
 	}

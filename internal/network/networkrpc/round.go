@@ -29,9 +29,14 @@ type Holder interface {
 // Round exchanges records with the nodes of all operators that are not removed, also with those
 // that it learns of meanwhile. Self is the asking node; zero for a client.
 func (c Client) Round(ctx context.Context, h Holder, self ident.PublicKey) network.Round {
+	return c.RoundWithout(ctx, h, self, func(ident.PublicKey) bool { return false })
+}
+
+// RoundWithout is Round, except that it leaves some nodes out. They are missing in the result.
+func (c Client) RoundWithout(ctx context.Context, h Holder, self ident.PublicKey, spare func(ident.PublicKey) bool) network.Round {
 	round := network.Round{self: true}
 	for ctx.Err() == nil {
-		nodes := slices.DeleteFunc(h.List().Nodes(), func(node ident.PublicKey) bool { _, asked := round[node]; return asked })
+		nodes := slices.DeleteFunc(h.List().Nodes(), func(node ident.PublicKey) bool { _, asked := round[node]; return asked || spare(node) })
 		if len(nodes) == 0 {
 			break
 		}

@@ -29,6 +29,8 @@ type Config struct {
 
 // Keeper is safe for concurrent use.
 type Keeper struct {
+	thorough atomic.Bool // the next round leaves no node out
+
 	config  Config
 	host    *p2p.Host
 	rounds  *bg.Loop

@@ -45,12 +45,15 @@ func (k *Keeper) Sync(ctx context.Context) error {
 	if k.List() == nil {
 		return networkrpc.ErrNoList
 	}
+	k.thorough.Store(true)
 	return k.rounds.TriggerWait(ctx)
 }
 
+// SPEC: It leaves out the nodes that would need a new circuit, unless a person asks or a removal is about to become final.
 func (k *Keeper) round(ctx context.Context) error {
 	self := k.config.Speaker.Node.Public()
-	round := networkrpc.Over(k.host).Round(ctx, k, self)
+	all := k.thorough.Swap(false) || k.List().Unsettled()
+	round := networkrpc.Over(k.host).RoundWithout(ctx, k, self, func(node ident.PublicKey) bool { return !all && k.host.Rests(node) })
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -63,9 +66,17 @@ func (k *Keeper) round(ctx context.Context) error {
 		}
 		return next.Confirm(k.config.Speaker)
 	})
+	for _, node := range k.List().Nodes() {
+		if _, asked := round[node]; !asked && k.host.Rests(node) {
+			round[node] = true // its relays tell it
+		}
+	}
 	k.retry.note(k.List(), round)
 	// A node that refused this one's hello has its admission by now.
-	heard := slices.DeleteFunc(k.List().Nodes(), func(node ident.PublicKey) bool { return node == self || !round[node] })
+	for _, n := range k.host.Greeted() {
+		delete(round, n.Certificate.Node)
+	}
+	heard := slices.DeleteFunc(k.List().Nodes(), func(node ident.PublicKey) bool { return node == self || !round[node] || k.host.Rests(node) })
 	fan.Each(heard, networkrpc.AtOnce, func(node ident.PublicKey) { _, _ = k.host.Greet(ctx, node) })
 	return err
 }

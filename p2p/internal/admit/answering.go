@@ -29,7 +29,7 @@ func (a answering) Write(p []byte) (int, error) {
 	if len(p) <= largeAnswer {
 		return a.Stream.Write(p)
 	}
-	t := &ticket{a.Conn().RemotePeer(), SourceOfConn(a.Conn()), func() { a.SetWriteDeadline(time.Now()) }}
+	t := &ticket{peer: a.Conn().RemotePeer(), source: SourceOfConn(a.Conn()), evict: func() { a.SetWriteDeadline(time.Now()) }}
 	evicted, ok := a.large.enter(t)
 	if !ok {
 		return 0, ErrBusy

@@ -29,6 +29,7 @@ type ticket struct {
 	peer   peer.ID
 	source string
 	evict  context.CancelFunc
+	use    *Use // nil keeps the place however idle it is
 }
 
 // NewGate returns a gate with so many places in all, and for one peer.
@@ -45,13 +46,18 @@ func (g *Gate) PerSubnet(most int) *Gate {
 // Admit finds a place for a stream, or resets it as busy. If the place is lost later, the stream
 // is reset the same way and stop is called. Leave may be called more than once.
 func (g *Gate) Admit(s network.Stream, stop func()) (leave func(), ok bool) {
+	return g.AdmitWhileUsed(s, stop, nil)
+}
+
+// AdmitWhileUsed is Admit for a stream that loses its place to a new one if it is idle and the gate is full.
+func (g *Gate) AdmitWhileUsed(s network.Stream, stop func(), use *Use) (leave func(), ok bool) {
 	busy := func() {
 		s.ResetWithError(network.StreamResourceLimitExceeded)
 		stop()
 	}
 	// A reset waits for a peer that reads nothing, so the stream that takes this place must not make it.
 	place, lose := context.WithCancel(context.Background())
-	t := &ticket{s.Conn().RemotePeer(), SourceOfConn(s.Conn()), lose}
+	t := &ticket{peer: s.Conn().RemotePeer(), source: SourceOfConn(s.Conn()), evict: lose, use: use}
 	evicted, ok := g.enter(t)
 	if !ok {
 		busy()
@@ -78,6 +84,9 @@ func (g *Gate) Before(serve network.StreamHandler) network.StreamHandler {
 func (g *Gate) enter(t *ticket) (evicted *ticket, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if evicted = g.idlest(t); evicted != nil {
+		g.remove(evicted)
+	}
 	if g.by[t.peer] >= g.perPeer || len(g.from[t.source]) >= g.perSubnet {
 		return nil, false
 	}

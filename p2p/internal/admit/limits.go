@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
 	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	"github.com/libp2p/go-libp2p/x/rate"
+	ma "github.com/multiformats/go-multiaddr"
 )
 
 // ConnsPerIP allows several nodes behind one address. Loopback is exempt.
@@ -91,6 +92,16 @@ func connRate() *rate.Limiter {
 			GracePeriod:      time.Minute,
 		},
 	}
+}
+
+// FromAnyAddress returns m without its limits for one address. Those for a peer and for the host still apply.
+func FromAnyAddress(m network.ResourceManager) network.ResourceManager { return anyAddress{m} }
+
+type anyAddress struct{ network.ResourceManager }
+
+// OpenConnection implements network.ResourceManager. It counts the connection to loopback, which is exempt.
+func (m anyAddress) OpenConnection(dir network.Direction, usefd bool, _ ma.Multiaddr) (network.ConnManagementScope, error) {
+	return m.ResourceManager.OpenConnection(dir, usefd, ma.StringCast("/ip4/127.0.0.1"))
 }
 
 // NewConnManager returns what closes idle connections when there are too many.
