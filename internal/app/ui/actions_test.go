@@ -209,8 +209,17 @@ func TestAConcernHasOneButtonAndNoCommand(t *testing.T) {
 	if body := m.serve().until("vault/shop/", safeWords); !strings.Contains(body, "There is nothing to do") {
 		t.Error("a sound vault does not say so")
 	}
-	if body := acting(t, "").until("vault/shop/", "Update the operators"); strings.Count(body, "Leaving the network") != 1 {
-		t.Error("the leaving operator is named twice")
+}
+
+func TestALeavingOperatorIsOneConcern(t *testing.T) {
+	if body := acting(t, "").until("vault/shop/", "Complete the change"); strings.Contains(body, "do/follow") {
+		t.Error("a change is offered that would void the open request")
+	}
+	f := eventful()
+	f.facts.Requests = nil
+	body := newMachine(t, []string{"shop"}, f).serve().until("vault/shop/", "do/follow")
+	if strings.Count(body, "Leaving the network") != 1 {
+		t.Error(body)
 	}
 }
 

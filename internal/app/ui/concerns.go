@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/health"
 	"holdfast/internal/vault/lossalarm"
+	"holdfast/ledger"
 )
 
 // concernsOf words what stands beside the verdict. Jobs are read now, since the page can run them.
@@ -104,11 +105,15 @@ func operatorRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []conce
 	case len(f.Due) == 0:
 		return nil
 	}
-	kind, next := f.Due[0].Kind, say("change_is_due")
-	if c.NeedsPerson() {
-		next = say("next_follow")
+	kind := f.Due[0].Kind
+	row := concern{Tone: toneOf(c), Text: say("due_"+string(kind), "names", due(kind)), Next: say("change_is_due")}
+	if row.Buttons = []link{v.button("follow")}; c.NeedsPerson() {
+		row.Next = say("next_follow")
 	}
-	return []concern{{Tone: toneOf(c), Text: say("due_"+string(kind), "names", due(kind)), Next: next, Buttons: []link{v.button("follow")}}}
+	if slices.ContainsFunc(f.Requests, func(r overview.Request) bool { return r.Kind == ledger.RequestCharter && r.State.Open() }) {
+		row.Next, row.Buttons = say("next_after_request"), nil // a new change would void it
+	}
+	return []concern{row}
 }
 
 func requestRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {

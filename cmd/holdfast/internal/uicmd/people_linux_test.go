@@ -32,6 +32,8 @@ type story struct {
 	*testing.T
 	b   *pagetest.Browser
 	dir string
+
+	retold bool // another test inspects these views
 }
 
 // person has a home, and a holdfast ui of their own.
@@ -218,6 +220,9 @@ func (s *story) pressUntil(button string, values form, result string) {
 // shoot holds the page to what every page must be, and leaves pictures in both languages if pagetest.Shots is set.
 func (s *story) shoot(name string) {
 	s.Helper()
+	if s.retold {
+		return
+	}
 	s.b.Inspect()
 	if os.Getenv(pagetest.Shots) == "" {
 		return
@@ -226,6 +231,7 @@ func (s *story) shoot(name string) {
 	for _, tag := range []string{"zh-Hans", "en"} {
 		s.b.Click("footer [value=" + tag + "]")
 		s.b.Do("the language changes", chromedp.WaitReady(chromedp.CSS("html[lang="+tag+"] footer")))
+		s.b.Until("its script has run", `document.readyState == "complete"`)
 		if tag != "en" {
 			s.b.Inspect()
 			s.b.Shoot("story-" + name + "-zh")
