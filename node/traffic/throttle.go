@@ -47,10 +47,11 @@ type Direction struct {
 	moved   map[Class]*atomic.Int64
 	limiter *rate.Limiter
 
-	mu     sync.Mutex
-	rate   settings.Rate    // that the limiter has
-	moving int64            // transfers under way
-	from   map[string]int64 // the same by subnet
+	mu      sync.Mutex
+	rate    settings.Rate    // that the limiter has
+	moving  int64            // transfers under way
+	from    map[string]int64 // the same by subnet
+	devices int64            // those of them that belong to backups and restores
 }
 
 const (
@@ -118,22 +119,36 @@ func tightest(limits []settings.Limit, now func() time.Time, pick func(l setting
 // One subnet can keep the usual number of transfers open, so there are half as many again that it
 // cannot take. With these a stride takes half of its deadline.
 func (d *Direction) Begin(subnet string) (done func(), err error) {
+	return d.BeginFor(subnet, ClassGet)
+}
+
+// BeginFor is Begin for a class of payload.
+//
+// SPEC: Repair and audits cannot take the last places from backups and restores.
+func (d *Direction) BeginFor(subnet string, c Class) (done func(), err error) {
 	limit := d.limit()
 	most := max(1, int64(limit/(stride/strideTime)))
+	var device int64
+	if c == ClassPut || c == ClassGet {
+		device = 1
+	}
+	reserved := device * max(1, most/4)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if spare := most / 2; d.from[subnet] < spare {
 		most += spare
 	}
-	if limit > 0 && d.moving >= most {
+	if limit > 0 && d.moving >= most && d.devices >= reserved {
 		return nil, fmt.Errorf("%w: %d transfers are under way at %d bytes a second", rpc.ErrBusy, d.moving, limit)
 	}
 	d.moving++
+	d.devices += device
 	d.from[subnet]++
 	return sync.OnceFunc(func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.moving--
+		d.devices -= device
 		if d.from[subnet]--; d.from[subnet] == 0 {
 			delete(d.from, subnet)
 		}

@@ -180,3 +180,20 @@ func TestLimitOfTheDay(t *testing.T) {
 		t.Error("from an hour to the same one is the whole day")
 	}
 }
+
+func TestRepairLeavesRoomForARestore(t *testing.T) {
+	for _, limit := range []settings.Rate{32 << 10, 1 << 20} {
+		up := NewThrottle([]settings.Limit{{Up: limit}}, time.Now).Up
+		fill := func(c Class) (taken int) {
+			for ; taken < 1000; taken++ {
+				if _, err := up.BeginFor(strings.Repeat("a", taken+1), c); err != nil {
+					break
+				}
+			}
+			return taken
+		}
+		if repairs, restores := fill(ClassRepair), fill(ClassGet); restores == 0 || restores > repairs/3 {
+			t.Errorf("at %d bytes a second: %d reads for restores beside %d for repair", limit, restores, repairs)
+		}
+	}
+}
