@@ -22,11 +22,12 @@ import (
 // reading is the part of a drill that restores files.
 type reading struct {
 	Drill
-	catalog *catalog.Catalog
-	restore *restore.Run
-	target  string // empty discards the files
-	retries map[drillbook.FileID]bool
-	count   Progress
+	catalog   *catalog.Catalog
+	restore   *restore.Run
+	target    string // empty discards the files
+	workspace string // a private folder
+	retries   map[drillbook.FileID]bool
+	count     Progress
 
 	begun     time.Time
 	sampling  time.Duration // spent on the content of samples
@@ -185,6 +186,7 @@ func (r *reading) one(ctx context.Context, s source, quota int) error {
 }
 
 func (r *reading) content(ctx context.Context, v view, s source, quota int) error {
+	r.nameChanged(ctx, v)
 	files := everyFile(v)
 	var picked sample
 	if quota > 0 {

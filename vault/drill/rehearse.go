@@ -42,7 +42,7 @@ func (d Drill) rehearse(ctx context.Context, retries map[drillbook.FileID]bool) 
 }
 
 func (d Drill) restoreAndCheck(ctx context.Context, w *workspace, retries map[drillbook.FileID]bool, out *Outcome) error {
-	r := &reading{Drill: d, out: out, retries: retries, begun: time.Now()}
+	r := &reading{Drill: d, out: out, retries: retries, workspace: w.dir, begun: time.Now()}
 	var err error
 	if d.Scratch != "" {
 		if r.target, err = w.makeScratch(d.Scratch); err != nil {

@@ -35,7 +35,10 @@ type file struct {
 }
 
 func fileOf(path string, n *snapshot.Node) file {
-	return file{path, snapshot.Node{Type: n.Type, Size: n.Size, Content: slices.Clone(n.Content), List: slices.Clone(n.List), Extents: slices.Clone(n.Extents)}}
+	return file{path, snapshot.Node{
+		Type: n.Type, Size: n.Size, Content: slices.Clone(n.Content), List: slices.Clone(n.List), Extents: slices.Clone(n.Extents),
+		Database: n.Database, Changed: n.Changed,
+	}}
 }
 
 // fileID names a file by its path alone. Its device would not do: whose a carried snapshot is depends on
@@ -91,30 +94,41 @@ type sample struct {
 }
 
 // pick reads every folder of a snapshot. It chooses quota of the files that hold data, each with the
-// same chance, and adds those that failed before.
+// same chance, and adds databases and the files that failed before.
 func pick(ctx context.Context, v view, quota int, retries map[drillbook.FileID]bool) (s sample, err error) {
 	var again []file
-	seen := 0
+	others, databases := draw{most: quota}, draw{most: mostDatabases}
 	err = everyFile(v)(ctx, func(f file) error {
 		size := f.node.DataSize()
 		s.of += size
 		switch {
 		case size == 0:
-			return nil
 		case failedBefore(retries, v.Snapshot, f.path):
 			again = append(again, f)
-			return nil
-		}
-		if seen++; seen <= quota {
-			s.files = append(s.files, f)
-		} else if i := rand.IntN(seen); i < quota {
-			s.files[i] = f
+		case f.node.Database:
+			databases.offer(f)
+		default:
+			others.offer(f)
 		}
 		return nil
 	})
-	s.files = append(s.files, again...)
+	s.files = slices.Concat(others.files, databases.files, again)
 	slices.SortFunc(s.files, func(a, b file) int { return strings.Compare(a.path, b.path) })
 	return s, err
+}
+
+// draw keeps some of the files that it is offered, each with the same chance.
+type draw struct {
+	files      []file
+	most, seen int
+}
+
+func (d *draw) offer(f file) {
+	if d.seen++; d.seen <= d.most {
+		d.files = append(d.files, f)
+	} else if i := rand.IntN(d.seen); i < d.most {
+		d.files[i] = f
+	}
 }
 
 func (s sample) each(_ context.Context, f func(file) error) error {

@@ -19,6 +19,7 @@ import (
 // cannot set do not fail the drill, nor do device files.
 func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, picked sample) error {
 	var unwritten error
+	var written []string // that may be databases
 	o.Counters = &r.count.Counters
 	o.Progress = func(e snapshot.Event) {
 		if e.Action == snapshot.Failed && e.Type == snapshot.Dir { // its files may get no event of their own
@@ -27,6 +28,8 @@ func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, 
 			}
 		}
 		switch {
+		case e.Action == snapshot.Done && e.Type == snapshot.File && mayBeDatabase(e.Size):
+			written = append(written, e.Path)
 		case e.Action != snapshot.Failed || ctx.Err() != nil:
 		case ofVault(e.Err):
 			r.fail(v.Snapshot, e.Path, e.Err)
@@ -44,6 +47,9 @@ func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, 
 	}
 	if err = cmp.Or(err, unwritten); err != nil {
 		return failure{ledger.DrillScratch, fmt.Errorf("scratch folder: %w", err)}
+	}
+	for _, path := range written {
+		r.checkWritten(ctx, v, o.Target, path)
 	}
 	return nil
 }

@@ -137,6 +137,9 @@ func (j Job) Backup(more ...string) []string {
 	if j.Value("command") != "" {
 		return slices.Concat(args, []string{"--from-command", "--"}, j.Values("command"))
 	}
+	if j.Value("sqlite") == "" {
+		args = append(args, "--sqlite")
+	}
 	return slices.Concat(args, []string{"--"}, j.Values("paths"))
 }
 

@@ -68,6 +68,8 @@ func keys() []key {
 		{name: "one-file-system", form: boolean, backup: true},
 		// Whether an empty stream, and folders that held files and are now empty, are accepted.
 		{name: "allow-empty", form: boolean, backup: true},
+		// Whether a consistent copy of each SQLite database is stored; see docs/guides/databases.md. Default: true.
+		{name: "sqlite", form: boolean, backup: true},
 		// Whether files that seem unchanged are read again.
 		{name: "force", form: boolean, backup: true},
 		// The file for the backup's metrics; see docs/reference/metrics.md#backup.

@@ -3,6 +3,8 @@ package snapshot
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -90,6 +92,9 @@ type ArchiveOptions struct {
 	Unchanged func(ctx context.Context, path string, n *Node) (*Node, bool)
 	// Compare, if set, is the tree against which Paths counts Changes. Unchanged may use it too.
 	Compare *Previous
+	// CopyDatabase, if set, makes a consistent copy of the SQLite database that info describes, which is stored in its
+	// place and without its journals. Done closes and removes the copy. After an error the files are stored as they are.
+	CopyDatabase func(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error)
 	// TryOpen has a dry run open each file, to list those that a backup could not read.
 	TryOpen bool
 	// Workers is how many files are read at once; 0 is 4.

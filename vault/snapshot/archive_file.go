@@ -27,6 +27,8 @@ type fileJob struct {
 	slot *slot
 	link *archivedLink // of a file with several names; nil otherwise
 
+	journaled *journaled // nil unless it has a journal beside it
+
 	again bool // another file had taken its place
 }
 
@@ -46,7 +48,9 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 		r.preview(ctx, j)
 		return
 	}
-	if r.unchanged(ctx, &j) {
+	if j.journaled = r.withJournal(&v); j.journaled != nil {
+		j.node.Link = [2]int64{} // its other names do not have this journal
+	} else if r.unchanged(ctx, &j) {
 		r.finish(ctx, j, Unchanged)
 		return
 	}
@@ -123,6 +127,7 @@ func (r *archiving) unchanged(ctx context.Context, j *fileJob) bool {
 
 func (n *Node) takeContent(old *Node) {
 	n.Size, n.Content, n.List, n.Extents = old.Size, old.Content, old.List, old.Extents
+	n.Database = old.Database
 }
 
 // finish completes the node of a file whose content is known.
@@ -157,6 +162,7 @@ func (r *archiving) readOne(ctx context.Context, j fileJob) (next fileJob, again
 		j.again = true
 		return j, true
 	case errors.As(err, &source):
+		j.journaled.settle(false)
 		r.leaveUnread(ctx, j, source.err)
 		next, again = r.links.another(&j)
 	default:
@@ -226,6 +232,9 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	}
 	j.node.Xattrs = r.xattrs(j.path, func() ([]Xattr, error) { return fileXattrs(f) })
 	exposeMappedWrites(f, j.node.CTime)
+	if stored, err := r.storeDatabase(ctx, j, f, before); stored {
+		return err
+	}
 	in := newPieceReader(r, f, before)
 	defer in.holes.finish()
 	if err := r.store(ctx, j, in); err != nil {
@@ -237,7 +246,7 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	case in.endless && err == nil && after.Size() == before.Size():
 		r.skip(j.path, File, errEndless)
 	case err != nil || in.short || touched(before, after):
-		r.changed.Add(1) // and kept as it was read
+		r.noteChanged(j, nil) // and kept as it was read
 	}
 	return nil
 }

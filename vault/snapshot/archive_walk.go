@@ -102,7 +102,7 @@ func (r *archiving) ancestor(s *sources) Node {
 
 // visit stores one name, or lists it.
 func (r *archiving) visit(ctx context.Context, v visit) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || v.isInCopy(ctx) {
 		return
 	}
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))
@@ -372,6 +372,7 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 	} else if err != nil {
 		r.skip(d.path, Dir, err)
 	}
+	r.noteJournals(d, names)
 	only, tagged := r.tagIn(f)
 	if tagged {
 		r.options.Exclude.leftOut(d.path)

@@ -81,6 +81,11 @@ type Node struct {
 	Dev    int64        `cbor:"dev,omitempty"` // major·2^32 + minor
 	Link   [2]int64     `cbor:"link,omitzero"` // device and inode number
 	Xattrs []Xattr      `cbor:"xattrs,omitempty"`
+
+	// Database says that the file is an SQLite database. Unless Changed is set, its content is a consistent copy.
+	Database bool `cbor:"database,omitempty"`
+	// Changed says that the file changed while it was read, or is a database that could not be copied.
+	Changed bool `cbor:"changed,omitempty"`
 }
 
 // Linked reports whether the node has more than one name.

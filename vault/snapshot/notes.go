@@ -1,6 +1,10 @@
 package snapshot
 
-import "sync"
+import (
+	"slices"
+	"strings"
+	"sync"
+)
 
 // Notes is what a person may want to know of a backup that has gone well.
 type Notes struct {
@@ -9,6 +13,10 @@ type Notes struct {
 	More       int      // how many more there are
 	Kernel     [][]byte // paths of the kernel's own file systems, a desktop's and holdfast mount's, which are left out where they were not given: the first ones
 	KernelMore int      // how many more there are
+
+	// Changed are the first of the files that Stats.Changed counts, by path. Err is nil unless the file is a database
+	// that could not be copied.
+	Changed []Failure
 }
 
 // Notes returns those of the last call of Paths. It is for after that call.
@@ -25,13 +33,17 @@ func (a *Archiver) Notes() Notes {
 	}
 	n.Mounts, n.More = run.notes.others.list()
 	n.Kernel, n.KernelMore = run.notes.kernel.list()
+	n.Changed = slices.SortedFunc(slices.Values(run.notes.changed), func(a, b Failure) int { return strings.Compare(a.Path, b.Path) })
 	return n
 }
 
 // notes are the mounted file systems that were left out: others than those of the given paths, and
-// the kernel's own.
+// the kernel's own. They also name the files that changed.
 type notes struct {
 	others, kernel leftMounts
+
+	mu      sync.Mutex
+	changed []Failure
 }
 
 // maxMounts is how many mounts are named.

@@ -28,6 +28,8 @@ type pendingDir struct {
 	filled  bool     // the walk's: it holds a file that is not empty and not left out, there or below
 	obscure bool     // the walk's: something in it could not be examined, there or below
 
+	journaled map[string]*journaled // the walk's: by name; nil in a folder without journals
+
 	mu     sync.Mutex
 	writer dirWriter
 	queue  []*slot // in the order of names

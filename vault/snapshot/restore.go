@@ -169,7 +169,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	defer run.releaseDisks()
 	ctx, run.cancel = context.WithCancelCause(ctx)
 	defer run.cancel(nil)
-	run.base = join(subpath)
+	run.base, run.tree = join(subpath), n.Tree
 	if n.Type != Dir {
 		run.base = strings.TrimSuffix(run.base, "/"+string(n.Name))
 	}
@@ -204,7 +204,8 @@ type restoring struct {
 	asRoot  bool
 	alone   bool // no other restore into the same target goes on
 	top     *place
-	base    string // path in the snapshot of what the target stands for
+	base    string       // path in the snapshot of what the target stands for
+	tree    seal.ChunkID // of base; zero if a single file is restored
 	links   restoredLinks
 	copies  restoredCopies
 	temp    string
@@ -330,6 +331,7 @@ func onTarget(err error) error {
 // done counts what was restored.
 func (r *restoring) done(path string, n *Node) {
 	r.lookUpOwner(n)
+	r.noteChanged(path, n)
 	switch n.Type {
 	case File:
 		r.count.Files.Add(1)
@@ -346,6 +348,9 @@ func (r *restoring) same(path string, n *Node) { r.skip(path, n, false) }
 
 // skip counts something that is not written. See Event.Kept.
 func (r *restoring) skip(path string, n *Node, kept bool) {
+	if !kept {
+		r.noteChanged(path, n)
+	}
 	r.count.Skipped.Add(1)
 	r.count.SkippedBytes.Add(n.Size)
 	r.report.tell(Event{Path: path, Type: n.Type, Action: Unchanged, Size: n.Size, Kept: kept})

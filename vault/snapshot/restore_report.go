@@ -41,6 +41,9 @@ type Summary struct {
 
 	Own []string // paths in the snapshot where one of RestoreOptions.Own was left as it is
 
+	Changed []string // the first files that had changed while the backup read them; see Node.Changed
+	Aside   []string // the first new names of old journals that lay beside restored databases
+
 	Link string // where subpath leads to, if it is a link itself: nothing else was restored
 
 	Patterns Patterns
@@ -120,6 +123,7 @@ func (r *restoring) summary() Summary {
 	s.Skipped, s.SkippedBytes = r.count.Skipped.Load(), r.count.SkippedBytes.Load()
 	slices.SortStableFunc(s.Failures, func(a, b Failure) int { return strings.Compare(a.Path, b.Path) })
 	slices.SortStableFunc(s.Renames, func(a, b Renamed) int { return strings.Compare(a.Path, b.Path) })
+	s.Changed, s.Aside = slices.Sorted(slices.Values(s.Changed)), slices.Sorted(slices.Values(s.Aside))
 	s.Unset = slices.Clone(s.Unset) // a later pass goes on with the original
 	slices.SortStableFunc(s.Unset, func(a, b Unset) int { return int(b.Count - a.Count) })
 	s.Unknown = r.owners.unknown()

@@ -26,6 +26,8 @@ type restoreJob struct {
 
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
+	journals []string // see oldJournals
+
 	damaged bool // it has gaps, and replaces only another such file
 	split   bool // what is there seems the same, and is replaced: see unsafeToKeep
 }
@@ -121,6 +123,8 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 	case verdict == toLeave || verdict == toSpare || r.options.DryRun && verdict == toKeep:
 		if verdict == toKeep {
 			r.lookUpOwner(n)
+		} else if verdict == toSpare {
+			d.noteSpared(&j)
 		}
 		r.renamed(j.path(), j.spot)
 		r.skip(j.path(), n, verdict == toSpare)
@@ -175,11 +179,17 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob) (verdict, error) {
 	if d.placed(s.name, info) {
 		j.placed = info
 	}
+	var written time.Time
+	if j.journals, written = r.oldJournals(ctx, j); info != nil && info.Mode().IsRegular() && !written.IsZero() {
+		info = withJournals{info, written}
+	}
 	switch {
 	case r.takenEarly(j):
 		return 0, ErrClash
 	case r.cameEarly(j):
 		return wasEarly, nil
+	case d.ofSpared(s.name):
+		return toSpare, nil
 	case info == nil || n.Type == File && isIncomplete(info):
 		return toWrite, nil
 	case n.Type == File && j.placed != nil && r.yields(j.path(), info):

@@ -35,7 +35,7 @@ func (t Time) settled(read Span) bool {
 // written between the reading and the next tick of the clock.
 func (n *Node) sameSince(old *Node, read Span) bool {
 	switch {
-	case old.Type != File || n.Type != File || old.Size != n.Size || old.MTime != n.MTime:
+	case old.Changed || old.Type != File || n.Type != File || old.Size != n.Size || old.MTime != n.MTime:
 		return false
 	case old.Inode != 0 && n.Inode != 0 && old.Inode != n.Inode: // renaming a folder changes no time in it
 		return false

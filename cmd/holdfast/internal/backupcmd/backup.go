@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/database"
 	"holdfast/internal/vault/lossalarm"
 	"holdfast/vault"
 	"holdfast/vault/object"
@@ -63,7 +65,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 			if f.DryRun {
 				return dryRun(c.Context(), a, b)
 			}
-			return backup(c.Context(), a, b, f.Metrics)
+			return backup(c.Context(), a, b, f)
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
@@ -200,8 +202,9 @@ func (s *commandStream) stop() {
 	}
 }
 
-// backup makes the snapshot. If metrics is not empty it names a file: see WriteMetrics.
-func backup(ctx context.Context, a *cli.App, b vault.Backup, metrics string) error {
+// backup makes the snapshot.
+func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.BackupFlags) error {
+	metrics := f.Metrics
 	defer cli.CollectSooner()()
 	s, err := a.OpenToAdd(ctx)
 	if err != nil {
@@ -214,6 +217,13 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, metrics string) err
 		return announce.TellNewsDespite(ctx, a, s, metrics, err)
 	}
 	a.WarnStanding(st)
+	copies := database.Folder{Path: filepath.Join(s.History.Dir, "databases")} // Begin has made this the only backup
+	if err := copies.Clear(); err != nil {
+		a.Warn("copies of databases are left from an earlier backup: %v", err)
+	}
+	if f.SQLite {
+		b.Archive.CopyDatabase = copies.Copy
+	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	b.Count, b.Archive.Counters = count, files
 	current := followFiles(a, &b, false)

@@ -69,10 +69,17 @@ func unreadMessageOf(u snapshot.Unread) unreadMessage {
 	return unreadMessage{During: "archival", Item: path.Text, Path: path, Error: unreadCause{u.Error}, Attributes: u.Attributes}
 }
 
-// tellChanged counts what moved under the hands of a backup. None of it is a failure.
-func tellChanged(a *cli.App, s snapshot.Stats) {
-	if s.Changed > 0 {
-		a.Say("%s changed during the backup, saved as read", prose.Plural(int(s.Changed), "file"))
+// tellChanged names what changed during a backup, and counts what was removed. None of it is a failure.
+func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
+	for _, f := range changed {
+		if f.Err != nil {
+			a.Warn("%s: this database is saved as a plain file, and may be inconsistent: %v", cli.FileName(f.Path), f.Err)
+		} else {
+			a.Warn("%s: changed during the backup; it is saved as read, and may be inconsistent", cli.FileName(f.Path))
+		}
+	}
+	if more := s.Changed - int64(len(changed)); more > 0 {
+		a.Warn("and %d more that changed during the backup", more)
 	}
 	if s.Vanished > 0 {
 		a.Say("%s removed during the backup, before being read", prose.Plural(int(s.Vanished), "item"))

@@ -9,7 +9,7 @@ import (
 // BackupFlags are the flags of `backup`.
 type BackupFlags struct {
 	Tags, Exclude, Iexclude, ExcludeFiles, IfPresent, FilesFrom []string
-	Caches, OneFS, DryRun, Force, AllowEmpty                    bool
+	Caches, OneFS, DryRun, Force, AllowEmpty, SQLite            bool
 	Host, StdinName, Metrics                                    string
 	Command                                                     bool
 	Order                                                       patternOrder
@@ -32,6 +32,7 @@ func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
 	fl.StringArrayVar(&f.FilesFrom, "files-from", nil, "read paths from this file, one per line or from find -print0; - for standard input")
 	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files")
 	fl.BoolVarP(&f.Force, "force", "f", false, "read all files again, even those that seem unchanged")
+	fl.BoolVar(&f.SQLite, "sqlite", false, "store a consistent copy of each SQLite database, also while it is in use; jobs do this by default")
 	fl.BoolVar(&f.AllowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")
 	fl.StringVar(&f.StdinName, "stdin-name", "", "store standard input as a file of this name")
 	fl.BoolVar(&f.Command, "from-command", false, "store the output of the command after --; if it fails, no snapshot is made")

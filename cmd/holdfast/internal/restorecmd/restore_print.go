@@ -49,6 +49,12 @@ func PrintFailures(a *cli.App, sum snapshot.Summary) {
 	if more := sum.Renamed - int64(len(sum.Renames)); more > 0 {
 		a.Warn("and %d more that were restored under another name", more)
 	}
+	for _, path := range sum.Aside {
+		a.Warn("%s: the old database's journal was moved here, because it would damage the restored one", cli.FileName(path))
+	}
+	for _, path := range sum.Changed {
+		a.Warn("%s: it was in use during the backup, and may be inconsistent", cli.FileName(path))
+	}
 	for _, u := range sum.Unset {
 		a.Warn("%s of %s could not be set, for example of %s: %v; the data is there", u.What, prose.Plural(int(u.Count), "item"), u.Path, u.Err)
 	}

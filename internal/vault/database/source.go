@@ -1,0 +1,105 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/ncruces/go-sqlite3"
+	"github.com/ncruces/go-sqlite3/vfs"
+)
+
+var (
+	errLocked   = errors.New("another program keeps it locked")
+	errReplaced = errors.New("it was replaced during the backup")
+)
+
+// source is a database with a shared lock. The library's locks belong to its own descriptor, so that
+// closing another one of the same file does not drop them, as it would drop POSIX locks.
+type source struct {
+	*sqlite3.Conn
+	file lockedFile
+	path string
+	wait time.Duration
+}
+
+type lockedFile interface {
+	vfs.File
+	Stat() (fs.FileInfo, error)
+}
+
+// openSource locks the database before SQLite looks at it. While the lock is held no program removes its -wal and -shm,
+// so SQLite never has to make them: as root's files they would lock the program out.
+func openSource(ctx context.Context, path string, info fs.FileInfo, wait time.Duration) (s source, err error) {
+	vfs.Register(readOnlyName, readOnly{vfs.Find("").(vfs.VFSFilename)})
+	if s.path, err = filepath.EvalSymlinks(path); err != nil {
+		return s, err
+	}
+	if s.Conn, err = sqlite3.OpenFlags(uri(s.path, "vfs="+readOnlyName), sqlite3.OPEN_READONLY|sqlite3.OPEN_URI); err != nil {
+		return s, err
+	}
+	s.SetInterrupt(ctx)
+	handle, _ := s.FileControl("main", sqlite3.FCNTL_FILE_POINTER)
+	if wrapper, ok := handle.(vfs.FileUnwrap); ok {
+		s.file, _ = wrapper.Unwrap().(lockedFile)
+	}
+	if s.wait = wait; s.file == nil {
+		err = sqlite3.CANTOPEN
+	} else if now, failed := s.file.Stat(); failed != nil || !os.SameFile(info, now) {
+		err = errReplaced
+	} else {
+		err = errors.Join(s.BusyTimeout(wait), s.lock(ctx))
+	}
+	if err != nil {
+		s.Close()
+	}
+	return s, err
+}
+
+// lock asks often: a busy program leaves only short gaps between its commits.
+func (s source) lock(ctx context.Context) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.wait, errLocked)
+	defer cancel()
+	again := time.NewTicker(time.Millisecond)
+	defer again.Stop()
+	for s.file.Lock(vfs.LOCK_SHARED) != nil {
+		select {
+		case <-again.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// logs reports whether the database is in WAL mode.
+func (s source) logs() bool {
+	const readVersion, wal = 19, 2 // in the file's header
+	var version [1]byte
+	_, err := s.file.ReadAt(version[:], readVersion)
+	return err == nil && version[0] == wal || isFile(s.path+"-wal")
+}
+
+// lacksIndex reports whether the database is in WAL mode and lacks a file that every connection to it needs.
+func (s source) lacksIndex() bool {
+	return s.logs() && !(isFile(s.path+"-wal") && isFile(s.path+"-shm"))
+}
+
+const readOnlyName = "holdfast-read-only"
+
+// readOnly keeps SQLite from making, writing or removing a database or its journal.
+type readOnly struct{ vfs.VFSFilename }
+
+// OpenFilename implements vfs.VFSFilename.
+func (r readOnly) OpenFilename(name *vfs.Filename, flags vfs.OpenFlag) (vfs.File, vfs.OpenFlag, error) {
+	if !isFile(name.String()) { // opening a pipe would wait for ever
+		return nil, 0, sqlite3.CANTOPEN
+	}
+	return r.VFSFilename.OpenFilename(name, flags&^(vfs.OPEN_READWRITE|vfs.OPEN_CREATE)|vfs.OPEN_READONLY)
+}
+
+// Delete implements vfs.VFS.
+func (readOnly) Delete(string, bool) error { return sqlite3.READONLY }

@@ -1,0 +1,84 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"holdfast/internal/vault/database"
+	"holdfast/vault/snapshot"
+)
+
+// mostDatabases is how many databases of a source a sample has in any case, and how many changed files are named.
+const mostDatabases = 10
+
+// nameChanged warns of the files of a snapshot that changed while the backup read them.
+func (r *reading) nameChanged(ctx context.Context, v view) {
+	all, named := v.Snapshot.Info.Stats.Changed, int64(0)
+	if all == 0 {
+		return
+	}
+	_ = everyFile(v)(ctx, func(f file) error { // reading the files reports a folder that is lost
+		if f.node.Changed && named < mostDatabases {
+			named++
+			r.catalog.Warn("%q was in use during backup %.8s, and may be inconsistent", f.path, v.Snapshot.ID())
+		}
+		return nil
+	})
+	if named > 0 && all > named {
+		r.catalog.Warn("so were %d more files; a restore names them", all-named)
+	}
+}
+
+// checkDatabase has SQLite check a database that write puts into the workspace. Damage fails the drill.
+func (r *reading) checkDatabase(ctx context.Context, v view, path string, write func(to string) error) {
+	dir, err := os.MkdirTemp(r.workspace, "database-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		if err = write(filepath.Join(dir, "db")); err == nil {
+			err = database.Check(ctx, filepath.Join(dir, "db"))
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+	case errors.Is(err, database.ErrDamaged):
+		r.fail(v.Snapshot, path, err)
+	case err != nil:
+		r.catalog.Warn("the database %q was not checked: %v", path, err)
+	}
+}
+
+// checkWritten checks a file of the scratch folder, if it is a database.
+func (r *reading) checkWritten(ctx context.Context, v view, target, path string) {
+	at := filepath.Join(target, filepath.FromSlash(path))
+	f, err := os.Open(at)
+	if err != nil {
+		return // it has another name here, or a mode that keeps this user out
+	}
+	defer f.Close()
+	var start [16]byte
+	if n, _ := f.ReadAt(start[:], 0); snapshot.IsDatabase(start[:n]) {
+		r.checkDatabase(ctx, v, path, func(to string) error { return database.Duplicate(f, at, to) })
+	}
+}
+
+// checkStored checks a database of the snapshot, with the journals that were stored beside it.
+func (r *reading) checkStored(ctx context.Context, v view, path string) {
+	r.checkDatabase(ctx, v, path, func(to string) error {
+		for _, suffix := range append(snapshot.JournalSuffixes(), "") {
+			f, err := os.Create(to + suffix)
+			if err != nil {
+				return err
+			}
+			err = snapshot.Dump(ctx, v, v.Snapshot.Info.Root, path+suffix, f)
+			if err = errors.Join(err, f.Close()); err != nil && !errors.Is(err, snapshot.ErrNotFound) {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// mayBeDatabase reports whether a size is a whole number of SQLite's pages.
+func mayBeDatabase(size int64) bool { return size > 0 && size%512 == 0 }
