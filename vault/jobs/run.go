@@ -26,6 +26,13 @@ type AfterError struct{ error }
 
 func (e AfterError) Unwrap() error { return e.error }
 
+// UnreadError is the failure of a backup that is saved with a safe margin, and lacks only files that could not be read.
+// Keep rules follow it, since they spare the last snapshot that has such a file.
+type UnreadError struct{ Err error }
+
+func (e UnreadError) Error() string { return e.Err.Error() }
+func (e UnreadError) Unwrap() error { return e.Err }
+
 // Steps carry out the parts of a job.
 type Steps struct {
 	Shell          func(ctx context.Context, command string, env []string) error
@@ -44,7 +51,7 @@ type hooks struct {
 	before, after func(ctx context.Context, command string, env []string) error
 }
 
-// SPEC: are skipped unless the hooks and the backup ended with 0
+// SPEC: They are skipped if a hook or the backup has failed, unless the backup only lacks files that it could not read.
 func (j Job) run(ctx context.Context, h hooks, backup, forget func(context.Context) error) error {
 	err := j.timedOut(ctx, unlessPanic(func() error {
 		if before := j.Value("before"); before != "" {
@@ -65,13 +72,13 @@ func (j Job) run(ctx context.Context, h hooks, backup, forget func(context.Conte
 			return errors.Join(err, AfterError{failed})
 		}
 	}
-	if err != nil || !j.Keeps() {
+	if err != nil && !errors.As(err, new(UnreadError)) || !j.Keeps() {
 		return err
 	}
-	if err := j.timedOut(ctx, forget(ctx)); err != nil {
-		return fmt.Errorf("the backup is saved, but its keep rules failed: %w", err)
+	if failed := j.timedOut(ctx, forget(ctx)); failed != nil {
+		return errors.Join(fmt.Errorf("the backup is saved, but its keep rules failed: %w", failed), err)
 	}
-	return nil
+	return err
 }
 
 func (j Job) hookEnv() []string { return []string{"HOLDFAST_JOB=" + j.Name} }

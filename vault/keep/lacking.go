@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"time"
 
 	"holdfast/vault/snapshot"
 )
@@ -15,6 +16,9 @@ type Content interface {
 	// Has reports whether the path is stored. It is true when in doubt.
 	Has(path string) bool
 }
+
+// lastingLack is after how long a last copy is held. A file that was unreadable for one night holds nothing.
+const lastingLack = 7 * 24 * time.Hour
 
 // keepLacking keeps, for each path that the newest complete snapshot lacks, the newest one that
 // has it. If that lacks a part of the path in turn, the search continues for the part.
@@ -51,6 +55,7 @@ func keepLacking(newestFirst []Decision) {
 			}
 		default:
 			wanted, needed = d.supply(wanted)
+			d.Term.Endless = d.Term.Endless || needed && newestFirst[0].Time.Sub(d.Time) >= lastingLack
 		}
 		newer = d.Paths
 		if needed && d.LacksMore {

@@ -6,7 +6,7 @@ import "time"
 // snapshot that none of them keeps: Last has no term, since it depends on how often backups are made.
 type Term struct {
 	Until   time.Time
-	Endless bool // a tag or an unlimited count keeps it
+	Endless bool // a tag or an unlimited count keeps it, or it has long been the last copy of a file
 }
 
 func (t Term) or(u Term) Term {

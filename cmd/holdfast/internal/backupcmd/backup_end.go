@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/vault"
+	"holdfast/vault/jobs"
 )
 
 // tellSources says what a backup, or its dry run, has found wrong with its sources. The error is about the unread ones.
@@ -19,7 +20,7 @@ func tellSources(a *cli.App, r vault.Result, ifEmpty string) error {
 		a.Warn("there was no file to back up; %s", ifEmpty)
 	}
 	tellNotes(a, r.Notes)
-	tellChanged(a, r.Snapshot.Stats)
+	tellChanged(a, r.Snapshot.Stats, r.Notes.Changed)
 	return tellUnreadFile(a, r.Snapshot.Stats, r.Unread)
 }
 
@@ -28,6 +29,9 @@ func backupEnd(a *cli.App, r vault.Result) error {
 	unread := tellSources(a, r, "the snapshot is empty")
 	switch r.Outcome() {
 	case vault.OutcomeUnread:
+		if len(r.Snapshot.Emptied) == 0 && r.Durability.MinShards >= r.Durability.Safe {
+			return jobs.UnreadError{Err: unread}
+		}
 		return unread
 	case vault.OutcomeEmptied:
 		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")

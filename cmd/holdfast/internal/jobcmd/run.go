@@ -260,7 +260,7 @@ func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 		return exit.WithHint(err, exit.Failed, "run the job again, or raise timeout in "+j.File)
 	case errors.Is(err, jobs.ErrHook):
 		return exit.WithHint(err, exit.Failed, "see the hook's output above; fix the cause, then: holdfast run "+j.Name)
-	case j.Keeps() && slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
+	case j.Keeps() && !errors.As(err, new(jobs.UnreadError)) && slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
 		const skipped = "its keep rules were skipped, so nothing was held or deleted"
 		return notify.WithCause(err, strings.TrimPrefix(notify.Cause(err)+"; "+skipped, "; "))
 	case exit.Explain(err).Exit == exit.Usage:
