@@ -176,7 +176,7 @@ func (s *Session) lookUp(ctx context.Context, v snapshot.Source, rows []byte, la
 			return err
 		}
 		h.Chunks++
-		// SPEC: a writer deduplicates only against chunks that its own lane introduced
+		// SPEC: a writer deduplicates only against chunks that its own lane lists
 		if !slices.ContainsFunc(places, func(p index.Place) bool { return p.Lane == lane && s.Content.Listed.Held[p.Segment] }) {
 			h.Missing++
 		}

@@ -40,12 +40,13 @@ type commit struct {
 	common   snapshot.Snapshot        // what all snapshots of this run share
 	given    []string                 // the paths to read
 	open     *round                   // of the entry that is being filled
-	before   segments.Numbered        // what the lane has introduced so far and is still needed
+	before   segments.Numbered        // what the lane has introduced or borrowed so far and is still needed
 	numbered int64                    // how many segments the lane has, released ones included
 	own      int                      // of before, the segments of this run's checkpoints
 	placed   [][]ident.PublicKey      // who holds the shards of these
 	stored   ownSegments              // of it, those that chunks need not be sent again of
 	partly   ownSegments              // of it, those that chunks are sent again of, but not for ever
+	loans    loans                    // of it, those of other lanes
 	doubted  unconfirmed              // of its shards, those that their holders may have lost
 	unheard  map[ident.PublicKey]bool // of its holders, those that did not answer for their shards at the start
 	reused   []index.Segment          // earlier segments that the snapshot refers to
@@ -96,10 +97,13 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 		return nil, nil, err
 	}
 	c.FindForeign()
+	if err := c.loadLent(ctx); err != nil {
+		return nil, nil, err
+	}
 	c.leaveDropped(ctx)
 	c.doubted = c.askLacking(ctx)
 	c.findStored()
-	c.limitRuns(mostReusedRuns)
+	c.limitRuns(mostReusedRuns - len(c.loans.segments))
 	recipient, err := seal.ParseRecipient(s.Charter().Recipient)
 	if err != nil {
 		return nil, nil, err
@@ -109,7 +113,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(),
 		Nonce: c.open.nonce, Placer: c.open.next.Placer, Holder: s.Holder, Known: c.known,
 		CheckReceipt: c.open.checkReceipt, Counters: b.Count, Enough: s.Holders.MinShards(), Stored: c.growth.add, Line: s.Line, Refusals: s.refusers(),
-		Stragglers: s.Stragglers, Builders: s.Builders(),
+		Stragglers: s.Stragglers, Builders: s.Builders(), Borrow: func(id seal.ChunkID) (index.Place, bool) { return c.borrow(work, id) },
 	})
 	if err != nil {
 		c.end()
@@ -121,6 +125,9 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 
 // close ends the commit, however far it got.
 func (c *commit) close() {
+	if c.loans.reader != nil { // first: the writer waits for a segment that is being verified
+		c.loans.reader.Close()
+	}
 	c.writer.Abort()
 	c.end()
 }
@@ -334,6 +341,8 @@ func (c *commit) refs(ctx context.Context, introduced int) (ledger.Raw, error) {
 	for _, seg := range c.before.Segments {
 		if used[seg.CID] {
 			c.reused = append(c.reused, seg)
+		}
+		if used[seg.CID] && !c.loans.segments[seg.CID] {
 			numbers = append(numbers, seg.Number)
 		}
 	}
@@ -341,7 +350,8 @@ func (c *commit) refs(ctx context.Context, introduced int) (ledger.Raw, error) {
 	for i := range introduced {
 		numbers = append(numbers, first+int64(i))
 	}
-	set := ledger.Set{Lane: c.Device()}.With(c.Device(), ident.CID{}, c.fitRuns(ledger.NewSpans(numbers...), ledger.MaxSpans))
+	own := c.fitRuns(ledger.NewSpans(numbers...), ledger.MaxSpans-len(c.loans.segments))
+	set := c.withLent(ledger.Set{Lane: c.Device()}.With(c.Device(), ident.CID{}, own))
 	return encodeSet(set, func() ledger.Set {
 		base, err := segments.NewestSet(ctx, c.Replica, c.Device())
 		if err != nil {
@@ -405,6 +415,7 @@ func (c *commit) takeOwn(l history.Link, b ledger.SnapshotBody, done object.Comm
 	c.History.Introduce(l.CID, segs)
 	c.Later(func() error { return c.Index.AddOwn(l.CID, c.Device(), segs, done.Index) })
 	c.before.Add(l, segs)
+	c.loans.metas.Store(l.CID, c.before.Metas[l.CID])
 	c.numbered += int64(len(segs))
 	c.stored.add(true, segs...)
 	c.own += len(segs)

@@ -45,7 +45,7 @@ func (c *commit) takeInOwn(ctx context.Context) error {
 }
 
 // ownSegments are the segments that a chunk may be believed to be stored in: certified
-// entries of this device's lane have introduced them, and enough of each is held. The index
+// entries have introduced them, and enough of each is held. The index
 // is a cache and does not decide that.
 type ownSegments struct {
 	mu  sync.Mutex
@@ -99,11 +99,12 @@ func (o *ownSegments) needed() map[ident.CID]bool {
 // An operator who takes nothing, for a quota say, has no backup store everything anew.
 const mostCopies = 2
 
-// known is the dedup rule: a chunk is stored already if this lane introduced it, in a
+// known is the dedup rule: a chunk is stored already if this lane lists it, in a
 // segment that is as whole as one could be made now, or so often that it is left to the
 // members to complete it.
 func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 	place, ok := c.Index.Own(kind, id, c.Device())
+	ok = ok && c.keepsListed(place)
 	if ok && c.partly.has(place.Segment) && c.Index.Copies(kind, id, c.Device()) >= mostCopies {
 		return c.partly.use(place.Segment)
 	}
@@ -119,7 +120,7 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 func (c *commit) findStored() {
 	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N && !c.open.placer.HasGaps()
 	lost := c.Holders.Weights.Lost()
-	reusable := c.reusableAmong(c.introducers())
+	reusable := c.reusableAmong(c.before.Entries)
 	for _, seg := range c.before.Segments {
 		if seg.Meta && c.isLost(seg, lost) { // no other machine could find its entry's chunks
 			reusable[seg.Entry] = false
@@ -137,21 +138,6 @@ func (c *commit) findStored() {
 			c.stored.add(false, seg)
 		}
 	}
-}
-
-// introducers returns the entries of this device's lane that the earlier segments come from.
-func (c *commit) introducers() (out []history.Link) {
-	wanted := map[ident.CID]bool{}
-	for _, seg := range c.before.Segments {
-		wanted[seg.Entry] = true
-	}
-	links := c.History.Lanes[c.Device()]
-	for i := range links {
-		if wanted[links[i].CID] {
-			out = append(out, links[i])
-		}
-	}
-	return out
 }
 
 // ReusableEntries returns the entries of this device's lane that stand under charters.Reusable.
@@ -333,7 +319,9 @@ func (l *lookedUp) nodes(nodes []snapshot.Node) {
 		l.segments = make(map[seal.ChunkID]ident.CID, len(ids))
 	}
 	for i, p := range places {
-		l.segments[ids[i]] = p.Segment
+		if l.keepsListed(p) {
+			l.segments[ids[i]] = p.Segment
+		}
 	}
 }
 

@@ -20,12 +20,12 @@ import (
 // mostReusedRuns leaves room for the backup's own run, and for releases that arrive while it works.
 const mostReusedRuns = ledger.MaxSpans - 1024
 
-// referable returns the segments that the new snapshot may name, and their numbers.
+// referable returns the segments of this lane that the new snapshot may name, and their numbers.
 func (c *commit) referable() ([]index.Segment, ledger.Spans) {
 	var segs []index.Segment
 	var numbers []int64
 	for _, seg := range c.before.Segments {
-		if (c.stored.has(seg.CID) || c.partly.has(seg.CID)) && !c.Index.IsReleased(seg.CID) {
+		if (c.stored.has(seg.CID) || c.partly.has(seg.CID)) && !c.Index.IsReleased(seg.CID) && !c.loans.segments[seg.CID] {
 			segs, numbers = append(segs, seg), append(numbers, seg.Number)
 		}
 	}

@@ -33,7 +33,7 @@ func (c *commit) leaveDropped(ctx context.Context) {
 	}
 	said := c.askHolders(ctx, asked)
 	rescued, lost := c.rescuedEntries()
-	var held []int64
+	held := map[ident.PublicKey][]int64{}
 	var dropped, unsure []ident.CID
 	for i, seg := range asked {
 		shards := c.shardsByOperator(seg)
@@ -44,7 +44,7 @@ func (c *commit) leaveDropped(ctx context.Context) {
 		}
 		switch {
 		case said[i].confirms(segments.DataRows(c.Replica, seg), spare) && said[i].confirmers > liars:
-			held = append(held, seg.Number)
+			held[seg.Lane] = append(held[seg.Lane], seg.Number)
 		case said[i].deniers > liars:
 			dropped = append(dropped, seg.CID)
 		default:
@@ -55,11 +55,14 @@ func (c *commit) leaveDropped(ctx context.Context) {
 	if len(dropped) > 0 {
 		c.AvoidFromNow(dropped)
 	}
-	c.writeConfirmed(confirmed.Union(ledger.NewSpans(held...)))
+	for lane, numbers := range held {
+		confirmed.Add(lane, ledger.NewSpans(numbers...))
+	}
+	c.writeConfirmed(confirmed)
 }
 
 // segmentsToConfirm returns the lane's segments of earlier charters that are neither confirmed nor avoided.
-func (c *commit) segmentsToConfirm(confirmed ledger.Spans) (out []index.Segment) {
+func (c *commit) segmentsToConfirm(confirmed ledger.Numbers) (out []index.Segment) {
 	inForce, current := c.Charter().CID(), map[ident.CID]bool{}
 	for _, l := range c.before.Entries {
 		if l.Entry.Charter == inForce {
@@ -67,7 +70,7 @@ func (c *commit) segmentsToConfirm(confirmed ledger.Spans) (out []index.Segment)
 		}
 	}
 	for _, seg := range c.before.Segments {
-		if !current[seg.Entry] && !confirmed.Contains(seg.Number) && !c.Index.IsReleased(seg.CID) {
+		if !current[seg.Entry] && !confirmed[seg.Lane].Contains(seg.Number) && !c.Index.IsReleased(seg.CID) {
 			out = append(out, seg)
 		}
 	}
@@ -111,6 +114,8 @@ func lostInRescue(chain ledger.Chain) []ident.PublicKey {
 type confirmedFile struct {
 	Charter ident.CID `cbor:"charter"` // in force then
 	Numbers []int64   `cbor:"numbers"` // as spans
+
+	Lent []ledger.LaneRefs `cbor:"lent,omitempty"` // the same of other lanes
 }
 
 const (
@@ -122,19 +127,29 @@ const (
 func (s *Session) confirmedPath() string { return filepath.Join(s.History.Dir, confirmedName) }
 
 // readConfirmed returns the numbers of the segments that were confirmed under the charter in force.
-func (s *Session) readConfirmed() ledger.Spans {
+func (s *Session) readConfirmed() ledger.Numbers {
 	var f confirmedFile
 	p, ok := local.ReadTagged(s.confirmedPath(), s.CacheKey(confirmedContext), confirmedLimit)
 	if !ok || wire.Decode(p, &f) != nil || f.Charter != s.Charter().CID() {
-		return nil
+		return ledger.Numbers{}
 	}
-	numbers, _ := ledger.ParseSpans(f.Numbers) // none if they are not valid
-	return numbers
+	all := ledger.Numbers{}
+	for _, l := range append(f.Lent, ledger.LaneRefs{Lane: s.Device(), Spans: f.Numbers}) {
+		all[l.Lane], _ = ledger.ParseSpans(l.Spans) // none if they are not valid
+	}
+	return all
 }
 
-func (s *Session) writeConfirmed(numbers ledger.Spans) {
-	numbers = numbers[max(0, len(numbers)-ledger.MaxSpans):]
-	if p, err := wire.Encode(confirmedFile{s.Charter().CID(), numbers.Pairs()}); err == nil {
+func (s *Session) writeConfirmed(all ledger.Numbers) {
+	f := confirmedFile{Charter: s.Charter().CID(), Numbers: []int64{}}
+	for lane, numbers := range all {
+		if pairs := numbers[max(0, len(numbers)-ledger.MaxSpans):].Pairs(); lane == s.Device() {
+			f.Numbers = pairs
+		} else {
+			f.Lent = append(f.Lent, ledger.LaneRefs{Lane: lane, Spans: pairs})
+		}
+	}
+	if p, err := wire.Encode(f); err == nil {
 		local.WriteTagged(s.confirmedPath(), s.CacheKey(confirmedContext), p)
 	}
 }

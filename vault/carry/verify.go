@@ -108,8 +108,16 @@ func (r *Verifier) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident
 	if err != nil {
 		return nil, err
 	}
+	lenders, err := segments.Lenders(ctx, r.s.Replica, set)
+	if err != nil {
+		return nil, err
+	}
+	lent, err := segments.Of(r.s.Replica, lenders)
+	if err != nil {
+		return nil, err
+	}
 	kept := map[ident.CID]bool{}
-	for _, seg := range lane.Segments {
+	for _, seg := range slices.Concat(lane.Segments, lent.Segments) {
 		if !set.Contains(seg.Lane, seg.Number) {
 			continue
 		}

@@ -137,6 +137,10 @@ func (c counter) chunk(kind seal.Kind, id seal.ChunkID) error {
 			newest, stored = seg, int64(p.Row.Stored)
 		}
 	}
+	if newest == nil { // a borrowed chunk counts for the metadata segment that lists it: it is sent again if that goes
+		p, _ := c.s.Index.Own(kind, id, c.lane)
+		newest, stored = c.metas[p.Entry], int64(p.Row.Stored)
+	}
 	if newest == nil {
 		return fmt.Errorf("locate chunk %v: %w", id, object.ErrUnknownChunk)
 	}

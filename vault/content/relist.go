@@ -33,6 +33,11 @@ func (fet *Fetcher) relist(ctx context.Context, links []history.Link) (x *index.
 	fet.ledger.Lock()
 	fet.FetchBodies(ctx, links)
 	p := Parts{Fetcher: fet, To: x, Reader: r, Entries: fet.namedLast(ctx, SnapshotsOf(links))}
+	if n := len(links); n > 0 {
+		if set, err := segments.ReferenceSet(ctx, fet.Replica, links[n-1], 0); err == nil {
+			_ = fet.enterLent(ctx, x, set) // what it lacks shows as a chunk that cannot be read
+		}
+	}
 	fet.ledger.Unlock()
 	if missing, err = p.takeAll(ctx); err != nil {
 		return nil, nil, errors.Join(err, x.Close())

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"
 	"holdfast/vault/index"
@@ -89,10 +90,14 @@ func (fet *Fetcher) metasOf(links []history.Link, unlisted []partOf) (metas []id
 	return metas
 }
 
-// namedBy returns the entries whose index parts a snapshot needs, the newest first.
+// namedBy returns the entries whose index parts a snapshot needs, the newest first. The index locates what it has
+// borrowed afterwards.
 func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]history.Link, error) {
 	set, err := segments.ReferenceSet(ctx, fet.Replica, l, 0)
 	if err != nil {
+		return nil, err
+	}
+	if err := fet.enterLent(ctx, fet.Index, set); err != nil {
 		return nil, err
 	}
 	links, err := segments.Introducers(ctx, fet.Replica, l, set)
@@ -105,6 +110,15 @@ func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]history.Link
 	})
 	slices.Reverse(links)
 	return links, nil
+}
+
+// enterLent lets an index locate the segments of other lanes that a reference set names.
+func (fet *Fetcher) enterLent(ctx context.Context, x *index.Index, set ledger.Set) error {
+	links, err := segments.Lenders(ctx, fet.Replica, set)
+	if err != nil || len(links) == 0 {
+		return err
+	}
+	return segments.Enter(ctx, fet.Replica, x, links)
 }
 
 // CheckChunk is for snapshot.RestoreOptions: it holds a chunk against its keyed ID.

@@ -37,7 +37,7 @@ func (x *Index) Places(kind seal.Kind, id seal.ChunkID) ([]Place, error) {
 // complete commit of the lane. What other lanes claim is none, and what is released or foreign
 // is none. A failing index knows nothing, and the chunk is sent.
 //
-// SPEC: a writer deduplicates only against chunks that its own lane introduced.
+// SPEC: a writer deduplicates only against chunks that its own lane lists.
 func (x *Index) Own(kind seal.Kind, id seal.ChunkID, lane ident.PublicKey) (Place, bool) {
 	found, err := x.find(kind, id)
 	if err != nil {
@@ -69,6 +69,7 @@ func (x *Index) own(found []candidate, lane ident.PublicKey) (Place, bool) {
 			continue
 		}
 		if f.Lane == lane && !lane.IsZero() {
+			f.Entry = f.entry
 			return f.Place, true
 		}
 	}
@@ -110,6 +111,22 @@ func (x *Index) DoneAll(entries []ident.CID) ([]bool, error) {
 		return nil, fmt.Errorf("look up %d entries: %w", len(entries), err)
 	}
 	return done, nil
+}
+
+// ListedBy returns the segments in which the index parts of some entries list chunks. A failing index knows none.
+func (x *Index) ListedBy(entries []ident.CID) map[ident.CID]bool {
+	listed := map[ident.CID]bool{}
+	_ = x.view(func(t tx) {
+		for _, e := range entries {
+			p, _ := getProgress(t, e)
+			for i := uint64(0); p.done && i < uint64(p.count); i++ {
+				if c, ok := getClaim(t, p.base+i); ok {
+					listed[c.segment] = true
+				}
+			}
+		}
+	})
+	return listed
 }
 
 type candidate struct {

@@ -21,13 +21,14 @@ var (
 )
 
 // Place is one claim that a segment holds a chunk. It is the word of the lane that
-// made the segment and may be false: only the chunk's ID decides.
+// lists it and may be false: only the chunk's ID decides.
 type Place struct {
 	Segment ident.CID
 	Lane    ident.PublicKey
 	Header  uint32 // length of the sealed file's age header
 	Sealed  uint64 // size of the sealed file, which begins where the segment begins
 	Row     seal.Row
+	Entry   ident.CID // whose index part makes the claim; set by Own and OwnAll
 }
 
 // Segment is what an entry and its body say of one segment.

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/index"
 )
 
 // Next says what a commit is made with that follows a checkpoint: see WriterConfig.
@@ -27,10 +28,11 @@ type batch struct {
 	claims  *claims
 
 	// Under the writer's lock:
-	placed []placed // by segment number
-	left   int      // data segments that are begun and not placed
-	closed bool     // no more of them will be begun
-	ready  chan struct{}
+	borrowed []index.Place
+	placed   []placed // by segment number
+	left     int      // data segments that are begun and not placed
+	closed   bool     // no more of them will be begun
+	ready    chan struct{}
 }
 
 func newBatch(n Next, c *claims) *batch {

@@ -124,12 +124,12 @@ func joinMeta(a *bytes.Buffer, b, c []byte, code erasure.Code) ([]byte, error) {
 
 // index makes the index part of the commit.
 func (b *batch) index(meta seal.IndexSegment, treeRows []seal.Row) seal.Index {
-	var x seal.Index
+	x := indexOf(b.borrowed)
 	chunks := len(treeRows)
 	for _, p := range b.placed {
 		chunks += len(p.rows)
 	}
-	x.Chunks = make([]seal.IndexChunk, 0, chunks)
+	x.Chunks = slices.Grow(x.Chunks, chunks)
 	add := func(s seal.IndexSegment, rows []seal.Row) {
 		for _, r := range rows {
 			x.Chunks = append(x.Chunks, seal.IndexChunk{Row: r, Segment: uint32(len(x.Segments))})

@@ -19,7 +19,7 @@ type chunkName struct {
 // store names a chunk, and stores it if it is new. The caller is inside the gate.
 func (w *Writer) store(kind seal.Kind, plain []byte) (id seal.ChunkID, fresh bool, err error) {
 	id = w.cfg.Keys.ID(kind, plain)
-	if w.cfg.Known(kind, id) || !w.seen.claim(chunkName{id, kind}) {
+	if w.cfg.Known(kind, id) || !w.seen.claim(chunkName{id, kind}) || w.borrow(kind, id) {
 		w.cfg.Counters.Deduplicated.Add(int64(len(plain)))
 		return id, false, nil
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
+	"holdfast/vault/index"
 )
 
 // WriterConfig says what a commit is made with.
@@ -28,6 +29,9 @@ type WriterConfig struct {
 	// Known reports whether a chunk is stored already, by a complete commit of this
 	// lane. It is called by many goroutines at once. Nil knows nothing.
 	Known func(kind seal.Kind, id seal.ChunkID) bool
+	// Borrow is asked about a data chunk that is not Known, by many goroutines at once. If it returns a place from
+	// Reader.Verify, the commit lists that, and does not store the chunk. May be nil.
+	Borrow func(id seal.ChunkID) (index.Place, bool)
 	// CheckReceipt judges a holder's receipt; a holder whose receipt is refused
 	// counts as one that holds nothing. Nil accepts all.
 	CheckReceipt func(node ident.PublicKey, receipt ident.Signed, shards []Held) error

@@ -121,8 +121,7 @@ func Descriptors(ctx context.Context, rep *replica.Replica, segments []ident.CID
 // readDescriptors finds the entries that have introduced segments, and reads their bodies.
 func readDescriptors(ctx context.Context, rep *replica.Replica, wanted map[ident.CID]bool, out map[ident.CID]erasure.Descriptor) error {
 	for _, lane := range rep.DeviceLanes() {
-		links := readWith(rep.History, lane, rep.History.Height(lane), func(_ ident.CID, in history.Introduced) bool { return in.IntroducesAny(wanted) })
-		for _, l := range links {
+		for _, l := range Introducing(rep, lane, wanted) {
 			segs, err := OfEntry(ctx, rep, l, rep.History.Introduced.Entries[l.CID].First)
 			if err != nil {
 				return err
