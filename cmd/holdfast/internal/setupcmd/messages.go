@@ -3,8 +3,8 @@ package setupcmd
 import (
 	"time"
 
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
-	"holdfast/vault/jobs"
 )
 
 // planMessage is printed by setup before it makes anything, also with --dry-run. It has all that the questions show.
@@ -22,6 +22,21 @@ type planMessage struct {
 	Notifies  bool       `json:"notifies"`  // the file or the flags name a route
 	Questions []question `json:"questions"` // that no flag has answered; --yes takes their defaults
 	NewVault  *vaultJSON `json:"new_vault,omitempty"`
+
+	Servers     []serverJSON  `json:"servers,omitempty"`      // that run in the paths; each gets a job for its dump
+	OldMachines []machineJSON `json:"old_machines,omitempty"` // that this one may have replaced, after a recovery; see --revoke
+}
+
+type serverJSON struct {
+	Product string   `json:"product"` // PostgreSQL or MySQL
+	Folder  string   `json:"folder"`
+	Command []string `json:"command"` // empty if setup knows none
+}
+
+type machineJSON struct {
+	Name     string    `json:"name"`
+	Key      string    `json:"key"`
+	LastUsed *cli.Time `json:"last_used,omitempty"`
 }
 
 func (planMessage) MessageType() string { return "setup_plan" }
@@ -69,7 +84,7 @@ type guardianJSON struct {
 
 // stepMessage is printed by setup at the end of each step; for job, schedule and backup once for each job.
 type stepMessage struct {
-	Step    string     `json:"step"`  // vault, kit, guardians, notify, job, schedule, backup or drill
+	Step    string     `json:"step"`  // vault, kit, guardians, old_machine, notify, job, dump, schedule, backup or drill
 	State   state      `json:"state"` // done, present (nothing was to do), skipped or failed
 	Message string     `json:"message"`
 	Todo    []todoJSON `json:"todo,omitempty"` // of the step kit: what should not wait for the first backup
@@ -91,7 +106,7 @@ type endMessage struct {
 func (endMessage) MessageType() string { return "setup" }
 
 type todoJSON struct {
-	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, notify, test_notify, run_job, run_drill, or fix_ and a step
+	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, dump, notify, test_notify, run_job, run_drill, or fix_ and a step
 	Message string   `json:"message"`
 	Items   []string `json:"items"` // files, or a command
 }
@@ -103,8 +118,14 @@ func (s *session) planMessage() planMessage {
 		Notifies: s.tell.HasRoute() || s.draft.Notify.Config().HasRoute() || s.jobsNotify(), Questions: s.openQuestions(),
 	}
 	if s.needsJob() {
-		j := s.newJob(jobs.Keep{})
+		j := s.newJob()
 		m.NewJob, m.Schedule = j.Name, j.Schedule
+	}
+	for _, server := range s.servers {
+		m.Servers = append(m.Servers, serverJSON{server.Product, server.Dir, prose.ListOf(server.Command)})
+	}
+	for _, d := range s.old {
+		m.OldMachines = append(m.OldMachines, machineJSON{d.Grant.Name, d.Grant.Device.String(), cli.TimeIfSet(d.Last)})
 	}
 	if s.start == startNew {
 		m.NewVault = s.vaultJSON()

@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
+	"holdfast/vault/history"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/paper"
@@ -39,8 +40,10 @@ type plan struct {
 	addrs    []string // of --bootstrap
 	sources  setup.Sources
 	draft    jobs.Draft
-	jobNames []string      // of the jobs that back up the paths
-	unlisted setup.Sources // what no job backs up yet
+	jobNames []string         // of the jobs that back up the paths
+	unlisted setup.Sources    // what no job backs up yet
+	servers  []setup.Server   // that run in the paths
+	old      []history.Device // that this machine may have replaced; only for the plan
 	people   []guardian.Public
 	pages    paper.Language
 
@@ -97,6 +100,8 @@ func (s *session) checkFlags(ctx context.Context) error {
 		return exit.Usagef("--guardian and --no-guardians exclude each other")
 	case s.noSchedule && (s.given("schedule") || s.given("scheduler")):
 		return exit.Usagef("--no-schedule excludes --schedule and --scheduler")
+	case len(s.revoke) > 0 && s.phrase == "":
+		return exit.Usagef("--revoke needs --phrase-file")
 	case s.noNotify && s.tell.HasRoute():
 		return exit.Usagef("--no-notify excludes --mail, --webhook and --exec")
 	}
@@ -199,13 +204,16 @@ func (s *session) unfinished(err error) error {
 		"keep "+s.written.File+" and run the same command again; to start anew instead, move that file away first")
 }
 
-func (s *session) findJobs() (err error) {
-	ofVault := slices.DeleteFunc(slices.Clone(s.draft.Jobs), func(j jobs.Job) bool {
+func (s *session) jobsOfVault() []jobs.Job {
+	return slices.DeleteFunc(slices.Clone(s.draft.Jobs), func(j jobs.Job) bool {
 		name, _ := s.home.Find(j.Value("vault")) // a vault that is still to be made is not found
 		return cmp.Or(name, j.Value("vault"), s.name) != s.name
 	})
+}
+
+func (s *session) findJobs() (err error) {
 	var rest []string
-	s.jobNames, rest = setup.Split(ofVault, s.sources.Paths)
+	s.jobNames, rest = setup.Split(s.jobsOfVault(), s.sources.Paths)
 	s.unlisted, err = setup.SourcesOf(rest, s.ownFolders())
 	return err
 }

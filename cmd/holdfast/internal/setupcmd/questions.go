@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
 	"holdfast/vault/guardian"
 	"holdfast/vault/jobs"
@@ -67,14 +68,16 @@ func (s *session) decide(ctx context.Context) error {
 	if err := s.checkAnswerable(); err != nil {
 		return err
 	}
+	s.servers = setup.FindServers(ctx, s.sources)
 	if s.JSON {
+		s.findOldMachines(ctx)
 		s.Emit(s.planMessage())
 	}
 	steps := []func(context.Context) error{s.showExisting, s.settleSchedule, s.settleNotify}
 	if s.start == startNew {
 		steps = []func(context.Context) error{s.settleOperators, s.settleGuardians, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
 	}
-	for _, settle := range steps {
+	for _, settle := range append(steps, s.settleDumps) {
 		if err := settle(ctx); err != nil {
 			return err
 		}
@@ -106,7 +109,7 @@ func (s *session) checkAdditions() (err error) {
 		d, err = d.WithNotify(s.tell)
 	}
 	if err == nil && s.needsJob() {
-		_, err = d.WithJob(s.newJob(jobs.Keep{}))
+		_, err = d.WithJob(s.newJob())
 	}
 	if err != nil {
 		return s.badConfig(err)

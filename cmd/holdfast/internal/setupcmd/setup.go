@@ -23,14 +23,14 @@ const defaultSchedule = "daily 03:30"
 
 // flags are the flags of setup. An answer to a question replaces its flag's default.
 type flags struct {
-	name, kit, phrase, language, schedule string
-	bootstrap, operators, guardians       []string
-	threshold                             int
-	times                                 [len(waitingTimes)]string
-	tell                                  notify.Config
-	timers                                unattended.Flags // with --dry-run
-	yes, few                              bool
-	noGuardians, noSchedule, noNotify     bool
+	name, kit, phrase, language, schedule      string
+	bootstrap, operators, guardians, revoke    []string
+	threshold                                  int
+	times                                      [len(waitingTimes)]string
+	tell                                       notify.Config
+	timers                                     unattended.Flags // with --dry-run
+	yes, few                                   bool
+	noGuardians, noSchedule, noNotify, noDumps bool
 }
 
 // scheduleFlag is the text of a valid schedule.
@@ -57,7 +57,7 @@ func Command(a *cli.App) *cobra.Command {
 			"the backups, makes the first one, and schedules a weekly test of restoring.\n\n" +
 			"Every question has a flag, and --yes takes the defaults. Run it again after an interruption:\n" +
 			"it does only what is missing. With --phrase-file, a recovered or new machine goes on backing\n" +
-			"up into the kit's vault.\n\n" +
+			"up into the kit's vault, and setup offers to revoke the old one.\n\n" +
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
@@ -80,6 +80,8 @@ func (f *flags) define(c *cobra.Command) {
 		fl.StringVar(&f.times[i], t.flag, t.preset, t.meaning)
 	}
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
+	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
+	fl.BoolVar(&f.noDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
 	f.schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
 	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")

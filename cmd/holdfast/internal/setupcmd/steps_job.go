@@ -33,7 +33,13 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if err := s.notifyStep(ctx); err != nil {
 		return err
 	}
-	all, err := s.jobStep()
+	if err := s.jobStep(); err != nil {
+		return err
+	}
+	if err := s.dumpStep(ctx); err != nil {
+		return err
+	}
+	all, err := s.draft.Select(s.jobNames...)
 	if err != nil {
 		return err
 	}
@@ -118,41 +124,48 @@ func (s *session) save(next jobs.Draft, err error) error {
 	return nil
 }
 
-func (s *session) newJob(keep jobs.Keep) jobs.NewJob {
-	j := jobs.NewJob{Vault: s.name, Paths: s.unlisted.Paths, Exclude: s.unlisted.Exclude, Keep: keep}
-	j.Name = setup.NameAfter(j.Paths[0], func(name string) bool {
-		old, known := jobs.OpenBook(s.home.Dir).State(name, s.Clock())
-		return known && !old.IsFrom(s.draft.File) || slices.ContainsFunc(s.draft.Jobs, func(j jobs.Job) bool { return j.Name == name })
-	})
+// jobBase is what all new jobs have in common.
+func (s *session) jobBase() jobs.NewJob {
+	j := jobs.NewJob{Vault: s.name}
+	if s.full {
+		j.Keep = setup.KeepFor(s.charter)
+	}
 	if !s.noSchedule {
 		j.Schedule = s.schedule
 	}
 	return j
 }
 
-// jobStep adds a job for the paths that have none, and returns the jobs of all paths.
-func (s *session) jobStep() ([]jobs.Job, error) {
+func (s *session) newJob() jobs.NewJob {
+	j := s.jobBase()
+	j.Name, j.Paths, j.Exclude = setup.NameAfter(s.unlisted.Paths[0], s.nameTaken), s.unlisted.Paths, s.unlisted.Exclude
+	return j
+}
+
+func (s *session) nameTaken(name string) bool {
+	old, known := jobs.OpenBook(s.home.Dir).State(name, s.now())
+	return known && !old.IsFrom(s.draft.File) || slices.ContainsFunc(s.draft.Jobs, func(j jobs.Job) bool { return j.Name == name })
+}
+
+// jobStep adds a job for the paths that have none.
+func (s *session) jobStep() error {
 	for _, name := range s.jobNames {
 		s.step("job", statePresent, "Job %s stays as it is in %s.", name, s.draft.File)
 	}
 	if !s.needsJob() {
-		return s.draft.Select(s.jobNames...)
+		return nil
 	}
-	var keep jobs.Keep
-	if s.full {
-		keep = setup.KeepFor(s.charter)
-	}
-	j := s.newJob(keep)
+	j := s.newJob()
 	if err := s.save(s.draft.WithJob(j)); err != nil {
-		return nil, err
+		return err
 	}
 	s.jobNames = append(s.jobNames, j.Name)
-	if keep == (jobs.Keep{}) {
+	if j.Keep == (jobs.Keep{}) {
 		s.step("job", stateDone, "Job %s keeps every snapshot: this machine cannot thin out this vault unattended.", j.Name)
 	} else {
-		s.step("job", stateDone, "Job %s keeps every snapshot for %d days, and one a month for %d months.", j.Name, keep.Days, keep.Monthly)
+		s.step("job", stateDone, "Job %s keeps every snapshot for %d days, and one a month for %d months.", j.Name, j.Keep.Days, j.Keep.Monthly)
 	}
-	return s.draft.Select(s.jobNames...)
+	return nil
 }
 
 // scheduleStep reports whether the machine has timers.
@@ -206,7 +219,7 @@ func (s *session) backupStep(ctx context.Context, book jobs.Book, all []jobs.Job
 			s.step("backup", statePresent, "Job %s has made its first backup.", j.Name)
 			continue
 		}
-		s.say("Backing up %s ...", strings.Join(j.Values("paths"), ", "))
+		s.say("Backing up %s ...", strings.Join(append(j.Values("paths"), j.Values("stdin-name")...), ", "))
 		err := s.runJob(ctx, j)
 		failed = errors.Join(failed, err)
 		switch {

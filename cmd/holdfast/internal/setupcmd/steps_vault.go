@@ -107,6 +107,7 @@ func (s *session) openSteps(ctx context.Context) error {
 	if s.phrase != "" {
 		vaultcmd.Inherit(ctx, s.App, s.home, s.charter.Network, s.words.Entropy.OwnerKey())
 	}
+	s.oldMachineStep(ctx, v)
 	s.guardStep(ctx, v)
 	s.charter = v.Charter()
 	return nil

@@ -62,7 +62,10 @@ func (s *session) ask(ctx context.Context, question string, value *string, check
 
 // confirm asks a question whose default is yes.
 func (s *session) confirm(ctx context.Context, question string) (yes bool, err error) {
-	answer := "yes"
+	return s.confirmOr(ctx, question, "yes")
+}
+
+func (s *session) confirmOr(ctx context.Context, question, answer string) (yes bool, err error) {
 	err = s.ask(ctx, question, &answer, func(text string) error {
 		switch strings.ToLower(typed.Plain(text)) {
 		case "y", "yes":

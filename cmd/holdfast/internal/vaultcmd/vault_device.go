@@ -17,6 +17,8 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 )
@@ -231,6 +233,13 @@ func deviceRevoke(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&yes, "yes", false, voidYesHelp)
 	c.Flags().StringVar(&phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	return c
+}
+
+// Revoke revokes a device for another command, which reports it. Without yes, a person is asked before requests are voided.
+func Revoke(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, device string, yes bool) error {
+	reviewVoiding(a, s, yes)
+	_, err := s.Registry.RevokeDevice(ctx, words, device)
+	return err
 }
 
 func printRevoked(a *cli.App, r devices.Revoked, voided []voidedJSON) {

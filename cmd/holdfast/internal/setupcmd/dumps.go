@@ -1,0 +1,57 @@
+package setupcmd
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"holdfast/internal/app/setup"
+)
+
+// settleDumps keeps the database servers whose dump is wanted.
+func (s *session) settleDumps(ctx context.Context) (err error) {
+	s.servers = slices.DeleteFunc(s.servers, func(server setup.Server) bool {
+		if _, present := server.In(s.jobsOfVault()); present || err != nil {
+			return false
+		}
+		s.say("\n%s is running in %s. A copy of its files may not start, so it needs a job that stores a dump.", server.Product, server.Dir)
+		if server.Command != nil {
+			s.line("  %s", strings.Join(server.Command, " "))
+		}
+		wanted := !s.noDumps
+		if s.asks(wanted) {
+			wanted, err = s.confirm(ctx, "Try that, and add the job?")
+		}
+		return !wanted
+	})
+	return err
+}
+
+// dumpStep adds a job for each server whose dump works. It runs like the job of the folders.
+func (s *session) dumpStep(ctx context.Context) error {
+	for _, server := range s.servers {
+		if name, present := server.In(s.jobsOfVault()); present {
+			s.step("dump", statePresent, "Job %s stores a dump of %s.", name, server.Product)
+			s.addJobName(name)
+			continue
+		}
+		if err := server.Try(ctx); err != nil {
+			s.failed("dump", server.Product+" in "+server.Dir+" is NOT backed up safely, because its dump has failed", err)
+			s.todo("dump", "Or write a job for "+server.Product+" from a recipe of the manual, or run setup with --no-dumps.")
+			continue
+		}
+		j := server.Job(s.jobBase(), s.nameTaken)
+		if err := s.save(s.draft.WithJob(j)); err != nil {
+			return err
+		}
+		s.addJobName(j.Name)
+		s.step("dump", stateDone, "Job %s stores a dump of %s as %s.", j.Name, server.Product, j.StdinName)
+	}
+	return nil
+}
+
+func (s *session) addJobName(name string) {
+	if !slices.Contains(s.jobNames, name) {
+		s.jobNames = append(s.jobNames, name)
+	}
+}

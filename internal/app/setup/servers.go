@@ -1,0 +1,144 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"holdfast/internal/system/owner"
+	"holdfast/vault/jobs"
+)
+
+// Server is a running PostgreSQL or MySQL whose data folder lies in the sources. A copy of those files cannot be relied on.
+type Server struct {
+	Product  string // PostgreSQL or MySQL, which stands for MariaDB too
+	Dir      string
+	Command  []string // dumps all its databases; nil if Obstacle says why there is none
+	Obstacle error
+
+	trial string // the flag that leaves out the rows
+}
+
+// FindServers walks the sources.
+func FindServers(ctx context.Context, s Sources) (found []Server) {
+	for _, top := range s.Paths {
+		_ = filepath.WalkDir(top+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
+			switch {
+			case err != nil: // the backup names what cannot be read
+			case e.IsDir() && (slices.Contains(s.Exclude, path) || path == "/proc" || path == "/sys"):
+				return fs.SkipDir
+			case e.Name() == "postmaster.pid":
+				found = append(found, postgresIn(filepath.Dir(path))...)
+			case e.Name() == "ibtmp1": // InnoDB removes it when it stops
+				found = append(found, mysqlIn(filepath.Dir(path))...)
+			}
+			return ctx.Err()
+		})
+	}
+	return found
+}
+
+var errApart = errors.New("this machine has no socket of it, as with a container")
+
+// postgresIn returns no server unless one runs in the folder.
+func postgresIn(dir string) []Server {
+	text, _ := os.ReadFile(filepath.Join(dir, "postmaster.pid"))
+	lines := strings.Split(string(text), "\n") // process, data folder, start, port, folder of the socket
+	if _, running := processIn(dir, "postgres", "postmaster"); !running || len(lines) < 5 {
+		return nil
+	}
+	s, host := Server{Product: "PostgreSQL", Dir: dir, trial: "--schema-only"}, strings.TrimSpace(lines[4])
+	if !filepath.IsAbs(host) {
+		host = "localhost"
+	}
+	port, err := strconv.ParseUint(strings.TrimSpace(lines[3]), 10, 16)
+	if err != nil || !sameFile(dir, strings.TrimSpace(lines[1])) {
+		s.Obstacle = errApart
+		return []Server{s}
+	}
+	s.dumpWith([]string{"pg_dumpall"}, "--no-password", "--host="+host, fmt.Sprint("--port=", port))
+	if uid, _ := owner.Of(dir); uid != 0 && os.Geteuid() == 0 && s.Command != nil { // PostgreSQL lets its own user in, and not root
+		u, unknown := user.LookupId(strconv.Itoa(uid))
+		if runuser, missing := exec.LookPath("runuser"); unknown == nil && missing == nil {
+			s.Command = slices.Concat([]string{runuser, "-u", u.Username, "--"}, s.Command)
+		}
+	}
+	return []Server{s}
+}
+
+func mysqlIn(dir string) []Server {
+	process, running := processIn(dir, "mariadbd", "mysqld")
+	if !running {
+		return nil
+	}
+	s := Server{Product: "MySQL", Dir: dir, trial: "--no-data"}
+	flags := []string{"--single-transaction", "--routines", "--events", "--hex-blob", "--all-databases"}
+	if process != "" {
+		socket := socketOf(process)
+		if socket == "" {
+			s.Obstacle = errApart
+			return []Server{s}
+		}
+		flags = append(flags, "--protocol=socket", "--socket="+socket)
+	}
+	s.dumpWith([]string{"mariadb-dump", "mysqldump"}, flags...)
+	return []Server{s}
+}
+
+// dumpWith takes the first program that is installed, by its whole path: a timer may search other folders.
+func (s *Server) dumpWith(programs []string, flags ...string) {
+	for _, name := range programs {
+		if path, err := exec.LookPath(name); err == nil {
+			s.Command = append([]string{path}, flags...)
+			return
+		}
+	}
+	s.Obstacle = fmt.Errorf("%s is not installed", strings.Join(programs, " or "))
+}
+
+// Try dumps the definitions of all tables, which takes the same login as the dump itself.
+func (s Server) Try(ctx context.Context) error {
+	if s.Obstacle != nil {
+		return s.Obstacle
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	var said bytes.Buffer
+	trial := exec.CommandContext(ctx, s.Command[0], slices.Concat(s.Command[1:], []string{s.trial})...)
+	trial.Dir, trial.Stderr, trial.WaitDelay = s.Dir, &said, time.Second
+	if err := trial.Run(); err != nil {
+		return fmt.Errorf("%w: %s", err, bytes.TrimSpace(said.Bytes()))
+	}
+	return nil
+}
+
+// Job returns the job that stores the dump, with the vault, schedule and keep rules of another.
+func (s Server) Job(like jobs.NewJob, taken func(name string) bool) jobs.NewJob {
+	name := NameAfter(s.Product, taken)
+	return jobs.NewJob{Name: name, Vault: like.Vault, Command: s.Command, StdinName: name + ".sql", Schedule: like.Schedule, Keep: like.Keep}
+}
+
+// In returns the job that dumps the server. One whose dump program is given no port or socket counts.
+func (s Server) In(all []jobs.Job) (name string, found bool) {
+	programs := map[string][]string{"PostgreSQL": {"pg_dump"}, "MySQL": {"mysqldump", "mariadb-dump"}}[s.Product]
+	elsewhere := func(word string) bool {
+		return (strings.HasPrefix(word, "--port=") || strings.HasPrefix(word, "--socket=")) && !slices.Contains(s.Command, word)
+	}
+	for _, j := range all {
+		dumps := slices.ContainsFunc(programs, func(program string) bool { return strings.Contains(j.Value("command"), program) })
+		if dumps && !slices.ContainsFunc(j.Values("command"), elsewhere) {
+			return j.Name, true
+		}
+	}
+	return "", false
+}
