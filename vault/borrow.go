@@ -55,13 +55,15 @@ func (c *commit) loadLent(ctx context.Context) error {
 	for entry, meta := range c.before.Metas {
 		c.loans.metas.Store(entry, meta)
 	}
-	listing, borrows := slices.Collect(maps.Keys(c.before.Metas)), c.mayBorrow(ctx)
-	for _, lane := range others {
-		for i := 0; borrows && i < len(c.History.Lanes[lane]); i++ {
-			listing = append(listing, c.History.Lanes[lane][i].CID)
+	listed, borrows := c.listedBy(c.before.Entries), c.mayBorrow(ctx)
+	for i := 0; borrows && i < len(others); i++ {
+		if read := c.listedBy(c.History.Lanes[others[i]]); len(read) > 0 {
+			if _, err := segments.Needed(ctx, c.Replica, others[i], 0); err == nil { // the history then knows their entries
+				maps.Copy(listed, read)
+			}
 		}
 	}
-	listed, lenders := c.Index.ListedBy(listing), []history.Link{}
+	var lenders []history.Link
 	for _, lane := range others {
 		links := segments.Introducing(c.Replica, lane, listed)
 		if len(links) > 0 && (!borrows || c.MakeFinal(ctx, links[len(links)-1]) == nil) {
@@ -77,6 +79,14 @@ func (c *commit) loadLent(ctx context.Context) error {
 		c.loans.reader, c.loans.verified = object.NewReader(cfg), map[ident.CID]map[seal.ChunkID]index.Place{}
 	}
 	return c.addLent(ctx, lenders)
+}
+
+func (c *commit) listedBy(links []history.Link) map[ident.CID]bool {
+	entries := make([]ident.CID, len(links))
+	for i := range links {
+		entries[i] = links[i].CID
+	}
+	return c.Index.ListedBy(entries)
 }
 
 func (c *commit) addLent(ctx context.Context, lenders []history.Link) error {

@@ -12,7 +12,7 @@ import (
 	"holdfast/vault/keep"
 )
 
-// stored are the files of a snapshot.
+// stored are the files and folders of a snapshot.
 type stored []string
 
 func within(file, path string) bool { return path == "/" || strings.HasPrefix(file+"/", path+"/") }
@@ -31,7 +31,7 @@ func night(number int, unreadable map[string]bool, unnamed bool) keep.Snapshot {
 		case slices.ContainsFunc(s.Lacks, func(above string) bool { return within(path, above) }):
 		case unreadable[path]:
 			s.Lacks = append(s.Lacks, path)
-		case strings.Contains(path, "."):
+		default:
 			files = append(files, path)
 		}
 	}
@@ -57,7 +57,9 @@ func TestLastCopyOutlastsEveryThinning(t *testing.T) {
 			}
 			s := night(number, unreadable, unnamed)
 			for _, file := range s.Content.(stored) {
-				last[file] = s
+				if strings.Contains(file, ".") {
+					last[file] = s
+				}
 			}
 			decisions := slices.DeleteFunc(policy.Apply(append(left, s)), func(d keep.Decision) bool { return !d.Stays() })
 			for file, holder := range last {
