@@ -143,7 +143,7 @@ func TestOrderOfPlaces(t *testing.T) {
 	})
 }
 
-// SPEC: A writer deduplicates only against chunks that its own lane introduced.
+// SPEC: A writer deduplicates only against chunks that its own lane lists.
 func TestOwn(t *testing.T) {
 	each(t, func(t *testing.T, x *Index) {
 		must(t, x.AddCommit(cid("foreign"), lane(2), cid("m2"), part("foreign", 0, 4)))
