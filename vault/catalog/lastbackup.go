@@ -32,6 +32,7 @@ type Source struct {
 	revoked bool      // its device, which is never late
 	list    bool      // of files, in the folders of Paths
 	ownName bool      // Host is what the machine called itself
+	job     string    // the tag of the job that has made the newest backup
 }
 
 // Overdue reports whether a backup is missing. A source that has stayed away for very long is
@@ -166,7 +167,11 @@ func (s *Source) lateAfter(pause time.Duration) {
 // succeeds goes by the time of the newest backup as well: that of the first is only what the device
 // says. One whose clock was ahead would hide itself, and another machine's source for as long.
 // A revoked device is never overdue, so it takes nothing over from a device in use.
+// A job has one set of paths at a time, so its newest source succeeds its others.
 func (s Source) succeeds(old Source) bool {
+	if s.job != "" && s.job == old.job && s.Device == old.Device && s.Host == old.Host {
+		return s.Last.After(old.Last)
+	}
 	return old.Host != "" && (!s.revoked || old.revoked) && s.first.After(old.Last) && s.Last.After(old.Last) && s.goesOnWith(old)
 }
 
@@ -215,7 +220,7 @@ func (cat *Catalog) sourceOf(ctx context.Context, lane ident.PublicKey, links []
 		src.carried, src.Empty = true, false
 		return src, true, nil
 	}
-	src.list, src.ownName = last.Info.Within, last.Info.OwnName
+	src.list, src.ownName, src.job = last.Info.Within, last.Info.OwnName, last.job()
 	times := make([]time.Time, len(links))
 	for i, l := range links {
 		times[i] = about(l)

@@ -192,3 +192,19 @@ func TestListsDoNotStandForTheirFolder(t *testing.T) {
 		t.Errorf("left are %+v", left)
 	}
 }
+
+// A folder is taken out of a job, or put back. Only the job's newest paths can be overdue, and by its rhythm so far.
+func TestJobWithOtherPathsIsOneSource(t *testing.T) {
+	at := func(day int) time.Time { return time.Date(2026, 3, day, 0, 0, 0, 0, time.UTC) }
+	old := Source{Device: "web", Host: "web", Paths: []string{"/etc", "/srv"}, first: at(5), Last: at(20), Every: 24 * time.Hour, job: "job:shop"}
+	old.lateAfter(36 * time.Hour)
+	for _, first := range []int{1, 21} {
+		fewer := Source{Device: "web", Host: "web", Paths: []string{"/srv"}, first: at(first), Last: at(21), job: "job:shop"}
+		if left := withoutSucceeded([]Source{old, fewer}); len(left) != 1 || left[0].Overdue(at(22)) || !left[0].Overdue(at(23)) {
+			t.Errorf("left are %+v", left)
+		}
+		if fewer.job = "job:other"; len(withoutSucceeded([]Source{old, fewer})) != 2 {
+			t.Error("another job hides the source")
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,11 +19,12 @@ import (
 	"holdfast/internal/typed"
 )
 
-// Draft is a holdfast.toml that gains tables at its end. What it had stays as it was written, with its comments.
+// Draft is a holdfast.toml that gains tables at its end, or has single keys changed. The rest stays as it was written, with its comments.
 type Draft struct {
 	Config        // with the additions
 	Notify Notify // the table at the top
 	text   string
+	crlf   bool // the file's lines end as on Windows
 }
 
 // Keep are keep rules with holds. The zero value has no rules.
@@ -53,6 +55,7 @@ func OpenDraft(path string) (Draft, error) {
 	if err != nil {
 		return d, err
 	}
+	d.crlf = bytes.Contains(data, []byte("\r\n"))
 	return d.with(typed.Text(data))
 }
 
@@ -113,6 +116,9 @@ func (d Draft) Save() error {
 	}
 	if info, err := os.Stat(path); err == nil {
 		mode = info.Mode().Perm()
+	}
+	if d.crlf {
+		d.text = strings.ReplaceAll(d.text, "\n", "\r\n")
 	}
 	if err := atomicfile.WriteOwned(path, []byte(d.text), mode); err != nil {
 		return err

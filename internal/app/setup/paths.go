@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"holdfast/internal/network/pass"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/site"
 	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
@@ -30,6 +31,17 @@ func KeysIn(h local.Home) []string {
 		all = append(all, filepath.Join(h.Dir, name))
 	}
 	return all
+}
+
+// OwnFolders are never backed up: other owners' data, what can be rebuilt, and secret keys.
+func OwnFolders(h local.Home) []string {
+	own := slices.DeleteFunc(append([]string{nodehost.DefaultDir(), h.Cache}, KeysIn(h)...), func(dir string) bool { return dir == "" })
+	for i := range own {
+		if whole, err := filepath.Abs(own[i]); err == nil {
+			own[i] = whole
+		}
+	}
+	return own
 }
 
 // SourcesOf checks that each path can be read. Own are holdfast's folders, which are never backed up.

@@ -16,13 +16,14 @@ type form struct {
 
 func obstacle(text phrase) form { return form{Obstacle: concern{Tone: still, Text: text}} }
 
-// inputKind is the look of a field. The first three are types of HTML.
+// inputKind is the look of a field. The first four are types of HTML.
 type inputKind string
 
 const (
 	inputText   inputKind = "text"
 	inputNumber inputKind = "number" // a whole one that is not negative
 	inputTime   inputKind = "time"
+	inputSecret inputKind = "password" // what was typed is never sent back
 	inputLines  inputKind = "lines"
 	inputCheck  inputKind = "check" // its value is "yes" or empty
 	inputOne    inputKind = "one"   // of the options
@@ -64,7 +65,7 @@ func (f form) filled(values url.Values, posted bool) form {
 	f.Fields = slices.Clone(f.Fields)
 	for i := range f.Fields {
 		in := &f.Fields[i]
-		if !values.Has(in.Name) && (!posted || in.Kind != inputCheck && in.Kind != inputMany) {
+		if in.Kind == inputSecret || !values.Has(in.Name) && (!posted || in.Kind != inputCheck && in.Kind != inputMany) {
 			continue
 		}
 		in.Value, in.Options = values.Get(in.Name), slices.Clone(in.Options)

@@ -1,8 +1,10 @@
 package ui
 
+import "slices"
+
 // actions lists all that an owner can do through a form.
 func actions() []action {
-	return []action{
+	return slices.Concat(jobActions(), bucketActions(), []action{
 		{Name: "create", Form: createForm, Do: createNetwork},
 		{Name: "invite", Form: inviteForm, Do: inviteShop},
 		{Name: "leave", Form: needsNode, Do: nodeCommand("leave_done", "leave", "--no-wait")},
@@ -24,5 +26,5 @@ func actions() []action {
 		{Name: "undo", Tab: "deletions", Template: "request", Form: requestForm, Do: undoDeletion},
 		{Name: "acknowledge", Tab: "deletions", Preview: previewNews, Do: acknowledgeNews},
 		{Name: "accept-loss", Tab: "overview", Form: lossForm, Do: acceptLoss},
-	}
+	})
 }

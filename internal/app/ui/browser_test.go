@@ -33,7 +33,7 @@ func shop(t *testing.T) (*machine, *fake) {
 		t.Fatal(err)
 	}
 	m.tasks[taskKey{"job", "photos"}] = &task{view: taskView{Title: say("job_run"), Started: noon, Running: true, Done: 3 << 30, Total: 8 << 30, Lines: []string{"stopping the database"}}}
-	return m.serve(), well
+	return m.withStored().serve(), well
 }
 
 // In one browser: every view is fit for every reader, and the operators can be chosen by keyboard.
@@ -55,7 +55,7 @@ func TestViewsInABrowser(t *testing.T) {
 	for _, v := range [][3]string{
 		{"alarmed", "branch/", "asked to delete"}, {"unreachable", "archive/", errDead.Error()}, {"empty", "new/", "no backup yet"},
 		{"deletions", "branch/deletions", "timeline"}, {"deletions-empty", "new/deletions", "trash is empty"},
-		{"people", "shop/people", "Anna"}, {"jobs", "shop/jobs", "photos"},
+		{"people", "shop/people", "Anna"}, {"jobs", "shop/jobs", "photos"}, {"pins", "shop/buckets", "invoices"},
 		{"snapshots", "shop/snapshots", "nightly"}, {"snapshots-empty", "new/snapshots", "no snapshots"}, {"files", "shop/files" + f.in("/shop"), "prices"},
 		{"search", "shop/files?q=pri", "prices"}, {"versions", "shop/versions" + f.in("/shop/prices.csv"), "Version <"}, {"restore", "shop/restore" + f.in("/shop"), "are restored"},
 	} {
@@ -84,6 +84,7 @@ func TestViewsInABrowser(t *testing.T) {
 		t.Fatal(err)
 	}
 	look("dark-zh", m, "vault/shop/?lose=keyclinic", "仍可恢复")
+	look("dark-zh-pins", m, "vault/shop/buckets", "已固定")
 	look("dark-zh-deletions", m, "vault/branch/deletions", "请求删除")
 	her := guarding(t, troubled()).serve()
 	if err := her.choose("zh"); err != nil {

@@ -2,11 +2,16 @@ package ui
 
 import (
 	"context"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ipfs/go-cid"
+
 	"holdfast/internal/app/overview"
+	"holdfast/internal/gateway"
+	"holdfast/internal/gateway/ipfs"
 	"holdfast/vault/tree"
 	"holdfast/vault/tree/treetest"
 )
@@ -26,4 +31,40 @@ func TestBucketsAreShownAndDownloaded(t *testing.T) {
 		t.Error("an object links to the versions of a file in the snapshots")
 	}
 	m.until("vault/shop/download?snapshot=bucket:photos&path=/cat.jpg", "a cat")
+}
+
+// withStored gives every vault two buckets, and pins in each state.
+func (m *machine) withStored() *machine {
+	root := cid.MustParse("bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi")
+	m.askStored = func(context.Context, string) (overview.Stored, error) {
+		s := overview.Stored{AllPins: 230, Buckets: []gateway.Listed{{Name: "invoices", Locking: true, Objects: 5120, Bytes: 3 << 30}, {Name: "photos", Objects: 1}}}
+		s.Pins = make([]gateway.Pin, 3)
+		for i, status := range []ipfs.Status{ipfs.Pinned, "queued", "failed"} {
+			p := &s.Pins[i]
+			p.Root, p.Name, p.Status, p.Bytes, p.Published = root, "web site", status, 40<<20, i == 0
+		}
+		return s, nil
+	}
+	return m
+}
+
+func TestBucketsAndPinsAreListed(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy()).withStored().serve()
+	page := m.until("vault/shop/buckets", "invoices")
+	for _, text := range []string{"object lock", "rewind?bucket=photos", "bafybeigd", "being fetched", "published", "230", "no access key"} {
+		if !strings.Contains(page, text) {
+			t.Errorf("the page lacks %q", text)
+		}
+	}
+	m.until("vault/shop/buckets", "已固定", "Accept-Language", "zh-CN")
+}
+
+func TestSecretsOfARouteAreNotShown(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy())
+	m.write("holdfast.toml", "[notify]\nexec = 'tell s3cret'\nwebhook = 'https://chat.example.org/s3cret'\n[jobs.a]\npaths = ['/srv']\n")
+	const path = "vault/shop/do/route?job=a&run=1"
+	m.serve().ask("POST", m.url+path, url.Values{"step": {"edit"}, "mail": {"typed@example.org"}, "password": {"s3cret"}, "webhook": {"s3cret"}})
+	if page := m.until(path, "typed@example.org"); strings.Contains(page, "s3cret") || !strings.Contains(page, "chat.example.org") {
+		t.Error(page)
+	}
 }

@@ -136,7 +136,7 @@ func (s *Server) sideBar(place string) (groups []linkGroup) {
 // vaultPage begins a page under one of a vault's tabs.
 func vaultPage(v *vaultState, tab, template string, body any) page {
 	p := page{Template: template, Title: say("as_is", "text", v.name), Body: body, Place: v.url}
-	for _, name := range []string{"overview", "snapshots", "jobs", "deletions", "people"} {
+	for _, name := range []string{"overview", "snapshots", "jobs", "buckets", "deletions", "people"} {
 		p.Tabs = append(p.Tabs, link{URL: v.tabURL(name), Text: say("tab_" + name), Current: name == tab})
 	}
 	return p

@@ -22,6 +22,7 @@ type jobView struct {
 	jobs.State
 	Mark  mark
 	Paths []string
+	Edits []link
 	Next  time.Time // zero without an installed schedule
 	Cause string    // of its alarm
 	Log   []jobs.Logged
@@ -53,6 +54,7 @@ func (s *Server) jobsOf(v *vaultState) jobsView {
 		}
 		if i >= 0 {
 			view.Jobs[i].Paths = slices.Concat(j.Values("paths"), j.Values("stdin-name"))
+			view.Jobs[i].Edits = jobButtons(v, j)
 		}
 	}
 	slices.SortFunc(view.Jobs, func(a, b jobView) int { return cmp.Compare(a.Name, b.Name) })

@@ -67,6 +67,7 @@ type Server struct {
 
 	askNetwork func(context.Context) (participantsView, error)
 	askLeaving func(context.Context) (leaving.Progress, error)
+	askStored  func(ctx context.Context, vault string) (overview.Stored, error)
 	listWards  func() ([]guardian.Guarded, error)
 	openWard   func(ident.CID) ward
 
@@ -90,6 +91,9 @@ func New(cfg Config) (*Server, error) {
 		open: func(name string) library { return overview.Vault{Home: cfg.Home, Name: name} },
 
 		askNetwork: cfg.lookAtNetwork, listWards: store.List, guarding: map[ident.CID]*wardState{},
+		askStored: func(ctx context.Context, name string) (overview.Stored, error) {
+			return overview.Vault{Home: cfg.Home, Name: name}.Stored(ctx)
+		},
 		openWard: func(id ident.CID) ward { return overview.Guarded{Store: store, Vault: id} },
 	}
 	var err error
@@ -143,6 +147,7 @@ func (s *Server) routes() http.Handler {
 	handle("POST", "/vault/{vault}/restore", s.inVault(s.startRestore))
 	handle("GET", "/vault/{vault}/jobs", s.inVault(s.showJobs))
 	handle("POST", "/vault/{vault}/jobs", s.inVault(s.startJob))
+	handle("GET", "/vault/{vault}/buckets", s.inVault(s.showBuckets))
 	handle("GET", "/vault/{vault}/deletions", s.inVault(s.showDeletions))
 	handle("GET", "/vault/{vault}/people", s.inVault(s.showPeople))
 	handle("POST", "/vault/{vault}/invitation", s.inVault(s.manageCandidate))

@@ -27,6 +27,7 @@ type vaultState struct {
 	loss    slot[overview.Loss]
 	tree    slot[*tree.Tree]
 	history slot[overview.History]
+	stored  slot[overview.Stored]
 }
 
 func (s *Server) vaultURL(name string) string { return s.root() + "/vault/" + url.PathEscape(name) }
@@ -95,6 +96,7 @@ func (v *vaultState) changed() {
 	v.loss.expire()
 	v.tree.expire()
 	v.history.expire()
+	v.stored.expire()
 }
 
 func (s *Server) checkAgain(w http.ResponseWriter, r *http.Request, v *vaultState) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -84,7 +85,7 @@ func (o Origin) Wrap(kind string, open bool, text string, line cli.Message) noti
 	return m
 }
 
-// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test and job_test.
+// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test, job_test and route_changed.
 type EventMessage struct {
 	ID      string   `json:"id"`
 	Kind    string   `json:"kind"`
@@ -111,6 +112,20 @@ func TestMessage(vault, job string) notify.Message {
 		m.ID, m.Kind, m.Message = fmt.Sprintf("job_test/%s/%d", job, now.UnixMilli()), "job_test", cli.Hostname()+": test message of job "+job
 	}
 	return m.Wrapped()
+}
+
+// RouteChange tells a job's earlier routes where its alarms go from now on.
+func RouteChange(vault, job string, to []notify.Route) notify.Message {
+	var labels []string
+	for _, r := range to {
+		labels = append(labels, r.Label)
+	}
+	now := time.Now()
+	return EventMessage{
+		ID: fmt.Sprintf("route_changed/%s/%d", job, now.UnixMilli()), Kind: "route_changed", Who: cli.Hostname(), Time: cli.Time(now), Job: job,
+		Origin: OriginOf(vault), Message: fmt.Sprintf("%s: the alarm route of job %s is being changed to: %s. "+
+			"If you do not expect that, check who uses this machine.", cli.Hostname(), job, strings.Join(labels, ", ")),
+	}.Wrapped()
 }
 
 // SendTest sends a message on every route, and says which have accepted it.

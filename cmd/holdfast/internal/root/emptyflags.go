@@ -14,7 +14,7 @@ import (
 // is not set in a script, would choose everything, or leave the limit out.
 var neverEmpty = []string{
 	"device", "host", "path", "tag", "include", "exclude", "lose", "only",
-	"add", "remove", "keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
+	"add", "remove", "add-path", "remove-path", "keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "add-guardian", "replace-guardian", "words", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "strict-holds", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "bucket", "version", "versions", "copy-to", "sort", "mode", "archive",

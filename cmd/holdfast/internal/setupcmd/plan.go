@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/nodehost"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
@@ -64,7 +63,7 @@ func (s *session) read(ctx context.Context, paths []string) (err error) {
 	if err != nil {
 		return err
 	}
-	if s.sources, err = setup.SourcesOf(paths, s.ownFolders()); err != nil {
+	if s.sources, err = setup.SourcesOf(paths, setup.OwnFolders(s.home)); err != nil {
 		return exit.WithHint(err, exit.Usage, "name the folders to back up; nothing was made")
 	}
 	if err := s.checkFlags(ctx); err != nil {
@@ -81,12 +80,6 @@ func (s *session) read(ctx context.Context, paths []string) (err error) {
 	}
 	s.pages, err = guarding.LanguageOf(s.language)
 	return err
-}
-
-// ownFolders are never backed up: other owners' data, what can be rebuilt, and secret keys.
-func (s *session) ownFolders() []string {
-	own := append([]string{cli.Absolute(nodehost.DefaultDir()), s.home.Cache}, setup.KeysIn(s.home)...)
-	return slices.DeleteFunc(own, func(dir string) bool { return dir == "" })
 }
 
 func (s *session) badConfig(err error) error {
@@ -214,7 +207,7 @@ func (s *session) jobsOfVault() []jobs.Job {
 func (s *session) findJobs() (err error) {
 	var rest []string
 	s.jobNames, rest = setup.Split(s.jobsOfVault(), s.sources.Paths)
-	s.unlisted, err = setup.SourcesOf(rest, s.ownFolders())
+	s.unlisted, err = setup.SourcesOf(rest, setup.OwnFolders(s.home))
 	return err
 }
 

@@ -47,6 +47,15 @@ func (f Flags) Install(ctx context.Context, t timer.Timer) error {
 	return nil
 }
 
+// Retime gives an installed timer other times.
+func (f Flags) Retime(ctx context.Context, t timer.Timer) error {
+	t, err := resolved(t)
+	if err == nil {
+		err = f.Scheduler.Retime(ctx, t)
+	}
+	return refused(t, err)
+}
+
 // Replace is Install, and then removes the timer from the other schedulers. It needs a timer from Named.
 func (f Flags) Replace(ctx context.Context, t timer.Timer) error {
 	if err := f.Install(ctx, t); err != nil {

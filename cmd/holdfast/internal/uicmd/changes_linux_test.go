@@ -1,0 +1,179 @@
+package uicmd_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	signer "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/internal/notify/mailtest"
+	"holdfast/internal/webpage/pagetest"
+	"holdfast/testnet"
+)
+
+const jobsByHand = `# Anna's backups
+[notify]
+mail = "anna@example.org" # the owner
+smtp = %q
+
+[jobs.shop]
+paths = [
+  %q, # the till
+]
+before = "true"   # a hook
+schedule = "daily 03:30"
+keep = { daily = 7 }
+`
+
+// An owner changes a job that was written by hand, makes an access key, and undoes a deletion in a bucket.
+func TestChangesInABrowser(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, "it starts a browser and several processes")
+	s := &story{T: t, b: pagetest.OpenFor(t, "http://127.0.0.1:", 20*time.Minute), dir: t.TempDir()}
+	post, dir := mailtest.Start(t), t.TempDir()
+	net, err := testnet.InProcess(t.Context(), testnet.Config{Dir: dir, Nodes: 4, Capacity: 2 << 30})
+	s.must(err)
+	t.Cleanup(func() { s.must(net.Down(context.Background())) })
+	s.installProgram()
+	owner := s.person("owner")
+	for _, name := range []string{"till", "Photos", "Tax/2026"} {
+		s.write(filepath.Join(owner.user, name, "file"), []byte(name))
+	}
+	s.write(filepath.Join(owner.home, "holdfast.toml"), fmt.Appendf(nil, jobsByHand, post.Addr(), filepath.Join(owner.user, "till")))
+	owner.runs(0, "vault", "create", "shop", "--bootstrap", filepath.Join(dir, "bootstrap"), "--kit", "kit.txt", "--no-paper", "--yes", "--expiry-after", "90d")
+	owner.runs(0, "schedule", "install", "--scheduler", "cron", "--wait-for-network", "7s")
+	owner.changesTheJob(post)
+	owner.rewindsABucket()
+}
+
+// shootBoth leaves pictures in both languages.
+func (s *story) shootBoth(name string) {
+	s.Helper()
+	if s.shoot(name); os.Getenv(pagetest.Shots) == "" {
+		return
+	}
+	for _, tag := range []string{"zh-Hans", "en"} {
+		s.b.Click(fmt.Sprintf("footer button[value=%q]", tag))
+		s.b.Until("the language changes", fmt.Sprintf(`document.documentElement.lang == %q && document.readyState == "complete"`, tag))
+		if tag != "en" {
+			s.shoot(name + "-zh")
+		}
+	}
+}
+
+func (p *person) changesTheJob(post *mailtest.Server) {
+	tick := func(name, value string) { p.b.Click(fmt.Sprintf("input[name=%q][value=%q]", name, value)) }
+	p.opens("vault/shop/jobs", "Choose folders")
+	p.shootBoth("job-buttons")
+	p.opens("vault/shop/do/folders?job=shop", "All of owner")
+	tick("path", filepath.Join(p.user, "Photos"))
+	p.press(fmt.Sprintf("button[value=%q]", filepath.Join(p.user, "Tax")), nil, "All of Tax")
+	p.shootBoth("job-folders")
+	tick("path", filepath.Join(p.user, "Tax", "2026"))
+	p.press("#go", nil, "2026 will be backed up too")
+	p.shootBoth("job-folders-preview")
+	p.press("#confirm", nil, "is changed")
+
+	p.opens("vault/shop/do/schedule?job=shop", "Sunday")
+	p.shootBoth("job-schedule")
+	tick("day", "sun")
+	p.press("#go", form{"hour": "22:15"}, "It runs next on")
+	p.opens("vault/shop/do/keep?job=shop", "Keep every backup")
+	p.shootBoth("job-keep")
+	p.press("#go", form{"within": "90d", "daily": "", "monthly": "12", "hold": "yes"}, "is changed")
+
+	p.opens("vault/shop/do/route?job=shop", "by mail to anna@example.org")
+	p.shootBoth("job-route")
+	post.Refuse(true)
+	p.press("#go", form{"mail": "typo@example.org"}, "has not been changed")
+	post.Refuse(false)
+	p.press("#go", form{"mail": "ben@example.org"}, "is changed")
+	post.Await(p.T, "anna@example.org", "is being changed to: mail to ben@example.org", 1)
+	p.opens("vault/shop/do/test-route?job=shop", "by mail to ben@example.org")
+	p.shootBoth("job-test")
+	p.press("#go", nil, "The test message was accepted")
+	post.Await(p.T, "ben@example.org", "test message", 2)
+
+	want := strings.NewReplacer(`"anna@example.org"`, `["ben@example.org"]`, "daily 03:30", "mon,tue,wed,thu,fri,sat 22:15",
+		"{ daily = 7 }", `{ hold = true, monthly = 12, within = "90d" }`,
+		"# the till\n", fmt.Sprintf("# the till\n  %q,\n  %q,\n", filepath.Join(p.user, "Photos"), filepath.Join(p.user, "Tax", "2026")),
+	).Replace(fmt.Sprintf(jobsByHand, post.Addr(), filepath.Join(p.user, "till")))
+	scripts, _ := filepath.Glob(filepath.Join(p.home, "holdfast-job-shop-*.sh"))
+	for path, text := range map[string]string{
+		filepath.Join(p.home, "holdfast.toml"): want, filepath.Join(p.user, "crontab"): "15 22 * * 1,2,3,4,5,6 ", scripts[0]: "--wait-for-network 7s",
+	} {
+		if got, err := os.ReadFile(path); err != nil || !strings.Contains(string(got), text) {
+			p.Errorf("%s: %v\n%s\nlacks\n%s", path, err, got, text)
+		}
+	}
+}
+
+func (p *person) rewindsABucket() {
+	p.opens("vault/shop/buckets", "This vault has no buckets")
+	p.opens("vault/shop/do/add-key", "What may it do?")
+	p.shootBoth("key-add")
+	p.b.Click(`input[value="all"]`)
+	p.press("#go", form{"name": "till"}, "The key till is made")
+	p.shootBoth("key-added")
+	key := pagetest.Eval[[]string](p.b, `[...document.querySelectorAll(".line")].map((line) => line.innerText)`)
+	s3 := p.servesS3(aws.Credentials{AccessKeyID: key[0], SecretAccessKey: key[1]})
+	s3("PUT", "/photos", http.StatusOK)
+	s3("PUT", "/photos/cat.jpg", http.StatusOK)
+	before := time.Now().Add(time.Second).Truncate(time.Second)
+	p.eventually(func() bool { return time.Since(before) > time.Second })
+	s3("DELETE", "/photos/cat.jpg", http.StatusNoContent)
+
+	p.opens("vault/shop/do/rewind?bucket=photos", "Back to")
+	p.shootBoth("rewind")
+	p.press("#go", form{"to": before.Format(time.RFC3339)}, "1 object comes back")
+	p.shootBoth("rewind-preview")
+	s3("GET", "/photos/cat.jpg", http.StatusNotFound)
+	p.press("#confirm", nil, "Undo this")
+	s3("GET", "/photos/cat.jpg", http.StatusOK)
+	p.opens("vault/shop/buckets", "1 object")
+	if p.shootBoth("buckets"); strings.Contains(p.get("vault/shop/buckets"), key[1]) {
+		p.Error("the list shows the secret")
+	}
+	p.opens("vault/shop/do/remove-key?id="+key[0], "loses its access")
+	p.shootBoth("key-remove")
+	p.press("#go", nil, "The key is removed")
+	s3("GET", "/photos/cat.jpg", http.StatusForbidden)
+	p.leave()
+}
+
+// servesS3 starts a gateway, and returns a client that expects a status.
+func (p *person) servesS3(key aws.Credentials) func(method, path string, status int) {
+	c := p.command("serve", "s3", "--listen", "127.0.0.1:0", "--json")
+	out, err := c.StdoutPipe()
+	p.must(err)
+	p.must(c.Start())
+	p.Cleanup(func() { _ = c.Process.Kill(); _ = c.Wait() })
+	line, err := bufio.NewReader(out).ReadString('\n')
+	p.must(err)
+	endpoint := regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(line)
+	return func(method, path string, status int) {
+		p.Helper()
+		r, err := http.NewRequest(method, endpoint+path, nil)
+		p.must(err)
+		r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
+		p.must(signer.NewSigner().SignHTTP(p.Context(), key, r, "UNSIGNED-PAYLOAD", "s3", "us-east-1", time.Now()))
+		answer, err := http.DefaultClient.Do(r)
+		p.must(err)
+		defer answer.Body.Close()
+		if body, _ := io.ReadAll(answer.Body); answer.StatusCode != status {
+			p.Fatalf("%s %s: %s\n%s", method, path, answer.Status, body)
+		}
+	}
+}
