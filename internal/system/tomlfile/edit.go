@@ -143,7 +143,9 @@ func (l *layout) insert(path []string, raw string) string {
 func (l *layout) with(g *group, added string) string {
 	text, end, indent, ownLine := l.text, g.open, "", !g.bracket
 	if len(g.items) == 0 && g.bracket {
-		return text[:end] + added + text[end:]
+		rest := strings.TrimLeft(text[end:], " ")
+		pad := text[end:min(end+1, len(text)-len(rest))]
+		return text[:end] + pad + added + pad + rest
 	}
 	if len(g.items) == 0 && g.path == nil {
 		return added + "\n" + text

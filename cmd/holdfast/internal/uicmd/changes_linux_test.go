@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	signer "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	"github.com/chromedp/chromedp"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
@@ -59,16 +61,17 @@ func TestChangesInABrowser(t *testing.T) {
 }
 
 // shootBoth leaves pictures in both languages.
-func (s *story) shootBoth(name string) {
-	s.Helper()
-	if s.shoot(name); os.Getenv(pagetest.Shots) == "" {
+func (p *person) shootBoth(name string) {
+	p.Helper()
+	if p.shoot(name); os.Getenv(pagetest.Shots) == "" {
 		return
 	}
 	for _, tag := range []string{"zh-Hans", "en"} {
-		s.b.Click(fmt.Sprintf("footer button[value=%q]", tag))
-		s.b.Until("the language changes", fmt.Sprintf(`document.documentElement.lang == %q && document.readyState == "complete"`, tag))
-		if tag != "en" {
-			s.shoot(name + "-zh")
+		answer, err := http.PostForm(p.url+"language", url.Values{"language": {tag}})
+		p.must(err)
+		p.must(answer.Body.Close())
+		if p.b.Do("reload", chromedp.Reload()); tag != "en" {
+			p.shoot(name + "-zh")
 		}
 	}
 }
