@@ -96,11 +96,6 @@ func foldersIn(dir string) (paths []string, note phrase) {
 	return paths, note
 }
 
-func isFolder(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
-}
-
 // previewFolders keeps the flags for changeFolders, which then does what was shown even if the file has changed.
 func previewFolders(_ context.Context, o *order) (report, error) {
 	have, wanted := setup.SourcesOfJob(o.job()).Paths, o.Values["path"]

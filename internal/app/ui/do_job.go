@@ -72,7 +72,7 @@ func (o *order) changeJob(input string, flags ...string) (*jobChanged, report) {
 
 func scheduleForm(_ *order, j jobs.Job) form {
 	s := j.Schedule
-	days := input{Kind: inputMany, Name: "day", Label: say("schedule_days"), Optional: true}
+	days := input{Kind: inputMany, Name: "day", Label: say("schedule_days", "job", j.Name), Optional: true}
 	for i := range 7 {
 		d := time.Weekday((i + 1) % 7)
 		name := strings.ToLower(d.String()[:3])
@@ -107,13 +107,19 @@ func changeSchedule(_ context.Context, o *order) (report, error) {
 
 func keepForm(_ *order, j jobs.Job) (f form) {
 	for _, rule := range []string{"within", "daily", "weekly", "monthly", "yearly"} {
-		in := input{Kind: inputText, Name: rule, Label: say("keep_" + rule), Value: j.Value("keep." + rule), Optional: true}
+		in := input{Kind: inputText, Name: rule, Label: say("keep_"+rule, "job", j.Name), Value: j.Value("keep." + rule), Optional: true}
 		if _, err := strconv.ParseUint(in.Value, 10, 32); rule == "within" {
 			in.About = say("keep_within_about")
 		} else if err == nil || in.Value == "" { // or else it is unlimited
 			in.Kind = inputNumber
 		}
 		f.Fields = append(f.Fields, in)
+	}
+	for _, s := range j.Settings() { // the rules that only the file has must not be hidden
+		rule, ok := strings.CutPrefix(s.Key(), "keep.")
+		if ok && rule != "hold" && len(j.Values(s.Key())) == 1 && !slices.ContainsFunc(f.Fields, func(in input) bool { return in.Name == rule }) {
+			f.Fields = append(f.Fields, input{Kind: inputText, Name: rule, Label: say("keep_other", "rule", rule), Value: j.Value(s.Key()), Optional: true})
+		}
 	}
 	hold := ask(inputCheck, "hold", "keep_hold").optional()
 	if j.Value("keep.hold") == "true" {
