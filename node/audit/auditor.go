@@ -227,8 +227,8 @@ func (b *Board) closer(at place, alert int64) {
 func (b *Board) emptied(vault ident.CID) (all []place) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for at, v := range b.holders {
-		if r := b.nodes[at.node]; at.vault == vault && v.Shards == 0 && r != nil && (r.Last != Served || r.Up.seldom()) {
+	for at, v := range b.holdersOf(vault) {
+		if r := b.nodes[at.node]; v.Shards == 0 && r != nil && (r.Last != Served || r.Up.seldom()) {
 			all = append(all, at)
 		}
 	}

@@ -3,6 +3,7 @@ package audit
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"sync"
@@ -27,7 +28,8 @@ type Board struct {
 	mu      sync.Mutex
 	nodes   map[ident.PublicKey]*reach
 	holders map[place]*record
-	changed map[place]bool // not in the file yet; the zero vault stands for the node itself
+	vaults  map[ident.CID][]ident.PublicKey // the keys of holders, by vault
+	changed map[place]bool                  // not in the file yet; the zero vault stands for the node itself
 }
 
 // Rules are what a board judges by.
@@ -65,11 +67,18 @@ func tryBoard(path string, rules Rules) (*Board, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open audit database: %w", err)
 	}
-	b := &Board{db: db, rules: rules, nodes: map[ident.PublicKey]*reach{}, holders: map[place]*record{}, changed: map[place]bool{}}
+	b := newBoard(db, rules)
 	if err := db.Update(b.load); err != nil {
 		return nil, errors.Join(fmt.Errorf("open audit database: %w", err), db.Close())
 	}
 	return b, nil
+}
+
+func newBoard(db *mapped.DB, rules Rules) *Board {
+	return &Board{
+		db: db, rules: rules, nodes: map[ident.PublicKey]*reach{}, holders: map[place]*record{},
+		vaults: map[ident.CID][]ident.PublicKey{}, changed: map[place]bool{},
+	}
 }
 
 func (b *Board) load(tx *bbolt.Tx) error {
@@ -94,8 +103,7 @@ func (b *Board) load(tx *bbolt.Tx) error {
 		if err != nil {
 			return err
 		}
-		b.holders[at] = new(record)
-		return wire.Decode(v, b.holders[at])
+		return wire.Decode(v, b.add(at, record{}))
 	})
 	if err != nil {
 		return err
@@ -125,8 +133,7 @@ func (b *Board) recount(tx *bbolt.Tx) error {
 			return err
 		}
 		if b.holders[e.at] == nil {
-			fresh := newRecord()
-			b.holders[e.at] = &fresh
+			b.add(e.at, newRecord())
 		}
 		if a, ok := parseAbsence(e.value); ok && !a.promised() {
 			b.holders[e.at].Missing++
@@ -194,12 +201,27 @@ func (b *Board) reach(node, operator ident.PublicKey) *reach {
 func (b *Board) record(at place) *record {
 	v := b.holders[at]
 	if v == nil {
-		fresh := newRecord()
-		v = &fresh
-		b.holders[at] = v
+		v = b.add(at, newRecord())
 	}
 	b.changed[at] = true
 	return v
+}
+
+// add enters a holder that is not known yet. The caller holds the lock.
+func (b *Board) add(at place, v record) *record {
+	b.holders[at], b.vaults[at.vault] = &v, append(b.vaults[at.vault], at.node)
+	return &v
+}
+
+// holdersOf goes through the holders of one vault, without a look at any other. The caller holds the lock.
+func (b *Board) holdersOf(vault ident.CID) iter.Seq2[place, *record] {
+	return func(yield func(place, *record) bool) {
+		for _, node := range b.vaults[vault] {
+			if at := (place{vault, node}); !yield(at, b.holders[at]) {
+				return
+			}
+		}
+	}
 }
 
 // Nodes returns the holders of all vaults.

@@ -15,10 +15,8 @@ func (b *Board) Holders(vault ident.CID) []Holder {
 	defer b.mu.Unlock()
 	var all []Holder
 	newcomer := b.newcomer(vault)
-	for at := range b.holders {
-		if at.vault == vault {
-			all = append(all, b.judge(at, b.vettingOf(at.node, newcomer)))
-		}
+	for at := range b.holdersOf(vault) {
+		all = append(all, b.judge(at, b.vettingOf(at.node, newcomer)))
 	}
 	slices.SortFunc(all, func(x, y Holder) int { return x.Node.Compare(y.Node) })
 	return all

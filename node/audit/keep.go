@@ -37,6 +37,7 @@ func (b *Board) Keep(vaults map[ident.CID]bool) error {
 	}
 	of := func(at place) bool { return at.vault.Defined() && !vaults[at.vault] }
 	maps.DeleteFunc(b.holders, func(at place, _ *record) bool { return of(at) })
+	maps.DeleteFunc(b.vaults, func(vault ident.CID, _ []ident.PublicKey) bool { return gone[vault] })
 	maps.DeleteFunc(b.changed, func(at place, _ bool) bool { return of(at) })
 	return nil
 }

@@ -19,9 +19,9 @@ func (b *Board) newcomer(vault ident.CID) (first ident.PublicKey) {
 	now := b.rules.Now()
 	operators, vetted := map[ident.PublicKey]bool{}, map[ident.PublicKey]bool{}
 	var waiting []*reach
-	for at, v := range b.holders {
+	for at, v := range b.holdersOf(vault) {
 		r := b.nodes[at.node]
-		if at.vault != vault || r == nil || r.Operator.IsZero() {
+		if r == nil || r.Operator.IsZero() {
 			continue
 		}
 		operators[r.Operator] = true

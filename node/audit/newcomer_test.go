@@ -24,10 +24,7 @@ func TestOneNewcomerIsNotHeldBack(t *testing.T) {
 		"only half are vetted":  {[]int{40, 40, 1, 0}, 0, []int{1000, 1000, 50, 50}},
 		"the first has its age": {[]int{40, 40, 40, 1, 21}, 0, []int{1000, 1000, 1000, 1000, 1000}},
 	} {
-		b := &Board{
-			rules: Rules{Every: DefaultEvery, RepairAfter: DefaultRepair, Vetting: RealVetting, Now: func() time.Time { return now }},
-			nodes: map[ident.PublicKey]*reach{}, holders: map[place]*record{},
-		}
+		b := newBoard(nil, Rules{Every: DefaultEvery, RepairAfter: DefaultRepair, Vetting: RealVetting, Now: func() time.Time { return now }})
 		for i, days := range c.days {
 			node := ident.PublicKey{byte(i + 1)}
 			r, v := newReach(ident.PublicKey{1, byte(i + 1)}, now.Add(-time.Duration(days)*day)), newRecord()
@@ -35,7 +32,8 @@ func TestOneNewcomerIsNotHeldBack(t *testing.T) {
 			if i > 0 && i == c.failed {
 				v.Whole.Failed = ledger.Millis(now)
 			}
-			b.nodes[node], b.holders[place{vault, node}] = &r, &v
+			b.nodes[node] = &r
+			b.add(place{vault, node}, v)
 		}
 		var got []int
 		for _, h := range b.Holders(vault) {

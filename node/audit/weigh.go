@@ -130,8 +130,8 @@ func (b *Board) shownAmong(at place, shards []custody.Shard) (n int64) {
 func (b *Board) relieve(vault ident.CID, nodes map[ident.PublicKey]*stock) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for at, v := range b.holders {
-		if k := nodes[at.node]; at.vault == vault && (k == nil || k.shards == 0) && v.blamed() {
+	for at, v := range b.holdersOf(vault) {
+		if k := nodes[at.node]; (k == nil || k.shards == 0) && v.blamed() {
 			v.Whole, v.ByShard, v.Mute, v.Shards = whole{Shown: v.Whole.Shown}, whole{}, mute{}, 0 // hideMoved counts Shown down
 			b.changed[at] = true
 		}
