@@ -98,7 +98,7 @@ func (n *Scheduler) add(ctx context.Context, groups map[string][]ident.CID, f fu
 				n.all.Go(func() { n.serve(ctx, w) })
 			}
 			n.jobs[v] = &job{vault: v, work: f, done: done, last: n.past[v], since: time.Now()}
-			w.queue = append(w.queue, n.jobs[v])
+			w.enqueue(n.jobs[v])
 			w.wake()
 			added++
 		}
@@ -156,7 +156,7 @@ func (n *Scheduler) step(ctx context.Context, w *network) bool {
 	if len(w.running) > 0 {
 		return true
 	}
-	for _, j := range w.queue { // ctx has ended
+	for _, j := range slices.Concat(w.slow, w.byAge) { // ctx has ended
 		n.finish(j, ctx.Err())
 	}
 	delete(n.networks, w.name)
@@ -184,7 +184,8 @@ func (n *Scheduler) begin(ctx context.Context, w *network, j *job) {
 		n.past[j.vault] = j.last
 		w.running = slices.DeleteFunc(w.running, func(other *job) bool { return other == j })
 		if again {
-			j.since, w.queue = time.Now(), append(w.queue, j)
+			j.since = time.Now()
+			w.enqueue(j)
 			return
 		}
 		n.finish(j, err)

@@ -3,6 +3,7 @@ package members
 import (
 	"context"
 	"slices"
+	"sort"
 	"time"
 
 	"holdfast/internal/ident"
@@ -45,21 +46,46 @@ type job struct {
 	cut   bool // its turn was ended
 }
 
-// place is where a job stands among those that wait for a long turn, or a short one, if it does. A
-// vault that was slow may be quick again, and the long turns of the others can take months.
+// place is where a job that was slow stands among those that wait for a long turn, or a short one, if it does.
+// The vault may be quick again, and the long turns of the others can take months.
 func (j *job) place(long bool) (at turn, waits bool) {
-	if long || !j.last.slow() {
-		return j.last, j.last.slow() == long
+	if long {
+		return j.last, true
 	}
 	return turn{j.since, j.last.took}, time.Since(j.since) >= longTurn
 }
 
 // network is the jobs of one subnet. The scheduler's lock guards it.
 type network struct {
-	name           string
-	changed        chan struct{}
-	queue, running []*job
-	quickest       [2]bool // goes next, among short and among long turns
+	name     string
+	changed  chan struct{}
+	running  []*job
+	quickest [2]bool // goes next, among short and among long turns
+
+	// Jobs that wait. Those that were not slow have a fixed place, and are kept in both orders: a search of
+	// all of them for each turn would cost more than the work.
+	slow, byAge, bySpeed []*job
+}
+
+// enqueue has a job wait.
+func (w *network) enqueue(j *job) {
+	if j.last.slow() {
+		w.slow = append(w.slow, j)
+		return
+	}
+	insert := func(order []*job, quickest bool) []*job {
+		return slices.Insert(order, sort.Search(len(order), func(i int) bool { return j.last.before(order[i].last, quickest) }), j)
+	}
+	w.byAge, w.bySpeed = insert(w.byAge, false), insert(w.bySpeed, true)
+}
+
+// dequeue ends a job's wait.
+func (w *network) dequeue(j *job) {
+	for _, queue := range []*[]*job{&w.slow, &w.byAge, &w.bySpeed} {
+		if i := slices.Index(*queue, j); i >= 0 {
+			*queue = slices.Delete(*queue, i, i+1)
+		}
+	}
 }
 
 func (w *network) wake() {
@@ -82,7 +108,7 @@ func (w *network) hasLongTurn() bool {
 // endTurns ends the jobs that have had their time, if others wait for their kind of turn.
 func (w *network) endTurns() {
 	waits := func(long bool) bool {
-		return slices.ContainsFunc(w.queue, func(j *job) bool {
+		return !long && len(w.byAge) > 0 || slices.ContainsFunc(w.slow, func(j *job) bool {
 			_, waits := j.place(long)
 			return waits
 		})
@@ -120,14 +146,21 @@ func (w *network) next(stagger time.Duration) *job {
 // take takes a job from the queue for a long turn, or a short one.
 func (w *network) take(long bool, quickest *bool) (best *job) {
 	var first turn
-	for _, j := range w.queue {
+	switch {
+	case long || len(w.byAge) == 0:
+	case *quickest:
+		best, first = w.bySpeed[0], w.bySpeed[0].last
+	default:
+		best, first = w.byAge[0], w.byAge[0].last
+	}
+	for _, j := range w.slow {
 		if at, waits := j.place(long); waits && (best == nil || at.before(first, *quickest)) {
 			best, first = j, at
 		}
 	}
 	if best != nil {
 		best.long, *quickest = long, !*quickest
-		w.queue = slices.DeleteFunc(w.queue, func(j *job) bool { return j == best })
+		w.dequeue(best)
 	}
 	return best
 }
