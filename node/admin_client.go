@@ -31,7 +31,7 @@ var (
 const (
 	adminName   = "run/admin"
 	adminLimit  = 4 << 10
-	statusLimit = 16 << 20
+	statusLimit = 256 << 20 // a member of 10,000 vaults with 40 holders each sends about 100 MB
 	askTimeout  = 5 * time.Second
 
 	doctorTimeout = time.Minute

@@ -195,8 +195,8 @@ func TestAlertsOfLostVotes(t *testing.T) {
 		if len(v.Lost) == 0 {
 			return nil
 		}
-		s := Status{Vaults: []VaultStatus{{Vault: "v", Voters: &v}, {Vault: "well"}}}
-		if found := examineVotes(s); len(found) != 1 || found[0].Result != Dubious {
+		s := Status{Name: ch.Members[0].Name, Vaults: []VaultStatus{{Vault: "v", Voters: &v}, {Vault: "well"}}}
+		if found := examineVotes(s); len(found) != len(v.Lost) || found[0].Result != Dubious {
 			t.Errorf("the doctor finds %+v", found)
 		}
 		return ofVotes(s)
@@ -223,9 +223,28 @@ func TestAlertsOfLostVotes(t *testing.T) {
 	} {
 		l.Note(at(i+1), c.err)
 		got := alerts(c.own)
-		if len(got) != 1 || got[0].Severity != c.severity || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Hint, "vault change --renew") {
+		if len(got) <= i || got[0].Severity != c.severity || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Hint, "vault change --renew") {
 			t.Errorf("%d lost: %+v", i+1, got)
 		}
+	}
+}
+
+// One lost disk is one alert, however many vaults it affects, and names the vault that is worst off.
+func TestLostVotesOfManyVaultsAreOneAlert(t *testing.T) {
+	t.Parallel()
+	s := Status{Name: "op-1"}
+	for range 50 {
+		s.Vaults = append(s.Vaults, VaultStatus{Vault: "large", Voters: &members.VotersStatus{Members: 8, Quorum: 6, Lost: []string{"op-4"}}})
+	}
+	s.Vaults[20] = VaultStatus{Vault: "small", Voters: &members.VotersStatus{Members: 3, Quorum: 3, Lost: []string{"op-4"}}}
+	got := ofVotes(s)
+	const want = "op-4 has lost its votes in 50 vaults: 1 of 3 members of vault small"
+	if len(got) != 1 || got[0].Severity != Critical || !strings.HasPrefix(got[0].Text, want) {
+		t.Fatalf("%d alerts: %+v", len(got), got)
+	}
+	s.Vaults = s.Vaults[1:]
+	if later := ofVotes(s); later[0].key() != got[0].key() {
+		t.Error("the alert counts as a new one after one vault has renewed its keys")
 	}
 }
 

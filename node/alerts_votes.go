@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,42 +13,70 @@ import (
 
 // addVoters adds to vaults whose members have lost their votes which ones.
 func addVoters(l *members.LostVotes, p *volume.Stores, vaults []VaultStatus) {
+	lostIn := map[string]*members.VotersStatus{}
 	for _, id := range p.Member.All() {
-		i := slices.IndexFunc(vaults, func(v VaultStatus) bool { return v.Vault == id.String() })
 		ch, err := p.Member.Charter(id)
-		if i < 0 || err != nil {
+		if err != nil {
 			continue
 		}
 		own, lost := p.Member.VotesLost(id)
 		if v := l.Status(ch, own.Operator, lost); len(v.Lost) > 0 {
-			vaults[i].Voters = &v
+			lostIn[id.String()] = &v
 		}
+	}
+	for i := range vaults {
+		vaults[i].Voters = lostIn[vaults[i].Vault]
 	}
 }
 
-// ofVotes says which vaults come closer to a standstill, and who can prevent it.
+// thisNode stands for the node itself among the names of those that have lost their votes.
+const thisNode = ""
+
+// ofVotes has one alert for each operator that has lost its votes: one lost disk affects all of its vaults.
 func ofVotes(s Status) (list []Alert) {
-	const hint = "tell the vault's owner: holdfast vault change --renew --phrase-file KIT gives the members new vote keys"
+	lostBy := map[string][]VaultStatus{}
 	for _, vault := range s.Vaults {
 		v := vault.Voters
 		if v == nil {
 			continue
 		}
-		one := Alert{Severity: Warning, Category: "votes", about: vault.Vault, Hint: hint}
-		one.Text = fmt.Sprintf("%d of %d members of vault %s have lost their votes (%s), and ", len(v.Lost), v.Members, vault.Vault, strings.Join(v.Lost, ", "))
 		if v.Own {
-			one.Severity = Critical
-			one.Text = "this node has lost its votes: " + one.Text
+			lostBy[thisNode] = append(lostBy[thisNode], vault)
 		}
-		if left := v.MayLose(); left < 0 {
-			one.Severity = Critical
-			one.Text += "no backup is possible any more"
-		} else {
-			one.Text += fmt.Sprintf("no backup is possible once %d have lost them", v.Members-v.Quorum+1)
+		for _, name := range v.Lost {
+			if name != thisNode && (!v.Own || name != s.Name) {
+				lostBy[name] = append(lostBy[name], vault)
+			}
 		}
-		list = append(list, one)
+	}
+	for _, name := range slices.Sorted(maps.Keys(lostBy)) {
+		list = append(list, ofVoter(name, lostBy[name]))
 	}
 	return list
+}
+
+// ofVoter says which of the vaults comes closest to a standstill, and who can prevent it.
+func ofVoter(name string, vaults []VaultStatus) Alert {
+	const renew = "holdfast vault change --renew --phrase-file KIT gives the members new vote keys"
+	worst := slices.MinFunc(vaults, func(a, b VaultStatus) int { return a.Voters.MayLose() - b.Voters.MayLose() })
+	v := worst.Voters
+	one := Alert{Severity: Warning, Category: "votes", about: name, Hint: "tell the vault's owner: " + renew}
+	one.Text = cmp.Or(name, "this node") + " has lost its votes"
+	if len(vaults) > 1 {
+		one.Text += fmt.Sprintf(" in %d vaults", len(vaults))
+		one.Hint = "tell the vaults' owners: " + renew + ". holdfast node status --json --dir DIR marks these vaults with \"voters\""
+	}
+	one.Text += fmt.Sprintf(": %d of %d members of vault %s have lost their votes (%s), and ",
+		len(v.Lost), v.Members, worst.Vault, strings.Join(v.Lost, ", "))
+	if v.MayLose() < 0 {
+		one.Text += "no backup is possible any more"
+	} else {
+		one.Text += fmt.Sprintf("no backup is possible once %d have lost them", v.Members-v.Quorum+1)
+	}
+	if name == thisNode || v.MayLose() < 0 {
+		one.Severity = Critical
+	}
+	return one
 }
 
 // examineVotes finds what its alerts say, and nothing where no member has lost its votes.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -16,20 +17,29 @@ type CatalogStatus struct {
 	Newest  time.Time `json:"newest"`  // when the newest was made, by its device's clock; zero for none
 }
 
-// catalogOf reads the head of every lane. A device's clock decides nothing: what it says
-// is later than now was made now.
-func catalogOf(p *volume.Stores, vault ident.CID, now time.Time) (c CatalogStatus, err error) {
+// catalog is a CatalogStatus, and the heads for which it stays true.
+type catalog struct {
+	CatalogStatus
+	heads []ident.CID // nil if it depends on the time too
+}
+
+// catalogOf reads the head of every lane, unless these are the heads of the last time. A device's clock decides
+// nothing: what it says is later than now was made now.
+func catalogOf(p *volume.Stores, vault ident.CID, now time.Time, last catalog) (c catalog, err error) {
 	heads, err := p.Member.LaneHeads(vault)
 	if err != nil {
 		return c, err
 	}
 	for _, h := range heads {
-		c.Entries += h.Height
-		if h.Height == 0 {
-			continue
+		if h.Height > 0 {
+			c.Entries, c.Lanes, c.heads = c.Entries+h.Height, c.Lanes+1, append(c.heads, h.Entry)
 		}
-		c.Lanes++
-		link, err := p.Member.Entry(vault, h.Entry)
+	}
+	if c.heads != nil && slices.Equal(c.heads, last.heads) && !last.Newest.After(now) {
+		return last, nil
+	}
+	for _, head := range c.heads {
+		link, err := p.Member.Entry(vault, head)
 		if err != nil {
 			return c, err
 		}
@@ -37,9 +47,12 @@ func catalogOf(p *volume.Stores, vault ident.CID, now time.Time) (c CatalogStatu
 		if err != nil {
 			return c, err
 		}
-		if made := ledger.Time(min(e.Clock, ledger.Millis(now))); made.After(c.Newest) {
+		if made := ledger.Time(e.Clock); made.After(c.Newest) {
 			c.Newest = made
 		}
+	}
+	if c.Newest.After(now) {
+		c.Newest, c.heads = ledger.Time(ledger.Millis(now)), nil
 	}
 	return c, nil
 }

@@ -26,12 +26,17 @@ type safety struct {
 
 type countedSafety struct {
 	custody CustodyStatus
-	catalog CatalogStatus
+	catalog catalog
 	until   time.Time
 }
 
-// Counting takes at most one part in so many of the time.
-const countingShare = 20
+const (
+	countingShare = 20 // counting a vault takes at most one part in so many of the time
+
+	// countingTime bounds the counting for one status. A busy node with many vaults would otherwise
+	// use up lookPatience, and report that its disk does not answer.
+	countingTime = lookPatience / 3
+)
 
 func newSafety(now func() time.Time) *safety {
 	return &safety{now: now, counted: map[ident.CID]countedSafety{}}
@@ -44,14 +49,15 @@ func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 		u.Shards = max(0, u.Shards-p.Book.LogsOf(v).Shards)
 		usage[v] = u
 	}
-	all := []VaultStatus{}
-	for _, v := range p.Member.All() {
+	all, ledgers := []VaultStatus{}, p.Member.All()
+	counted := s.count(p, ledgers)
+	for _, v := range ledgers {
 		u := usage[v]
 		delete(usage, v)
 		one := VaultStatus{Vault: v.String(), Member: true, Bytes: u.Bytes, Shards: u.Shards, Holders: holdersOf(p.Board, v)}
 		one.Quota, _ = rules.Allowed(v)
-		if c, ok := s.of(p, v); ok {
-			one.Custody, one.Catalog = &c.custody, &c.catalog
+		if c, ok := counted[v]; ok {
+			one.Custody, one.Catalog = &c.custody, &c.catalog.CatalogStatus
 		}
 		all = append(all, one)
 	}
@@ -63,25 +69,39 @@ func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 	return all
 }
 
-// of says it for one vault, unless its ledger says nothing.
-func (s *safety) of(p *volume.Stores, vault ident.CID) (c countedSafety, ok bool) {
+// count returns the figures of the vaults whose ledgers can be read. It counts the oldest ones anew first,
+// and keeps the others' once countingTime is over. The result must not be changed.
+func (s *safety) count(p *volume.Stores, vaults []ident.CID) map[ident.CID]countedSafety {
+	end := s.now().Add(countingTime)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	begun := s.now()
-	if c, ok := s.counted[vault]; ok && begun.Before(c.until) {
-		return c, true
+	counted := make(map[ident.CID]countedSafety, len(vaults))
+	older := func(a, b ident.CID) int { return s.counted[a].until.Compare(s.counted[b].until) }
+	for _, vault := range slices.SortedFunc(slices.Values(vaults), older) {
+		last, known := s.counted[vault]
+		if now := s.now(); known && (now.Before(last.until) || now.After(end)) {
+			counted[vault] = last
+		} else if c, ok := s.of(p, vault, last.catalog); ok {
+			counted[vault] = c
+		}
 	}
+	s.counted = counted
+	return counted
+}
+
+// of counts one vault, unless its ledger says nothing.
+func (s *safety) of(p *volume.Stores, vault ident.CID, last catalog) (c countedSafety, ok bool) {
+	begun := s.now()
 	m, err := p.Member.Custody(vault)
 	if err != nil {
 		return c, false
 	}
-	if c.catalog, err = catalogOf(p, vault, begun); err != nil {
+	if c.catalog, err = catalogOf(p, vault, begun, last); err != nil {
 		return c, false
 	}
 	c.custody = countSafety(m, p.Board, vault)
 	ended := s.now()
 	c.until = ended.Add(countingShare * ended.Sub(begun))
-	s.counted[vault] = c
 	return c, true
 }
 

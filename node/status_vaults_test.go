@@ -77,6 +77,42 @@ func TestVaultsOfStatus(t *testing.T) {
 	}))
 }
 
+// A node that is too slow to count all its vaults for one status still lists them all, and counts them in turn.
+func TestSlowNodeCountsVaultsInTurn(t *testing.T) {
+	t.Parallel()
+	const vaults = 8
+	b := nodetest.NewBench(t, 4)
+	for i := range vaults {
+		signed, err := ledger.SignCharter(b.Vault.Owner, b.Vault.Draft(string(rune('a'+i))))
+		must(t, err)
+		_, err = b.Ledgers.Accept(t.Context(), signed)
+		must(t, err)
+	}
+	now := b.Clock.Now()
+	s := newSafety(func() time.Time {
+		now = now.Add(countingTime / 10)
+		return now
+	})
+	s.vaults(b.Stores(), nil)
+	first := s.counted
+	for range vaults {
+		now = now.Add(time.Minute)
+		began := now
+		all := s.vaults(b.Stores(), nil)
+		if len(all) != vaults || slices.ContainsFunc(all, func(v VaultStatus) bool { return v.Custody == nil }) {
+			t.Fatalf("%+v", all)
+		}
+		if took := now.Sub(began); took > 2*countingTime {
+			t.Errorf("a status takes %v", took)
+		}
+	}
+	for vault, c := range first {
+		if !s.counted[vault].until.After(c.until) {
+			t.Errorf("vault %v was never counted again", vault)
+		}
+	}
+}
+
 // The catalog's figures follow what is certified, and no device's clock takes them into
 // the future.
 func TestCatalogOfStatus(t *testing.T) {
@@ -85,12 +121,17 @@ func TestCatalogOfStatus(t *testing.T) {
 	_, err := b.Ledgers.Accept(t.Context(), b.Vault.Signed)
 	must(t, err)
 	l := b.Vault.OwnerLane()
+	var c catalog
 	for i := range 3 {
+		must(t, b.Volume.Use(t.Context(), func(p *volume.Stores) error {
+			c, err = catalogOf(p, b.Vault.ID(), b.Clock.Now(), c)
+			return err
+		}))
 		b.Certify(l, l.Enrol(b.Vault.Grant(ledgertest.Key(string(rune('a'+i))), ledger.Full)))
 	}
 	must(t, b.Volume.Use(t.Context(), func(p *volume.Stores) error {
-		for _, now := range []time.Time{b.Clock.Now(), b.Clock.Now().Add(-24 * time.Hour)} {
-			if c, err := catalogOf(p, b.Vault.ID(), now); err != nil || c.Entries != 3 || c.Newest.After(now) || c.Newest.Before(now.Add(-time.Hour)) {
+		for _, now := range []time.Time{b.Clock.Now(), b.Clock.Now(), b.Clock.Now().Add(-24 * time.Hour), b.Clock.Now()} {
+			if c, err = catalogOf(p, b.Vault.ID(), now, c); err != nil || c.Entries != 3 || c.Newest.After(now) || c.Newest.Before(now.Add(-time.Hour)) {
 				t.Errorf("at %v: %+v, %v", now, c, err)
 			}
 		}

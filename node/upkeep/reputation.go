@@ -74,9 +74,10 @@ func (o *Reputation) Standings() []Standing {
 // time when that was asked for.
 func (o *Reputation) runOnce(ctx context.Context) error {
 	var vaults []ident.CID
+	here := map[string]bool{}
 	err := o.Volume.Use(ctx, func(p *volume.Stores) error {
 		for vault := range p.Book.VaultUsage() {
-			vaults = append(vaults, vault)
+			vaults, here[vault.String()] = append(vaults, vault), true
 		}
 		return nil
 	})
@@ -84,9 +85,7 @@ func (o *Reputation) runOnce(ctx context.Context) error {
 		return volume.IgnorePaused(err)
 	}
 	o.mu.Lock()
-	o.known = slices.DeleteFunc(o.known, func(s Standing) bool {
-		return !slices.ContainsFunc(vaults, func(v ident.CID) bool { return v.String() == s.Vault })
-	})
+	o.known = slices.DeleteFunc(o.known, func(s Standing) bool { return !here[s.Vault] })
 	o.mu.Unlock()
 	return volume.IgnorePaused(o.networks.Each(ctx, vaults, func(ctx context.Context, vault ident.CID) error {
 		if s, ok := o.ask(ctx, vault); ok {
