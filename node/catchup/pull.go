@@ -289,7 +289,7 @@ func (t *vaultPull) dropKeys(ctx context.Context, charter ledger.Charter) {
 		return p.Member.DropKeys(t.vault, t.nonce, answers)
 	})
 	t.before.keysDropped = t.before.keysDropped || err == nil
-	if err != nil && !errors.Is(err, ledger.ErrNoQuorum) {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrNoQuorum) {
 		t.Log.Warn("vote keys of earlier charters not destroyed", "vault", t.vault.String(), "error", err)
 	}
 }

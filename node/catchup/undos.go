@@ -38,7 +38,7 @@ func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
 			t.Log.Debug("an undo is still pending", "vault", t.vault.String(), "release", u.Release.String(), "reason", failed)
 		}
 	}
-	if err != nil {
+	if err != nil && ctx.Err() == nil {
 		t.Log.Warn("cannot list pending undos", "vault", t.vault.String(), "error", err)
 	}
 }

@@ -88,8 +88,8 @@ func (a *Announcer) runOnce(ctx context.Context) error {
 		err := a.announce(ctx, byID[vault])
 		if err == nil {
 			a.done(vault)
-		} else if errors.Is(err, p2p.ErrUnreachable) {
-			return nil
+		} else if errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
+			return nil // the next run tries again, and Waiting counts what is overdue
 		}
 		return err
 	}))

@@ -120,7 +120,7 @@ func TestAnnounce(t *testing.T) {
 	}
 }
 
-// What nobody heard is said again the next time; being alone is no failure.
+// What nobody heard is said again the next time; being alone is no failure, and neither is a look-up that was too slow.
 func TestAnnounceAgainAfterFailure(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
@@ -130,6 +130,8 @@ func TestAnnounceAgainAfterFailure(t *testing.T) {
 	f := &fakeNetwork{fail: p2p.ErrUnreachable}
 	a := announcerOf(b, f)
 	must(t, a.runOnce(t.Context()))
+	f.fail = context.DeadlineExceeded
+	must(t, a.runOnce(t.Context()))
 	f.fail = errors.New("trouble")
 	if err := a.runOnce(t.Context()); !errors.Is(err, f.fail) {
 		t.Error(err)
@@ -137,7 +139,7 @@ func TestAnnounceAgainAfterFailure(t *testing.T) {
 	f.fail = nil
 	must(t, a.runOnce(t.Context()))
 	must(t, a.runOnce(t.Context()))
-	if f.said() != 3 {
+	if f.said() != 4 {
 		t.Errorf("said %d times", f.said())
 	}
 }
