@@ -1,22 +1,58 @@
 package cli
 
 import (
+	"context"
 	"os"
 	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+	"time"
+
+	"holdfast/internal/bg"
 )
 
 // What a node asks of the garbage collector, unless the environment says otherwise:
-// a node runs beside others' work for years. What it keeps is a few MiB; most of what
+// a node runs beside others' work for years. With a few vaults it keeps a few MiB; most of what
 // it allocates are buffers that live for one request, so that a collector that ran
 // for each few MiB more would run all the time.
 const (
-	nodeMemory    = 128 << 20 // soft limit: above it the collector works harder
+	nodeMemory    = 128 << 20 // the least soft limit: above it the collector works harder
 	nodeGCPercent = 400
+	memoryStep    = 32 << 20 // by which the limit changes
 )
 
-func SaveMemory() { LimitMemory(nodeMemory) }
+// SaveMemory gives a node a soft limit that follows what it keeps, until stop is called. Under a fixed
+// limit, a node with many vaults would spend its time collecting.
+func SaveMemory(ctx context.Context) (stop func()) {
+	LimitMemory(nodeMemory)
+	if os.Getenv("GOMEMLIMIT") != "" {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	limit := int64(nodeMemory)
+	loop := bg.NewLoop("adjust the memory limit", time.Second, func(context.Context) error {
+		if next := limitFor(keptBytes()); next != limit {
+			limit = next
+			debug.SetMemoryLimit(limit) // it stops all goroutines for a moment
+		}
+		return nil
+	})
+	var running sync.WaitGroup
+	running.Go(func() { _ = loop.Run(ctx) }) // it ends only with ctx
+	return func() { cancel(); running.Wait() }
+}
 
-// LimitMemory is SaveMemory for a server with another soft limit, in bytes.
+// limitFor leaves at least as much room for garbage as is kept.
+func limitFor(kept int64) int64 { return max(nodeMemory, (2*kept/memoryStep+1)*memoryStep) }
+
+// keptBytes is the memory that the last collection could not free.
+func keptBytes() int64 {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
+	metrics.Read(samples)
+	return int64(samples[0].Value.Uint64() + samples[1].Value.Uint64())
+}
+
+// LimitMemory sets a fixed soft limit in bytes, for a server that bounds what it keeps.
 func LimitMemory(limit int64) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)

@@ -37,7 +37,7 @@ func nodeRun(a *cli.App) *cobra.Command {
 				ctx, stop = untilClosed(ctx, a.In)
 				defer stop()
 			}
-			cli.SaveMemory()
+			defer cli.SaveMemory(ctx)()
 			n, err := node.Open(ctx, dir, node.Options{Log: log})
 			if err != nil {
 				return err
