@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -47,25 +48,31 @@ type assembled struct {
 	*basichost.BasicHost
 	swarm    *swarm.Swarm
 	upgrader transport.Upgrader
+	forced   work // see Connect
+	endDials context.CancelFunc
 }
 
 // assembly is a host being put together. It remembers what must be closed if a later step fails.
 type assembly struct {
 	parts
 	opened []io.Closer
+	open   context.Context // ends all dials
 }
 
 // assemble starts a libp2p host that speaks TCP and listens nowhere yet. It does not call libp2p.New,
 // which links QUIC, WebRTC and a dependency injector into the program even where none of them is used.
 func assemble(p parts) (*assembled, error) {
-	a := assembly{parts: p}
+	open, endDials := context.WithCancel(context.Background())
+	a := assembly{parts: p, open: open}
 	h, err := a.host()
 	if err != nil {
+		endDials()
 		for _, c := range slices.Backward(a.opened) {
 			err = errors.Join(err, c.Close())
 		}
 		return nil, err
 	}
+	h.endDials = endDials
 	return h, nil
 }
 
@@ -94,7 +101,7 @@ func (a *assembly) host() (*assembled, error) {
 	sw.SetStreamHandler(admit.Inbound(sw.StreamHandler()))
 	h.Start()
 	a.opened = []io.Closer{h} // it closes all its parts
-	return &assembled{h, sw, upgrader}, a.declareReachable(h)
+	return &assembled{BasicHost: h, swarm: sw, upgrader: upgrader}, a.declareReachable(h)
 }
 
 func (a *assembly) bus() event.Bus {
@@ -160,7 +167,7 @@ func (a *assembly) addTCP(sw *swarm.Swarm) (transport.Upgrader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return upgrader, sw.AddTransport(direct)
+	return upgrader, sw.AddTransport(endingTCP{direct, a.open})
 }
 
 // declareReachable keeps libp2p from probing: package wayin of the node finds out whether others can dial it.

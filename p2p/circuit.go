@@ -84,7 +84,10 @@ type hopHost struct {
 //
 // SPEC: A relay is never dialled through another relay.
 func (h *hopHost) NewStream(ctx context.Context, p peer.ID, ids ...protocol.ID) (network.Stream, error) {
-	s, err := h.Host.NewStream(network.WithForceDirectDial(ctx, "relay"), p, ids...)
+	if err := h.Connect(network.WithForceDirectDial(ctx, "relay"), peer.AddrInfo{ID: p}); err != nil {
+		return nil, err
+	}
+	s, err := h.Host.NewStream(network.WithNoDial(ctx, "relay"), p, ids...)
 	if err == nil {
 		h.watch(s)
 	}
