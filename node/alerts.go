@@ -64,7 +64,7 @@ type alarms struct {
 func (n *Node) alerts(s Status) []Alert {
 	agreed := clock.Corrected(n.now(), s.othersAhead())
 	list := slices.Concat(
-		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s),
+		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s), ofEntrance(s),
 		ofSegments(s), ofVotes(s), ofLimits(s), ofQuota(n.config.VaultQuota),
 		n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
 	)

@@ -14,8 +14,7 @@ import (
 
 // hintCutOff is for a node without a bootstrap address. The others may be behind routers, and only they can connect.
 const hintCutOff = "check this machine's network connection, and whether the other nodes run; if this machine has a new address, " +
-	"send the other operators the one that holdfast node status --dir DIR shows: they add it to `bootstrap` in node.toml, " +
-	"and restart their nodes"
+	"send the others the line that holdfast node address --dir DIR prints: they paste it into holdfast network mend"
 
 // othersBootstrap returns the bootstrap addresses without the node's own.
 func (n *Node) othersBootstrap() []string {

@@ -24,7 +24,11 @@ func (n *Node) examineNetwork(ctx context.Context) []Finding {
 	if refusals, _ := n.host.Refusals(); refusals > 0 && wayIn.Result == Skipped {
 		answering = max(answering-refusals, 0)
 	}
-	return append(n.examinePeers(ctx, answering), wayIn)
+	found := append(n.examinePeers(ctx, answering), wayIn)
+	if n.isSoleEntrance() {
+		found = append(found, dubious(checkPeers, hintSoleEntrance, "%s", textSoleEntrance))
+	}
+	return found
 }
 
 // dialMemory is longer than another node answers a dial-back with the result of its last dial.
@@ -53,6 +57,9 @@ func (n *Node) examineWayIn(ctx context.Context) Finding {
 	r := n.askAfresh(ctx)
 	if r.State() == wayin.Relayed {
 		return good(checkDialBack, "%s", r)
+	}
+	if r.State() == wayin.Partly && r.Reached == r.Asked { // over IPv6
+		return dubious(checkDialBack, "ask an operator with IPv4, IPv6 and an open port to relay", "%s", r)
 	}
 	if r.Elsewhere && r.Reached == 0 {
 		return bad(checkDialBack, "set `announce` in node.toml to the address that others can reach, or remove it", "%s", r.Why)

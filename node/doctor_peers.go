@@ -16,7 +16,7 @@ import (
 type cause struct{ text, hint string }
 
 const (
-	hintBootstrap = "copy the address from that node's status into `bootstrap` in node.toml, and restart this node"
+	hintBootstrap = "ask that node's operator for the line of holdfast node address, and paste it into holdfast network mend --dir DIR"
 
 	// mostBootstrap limits the bootstrap addresses that doctor tries.
 	mostBootstrap = 8

@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/network/addressbook"
 	"holdfast/internal/node/keeper"
 	"holdfast/node/catchup"
 	"holdfast/node/clock"
@@ -41,13 +42,15 @@ import (
 
 // Options are what the program around a node decides.
 type Options struct {
-	Now func() time.Time // time.Now if nil
-	Log *slog.Logger     // silent if nil
+	Now  func() time.Time // time.Now if nil
+	Log  *slog.Logger     // silent if nil
+	Home string           // HOLDFAST_HOME of the node's user, whose address book the node shares; optional
 }
 
 // Node is one node, assembled from its folder.
 type Node struct {
 	dir       string
+	addresses addressbook.Book
 	config    settings.Config
 	keys      identity.Keyring
 	policy    *policy.Policy
@@ -68,7 +71,6 @@ type Node struct {
 	admin       *admin
 	volume      *volume.Volume
 	host        *p2p.Host
-	contacts    *peers.Contacts
 	hadContacts bool // at the start
 	neighbours  *peers.Neighbours
 	clock       *clock.Watch
@@ -115,6 +117,7 @@ type Node struct {
 // nothing open.
 func Open(ctx context.Context, dir string, o Options) (*Node, error) {
 	n := &Node{dir: dir, now: o.Now, log: o.Log, registry: prometheus.NewRegistry()}
+	n.addresses = addressbook.Book{Dir: dir, Shared: o.Home}
 	if n.now == nil {
 		n.now = time.Now
 	}
@@ -175,15 +178,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.openVolume(ctx); err != nil {
 		return err
 	}
-	if n.contacts, err = peers.ReadContacts(n.dir); err != nil {
-		n.log.Warn("cannot load the saved addresses of other nodes", "error", err)
-	}
-	n.hadContacts = len(n.contacts.All) > 0
 	n.wayIn = n.watchWayIn()
 	n.clones = peers.NewCloneWatch(peers.CloneWatchConfig{Find: func(ctx context.Context) ([]string, bool, error) { return n.host.Copy(ctx) }, Now: n.now, Log: n.log})
 	if n.host, err = p2p.New(ctx, n.withRelays(p2p.Config{
-		Builds: n.config.BuildShards,
-		Key:    n.keys.Node, Listen: n.config.Listen, Announce: n.config.Announce, Router: n.config.Router, Network: n.config.Network, Bootstrap: n.config.Bootstrap, Reached: n.contacts.All,
+		Builds: n.config.BuildShards, HostName: n.config.HostName, Book: n.addresses,
+		Key: n.keys.Node, Listen: n.config.Listen, Announce: n.config.Announce, Router: n.config.Router, Network: n.config.Network, Bootstrap: n.config.Bootstrap, Reached: n.earlierContacts(),
 		Certificate: n.keys.Signed, Admit: n.policy.Admit, State: n.policy.Announced, News: n.neighbours.Refresh, Space: n.space, Now: n.now, Log: n.log, Registerer: n.registry,
 	})); err != nil {
 		return err
@@ -225,7 +224,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("learn of revocations", n.revoked.Run)
 	g.Go("free vault slots", bg.NewLoop("free vault slots", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) }, bg.Log(n.log)).Run)
 	loop("tidy up", volume.TidyEvery, n.volume.Tidy)
-	loop("remember nodes", peers.ContactsEvery, func(context.Context) error { return n.contacts.Note(n.host.Reached(), time.Now()) })
+	loop("follow announce and hostname", watchEvery, n.advertise)
 	g.Go("raise alarms", bg.NewLoop("raise alarms", raiseEvery, n.raise, bg.AtOnce(), bg.Log(n.log)).Run)
 	g.Go("send alerts", bg.NewLoop("send alerts", raiseEvery, n.sendAlerts, bg.AtOnce(), bg.Log(n.log)).Run)
 	g.Go("follow the drain", n.drainer.Run)

@@ -34,6 +34,9 @@ type ReachStatus struct {
 	Relays   []RelayStatus `json:"relays,omitempty"`   // through which others reach this node
 	Via      []string      `json:"via,omitempty"`      // its complete addresses through these relays
 	Relaying int           `json:"relaying,omitempty"` // nodes that are reached through this one
+
+	Ways         []string `json:"ways,omitempty"`          // the addresses that its lines hold, the best first
+	SoleEntrance bool     `json:"sole_entrance,omitempty"` // all other nodes depend on its address, and it has no host name
 }
 
 // RelayStatus is a node that relays for this one.
@@ -48,6 +51,7 @@ func (n *Node) watchWayIn() *wayin.Watch {
 		Network: hostOf{n}, Operator: n.keys.Cert.Operator, Every: min(wayin.DefaultEvery, n.config.AuditEvery.Or(audit.DefaultEvery)),
 		Now: n.now, Changed: func(ctx context.Context) { _ = n.host.Tell(ctx) }, Log: n.log,
 		Relays: func() []ident.PublicKey { return n.host.Relays() }, UseRelays: func(wanted bool) { n.host.UseRelays(wanted) },
+		SetClosed: func(closed p2p.Families) { n.host.SetClosed(closed) },
 	})
 }
 
@@ -87,7 +91,7 @@ func (n *Node) reachStatus() (ReachStatus, wayin.Report) {
 	}
 	direct := n.host.Addrs()
 	s.Via = slices.DeleteFunc(n.host.Dialable(), func(a string) bool { return slices.Contains(direct, a) })
-	s.Relaying = len(n.host.Relaying())
+	s.Relaying, s.Ways, s.SoleEntrance = len(n.host.Relaying()), n.host.OwnWays(), n.isSoleEntrance()
 	return s, r
 }
 

@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,6 +70,15 @@ func isHostName(s string) bool {
 			unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 	}
 	return s != "" && len(s) <= 253 && utf8.ValidString(s) && strings.IndexFunc(s, other) < 0
+}
+
+// CheckHostName returns ErrConfig unless a name is empty, or can be told to others as a node's DNS name.
+func CheckHostName(name string) error {
+	const room = 160 // a circuit address with it still fits maxAddrLen
+	if _, notIP := netip.ParseAddr(name); name != "" && (!isHostName(name) || notIP == nil || len(name) > room) {
+		return fmt.Errorf("%w: %.80q is not a host name, such as shop.example.net", ErrConfig, name)
+	}
+	return nil
 }
 
 // plainAddrs returns what may be true of what others say about where a node is: as many

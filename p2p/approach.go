@@ -5,33 +5,24 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
 	ma "github.com/multiformats/go-multiaddr"
-
-	"holdfast/internal/ident"
-	"holdfast/p2p/internal/admit"
 )
 
 // This file holds what a host does when a hello names another way to a node: through the answering
 // relay, or inside the same router. The node's usual addresses may lead nowhere for seconds.
 
-// meetRelayed notes that some nodes are reached through the relay at the other end of c. It greets
-// those that this host knows of. A false name costs one refused circuit.
-func (h *Host) meetRelayed(c network.Conn, relay Node, behind []ident.PublicKey) {
-	if len(behind) == 0 || admit.IsRelayed(c) {
+// meetRelayed notes that some nodes are reached through a relay. It greets those that this host
+// knows of. A false name costs one refused circuit.
+func (h *Host) meetRelayed(relay Node) {
+	if len(relay.behind) == 0 {
 		return
 	}
-	var via []ma.Multiaddr
-	for _, hop := range hopsOf(h.dials.forAll(parseAddrs(c.RemotePeer(), relay.Addrs))) {
-		if a, ok := circuitThrough(c.RemotePeer(), hop); ok {
-			via = append(via, a)
-		}
-	}
-	for _, key := range behind[:min(len(behind), reservationsInAll)] {
+	via := h.circuitsAt(relay)
+	for _, key := range relay.behind {
 		p, err := peerOf(key)
-		if err != nil || p == h.host.ID() || p == c.RemotePeer() || h.admitted(p) {
+		if err != nil || key == h.ID() || key == relay.Certificate.Node || h.admitted(p) {
 			continue
 		}
 		_, known := h.nodes.get(key)

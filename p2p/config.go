@@ -32,6 +32,14 @@ type Config struct {
 	Now         func() time.Time          // optional
 	Rates       Rates                     // limits of all that is sent and received; optional
 
+	// HostName is a DNS name of this node, which is told to others beside its addresses. Optional.
+	HostName string
+
+	// Book says where nodes were found before, and is told where they are found now. Optional.
+	Book Book
+	// Nodes are greeted at the start like those of Bootstrap, if Book has their addresses. Optional.
+	Nodes []ident.PublicKey
+
 	// Expects lists protocols, such as "shard/1", that every node speaks. A client that names some sends its
 	// first request two round trips sooner, and keeps track of Host.Life. Optional, and not for nodes.
 	Expects []string
@@ -104,6 +112,9 @@ func (cfg Config) check() (settings, error) {
 		return s, err
 	}
 	if s.announce, err = parseListen(cfg.Announce); err != nil {
+		return s, err
+	}
+	if err := CheckHostName(cfg.HostName); err != nil {
 		return s, err
 	}
 	if s.bootstrap, err = parseFull(cfg.Bootstrap); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -65,6 +66,9 @@ func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried [
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(h.alive, cancel)()
+	var bridges sync.WaitGroup
+	bridges.Go(func() { h.askBridges(ctx) })
+	defer bridges.Wait()
 	_, _ = h.record(ctx, key) // even if it finds none, its hellos may have named a relay of p
 	isNew := func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }
 	if h.isConnected(p) || slices.ContainsFunc(h.addrsOf(p, key), isNew) && h.dial(ctx, p) == nil {
@@ -92,9 +96,8 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	}
 	info := peer.AddrInfo{ID: p}
 	if key, err := keyOf(p); err == nil {
-		if e, ok := h.nodes.get(key); ok {
-			info.Addrs = parseAddrs(p, e.addrs())
-		}
+		e, _ := h.nodes.get(key)
+		info.Addrs = slices.Concat(parseAddrs(p, e.addrs()), parseAddrs(p, h.circuitsTo(key)))
 	}
 	if s, ok := h.host.Network().(*swarm.Swarm); ok {
 		s.Backoff().Clear(p)

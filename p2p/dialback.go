@@ -59,6 +59,9 @@ type dialBackAnswer struct {
 
 	Claims  claimsDialled `cbor:"claims,omitempty"`
 	Relayed bool          `cbor:"relayed,omitempty"` // a new circuit has led to the asker
+
+	Open   Families `cbor:"open,omitempty"`   // in which the asker was reached where it claims to be
+	Closed Families `cbor:"closed,omitempty"` // in which that has failed
 }
 
 // DialBack is what another node has found out about the way to this one.
@@ -73,6 +76,10 @@ type DialBack struct {
 	// Relayed says that the other node got through by one of this host's relays. The fields above
 	// are about direct connections alone.
 	Relayed bool
+
+	// Open and Closed are the address families in which the other node got through, and in which it did not.
+	// They are judged only for a host that claims both.
+	Open, Closed Families
 }
 
 // PortReported is one port: reached if Failure is empty.
@@ -150,6 +157,7 @@ func readDialBack(a dialBackAnswer, ports []uint16) (DialBack, error) {
 		return DialBack{}, fmt.Errorf("%w: %d outcomes for %d ports", ErrHello, len(a.Failures), len(ports))
 	}
 	out := DialBack{Observed: ip.String(), Reached: a.Claims == claimsReached, Missed: a.Claims == claimsFailed, Relayed: a.Relayed}
+	out.Open, out.Closed = a.Open&bothFamilies, a.Closed&bothFamilies
 	for i, port := range ports {
 		out.Ports = append(out.Ports, PortReported{port, fmt.Sprintf("%.200s", a.Failures[i])})
 	}
@@ -199,6 +207,7 @@ func (h *Host) dialBack(ctx context.Context, s *stream, q dialBackRequest) dialB
 	if q.Claims {
 		h.dials.proofs.forgetFailure(p, s.Conn().Stat().Opened) // it may have been started since
 		claims.Go(func() { a.Claims = h.dialClaims(ctx, p) })
+		claims.Go(func() { a.Open, a.Closed = h.dialFamilies(ctx, p, s.remote) })
 		if len(h.dials.known(p).Via) > 0 {
 			h.dials.circuits.forgetFailure(p, s.Conn().Stat().Opened)
 			claims.Go(func() { a.Relayed = h.dialRelays(ctx, p) })

@@ -41,9 +41,10 @@ type dialGuard struct {
 	wait  timing     // between attempts that lead nowhere
 	now   func() time.Time
 
-	proofs   *proofs    // of peers that were dialled directly
-	circuits *proofs    // of peers that were dialled through a relay
-	port     *punchPort // from which this host dials
+	proofs   *proofs              // of peers that were dialled directly
+	circuits *proofs              // of peers that were dialled through a relay
+	families map[Families]*proofs // of peers that were dialled in one family
+	port     *punchPort           // from which this host dials
 
 	mu       sync.Mutex
 	ports    map[uint16]bool // of nodes, as far as this host was configured
@@ -81,7 +82,7 @@ func newDialGuard(nodes *directory, t timing) *dialGuard {
 	return &dialGuard{
 		nodes: nodes, wait: t, now: time.Now, proofs: newProofs(), circuits: newProofs(), port: newPunchPort(),
 		ports: make(map[uint16]bool), seen: make(map[peer.ID]sighting), inside: make(map[peer.ID]bool), tried: make(map[any]strikes),
-		allowed: make(map[allowance]allowed),
+		allowed: make(map[allowance]allowed), families: map[Families]*proofs{IPv4: newProofs(), IPv6: newProofs()},
 	}
 }
 
@@ -222,9 +223,9 @@ func (g *dialGuard) known(p peer.ID) entry {
 	return e
 }
 
-// configured reports whether an address of p was typed, or resolves a name that was.
+// configured reports whether an address of p was typed or proved, or resolves a name that was typed.
 func configured(p peer.ID, known entry, a ma.Multiaddr) bool {
-	return slices.ContainsFunc(parseAddrs(p, known.learned), func(l ma.Multiaddr) bool {
+	return slices.ContainsFunc(parseAddrs(p, known.given()), func(l ma.Multiaddr) bool {
 		_, isIP := endpoint(l)
 		return l.Equal(a) || !isIP && !isCircuit(l) && l[1].Equal(&a[len(a)-1])
 	})

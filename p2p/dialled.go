@@ -59,7 +59,7 @@ func (h *Host) dialledDirectly(ctx context.Context, p peer.ID, within time.Durat
 	if err != nil {
 		return err
 	}
-	return h.proved(ctx, h.dials.proofs, p, within, func(ctx context.Context) error { return h.dialAnew(ctx, p, node) })
+	return h.proved(ctx, h.dials.proofs, p, within, func(ctx context.Context) error { return h.dialAnew(ctx, p, node, bothFamilies) })
 }
 
 // proved returns the last outcome for p if it is recent enough, or else that of try. Callers share one try.
@@ -91,11 +91,11 @@ func (h *Host) proved(ctx context.Context, outcomes *proofs, p peer.ID, within t
 	}
 }
 
-// dialAnew opens a connection of its own to p, at all of its addresses at once, and closes it.
-func (h *Host) dialAnew(ctx context.Context, p peer.ID, node ident.PublicKey) error {
+// dialAnew opens a connection of its own to p, at all of its addresses in some families at once, and closes it.
+func (h *Host) dialAnew(ctx context.Context, p peer.ID, node ident.PublicKey, in Families) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	where, err := h.whereIs(ctx, p, node)
+	where, err := h.whereIs(ctx, p, node, in)
 	if err != nil {
 		return fmt.Errorf("dial %s: %w", node.Short(), err)
 	}
@@ -111,7 +111,7 @@ func (h *Host) dialAnew(ctx context.Context, p peer.ID, node ident.PublicKey) er
 }
 
 // whereIs lists the addresses at which this host may dial p, names resolved.
-func (h *Host) whereIs(ctx context.Context, p peer.ID, node ident.PublicKey) (out []netip.AddrPort, err error) {
+func (h *Host) whereIs(ctx context.Context, p peer.ID, node ident.PublicKey, in Families) (out []netip.AddrPort, err error) {
 	e, _ := h.nodes.get(node)
 	known := ma.FilterAddrs(parseAddrs(p, e.addrs()), isTCP)
 	if len(known) == 0 {
@@ -120,7 +120,7 @@ func (h *Host) whereIs(ctx context.Context, p peer.ID, node ident.PublicKey) (ou
 	own, elsewhere := h.interfaces(), false
 	for _, a := range known {
 		for _, to := range resolve(ctx, a) {
-			if slices.Contains(out, to) {
+			if slices.Contains(out, to) || familyOf(to.Addr())&in == 0 {
 				continue
 			}
 			if !hasFamily(own, to.Addr()) {

@@ -26,6 +26,11 @@ type Node struct {
 	Skew        time.Duration // its clock less ours, when it last answered
 	Source      string        // the subnet of its last hello
 	Reads       int64         // the newest version of the charter that its program reads; 0 before a hello
+	Proved      string        // the direct address at which it had proved its key when it last answered; "" if there was none
+	Closed      Families      // in which others have failed to dial it
+
+	reserved bool              // it holds a reservation at this host
+	behind   []ident.PublicKey // nodes that hold a reservation there
 }
 
 // TooOldFor reports whether the node is known to be unable to read a version of the charter. It
@@ -40,16 +45,21 @@ const maxNodes = 4096
 type directory struct {
 	mu    sync.Mutex
 	nodes map[ident.PublicKey]*entry
+
+	listed map[ident.PublicKey]Listing // what the address book says, also of nodes without an entry
+	order  []ident.PublicKey           // of the book
 }
 
 type entry struct {
 	Node
+	listing Listing   // filled in by get
 	learned []string  // addresses from a configuration: kept whatever the node says
 	conn    string    // connection on which hellos were exchanged
 	source  string    // subnet of that connection; "" if there has been none
 	failed  time.Time // when it last did not answer; zero if it has since
 	sought  time.Time // when its record was last looked up because it could not be reached
-	behind  time.Time // when one of its relays last named it in a hello
+	vouched time.Time // when one of its relays last named it in a hello
+	left    bool      // it has given up its reservation at this host, for another relay
 	refusal string    // why it lets this host not in, as it said last; "" if it does
 }
 
@@ -112,7 +122,7 @@ func (d *directory) put(n Node, conn string, now time.Time) (known Node, first b
 	if conn == "" && !old.Seen.IsZero() && (old.Certificate.Serial >= n.Certificate.Serial || retires(old.Certificate, n.Certificate)) {
 		return old, false // a node's own word is worth more than its record
 	}
-	e.Node = n
+	e.Node, e.left = n, !n.reserved && (old.reserved || e.left)
 	if old.Certificate.Serial > n.Certificate.Serial && old.Certificate.ValidAt(now) == nil && !retires(n.Certificate, old.Certificate) {
 		e.Certificate, e.Signed = old.Certificate, old.Signed
 	}
@@ -161,17 +171,62 @@ func (d *directory) recall(key ident.PublicKey, addrs []string) {
 	e.Addrs, e.Via = splitClaims(parseAddrs("", addrs))
 }
 
-// addrs returns where to try a node: what it says itself, and what was configured.
-func (e entry) addrs() []string { return slices.Concat(e.Addrs, e.Via, e.learned) }
+// addrs returns where to try a node: what it says itself, or else said in an earlier run, and what is given.
+func (e entry) addrs() []string {
+	if e.Seen.IsZero() {
+		return slices.Concat(e.listing.Proved, e.Addrs, e.Via, e.listing.Claimed, e.learned)
+	}
+	return slices.Concat(e.Addrs, e.Via, e.given())
+}
 
-// get returns a copy of what is known of a key.
-func (d *directory) get(key ident.PublicKey) (entry, bool) {
+// given returns the addresses that are dialled whatever their scope: those proved before, and those configured.
+func (e entry) given() []string { return slices.Concat(e.listing.Proved, e.learned) }
+
+// list replaces what the book says, and returns the nodes that have a new proved address.
+func (d *directory) list(all []Listing) (moved []ident.PublicKey) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if e := d.nodes[key]; e != nil {
-		return *e, true
+	before := d.listed
+	d.listed, d.order = make(map[ident.PublicKey]Listing, len(all)), nil
+	for _, l := range all {
+		l.Proved = WithoutNames(l.Proved)
+		d.listed[l.Node], d.order = l, append(d.order, l.Node)
+		if slices.ContainsFunc(l.Proved, func(a string) bool { return !slices.Contains(before[l.Node].Proved, a) }) {
+			moved = append(moved, l.Node)
+		}
 	}
-	return entry{}, false
+	return moved
+}
+
+// listedOnly returns the first nodes of the book that have no entry.
+func (d *directory) listedOnly(most int) []ident.PublicKey {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	keys := slices.DeleteFunc(slices.Clone(d.order), func(key ident.PublicKey) bool { return d.nodes[key] != nil })
+	return keys[:min(len(keys), most)]
+}
+
+// naming returns some relays that say that a node has reserved there.
+func (d *directory) naming(key ident.PublicKey) (relays []Node) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, e := range d.nodes {
+		if len(relays) < relaysWanted && slices.Contains(e.behind, key) {
+			relays = append(relays, e.Node)
+		}
+	}
+	return relays
+}
+
+// get returns a copy of what is known of a key. Without an entry, that is what the book says.
+func (d *directory) get(key ident.PublicKey) (e entry, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if known := d.nodes[key]; known != nil {
+		e, ok = *known, true
+	}
+	e.listing = d.listed[key]
+	return e, ok
 }
 
 func (d *directory) fail(key ident.PublicKey, t time.Time) {

@@ -21,10 +21,10 @@
 // # Files
 //
 //   - Assembly: host, config, timing, work.
-//   - Connections: transport, assemble, stream, handle.
+//   - Connections: transport, assemble, forced, stream, handle.
 //   - Limits: limits, source, dialguard.
 //   - Finding nodes: hello, greet, join, directory, nodes, survey, search.
 //   - DHT: dht, guard, records, shelf, publish, provide, hint.
-//   - Addresses and NAT: addrs, ownaddrs, scope, prover, dialback, mapports, beside, approach.
+//   - Addresses and NAT: addrs, ownaddrs, scope, family, ways, book, prover, dialback, mapports, beside, approach.
 //   - Relays: circuitaddr, circuit, circuitproof, idle, reserve, relay, punch, punchport.
 package p2p

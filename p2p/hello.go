@@ -44,6 +44,9 @@ type helloRequest struct {
 	Reads   int64        `cbor:"reads,omitempty"`  // the newest version of the charter that a node reads
 	Relay   bool         `cbor:"relay,omitempty"`  // the node offers to relay
 	Builds  bool         `cbor:"builds,omitempty"` // the node builds rows, and serves builders
+
+	Closed   Families `cbor:"closed,omitempty"`   // in which others have failed to dial the node
+	Reserved bool     `cbor:"reserved,omitempty"` // the node holds a reservation at the other side
 }
 
 // helloAnswer is the other side's. Refused tells why it does not accept the
@@ -65,6 +68,9 @@ type helloAnswer struct {
 	Relay  bool              `cbor:"relay,omitempty"`
 	Builds bool              `cbor:"builds,omitempty"`
 	Behind []ident.PublicKey `cbor:"behind,omitempty"` // nodes that are reached through this one
+
+	Closed   Families `cbor:"closed,omitempty"`
+	Reserved bool     `cbor:"reserved,omitempty"`
 }
 
 // sayHello exchanges hellos on an open connection and returns what the node says
@@ -134,7 +140,7 @@ func (h *Host) request(to peer.ID) helloRequest {
 		r.Cert, r.Space, r.Addrs = h.certificate(), h.space(), h.claimsTo(to)
 		r.State, r.Until = h.state()
 		r.Inside, r.Reads, r.Relay = h.inside(to), ledger.NewestCharter, h.relays()
-		r.Builds = h.Builds
+		r.Builds, r.Closed, r.Reserved = h.Builds, h.own.closedIn(), h.reservations.holds(to)
 	}
 	return r
 }
@@ -161,8 +167,12 @@ func (h *Host) readAnswer(key ident.PublicKey, c network.Conn, a helloAnswer) (N
 	}
 	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0), Source: source, Relay: a.Relay, Builds: a.Builds, Reads: max(a.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(a.State, a.Until, h.Now())
+	n.Closed, n.reserved = a.Closed, a.Reserved
+	if !admit.IsRelayed(c) {
+		n.behind = a.Behind[:min(len(a.Behind), reservationsInAll)]
+	}
 	n = h.seen(key, n, a.Addrs, a.Clock)
-	h.meetRelayed(c, n, a.Behind)
+	h.meetRelayed(n)
 	return n, nil
 }
 
@@ -183,6 +193,9 @@ func (h *Host) seen(key ident.PublicKey, n Node, addrs []string, clock int64) No
 	n.Skew = time.UnixMilli(clock).Sub(n.Seen)
 	if p, err := peerOf(key); err == nil {
 		n.Addrs, n.Via = splitClaims(h.dials.claims(p, parseAddrs(p, addrs)))
+		if a := h.provedAt(p, n); a != nil {
+			n.Proved = a.String()
+		}
 	}
 	return n
 }
@@ -200,7 +213,8 @@ func (h *Host) serveHello(_ context.Context, st Stream) {
 	a := helloAnswer{
 		V: helloVersion, Network: h.Network(), Cert: h.certificate(), Clock: h.Now().UnixMilli(),
 		Space: h.space(), Addrs: h.claimsTo(s.Conn().RemotePeer()),
-		Reads: ledger.NewestCharter, Relay: h.relays(), Builds: h.Builds, Behind: h.Relaying(),
+		Reads: ledger.NewestCharter, Relay: h.relays(), Builds: h.Builds, Behind: h.behind(),
+		Closed: h.own.closedIn(), Reserved: h.reservations.holds(s.Conn().RemotePeer()),
 	}
 	a.State, a.Until = h.state()
 	err := malformed
@@ -238,6 +252,8 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	}
 	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfNode(s.Conn()), Relay: r.Relay, Builds: r.Builds, Reads: max(r.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
+	before, _ := h.nodes.get(s.remote)
+	n.Closed, n.reserved, n.behind = r.Closed, r.Reserved, before.behind // only an answer names them
 	n = h.seen(s.remote, n, r.Addrs, r.Clock)
 	if known, ok := h.greeted(s.Conn().RemotePeer(), s.remote); ok && n.Skew < min(known.Skew, 0)-lateHello {
 		// A late request looks like a slow clock. The last reading keeps its age, so that greet asks again.

@@ -53,6 +53,7 @@ type Host struct {
 	prover        prover
 	neighbourhood *neighbourhood
 	routed        routed
+	booking       booking
 	dialling      dialling
 	circuitUse    circuitUse
 	reservations  *reservations // at relays, for this node
@@ -89,6 +90,9 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		moved.KeepLives()
 	}
 	own := newOwnAddrs(s.announce, dials)
+	if own.name = s.HostName; s.isNode() {
+		own.routes = defaultRoutes()
+	}
 	key, err := identity(s.Key)
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
@@ -136,6 +140,7 @@ func (h *Host) open(transport *assembled) error {
 		h.configure(b.ID, b.Addrs)
 	}
 	h.recall(h.Config.Reached)
+	h.openBook()
 	addrs := slices.Clone(h.settings.listen)
 	if h.isNode() {
 		addrs = append(addrs, ma.StringCast(circuitSuffix))
@@ -183,7 +188,8 @@ func (h *Host) Addrs() []string {
 }
 
 func (h *Host) direct() []string {
-	return formatAddrs(farthestFirst(ma.FilterAddrs(h.host.Addrs(), isTCP)))
+	listening, _ := h.host.Network().InterfaceListenAddresses() // without them, the announced ones remain
+	return formatAddrs(ma.FilterAddrs(h.own.forAll(listening), isTCP))
 }
 
 // claims returns the addresses that this host tells everybody.
@@ -274,6 +280,7 @@ func (h *Host) Close() error {
 	if !h.work.close() {
 		return nil
 	}
+	h.noteInBook()
 	h.die()
 	var errs []error
 	if d := h.table(); d != nil {

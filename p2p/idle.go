@@ -132,7 +132,7 @@ func (h *Host) vouchedFor(ctx context.Context, p peer.ID) (Node, bool) {
 	if !h.isNode() || !h.rests(p) || age > h.timing.publish || (now.Round(0).Sub(e.Seen)-age).Abs() > time.Minute {
 		return Node{}, false
 	}
-	isNamed := func() bool { return time.Since(h.dials.known(p).behind) < h.timing.fresh }
+	isNamed := func() bool { return time.Since(h.dials.known(p).vouched) < h.timing.fresh }
 	for _, key := range e.Relays() {
 		if relay, err := peerOf(key); err == nil && !isNamed() && h.admitted(relay) {
 			_, _ = h.greet(ctx, relay, time.Nanosecond) // its answer names the node, or does not
@@ -149,7 +149,7 @@ func (d *directory) namedBehind(key, relay ident.PublicKey) bool {
 	if e == nil || !slices.Contains(e.Relays(), relay) {
 		return false
 	}
-	e.behind = time.Now()
+	e.vouched = time.Now()
 	return true
 }
 

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -34,11 +35,15 @@ func (h *Host) Start(ctx context.Context) error {
 	if again {
 		return fmt.Errorf("%w: started twice", ErrConfig)
 	}
-	first := make(chan error, maxNodes+1)
+	first := make(chan error, maxNodes+recalledByClient+1)
 	if !h.work.run(func() { h.stayJoined(first) }) {
 		return ErrClosed
 	}
+	if h.Book != nil {
+		h.work.run(h.keepBook)
+	}
 	if h.isNode() {
+		h.work.run(h.watchOwnAddrs)
 		h.work.run(h.publishLoop)
 		h.work.run(h.publishVaultsLoop)
 		h.work.run(h.keepReserved)
@@ -92,7 +97,12 @@ func (a attempt) after(now time.Time, t timing) attempt {
 // node that is known, while none is. What comes of the first round goes to first.
 func (h *Host) stayJoined(first chan<- error) {
 	attempts := make(map[peer.ID]attempt)
-	h.round(h.everybody(), attempts, first)
+	named, over := h.everybody(), make(chan struct{})
+	var others sync.WaitGroup
+	others.Go(func() { h.turnToBook(over, first) })
+	h.round(named, attempts, first)
+	close(over)
+	others.Wait()
 	close(first)
 	swept := time.Now()
 	for {
@@ -206,6 +216,9 @@ func (h *Host) dropUnwelcome() {
 
 // onDisconnect wakes stayJoined, and keepReserved if a relay is lost.
 func (h *Host) onDisconnect(_ network.Network, c network.Conn) {
+	if e := h.dials.known(c.RemotePeer()); e.conn == c.ID() {
+		h.own.part(e.Certificate.Operator)
+	}
 	if h.reservations.holds(c.RemotePeer()) {
 		h.reservations.trigger()
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
 	ma "github.com/multiformats/go-multiaddr"
+	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/internal/ident"
 )
@@ -23,12 +24,15 @@ import (
 
 // ownAddrs are the addresses at which this host can be found.
 type ownAddrs struct {
-	announce   []ma.Multiaddr // as configured
-	dials      *dialGuard     // knows how far away other nodes are
+	dials      *dialGuard // knows how far away other nodes are
 	interfaces func() []netip.Addr
 	now        func() time.Time
 
 	mu       sync.Mutex
+	announce []ma.Multiaddr                           // as configured
+	name     string                                   // as configured; may be empty
+	routes   []netip.Addr                             // see defaultRoutes
+	closed   Families                                 // see SetClosed
 	observed map[ident.PublicKey]map[bool]observation // by operator, and whether it is of IPv4
 	mapped   []ma.Multiaddr                           // that a router passes on
 	via      []ma.Multiaddr                           // through this node's relays
@@ -39,6 +43,7 @@ type observation struct {
 	ip     netip.Addr
 	at     time.Time
 	source string // the subnet of that node
+	ended  bool   // its connection has, as all do when the address changes
 }
 
 // observedFor is how long what one operator has seen counts beside what others see later.
@@ -67,17 +72,86 @@ func (o *ownAddrs) forPeer(p peer.ID, listening []ma.Multiaddr) []ma.Multiaddr {
 
 func (o *ownAddrs) tell(listening []ma.Multiaddr, far scope) []ma.Multiaddr {
 	o.mu.Lock()
-	via, direct := o.via, o.announce
+	via, direct, name := o.via, o.announce, o.name
 	o.mu.Unlock()
 	if len(direct) == 0 {
 		listening = ma.FilterAddrs(listening, isTCP)
-		all := slices.Concat(o.outside(listening), listening)
-		direct = ma.FilterAddrs(ma.Unique(all), func(a ma.Multiaddr) bool { return scopeOfAddr(a) >= far })
+		all := o.ranked(ma.Unique(slices.Concat(o.outside(listening), listening)))
+		direct = ma.FilterAddrs(all, func(a ma.Multiaddr) bool { return scopeOfAddr(a) >= far && !manet.IsIP6LinkLocal(a) })
+	}
+	if ports := slices.Concat(farthestFirst(direct), listening); name != "" && len(ports) > 0 {
+		if a, err := ma.NewMultiaddr(fmt.Sprintf("/dns/%s/tcp/%d", name, tcpPort(ports[0]))); err == nil && !ma.Contains(direct, a) {
+			direct = append([]ma.Multiaddr{a}, direct...)
+		}
 	}
 	if len(via) > 0 {
 		direct = farthest(direct, maxAddrs-len(via))
 	}
 	return append(farthestFirst(direct), via...)
+}
+
+// ranked orders this host's addresses: those at which others see it, then those of the default routes, then the rest.
+//
+// SPEC: Within a scope, addresses that others have observed come first, then that of the default route.
+func (o *ownAddrs) ranked(addrs []ma.Multiaddr) []ma.Multiaddr {
+	o.mu.Lock()
+	seen, mapped, closed := slices.Concat(o.agreed(true), o.agreed(false)), o.mapped, o.closed
+	o.mu.Unlock()
+	rank := func(a ma.Multiaddr) int {
+		at, isIP := endpoint(a)
+		switch {
+		case familiesAt(a)&^closed != 0 && (!isIP || ma.Contains(mapped, a) || slices.Contains(seen, at.Addr())):
+			return 0
+		case o.onDefaultRoute(a):
+			return 1
+		}
+		return 2
+	}
+	out := slices.Clone(addrs)
+	slices.SortStableFunc(out, func(a, b ma.Multiaddr) int { return rank(a) - rank(b) })
+	return out
+}
+
+func (o *ownAddrs) onDefaultRoute(a ma.Multiaddr) bool {
+	at, _ := endpoint(a)
+	return slices.Contains(o.routed(), at.Addr())
+}
+
+func (o *ownAddrs) routed() []netip.Addr {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.routes
+}
+
+func (o *ownAddrs) route(routes []netip.Addr) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.routes = routes
+}
+
+func (o *ownAddrs) closedIn() Families {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.closed
+}
+
+func (o *ownAddrs) announces() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.announce) > 0
+}
+
+// Advertise replaces Config.Announce and Config.HostName of a node that runs.
+func (h *Host) Advertise(announce []string, hostName string) error {
+	addrs, err := parseListen(announce)
+	if err = cmp.Or(err, CheckHostName(hostName)); err != nil {
+		return err
+	}
+	h.dials.expect(addrs)
+	h.own.mu.Lock()
+	defer h.own.mu.Unlock()
+	h.own.announce, h.own.name = addrs, hostName
+	return nil
 }
 
 // reserve notes this node's circuit addresses, and reports whether they have changed.
@@ -120,14 +194,16 @@ func (o *ownAddrs) outside(listening []ma.Multiaddr) (out []ma.Multiaddr) {
 // all are told, so that the true one is among them. The lock is held.
 func (o *ownAddrs) agreed(ipv4 bool) (best []netip.Addr) {
 	var newest time.Time
+	lasting := false // what is seen over open connections outvotes all that was seen over others
 	for _, seen := range o.observed {
+		lasting = lasting || seen[ipv4].ip.IsValid() && !seen[ipv4].ended
 		if at := seen[ipv4].at; at.After(newest) {
 			newest = at
 		}
 	}
 	within, operators, all := map[string]map[netip.Addr]int{}, map[netip.Addr]int{}, 0
 	for _, seen := range o.observed {
-		if s := seen[ipv4]; s.ip.IsValid() && newest.Sub(s.at) < observedFor {
+		if s := seen[ipv4]; s.ip.IsValid() && newest.Sub(s.at) < observedFor && !(s.ended && lasting) {
 			if within[s.source] == nil {
 				within[s.source] = map[netip.Addr]int{}
 			}
@@ -180,8 +256,18 @@ func (o *ownAddrs) see(operator ident.PublicKey, source, observed string) (isNew
 	}
 	ip := at.Addr().WithZone("")
 	isNew = o.observed[operator][ip.Is4()].ip != ip
-	o.observed[operator][ip.Is4()] = observation{ip, o.now(), source}
+	o.observed[operator][ip.Is4()] = observation{ip: ip, at: o.now(), source: source}
 	return isNew
+}
+
+// part notes that the connection to a node of an operator has ended.
+func (o *ownAddrs) part(operator ident.PublicKey) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for ipv4, seen := range o.observed[operator] {
+		seen.ended = true
+		o.observed[operator][ipv4] = seen
+	}
 }
 
 // lead notes the addresses that a router passes on to this host.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	dht "github.com/libp2p/go-libp2p-kad-dht"
+	"github.com/libp2p/go-libp2p/core/peer"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -162,4 +164,21 @@ func (h *Host) announce(ctx context.Context, d *dht.IpfsDHT, key ident.CID) erro
 	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
 	defer cancel()
 	return d.Provide(ctx, c, true)
+}
+
+// watchOwnAddrs tells others when the way to this node changes. They may be unable to dial it until then, so it
+// also greets nodes that are not connected. Peers that keep changing what they observe cause that once a minute.
+func (h *Host) watchOwnAddrs() {
+	way := func() string { return fmt.Sprint(h.direct(), h.own.closedIn(), h.relays()) }
+	var told attempt
+	for last := way(); h.sleep(h.timing.look()); {
+		h.own.route(defaultRoutes())
+		if now := way(); now != last && !time.Now().Before(told.next) {
+			last, told = now, told.after(time.Now(), h.timing)
+			absent := slices.DeleteFunc(h.drawn(), h.isConnected)
+			h.work.run(func() { h.round(absent[:min(len(absent), recalledByNode)], map[peer.ID]attempt{}, nil) })
+			h.work.run(func() { h.publish(h.alive, true) })
+			_ = h.Tell(h.alive) // it fails only when the host closes
+		}
+	}
 }

@@ -56,8 +56,7 @@ func WithoutNames(addrs []string) []string {
 	})
 }
 
-// reachedAt is where this host has dialled p, or where p says that it listens at the address
-// from which it came; nil if there is neither. For a node with relays it is a circuit address.
+// reachedAt is provedAt, or a circuit address for a node with relays.
 func (h *Host) reachedAt(p peer.ID, e entry) ma.Multiaddr {
 	if len(e.Via) > 0 {
 		if via := parseAddrs(p, WithoutNames(e.Via)); len(via) > 0 {
@@ -65,6 +64,12 @@ func (h *Host) reachedAt(p peer.ID, e entry) ma.Multiaddr {
 		}
 		return nil
 	}
+	return h.provedAt(p, e.Node)
+}
+
+// provedAt is where this host has dialled p directly, or where a node without relays says that it listens at the
+// address from which it came; nil if there is neither.
+func (h *Host) provedAt(p peer.ID, n Node) ma.Multiaddr {
 	for _, c := range h.host.Network().ConnsToPeer(p) {
 		if admit.IsRelayed(c) || h.dials.port.punched(c) {
 			continue
@@ -73,8 +78,8 @@ func (h *Host) reachedAt(p peer.ID, e entry) ma.Multiaddr {
 			return c.RemoteMultiaddr()
 		}
 		from, _ := endpoint(c.RemoteMultiaddr())
-		for _, a := range parseAddrs(p, e.Addrs) {
-			if to, isIP := endpoint(a); isIP && to.Addr() == from.Addr() {
+		for _, a := range parseAddrs(p, n.Addrs) {
+			if to, isIP := endpoint(a); isIP && len(n.Via) == 0 && to.Addr() == from.Addr() {
 				return a
 			}
 		}

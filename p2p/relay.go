@@ -77,7 +77,9 @@ func (r *relayService) AllowReserve(p peer.ID, a ma.Multiaddr) bool {
 	source, same := admit.SourceOf(at.Addr()), 0
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.reserved, func(other peer.ID, _ string) bool { return other == p || !r.h.admitted(other) })
+	maps.DeleteFunc(r.reserved, func(other peer.ID, _ string) bool {
+		return other == p || !r.h.admitted(other) || r.h.dials.known(other).left
+	})
 	for _, from := range r.reserved {
 		if from == source {
 			same++
@@ -95,8 +97,17 @@ func (r *relayService) AllowConnect(_ peer.ID, _ ma.Multiaddr, to peer.ID) bool 
 	return r.h.relays() && r.h.welcome(r.h.dials.known(to).Certificate)
 }
 
-// Relaying returns the nodes that are reached through this one now.
-func (h *Host) Relaying() (out []ident.PublicKey) {
+// Relaying returns the nodes that depend on this relay now.
+func (h *Host) Relaying() []ident.PublicKey {
+	return h.reservedBy(func(e entry) bool { return slices.Contains(e.Relays(), h.ID()) })
+}
+
+// behind returns the nodes that accept circuits through this one, also those that need it for one address family only.
+func (h *Host) behind() []ident.PublicKey { return h.reservedBy(h.isUsedBy) }
+
+func (h *Host) isUsedBy(e entry) bool { return e.reserved || slices.Contains(e.Relays(), h.ID()) }
+
+func (h *Host) reservedBy(chosen func(entry) bool) (out []ident.PublicKey) {
 	if !h.relays() {
 		return nil
 	}
@@ -104,7 +115,7 @@ func (h *Host) Relaying() (out []ident.PublicKey) {
 	reserved := slices.Collect(maps.Keys(h.relay.reserved))
 	h.relay.mu.Unlock()
 	for _, p := range reserved {
-		if e := h.dials.known(p); h.admitted(p) && slices.Contains(e.Relays(), h.ID()) {
+		if e := h.dials.known(p); h.admitted(p) && chosen(e) {
 			out = append(out, e.Certificate.Node)
 		}
 	}

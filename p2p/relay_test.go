@@ -165,7 +165,10 @@ func TestOneRelayOfEachOperator(t *testing.T) {
 	until(t, "both are known", func() bool { return h.admitted(relays[0].host.ID()) && h.admitted(relays[1].host.ID()) })
 	first := h.dials.known(relays[0].host.ID()).Certificate.Operator
 	held := map[peer.ID]reservation{newPeer(t): {operator: first}}
-	until(t, "a second relay", func() bool { h.reserveMore(held, map[peer.ID]attempt{}); return len(held) == 2 })
+	until(t, "a second relay", func() bool {
+		c := relayChoice{h: h, order: []peer.ID{relays[0].host.ID(), relays[1].host.ID()}, chosen: held, attempts: map[peer.ID]attempt{}}
+		return c.take(func(e entry) bool { return e.Relay })
+	})
 	if _, ok := held[relays[1].host.ID()]; !ok {
 		t.Errorf("reserved at %v", held)
 	}

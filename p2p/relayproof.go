@@ -23,7 +23,10 @@ func (h *Host) ProveRelays(ctx context.Context, node ident.PublicKey) (relays []
 	n := h.dials.known(p).Node
 	if len(n.Via) == 0 {
 		path := h.PathTo(node)
-		return nil, (path == PathRelayed || path == PathPunched) && h.dialledDirectly(ctx, p, h.timing.recent) != nil
+		if path != PathRelayed && path != PathPunched || h.dialledDirectly(ctx, p, h.timing.recent) == nil {
+			return nil, false
+		}
+		n.Via = h.circuitsTo(node)
 	}
 	proved := fan.Map(n.Relays(), fan.All, func(relay ident.PublicKey) ident.PublicKey {
 		ctx, done := context.WithCancel(ctx)

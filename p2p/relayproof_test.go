@@ -23,7 +23,7 @@ func TestOnlyProvedRelaysCount(t *testing.T) {
 	}{
 		"the truth":      {n.Via, []ident.PublicKey{r.ID()}},
 		"one relay more": {append(slices.Clone(n.Via), unused.Addrs()[0]+circuitSuffix), []ident.PublicKey{r.ID()}},
-		"no relay":       {nil, nil},
+		"no relay":       {nil, []ident.PublicKey{r.ID()}}, // the relay names it, and the circuit is tried
 	} {
 		until(t, name, func() bool {
 			c.nodes.mu.Lock()

@@ -1,7 +1,9 @@
 package p2p
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"maps"
 	"slices"
@@ -16,7 +18,7 @@ import (
 	"holdfast/internal/ident"
 )
 
-// This file holds how a node that cannot be dialled keeps its relays.
+// This file holds how a node keeps relays for the address families in which it cannot be dialled.
 //
 // SPEC: It reserves at two relays of different operators, renews each minute, and replaces a relay that fails.
 
@@ -39,6 +41,7 @@ type reservation struct {
 	conn     string // of the hello: with a new connection the relay may have started anew
 	renewed  time.Time
 	addrs    []ma.Multiaddr
+	families Families // in which the relay can be dialled
 }
 
 func newReservations() *reservations {
@@ -102,20 +105,22 @@ func (h *Host) Dialable() []string {
 func (h *Host) keepReserved() {
 	attempts := make(map[peer.ID]attempt)
 	for h.alive.Err() == nil {
-		held := map[peer.ID]reservation{}
-		var again <-chan time.Time
-		if h.reservations.isWanted() {
-			held = h.renewed()
-			h.reserveMore(held, attempts)
-			again = time.After(h.timing.retryMax / 12)
+		lacks, before := bothFamilies, h.reservations.all()
+		if !h.reservations.isWanted() {
+			lacks &^= FamiliesOf(h.direct()) &^ h.own.closedIn()
 		}
-		if h.own.reserve(h.reservations.replace(held)) {
+		held := h.chooseRelays(lacks, attempts)
+		via := h.reservations.replace(held)
+		if lacks&IPv4 == 0 {
+			via = nil // nearly every machine can dial the node, and should not count on a relay
+		}
+		if h.own.reserve(via) || !maps.EqualFunc(before, held, func(a, b reservation) bool { return a.conn == b.conn }) {
 			h.tellRelays()
 		}
 		select {
 		case <-h.reservations.wake:
 			h.sleep(h.timing.quiet) // peers decide how often connections come and go
-		case <-again:
+		case <-time.After(h.timing.look()):
 		case <-h.alive.Done():
 		}
 	}
@@ -147,48 +152,111 @@ func (h *Host) renewed() map[peer.ID]reservation {
 	return held
 }
 
-// reserveMore adds relays of operators that have none in held. Connected ones are asked first.
-func (h *Host) reserveMore(held map[peer.ID]reservation, attempts map[peer.ID]attempt) {
-	if len(held) >= relaysWanted {
-		return
+// relayChoice is one round of choosing relays.
+type relayChoice struct {
+	h        *Host
+	order    []peer.ID
+	held     map[peer.ID]reservation // from earlier rounds
+	chosen   map[peer.ID]reservation
+	attempts map[peer.ID]attempt
+	tried    int
+	covered  Families
+}
+
+// chooseRelays returns the reservations to hold now: the first relay for each family that the node lacks, and
+// two in all if it lacks both. A relay is given up only when the one that replaces it has accepted.
+//
+// SPEC: A node keeps a relay for each address family in which it cannot be dialled, if one is offered.
+func (h *Host) chooseRelays(lacks Families, attempts map[peer.ID]attempt) map[peer.ID]reservation {
+	c := relayChoice{h: h, chosen: map[peer.ID]reservation{}, attempts: attempts}
+	if lacks == 0 {
+		return c.chosen
 	}
 	maps.DeleteFunc(attempts, func(_ peer.ID, a attempt) bool { return time.Since(a.last) > 2*h.timing.retryMax })
-	offered := slices.DeleteFunc(h.drawn(), func(p peer.ID) bool { return !h.dials.known(p).Relay })
-	connected := slices.DeleteFunc(slices.Clone(offered), func(p peer.ID) bool { return !h.admitted(p) })
-	tried := 0
-	for _, p := range append(connected, offered...) {
-		operator := h.dials.known(p).Certificate.Operator
-		taken := slices.ContainsFunc(slices.Collect(maps.Values(held)), func(r reservation) bool { return r.operator == operator })
-		if taken || time.Now().Before(attempts[p].next) {
-			continue
-		}
-		r, err := h.reserveAt(p)
-		attempts[p] = attempts[p].after(time.Now(), h.timing)
-		if err == nil {
-			held[p] = r
-		} else {
-			h.Log.Debug("reserve", "relay", p, "error", err)
-		}
-		if tried++; len(held) >= relaysWanted || tried >= triedInARound {
-			return
+	c.order, c.held = h.relayOrder(), h.renewed()
+	for _, f := range []Families{IPv4, IPv6} {
+		if lacks&f != 0 && c.covered&f == 0 {
+			c.take(func(e entry) bool { return e.Relay && e.families()&f != 0 })
 		}
 	}
+	for h.reservations.isWanted() && len(c.chosen) < relaysWanted {
+		// A node without any relay also asks those that offered none: their ports may have opened since.
+		if !c.take(func(e entry) bool { return e.Relay }) && (len(c.chosen) > 0 || !c.take(func(entry) bool { return true })) {
+			break
+		}
+	}
+	return c.chosen
+}
+
+// take adds the first relay that fits and accepts, of an operator that has none in the choice.
+func (c *relayChoice) take(fits func(entry) bool) bool {
+	for _, p := range c.order {
+		e := c.h.dials.known(p)
+		sameOperator := func(r reservation) bool { return r.operator == e.Certificate.Operator }
+		if !fits(e) || slices.ContainsFunc(slices.Collect(maps.Values(c.chosen)), sameOperator) {
+			continue
+		}
+		r, ok := c.held[p]
+		if !ok && c.tried < triedInARound && !time.Now().Before(c.attempts[p].next) {
+			var err error
+			if r, err = c.h.reserveAt(p); err != nil {
+				c.h.Log.Debug("reserve", "relay", p, "error", err)
+			}
+			ok, c.tried, c.attempts[p] = err == nil, c.tried+1, c.attempts[p].after(time.Now(), c.h.timing)
+		}
+		if ok {
+			c.chosen[p], c.covered = r, c.covered|r.families
+			return true
+		}
+	}
+	return false
+}
+
+// relayOrder returns the known nodes in this node's own order, connected ones first. Each node has another
+// order, so that nodes spread over the relays. It is secret and goes by subnet, so that invented keys win no place.
+func (h *Host) relayOrder() []peer.ID {
+	type place struct {
+		id     peer.ID
+		source string
+		lot    []byte
+	}
+	seed := h.Key.Seed()
+	lot := func(of string) []byte {
+		sum := sha256.Sum256(slices.Concat([]byte("holdfast relay order v1\x00"), seed[:], []byte(of)))
+		return sum[:]
+	}
+	var all []place
+	for _, p := range h.everybody() {
+		source := h.dials.known(p).source
+		all = append(all, place{p, source, append(lot(source), lot(string(p))...)})
+	}
+	slices.SortFunc(all, func(a, b place) int { return bytes.Compare(a.lot, b.lot) })
+	var connected, others []peer.ID
+	for _, one := range InTurns(all, func(p place) string { return p.source }) {
+		if h.admitted(one.id) {
+			connected = append(connected, one.id)
+		} else {
+			others = append(others, one.id)
+		}
+	}
+	return append(connected, others...)
 }
 
 // reserveAt reserves at a node that offers to relay and that can be dialled.
 func (h *Host) reserveAt(p peer.ID) (reservation, error) {
 	ctx, cancel := context.WithTimeout(h.alive, h.timing.reach+h.timing.prove)
 	defer cancel()
+	if h.dials.known(p).Relay {
+		if err := h.connect(ctx, p); err != nil { // it looks for a relay that has moved
+			return reservation{}, err
+		}
+	}
 	n, err := h.greet(ctx, p, h.timing.fresh)
 	if err != nil {
 		return reservation{}, err
 	}
 	r := reservation{operator: n.Certificate.Operator, conn: h.dials.known(p).conn, renewed: time.Now()}
-	for _, hop := range hopsOf(h.dials.forAll(parseAddrs(p, n.Addrs))) {
-		if a, ok := circuitThrough(p, hop); ok {
-			r.addrs = append(r.addrs, a)
-		}
-	}
+	r.addrs, r.families = h.circuitsAt(n), n.families()
 	if !n.Relay || len(r.addrs) == 0 {
 		return r, errNoRelay
 	}
@@ -202,9 +270,10 @@ func (h *Host) reserveAt(p peer.ID) (reservation, error) {
 	})
 }
 
-// hopsOf chooses where callers dial a relay: one address of each kind, the farthest first.
+// hopsOf chooses where callers dial a relay: one address of each kind. A name comes last, since it may lack a family.
 func hopsOf(addrs []ma.Multiaddr) (out []ma.Multiaddr) {
-	for _, a := range farthestFirst(addrs) {
+	numeric := ma.FilterAddrs(addrs, func(a ma.Multiaddr) bool { return scopeOfAddr(a) <= public })
+	for _, a := range slices.Concat(farthestFirst(numeric), addrs) {
 		if len(out) < addrsOfRelay && !slices.ContainsFunc(out, func(b ma.Multiaddr) bool { return b[0].Code() == a[0].Code() }) {
 			out = append(out, a)
 		}

@@ -60,3 +60,6 @@ func defaultTiming() timing {
 		yield:      10 * time.Second,
 	}
 }
+
+// look is how often a host looks at its addresses, its relays and its book.
+func (t timing) look() time.Duration { return t.retryMax / 12 }

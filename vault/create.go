@@ -142,7 +142,7 @@ type newVault struct {
 // beginVault joins the network as the device that will be enrolled.
 func beginVault(ctx context.Context, h local.Home, c CreateOptions) (*newVault, error) {
 	n := &newVault{CreateOptions: c, home: h, profile: local.Profile{Name: c.Name, Bootstrap: p2p.Portable(c.Bootstrap)}}
-	n.Options = c.Options.WithDefaults()
+	n.Options = h.WithBook(c.Options.WithDefaults())
 	var err error
 	if n.profile.Device, n.profile.Index, err = local.NewDeviceKeys(); err != nil {
 		return nil, err
@@ -355,8 +355,7 @@ func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 func (n *newVault) keepKit(signed ident.Signed, nodes []p2p.Node) error {
 	p := &n.profile
 	p.Vault, p.Charter = n.charter.ID(), signed
-	members := lookup.MemberAddrs(n.charter, nodes)
-	p.AddBootstrap(members)
+	p.AddBootstrap(lookup.MemberAddrs(n.charter, nodes))
 	var err error
 	if p.Grant, err = local.SignGrant(n.entropy, n.charter, *p, n.Device, n.Rights, n.now, 0); err != nil {
 		return err
@@ -364,7 +363,7 @@ func (n *newVault) keepKit(signed ident.Signed, nodes []p2p.Node) error {
 	if err := p.DeriveKeys(n.entropy, []ledger.Charter{n.charter}, n.Rights); err != nil {
 		return err
 	}
-	kit := local.Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name, Bootstrap: lookup.ForOtherMachines(p.Bootstrap, members)}
+	kit := local.Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name, Bootstrap: lookup.KitAddrs(n.charter, nodes, n.Bootstrap)}
 	if err := n.KeepKit(kit); err != nil {
 		return fmt.Errorf("keep recovery kit: %w", err)
 	}

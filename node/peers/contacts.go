@@ -22,9 +22,8 @@ const (
 	contactsFull  = time.Minute     // how long they wait for a place where there is none
 )
 
-// Contacts remembers from one run to the next where other nodes were reached, one address a
-// line, the newest first. So a network whose nodes all start at once comes together though
-// none of those on their bootstrap lists comes back. The file may be deleted at any time.
+// Contacts is where earlier releases remembered other nodes, one address a line. A node reads
+// that file until its address book has others.
 type Contacts struct {
 	path    string
 	All     []string
@@ -48,6 +47,8 @@ func ReadContacts(dir string) (*Contacts, error) {
 
 // Note writes down what is new, at once while there is room: the node may be killed any moment.
 // Of a large network others are reached each time. Subnets share the places.
+//
+// Deprecated: A host notes addresses in its p2p.Book by itself.
 func (c *Contacts) Note(reached []string, now time.Time) error {
 	if len(c.All) == contactsMost && now.Sub(c.written).Abs() < contactsFull {
 		return nil

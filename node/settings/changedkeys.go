@@ -13,6 +13,7 @@ import (
 // Volumes and their sizes are taken from what the commands have written last.
 func ChangedKeys(file, started, current Config) (keys []string) {
 	started.Capacity, started.Volumes = current.Capacity, current.Volumes
+	started.Announce, started.HostName = file.Announce, file.HostName // the node follows them
 	a, b := reflect.ValueOf(file.filled()), reflect.ValueOf(started.filled())
 	for i := range a.NumField() {
 		if !reflect.DeepEqual(a.Field(i).Interface(), b.Field(i).Interface()) {

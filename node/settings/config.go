@@ -45,6 +45,8 @@ type Config struct {
 	Limits []Limit `toml:"limit,omitempty"`
 	// Addresses to advertise instead of those in `listen`.
 	Announce []string `toml:"announce,omitempty"`
+	// A DNS name that follows the node's address. It is advertised beside the addresses; see docs/guides/nat.md.
+	HostName string `toml:"hostname,omitempty"`
 	// The router that is asked to forward the node's port: `auto`, `natpmp://IP` or a UPnP description URL. Default:
 	// none is asked.
 	Router string `toml:"router,omitempty"`
@@ -140,6 +142,9 @@ func (c Config) Validate() error {
 		if rest, ok := splitTCP(a); !ok || rest != "" {
 			return fmt.Errorf("%w: announce: %q is not of the form /ip4/192.0.2.1/tcp/4710", ErrConfig, a)
 		}
+	}
+	if p2p.CheckHostName(c.HostName) != nil {
+		return fmt.Errorf("%w: hostname: %.80q is not a host name, such as shop.example.net", ErrConfig, c.HostName)
 	}
 	if c.Router != "" {
 		if err := p2p.CheckRouter(c.Router); err != nil {

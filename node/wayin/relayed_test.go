@@ -49,3 +49,28 @@ func TestOneFailureNeedsNoRelays(t *testing.T) {
 		}
 	}
 }
+
+// A node with only IPv6 is not open. It stays a relay for those that can dial it.
+func TestOnlyIPv6(t *testing.T) {
+	const four, six = "/ip4/203.0.113.5/tcp/1", "/ip6/2001:db8::5/tcp/1"
+	both, onlyFour := p2p.DialBack{Reached: true, Open: p2p.IPv6, Closed: p2p.IPv4}, p2p.DialBack{Missed: true, Closed: p2p.IPv4}
+	for name, c := range map[string]struct {
+		told   []string
+		relays []Relay
+		said   []p2p.DialBack
+		want   State
+	}{
+		"without a relay":   {[]string{six}, nil, []p2p.DialBack{{Reached: true}}, Partly},
+		"with one":          {[]string{six}, []Relay{{Operator: "books"}}, []p2p.DialBack{{Reached: true}}, Relayed},
+		"a carrier's NAT":   {[]string{four, six}, nil, []p2p.DialBack{both, onlyFour, onlyFour}, Partly},
+		"a firewall for v6": {[]string{four, six}, nil, []p2p.DialBack{{Reached: true, Open: p2p.IPv4, Closed: p2p.IPv6}}, Open},
+	} {
+		r := Report{Others: len(c.said), Told: c.told, Relays: c.relays}
+		for _, d := range c.said {
+			r.add(d)
+		}
+		if r.State() != c.want || r.NeedsRelays() || strings.Contains(r.String(), "IPv6") == (c.want == Open) {
+			t.Errorf("%s: %s, needs relays: %v: %s", name, r.State(), r.NeedsRelays(), r)
+		}
+	}
+}

@@ -37,6 +37,10 @@ type Report struct {
 	Relays  []Relay // at which the node held a reservation
 	Relayed int     // of those asked, got through by a relay
 
+	// Open are the address families in which some got through. Closed are those in which all failed that tried,
+	// now or when the family was last tried.
+	Open, Closed p2p.Families
+
 	// Confirmed is true if some get through where the node says that it is.
 	Confirmed bool
 
@@ -53,7 +57,27 @@ type Relay struct {
 
 // NeedsRelays reports whether at least half of those who answered cannot dial the node. A neighbour
 // behind the same router gets through where no other node does.
-func (r Report) NeedsRelays() bool { return r.Asked > 0 && 2*r.Reached <= r.Asked }
+// A node that is open over IPv6 keeps a relay for IPv4 by itself.
+func (r Report) NeedsRelays() bool { return r.Asked > 0 && 2*r.Reached <= r.Asked && !r.onlyIPv6() }
+
+// onlyIPv6 reports whether others get through, but machines that have only IPv4 cannot.
+func (r Report) onlyIPv6() bool {
+	told := p2p.FamiliesOf(r.Told)
+	return r.Reached > 0 && told&^r.Closed == p2p.IPv6 && (r.Open != 0 || 2*r.Reached > r.Asked) && !r.onLoopback()
+}
+
+func (r Report) onLoopback() bool { return slices.Contains(r.Seen, "::1") }
+
+// agrees reports whether one more answer gives no reason to doubt the report.
+func (r Report) agrees(one Report) bool {
+	switch {
+	case one.Asked == 0, one.Open&r.Closed != 0, one.Closed&^r.Closed != 0:
+		return false
+	case r.NeedsRelays():
+		return one.Reached == 0 && one.Relayed > 0
+	}
+	return one.Reached > 0
+}
 
 // Through names the operators of the relays.
 func (r Report) Through() string {
@@ -74,6 +98,8 @@ func (r *Report) add(d p2p.DialBack) {
 	if d.Relayed && len(r.Relays) > 0 {
 		r.Relayed++
 	}
+	r.Open |= d.Open
+	r.Closed = (r.Closed | d.Closed) &^ r.Open
 	r.Confirmed = r.Confirmed || d.Reached
 	failure := closed(d.Ports)
 	switch {
@@ -102,6 +128,10 @@ func (r Report) State() State {
 	switch {
 	case r.Asked == 0:
 		return Unknown
+	case r.onlyIPv6() && len(r.Relays) > 0:
+		return Relayed
+	case r.onlyIPv6():
+		return Partly
 	case r.Reached == r.Asked:
 		return Open
 	case r.Relayed > 0 && r.NeedsRelays():
@@ -117,6 +147,12 @@ func (r Report) State() State {
 // String says it in words.
 func (r Report) String() string {
 	seen := strings.Join(r.Seen, ", ")
+	switch {
+	case r.onlyIPv6() && len(r.Relays) > 0:
+		return "other nodes connect directly over IPv6, and through " + r.Through() + " over IPv4"
+	case r.onlyIPv6():
+		return "other nodes can connect only over IPv6; machines with only IPv4 need a relay that has both"
+	}
 	switch r.State() {
 	case Open:
 		return fmt.Sprintf("%d nodes can connect at %s", r.Reached, seen)

@@ -34,12 +34,16 @@ type Config struct {
 	// needs any. Both are optional.
 	Relays    func() []ident.PublicKey
 	UseRelays func(wanted bool)
+
+	// SetClosed is told in which address families others cannot dial the node. Optional.
+	SetClosed func(p2p.Families)
 }
 
 // How often the watch asks, and how many.
 const (
 	DefaultEvery = time.Hour
-	again        = time.Minute // while others do not get through, and before a node counts as shut that was open
+	again        = time.Minute     // while others do not get through, and before a node counts as shut that was open
+	confirmEvery = 2 * time.Minute // one node is asked whether the verdict still holds
 	lookEvery    = 5 * time.Second
 	lately       = 15 * time.Minute // those that were met since then are asked first
 	answers      = 3                // that are wanted
@@ -58,6 +62,8 @@ type Watch struct {
 	last  Report    // what was said last
 	stand Report    // what counts: one failure after a success does not yet
 	since time.Time // when the state began
+
+	confirmed time.Time // when one node last agreed
 }
 
 // New makes a watch, which begins when its loop is run.
@@ -82,10 +88,34 @@ func (w *Watch) Shut() bool {
 
 // look asks if it is time to.
 func (w *Watch) look(ctx context.Context) error {
-	if w.due() {
+	if w.due() || !w.confirm(ctx) {
 		w.Ask(ctx)
 	}
 	return nil
+}
+
+// confirm asks one node now and then, and returns false if its answer differs from the verdict. A port may
+// open or close while all connections go on.
+func (w *Watch) confirm(ctx context.Context) bool {
+	now := w.Now()
+	w.mu.Lock()
+	last, recent := w.last, min(now.Sub(w.last.Checked), now.Sub(w.confirmed).Abs()) < confirmEvery
+	if !recent {
+		w.confirmed = now
+	}
+	w.mu.Unlock()
+	if recent {
+		return true
+	}
+	nodes := w.Network.Known()
+	if open := slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool { return len(n.Via) > 0 }); len(open) > 0 && len(last.Relays) > 0 {
+		nodes = open // the others would be asked over a circuit, and refuse
+	}
+	w.asking.Lock()
+	defer w.asking.Unlock()
+	one := Report{Told: last.Told, Relays: last.Relays}
+	w.askAll(ctx, &one, nodes, 1)
+	return last.agrees(one)
 }
 
 func (w *Watch) due() bool {
@@ -97,7 +127,8 @@ func (w *Watch) due() bool {
 	case !slices.Equal(told, w.last.Told), !slices.Equal(relays, w.last.Relays), age < 0, age >= w.Every, w.stand.Asked == 0:
 		return true
 	}
-	return w.last.State() != Open && age >= again
+	steady := w.last.State() == Open || w.last.State() == Relayed || w.last.onlyIPv6()
+	return !steady && age >= again
 }
 
 // told returns the addresses that the node tells others, without its name.
@@ -131,10 +162,10 @@ func (w *Watch) Ask(ctx context.Context) Report {
 	w.asking.Lock()
 	defer w.asking.Unlock()
 	r := Report{Told: w.told(), Relays: w.relays()}
-	ports, err := p2p.ListenPorts(r.Told)
-	if err == nil && len(ports) > 0 {
-		w.askAll(ctx, &r, ports[:min(len(ports), p2p.MaxPorts)])
+	if stand, _ := w.Report(); slices.Equal(stand.Told, r.Told) {
+		r.Closed = stand.Closed // those who are asked now may lack that family
 	}
+	w.askAll(ctx, &r, w.Network.Known(), answers)
 	if r.Checked = w.Now(); ctx.Err() == nil {
 		w.take(ctx, r)
 	}
@@ -142,11 +173,16 @@ func (w *Watch) Ask(ctx context.Context) Report {
 }
 
 // askAll asks as many nodes at once as answers are wanted, and others for those that say nothing.
-func (w *Watch) askAll(ctx context.Context, r *Report, ports []uint16) {
-	whom, others := choose(w.Network.Known(), w.Operator, w.Now())
+func (w *Watch) askAll(ctx context.Context, r *Report, nodes []p2p.Node, wanted int) {
+	ports, err := p2p.ListenPorts(r.Told)
+	if err != nil || len(ports) == 0 {
+		return
+	}
+	ports = ports[:min(len(ports), p2p.MaxPorts)]
+	whom, others := choose(nodes, w.Operator, w.Now())
 	r.Others = others
-	for len(whom) > 0 && r.Asked < answers {
-		some := whom[:min(len(whom), answers-r.Asked)]
+	for len(whom) > 0 && r.Asked < wanted {
+		some := whom[:min(len(whom), wanted-r.Asked)]
 		whom = whom[len(some):]
 		said := make(chan p2p.DialBack, len(some))
 		var all sync.WaitGroup
@@ -213,6 +249,9 @@ func (w *Watch) take(ctx context.Context, r Report) {
 		w.since = r.Checked
 	}
 	w.mu.Unlock()
+	if w.SetClosed != nil {
+		w.SetClosed(r.Closed)
+	}
 	if w.UseRelays != nil && r.Asked > 0 {
 		w.UseRelays(r.NeedsRelays() && before != Open) // a relay does not drop its nodes over one failure
 	}

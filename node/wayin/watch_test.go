@@ -66,7 +66,8 @@ func node(n, o byte) p2p.Node {
 	return p2p.Node{Certificate: ledger.NodeCertificate{Node: ident.PublicKey{n}, Operator: ident.PublicKey{o}}, Seen: time.Now()}
 }
 
-// A node asks when it has met others, every hour, and when its addresses change. One failure
+// A node asks when it has met others, every hour, when its addresses change, and when the one
+// that it asks every two minutes disagrees. One failure
 // after a success shuts nothing, a second one does; and who is shut asks each minute.
 func TestWhenOthersAreAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -91,12 +92,12 @@ func TestWhenOthersAreAsked(t *testing.T) {
 		after(time.Minute, Unknown, 0)
 		o.set(func() { o.nodes = []p2p.Node{node(1, 1), node(2, 2), node(3, 3), node(4, 4), node(5, 9)} })
 		after(lookEvery, Open, answers)
-		after(30*time.Minute, Open, 0)
+		after(30*time.Minute, Open, 15)
 		o.set(func() { o.addr = "/ip4/203.0.113.5/tcp/4711" })
 		after(lookEvery, Open, answers)
-		after(time.Hour+lookEvery, Open, answers)
-		o.set(func() { o.shut = true; o.addr = "/ip4/203.0.113.5/tcp/4712" })
-		after(lookEvery, Open, answers)
+		after(time.Hour+lookEvery, Open, 29+answers)
+		o.set(func() { o.shut = true })
+		after(confirmEvery, Open, 1+answers)
 		after(again+lookEvery, Shut, answers)
 		if !w.Shut() || changes != 2 {
 			t.Errorf("shut: %v, after %d changes", w.Shut(), changes)

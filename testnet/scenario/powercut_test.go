@@ -12,7 +12,11 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/ident"
+	"holdfast/internal/network/addressbook"
 	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/p2p"
 	"holdfast/testnet"
 )
 
@@ -44,22 +48,13 @@ func TestBootstrapNodeIsGone(t *testing.T) {
 // awaitContacts returns when every node has written down where it has reached all others.
 func awaitContacts(t *testing.T, n *testnet.Network) {
 	t.Helper()
-	names := n.Names()
-	for p := newPatience(); ; pause(t.Context()) {
-		there := 0
-		for _, name := range names {
-			text, err := os.ReadFile(filepath.Join(n.NodeDir(name), "peers"))
-			if err != nil && !errors.Is(err, os.ErrNotExist) {
-				t.Fatal(err)
-			}
-			there += min(strings.Count(string(text), "\n"), len(names)-1)
-		}
-		if there == len(names)*(len(names)-1) {
-			return
-		}
-		if !p.lasts(int64(there)) {
-			t.Fatalf("%d places of nodes are written down", there)
-		}
+	for _, name := range n.Names() {
+		cert, _, err := identity.ReadCertificate(n.NodeDir(name))
+		must(t, err)
+		wait(t, name+" notes all nodes", func() bool {
+			all := addressbook.Book{Dir: n.NodeDir(name)}.Read(n.Name(), []ident.PublicKey{cert.Node})
+			return len(slices.DeleteFunc(all, func(l p2p.Listing) bool { return len(l.Proved) == 0 })) == len(n.Names())
+		})
 	}
 }
 

@@ -47,7 +47,7 @@ type Claimed struct {
 // charter's owner key are ErrWrongWords; without it, no vault found can mean wrong
 // words or a network without it, and the error says so.
 func Claim(ctx context.Context, h local.Home, c ClaimOptions) (Claimed, error) {
-	c.Options = c.Options.WithDefaults()
+	c.Options = h.WithBook(c.Options.WithDefaults())
 	c.Options.Reads = !c.Enrol
 	if !c.Vault.Defined() {
 		c.Vault = c.Kit.Vault

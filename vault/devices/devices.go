@@ -13,6 +13,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 	"holdfast/vault/replica"
 	"holdfast/vault/requests"
 )
@@ -83,7 +84,8 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	if err != nil {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
 	}
-	i := Invite{V: inviteVersion, Name: reg.Profile.Name, Charter: reg.Profile.Charter, Grant: signed, Bootstrap: reg.Profile.Bootstrap, charter: reg.Charter(), grant: g}
+	i := Invite{V: inviteVersion, Name: reg.Profile.Name, Charter: reg.Profile.Charter, Grant: signed, charter: reg.Charter(), grant: g}
+	i.Bootstrap = lookup.KitAddrs(reg.Charter(), reg.Host.Known(), reg.Profile.Bootstrap)
 	return i, final, nil
 }
 

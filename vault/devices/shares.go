@@ -102,9 +102,8 @@ func ShareOf(ctx context.Context, l lookup.Lookup, key guardian.Key) (_ OwnShare
 		own.Charter = charters[i]
 		share, err := key.Open(own.Charter)
 		if err == nil {
-			known := local.Profile{Bootstrap: l.Bootstrap}
-			known.AddBootstrap(lookup.MemberAddrs(own.Newest, nodes))
-			own.File = guardian.ShareFile{Share: share, Vault: l.Vault, Network: own.Newest.Network, Bootstrap: known.Bootstrap}
+			addrs := lookup.KitAddrs(own.Newest, nodes, l.Bootstrap)
+			own.File = guardian.ShareFile{Share: share, Vault: l.Vault, Network: own.Newest.Network, Bootstrap: addrs}
 			return own, nil
 		}
 		if i == 0 || !errors.Is(err, guardian.ErrWrongKey) && !errors.Is(err, guardian.ErrNoSecret) {

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"holdfast/ledger"
@@ -86,11 +85,10 @@ func (r *reading) connected(ctx context.Context, w *workspace) error {
 // connect opens the vault with the workspace's empty cache. Only nodes' addresses are taken from the
 // machine's own.
 func (d Drill) connect(ctx context.Context, w *workspace) (*replica.Replica, error) {
-	o := d.Options
+	o := d.Home.WithBook(d.Options)
 	o.Reads = true
 	if d.Guardians != nil {
 		return d.connectAsGuardians(ctx, w, o)
 	}
-	o.Bootstrap = slices.Concat(o.Bootstrap, local.ReadContacts(d.Home.ContactsPath(d.Profile.Vault)).Addrs())
 	return replica.Connect(ctx, local.Home{Dir: d.Home.Dir, Cache: w.dir}, d.Profile, o)
 }

@@ -77,6 +77,8 @@ func (p Place) Text() string {
 }
 
 // OneOfEach sorts addresses so that the first ones are of different nodes.
+//
+// Deprecated: Use lookup.KitAddrs, which also knows which addresses work.
 func OneOfEach(addrs []string) []string {
 	seen, again := map[string]bool{}, []string(nil)
 	var out []string

@@ -106,7 +106,7 @@ func (s Store) Refresh(p Place) error {
 			all = append(all, addr)
 		}
 	}
-	p.Bootstrap = OneOfEach(all)[:min(len(all), storedAddrs)]
+	p.Bootstrap = all[:min(len(all), storedAddrs)]
 	if p.Network == old.Network && slices.Equal(slices.Sorted(slices.Values(p.Bootstrap)), slices.Sorted(slices.Values(old.Bootstrap))) {
 		return nil
 	}

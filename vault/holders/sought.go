@@ -50,17 +50,11 @@ func (s *Selector) operators() []ident.PublicKey {
 // holdersOfAll is how many operators hold all shards of a segment.
 func (s *Selector) holdersOfAll() int { return (s.Charter().Coded().N + s.Share() - 1) / s.Share() }
 
-// keepContacts writes down where nodes were reached, after a search.
+// keepContacts writes down which nodes were reached, after a search.
 func (s *Selector) keepContacts(q p2p.Search, found []p2p.Node) {
 	var reached []local.Contact
 	for _, n := range found {
-		if at := s.Host.At(n.Certificate.Node); at != "" {
-			c := local.Contact{Node: n.Certificate.Node, Operator: n.Certificate.Operator, Addr: p2p.Portable([]string{at})[0]}
-			if c.Addr != at {
-				c.Via = at
-			}
-			reached = append(reached, c)
-		}
+		reached = append(reached, local.Contact{Node: n.Certificate.Node, Operator: n.Certificate.Operator})
 	}
 	next := s.Contacts.After(reached, s.each())
 	if !q.Recent {

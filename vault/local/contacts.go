@@ -19,14 +19,14 @@ const (
 	MaxSought  = 50 // operators, for one backup: so many of a longer charter, members first
 
 	contactsName    = "nodes"
-	contactsVersion = 1
+	contactsVersion = 2 // 1 also had addresses
 	contactsLimit   = 1 << 20
 	contactsValid   = 7 * 24 * time.Hour // for so long an operator's new nodes may be missed while an old one has room
 	waitedValid     = 2 * 24 * time.Hour // for so long a node that has moved may be taken for one that hangs
 )
 
-// Contacts is where this machine has reached nodes of a vault's operators. The file behind it
-// is a cache: without it they are looked for in the network.
+// Contacts is which nodes of a vault's operators this machine has reached; the address book says where. The file
+// behind it is a cache: without it they are looked for in the network.
 type Contacts struct {
 	V     int64     `cbor:"v"`
 	At    int64     `cbor:"at"` // ms; when all operators were looked for
@@ -35,12 +35,12 @@ type Contacts struct {
 	Waited int64 `cbor:"waited,omitempty"` // ms; when a search last waited for the nodes that were silent
 }
 
-// Contact is the address at which a node last answered.
+// Contact is a node that has answered. It has addresses only if an earlier release has noted it.
 type Contact struct {
 	Node     ident.PublicKey `cbor:"node"`
 	Operator ident.PublicKey `cbor:"operator"`
-	Addr     string          `cbor:"addr"`          // with /p2p/; the relay's, for a node behind one
-	Via      string          `cbor:"via,omitempty"` // the circuit address of a node behind a relay
+	Addr     string          `cbor:"addr,omitempty"` // with /p2p/; the relay's, for a node behind one
+	Via      string          `cbor:"via,omitempty"`  // the circuit address of a node behind a relay
 }
 
 // ContactsPath is the cache file of a vault's contacts.
@@ -51,16 +51,26 @@ func (h Home) ContactsPath(vault ident.CID) string {
 // ReadContacts returns no contacts if the file is missing or damaged.
 func ReadContacts(path string) (c Contacts) {
 	p, err := ReadLimited(path, contactsLimit)
-	if err != nil || wire.DecodeVersion(p, contactsVersion, &c) != nil {
+	if err != nil || wire.DecodeVersion(p, contactsVersion, &c) != nil && wire.DecodeVersion(p, 1, &c) != nil {
 		return Contacts{}
 	}
 	return c
 }
 
-// Addrs returns the addresses to dial.
+// Keys returns the node keys.
+func (c Contacts) Keys() (out []ident.PublicKey) {
+	for _, n := range c.Nodes {
+		out = append(out, n.Node)
+	}
+	return out
+}
+
+// Addrs returns the addresses that an earlier release has noted.
 func (c Contacts) Addrs() (out []string) {
 	for _, n := range c.Nodes {
-		out = append(out, n.Addr)
+		if n.Addr != "" {
+			out = append(out, n.Addr)
+		}
 	}
 	return out
 }

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"holdfast/internal/network/addressbook"
 	"holdfast/p2p"
 )
 
@@ -13,6 +14,9 @@ type Options struct {
 	Log       *slog.Logger     // silent if nil
 	Warn      func(string)     // told of what a person should know; may be nil
 	Bootstrap []string         // more addresses than the profile has
+
+	// Book is the machine's address book. If it is nil, what has a Home uses the book there.
+	Book p2p.Book
 
 	// Adds makes Open wait for its turn to write: what is opened while another command
 	// writes has to do without the local index.
@@ -56,6 +60,14 @@ func (o Options) WithDefaults() Options {
 	}
 	if o.Warn == nil {
 		o.Warn = func(string) {}
+	}
+	return o
+}
+
+// WithBook returns options that have an address book: their own, or else that of this home.
+func (h Home) WithBook(o Options) Options {
+	if o.Book == nil {
+		o.Book = addressbook.Book{Dir: h.Dir}
 	}
 	return o
 }

@@ -187,7 +187,7 @@ const unheardAfter = 2 * time.Second
 
 // JoinNetwork makes a host that only dials.
 func JoinNetwork(ctx context.Context, key ident.PrivateKey, network string, bootstrap []string, o local.Options) (*p2p.Host, error) {
-	host, err := p2p.New(ctx, p2p.Config{Key: key, Network: network, Bootstrap: bootstrap, Now: o.Now, Log: o.Log})
+	host, err := p2p.New(ctx, p2p.Config{Key: key, Network: network, Bootstrap: bootstrap, Book: o.Book, Now: o.Now, Log: o.Log})
 	if err != nil {
 		return nil, err
 	}
@@ -198,21 +198,6 @@ func JoinNetwork(ctx context.Context, key ident.PrivateKey, network string, boot
 		return nil, errors.Join(fmt.Errorf("%w: %w", poll.ErrNetwork, err), host.Close())
 	}
 	return host, nil
-}
-
-// MemberAddrs returns the addresses of a vault's members, with /p2p/. For a member behind relays
-// those of the relays are added, in the form that every release reads.
-func MemberAddrs(c ledger.Charter, nodes []p2p.Node) []string {
-	var out []string
-	for _, n := range nodes {
-		if _, ok := c.MemberByNode(n.Certificate.Node); !ok {
-			continue
-		}
-		for _, a := range slices.Concat(n.Addrs, n.Via) {
-			out = append(out, p2p.JoinAddr(a, n.Certificate.Node))
-		}
-	}
-	return p2p.Portable(out)
 }
 
 // SoundAddresses leaves out of the addresses that stood on a paper those that are damaged,

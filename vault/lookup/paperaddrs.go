@@ -4,16 +4,44 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/vault/local"
 )
 
-// ForOtherMachines returns the addresses for a kit, card or pointer: all, but without those on loopback if
+// MemberAddrs returns the addresses of a vault's members and of their relays, with /p2p/, in the order of p2p.Ways.
+// They hold no circuit, so every release reads them.
+func MemberAddrs(c ledger.Charter, nodes []p2p.Node) (out []string) {
+	members := slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool {
+		_, is := c.MemberByNode(n.Certificate.Node)
+		return !is
+	})
+	for _, w := range p2p.Ways(p2p.Union(members, nil), nodes) {
+		if !w.Circuit {
+			out = append(out, w.String())
+		}
+	}
+	return out
+}
+
+// KitAddrs returns the addresses for a kit, a card, a share or a pointer, the best first: MemberAddrs, and then
+// some that were known before.
+func KitAddrs(c ledger.Charter, nodes []p2p.Node, before []string) []string {
+	members := MemberAddrs(c, nodes)
+	var kit local.Profile
+	kit.AddBootstrap(ForOtherMachines(slices.Concat(members, p2p.Portable(before)), members))
+	return kit.Bootstrap
+}
+
+// ForOtherMachines returns all addresses, but without those on loopback if
 // most of the members can be reached elsewhere. One member's claim is not enough, or a liar could
 // displace all others on a network that runs on one machine. Both lists have /p2p/.
 func ForOtherMachines(all, members []string) []string {
 	elsewhere := map[string]bool{}
 	for _, a := range members {
 		node := a[strings.LastIndex(a, "/")+1:]
-		elsewhere[node] = elsewhere[node] || !isLoopback(a)
+		elsewhere[node] = elsewhere[node] || !IsLoopback(a)
 	}
 	reached := 0
 	for _, is := range elsewhere {
@@ -24,10 +52,11 @@ func ForOtherMachines(all, members []string) []string {
 	if 2*reached <= len(elsewhere) {
 		return all
 	}
-	return slices.DeleteFunc(slices.Clone(all), isLoopback)
+	return slices.DeleteFunc(slices.Clone(all), IsLoopback)
 }
 
-func isLoopback(addr string) bool {
+// IsLoopback reports whether an address leads to the machine that dials it.
+func IsLoopback(addr string) bool {
 	parts := strings.SplitN(addr, "/", 4)
 	if len(parts) < 3 {
 		return false

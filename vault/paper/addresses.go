@@ -2,8 +2,6 @@ package paper
 
 import (
 	"slices"
-
-	"holdfast/vault/guardian"
 )
 
 // Limits of the addresses on a sheet. More in a QR code would make its modules too small for
@@ -14,10 +12,9 @@ const (
 	pointerLines               = 3 // addresses that give way to the place of a pointer
 )
 
-// chooseAddrs returns at most so many addresses, of so many bytes together. Every node gets
-// one place before any gets a second, since one node that answers is enough.
+// chooseAddrs returns the first addresses, at most so many, and of so many bytes together. See lookup.KitAddrs for their order.
 func chooseAddrs(all []string, most, bytes int) (chosen []string) {
-	for _, a := range guardian.OneOfEach(all) {
+	for _, a := range all {
 		if len(chosen) < most && len(a) <= bytes && !slices.Contains(chosen, a) {
 			chosen, bytes = append(chosen, a), bytes-len(a)
 		}

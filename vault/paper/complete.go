@@ -31,9 +31,6 @@ func Complete(ctx context.Context, k local.Kit, bootstrap []string, o local.Opti
 		return k, People{}, fmt.Errorf("find vault: %w", err)
 	}
 	newest := charters[len(charters)-1]
-	var addrs local.Profile
-	members := lookup.MemberAddrs(newest, nodes)
-	addrs.AddBootstrap(lookup.ForOtherMachines(append(members, known...), members))
-	k.Vault, k.Network, k.Bootstrap = first.CID(), newest.Network, addrs.Bootstrap
+	k.Vault, k.Network, k.Bootstrap = first.CID(), newest.Network, lookup.KitAddrs(newest, nodes, known)
 	return k, PeopleOf(newest), nil
 }

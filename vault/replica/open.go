@@ -79,7 +79,12 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	rep := New(h, p, chain, o)
 	h.SweepPending(rep.Options)
 	rep.Contacts = local.ReadContacts(h.ContactsPath(rep.vault))
+	nodes := rep.Contacts.Keys()
+	for _, m := range rep.charter.Members {
+		nodes = append(nodes, m.Node)
+	}
 	err = rep.openHost(ctx, p2p.Config{
+		Book: h.WithBook(o).Book, Nodes: nodes,
 		Key: p.Device, Network: rep.charter.Network, Bootstrap: append(o.Bootstrap, p.Bootstrap...), Reached: rep.Contacts.Reached(),
 		Now: rep.clock.own, Log: rep.Options.Log, Rates: o.Rates, Expects: []string{ledgerrpc.Protocol, shardrpc.Protocol},
 	})
@@ -127,6 +132,16 @@ func (rep *Replica) join(ctx context.Context) (joined func()) {
 		group.Wait()
 	}
 	return group.Wait
+}
+
+// AnsweringAddrs returns where this machine reaches the members that have answered, or their relays.
+func (rep *Replica) AnsweringAddrs() (addrs []string) {
+	for _, a := range rep.Heard() {
+		if at := rep.Host.At(a.Member.Node); a.Err == nil && at != "" {
+			addrs = append(addrs, at)
+		}
+	}
+	return p2p.Portable(addrs)
 }
 
 // ClaimLane makes the session the only one on this machine that writes to the vault.

@@ -31,7 +31,7 @@ type Replica struct {
 	Stragglers   *straggler.Watch // nil without Options.Grace
 	LedgerClient *ledgerrpc.Client
 	ShardClient  *shardrpc.Client
-	Contacts     local.Contacts // where nodes were last reached
+	Contacts     local.Contacts // which nodes were last reached
 
 	History  *history.History
 	Releases *releases.Set

@@ -23,6 +23,8 @@ type Reach struct {
 	Cost     int       // by how much Status.Withstands is lower because of relays
 	Votes    int       // operators that may fail, whichever they are, while a quorum is in reach; -1: not now
 	Segments int       // that an imagined loss would put out of reach, and not destroy
+
+	Entrance string // the operator of the only open node, if it has no host name: see p2p.SoleEntrance
 }
 
 // Relayed is a node that depends on relays.
@@ -84,6 +86,9 @@ func (insp *Inspector) describeRelays(st *Status, gone func(p2p.Node) bool) {
 	st.Reach.Stranded = insp.stranded(*st)
 	if len(st.relayed) == 0 {
 		return
+	}
+	if n, sole := p2p.SoleEntrance(insp.Host.Known()); sole {
+		st.Reach.Entrance = insp.nameOf(n)
 	}
 	offers := slices.DeleteFunc(relays.Offers(insp.Host), gone)
 	for _, d := range st.relayed {

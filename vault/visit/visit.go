@@ -49,12 +49,11 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 	lanes := func(m ledger.Member) laneReader { return f.Client.Member(m.Node, ident.Signed{}) }
 	own := l.Options.WithDefaults().Now
 	now := func() time.Time { return lookup.VouchedBy(own(), nodes, chain) }
-	members := lookup.MemberAddrs(chain.Current(), nodes)
 	return &Visit{f, poll.Council{
 		InForce: chain.Current(), Chain: chain, Now: now, Warn: l.Options.WithDefaults().Warn,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: guardian.OneOfEach(lookup.ForOtherMachines(members, members))}, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}}, nil
+	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: lookup.KitAddrs(chain.Current(), nodes, nil)}, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.

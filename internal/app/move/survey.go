@@ -15,7 +15,6 @@ import (
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
-	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
@@ -135,18 +134,11 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 }
 
 // answering returns where this machine has reached the members.
-func answering(s *vault.Session) (addrs []string) {
-	known := slices.Concat(s.Contacts.Addrs(), s.Profile.Bootstrap)
-	for _, a := range s.Heard() {
-		i := slices.IndexFunc(known, func(addr string) bool { return strings.HasSuffix(addr, "/"+p2p.PeerID(a.Member.Node)) })
-		if a.Err == nil && i >= 0 {
-			addrs = append(addrs, known[i])
-		}
+func answering(s *vault.Session) []string {
+	if addrs := s.AnsweringAddrs(); len(addrs) > 0 {
+		return addrs
 	}
-	if len(addrs) == 0 {
-		return known
-	}
-	return addrs
+	return s.Profile.Bootstrap
 }
 
 // surveySnapshots returns the names in Leave and Skip that mean a snapshot.

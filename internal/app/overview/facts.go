@@ -44,6 +44,7 @@ type Facts struct {
 	Due             []Due    // what a closed network asks of the charter
 	Losses          []SuddenLoss
 	Relayed, Relays []string      // operators that depend on relays, and those of the relays
+	Entrance        string        // the operator of the only open node, if it has no host name
 	LostVotes       int           // members that have lost their votes
 	NextForVotes    status.Step   // what gives them new ones
 	Unseen          []health.Part // what could not be checked, and so may hide an alarm

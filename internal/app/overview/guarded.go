@@ -18,6 +18,7 @@ import (
 
 // Guarded is a vault that a guardian guards on this machine. Every call visits the members anew.
 type Guarded struct {
+	Home  local.Home
 	Store guardian.Store
 	Vault ident.CID
 }
@@ -82,7 +83,7 @@ func (g Guarded) visit(ctx context.Context) (v *visit.Visit, heard func() []stri
 		return nil, nil, err
 	}
 	notes := &gathering{}
-	v, err = visit.OpenGuarded(ctx, lookup.Lookup{Vault: g.Vault, Network: stored.Network, Options: local.Options{Warn: notes.warn}}, g.Store)
+	v, err = visit.OpenGuarded(ctx, lookup.Lookup{Vault: g.Vault, Network: stored.Network, Options: g.Home.WithBook(local.Options{Warn: notes.warn})}, g.Store)
 	return v, func() (all []string) {
 		notes.mu.Lock()
 		defer notes.mu.Unlock()

@@ -75,6 +75,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{watch, say("history_withheld"), say("next_status"), "", nil}}
 	case health.WeakRelays:
 		return []concern{{still, say("weak_relays", "relayed", f.Relayed, "relays", f.Relays), say("next_relay"), "", nil}}
+	case health.SoleEntrance:
+		return []concern{{still, say("sole_entrance", "name", f.Entrance), say("next_host_name"), "", nil}}
 	case health.NarrowSpread:
 		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}

@@ -94,7 +94,7 @@ func New(cfg Config) (*Server, error) {
 		askStored: func(ctx context.Context, name string) (overview.Stored, error) {
 			return overview.Vault{Home: cfg.Home, Name: name}.Stored(ctx)
 		},
-		openWard: func(id ident.CID) ward { return overview.Guarded{Store: store, Vault: id} },
+		openWard: func(id ident.CID) ward { return overview.Guarded{Home: cfg.Home, Store: store, Vault: id} },
 	}
 	var err error
 	if s.voices, err = loadVoices(s.root()); err != nil || cfg.Language == "" {

@@ -21,6 +21,7 @@ const (
 	Merchant Kind = 2
 	Guardian Kind = 3 // from an owner to a future guardian
 	Recovery Kind = 4 // from a guardian to a person who recovers a vault
+	Address  Kind = 5 // from a node that has moved to all who use it
 )
 
 // ErrKind says that a line is meant for another command.
@@ -39,6 +40,8 @@ func (e KindError) Error() string {
 		return ErrKind.Error() + ": it invites a guardian"
 	case Recovery:
 		return ErrKind.Error() + ": it is a guardian's offer to help with a recovery"
+	case Address:
+		return ErrKind.Error() + ": it is a node's address, for holdfast network mend"
 	}
 	return ErrKind.Error() + ", or for a newer holdfast"
 }

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
+	"holdfast/internal/network/addressbook"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -31,7 +32,7 @@ func OfVault(ctx context.Context, home string, h *p2p.Host, charter ledger.Chart
 		}
 		switch {
 		case errors.Is(err, ErrNone):
-			n = &Network{ID: l.ID(), Name: l.Name(), home: home}
+			n = &Network{ID: l.ID(), Name: l.Name(), home: home, Book: addressbook.Book{Dir: home}}
 		case err != nil || n.ID != l.ID():
 			n = &Network{ID: l.ID(), Name: l.Name()}
 		}

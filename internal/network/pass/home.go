@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
+	"holdfast/internal/network/addressbook"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
@@ -39,7 +40,8 @@ type Network struct {
 	Name  string
 	Self  ident.PublicKey // the participant whose pass is here; zero without one
 	List  *network.List   // as of the last Refresh; nil if its file is lost, until the next one
-	Addrs []string        // of all nodes, with /p2p/
+	Addrs []string        // that the invitation and the inviter gave, with /p2p/
+	Book  addressbook.Book
 
 	home string // "" for a network that is not saved
 	pass passFile
@@ -62,7 +64,7 @@ type listFile struct {
 
 // Open reads the network of a HOLDFAST_HOME. It asks no node.
 func Open(home string) (*Network, error) {
-	n := &Network{home: home}
+	n := &Network{home: home, Book: addressbook.Book{Dir: home}}
 	if err := read(home, passName, passLimit, &n.pass); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

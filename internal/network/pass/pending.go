@@ -63,6 +63,7 @@ func (p *Pending) Discard() {
 func (p *Pending) Finish(l *network.List, participant ident.PublicKey, addrs []string) (*Network, error) {
 	p.file.Network, p.file.Name, p.file.Participant = l.ID(), l.Name(), participant
 	n := &Network{ID: l.ID(), Name: l.Name(), Self: participant, List: l, Addrs: addrs, home: p.home, pass: p.file}
+	n.Book.Dir = p.home
 	if err := n.saveList(); err != nil {
 		return nil, err
 	}

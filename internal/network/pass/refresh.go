@@ -9,22 +9,32 @@ import (
 	"strings"
 	"sync"
 
-	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/p2p"
 )
 
-const (
-	addrsOfOne   = 6  // that are kept of one node
-	maxBootstrap = 64 // addresses that are dialled first
-)
+// maxBootstrap limits the addresses that are dialled first.
+const maxBootstrap = 64
 
-// Bootstrap returns addresses to join the network by: one of each node, then a second one, and so on.
-func (n *Network) Bootstrap() []string {
-	usable := slices.DeleteFunc(slices.Clone(n.Addrs), func(a string) bool { return p2p.CheckAddress(a) != nil })
-	all := p2p.InTurns(usable, func(a string) string { return a[strings.LastIndex(a, "/"):] })
+// Bootstrap returns addresses to join the network by: those that the address book has as proved, and those of the
+// invitation. Each node has one before any has a second.
+func (n *Network) Bootstrap() (all []string) {
+	var nodes []ident.PublicKey
+	if n.List != nil {
+		nodes = n.List.Nodes()
+	}
+	for _, l := range n.Book.Read(n.Name, nodes) {
+		for _, a := range l.Proved {
+			if slices.Contains(nodes, l.Node) {
+				all = append(all, p2p.JoinAddr(a, l.Node))
+			}
+		}
+	}
+	all = append(all, slices.DeleteFunc(slices.Clone(n.Addrs), func(a string) bool { return slices.Contains(all, a) })...)
+	all = slices.DeleteFunc(all, func(a string) bool { return p2p.CheckAddress(a) != nil })
+	all = p2p.InTurns(all, func(a string) string { return a[strings.LastIndex(a, "/"):] })
 	return all[:min(len(all), maxBootstrap)]
 }
 
@@ -32,19 +42,22 @@ func (n *Network) Bootstrap() []string {
 // this machine's node. The caller closes the host.
 func (n *Network) Connect(ctx context.Context, more ...string) (*p2p.Host, error) {
 	bootstrap := slices.Concat(more, n.Bootstrap())
-	return Dial(ctx, n.Name, bootstrap[:min(len(bootstrap), maxBootstrap)])
+	return dial(ctx, p2p.Config{Network: n.Name, Bootstrap: bootstrap[:min(len(bootstrap), maxBootstrap)], Book: n.Book})
 }
 
 // Dial joins a network as a client with a new key. The caller closes the host.
 func Dial(ctx context.Context, name string, bootstrap []string) (*p2p.Host, error) {
-	if len(bootstrap) == 0 {
-		return nil, fmt.Errorf("network %s is %w: no address of it is known", name, p2p.ErrUnreachable)
+	return dial(ctx, p2p.Config{Network: name, Bootstrap: bootstrap})
+}
+
+func dial(ctx context.Context, c p2p.Config) (_ *p2p.Host, err error) {
+	if len(c.Bootstrap) == 0 {
+		return nil, fmt.Errorf("network %s is %w: no address of it is known", c.Network, p2p.ErrUnreachable)
 	}
-	key, err := ident.GenerateKey(rand.Reader)
-	if err != nil {
+	if c.Key, err = ident.GenerateKey(rand.Reader); err != nil {
 		return nil, err
 	}
-	h, err := p2p.New(ctx, p2p.Config{Key: key, Network: name, Bootstrap: bootstrap})
+	h, err := p2p.New(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -54,8 +67,8 @@ func Dial(ctx context.Context, name string, bootstrap []string) (*p2p.Host, erro
 	return h, nil
 }
 
-// Refresh exchanges records with all nodes, counts the votes as a node does, and saves the list with
-// the addresses of the nodes. It returns which nodes have answered; if none has, the error wraps
+// Refresh exchanges records with all nodes, counts the votes as a node does, and saves the list.
+// It returns which nodes have answered; if none has, the error wraps
 // p2p.ErrUnreachable. If only saving fails, the fields are up to date.
 func (n *Network) Refresh(ctx context.Context, h *p2p.Host) (network.Round, error) {
 	client := networkrpc.Over(h)
@@ -64,9 +77,6 @@ func (n *Network) Refresh(ctx context.Context, h *p2p.Host) (network.Round, erro
 			return nil, fmt.Errorf("network %s is %w: no node has sent the list of participants", n.Name, p2p.ErrUnreachable)
 		}
 	}
-	for _, node := range n.List.Nodes() {
-		_ = h.Learn(node, n.AddrsOf(node)) // a node without a usable address is looked for in the network
-	}
 	held := &shared{list: n.List}
 	round := client.Round(ctx, held, ident.PublicKey{})
 	n.List = held.list.Settle(round)
@@ -74,40 +84,7 @@ func (n *Network) Refresh(ctx context.Context, h *p2p.Host) (network.Round, erro
 	if !slices.ContainsFunc(nodes, func(node ident.PublicKey) bool { return round[node] }) {
 		return round, fmt.Errorf("network %s is %w: no node has answered", n.Name, p2p.ErrUnreachable)
 	}
-	n.Addrs = slices.Concat(fan.Map(nodes, networkrpc.AtOnce, func(node ident.PublicKey) []string {
-		if !round[node] {
-			return n.AddrsOf(node)
-		}
-		return n.addrsNow(ctx, h, node)
-	})...)
 	return round, n.saveList()
-}
-
-// AddrsOf returns the remembered addresses of a node, with /p2p/.
-func (n *Network) AddrsOf(node ident.PublicKey) []string {
-	suffix := "/p2p/" + p2p.PeerID(node)
-	return slices.DeleteFunc(slices.Clone(n.Addrs), func(a string) bool { return !strings.HasSuffix(a, suffix) })
-}
-
-// addrsNow returns where a node is connected, where it says that it is, and where it was. A name is kept only
-// if this machine was given it, as in an invitation.
-func (n *Network) addrsNow(ctx context.Context, h *p2p.Host, node ident.PublicKey) (out []string) {
-	greeted, _ := h.Greet(ctx, node) // without an answer the old addresses stay
-	all := []string{h.At(node)}
-	for _, a := range n.AddrsOf(node) {
-		if strings.HasPrefix(a, "/dns") {
-			all = append(all, a)
-		}
-	}
-	for _, a := range p2p.WithoutNames(slices.Concat(greeted.Via, greeted.Addrs)) {
-		all = append(all, p2p.JoinAddr(a, node))
-	}
-	for _, a := range append(all, n.AddrsOf(node)...) {
-		if a != "" && len(out) < addrsOfOne && !slices.Contains(out, a) {
-			out = append(out, a)
-		}
-	}
-	return out
 }
 
 // fetch returns this network's list from any of some nodes, without their removals.

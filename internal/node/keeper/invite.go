@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"holdfast/internal/ident"
@@ -58,14 +57,14 @@ func (t Terms) check() error {
 
 // Invite makes an invitation that this node redeems once. It is on disk when Invite returns.
 func (k *Keeper) Invite(t Terms) (invitation.Network, error) {
-	return k.invite(t, k.host.Dialable())
+	return k.invite(t, k.host.OwnWays())
 }
 
 func (k *Keeper) invite(t Terms, addrs []string) (invitation.Network, error) {
 	t.Name = typed.Name(t.Name)
 	now, self := k.config.Now(), k.config.Speaker.Node.Public()
 	n := invitation.Network{
-		Kind: invitation.Operator, Name: t.Name, Inviter: self, Addrs: chooseAddrs(addrs, self),
+		Kind: invitation.Operator, Name: t.Name, Inviter: self, Addrs: addrs,
 		Expires: now.Add(cmp.Or(t.Life, DefaultLife) + time.Minute - 1).Truncate(time.Minute).UTC(),
 	}
 	if t.Merchant {
@@ -92,38 +91,21 @@ func (k *Keeper) invite(t Terms, addrs []string) (invitation.Network, error) {
 	return n, err
 }
 
-// chooseAddrs keeps a line short: four direct addresses and two through relays at most, and
-// loopback only if there is no other direct one.
-func chooseAddrs(addrs []string, self ident.PublicKey) []string {
-	var direct, loopback, relayed []string
-	for _, a := range addrs {
-		switch a = strings.TrimSuffix(a, "/p2p/"+p2p.PeerID(self)); {
-		case strings.Contains(a, "/p2p-circuit"):
-			relayed = append(relayed, a)
-		case strings.HasPrefix(a, "/ip4/127.") || strings.HasPrefix(a, "/ip6/::1/"):
-			loopback = append(loopback, a)
-		default:
-			direct = append(direct, a)
-		}
-	}
-	if len(direct) == 0 {
-		direct = loopback
-	}
-	return slices.Concat(direct[:min(len(direct), 4)], relayed[:min(len(relayed), 2)])
-}
-
 // Redeem implements networkrpc.Backend.
 func (k *Keeper) Redeem(secret invitation.Secret, request ident.Signed) (addrs []string, err error) {
 	if err := k.commit(func(s state) (state, error) { return k.redeem(s, secret, request) }); err != nil {
 		return nil, err
 	}
 	l := k.List()
-	for _, n := range k.host.Known() {
-		if p, ok := l.OfNode(n.Certificate.Node); ok && p.Votes() && len(n.Via) == 0 { // relays name the others
-			told := p2p.WithoutNames(k.host.Told(n.Addrs))
-			for _, a := range told[:min(len(told), 2)] {
-				addrs = append(addrs, p2p.JoinAddr(a, n.Certificate.Node))
-			}
+	voting := slices.DeleteFunc(k.host.Known(), func(n p2p.Node) bool {
+		p, ok := l.OfNode(n.Certificate.Node)
+		return !ok || !p.Votes() || len(n.Via) > 0 // relays name those
+	})
+	taken := map[ident.PublicKey]int{}
+	for _, w := range p2p.Ways(voting, nil) {
+		if !w.Closed && taken[w.Node] < 2 && len(p2p.WithoutNames(k.host.Told([]string{w.Addr}))) > 0 {
+			addrs = append(addrs, w.String())
+			taken[w.Node]++
 		}
 	}
 	return addrs, nil

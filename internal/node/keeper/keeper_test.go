@@ -148,12 +148,3 @@ func TestUnwritableDiskAcknowledgesNothing(t *testing.T) {
 		t.Errorf("participants: %v", b.List().Participants())
 	}
 }
-
-func TestAddressesOfALine(t *testing.T) {
-	self := keyOf("node").Public()
-	loopback, direct, relayed := "/ip4/127.0.0.1/tcp/1", "/ip4/192.0.2.1/tcp/1", "/ip4/192.0.2.2/tcp/1/p2p/R/p2p-circuit"
-	got := chooseAddrs([]string{loopback, direct, direct, direct, direct, direct, relayed}, self)
-	if !slices.Equal(got, []string{direct, direct, direct, direct, relayed}) {
-		t.Errorf("got %q", got)
-	}
-}

@@ -26,6 +26,9 @@ type View struct {
 
 	// Bootstrap has an address of each node that has answered. If it is empty, the list is the last that was saved.
 	Bootstrap []string
+
+	// Entrance is the operator of the only open node, if others depend on it and it has no host name.
+	Entrance string
 }
 
 // Look brings the list up to date and asks all nodes about themselves. It needs neither the site's own node nor any
@@ -44,6 +47,10 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 	if h, err := s.connect(ctx, k, wait); err == nil {
 		defer h.Close()
 		reports = survey(ctx, k.Network, h, wait)
+		if n, sole := p2p.SoleEntrance(h.Known()); sole && k.List != nil {
+			p, _ := k.List.OfNode(n.Certificate.Node)
+			v.Entrance = p.Label
+		}
 		for _, r := range reports {
 			if at := h.At(r.Node); r.Answered && at != "" {
 				v.Bootstrap = append(v.Bootstrap, at)
@@ -79,7 +86,7 @@ func survey(ctx context.Context, n *pass.Network, h *p2p.Host, wait time.Duratio
 
 // learnAddrs gives a founder's home its first addresses, so that it finds the network without the node's folder.
 func (s Site) learnAddrs(ctx context.Context) {
-	if n, err := pass.Open(s.Home); err == nil && len(n.Addrs) == 0 {
+	if n, err := pass.Open(s.Home); err == nil && len(n.Bootstrap()) == 0 {
 		_, _ = s.Look(ctx, Patience) // any later look does the same
 	}
 }

@@ -6,13 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/keeper"
 	"holdfast/node"
-	"holdfast/node/peers"
 	"holdfast/node/settings"
 	"holdfast/p2p"
 )
@@ -68,13 +66,7 @@ func (s Site) connect(ctx context.Context, k known, wait time.Duration) (*p2p.Ho
 		limited, cancel := context.WithTimeout(ctx, wait/2)
 		status, _ := node.Ask(limited, s.Dir) // the other nodes do without it
 		cancel()
-		contacts, _ := peers.ReadContacts(s.Dir) // they are a cache
-		own = status.LocalAddrs
-		for _, a := range contacts.All {
-			if !slices.Contains(k.Addrs, a) {
-				k.Addrs = append(k.Addrs, a)
-			}
-		}
+		own, k.Book.Shared = status.LocalAddrs, s.Dir
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()

@@ -43,7 +43,8 @@ const (
 // The kinds of notes.
 const (
 	WeakRelays      concern.Kind = "weak_relays"
-	ExpiryOpen      concern.Kind = "expiry_open" // a request for routine expiry
+	SoleEntrance    concern.Kind = "sole_entrance" // the only open node has no host name
+	ExpiryOpen      concern.Kind = "expiry_open"   // a request for routine expiry
 	KeysUnconfirmed concern.Kind = "keys_unconfirmed"
 	GuardiansUntold concern.Kind = "guardians_untold"
 	NarrowSpread    concern.Kind = "narrow_spread"

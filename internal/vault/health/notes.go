@@ -32,6 +32,9 @@ func (f Facts) notes() (all []concern.Concern) {
 	if st.Reach.Cost > 0 && st.Withstands >= 0 {
 		all = append(all, f.weakRelays())
 	}
+	if st.Reach.Entrance != "" {
+		all = append(all, note(SoleEntrance, EntranceText(st.Reach.Entrance), HintHostName))
+	}
 	if st.LawCount > 0 {
 		all = append(all, note(NarrowSpread, "some data is spread too narrowly", HintVerbose))
 	}
@@ -39,6 +42,14 @@ func (f Facts) notes() (all []concern.Concern) {
 		all = append(all, note(UnreadEvents, unread, "holdfast news"))
 	}
 	return all
+}
+
+// HintHostName is the next step of SoleEntrance.
+const HintHostName = "its operator can prevent that with holdfast node hostname NAME"
+
+// EntranceText is the subject of SoleEntrance.
+func EntranceText(operator string) string {
+	return "only " + operator + " has an open port, and cannot be found if its address changes"
 }
 
 // RelaysAreWeak begins the subject of WeakRelays.

@@ -52,6 +52,7 @@ const matrix = `
 	keys_unconfirmed   -    -    -      -
 	guardians_untold   -    -    -      -
 	weak_relays        -    x    -      once
+	sole_entrance      -    x    -      -
 	narrow_spread      -    x    -      -
 	change_due         -    x    -      -
 	unread_events      -    -    -      -`

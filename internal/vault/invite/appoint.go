@@ -128,9 +128,8 @@ func (m Machine) announce(ctx context.Context, s sent, vaults ...local.Profile) 
 	return nil
 }
 
-// forLetter chooses addresses for another machine, few enough for a letter.
+// forLetter returns the first addresses that are of use to another machine, few enough for a letter.
 func forLetter(addrs []string) []string {
-	addrs = slices.Clone(lookup.ForOtherMachines(addrs, addrs))
-	slices.SortStableFunc(addrs, byReach)
-	return guardian.OneOfEach(addrs)[:min(len(addrs), noticeAddrs)]
+	addrs = lookup.ForOtherMachines(addrs, addrs)
+	return slices.Clone(addrs[:min(len(addrs), noticeAddrs)])
 }

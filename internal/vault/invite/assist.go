@@ -76,7 +76,7 @@ func (m Machine) shareOf(ctx context.Context, p guardian.Place, keyFile string) 
 	if err != nil {
 		return key, guardian.ShareFile{}, err
 	}
-	own, err := devices.ShareOf(ctx, lookup.Lookup{Vault: p.Vault, Network: p.Network, Bootstrap: p.Bootstrap, Options: m.Options}, key)
+	own, err := devices.ShareOf(ctx, lookup.Lookup{Vault: p.Vault, Network: p.Network, Bootstrap: p.Bootstrap, Options: m.options()}, key)
 	return key, own.File, err
 }
 

@@ -268,12 +268,26 @@ func TestWordsBindKeyAndLine(t *testing.T) {
 	}
 }
 
-func TestAddressesForAnotherMachine(t *testing.T) {
-	order := []string{"/dns4/a.example/tcp/1", "/ip4/192.0.2.1/tcp/1/p2p/x/p2p-circuit", "/ip6/2001:db8::1/tcp/1", "/ip4/10.0.0.1/tcp/1", "/ip4/127.0.0.1/tcp/1"}
-	for i := range order[1:] {
-		if byReach(order[i], order[i+1]) >= 0 {
-			t.Errorf("%s is not before %s", order[i], order[i+1])
-		}
+// A line names the one open node first, whatever the order of keys, in both families; the others by circuit.
+func TestLineNamesTheOpenNode(t *testing.T) {
+	const four, six = "/ip4/192.0.2.1/tcp/4710", "/ip6/2001:db8::1/tcp/4710"
+	var nodes []p2p.Node
+	for i := range byte(5) {
+		key := ident.NewPrivateKey([32]byte{i}).Public()
+		nodes = append(nodes, p2p.Node{Certificate: ledger.NodeCertificate{Node: key, Operator: key}})
+	}
+	open := &nodes[4]
+	open.Addrs, open.Proved = []string{six, four}, four
+	for i := range nodes[:4] {
+		nodes[i].Addrs = []string{"/ip4/203.0.113.9/tcp/4710"}
+		nodes[i].Via = []string{p2p.JoinAddr(four, open.Certificate.Node) + "/p2p-circuit"}
+	}
+	var got []string
+	for _, n := range forLine(inOrder(nodes[:4], nodes, []string{p2p.JoinAddr(four, nodes[0].Certificate.Node)})[:holders]) {
+		got = append(got, n.Addr)
+	}
+	if via := nodes[0].Via[0]; !slices.Equal(got, []string{four, via, via, via, six}) {
+		t.Errorf("the line has %q", got)
 	}
 }
 

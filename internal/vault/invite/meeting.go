@@ -19,6 +19,7 @@ import (
 	"holdfast/p2p/rpc"
 	"holdfast/seal"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 )
 
@@ -47,8 +48,8 @@ func (m Machine) join(ctx context.Context, line invitation.Meeting, more []strin
 	if err != nil {
 		return nil, err
 	}
-	addrs := slices.Concat(addrsOf(line), more)
-	host, err := lookup.JoinNetwork(ctx, key, line.Network, addrs[:min(len(addrs), guardian.MaxAddrs)], m.Options.WithDefaults())
+	addrs := slices.Concat(m.Options.Bootstrap, addrsOf(line), more)
+	host, err := lookup.JoinNetwork(ctx, key, line.Network, addrs[:min(len(addrs), guardian.MaxAddrs)], m.options())
 	if err != nil {
 		return nil, fmt.Errorf("join network: %w", err)
 	}
@@ -61,6 +62,18 @@ func addrsOf(line invitation.Meeting) (addrs []string) {
 	}
 	return addrs
 }
+
+// keysOf returns the nodes of a line, each once. One may stand there with several addresses.
+func keysOf(nodes []invitation.Node) (keys []ident.PublicKey) {
+	for _, n := range nodes {
+		if !slices.Contains(keys, n.Key) {
+			keys = append(keys, n.Key)
+		}
+	}
+	return keys
+}
+
+func (m Machine) options() local.Options { return m.Home.WithBook(m.Options.WithDefaults()) }
 
 func (t *meeting) close() { _ = t.host.Close() } // every letter has been acknowledged or given up
 
@@ -77,10 +90,11 @@ func (t *meeting) read(ctx context.Context, slot ident.PublicKey) (all []opened,
 		err     error
 	}
 	var errs []error
-	for _, r := range fan.Map(t.line.Nodes, fan.All, func(n invitation.Node) (r result) {
+	nodes := keysOf(t.line.Nodes)
+	for _, r := range fan.Map(nodes, fan.All, func(node ident.PublicKey) (r result) {
 		ctx, cancel := context.WithTimeout(ctx, askLimit)
 		defer cancel()
-		r.letters, r.err = t.client.Get(ctx, n.Key, slot)
+		r.letters, r.err = t.client.Get(ctx, node, slot)
 		return r
 	}) {
 		if r.err != nil {
@@ -96,7 +110,7 @@ func (t *meeting) read(ctx context.Context, slot ident.PublicKey) (all []opened,
 			}
 		}
 	}
-	if t.silent = len(errs); t.silent == len(t.line.Nodes) {
+	if t.silent = len(errs); t.silent == len(nodes) {
 		return nil, cmp.Or(ctx.Err(), failure(errs))
 	}
 	return all, ctx.Err()
@@ -123,11 +137,11 @@ func (t *meeting) letter(key ident.PrivateKey, plain []byte, expires time.Time) 
 	return mailbox.Sign(key, sealed, expires)
 }
 
-func (t *meeting) put(ctx context.Context, nodes []invitation.Node, letter ident.Signed) []error {
-	return fan.Map(nodes, fan.All, func(n invitation.Node) error {
+func (t *meeting) put(ctx context.Context, nodes []ident.PublicKey, letter ident.Signed) []error {
+	return fan.Map(nodes, fan.All, func(node ident.PublicKey) error {
 		ctx, cancel := context.WithTimeout(ctx, askLimit)
 		defer cancel()
-		return t.client.Put(ctx, n.Key, letter)
+		return t.client.Put(ctx, node, letter)
 	})
 }
 
@@ -144,7 +158,7 @@ func (t *meeting) post(ctx context.Context, key ident.PrivateKey, plain []byte, 
 	} else if letter, err = t.letter(key, plain, expires); err != nil {
 		return err
 	}
-	if errs := t.put(ctx, t.line.Nodes, letter); !slices.Contains(errs, nil) {
+	if errs := t.put(ctx, keysOf(t.line.Nodes), letter); !slices.Contains(errs, nil) {
 		return cmp.Or(ctx.Err(), failure(errs))
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"holdfast/internal/network/mailbox"
 	"holdfast/internal/wire"
 	"holdfast/p2p"
+	"holdfast/vault/lookup"
 )
 
 // State says how far a line has come, as its sender sees it.
@@ -42,8 +42,9 @@ type Progress struct {
 }
 
 const (
-	holders    = 4  // nodes of a line
-	candidates = 32 // that are greeted to choose them
+	addrsOfHolder = 3  // IPv4, IPv6 and a name
+	holders       = 4  // nodes of a line
+	candidates    = 32 // that are greeted to choose them
 )
 
 // offer is what the sender of a line keeps.
@@ -94,21 +95,22 @@ func (m Machine) begin(ctx context.Context, kind invitation.Kind, life time.Dura
 	if err != nil {
 		return o, 0, err
 	}
-	if line.Nodes, old, err = t.place(ctx, inOrder(nodes, bootstrap), letter); err != nil {
+	have, old, err := t.place(ctx, inOrder(nodes, t.host.Known(), bootstrap), letter)
+	if err != nil {
 		return o, old, err
 	}
-	line.Network = t.host.Network()
+	line.Network, line.Nodes = t.host.Network(), forLine(have)
 	o.Line, err = line.Line()
 	return o, old, err
 }
 
 // place offers a letter to nodes in their order, until enough have it.
-func (t *meeting) place(ctx context.Context, rest []invitation.Node, letter ident.Signed) (have []invitation.Node, old int, _ error) {
+func (t *meeting) place(ctx context.Context, rest [][]invitation.Node, letter ident.Signed) (have [][]invitation.Node, old int, _ error) {
 	var errs []error
 	for len(have) < holders && len(rest) > 0 && ctx.Err() == nil {
 		next := rest[:min(len(rest), holders-len(have))]
 		rest = rest[len(next):]
-		for i, err := range t.put(ctx, next, letter) {
+		for i, err := range t.put(ctx, keysOf(slices.Concat(next...)), letter) {
 			if errs = append(errs, err); err == nil {
 				have = append(have, next[i])
 			} else if errors.Is(err, mailbox.ErrOld) {
@@ -125,45 +127,38 @@ func (t *meeting) place(ctx context.Context, rest []invitation.Node, letter iden
 // maxAddr keeps an address within a line's field.
 const maxAddr = 220
 
-// inOrder puts first the nodes that this machine uses, and among those the ones that another machine is likeliest to
-// reach. A second node of an operator comes after all first ones.
-func inOrder(nodes []p2p.Node, used []string) (all []invitation.Node) {
-	operators := map[ident.PublicKey]string{}
-	for _, n := range nodes {
-		addrs := slices.DeleteFunc(slices.Concat(n.Addrs, n.Via), func(a string) bool { return len(a) > maxAddr })
-		if len(addrs) > 0 {
-			all = append(all, invitation.Node{Key: n.Certificate.Node, Addr: slices.MinFunc(addrs, byReach)})
-			operators[n.Certificate.Node] = n.Certificate.Operator.String()
+// inOrder returns the nodes that may hold a line's letters, with their addresses, in the order of p2p.Ways. Those that
+// this machine uses, and their relays, come first. A closed port is of no use in a line.
+func inOrder(nodes, known []p2p.Node, used []string) (all [][]invitation.Node) {
+	own := slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool {
+		return !slices.ContainsFunc(used, func(a string) bool { return strings.HasSuffix(a, "/"+p2p.PeerID(n.Certificate.Node)) })
+	})
+	ways := slices.Concat(p2p.Ways(own, known), p2p.Ways(nodes, known))
+	for _, circuits := range []bool{false, true} {
+		for _, w := range ways {
+			n := invitation.Node{Key: w.Node, Addr: w.Addr}
+			at := slices.IndexFunc(all, func(addrs []invitation.Node) bool { return addrs[0].Key == n.Key })
+			switch {
+			case w.Closed || w.Circuit != circuits || len(n.Addr) > maxAddr:
+			case at < 0:
+				all = append(all, []invitation.Node{n})
+			case !slices.Contains(all[at], n):
+				all[at] = append(all[at], n)
+			}
 		}
 	}
-	stranger := func(n invitation.Node) int {
-		if slices.ContainsFunc(used, func(a string) bool { return strings.HasSuffix(a, "/"+p2p.PeerID(n.Key)) }) {
-			return 0
-		}
-		return 1
-	}
-	slices.SortStableFunc(all, func(a, b invitation.Node) int { return cmp.Or(stranger(a)-stranger(b), byReach(a.Addr, b.Addr)) })
-	return p2p.InTurns(all, func(n invitation.Node) string { return operators[n.Key] })
+	return all
 }
 
-func byReach(a, b string) int { return distance(a) - distance(b) }
-
-// distance ranks addresses by how unlikely they are to work from elsewhere.
-func distance(addr string) (d int) {
-	_, rest, _ := strings.Cut(strings.TrimPrefix(addr, "/"), "/")
-	host, _, _ := strings.Cut(rest, "/")
-	switch ip, _ := netip.ParseAddr(host); {
-	case ip.IsLoopback():
-		d = 6
-	case ip.IsPrivate() || ip.IsLinkLocalUnicast():
-		d = 4
-	case ip.Is6():
-		d = 2
+// forLine returns the addresses that a line has room for: one of each node, then further ones that are not loopback.
+func forLine(nodes [][]invitation.Node) []invitation.Node {
+	var all []invitation.Node
+	for _, addrs := range nodes {
+		near := func(n invitation.Node) bool { return n != addrs[0] && lookup.IsLoopback(n.Addr) }
+		all = append(all, slices.DeleteFunc(slices.Clone(addrs[:min(len(addrs), addrsOfHolder)]), near)...)
 	}
-	if strings.Contains(addr, "/p2p-circuit") {
-		d++
-	}
-	return d
+	all = p2p.InTurns(all, func(n invitation.Node) string { return n.Key.String() })
+	return all[:min(len(all), invitation.MaxAddrs)]
 }
 
 // resume connects to the mailboxes of a line that this machine has sent. The caller closes the meeting.
@@ -211,7 +206,7 @@ func (m Machine) compared(ctx context.Context, o offer, words Words) (answer, er
 // progress describes a line with some answers.
 func (m Machine) progress(o offer, answers ...Words) Progress {
 	line, _ := parseLine(o.Line) // it was read or made before
-	p := Progress{Line: o.Line, Expires: line.Expires, State: Waiting, Answers: answers, Nodes: len(line.Nodes)}
+	p := Progress{Line: o.Line, Expires: line.Expires, State: Waiting, Answers: answers, Nodes: len(keysOf(line.Nodes))}
 	switch {
 	case o.Verified != "":
 		p.State = Verified

@@ -184,7 +184,7 @@ func (w *world) renewCertificates() {
 // start runs the nodes on new ports. The old addresses are removed first: they may belong to others by now.
 func (w *world) start() {
 	profile := must(w.home.Load(vaultName))
-	for _, path := range append(must(filepath.Glob(w.path("net/nodes/*/peers"))), w.home.ContactsPath(profile.Vault)) {
+	for _, path := range append(must(filepath.Glob(w.path("net/nodes/*/addresses"))), w.home.ContactsPath(profile.Vault), filepath.Join(w.home.Dir, "addresses")) {
 		check(os.RemoveAll(path))
 	}
 	w.net = must(testnet.Reopen(w.t.Context(), w.config()))

@@ -57,6 +57,10 @@ type line struct {
 	end     *namespace // the host, or its router
 	lan     netip.Addr // the last address given out behind the router; invalid for a public host
 	outside netip.Addr
+
+	gateway         netip.Addr
+	number          int
+	noIPv4, hasIPv6 bool
 }
 
 // NAT says how a router chooses outside ports.
@@ -160,7 +164,7 @@ func (s *Street) connect() *line {
 	subnets := []string{"192.0.2", "198.51.100", "203.0.113"}
 	gateway, err := netip.ParseAddr(fmt.Sprintf("%s.%d", subnets[s.lines%3], 9+8*(s.lines/3)))
 	s.must(err)
-	l := &line{name: fmt.Sprint("line", s.lines), end: s.namespace(), outside: gateway.Next()}
+	l := &line{name: fmt.Sprint("line", s.lines), end: s.namespace(), outside: gateway.Next(), gateway: gateway, number: s.lines + 1}
 	s.lines++
 	s.ip(s.world, fmt.Sprintf("link add %s type veth peer name wan netns %s", l.name, l.end.path()),
 		fmt.Sprintf("addr add %s/29 dev %s", gateway, l.name), "link set "+l.name+" up")

@@ -133,7 +133,7 @@ func ownersVault(a *cli.App, kit local.Kit, f PlaceFlags) (l lookup.Lookup, err 
 	case known && !owned(p):
 		return l, fmt.Errorf("%w: they are not those of this vault", lookup.ErrWrongWords)
 	case known:
-		l.Vault, l.Bootstrap = p.Vault, slices.Concat(l.Bootstrap, p.Bootstrap, lastReached(p.Vault))
+		l.Vault, l.Bootstrap = p.Vault, slices.Concat(l.Bootstrap, p.Bootstrap)
 	case len(l.Bootstrap)+len(kit.Bootstrap) == 0 && kit.Pointer == "":
 		if _, others := profileOf(func(local.Profile) bool { return true }); others {
 			return l, exit.WithHint(fmt.Errorf("%w: they own no vault on this machine", lookup.ErrWrongWords), exit.WrongPhrase,
@@ -178,17 +178,6 @@ func profileOf(wanted func(local.Profile) bool) (local.Profile, bool) {
 		}
 	}
 	return local.Profile{}, false
-}
-
-// lastReached returns some addresses at which this machine has reached a vault's nodes. Those in its profile may be years old.
-func lastReached(vault ident.CID) []string {
-	const most = 8
-	h, err := cli.Home()
-	if err != nil {
-		return nil
-	}
-	addrs := local.ReadContacts(h.ContactsPath(vault)).Addrs()
-	return addrs[:min(len(addrs), most)]
 }
 
 // HintsAbout makes hints name one of this machine's vaults, where that is needed.

@@ -13,6 +13,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/network/addressbook"
+	"holdfast/internal/node/nodehost"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -48,7 +50,9 @@ func findUser() {
 }
 
 func (a *App) Options() local.Options {
+	h, _ := Home() // without a home nothing is remembered
 	return local.Options{
+		Book: addressbook.Book{Dir: h.Dir, Shared: nodehost.DefaultDir()},
 		Now:  a.Now,
 		Warn: func(text string) { a.Warn("%s", text) },
 		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)},

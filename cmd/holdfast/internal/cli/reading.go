@@ -14,6 +14,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/system/keyfile"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
@@ -31,13 +32,19 @@ const addressForm = "/ip4/192.0.2.1/tcp/4710/p2p/12D3Koo..."
 // addressLike is what a warning may repeat of a file. Any other text may be the words, a share or a key.
 var addressLike = regexp.MustCompile(`/(ip[46]|dns[46]?|tcp|p2p)/|^[\w-]+\.[\w.-]+:\d+$`)
 
-// Addresses reads --bootstrap: multiaddrs, or files with one a line.
+// Addresses reads --bootstrap: multiaddrs, the line of holdfast node address, or files with these.
 func (a *App) Addresses(given []string) ([]string, error) {
 	var out []string
 	for _, g := range given {
 		plain := typed.Plain(g)
 		if plain == "" {
 			continue // behind a comma at the end
+		}
+		if line, is, err := addressLine([]byte(plain)); is {
+			if out = append(out, line...); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		if !strings.HasPrefix(plain, "/ip") && !strings.HasPrefix(plain, "/dns") {
 			more, err := a.ReadAddresses(g)
@@ -57,6 +64,21 @@ func (a *App) Addresses(given []string) ([]string, error) {
 	return p2p.Portable(out), nil // they may end in a profile or a kit
 }
 
+// addressLine reads the line of holdfast node address, and reports whether a text holds or begins with a line of any kind.
+func addressLine(text []byte) (addrs []string, is bool, err error) {
+	e, err := invitation.Open(text)
+	if err != nil && !strings.HasPrefix(strings.ToLower(string(text)), "hfinv1") {
+		return nil, false, nil
+	}
+	if err == nil {
+		addrs, err = e.Address()
+	}
+	if err != nil {
+		return nil, true, exit.Usagef("--bootstrap: %w", err)
+	}
+	return addrs, true, nil
+}
+
 // hostPort matches HOST:PORT, which names no node key.
 var hostPort = regexp.MustCompile(`^([\pL\d.-]+|\[[\da-fA-F:.]+\]):\d{1,5}$`)
 
@@ -72,6 +94,9 @@ func (a *App) ReadAddresses(path string) ([]string, error) {
 	}
 	if err != nil {
 		return nil, exit.Usagef("--bootstrap: %w", err)
+	}
+	if line, is, err := addressLine(p); is {
+		return line, err
 	}
 	var out []string
 	named := 0 // the last line whose text was withheld

@@ -11,7 +11,6 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
-	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/poll"
@@ -108,14 +107,7 @@ func freeName(s *vault.Session, wanted string) string {
 
 // AnsweringAddress returns where this machine reaches a member that has answered.
 func AnsweringAddress(s *vault.Session) string {
-	for _, addr := range slices.Concat(s.Contacts.Addrs(), s.Profile.Bootstrap) {
-		for _, answer := range s.Heard() {
-			if answer.Err == nil && strings.HasSuffix(addr, "/"+p2p.PeerID(answer.Member.Node)) {
-				return shell.Quote(addr)
-			}
-		}
-	}
-	return "ADDR"
+	return shell.Quote(append(s.AnsweringAddrs(), "ADDR")[0])
 }
 
 // exactSpan writes whole seconds as a flag takes them.

@@ -173,8 +173,8 @@ func Causes() []cause {
 		{poll.ErrTooFewNodes, Network, "start more nodes, or wait until those that are down are back"},
 		{poll.ErrNoQuorum, Network, "nothing was acknowledged; try again when more members are up"},
 		{poll.ErrUnsure, Network, "run the same command again when more nodes are up; holdfast status says how many answer"},
-		{poll.ErrNetwork, Network, "check the bootstrap addresses and that nodes are up"},
-		{p2p.ErrUnreachable, Network, "check the bootstrap addresses and that nodes are up"},
+		{poll.ErrNetwork, Network, hintNoNode},
+		{p2p.ErrUnreachable, Network, hintNoNode},
 		{p2p.ErrConfig, Config, "correct the addresses or the name of the network"},
 		{p2p.ErrNetwork, Config, "the node belongs to another network: check --network"},
 
@@ -244,3 +244,6 @@ var ErrCommand = errors.New("the command failed; no snapshot was made")
 const hintRenewCertificates = "each of these operators runs, on the running node: holdfast operator certify --key FILE --dir DIR"
 
 func IsLost(err error) bool { return errors.Is(err, object.ErrLost) }
+
+const hintNoNode = "check this machine's connection, and that the nodes are up; if one has a new address, ask its operator for a line, " +
+	"and run: holdfast network mend LINE"

@@ -67,6 +67,8 @@ func commandFor(kind invitation.Kind) string {
 		return "on the machine that is to get the data, run holdfast recover --guardian LINE"
 	case invitation.Operator, invitation.Merchant:
 		return "to join that network, run holdfast network join CODE"
+	case invitation.Address:
+		return "run holdfast network mend LINE; for a recovery, give the line with --bootstrap"
 	}
 	return "install the version of holdfast that the sender runs"
 }

@@ -91,6 +91,9 @@ func (e *examination) network(ctx context.Context) (err error) {
 		e.quota(ctx, s)
 		e.nextBackup(s, f)
 	}
+	if only := f.Status.Reach.Entrance; only != "" {
+		e.note(node.Dubious, "members", health.HintHostName, "%s", health.EntranceText(only))
+	}
 	e.ends(f, s.Device())
 	e.concerns(f, g.Rights.CanAppend())
 	return nil

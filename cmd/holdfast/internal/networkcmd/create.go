@@ -8,7 +8,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/typed"
+	"holdfast/node/settings"
+	"holdfast/p2p"
 )
 
 func networkCreate(a *cli.App) *cobra.Command {
@@ -48,6 +51,10 @@ func networkCreate(a *cli.App) *cobra.Command {
 			if strings.HasPrefix(network, "test-") {
 				a.Warn("a network whose name begins with test- relaxes the waiting times that protect backups")
 			}
+			if needsHostName(e.Config) {
+				a.Say("while only this node has an open port, the others cannot find it after a change of its address; " +
+					"to prevent that, give it a host name: holdfast node hostname NAME")
+			}
 			a.Say("next: %sholdfast network invite NAME", startFirst(e))
 			return nil
 		},
@@ -55,4 +62,8 @@ func networkCreate(a *cli.App) *cobra.Command {
 	o.add(c)
 	c.Flags().StringVar(&name, "name", "", "what the other participants call this operator")
 	return c
+}
+
+func needsHostName(c settings.Config) bool {
+	return c.HostName == "" && !thisnode.OnLoopbackOnly(c) && len(p2p.WithoutNames(c.Announce)) == len(c.Announce)
 }

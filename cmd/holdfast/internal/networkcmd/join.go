@@ -42,9 +42,16 @@ func networkJoin(a *cli.App) *cobra.Command {
 }
 
 func readInvitation(ctx context.Context, a *cli.App, args []string) (inv invitation.Network, err error) {
-	var e invitation.Envelope
+	e, err := readLine(ctx, a, args, "paste the invitation and press Enter")
+	if err != nil {
+		return inv, err
+	}
+	return e.Network()
+}
+
+func readLine(ctx context.Context, a *cli.App, args []string, prompt string) (e invitation.Envelope, err error) {
 	if (len(args) == 0 || len(args) == 1 && args[0] == "-") && a.CanAsk() {
-		err = a.AskHidden(ctx, "paste the invitation and press Enter", func(text string) (err error) {
+		err = a.AskHidden(ctx, prompt, func(text string) (err error) {
 			e, err = invitation.Open([]byte(text))
 			return err
 		})
@@ -52,9 +59,9 @@ func readInvitation(ctx context.Context, a *cli.App, args []string) (inv invitat
 		e, err = invitation.Read(args, a.In)
 	}
 	if err != nil {
-		return inv, exit.Unreadable(err)
+		return e, exit.Unreadable(err)
 	}
-	return e.Network()
+	return e, nil
 }
 
 func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Network, o *offerFlags) (err error) {

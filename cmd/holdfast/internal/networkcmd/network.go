@@ -22,7 +22,7 @@ func NetworkCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast network create high-street --name bakery --offer 500GB\n  holdfast network invite books\n" +
 			"  holdfast network join CODE --offer 500GB\n  holdfast network status",
 	}
-	c.AddCommand(networkCreate(a), networkInvite(a), networkJoin(a), networkStatus(a), networkRemove(a), networkClaim(a))
+	c.AddCommand(networkCreate(a), networkInvite(a), networkJoin(a), networkStatus(a), networkRemove(a), networkClaim(a), networkMend(a))
 	return cli.Group(c)
 }
 

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/network"
 	"holdfast/internal/network/overview"
 	"holdfast/internal/node/site"
+	"holdfast/internal/vault/health"
 )
 
 func networkStatus(a *cli.App) *cobra.Command {
@@ -44,7 +45,11 @@ func networkStatus(a *cli.App) *cobra.Command {
 			sayUnclaimed(a, v.List, v.Self)
 			if len(v.Bootstrap) == 0 {
 				return exit.WithHint(fmt.Errorf("no node of network %s answers, so this list may be out of date", v.List.Name()), exit.Network,
-					"check this machine's connection; if it has a node, see holdfast node status")
+					"check this machine's connection; if it has a node, see holdfast node status; "+
+						"if a node has a new address, paste its line into holdfast network mend")
+			}
+			if v.Entrance != "" {
+				a.Say("%s; %s", health.EntranceText(v.Entrance), health.HintHostName)
 			}
 			sayNext(a, v.Rows)
 			return nil

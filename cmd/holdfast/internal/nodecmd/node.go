@@ -13,7 +13,7 @@ func NodeCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast node init --operator operator.key --capacity 500GB \\\n    --zone rack-1 --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR\n  holdfast node service install\n  holdfast node status",
 	}
 	c.AddCommand(nodeInit(a), nodeRun(a), nodeStatus(a), nodeUsage(a), nodeScrub(a), nodeResume(a), nodeVolume(a),
-		nodeRequest(a), nodeCertificate(a), nodeAllow(a), nodePause(a), nodeDoctor(a),
+		nodeRequest(a), nodeCertificate(a), nodeAllow(a), nodePause(a), nodeDoctor(a), nodeAddress(a), nodeHostName(a),
 		nodeMail(a), nodeService(a), nodeRestart(a), nodeCanStop(a), nodeDrain(a), nodeLeave(a))
 	return exit.AboutNodes(cli.Group(c))
 }

@@ -38,7 +38,8 @@ func nodeRun(a *cli.App) *cobra.Command {
 				defer stop()
 			}
 			defer cli.SaveMemory(ctx)()
-			n, err := node.Open(ctx, dir, node.Options{Log: log})
+			h, _ := cli.Home() // a service may have none
+			n, err := node.Open(ctx, dir, node.Options{Log: log, Home: h.Dir})
 			if err != nil {
 				return err
 			}

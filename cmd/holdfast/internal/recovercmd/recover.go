@@ -78,7 +78,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	fl.StringArrayVar(&f.shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
 	fl.StringArrayVar(&f.guardians, "guardian", nil, "the line that a guardian has sent, or a file that holds it; repeat for each guardian")
 	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
-	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
+	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), the line of holdfast node address, or a file with them")
 	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer (default: the kit's, if its addresses fail)")
 	fl.StringVar(&f.restore.Options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
 	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-newer", restorecmd.OverwriteHelp+"; without it, files that differ are kept")

@@ -66,6 +66,9 @@ func (f *recoverFlags) secrets(ctx context.Context, a *cli.App) (access.Secrets,
 	if err != nil {
 		return s, err
 	}
+	if m.Options.Bootstrap, err = a.Addresses(f.bootstrap); err != nil { // the nodes in the lines may have moved
+		return s, err
+	}
 	asked := make([]invite.Requested, len(f.lines))
 	for first := true; ; first = false {
 		failed := request(ctx, a, m, f.lines, asked)

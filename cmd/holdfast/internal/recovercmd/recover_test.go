@@ -179,7 +179,13 @@ func recoverByKitPointer(s *shoptest.Shop) {
 		s.Must(os.WriteFile(s.Path("published"), []byte(text), 0o600))
 	}
 	publish(s.Kit)
-	s.Run(0, "recover", "--phrase-file", stale, "--name", "moved")
+	if s.Run(0, "recover", "--phrase-file", stale, "--name", "remembered"); asked.Load() > 0 {
+		s.Error("the pointer was fetched although the address book has the node")
+	}
+	s.Must(os.Remove(filepath.Join(os.Getenv(local.EnvHome), "addresses")))
+	if s.Run(0, "recover", "--phrase-file", stale, "--name", "moved"); asked.Load() == 0 {
+		s.Error("the pointer was not fetched")
+	}
 	s.Must(os.WriteFile(stale, []byte("pointer: "+server.URL+"\n"+kit.Entropy.Phrase()), 0o600))
 	s.Run(0, "vault", "join", "--phrase-file", stale, "--name", "joined", "--device", "joined")
 	publish(s.Path("second"))

@@ -72,7 +72,7 @@ func TestEmptyPathsAreRefused(t *testing.T) {
 func TestWhichFlagsMayBeEmpty(t *testing.T) {
 	harmless := strings.Fields("admin announce bootstrap capacity dir invite key kit listen log-level mail-from metrics-textfile name network node-data operator output " +
 		"overwrite phrase-file phrase-out reason repair-rate request router share size smtp smtp-password-file smtp-user target without zone")
-	harmless = append(harmless, "key-hint", "group-by", "config", "line-size")
+	harmless = append(harmless, "key-hint", "group-by", "config", "line-size", "host-name")
 	foreign := map[string]foreignFlags{} // their values are not used
 	for _, g := range allForeignFlags() {
 		g.define(new(pflag.FlagSet), foreign)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -25,10 +24,7 @@ func AwaitVault(ctx context.Context, a *cli.App, where lookup.Lookup, limit time
 	if limit <= 0 {
 		return
 	}
-	if h, err := cli.Home(); err == nil { // the bootstrap nodes may be gone for good
-		where.Bootstrap = slices.Concat(where.Bootstrap, local.ReadContacts(h.ContactsPath(where.Vault)).Addrs())
-	}
-	where.Options = local.Options{}
+	where.Options = local.Options{Book: a.Options().Book}
 	err := await(ctx, limit, func(ctx context.Context) error { return askMembers(ctx, where) }, func() {
 		a.Say("the vault's members do not answer yet; waiting for the network, at most %s", prose.FormatSpan(limit))
 	})

@@ -7,7 +7,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/vault/guardian"
 	"holdfast/vault/lookup"
 	"holdfast/vault/pointer"
 )
@@ -86,6 +85,5 @@ func signPointer(ctx context.Context, a *cli.App, phrase string, given []string)
 	if err != nil && len(nodes) == 0 {
 		return pointer.Pointer{}, exit.WithHint(err, exit.Network, "try again, or name nodes with --address")
 	}
-	members := lookup.MemberAddrs(s.Charter(), nodes)
-	return pointer.Sign(kit.Entropy.OwnerKey(), guardian.OneOfEach(lookup.ForOtherMachines(members, members)), s.Options.Now())
+	return pointer.Sign(kit.Entropy.OwnerKey(), lookup.KitAddrs(s.Charter(), nodes, nil), s.Options.Now())
 }

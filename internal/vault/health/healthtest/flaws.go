@@ -148,6 +148,7 @@ func Notes() []Flaw {
 		{health.GuardiansUntold, "no mail would warn Anna-Katharina", func(f *health.Facts) {
 			f.Status.Told.Guardians[0].Operators, f.Status.Told.Offering = nil, 1
 		}},
+		{health.SoleEntrance, "node hostname", func(f *health.Facts) { f.Status.Reach.Entrance = "bakery" }},
 		{health.WeakRelays, "relay = true", func(f *health.Facts) { f.Status.Reach.Cost = 1 }},
 		{health.NarrowSpread, "spread too narrowly", func(f *health.Facts) { f.Status.LawCount = 1 }},
 		{health.ChangeDue, health.HintFollow, func(f *health.Facts) {

@@ -1,0 +1,144 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/network/addressbook"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/pass"
+	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+	"holdfast/p2p"
+)
+
+// Address is where a site's node is found.
+type Address struct {
+	Line   string
+	Addrs  []string // in the line, without /p2p/
+	Unsure bool     // no other node confirms them, and none was given: a router's new address is unknown inside
+}
+
+// AddressLine returns the line that lets other machines find the site's node again. A valid ip is the node's new public
+// address: it comes first, and replaces those of its family in announce.
+func (s Site) AddressLine(ctx context.Context, ip netip.Addr) (Address, error) {
+	keys, err := identity.ReadKeys(s.Dir)
+	if err != nil {
+		return Address{}, err
+	}
+	status, err := node.Ask(ctx, s.Dir)
+	if err != nil {
+		return Address{}, err
+	}
+	a := Address{Addrs: status.Reach.Ways, Unsure: !ip.IsValid() && status.Peers == 0}
+	if ip.IsValid() {
+		ports, err := p2p.ListenPorts(slices.DeleteFunc(slices.Clone(a.Addrs), func(a string) bool { return strings.Contains(a, "/p2p/") }))
+		if err != nil || len(ports) == 0 {
+			return a, errors.Join(fmt.Errorf("%w: the node has no port", settings.ErrConfig), err)
+		}
+		given := atHost(fmt.Sprintf("/ip4/0.0.0.0/tcp/%d", ports[0]), ip)
+		a.Addrs = append([]string{given}, slices.DeleteFunc(a.Addrs, func(old string) bool { return isReplacedBy(old, ip) })...)
+		if err := s.change(func(c *settings.Config) { c.Announce = movedTo(c.Announce, ip) }); err != nil {
+			return a, err
+		}
+	}
+	a.Line, err = invitation.AddressLine(keys.Cert.Node, a.Addrs)
+	return a, err
+}
+
+// atHost returns a direct address with another host.
+func atHost(addr string, ip netip.Addr) string {
+	family := "/ip6/"
+	if ip.Is4() {
+		family = "/ip4/"
+	}
+	return family + ip.String() + addr[strings.LastIndex(addr, "/tcp/"):]
+}
+
+// isReplacedBy reports whether a direct address has the family and scope of a new one.
+func isReplacedBy(addr string, ip netip.Addr) bool {
+	fresh := atHost(addr, ip)
+	return !strings.Contains(addr, "/p2p/") && addr[:len("/ip4/")] == fresh[:len("/ip4/")] && ScopeOf([]string{addr}) == ScopeOf([]string{fresh})
+}
+
+func movedTo(addrs []string, ip netip.Addr) []string {
+	addrs = slices.Clone(addrs)
+	for i, a := range addrs {
+		if isReplacedBy(a, ip) {
+			addrs[i] = atHost(a, ip)
+		}
+	}
+	return addrs
+}
+
+// SetHostName gives the site's node a DNS name, or takes it away with an empty one. A node that runs tells the others by itself.
+func (s Site) SetHostName(name string) error {
+	return s.change(func(c *settings.Config) { c.HostName = name })
+}
+
+// change writes node.toml if edit changes announce or hostname.
+func (s Site) change(edit func(*settings.Config)) error {
+	before, err := settings.ReadConfig(s.Dir)
+	if err != nil {
+		return err
+	}
+	c := before
+	if edit(&c); c.HostName == before.HostName && slices.Equal(c.Announce, before.Announce) {
+		return nil
+	}
+	if err := c.Validate(); err != nil {
+		return err
+	}
+	return settings.WriteConfig(s.Dir, c)
+}
+
+// Mended is a node that a site has found again.
+type Mended struct {
+	Network  string
+	Operator string // by the node's certificate
+	Node     bool   // the site's own node knows the address too
+}
+
+// neighbours is how many nodes Mend greets. They show to which of the book's networks the node belongs.
+const neighbours = 16
+
+// Mend finds a node at the complete addresses of its line, and notes it in the address books of the user and of the
+// site's node. Vaults, guardians and what runs take it from there. Nothing is noted unless the node proves its key.
+func (s Site) Mend(ctx context.Context, addrs []string) (Mended, error) {
+	h, err := pass.Dial(ctx, "", addrs)
+	if err != nil {
+		return Mended{}, fmt.Errorf("the node does not answer at the addresses in the line: %w", err)
+	}
+	defer h.Close()
+	_, _ = h.Some(ctx, neighbours) // a relay in the line may have answered first
+	m, met := Mended{Network: h.Network()}, h.Listings()
+	var named []ident.PublicKey
+	for _, n := range h.Greeted() {
+		if named = append(named, n.Certificate.Node); strings.HasSuffix(addrs[0], "/"+p2p.PeerID(n.Certificate.Node)) {
+			m.Operator = n.Certificate.Name
+		}
+	}
+	if m.Operator == "" {
+		return m, fmt.Errorf("the node in the line is %w: only its relay answers", p2p.ErrUnreachable)
+	}
+	if err := os.MkdirAll(s.Home, 0o700); err != nil {
+		return m, err
+	}
+	if err := (addressbook.Book{Dir: s.Home}).Note(m.Network, named, met); err != nil || !s.hasNode() {
+		return m, err
+	}
+	cert, _, err := identity.ReadCertificate(s.Dir)
+	if err != nil || cert.Network != m.Network {
+		return m, err
+	}
+	err = addressbook.Book{Dir: s.Dir}.Note(m.Network, append(named, cert.Node), met)
+	m.Node = err == nil
+	return m, err
+}
