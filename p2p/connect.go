@@ -27,20 +27,19 @@ func (h *Host) connect(ctx context.Context, p peer.ID) error {
 		return err
 	}
 	tried := h.addrsOf(p, key) // before the dial, which misses an address that arrives meanwhile
-	err = h.dial(ctx, p)
-	for end := time.Now().Add(h.timing.room); errors.Is(err, errRelayFull) && ctx.Err() == nil && time.Now().Before(end); {
-		err = h.dial(ctx, p)
-	}
-	if err == nil || ctx.Err() != nil {
+	err = h.dialInTurn(ctx, p)
+	if err == nil || errors.Is(err, errRelayFull) || ctx.Err() != nil {
 		return err
 	}
 	h.nodes.fail(key, h.Now())
 	over := h.seeking.DoChan(string(p), func() (any, error) {
-		h.seek(context.WithoutCancel(ctx), p, key, tried)
-		return struct{}{}, nil
+		return h.seek(context.WithoutCancel(ctx), p, key, tried), nil
 	})
 	select {
-	case <-over:
+	case found := <-over:
+		if relayFull := found.Val.(bool); relayFull {
+			return h.dialInTurn(ctx, p)
+		}
 	case <-ctx.Done():
 	}
 	if h.isConnected(p) {
@@ -49,19 +48,29 @@ func (h *Host) connect(ctx context.Context, p peer.ID) error {
 	return err
 }
 
+// dialInTurn is dial, repeated for a while if the node's relay is full.
+func (h *Host) dialInTurn(ctx context.Context, p peer.ID) error {
+	for end := time.Now().Add(h.timing.room); ; {
+		if err := h.dial(ctx, p); !errors.Is(err, errRelayFull) || ctx.Err() != nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
 func (h *Host) isConnected(p peer.ID) bool {
 	return h.host.Network().Connectedness(p) == network.Connected
 }
 
 // seek asks the DHT where a node is, and dials it if that gives a new address. The last resort is a walk,
 // since the record may be withheld or old. A node that was sought a moment ago is not sought again.
-func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried []ma.Multiaddr) {
+// It reports whether the node was found behind a relay that is full.
+func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried []ma.Multiaddr) (relayFull bool) {
 	if !h.work.begin() {
-		return
+		return false
 	}
 	defer h.work.end()
 	if !h.nodes.seek(key, h.Now(), h.timing.recent) {
-		return
+		return false
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -70,11 +79,16 @@ func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried [
 	bridges.Go(func() { h.askBridges(ctx) })
 	defer bridges.Wait()
 	_, _ = h.record(ctx, key) // even if it finds none, its hellos may have named a relay of p
-	isNew := func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }
-	if h.isConnected(p) || slices.ContainsFunc(h.addrsOf(p, key), isNew) && h.dial(ctx, p) == nil {
-		return
+	// The dial guard refuses a circuit through a private address until a node has been greeted there.
+	isNew := func(a ma.Multiaddr) bool { return isCircuit(a) || !ma.Contains(tried, a) }
+	if h.isConnected(p) || slices.ContainsFunc(h.addrsOf(p, key), isNew) {
+		if err := h.dial(ctx, p); err == nil || errors.Is(err, errRelayFull) {
+			return err != nil
+		}
 	}
+	refusals := h.circuitUse.refusals.Load()
 	h.walk(ctx)
+	return h.circuitUse.refusals.Load() != refusals && h.needsCircuit(p)
 }
 
 // circuitsOf returns the circuit addresses that were heard of for p lately.

@@ -78,6 +78,10 @@ func wasIdle(err error) bool {
 
 // whenRoom repeats a request to a relay while that has no place for it. It returns errRelayFull if ctx ends meanwhile.
 func (h *Host) whenRoom(ctx context.Context, ask func() error) error {
+	pause := h.timing.retryMin
+	if h.isNode() {
+		pause *= 4 // clients get the places that become free
+	}
 	for refused := false; ; refused = true {
 		err := ask()
 		if refused && err != nil && ctx.Err() != nil {
@@ -88,7 +92,7 @@ func (h *Host) whenRoom(ctx context.Context, ask func() error) error {
 		}
 		h.circuitUse.refusals.Add(1)
 		select {
-		case <-time.After(h.timing.retryMin + rand.N(h.timing.retryMin)):
+		case <-time.After(pause + rand.N(pause)):
 		case <-ctx.Done():
 			return errRelayFull
 		}

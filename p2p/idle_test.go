@@ -3,11 +3,14 @@ package p2p
 import (
 	"context"
 	"io"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
-	"holdfast/internal/dev/effort"
+	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/proto"
+
 	"holdfast/p2p/rpc"
 )
 
@@ -18,14 +21,29 @@ func soonIdle(t *testing.T) option {
 	}
 }
 
-// callers starts clients that have each used a circuit to a node, and keep it.
-func callers(t *testing.T, n int, relay, to *Host, opts ...option) (all []*Host) {
-	for range n {
-		c := start(t, append(opts, asClient(), unhurried(), withBootstrap(relay.Addrs()...))...)
-		echoes(t, c, to, 1)
-		all = append(all, c)
+// fill takes all places of the subnet at a relay with streams that send nothing more.
+func fill(t *testing.T, relay *Host) (places []network.Stream) {
+	for range circuitsPerSubnet / circuitsOfOne {
+		c := start(t, asClient(), unhurried(), withBootstrap(relay.Addrs()...))
+		for range circuitsOfOne {
+			s, err := c.host.NewStream(t.Context(), relay.host.ID(), proto.ProtoIDv2Hop)
+			if err == nil {
+				_, err = s.Write([]byte{0x80}) // the beginning of a request
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			places = append(places, s)
+		}
 	}
-	return all
+	until(t, "the relay has all streams", func() bool {
+		n := 0
+		for _, c := range relay.host.Network().Conns() {
+			n += len(slices.DeleteFunc(c.GetStreams(), func(s network.Stream) bool { return s.Protocol() != proto.ProtoIDv2Hop }))
+		}
+		return n >= circuitsPerSubnet
+	})
+	return places
 }
 
 // A node gives back a circuit in spite of the idle stream of a pool, and learns from the relay whether the other is there.
@@ -97,19 +115,23 @@ func TestAQuietStreamKeepsItsCircuit(t *testing.T) {
 
 // Callers that never give a circuit back, as those of earlier releases, have taken all places of the subnet.
 func TestACallerWaitsAtAFullRelay(t *testing.T) {
-	effort.Slow(t)
 	for name, yield := range map[string]time.Duration{"a caller leaves": time.Hour, "the relay ends an idle circuit": 100 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			r := start(t, asRelay(), unhurried(), withTiming(func(t *timing) { t.yield = yield }))
-			shop := hidden(t, 1, r)
-			full := callers(t, circuitsPerSubnet, r, shop, withTiming(func(t *timing) { t.idleClient = time.Hour }))
+			shop := start(t, unhurried(), withBootstrap(r.Addrs()...), withAnnounce(deadAddr(t)), withTiming(func(t *timing) {
+				t.retryMax = time.Hour // a renewal would hold a place for a moment
+			}))
+			shop.Handle("echo/1", func(_ context.Context, s Stream) { io.Copy(s, s) })
+			shop.UseRelays(true)
+			settled(t, shop, 1, r)
+			full := fill(t, r)
 			late := start(t, asClient(), unhurried(), withBootstrap(r.Addrs()...))
 			var leaving sync.WaitGroup
 			defer leaving.Wait()
 			if yield == time.Hour {
 				leaving.Go(func() {
 					until(t, "a refusal", func() bool { return late.circuitUse.refusals.Load() > 0 })
-					full[0].Close()
+					full[0].Reset()
 				})
 			}
 			echoes(t, late, shop, 1)

@@ -25,12 +25,13 @@ import (
 // This file holds for whom a node relays. Circuits have no limit of time or size, since shards travel
 // over them; Config.Relayed slows them instead.
 //
-// SPEC: A relay holds 64 reservations, 16 of one subnet, and 192 circuits, 48 of one subnet.
+// SPEC: A relay holds 64 reservations, 16 of one subnet, and 192 circuits, 96 of one subnet.
 const (
 	reservationsInAll     = 64
 	reservationsPerSubnet = 16
 	circuitsInAll         = 192
-	circuitsPerSubnet     = 48
+	circuitsPerSubnet     = 96
+	circuitsOfOne         = 48 // of one caller, and of the nodes of one subnet
 	relayBuffer           = 32 << 10
 
 	// reservationLife is long because the reserving node holds it against its own clock. A reservation
@@ -125,10 +126,10 @@ func (h *Host) reservedBy(chosen func(entry) bool) (out []ident.PublicKey) {
 
 // SetStreamHandler implements host.Host. A caller's stream keeps its place for as long as its circuit lasts.
 //
-// SPEC: Nodes may take three quarters of the circuits, so that backups and restores find room.
+// SPEC: Nodes may take half of the circuits, so that backups and restores find room.
 func (r *relayService) SetStreamHandler(id protocol.ID, serve network.StreamHandler) {
-	all := admit.NewGate(circuitsInAll, circuitsPerSubnet).PerSubnet(circuitsPerSubnet)
-	nodes := admit.NewGate(circuitsInAll/4*3, circuitsPerSubnet).PerSubnet(circuitsPerSubnet / 4 * 3)
+	all := admit.NewGate(circuitsInAll, circuitsOfOne).PerSubnet(circuitsPerSubnet)
+	nodes := admit.NewGate(circuitsInAll/2, circuitsOfOne).PerSubnet(circuitsOfOne)
 	r.Host.SetStreamHandler(id, func(s network.Stream) {
 		gates := []*admit.Gate{all}
 		if r.h.admitted(s.Conn().RemotePeer()) {
