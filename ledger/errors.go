@@ -76,7 +76,7 @@ var (
 	ErrVoid = errors.New("entry is void under its charter")
 	// ErrFrozen says that the member signs nothing more under this charter but what
 	// belongs to its successor.
-	ErrFrozen = errors.New("frozen for a successor of the charter")
+	ErrFrozen = errors.New("frozen for a change of the vault's rules")
 	// ErrSetting says that a charter brings in a time that is too long, or that a strict hold is.
 	ErrSetting = errors.New("longer than a vault may have it")
 	// ErrLowers says that a charter lowers protection and has not waited for it.
@@ -99,7 +99,7 @@ var (
 	ErrSettled = errors.New("request has expired or is void")
 	// ErrNotFree says that a segment is still needed, or is none of this vault's. It
 	// comes in a *SegmentsError.
-	ErrNotFree = errors.New("segment is not free")
+	ErrNotFree = errors.New("the data is not free")
 	// ErrRetention says that the retention of a target is not over.
 	ErrRetention = errors.New("retention is not over")
 	// ErrClockDoubt says that a member does not trust its own clock: all is locked.

@@ -17,20 +17,20 @@ func (c Chain) Unapproved() (all []string) {
 	base, now := c.Base(), c.Current()
 	for _, m := range now.Members {
 		if was, ok := base.Member(m.Operator); !ok || was.Node != m.Node {
-			all = append(all, "new member "+m.Name)
+			all = append(all, "a vote for "+m.Name)
 		}
 	}
 	for _, m := range base.Members {
 		if _, ok := now.Member(m.Operator); !ok {
-			all = append(all, "removed member "+m.Name)
+			all = append(all, "no vote for "+m.Name)
 		}
 	}
 	if n := len(slices.DeleteFunc(now.holders(), base.Admits)); n > 0 {
-		all = append(all, fmt.Sprintf("%d added to the operators that hold shards", n))
+		all = append(all, fmt.Sprintf("%d added to the operators that store data", n))
 	}
 	stayed := func(o ident.PublicKey) bool { return !c.wasRemoved(o) }
 	if n := len(slices.DeleteFunc(base.holders(), stayed)); n > 0 {
-		all = append(all, fmt.Sprintf("%d removed from the operators that hold shards", n))
+		all = append(all, fmt.Sprintf("%d removed from the operators that store data", n))
 	}
 	return all
 }

@@ -25,12 +25,12 @@ func TestUnapproved(t *testing.T) {
 	want()
 	r.succeed(t, false, false, func(c *ledger.Charter) { c.Admitted = nil })
 	r.succeed(t, false, false, admit(0, 2))
-	want("1 added to the operators that hold shards", "1 removed from the operators that hold shards")
+	want("1 added to the operators that store data", "1 removed from the operators that store data")
 	r.succeed(t, true, false, func(c *ledger.Charter) { c.Retention-- })
 	want()
 	before := r.chain.Current()
 	r.succeed(t, false, false, func(c *ledger.Charter) { replace(c, 1) })
 	gone := slices.IndexFunc(before.Members, func(m ledger.Member) bool { return !r.chain.Current().Admits(m.Operator) })
-	want("new member stranger 0", "removed member "+before.Members[gone].Name,
-		"1 added to the operators that hold shards", "1 removed from the operators that hold shards")
+	want("a vote for stranger 0", "no vote for "+before.Members[gone].Name,
+		"1 added to the operators that store data", "1 removed from the operators that store data")
 }

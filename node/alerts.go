@@ -137,7 +137,7 @@ func ofState(s Status) (list []Alert) {
 	case StatePaused:
 		list = append(list, Alert{Severity: Critical, Category: "volume", Text: "the node stores and serves nothing while its main volume is paused: " + volume.CauseOf(s.why), Hint: volume.AdviceOn(s.why), Detail: s.Reason})
 	case StateDraining:
-		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node is moving its shards to other nodes, " + s.Reason, Hint: "to stop the drain, run holdfast node drain --cancel"})
+		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node is moving its data to other nodes, " + s.Reason, Hint: "to stop the drain, run holdfast node drain --cancel"})
 	case StateAway:
 		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Hint: "run holdfast node resume when it is back"})
 	}
@@ -175,7 +175,7 @@ func ofPolicyFile(err error) Alert {
 func ofDisk(s Status) (list []Alert) {
 	for _, v := range s.Volumes {
 		if v.Damaged > 0 {
-			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %s of corrupt shards into quarantine", v.Name, webpage.Size(v.Damaged)), Hint: "check the disk's health; you may delete the quarantined files"})
+			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %s of corrupt data into quarantine", v.Name, webpage.Size(v.Damaged)), Hint: "check the disk's health; you may delete the quarantined files"})
 		}
 		if v.State == volume.StatePaused && s.State != StatePaused {
 			one := Alert{Severity: Warning, Category: "volume", about: v.Name, Text: fmt.Sprintf("volume %s is paused by its operator", v.Name), Hint: volume.AdviceOnOther(v.Err)}
@@ -252,7 +252,7 @@ func (n *Node) ofRoster(now time.Time) []Alert {
 	if err == nil {
 		return ofRosterEnd(n.policy.AdmittedUntil(), now)
 	}
-	return []Alert{{Severity: Critical, Category: "roster", Text: "the roster does not admit this operator, so the other nodes refuse this one", Detail: err.Error(), Hint: "ask the roster's maintainer to add this operator, then copy the new roster here too"}}
+	return []Alert{{Severity: Critical, Category: "roster", Text: "the list of operators (`roster` in node.toml) does not admit this operator, so the other nodes refuse this one", Detail: err.Error(), Hint: "ask the list's maintainer to add this operator, then copy the new list here too"}}
 }
 
 // ofConfig says that node.toml has been changed since the node was started, or cannot be used.

@@ -46,8 +46,8 @@ func ofRosterEnd(end, now time.Time) []Alert {
 	}
 	return []Alert{{
 		Severity: severityOfEnd(end, now), Category: "roster", about: "until",
-		Text: fmt.Sprintf("the roster admits this operator only until %s: the other nodes then refuse this one", day(end)),
-		Hint: "ask the roster's maintainer to move or remove until, then copy the new roster here too",
+		Text: fmt.Sprintf("the list of operators (`roster` in node.toml) admits this operator only until %s: the other nodes then refuse this one", day(end)),
+		Hint: "ask the list's maintainer to move or remove until, then copy the new list here too",
 	}}
 }
 

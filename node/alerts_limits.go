@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 
 	"holdfast/ledger"
@@ -59,6 +60,10 @@ func (s Status) fullest() (most float64) {
 }
 
 func ofLimits(s Status) (list []Alert) {
+	inWords := map[string]string{ // a status keeps the released names
+		limitLedgers: "vaults in which it votes", limitVaults: "vaults that have data here", limitKeys: "unused vote keys",
+		limitBytes: "bytes of the vaults' records, within a vault's quota or the node's capacity",
+	}
 	for _, l := range s.Limits {
 		if l.ratio() < 0.9 {
 			continue
@@ -66,13 +71,13 @@ func ofLimits(s Status) (list []Alert) {
 		hint := "list the vaults to accept with holdfast node allow VAULT, and set vaults = \"listed\" in node.toml"
 		switch l.What {
 		case limitEntries:
-			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked; holdfast vault move gives the data a new ledger"
+			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked; holdfast vault move gives the data a new vault"
 		case limitBytes:
-			hint = "raise the quota or the capacity: ledgers do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with holdfast node allow. Twice the node's memory counts as a capacity too"
+			hint = "raise the quota or the capacity: a vault's records do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with holdfast node allow. Twice the node's memory counts as a capacity too"
 		case limitLanes:
 			hint = "tell its owner: new machines will need a new vault, which holdfast vault move makes; enrolled machines keep working"
 		}
-		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("the node has used %d of %d of its limit on %s", l.Used, l.Most, l.What), Hint: hint})
+		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("the node has used %d of %d of its limit on %s", l.Used, l.Most, cmp.Or(inWords[l.What], l.What)), Hint: hint})
 	}
 	return list
 }

@@ -17,6 +17,6 @@ func ofRecords(stored float64) []Alert {
 	}
 	return []Alert{{
 		Severity: Info, Category: "network", about: "records", Text: "the DHT record store is nearly full: records of the operators that have the most here are not kept",
-		Hint: "nothing is lost, as other nodes keep the records too; if one operator publishes far too many, remove it from the roster",
+		Hint: "nothing is lost, as other nodes keep the records too; if one operator publishes far too many, remove it from the network",
 	}}
 }

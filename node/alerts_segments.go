@@ -10,7 +10,7 @@ func ofSegments(s Status) []Alert {
 	first := s.IllCoded[0]
 	return []Alert{{
 		Severity: Warning, Category: "segments",
-		Text:   fmt.Sprintf("%d segments were encoded incorrectly by their writer and cannot be repaired", len(s.IllCoded)),
+		Text:   fmt.Sprintf("%d blocks of data were encoded incorrectly by their writer and cannot be repaired", len(s.IllCoded)),
 		Detail: fmt.Sprintf("the first is %s of lane %s in vault %s", first.Segment, first.Lane, first.Vault),
 		Hint:   "tell the vault's owner: that device's backups must be made again with a working copy of holdfast",
 	}}

@@ -216,8 +216,8 @@ func TestAlertsOfLostVotes(t *testing.T) {
 		severity Severity
 		text     string
 	}{
-		{ledgerrpc.ErrForgotten, false, Warning, "1 of 8 members of vault v have lost their votes (" + ch.Members[1].Name + "), and no backup is possible once 3 have"},
-		{ledgerrpc.ErrForgotten, false, Warning, "2 of 8 members"},
+		{ledgerrpc.ErrForgotten, false, Warning, "1 of 8 operators of vault v have lost their votes (" + ch.Members[1].Name + "), and no backup is possible once 3 have"},
+		{ledgerrpc.ErrForgotten, false, Warning, "2 of 8 operators"},
 		{ledgerrpc.ErrForgotten, false, Critical, "no backup is possible any more"},
 		{ledger.ErrNotMember, true, Critical, "this node has lost its votes"},
 	} {
@@ -238,7 +238,7 @@ func TestLostVotesOfManyVaultsAreOneAlert(t *testing.T) {
 	}
 	s.Vaults[20] = VaultStatus{Vault: "small", Voters: &members.VotersStatus{Members: 3, Quorum: 3, Lost: []string{"op-4"}}}
 	got := ofVotes(s)
-	const want = "op-4 has lost its votes in 50 vaults: 1 of 3 members of vault small"
+	const want = "op-4 has lost its votes in 50 vaults: 1 of 3 operators of vault small"
 	if len(got) != 1 || got[0].Severity != Critical || !strings.HasPrefix(got[0].Text, want) {
 		t.Fatalf("%d alerts: %+v", len(got), got)
 	}

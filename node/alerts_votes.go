@@ -57,7 +57,7 @@ func ofVotes(s Status) (list []Alert) {
 
 // ofVoter says which of the vaults comes closest to a standstill, and who can prevent it.
 func ofVoter(name string, vaults []VaultStatus) Alert {
-	const renew = "holdfast vault change --renew --phrase-file KIT gives the members new vote keys"
+	const renew = "holdfast vault change --renew --phrase-file KIT gives the operators new vote keys"
 	worst := slices.MinFunc(vaults, func(a, b VaultStatus) int { return a.Voters.MayLose() - b.Voters.MayLose() })
 	v := worst.Voters
 	one := Alert{Severity: Warning, Category: "votes", about: name, Hint: "tell the vault's owner: " + renew}
@@ -66,7 +66,7 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 		one.Text += fmt.Sprintf(" in %d vaults", len(vaults))
 		one.Hint = "tell the vaults' owners: " + renew + ". holdfast node status --json --dir DIR marks these vaults with \"voters\""
 	}
-	one.Text += fmt.Sprintf(": %d of %d members of vault %s have lost their votes (%s), and ",
+	one.Text += fmt.Sprintf(": %d of %d operators of vault %s have lost their votes (%s), and ",
 		len(v.Lost), v.Members, worst.Vault, strings.Join(v.Lost, ", "))
 	if v.MayLose() < 0 {
 		one.Text += "no backup is possible any more"

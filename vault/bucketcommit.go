@@ -23,11 +23,11 @@ import (
 // Refusals of CommitBuckets. After these the entry is never final.
 var (
 	// ErrNoBuckets says that the vault's charter is of version 1.
-	ErrNoBuckets = errors.New("buckets need version 2 of the vault's charter")
+	ErrNoBuckets = errors.New("buckets need a vault of version 2")
 	// ErrNotNewest says that the lane's newest bucket commit is another than BucketCommit.After.
 	ErrNotNewest = errors.New("this device has made another bucket commit since")
 	// ErrNeedsReleased says that a segment of a bucket commit is being deleted.
-	ErrNeedsReleased = errors.New("a segment that the commit needs is being deleted")
+	ErrNeedsReleased = errors.New("data that the commit needs is being deleted")
 )
 
 // BucketCommit is a state of the vault's buckets whose new segments are with their holders.

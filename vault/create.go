@@ -387,7 +387,7 @@ func (n *newVault) publish(ctx context.Context, signed ident.Signed) error {
 		return struct{}{}, err
 	})
 	if have := poll.Succeeded(answers); have < len(answers) {
-		return fmt.Errorf("%w: %d of %d members accepted: %w", poll.ErrTooFewNodes, have, len(answers), poll.TooFew(answers, have, len(answers)))
+		return fmt.Errorf("%w: %d of %d operators accepted: %w", poll.ErrTooFewNodes, have, len(answers), poll.TooFew(answers, have, len(answers)))
 	}
 	s, err := replica.Connect(ctx, n.home, n.profile, n.Options)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNoHolds says that the vault's charter is of version 1.
-var ErrNoHolds = errors.New("holds need version 2 of the vault's charter")
+var ErrNoHolds = errors.New("holds need a vault of version 2")
 
 // Hold asks to keep one snapshot until a time.
 type Hold struct {

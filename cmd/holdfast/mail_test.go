@@ -73,3 +73,23 @@ type scriptTB struct {
 }
 
 func (s scriptTB) Fatalf(format string, args ...any) { s.script.Fatalf(format, args...) }
+
+// TestNodeMail runs testdata/nodemail, where $SMTP is a mail server. Its command "letters ADDRESS N" waits for N test messages.
+func TestNodeMail(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, "starts the program many times")
+	post := mailtest.Start(t)
+	testscript.Run(t, testscript.Params{
+		Dir:   "testdata/nodemail",
+		Setup: func(e *testscript.Env) error { e.Setenv("SMTP", post.Addr()); return nil },
+		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
+			"code": expectCode, "fields": expectFields, "defer": runAtEnd,
+			"letters": func(ts *testscript.TestScript, _ bool, args []string) {
+				n, err := strconv.Atoi(args[1])
+				ts.Check(err)
+				post.Await(scriptTB{t, ts}, args[0], "letters to guardians", n)
+			},
+			"refuse": func(_ *testscript.TestScript, neg bool, _ []string) { post.Refuse(!neg) },
+		},
+	})
+}

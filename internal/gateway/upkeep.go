@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/format/plain"
 	"holdfast/internal/notify"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/failure"
@@ -73,7 +74,7 @@ func nextFor(err error) string {
 
 // brief returns the first of several failures, which usually have one cause.
 func brief(cause string) string {
-	first, _, _ := strings.Cut(notify.Redact(cause), "\n")
+	first, _, _ := strings.Cut(notify.Redact(plain.Error(cause)), "\n")
 	if len(first) > mostCause {
 		return strings.ToValidUTF8(first[:mostCause], "") + "..."
 	}
@@ -86,7 +87,7 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	expiry := &chore{kind: bucketview.GatewayExpiry, severity: concern.Warning, undone: "the space of deleted objects does not return"}
 	bucketpast.Of(s).Run(ctx, func(r bucketpast.Report, err error) {
 		if n := r.Compacted.Unreadable; n > 0 {
-			g.warn("compaction has passed over segments that it cannot read, %d in all; holdfast check names the objects that are lost", n)
+			g.warn("compaction has passed over blocks of data that it cannot read, %d in all; holdfast check names the objects that are lost", n)
 		}
 		if err != nil {
 			g.meters.upkeepFailures.Inc()

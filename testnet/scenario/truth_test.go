@@ -11,7 +11,7 @@ import (
 // A node may find damage in a later season. A node whose shards were never damaged may not, and
 // damage excuses no other complaint.
 func TestListenerAllowsLateDamage(t *testing.T) {
-	const damage = "volume main has put 7567 bytes of corrupt shards into quarantine"
+	const damage = "volume main has put 7567 bytes of corrupt data into quarantine"
 	for _, c := range []struct {
 		how    testnet.Harm
 		says   string

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrBeyondRescue says that too few members have kept their votes for the vault to go on.
-var ErrBeyondRescue = errors.New("this vault no longer accepts new data; stored data can be restored from any member that has it; new backups need a new vault")
+var ErrBeyondRescue = errors.New("this vault no longer accepts new data; stored data can be restored from any operator that has it; new backups need a new vault")
 
 // errOtherSuccessor says that an older successor came into force in place of a rescue. It may name
 // vote keys that are lost, so the change starts again under it.

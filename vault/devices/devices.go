@@ -90,7 +90,7 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 }
 
 // ErrNoGateways says that the vault's charter is of version 1.
-var ErrNoGateways = errors.New("the right gateway needs version 2 of the vault's charter")
+var ErrNoGateways = errors.New("the right gateway needs a vault of version 2")
 
 // checkRights refuses a right that the members would refuse under a charter.
 func checkRights(ch ledger.Charter, r ledger.Rights) error {

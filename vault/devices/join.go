@@ -24,7 +24,7 @@ type JoinOptions struct {
 }
 
 // ErrNotEnrolled says that the owner's lane does not hold the keys for this machine.
-var ErrNotEnrolled = errors.New("the vault's ledger has no keys for this machine")
+var ErrNotEnrolled = errors.New("the vault has no keys for this machine")
 
 // Join makes a profile of an invitation: it fetches this machine's enrolment from the
 // vault's ledger, verified from the charter on, and opens what is sealed in it. It

@@ -59,7 +59,7 @@ func (m Members) ask(ctx context.Context) (map[ident.PublicKey]shown, error) {
 		}
 	}
 	if n := poll.Succeeded(answers); n < ledger.Unhidden(len(ch.Members)) {
-		return all, fmt.Errorf("ask for drill reports: %w: only %d of %d members answered", poll.ErrNetwork, n, len(ch.Members))
+		return all, fmt.Errorf("ask for drill reports: %w: only %d of %d operators answered", poll.ErrNetwork, n, len(ch.Members))
 	}
 	return all, nil
 }

@@ -35,8 +35,8 @@ var (
 	// ErrTooFew says that fewer shares were given than the threshold.
 	ErrTooFew = errors.New("too few shares")
 	// ErrNoSecret says that a charter keeps no secret for its guardians.
-	ErrNoSecret = errors.New("the charter has no secret that guardians could recover")
+	ErrNoSecret = errors.New("the vault has no secret that guardians could recover")
 	// ErrSecret says that enough right shares open something that is not this
 	// vault's root secret: whoever made the charter made it wrong.
-	ErrSecret = errors.New("the charter's secret is not the root of this vault")
+	ErrSecret = errors.New("the stored secret is not the root of this vault")
 )

@@ -11,7 +11,7 @@ import (
 
 var (
 	// ErrCode says that members would refuse every backup with a code.
-	ErrCode = errors.New("members accept no backup with this erasure code")
+	ErrCode = errors.New("the operators accept no backup with this erasure code")
 	// ErrNoBackups says that the code of the charter in force is such a one.
 	ErrNoBackups = errors.New("no backup is possible")
 )
@@ -26,6 +26,6 @@ func CheckCode(c ledger.Charter, code erasure.Code) error {
 	for _, o := range c.Codes(code.K) {
 		others = append(others, o.String())
 	}
-	return fmt.Errorf("%w: %v survives the loss of %d operators, and with %d members it has to survive that of %d; possible: %s",
+	return fmt.Errorf("%w: %v survives the loss of %d operators, and with %d voting operators it has to survive that of %d; possible: %s",
 		ErrCode, code, code.N-code.K, len(c.Members), c.Away(), strings.Join(others, ", "))
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrOutdated says that the newest charter at hand has a successor.
-var ErrOutdated = fmt.Errorf("%w: the vault has a newer charter, which could not be fetched", poll.ErrNetwork)
+var ErrOutdated = fmt.Errorf("%w: the vault has newer rules, which could not be fetched", poll.ErrNetwork)
 
 // Extend appends encoded links to a chain.
 func Extend(chain ledger.Chain, links [][]byte) (ledger.Chain, error) {

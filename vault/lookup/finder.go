@@ -22,7 +22,7 @@ import (
 var (
 	ErrWrongWords  = errors.New("wrong words")
 	ErrManyVaults  = errors.New("the words open several vaults")
-	errNothingHere = errors.New("no member of a vault with this owner answers")
+	errNothingHere = errors.New("no operator of a vault with this owner answers")
 )
 
 // Finder looks for the vault of an owner.

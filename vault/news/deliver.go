@@ -40,7 +40,7 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 			left[n.ID] = true
 		}
 		if len(later) > 0 {
-			failed = errors.Join(failed, fmt.Errorf("%d events that few members show wait for the next check", len(later)))
+			failed = errors.Join(failed, fmt.Errorf("%d events that few operators show wait for the next check", len(later)))
 		}
 		began, late := time.Now(), 0
 		for some := range slices.Chunk(list, len(list)/maxNotes+1) {

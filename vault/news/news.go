@@ -100,7 +100,7 @@ type Chronicle struct {
 }
 
 // ErrDeadlines says that a release which can still be undone may be missing from the news, or be listed as final.
-var ErrDeadlines = fmt.Errorf("%w: too few members have said which deletions can still be undone; try again", poll.ErrNetwork)
+var ErrDeadlines = fmt.Errorf("%w: too few operators have said which deletions can still be undone; try again", poll.ErrNetwork)
 
 // Doubt returns ErrDeadlines if no quorum has answered WithUndoEnds.
 func (c Chronicle) Doubt() error { return c.doubt }

@@ -121,7 +121,7 @@ func (c Council) TellVoters(ctx context.Context, lost []ident.PublicKey, give fu
 	}
 	voters := slices.DeleteFunc(answers, func(a Answer[struct{}]) bool { return slices.Contains(lost, a.Member.Operator) })
 	if have, need := Succeeded(voters), ledger.RescueProven(n); len(lost) > 0 && have < need {
-		return kept, fmt.Errorf("among the members that vote on the rescue: %w", TooFew(voters, have, need))
+		return kept, fmt.Errorf("among the operators that vote on the rescue: %w", TooFew(voters, have, need))
 	}
 	return kept, nil
 }

@@ -104,7 +104,7 @@ func Succeeded[T any](answers []Answer[T]) int {
 
 // NoneAnswers says so, and the first member's error.
 func NoneAnswers[T any](answers []Answer[T]) error {
-	return fmt.Errorf("none of %d members answers; the first: %w", len(answers), firstError(answers))
+	return fmt.Errorf("none of %d operators answers; the first: %w", len(answers), firstError(answers))
 }
 
 func firstError[T any](answers []Answer[T]) error {

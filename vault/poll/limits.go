@@ -16,8 +16,8 @@ const (
 // What can go wrong between a device and the members.
 var (
 	ErrNetwork  = errors.New("network out of reach")
-	ErrNoQuorum = errors.New("too few members answered")
-	ErrFork     = errors.New("a member sent data that contradicts the vault's history")
+	ErrNoQuorum = errors.New("too few operators answered")
+	ErrFork     = errors.New("an operator sent data that contradicts the vault's history")
 )
 
 // ErrTooFewNodes says that a commit cannot be placed: more operators are needed.

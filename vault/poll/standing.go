@@ -31,10 +31,10 @@ type Standing struct {
 // which none of them knows, or if they show less than this machine has seen.
 func (st Standing) Enough() error {
 	if len(st.Older) > 0 {
-		return fmt.Errorf("%w: the members show less than this machine has seen", ErrNetwork)
+		return fmt.Errorf("%w: the operators show less than this machine has seen", ErrNetwork)
 	}
 	if st.Freshness == ledger.FreshUnknown {
-		return fmt.Errorf("%w: only %d of %d members answered", ErrNetwork, st.Answers, st.Members)
+		return fmt.Errorf("%w: only %d of %d operators answered", ErrNetwork, st.Answers, st.Members)
 	}
 	return nil
 }

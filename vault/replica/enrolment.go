@@ -130,7 +130,7 @@ func (rep *Replica) checkFirstKeys(ctx context.Context, st poll.Standing, keys s
 		invited = invited || b.Grant.CID() == rep.Profile.Grant.CID()
 	}
 	if !invited {
-		return errors.New("the members that answer do not show the enrolment that the invitation is for")
+		return errors.New("the operators that answer do not show the enrolment that the invitation is for")
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (rep *Replica) CheckGrant() error {
 	case g.ValidAt(rep.Options.Now()) != nil:
 		return fmt.Errorf("%w: its grant ended on %s", ErrNoRight, ledger.Time(g.Expires).UTC().Format("2006-01-02 15:04 MST"))
 	case rep.forbidding >= rep.charter.Quorum(): // fewer could be liars, and one that has missed a renewal
-		return fmt.Errorf("%w: the members refuse its grant; the owner may have shortened it", ErrNoRight)
+		return fmt.Errorf("%w: the operators refuse its grant; the owner may have shortened it", ErrNoRight)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (rep *Replica) agrees(l ledger.LaneHead) bool {
 
 // errTwoCertificates says that more members than may lie have signed two entries at one
 // place.
-var errTwoCertificates = fmt.Errorf("%w: two conflicting certificates for one ledger position", poll.ErrFork)
+var errTwoCertificates = fmt.Errorf("%w: two conflicting certificates for one place in its history", poll.ErrFork)
 
 // replaceHead asks a member for the entry at the height of a lane's head, and goes over
 // to it if its certificate is of a later attempt, or if it is final: an entry that a certified one

@@ -40,7 +40,7 @@ func (rep *Replica) AskHeads(ctx context.Context) ([]poll.Answer[ledger.Heads], 
 			told = true
 			rep.tellAgain(ctx)
 		case st.Answers == 0:
-			return answers, st, fmt.Errorf("ask members for their heads: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+			return answers, st, fmt.Errorf("ask for the newest snapshots: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
 		default:
 			return answers, st, nil
 		}

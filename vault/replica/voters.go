@@ -13,7 +13,7 @@ import (
 
 // ErrVotesLost says that so many members have lost their votes that no quorum is left
 // under the charter in force: nothing can be added any more before it has a successor.
-var ErrVotesLost = errors.New("too many members have lost their votes")
+var ErrVotesLost = errors.New("too many operators have lost their votes")
 
 // Voters says which members can vote for the next entry.
 type Voters struct {
@@ -87,6 +87,6 @@ func (rep *Replica) WarnLost() error {
 	case v.MayLose() < 0:
 		return fmt.Errorf("%w: %w: %s; %d of %d are left, and %d are needed", poll.ErrNoQuorum, ErrVotesLost, v.Names(), v.Members-len(v.Lost), v.Members, v.Quorum)
 	}
-	rep.Warn("%s; no backup is possible once %d of %d members have lost their votes: holdfast vault change --renew --phrase-file KIT gives them new keys", v.Names(), v.Members-v.Quorum+1, v.Members)
+	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes: holdfast vault change --renew --phrase-file KIT gives them new keys", v.Names(), v.Members-v.Quorum+1, v.Members)
 	return nil
 }

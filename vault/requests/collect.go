@@ -36,7 +36,7 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 		}
 	}
 	if st.Answers == 0 {
-		return nil, st, fmt.Errorf("ask members for requests: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+		return nil, st, fmt.Errorf("ask for requests: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
 	}
 	return merge(c, answers), st, nil
 }

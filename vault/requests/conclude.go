@@ -55,7 +55,7 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 	}
 	k.Why = k.why(k.State)
 	if k.Why == "" && k.State == ledger.StateRequested {
-		k.Why = fmt.Sprintf("%d of %d members know it", len(k.Views), k.Members)
+		k.Why = fmt.Sprintf("%d of %d operators know it", len(k.Views), k.Members)
 		if ended := k.Says(ledger.StateVoid, ledger.StateExpired); ended > k.Members-k.Quorum {
 			k.Why += fmt.Sprintf("; %d call it void or expired, too few to prove that it cannot pass", ended)
 		}

@@ -116,3 +116,16 @@ type deafSeat struct{ poll.Seat }
 func (deafSeat) Confirmations(context.Context, ident.CID) ([]ident.Signed, error) {
 	return nil, context.DeadlineExceeded
 }
+
+func TestAnOlderProgramCountsOnlyWhileItReadsTheVault(t *testing.T) {
+	for version, counts := range map[int64]bool{1: true, 2: false} {
+		b := requeststest.NewChamberOf(t, 4, 3, func(c *ledger.Charter) { c.Secret, c.V = []byte("sealed"), version })
+		hear(b, 0, 0)
+		word, err := ledger.SignConfirmationReading(b.Guardians[1], b.Vault.Charter, b.Now, 2)
+		b.Must(err)
+		b.Must(b.Stores[0].Confirm(b.Vault.ID(), word))
+		if got := confirmed(b); got[0].Counts() != counts || got[0].Outdated == counts || !got[1].Counts() || got[2].Outdated {
+			t.Errorf("version %d: the confirmations are %+v", version, got)
+		}
+	}
+}

@@ -94,6 +94,6 @@ func doubtVeto(c poll.Council, k *Case, told int) {
 	}
 	without := *k
 	if concludeUnvetoed(c, &without); without.State.Open() || without.State == ledger.StateCertified {
-		k.State, k.Why = ledger.StateRequested, fmt.Sprintf("%s, but only %d of %d members have the veto", k.Why, have, k.Members)
+		k.State, k.Why = ledger.StateRequested, fmt.Sprintf("%s, but only %d of %d operators have the veto", k.Why, have, k.Members)
 	}
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"holdfast/internal/concern"
+	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
 )
@@ -24,11 +25,11 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"
 		c.Next = "holdfast trash list shows whether it can be brought back"
 	case bucketview.Unchecked:
-		c.Subject, c.Next = "cannot check the buckets: "+prose.Cut(prose.Gist(b.Err.Error()), 200), hintRetry
+		c.Subject, c.Next = "cannot check the buckets: "+prose.Cut(prose.Gist(plain.Error(b.Err.Error())), 200), hintRetry
 	case bucketview.Thin:
 		c.Subject = "the newest writes to the buckets are not on enough operators that answer"
 		if b.Running || !b.Restartable {
-			c.Next = "bring back the nodes that are away; if one is gone for good, and a quorum of members is left: " +
+			c.Next = "bring back the nodes that are away; if one is gone for good, and enough operators are left: " +
 				"holdfast serve s3 --without OPERATOR"
 		}
 	case bucketview.Old:

@@ -30,7 +30,7 @@ func (f Facts) ofKeepRules() (all []concern.Concern) {
 		for _, id := range s.Stranded[:min(len(s.Stranded), most)] {
 			next += fmt.Sprintf(" %.8s", id)
 		}
-		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or members",
+		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or operators",
 			s.Name, prose.Plural(len(s.Stranded), "snapshot"))
 		all = append(all, warning(KeepRulesStuck, s.Name, subject, next+" --apply --phrase-file KIT; the job's next run then ends this alarm"))
 	}

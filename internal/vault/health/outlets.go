@@ -42,7 +42,7 @@ func omissions() []omission {
 			RequestOpen, DeletionUnread, DeadlineNear, RunsOut, OperatorLeaving, UnreadEvents,
 		}},
 		{Route, "the end of its alarm was sent", []concern.Kind{lossalarm.DropAccepted}},
-		{Route, "the charter has agreed to it", []concern.Kind{ExpiryOpen}},
+		{Route, "the vault's rules have agreed to it", []concern.Kind{ExpiryOpen}},
 		{Route, "the backup that finds it fails, and is a sudden loss", []concern.Kind{SourceEmpty}},
 		{Route, "an interrupted backup can cause it", []concern.Kind{SignedTwice}},
 		{Route, "a sound vault can have it for months", []concern.Kind{KeysUnconfirmed, GuardiansUntold, NarrowSpread, ChangeDue, SoleEntrance}},

@@ -18,14 +18,6 @@ const (
 	hintGateway = "run holdfast serve s3 on the gateway's machine; if that is gone: holdfast serve s3 --take-over --phrase-file KIT"
 )
 
-// plainStep is StepText in a beginner's words.
-func plainStep(s status.Step) string {
-	if s.Kind == status.StepWait {
-		return "give the network time to repair, then: holdfast status"
-	}
-	return StepText(s)
-}
-
 // StepText words a step that brings back backups or shards.
 func StepText(s status.Step) string {
 	switch s.Kind {
@@ -37,7 +29,7 @@ func StepText(s status.Step) string {
 		return "no repair can bring it back; holdfast check --read-data names what is lost; back that up again, " +
 			"and delete the damaged snapshots to end the alarm"
 	case status.StepMove:
-		return "too few members have their votes to rescue this vault, so move to a new one: " + HintMove
+		return "too few operators have their votes to rescue this vault, so move to a new one: " + HintMove
 	case status.StepBackupAgain:
 		return "run holdfast backup again; if it fails, its error names the limit"
 	case status.StepChangeCode:
@@ -61,7 +53,7 @@ func StepText(s status.Step) string {
 	case status.StepAskReader:
 		return "run holdfast status on a device that may read"
 	case status.StepWait:
-		return "give the members time to repair, then holdfast status"
+		return "give the network time to repair, then: holdfast status"
 	}
 	return bringBack(s)
 }
@@ -86,12 +78,12 @@ func orReplace(s status.Step) string {
 func UntilStuck(v replica.Voters) string {
 	switch left := v.MayLose(); {
 	case left < 0:
-		return fmt.Sprintf("no backup is possible any more: %d of %d members have their votes, and %d are needed",
+		return fmt.Sprintf("no backup is possible any more: %d of %d operators have their votes, and %d are needed",
 			v.Members-len(v.Lost), v.Members, v.Quorum)
 	case left == 0:
-		return "if one more member loses its votes, no backup is possible"
+		return "if one more operator loses its votes, no backup is possible"
 	default:
-		return fmt.Sprintf("if %d more members lose their votes, no backup is possible", left+1)
+		return fmt.Sprintf("if %d more operators lose their votes, no backup is possible", left+1)
 	}
 }
 
@@ -101,11 +93,11 @@ func RefusesBackups(st status.Status) string {
 	case v.Accept() && st.Room.Code != nil:
 		return fmt.Sprintf("no backup is possible: %v", st.Room.Code)
 	case st.OnlyLimited():
-		return "members refused this device's last backup for lack of room in their ledgers"
+		return "operators refused this device's last backup for lack of room for its records"
 	case v.Accept():
-		return fmt.Sprintf("no backup is possible now: %d of a segment's shards would find a node with room, and %d are needed",
+		return fmt.Sprintf("no backup is possible now: %d pieces of the data would find a node with room, and %d are needed",
 			st.Room.Shards, st.Room.Needed)
 	default:
-		return fmt.Sprintf("no backup is possible now: %d of %d members vote, and %d are needed", v.Able, v.Members, v.Quorum)
+		return fmt.Sprintf("no backup is possible now: %d of %d operators vote, and %d are needed", v.Able, v.Members, v.Quorum)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
@@ -68,7 +69,7 @@ func (f Facts) explain(cause error) (why, next string) {
 		return "this machine was revoked, or its grant has ended",
 			"holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
 	case !errors.Is(cause, poll.ErrNetwork):
-		return prose.Cut(prose.Gist(cause.Error()), 300), "fix that cause, then: holdfast watch --once"
+		return prose.Cut(prose.Gist(plain.Error(cause.Error())), 300), "fix that cause, then: holdfast watch --once"
 	case f.Standing.Answers == 0:
 		return "too few of its operators answer", HintNetwork
 	case len(f.Standing.Silent) > 0:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/vault/status"
@@ -28,7 +29,7 @@ func (f Facts) ofVerdict() []concern.Concern {
 // next step if the vault is whole. Otherwise it is also among the concerns.
 func (f Facts) Headline() concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
-	c := concern.Concern{Next: plainStep(st.Next(f.Standing))}
+	c := concern.Concern{Next: StepText(st.Next(f.Standing))}
 	switch f.Verdict() {
 	case status.VerdictSafe:
 		return concern.Concern{Subject: "safe: " + vault + " is whole; " + MayGo(st.Withstands)}
@@ -77,7 +78,7 @@ func (f Facts) atRisk(next string) concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
 	text := "all of " + vault + " can be read, but too much spare data is missing; " + MayGo(st.Withstands)
 	if doubt := st.Buckets.Doubt(); doubt != nil {
-		text = vault + " lacks spare data, and " + doubt.Error()
+		text = vault + " lacks spare data, and " + plain.Error(doubt.Error())
 	}
 	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible"), next)
 	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups()))
@@ -124,9 +125,9 @@ func DoubtsBuckets(f status.Findings) bool { return errors.Is(f.Doubt, bucketvie
 // WhyBucketsUnknown words such a doubt.
 func WhyBucketsUnknown(f status.Findings, st status.Status) string {
 	if !f.Accepts {
-		return f.Doubt.Error() + "; " + RefusesBackups(st)
+		return plain.Error(f.Doubt.Error()) + "; " + RefusesBackups(st)
 	}
-	return f.Doubt.Error() + "; everything else is there"
+	return plain.Error(f.Doubt.Error()) + "; everything else is there"
 }
 
 // MayGo says how many more operators may be lost.

@@ -11,13 +11,13 @@ import (
 // versionChanges lists how the version and its settings differ between two charters.
 func versionChanges(before, after ledger.Charter) (all []string) {
 	if ledger.Upgrades(before, after) {
-		all = append(all, fmt.Sprintf("the charter is upgraded to version %d, which older programs cannot read", after.V))
+		all = append(all, fmt.Sprintf("the vault is upgraded to version %d, which older programs cannot read", after.V))
 	}
 	if before.StrictHolds != after.StrictHolds {
 		all = append(all, StrictHoldsText(after))
 	}
 	if before.GuardedMembers != after.GuardedMembers {
-		all = append(all, MembershipText(after))
+		all = append(all, approvalText(after))
 	}
 	return all
 }
@@ -29,9 +29,9 @@ func StrictHoldsText(c ledger.Charter) string {
 	return "strict holds up to " + prose.FormatSpan(time.Duration(c.StrictHolds)*time.Second)
 }
 
-func MembershipText(c ledger.Charter) string {
+func approvalText(c ledger.Charter) string {
 	if c.GuardedMembers {
-		return "guarded membership is on"
+		return "new operators need the guardians' approval"
 	}
-	return "guarded membership is off"
+	return "new operators need no approval"
 }

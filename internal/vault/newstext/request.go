@@ -16,7 +16,7 @@ func Subject(k requests.Case) string {
 	case k.Request.Rescues():
 		return "new vote keys without the votes that are lost"
 	case k.Request.Kind == ledger.RequestCharter:
-		return "a new charter"
+		return "new rules"
 	}
 	return prose.Plural(len(k.Request.Targets), "snapshot")
 }
@@ -55,7 +55,7 @@ func Veto(k requests.Case, ch ledger.Charter) string {
 func Asked(k requests.Case, ch ledger.Charter) string {
 	if k.Request.Kind == ledger.RequestCharter && k.State == ledger.StateVoid && k.Request.Charter != ch.CID() {
 		// What it would have changed is not known any more. An upgrade ends so once all guardians have confirmed.
-		return fmt.Sprintf("%s asked for a new charter; request %s has ended, because the charter has changed since", Asker(k, ch), k.ID()[:8])
+		return fmt.Sprintf("%s asked for new rules; request %s has ended, because the vault's rules have changed since", Asker(k, ch), k.ID()[:8])
 	}
 	what := "delete " + prose.Plural(len(k.Request.Targets), "snapshot")
 	if k.Request.Kind == ledger.RequestCharter {
@@ -65,7 +65,7 @@ func Asked(k requests.Case, ch ledger.Charter) string {
 		}
 	}
 	if n := len(k.Request.Losses); n > 0 {
-		what = fmt.Sprintf("continue without the votes that %d members report as lost", n)
+		what = fmt.Sprintf("continue without the votes that %d operators report as lost", n)
 	}
 	return fmt.Sprintf("%s asks to %s; request %s is %s", Asker(k, ch), what, k.ID()[:8], k.State)
 }
@@ -79,7 +79,7 @@ func purpose(k requests.Case, ch ledger.Charter) string {
 	case k.Needs == ledger.NeedsBoth:
 		return "lower the vault's protection"
 	}
-	return "change the vault's charter"
+	return "change the vault's rules"
 }
 
 func purposeOf(ch, next ledger.Charter) string {
@@ -91,13 +91,13 @@ func purposeOf(ch, next ledger.Charter) string {
 	case fewer || thinner || next.Roster != ch.Roster || len(ledger.Lowers(next, ch, next)) > 0:
 		return "lower the vault's protection"
 	case leaves > 0:
-		return "replace " + prose.Plural(leaves, "member")
+		return "replace " + prose.Plural(leaves, "voting operator")
 	case joins > 0:
-		return "add " + prose.Plural(joins, "member")
+		return "add " + prose.Plural(joins, "voting operator")
 	case next.Operators() > ch.Operators():
-		return "let more operators hold shards"
+		return "let more operators store data"
 	}
-	return "change the vault's charter"
+	return "change the vault's rules"
 }
 
 // membersBeyond counts the members of a whose nodes have no seat in b.

@@ -30,7 +30,7 @@ func NewsText(n news.News) string {
 func WhatHappened(n news.News) string {
 	switch n.Kind {
 	case news.NewsCharter:
-		return fmt.Sprintf("charter %d is in force: %s", n.Charter.Number, strings.Join(changes(n.Before, n.Charter), ", "))
+		return fmt.Sprintf("rule set %d is in force: %s", n.Charter.Number, strings.Join(changes(n.Before, n.Charter), ", "))
 	case news.NewsEnrolled:
 		return named("device", n.Who) + " was enrolled, or given other rights"
 	case news.NewsRevoked:
@@ -40,7 +40,7 @@ func WhatHappened(n news.News) string {
 	switch n.Kind {
 	case news.NewsRequest:
 		if n.Enacted > 0 && !n.Open { // members call it void, since the charter under which it was made has ended
-			return fmt.Sprintf("%s asked for charter %d; request %s was carried out", Asker(*n.Case, n.Charter), n.Enacted, n.Case.ID()[:8])
+			return fmt.Sprintf("%s asked for rule set %d; request %s was carried out", Asker(*n.Case, n.Charter), n.Enacted, n.Case.ID()[:8])
 		}
 		return Asked(*n.Case, n.Charter)
 	case news.NewsApproval:
@@ -48,9 +48,9 @@ func WhatHappened(n news.News) string {
 	case news.NewsVeto:
 		return n.Who + " has vetoed " + what
 	case news.NewsVoid:
-		why := "the charter has changed"
+		why := "the vault's rules have changed"
 		if n.Case.Request.Charter == n.Charter.CID() {
-			why = "members no longer accept it, as when its device's rights have changed"
+			why = "the operators no longer accept it, as when its device's rights have changed"
 		}
 		return what + " is void, because " + why + "; it will not be carried out, and a new request needs new approvals"
 	case news.NewsUndone:
@@ -115,16 +115,16 @@ func changes(before, after ledger.Charter) (all []string) {
 		all = append(all, fmt.Sprintf("snapshots expire after %s if there are %d newer ones", prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer))
 	}
 	if was, is := before.Operators(), after.Operators(); was != is {
-		all = append(all, fmt.Sprintf("%d operators may hold shards, not %d", is, was))
+		all = append(all, fmt.Sprintf("%d operators may store data, not %d", is, was))
 	}
 	if added := slices.DeleteFunc(slices.Clone(after.Admitted), before.Admits); len(added) > 0 {
-		all = append(all, prose.Plural(len(added), "operator")+" newly allowed to hold shards ("+fingerprints(added)+")")
+		all = append(all, prose.Plural(len(added), "operator")+" newly allowed to store data ("+fingerprints(added)+")")
 	}
 	if len(before.Secret) > 0 && len(after.Secret) == 0 {
-		all = append(all, "guardians cannot recover the vault from this charter")
+		all = append(all, "guardians cannot recover the vault under these rules")
 	}
 	if before.Roster != after.Roster {
-		all = append(all, "the roster of operators that may hold shards is changed")
+		all = append(all, "the list of operators that may store data is changed")
 	}
 	if before.Code != after.Code {
 		all = append(all, fmt.Sprintf("new data is coded %d/%d", after.Code.K, after.Code.N))
@@ -133,7 +133,7 @@ func changes(before, after ledger.Charter) (all []string) {
 		all = append(all, "new data is encrypted with a new key")
 	}
 	if len(all) == 0 { // each charter has new vote keys
-		all = append(all, "it changes nothing but the members' vote keys")
+		all = append(all, "it changes nothing but the operators' vote keys")
 	}
 	return all
 }
@@ -155,22 +155,22 @@ func memberChanges(before, after ledger.Charter) (all []string) {
 	for _, m := range after.Members {
 		was, ok := before.Member(m.Operator)
 		if !ok {
-			all = append(all, m.Name+" is a member (operator "+m.Operator.Short()+")")
+			all = append(all, m.Name+" has a vote (operator "+m.Operator.Short()+")")
 			continue
 		}
 		if was.Name != m.Name {
-			all = append(all, "member "+was.Name+" is renamed "+m.Name)
+			all = append(all, "operator "+was.Name+" is renamed "+m.Name)
 		}
 		if was.Node != m.Node {
 			all = append(all, m.Name+" has another node")
 		}
 		if was.Zone != m.Zone {
-			all = append(all, m.Name+" is in another zone")
+			all = append(all, m.Name+" is at another site")
 		}
 	}
 	for _, m := range before.Members {
 		if _, ok := after.Member(m.Operator); !ok {
-			all = append(all, m.Name+" is no longer a member (operator "+m.Operator.Short()+")")
+			all = append(all, m.Name+" no longer has a vote (operator "+m.Operator.Short()+")")
 		}
 	}
 	return all

@@ -18,18 +18,18 @@ func TestChanges(t *testing.T) {
 	key := func(i byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{i}).Public() }
 	before := ledger.Charter{Guardians: []ledger.Guardian{{Name: "Anna", Key: key(1)}, {Name: "Ben", Key: key(2)}}, Threshold: 2, Admitted: []ident.PublicKey{key(3)}}
 	before.Members, before.Secret = []ledger.Member{{Name: "acme"}}, []byte{2}
-	admitted := "1 operator newly allowed to hold shards (" + key(4).Short() + ")"
+	admitted := "1 operator newly allowed to store data (" + key(4).Short() + ")"
 	for want, change := range map[string]func(*ledger.Charter){
-		"it changes nothing but the members' vote keys":           func(*ledger.Charter) {},
-		"member acme is renamed bolt":                             func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "bolt"}} },
-		"acme is in another zone":                                 func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "acme", Zone: "north"}} },
+		"it changes nothing but the operators' vote keys":           func(*ledger.Charter) {},
+		"operator acme is renamed bolt":                             func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "bolt"}} },
+		"acme is at another site":                                 func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "acme", Zone: "north"}} },
 		"Anna is no longer a guardian":                            func(c *ledger.Charter) { c.Guardians = c.Guardians[1:] },
 		"Ben has another share":                                   func(c *ledger.Charter) { c.Guardians[1].Share[0] = 1 },
 		"Anna has another share":                                  func(c *ledger.Charter) { c.Secret = []byte{1} },
-		"guardians cannot recover the vault from this charter":    func(c *ledger.Charter) { c.Secret = nil },
+		"guardians cannot recover the vault under these rules":    func(c *ledger.Charter) { c.Secret = nil },
 		"guardian Anna is renamed Ben":                            func(c *ledger.Charter) { c.Guardians[0].Name = "Ben" },
 		"Ben's share has another position":                        func(c *ledger.Charter) { slices.Reverse(c.Guardians) },
-		"the roster of operators that may hold shards is changed": func(c *ledger.Charter) { c.Roster = ident.SumDagCBOR(nil) },
+		"the list of operators that may store data is changed": func(c *ledger.Charter) { c.Roster = ident.SumDagCBOR(nil) },
 		"1 guardians have to approve, not 2":                      func(c *ledger.Charter) { c.Threshold = 1 },
 		"snapshots expire after 1m00s if there are 0 newer ones":  func(c *ledger.Charter) { c.Expiry.After = 60 },
 		admitted:                               func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{key(4)} },
@@ -59,7 +59,7 @@ func TestChangesTellNamesakesApart(t *testing.T) {
 	seats := func(o ident.PublicKey) ledger.Charter {
 		return ledger.Charter{Members: []ledger.Member{{Name: "acme", Operator: o}}}
 	}
-	want := []string{"acme is a member (operator " + stranger.Short() + ")", "acme is no longer a member (operator " + honest.Short() + ")"}
+	want := []string{"acme has a vote (operator " + stranger.Short() + ")", "acme no longer has a vote (operator " + honest.Short() + ")"}
 	if got := changes(seats(honest), seats(stranger)); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -75,7 +75,7 @@ func TestNoChangeHidesBehindAnother(t *testing.T) {
 		Guardians: []ledger.Guardian{{Name: "Ben", Key: key(1)}, {Name: "Anna", Key: key(2)}}, Secret: []byte{1},
 	}
 	want := []string{
-		"member acme is renamed bolt", "bolt has another node", "bolt is in another zone",
+		"operator acme is renamed bolt", "bolt has another node", "bolt is at another site",
 		"guardian Anna is renamed Ben", "Ben has another share", "Anna is a guardian (new key " + key(2).String() + ")",
 	}
 	if got := changes(before, after); !slices.Equal(got, want) {
@@ -86,7 +86,7 @@ func TestNoChangeHidesBehindAnother(t *testing.T) {
 // Members call every request of an earlier charter void. That must not read as an attempt to lower protection.
 func TestRequestOfAnEarlierCharter(t *testing.T) {
 	k := requests.Case{State: ledger.StateVoid, Request: ledger.Request{Kind: ledger.RequestCharter, Charter: ident.SumRaw([]byte("earlier"))}}
-	for enacted, want := range map[int64]string{0: "has ended, because the charter has changed", 2: "asked for charter 2"} {
+	for enacted, want := range map[int64]string{0: "has ended, because the vault's rules have changed", 2: "asked for rule set 2"} {
 		if got := NewsText(news.News{Kind: news.NewsRequest, Case: &k, Enacted: enacted}); !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}
@@ -102,10 +102,10 @@ func TestPurposeOfARequest(t *testing.T) {
 		change func(*ledger.Charter)
 		want   string
 	}{
-		{func(c *ledger.Charter) { c.Members = five.Members }, "add 1 member"},
-		{func(c *ledger.Charter) { c.Members = five.Members[1:] }, "replace 1 member"},
-		{func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{{1}} }, "let more operators hold shards"},
-		{func(c *ledger.Charter) { c.Retention++ }, "change the vault's charter"},
+		{func(c *ledger.Charter) { c.Members = five.Members }, "add 1 voting operator"},
+		{func(c *ledger.Charter) { c.Members = five.Members[1:] }, "replace 1 voting operator"},
+		{func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{{1}} }, "let more operators store data"},
+		{func(c *ledger.Charter) { c.Retention++ }, "change the vault's rules"},
 		{func(c *ledger.Charter) { c.Members = five.Members[:3] }, "lower the vault's protection"},
 		{func(c *ledger.Charter) { c.Members, c.Retention = five.Members, 9 }, "lower the vault's protection"},
 		{func(c *ledger.Charter) { c.Code = ledger.Code{K: 4, N: 8} }, "lower the vault's protection"},

@@ -139,7 +139,7 @@ func ownersVault(a *cli.App, kit local.Kit, f PlaceFlags) (l lookup.Lookup, err 
 			return l, exit.WithHint(fmt.Errorf("%w: they own no vault on this machine", lookup.ErrWrongWords), exit.WrongPhrase,
 				"check the words against the kit; for a vault that is not on this machine, add --bootstrap ADDR")
 		}
-		return l, exit.Usagef("--bootstrap is needed: the file holds no bootstrap line")
+		return l, exit.Usagef("--bootstrap is needed: the file names no address of a node")
 	}
 	return l, nil
 }

@@ -9,18 +9,13 @@ import (
 // Plain rewords a text of this package for a terminal. Pipes, JSON and alarms keep the released words.
 // It must not be given a request's reason or a path, which it could change.
 func Plain(text string) string {
-	for _, begin := range [][2]string{{"device ", "machine "}, {"a device ", "a machine "}, {"charter ", "rule set "}} {
+	for _, begin := range [][2]string{{"device ", "machine "}, {"a device ", "a machine "}} {
 		if rest, ok := strings.CutPrefix(text, begin[0]); ok {
 			text = begin[1] + rest
 		}
 	}
 	return strings.NewReplacer(
 		"every device with", "every machine with",
-		"a new charter", "new rules",
-		"the vault's charter", "the vault's rules",
-		"the charter has changed", "the vault's rules have changed",
-		" members know it", " operators know it",
-		" members have the veto", " operators have the veto",
 		"its release was undone", "its deletion was undone",
 		"holdfast release undo", "holdfast trash undo",
 	).Replace(text)

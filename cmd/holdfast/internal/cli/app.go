@@ -37,6 +37,8 @@ type App struct {
 	Verbose int    // how often -v was given
 	NoScan  bool   // a backup does not measure its sources first
 
+	Everyday bool // the command's error leaves out what is technical; JSON has all of it
+
 	Grace func() (time.Duration, error) // see PromptOptions; nil waits for every node
 
 	Up, Down LineRate // limits of what is sent and received

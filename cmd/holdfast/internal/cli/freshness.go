@@ -7,7 +7,7 @@ import (
 	"holdfast/vault/poll"
 )
 
-const WentBack = "the members show less than this machine has seen before"
+const WentBack = "the operators show less than this machine has seen before"
 
 // PlainlyNewest is NewestFound for a terminal, behind a separator. It is empty if there is no doubt.
 func PlainlyNewest(st poll.Standing) string {
@@ -33,5 +33,5 @@ func NewestFound(st poll.Standing) string {
 	case st.Freshness == ledger.FreshUnlessHidden:
 		return fmt.Sprintf("newest snapshot found; %d members that did not answer may know a newer one", silent)
 	}
-	return fmt.Sprintf("it is not known whether there are newer snapshots: only %d of %d members answered", st.Answers, st.Members)
+	return fmt.Sprintf("it is not known whether there are newer snapshots: only %d of %d operators answered", st.Answers, st.Members)
 }

@@ -166,7 +166,7 @@ func (a *App) WarnStanding(st poll.Standing) {
 		if st.Clock < 0 {
 			where = "behind"
 		}
-		a.Warn("this machine's clock is %s %s those of the vault's members; their time is used; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where)
+		a.Warn("this machine's clock is %s %s those of the vault's operators; their time is used; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 )
@@ -134,6 +135,9 @@ func (a *App) Fail(err error) int {
 		a.Tell("waiting: " + prose.OneLine(cmp.Or(waiting.Text, e.Message)))
 		a.Tell("next: " + prose.OneLine(e.Hint))
 		return e.Exit.Code
+	}
+	if a.Everyday {
+		e.Message = plain.Error(e.Message)
 	}
 	a.Tell("error: " + prose.Cut(prose.OneLine(e.Message), 400))
 	a.Tell("hint: " + prose.OneLine(e.Hint))

@@ -77,7 +77,7 @@ func wayByRescue(s *vault.Session, kept int, silent bool) Way {
 	ch := s.Charter()
 	w := Way{Name: "rescue"}
 	if needed := ledger.RescueQuorum(len(ch.Members)); kept < needed {
-		w.Text = fmt.Sprintf("Saved node keys do not help now: a rescue needs %d members that still have their votes, and has %d.", needed, kept)
+		w.Text = fmt.Sprintf("Saved node keys do not help now: a rescue needs %d operators that still have their votes, and has %d.", needed, kept)
 		return w
 	}
 	w.Text = "A rescue makes this vault writable again. It waits " + exactSpan(ch.RescueWait()) + prose.Mark(len(ch.Guardians) > 0, " after the guardians' approval") + "."
@@ -147,7 +147,7 @@ func (w waysOn) Write(printf func(format string, args ...any)) {
 	if len(w.silent) > 0 {
 		paragraph("", "If "+w.gone()+", these are the ways on:")
 	} else {
-		paragraph("", "Too few members have their votes for a backup. The ways on:")
+		paragraph("", "Too few operators have their votes for a backup. The ways on:")
 	}
 	for _, one := range w.Ways {
 		paragraph("  ", one.Text)

@@ -28,6 +28,10 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 		why += fmt.Sprintf("  reason: %q", k.Request.Reason)
 	}
 	// The bar keeps a long reason from posing as one of the facts below it.
-	a.PrintFolded(UnderLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], k.State, announce.ForOut(a, newstext.Subject(k)),
+	subject := newstext.Subject(k)
+	if k.Request.Kind == ledger.RequestCharter && !k.Request.Rescues() { // a released column
+		subject = a.OutWords("a new charter", subject)
+	}
+	a.PrintFolded(UnderLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], k.State, subject,
 		announce.ForOut(a, newstext.Asker(k, ch)), typed.FormatTime(ledger.Time(k.Request.Clock)), why))
 }

@@ -39,7 +39,7 @@ func AboutNodes(c *cobra.Command) *cobra.Command {
 // hintNothingNode is HintNothing for a node.
 const hintNothingNode = "nothing was changed; fix the cause and run the command again"
 
-const hintRestoreFile = "restore this file, and no other, from your copy of the node's folder; the shards are not affected"
+const hintRestoreFile = "restore this file, and no other, from your copy of the node's folder; the stored data is not affected"
 
 // nodeCauses go before causes for errors of nodes.
 func nodeCauses() []cause {
@@ -57,7 +57,7 @@ func nodeCauses() []cause {
 		{member.ErrUnreadable, Failed, "if this began with an upgrade, run the earlier version. Otherwise move member.db away: " +
 			"the node rebuilds it, and votes again once each vault's owner has run holdfast vault change --renew --phrase-file KIT"},
 		{p2p.ErrConfig, Config, "correct the addresses or the name of the network in node.toml"},
-		{p2p.ErrUnreachable, Network, "check bootstrap in node.toml, and that those nodes are up"},
+		{p2p.ErrUnreachable, Network, "check `bootstrap` in node.toml, and that those nodes are up"},
 	}
 }
 

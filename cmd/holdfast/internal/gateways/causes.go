@@ -43,7 +43,7 @@ func causes(otherWriter string) []cause {
 		{bucketpast.ErrLocked, exit.Forbidden, "nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates"},
 		{bucketpast.ErrIncomplete, exit.Network, "nothing was changed; wait until those nodes are up, or add --allow-incomplete"},
 		{tablestore.ErrNoTable, exit.Failed, "start a gateway, and make a bucket with any S3 client: holdfast serve s3"},
-		{vault.ErrNoBuckets, exit.Config, "holdfast vault show prints the version of the charter"},
+		{vault.ErrNoBuckets, exit.Config, "holdfast vault show prints the vault's version"},
 		{gateway.ErrAddress, exit.Usage, "give HOST:PORT, such as --listen 127.0.0.1:9000"},
 		{webpage.ErrAddress, exit.Usage, "--admin takes only an address of this machine, such as 127.0.0.1:9001"},
 		{gateway.ErrPlain, exit.Usage, "add --tls-cert FILE and --tls-key FILE; behind a proxy that has TLS, add --external-url URL; in a network that you trust, add --plain-http"},

@@ -70,6 +70,6 @@ func printNews(a *cli.App, list []news.News, complete bool) {
 		a.Printf("%s  %s\n", announce.NewsTime(n), a.Hints.Complete(newstext.NewsText(n)))
 	}
 	if len(list) == 0 {
-		a.Say("no news%s", prose.Mark(!complete, " so far, but too few members answered to be sure"))
+		a.Say("no news%s", prose.Mark(!complete, " so far, but too few operators answered to be sure"))
 	}
 }

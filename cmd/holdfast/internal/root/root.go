@@ -39,7 +39,8 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	err := root.ExecuteContext(ctx)
+	ran, err := root.ExecuteContextC(ctx)
+	a.Everyday = isEveryday(ran)
 	if err == nil {
 		err = a.NoHelp
 	}

@@ -173,7 +173,7 @@ func incomplete(f status.Findings) error {
 	case health.DoubtsBuckets(f):
 		return exit.WithHint(f.Doubt, exit.Network, "try again when more operators answer; holdfast status gives the reason")
 	case f.Doubt != nil:
-		return exit.WithHint(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more members answer; holdfast status names the silent ones")
+		return exit.WithHint(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more operators answer; holdfast status names the silent ones")
 	}
 	return nil
 }

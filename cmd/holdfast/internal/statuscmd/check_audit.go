@@ -30,13 +30,13 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	PrintAudit(a, st, s.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:
-		return exit.WithHint(errBadData, exit.Integrity, "the holders that are named have sent wrong bytes; the members repair those shards, and holdfast status shows their progress")
+		return exit.WithHint(errBadData, exit.Integrity, "the holders that are named have sent wrong bytes; the network repairs that data, and holdfast status shows their progress")
 	case st.Report.LostCount > 0:
 		return unreadable(st, "try again when more nodes are up")
 	case st.Doubtful > 0:
 		return inDoubt()
 	case !st.Whole():
-		return exit.WithHint(errBadShards, exit.Below, "the members rebuild shards that stay missing; holdfast status shows their progress")
+		return exit.WithHint(errBadShards, exit.Below, "the network rebuilds what stays missing; holdfast status shows the progress")
 	}
 	f := st.Findings(standing)
 	return cmp.Or(incomplete(f), notSafe(f))

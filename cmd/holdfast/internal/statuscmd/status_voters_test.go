@@ -31,10 +31,10 @@ func TestNoBackupIsNotSafe(t *testing.T) {
 		return replica.Voters{Members: 8, Quorum: 6, Able: 8 - n, Lost: make([]replica.LostMember, n)}
 	}
 	for n, want := range []struct{ begin, warning string }{
-		{"every byte is safe", "if 3 more members lose their votes, no backup is possible"},
-		{"every byte is safe", "if 2 more members lose their votes, no backup is possible"},
-		{"every byte is safe", "if one more member loses its votes, no backup is possible"},
-		{"not safe: no backup is possible now: 5 of 8 members vote, and 6 are needed", "no backup is possible any more"},
+		{"every byte is safe", "if 3 more operators lose their votes, no backup is possible"},
+		{"every byte is safe", "if 2 more operators lose their votes, no backup is possible"},
+		{"every byte is safe", "if one more operator loses its votes, no backup is possible"},
+		{"not safe: no backup is possible now: 5 of 8 operators vote, and 6 are needed", "no backup is possible any more"},
 	} {
 		st := whole
 		st.Voters = lost(n)

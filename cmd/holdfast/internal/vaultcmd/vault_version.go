@@ -64,5 +64,9 @@ func versionSettings(c ledger.Charter) string {
 	if !c.Upgraded() {
 		return "charter version 1: no holds and no guarded membership; to get them: holdfast vault change --upgrade --phrase-file KIT"
 	}
-	return fmt.Sprintf("charter version %d   %s   %s", c.V, newstext.StrictHoldsText(c), newstext.MembershipText(c))
+	guarded := "off"
+	if c.GuardedMembers {
+		guarded = "on"
+	}
+	return fmt.Sprintf("charter version %d   %s   guarded membership is %s", c.V, newstext.StrictHoldsText(c), guarded)
 }
