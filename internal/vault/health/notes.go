@@ -16,7 +16,7 @@ import (
 func (f Facts) notes() (all []concern.Concern) {
 	st := f.Status
 	if outdated := f.guardians(func(g requests.Confirmed) bool { return g.Outdated }); len(outdated) > 0 {
-		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update the old holdfast", "holdfast guardian confirm"))
+		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update holdfast", "holdfast guardian confirm"))
 	} else if names := f.guardians(func(g requests.Confirmed) bool { return !g.Counts() || g.Old(st.Asked) }); len(names) > 0 {
 		all = append(all, note(KeysUnconfirmed, fewNames(names)+" must check their keys", "holdfast guardian confirm"))
 	} else if len(f.Charter.Secret) > 0 && st.GuardiansErr != nil {
@@ -25,7 +25,7 @@ func (f Facts) notes() (all []concern.Concern) {
 	if names := st.Told.Untold(); len(names) > 0 {
 		next := "holdfast guardian mail ADDRESS"
 		if st.Told.Offering == 0 {
-			next = "an operator runs holdfast node mail"
+			next = "operators: holdfast node mail"
 		}
 		all = append(all, note(GuardiansUntold, "no mail would warn "+fewNames(names), next))
 	}
