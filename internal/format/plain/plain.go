@@ -20,13 +20,14 @@ func Find(text string) string {
 }
 
 // Error returns the text of a wrapped error without the links that have a technical term, such as "fetch segment".
+// It keeps a link with a path, and a single word, since a person may have chosen those names.
 // Of joined errors it leaves out a line that then says nothing new. A text of which nothing would be left stays whole.
 func Error(text string) string {
 	var lines []string
 	for line := range strings.Lines(text) {
 		var links []string
 		for link := range strings.SplitSeq(strings.TrimSpace(line), ": ") {
-			if Find(link) == "" {
+			if Find(link) == "" || strings.ContainsAny(link, `/\`) || !strings.Contains(link, " ") {
 				links = append(links, link)
 			}
 		}

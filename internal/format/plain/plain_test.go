@@ -23,8 +23,9 @@ func TestErrorKeepsThePlainLinks(t *testing.T) {
 	for text, want := range map[string]string{
 		"restore a.txt: read chunk 12: data is lost: shard 0: not found\nshard 1: not found": "restore a.txt: data is lost: not found",
 		"open /srv/members: permission denied":                                               "open /srv/members: permission denied",
-		"bad segment":                                                                        "bad segment",
-		"twice\ntwice":                                                                       "twice\ntwice",
+		"open /srv/club members: no such job: ledger":                                        "open /srv/club members: no such job: ledger",
+		"bad segment":  "bad segment",
+		"twice\ntwice": "twice\ntwice",
 	} {
 		if got := Error(text); got != want {
 			t.Errorf("Error(%q) = %q, want %q", text, got, want)

@@ -136,7 +136,7 @@ func (a *App) Fail(err error) int {
 		a.Tell("next: " + prose.OneLine(e.Hint))
 		return e.Exit.Code
 	}
-	if a.Everyday {
+	if a.Everyday && e.Exit.Name != exit.Usage.Name && e.Exit.Name != exit.Config.Name { // those quote what was typed
 		e.Message = plain.Error(e.Message)
 	}
 	a.Tell("error: " + prose.Cut(prose.OneLine(e.Message), 400))

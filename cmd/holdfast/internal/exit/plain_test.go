@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -32,6 +33,14 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		if !slices.ContainsFunc(technicalErrors(), func(text string) bool { return strings.Contains(c.Err.Error(), text) }) {
 			check("an error", c.Err.Error())
 		}
+	}
+	letters, err := os.ReadFile("../../../../node/mailer/languages/en.toml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(letters)) {
+		_, text, _ := strings.Cut(line, " = ")
+		check("a letter to guardians", strings.ReplaceAll(text, `"`, " "))
 	}
 	// No example reaches every branch, so all texts are read from the files that word concerns, news and hints.
 	for _, glob := range []string{

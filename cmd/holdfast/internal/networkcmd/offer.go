@@ -115,7 +115,9 @@ func (o *offerFlags) saveMail() error {
 // finishMail saves the mail of a node that was not started, and says how to get mail if it has none.
 func (o *offerFlags) finishMail(a *cli.App, e site.Entered) error {
 	switch {
-	case !e.Self.Operator, e.Config.Notify.MailGuardians && o.mail.Address == "":
+	case !e.Self.Operator: // a merchant has no node
+		return nil
+	case e.Config.Notify.MailGuardians && o.mail.Address == "":
 	case o.mail.Address == "":
 		a.Say("to get the node's alarms by mail, and to let it warn guardians: %s", thisnode.HintMail)
 	case e.Again:
