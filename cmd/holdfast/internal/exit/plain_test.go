@@ -59,9 +59,9 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 	}
 }
 
-// technicalErrors are parts of the errors that only a node's commands, vault change or incident export end with.
+// technicalErrors are parts of the errors that only a node's commands, a change of the rules or an export end with.
 func technicalErrors() []string {
-	return []string{"the roster cannot", "volume", "no space left for", "new vote key", "not a member of the vault", "countersigned"}
+	return []string{"the roster cannot", "volume", "no space left for", "new vote key", "not a member of the vault", "countersigned", "not a code"}
 }
 
 // eachText visits the sentences in some files of the module; with calls, only those in the arguments of these functions.

@@ -59,7 +59,7 @@ func confirmShare(ctx context.Context, a *cli.App, f access.PlaceFlags, name str
 	defer v.Close()
 	share, kept, err := v.Confirm(ctx, key)
 	if errors.Is(err, ledger.ErrExpired) || errors.Is(err, ledger.ErrSuperseded) {
-		return exit.WithHint(err, exit.Clock, "correct this machine's clock: the members compare the time with their own, and with your last confirmation")
+		return exit.WithHint(err, exit.Clock, "correct this machine's clock: the operators compare the time with their own, and with your last confirmation")
 	}
 	if err != nil {
 		return err

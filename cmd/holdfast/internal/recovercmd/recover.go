@@ -204,7 +204,7 @@ func waysIn(ctx context.Context, a *cli.App, f *recoverFlags, s access.Secrets, 
 	case !s.Typed && len(s.Shares) > 0:
 		return nil, guarding.ErrNoAddress()
 	case !s.Typed:
-		return nil, exit.Usagef("--bootstrap is needed: the file holds no bootstrap line")
+		return nil, exit.Usagef("--bootstrap is needed: the file names no address of a node")
 	default:
 		answer, err := a.AskUntil(ctx, "address of a node, or the DNS name or URL of a pointer", func(text string) error {
 			if p2p.CheckAddress(text) == nil {

@@ -100,7 +100,7 @@ func (d *deadDisks) find(ctx context.Context, from []string) (err error) {
 	case errors.Is(err, fs.ErrPermission):
 		return exit.WithHint(err, exit.Failed, hintDenied)
 	case errors.Is(err, disks.ErrNoVolume):
-		return exit.WithHint(err, exit.Usage, "give --from a node's folder, or the folder that has its shards and ledger")
+		return exit.WithHint(err, exit.Usage, "give --from a node's folder, or the one that has its folders `shards` and `ledger`")
 	}
 	return err
 }
@@ -179,9 +179,9 @@ func (d *deadDisks) explainOpen(err error) error {
 	case errors.Is(err, offline.ErrNoVault):
 		return exit.WithHint(err, exit.NoVault, "give the disks of this vault's operators, or the kit of a vault that is on these")
 	case errors.Is(err, offline.ErrRivalSecrets):
-		return exit.WithHint(err, exit.Failed, "use the words or a share code, add a disk with an intact charter, or leave out the disks that you do not trust")
+		return exit.WithHint(err, exit.Failed, "use the words or a share code, add a disk on which the vault's rules are intact, or leave out the disks that you do not trust")
 	case errors.Is(err, offline.ErrNoCharter):
-		return exit.WithHint(err, exit.Lost, "check the words, and add the whole volume of any node that holds this vault: the charter is in its ledger folder and in book.db")
+		return exit.WithHint(err, exit.Lost, "check the words, and add the whole volume of any node that holds this vault: the vault's rules are in its folder `ledger` and in book.db")
 	}
 	return err
 }

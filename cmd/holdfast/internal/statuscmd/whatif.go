@@ -87,7 +87,7 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 	case f.Verdict() == status.VerdictCutOff:
 		return exit.WithHint(errWouldBeCutOff, exit.OutOfReach, hintAnotherRelay)
 	case loss.Harms():
-		return exit.WithHint(errWouldBeLost, exit.OutOfReach, "spread new backups over more operators or zones; the losses above occur only if all of these fail at once")
+		return exit.WithHint(errWouldBeLost, exit.OutOfReach, "spread new backups over more operators or sites; the losses above occur only if all of these fail at once")
 	}
 	return incomplete(f)
 }
