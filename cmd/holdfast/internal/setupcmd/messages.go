@@ -24,7 +24,7 @@ type planMessage struct {
 	NewVault  *vaultJSON `json:"new_vault,omitempty"`
 
 	Servers     []serverJSON  `json:"servers,omitempty"`      // that run in the paths; each gets a job for its dump
-	OldMachines []machineJSON `json:"old_machines,omitempty"` // that this one may have replaced, after a recovery; see --revoke
+	OldMachines []machineJSON `json:"old_machines,omitempty"` // with --dry-run after a recovery: those that this one may have replaced
 }
 
 type serverJSON struct {

@@ -16,9 +16,10 @@ import (
 	"holdfast/vault/history"
 )
 
-// findOldMachines lets the plan name them, on a machine that a recovery has given access.
+// findOldMachines lets a dry run name them, on a machine that a recovery has given access. A real run must not open
+// the vault yet: that may finish an interrupted enrolment, which the plan still has to do.
 func (s *session) findOldMachines(ctx context.Context) {
-	if s.phrase == "" || !s.home.Taken(s.name) {
+	if !s.timers.Dry || s.phrase == "" || !s.home.Taken(s.name) {
 		return
 	}
 	s.Vault = s.name
@@ -45,7 +46,8 @@ func machineText(d history.Device) string {
 // oldMachineStep comes before the first backup, which a revoked machine then cannot read. Without --revoke or a
 // person's yes it revokes none: that cannot be undone.
 func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
-	if s.start != startKit && len(s.revoke) == 0 {
+	isNew := s.start == startKit || s.phrase != "" && v.History.Height(v.Device()) == 0 && len(v.History.Devices()) > 1
+	if !isNew && len(s.revoke) == 0 {
 		return
 	}
 	for _, ref := range s.revoke {
@@ -72,7 +74,9 @@ func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
 }
 
 func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref string) {
-	namesakes := slices.DeleteFunc(v.History.Devices(), func(d history.Device) bool { return d.Grant.Name != ref || d.Grant.Device == v.Device() })
+	namesakes := slices.DeleteFunc(v.History.Devices(), func(d history.Device) bool {
+		return d.Grant.Name != ref || d.Grant.Device == v.Device()
+	})
 	if len(namesakes) == 1 { // this machine often has the old one's name
 		ref = namesakes[0].Grant.Device.String()
 	}
@@ -100,13 +104,16 @@ func (s *session) tellOldNode(c ledger.Charter) {
 	for _, p := range former {
 		remove := "holdfast network remove " + p.Fingerprint()
 		if slices.ContainsFunc(c.Members, func(m ledger.Member) bool { return m.Operator == p.Key }) {
-			s.todo("old_node", "The old machine also ran a node of your vault. If that node is gone, ask the operators to run the first command. Then run the second:", remove, replace)
+			s.todo("old_node", "The old machine also ran a node of your vault. If that node is gone, "+
+				"ask the operators to run the first command. Then run the second:", remove, replace)
 		} else {
-			s.todo("old_node", "The old machine is still in the network"+prose.Mark(p.Operator, ", with its node")+". If it is gone, ask the operators to run:", remove)
+			s.todo("old_node", "The old machine is still in the network"+prose.Mark(p.Operator, ", with its node")+
+				". If it is gone, ask the operators to run:", remove)
 		}
 	}
 	if !known {
-		s.todo("old_node", "If the old machine also ran a node, that node is gone too, and every vault on it has a smaller margin. Ask an operator for a new "+
-			"invitation, and have the operators remove the old machine. Then join, and replace the node in your vault:", "holdfast network join CODE --offer SIZE", replace)
+		s.todo("old_node", "If the old machine also ran a node, that node is gone too, and every vault on it has a smaller margin. "+
+			"Ask an operator for a new invitation, and have the operators remove the old machine. "+
+			"Then join, and replace the node in your vault:", "holdfast network join CODE --offer SIZE", replace)
 	}
 }
