@@ -68,7 +68,8 @@ func (n *Network) awaitState(ctx context.Context, name, state string) error {
 }
 
 // await waits until what a node says of itself is as wanted. It gives up when the node
-// has said the same, or nothing, for too long.
+// has said the same, or nothing, for too long. It asks less and less often: the answers of
+// many nodes would take the CPU that they need to get ready.
 func (n *Network) await(ctx context.Context, name string, ok func(node.Status) bool) error {
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
@@ -84,6 +85,7 @@ func (n *Network) await(ctx context.Context, name string, ok func(node.Status) b
 				last, since = said, time.Now()
 			}
 		}
+		tick.Reset(max(askEvery, time.Since(began)/8))
 		switch {
 		case n.state(name).pid == 0:
 			return fmt.Errorf("%w: %s ended; see %s", ErrNotReady, name, filepath.Join(n.NodeDir(name), logName))
