@@ -2,6 +2,7 @@ package crowd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -101,6 +102,29 @@ var complaint = regexp.MustCompile(`(?m)^.*\b(WARN|ERROR)\b.*$`)
 // complaints returns the warnings and errors in a node's log.
 func complaints(n *testnet.Network, name string) []string {
 	return complaint.FindAllString(string(must(os.ReadFile(filepath.Join(n.NodeDir(name), logName)))), -1)
+}
+
+// whole returns an error until the nodes have n shards for each segment, and no member among them misses one.
+// A count of shards from before the loss would also hold those of interrupted backups, which are not repaired.
+func whole(b *testing.B, net *testnet.Network, names []string, n int) error {
+	var shards, segments, lacking int64
+	for _, name := range names {
+		s, err := node.Ask(b.Context(), net.NodeDir(name))
+		if err != nil || s.Reason != "" {
+			return fmt.Errorf("%s: %s", name, cmp.Or(s.Reason, fmt.Sprint(err)))
+		}
+		var all, below int64
+		for _, v := range s.Vaults {
+			if v.Custody != nil {
+				all, below = all+v.Custody.Segments, below+v.Custody.Below
+			}
+		}
+		shards, segments, lacking = shards+s.Shards, max(segments, all), max(lacking, below)
+	}
+	if want := segments * int64(n); shards < want || lacking > 0 {
+		return fmt.Errorf("the nodes have %d of %d shards, and a member finds %d segments that lack one", shards, want, lacking)
+	}
+	return nil
 }
 
 func stopWith(b *testing.B, n *testnet.Network) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"flag"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -47,7 +46,7 @@ func BenchmarkNodes(b *testing.B) {
 	if err := s.restore(ctx); err != nil {
 		b.Errorf("restore after the loss: %v", err)
 	}
-	until(b, "repair", func() error { return whole(b, n, left, shards) })
+	until(b, "repair", func() error { return whole(b, n, left, code.N) })
 	after := usageOf(n, left)
 	b.ReportMetric((after.cpu - before.cpu).Seconds(), "repair-CPU-s/node")
 	b.ReportMetric(float64(after.peak)/1e6, "peak-MB")
@@ -98,20 +97,4 @@ func shardsOn(b *testing.B, n *testnet.Network, names []string) (shards int64) {
 		})
 	}
 	return shards
-}
-
-// whole returns an error until the nodes have these many shards, and no member among them misses one.
-func whole(b *testing.B, n *testnet.Network, names []string, shards int64) error {
-	var have, below int64
-	for _, name := range names {
-		s, err := node.Ask(b.Context(), n.NodeDir(name))
-		if err != nil {
-			return err
-		}
-		have, below = have+s.Shards, max(below, lacking(s))
-	}
-	if have < shards || below > 0 {
-		return fmt.Errorf("the nodes have %d of %d shards, and a member finds %d segments that lack one", have, shards, below)
-	}
-	return nil
 }

@@ -201,31 +201,3 @@ func (t *town) skipped() error {
 	}
 	return nil
 }
-
-// repaired returns an error until a node has these many shards again, and no other member misses one.
-func (t *town) repaired(wiped string, shards int64) error {
-	for _, name := range append([]string{wiped}, t.net.Names()...) {
-		s, err := node.Ask(t.b.Context(), t.net.NodeDir(name))
-		switch {
-		case err != nil:
-			return err
-		case s.Reason != "":
-			return fmt.Errorf("%s: %s", name, s.Reason)
-		case name == wiped && s.Shards < shards:
-			return fmt.Errorf("%s has %d of %d shards", name, s.Shards, shards)
-		case lacking(s) > 0:
-			return fmt.Errorf("%s finds %d segments that lack a shard", name, lacking(s))
-		}
-	}
-	return nil
-}
-
-// lacking counts the segments that lack a shard in a member's eyes.
-func lacking(s node.Status) (segments int64) {
-	for _, v := range s.Vaults {
-		if v.Custody != nil {
-			segments += v.Custody.Below
-		}
-	}
-	return segments
-}

@@ -156,15 +156,15 @@ func (all towns) wipe(b *testing.B) {
 	names := all[0].net.Names()
 	others, wiped := names[:townNodes-1], names[townNodes-1]
 	var before []usage
-	shards, began := map[*town]int64{}, time.Now()
+	began := time.Now()
 	for _, t := range all {
-		before, shards[t] = append(before, usageOf(t.net, others)), shardsOn(b, t.net, []string{wiped})
+		before = append(before, usageOf(t.net, others))
 		must(t.net.Break(b.Context(), testnet.Wipe, wiped))
 		check(t.heal(wiped))
 	}
 	until(b, "repair", func() (err error) {
 		for _, t := range all {
-			err = errors.Join(err, t.repaired(wiped, shards[t]))
+			err = errors.Join(err, whole(b, t.net, names, townNodes))
 		}
 		return err
 	})
