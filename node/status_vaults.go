@@ -36,6 +36,7 @@ const (
 	// countingTime bounds the counting for one status. A busy node with many vaults would otherwise
 	// use up lookPatience, and report that its disk does not answer.
 	countingTime = lookPatience / 3
+	leastCounted = 4 // vaults, however late it is
 )
 
 func newSafety(now func() time.Time) *safety {
@@ -69,19 +70,20 @@ func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 	return all
 }
 
-// count returns the figures of the vaults whose ledgers can be read. It counts the oldest ones anew first,
-// and keeps the others' once countingTime is over. The result must not be changed.
+// count returns the figures of the vaults whose ledgers can be read. It counts the oldest ones anew first.
+// Once countingTime is over, the others keep their last figures, if they have any. The result must not be changed.
 func (s *safety) count(p *volume.Stores, vaults []ident.CID) map[ident.CID]countedSafety {
 	end := s.now().Add(countingTime)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	counted := make(map[ident.CID]countedSafety, len(vaults))
 	older := func(a, b ident.CID) int { return s.counted[a].until.Compare(s.counted[b].until) }
-	for _, vault := range slices.SortedFunc(slices.Values(vaults), older) {
-		last, known := s.counted[vault]
-		if now := s.now(); known && (now.Before(last.until) || now.After(end)) {
-			counted[vault] = last
-		} else if c, ok := s.of(p, vault, last.catalog); ok {
+	for i, vault := range slices.SortedFunc(slices.Values(vaults), older) {
+		c, ok := s.counted[vault]
+		if now := s.now(); !now.Before(c.until) && (i < leastCounted || now.Before(end)) {
+			c, ok = s.of(p, vault, c.catalog)
+		}
+		if ok {
 			counted[vault] = c
 		}
 	}

@@ -80,7 +80,7 @@ func TestVaultsOfStatus(t *testing.T) {
 // A node that is too slow to count all its vaults for one status still lists them all, and counts them in turn.
 func TestSlowNodeCountsVaultsInTurn(t *testing.T) {
 	t.Parallel()
-	const vaults = 8
+	const vaults = 4 * leastCounted
 	b := nodetest.NewBench(t, 4)
 	for i := range vaults {
 		signed, err := ledger.SignCharter(b.Vault.Owner, b.Vault.Draft(string(rune('a'+i))))
@@ -93,23 +93,21 @@ func TestSlowNodeCountsVaultsInTurn(t *testing.T) {
 		now = now.Add(countingTime / 10)
 		return now
 	})
-	s.vaults(b.Stores(), nil)
-	first := s.counted
-	for range vaults {
-		now = now.Add(time.Minute)
-		began := now
-		all := s.vaults(b.Stores(), nil)
-		if len(all) != vaults || slices.ContainsFunc(all, func(v VaultStatus) bool { return v.Custody == nil }) {
-			t.Fatalf("%+v", all)
+	var last map[ident.CID]countedSafety
+	for range 2 {
+		for range vaults / leastCounted {
+			now = now.Add(time.Minute)
+			began := now
+			if all := s.vaults(b.Stores(), nil); len(all) != vaults || now.Sub(began) > 3*countingTime {
+				t.Errorf("a status lists %d vaults, and takes %v", len(all), now.Sub(began))
+			}
 		}
-		if took := now.Sub(began); took > 2*countingTime {
-			t.Errorf("a status takes %v", took)
+		for _, vault := range b.Stores().Member.All() {
+			if !s.counted[vault].until.After(last[vault].until) {
+				t.Errorf("vault %v has not had its turn", vault)
+			}
 		}
-	}
-	for vault, c := range first {
-		if !s.counted[vault].until.After(c.until) {
-			t.Errorf("vault %v was never counted again", vault)
-		}
+		last = s.counted
 	}
 }
 
