@@ -68,7 +68,8 @@ func (c Change) pathEdits(j jobs.Job, h local.Home) ([]jobs.Edit, error) {
 		}
 		written, whole = slices.Delete(written, i, i+1), slices.Delete(whole, i, i+1)
 	}
-	added, err := SourcesOf(slices.DeleteFunc(slices.Clone(c.Add), func(path string) bool { return slices.Contains(whole, path) }), OwnFolders(h))
+	unlisted := slices.DeleteFunc(slices.Clone(c.Add), func(path string) bool { return slices.Contains(whole, path) })
+	added, err := SourcesOf(unlisted, OwnFolders(h))
 	for _, kit := range LastKit(h).Files() {
 		err = cmp.Or(err, added.CheckKit(kit))
 	}
@@ -85,7 +86,9 @@ func (c Change) routeEdits(j jobs.Job) (edits []jobs.Edit, _ error) {
 	if (differs("smtp", c.SMTP) || differs("smtp-user", c.SMTPUser)) && c.PasswordFile == nil && j.Notify().PasswordFile != "" {
 		return nil, ErrLogin
 	}
-	values := map[string]*string{"mail": c.Mail, "webhook": c.Webhook, "smtp": c.SMTP, "smtp-user": c.SMTPUser, "smtp-password-file": c.PasswordFile}
+	values := map[string]*string{
+		"mail": c.Mail, "webhook": c.Webhook, "smtp": c.SMTP, "smtp-user": c.SMTPUser, "smtp-password-file": c.PasswordFile,
+	}
 	if differs("webhook", c.Webhook) { // the secret belongs to the earlier robot
 		values["webhook-secret-file"] = new("")
 	}

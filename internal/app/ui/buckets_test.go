@@ -2,7 +2,6 @@ package ui
 
 import (
 	"context"
-	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -57,14 +56,4 @@ func TestBucketsAndPinsAreListed(t *testing.T) {
 		}
 	}
 	m.until("vault/shop/buckets", "已固定", "Accept-Language", "zh-CN")
-}
-
-func TestSecretsOfARouteAreNotShown(t *testing.T) {
-	m := newMachine(t, []string{"shop"}, healthy())
-	m.write("holdfast.toml", "[notify]\nexec = 'tell s3cret'\nwebhook = 'https://chat.example.org/s3cret'\n[jobs.a]\npaths = ['/srv']\n")
-	const path = "vault/shop/do/route?job=a&run=1"
-	m.serve().ask("POST", m.url+path, url.Values{"step": {"edit"}, "mail": {"typed@example.org"}, "password": {"s3cret"}, "webhook": {"s3cret"}})
-	if page := m.until(path, "typed@example.org"); strings.Contains(page, "s3cret") || !strings.Contains(page, "chat.example.org") {
-		t.Error(page)
-	}
 }

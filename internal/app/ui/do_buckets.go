@@ -20,7 +20,8 @@ func bucketActions() []action {
 func addKeyForm(*order) form {
 	level := input{Kind: inputOne, Name: "level", Label: say("key_level")}
 	for _, l := range keyLevels() {
-		level.Options = append(level.Options, option{l.actions.String(), say("key_" + l.name), say("key_" + l.name + "_about"), l.name == "write"})
+		key := "key_" + l.name
+		level.Options = append(level.Options, option{l.actions.String(), say(key), say(key + "_about"), l.name == "write"})
 	}
 	return form{Fields: []input{ask(inputText, "name", "key_name"), ask(inputText, "bucket", "key_bucket").optional(), level}}
 }
@@ -41,7 +42,9 @@ func addKey(_ context.Context, o *order) (report, error) {
 	}
 	return report{
 		concern: concern{Tone: good, Text: say("key_added", "name", o.get("name")), Next: say("key_added_next")},
-		Lines:   []copyLine{{say("key_id"), k.ID}, {say("key_secret"), k.Secret}, {say("key_endpoint"), k.Endpoint}, {say("key_region"), k.Region}},
+		Lines: []copyLine{
+			{say("key_id"), k.ID}, {say("key_secret"), k.Secret}, {say("key_endpoint"), k.Endpoint}, {say("key_region"), k.Region},
+		},
 	}, nil
 }
 
@@ -120,7 +123,8 @@ func previewRewind(_ context.Context, o *order) (report, error) {
 	case len(m.points()) == 0:
 		return refuse(say("rewind_same", "bucket", o.get("bucket"), "time", m.To))
 	}
-	r := report{concern: concern{Tone: watch, Text: say("rewind_plan", "bucket", o.get("bucket"), "time", m.To), Next: say("rewind_plan_next")}}
+	plan := say("rewind_plan", "bucket", o.get("bucket"), "time", m.To)
+	r := report{concern: concern{Tone: watch, Text: plan, Next: say("rewind_plan_next")}}
 	if r.Points, r.Body = m.points(), m.To; !m.Existed {
 		r.Points = append(r.Points, say("rewind_removes_bucket"))
 	}
@@ -136,7 +140,8 @@ func rewind(_ context.Context, o *order) (report, error) {
 	}
 	done := concern{Tone: good, Text: say("rewind_done", "bucket", o.get("bucket"), "time", m.To)}
 	if !m.Undo.IsZero() {
-		done.Buttons = []link{{URL: o.Vault.doURL("rewind", "bucket", o.get("bucket"), "to", m.Undo.Format(time.RFC3339)), Text: say("rewind_undo")}}
+		undo := o.Vault.doURL("rewind", "bucket", o.get("bucket"), "to", m.Undo.Format(time.RFC3339))
+		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
 	}
 	return report{concern: done}, nil
 }

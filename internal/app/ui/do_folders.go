@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"context"
+	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -19,7 +20,7 @@ const (
 	mostFolders = 300
 )
 
-// folderPicker is the view model of pages/folders.html.
+// folderPicker is the view model of the template "picker".
 type folderPicker struct {
 	Job    string
 	Listed []folder // those of the job, and those that were ticked since
@@ -44,16 +45,29 @@ func foldersForm(o *order, j jobs.Job) form {
 		ticked = o.Values["path"]
 	}
 	listed := slices.Concat(have, slices.DeleteFunc(slices.Clone(ticked), func(path string) bool { return slices.Contains(have, path) }))
+	in := browsedIn(o.Values)
+	if in == "" && len(have) > 0 {
+		in = filepath.Dir(have[0])
+	}
+	p := pickerIn(in, listed, ticked)
+	p.Job = j.Name
+	return form{Body: p}
+}
+
+// browsedIn returns the folder that a form asks to list. Explorer copies a path with quotes.
+func browsedIn(values url.Values) string {
+	return cmp.Or(values.Get("edit"), strings.Trim(strings.TrimSpace(values.Get("in")), `"`))
+}
+
+// pickerIn lists a folder, by default the user's own. Listed paths are shown beside the list, and cannot be ticked in it.
+func pickerIn(in string, listed, ticked []string) folderPicker {
 	at := func(path string) folder {
 		return folder{path, cmp.Or(strings.Trim(filepath.Base(path), `\`), path), slices.Contains(listed, path), slices.Contains(ticked, path)}
 	}
-	start, _ := os.UserHomeDir() // without it the list begins at the top
-	if len(have) > 0 {
-		start = filepath.Dir(have[0])
-	}
-	in := filepath.Clean(cmp.Or(o.Values.Get("edit"), strings.Trim(o.get("in"), `"`), start, "/")) // Explorer copies a path with quotes
+	home, _ := os.UserHomeDir() // without it the list begins at the top
+	in = filepath.Clean(cmp.Or(in, home, "/"))
 	inner, note := foldersIn(in)
-	p := folderPicker{Job: j.Name, In: at(in), Note: note}
+	p := folderPicker{In: at(in), Note: note}
 	if up := filepath.Dir(in); up != in && filepath.IsAbs(in) {
 		p.Up = up
 	}
@@ -63,12 +77,12 @@ func foldersForm(o *order, j jobs.Job) form {
 	for _, path := range inner {
 		p.Inner = append(p.Inner, at(path))
 	}
-	return form{Body: p}
+	return p
 }
 
 // foldersIn lists the folders in a folder that are not hidden. At the top of a Windows drive, the other drives follow.
 func foldersIn(dir string) (paths []string, note phrase) {
-	if !filepath.IsAbs(dir) || !isFolder(dir) { // opening a pipe would wait
+	if !isFolder(dir) { // opening a pipe would wait
 		return nil, say("folders_unread")
 	}
 	f, err := os.Open(dir)

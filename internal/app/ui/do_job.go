@@ -63,7 +63,8 @@ type jobChanged struct {
 
 // changeJob returns nil and the failure if the command has changed nothing.
 func (o *order) changeJob(input string, flags ...string) (*jobChanged, report) {
-	heard, err := o.converseIn("", o.task, input, slices.Concat([]string{"config", "change", "--config=" + o.cfg.JobsFile}, flags, []string{"--", o.get("job")}))
+	args := slices.Concat([]string{"config", "change", "--config=" + o.cfg.JobsFile}, flags, []string{"--", o.get("job")})
+	heard, err := o.converseIn("", o.task, input, args)
 	if m := decoded[jobChanged](heard, "config_change"); m != nil {
 		return m, report{concern: concern{Tone: good, Text: say("job_changed", "job", o.get("job"))}}
 	}
@@ -76,7 +77,8 @@ func scheduleForm(_ *order, j jobs.Job) form {
 	for i := range 7 {
 		d := time.Weekday((i + 1) % 7)
 		name := strings.ToLower(d.String()[:3])
-		days.Options = append(days.Options, option{Value: name, Label: say("day_" + name), Chosen: s.Weekdays == nil || slices.Contains(s.Weekdays, int(d))})
+		runs := s.Weekdays == nil || slices.Contains(s.Weekdays, int(d))
+		days.Options = append(days.Options, option{Value: name, Label: say("day_" + name), Chosen: runs})
 	}
 	hour, other := ask(inputTime, "hour", "schedule_hour").preset(defaultHour).optional(), ask(inputText, "other", "schedule_other").optional()
 	if len(s.Calendar()) == 1 && len(s.Hours) == 1 && len(s.Minutes) == 1 && s.Days == nil && s.Months == nil {
@@ -118,7 +120,8 @@ func keepForm(_ *order, j jobs.Job) (f form) {
 	for _, s := range j.Settings() { // the rules that only the file has must not be hidden
 		rule, ok := strings.CutPrefix(s.Key(), "keep.")
 		if ok && rule != "hold" && len(j.Values(s.Key())) == 1 && !slices.ContainsFunc(f.Fields, func(in input) bool { return in.Name == rule }) {
-			f.Fields = append(f.Fields, input{Kind: inputText, Name: rule, Label: say("keep_other", "rule", rule), Value: j.Value(s.Key()), Optional: true})
+			in := input{Kind: inputText, Name: rule, Label: say("keep_other", "rule", rule)}
+			f.Fields = append(f.Fields, in.preset(j.Value(s.Key())).optional())
 		}
 	}
 	hold := ask(inputCheck, "hold", "keep_hold").optional()

@@ -42,6 +42,7 @@ type wizardState struct {
 	Plan       *setupPlan
 	End        *setupEnd
 	line       string
+	browsed    string // the folder that is listed
 }
 
 func (z *wizard) get() wizardState {
@@ -71,6 +72,7 @@ func (s *Server) setupState() wizardState {
 
 type setupView struct {
 	wizardState
+	Picker   folderPicker
 	Stages   []stage
 	Invited  invitedView
 	Names    []string // of the invited
@@ -91,6 +93,9 @@ func (s *Server) showSetup(w http.ResponseWriter, r *http.Request) {
 		if step == view.Step {
 			view.Stages[len(view.Stages)-1].Class, class = "now", "ahead"
 		}
+	}
+	if view.Step == stepFolders {
+		view.Picker = pickerIn(view.browsed, view.Answers.Paths, view.Answers.Paths)
 	}
 	if view.Step == stepGuardians {
 		view.Names, view.Verified = s.people().Invited(), s.verified()
@@ -221,8 +226,13 @@ func linesOf(text string) (all []string) {
 }
 
 func (s *Server) chooseFolders(w http.ResponseWriter, r *http.Request) {
-	a := answers{Name: field(r, "name"), Paths: linesOf(r.PostFormValue("paths"))}
+	a := answers{Name: field(r, "name"), Paths: append(linesOf(r.PostFormValue("paths")), r.PostForm["path"]...)}
+	browses, in := r.PostForm.Has("edit") || r.PostForm.Has("step"), browsedIn(r.PostForm)
 	s.inStep(w, r, stepFolders, say("plan_working"), func(_ context.Context, t *task, z *wizardState) (concern, error) {
+		if z.browsed = in; browses {
+			z.Answers.Name, z.Answers.Paths = a.Name, a.Paths
+			return concern{}, nil
+		}
 		if len(a.Paths) == 0 || slices.ContainsFunc(a.Paths, func(p string) bool { return !filepath.IsAbs(p) }) {
 			return refusal(say("restore_relative"))
 		}

@@ -67,7 +67,8 @@ func edit(text string, path []string, raw string, change func(l *layout, at []st
 		want[toml.Key(path).String()] = value["v"]
 	}
 	changed := change(l, path, raw)
-	if got, err := leaves(changed); err != nil || !reflect.DeepEqual(got, want) || !slices.Equal(l.commentTexts(), layoutOf(changed).commentTexts()) {
+	got, err := leaves(changed)
+	if err != nil || !reflect.DeepEqual(got, want) || !slices.Equal(l.commentTexts(), layoutOf(changed).commentTexts()) {
 		return "", fmt.Errorf("%s: %w", toml.Key(path), ErrNoPlace)
 	}
 	return changed, nil

@@ -136,7 +136,8 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 	if err := checkJob(ctx, ch.a, ch.book, j[1]); err != nil {
 		return unchanged(err)
 	}
-	m := changeMessage{Job: name, File: file, Excluded: append([]string{}, j[1].Values("exclude")[len(j[0].Values("exclude")):]...), Untold: []string{}}
+	m := changeMessage{Job: name, File: file, Excluded: []string{}, Untold: []string{}}
+	m.Excluded = append(m.Excluded, j[1].Values("exclude")[len(j[0].Values("exclude")):]...)
 	if m.DryRun = ch.timers.Dry; !m.DryRun && !reflect.DeepEqual(j[0].Notify(), j[1].Notify()) {
 		if m.Untold, err = ch.switchRoutes(ctx, j[0], j[1]); err != nil {
 			return unchanged(err)
@@ -186,7 +187,8 @@ func (ch *jobChange) save(ctx context.Context, file, name string) error {
 	}
 	if err := ch.retime(ctx, j[1]); err != nil {
 		if stays := d[0].Save(); stays != nil {
-			return exit.WithHint(errors.Join(err, stays), exit.Failed, "the file has the new schedule; fix the cause, then: holdfast schedule install "+name)
+			return exit.WithHint(errors.Join(err, stays), exit.Failed,
+				"the file has the new schedule; fix the cause, then: holdfast schedule install "+name)
 		}
 		return unchanged(err)
 	}

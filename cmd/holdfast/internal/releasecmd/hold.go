@@ -107,7 +107,8 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 	var wanted []vault.Hold
 	strictUntil := f.strictEnd(s.Charter(), until, s.Options.Now())
 	for _, snap := range chosen { // the second hold is passed over unless it lasts longer
-		wanted = append(wanted, vault.Hold{Snapshot: snap.Link.CID, Until: strictUntil, Strict: true}, vault.Hold{Snapshot: snap.Link.CID, Until: until})
+		id := snap.Link.CID
+		wanted = append(wanted, vault.Hold{Snapshot: id, Until: strictUntil, Strict: true}, vault.Hold{Snapshot: id, Until: until})
 	}
 	added, err := s.Hold(ctx, wanted)
 	if len(added) > 0 && f.strict && strictUntil.Before(until) {

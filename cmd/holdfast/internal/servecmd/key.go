@@ -23,7 +23,8 @@ const (
 	keyLockTime = 30 * time.Second
 	maxSecret   = 4 << 10
 	// secretNames are what the AWS tools, rclone, s3cmd and MinIO call the secret.
-	secretNames = "AWS_SECRET_ACCESS_KEY AWS_SECRET_KEY SecretAccessKey secret_access_key secret_key secretKey MINIO_SECRET_KEY MINIO_ROOT_PASSWORD"
+	secretNames = "AWS_SECRET_ACCESS_KEY AWS_SECRET_KEY SecretAccessKey secret_access_key secret_key secretKey " +
+		"MINIO_SECRET_KEY MINIO_ROOT_PASSWORD"
 )
 
 // keyMessage is printed by s3 key list for each access key, and by s3 key remove as "s3_key_removed".

@@ -306,7 +306,9 @@ func removeService(ctx context.Context, a *cli.App, p protocol, user, dry bool) 
 }
 
 // stopService stops or removes a service by a method of its scheduler, and waits until the gateway that writes has ended.
-func stopService(ctx context.Context, c gateway.Config, s timer.Service, from timer.Scheduler, stop func(context.Context, timer.Service) error) error {
+func stopService(ctx context.Context, c gateway.Config, s timer.Service, from timer.Scheduler,
+	stop func(context.Context, timer.Service) error,
+) error {
 	running, found := gateway.Running(ctx, c.Home, c.Name)
 	if err := stop(ctx, s); err != nil {
 		return exit.WithHint(fmt.Errorf("stop %s: %w", s.Name, err), exit.Failed, "fix the cause and run the same command again")
