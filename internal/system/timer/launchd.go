@@ -118,7 +118,12 @@ func (launchd) install(ctx context.Context, t Timer, files []File) error {
 	if err := write(0o755, files...); err != nil {
 		return errors.Join(err, call(ctx, "launchctl", "bootstrap", domain, path)) // the earlier file is still there
 	}
-	return call(ctx, "launchctl", "bootstrap", domain, path)
+	waitUntil(ctx, stopWithin, func() bool { // a refusal is final unless launchd still knows the earlier job
+		known := loaded && call(ctx, "launchctl", "print", domain+"/"+t.Name) == nil
+		err = call(ctx, "launchctl", "bootstrap", domain, path)
+		return err == nil || !known
+	})
+	return err
 }
 
 // bootOut waits until launchd has forgotten a job. The command returns while the job is still ending, in some versions
@@ -129,7 +134,11 @@ func bootOut(ctx context.Context, t Timer, domain string) error {
 	if status, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || status.ExitCode() != bootOutInProgress) {
 		return err
 	}
-	if !waitUntil(ctx, limit, func() bool { return call(ctx, "launchctl", "print", target) != nil }) {
+	unlisted := func() bool {
+		said, _ := tool(ctx, "", "launchctl", "print", target) // it fails for a job that is not loaded
+		return said == ""
+	}
+	if !waitUntil(ctx, limit, unlisted) {
 		return fmt.Errorf("launchd has not stopped %s within %s", t.Name, limit)
 	}
 	return nil

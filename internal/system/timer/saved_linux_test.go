@@ -17,9 +17,9 @@ func fakeSchedulers(t *testing.T) string {
 	fakeTool(t, dir, "crontab", `cd; if [ "$1" = -l ]; then cat table; else cat >new; ! grep -q ^59 new && mv new table; fi`)
 	fakeTool(t, dir, "schtasks", `test "$1" != /Create || ! grep -q TYPO "${6%xml}cmd"`)
 	fakeTool(t, dir, "launchctl", `cd; case $1 in
-print) if [ -e ending ]; then rm ending loaded; else test -e loaded; fi ;;
+print) cat loaded && if [ -e ended ]; then rm ending ended loaded; elif [ -e ending ]; then : >ended; fi ;;
 bootout) : >ending; exit 36 ;;
-bootstrap) test ! -e loaded && ! grep -q TYPO "$3" && cp "$3" loaded ;;
+bootstrap) { test ! -e loaded || ! : >early; } && ! grep -q TYPO "$3" && cp "$3" loaded ;;
 esac`)
 	must(t, os.WriteFile(filepath.Join(dir, "table"), nil, 0o600))
 	return dir
@@ -39,8 +39,8 @@ func TestRefusedTimerLeavesTheEarlierOne(t *testing.T) {
 		if got, err := s.backend().installed(t.Context(), good); refused == nil || err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s after %v has %q: %v", s, refused, got, err)
 		}
-		if s == Launchd && read(t, filepath.Join(dir, "loaded")) != want[0].Text {
-			t.Error("launchd has not loaded the earlier timer")
+		if s == Launchd && read(t, filepath.Join(dir, "loaded")) != want[0].Text || exists(filepath.Join(dir, "early")) {
+			t.Error("launchd has not loaded the earlier timer, or was asked before it had unloaded one")
 		}
 		later := timerOf("0 6 * * *", "second")
 		must(t, s.Retime(t.Context(), timerOf("0 6 * * *", "ignored")))
