@@ -29,7 +29,7 @@ const (
 
 // BenchmarkNodes loses as many nodes for good as a vault's code allows: 12 of 40 at 8/20. It fails unless the data
 // can be restored at once, the others rebuild every shard, and the data survives a second loss of that size.
-// If more than seven of the 20 members are lost, the others cannot confirm the loss, and the benchmark fails.
+// If more than six of the 20 members are lost, the others cannot confirm the loss, and the benchmark fails.
 func BenchmarkNodes(b *testing.B) {
 	ctx, code := b.Context(), erasure.Code{K: *nodes / 5, N: *nodes / 2}
 	n := must(testnet.Up(ctx, testnet.Config{Dir: b.TempDir(), Nodes: *nodes, Program: *program, Attached: true, Node: quickRepair}))
