@@ -153,7 +153,8 @@ func (s Census) isProbe() bool {
 	return s.Tally.Items == 1 && s.Tally.Bytes < leastBytes && len(s.Sample) == entrySize && age(s.Sample, s.Time) < probeTime
 }
 
-// hasBack reports whether nine tenths of a state's items were counted.
+// hasBack reports whether more than half of a state's items were counted, so that it has not been replaced.
+// Work goes on after a restore, so not all of them are there at the next census.
 func (c *Counter) hasBack(earlier Census) bool {
 	back := 0
 	for e := range earlier.entries() {
@@ -161,7 +162,7 @@ func (c *Counter) hasBack(earlier Census) bool {
 			back++
 		}
 	}
-	return back > 0 && 10*back >= 9*len(earlier.Sample)/entrySize
+	return 2*back > len(earlier.Sample)/entrySize
 }
 
 // without takes an object out of a census that has counted it.
