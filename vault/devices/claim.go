@@ -56,15 +56,18 @@ func Claim(ctx context.Context, h local.Home, c ClaimOptions) (Claimed, error) {
 	if err != nil {
 		return Claimed{}, err
 	}
-	earlier, err := earlierClaim(h, c, name)
+	earlier, err := earlierClaim(ctx, h, c, name)
 	if err != nil {
 		return Claimed{}, err
 	}
 	key, index := earlier.Device, earlier.Index
 	if c.Resume = earlier.Vault.Defined(); c.Resume {
 		c.Vault, c.Bootstrap = earlier.Vault, slices.Concat(c.Bootstrap, earlier.Bootstrap)
-	} else if key, index, err = local.NewDeviceKeys(); err != nil {
-		return Claimed{}, err
+	}
+	if key.IsZero() {
+		if key, index, err = local.NewDeviceKeys(); err != nil {
+			return Claimed{}, err
+		}
 	}
 	bootstrap := append(c.Bootstrap, lookup.SoundAddresses(c.Kit.Bootstrap, c.Bootstrap, c.Options)...)
 	host, err := lookup.JoinNetwork(ctx, key, c.Kit.Network, bootstrap, c.Options)

@@ -46,7 +46,7 @@ func HintForDevice(s *vault.Session, err error) string {
 	_, enrolled := s.History.Grants[s.Device()]
 	switch {
 	case errors.Is(err, ledger.ErrRevoked):
-		return "the owner has revoked this device; to enrol this machine again: holdfast vault join --name " + freeName(s, s.Name()) + " --phrase-file KIT; " +
+		return "the owner has revoked this device; to enrol this machine again: holdfast vault join --name " + s.Name() + " --phrase-file KIT; " +
 			"if you did not revoke it, someone else has the words: holdfast release list --phrase-file KIT shows what they have requested, " +
 			"and holdfast vault move takes the data out of their reach"
 	case unread != nil || g.ValidAt(s.Options.Now()) == nil:
