@@ -40,6 +40,8 @@ type Alert struct {
 
 	about string        // which of several, where there can be: a volume, or a file's fault
 	wait  time.Duration // before a route is told, if it may end by itself
+
+	ownersToEnd bool // only a vault's owner can end it, so the operator is told once
 }
 
 // Bounds beyond which an operator is told.

@@ -178,6 +178,9 @@ func (n *notifier) concerns(s Status) (all []concern.Concern) {
 			continue
 		}
 		next := strings.ReplaceAll(cmp.Or(a.Hint, "holdfast node doctor --dir DIR"), "--dir DIR", "--dir "+shell.Quote(n.dir))
+		if a.ownersToEnd { // an owner who has moved to a new vault never will
+			a.Severity = Severity(concern.Note)
+		}
 		all = append(all, concern.Concern{
 			Kind: concern.Kind(a.Category), Key: ident.SumRaw([]byte(a.about)).Hex()[:16], Severity: concern.Severity(a.Severity),
 			Subject: notify.Redact(a.Text), Next: next, Wait: a.wait,
@@ -202,6 +205,9 @@ func (s Status) judges(category concern.Kind, now time.Time) bool {
 
 func (n *notifier) noticeMessage(notice concern.Notice, now time.Time) notify.Message {
 	m := alertMessage{Kind: "node_alert", Open: true, Category: string(notice.Kind), Severity: Severity(notice.Severity)}
+	if !notice.NeedsPerson() {
+		m.Severity = Info
+	}
 	switch since := typed.FormatTime(notice.Since); {
 	case notice.Over:
 		m.Kind, m.Open = "node_recovered", false

@@ -60,7 +60,7 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 	const renew = "holdfast vault change --renew --phrase-file KIT gives the operators new vote keys"
 	worst := slices.MinFunc(vaults, func(a, b VaultStatus) int { return a.Voters.MayLose() - b.Voters.MayLose() })
 	v := worst.Voters
-	one := Alert{Severity: Warning, Category: "votes", about: name, Hint: "tell the vault's owner: " + renew}
+	one := Alert{Severity: Warning, Category: "votes", about: name, Hint: "tell the vault's owner: " + renew, ownersToEnd: true}
 	one.Text = cmp.Or(name, "this node") + " has lost its votes"
 	if len(vaults) > 1 {
 		one.Text += fmt.Sprintf(" in %d vaults", len(vaults))

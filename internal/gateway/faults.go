@@ -103,6 +103,7 @@ func (c condition) full() concern.Concern {
 func (c condition) uncommitted() concern.Concern {
 	one := concern.Concern{
 		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning, Next: nextFor(c.Trouble),
+		Wait: time.Minute, // a machine that has slept commits as soon as it wakes
 		Subject: fmt.Sprintf("the gateway has not committed its writes since %s, so they are neither audited nor repaired",
 			typed.FormatTime(c.Since)),
 	}

@@ -100,7 +100,7 @@ func TestOneCauseIsOneAlarmOfAGateway(t *testing.T) {
 		r := newRig(t, home)
 		r.spend(t, 5*time.Hour, Status{Stats: tablestore.Stats{Uncommitted: 1, Since: behind.Since}}, "gateway_unwritable")
 		r.spend(t, time.Minute, well(), "gateway_unwritable over")
-		r.spend(t, time.Minute, behind, "gateway_uncommitted")
+		r.spend(t, 3*time.Minute, behind, "gateway_uncommitted")
 		r.noteLoss(table.ErrUnavailable)
 		r.spend(t, time.Minute, well(), "gateway_uncommitted over")
 		r.noteLoss(fmt.Errorf("read log 1: %w", table.ErrLost))

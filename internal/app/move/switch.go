@@ -13,10 +13,12 @@ import (
 	"time"
 
 	"holdfast/internal/gateway/keys"
+	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
+	"holdfast/vault/news"
 )
 
 // switchOver gives the new vault the old one's name. Each step does only what is missing.
@@ -101,6 +103,12 @@ func (m *Move) switchJobs() (undone []string) {
 	}
 	if err := book.Move(m.Old.String(), m.New.String()); err != nil {
 		undone = append(undone, fmt.Sprintf("status shows the jobs only after their next run: %v", err))
+	}
+	// With the record of what the routes were told, the new vault's next check ends the alarms that the move has answered.
+	told := func(vault ident.CID) string { return string(news.Watched(m.Home, vault)) + "-told" }
+	err := os.Rename(told(m.Old), told(m.New))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		undone = append(undone, fmt.Sprintf("the routes will not hear that the old vault's alarms have ended: %v", err))
 	}
 	return undone
 }

@@ -65,7 +65,7 @@ func (w *Watch) save(ctx context.Context, all bool) error {
 	}
 	due := slices.DeleteFunc(slices.Sorted(maps.Keys(w.buckets)), func(name string) bool {
 		b := w.buckets[name]
-		return !b.unsaved || !all && time.Since(b.saved) < b.rest
+		return !b.unsaved || !all && w.ledger.Now().Sub(b.saved).Abs() < b.rest
 	})
 	for some := range slices.Chunk(due, savedTogether) {
 		if err := w.saveTrackers(ctx, w.store.Update, some...); err != nil {
@@ -112,10 +112,10 @@ func (w *Watch) saveTrackers(ctx context.Context, update updater, names ...strin
 	}
 	for _, name := range names {
 		b := w.buckets[name]
-		if time.Since(b.saved) > 2*longestUnsaved {
+		if w.ledger.Now().Sub(b.saved).Abs() > 2*longestUnsaved {
 			b.rest = 0
 		}
-		b.unsaved, b.saved, b.rest = false, time.Now(), min(max(2*b.rest, time.Second/4), longestUnsaved)
+		b.unsaved, b.saved, b.rest = false, w.ledger.Now(), min(max(2*b.rest, time.Second/4), longestUnsaved)
 		if b.gone && !b.resting {
 			delete(w.buckets, name)
 		}

@@ -14,6 +14,7 @@ import (
 	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/holders"
+	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
 
@@ -46,7 +47,9 @@ func Gather(ctx context.Context, s *vault.Session) (Facts, *network.List, error)
 	reports := s.Holders.AskAudits(ctx)
 	for _, m := range s.Charter().Members {
 		h, _ := holders.Audited(reports, m.Node, s.Holders.MinAuditors())
-		if h.State == ledger.HolderGone && !slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Node == m.Node }) {
+		// A node that has lost its disk still greets, so only an answer about the vault counts, as in a status.
+		answers := func(a poll.Answer[ledger.Heads]) bool { return a.Err == nil && a.Member.Node == m.Node }
+		if h.State == ledger.HolderGone && !slices.ContainsFunc(s.Heard(), answers) {
 			f.Gone = append(f.Gone, m.Node)
 		}
 	}

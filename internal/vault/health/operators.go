@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/ledger"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
@@ -44,6 +45,9 @@ func (f Facts) ofOperators() (all []concern.Concern) {
 // troubled names the operators that answer, and have not proved all that they hold or how they are reached.
 func (f Facts) troubled() (names []string) {
 	for _, h := range f.Status.Holders {
+		if h.State == ledger.HolderDraining { // that it leaves is a concern of its own
+			h.State = ledger.HolderOK
+		}
 		if h.Err == nil && Trouble(h) != "" {
 			names = append(names, h.Name)
 		}
