@@ -180,7 +180,7 @@ const command = `[^;,()]*[^;,() ]`
 func allAdvice() []step {
 	typeIt := func(w *world, _ message, words []string) { w.types(words[1]) }
 	return []step{
-		{`tell the vault's owner`, nil}, // who has an alarm too
+		{`tell the vault\S+ owner`, nil}, // who has an alarm too
 		{`holdfast (guardian|release) (veto|undo) (\w+)`, (*world).judgeRequest},
 		{`device thief was enrolled.*holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }}, // the owner has none of that name
 		{`was enrolled`, nil},

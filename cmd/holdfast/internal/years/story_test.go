@@ -176,8 +176,8 @@ func (w *world) playDay() {
 	} else {
 		w.runTimers("schedule check")
 	}
-	if (w.day%28 == 0 || w.isOpen(ofKeys)) && w.guardians[watcher] != "" {
-		w.run(w.path(watcher), "watch", "--once", "--webhook", w.routes.URL+"/"+guardian)
+	if w.day%28 == 0 || w.isOpen(ofKeys) {
+		w.watch()
 	}
 	if w.readMessages(); w.day%28 == 0 && len(w.open) == 0 {
 		w.traffic[w.day] = w.net.Written() - sent
@@ -187,6 +187,12 @@ func (w *world) playDay() {
 		w.readMessages()
 	}
 	w.endEvents()
+}
+
+func (w *world) watch() {
+	if w.guardians[watcher] != "" {
+		w.run(w.path(watcher), "watch", "--once", "--webhook", w.routes.URL+"/"+guardian)
+	}
 }
 
 // runJob notes the backup that a run of the job has acknowledged.
@@ -238,8 +244,11 @@ func (w *world) endEvents() {
 		return
 	}
 	left := w.leftToDo()
-	if len(left) == 0 {
-		left = w.concerns()
+	if len(left) == 0 { // news of what people have just done still belongs to the event
+		w.runTimers("schedule check")
+		w.watch()
+		w.readMessages()
+		left = append(w.leftToDo(), w.concerns()...)
 	}
 	if len(left) > 0 && w.day < w.open[len(w.open)-1].start+longest {
 		w.trace("left: %s", strings.Join(left, " | "))
