@@ -7,6 +7,9 @@ func actions() []action {
 	return slices.Concat(jobActions(), bucketActions(), []action{
 		{Name: "create", Form: createForm, Do: createNetwork},
 		{Name: "invite", Form: inviteForm, Do: inviteShop},
+		{Name: "host-name", Form: hostNameForm, Do: setHostName},
+		{Name: "address", Form: addressForm, Do: showAddress},
+		{Name: "mend", Form: mendForm, Do: mendAddress},
 		{Name: "leave", Form: needsNode, Do: nodeCommand("leave_done", "leave", "--no-wait")},
 		{Name: "stay", Form: needsNode, Do: nodeCommand("stay_done", "leave", "--cancel")},
 		{Name: "go-without", Form: withoutForm, Do: goWithout},

@@ -9,12 +9,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
+
 	"holdfast/internal/app/leaving"
 	"holdfast/internal/app/overview"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/format/language"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/health"
 	"holdfast/internal/vault/health/healthtest"
 	"holdfast/internal/vault/lossalarm"
+	"holdfast/internal/webpage/pagetest"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/drain"
@@ -77,14 +82,18 @@ func acting(t *testing.T, commands string) *machine {
 	return m
 }
 
+const someAddress = `{"message_type":"node_address","line":"hfinv1xyz","addresses":["/ip4/192.0.2.7/tcp/4710"]}`
+
 const changed = `{"message_type":"charter","state":"done"}`
 
 func TestEachActionRunsItsCommand(t *testing.T) {
-	m := acting(t, prints(changed, `{"message_type":"network_invitation","code":"hfinv1abc","scope":"local"}`))
+	m := acting(t, prints(changed, `{"message_type":"network_invitation","code":"hfinv1abc","scope":"local"}`, someAddress))
 	const v = "vault/shop/do/"
 	for _, c := range []struct{ page, form, preview, result, command string }{
 		{"do/create?", "network=High+Street&name=--yes&offer=5", "", "is created", "network create --dir=DIR --offer=5GB --name=--yes -- high-street"},
 		{"do/invite?", "name=-x&role=operator&quota=50", "", "only in this local network", "network invite --dir=DIR -- -x"},
+		{"do/host-name?", "host-name=shop.example", "", "shop.example", "node hostname --dir=DIR -- shop.example"},
+		{"do/address?", "ip=192.0.2.7", "", "hfinv1xyz", "node address --dir=DIR -- 192.0.2.7"},
 		{"do/leave?", "", "", "is leaving", "node leave --no-wait --dir=DIR"},
 		{"do/stay?", "", "", "node stays", "node leave --cancel --dir=DIR"},
 		{"do/stop?", "", "", "is stopped", "node service remove --dir=DIR"},
@@ -223,33 +232,56 @@ func TestALeavingOperatorIsOneConcern(t *testing.T) {
 	}
 }
 
-// lookAtActions adds the views that the second year on real nodes does not come to.
-func lookAtActions(t *testing.T, tag string, look func(name string, m *machine, path, text string)) {
+// With pagetest.Shots set, it leaves a picture of each view in both languages. The second year on real nodes has the others.
+func TestActionsInABrowser(t *testing.T) {
+	effort.Slow(t)
+	for _, tag := range language.Tags(files) {
+		if tag == language.English || os.Getenv(pagetest.Shots) != "" {
+			t.Run(tag, func(t *testing.T) { lookAtActions(t, tag) })
+		}
+	}
+}
+
+func lookAtActions(t *testing.T, tag string) {
 	end := prints(`{"message_type":"move","old_name":"shop-old","switched":true,"todo":[{"kind":"tell_guardians"},{"kind":"keep_old"}]}`)
 	m := acting(t, "case \"$*\" in *dry-run*)\n"+prints(someMove, somePlan)+";; *move*)\n"+end+";; *)\n"+
 		prints(`{"message_type":"news","message":"office has deleted 1 snapshot"}`)+"esac")
-	bare, leaves := newMachine(t, nil).standIn("").serve(), leavingNode(t)
+	bare, leaves := newMachine(t, nil).standIn(prints(someAddress)).serve(), leavingNode(t)
 	for _, one := range []*machine{m, bare, leaves} {
 		if err := one.choose(tag); err != nil {
 			t.Fatal(err)
 		}
 	}
+	b := pagetest.OpenFor(t, "http://127.0.0.1:", 20*time.Minute)
 	show := func(name string, m *machine, page string, form url.Values, text string) (body string) {
 		if form != nil {
 			body = m.step(page, form, text)
 		}
-		look("do-"+name+"-"+tag, m, page, text)
+		m.until(page, text)
+		b.Do(name, chromedp.Navigate(m.url+page))
+		b.Inspect()
+		b.Shoot("do-" + name + "-" + tag)
 		return body
 	}
 	const v, goes, confirms, found = "vault/shop/do/", `id="go"`, `id="confirm"`, `class="finding`
 	show("welcome", bare, "start", nil, "to-create")
 	show("create", bare, "do/create?run=1", nil, goes)
 	show("created", bare, "do/create?run=1", url.Values{"network": {"high-street"}, "name": {"bakery"}, "offer": {"500"}}, found)
+	show("mend", bare, "do/mend?run=1", url.Values{"line": {"hello"}}, "outcome bad")
+	bare.write("node.toml", "")
+	show("host-name", bare, "do/host-name?run=1", nil, goes)
+	show("address", bare, "do/address?run=1", nil, goes)
+	show("address-line", bare, "do/address?run=1", url.Values{}, found)
+	show("invite", bare, "do/invite?run=1", nil, goes)
+	show("leave", bare, "do/leave?run=1", nil, goes)
 	show("leaving", leaves, "node", nil, "go-without")
 	show("without", leaves, "do/go-without?run=1", nil, goes)
 	show("concerns", m, "vault/shop/", nil, "accept-loss")
 	show("deletions", m, "vault/shop/deletions", nil, "do/finish")
-	for _, page := range []string{"add-guardian?", "accept-loss?loss=a&", "undo?request=77aa01bc00&", "veto?request=ea8ef63200&", "move?", "revoke?"} {
+	for _, page := range []string{
+		"add-guardian?", "replace-guardian?old=Anna&", "accept-loss?loss=a&", "undo?request=77aa01bc00&", "finish?request=ea8ef63200&",
+		"move?", "revoke?", "resume?",
+	} {
 		show(page[:strings.Index(page, "?")], m, v+page+"run=1", nil, goes)
 	}
 	show("news", m, v+"acknowledge?run=1", url.Values{}, confirms)

@@ -3,7 +3,6 @@ package ui
 import (
 	"errors"
 	"net/url"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -74,10 +73,6 @@ func TestViewsInABrowser(t *testing.T) {
 	b.Shoot("whatif")
 
 	lookAtFlows(t, b, look)
-	lookAtActions(t, "en", look)
-	if os.Getenv(pagetest.Shots) != "" {
-		lookAtActions(t, "zh-Hans", look)
-	}
 
 	b.Dark()
 	if err := m.choose("zh"); err != nil {

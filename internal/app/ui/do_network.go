@@ -18,7 +18,7 @@ func createForm(o *order) form {
 	listen.Folded = true
 	return form{Fields: []input{
 		ask(inputText, "network", "create_network"), ask(inputText, "name", "create_name"),
-		ask(inputNumber, "offer", "join_offer").preset("500"), listen,
+		ask(inputNumber, "offer", "join_offer").preset("500"), ask(inputText, "host-name", "host_name").optional(), listen,
 	}}
 }
 
@@ -26,7 +26,7 @@ func createNetwork(_ context.Context, o *order) (report, error) {
 	defer o.network.expire()
 	network := strings.ToLower(strings.Join(strings.Fields(o.get("network")), "-"))
 	heard, err := o.run(slices.Concat([]string{"network", "create", "--dir=" + o.cfg.NodeDir, "--offer=" + o.get("offer") + "GB"},
-		o.flags("name", "listen"), []string{"--", network})...)
+		o.flags("name", "host-name", "listen"), []string{"--", network})...)
 	if err != nil {
 		return o.failed(heard, err)
 	}

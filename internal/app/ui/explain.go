@@ -24,6 +24,8 @@ func explain(err error) phrase {
 			return say("error_for_guardian")
 		case invitation.Recovery:
 			return say("error_for_recovery")
+		case invitation.Address:
+			return say("error_for_address")
 		}
 		return say("error_for_network")
 	}

@@ -72,7 +72,7 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	view := s.nodeView(patience)
-	view.Network, view.Actions = s.participants(), []link{s.button("leave")}
+	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
 	if view.Status != nil && view.Status.Drain != nil {
 		p := s.leavingProgress()
 		p.Drain = *view.Status.Drain

@@ -116,13 +116,19 @@ func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case len(strings.Fields(place)) > 1:
 			return refusal(say("recover_bad_place"))
-		case strings.HasPrefix(place, "/"):
+		case strings.HasPrefix(place, "/"), isAddressLine(place):
 			args = append(args, "--bootstrap="+place)
 		case place != "":
 			args = append(args, "--pointer="+place)
 		}
 		return s.recoverInto(t, target, kit, args), nil
 	})
+}
+
+// isAddressLine reports whether a text is the line of holdfast node address, which holds no secret.
+func isAddressLine(text string) bool {
+	e, err := invitation.Open([]byte(text))
+	return err == nil && e.Kind == invitation.Address
 }
 
 // recoverByGuardians gives the lines to the command in private files.

@@ -37,7 +37,9 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	var view verdictView
 	switch {
 	case !k.Current:
-		view = unchecked(k)
+		if view = unchecked(k); k.Err != nil {
+			view.Buttons = []link{s.button("mend")}
+		}
 		if k.Have && !k.Verdict.Safe() {
 			all = append([]concern{data}, all...)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	signer "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
-	"github.com/chromedp/chromedp"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
@@ -60,52 +58,36 @@ func TestChangesInABrowser(t *testing.T) {
 	owner.rewindsABucket()
 }
 
-// shootBoth leaves pictures in both languages.
-func (p *person) shootBoth(name string) {
-	p.Helper()
-	if p.shoot(name); os.Getenv(pagetest.Shots) == "" {
-		return
-	}
-	for _, tag := range []string{"zh-Hans", "en"} {
-		answer, err := http.PostForm(p.url+"language", url.Values{"language": {tag}})
-		p.must(err)
-		p.must(answer.Body.Close())
-		if p.b.Do("reload", chromedp.Reload()); tag != "en" {
-			p.shoot(name + "-zh")
-		}
-	}
-}
-
 func (p *person) changesTheJob(post *mailtest.Server) {
 	tick := func(name, value string) { p.b.Click(fmt.Sprintf("input[name=%q][value=%q]", name, value)) }
 	p.opens("vault/shop/jobs", "Choose folders")
-	p.shootBoth("job-buttons")
+	p.shoot("job-buttons")
 	p.opens("vault/shop/do/folders?job=shop", "All of owner")
 	tick("path", filepath.Join(p.user, "Photos"))
 	p.press(fmt.Sprintf("button[value=%q]", filepath.Join(p.user, "Tax")), nil, "All of Tax")
-	p.shootBoth("job-folders")
+	p.shoot("job-folders")
 	tick("path", filepath.Join(p.user, "Tax", "2026"))
 	p.press("#go", nil, "2026 will be backed up too")
-	p.shootBoth("job-folders-preview")
+	p.shoot("job-folders-preview")
 	p.press("#confirm", nil, "is changed")
 
 	p.opens("vault/shop/do/schedule?job=shop", "Sunday")
-	p.shootBoth("job-schedule")
+	p.shoot("job-schedule")
 	tick("day", "sun")
 	p.press("#go", form{"hour": "22:15"}, "It runs next on")
 	p.opens("vault/shop/do/keep?job=shop", "Keep every backup")
-	p.shootBoth("job-keep")
+	p.shoot("job-keep")
 	p.press("#go", form{"within": "90d", "daily": "", "monthly": "12", "hold": "yes"}, "is changed")
 
 	p.opens("vault/shop/do/route?job=shop", "by mail to anna@example.org")
-	p.shootBoth("job-route")
+	p.shoot("job-route")
 	post.Refuse(true)
 	p.press("#go", form{"mail": "typo@example.org"}, "has not been changed")
 	post.Refuse(false)
 	p.press("#go", form{"mail": "ben@example.org"}, "is changed")
 	post.Await(p.T, "anna@example.org", "is being changed to: mail to ben@example.org", 1)
 	p.opens("vault/shop/do/test-route?job=shop", "by mail to ben@example.org")
-	p.shootBoth("job-test")
+	p.shoot("job-test")
 	p.press("#go", nil, "The test message was accepted")
 	post.Await(p.T, "ben@example.org", "test message", 2)
 
@@ -126,10 +108,10 @@ func (p *person) changesTheJob(post *mailtest.Server) {
 func (p *person) rewindsABucket() {
 	p.opens("vault/shop/buckets", "This vault has no buckets")
 	p.opens("vault/shop/do/add-key", "What may it do?")
-	p.shootBoth("key-add")
+	p.shoot("key-add")
 	p.b.Click(`input[value="all"]`)
 	p.press("#go", form{"name": "till"}, "The key till is made")
-	p.shootBoth("key-added")
+	p.shoot("key-added")
 	key := pagetest.Eval[[]string](p.b, `[...document.querySelectorAll(".line")].map((line) => line.innerText)`)
 	s3 := p.servesS3(aws.Credentials{AccessKeyID: key[0], SecretAccessKey: key[1]})
 	s3("PUT", "/photos", http.StatusOK)
@@ -139,18 +121,18 @@ func (p *person) rewindsABucket() {
 	s3("DELETE", "/photos/cat.jpg", http.StatusNoContent)
 
 	p.opens("vault/shop/do/rewind?bucket=photos", "Back to")
-	p.shootBoth("rewind")
+	p.shoot("rewind")
 	p.press("#go", form{"to": before.Format(time.RFC3339)}, "1 object comes back")
-	p.shootBoth("rewind-preview")
+	p.shoot("rewind-preview")
 	s3("GET", "/photos/cat.jpg", http.StatusNotFound)
 	p.press("#confirm", nil, "Undo this")
 	s3("GET", "/photos/cat.jpg", http.StatusOK)
 	p.opens("vault/shop/buckets", "1 object")
-	if p.shootBoth("buckets"); strings.Contains(p.get("vault/shop/buckets"), key[1]) {
+	if p.shoot("buckets"); strings.Contains(p.get("vault/shop/buckets"), key[1]) {
 		p.Error("the list shows the secret")
 	}
 	p.opens("vault/shop/do/remove-key?id="+key[0], "loses its access")
-	p.shootBoth("key-remove")
+	p.shoot("key-remove")
 	p.press("#go", nil, "The key is removed")
 	s3("GET", "/photos/cat.jpg", http.StatusForbidden)
 	p.leave()

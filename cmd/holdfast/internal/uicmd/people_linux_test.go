@@ -220,6 +220,7 @@ func (s *story) pressUntil(button string, values form, result string) {
 // shoot holds the page to what every page must be, and leaves pictures in both languages if pagetest.Shots is set.
 func (s *story) shoot(name string) {
 	s.Helper()
+	s.Log("view", name)
 	if s.retold {
 		return
 	}
