@@ -33,7 +33,7 @@ func (n *Node) advertise(context.Context) error {
 // What the operator of the only open node is told.
 const (
 	textSoleEntrance = "this is the only node with an open port; if its address changes, the others cannot find it"
-	hintSoleEntrance = "give it a host name that follows its address, such as one from a dynamic DNS service: holdfast node hostname NAME --dir DIR"
+	hintSoleEntrance = "give it a host name that follows its address, as from dynamic DNS: holdfast node hostname NAME --dir DIR"
 )
 
 // isSoleEntrance reports whether all other nodes are reached through this one, which has no host name.
@@ -49,5 +49,6 @@ func ofEntrance(s Status) []Alert {
 	if !s.Reach.SoleEntrance {
 		return nil
 	}
-	return []Alert{{Severity: Info, Category: "network", about: "entrance", Text: textSoleEntrance + "; holdfast node hostname NAME prevents that"}}
+	text := textSoleEntrance + "; holdfast node hostname NAME prevents that"
+	return []Alert{{Severity: Info, Category: "network", about: "entrance", Text: text}}
 }

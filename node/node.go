@@ -182,7 +182,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.clones = peers.NewCloneWatch(peers.CloneWatchConfig{Find: func(ctx context.Context) ([]string, bool, error) { return n.host.Copy(ctx) }, Now: n.now, Log: n.log})
 	if n.host, err = p2p.New(ctx, n.withRelays(p2p.Config{
 		Builds: n.config.BuildShards, HostName: n.config.HostName, Book: n.addresses,
-		Key: n.keys.Node, Listen: n.config.Listen, Announce: n.config.Announce, Router: n.config.Router, Network: n.config.Network, Bootstrap: n.config.Bootstrap, Reached: n.earlierContacts(),
+		Key: n.keys.Node, Listen: n.config.Listen, Announce: n.config.Announce, Router: n.config.Router,
+		Network: n.config.Network, Bootstrap: n.config.Bootstrap, Reached: n.earlierContacts(),
 		Certificate: n.keys.Signed, Admit: n.policy.Admit, State: n.policy.Announced, News: n.neighbours.Refresh, Space: n.space, Now: n.now, Log: n.log, Registerer: n.registry,
 	})); err != nil {
 		return err

@@ -363,7 +363,8 @@ func (n *newVault) keepKit(signed ident.Signed, nodes []p2p.Node) error {
 	if err := p.DeriveKeys(n.entropy, []ledger.Charter{n.charter}, n.Rights); err != nil {
 		return err
 	}
-	kit := local.Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name, Bootstrap: lookup.KitAddrs(n.charter, nodes, n.Bootstrap)}
+	kit := local.Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name}
+	kit.Bootstrap = lookup.KitAddrs(n.charter, nodes, n.Bootstrap)
 	if err := n.KeepKit(kit); err != nil {
 		return fmt.Errorf("keep recovery kit: %w", err)
 	}

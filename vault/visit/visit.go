@@ -49,11 +49,12 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 	lanes := func(m ledger.Member) laneReader { return f.Client.Member(m.Node, ident.Signed{}) }
 	own := l.Options.WithDefaults().Now
 	now := func() time.Time { return lookup.VouchedBy(own(), nodes, chain) }
+	place := guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: lookup.KitAddrs(chain.Current(), nodes, nil)}
 	return &Visit{f, poll.Council{
 		InForce: chain.Current(), Chain: chain, Now: now, Warn: l.Options.WithDefaults().Warn,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: lookup.KitAddrs(chain.Current(), nodes, nil)}, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}}, nil
+	}, chain, releases.New(""), place, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.

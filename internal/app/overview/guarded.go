@@ -83,7 +83,8 @@ func (g Guarded) visit(ctx context.Context) (v *visit.Visit, heard func() []stri
 		return nil, nil, err
 	}
 	notes := &gathering{}
-	v, err = visit.OpenGuarded(ctx, lookup.Lookup{Vault: g.Vault, Network: stored.Network, Options: g.Home.WithBook(local.Options{Warn: notes.warn})}, g.Store)
+	where := lookup.Lookup{Vault: g.Vault, Network: stored.Network, Options: g.Home.WithBook(local.Options{Warn: notes.warn})}
+	v, err = visit.OpenGuarded(ctx, where, g.Store)
 	return v, func() (all []string) {
 		notes.mu.Lock()
 		defer notes.mu.Unlock()

@@ -65,7 +65,8 @@ func atHost(addr string, ip netip.Addr) string {
 // isReplacedBy reports whether a direct address has the family and scope of a new one.
 func isReplacedBy(addr string, ip netip.Addr) bool {
 	fresh := atHost(addr, ip)
-	return !strings.Contains(addr, "/p2p/") && addr[:len("/ip4/")] == fresh[:len("/ip4/")] && ScopeOf([]string{addr}) == ScopeOf([]string{fresh})
+	return !strings.Contains(addr, "/p2p/") && addr[:len("/ip4/")] == fresh[:len("/ip4/")] &&
+		ScopeOf([]string{addr}) == ScopeOf([]string{fresh})
 }
 
 func movedTo(addrs []string, ip netip.Addr) []string {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/networkrpc"
@@ -47,6 +48,7 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 	if h, err := s.connect(ctx, k, wait); err == nil {
 		defer h.Close()
 		reports = survey(ctx, k.Network, h, wait)
+		greetAll(ctx, h, reports, wait)
 		if n, sole := p2p.SoleEntrance(h.Known()); sole && k.List != nil {
 			p, _ := k.List.OfNode(n.Certificate.Node)
 			v.Entrance = p.Label
@@ -82,6 +84,17 @@ func survey(ctx context.Context, n *pass.Network, h *p2p.Host, wait time.Duratio
 	limited, cancel = context.WithTimeout(ctx, wait)
 	defer cancel()
 	return networkrpc.Over(h).Survey(limited, nodes)
+}
+
+// greetAll learns where the nodes that have answered are. A request alone exchanges no hello.
+func greetAll(ctx context.Context, h *p2p.Host, reports []networkrpc.Report, wait time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	fan.Each(reports, networkrpc.AtOnce, func(r networkrpc.Report) {
+		if r.Answered {
+			_, _ = h.Greet(ctx, r.Node) // its report stands in any case
+		}
+	})
 }
 
 // learnAddrs gives a founder's home its first addresses, so that it finds the network without the node's folder.

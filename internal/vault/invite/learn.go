@@ -180,7 +180,8 @@ func (m Machine) Take(ctx context.Context, a Announced) (l Learned, err error) {
 		return l, err
 	}
 	addrs = slices.DeleteFunc(addrs[:min(len(addrs), noticeAddrs)], func(a string) bool { return p2p.CheckAddress(a) != nil })
-	v, err := visit.Open(ctx, lookup.Lookup{Vault: a.Vault, Network: a.line.Network, Bootstrap: slices.Concat(addrs, addrsOf(a.line)), Options: m.options()})
+	known := slices.Concat(addrs, addrsOf(a.line))
+	v, err := visit.Open(ctx, lookup.Lookup{Vault: a.Vault, Network: a.line.Network, Bootstrap: known, Options: m.options()})
 	if err != nil {
 		return l, err
 	}

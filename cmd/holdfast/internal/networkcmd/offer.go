@@ -34,7 +34,7 @@ func (o *offerFlags) add(c *cobra.Command) {
 	f.StringVar(&o.size, "offer", "", "disk space to offer, such as 500GB")
 	f.StringSliceVar(&o.config.Listen, "listen", nil, "multiaddr to listen on (default: all addresses, at port 4710 or the next free one)")
 	f.StringSliceVar(&o.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
-	f.StringVar(&o.config.HostName, "host-name", "", "DNS name that follows this machine's public address, so that others find the node after a change")
+	f.StringVar(&o.config.HostName, "host-name", "", "DNS name that follows this machine's public address when that changes")
 	f.StringVar(&o.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce, on loopback, and in networks named test-*)")
 	f.StringVar(&o.config.Zone, "zone", "", "name for the nodes that can fail together: a site, a provider (default: the operator's name)")
 	f.StringVar(&o.operator, "operator", "", "key file of an operator that exists, as for its second node (default: a new key)")

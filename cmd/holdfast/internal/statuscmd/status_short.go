@@ -18,7 +18,7 @@ import (
 	"holdfast/vault/jobs"
 )
 
-// shortLines is how many lines a status without an alarm takes on a terminal.
+// shortLines is how many lines a status without an alarm takes on a terminal, unless it has more notes than fit.
 const shortLines = 8
 
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
@@ -77,6 +77,9 @@ func plain(c concern.Concern) concern.Concern {
 func noteLine(c concern.Concern) string {
 	if c.Kind == health.WeakRelays { // --verbose names the operators
 		c.Subject = health.RelaysAreWeak
+	}
+	if c.Kind == health.SoleEntrance {
+		c.Subject, c.Next = "the only open node may change its address", "holdfast node hostname NAME"
 	}
 	if strings.HasPrefix(c.Next, "holdfast ") {
 		return "note: " + c.Subject + ": " + c.Next
