@@ -230,9 +230,10 @@ func (s *story) shoot(name string) {
 	}
 	s.b.Shoot("story-" + name)
 	for _, tag := range []string{"zh-Hans", "en"} {
-		s.b.Click("footer [value=" + tag + "]")
-		s.b.Do("the language changes", chromedp.WaitReady(chromedp.CSS("html[lang="+tag+"] footer")))
-		s.b.Until("its script has run", `document.readyState == "complete"`)
+		answer, err := http.PostForm(pagetest.Eval[string](s.b, `document.querySelector("footer form").action`), map[string][]string{"language": {tag}})
+		s.must(err)
+		s.must(answer.Body.Close())
+		s.b.Do("the language changes", chromedp.Reload())
 		if tag != "en" {
 			s.b.Inspect()
 			s.b.Shoot("story-" + name + "-zh")
