@@ -81,6 +81,7 @@ class Vault:
         self.metadata, self.data = set(), set()  # segments, as entries describe them
         self.sealed = set()  # digests of the sealed snapshots in entries
         self.lanes = collections.defaultdict(dict)  # device: {height: entry}
+        self.introducer = {}  # segment: the metadata segment of its entry
         self.indexed = set()  # segments whose chunks are in places, or that cannot be read
         self.trees_read = set()  # segments whose tree objects are in trees
         disks.survey(vault_id)
@@ -138,6 +139,7 @@ class Vault:
         encoded = [segment["d"] for segment in body["segments"]]
         *data, metadata = names = [DAG_CBOR + digest for digest in blake3_each(encoded)]
         self.disks.descriptors.update(zip(names, encoded))
+        self.introducer.update(dict.fromkeys(names, metadata))
         self.data.update(data)
         self.metadata.add(metadata)
 
@@ -240,7 +242,8 @@ class Vault:
                 segments = [s if any(s) else name for s, in struct.iter_unpack("36s12x", part[32:start])]
                 rows = struct.iter_unpack("<32sI16x", part[start:start + 52 * chunk_count])
                 self.add_places((chunk, segments[number]) for chunk, number in rows)
-                self.indexed.update(segments + [name])
+                # Of another entry's segment, the part lists only the chunks that it has borrowed.
+                self.indexed.update(s for s in segments + [name] if self.introducer.get(s) == self.introducer.get(name))
 
     def read_directories(self):
         """Indexes the segments that no index part lists. Returns whether there were any."""

@@ -140,7 +140,9 @@ func (c *chunkIndex) readPart(ctx context.Context, of commit) error {
 	if of.named {
 		c.listed[tagOf(of.meta)] = true
 		for _, s := range part.Segments {
-			c.listed[tagOf(s.Segment)] = true
+			if c.v.introducer(s.Segment) == c.v.introducer(of.meta) { // of another's, it lists only what it has borrowed
+				c.listed[tagOf(s.Segment)] = true
+			}
 		}
 	}
 	return c.add(of.meta, of, part)

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -96,10 +97,27 @@ func (v *visit) isInCopy(ctx context.Context) bool {
 	}
 	select {
 	case <-d.known:
-		return d.copied
+		return d.copied && v.in.isSQLites(v.name)
 	case <-ctx.Done():
 		return false
 	}
+}
+
+// isSQLites tells a journal or its index from a user's file or folder of that name. One that has gone was SQLite's.
+func (f *folder) isSQLites(name string) bool {
+	const indexVersion = 3007000
+	info, err := f.lstat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return isGone(err)
+	}
+	file, err := f.open(name)
+	if err != nil {
+		return isGone(err)
+	}
+	defer file.Close()
+	var start [8]byte
+	_, _ = file.ReadAt(start[:], 0) // an unused one is empty, or begins with zeros
+	return isJournal(start[:]) || start == [8]byte{} || binary.NativeEndian.Uint32(start[:]) == indexVersion
 }
 
 // storeDatabase stores a copy of a file if that is a database. If it reports false, the file itself is to be read.

@@ -26,7 +26,7 @@ func copier(t *testing.T) func(context.Context, string, fs.FileInfo) (*os.File, 
 		}
 		wal, _ := os.ReadFile(path + "-wal")
 		copied := filepath.Join(t.TempDir(), "copy")
-		putFile(t, copied, databasePage("with "+string(wal)))
+		putFile(t, copied, databasePage("with "+strings.TrimPrefix(string(wal), walStart)))
 		f, err := os.Open(copied)
 		return f, func() { f.Close() }, err
 	}
@@ -38,8 +38,9 @@ func TestDatabaseIsStoredAsACopyOrWithItsJournals(t *testing.T) {
 		putFile(t, filepath.Join(dir, name), databasePage("old"))
 	}
 	for _, name := range []string{"locked.db-wal", "till.db-wal", "till.db-shm", "till.db-journal", "till.db-notes", "travel", "travel-journal"} {
-		putFile(t, filepath.Join(dir, name), "first")
+		putFile(t, filepath.Join(dir, name), walStart+"first")
 	}
+	putFile(t, filepath.Join(dir, "till.db-journal"), "a diary")
 	a := Archiver{Sink: m, Options: ArchiveOptions{CopyDatabase: copier(t)}}
 	root, stats, _, err := a.Paths(t.Context(), []string{dir})
 	if changed := a.Notes().Changed; err != nil || stats.Changed != 1 || len(changed) != 1 || changed[0].Path != PathIn(dir)+"/locked.db" || changed[0].Err == nil {
@@ -49,12 +50,12 @@ func TestDatabaseIsStoredAsACopyOrWithItsJournals(t *testing.T) {
 	if sum := restore(t, m, root, PathIn(dir), RestoreOptions{Target: target}); !slices.Equal(sum.Changed, []string{PathIn(dir) + "/locked.db"}) {
 		t.Errorf("the restore names %q", sum.Changed)
 	}
-	if got, want := listDir(t, target), []string{"locked.db", "locked.db-wal", "till.db", "till.db-notes", "travel", "travel-journal"}; !slices.Equal(got, want) {
+	if got, want := listDir(t, target), []string{"locked.db", "locked.db-wal", "till.db", "till.db-journal", "till.db-notes", "travel", "travel-journal"}; !slices.Equal(got, want) {
 		t.Errorf("stored %q, want %q", got, want)
 	}
 	wantFile(t, filepath.Join(target, "till.db"), databasePage("with first"))
 
-	putFile(t, filepath.Join(dir, "till.db-wal"), "second")
+	putFile(t, filepath.Join(dir, "till.db-wal"), walStart+"second")
 	allSame := func(_ context.Context, path string, _ *Node) (*Node, bool) { return find(t, m, root, path), true }
 	for _, given := range []string{dir, filepath.Join(dir, "till.db")} {
 		next, _, _, err := (&Archiver{Sink: m, Options: ArchiveOptions{CopyDatabase: copier(t), Unchanged: allSame}}).Paths(t.Context(), []string{given})
@@ -96,7 +97,8 @@ func TestOldJournalsAreMovedAside(t *testing.T) {
 		"one file":                   {root: both, sub: "/db", db: "old", wal: walStart, names: aside},
 		"an older snapshot":          {root: plain, db: "old", wal: walStart, names: aside},
 		"with delete":                {root: copied, db: "old", wal: walStart, o: RestoreOptions{Delete: true}, names: aside},
-		"its own journal":            {root: both, wal: walStart, names: "db db-shm db-wal"},
+		"its own journal":            {root: both, wal: walStart, o: RestoreOptions{Overwrite: Never}, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
+		"kept despite delete":        {root: copied, db: "old", wal: walStart, o: RestoreOptions{Overwrite: Never, Delete: true}, names: "db db-shm db-wal", stays: true},
 		"no journal but by name":     {root: plain, wal: "diary", names: "db db-shm db-wal"},
 		"newer by its journal":       {root: copied, db: "old", wal: walStart, o: RestoreOptions{Overwrite: IfNewer}, names: "db db-shm db-wal", stays: true},
 		"a dry run":                  {root: copied, db: "old", wal: walStart, o: RestoreOptions{DryRun: true}, names: "db db-shm db-wal", stays: true},

@@ -19,12 +19,18 @@ import (
 // asideSuffix ends the new name of an old journal.
 const asideSuffix = ".before-restore"
 
-// oldJournals returns the files in the target that SQLite would take for a database's, and that the restore does not
-// supply. Written is when the last transaction went into them; zero if they hold none. Only the walk calls it.
-func (r *restoring) oldJournals(ctx context.Context, j *restoreJob) (names []string, written time.Time) {
+// oldJournals are the files in the target that SQLite would take for a database's.
+type oldJournals struct {
+	stale    []string  // the restore does not supply these
+	replaced []string  // it has its own of these names
+	written  time.Time // when the last transaction went into a stale one; zero if they hold none
+}
+
+// findJournals is called by the walk alone.
+func (r *restoring) findJournals(ctx context.Context, j *restoreJob) (old oldJournals) {
 	d := j.dir
 	if j.node.Type != File || !j.node.Database && len(d.before.names) == 0 {
-		return nil, written
+		return old
 	}
 	for _, suffix := range []string{"-journal", "-wal", indexSuffix} {
 		name := j.spot.name + suffix
@@ -32,18 +38,31 @@ func (r *restoring) oldJournals(ctx context.Context, j *restoreJob) (names []str
 			continue
 		}
 		info, err := d.folder.lstat(name)
-		if err != nil || !info.Mode().IsRegular() || r.supplies(ctx, j.rel+suffix) {
+		if err != nil || !info.Mode().IsRegular() {
 			continue
 		}
-		names = append(names, name)
-		if suffix != indexSuffix && info.Size() > 0 && (j.node.Database || isJournal(d.folder.start(name))) && info.ModTime().After(written) {
-			written = info.ModTime()
+		journal := isJournal(d.folder.start(name))
+		if r.supplies(ctx, j.rel+suffix) {
+			if journal {
+				old.replaced = append(old.replaced, name)
+			}
+			continue
+		}
+		old.stale = append(old.stale, name)
+		if suffix != indexSuffix && info.Size() > 0 && (j.node.Database || journal) && info.ModTime().After(old.written) {
+			old.written = info.ModTime()
 		}
 	}
-	if !j.node.Database && written.IsZero() { // files that only have such names
-		return nil, written
+	if !j.node.Database && old.written.IsZero() && old.replaced == nil { // files that only have such names
+		return oldJournals{}
 	}
-	return names, written
+	return old
+}
+
+// hasDatabase reports whether a file is named as a journal of a database that is still in its folder.
+func (f *folder) hasDatabase(journal string) bool {
+	database, ok := databaseOf(journal)
+	return ok && IsDatabase(f.start(database))
 }
 
 // supplies reports whether the restore puts a path in place.
@@ -74,8 +93,8 @@ func (f *folder) start(name string) []byte {
 
 // ofSpared reports whether a file of the snapshot is a journal of a database that the target keeps in another state.
 func (d *place) ofSpared(name string) bool {
-	database, ok := databaseOf(name)
-	return ok && d.spared[database] && IsDatabase(d.folder.start(database))
+	database, _ := databaseOf(name)
+	return d.spared[database] && d.folder.hasDatabase(name)
 }
 
 // noteSpared remembers a file that stays, if it may be a database. Only the walk calls it.
@@ -89,23 +108,28 @@ func (d *place) noteSpared(j *restoreJob) {
 	d.spared[j.spot.name] = true
 }
 
-// moveAside renames the old journals of a database that is complete. A crash then leaves the old database without
-// its journal, which the same restore replaces; the other order would leave the new one to be damaged.
-func (r *restoring) moveAside(j *restoreJob) error {
-	in := j.dir.folder
-	for _, name := range j.journals {
-		aside := name + asideSuffix
-		for n := 2; !in.lacks(aside) && n < 1000; n++ {
-			aside = fmt.Sprintf("%s%s-%d", name, asideSuffix, n)
-		}
-		if err := in.root.Rename(name, aside); isGone(err) {
-			continue
-		} else if err != nil {
-			return fmt.Errorf("move %s aside: %w", name, onTarget(err))
-		}
-		r.list(&r.sum.Aside, j.dir.path()+"/"+aside)
+// moveAside renames old journals, and then calls next. If either fails, the journals get their names back.
+//
+// The stale ones go when the database is complete. A crash then leaves the old database without its journal, which the
+// same restore replaces; the other order would leave the new one to be damaged.
+func (r *restoring) moveAside(d *place, names []string, next func() error) error {
+	if len(names) == 0 {
+		return next()
 	}
-	return nil
+	name, aside := names[0], names[0]+asideSuffix
+	for n := 2; !d.folder.lacks(aside) && n < 1000; n++ {
+		aside = fmt.Sprintf("%s%s-%d", name, asideSuffix, n)
+	}
+	if err := d.folder.root.Rename(name, aside); isGone(err) {
+		return r.moveAside(d, names[1:], next)
+	} else if err != nil {
+		return fmt.Errorf("move %s aside: %w", name, cause(err))
+	}
+	err := r.moveAside(d, names[1:], next)
+	if err == nil || d.folder.root.Rename(aside, name) != nil {
+		r.list(&r.sum.Aside, d.path()+"/"+aside)
+	}
+	return err
 }
 
 // withJournals is a database whose last change lies in a journal. It is the same as no file of a snapshot.

@@ -116,6 +116,9 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 	if !r.deletable(x.rel) || strings.HasPrefix(x.name, ReportPrefix) || ctx.Err() != nil {
 		return false
 	}
+	if x.in.hasDatabase(x.name) { // which stays, or it would have gone before; its last commits may be here
+		return false
+	}
 	info, err := x.in.lstat(x.name)
 	if err != nil {
 		return true // somebody else has removed it

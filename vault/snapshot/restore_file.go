@@ -209,10 +209,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	if err == nil && j.spot.why == nil && r.changedSince(j, info) {
 		return fmt.Errorf("%w: it was made or changed during the restore", ErrInTheWay)
 	}
-	if err := r.moveAside(j); err != nil {
-		return err
-	}
-	err = atomicfile.RenameIn(d.folder.root, temp, j.spot.name)
+	err = r.moveAside(d, j.journals.stale, func() error { return atomicfile.RenameIn(d.folder.root, temp, j.spot.name) })
 	if err != nil && info == nil && j.spot.why == nil {
 		other := spot{name: otherName(string(j.node.Name)), why: ErrName}
 		if d.reserve(other.name, string(j.node.Name)) && d.folder.root.Rename(temp, other.name) == nil {

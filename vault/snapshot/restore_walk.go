@@ -26,7 +26,7 @@ type restoreJob struct {
 
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
-	journals []string // see oldJournals
+	journals oldJournals
 
 	damaged bool // it has gaps, and replaces only another such file
 	split   bool // what is there seems the same, and is replaced: see unsafeToKeep
@@ -112,6 +112,9 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 		return
 	}
 	verdict, err := r.judge(ctx, &j)
+	if verdict == toWrite && !r.options.DryRun { // now, or they might be spared in place of the snapshot's own
+		err = r.moveAside(d, j.journals.replaced, func() error { return nil })
+	}
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return
@@ -179,9 +182,8 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob) (verdict, error) {
 	if d.placed(s.name, info) {
 		j.placed = info
 	}
-	var written time.Time
-	if j.journals, written = r.oldJournals(ctx, j); info != nil && info.Mode().IsRegular() && !written.IsZero() {
-		info = withJournals{info, written}
+	if j.journals = r.findJournals(ctx, j); info != nil && info.Mode().IsRegular() && !j.journals.written.IsZero() {
+		info = withJournals{info, j.journals.written}
 	}
 	switch {
 	case r.takenEarly(j):

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/ncruces/go-sqlite3"
@@ -25,14 +26,16 @@ var errOpened = errors.New("a program opened it during the copy")
 type Folder struct {
 	Path string
 	Wait time.Duration // for a program that has locked its database; 0 is 30 seconds
+
+	waited atomic.Bool // in vain, so that later waits are a tenth as long: a browser keeps dozens locked
 }
 
 // Clear removes the folder, with what a killed backup has left there.
-func (f Folder) Clear() error { return os.RemoveAll(f.Path) }
+func (f *Folder) Clear() error { return os.RemoveAll(f.Path) }
 
 // Copy is a snapshot.ArchiveOptions.CopyDatabase. A program with a rollback journal cannot commit until it returns.
 // Where the system allows it, the copy has no name by then, so that a kill leaves nothing behind.
-func (f Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error) {
+func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error) {
 	var dir string
 	if err = os.MkdirAll(f.Path, 0o700); err == nil {
 		dir, err = os.MkdirTemp(f.Path, "")
@@ -52,10 +55,15 @@ func (f Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copied
 	return copied, func() { copied.Close(); os.RemoveAll(dir) }, err
 }
 
-func (f Folder) copyTo(ctx context.Context, path string, info fs.FileInfo, to string) (err error) {
+func (f *Folder) copyTo(ctx context.Context, path string, info fs.FileInfo, to string) (err error) {
 	defer catch(&err)
-	src, err := openSource(ctx, path, info, cmp.Or(f.Wait, 30*time.Second))
+	wait := cmp.Or(f.Wait, 30*time.Second)
+	if f.waited.Load() {
+		wait /= 10
+	}
+	src, err := openSource(ctx, path, info, wait)
 	if err != nil {
+		f.waited.CompareAndSwap(false, errors.Is(err, errLocked))
 		return err
 	}
 	defer src.Close()
