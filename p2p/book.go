@@ -77,9 +77,6 @@ func (h *Host) readBook() []ident.PublicKey {
 		return nil
 	}
 	listed := slices.DeleteFunc(h.Book.Read(h.Network(), h.booking.named), func(l Listing) bool { return l.Node == h.ID() })
-	for _, l := range listed {
-		h.dials.expect(parseAddrs("", l.Proved))
-	}
 	return h.nodes.list(listed)
 }
 

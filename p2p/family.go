@@ -51,8 +51,14 @@ func familiesIn(addrs []ma.Multiaddr) (all Families) {
 	return all
 }
 
-// FamiliesOf returns the families of a node's addresses, which have no /p2p/. A name may stand for both.
-func FamiliesOf(addrs []string) Families { return familiesIn(parseAddrs("", addrs)) }
+// FamiliesOf returns the families of a node's addresses, which have no /p2p/. A name stands for both only if it is alone.
+func FamiliesOf(addrs []string) Families {
+	all := parseAddrs("", addrs)
+	if known := familiesIn(ma.FilterAddrs(all, func(a ma.Multiaddr) bool { return a[0].Code() != ma.P_DNS })); known != 0 {
+		return known
+	}
+	return familiesIn(all)
+}
 
 // open returns the node's direct addresses, without those of the families in which it says that its port is closed.
 func (n Node) open() []ma.Multiaddr {

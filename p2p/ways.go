@@ -97,7 +97,9 @@ func hopsAt(relay ident.PublicKey, via []string) (hops []string) {
 func waysTo(n Node) (out []rankedWay) {
 	proved := parseAddrs("", []string{n.Proved})
 	dialled := len(proved) > 0 && (len(n.Via) == 0 || scopeOfAddr(proved[0]) == public)
-	direct := bestFirst(slices.Concat(proved, parseAddrs("", n.Addrs)))
+	claimed := parseAddrs("", n.Addrs)
+	own := ma.FilterAddrs(proved, func(a ma.Multiaddr) bool { return ma.Contains(claimed, a) }) // another may be a stranger's that forwards
+	direct := bestFirst(slices.Concat(own, claimed, proved))
 	add := func(a ma.Multiaddr, rank wayRank) {
 		way := Way{n.Certificate.Node, a.String(), rank == throughRelay, rank == closedPortRank}
 		best := cmp.Or(scopeOfFirst(direct), public)

@@ -74,3 +74,20 @@ func TestOnlyIPv6(t *testing.T) {
 		}
 	}
 }
+
+// A relay that called its own address closed would lose the nodes behind it.
+func TestOneAnswerClosesNoFamily(t *testing.T) {
+	const four, six = "/ip4/203.0.113.5/tcp/1", "/ip6/2001:db8::5/tcp/1"
+	lie := p2p.DialBack{Missed: true, Closed: p2p.IPv4 | p2p.IPv6}
+	for _, told := range [][]string{{four}, {four, six}} {
+		for _, honest := range []p2p.DialBack{{Reached: true}, {Observed: "203.0.113.5"}} {
+			for _, said := range [][]p2p.DialBack{{lie, honest}, {honest, lie}} {
+				r := Report{Told: told}
+				r.add(said[0])
+				if r.add(said[1]); r.Closed&p2p.IPv4 != 0 {
+					t.Errorf("at %v, IPv4 is closed after %+v", told, said)
+				}
+			}
+		}
+	}
+}

@@ -2,6 +2,7 @@ package wayin
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -98,8 +99,7 @@ func (r *Report) add(d p2p.DialBack) {
 	if d.Relayed && len(r.Relays) > 0 {
 		r.Relayed++
 	}
-	r.Open |= d.Open
-	r.Closed = (r.Closed | d.Closed) &^ r.Open
+	r.addFamilies(d)
 	r.Confirmed = r.Confirmed || d.Reached
 	failure := closed(d.Ports)
 	switch {
@@ -110,6 +110,22 @@ func (r *Report) add(d p2p.DialBack) {
 		r.Why = "they can connect at " + d.Observed + ", but the node announces only " + strings.Join(r.Told, ", ")
 	default:
 		r.Why = failure
+	}
+}
+
+// addFamilies takes in what an answer says of address families. No node judges them for one that claims only one.
+// One that gets through contradicts all that do not, so a false answer closes no family that works.
+func (r *Report) addFamilies(d p2p.DialBack) {
+	both := p2p.IPv4 | p2p.IPv6
+	if p2p.FamiliesOf(r.Told) != both {
+		return
+	}
+	if ip, err := netip.ParseAddr(d.Observed); err == nil && closed(d.Ports) == "" && ip.Is4() {
+		r.Open |= p2p.IPv4 // earlier releases say only this
+	}
+	r.Open |= d.Open
+	if r.Closed = (r.Closed | d.Closed) &^ r.Open; r.Closed == both && (r.Confirmed || d.Reached) {
+		r.Closed = 0
 	}
 }
 

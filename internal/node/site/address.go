@@ -107,7 +107,7 @@ type Mended struct {
 	Node     bool   // the site's own node knows the address too
 }
 
-// neighbours is how many nodes Mend greets. They show to which of the book's networks the node belongs.
+// neighbours is how many nodes Mend greets at most, the one in the line among them.
 const neighbours = 16
 
 // Mend finds a node at the complete addresses of its line, and notes it in the address books of the user and of the
@@ -118,11 +118,12 @@ func (s Site) Mend(ctx context.Context, addrs []string) (Mended, error) {
 		return Mended{}, fmt.Errorf("the node does not answer at the addresses in the line: %w", err)
 	}
 	defer h.Close()
+	inLine := func(key ident.PublicKey) bool { return strings.HasSuffix(addrs[0], "/"+p2p.PeerID(key)) }
 	_, _ = h.Some(ctx, neighbours) // a relay in the line may have answered first
-	m, met := Mended{Network: h.Network()}, h.Listings()
-	var named []ident.PublicKey
+	// Only the node's own listing is noted. A stranger's line thus changes nothing that this machine uses.
+	m, met := Mended{Network: h.Network()}, slices.DeleteFunc(h.Listings(), func(l p2p.Listing) bool { return !inLine(l.Node) })
 	for _, n := range h.Greeted() {
-		if named = append(named, n.Certificate.Node); strings.HasSuffix(addrs[0], "/"+p2p.PeerID(n.Certificate.Node)) {
+		if inLine(n.Certificate.Node) {
 			m.Operator = n.Certificate.Name
 		}
 	}
@@ -132,14 +133,14 @@ func (s Site) Mend(ctx context.Context, addrs []string) (Mended, error) {
 	if err := os.MkdirAll(s.Home, 0o700); err != nil {
 		return m, err
 	}
-	if err := (addressbook.Book{Dir: s.Home}).Note(m.Network, named, met); err != nil || !s.hasNode() {
+	if err := (addressbook.Book{Dir: s.Home}).Note(m.Network, nil, met); err != nil || !s.hasNode() {
 		return m, err
 	}
 	cert, _, err := identity.ReadCertificate(s.Dir)
 	if err != nil || cert.Network != m.Network {
 		return m, err
 	}
-	err = addressbook.Book{Dir: s.Dir}.Note(m.Network, append(named, cert.Node), met)
+	err = addressbook.Book{Dir: s.Dir}.Note(m.Network, nil, met)
 	m.Node = err == nil
 	return m, err
 }

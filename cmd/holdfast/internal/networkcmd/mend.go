@@ -2,6 +2,7 @@ package networkcmd
 
 import (
 	"errors"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -66,6 +67,9 @@ func printMended(a *cli.App, m mendedMessage) {
 		a.Printf("found %s of network %s; this machine's node, vaults and guardian now use its new address\n", m.Operator, m.Network)
 	default:
 		a.Printf("found %s of network %s; this machine's vaults and guardian now use its new address\n", m.Operator, m.Network)
+	}
+	if user := os.Getenv("SUDO_USER"); user != "" {
+		a.Say("for the vaults and the guardian of the user %s, run the command again without sudo", user)
 	}
 	if !m.Node && nodehost.Installed() {
 		a.Say("for the package's node, run the command again with sudo")
