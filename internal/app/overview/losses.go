@@ -39,7 +39,8 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	losses, _ := g.s.Losses(ctx)
 	for _, l := range losses {
 		one := SuddenLoss{
-			Key: lossalarm.InSource(l).Key, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()), Inside: "/", Newest: l.Newest.ID(),
+			Key: lossalarm.InSource(l).Key, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()),
+			Inside: "/", Newest: l.Newest.ID(),
 		}
 		if len(l.Path) > 0 {
 			one.Paths = []string{string(l.Path)}

@@ -58,7 +58,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 			return []concern{{watch, say("drill_alarm", "device", d.Device, "state", drillMark(d).Word), say("next_drill"), "", nil}}
 		}
 	case health.JobFailed, health.JobMissed, health.JobUnknown:
-		return []concern{{watch, say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key), say("next_job"), v.url + "/jobs", nil}}
+		text := say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key)
+		return []concern{{watch, text, say("next_job"), v.url + "/jobs", nil}}
 	case health.BucketsAlarm:
 		if f.Buckets != nil {
 			return []concern{bucketRow(v, f.Buckets)}

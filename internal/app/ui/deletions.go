@@ -34,9 +34,11 @@ type stage struct {
 func (s *Server) showDeletions(w http.ResponseWriter, r *http.Request, v *vaultState) {
 	k := s.know(v)
 	s.render(w, r, s.factsPage(v, k, "deletions", deletionsView{
-		Facts:    k,
-		Requests: pageOf(r, "requests", requestRows, k.Requests, func(one overview.Request) requestView { return requestViewOf(v, k.Facts, one) }),
-		Trash:    pageOf(r, "trash", pageRows, k.Trash, same), Holds: pageOf(r, "holds", pageRows, k.Holds, same),
+		Facts: k,
+		Requests: pageOf(r, "requests", requestRows, k.Requests, func(one overview.Request) requestView {
+			return requestViewOf(v, k.Facts, one)
+		}),
+		Trash: pageOf(r, "trash", pageRows, k.Trash, same), Holds: pageOf(r, "holds", pageRows, k.Holds, same),
 	}))
 }
 

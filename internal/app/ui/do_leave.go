@@ -44,7 +44,8 @@ func (c Config) lookAtLeaving(ctx context.Context) (leaving.Progress, error) {
 // leavingRows says how far a leaving node is, and then what it waits for.
 func (s *Server) leavingRows(p leaving.Progress) (concern, []concern) {
 	if p.Drain.Left() {
-		return concern{Tone: good, Text: say("leave_safe"), Next: say("leave_safe_next"), Buttons: []link{s.button("stop"), s.button("stay")}}, nil
+		buttons := []link{s.button("stop"), s.button("stay")}
+		return concern{Tone: good, Text: say("leave_safe"), Next: say("leave_safe_next"), Buttons: buttons}, nil
 	}
 	top := concern{Tone: watch, Text: say("leave_waits"), Next: say("leave_done_next"), Buttons: []link{s.button("stay")}}
 	if len(p.Losses) > 0 {

@@ -10,8 +10,14 @@ import (
 	"holdfast/internal/node/site"
 )
 
+// hasJoined is false on a recovered machine, which knows the network and takes no part in it.
+func (s *Server) hasJoined() bool {
+	n, err := pass.Open(s.cfg.Home.Dir)
+	return err == nil && !n.Self.IsZero()
+}
+
 func createForm(o *order) form {
-	if _, err := pass.Open(o.cfg.Home.Dir); err == nil && o.get("network") == "" { // an interrupted creation can be repeated
+	if o.hasJoined() && o.get("network") == "" { // an interrupted creation can be repeated
 		return obstacle(say("create_joined"))
 	}
 	listen := ask(inputText, "listen", "join_listen").optional()

@@ -9,7 +9,6 @@ import (
 
 	"holdfast/internal/app/overview"
 	"holdfast/internal/network/invitation"
-	"holdfast/internal/network/pass"
 	"holdfast/ledger"
 )
 
@@ -41,7 +40,7 @@ func resumeForm(o *order) form {
 			old.Options = deviceOptions(f)
 			fields = append(fields, old)
 		}
-		if _, err := pass.Open(o.cfg.Home.Dir); err != nil {
+		if !o.hasJoined() {
 			offer := ask(inputNumber, "offer", "resume_offer").preset("500")
 			offer.Folded = true
 			fields = append(fields, ask(inputLines, "line", "resume_line").optional(), offer)

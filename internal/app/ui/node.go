@@ -49,6 +49,9 @@ func (s *Server) nodeView(wait time.Duration) nodeView {
 	view.Status, view.Used = &a.Value, webpage.Part(a.Value.Used, a.Value.Capacity)
 	view.concern, view.Mark = concern{Tone: good, Text: say("node_well", "n", len(a.Value.Vaults)), Next: say("next_none")}, mark{good, say("mark_running")}
 	for _, alert := range a.Value.Alerts {
+		if a.Value.Drain != nil && a.Value.State == node.StateDraining && alert.Category == "state" {
+			continue // leavingRows says it, with a button
+		}
 		c := concern{Tone: still, Text: say("as_is", "text", alert.Text), Next: say("as_is", "text", alert.Hint)}
 		if alert.Severity != node.Info {
 			if c.Tone = watch; alert.Severity == node.Critical {

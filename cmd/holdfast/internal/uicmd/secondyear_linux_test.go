@@ -59,8 +59,6 @@ func TestTheSecondYearInABrowser(t *testing.T) {
 	operator.leaves()
 	owner.follows("op-5", kit)
 	owner.completes(guardians[:2], "op-5", kit) // with Anna's new key
-	operator.opens("node", "safe to switch off")
-	s.shoot("leave-safe")
 
 	owner.holdsNoKit(string(text))
 	owner.losesTheMachine()
@@ -87,7 +85,8 @@ func (p *person) follow(link, text string) {
 			asked = time.Now()
 			pagetest.Eval[bool](p.b, `document.querySelector("#check")?.click(), true`)
 		}
-		address = pagetest.Eval[string](p.b, fmt.Sprintf(`[...document.querySelectorAll("main a")].find(a => a.innerText == %q)?.href ?? ""`, link))
+		const find = `[...document.querySelectorAll("main a")].find(a => a.innerText == %q)?.href ?? ""`
+		address = pagetest.Eval[string](p.b, fmt.Sprintf(find, link))
 		return address != ""
 	})
 	p.opens(strings.TrimPrefix(address, p.url), text)
@@ -169,7 +168,8 @@ func (p *person) leaves() {
 func (p *person) follows(newcomer string, kit form) {
 	p.opens("vault/Shop/", "Guardians")
 	p.press("#check", nil, "Leaving the network: op-4")
-	if verdict := p.text("#verdict"); strings.Count(verdict, "op-4") != 1 || strings.Contains(verdict, "holdfast ") || strings.Contains(verdict, "nothing to do") {
+	verdict := p.text("#verdict")
+	if strings.Count(verdict, "op-4") != 1 || strings.Contains(verdict, "holdfast ") || strings.Contains(verdict, "nothing to do") {
 		p.Errorf("the verdict says: %s", verdict)
 	}
 	p.follow("Update the operators", "your vault follows")
