@@ -20,6 +20,7 @@ const (
 	ofKeys
 	ofData
 	ofTime
+	ofRules
 )
 
 // event is something that can happen to a vault. Its function does the harm, changes the model, and says with
@@ -262,7 +263,7 @@ func stealAccessKey(w *world, e *episode) {
 	}
 	w.harm(e, live, w.buckets[live])
 	for _, key := range slices.Sorted(maps.Keys(w.before[live])) {
-		w.putInBucket(live, key, w.noise(large/2))
+		w.putInBucket(live, key, w.noise(large))
 	}
 	w.expect(e, owner, 0, "bucket_loss")
 }

@@ -118,7 +118,7 @@ func (w *world) fillBuckets() {
 	w.s3(http.MethodPut, archive, "")
 	w.s3(http.MethodPut, tax, "", "X-Amz-Bucket-Object-Lock-Enabled", "true")
 	for i := range 12 {
-		w.putInBucket(live, fmt.Sprint("page-", i), w.noise(large/2))
+		w.putInBucket(live, fmt.Sprint("page-", i), w.noise(large))
 		w.putInBucket(archive, fmt.Sprint("old-", i), w.noise(small))
 	}
 	w.pin()
@@ -152,7 +152,7 @@ func (w *world) work() {
 		w.setFile(fmt.Sprint("letter-", week%14), w.noise(small))
 	}
 	for i := range 3 {
-		w.putInBucket(live, fmt.Sprint("page-", (3*week+i)%12), w.noise(large/2))
+		w.putInBucket(live, fmt.Sprint("page-", (3*week+i)%12), w.noise(large))
 	}
 	w.putInBucket(archive, fmt.Sprint("week-", week), w.noise(small))
 	switch week % 8 {
@@ -220,11 +220,13 @@ func (w *world) mostSpace() int {
 	const (
 		redundancy = 2                 // the code 2/4
 		lingers    = keptDays + 7 + 35 // routine expiry and the trash; then a few weekly steps, and late people
+		mostTiny   = 128               // logs that compaction leaves alone
 	)
 	total := w.frozen + len(w.objects)*(small+perEntry) + len(w.locks)*(small+perEntry)
+	total += min(w.day/7, mostTiny) * perEntry / 2
 	for series := 0; series <= w.series; series++ {
 		all := slices.DeleteFunc(slices.Clone(w.backups), func(b backup) bool { return b.series != series })
-		total += (len(kept(all, w.day-lingers)) + min(len(all), 5)) * (large + perEntry)
+		total += (needed(all, kept(all, w.day-lingers)) + min(len(all), 5)) * (large + perEntry)
 	}
 	for _, objects := range w.buckets {
 		for _, content := range objects {
@@ -232,6 +234,17 @@ func (w *world) mostSpace() int {
 		}
 	}
 	return redundancy * (total + w.recentPast(lingers))
+}
+
+// needed counts the backups that have first stored a file of a kept one. A segment stays while any part of it is needed.
+func needed(all, kept []backup) int {
+	first := map[int]bool{}
+	for _, b := range kept {
+		for name, content := range b.files {
+			first[slices.IndexFunc(all, func(o backup) bool { return o.files[name] == content })] = true
+		}
+	}
+	return len(first)
 }
 
 // recentPast returns the bytes of the buckets' states of the last days.

@@ -59,6 +59,7 @@ type people struct {
 	busy     map[int]bool // days that are played besides Sundays
 	said     string       // all that the owner's own commands have printed
 	revoked  []string
+	changed  string // the vault of the last news of a new charter
 	leaving  string // the node whose operator leaves
 	notes    []string
 	failures map[string]bool
@@ -112,6 +113,13 @@ func (w *world) runErrands() (ran bool) {
 func (w *world) readMessages() {
 	for _, m := range w.inbox.take() {
 		w.note("%s", m)
+		if m.Kind == "charter" {
+			w.changed = w.vault
+		}
+		// The manual says that a change of the key or the operators strands the backups before it.
+		if m.Kind == "keep_rules_stuck" && w.changed == w.vault && !w.isOpen(ofRules) {
+			w.open = append(w.open, &episode{event: event{name: "stranded-backups", scope: ofRules}, start: w.day})
+		}
 		if w.isCalm() && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
 			w.fail(quiet, "%s", m)
 		}
@@ -199,7 +207,7 @@ func allAdvice() []step {
 		{`holdfast vault change --follow-network`, func(w *world, _ message, _ []string) { w.followNetwork() }},
 		{`bring back (op-\d+)(.*)`, (*world).bringBack},
 		{`holdfast (vault change --renew --phrase-file KIT)`, typeIt},
-		{`holdfast (forget ` + command + `)`, typeIt},
+		{`holdfast (forget ` + command + `)`, (*world).deleteStranded},
 		{`holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }},
 		{`holdfast (run ` + command + `)`, func(w *world, _ message, words []string) { w.runJob(w.types(words[1])) }},
 		{`time to repair|the alarm ends when it passes`, nil},
@@ -246,6 +254,18 @@ func (w *world) judgeRequest(m message, words []string) {
 	}
 }
 
+// deleteStranded asks for one deletion at a time. Further backups are stranded for some weeks, and each has its own time.
+func (w *world) deleteStranded(_ message, words []string) {
+	if slices.ContainsFunc(w.errands, func(e errand) bool { return strings.HasPrefix(e.what, "forget ") }) {
+		return
+	}
+	w.typesThen(words[1], func() {
+		if i := slices.IndexFunc(w.open, func(e *episode) bool { return e.scope == ofRules }); i >= 0 {
+			w.open[i].start = w.day
+		}
+	})
+}
+
 func (w *world) restoreFolder(_ message, words []string) {
 	files := w.restored(w.shop, "restore", words[1])
 	if want := w.before[folder]; want != nil && !maps.Equal(files, want) {
@@ -261,7 +281,7 @@ func (w *world) rewind(_ message, words []string) {
 		if bucket := words[2]; w.before[bucket] != nil {
 			w.buckets[bucket] = w.before[bucket]
 			delete(w.before, bucket)
-			w.written[w.day] += 6 * large
+			w.written[w.day] += 14 * large
 		}
 	})
 }
@@ -343,7 +363,7 @@ func (w *world) moveThen(done func()) {
 		panic(fmt.Errorf("holdfast vault move: %s", r))
 	}
 	w.kit, w.vault, w.frozen = kit, must(homeOf(w.shop).Load("shop")).Vault.String(), 0
-	w.written[w.day] += 6 * large
+	w.written[w.day] += 14 * large
 	maps.DeleteFunc(w.ends, func(what string, _ int) bool { return !strings.HasPrefix(what, "certificate") })
 	w.confirmGuardians()
 	done()

@@ -250,7 +250,7 @@ func (w *world) endEvents() {
 		w.readMessages()
 		left = append(w.leftToDo(), w.concerns()...)
 	}
-	if len(left) > 0 && w.day < w.open[len(w.open)-1].start+longest {
+	if len(left) > 0 && slices.ContainsFunc(w.open, func(e *episode) bool { return w.day < e.start+longest }) {
 		w.trace("left: %s", strings.Join(left, " | "))
 		return
 	}
