@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 
+	"holdfast/internal/gateway/keys"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
@@ -38,12 +41,26 @@ func earlierClaim(ctx context.Context, h local.Home, c ClaimOptions, name string
 	switch {
 	case err != nil:
 	case c.Enrol && isRevoked(ctx, h, name, c.Options):
-		// Jobs, timers and the gateway's access keys belong to the name, so the new device takes it over.
-		return local.Profile{Vault: p.Vault, Bootstrap: p.Bootstrap}, nil
+		// Jobs and timers belong to the name, so the new device takes it over.
+		return local.Profile{Vault: p.Vault, Bootstrap: p.Bootstrap}, endAccessKeys(h, name, c.Options.Warn)
 	case c.Resume && g.Rights == ledger.Read && c.resumes(g):
 		return p, nil
 	}
 	return local.Profile{}, taken
+}
+
+// endAccessKeys sets the gateway's secrets aside. A thief who has had the revoked key has had them too.
+func endAccessKeys(h local.Home, name string, warn func(string)) error {
+	for _, s := range []struct{ file, command string }{
+		{h.AccessKeyFile(name), "holdfast s3 key add NAME"}, {keys.TokenFile(h.VaultDir(name)), "holdfast ipfs token add NAME"},
+	} {
+		if err := os.Rename(s.file, s.file+".revoked"); err == nil {
+			warn(fmt.Sprintf("the secrets in %s.revoked no longer work, since they lay beside the revoked key; make new ones: %s", s.file, s.command))
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("end the secrets of the revoked device: %w", err)
+		}
+	}
+	return nil
 }
 
 // isRevoked asks the members about the device of a profile. It is false if they cannot be reached.

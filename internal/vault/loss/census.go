@@ -153,7 +153,7 @@ func (s Census) isProbe() bool {
 	return s.Tally.Items == 1 && s.Tally.Bytes < leastBytes && len(s.Sample) == entrySize && age(s.Sample, s.Time) < probeTime
 }
 
-// hasBack reports whether more than half of a state's items were counted, so that it has not been replaced.
+// hasBack reports whether three quarters of a state's items were counted, which is more than half of what a replacement took.
 // Work goes on after a restore, so not all of them are there at the next census.
 func (c *Counter) hasBack(earlier Census) bool {
 	back := 0
@@ -162,7 +162,7 @@ func (c *Counter) hasBack(earlier Census) bool {
 			back++
 		}
 	}
-	return 2*back > len(earlier.Sample)/entrySize
+	return back > 0 && 4*back >= 3*len(earlier.Sample)/entrySize
 }
 
 // without takes an object out of a census that has counted it.

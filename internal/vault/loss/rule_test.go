@@ -275,7 +275,7 @@ func TestBringingBackIsNoLossAndMakesNoneUsual(t *testing.T) {
 		p.write("f%d", 0, 50, 20*kb)
 		p.look(day)
 		p.items = maps.Clone(good)
-		p.write("f%d", 0, 5*attack, 20*kb) // work goes on before the next backup
+		p.write("f%d", 0, 4*attack, 20*kb) // work goes on before the next backup
 		good = maps.Clone(p.items)
 		if p.look(day); len(p.found) != attack+1 {
 			t.Fatalf("after attack %d: %+v", attack+1, p.found)

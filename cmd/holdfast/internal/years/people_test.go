@@ -221,7 +221,7 @@ func (w *world) typesThen(line string, done func()) result {
 	r := w.run(w.shop, strings.Fields(strings.NewReplacer("KIT", w.kit, "'", "").Replace(line))...)
 	w.said += r.String()
 	switch vault := w.vault; {
-	case r.code == 0:
+	case r.code == 0, strings.Contains(r.said, "was released by request"): // the job has carried it out
 		done()
 	case strings.Contains(r.String(), "waiting:"):
 		w.plans(w.toNextSunday(), line, func() {
@@ -243,6 +243,8 @@ func (w *world) judgeRequest(m message, words []string) {
 		for _, name := range w.keyHolders() {
 			w.run(w.path(name), "guardian", "approve", id, "--yes")
 		}
+	case mine && words[2] == "undo":
+		w.plans(8, "let the trash run out", func() {})
 	case mine:
 	case words[1] == "guardian":
 		w.run(w.path(w.keyHolders()[0]), "guardian", words[2], id)
@@ -297,7 +299,12 @@ func (w *world) revokeStolen(_ message, words []string) {
 
 func (w *world) joinAgain(_ message, words []string) {
 	w.stopGateway()
-	w.typesThen(words[1], w.takeOver)
+	w.typesThen(words[1], func() {
+		if strings.Contains(w.do(w.shop, "s3", "key", "list").out, accessKey) {
+			w.fail(advice, "the access key that lay beside the stolen device's key still works")
+		}
+		w.takeOver()
+	})
 }
 
 // resume takes the steps of the manual after a recovery.
