@@ -38,7 +38,9 @@ func (s Scheduler) Retime(ctx context.Context, t Timer) error {
 		_, times, _ := strings.Cut(files[0].Text, launchdTimes)
 		old[0].Text = command + launchdTimes + times
 	}
-	files[0] = old[0]
+	if files[0] = old[0]; s == Systemd { // the logins belong to the variables
+		files = append(files[:2], old[2:]...)
+	}
 	return installOrRestore(ctx, s.backend(), t, files)
 }
 
@@ -58,7 +60,7 @@ func (systemd) installed(_ context.Context, t Timer) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readFiles(filepath.Join(dir, t.Name+".service"), filepath.Join(dir, t.Name+".timer"))
+	return readUnits(filepath.Join(dir, t.Name+".service"), filepath.Join(dir, t.Name+".timer"))
 }
 
 func (cron) installed(ctx context.Context, t Timer) ([]File, error) {

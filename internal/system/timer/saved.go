@@ -77,7 +77,7 @@ func (systemd) installedService(_ context.Context, s Service) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readFiles(path)
+	return readUnits(path)
 }
 
 func (c cron) installedService(_ context.Context, s Service) ([]File, error) {

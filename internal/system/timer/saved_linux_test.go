@@ -99,3 +99,46 @@ func TestTasksOnTheDesktopHaveNoWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestLoginOfAProxyStaysOutOfUnits(t *testing.T) {
+	ctx, dir := t.Context(), fakeSchedulers(t)
+	env := []string{"no_proxy=localhost", `https_proxy=http://anna:s3cret"$@proxy`}
+	check := func(unit string, wanted bool) {
+		t.Helper()
+		info, err := os.Stat(unit + loginsExtension)
+		if (err == nil) != wanted {
+			t.Fatalf("%s: logins wanted: %v, but %v", unit, wanted, err)
+		} else if !wanted {
+			return
+		}
+		text, logins := read(t, unit), read(t, unit+loginsExtension)
+		if strings.Contains(text, "s3cret") || !strings.Contains(text, "\nEnvironmentFile="+unit+loginsExtension+"\n") ||
+			info.Mode().Perm() != 0o600 || logins != `https_proxy="http://anna:s3cret\"\$@proxy"`+"\n" {
+			t.Errorf("%s\n%v %s", text, info.Mode(), logins)
+		}
+	}
+	job := Timer{Name: "job", User: true, Dir: dir, At: calendarOf(t, "0 3 * * *"), Args: []string{"holdfast"}, Env: env}
+	files, _ := Systemd.Files(job)
+	must(t, Systemd.Install(ctx, job))
+	job.Env, job.Args = nil, []string{"TYPO"}
+	must(t, Systemd.Retime(ctx, job))
+	_ = Systemd.Install(ctx, job) // refused
+	check(files[0].Path, true)
+	must(t, Systemd.Remove(ctx, job))
+	check(files[0].Path, false)
+
+	for _, provided := range []bool{false, true} {
+		s := testService(dir, "holdfast")
+		s.Provided, s.Env = provided, env
+		unit, _ := serviceFile(s)
+		must(t, Systemd.InstallService(ctx, s))
+		old := Systemd.SaveService(ctx, s)
+		s.Env = env[:1]
+		must(t, Systemd.InstallService(ctx, s))
+		check(unit, false)
+		must(t, old.Restore(ctx))
+		check(unit, true)
+		must(t, Systemd.RemoveService(ctx, s))
+		check(unit, provided) // the fake systemd has not enabled the provided unit, so nothing is removed
+	}
+}

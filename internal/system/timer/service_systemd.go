@@ -56,9 +56,9 @@ func (s Service) Unit() string {
 	if s.Account != "" {
 		fmt.Fprintf(&b, "User=%s\n", s.Account)
 	}
-	if len(s.Env) > 0 {
-		fmt.Fprintf(&b, "Environment=%s\n", unitWords(s.Env))
-	}
+	path, _ := serviceFile(s) // serviceFiles reports that
+	env, _ := unitEnvironment(path, s.Env)
+	b.WriteString(env)
 	fmt.Fprintf(&b, "ExecStart=%s\nRestart=on-failure\nRestartSec=%d\nRestartPreventExitStatus=%s\nTimeoutStopSec=%d\n",
 		strings.ReplaceAll(plainWords(s.Args...), "$", "$$"), int(restartAfter.Seconds()), numbers(s.Final, " "), int(stopWithin.Seconds()))
 	b.WriteString("LimitNOFILE=65536\nLimitCORE=0\nUMask=0077\nNoNewPrivileges=yes\n")
@@ -106,11 +106,12 @@ func serviceFile(s Service) (string, error) {
 
 func (systemd) serviceFiles(s Service) ([]File, error) {
 	path, err := serviceFile(s)
+	env, logins := unitEnvironment(path, s.Env)
 	switch {
 	case !s.Provided:
-		return []File{{path, s.Unit()}}, err
+		return append([]File{{path, s.Unit()}}, logins...), err
 	case len(s.Env) > 0:
-		return []File{{path, "[Service]\nEnvironment=" + unitWords(s.Env) + "\n"}}, err
+		return append([]File{{path, "[Service]\n" + env}}, logins...), err
 	}
 	return nil, err
 }
@@ -120,9 +121,9 @@ func (systemd) installService(ctx context.Context, s Service, files []File) erro
 	path, err := serviceFile(s)
 	isNew := !s.Provided && !exists(path)
 	if err == nil && len(files) == 0 {
-		err = removeFiles(path)
+		err = removeFiles(path, path+loginsExtension)
 	} else if err == nil {
-		err = write(0o755, files...)
+		err = writeUnits(files)
 	}
 	if err == nil {
 		err = systemctl(ctx, s.timer(), "daemon-reload")
@@ -132,7 +133,7 @@ func (systemd) installService(ctx context.Context, s Service, files []File) erro
 	}
 	if err != nil && isNew {
 		unit, link, _ := unitPaths(s) // it has not failed for the files
-		return errors.Join(err, removeFiles(unit, link))
+		return errors.Join(err, removeFiles(unit, link, unit+loginsExtension))
 	}
 	if err != nil || !s.User {
 		return err
@@ -162,7 +163,7 @@ func (d systemd) removeService(ctx context.Context, s Service) error {
 		return err
 	}
 	written, _ := serviceFile(s) // it has not failed for the link
-	own := []string{link, written}
+	own := []string{link, written, written + loginsExtension}
 	if !systemdRuns(ctx, s.User) {
 		return removeFiles(own...)
 	}

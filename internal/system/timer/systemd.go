@@ -55,15 +55,17 @@ func (systemd) files(t Timer) ([]File, error) {
 	if t.Cleanup != nil {
 		stop += "ExecStopPost=" + unitLine(t.Cleanup) + "\n"
 	}
+	dir, err := unitDir(t.User)
+	unit := filepath.Join(dir, t.Name)
+	env, logins := unitEnvironment(unit+".service", t.Env)
 	service := "[Unit]\nDescription=" + t.What + "\nWants=network-online.target\nAfter=" + after + "\n\n" +
-		"[Service]\nType=oneshot\nEnvironment=" + unitWords(t.Env) + "\nExecStart=" + unitLine(t.Args) + "\n" + stop
+		"[Service]\nType=oneshot\n" + env + "ExecStart=" + unitLine(t.Args) + "\n" + stop
 	when := fmt.Sprintf("OnActiveSec=1s\nOnUnitInactiveSec=%ds", int(t.Every.Seconds()))
 	if t.At != nil {
 		when = "OnCalendar=" + strings.Join(onCalendar(t.At), "\nOnCalendar=") + "\nPersistent=true"
 	}
 	timer := fmt.Sprintf("[Unit]\nDescription=%s\n\n[Timer]\n%s\n\n[Install]\nWantedBy=timers.target\n", t.When, when)
-	dir, err := unitDir(t.User)
-	return []File{{filepath.Join(dir, t.Name+".service"), service}, {filepath.Join(dir, t.Name+".timer"), timer}}, err
+	return append([]File{{unit + ".service", service}, {unit + ".timer", timer}}, logins...), err
 }
 
 // servicesTarget is reached once databases and container engines have started, and left before they stop.
@@ -95,7 +97,7 @@ func (systemd) install(ctx context.Context, t Timer, files []File) (err error) {
 	anew := t.At != nil && !(active && files[1].isWritten())
 	defer func() {
 		if err != nil && isNew {
-			err = errors.Join(err, removeFiles(files[0].Path, files[1].Path))
+			err = errors.Join(err, removeFiles(files[0].Path, files[1].Path, files[0].Path+loginsExtension))
 		} else if err != nil && active && anew { // a failed change must not end the backups
 			forgetLastStart(context.WithoutCancel(ctx), t)
 			err = errors.Join(err, systemctl(context.WithoutCancel(ctx), t, "start", unit))
@@ -106,7 +108,7 @@ func (systemd) install(ctx context.Context, t Timer, files []File) (err error) {
 			return err
 		}
 	}
-	if err := write(0o755, files...); err != nil {
+	if err := writeUnits(files); err != nil {
 		return err
 	}
 	if err := systemctl(ctx, t, "daemon-reload"); err != nil {
@@ -136,12 +138,13 @@ func (systemd) remove(ctx context.Context, t Timer) error {
 	if err != nil || !exists(unit+".timer") {
 		return err
 	}
+	own := []string{unit + ".timer", unit + ".service", unit + ".service" + loginsExtension}
 	if !systemdRuns(ctx, t.User) {
-		return removeFiles(unit+".timer", unit+".service", filepath.Join(dir, "timers.target.wants", t.Name+".timer"))
+		return removeFiles(append(own, filepath.Join(dir, "timers.target.wants", t.Name+".timer"))...)
 	}
 	err = systemctl(ctx, t, "disable", "--now", t.Name+".timer")
 	forgetLastStart(ctx, t)
-	return errors.Join(err, removeFiles(unit+".timer", unit+".service"), systemctl(ctx, t, "daemon-reload"))
+	return errors.Join(err, removeFiles(own...), systemctl(ctx, t, "daemon-reload"))
 }
 
 func (systemd) names(_ context.Context, t Timer) []string {

@@ -10,7 +10,7 @@ import (
 )
 
 // keptVariables decide how a message is delivered, which server a dump reads, and how this program behaves. None holds
-// a secret, except the login of a proxy: every user can read the variables of a system's unit.
+// a secret, since every user can read the variables of a system's unit. Package timer keeps the login of a proxy apart.
 const keptVariables = `HTTPS_PROXY https_proxy HTTP_PROXY http_proxy ALL_PROXY all_proxy NO_PROXY no_proxy
 	SSL_CERT_FILE SSL_CERT_DIR CURL_CA_BUNDLE
 	PGHOST PGPORT PGUSER PGDATABASE PGSERVICE PGPASSFILE MYSQL_HOST MYSQL_TCP_PORT MYSQL_UNIX_PORT DOCKER_HOST DOCKER_CONTEXT
