@@ -9,11 +9,21 @@ import (
 	"strings"
 
 	"holdfast/vault/jobs"
+	"holdfast/vault/keep"
 	"holdfast/vault/local"
 )
 
 // ErrLogin refuses to send a stored password to a server that it was not given for.
 var ErrLogin = errors.New("another mail server or login needs its password again")
+
+// ErrMixedPaths refuses to remove a path whose last snapshots would then expire.
+var ErrMixedPaths = errors.New("the last backups of a removed path would expire, because keep.group-by lacks paths; add paths to it first")
+
+// MixesPaths reports whether a job's keep rules let snapshots of other paths displace each other.
+func MixesPaths(j jobs.Job) bool {
+	by, _ := keep.ParseGrouping(j.Value("keep.group-by")) // the check of the job reports that
+	return by.AnyPaths && slices.ContainsFunc(j.Settings(), func(s jobs.Setting) bool { return s.Key() == "keep.group-by" })
+}
 
 // Change is what an owner changes in a job. It cannot name a command or a hook. The zero value changes nothing.
 type Change struct {
@@ -52,6 +62,9 @@ func (c Change) Apply(d jobs.Draft, name string, h local.Home) (jobs.Draft, jobs
 		return d, j, err
 	}
 	found, _ = d.Select(name) // no edit removes a job
+	if len(c.Remove) > 0 && MixesPaths(found[0]) {
+		return d, j, ErrMixedPaths
+	}
 	return d, found[0], nil
 }
 

@@ -69,3 +69,17 @@ func TestChangeOfAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestPathIsRemovedOnlyIfItsBackupsStay(t *testing.T) {
+	h := local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+	file := filepath.Join(h.Dir, jobs.FileName)
+	for by, want := range map[string]error{`["host"]`: ErrMixedPaths, `""`: ErrMixedPaths, `["host", "paths"]`: nil, `"paths,tags"`: nil} {
+		if err := os.WriteFile(file, []byte("[jobs.a]\npaths = ['shop', 'old']\nkeep = { daily = 7, group-by = "+by+" }\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		d, _ := jobs.OpenDraft(file)
+		if _, _, err := (Change{Remove: []string{filepath.Join(h.Dir, "old")}}).Apply(d, "a", h); !errors.Is(err, want) {
+			t.Errorf("group-by = %s: %v", by, err)
+		}
+	}
+}

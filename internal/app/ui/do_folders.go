@@ -122,6 +122,7 @@ func previewFolders(_ context.Context, o *order) (report, error) {
 			flags, points = append(flags, "--remove-path="+path), append(points, say("folders_removed", "path", path))
 		}
 	}
+	removes := slices.ContainsFunc(have, func(path string) bool { return !slices.Contains(wanted, path) })
 	switch {
 	case len(flags) == 0:
 		return refuse(say("folders_same"))
@@ -129,6 +130,8 @@ func previewFolders(_ context.Context, o *order) (report, error) {
 		return refuse(say("folders_none"))
 	case slices.ContainsFunc(wanted, func(path string) bool { return !filepath.IsAbs(path) }):
 		return refuse(say("restore_relative"))
+	case removes && setup.MixesPaths(o.job()):
+		return refuse(say("folders_mixed"))
 	}
 	m, r := o.changeJob("", append([]string{"--dry-run"}, flags...)...)
 	if m == nil {
@@ -137,7 +140,10 @@ func previewFolders(_ context.Context, o *order) (report, error) {
 	if len(m.Excluded) > 0 {
 		points = append(points, say("folders_excluded"))
 	}
-	return report{Points: append(points, say("folders_earlier")), Body: flags}, nil
+	if !setup.MixesPaths(o.job()) {
+		points = append(points, say("folders_earlier"))
+	}
+	return report{Points: points, Body: flags}, nil
 }
 
 func changeFolders(_ context.Context, o *order) (report, error) {

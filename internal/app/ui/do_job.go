@@ -20,7 +20,7 @@ func jobActions() []action {
 	return []action{
 		{Name: "folders", Tab: "jobs", Template: "folders", Form: ofJob(foldersForm), Preview: previewFolders, Do: changeFolders},
 		{Name: "schedule", Tab: "jobs", Form: ofJob(scheduleForm), Do: changeSchedule},
-		{Name: "keep", Tab: "jobs", Form: ofJob(keepForm), Do: changeKeep},
+		{Name: "keep", Tab: "jobs", Form: ofJob(keepForm), Preview: previewKeep, Do: changeKeep},
 		{Name: "route", Tab: "jobs", Template: "route", Form: ofJob(routeForm), Do: changeRoute},
 		{Name: "test-route", Tab: "jobs", Template: "route", Form: ofJob(testForm), Do: testRoute},
 	}
@@ -59,6 +59,8 @@ type jobChanged struct {
 	Excluded []string  `json:"excluded"`
 	Untold   []string  `json:"untold"`
 	Due      time.Time `json:"due"`
+	Expiring int       `json:"expiring"`
+	Oldest   time.Time `json:"oldest_kept"`
 }
 
 // changeJob returns nil and the failure if the command has changed nothing.
@@ -132,7 +134,8 @@ func keepForm(_ *order, j jobs.Job) (f form) {
 	return f
 }
 
-func changeKeep(_ context.Context, o *order) (report, error) {
+// previewKeep keeps the flags for changeKeep, as previewFolders does.
+func previewKeep(_ context.Context, o *order) (report, error) {
 	var flags []string
 	for _, in := range keepForm(o, o.job()).Fields {
 		if value := o.get(in.Name); value != in.Value && in.Kind == inputCheck {
@@ -141,6 +144,28 @@ func changeKeep(_ context.Context, o *order) (report, error) {
 			flags = append(flags, "--keep="+in.Name+"="+value)
 		}
 	}
+	if len(flags) == 0 {
+		return refuse(say("keep_same"))
+	}
+	m, r := o.changeJob("", append([]string{"--dry-run"}, flags...)...)
+	if m == nil {
+		return r, nil
+	}
+	r = report{concern: concern{Tone: good, Text: say("keep_none_expire")}, Body: flags}
+	if m.Expiring > 0 {
+		r.Tone, r.Text = watch, say("keep_expiring", "number", strconv.Itoa(m.Expiring))
+	}
+	if !m.Oldest.IsZero() {
+		r.Points = append(r.Points, say("keep_oldest", "time", m.Oldest))
+	}
+	if o.get("hold") != "" {
+		r.Points = append(r.Points, say("keep_holds_last"))
+	}
+	return r, nil
+}
+
+func changeKeep(_ context.Context, o *order) (report, error) {
+	flags, _ := o.Previewed.Body.([]string)
 	m, r := o.changeJob("", flags...)
 	if m != nil {
 		r.Next = say("keep_next")

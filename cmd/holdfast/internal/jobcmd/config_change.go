@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/app/setup"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
@@ -23,12 +24,14 @@ import (
 
 // changeMessage is printed by config change when it is done, or at the end of a dry run.
 type changeMessage struct {
-	Job      string   `json:"job"`
-	File     string   `json:"file"`
-	Excluded []string `json:"excluded"`     // holdfast's own folders in the new paths, which are left out
-	Untold   []string `json:"untold"`       // earlier routes that have not accepted the announcement
-	Due      cli.Time `json:"due,omitzero"` // the next run, after --schedule
-	DryRun   bool     `json:"dry_run"`
+	Job      string    `json:"job"`
+	File     string    `json:"file"`
+	Excluded []string  `json:"excluded"`             // holdfast's own folders in the new paths, which are left out
+	Untold   []string  `json:"untold"`               // earlier routes that have not accepted the announcement
+	Due      *cli.Time `json:"due,omitzero"`         // the next run, after --schedule
+	Expiring int       `json:"expiring"`             // snapshots that the new rules let expire, after --keep
+	Oldest   *cli.Time `json:"oldest_kept,omitzero"` // the oldest snapshot that they keep
+	DryRun   bool      `json:"dry_run"`
 }
 
 func (changeMessage) MessageType() string { return "config_change" }
@@ -138,13 +141,20 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 	}
 	m := changeMessage{Job: name, File: file, Excluded: []string{}, Untold: []string{}}
 	m.Excluded = append(m.Excluded, j[1].Values("exclude")[len(j[0].Values("exclude")):]...)
+	if len(ch.Keep) > 0 && j[1].Keeps() {
+		expiring, oldest, err := previewExpiry(ctx, ch.a, j[1])
+		if err != nil {
+			return fmt.Errorf("the job is unchanged, because its new rules could not be tried: %w", err)
+		}
+		m.Expiring, m.Oldest = expiring, cli.TimeIfSet(oldest)
+	}
 	if m.DryRun = ch.timers.Dry; !m.DryRun && !reflect.DeepEqual(j[0].Notify(), j[1].Notify()) {
 		if m.Untold, err = ch.switchRoutes(ctx, j[0], j[1]); err != nil {
 			return unchanged(err)
 		}
 	}
 	if ch.Schedule != "" {
-		m.Due = cli.Time(j[1].Schedule.Next(time.Now()))
+		m.Due = cli.TimeIfSet(j[1].Schedule.Next(time.Now()))
 	}
 	if !m.DryRun {
 		if err := ch.save(ctx, file, name); err != nil {
@@ -219,6 +229,10 @@ func (ch *jobChange) retime(ctx context.Context, j jobs.Job) error {
 func (ch *jobChange) print(m changeMessage) {
 	for _, dir := range m.Excluded {
 		ch.a.Say("the backups leave out holdfast's own %s", cli.FileName(dir))
+	}
+	if !ch.a.JSON && m.Oldest != nil {
+		ch.a.Printf("the new rules let %s expire; the oldest that they keep is from %s\n",
+			prose.Plural(m.Expiring, "snapshot"), typed.FormatTime(time.Time(*m.Oldest)))
 	}
 	switch {
 	case ch.a.JSON:

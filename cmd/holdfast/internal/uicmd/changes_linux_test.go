@@ -77,7 +77,9 @@ func (p *person) changesTheJob(post *mailtest.Server) {
 	p.press("#go", form{"hour": "22:15"}, "It runs next on")
 	p.opens("vault/shop/do/keep?job=shop", "Keep every backup")
 	p.shoot("job-keep")
-	p.press("#go", form{"within": "90d", "daily": "", "monthly": "12", "hold": "yes"}, "is changed")
+	p.press("#go", form{"within": "90d", "daily": "", "monthly": "12", "hold": "yes"}, "These rules let none")
+	p.shoot("job-keep-preview")
+	p.press("#confirm", nil, "is changed")
 
 	p.opens("vault/shop/do/route?job=shop", "by mail to anna@example.org")
 	p.shoot("job-route")
