@@ -105,7 +105,6 @@ func (v *visit) isInCopy(ctx context.Context) bool {
 
 // isSQLites tells a journal or its index from a user's file or folder of that name. One that has gone was SQLite's.
 func (f *folder) isSQLites(name string) bool {
-	const indexVersion = 3007000
 	info, err := f.lstat(name)
 	if err != nil || !info.Mode().IsRegular() {
 		return isGone(err)

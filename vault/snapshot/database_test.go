@@ -94,7 +94,7 @@ func TestOldJournalsAreMovedAside(t *testing.T) {
 	}{
 		"a copy":                     {root: copied, db: "old", wal: "anything", names: aside},
 		"only the journals are left": {root: copied, wal: "anything", names: aside},
-		"one file":                   {root: both, sub: "/db", db: "old", wal: walStart, names: aside},
+		"one file":                   {root: both, sub: "/db", db: "old", wal: walStart, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
 		"an older snapshot":          {root: plain, db: "old", wal: walStart, names: aside},
 		"with delete":                {root: copied, db: "old", wal: walStart, o: RestoreOptions{Delete: true}, names: aside},
 		"its own journal":            {root: both, wal: walStart, o: RestoreOptions{Overwrite: Never}, names: "db db-shm.before-restore db-wal db-wal.before-restore"},

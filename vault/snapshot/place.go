@@ -31,7 +31,7 @@ type place struct {
 	disk   *disk
 	before *listing
 	given  map[string]bool // folded names that have their places, on a disk that folds them
-	spared map[string]bool // see noteSpared
+	inUnit map[string]bool // see decide
 	shared *Shared         // nil if no other snapshot writes here
 	spot   spot
 	made   bool

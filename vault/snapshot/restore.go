@@ -156,6 +156,10 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: %w", err)
 	}
+	journals, err := journalsAt(ctx, r.Source, root, subpath, n)
+	if err != nil {
+		return Summary{}, fmt.Errorf("restore: %w", err)
+	}
 	guarded, err := r.guarded(ctx, root, subpath)
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: %w", err)
@@ -169,7 +173,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	defer run.releaseDisks()
 	ctx, run.cancel = context.WithCancelCause(ctx)
 	defer run.cancel(nil)
-	run.base, run.tree = join(subpath), n.Tree
+	run.base = join(subpath)
 	if n.Type != Dir {
 		run.base = strings.TrimSuffix(run.base, "/"+string(n.Name))
 	}
@@ -184,7 +188,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 		target.release()
 		return Summary{}, fmt.Errorf("restore: open target: %w", err)
 	}
-	err = run.all(ctx, n)
+	err = run.all(ctx, n, journals)
 	if found == nil && target != nil && (!r.Options.Include.Empty() || r.Options.First != nil) && run.count.untouched() {
 		os.Remove(r.Options.Target) // it was made for nothing; what is in it keeps it
 	}
@@ -204,8 +208,7 @@ type restoring struct {
 	asRoot  bool
 	alone   bool // no other restore into the same target goes on
 	top     *place
-	base    string       // path in the snapshot of what the target stands for
-	tree    seal.ChunkID // of base; zero if a single file is restored
+	base    string // path in the snapshot of what the target stands for
 	links   restoredLinks
 	copies  restoredCopies
 	temp    string
@@ -263,7 +266,7 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 }
 
 // all walks in one goroutine and writes in a few others.
-func (r *restoring) all(ctx context.Context, n *Node) error {
+func (r *restoring) all(ctx context.Context, n *Node, journals []Node) error {
 	workers := r.options.Workers
 	if workers <= 0 {
 		workers = maxWorkers
@@ -281,7 +284,7 @@ func (r *restoring) all(ctx context.Context, n *Node) error {
 		err = r.walk(ctx, r.top, n.Tree, 0)
 	} else {
 		r.see("/"+string(n.Name), n.Type)
-		r.leaf(ctx, r.top, n)
+		r.leaf(ctx, r.top, n, journals)
 	}
 	close(r.jobs)
 	group.Wait() // the workers return no error: failures are listed or cancel the run

@@ -3,75 +3,279 @@ package snapshot
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"time"
 
 	"holdfast/seal"
 )
 
-// This file holds the rule for what lies beside a restored SQLite database. SQLite applies any journal of the right name,
-// and one of another state of the database damages it.
+// This file holds the rule for SQLite's journals in a restore. SQLite applies any journal of the right name, and one of
+// another state of the database damages it. So only the database is selected and judged. The snapshot's journals are written
+// after it is in place, and the target's are moved aside when it is replaced.
 //
-// SPEC: Before a database gets its name, the `-wal`, `-journal` and `-shm` files that were there are renamed
+// SPEC: A database and its `-wal`, `-journal` and `-shm` files are restored as one unit.
+
+// indexVersion begins the index of a -wal.
+const indexVersion = 3007000
 
 // asideSuffix ends the new name of an old journal.
 const asideSuffix = ".before-restore"
 
-// oldJournals are the files in the target that SQLite would take for a database's.
-type oldJournals struct {
-	stale    []string  // the restore does not supply these
-	replaced []string  // it has its own of these names
-	written  time.Time // when the last transaction went into a stale one; zero if they hold none
+var errNoDatabase = errors.New("its database was not restored")
+
+// unitSuffixes make the names that belong to a database, in the order of a folder.
+func unitSuffixes() [3]string { return [3]string{"-journal", indexSuffix, "-wal"} }
+
+// unit is what the job of a database knows about its journals.
+type unit struct {
+	journals []restoreJob // the snapshot's; keep is set where the target has the same
+	verified bool         // the target has the same database and no other journals, so missing ones may be added
 }
 
-// findJournals is called by the walk alone.
-func (r *restoring) findJournals(ctx context.Context, j *restoreJob) (old oldJournals) {
-	d := j.dir
-	if j.node.Type != File || !j.node.Database && len(d.before.names) == 0 {
-		return old
+// inPages reports whether a file has the size of a database. An encrypted one shows nothing else.
+func inPages(size int64) bool { return size > 0 && size%smallestPage == 0 }
+
+func (n *Node) mayBeDatabase() bool { return n.Type == File && (n.Database || inPages(n.Size)) }
+
+// holdsData reports whether a journal may hold a transaction.
+func holdsData(name string, size int64) bool {
+	return size > 0 && !strings.HasSuffix(name, indexSuffix)
+}
+
+// journalsAhead returns the files that are named as journals of the node that was just read. It reads on in a copy of the
+// reader, and leaves errors to the walk.
+func (d *dirReader) journalsAhead(ctx context.Context, of *Node) (journals []Node) {
+	for ahead := *d; of.Type == File; {
+		n, err := ahead.read(ctx)
+		if err != nil || !bytes.HasPrefix(n.Name, of.Name) || string(n.Name[len(of.Name):]) > "-wal" {
+			break
+		}
+		if database, ok := databaseOf(string(n.Name)); ok && n.Type == File && database == string(of.Name) {
+			journals = append(journals, *n)
+		}
 	}
-	for _, suffix := range []string{"-journal", "-wal", indexSuffix} {
-		name := j.spot.name + suffix
-		if _, listed := slices.BinarySearch(d.before.names, name); !listed && !j.node.Database {
-			continue
+	return journals
+}
+
+// journalsAt is journalsAhead for a file that is restored by its path.
+func journalsAt(ctx context.Context, src Source, root seal.ChunkID, path string, of *Node) (journals []Node, _ error) {
+	if !of.mayBeDatabase() {
+		return nil, nil
+	}
+	for _, suffix := range unitSuffixes() {
+		n, err := Find(ctx, src, root, join(path)+suffix)
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return nil, err
 		}
-		info, err := d.folder.lstat(name)
-		if err != nil || !info.Mode().IsRegular() {
-			continue
+		if err == nil && n.Type == File {
+			journals = append(journals, *n)
 		}
-		journal := isJournal(d.folder.start(name))
-		if r.supplies(ctx, j.rel+suffix) {
-			if journal {
-				old.replaced = append(old.replaced, name)
+	}
+	return journals, nil
+}
+
+// decide records whether files that are named as journals go with a database, or are ordinary files. Only the walk calls it.
+func (d *place) decide(journals []Node, inUnit bool) {
+	for i := range journals {
+		if d.inUnit == nil {
+			d.inUnit = map[string]bool{}
+		}
+		d.inUnit[string(journals[i].Name)] = inUnit
+	}
+}
+
+// gather makes a unit of a job that has its spot, if the snapshot or the target shows that it is a database.
+func (j *restoreJob) gather(journals []Node) error {
+	d, n := j.dir, &j.node
+	if n.Type != File {
+		return nil
+	}
+	inUnit := n.Database || len(journals) > 0 && inPages(n.Size) ||
+		d.folder != nil && (len(journals) > 0 || d.before.hasJournal(j.spot.name)) && d.folder.showsDatabase(j.spot.name)
+	if d.decide(journals, inUnit); !inUnit {
+		return nil
+	}
+	j.unit = &unit{}
+	for _, node := range journals {
+		suffix := string(node.Name[len(n.Name):])
+		journal := restoreJob{dir: d, node: node, rel: j.rel + suffix, spot: spot{name: j.spot.name + suffix}, follows: true}
+		if d.folder != nil {
+			var err error
+			if journal.spot, _, err = d.locate(journal.spot.name); err != nil {
+				return err
 			}
+		}
+		j.unit.journals = append(j.unit.journals, journal)
+	}
+	return nil
+}
+
+// journals returns the snapshot's journals that go with a job.
+func (j *restoreJob) journals() []restoreJob {
+	if j.unit == nil {
+		return nil
+	}
+	return j.unit.journals
+}
+
+// changed is the time of a job in the snapshot, which for a database may be that of a journal.
+func (j *restoreJob) changed() Time {
+	at := j.node.MTime
+	for _, journal := range j.journals() {
+		if n := &journal.node; holdsData(journal.rel, n.Size) && n.MTime.Time().After(at.Time()) {
+			at = n.MTime
+		}
+	}
+	return at
+}
+
+// oldJournals returns the journals that the target has now beside a job's database.
+func (j *restoreJob) oldJournals() (names []string) {
+	if j.unit == nil {
+		return nil
+	}
+	for _, suffix := range unitSuffixes() {
+		if info, err := j.dir.folder.lstat(j.spot.name + suffix); err == nil && info.Mode().IsRegular() {
+			names = append(names, j.spot.name+suffix)
+		}
+	}
+	return names
+}
+
+// asUnit returns what is judged in place of the target's database: the file, if its journals make no difference.
+func (r *restoring) asUnit(ctx context.Context, j *restoreJob, file fs.FileInfo) (fs.FileInfo, error) {
+	if j.unit == nil || file == nil || !file.Mode().IsRegular() || isIncomplete(file) {
+		return file, nil
+	}
+	whole, journals := withJournals{FileInfo: file}, j.unit.journals
+	var others, differs bool
+	for _, name := range j.oldJournals() {
+		info, err := j.dir.folder.lstat(name)
+		if err != nil || isIncomplete(info) {
 			continue
 		}
-		old.stale = append(old.stale, name)
-		if suffix != indexSuffix && info.Size() > 0 && (j.node.Database || journal) && info.ModTime().After(old.written) {
-			old.written = info.ModTime()
+		data := holdsData(name, info.Size())
+		if data && info.ModTime().After(whole.written) {
+			whole.written = info.ModTime()
+		}
+		if i := slices.IndexFunc(journals, func(o restoreJob) bool { return o.spot.name == name }); i >= 0 {
+			v, err := r.compare(ctx, &journals[i], info)
+			if err != nil {
+				return nil, err
+			}
+			if journals[i].keep = v == toLeave; journals[i].keep {
+				continue
+			}
+		}
+		others, differs = true, differs || data
+	}
+	if !others && slices.ContainsFunc(journals, func(o restoreJob) bool { return !o.keep }) {
+		var err error
+		if j.unit.verified, err = r.isIdentical(ctx, j, file); err != nil {
+			return nil, err
 		}
 	}
-	if !j.node.Database && old.written.IsZero() && old.replaced == nil { // files that only have such names
-		return oldJournals{}
+	if differs || !j.unit.verified && slices.ContainsFunc(journals, func(o restoreJob) bool { return o.lacksData() }) {
+		return whole, nil
 	}
-	return old
+	return file, nil
 }
 
-// hasDatabase reports whether a file is named as a journal of a database that is still in its folder.
-func (f *folder) hasDatabase(journal string) bool {
-	database, ok := databaseOf(journal)
-	return ok && IsDatabase(f.start(database))
+// lacksData reports whether a journal holds data that the target does not have.
+func (j *restoreJob) lacksData() bool { return !j.keep && holdsData(j.rel, j.node.Size) }
+
+// isIdentical compares a database by content. Without Check it cannot, and reports false.
+func (r *restoring) isIdentical(ctx context.Context, j *restoreJob, file fs.FileInfo) (bool, error) {
+	if r.options.Check == nil || r.options.Overwrite == Always || !j.dir.looksSame(j.spot.name, &j.node, file) {
+		return false, nil
+	}
+	if r.options.DryRun {
+		return true, nil
+	}
+	err := r.verifyFound(ctx, j, &r.buf)
+	if errors.Is(err, ErrVerify) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
-// supplies reports whether the restore puts a path in place.
-func (r *restoring) supplies(ctx context.Context, rel string) bool {
-	if r.tree == (seal.ChunkID{}) || !r.selects(rel) {
+// follow gives the snapshot's journals the outcome of their database. Nothing else writes them.
+func (r *restoring) follow(ctx context.Context, j *restoreJob, buf *[]byte) {
+	for _, journal := range j.journals() {
+		var err error
+		switch {
+		case j.outcome == 0:
+			err = errNoDatabase
+		case j.outcome == wasEarly:
+			if !r.cameEarly(&journal) { // the database is a later snapshot's
+				r.same(journal.path(), &journal.node)
+			}
+		case j.outcome != toWrite && (j.outcome == toSpare || journal.keep || !j.unit.verified):
+			left := toLeave
+			if journal.lacksData() {
+				left = toSpare
+			}
+			r.leave(&journal, left)
+		case r.options.DryRun:
+			r.pretend(&journal)
+		default:
+			journal.keep = false
+			err = r.settle(ctx, &journal, buf)
+		}
+		if err != nil && j.outcome != 0 {
+			r.forgetEarly(j)
+		}
+		if err != nil && (ctx.Err() == nil || errors.Is(err, ErrFull)) {
+			r.fail(journal.path(), File, err)
+		}
+	}
+}
+
+// isStray reports whether a job is a journal that comes without its database, and would change a unit of the target.
+func (j *restoreJob) isStray() bool {
+	database, ok := databaseOf(j.spot.name)
+	if _, decided := j.dir.inUnit[string(j.node.Name)]; !ok || decided || j.node.Type != File {
 		return false
 	}
-	_, err := Find(ctx, r.src, r.tree, rel)
-	return err == nil
+	in := j.dir.folder
+	if info, err := in.lstat(database); err == nil && info.Mode().IsRegular() {
+		return inPages(info.Size()) || in.showsDatabase(database)
+	}
+	return j.spot.found && isJournal(in.start(j.spot.name))
+}
+
+// sparesJournal reports whether Delete leaves a name: a journal goes only after its database, and never once it was moved aside.
+func (r *restoring) sparesJournal(x extra) bool {
+	name, _, aside := strings.Cut(x.name, asideSuffix)
+	database, ok := databaseOf(name)
+	if !ok || aside {
+		return ok
+	}
+	gone := x.in.lacks(database) && r.deletable(strings.TrimSuffix(x.rel, x.name)+database)
+	return !gone && x.in.showsDatabase(database)
+}
+
+// hasJournal reports whether a name is listed that a journal of that database would have.
+func (l *listing) hasJournal(database string) bool {
+	for _, suffix := range unitSuffixes() {
+		if _, ok := slices.BinarySearch(l.names, database+suffix); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// showsDatabase reports whether a name is a database's, by its own first bytes or by those of a journal. Encryption hides
+// only the former.
+func (f *folder) showsDatabase(name string) bool {
+	index := binary.NativeEndian.AppendUint32(nil, indexVersion)
+	return IsDatabase(f.start(name)) || isJournal(f.start(name+"-wal")) || isJournal(f.start(name+"-journal")) ||
+		bytes.HasPrefix(f.start(name+indexSuffix), index)
 }
 
 // isJournal reports whether a file begins as SQLite's write-ahead log or rollback journal does.
@@ -91,26 +295,9 @@ func (f *folder) start(name string) []byte {
 	return p[:n]
 }
 
-// ofSpared reports whether a file of the snapshot is a journal of a database that the target keeps in another state.
-func (d *place) ofSpared(name string) bool {
-	database, _ := databaseOf(name)
-	return d.spared[database] && d.folder.hasDatabase(name)
-}
-
-// noteSpared remembers a file that stays, if it may be a database. Only the walk calls it.
-func (d *place) noteSpared(j *restoreJob) {
-	if j.node.Type != File || j.node.Size%smallestPage != 0 {
-		return
-	}
-	if d.spared == nil {
-		d.spared = map[string]bool{}
-	}
-	d.spared[j.spot.name] = true
-}
-
 // moveAside renames old journals, and then calls next. If either fails, the journals get their names back.
 //
-// The stale ones go when the database is complete. A crash then leaves the old database without its journal, which the
+// They go when the database is complete. A crash then leaves the old database without its journal, which the
 // same restore replaces; the other order would leave the new one to be damaged.
 func (r *restoring) moveAside(d *place, names []string, next func() error) error {
 	if len(names) == 0 {
@@ -132,7 +319,7 @@ func (r *restoring) moveAside(d *place, names []string, next func() error) error
 	return err
 }
 
-// withJournals is a database whose last change lies in a journal. It is the same as no file of a snapshot.
+// withJournals is a database whose journals differ from the snapshot's. It is the same as no file of a snapshot.
 type withJournals struct {
 	fs.FileInfo
 	written time.Time

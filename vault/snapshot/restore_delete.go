@@ -116,7 +116,7 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 	if !r.deletable(x.rel) || strings.HasPrefix(x.name, ReportPrefix) || ctx.Err() != nil {
 		return false
 	}
-	if x.in.hasDatabase(x.name) { // which stays, or it would have gone before; its last commits may be here
+	if r.sparesJournal(x) {
 		return false
 	}
 	info, err := x.in.lstat(x.name)

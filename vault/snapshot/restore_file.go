@@ -35,16 +35,20 @@ func (r *restoring) restore(ctx context.Context, j restoreJob, buf *[]byte) (nex
 	defer j.dir.done()
 	if j.link != nil && r.links.known(j.link) {
 		r.linkUp(ctx, &j, buf)
+		r.follow(ctx, &j, buf)
 		return restoreJob{}, false
 	}
 	if err := r.settle(ctx, &j, buf); err != nil {
 		if ctx.Err() == nil || errors.Is(err, ErrFull) {
 			r.fail(j.path(), j.node.Type, err)
 		}
+		r.follow(ctx, &j, buf)
 		return r.links.another(&j)
 	}
+	r.follow(ctx, &j, buf)
 	for _, w := range r.links.done(&j) {
 		r.linkUp(ctx, &w, buf)
+		r.follow(ctx, &w, buf)
 		w.dir.done()
 	}
 	return restoreJob{}, false
@@ -209,7 +213,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	if err == nil && j.spot.why == nil && r.changedSince(j, info) {
 		return fmt.Errorf("%w: it was made or changed during the restore", ErrInTheWay)
 	}
-	err = r.moveAside(d, j.journals.stale, func() error { return atomicfile.RenameIn(d.folder.root, temp, j.spot.name) })
+	err = r.moveAside(d, j.oldJournals(), func() error { return atomicfile.RenameIn(d.folder.root, temp, j.spot.name) })
 	if err != nil && info == nil && j.spot.why == nil {
 		other := spot{name: otherName(string(j.node.Name)), why: ErrName}
 		if d.reserve(other.name, string(j.node.Name)) && d.folder.root.Rename(temp, other.name) == nil {
@@ -226,6 +230,8 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 	switch {
 	case isIncomplete(info) || j.split && j.dir.looksSame(j.spot.name, &j.node, info):
 		return false
+	case j.follows: // the old journals have gone, so a program has opened the database
+		return true
 	case j.placed != nil && j.placed.Size() == info.Size() && j.placed.ModTime().Equal(info.ModTime()):
 		return false
 	case r.options.Overwrite != IfNewer:
@@ -233,8 +239,8 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 	case r.options.KeepOlder:
 		return true
 	default:
-		at := j.dir.changedAt(j.spot.name, &j.node, info)
-		return at.After(j.node.MTime.Time()) && !j.dir.disk.sameTime(at, j.node.MTime)
+		at, own := j.dir.changedAt(j.spot.name, &j.node, info), j.changed()
+		return at.After(own.Time()) && !j.dir.disk.sameTime(at, own)
 	}
 }
 

@@ -72,8 +72,10 @@ func (d *place) passOver(name string) {
 func (r *restoring) inPlaceNow(j *restoreJob, written bool) {
 	r.renamed(j.path(), j.spot)
 	if written {
+		j.outcome = toWrite
 		r.done(j.path(), &j.node)
 	} else {
+		j.outcome = toKeep
 		r.same(j.path(), &j.node)
 	}
 	r.noteEarly(j, earlyItem{written: written})
@@ -87,6 +89,15 @@ func (r *restoring) noteEarly(j *restoreJob, item earlyItem) {
 		defer e.mu.Unlock()
 		key := earlyKey(j.at())
 		e.items[key], r.early = item, append(r.early, key)
+	}
+}
+
+// forgetEarly has the full pass judge a job again.
+func (r *restoring) forgetEarly(j *restoreJob) {
+	if e := r.options.Early; r.options.First != nil {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		delete(e.items, earlyKey(j.at()))
 	}
 }
 

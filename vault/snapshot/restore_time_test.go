@@ -105,7 +105,7 @@ func TestFailedFlushLeavesFilesUnfinished(t *testing.T) {
 	must(t, err)
 	n := &Node{Type: Dir, Tree: root}
 	must(t, run.begin(top, nil, n))
-	must(t, run.all(ctx, n))
+	must(t, run.all(ctx, n, nil))
 	if !run.top.disk.flushed {
 		t.Skip("files are flushed one by one on this disk")
 	}

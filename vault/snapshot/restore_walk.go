@@ -26,7 +26,9 @@ type restoreJob struct {
 
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
-	journals oldJournals
+	unit    *unit   // of a database; nil otherwise
+	follows bool    // it is a journal in a unit
+	outcome verdict // what became of it; zero if it has failed
 
 	damaged bool // it has gaps, and replaces only another such file
 	split   bool // what is there seems the same, and is replaced: see unsafeToKeep
@@ -57,7 +59,7 @@ func (r *restoring) walk(ctx context.Context, d *place, tree seal.ChunkID, level
 		rel := d.rel + "/" + string(n.Name)
 		r.see(rel, n.Type)
 		if n.Type != Dir {
-			r.leaf(ctx, d, n)
+			r.leaf(ctx, d, n, reader.journalsAhead(ctx, n))
 			continue
 		}
 		switch {
@@ -98,62 +100,81 @@ func (r *restoring) descends(rel string) bool {
 	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel)
 }
 
-// leaf decides on something that is not a directory and hands it to the workers.
-func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
+// leaf decides on something that is not a directory, and on the files that are named as its journals.
+func (r *restoring) leaf(ctx context.Context, d *place, n *Node, journals []Node) {
 	j := restoreJob{dir: d, node: *n, rel: d.rel + "/" + string(n.Name)}
 	if !r.selects(j.rel) {
 		return
 	}
-	if !r.isDue(j.rel) {
+	if n.mayBeDatabase() {
+		d.decide(journals, true)
+	}
+	if !r.isDue(j.rel) || d.inUnit[string(n.Name)] {
 		d.passOver(string(n.Name))
 		return
 	}
 	if !d.make() {
 		return
 	}
-	verdict, err := r.judge(ctx, &j)
-	if verdict == toWrite && !r.options.DryRun { // now, or they might be spared in place of the snapshot's own
-		err = r.moveAside(d, j.journals.replaced, func() error { return nil })
-	}
+	verdict, err := r.judge(ctx, &j, journals)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return
 	case err != nil:
 		r.fail(j.path(), n.Type, err)
-		return
 	case verdict == wasEarly:
-		return
 	case verdict == toLeave || verdict == toSpare || r.options.DryRun && verdict == toKeep:
-		if verdict == toKeep {
-			r.lookUpOwner(n)
-		} else if verdict == toSpare {
-			d.noteSpared(&j)
+		if j.unit != nil && j.unit.verified {
+			d.guard()
 		}
-		r.renamed(j.path(), j.spot)
-		r.skip(j.path(), n, verdict == toSpare)
-		r.noteEarly(&j, earlyItem{left: verdict})
-		return
+		r.leave(&j, verdict)
 	case r.options.DryRun:
-		r.renamed(j.path(), j.spot)
-		r.count.Bytes.Add(n.Size)
-		r.done(j.path(), n)
+		r.pretend(&j)
+	default:
+		r.handOut(ctx, &j, verdict)
 		return
 	}
+	if err == nil {
+		j.outcome = verdict
+	}
+	r.follow(ctx, &j, &r.buf)
+}
+
+// leave counts something that stays untouched.
+func (r *restoring) leave(j *restoreJob, why verdict) {
+	if why == toKeep {
+		r.lookUpOwner(&j.node)
+	}
+	r.renamed(j.path(), j.spot)
+	r.skip(j.path(), &j.node, why == toSpare)
+	r.noteEarly(j, earlyItem{left: why})
+}
+
+// pretend counts what a dry run would write.
+func (r *restoring) pretend(j *restoreJob) {
+	r.renamed(j.path(), j.spot)
+	r.count.Bytes.Add(j.node.Size)
+	r.done(j.path(), &j.node)
+}
+
+// handOut gives a job to the workers.
+func (r *restoring) handOut(ctx context.Context, j *restoreJob, verdict verdict) {
+	d, n := j.dir, &j.node
 	d.guard()
 	j.keep = verdict == toKeep
 	j.record()
 	d.pending.Add(1)
-	if !r.links.claim(&j) {
+	if !r.links.claim(j) {
 		return // its first name is being restored
 	}
 	if !j.keep && !r.planCopy(n) {
 		expect(r.src, n)
 	}
-	if j.weight = r.weigh(&j); r.ahead.Acquire(ctx, j.weight) != nil {
+	if j.weight = r.weigh(j); r.ahead.Acquire(ctx, j.weight) != nil {
 		d.done()
 		return
 	}
-	r.jobs <- &j
+	r.jobs <- j
 }
 
 // verdict says what to do about one path.
@@ -168,11 +189,11 @@ const (
 )
 
 // judge finds the place of a thing, and decides about what is there.
-func (r *restoring) judge(ctx context.Context, j *restoreJob) (verdict, error) {
+func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []Node) (verdict, error) {
 	d, n := j.dir, &j.node
 	if d.folder == nil {
 		j.spot = spot{name: string(n.Name)}
-		return toWrite, nil
+		return toWrite, j.gather(journals)
 	}
 	s, info, err := d.locate(string(n.Name))
 	if err != nil {
@@ -182,16 +203,30 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob) (verdict, error) {
 	if d.placed(s.name, info) {
 		j.placed = info
 	}
-	if j.journals = r.findJournals(ctx, j); info != nil && info.Mode().IsRegular() && !j.journals.written.IsZero() {
-		info = withJournals{info, j.journals.written}
+	if err := j.gather(journals); err != nil {
+		return 0, err
 	}
 	switch {
 	case r.takenEarly(j):
 		return 0, ErrClash
 	case r.cameEarly(j):
 		return wasEarly, nil
-	case d.ofSpared(s.name):
-		return toSpare, nil
+	case j.isStray():
+		if info == nil {
+			return toSpare, nil
+		}
+		return r.compare(ctx, j, info)
+	}
+	if info, err = r.asUnit(ctx, j, info); err != nil {
+		return 0, err
+	}
+	return r.judgeFound(ctx, j, info)
+}
+
+// judgeFound decides about what is in a job's place; info is nil if nothing is.
+func (r *restoring) judgeFound(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
+	d, n, s := j.dir, &j.node, j.spot
+	switch {
 	case info == nil || n.Type == File && isIncomplete(info):
 		return toWrite, nil
 	case n.Type == File && j.placed != nil && r.yields(j.path(), info):
@@ -210,12 +245,12 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob) (verdict, error) {
 	case j.placed != nil:
 		return toWrite, nil
 	}
-	at := d.changedAt(s.name, n, info)
+	at, own := d.changedAt(s.name, n, info), j.changed()
 	again := r.options.First != nil && r.options.Overwrite == IfNewer // the full restore counts what stays
-	if at.After(n.MTime.Time()) && !d.disk.sameTime(at, n.MTime) && !again {
+	if at.After(own.Time()) && !d.disk.sameTime(at, own) && !again {
 		r.newer(j.path())
 	}
-	if r.options.Overwrite == IfNewer && (r.options.KeepOlder || !at.Before(n.MTime.Time())) {
+	if r.options.Overwrite == IfNewer && (r.options.KeepOlder || !at.Before(own.Time())) {
 		return toSpare, nil
 	}
 	return toWrite, nil
