@@ -5,7 +5,7 @@
 #     bench.sh HOLDFAST [SUBNETS [NODES_IN_EACH [IDLE_SECONDS [SHOPS]]]]
 #
 # It needs root, iproute2 and nftables, and touches no network of the machine. RELAY and NODES name other programs
-# for those roles, such as an earlier release.
+# for those roles, such as an earlier release. SETTLE is the pause in seconds before each part.
 set -u
 if [ -z "${INSIDE:-}" ]; then INSIDE=1 exec unshare -nm bash "$0" "$@"; fi
 program=$(realpath "$1") subnets=${2:-1} each=${3:-16} idle=${4:-900} shops=${5:-4}
@@ -52,6 +52,7 @@ together() {
 	for job in "${jobs[@]}"; do wait "$job" || failed=$((failed + 1)); done
 	echo "$1 in $shops shops at once: $failed failed, $((SECONDS - began)) s"
 }
+sleep "${SETTLE:-300}" # new nodes greet all others once
 head -c 5000000 /dev/urandom >data
 for i in $(seq "$shops"); do
 	machine "shop$i" 1 $((200 + i))
@@ -68,4 +69,4 @@ sleep "${SETTLE:-300}"
 sent >before && sleep "$idle" && sent >after
 paste before after | awk -v s="$idle" '{ print ($2 - $1) * 86400 / s / 1e6 }' | sort -n |
 	awk '{ all[NR] = $1 } END { printf "an idle node sends %.1f to %.1f MB a day, median %.1f\n", all[1], all[NR], all[int((NR + 1) / 2)] }'
-echo "warnings of nodes:"; cat node*.log | grep -o 'level=\(WARN\|ERROR\) msg="[^"]*"' | sort | uniq -c
+echo "warnings of nodes:"; cat node*.log | grep -Eo '"level":"(WARN|ERROR)","msg":"[^"]*"' | sort | uniq -c
