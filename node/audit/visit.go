@@ -50,6 +50,7 @@ type visit struct {
 	withheld bool   // one did not, because of this node's own limits or faults
 	refused  bool   // one was refused
 	declined []pick // groups in those that were
+	unsent   []pick // groups in requests that did not go out
 	evaded   []pick // of these, it had missed before
 	failures int    // requests without an answer
 	news     bool   // a shard that was drawn is not there, by the holder's own word
@@ -93,10 +94,12 @@ func (w *visit) run(ctx context.Context, b *Board) {
 		}
 		w.retest(ctx, peer, b)
 		w.evaded = w.refusedAgain()
+		still := slices.DeleteFunc(slices.Clone(w.owed), func(p pick) bool { return !slices.ContainsFunc(w.unsent, p.same) })
 		w.owed = w.missed(w.declined)
 		for i := range w.owed {
 			w.owed[i].refused = true
 		}
+		w.owed = w.missed(append(still, w.owed...)) // a request that was not sent settles no debt
 	}
 	w.contact = Served
 	if now := ledger.Millis(b.rules.Now()); w.hurry || w.news || due(w.inventoried, now, w.auditor.Inventory, w.at.node) {
@@ -132,7 +135,7 @@ func (w *visit) request(ctx context.Context, peer Peer, picks []pick) {
 	}
 	outcomes, err := w.audit(ctx, peer, challenges)
 	if errors.Is(err, ErrNotAsked) {
-		w.withheld = true
+		w.withheld, w.unsent = true, append(w.unsent, asked...)
 		return
 	}
 	w.answered(err)

@@ -109,8 +109,9 @@ func (p *Pool) enter(ctx context.Context, refused bool) (*ticket, error) {
 	return t, err
 }
 
-// wait returns when the ticket is admitted. Background work gives up after half of its time if the peer is
-// serving: a request that is sent later would leave the peer too little, and its failure would count against it.
+// wait returns when the ticket is admitted. After half of its time, background work takes any free stream, so that a
+// peer cannot keep audits away by answering other requests slowly. If there is none and the peer is serving, it gives
+// up: a request that is sent later would leave the peer too little, and its failure would count against it.
 func (t *ticket) wait(ctx context.Context) error {
 	before := t.queue.progress.Load()
 	var half <-chan time.Time
@@ -122,6 +123,9 @@ func (t *ticket) wait(ctx context.Context) error {
 		case <-t.admitted:
 			return nil
 		case <-half:
+			if t.overtake() {
+				return nil
+			}
 			if t.queue.progress.Load() != before {
 				return fmt.Errorf("%w (%w)", ErrQueued, context.DeadlineExceeded)
 			}
@@ -134,6 +138,30 @@ func (t *ticket) wait(ctx context.Context) error {
 	}
 }
 
+// overtake admits a waiting request if the peer has any stream left, and reports whether it is admitted now.
+func (t *ticket) overtake() bool {
+	t.pool.queues.mu.Lock()
+	defer t.pool.queues.mu.Unlock()
+	q := t.queue
+	i := slices.Index(q.waiting, t)
+	if i >= 0 && q.open >= streamsAtPeer {
+		return false
+	}
+	if i >= 0 {
+		q.start(i)
+	}
+	return true
+}
+
+// start admits the i-th waiting request. The lock is held.
+func (q *peerQueue) start(i int) {
+	t := q.waiting[i]
+	q.waiting = slices.Delete(q.waiting, i, i+1)
+	t.crowded = q.open > 0
+	t.count(1)
+	close(t.admitted)
+}
+
 // admit lets waiting requests go, in their order, as far as the limits allow. The lock is held.
 func (q *peerQueue) admit() {
 	for i := 0; i < len(q.waiting) && q.open < int(q.window); {
@@ -142,10 +170,7 @@ func (q *peerQueue) admit() {
 			i++
 			continue
 		}
-		q.waiting = slices.Delete(q.waiting, i, i+1)
-		t.crowded = q.open > 0
-		t.count(1)
-		close(t.admitted)
+		q.start(i)
 	}
 }
 

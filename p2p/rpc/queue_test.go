@@ -111,8 +111,37 @@ func TestBackgroundWorkLeavesRoom(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
 		defer cancel()
+		if err := c.ask(ctx, t, background, "quick"); err != nil {
+			t.Error("background work with a deadline:", err)
+		}
+		defer c.flood(t, 200, rpc.Limits{}, "slow")()
+		ctx, cancel = context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
 		wantErr(t, c.ask(ctx, t, background, "quick"), rpc.ErrQueued)
 	})
+}
+
+// A peer refuses one request, and keeps the queue occupied with others.
+func TestTheQueueHidesNoRefusal(t *testing.T) {
+	for _, l := range []rpc.Limits{{}, {Background: true}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCrowd(t, rpc.Limits{})
+			c.answer = func(_ context.Context, op string) error {
+				if op == "audit" {
+					return rpc.ErrBusy
+				}
+				time.Sleep(time.Minute / 2)
+				return nil
+			}
+			defer c.flood(t, 1, l, "long")()
+			defer c.flood(t, 1, l, "slow")()
+			ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+			defer cancel()
+			if err := c.ask(ctx, t, l, "audit"); !errors.Is(err, rpc.ErrBusy) || errors.Is(err, rpc.ErrQueued) {
+				t.Error(err)
+			}
+		})
+	}
 }
 
 // Each open request waits for another one to the same peer, as between two nodes that ask each other.
