@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -173,7 +174,17 @@ func (f *folder) names() ([]string, error) {
 	}
 	names, err := f.self.Readdirnames(-1)
 	slices.Sort(names)
-	return slices.Compact(names), err
+	return packed(slices.Compact(names)), err
+}
+
+// packed moves all names into one string. The garbage collector would otherwise visit a million
+// scattered ones in every cycle, for as long as their folder is walked.
+func packed(names []string) []string {
+	all := strings.Join(names, "")
+	for i, name := range names {
+		names[i], all = all[:len(name)], all[len(name):]
+	}
+	return names
 }
 
 // steadyNames returns the names in a folder. btrfs leaves out a file that is replaced between the opening
