@@ -51,12 +51,12 @@ func (w *world) readWithGuardians() {
 	}
 }
 
-// shares returns the flags that name two guardians' keys.
+// shares returns the flags that name two guardians' keys, and the vault's ID from their cards.
 func (w *world) shares() (flags []string) {
 	for _, name := range w.keyHolders()[:2] {
 		flags = append(flags, "--share", w.guardians[name])
 	}
-	return flags
+	return append(flags, w.vault)
 }
 
 func (w *world) readOn(machine, way string) {
