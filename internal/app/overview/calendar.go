@@ -47,7 +47,8 @@ func calendars(sources []catalog.Source, all []catalog.Snapshot, now time.Time) 
 	}
 	for _, src := range sources {
 		out = append(out, Source{
-			Device: src.Device, Host: src.Host, Paths: fewPaths(src.Paths), Last: src.Last, Overdue: src.Overdue(now), Empty: src.Empty, Days: byID[src.ID],
+			Device: src.Device, Host: src.Host, Paths: fewPaths(src.Paths), AllPaths: src.Paths,
+			Last: src.Last, Overdue: src.Overdue(now), Empty: src.Empty, Days: byID[src.ID],
 		})
 	}
 	return out

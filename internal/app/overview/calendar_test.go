@@ -22,7 +22,10 @@ func TestCalendarsAndGrowth(t *testing.T) {
 	add("office", 1, 30)
 	last := add("office", 0, 25).ID()
 	add("office", 0, 1).Info.Partial = true
-	got := calendars([]catalog.Source{{Host: "office", ID: last}}, v.All, now)
+	got := calendars([]catalog.Source{{Host: "office", ID: last, Paths: []string{"/a", "/b", "/c", "/d", "/e", "/f"}}}, v.All, now)
+	if len(got[0].AllPaths) != 6 {
+		t.Errorf("paths are missing: %v", got[0].AllPaths)
+	}
 	if want := map[string]Day{"2026-03-03": {Whole: 2}, "2026-03-04": {Whole: 1, Lacking: 1}}; len(got) != 1 || !maps.Equal(got[0].Days, want) {
 		t.Errorf("%+v", got)
 	}

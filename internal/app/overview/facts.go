@@ -80,8 +80,9 @@ type Operator struct {
 
 // Source is something that is backed up again and again.
 type Source struct {
-	Device, Host   string // the host is empty on a device that may not read
-	Paths          []string
+	Device, Host   string   // the host is empty on a device that may not read
+	Paths          []string // the first few, to be shown
+	AllPaths       []string
 	Last           time.Time
 	Overdue, Empty bool
 	Days           map[string]Day // by local date, as time.DateOnly; the last CalendarDays

@@ -134,14 +134,18 @@ func (s *Server) keepAttempt(key taskKey, at attempt) {
 	s.attempts[key] = at
 }
 
-// entrance returns the address of a new attempt, or that of one whose end has not been seen.
+// entrance returns the address of a new attempt, or that of one with the same query whose end has not been seen.
 func (s *Server) entrance(key taskKey, r *http.Request) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at := s.attempts[key]; at.unseen {
-		return at.address
-	}
 	query := r.URL.Query()
+	if at := s.attempts[key]; at.unseen {
+		_, text, _ := strings.Cut(at.address, "?")
+		earlier, _ := url.ParseQuery(text) // addressOf has encoded it
+		if earlier.Del("run"); earlier.Encode() == query.Encode() {
+			return at.address
+		}
+	}
 	query.Set("run", strings.ToLower(rand.Text()[:10]))
 	return r.URL.EscapedPath() + "?" + query.Encode()
 }

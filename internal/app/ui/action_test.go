@@ -108,5 +108,8 @@ func TestAResultWaitsForAPageThatWasClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	answer.Body.Close()
+	if answer, _ := p.ask("GET", p.url+"vault/shop/do/invite?colour=blue", nil); answer.Request.URL.Query().Get("colour") != "blue" {
+		t.Errorf("another subject leads to %s", answer.Request.URL)
+	}
 	p.until("vault/shop/do/invite", "is painted")
 }

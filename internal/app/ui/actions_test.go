@@ -87,7 +87,8 @@ const someAddress = `{"message_type":"node_address","line":"hfinv1xyz","addresse
 const changed = `{"message_type":"charter","state":"done"}`
 
 func TestEachActionRunsItsCommand(t *testing.T) {
-	m := acting(t, prints(changed, `{"message_type":"network_invitation","code":"hfinv1abc","scope":"local"}`, someAddress))
+	m := acting(t, prints(changed, `{"message_type":"network_invitation","code":"hfinv1abc","scope":"local"}`, someAddress,
+		`{"message_type":"news","id":"1","message":"office has deleted 1 snapshot"}`))
 	const v = "vault/shop/do/"
 	for _, c := range []struct{ page, form, preview, result, command string }{
 		{"do/create?", "network=High+Street&name=--yes&offer=5", "", "is created", "network create --dir=DIR --offer=5GB --name=--yes -- high-street"},
@@ -97,10 +98,10 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 		{"do/leave?", "", "", "is leaving", "node leave --no-wait --dir=DIR"},
 		{"do/stay?", "", "", "node stays", "node leave --cancel --dir=DIR"},
 		{"do/stop?", "", "", "is stopped", "node service remove --dir=DIR"},
-		{v + "revoke?", "device=key2", "will never again", "is locked out", "vault device revoke --phrase-file=- -- key2"},
+		{v + "revoke?", "device=key2", "will never again", "till</bdi> is locked out", "vault device revoke --phrase-file=- -- key2"},
 		{v + "renew?", "", "This ends an open request", "in force", "vault change --renew --phrase-file=-"},
 		{v + "finish?request=ea8ef63200&", "", "", "in force", "vault change --phrase-file=- -- ea8ef63200"},
-		{v + "veto?request=ea8ef63200&", "", "", "have vetoed", "release veto --phrase-file=- -- ea8ef63200"},
+		{v + "veto?request=ea8ef63200&", "", "", "request <bdi>ea8ef632", "release veto --phrase-file=- -- ea8ef63200"},
 		{v + "undo?request=77aa01bc00&", "", "", "have undone", "trash undo -- 77aa01bc00"},
 		{v + "acknowledge?", "", "Read these events", "are acknowledged", "news --seen"},
 		{v + "accept-loss?loss=a&", "sure=yes", "", "is ended", "loss accept 51c0"},

@@ -64,7 +64,7 @@ func removeKey(_ context.Context, o *order) (report, error) {
 	if heard, err := o.run("s3", "key", "remove", "--", o.get("id")); err != nil {
 		return o.failed(heard, err)
 	}
-	return succeed(say("key_removed"), phrase{})
+	return succeed(say("key_removed"), say("key_removed_id", "id", o.get("id")))
 }
 
 // rewindForm takes the bucket as a text, since one that was deleted is in no list.

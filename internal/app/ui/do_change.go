@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"holdfast/internal/app/overview"
@@ -72,6 +73,7 @@ func previewRevocation(_ context.Context, o *order) (report, error) {
 		return refuse(say("revoke_none"))
 	}
 	r := report{concern: concern{Tone: watch, Text: say("revoke_effect", "name", f.Devices[i].Name), Next: say("revoke_effect_next")}}
+	r.Body = f.Devices[i].Name
 	if last := f.Devices[i].Last; !last.IsZero() {
 		r.Points = []phrase{say("revoke_last", "time", last)}
 	}
@@ -85,7 +87,7 @@ func revoke(_ context.Context, o *order) (report, error) {
 	if heard, err := o.runWithKit("vault", "device", "revoke", "--", o.get("device")); err != nil {
 		return o.failed(heard, err)
 	}
-	return succeed(say("revoke_done"), say("revoke_done_next"))
+	return succeed(say("revoke_done", "name", o.Previewed.Body), say("revoke_done_next"))
 }
 
 // networkPlan has the fields of network_plan that the page shows.
@@ -168,7 +170,14 @@ func (o *order) choice(verb string, d dueItem) link {
 	return link{URL: o.Vault.doURL("follow", pairs...), Text: say("follow_"+verb, "name", d.Name)}
 }
 
-func followNetwork(_ context.Context, o *order) (report, error) {
+// followNetwork looks again first, since the command makes its own plan.
+func followNetwork(ctx context.Context, o *order) (report, error) {
+	switch now, err := previewFollowing(ctx, o); {
+	case err != nil || now.Tone == bad:
+		return now, err
+	case !reflect.DeepEqual(now, o.Previewed):
+		return refuse(say("preview_outdated", "back", say("back")))
+	}
 	chosen, _ := o.Previewed.Body.([]string)
 	args := append([]string{"--follow-network"}, chosen...)
 	if o.Previewed.Kit {

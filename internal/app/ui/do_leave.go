@@ -45,6 +45,13 @@ func (c Config) lookAtLeaving(ctx context.Context) (leaving.Progress, error) {
 func (s *Server) leavingRows(p leaving.Progress) (concern, []concern) {
 	if p.Drain.Left() {
 		buttons := []link{s.button("stop"), s.button("stay")}
+		if len(p.Drain.Without) > 0 {
+			var rows []concern
+			for _, id := range p.Drain.Without {
+				rows = append(rows, concern{Tone: watch, Text: say("leave_left_out", "vault", id)})
+			}
+			return concern{Tone: watch, Text: say("leave_partly"), Next: say("leave_partly_next"), Buttons: buttons}, rows
+		}
 		return concern{Tone: good, Text: say("leave_safe"), Next: say("leave_safe_next"), Buttons: buttons}, nil
 	}
 	top := concern{Tone: watch, Text: say("leave_waits"), Next: say("leave_done_next"), Buttons: []link{s.button("stay")}}

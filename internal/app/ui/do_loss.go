@@ -77,5 +77,5 @@ func acceptLoss(_ context.Context, o *order) (report, error) {
 	if heard, err := o.run(args...); err != nil {
 		return o.failed(heard, err)
 	}
-	return succeed(say("sudden_done"), say("sudden_done_next"))
+	return report{concern: concern{Tone: good, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: []phrase{lossText(l)}}, nil
 }

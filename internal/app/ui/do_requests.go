@@ -2,6 +2,8 @@ package ui
 
 import (
 	"context"
+	"encoding/json"
+	"maps"
 	"slices"
 
 	"holdfast/internal/app/overview"
@@ -43,6 +45,14 @@ func adviceOn(v *vaultState, f overview.Facts, r overview.Request) (next phrase,
 	return next, buttons
 }
 
+// requestName says which request a result is about; nothing if the address names none.
+func (o *order) requestName() phrase {
+	if o.get("request") == "" {
+		return phrase{}
+	}
+	return say("done_request", "id", short(o.get("request")))
+}
+
 func finishChange(_ context.Context, o *order) (report, error) {
 	return o.change("--", o.get("request"))
 }
@@ -51,7 +61,7 @@ func vetoRequest(_ context.Context, o *order) (report, error) {
 	if heard, err := o.runWithKit("release", "veto", "--", o.get("request")); err != nil {
 		return o.failed(heard, err)
 	}
-	return succeed(say("veto_done"), phrase{})
+	return succeed(say("veto_done"), o.requestName())
 }
 
 func undoDeletion(_ context.Context, o *order) (report, error) {
@@ -62,24 +72,58 @@ func undoDeletion(_ context.Context, o *order) (report, error) {
 	if heard, err := o.run(args...); err != nil {
 		return o.failed(heard, err)
 	}
-	return succeed(say("undo_done"), phrase{})
+	return succeed(say("undo_done"), o.requestName())
+}
+
+// newsEvent has the fields of the message news that the page needs.
+type newsEvent struct {
+	ID      string `json:"id"`
+	Message string `json:"message"`
+}
+
+// news runs holdfast news, and reports all events but those that were previewed. They are also its Body.
+func (o *order) news(flags ...string) (report, error) {
+	var events []newsEvent
+	r := report{concern: concern{Tone: still, Text: say("news_list")}}
+	shown, _ := o.Previewed.Body.([]newsEvent)
+	out := &output{task: o.task, heard: transcript{}, each: func(kind string, line []byte) {
+		var e newsEvent
+		if kind == "news" && json.Unmarshal(line, &e) == nil && !slices.Contains(shown, e) {
+			events, r.Points = append(events, e), append(r.Points, say("as_is", "text", e.Message))
+		}
+	}}
+	errs := &output{task: o.task, heard: transcript{}}
+	if err := o.execute(o.vaultName(), "", out, errs, append([]string{"news"}, flags...)); err != nil {
+		maps.Copy(out.heard, errs.heard)
+		return o.failed(out.heard, err)
+	}
+	r.Body = events
+	return r, nil
 }
 
 // previewNews shows all events, since all of them are acknowledged together.
 func previewNews(_ context.Context, o *order) (report, error) {
-	if heard, err := o.run("news"); err != nil {
-		return o.failed(heard, err)
+	r, err := o.news()
+	if r.Tone != bad && len(r.Points) == 0 {
+		r.Text = say("news_none")
 	}
-	r := report{concern: concern{Tone: still, Text: say("news_list")}}
-	for _, line := range o.task.snapshot().Lines {
-		r.Points = append(r.Points, say("as_is", "text", line))
-	}
-	return r, nil
+	return r, err
 }
 
+// acknowledgeNews refuses if an event has come since the preview. One that comes in the last moment is shown in the result.
 func acknowledgeNews(_ context.Context, o *order) (report, error) {
-	if heard, err := o.run("news", "--seen"); err != nil {
-		return o.failed(heard, err)
+	switch r, err := o.news(); {
+	case err != nil || r.Tone == bad:
+		return r, err
+	case len(r.Points) > 0:
+		return refuse(say("preview_outdated", "back", say("back")))
 	}
-	return succeed(say("news_done"), phrase{})
+	r, err := o.news("--seen")
+	if err != nil || r.Tone == bad {
+		return r, err
+	}
+	if r.Tone, r.Text = good, say("news_done"); len(r.Points) > 0 {
+		r.Tone, r.Next = watch, say("news_late")
+	}
+	return r, nil
 }

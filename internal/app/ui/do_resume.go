@@ -29,7 +29,7 @@ func resumeForm(o *order) form {
 	return factsForm(o, func(f overview.Facts) form {
 		var paths []string
 		for _, src := range f.Sources {
-			paths = append(paths, slices.DeleteFunc(slices.Clone(src.Paths), func(p string) bool { return !isFolder(p) })...)
+			paths = append(paths, slices.DeleteFunc(slices.Clone(src.AllPaths), func(p string) bool { return !isFolder(p) })...)
 		}
 		slices.Sort(paths)
 		folders := input{Kind: inputLines, Name: "paths", Label: say("step_folders"), About: say("resume_folders")}
@@ -64,6 +64,7 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 			r.Points = append(r.Points, say("resume_operator", "offer", o.get("offer")))
 		}
 	}
+	r.Points = append(r.Points, leftBehind(f, paths)...)
 	for _, d := range deviceOptions(f) {
 		if slices.Contains(o.Values["device"], d.Value) {
 			r.Points = append(r.Points, say("revoke_effect", "name", d.Label))
@@ -77,25 +78,45 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 	return r, nil
 }
 
+// leftBehind names each path of the earlier backups that lies in none of the folders.
+func leftBehind(f overview.Facts, folders []string) (points []phrase) {
+	for _, src := range f.Sources {
+		for _, path := range src.AllPaths {
+			holds := func(folder string) bool {
+				inside, err := filepath.Rel(folder, path)
+				return err == nil && filepath.IsLocal(inside)
+			}
+			if !slices.ContainsFunc(folders, holds) {
+				points = append(points, say("resume_left_out", "path", path, "host", src.Host))
+			}
+		}
+	}
+	return points
+}
+
 func isFolder(path string) bool {
 	info, err := os.Stat(path)
 	return filepath.IsAbs(path) && err == nil && info.IsDir()
 }
 
-// resumeBackups locks the old machines out before the first backup, so that they cannot read it. Each command can be repeated.
+// resumeBackups locks the old machines out before the first backup, so that they cannot read it. It can be repeated.
 func resumeBackups(_ context.Context, o *order) (report, error) {
 	if inv, err := networkInvitation(o.get("line")); err == nil {
 		if joined := o.join(o.task, o.get("line"), inv.Kind == invitation.Operator, o.get("offer"), ""); joined.Tone == bad {
 			return report{concern: joined}, nil
 		}
 	}
+	flags := []string{"--config=" + o.cfg.JobsFile, "--language=" + o.Language}
 	for _, key := range o.Values["device"] {
-		if heard, err := o.runWithKit("vault", "device", "revoke", "--", key); err != nil {
+		switch heard, err := o.runWithKit("vault", "device", "revoke", "--", key); {
+		case heard.exitName() == "E_NO_RIGHT": // as for a machine that is revoked already; setup fails unless it is
+			flags = append(flags, "--revoke="+key)
+		case err != nil:
 			return o.failed(heard, err)
 		}
 	}
 	a := answers{Paths: linesOf(o.get("paths")), Hour: o.get("hour")}
-	heard, err := o.runWithKit(a.args("--config="+o.cfg.JobsFile, "--language="+o.Language)...)
+	heard, err := o.runWithKit(a.args(flags...)...)
 	end := decoded[setupEnd](heard, "setup")
 	if err != nil || end == nil || !end.Complete {
 		result := setupResult(o.task, heard, end, err)

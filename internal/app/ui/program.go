@@ -43,7 +43,8 @@ func (s *Server) execute(vault, input string, out, errs *output, args []string) 
 type output struct {
 	task  *task
 	line  []byte
-	heard transcript // nil if none is kept
+	heard transcript                     // nil if none is kept
+	each  func(kind string, line []byte) // gets every message; may be nil
 }
 
 // Write implements io.Writer.
@@ -75,6 +76,9 @@ func (o *output) flush() {
 	foreign := json.Unmarshal(line, &m) != nil || m.Type == ""
 	if !foreign && o.heard != nil && (len(o.heard) < mostTypes || o.heard[m.Type] != nil) {
 		o.heard[m.Type] = line
+	}
+	if !foreign && o.each != nil {
+		o.each(m.Type, line)
 	}
 	switch {
 	case len(line) == 0:
