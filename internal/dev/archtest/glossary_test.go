@@ -13,7 +13,7 @@ import (
 // plainWords are the names of commands that mean what they do in English, or in any shell.
 const plainWords = `accept add allow approve assist backup bash bench break browse change check completion config confirm copy create demo
 	diff dismiss down dump export find fish get heal history import init install invite join leave list ls mail man missing mount paper pause
-	powershell publish put remove renew resize restore resume revoke run serve setup show sim soak stats status test ui unpin unpublish up usage verify web zsh`
+	powershell publish put remove renew resize restart restore resume revoke run serve setup show sim soak stats status test ui unpin unpublish up usage verify web zsh`
 
 func TestCommandsAreInTheGlossary(t *testing.T) {
 	pages, known := readFiles(t, ".md"), strings.Fields(plainWords)
@@ -36,7 +36,7 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/bucket.Document internal/bucket.VersionID
 	internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
 	cmd/holdfast/internal/cli.compat node/settings.VolumeVerb node/settings.VolumeState internal/app/overview.Act
-	internal/vault/health.Part internal/vault/health.Outlet internal/app/ui.tone internal/app/ui.setupStep vault.Outcome`
+	internal/vault/health.Part internal/vault/health.Outlet internal/app/ui.inputKind internal/app/ui.tone internal/app/ui.setupStep vault.Outcome`
 
 // enumerations returns the program's string constants that have a named type, by its folder and name.
 // Untyped ones whose names begin with State count as the type State.

@@ -90,7 +90,7 @@ func TestErrorIsTwoLines(t *testing.T) {
 func TestOnlyItsOwnForkNamesTheHeadsFile(t *testing.T) {
 	for err, want := range map[error]bool{replica.ErrOtherHead: true, poll.ErrFork: false} {
 		e := exit.Explain(fmt.Errorf("sync: %w", err))
-		if e.Exit != exit.Integrity || strings.Contains(e.Hint, "file "+replica.RememberedName) != want {
+		if e.Exit != exit.Integrity || strings.Contains(e.Hint, "file `"+replica.RememberedName) != want {
 			t.Errorf("%v: %+v", err, e)
 		}
 	}

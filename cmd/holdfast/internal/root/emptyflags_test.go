@@ -72,12 +72,12 @@ func TestEmptyPathsAreRefused(t *testing.T) {
 func TestWhichFlagsMayBeEmpty(t *testing.T) {
 	harmless := strings.Fields("admin announce bootstrap capacity dir invite key kit listen log-level mail-from metrics-textfile name network node-data operator output " +
 		"overwrite phrase-file phrase-out reason repair-rate request router share size smtp smtp-password-file smtp-user target without zone")
-	harmless = append(harmless, "key-hint", "group-by", "config", "line-size", "host-name")
+	harmless = append(harmless, "key-hint", "group-by", "config", "line-size", "host-name", "schedule")
 	foreign := map[string]foreignFlags{} // their values are not used
 	for _, g := range allForeignFlags() {
 		g.define(new(pflag.FlagSet), foreign)
 	}
-	harmless = append(harmless, "set") // tag checks it
+	harmless = append(harmless, "set", "keep") // tag and config change check them
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

@@ -144,7 +144,7 @@ func explainGuardians(err error) error {
 			move += " --guardian " + shell.Quote(name)
 		}
 		return exit.WithHint(err, exit.Forbidden, "only a new vault helps: run holdfast guardian invite NAME --again for each lost key, verify it, and then: "+move+
-			"; if the old key can still approve, name all new guardians with holdfast vault change --guardian instead")
+			"; if the old key can still approve, name all new guardians instead: holdfast vault change --guardian NAME --phrase-file KIT")
 	case errors.Is(err, guardians.ErrNoGuardian), errors.Is(err, guardians.ErrServes):
 		return exit.WithHint(err, exit.Usage, "holdfast guardian list shows the guardians")
 	case errors.Is(err, invite.ErrUnnoted):
