@@ -246,9 +246,12 @@ func (w *world) checkTraffic() {
 		}
 		return all[len(all)/2]
 	}
-	early, late := median(sixthMonth-15, sixthMonth+50), median(2*365, 3*365)
+	early, late := int64(0), median(2*365, 3*365)
+	for end := sixthMonth + 50; early == 0 && end < 2*365; end += 28 { // later if an event has filled that time
+		early = median(sixthMonth-15, end)
+	}
 	w.t.Logf("a quiet Sunday's bytes: %d in the sixth month, %d in the third year", early, late)
-	if early > 0 && late > 2*early {
+	if late > 2*early {
 		w.fail(bounded, "a quiet Sunday takes %d bytes in the third year, and %d in the sixth month", late, early)
 	}
 }
