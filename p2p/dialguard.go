@@ -78,7 +78,7 @@ type strikes struct {
 }
 
 func newDialGuard(nodes *directory, t timing) *dialGuard {
-	t.retryMax *= 10
+	t.retryMax *= 3 // with the pause of whoever dials, a node that is back is tried within five minutes
 	return &dialGuard{
 		nodes: nodes, wait: t, now: time.Now, proofs: newProofs(), circuits: newProofs(), port: newPunchPort(),
 		ports: make(map[uint16]bool), seen: make(map[peer.ID]sighting), inside: make(map[peer.ID]bool), tried: make(map[any]strikes),

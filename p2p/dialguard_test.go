@@ -217,9 +217,9 @@ func TestClaimedAddressesAreNotFlooded(t *testing.T) {
 		where func(i int) ma.Multiaddr
 		most  int
 	}{
-		"one address": {func() peer.ID { return newPeer(t) }, func(int) ma.Multiaddr { return victim(0) }, 30},
-		"one host":    {func() peer.ID { return newPeer(t) }, victim, dialsPerHost + 30},
-		"one peer":    {func() peer.ID { return one }, elsewhere, dialsPerPeer + 30},
+		"one address": {func() peer.ID { return newPeer(t) }, func(int) ma.Multiaddr { return victim(0) }, 45},
+		"one host":    {func() peer.ID { return newPeer(t) }, victim, dialsPerHost + 45},
+		"one peer":    {func() peer.ID { return one }, elsewhere, dialsPerPeer + 45},
 	} {
 		now, dials := time.Now(), 0
 		g := guardAt(&now)
@@ -294,6 +294,21 @@ func TestEveryAddressHasItsTurn(t *testing.T) {
 	}
 }
 
+// After a day of failed dials, a host that tries as seldom as it may still dials a claimed address every five minutes.
+func TestLongOutageKeepsFiveMinutes(t *testing.T) {
+	now := time.Now()
+	g, p, last := guardAt(&now), newPeer(t), now
+	for range 24 * 60 {
+		if gap := now.Sub(last); gap >= 5*time.Minute {
+			t.Fatalf("it is not dialled for %s", gap)
+		}
+		if g.InterceptAddrDial(p, at(t, "203.0.113.9", 4710)) {
+			last = now
+		}
+		now = now.Add(defaultTiming().retryMax)
+	}
+}
+
 // However many invented peers are said to be where a node is, and of whatever operator: it is
 // dialled once its certificate is known.
 func TestNobodyUsesUpTheAttemptsOfOthers(t *testing.T) {
@@ -325,7 +340,7 @@ func TestNobodyUsesUpTheAttemptsOfOthers(t *testing.T) {
 		}
 		now = now.Add(time.Minute)
 	}
-	if dials < 6 || lies > 60 {
+	if dials < 6 || lies > 80 {
 		t.Errorf("in an hour the node is dialled %d times, and for others %d times", dials, lies)
 	}
 }
