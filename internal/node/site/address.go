@@ -110,20 +110,39 @@ type Mended struct {
 // neighbours is how many nodes Mend greets at most, the one in the line among them.
 const neighbours = 16
 
+// ErrUnknownNode is the error of a line whose node the site has never heard of.
+var ErrUnknownNode = errors.New("this machine does not know the node in the line")
+
+// knows reports whether a node is in one of the site's books, its network list, its node.toml, or some other addresses.
+func (s Site) knows(node ident.PublicKey, addrs []string) bool {
+	config, _ := settings.ReadConfig(s.Dir) // what cannot be read names no node
+	if k, err := s.open(); err == nil {
+		if k.List != nil && slices.Contains(k.List.Nodes(), node) {
+			return true
+		}
+		addrs = slices.Concat(addrs, k.Addrs)
+	}
+	return len(addressbook.Book{Dir: s.Home, Shared: s.Dir}.Read("", []ident.PublicKey{node})) > 0 ||
+		slices.ContainsFunc(slices.Concat(addrs, config.Bootstrap), func(a string) bool { return strings.Contains(a, p2p.JoinAddr("", node)) })
+}
+
 // Mend finds a node at the complete addresses of its line, and notes it in the address books of the user and of the
 // site's node. Vaults, guardians and what runs take it from there. Nothing is noted unless the node proves its key.
-func (s Site) Mend(ctx context.Context, addrs []string) (Mended, error) {
+// Nothing is dialled unless the site knows the node, or one of the addresses of its vaults names it.
+func (s Site) Mend(ctx context.Context, moved ident.PublicKey, addrs, ofVaults []string) (Mended, error) {
+	if !s.knows(moved, ofVaults) {
+		return Mended{}, ErrUnknownNode
+	}
 	h, err := pass.Dial(ctx, "", addrs)
 	if err != nil {
 		return Mended{}, fmt.Errorf("the node does not answer at the addresses in the line: %w", err)
 	}
 	defer h.Close()
-	inLine := func(key ident.PublicKey) bool { return strings.HasSuffix(addrs[0], "/"+p2p.PeerID(key)) }
 	_, _ = h.Some(ctx, neighbours) // a relay in the line may have answered first
-	// Only the node's own listing is noted. A stranger's line thus changes nothing that this machine uses.
-	m, met := Mended{Network: h.Network()}, slices.DeleteFunc(h.Listings(), func(l p2p.Listing) bool { return !inLine(l.Node) })
+	// Only the node's own listing is noted.
+	m, met := Mended{Network: h.Network()}, slices.DeleteFunc(h.Listings(), func(l p2p.Listing) bool { return l.Node != moved })
 	for _, n := range h.Greeted() {
-		if inLine(n.Certificate.Node) {
+		if n.Certificate.Node == moved {
 			m.Operator = n.Certificate.Name
 		}
 	}

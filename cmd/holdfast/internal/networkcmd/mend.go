@@ -1,16 +1,26 @@
 package networkcmd
 
 import (
+	"cmp"
+	"context"
+	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/node/site"
 	"holdfast/p2p"
+	"holdfast/vault/guardian"
+	"holdfast/vault/local"
 )
 
 // mendedMessage is printed by network mend once this machine knows the node's new address.
@@ -43,7 +53,16 @@ func networkMend(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			m, err := s.Mend(c.Context(), addrs)
+			m, err := s.Mend(c.Context(), ident.PublicKey(e.Contents[:len(ident.PublicKey{})]), addrs, vaultAddrs(s.Home))
+			if stranger := errors.Is(err, site.ErrUnknownNode); err == nil || stranger {
+				if theirs, ok := mendSudoUser(c.Context(), a, e); ok && stranger {
+					m, err = site.Mended(theirs), nil
+				}
+			}
+			if errors.Is(err, site.ErrUnknownNode) {
+				return exit.WithHint(err, exit.NoVault, prose.Mark(nodehost.Installed() && os.Geteuid() != 0,
+					"for the package's node, run the command with sudo; ")+"on a new machine, run: holdfast recover --bootstrap LINE")
+			}
 			if errors.Is(err, p2p.ErrUnreachable) {
 				return exit.WithHint(err, exit.Network, "ask its operator whether the node runs and its port is open; "+
 					"behind a router, the line needs the router's new address: holdfast node address IP")
@@ -59,6 +78,38 @@ func networkMend(a *cli.App) *cobra.Command {
 	return c
 }
 
+// vaultAddrs returns the addresses in a home's profiles and guarded vaults. What cannot be read adds none.
+func vaultAddrs(home string) (all []string) {
+	h := local.Home{Dir: home}
+	names, _ := h.Names()
+	for _, name := range names {
+		p, _ := h.Load(name)
+		all = append(all, p.Bootstrap...)
+	}
+	guarded, _ := guardian.StoreIn(home).List()
+	for _, g := range guarded {
+		all = append(all, g.Bootstrap...)
+	}
+	return all
+}
+
+// mendSudoUser repeats the command as the user who has typed sudo, so that root opens none of that user's files.
+func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m mendedMessage, ok bool) {
+	user := os.Getenv("SUDO_USER")
+	if user == "" || user == "root" {
+		return m, false
+	}
+	program, lost := os.Executable()
+	line, long := e.Line()
+	c := exec.CommandContext(ctx, "runuser", "-u", user, "--", program, "network", "mend", "--json", line)
+	c.Env = append(os.Environ(), "SUDO_USER=")
+	out, err := c.Output()
+	if err = cmp.Or(lost, long, err, json.Unmarshal(out, &m)); err != nil && c.ProcessState.ExitCode() != exit.NoVault.Code {
+		a.Warn("the vaults and guardian of the user %s are not mended (%v); run the command again without sudo", user, err)
+	}
+	return m, err == nil
+}
+
 func printMended(a *cli.App, m mendedMessage) {
 	switch {
 	case a.JSON:
@@ -68,10 +119,7 @@ func printMended(a *cli.App, m mendedMessage) {
 	default:
 		a.Printf("found %s of network %s; this machine's vaults and guardian now use its new address\n", m.Operator, m.Network)
 	}
-	if user := os.Getenv("SUDO_USER"); user != "" {
-		a.Say("for the vaults and the guardian of the user %s, run the command again without sudo", user)
-	}
-	if !m.Node && nodehost.Installed() {
+	if !m.Node && nodehost.Installed() && os.Geteuid() != 0 {
 		a.Say("for the package's node, run the command again with sudo")
 	}
 }
