@@ -19,6 +19,7 @@ import (
 var onlyParsed = map[string]string{
 	"holdfast ui":         "it opens a browser; its pages have their own tests",
 	"holdfast vault move": "it ends the story's vault; the script move runs it",
+	"holdfast vault change --replace-guardian Anna": "it needs a cooling-off; the script guardian_replace runs it",
 }
 
 // TestStartPages fails if a page has a command that the story does not run, or shows output that does not appear.

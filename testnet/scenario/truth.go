@@ -101,7 +101,7 @@ func (l *listener) hear(s testnet.NodeState) {
 	}
 	for _, a := range complaints(s.Status) {
 		// Nobody reads a shard that no snapshot needs, so a scrub may find its damage seasons later.
-		if a.Category == "disk" && strings.Contains(a.Text, "corrupt shards") && l.spoilt[s.Name] {
+		if a.Category == "disk" && strings.Contains(a.Text, "corrupt data") && l.spoilt[s.Name] {
 			l.rotten[s.Name] = true
 			continue
 		}
