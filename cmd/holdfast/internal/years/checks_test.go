@@ -86,7 +86,8 @@ func (w *world) readFromDisks() {
 		args = append(args, "--from", w.net.NodeDir(name))
 	}
 	restored := func(more ...string) contents { return w.restored(machine, slices.Concat(args, more)...) }
-	w.compareBackups(way, w.do(machine, append(args, "--list", "--json")...).out, func(id string) contents { return restored("--snapshot", id) })
+	list := w.do(machine, append(args, "--list", "--json")...).out
+	w.compareBackups(way, list, func(id string) contents { return restored("--snapshot", id) })
 	for _, bucket := range []string{live, archive, tax} {
 		w.compareBucket(way, bucket, restored("--bucket", bucket))
 	}

@@ -106,7 +106,8 @@ func operatorLeaves(w *world, e *episode) {
 	w.leaving = name
 	var leave func()
 	leave = func() {
-		if r := w.run(w.path("operator"), "node", "leave", "--no-wait", "--dir", w.net.NodeDir(name)); strings.Contains(r.out, "safe to switch off:") {
+		r := w.run(w.path("operator"), "node", "leave", "--no-wait", "--dir", w.net.NodeDir(name))
+		if strings.Contains(r.out, "safe to switch off:") {
 			w.retire(name)
 		} else {
 			w.plans(w.toNextSunday(), "leave with "+name, leave)

@@ -337,7 +337,7 @@ func (w *world) devices() (keys []string) {
 
 // device returns the key of the shop's machine.
 func (w *world) device() string {
-	return must(must(homeOf(w.shop).Load("shop")).Device.Public().String(), nil)
+	return must(homeOf(w.shop).Load("shop")).Device.Public().String()
 }
 
 // move follows "Move to a new vault" of the manual.

@@ -335,5 +335,6 @@ func nodeLog(w *world) *slog.Logger {
 	if !*nodeLogs {
 		return nil
 	}
-	return slog.New(slog.NewTextHandler(writerFunc(func(line []byte) { w.trace("%s", line) }), &slog.HandlerOptions{Level: slog.LevelDebug}))
+	out := writerFunc(func(line []byte) { w.trace("%s", line) })
+	return slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }

@@ -199,7 +199,7 @@ func (w *world) runTimers(verb string) (last result) {
 func (w *world) commit() {
 	w.call([]string{"look for sudden losses"})
 	w.ahead.Add(int64(2 * time.Hour))
-	w.written[w.day] += 0
+	w.written[w.day] += 0 // the day has commits, even without writes
 	w.call([]string{"look for sudden losses", "commit the buckets", "check the gateway", "send the gateway's alarms"})
 }
 
