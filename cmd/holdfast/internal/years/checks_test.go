@@ -108,8 +108,9 @@ func (w *world) sample(all []string) []string {
 }
 
 // restored runs a command with an empty target, and returns the files by their names.
+// Of the folders of several devices, it takes the newest files.
 func (w *world) restored(machine string, args ...string) contents {
-	target, files := w.fresh("target"), contents{}
+	target, files, times := w.fresh("target"), contents{}, map[string]time.Time{}
 	if r := w.run(machine, append(args, "--target", target)...); r.code != 0 {
 		w.fail(exact, "holdfast %s: %s", strings.Join(args, " "), r)
 	}
@@ -119,7 +120,9 @@ func (w *world) restored(machine string, args ...string) contents {
 			if _, version, old := strings.Cut(path, "%versions"); old {
 				name = "%" + version
 			}
-			files[name] = string(must(os.ReadFile(path)))
+			if written := must(e.Info()).ModTime(); !written.Before(times[name]) {
+				files[name], times[name] = string(must(os.ReadFile(path))), written
+			}
 		}
 		return nil
 	})

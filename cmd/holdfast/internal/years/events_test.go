@@ -162,6 +162,7 @@ func loseMachine(w *world, _ *episode) {
 	w.stopGateway()
 	check(os.RemoveAll(w.shop), os.RemoveAll(w.path("shop")))
 	w.shop = w.newMachine("shop")
+	maps.DeleteFunc(w.standing, func(_ string, m message) bool { return m.route == owner }) // a lost machine ends no alarm
 	w.setClock(2 * time.Hour)
 	key := []string{"--phrase-file", w.kit}
 	if len(w.guardians) > 0 && w.random.IntN(2) == 0 {
