@@ -168,7 +168,7 @@ func TestNetworkOutlivesItsFounder(t *testing.T) {
 		_, err = owner.Refresh(t.Context(), h)
 		return err == nil
 	}
-	eventually(t, "the owner meets all nodes", func() bool { return refresh(bakery.addrs()...) && len(owner.Addrs) >= 3 })
+	eventually(t, "the owner meets all nodes", func() bool { return refresh(bakery.addrs()...) && len(owner.Bootstrap()) >= 3 })
 	bakery.stop()
 
 	deli := cafe.admit("deli")
