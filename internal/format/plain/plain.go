@@ -11,6 +11,8 @@ import (
 var term = regexp.MustCompile(`(?i)(?:^|[\s(])(shards?|segments?|chunks?|(?-i:k)|heads|members?|membership|bootstrap|ledgers?|charters?|rosters?|zones?)` +
 	`(?:$|[\s,;:)']|\.(?:$|\s))`)
 
+var limit = regexp.MustCompile(`at (most|least) \d`)
+
 // Find returns the first technical term in a text; empty if it has none.
 func Find(text string) string {
 	if found := term.FindStringSubmatch(text); found != nil {
@@ -20,14 +22,14 @@ func Find(text string) string {
 }
 
 // Error returns the text of a wrapped error without the links that have a technical term, such as "fetch segment".
-// It keeps a link with a path, and a single word, since a person may have chosen those names.
+// It keeps a link with a path, and a single word, since a person may have chosen those names. It also keeps a stated limit.
 // Of joined errors it leaves out a line that then says nothing new. A text of which nothing would be left stays whole.
 func Error(text string) string {
 	var lines []string
 	for line := range strings.Lines(text) {
 		var links []string
 		for link := range strings.SplitSeq(strings.TrimSpace(line), ": ") {
-			if Find(link) == "" || strings.ContainsAny(link, `/\`) || !strings.Contains(link, " ") {
+			if Find(link) == "" || strings.ContainsAny(link, `/\`) || !strings.Contains(link, " ") || limit.MatchString(link) {
 				links = append(links, link)
 			}
 		}

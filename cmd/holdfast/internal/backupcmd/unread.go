@@ -70,16 +70,17 @@ func unreadMessageOf(u snapshot.Unread) unreadMessage {
 }
 
 // tellChanged names what changed during a backup, and counts what was removed. None of it is a failure.
+// Only a database is a warning: a log grows every night, and a quiet run must then stay quiet.
 func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
 	for _, f := range changed {
 		if f.Err != nil {
 			a.Warn("%s: this database is saved as a plain file, and may be inconsistent: %v", cli.FileName(f.Path), f.Err)
 		} else {
-			a.Warn("%s: changed during the backup; it is saved as read, and may be inconsistent", cli.FileName(f.Path))
+			a.Say("%s: changed during the backup; it is saved as read, and may be inconsistent", cli.FileName(f.Path))
 		}
 	}
 	if more := s.Changed - int64(len(changed)); more > 0 {
-		a.Warn("and %d more that changed during the backup", more)
+		a.Say("and %d more that changed during the backup", more)
 	}
 	if s.Vanished > 0 {
 		a.Say("%s removed during the backup, before being read", prose.Plural(int(s.Vanished), "item"))
