@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -53,8 +54,10 @@ func refusals(s *street) {
 	s.says(20, "--allow-few-operators", s.args("--operator", s.Net.OperatorOf("node-1"), "--operator", s.Net.OperatorOf("node-2"))...)
 	out, _ := s.Run(0, s.args("--dry-run")...)
 	s.Has(out, `"start":"new"`, `"founder":true`, `"invited_by":"`+s.Net.OperatorOf("node-1"), `"own":true`, `"flag":"retention","value":"30d"`, `"schedule":"daily 03:30"`)
-	if left, _ := os.ReadDir(s.home); len(left) != 1 || s.Read(s.Path("taken.txt")) != "another kit" {
-		s.Errorf("beside the pass, something was made: %v", left)
+	left, _ := os.ReadDir(s.home)
+	left = slices.DeleteFunc(left, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), "addresses") })
+	if len(left) != 1 || s.Read(s.Path("taken.txt")) != "another kit" {
+		s.Errorf("beside the pass and the address book, something was made: %v", left)
 	}
 }
 

@@ -3,6 +3,7 @@ package vaultcmd_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"holdfast/internal/dev/deadport"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
+	"holdfast/internal/vault/health"
 	"holdfast/node"
 	"holdfast/node/settings"
 	"holdfast/testnet"
@@ -70,7 +72,7 @@ func untilUrgentOnThePage(s *shoptest.Shop) {
 	v := &overview.Vault{Home: home, Name: "shop"}
 	for end := time.Now().Add(4 * time.Minute); ; {
 		facts, err := v.Gather(s.Context())
-		if len(facts.Urgent) > 0 {
+		if slices.ContainsFunc(facts.Concerns, func(c overview.Concern) bool { return c.Kind == health.ChangeUrgent }) {
 			return
 		}
 		if time.Now().After(end) {

@@ -263,7 +263,7 @@ func (w *watcher) message(n news.News) forwardedMessage {
 	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
 		m.Message = w.forAnyMachine(m.Message)
 	}
-	if n.Kind == news.NewsEnrolled || n.Kind == news.NewsRequest && n.Open && n.Case.Request.By == n.Charter.Owner {
+	if n.Kind == news.NewsEnrolled || n.Kind == news.NewsRequest && n.Open && n.Case != nil && n.Case.Request.By == n.Charter.Owner {
 		m.Message += "; that took the recovery words, so if the owner did not do it, they are stolen, and the way out is: " + health.HintMove
 	}
 	if n.Kind == news.NewsBacklog {
