@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -341,7 +342,7 @@ func TestCanStopWithAnOldIndex(t *testing.T) {
 	change(settings.VolumePause)
 	must(t, os.WriteFile(index, old, 0o600))
 	change(settings.VolumeResume)
-	if can, got := checkStopWith(t, b, b.Vault.Members, silent); can || got != want {
+	if can, got := checkStopWith(t, b, b.Vault.Members, silent); can || !reflect.DeepEqual(got, want) {
 		t.Errorf("can stop %v: %+v, with a current index %+v", can, got, want)
 	}
 }
