@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -105,8 +106,15 @@ func operatorLeaves(w *world, e *episode) {
 	name := w.anyNode()
 	w.leaving = name
 	var leave func()
+	args := []string{"node", "leave", "--no-wait", "--dir", w.net.NodeDir(name)}
 	leave = func() {
-		r := w.run(w.path("operator"), "node", "leave", "--no-wait", "--dir", w.net.NodeDir(name))
+		r := w.run(w.path("operator"), args...)
+		// When the notice has ended, the operator asks the owner, and goes without the vaults that were left in a move.
+		for _, m := range regexp.MustCompile(`--without (baf\w+)`).FindAllStringSubmatch(r.String(), -1) {
+			if m[1] != w.vault && !slices.Contains(args, m[1]) {
+				args = append(args, "--without", m[1])
+			}
+		}
 		if strings.Contains(r.out, "safe to switch off:") {
 			w.retire(name)
 		} else {
@@ -127,6 +135,7 @@ func (w *world) retire(name string) {
 	w.stopNode(name, forever)
 	delete(w.ends, "certificate "+name)
 	delete(w.ends, "allowance "+name)
+	delete(w.ends, formerAllowance+name)
 }
 
 // shortTerm returns a number of days that may end before a person acts.
@@ -144,6 +153,9 @@ func shortGrant(w *world, _ *episode) {
 	w.ends["grant"] = w.day + term
 }
 
+// formerAllowance is that of a vault which was left in a move. Only its operator hears of its end.
+const formerAllowance = "former allowance "
+
 // runningOut returns what ends within 60 days.
 func (w *world) runningOut() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.ends)), func(what string) bool { return w.ends[what] > w.day+60 })
@@ -151,8 +163,11 @@ func (w *world) runningOut() []string {
 
 func runOut(w *world, e *episode) {
 	for _, what := range w.runningOut() {
-		kind, _, _ := strings.Cut(what, " ")
-		w.expect(e, owner, 1, kind+"_expires", kind+"_expired")
+		if kind, _, _ := strings.Cut(what, " "); strings.HasPrefix(what, formerAllowance) {
+			w.expect(e, operator, 1, "node_alert")
+		} else {
+			w.expect(e, owner, 1, kind+"_expires", kind+"_expired")
+		}
 	}
 	e.undone = func() string { return strings.Join(w.runningOut(), ", ") }
 }

@@ -41,9 +41,10 @@ type model struct {
 	locks   []lock
 	ends    map[string]int // the day on which a certificate, a grant or an allowance runs out
 
-	written map[int]int // bytes that went into the buckets, by day
-	frozen  int         // bytes of the buckets' past that a replaced gateway has left
-	traffic map[int]int64
+	written map[int]int   // bytes that went into the buckets, by day
+	frozen  int           // bytes of the buckets' past that a replaced gateway has left
+	traffic map[int]int64 // of quiet Sundays, each with one drill
+	drilled int64         // the bytes of the last drill, on whichever day it ran
 }
 
 const (

@@ -371,7 +371,13 @@ func (w *world) moveThen(done func()) {
 	}
 	w.kit, w.vault, w.frozen = kit, must(homeOf(w.shop).Load("shop")).Vault.String(), 0
 	w.written[w.day] += 14 * large
-	maps.DeleteFunc(w.ends, func(what string, _ int) bool { return !strings.HasPrefix(what, "certificate") })
+	delete(w.ends, "grant")
+	for _, name := range w.running() {
+		if end, ok := w.ends["allowance "+name]; ok {
+			w.ends[formerAllowance+name] = end
+			delete(w.ends, "allowance "+name)
+		}
+	}
 	w.confirmGuardians()
 	done()
 }
@@ -437,7 +443,11 @@ func (w *world) certify(m message, _ []string) {
 func (w *world) allow(m message, words []string) {
 	for _, name := range w.addressed(m) {
 		w.do(w.path("operator"), "node", "allow", words[1], "--quota", "1GB", "--until", "1y", "--dir", w.net.NodeDir(name))
-		w.ends["allowance "+name] = w.day + 365
+		if words[1] == w.vault {
+			w.ends["allowance "+name] = w.day + 365
+		} else {
+			w.ends[formerAllowance+name] = w.day + 365
+		}
 	}
 }
 

@@ -171,7 +171,11 @@ func (w *world) playDay() {
 	if w.day%28 == 0 || w.isOpen(ofNodes) || w.isOpen(ofTime) {
 		w.call(nodeRounds())
 	}
-	if w.runTimers("drill"); sunday {
+	if before := w.net.Written(); w.runTimers("drill").out != "" {
+		w.drilled = w.net.Written() - before
+		sent += w.drilled
+	}
+	if sunday {
 		w.runJob(w.runTimers("run"))
 	} else {
 		w.runTimers("schedule check")
@@ -180,7 +184,7 @@ func (w *world) playDay() {
 		w.watch()
 	}
 	if w.readMessages(); w.day%28 == 0 && len(w.open) == 0 {
-		w.traffic[w.day] = w.net.Written() - sent
+		w.traffic[w.day] = w.net.Written() - sent + w.drilled
 	}
 	if w.runErrands() {
 		w.commit()
