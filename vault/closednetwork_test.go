@@ -208,7 +208,7 @@ func wantListFound(m *clienttest.Merchant, charter ledger.Charter) {
 		found, _, err := pass.OfVault(m.T.Context(), m.Home.Dir, h, charter)
 		return err == nil && len(found.List.Removals()) == 2
 	})
-	if saved, err := pass.Open(m.Home.Dir); err != nil || !saved.Self.IsZero() || len(saved.List.Operators()) != 3 || len(saved.Addrs) == 0 {
+	if saved, err := pass.Open(m.Home.Dir); err != nil || !saved.Self.IsZero() || len(saved.List.Operators()) != 3 || len(saved.Bootstrap()) == 0 {
 		m.T.Errorf("saved %+v, %v", saved, err)
 	}
 }

@@ -211,7 +211,7 @@ func commitOn(t *testing.T, stored ...index.Segment) *commit {
 	}
 	replicatest.Alter(rep, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 4, N: 8} })
 	c := &commit{Session: newSession(rep), open: &round{placer: &holders.Placer{Candidates: []placement.Candidate{}}}}
-	c.before.Segments = stored
+	c.before.Segments, c.before.Entries = stored, rep.History.Lanes[rep.Device()]
 	return c
 }
 
