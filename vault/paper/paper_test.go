@@ -110,7 +110,7 @@ func TestCodesDecode(t *testing.T) {
 		t.Fatal(err)
 	}
 	coded := k
-	coded.Bootstrap = []string{k.Bootstrap[0], k.Bootstrap[2], k.Bootstrap[4], k.Bootstrap[6]}
+	coded.Bootstrap = k.Bootstrap[:4]
 	codes := regexp.MustCompile(`viewBox="0 0 (\d+).*? d="([^"]+)"`).FindAllStringSubmatch(string(page), -1)
 	for i, want := range []local.Kit{{Entropy: k.Entropy}, coded} {
 		zbar := exec.Command("zbarimg", "--raw", "--quiet", "--nodbus", draw(t, codes[i][1], codes[i][2]))
