@@ -46,6 +46,9 @@ func networkMend(a *cli.App) *cobra.Command {
 				return err
 			}
 			e, err := readLine(c.Context(), a, args, "paste the line and press Enter")
+			if errors.Is(err, invitation.ErrNone) {
+				return exit.WithHint(err, exit.Usage, "give the line that holdfast node address has printed on the node that has moved")
+			}
 			if err != nil {
 				return err
 			}
