@@ -81,12 +81,13 @@ func (v *Vault) look(gets []*get) <-chan struct{} {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(v.alive)) // Close ends it through the calls
 	var open atomic.Int64
 	open.Store(int64(len(gets)))
+	ended := func() {
+		if open.Add(-1) == 0 {
+			cancel()
+		}
+	}
 	for _, g := range gets {
-		context.AfterFunc(g.ctx, func() {
-			if open.Add(-1) == 0 {
-				cancel()
-			}
-		})
+		context.AfterFunc(g.ctx, ended)
 	}
 	s, err := v.connect(ctx, toRead)
 	if err != nil {

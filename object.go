@@ -52,6 +52,7 @@ func (v *Vault) Get(ctx context.Context, id ID) (io.ReadCloser, error) {
 		err = interruption(caller)
 	}
 	if err != nil {
+		cancel(err)
 		return nil, err
 	}
 	return &objectReader{r, cancel, ended}, nil
