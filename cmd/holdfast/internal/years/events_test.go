@@ -103,7 +103,7 @@ func nodeAway(w *world, e *episode) {
 }
 
 func operatorLeaves(w *world, e *episode) {
-	name := w.anyNode()
+	name := pick(w.random, w.running()[1:]) // the test network needs its founder to admit newcomers
 	w.leaving = name
 	var leave func()
 	args := []string{"node", "leave", "--no-wait", "--dir", w.net.NodeDir(name)}

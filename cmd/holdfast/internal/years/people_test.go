@@ -298,8 +298,8 @@ func (w *world) revokeStolen(_ message, words []string) {
 }
 
 func (w *world) joinAgain(_ message, words []string) {
-	w.stopGateway()
 	w.typesThen(words[1], func() {
+		w.stopGateway()
 		if strings.Contains(w.do(w.shop, "s3", "key", "list").out, accessKey) {
 			w.fail(advice, "the access key that lay beside the stolen device's key still works")
 		}
