@@ -36,7 +36,9 @@ options=(--offer 1GB --no-service --router off)
 machine hub 0 2 && must hub network create street --name hub --dir hub "${options[@]}" && run hub
 for i in $(seq $count); do
 	machine "node$i" $(((i - 1) / each + 1)) $((i + 1))
-	must "node$i" network join "$(invite "node$i" 2>/dev/null)" --dir "node$i" "${options[@]}" && run "node$i"
+	join=("node$i" network join "$(invite "node$i" 2>/dev/null)" --dir "node$i" "${options[@]}")
+	(on "${join[@]}") >/dev/null 2>&1 || must "${join[@]}" # all nodes greet a new one, which can overload a small machine
+	run "node$i"
 done
 for i in $(seq $count); do
 	until grep -q 'relays of this node have changed.*circuit' "node$i.log"; do
