@@ -120,7 +120,7 @@ func TestAnnounce(t *testing.T) {
 	}
 }
 
-// What nobody heard is said again the next time; being alone is no failure, and neither is a look-up that was too slow.
+// An announcement that reached no node is repeated. Being alone is no failure, and neither is a look-up that was too slow.
 func TestAnnounceAgainAfterFailure(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
