@@ -79,6 +79,10 @@ func (p *Pool) Do(ctx context.Context, f func(c *Call) error) error {
 			return err
 		}
 		err = t.do(ctx, f)
+		if refused != nil && ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
+			t.leave(err)
+			return errors.Join(err, refused)
+		}
 		var refusal *Refusal
 		noStream := isBusy(err) && !errors.As(err, &refusal)
 		if noStream {
