@@ -131,7 +131,7 @@ func (b *bench) run(ctx context.Context, i int) error {
 			return err
 		}
 	}
-	if err := b.lines(ctx, dir); err != nil || !b.choice.parts[S3] {
+	if err := b.lines(ctx, dir); err != nil {
 		return err
 	}
 	return b.s3(ctx, dir)

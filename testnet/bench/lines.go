@@ -37,6 +37,10 @@ func (b *bench) lineParts() map[Part]linePart {
 		Uplinks: {b.Nodes, (*lineRound).uplinks},
 		Hang:    {fewNodes, (*lineRound).hang},
 		Grown:   {min(fewNodes, b.Nodes), (*lineRound).grown},
+
+		S3Puts:    far(farRound.puts),
+		S3Ranges:  far(farRound.ranges),
+		S3Uplinks: far(farRound.uplinks),
 	}
 }
 

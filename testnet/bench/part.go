@@ -29,13 +29,24 @@ const (
 	Hang    Part = "hang"    // small commands, also while a node hangs
 	Grown   Part = "grown"   // a tree that grew over many backups, and a vault with many commits
 
-	S3 Part = "s3" // the gateway, beside MinIO
+	S3 Part = "s3" // the gateway: all of the parts below
+
+	// These have an emulated line between the gateway and the nodes.
+	S3Puts    Part = "s3-puts"    // small objects from one, two and many clients
+	S3Ranges  Part = "s3-ranges"  // sequential and random ranges of a large object
+	S3Uplinks Part = "s3-uplinks" // a large object from nodes with slow lines
+
+	S3Small Part = "s3-small" // small objects on loopback, beside MinIO
+	S3Large Part = "s3-large" // large objects on loopback, beside MinIO
+	S3Keys  Part = "s3-keys"  // a bucket with many keys
 )
 
 // Parts lists them all.
 func Parts() []Part {
-	return []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, S3}
+	return append([]Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, S3}, s3Parts()...)
 }
+
+func s3Parts() []Part { return []Part{S3Puts, S3Ranges, S3Uplinks, S3Small, S3Large, S3Keys} }
 
 // ErrPart says that there is no such part.
 var ErrPart = errors.New("not a part of the benchmark")
@@ -68,6 +79,9 @@ func choose(parts []Part) choice {
 	c := choice{parts: map[Part]bool{}}
 	for _, p := range parts {
 		c.parts[p] = true
+	}
+	for _, p := range s3Parts() {
+		c.parts[p] = c.parts[p] || c.parts[S3]
 	}
 	c.file, c.tree = c.parts[Put] || c.parts[Get] || c.parts[Range], c.parts[Tree]
 	if both := c.parts[Again] || c.parts[Changed] || c.parts[Degraded]; both && !c.file && !c.tree {

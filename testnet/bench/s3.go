@@ -44,35 +44,45 @@ type s3Round struct {
 	missing map[string]string
 }
 
-// s3 does the part of that name, on a network of its own.
-func (b *bench) s3(ctx context.Context, dir string) error {
-	return b.withNodes(ctx, dir, testnet.Config{Nodes: fewNodes}, func(r *round) error {
-		s := &s3Round{round: r, noise: make([]byte, noiseSize), peers: map[string][]S3Peer{}, missing: map[string]string{}}
-		s.gateway = gateway{client: r.client, endpoint: endpoint{nodes: r.nodes}}
-		defer s.gateway.stop()                         // it still runs only after an error
-		_, _ = source(b.Seed, "objects").Read(s.noise) // never fails
-		large, err := writeRandom(filepath.Join(dir, "large.bin"), b.Size, b.Seed)
-		if err != nil {
-			return err
-		}
-		for _, step := range []func(context.Context) error{
-			func(ctx context.Context) error { return s.measureMinIO(ctx, large) },
-			s.fewKeys, s.loneObjects, s.smallObjects, s.keepLedger,
-			func(ctx context.Context) error { return s.largeObjects(ctx, large) },
-			s.manyKeys,
-		} {
-			if err := step(ctx); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+func newS3Round(r *round) *s3Round {
+	s := &s3Round{round: r, noise: make([]byte, noiseSize), peers: map[string][]S3Peer{}, missing: map[string]string{}}
+	s.gateway = gateway{client: r.client, endpoint: endpoint{nodes: r.nodes}}
+	_, _ = source(r.Seed, "objects").Read(s.noise) // never fails
+	return s
 }
 
-// measureMinIO gives the rows their figures of MinIO.
-func (s *s3Round) measureMinIO(ctx context.Context, large file) error {
+// s3 does the chosen parts that run on loopback, each on a network of its own.
+func (b *bench) s3(ctx context.Context, dir string) error {
+	steps := map[Part][]func(*s3Round, context.Context) error{
+		S3Small: {(*s3Round).smallAtMinIO, (*s3Round).loneObjects, (*s3Round).smallObjects, (*s3Round).keepLedger},
+		S3Large: {(*s3Round).largeObjects},
+		S3Keys:  {(*s3Round).fewKeys, (*s3Round).manyKeys},
+	}
+	for _, part := range s3Parts() {
+		if !b.choice.parts[part] || steps[part] == nil {
+			continue
+		}
+		err := b.withNodes(ctx, dir, testnet.Config{Nodes: fewNodes}, func(r *round) error {
+			s := newS3Round(r)
+			defer s.gateway.stop() // it still runs only after an error
+			for _, step := range steps[part] {
+				if err := step(s, ctx); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", part, err)
+		}
+	}
+	return nil
+}
+
+// atMinIO gives rows their figures of MinIO: the rate of writing to the row put, that of reading to the rows gets, and its peak to memory.
+func (s *s3Round) atMinIO(ctx context.Context, measure func(endpoint) (put, get float64, err error), memory, put string, gets ...string) error {
 	if _, err := exec.LookPath("minio"); err != nil {
-		for _, op := range []string{opPutSmall, opGetCached, opGetCold, opGetOnce, opMemorySmall, opPutLarge, opGetLarge, opMemoryLarge} {
+		for _, op := range append(gets, put, memory) {
 			s.missing[op] = "no comparison: minio is not installed"
 		}
 		return nil
@@ -86,30 +96,12 @@ func (s *s3Round) measureMinIO(ctx context.Context, large file) error {
 	if err := e.makeBucket(ctx); err != nil {
 		return err
 	}
-	_, put, err := s.putSmall(ctx, e)
-	if err != nil {
-		return err
-	}
-	get, err := s.getCached(ctx, e, put.requests)
-	if err != nil {
-		return err
-	}
-	s.compare(minIO, put.rate(), opPutSmall)
-	s.compare(minIO, get.rate(), opGetCached, opGetCold, opGetOnce)
+	putRate, getRate, err := measure(e)
 	peak, _ := processPeak(e.pid) // it is 0 where it is not known
-	s.compare(minIO, float64(peak)/1e6, opMemorySmall)
-	put, err = s.putLarge(ctx, e, large)
-	if err == nil {
-		get, err = s.getLarge(ctx, e, large)
-	}
-	if err != nil {
-		return err
-	}
-	s.compare(minIO, large.rate(put.seconds), opPutLarge)
-	s.compare(minIO, large.rate(get.seconds), opGetLarge)
-	peak, _ = processPeak(e.pid)
-	s.compare(minIO, float64(peak)/1e6, opMemoryLarge)
-	return nil
+	s.compare(minIO, putRate, put)
+	s.compare(minIO, getRate, gets...)
+	s.compare(minIO, float64(peak)/1e6, memory)
+	return err
 }
 
 // compare gives a peer to rows that are kept later. A figure of 0 is not known.
@@ -129,7 +121,7 @@ func (s *s3Round) keep(op string, figure float64, unit string, e effect) {
 		Op: op, Figure: figure, Unit: unit, Runs: 1, Requests: e.requests, GatewayCPU: e.serverCPU, NodesCPU: e.nodesCPU, LoadCPU: e.loadCPU,
 		Peers: s.peers[op], Missing: s.missing[op],
 	})
-	s.Progress(fmt.Sprintf("%s: %.1f %s", op, figure, unit))
+	s.Progress(fmt.Sprintf("%s: %.2f %s", op, figure, unit))
 }
 
 // keepMemory stops the gateway, and keeps the peak of its processes since the last such row.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/internal/dev/effort"
 )
@@ -15,13 +16,16 @@ func TestS3(t *testing.T) {
 		t.Skip("starts processes")
 	}
 	c := tiny(t)
-	c.Parts, c.Size, c.Keys = []Part{S3}, minSize, 1000
+	c.Parts, c.Size, c.Keys, c.LineSize, c.RoundTrip = []Part{S3}, minSize, 1000, minSize, time.Millisecond
 	report, err := Run(t.Context(), c)
 	must(t, err)
 	var got []string
 	for _, r := range report.S3 {
 		if r.Figure <= 0 || r.Runs != 1 || strings.HasPrefix(r.Op, "disk") && r.Figure < 2*objectSize/1e3 {
 			t.Errorf("%+v", r)
+		}
+		if strings.HasSuffix(r.Op, "fetched") && r.Figure < 1 {
+			t.Errorf("ranges were served without crossing the line: %+v", r)
 		}
 		for _, p := range r.Peers {
 			r.Op += " | " + p.Name
@@ -32,11 +36,17 @@ func TestS3(t *testing.T) {
 		got = append(got, r.Op)
 	}
 	want := []string{
-		"GET among 10 keys, uncached", "list page among 10 keys", "PUT of 10 KB, one client", "disk for a lone 10 KB, all nodes",
+		"PUT of 10 KB at 1ms, 1 at a time | the limit", "PUT of 10 KB at 1ms, 2 at a time | the limit",
+		"PUT of 10 KB at 1ms, 16 at a time | the limit",
+		"sequential ranges of 64 KiB at 1ms", "sequential ranges of 64 KiB at 1ms, fetched",
+		"random ranges of 16 KiB at 1ms", "random ranges of 16 KiB at 1ms, fetched",
+		"large GET at 1ms, 20 Mbit/s from each node | their sum",
+		"PUT of 10 KB, one client", "disk for a lone 10 KB, all nodes",
 		"PUT of 10 KB | no minio", "GET of 10 KB, cached | no minio", "GET of 10 KB, uncached | no minio", opGetOnce + " | no minio",
 		"peak memory, objects of 10 KB | no minio", "ledger files of a member, each commit", "the same at one write a second",
 		"PUT of large objects | backup | no minio", "the same until they are committed | backup",
 		"GET of large objects, until flushed | restore | no minio", "peak memory, large objects | no minio",
+		"GET among 10 keys, uncached", "list page among 10 keys",
 		"GET among 1000 keys, uncached | 10 keys", "list page among 1000 keys | 10 keys", "peak memory, 1000 keys",
 	}
 	want = slices.DeleteFunc(want, func(op string) bool { return !Accounted && strings.HasPrefix(op, "peak memory") })

@@ -34,6 +34,7 @@ type endpoint struct {
 type s3Client struct {
 	endpoint
 	number int
+	header string // lines that each request carries unsigned
 	conn   net.Conn
 	in     *bufio.Reader
 	out    *bufio.Writer
@@ -63,10 +64,10 @@ func (c *s3Client) begin(method, target string, size int64) {
 	request := sha256.Sum256([]byte(strings.Join([]string{method, path, query, headers, signed, payload}, "\n")))
 	signature := mac(c.key, fmt.Sprintf("AWS4-HMAC-SHA256\n%s\n%s\n%x", now, c.scope, request))
 	fmt.Fprintf(c.out, "%s %s HTTP/1.1\r\n%sContent-Length: %d\r\nAuthorization: AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%x\r\n\r\n",
-		method, target, strings.ReplaceAll(headers, "\n", "\r\n"), size, c.id, c.scope, signed, signature)
+		method, target, strings.ReplaceAll(headers, "\n", "\r\n")+c.header, size, c.id, c.scope, signed, signature)
 }
 
-// do sends a request with size bytes of a body, and copies the response's body to w. Any status but 200 is an error.
+// do sends a request with size bytes of a body, and copies the response's body to w. Any status but 200 and 206 is an error.
 func (c *s3Client) do(method, target string, body io.Reader, size int64, w io.Writer) error {
 	c.begin(method, target, size)
 	err := c.conn.SetDeadline(time.Now().Add(requestPatience))
@@ -81,7 +82,7 @@ func (c *s3Client) do(method, target string, body io.Reader, size int64, w io.Wr
 		return fmt.Errorf("%s %s: %w", method, target, err)
 	}
 	defer r.Body.Close()
-	if r.StatusCode != http.StatusOK {
+	if r.StatusCode != http.StatusOK && r.StatusCode != http.StatusPartialContent {
 		text, _ := io.ReadAll(io.LimitReader(r.Body, 1<<10)) // the status says enough
 		return fmt.Errorf("%s %s: %s: %q", method, target, r.Status, text)
 	}

@@ -3,9 +3,11 @@ package bench
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
@@ -25,7 +27,10 @@ const (
 // few is the number of keys that the many are compared with.
 func (s *s3Round) few() int { return s.Keys / 100 }
 
-func keyName(i int) string { return fmt.Sprintf("key-%08d", i) }
+// keyName has 43 bytes, most of them random. The names sort by i, so that a list can be checked.
+func keyName(i int) string {
+	return fmt.Sprintf("%08d-%.17x", i, sha256.Sum256([]byte(strconv.Itoa(i))))
+}
 
 // keyOps names the rows for so many keys.
 func keyOps(keys int) (get, list string) {
@@ -86,19 +91,19 @@ func (s *s3Round) measureKeys(ctx context.Context, have, keys int) (get, list ef
 	return get, list, err
 }
 
-// fill writes objects in this process, through the gateway's own store, many in each transaction.
+// fill writes objects in random order, in this process, through the gateway's own store, many in each transaction.
 func (s *s3Round) fill(ctx context.Context, from, to int) error {
 	c := bucketvault.Config{Home: local.Home{Dir: s.client.home(), Cache: s.client.cache()}, Name: vaultName, Writes: true, Program: "holdfast bench"}
 	store, err := bucketvault.OpenStore(ctx, c, tablestore.Config{})
 	if err != nil {
 		return err
 	}
-	for err == nil && from < to {
-		items := make([]bucket.Item, min(keysAtOnce, to-from))
-		for i := range items {
-			items[i] = bucket.Item{Key: keyName(from + i), Content: s.content(from+i, keyContent)}
+	for left := rand.New(source(s.Seed, "fill")).Perm(to - from); err == nil && len(left) > 0; {
+		items := make([]bucket.Item, min(keysAtOnce, len(left)))
+		for i, n := range left[:len(items)] {
+			items[i] = bucket.Item{Key: keyName(from + n), Content: s.content(from+n, keyContent)}
 		}
-		from, err = from+len(items), bucket.PutMany(ctx, store, "keys", items)
+		left, err = left[len(items):], bucket.PutMany(ctx, store, "keys", items)
 	}
 	return errors.Join(err, store.Close(ctx))
 }

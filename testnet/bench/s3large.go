@@ -69,12 +69,22 @@ func (s *s3Round) getLarge(ctx context.Context, e endpoint, f file) (effect, err
 	return took, err
 }
 
-// largeObjects measures the file as objects, beside its backup and restore.
-func (s *s3Round) largeObjects(ctx context.Context, f file) error {
+// largeObjects measures a file as objects, beside MinIO and beside its backup and restore.
+func (s *s3Round) largeObjects(ctx context.Context) error {
+	f, err := writeRandom(filepath.Join(s.dir, "large.bin"), s.Size, s.Seed)
+	if err != nil {
+		return err
+	}
+	if err := s.largeAtMinIO(ctx, f); err != nil {
+		return err
+	}
 	if err := s.backUpLarge(ctx, f); err != nil {
 		return err
 	}
 	if err := s.gateway.start(ctx); err != nil {
+		return err
+	}
+	if err := s.gateway.makeBucket(ctx); err != nil {
 		return err
 	}
 	put, err := s.putLarge(ctx, s.gateway.endpoint, f)
@@ -96,6 +106,16 @@ func (s *s3Round) largeObjects(ctx context.Context, f file) error {
 	}
 	s.keep(opGetLarge, f.rate(get.seconds), "MB/s", get)
 	return s.keepMemory(opMemoryLarge)
+}
+
+func (s *s3Round) largeAtMinIO(ctx context.Context, f file) error {
+	return s.atMinIO(ctx, func(e endpoint) (_, _ float64, err error) {
+		var put, get effect
+		if put, err = s.putLarge(ctx, e, f); err == nil {
+			get, err = s.getLarge(ctx, e, f)
+		}
+		return f.rate(put.seconds), f.rate(get.seconds), err
+	}, opMemoryLarge, opPutLarge, opGetLarge)
 }
 
 func (s *s3Round) backUpLarge(ctx context.Context, f file) error {

@@ -69,6 +69,16 @@ func (s *s3Round) getEach(ctx context.Context, op string, objects []int) error {
 	return err
 }
 
+func (s *s3Round) smallAtMinIO(ctx context.Context) error {
+	return s.atMinIO(ctx, func(e endpoint) (_, _ float64, err error) {
+		var put, get effect
+		if _, put, err = s.putSmall(ctx, e); err == nil {
+			get, err = s.getCached(ctx, e, put.requests)
+		}
+		return put.rate(), get.rate(), err
+	}, opMemorySmall, opPutSmall, opGetCached, opGetCold, opGetOnce)
+}
+
 func (s *s3Round) smallObjects(ctx context.Context) error {
 	if err := s.gateway.start(ctx); err != nil {
 		return err

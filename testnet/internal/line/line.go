@@ -40,6 +40,9 @@ func (l *Line) Measure(s Shape, f func()) Count {
 	return t.count()
 }
 
+// Carried returns the count so far. It is for the function that Measure runs.
+func (l *Line) Carried() Count { return l.trial.Load().count() }
+
 // Front opens a port of 127.0.0.1 that leads to a server, and returns its address as HOST:PORT.
 func (l *Line) Front(server string) (string, error) {
 	config := net.ListenConfig{Control: smallBuffers}

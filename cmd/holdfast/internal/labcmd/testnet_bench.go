@@ -49,8 +49,10 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"The parts upload, uplinks, hang and grown run over an emulated line with 20 Mbit/s up, 100 down,\n" +
 	"and round trips of 50 and 100 ms. They count bytes and round trips, and need no root. If restic\n" +
 	"and rclone are installed, restic uses a REST server over the same line for comparison.\n\n" +
-	"The part s3 measures 'serve s3' with 4 nodes and 16 clients. Its large objects hold --size bytes\n" +
-	"together. If minio is installed, it gets the same requests on loopback for comparison.\n\n" +
+	"The part s3 measures 'serve s3' with 4 nodes, and stands for all parts whose names begin with\n" +
+	"s3-. In s3-puts, s3-ranges and s3-uplinks the nodes are --round-trip away, and the large object\n" +
+	"has twice --line-size. The others run on loopback with 16 clients, and their large objects hold\n" +
+	"--size bytes together. If minio is installed, it gets the same requests for comparison.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
@@ -97,7 +99,7 @@ func testnetBench(a *cli.App) *cobra.Command {
 	f.StringVar(&lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
 	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")
 	f.DurationVar(&config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")
-	f.IntVar(&config.Keys, "keys", benchKeys, "number of keys in the largest bucket of the part 's3'")
+	f.IntVar(&config.Keys, "keys", benchKeys, "number of keys in the largest bucket of the part 's3-keys'")
 	f.IntVar(&config.Nodes, "nodes", 8, "number of nodes, each of its own operator")
 	f.StringSliceVar(&only, "only", nil, "run only these parts (default: all): "+partNames())
 	f.IntVar(&config.Runs, "runs", 1, "number of repetitions; figures are medians")

@@ -46,7 +46,7 @@ func writeS3(out io.Writer, rows []bench.S3Row) {
 	if len(rows) == 0 {
 		return
 	}
-	fmt.Fprint(out, "\nThe S3 gateway, with 4 nodes and 16 clients. CPU is in milliseconds for each request: of the gateway,\n"+
+	fmt.Fprint(out, "\nThe S3 gateway, with 4 nodes. CPU is in milliseconds for each request: of the gateway,\n"+
 		"all nodes and the clients. Memory includes the mapped pages of the table.\n\n")
 	w := columns(out)
 	defer w.Flush()
@@ -63,6 +63,6 @@ func writeS3(out io.Writer, rows []bench.S3Row) {
 		if r.Missing != "" {
 			remarks = append(remarks, r.Missing)
 		}
-		fmt.Fprintf(w, "%s\t%8.1f\t%s\t%s\t%s\n", r.Op, r.Figure, r.Unit, cpu, strings.Join(remarks, "; "))
+		fmt.Fprintf(w, "%s\t%8.2f\t%s\t%s\t%s\n", r.Op, r.Figure, r.Unit, cpu, strings.Join(remarks, "; "))
 	}
 }

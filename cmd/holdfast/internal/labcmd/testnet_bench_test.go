@@ -130,7 +130,7 @@ func TestBenchS3(t *testing.T) {
 	}}
 	var table, lines bytes.Buffer
 	printBench(&cli.App{Out: &table}, report)
-	if got := strings.Join(strings.Fields(lineOf(table.String(), "disk")), " "); got != "24.5 KB 0.50 of other (49); no minio" {
+	if got := strings.Join(strings.Fields(lineOf(table.String(), "disk")), " "); got != "24.50 KB 0.50 of other (49); no minio" {
 		t.Errorf("%q", got)
 	}
 	printBench(&cli.App{Out: &lines, JSON: true}, report)
