@@ -83,31 +83,41 @@ func (s *Span) trim() {
 	s.chunks = s.chunks[:n:n]
 }
 
+// Len returns the length of the range.
+func (s Span) Len() int64 { return s.length }
+
 // Send writes the range to w.
 func (s Span) Send(ctx context.Context, r table.Reader, w io.Writer) error {
-	return s.each(ctx, r, func(piece []byte, _ bool) error {
+	return s.SendSome(ctx, r, w, s.length)
+}
+
+// SendSome writes the range to w up to the end of the chunk that reaches limit bytes, and reads no later chunk.
+// The range loses what was given to w, even if w failed.
+func (s *Span) SendSome(ctx context.Context, r table.Reader, w io.Writer, limit int64) error {
+	return s.each(ctx, r, limit, func(piece []byte, _ bool) error {
 		_, err := w.Write(piece)
 		return err
 	})
 }
 
-// each calls f with the range's share of each chunk, and says whether that is the whole chunk.
-func (s Span) each(ctx context.Context, r table.Reader, f func(piece []byte, whole bool) error) error {
-	for s.length > 0 {
+// each calls f with the range's share of each chunk until it has given limit bytes, and says whether that is the whole chunk.
+func (s *Span) each(ctx context.Context, r table.Reader, limit int64, f func(piece []byte, whole bool) error) error {
+	for end := s.offset + min(limit, s.length); s.offset < end; {
 		if len(s.chunks) == 0 {
 			if err := s.reload(ctx, r); err != nil {
 				return err
 			}
 		}
-		err := r.Read(ctx, s.chunks, func(_ int, plain []byte) error {
+		turn := Span{chunks: s.chunks, skip: s.skip, length: end - s.offset}
+		turn.trim()
+		err := r.Read(ctx, turn.chunks, func(_ int, plain []byte) error {
 			piece := plain[s.skip:min(int64(len(plain)), s.skip+s.length)]
-			s.skip, s.offset, s.length = 0, s.offset+int64(len(piece)), s.length-int64(len(piece))
+			s.chunks, s.skip, s.offset, s.length = s.chunks[1:], 0, s.offset+int64(len(piece)), s.length-int64(len(piece))
 			return f(piece, len(piece) == len(plain))
 		})
 		if err != nil {
 			return err
 		}
-		s.chunks = nil
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 // Stage prepares a copy of the range. It writes the range to w, for its digests,
 // and adds to edges the pieces of the at most two chunks that the range cuts.
 func (s Span) Stage(ctx context.Context, r table.Reader, edges table.Upload, w io.Writer) error {
-	return s.each(ctx, r, func(piece []byte, whole bool) error {
+	return s.each(ctx, r, s.length, func(piece []byte, whole bool) error {
 		if !whole {
 			if err := edges.Add(ctx, piece); err != nil {
 				return err

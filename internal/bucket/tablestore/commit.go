@@ -113,7 +113,7 @@ func (e *epoch) settle(ctx context.Context) (mark, error) {
 //
 // SPEC: The pins are read before the rows, so an upload that ends in between is counted as one or the other.
 func (e *epoch) mapLogs(ctx context.Context, firstOpen uint64) error {
-	s, pinned := e.store, e.pins.logs()
+	s, pinned := e.store, e.store.pins.logs()
 	if _, err := e.settle(ctx); err != nil {
 		return err
 	}

@@ -33,7 +33,6 @@ type epoch struct {
 	store   *Store
 	journal *journal.Writer
 	began   time.Time
-	pins    pins
 	scales  scales
 	ending  atomic.Bool                     // the Store is being closed
 	seating atomic.Pointer[journal.Seating] // in use
@@ -62,7 +61,7 @@ type epoch struct {
 // begin starts writing after the commit h, which followed the commit before.
 func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoch {
 	e := &epoch{
-		store: s, began: s.now(), committed: s.now(), owed: recovered, after: h.Commit.Entry, pins: pins{counts: map[uint64]int{}},
+		store: s, began: s.now(), committed: s.now(), owed: recovered, after: h.Commit.Entry,
 		pending: s.local.durable.Load(), turn: make(chan struct{}, 1), leaving: make(chan struct{}, 1), sweeper: sweeper{settled: before},
 	}
 	e.life, e.end = context.WithCancelCause(context.WithoutCancel(ctx))

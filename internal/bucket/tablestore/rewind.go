@@ -99,7 +99,7 @@ func (e *epoch) revive(ctx context.Context, old []closedLog) (unpin func(), err 
 		}
 		for _, l := range old {
 			e.store.remember(l)
-			e.pins.add(l.Number, 1)
+			e.store.pins.add(l.Number, 1)
 			u.pinned = append(u.pinned, l.Number)
 		}
 		return e.mapLogs(ctx, e.store.current().End.Log)

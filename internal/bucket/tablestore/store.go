@@ -67,6 +67,7 @@ type Store struct {
 	reads    atomic.Bool // it will never write
 	follows  atomic.Bool // it reads, and enough nodes have answered its last look
 	counters counters
+	pins     pins
 
 	rewinding atomic.Pointer[[]byte] // the prefix of the rows that a Rewind changes
 
@@ -82,7 +83,7 @@ var _ table.Store = (*Store)(nil)
 // writer. If that fails but the table can be read, the Store keeps trying, and State says why it does not write.
 // A second writer is refused with ErrLocked or ErrOtherWriter.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
-	s := &Store{cfg: cfg, ledger: cfg.Ledger, log: cfg.Log, unsaved: make(chan struct{}, 1)}
+	s := &Store{cfg: cfg, ledger: cfg.Ledger, log: cfg.Log, unsaved: make(chan struct{}, 1), pins: pins{counts: map[uint64]int{}}}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

@@ -201,6 +201,40 @@ func TestAnUploadEndsWithItsEpoch(t *testing.T) {
 	})
 }
 
+func TestALastingUploadOutlivesItsEpoch(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		g, o := start(t, v, 1), objects{"slow": noise(3000)}
+		u, idle, ctx := g.NewUpload(), g.NewUpload(), table.Lasting(t.Context(), time.Now().Add(time.Hour))
+		o["idle"] = noise(10)
+		if err := errors.Join(u.Add(ctx, o["slow"][:1000]), idle.Add(ctx, o["idle"])); err != nil {
+			t.Fatal(err)
+		}
+		g.commit()
+		for _, n := range v.Nodes {
+			n.Set(memvault.Leaving)
+		}
+		added := make(chan error, 1)
+		go func() { added <- u.Add(ctx, o["slow"][1000:2000]) }()
+		time.Sleep(time.Minute)
+		for _, n := range v.Nodes {
+			n.Set(memvault.Up)
+		}
+		eventually(t, "it has restarted", func() bool { return g.Stats().Epochs > 1 })
+		if err := <-added; err != nil {
+			t.Fatal(err)
+		}
+		for i := range 3 {
+			o.put(g, fmt.Sprint(i), 1000)
+			g.commit()
+			keepOnlyNewest(v)
+		}
+		if err := errors.Join(u.Add(ctx, o["slow"][2000:]), g.name("slow", u), g.name("idle", idle)); err != nil {
+			t.Fatal(err)
+		}
+		o.areInVault(t, v)
+	})
+}
+
 func TestCommitsKeepExactlyWhatIsNeeded(t *testing.T) {
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 		g, o := start(t, v, 1), objects{"slow": noise(5000)}

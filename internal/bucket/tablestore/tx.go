@@ -172,15 +172,13 @@ func (t *tx) add(c *change) {
 }
 
 // Chunks implements table.Tx.
-//
-// SPEC: An upload belongs to its epoch: a restart may have cut its records off.
 func (t *tx) Chunks(of table.Upload) []table.Chunk {
 	u, ok := of.(*upload)
 	if !ok || u.closed {
 		t.err = cmp.Or(t.err, errors.New("the upload is closed, or of another store"))
 		return nil
 	}
-	if u.epoch != nil && u.epoch != t.epoch {
+	if u.epoch != nil && u.epoch != t.epoch && !u.outlivesEpoch() {
 		t.err = cmp.Or(t.err, errRestarted)
 	}
 	return slices.Clone(u.placed())

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
@@ -20,6 +21,8 @@ type upload struct {
 	epoch   *epoch // from the first chunk on
 	chunks  []table.Chunk
 	waiting []*journal.Batch // of the last chunks, whose Sealed is not set yet
+	durable int              // how many of the chunks are known to be
+	lost    uint64           // the count of restarts that have lost durable records, before the first chunk
 	pinned  []uint64
 	room    journal.Room // that it may use
 	closed  bool
@@ -29,7 +32,37 @@ type upload struct {
 func (s *Store) NewUpload() table.Upload { return &upload{store: s} }
 
 // Add implements table.Upload.
-func (u *upload) Add(ctx context.Context, plain []byte) (err error) {
+func (u *upload) Add(ctx context.Context, plain []byte) error {
+	deadline, n := table.LastingUntil(ctx), len(u.chunks)
+	if deadline.IsZero() {
+		return u.add(ctx, plain)
+	}
+	for {
+		err := u.add(ctx, plain)
+		if err == nil {
+			if err = refused(u.epoch.journal.Flush(ctx)); err == nil {
+				u.durable = len(u.placed())
+				return nil
+			}
+			u.chunks, u.waiting = u.chunks[:n], u.waiting[:len(u.waiting)-1]
+		}
+		if !errors.Is(err, table.ErrUnavailable) || u.durable < n || time.Now().After(deadline) || !pause(ctx, time.Second) {
+			return err
+		}
+		if n == 0 {
+			u.epoch = nil
+		}
+	}
+}
+
+// outlivesEpoch reports whether a later epoch has all chunks.
+//
+// SPEC: An upload goes on after a restart only if all its records were durable, and the restart has lost none that was.
+func (u *upload) outlivesEpoch() bool {
+	return u.durable > 0 && u.durable == len(u.chunks) && u.lost == u.store.counters.lost.Load()
+}
+
+func (u *upload) add(ctx context.Context, plain []byte) error {
 	if len(plain) == 0 || len(plain) > table.MaxChunk {
 		return table.ErrTooLarge
 	}
@@ -37,22 +70,27 @@ func (u *upload) Add(ctx context.Context, plain []byte) (err error) {
 		return errors.New("the upload is closed")
 	}
 	if u.epoch == nil {
-		if u.epoch, err = u.store.writing(); err != nil {
+		u.lost = u.store.counters.lost.Load()
+	}
+	// The epoch is read first, since a restart counts a loss before it begins one.
+	if e, err := u.store.writing(); u.epoch == nil || u.outlivesEpoch() {
+		if err != nil {
 			return err
 		}
+		u.epoch = e
 	}
 	buf := journal.Buffer(len(plain) + len(plain)/128 + 128)
 	defer journal.Recycle(buf)
 	stored, coding := seal.Compress(buf, plain)
 	c := table.Chunk{ID: u.store.terms.Load().Keys.ID(seal.KindData, plain), Size: uint32(len(plain))}
-	err = u.epoch.journal.Write(ctx, u.room, func(b *journal.Batch) {
+	err := u.epoch.journal.Write(ctx, u.room, func(b *journal.Batch) {
 		offset := b.AddChunk(seal.Row{ID: c.ID, Plain: c.Size, Coding: coding}, stored)
 		c.Place = table.Place{Log: b.Log, Record: b.Offset, Offset: offset, Stored: uint32(len(stored)), Coding: coding}
 		u.chunks = append(u.placed(), c)
 		u.waiting = append(u.waiting, b)
 		if !slices.Contains(u.pinned, b.Log) {
 			u.pinned = append(u.pinned, b.Log)
-			u.epoch.pins.add(b.Log, 1)
+			u.store.pins.add(b.Log, 1)
 		}
 	})
 	if err == nil && len(u.chunks) == 1 && len(plain) <= maxCached {
@@ -73,7 +111,7 @@ func (u *upload) placed() []table.Chunk {
 // Close implements table.Upload.
 func (u *upload) Close() {
 	for _, log := range u.pinned {
-		u.epoch.pins.add(log, -1)
+		u.store.pins.add(log, -1)
 	}
 	u.pinned, u.closed = nil, true
 }
