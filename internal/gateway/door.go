@@ -8,10 +8,12 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"path/filepath"
 	"sync/atomic"
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/s3"
+	"holdfast/internal/gateway/spool"
 )
 
 // Door is one protocol that clients speak, on one listener.
@@ -48,6 +50,13 @@ func (e *entrance) admit(s table.Store) (work func(context.Context)) {
 	h, work := e.Open(s)
 	e.handler.Store(&h)
 	return work
+}
+
+// spoolDir returns the folder for the files of slow transfers. A transfer that cannot use it reports that.
+func (g *Gateway) spoolDir() string {
+	dir := filepath.Join(g.cfg.Home.CacheDir(g.cfg.vault), "spool")
+	spool.Sweep(dir)
+	return dir
 }
 
 type server struct {

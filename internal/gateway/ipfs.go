@@ -63,7 +63,9 @@ func (g *Gateway) IPFS(at *Listener, c IPFS) (Door, error) {
 	}
 	return at.Door(IPFSDoor, func(s table.Store) (http.Handler, func(context.Context)) {
 		pins := pinning.New(pinning.Config{Store: s, Tokens: tokens.Current, Origins: origins, Limits: c.Limits, Finished: c.Finished, Report: report})
-		return g.routeIPFS(pins, trustless.NewHandler(s, report)), pins.Run
+		blocks := trustless.NewHandler(s, report)
+		blocks.SpoolDir = g.spoolDir()
+		return g.routeIPFS(pins, blocks), pins.Run
 	}), nil
 }
 

@@ -5,7 +5,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/ipfs/go-cid"
 
@@ -62,6 +65,40 @@ func TestGatewayServesOnlyWhatIsPublished(t *testing.T) {
 	if got := call(h, "HEAD", "/ipfs/"+disguised.CID.String()+"?format=raw", ""); got.Code != 200 {
 		t.Error(got.Code)
 	}
+}
+
+type slowClient struct{ *httptest.ResponseRecorder }
+
+func (c slowClient) Write(p []byte) (int, error) {
+	time.Sleep(time.Second)
+	return c.ResponseRecorder.Write(p)
+}
+
+func TestSlowClientsOfTheGatewayDelayNoOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, a, b := &tabletest.Memory{}, raw(strings.Repeat("a", 100_000)), raw("b")
+		root := store(t, s, carOf(list(a, b), a, b)).Root
+		must(ipfs.Publish(t.Context(), s, root))
+		h := trustless.NewHandler(s, nil)
+		h.SpoolDir = t.TempDir()
+		for _, target := range []string{"/ipfs/" + root.String() + "?format=car", "/ipfs/" + a.CID.String() + "?format=raw"} {
+			want := call(h, "GET", target, "").Body.String()
+			var running sync.WaitGroup
+			for range 50 {
+				running.Go(func() {
+					w := slowClient{httptest.NewRecorder()}
+					if h.ServeHTTP(w, httptest.NewRequest("GET", target, nil)); w.Body.String() != want {
+						t.Errorf("a slow client got %d bytes of %d", w.Body.Len(), len(want))
+					}
+				})
+			}
+			synctest.Wait()
+			if began := time.Now(); call(h, "GET", target, "").Body.String() != want || len(want) < 100_000 || time.Since(began) > 0 {
+				t.Errorf("%s took %v, or has wrong bytes", target, time.Since(began))
+			}
+			running.Wait()
+		}
+	})
 }
 
 func TestGatewayScopes(t *testing.T) {

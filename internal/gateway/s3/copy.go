@@ -89,7 +89,7 @@ func (c *call) stage(edges table.Upload, kind checksum.Kind) (s source, d bucket
 	if d, ok := s.known(kind); ok && s.length == s.Size && s.ETag.Parts == 0 {
 		return s, d, nil
 	}
-	if err := c.reserve(c.memory.send, min(s.Size, downloadCost)); err != nil {
+	if err := c.reserve(c.memory.copies, min(s.Size, downloadCost), s.length); err != nil {
 		return s, d, err
 	}
 	defer c.reserved.release()

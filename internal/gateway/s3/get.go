@@ -1,7 +1,9 @@
 package s3
 
 import (
+	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -10,8 +12,15 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/keys"
 )
+
+// firstTurn is the most that is read for a client before it has proved fast. All of it may go to the spool, so
+// nothing is fetched twice for a client that is slow from the start.
+const firstTurn = 8 << 20
+
+var errSlowed = errors.New("the client has become slow")
 
 // download is the response to GET or HEAD. It begins with its first byte of content, so that a read which
 // fails before that still gets an error of S3.
@@ -19,6 +28,7 @@ type download struct {
 	c              *call
 	object         *bucket.Object
 	offset, length int64
+	turn           int64 // how many bytes the present turn reads
 	partial        bool
 	sum            checksum.Sum // of what is sent, if that is known
 	entitled       bool         // the key has the right read, and so learns of tags and locks
@@ -55,11 +65,35 @@ func (c *call) getObject() error {
 		d.begin()
 		return nil
 	}
+	return d.send(span)
+}
+
+// send reads the content in turns. With a direct share, a turn goes on for as long as the client is fast. Any other
+// turn puts one chunk into the spool. What the client has not taken by the end of a turn is sent from there.
+func (d *download) send(span bucket.Span) (err error) {
+	c := d.c
 	// Even one byte of a large object makes the store read a whole chunk.
-	if err := c.reserve(c.memory.send, min(d.object.Size, downloadCost, max(d.length, downloadCost/4))); err != nil {
-		return err
+	cost := min(d.object.Size, downloadCost, max(d.length, table.ChunkSize))
+	for span.Len() > 0 {
+		switch c.reserved = c.tryDirect(c.memory.send, cost); {
+		case !c.reserved.direct:
+			d.turn = table.ChunkSize
+			if c.reserved, err = c.await(c.memory.send, 2*min(cost, d.turn), d.length); err != nil {
+				return err
+			}
+		case c.sent < firstTurn:
+			d.turn = firstTurn
+		default:
+			d.turn = math.MaxInt64
+		}
+		if err := span.SendSome(c.ctx(), c.config.Store, d, d.turn); err != nil && !errors.Is(err, errSlowed) {
+			return err
+		}
+		if err := c.flush(); err != nil {
+			return err
+		}
 	}
-	return span.Send(c.ctx(), c.config.Store, d)
+	return nil
 }
 
 // judgeRead applies HTTP's conditions, whose headers have a prefix in a copy.
@@ -216,5 +250,9 @@ func (d *download) Write(p []byte) (int, error) {
 	if d.c.status == 0 {
 		d.begin()
 	}
-	return d.c.Write(p)
+	err := d.c.deliver(p)
+	if err == nil && d.turn > firstTurn && d.c.slow() {
+		err = errSlowed
+	}
+	return len(p), err
 }

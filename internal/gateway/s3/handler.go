@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/keys"
 	"holdfast/internal/gateway/s3/sigv4"
+	"holdfast/internal/gateway/spool"
 )
 
 // StaleHeader is "true" in every response of a gateway whose reads may lack acknowledged writes.
@@ -36,6 +37,8 @@ type Config struct {
 	// ComplianceLimit says how far ahead a date in compliance mode may lie. Zero refuses the mode.
 	// A nil function sets no limit.
 	ComplianceLimit func() time.Duration
+	// SpoolDir is the folder for the encrypted files of slow transfers. Empty is the system's temporary folder.
+	SpoolDir string
 	// Finished is called after each request, on its goroutine.
 	Finished func(Record)
 	Now      func() time.Time
@@ -105,7 +108,8 @@ type call struct {
 	bucket, key string
 	virtual     bool // the host names the bucket
 	record      Record
-	reserved    reservation
+	reserved    share
+	spool       spool.Spool // of the response
 }
 
 func (c *call) ctx() context.Context      { return c.request.Context() }
@@ -119,24 +123,38 @@ func (c *call) user() string {
 	return c.who.Name
 }
 
+// identify names the key whose signature was verified, if there is one.
+func (c *call) identify(id string) {
+	if c.who, _ = c.keys.ByID(id); c.who != nil {
+		protect(c.ctx())
+	}
+}
+
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := &call{Handler: h, request: *r, wire: newWire(w, r)}
+	c := &call{Handler: h, request: *r, wire: newWire(w, r), spool: spool.Spool{Dir: h.config.SpoolDir}}
 	c.request.Body = &c.wire
 	c.record = Record{ID: fmt.Sprintf("%016X", rand.Uint64()), Start: h.config.Now(), Remote: r.RemoteAddr, Method: r.Method, Operation: "Unknown"}
 	defer c.finish()
 	c.set("X-Amz-Request-Id", c.record.ID)
 	c.set("X-Content-Type-Options", "nosniff")
 	c.markStale()
-	switch err := c.serve(); {
-	case err != nil && c.status != 0:
+	err := c.serve()
+	switch {
+	case c.status != 0:
+	case err != nil:
+		c.fail(err)
+		err = nil
+	default:
+		c.begin(http.StatusOK)
+	}
+	if err == nil {
+		err = c.flush()
+	}
+	if err != nil {
 		// Only a broken connection tells the client that the body is not whole.
 		c.record.Aborted, c.record.Err = true, err
 		panic(http.ErrAbortHandler)
-	case err != nil:
-		c.fail(err)
-	case c.status == 0:
-		c.begin(http.StatusOK)
 	}
 }
 
@@ -155,6 +173,7 @@ func (c *call) begin(status int) {
 
 func (c *call) finish() {
 	c.reserved.release()
+	c.spool.Close()
 	if c.config.Finished == nil {
 		return
 	}
@@ -182,7 +201,7 @@ func (c *call) serve() (err error) {
 	if c.signed.Version2 && (c.virtual || c.key == "") {
 		return invalidRequest("A link with signature version 2 must address an object in path style. Please use AWS4-HMAC-SHA256.")
 	}
-	c.who, _ = c.keys.ByID(c.signed.KeyID)
+	c.identify(c.signed.KeyID)
 	op, err := c.route()
 	if err != nil {
 		return err

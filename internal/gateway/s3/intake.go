@@ -3,14 +3,20 @@ package s3
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"io"
 	"net/http"
 	"sync"
+	"time"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/checksum"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/spool"
 )
+
+// outageTime is how long a chunk of a slow upload waits for a store that takes no writes, since a retry costs its client much.
+const outageTime = 2 * time.Minute
 
 // digester computes the digests of pieces that are handed to it.
 type digester struct {
@@ -59,71 +65,128 @@ func (c *call) receive(u table.Upload, expected checksum.Expected) (bucket.Diges
 		}
 		return d.finish()
 	}
-	pool := c.memory.small
-	if length >= smallBody {
-		pool = c.memory.large
-		if err := c.reserve(c.memory.receive, table.ChunkSize); err != nil {
-			return bucket.Digest{}, err
-		}
-		defer c.reserved.release()
+	size := table.ChunkSize
+	if length < smallBody {
+		size = smallBody
 	}
-	buffer := pool.Get().(*[]byte)
-	defer pool.Put(buffer)
-	content, err := fill(c.signed.Body, *buffer)
+	p, err := c.collect(c.signed.Body, size, int64(size))
+	defer p.release()
 	if err != io.EOF {
 		return bucket.Digest{}, cmp.Or(err, io.ErrShortBuffer)
 	}
-	d.add(content)
+	d.add(p.data)
 	digest, err := d.finish()
-	if err == nil && len(content) > 0 {
-		err = u.Add(c.ctx(), content)
+	if err == nil && len(p.data) > 0 {
+		err = u.Add(c.ctx(), p.data)
 	}
 	return digest, err
 }
 
 // stream works on three chunks at once: it receives one (with its SHA-256), digests one, and stores one.
+// A chunk that has arrived never waits for the next.
 func (c *call) stream(u table.Upload, d *digester) error {
-	var buffers [3]*[]byte
-	if err := c.reserve(c.memory.receive, int64(len(buffers))*table.ChunkSize); err != nil {
-		return err
-	}
-	defer c.reserved.release()
-	for i := range buffers {
-		buffers[i] = c.memory.large.Get().(*[]byte)
-		defer c.memory.large.Put(buffers[i])
-	}
-	var received, digested []byte
+	ctx, stop := context.WithCancel(c.ctx())
+	defer stop()
+	received, digested := make(chan piece), make(chan piece)
 	var readErr, storeErr error
-	for i := 0; readErr == nil || len(received)+len(digested) > 0; i++ {
-		var next []byte
-		var wg sync.WaitGroup
-		wg.Go(func() { d.add(received) })
-		if len(digested) > 0 {
-			wg.Go(func() { storeErr = u.Add(c.ctx(), digested) })
+	var stages sync.WaitGroup
+	stages.Go(func() {
+		defer close(digested)
+		for p := range received {
+			d.add(p.data)
+			digested <- p
 		}
-		if readErr == nil {
-			next, readErr = fill(c.signed.Body, *buffers[i%len(buffers)])
+	})
+	stages.Go(func() {
+		for p := range digested {
+			if storeErr == nil && len(p.data) > 0 {
+				if storeErr = u.Add(table.Lasting(ctx, p.lasting), p.data); storeErr != nil {
+					stop()
+				}
+			}
+			p.release()
 		}
-		wg.Wait()
-		switch received, digested = next, received; {
-		case readErr != nil && readErr != io.EOF:
-			return readErr
-		case storeErr != nil:
-			return storeErr
-		case d.size > bucket.MaxPart:
-			return tooLarge()
+	})
+	for size := int64(0); readErr == nil && ctx.Err() == nil; {
+		var p piece
+		p, readErr = c.collect(c.signed.Body, table.ChunkSize, table.ChunkSize)
+		if size += int64(len(p.data)); size > bucket.MaxPart {
+			readErr = tooLarge()
 		}
+		if readErr != nil && readErr != io.EOF {
+			stop()
+		}
+		received <- p
 	}
-	return nil
+	close(received)
+	stages.Wait()
+	if readErr == io.EOF {
+		return storeErr
+	}
+	return cmp.Or(readErr, storeErr, ctx.Err())
 }
 
-// fill reads until the buffer is full or the reader fails. Unlike io.ReadFull, it never hides the reader's error.
-func fill(r io.Reader, buffer []byte) (filled []byte, err error) {
-	n := 0
-	for n < len(buffer) && err == nil {
-		var m int
-		m, err = r.Read(buffer[n:])
-		n += m
+// piece is bytes of a body, with the memory that they take.
+type piece struct {
+	data    []byte
+	held    share
+	pool    *sync.Pool // takes data back; may be nil
+	lasting time.Time  // as in table.Lasting
+}
+
+func (p *piece) release() {
+	if p.held.release(); p.pool != nil {
+		p.pool.Put(new(p.data[:cap(p.data)]))
 	}
-	return buffer[:n], err
+	*p = piece{}
+}
+
+// allocate gives a piece an empty buffer for size bytes.
+func (m memory) allocate(p *piece, size int) {
+	switch size {
+	case smallBody:
+		p.pool = m.small
+	case table.ChunkSize:
+		p.pool = m.large
+	default:
+		p.data = make([]byte, 0, size)
+		return
+	}
+	p.data = (*p.pool.Get().(*[]byte))[:0]
+}
+
+// collect reads size bytes, or fewer and the reader's error, for which it takes a share of cost bytes. Without a direct
+// share it gathers them in a spool first. The piece must be released, also after an error.
+func (c *call) collect(r io.Reader, size int, cost int64) (p piece, err error) {
+	if p.held = c.tryDirect(c.memory.receive, cost); p.held.direct {
+		c.memory.allocate(&p, size)
+		for cost <= smallBody || !c.slow() {
+			n, err := r.Read(p.data[len(p.data):size])
+			if p.data = p.data[:len(p.data)+n]; err != nil || len(p.data) == size {
+				return p, err
+			}
+		}
+	}
+	s := spool.Spool{Dir: c.config.SpoolDir}
+	defer s.Close()
+	_, err = s.Write(p.data)
+	if p.release(); err == nil {
+		_, err = io.Copy(&s, io.LimitReader(r, int64(size)-s.Len()))
+	}
+	if err != nil {
+		return p, err
+	}
+	if c.slow() {
+		p.lasting = time.Now().Add(outageTime)
+	}
+	if p.held, err = c.await(c.memory.receive, cost, s.Len()); err != nil {
+		return p, err
+	}
+	c.memory.allocate(&p, size)
+	buffer := bytes.NewBuffer(p.data)
+	_, err = s.WriteTo(buffer)
+	if p.data = buffer.Bytes(); err == nil && len(p.data) < size {
+		err = io.EOF
+	}
+	return p, err
 }

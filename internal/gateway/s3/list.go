@@ -50,7 +50,7 @@ func list[T any](c *call, root, size string, q bucket.Query, read func(*bucket.B
 	case len(q.Prefix) > bucket.MaxKey || len(q.After) > 2*bucket.MaxKey || !utf8.ValidString(q.Prefix) || !utf8.ValidString(q.Delimiter):
 		return l, p, invalidArgument("A prefix, delimiter or marker must be UTF-8, and no longer than a key.")
 	}
-	if err := c.reserve(c.memory.send, int64(q.Max)*listingCost/maxPage); err != nil {
+	if err := c.reserve(c.memory.send, int64(q.Max)*listingCost/maxPage, 0); err != nil {
 		return l, p, err
 	}
 	admit := func(b *bucket.Bucket) error { return c.may(b, need{keys.List, q.Prefix, bucket.MayRead}) }

@@ -1,72 +1,117 @@
 package s3
 
 import (
-	"context"
-	"net/http"
 	"sync"
-	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/bucket/table"
 )
 
-// What all requests together may hold in buffers. Each direction has its own share, so that a client which
-// pipes downloads into uploads cannot block itself, and anonymous readers cannot block those with a key.
 const (
-	receiveMemory   = 96 << 20
-	sendMemory      = 128 << 20
-	anonymousMemory = 32 << 20
-
 	smallBody    = 64 << 10 // needs no share: the limit on connections bounds these
-	downloadCost = 4 << 20  // what the store reads ahead for a long download
+	downloadCost = 5 << 20  // the record that the store holds for a long download
 	listingCost  = 1 << 20
-	memoryWait   = 30 * time.Second
 )
 
+// budget is what some requests may hold in buffers together. No request waits for a share that another one holds
+// while it waits for its client.
+type budget struct {
+	// direct is for buffers that are filled from a client or sent to it. A request that gets none at once uses a spool.
+	direct *semaphore.Weighted
+	// These are held only while the gateway and the nodes work. Transfers of at most one chunk do not queue behind long ones.
+	short, long *semaphore.Weighted
+}
+
+// memory has separate budgets, so that a client which pipes downloads into uploads cannot block itself, and anonymous
+// readers cannot block those with a key.
 type memory struct {
-	receive, send, anonymous *semaphore.Weighted
-	small, large             *sync.Pool // of *[]byte
+	receive, send, anonymous, copies budget
+	small, large                     *sync.Pool // of *[]byte
 }
 
 func newMemory() memory {
 	pool := func(size int) *sync.Pool {
 		return &sync.Pool{New: func() any { b := make([]byte, size); return &b }}
 	}
-	return memory{
-		semaphore.NewWeighted(receiveMemory), semaphore.NewWeighted(sendMemory), semaphore.NewWeighted(anonymousMemory),
-		pool(smallBody), pool(table.ChunkSize),
+	mib := func(n int64) *semaphore.Weighted { return semaphore.NewWeighted(n << 20) }
+	m := memory{
+		receive:   budget{direct: mib(64), short: mib(xmlCost * maxListXML >> 20), long: mib(16)},
+		send:      budget{direct: mib(80), short: mib(16), long: mib(32)},
+		anonymous: budget{direct: mib(32), short: mib(8), long: mib(24)},
+		small:     pool(smallBody), large: pool(table.ChunkSize),
 	}
+	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(20)}
+	return m
 }
 
-// reservation is the one share that a request holds until it ends.
-type reservation struct {
-	of    *semaphore.Weighted
-	bytes int64
+// share is memory from a budget. Its zero value holds none.
+type share struct {
+	of     *semaphore.Weighted
+	bytes  int64
+	direct bool
 }
 
-func (r *reservation) release() {
-	if r.of != nil {
-		r.of.Release(r.bytes)
-		r.of = nil
+func (s *share) release() {
+	if s.of != nil {
+		s.of.Release(s.bytes)
 	}
+	*s = share{}
 }
 
-func (c *call) reserve(of *semaphore.Weighted, bytes int64) error {
-	c.reserved.release()
-	if bytes <= smallBody {
-		return nil
-	}
+func (c *call) own(b budget) budget {
 	if c.who == nil {
-		of = c.memory.anonymous
+		return c.memory.anonymous
 	}
-	if !of.TryAcquire(bytes) {
-		ctx, cancel := context.WithTimeout(c.ctx(), memoryWait)
-		defer cancel()
-		if of.Acquire(ctx, bytes) != nil {
-			return refuse(http.StatusServiceUnavailable, "SlowDown", "Too many transfers are running. Try again.")
+	return b
+}
+
+// tryDirect returns a direct share, or none if the client is slow or the budget is used up.
+func (c *call) tryDirect(b budget, bytes int64) share {
+	if bytes <= smallBody {
+		return share{direct: true}
+	}
+	if of := c.own(b).direct; !c.slow() && of.TryAcquire(bytes) {
+		return share{of, bytes, true}
+	}
+	return share{}
+}
+
+// await waits for a share to work on a transfer of some length. The caller releases it before it waits for the client.
+func (c *call) await(b budget, bytes, length int64) (share, error) {
+	of := c.own(b).long
+	if length < table.ChunkSize {
+		of = c.own(b).short
+	}
+	if err := of.Acquire(c.ctx(), bytes); err != nil {
+		return share{}, err
+	}
+	return share{of: of, bytes: bytes}, nil
+}
+
+// reserve replaces the request's share by one of either kind.
+func (c *call) reserve(b budget, bytes, length int64) (err error) {
+	c.reserved.release()
+	if c.reserved = c.tryDirect(b, bytes); !c.reserved.direct {
+		c.reserved, err = c.await(b, bytes, length)
+	}
+	return err
+}
+
+// deliver sends bytes of the response. What the request may not keep in memory meanwhile stays in the spool until flush.
+func (c *call) deliver(p []byte) error {
+	for len(p) > 0 && c.spool.Len() == 0 && (c.reserved.direct && !c.slow() || c.reserved.of == nil && len(p) <= smallBody) {
+		n, err := c.Write(p[:min(len(p), sendStep)])
+		if p = p[n:]; err != nil {
+			return err
 		}
 	}
-	c.reserved = reservation{of, bytes}
-	return nil
+	return c.spool.Hold(&c.wire, p)
+}
+
+// flush releases the request's share, and then sends what is in the spool.
+func (c *call) flush() error {
+	c.reserved.release()
+	_, err := c.spool.WriteTo(&c.wire)
+	return err
 }

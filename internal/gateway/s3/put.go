@@ -58,7 +58,7 @@ func (c *call) postObject() error {
 		return err
 	}
 	fields := form.Fields
-	if c.who, _ = c.keys.ByID(form.KeyID); c.who == nil {
+	if c.identify(form.KeyID); c.who == nil {
 		return denied()
 	}
 	c.key, c.signed = fields.Get("Key"), &sigv4.Request{Header: fields, Body: form.File, Length: -1}

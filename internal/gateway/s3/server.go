@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -21,49 +22,88 @@ const (
 func NewServer(h http.Handler) *http.Server {
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
+	all := newConnections(maxConnections)
 	return &http.Server{
-		Handler: h, Protocols: &protocols, ConnState: newConnections(maxConnections).change,
+		Handler: h, Protocols: &protocols, ConnState: all.change, ConnContext: all.accept,
 		MaxHeaderBytes: maxHeaderBytes, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime,
 	}
 }
 
-// connections limits how many are open. A new one displaces the one that has waited longest for a request,
-// so silent clients cannot lock others out. If all others are busy, the new one is closed.
+// connections limits how many are open. A new one displaces the one that has waited longest for a request, so silent
+// clients cannot lock others out. If few are waiting, and so may have only just come, it displaces the oldest request
+// without a key instead. If all others have a request with a key, the new one is closed.
 type connections struct {
 	limit int
 
 	mu    sync.Mutex
 	clock uint64
-	since map[net.Conn]uint64 // when it began to wait; 0 while it has a request
+	open  map[net.Conn]connection
 }
 
+type connection struct {
+	since        uint64 // when it got or ended a request
+	busy, signed bool
+}
+
+type protectKey struct{}
+
 func newConnections(limit int) *connections {
-	return &connections{limit: limit, since: map[net.Conn]uint64{}}
+	return &connections{limit: limit, open: map[net.Conn]connection{}}
+}
+
+func (all *connections) accept(ctx context.Context, conn net.Conn) context.Context {
+	limitUnsent(beneathTLS(conn))
+	return context.WithValue(ctx, protectKey{}, func() {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		if _, open := all.open[conn]; open {
+			all.open[conn] = connection{busy: true, signed: true}
+		}
+	})
+}
+
+// protect keeps the connection of a request from being displaced until that request ends.
+func protect(ctx context.Context) {
+	if mark, ok := ctx.Value(protectKey{}).(func()); ok {
+		mark()
+	}
 }
 
 func (all *connections) change(conn net.Conn, state http.ConnState) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.clock++
-	switch _, open := all.since[conn]; {
-	case state == http.StateNew, state == http.StateIdle && open:
-		all.since[conn] = all.clock
-	case state == http.StateActive && open:
-		all.since[conn] = 0
-	default:
-		delete(all.since, conn)
+	if _, open := all.open[conn]; state == http.StateNew || open && (state == http.StateIdle || state == http.StateActive) {
+		all.open[conn] = connection{since: all.clock, busy: state == http.StateActive}
+	} else {
+		delete(all.open, conn)
 	}
-	if len(all.since) <= all.limit {
+	if len(all.open) <= all.limit {
 		return
 	}
-	for other, since := range all.since {
-		if since != 0 && since < all.since[conn] {
-			conn = other
+	conn, waiting := all.oldest(false)
+	if unsigned, n := all.oldest(true); n > 0 && waiting <= all.limit/16 {
+		conn = unsigned
+	}
+	delete(all.open, conn)
+	_ = beneathTLS(conn).Close() // that of TLS would write, and could wait
+}
+
+// oldest returns the first of the waiting connections, or of those with a request without a key, and their number.
+func (all *connections) oldest(busy bool) (first net.Conn, n int) {
+	for conn, c := range all.open {
+		if c.busy == busy && !c.signed {
+			if n++; first == nil || c.since < all.open[first].since {
+				first = conn
+			}
 		}
 	}
-	delete(all.since, conn)
-	if secure, ok := conn.(*tls.Conn); ok { // its Close would write, and could wait
-		conn = secure.NetConn()
+	return first, n
+}
+
+func beneathTLS(conn net.Conn) net.Conn {
+	if secure, ok := conn.(*tls.Conn); ok {
+		return secure.NetConn()
 	}
-	_ = conn.Close()
+	return conn
 }

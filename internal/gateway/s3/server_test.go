@@ -82,24 +82,29 @@ func TestStalledTransfersEnd(t *testing.T) {
 	})
 }
 
-func TestTransfersWaitForMemory(t *testing.T) {
+func TestOnlyLongTransfersOfOneBudgetQueueTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := New(Config{})
-		take := func(who *keys.Key, bytes int64) (*call, error) {
-			c := &call{Handler: h, who: who, request: *new(http.Request).WithContext(context.Background())}
-			return c, c.reserve(h.memory.send, bytes)
+		take := func(who *keys.Key, length int64) (*call, error) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			c := &call{Handler: h, who: who, request: *new(http.Request).WithContext(ctx)}
+			return c, c.reserve(h.memory.send, 1<<20, length)
 		}
-		_, anonymous := take(nil, anonymousMemory)
-		first, err := take(&keys.Key{}, sendMemory)
-		_, small := take(&keys.Key{}, smallBody)
-		if err := errors.Join(anonymous, err, small); err != nil {
-			t.Fatal(err)
+		fill := func(who *keys.Key, length int64) (last *call) {
+			for c, err := take(who, length); err == nil; c, err = take(who, length) {
+				last = c
+			}
+			return last
 		}
-		if _, err := take(&keys.Key{}, downloadCost); err == nil || spell(err).Code != "SlowDown" {
-			t.Errorf("with no memory left: %v", err)
+		fill(nil, 1)
+		fill(nil, 1<<30)
+		last := fill(&keys.Key{}, 1<<30)
+		if _, err := take(&keys.Key{}, 1); last == nil || err != nil {
+			t.Fatalf("a short transfer with a key: %v", err)
 		}
-		time.AfterFunc(memoryWait/2, first.finish)
-		if _, err := take(&keys.Key{}, downloadCost); err != nil {
+		time.AfterFunc(time.Second/2, last.finish)
+		if _, err := take(&keys.Key{}, 1<<30); err != nil {
 			t.Errorf("after a transfer has ended: %v", err)
 		}
 	})
@@ -122,9 +127,29 @@ func TestNewConnectionsDisplaceWaitingOnes(t *testing.T) {
 		{3, http.StateNew}, {2, http.StateClosed}, {1, http.StateActive}, {3, http.StateActive}, {4, http.StateNew}, {0, http.StateClosed}, {5, http.StateNew},
 	} {
 		all.change(&conns[step.conn], step.state)
+		if step.state == http.StateActive {
+			protect(all.accept(t.Context(), &conns[step.conn]))
+		}
 	}
 	for i, conn := range conns {
 		if conn.closed != (i == 2 || i == 4) {
+			t.Errorf("connection %d: closed is %v", i, conn.closed)
+		}
+	}
+}
+
+func TestRequestsWithoutAKeyCannotTakeAllConnections(t *testing.T) {
+	all, conns := newConnections(32), make([]closable, 35)
+	for i := range conns {
+		if all.change(&conns[i], http.StateNew); i < 32 {
+			all.change(&conns[i], http.StateActive)
+		}
+		if i == 0 {
+			protect(all.accept(t.Context(), &conns[i]))
+		}
+	}
+	for i, conn := range conns {
+		if conn.closed != (i == 1 || i == 2 || i == 32) {
 			t.Errorf("connection %d: closed is %v", i, conn.closed)
 		}
 	}

@@ -17,6 +17,13 @@ const (
 	sendStep    = 256 << 10
 )
 
+// A client is slow once it has fallen slowLag behind fastRate, until it has moved provenFast bytes without doing so again.
+const (
+	fastRate   = 1 << 20 // bytes a second
+	slowLag    = 500 * time.Millisecond
+	provenFast = 32 << 20
+)
+
 // wire is the two bodies of a request. It counts their bytes, and ends transfers that stall.
 // Errors of setting deadlines are dropped: a test's recorder has none, and a broken connection fails anyway.
 type wire struct {
@@ -30,7 +37,19 @@ type wire struct {
 
 	status int // 0 until the response has begun
 	sent   int64
+
+	lag       time.Duration
+	slowUntil int64 // of the bytes received and sent
 }
+
+// pace takes in that the client took some time for n bytes, which are counted already.
+func (x *wire) pace(took time.Duration, n int) {
+	if x.lag = max(0, x.lag+took-time.Duration(n)*time.Second/fastRate); x.lag > slowLag {
+		x.lag, x.slowUntil = 0, x.received+x.sent+provenFast
+	}
+}
+
+func (x *wire) slow() bool { return x.received+x.sent < x.slowUntil }
 
 func newWire(w http.ResponseWriter, r *http.Request) wire {
 	x := wire{w: w, control: *http.NewResponseController(w), body: r.Body}
@@ -52,6 +71,7 @@ func (x *wire) Read(p []byte) (int, error) {
 		x.waited = 0
 	}
 	x.received += int64(n)
+	x.pace(time.Since(start), n)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		err = refuse(http.StatusBadRequest, "RequestTimeout", "The body did not arrive in time.")
@@ -80,11 +100,13 @@ func (x *wire) begin(status int) {
 
 func (x *wire) Write(p []byte) (n int, err error) {
 	for step := range slices.Chunk(p, sendStep) {
-		_ = x.control.SetWriteDeadline(time.Now().Add(stallTime))
+		start := time.Now()
+		_ = x.control.SetWriteDeadline(start.Add(stallTime))
 		m, err := x.w.Write(step)
 		if n, x.sent = n+m, x.sent+int64(m); err != nil {
 			return n, err
 		}
+		x.pace(time.Since(start), m)
 	}
 	return n, nil
 }

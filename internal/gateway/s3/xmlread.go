@@ -33,14 +33,15 @@ func (c *call) readBody(limit int64, expected checksum.Expected) ([]byte, error)
 	} else if size < 0 {
 		size = limit
 	}
-	if err := c.reserve(c.memory.receive, xmlCost*size); err != nil {
+	p, err := c.collect(checksum.NewReader(c.signed.Body, expected, c.signed.Trailer), int(size)+1, xmlCost*size)
+	c.reserved.release()
+	switch c.reserved = p.held; {
+	case int64(len(p.data)) > size:
+		return nil, tooLong()
+	case err != io.EOF:
 		return nil, err
 	}
-	body, err := io.ReadAll(io.LimitReader(checksum.NewReader(c.signed.Body, expected, c.signed.Trailer), limit+1))
-	if int64(len(body)) > limit {
-		return nil, tooLong()
-	}
-	return body, err
+	return p.data, nil
 }
 
 // readOptionalXML leaves into as it is if the body is empty.

@@ -138,6 +138,5 @@ func (c *call) send(status int, text []byte) error {
 	if c.request.Method == http.MethodHead {
 		return nil
 	}
-	_, err := c.Write(text)
-	return err
+	return c.deliver(text)
 }

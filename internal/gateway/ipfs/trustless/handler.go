@@ -10,27 +10,34 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/spool"
 )
 
 const (
-	maxRequests = 32          // that are answered at once; others wait
-	patience    = time.Minute // for a turn, and for a client to take one block
+	directTurns  = 16          // requests that read ahead, and keep their blocks while the client takes them
+	spooledTurns = 16          // other requests that read a block at this moment
+	patience     = time.Minute // for a client to take one block
 )
 
 // Handler serves the published roots of a table below /ipfs/.
 type Handler struct {
-	source dag.Source
-	state  func() table.State
-	report func(error)
-	turns  chan struct{}
+	// SpoolDir is the folder for the encrypted files of spooled answers. Empty is the system's temporary folder.
+	SpoolDir string
+
+	source          dag.Source
+	state           func() table.State
+	report          func(error)
+	direct, spooled *semaphore.Weighted
 }
 
 // NewHandler returns a gateway. Report gets the table's failures, concurrently; it may be nil.
 func NewHandler(r table.Store, report func(error)) *Handler {
-	return &Handler{ipfs.Public(r), r.State, report, make(chan struct{}, maxRequests)}
+	return &Handler{"", ipfs.Public(r), r.State, report, semaphore.NewWeighted(directTurns), semaphore.NewWeighted(spooledTurns)}
 }
 
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -50,38 +57,40 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	select {
-	case h.turns <- struct{}{}:
-		defer func() { <-h.turns }()
-		h.serve(w, r, q)
-	case <-time.After(patience):
-		w.Header().Set("Retry-After", "10")
-		http.Error(w, "this gateway is busy", http.StatusTooManyRequests)
-	case <-r.Context().Done():
+	defer func() { _ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) }()
+	if h.direct.TryAcquire(1) {
+		defer h.direct.Release(1)
+		h.serve(patient{w}, r, q, h.source)
+		return
+	}
+	s := &spooled{ResponseWriter: patient{w}, handler: h, spool: spool.Spool{Dir: h.SpoolDir}}
+	defer s.spool.Close()
+	defer s.endTurn()
+	h.serve(s, r, q, s)
+	if s.flush() != nil {
+		panic(http.ErrAbortHandler)
 	}
 }
 
-func (h *Handler) serve(w http.ResponseWriter, r *http.Request, q request) {
-	target, err := dag.Resolve(r.Context(), h.source, q.root, q.path)
+func (h *Handler) serve(w http.ResponseWriter, r *http.Request, q request, source dag.Source) {
+	target, err := dag.Resolve(r.Context(), source, q.root, q.path)
 	if err != nil {
 		status, text := h.judge(r, err)
 		http.Error(w, text, status)
 		return
 	}
 	describe(w.Header(), r, q, target)
-	out := patient{w}
-	defer func() { _ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) }()
 	switch match := r.Header.Get("If-None-Match"); {
 	case q.format == "raw":
-		http.ServeContent(out, r, "", time.Time{}, bytes.NewReader(target.Block.Data))
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(target.Block.Data))
 	case match == "*" || strings.Contains(match, w.Header().Get("Etag")):
 		w.WriteHeader(http.StatusNotModified)
 	case r.Method == http.MethodGet:
-		walker := dag.Walker{Source: h.source}
+		walker := dag.Walker{Source: source}
 		if !q.dups {
 			walker.Seen = dag.Set{}
 		}
-		err := dag.WriteCAR(out, target.Block.CID, func(put func(dag.Block) error) error {
+		err := dag.WriteCAR(w, target.Block.CID, func(put func(dag.Block) error) error {
 			return walker.Select(r.Context(), target, q.scope, q.bytes, func(b dag.Block) error {
 				if dag.Inline(b.CID) {
 					return nil

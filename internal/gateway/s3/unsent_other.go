@@ -1,0 +1,7 @@
+//go:build !linux && !darwin
+
+package s3
+
+import "net"
+
+func limitUnsent(net.Conn) {}
