@@ -1,6 +1,6 @@
 // Package fan calls one function for many items at the same time, and waits for every call that it has
-// started. It knows no contexts and no errors: the function watches its own, and returns them as part of
-// its result. It stands on the standard library.
+// started. Only a Gathering knows contexts and errors: elsewhere the function watches its own, and returns them
+// as part of its result. It stands on the standard library.
 package fan
 
 import (

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 )
@@ -20,74 +21,38 @@ const hedgeAfter = 3 * time.Second
 // of a usual code; an invented vault may have hundreds of slow sources.
 const extraSources = 4
 
-// fetched is a row that was asked for.
-type fetched struct {
-	row  int
-	data []byte
-	err  error
-}
-
 // gather fetches any k rows, each compared with the descriptor, into rows, which is
 // empty. Where one fails or is slow another is asked for. The caller gives the buffers
 // back, also after an error.
 func (c *Crew) gather(ctx context.Context, j Job, d erasure.Descriptor, rows [][]byte) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	k, left := d.Code().K, c.order(j)
-	came := make(chan fetched)
-	asked, have := 0, 0
+	k, have := d.Code().K, 0
 	most := k + int(max(min(c.Memory/d.RowSize(), int64(k+extraSources)), 1))
 	var waiting atomic.Int32 // for this crew's own budget: no holder is slow by that
-	var failed error
-	ask := func() {
-		if len(left) == 0 {
-			return
-		}
-		from := left[0]
-		left = left[1:]
-		asked++
-		go func() {
-			var data []byte
+	slow := time.NewTicker(hedgeAfter)
+	defer slow.Stop()
+	enough, failures := fan.Gathering[Place, []byte]{
+		Sources: c.order(j), First: k, Needed: k,
+		Late: slow.C, Spare: func(held int) bool { return waiting.Load() == 0 && held < most },
+		Fetch: func(ctx context.Context, from Place) ([]byte, error) {
+			defer slow.Reset(hedgeAfter)
 			waiting.Add(1)
 			err := c.budget.spend(ctx, d.RowSize())
-			waiting.Add(-1)
-			if err == nil {
-				data, err = c.fetch(ctx, j, d, from)
+			if waiting.Add(-1); err != nil {
+				return nil, err
 			}
-			came <- fetched{from.Row, data, err}
-		}()
-	}
-	for range k {
-		ask()
-	}
-	slow := time.NewTimer(hedgeAfter)
-	defer slow.Stop()
-	for asked > 0 {
-		select {
-		case f := <-came:
-			asked--
-			if f.err == nil && have < k {
-				rows[f.row], have = f.data, have+1
+			return c.fetch(ctx, j, d, from)
+		},
+		Take: func(from Place, data []byte) bool {
+			if have < k {
+				rows[from.Row], have = data, have+1
 			} else {
-				c.rows.put(f.data)
+				c.rows.put(data)
 			}
-			switch {
-			case have == k:
-				cancel() // what is still on its way is waited for, and not used
-			case f.err != nil:
-				failed = errors.Join(failed, f.err)
-				ask()
-			}
-			slow.Reset(hedgeAfter)
-		case <-slow.C:
-			if waiting.Load() == 0 && asked+have < most {
-				ask()
-			}
-			slow.Reset(hedgeAfter)
-		}
-	}
-	if have < k {
-		return fmt.Errorf("%w: %d of %d: %w", ErrSources, have, k, failed)
+			return have == k
+		},
+	}.Run(ctx)
+	if !enough {
+		return fmt.Errorf("%w: %d of %d: %w", ErrSources, have, k, errors.Join(failures...))
 	}
 	return nil
 }
