@@ -70,3 +70,9 @@ type Shard interface {
 
 	io.Closer
 }
+
+// BareShard is a Shard that can also give bytes which it has not verified, to a reader that checks them itself.
+type BareShard interface {
+	// Bare writes the n bytes at off, n > 0.
+	Bare(w io.Writer, off, n int64) error
+}

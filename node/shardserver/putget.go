@@ -15,7 +15,10 @@ import (
 	"holdfast/store"
 )
 
-var _ shardrpc.Session = (*session)(nil)
+var (
+	_ shardrpc.Session     = (*session)(nil)
+	_ shardrpc.BareSession = (*session)(nil)
+)
 
 func (s *session) key(r shardrpc.Ref) store.Key {
 	return store.Key{Vault: s.vault, Segment: r.Segment, Index: r.Index}
@@ -277,6 +280,24 @@ func (s *session) Slice(ctx context.Context, ref shardrpc.Ref, w io.Writer, off,
 		err = p.Slice(p.slow(w), off, n)
 	}
 	if err == nil {
+		s.Meters.Served.Add(float64(n))
+	}
+	return err
+}
+
+// Bare implements shardrpc.BareSession.
+func (s *session) Bare(ctx context.Context, ref shardrpc.Ref, w io.Writer, off, n int64) error {
+	shard, err := s.Get(ctx, ref)
+	if err != nil {
+		return err
+	}
+	defer shard.Close()
+	p := shard.(payload)
+	bare, can := p.Shard.(store.BareShard)
+	if !can {
+		return errors.ErrUnsupported
+	}
+	if err = bare.Bare(p.slow(w), off, n); err == nil {
 		s.Meters.Served.Add(float64(n))
 	}
 	return err

@@ -178,3 +178,18 @@ func TestTransfersAreCounted(t *testing.T) {
 		t.Errorf("%v for rows of %d bytes", moved, row)
 	}
 }
+
+func TestABareRangeIsExactlyTheBytes(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	s, g := b.Session(), nodetest.Segment(t, 800_000, 1)
+	key, row := b.MustPut(s, g, 3), g.Rows[3]
+	bare, ref, size := s.Session.(shardrpc.BareSession), shardrpc.Ref{Segment: key.Segment, Index: 3}, int64(len(row))
+	var got bytes.Buffer
+	if err := bare.Bare(t.Context(), ref, &got, 7, size-7); err != nil || !bytes.Equal(got.Bytes(), row[7:]) {
+		t.Errorf("%d bytes came: %v", got.Len(), err)
+	}
+	if err := bare.Bare(t.Context(), ref, &got, 8, size-7); !errors.Is(err, shardrpc.ErrRange) {
+		t.Error("beyond the payload:", err)
+	}
+}

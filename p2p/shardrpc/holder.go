@@ -56,8 +56,8 @@ type Holder interface {
 	Get(ctx context.Context, ref Ref, want ident.CID, size int64, dst []byte) ([]byte, error)
 
 	// Range returns the n bytes at off, n > 0, of the payload that want names and
-	// that is size bytes long: exactly those, verified. The result uses the memory of
-	// dst if there is enough.
+	// that is size bytes long: exactly those, verified unless ctx is one of Unproven.
+	// The result uses the memory of dst if there is enough.
 	Range(ctx context.Context, ref Ref, want ident.CID, size, off, n int64, dst []byte) ([]byte, error)
 
 	// Has says for each shard whether the node has it. It is a claim, no proof.

@@ -81,9 +81,16 @@ type rangeRequest struct {
 	Off     uint64    `cbor:"off"`
 	N       uint64    `cbor:"n"`
 	Damaged bool      `cbor:"damaged,omitempty"`
+	Bare    bool      `cbor:"bare,omitempty"`
 }
 
-// okAnswer says yes. After a range it is followed by the slice.
+// rangeAnswer is followed by the slice, or with Bare by the range's bytes alone.
+type rangeAnswer struct {
+	Status uint64 `cbor:"status"`
+	Bare   bool   `cbor:"bare,omitempty"`
+}
+
+// okAnswer says yes.
 type okAnswer struct {
 	Status uint64 `cbor:"status"`
 }

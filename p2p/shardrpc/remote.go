@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/zeebo/blake3"
@@ -124,10 +125,20 @@ func (h remote) Range(ctx context.Context, ref Ref, want ident.CID, size, off, n
 		return nil, err
 	}
 	m := rangeRequest{Op: opRange, Segment: ref.Segment, Index: uint64(ref.Index), Off: uint64(off), N: uint64(n), Damaged: TakesDamaged(ctx)}
+	m.Bare = ctx.Value(unprovenKey{}) != nil
 	slice := store.Slice{Shard: want, Size: size, Off: off, N: n}
 	err := h.ask(ctx, opRange, func(c *rpc.Call) error {
-		if err := c.Ask(refusals, m, nil); err != nil {
+		var a rangeAnswer
+		if err := c.Ask(refusals, m, &a); err != nil {
 			return err
+		}
+		// SPEC: A requester that has not asked for `bare` MUST ignore it in the answer.
+		if m.Bare && a.Bare {
+			dst = slices.Grow(dst[:0], int(n))[:n]
+			if _, err := io.ReadFull(c.Raw(), dst); err != nil {
+				return c.Fault(err)
+			}
+			return nil
 		}
 		out := bytes.NewBuffer(slices.Grow(dst[:0], int(n)))
 		switch err := slice.Verify(out, c.Raw()); {

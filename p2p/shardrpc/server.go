@@ -157,6 +157,9 @@ func (v *visit) slice(ctx context.Context, x *rpc.Exchange, request []byte) erro
 	if m.N == 0 || m.N > rowBounds.Each || m.Off > rowBounds.Each-m.N {
 		return ErrRange
 	}
+	if s, can := v.session.(BareSession); can && m.Bare && !m.Damaged {
+		return x.Stream(rangeAnswer{Bare: true}, int64(m.N), func(w io.Writer) error { return s.Bare(ctx, ref, w, int64(m.Off), int64(m.N)) })
+	}
 	if m.Damaged && m.N <= MaxDamaged {
 		ctx = AlsoDamaged(ctx)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/direct"
@@ -213,6 +214,25 @@ func (s *shard) WriteTo(w io.Writer) (n int64, err error) {
 // Slice implements store.Shard.
 func (s *shard) Slice(w io.Writer, off, n int64) error {
 	return s.serve(w, func(p *store.Payload, w io.Writer) error { return p.Slice(w, off, n) })
+}
+
+var bareBuffers = sync.Pool{New: func() any { return new([256 << 10]byte) }}
+
+// Bare implements store.BareShard. It reads no outboard, and hashes nothing.
+func (s *shard) Bare(w io.Writer, off, n int64) error {
+	if err := (store.Slice{Size: s.head.payload(), Off: off, N: n}).Check(); err != nil {
+		return err
+	}
+	buf, out := bareBuffers.Get().(*[256 << 10]byte), &outlet{w: w}
+	defer bareBuffers.Put(buf)
+	done, err := io.CopyBuffer(out, io.NewSectionReader(s.file, int64(headerSize(len(s.head.descriptor)))+off, n), buf[:])
+	if err == nil && done < n {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil && !out.failed {
+		s.disk.report(Unreadable, s.key, err)
+	}
+	return err
 }
 
 // serve runs a verified read. If the file turns out to be corrupt, it goes into

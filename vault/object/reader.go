@@ -120,6 +120,7 @@ type Reader struct {
 	stripes   *stripes     // nil if only whole rows are fetched
 	misses    atomic.Int64 // see missed
 	fetched   sync.Map     // see hasFetched
+	caught    sync.Map     // nodes that have sent wrong bytes without a proof
 
 	done  <-chan struct{}
 	stop  context.CancelCauseFunc
