@@ -18,6 +18,7 @@ type Span struct {
 	offset, length int64
 	chunks         []table.Chunk // those of the range's beginning
 	skip           int64         // bytes of the first chunk that precede the range
+	before, after  table.Chunk   // the chunk of the byte before the range, and the one behind chunks; zero if not known
 }
 
 // Span looks up a range that lies within the object. Its first 4 GiB can be read even if the object is then deleted.
@@ -74,17 +75,30 @@ func sizeOf(chunks []table.Chunk) (size int64) {
 func (s *Span) trim() {
 	for len(s.chunks) > 0 && int64(s.chunks[0].Size) <= s.skip {
 		s.skip -= int64(s.chunks[0].Size)
-		s.chunks = s.chunks[1:]
+		s.before, s.chunks = s.chunks[0], s.chunks[1:]
+	}
+	if s.skip > 0 && len(s.chunks) > 0 {
+		s.before = s.chunks[0]
 	}
 	n := 0
 	for covered := -s.skip; n < len(s.chunks) && covered < s.length && s.length > 0; n++ {
 		covered += int64(s.chunks[n].Size)
+	}
+	if n < len(s.chunks) {
+		s.after = s.chunks[n]
 	}
 	s.chunks = s.chunks[:n:n]
 }
 
 // Len returns the length of the range.
 func (s Span) Len() int64 { return s.length }
+
+// ReadAhead has the chunk behind the range fetched, if the range seems to go on from an earlier one. It is called before Send.
+func (s Span) ReadAhead(r table.Reader) {
+	if p, can := r.(table.Prefetcher); can && s.before.Size > 0 && s.after.Size > 0 {
+		p.Prefetch(s.before, s.after)
+	}
+}
 
 // Send writes the range to w.
 func (s Span) Send(ctx context.Context, r table.Reader, w io.Writer) error {

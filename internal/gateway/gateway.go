@@ -36,6 +36,7 @@ type Config struct {
 	ReadOnly bool // a device that may only read implies it
 	Succession
 	CommitEvery time.Duration // how long a write may stay uncommitted; 0 is an hour
+	CacheSize   int64         // of the disk cache, as in tablestore.Config
 
 	Admin string // the loopback address of health, metrics and the control channel; any port if empty
 	// Errors are sentinels that errors.Is still finds in a task's error after the control channel.

@@ -97,6 +97,7 @@ func (g statusMetrics) Collect(to chan<- prometheus.Metric) {
 	counter("holdfast_gateway_doubtful_cuts_total", "Starts that left out a last write which they could not judge.", s.DoubtfulCuts)
 	counter("holdfast_gateway_losses_total", "Starts that lacked acknowledged writes.", s.Losses)
 	counter("holdfast_gateway_cache_hits_total", "Chunks that were read from memory.", s.CacheHits)
+	counter("holdfast_gateway_disk_cache_hits_total", "Chunks that were read from the disk cache.", s.DiskHits)
 	counter("holdfast_gateway_cache_misses_total", "Chunks that were read from nodes.", s.CacheMisses)
 }
 

@@ -39,7 +39,7 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 	s, err := bucketvault.OpenStore(ctx,
 		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
 		tablestore.Config{
-			Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, Now: c.Options.Now,
+			Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, CacheSize: c.CacheSize, Now: c.Options.Now,
 			Log: newStoreLog(c.Options.Warn, writable),
 		})
 	opened.Store(s)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskspace"
 	"holdfast/node/settings"
 	"holdfast/store"
 )
@@ -108,3 +109,7 @@ func InodesOnDisk(path string) int64 {
 	free, _ := inodes(path)
 	return free
 }
+
+// FreeOnDisk returns the bytes that the file system of path still gives to this
+// user; a very large number if it does not say.
+func FreeOnDisk(path string) int64 { return diskspace.Free(path) }

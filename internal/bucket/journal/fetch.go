@@ -3,11 +3,8 @@ package journal
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"slices"
-	"sync"
-	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/fan"
@@ -17,9 +14,6 @@ const (
 	joinedGap     = 8 << 10 // ranges of a row that lie this close go in one request
 	maxExtent     = 8 << 20
 	extentsAtOnce = 16
-
-	hedgeTime = 250 * time.Millisecond // after which other rows are asked too, besides the time for the bytes
-	hedgeRate = 2 << 20
 )
 
 // Span is a range of a record's sealed section.
@@ -33,7 +27,6 @@ type extent struct {
 	row      int
 	from, to int64
 	data     []byte
-	pooled   bool // data is a Buffer that nothing else uses
 }
 
 // parts calls f for each part of a span that lies in one row, with its distance from the span's start.
@@ -50,6 +43,7 @@ func (s Span) parts(code erasure.Code, f func(e extent, skip int64)) {
 type Fetched struct {
 	code    erasure.Code
 	extents []*extent // sorted
+	stripes []*stripe
 }
 
 // Fetch gets spans of one log at once, neighbours in one request. What a slow or failing row has is rebuilt from others.
@@ -69,93 +63,34 @@ func Fetch(ctx context.Context, code erasure.Code, rows []Row, spans []Span) (*F
 			f.extents = append(f.extents, last)
 		}
 	}
-	return f, cmp.Or(fan.Map(f.extents, extentsAtOnce, func(e *extent) (err error) {
-		e.data, err = e.fetch(ctx, code, rows)
-		return err
-	})...)
+	if last != nil {
+		f.stripes = stripesOf(code, f.extents, rows)
+	}
+	return f, cmp.Or(fan.Map(f.stripes, extentsAtOnce, func(s *stripe) error { return s.fetch(ctx, code, rows) })...)
+}
+
+// Doubt looks for the holder that has sent wrong bytes, after a section has failed to open. In an open log, Chain.Record
+// then judges the data rows, so the others that were used are only passed over for a while.
+func (f *Fetched) Doubt(ctx context.Context) {
+	fan.Each(f.stripes, extentsAtOnce, func(s *stripe) {
+		for _, r := range s.senders {
+			if r.Unproven != nil {
+				r.Unproven.Confirm(ctx, s.from, s.data[r.Index])
+			} else if r.Index >= f.code.K {
+				r.Health.suspect()
+			}
+		}
+	})
 }
 
 // Release recycles the memory. No section may be read afterwards.
 func (f *Fetched) Release() {
-	for _, e := range f.extents {
-		if e.pooled {
-			Recycle(e.data)
+	for _, s := range f.stripes {
+		for _, p := range s.buffers {
+			Recycle(p)
 		}
 	}
-	f.extents = nil
-}
-
-type fetchedRow struct {
-	index int
-	data  []byte
-	err   error
-}
-
-func (e *extent) fetch(ctx context.Context, code erasure.Code, rows []Row) ([]byte, error) {
-	rows = slices.DeleteFunc(preferred(rows, e.row), func(r Row) bool { return r.Size < e.to || r.Index < 0 || r.Index >= code.N })
-	if len(rows) == 0 {
-		return nil, ErrUnreadable
-	}
-	if rows[0].Verified && rows[0].Index == e.row {
-		e.pooled = true
-		return rows[0].read(ctx, e.from, e.to-e.from)
-	}
-	return e.hedge(ctx, code, rows)
-}
-
-// hedge asks the first row, or the first k if that is not the wanted one, and all others when they fail or take long.
-func (e *extent) hedge(ctx context.Context, code erasure.Code, rows []Row) ([]byte, error) {
-	var running sync.WaitGroup
-	defer running.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	results, asked := make(chan fetchedRow, len(rows)), 0
-	askUpTo := func(n int) {
-		for ; asked < min(n, len(rows)); asked++ {
-			row := rows[asked]
-			running.Go(func() {
-				p, err := row.read(ctx, e.from, e.to-e.from)
-				results <- fetchedRow{row.Index, p, err}
-			})
-		}
-	}
-	if askUpTo(1); rows[0].Index != e.row {
-		askUpTo(code.K)
-	}
-	first := asked
-	late := time.NewTimer(hedgeTime + time.Duration(e.to-e.from)*time.Second/hedgeRate)
-	defer late.Stop()
-	got, have, failure := make([][]byte, code.N), 0, error(nil)
-	for answered := 0; answered < len(rows); {
-		if answered == asked {
-			askUpTo(len(rows))
-		}
-		select {
-		case <-late.C:
-			askUpTo(len(rows))
-		case r := <-results:
-			if answered++; r.err != nil {
-				failure = r.err
-				askUpTo(len(rows))
-			} else if got[r.index] == nil {
-				got[r.index] = r.data
-				have++
-			}
-		}
-		if got[e.row] != nil {
-			return got[e.row], nil
-		}
-		if have >= code.K {
-			for _, row := range rows[:first] {
-				if got[row.Index] == nil {
-					row.Health.suspect()
-				}
-			}
-			err := coderOf(code).Rebuild(got, []int{e.row})
-			return got[e.row], err
-		}
-	}
-	return nil, errors.Join(ErrUnreadable, failure)
+	f.extents, f.stripes = nil, nil
 }
 
 // Section returns a record's sealed section. What was not fetched reads as zeros.

@@ -32,7 +32,16 @@ type Row struct {
 	// Verified says that Read returns only bytes of a committed segment, in a Buffer that is then the caller's.
 	// Their signatures are not checked again.
 	Verified bool
-	Health   *Health // may be nil
+	Health   *Health   // may be nil
+	Unproven *Unproven // unless nil, it stands in for Read; such a row is only for Fetch
+}
+
+// Unproven reads a row of a committed segment from its holder alone, without proofs.
+type Unproven struct {
+	// Read fills dst. It calls late at most once, if the holder takes longer than holders do.
+	Read func(ctx context.Context, offset int64, dst []byte, late func()) error
+	// Confirm compares what Read has given with proved bytes, and reports the holder if they differ.
+	Confirm func(ctx context.Context, offset int64, got []byte)
 }
 
 func (r Row) read(ctx context.Context, offset, size int64) ([]byte, error) {
@@ -55,8 +64,19 @@ func reading(h logs.Holder, name logs.Name) func(context.Context, int64, int64) 
 	}
 }
 
-// Health remembers for a while that a holder was slow or wrong, so that others are asked first.
-type Health struct{ failed atomic.Pointer[time.Time] }
+// Health knows how busy a holder is, and remembers for a while that it was slow or wrong, so that others are asked first.
+type Health struct {
+	failed atomic.Pointer[time.Time]
+	busy   atomic.Int64
+}
+
+// load changes the count of bytes that are under way from the holder, and returns it.
+func (h *Health) load(change int64) int64 {
+	if h == nil {
+		return 0
+	}
+	return h.busy.Add(change)
+}
 
 func (h *Health) suspect() {
 	if h != nil {

@@ -18,6 +18,7 @@ const (
 	MaxValue       = 1 << 20
 	MaxChunk       = seal.MaxChunk // bytes of one chunk
 	ChunkSize      = 1 << 20       // where a long stream is cut
+	ShortRead      = 4 << 20       // bytes; longer reads are streams, which would only empty the caches
 	MaxChunks      = 1 << 14       // of one row
 	MaxTransaction = 3 << 20       // bytes of one transaction's rows, at 64 for each chunk
 )
@@ -118,6 +119,22 @@ type Reader interface {
 	// Read calls f with the verified plaintext of each chunk, in order. Plain is valid during f.
 	// It fetches ahead, and fetches neighbours together. An error of f ends the call and is returned.
 	Read(ctx context.Context, chunks []Chunk, f func(i int, plain []byte) error) error
+}
+
+type streamingKey struct{}
+
+// Streaming marks a context whose calls of Read are parts of a stream, however short each is.
+func Streaming(ctx context.Context) context.Context {
+	return context.WithValue(ctx, streamingKey{}, true)
+}
+
+// IsStreaming reports whether a context is one of Streaming.
+func IsStreaming(ctx context.Context) bool { return ctx.Value(streamingKey{}) != nil }
+
+// Prefetcher is a Reader that can fetch a chunk before it is asked for.
+type Prefetcher interface {
+	// Prefetch begins to fetch next if before was read lately, which is the sign of a sequential reader. It does not wait.
+	Prefetch(before, next Chunk)
 }
 
 // Store is a table that can be changed. It is safe for concurrent use.

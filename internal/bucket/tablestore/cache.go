@@ -1,59 +1,133 @@
 package tablestore
 
 import (
+	"context"
 	"math"
 	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/seal"
 )
 
 const (
-	cacheSize     = 40 << 20
-	maxCached     = 256 << 10 // larger chunks belong to streams, which would only empty the cache
+	cacheSize     = 48 << 20
+	maxCached     = 256 << 10 // larger chunks are kept only for a short read
 	cacheOverhead = 256       // bytes for each entry
+	prefetchers   = 4         // chunks that are fetched ahead of their requests at once
 )
 
-// chunkCache keeps the verified plaintext of small chunks. It is safe for concurrent use.
+// isShort reports whether the caches keep all of a read.
+func isShort(chunks []table.Chunk) bool {
+	var size int64
+	for i := 0; i < len(chunks) && size <= table.ShortRead; i++ {
+		size += int64(chunks[i].Size)
+	}
+	return size <= table.ShortRead
+}
+
+// chunkKey has the chunk's record too. Equal content elsewhere must not hide from a check that a record is lost.
+type chunkKey struct {
+	id seal.ChunkID
+	recordID
+}
+
+func keyOf(c table.Chunk) chunkKey { return chunkKey{c.ID, recordID{c.Log, c.Record}} }
+
+// chunkCache keeps the verified plaintext of chunks. It is safe for concurrent use.
 type chunkCache struct {
-	hits, misses atomic.Uint64
+	hits, diskHits, misses atomic.Uint64
 
 	mu     sync.Mutex
-	chunks *simplelru.LRU[seal.ChunkID, []byte]
+	chunks *simplelru.LRU[chunkKey, []byte]
 	size   int
+	coming map[chunkKey]chan struct{} // closed when the chunk's fetch has ended
 }
 
 func newChunkCache() *chunkCache {
-	chunks, _ := simplelru.NewLRU[seal.ChunkID, []byte](math.MaxInt, nil) // only a size below 1 is refused
-	return &chunkCache{chunks: chunks}
+	chunks, _ := simplelru.NewLRU[chunkKey, []byte](math.MaxInt, nil) // only a size below 1 is refused
+	return &chunkCache{chunks: chunks, coming: map[chunkKey]chan struct{}{}}
 }
 
 // get returns a chunk, which must not be changed, or nil.
-func (c *chunkCache) get(id seal.ChunkID) []byte {
+func (c *chunkCache) get(chunk table.Chunk) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	plain, ok := c.chunks.Get(id)
+	plain, ok := c.chunks.Get(keyOf(chunk))
 	if ok {
 		c.hits.Add(1)
 	}
 	return plain
 }
 
-// add keeps plain if it is small.
-func (c *chunkCache) add(id seal.ChunkID, plain []byte) {
-	if len(plain) > maxCached {
-		return
-	}
+// has reports whether a chunk is here or on its way.
+func (c *chunkCache) has(chunk table.Chunk) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.chunks.Contains(id) {
+	return c.chunks.Contains(keyOf(chunk)) || c.coming[keyOf(chunk)] != nil
+}
+
+// add keeps plain, which must not be changed or recycled afterwards.
+func (c *chunkCache) add(chunk table.Chunk, plain []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.chunks.Contains(keyOf(chunk)) {
 		return
 	}
-	c.chunks.Add(id, plain)
+	c.chunks.Add(keyOf(chunk), plain)
 	for c.size += cap(plain) + cacheOverhead; c.size > cacheSize; {
 		_, old, _ := c.chunks.RemoveOldest()
 		c.size -= cap(old) + cacheOverhead
+	}
+}
+
+// claim waits for the fetches of these chunks that are under way. Later claims then wait until done is called.
+func (c *chunkCache) claim(ctx context.Context, chunks []table.Chunk) (done func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, chunk := range chunks {
+		if ended := c.coming[keyOf(chunk)]; ended != nil {
+			c.mu.Unlock()
+			select {
+			case <-ended:
+			case <-ctx.Done():
+			}
+			c.mu.Lock()
+		}
+	}
+	ended := make(chan struct{})
+	for _, chunk := range chunks {
+		c.coming[keyOf(chunk)] = ended
+	}
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, chunk := range chunks {
+			delete(c.coming, keyOf(chunk))
+		}
+		close(ended)
+	}
+}
+
+// Prefetch implements table.Prefetcher.
+func (s *Store) Prefetch(before, next table.Chunk) {
+	if s.cache.has(before) && !s.cache.has(next) {
+		select {
+		case s.wanted <- next:
+		default: // the reader's next request asks again
+		}
+	}
+}
+
+func (s *Store) keepPrefetching(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case chunk := <-s.wanted:
+			_ = s.fill(ctx, &group{chunks: []table.Chunk{chunk}, keep: true}) // the request for the chunk reports a failure
+		}
 	}
 }

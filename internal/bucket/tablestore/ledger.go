@@ -49,6 +49,14 @@ type Commits interface {
 	ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error
 }
 
+// UnprovenReader is a Ledger or Commits that can also read ranges without their proofs, which costs less.
+type UnprovenReader interface {
+	// ReadUnproven fills dst with what the row's holder sends, and asks no other. It calls late at most once, if the holder is slow.
+	ReadUnproven(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte, late func()) error
+	// Confirm compares such bytes with proved ones. If they differ, it reports the holder, and demands proofs of it from then on.
+	Confirm(ctx context.Context, segment ident.CID, row int, offset int64, got []byte)
+}
+
 // Standing is what the members show at one moment.
 type Standing struct {
 	Terms

@@ -26,8 +26,9 @@ type replica struct {
 	manifests manifests
 	local     *local
 	terms     atomic.Pointer[Terms]
-	electing  chan struct{} // held during elect, so that older terms never replace newer ones
-	joined    head          // the local copy is known to be on the chain of this commit's epoch
+	electing  chan struct{}       // held during elect, so that older terms never replace newer ones
+	seats     [256]journal.Health // by row: most closed logs have the same holders
+	joined    head                // the local copy is known to be on the chain of this commit's epoch
 
 	mu     sync.RWMutex // is taken before the journal's lock
 	head   head
@@ -153,21 +154,35 @@ func (r *replica) segmentRows(l closedLog, failed func(error)) (rows []journal.R
 	return rows
 }
 
+// unprovenRows returns all rows of a closed log, if the ledger can read them without proofs.
+func (r *replica) unprovenRows(l closedLog) (rows []journal.Row) {
+	from, can := r.commits.(UnprovenReader)
+	for i := 0; can && i < int(l.N); i++ {
+		rows = append(rows, journal.Row{Index: i, Size: int64(l.Size), Health: &r.seats[i], Unproven: &journal.Unproven{
+			Read: func(ctx context.Context, offset int64, dst []byte, late func()) error {
+				return from.ReadUnproven(ctx, l.Segment, i, offset, dst, late)
+			},
+			Confirm: func(ctx context.Context, offset int64, got []byte) { from.Confirm(ctx, l.Segment, i, offset, got) },
+		}})
+	}
+	return rows
+}
+
 func (r *replica) locate(number uint64) (located, error) {
 	r.closedLog(number)
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var code erasure.Code
-	var rows []journal.Row
+	var rows, unproven []journal.Row
 	if l, ok := r.closed[number]; ok {
-		code, rows = l.code(), r.segmentRows(l, nil)
+		code, rows, unproven = l.code(), r.segmentRows(l, nil), r.unprovenRows(l)
 	} else if r.open != nil {
 		code, rows = r.open(number)
 	}
 	if !code.Valid() {
 		return located{}, journal.ErrUnreadable
 	}
-	return located{r.chain(r.head, journal.SourceFunc(func(uint64) []journal.Row { return rows })), code}, nil
+	return located{r.chain(r.head, journal.SourceFunc(func(uint64) []journal.Row { return rows })), code, unproven}, nil
 }
 
 // advance brings the local copy to the end of the chain that a commit and its open logs give, and returns that end.

@@ -93,7 +93,7 @@ type Stats struct {
 	Records, Commits, CommitFailures, Epochs uint64
 	DoubtfulCuts                             uint64
 	Losses                                   uint64 // restarts that lacked what this gateway had acknowledged
-	CacheHits, CacheMisses                   uint64 // in chunks
+	CacheHits, DiskHits, CacheMisses         uint64 // in chunks
 }
 
 // Stats returns the present numbers.
@@ -103,6 +103,7 @@ func (s *Store) Stats() Stats {
 		State: s.State(), Trouble: s.trouble(), Commit: h.Commit, Generation: h.Generation,
 		Records: c.records.Load(), Commits: c.commits.Load(), CommitFailures: c.failures.Load(), Epochs: c.epochs.Load(),
 		DoubtfulCuts: c.doubtful.Load(), Losses: c.lost.Load(), CacheHits: s.cache.hits.Load(), CacheMisses: s.cache.misses.Load(),
+		DiskHits: s.cache.diskHits.Load(),
 	}
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()

@@ -44,6 +44,9 @@ type Config struct {
 	// Without names operators or nodes that are gone for good. If they do not answer, their open logs count as empty.
 	Without []ident.PublicKey
 
+	// CacheSize limits the disk cache of sealed content in Dir. With 0 no cache is read or written; a negative size also removes it.
+	CacheSize int64
+
 	CommitEvery time.Duration    // how long a change may stay uncommitted; 0 is an hour
 	CommitAfter int64            // bytes from which a commit is made sooner; 0 is 256 MiB
 	Log         *slog.Logger     // may be nil
@@ -61,6 +64,7 @@ type Store struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	unsaved chan struct{}
+	wanted  chan table.Chunk // for the prefetchers
 
 	id       [16]byte // of this process, in manifests
 	epoch    atomic.Pointer[epoch]
@@ -84,6 +88,7 @@ var _ table.Store = (*Store)(nil)
 // A second writer is refused with ErrLocked or ErrOtherWriter.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	s := &Store{cfg: cfg, ledger: cfg.Ledger, log: cfg.Log, unsaved: make(chan struct{}, 1), pins: pins{counts: map[uint64]int{}}}
+	s.wanted = make(chan table.Chunk)
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -111,6 +116,9 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	s.stop = stop
 	s.running.Go(func() { s.run(life, e) })
 	s.running.Go(func() { s.keepSaving(life) })
+	for range prefetchers {
+		s.running.Go(func() { s.keepPrefetching(life) })
+	}
 	return s, nil
 }
 
@@ -130,10 +138,16 @@ func (s *Store) openDir() error {
 	if s.replica, err = openReplica(s.ledger, filepath.Join(s.cfg.Dir, "table.db")); err != nil {
 		return errors.Join(err, s.lock.Unlock())
 	}
+	s.openDiskCache()
 	return nil
 }
 
-func (s *Store) closeDir() error { return errors.Join(s.local.close(), s.lock.Unlock()) }
+func (s *Store) closeDir() error {
+	if s.disk != nil {
+		_ = s.disk.Close() // it is only a cache
+	}
+	return errors.Join(s.local.close(), s.lock.Unlock())
+}
 
 // Close makes a last commit if the Store writes, and gives that up when ctx ends. Nothing acknowledged is lost
 // either way: the next start finds it in the open logs. Close is called once.

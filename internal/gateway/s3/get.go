@@ -65,13 +65,17 @@ func (c *call) getObject() error {
 		d.begin()
 		return nil
 	}
+	span.ReadAhead(c.config.Store)
 	return d.send(span)
 }
 
 // send reads the content in turns. With a direct share, a turn goes on for as long as the client is fast. Any other
 // turn puts one chunk into the spool. What the client has not taken by the end of a turn is sent from there.
 func (d *download) send(span bucket.Span) (err error) {
-	c := d.c
+	c, ctx := d.c, d.c.ctx()
+	if d.length > table.ShortRead {
+		ctx = table.Streaming(ctx)
+	}
 	// Even one byte of a large object makes the store read a whole chunk.
 	cost := min(d.object.Size, downloadCost, max(d.length, table.ChunkSize))
 	for span.Len() > 0 {
@@ -86,7 +90,7 @@ func (d *download) send(span bucket.Span) (err error) {
 		default:
 			d.turn = math.MaxInt64
 		}
-		if err := span.SendSome(c.ctx(), c.config.Store, d, d.turn); err != nil && !errors.Is(err, errSlowed) {
+		if err := span.SendSome(ctx, c.config.Store, d, d.turn); err != nil && !errors.Is(err, errSlowed) {
 			return err
 		}
 		if err := c.flush(); err != nil {

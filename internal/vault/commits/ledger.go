@@ -31,7 +31,10 @@ type Ledger struct {
 	synced *poll.Standing // unless nil, the members are not asked again
 }
 
-var _ tablestore.Ledger = (*Ledger)(nil)
+var (
+	_ tablestore.Ledger         = (*Ledger)(nil)
+	_ tablestore.UnprovenReader = (*Ledger)(nil)
+)
 
 // New reads through a replica until Close, which leaves the replica open. Using is held while the replica is
 // used, and not by the callers of the methods. It may be nil if nothing else uses the replica meanwhile.

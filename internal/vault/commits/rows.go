@@ -32,6 +32,19 @@ func (l *Ledger) ReadRow(ctx context.Context, segment ident.CID, row int, offset
 	return nil
 }
 
+// ReadUnproven implements tablestore.UnprovenReader.
+func (l *Ledger) ReadUnproven(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte, late func()) error {
+	if err := l.describe(ctx, segment); err != nil {
+		return err
+	}
+	return l.rows.ReadUnproven(ctx, segment, row, offset, dst, late)
+}
+
+// Confirm implements tablestore.UnprovenReader.
+func (l *Ledger) Confirm(ctx context.Context, segment ident.CID, row int, offset int64, got []byte) {
+	l.rows.Confirm(ctx, segment, row, offset, got)
+}
+
 // lostError is also table.ErrLost, which the doors of a gateway know.
 type lostError struct{ error }
 

@@ -1,6 +1,7 @@
 package servecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
+	"holdfast/internal/system/ringfile"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
@@ -40,6 +42,7 @@ type door interface {
 type process struct {
 	admin      string
 	notifyFile string
+	cacheSize  string
 	readOnly   bool
 	stop       time.Duration
 
@@ -53,6 +56,7 @@ type process struct {
 // lasting adds the flags that a service keeps.
 func (p *process) lasting(c *cobra.Command) {
 	c.Flags().StringVar(&p.admin, "admin", "", "loopback address for health and metrics, such as 127.0.0.1:9001 (default: any port)")
+	c.Flags().StringVar(&p.cacheSize, "cache-size", "1GiB", "largest `size` of the disk cache, which keeps what was read, encrypted; 0 turns it off")
 	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
 	c.Flags().StringVar(&p.notifyFile, "config", "",
 		"file with the [notify] table for alarms (default: $"+notifying.EnvConfig+", or holdfast.toml in holdfast's home folder)")
@@ -80,6 +84,9 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 		return c, err
 	}
 	c.Admin, c.ReadOnly, c.Without = p.admin, p.readOnly, p.without
+	if c.CacheSize, err = cacheSize(p.cacheSize); err != nil {
+		return c, err
+	}
 	if !p.takeOver {
 		return c, nil
 	}
@@ -93,6 +100,20 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	}
 	c.Owner, err = gateways.Owner(a, c, p.phrase)
 	return c, err
+}
+
+// cacheSize reads the flag --cache-size for a gateway's Config. It is empty in a command without that flag.
+func cacheSize(text string) (int64, error) {
+	size, err := typed.ParseSize(cmp.Or(text, "0"))
+	switch {
+	case err != nil:
+		return 0, exit.Usagef("--cache-size: %w", err)
+	case size == 0:
+		return -1, nil
+	case size < ringfile.MinSize:
+		return 0, exit.Usagef("--cache-size %s is too small; give at least 1MiB, or 0 to turn the cache off", text)
+	}
+	return int64(size), nil
 }
 
 // run serves the doors until ctx ends, which is the usual end and no failure.

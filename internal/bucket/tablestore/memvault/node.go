@@ -297,3 +297,10 @@ func (n *Node) store(nonce [16]byte, index int, descriptor, row []byte) error {
 	n.shards[id], n.nonces[id] = row, nonce
 	return nil
 }
+
+// Shard returns the node's row of a segment, which must not be changed, or nil. It ignores the node's mode.
+func (n *Node) Shard(segment ident.CID, row int) []byte {
+	n.vault.mu.Lock()
+	defer n.vault.mu.Unlock()
+	return n.shards[shardID{segment, row}]
+}

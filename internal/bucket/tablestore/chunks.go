@@ -1,0 +1,260 @@
+package tablestore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+	"holdfast/seal"
+)
+
+// This file holds the rule of where a chunk comes from.
+//
+// SPEC: Whatever the source, each piece is opened whole, and each chunk is checked against its ID before it is served.
+
+const (
+	groupSize    = 1 << 20 // bytes from which a group ends with its record
+	maxGroupSize = 5 << 20 // a full record fits: only a whole one can come from any k holders
+)
+
+func span(c table.Chunk) journal.Span {
+	from, to := seal.CipherRange(ageHeader(), int64(c.Offset), int64(c.Stored))
+	return journal.Span{Record: c.Record, Sealed: c.Sealed, From: from, To: min(to, int64(c.Sealed))}
+}
+
+// firstGroup returns the leading chunks that are fetched together.
+func firstGroup(chunks []table.Chunk) []table.Chunk {
+	var plain, cipher int64
+	var last journal.Span
+	for i, c := range chunks {
+		if size := max(plain, cipher); c.Log != chunks[0].Log || size >= maxGroupSize || size >= groupSize && c.Record != last.Record {
+			return chunks[:i]
+		}
+		s := span(c)
+		if s.Record == last.Record && s.From >= last.From && s.From < last.To {
+			cipher += max(0, s.To-last.To)
+		} else {
+			cipher += s.To - s.From
+		}
+		plain, last = plain+int64(c.Size)+256, s
+	}
+	return chunks
+}
+
+// recycle gives back the plaintexts that the cache does not share.
+func (g *group) recycle() {
+	for _, plain := range g.pooled {
+		journal.Recycle(plain)
+	}
+	g.plains, g.pooled = nil, nil
+}
+
+// lacking counts the chunks that have no plaintext yet.
+func (g *group) lacking() (n uint64) {
+	for _, plain := range g.plains {
+		if plain == nil {
+			n++
+		}
+	}
+	return n
+}
+
+// fill gets the plaintexts of a group: from memory, from the disk cache, or from the holders.
+func (c *content) fill(ctx context.Context, g *group) error {
+	if g.keep {
+		defer c.cache.claim(ctx, g.chunks)()
+	}
+	g.plains = make([][]byte, len(g.chunks))
+	for i, chunk := range g.chunks {
+		if !possible(chunk) {
+			return fmt.Errorf("read chunk %v: %w", chunk.ID, seal.ErrChunk)
+		}
+		g.plains[i] = c.cache.get(chunk)
+	}
+	if before := g.lacking(); before > 0 && c.disk != nil {
+		_, keys := c.needs(g)
+		_ = c.decode(ctx, g, keys, c.onDisk) // the holders have the rest
+		c.cache.diskHits.Add(before - g.lacking())
+	}
+	if g.lacking() == 0 {
+		return nil
+	}
+	c.cache.misses.Add(g.lacking())
+	number := g.chunks[0].Log
+	switch err := c.fromHolders(ctx, g, number); {
+	case err == nil || ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, table.ErrLost):
+		return fmt.Errorf("read log %d: %w", number, err)
+	default:
+		return fmt.Errorf("read log %d: %w: %w", number, table.ErrUnavailable, err)
+	}
+}
+
+// fromHolders tries ever more careful reads: without proofs, with proofs if the log is closed, and last whole records
+// from rows that the signed header confirms.
+func (c *content) fromHolders(ctx context.Context, g *group, number uint64) error {
+	log, err := c.locate(number)
+	if err != nil {
+		return err
+	}
+	if log.unproven != nil {
+		if _ = c.fetch(ctx, g, log, log.unproven); g.lacking() == 0 { // the read with proofs tells why holders fail
+			return nil
+		}
+	}
+	if err := c.fetch(ctx, g, log, log.Source.Rows(number)); err != nil || g.lacking() == 0 {
+		return err
+	}
+	return c.decode(ctx, g, nil, func(ctx context.Context, chunk table.Chunk) (io.ReaderAt, error) {
+		r, err := log.Record(ctx, chunk.Log, chunk.Record)
+		if err != nil {
+			return nil, err
+		}
+		sealed, err := r.Section()
+		return c.keeping(g, chunk, bytes.NewReader(sealed)), err
+	})
+}
+
+// fetch reads what a group lacks from some rows. Wrong bytes are no error: their chunks are still lacking afterwards.
+func (c *content) fetch(ctx context.Context, g *group, log located, rows []journal.Row) error {
+	spans, keys := c.needs(g)
+	fetched, err := journal.Fetch(ctx, log.code, rows, spans)
+	defer fetched.Release()
+	if err != nil {
+		return err
+	}
+	if c.decode(ctx, g, keys, func(_ context.Context, chunk table.Chunk) (io.ReaderAt, error) {
+		return c.keeping(g, chunk, fetched.Section(chunk.Record, chunk.Sealed)), nil
+	}) != nil {
+		fetched.Doubt(ctx)
+	}
+	return nil
+}
+
+// keeping returns a section whose pieces go into the disk cache when they are read, if the group is to be kept.
+func (c *content) keeping(g *group, chunk table.Chunk, src io.ReaderAt) io.ReaderAt {
+	if c.disk == nil || !g.keep {
+		return src
+	}
+	return cachedSection{c.disk, chunk, src}
+}
+
+// needs returns the spans of the chunks that a group lacks, and their records' keys. Where a key is not known, the spans have its head.
+func (c *content) needs(g *group) (spans []journal.Span, keys map[uint32]sectionKey) {
+	keys = map[uint32]sectionKey{}
+	for i, chunk := range g.chunks {
+		if g.plains[i] != nil {
+			continue
+		}
+		if _, asked := keys[chunk.Record]; !asked {
+			key, known := c.keys.Get(recordID{chunk.Log, chunk.Record})
+			if keys[chunk.Record] = key; !known {
+				spans = append(spans, journal.Span{Record: chunk.Record, Sealed: chunk.Sealed, To: headSize()})
+			}
+		}
+		if s := span(chunk); len(spans) == 0 || s != spans[len(spans)-1] {
+			spans = append(spans, s)
+		}
+	}
+	return spans, keys
+}
+
+// sections returns the sealed section of a chunk's record.
+type sections func(context.Context, table.Chunk) (io.ReaderAt, error)
+
+// decode opens the chunks that a group lacks. It goes on after a wrong one, and returns the first failure.
+func (c *content) decode(ctx context.Context, g *group, keys map[uint32]sectionKey, from sections) (failure error) {
+	var s *section
+	for i, chunk := range g.chunks {
+		if g.plains[i] != nil {
+			continue
+		}
+		if s == nil || s.record != chunk.Record {
+			src, err := from(ctx, chunk)
+			if err != nil {
+				return err
+			}
+			s = c.open(chunk, src, keys[chunk.Record])
+		}
+		plain, err := c.readChunk(s, chunk)
+		if err != nil {
+			failure = cmp.Or(failure, err)
+			continue
+		}
+		if g.plains[i] = plain; g.keep || len(plain) <= maxCached {
+			c.cache.add(chunk, plain)
+		} else {
+			g.pooled = append(g.pooled, plain)
+		}
+		if !s.kept {
+			s.kept = true
+			c.keys.Add(recordID{chunk.Log, chunk.Record}, s.sectionKey)
+		}
+	}
+	return failure
+}
+
+// section is an opened record, or the reason why it could not be opened.
+type section struct {
+	*seal.Section
+	sectionKey
+	record uint32
+	kept   bool
+	err    error
+}
+
+func (c *content) open(chunk table.Chunk, src io.ReaderAt, key sectionKey) *section {
+	s := &section{record: chunk.Record, sectionKey: key, kept: key.head != nil}
+	if !s.kept {
+		s.head = make([]byte, headSize())
+		if _, s.err = src.ReadAt(s.head, 0); s.err != nil {
+			return s
+		}
+		if s.key, s.err = seal.UnwrapHead(s.head, c.terms().Identities); s.err != nil {
+			return s
+		}
+	} else if cached, ok := src.(cachedSection); ok && cached.src != nil {
+		cached.disk.Put(cached.key(0), s.head) // so the head outlasts a restart wherever its pieces do
+	}
+	s.Section, s.err = seal.OpenDamagedSection(withHead{src, s.head}, int64(chunk.Sealed), s.key)
+	return s
+}
+
+// withHead reads a section whose first bytes were not fetched again. A read that begins within them has zeros behind them.
+type withHead struct {
+	src  io.ReaderAt
+	head []byte
+}
+
+func (w withHead) ReadAt(p []byte, offset int64) (int, error) {
+	if offset >= int64(len(w.head)) {
+		return w.src.ReadAt(p, offset)
+	}
+	clear(p[copy(p, w.head[offset:]):])
+	return len(p), nil
+}
+
+func (c *content) readChunk(s *section, chunk table.Chunk) ([]byte, error) {
+	if s.err != nil {
+		return nil, s.err
+	}
+	var buffer []byte
+	if chunk.Size > maxCached {
+		buffer = journal.Buffer(int(chunk.Size))
+	}
+	plain, err := s.ReadChunk(buffer, seal.Row{ID: chunk.ID, Offset: chunk.Offset, Stored: chunk.Stored, Plain: chunk.Size, Coding: chunk.Coding})
+	if err == nil {
+		err = c.terms().Keys.Check(seal.KindData, chunk.ID, plain)
+	}
+	if err != nil {
+		journal.Recycle(buffer)
+		return nil, err
+	}
+	return plain, nil
+}
