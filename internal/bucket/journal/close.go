@@ -52,10 +52,10 @@ func (l *Log) Add(r Record) error {
 	if l.Size == 0 {
 		l.Start = r.At
 	}
-	for i, h := range l.hashes {
-		_, _ = h.Write(r.raw) // a hash does not fail
-		_, _ = h.Write(r.rows[i])
-	}
+	hashEach(r.rows, func(i int) {
+		_, _ = l.hashes[i].Write(r.raw) // a hash does not fail
+		_, _ = l.hashes[i].Write(r.rows[i])
+	})
 	l.Size += recordSize(r.Code, r.Sealed)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/erasure"
+	"holdfast/internal/fan"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 )
@@ -20,6 +21,8 @@ const (
 	rowHashSize   = 16
 	signatureSize = len(ident.Signature{})
 	maxHeader     = int64(headerFixed + erasure.MaxShards*rowHashSize + signatureSize)
+
+	parallelFrom = 256 << 10 // bytes of a row
 
 	// MaxSealed limits a record's sealed section, so that each row fits into one append.
 	MaxSealed = 15 << 20
@@ -94,12 +97,26 @@ func (h Header) appendFixed(p []byte) []byte {
 // sign completes a header for its n rows.
 func (h *Header) sign(rows [][]byte, key ident.PrivateKey, vault ident.CID) {
 	p := h.appendFixed(make([]byte, 0, headerSize(h.Code)))
-	for _, row := range rows {
-		sum := blake3.Sum256(row)
-		p = append(p, sum[:rowHashSize]...)
-	}
+	sums := p[len(p) : len(p)+len(rows)*rowHashSize]
+	hashEach(rows, func(i int) {
+		sum := blake3.Sum256(rows[i])
+		copy(sums[i*rowHashSize:], sum[:rowHashSize])
+	})
+	p = p[:len(p)+len(sums)]
 	signed := key.Sign(recordLabel, vault, p)
 	h.raw = append(p, signed.Signature[:]...)
+}
+
+// hashEach calls hash for the index of each row, and for large rows on all cores. Hashing is most of the work of the
+// one goroutine that seals the records.
+func hashEach(rows [][]byte, hash func(i int)) {
+	if len(rows[0]) >= parallelFrom {
+		fan.Each(indexes(len(rows)), fan.All, hash)
+		return
+	}
+	for i := range rows {
+		hash(i)
+	}
 }
 
 func (h Header) signedBy(lane ident.PublicKey, vault ident.CID) bool {

@@ -35,8 +35,10 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 			wait = Ping / 2
 			continue
 		}
-		wait = Ping - time.Since(sent)
+		took := time.Since(sent)
+		wait = Ping - took
 		w.mu.Lock()
+		q.trip = min(q.trip, took)
 		q.limit = taken + min(max(listing.Room, 0), mostRoom)
 		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced {
 			w.confirm(b, q, sent)

@@ -12,6 +12,8 @@ import (
 // The model has an old writer that appends two records, changes its seats and commits, and a successor that
 // fences it. Either may stop after any step, which is a crash. One holder is faulty: it confirms every append,
 // ignores the fence, and answers the successor as it likes. That includes all that a wiped holder does.
+// Both records may be in flight at once. An append arrives at any time or never, and one that has overtaken the
+// append before it in its log is refused, and may arrive again.
 
 const (
 	modelRecords = 2
@@ -31,6 +33,7 @@ const (
 	noCheck
 	noCondition
 	oneList
+	anyOrder
 )
 
 type rules struct {
@@ -124,6 +127,10 @@ func (r search) oldWriter(w world, next func(world)) {
 	}
 	if n := w; w.acked < w.written && r.durable(w, w.acked) {
 		n.acked++
+		next(n)
+	}
+	if n := w; r.weakness == anyOrder && w.written > 0 && r.durable(w, w.written-1) {
+		n.acked = w.written
 		next(n)
 	}
 	// In one lane, a commit is refused if the successor's came first.
@@ -265,12 +272,13 @@ func TestModelKeepsWhatWasAcknowledged(t *testing.T) {
 
 func TestModelFindsWeakRules(t *testing.T) {
 	for name, r := range map[string]rules{
-		"no fence":                  {noFence, 1, 0, true},
-		"k rows are enough":         {smallQuorum, 1, 0, true},
-		"any cut is taken":          {anyCut, 1, 0, true},
-		"no check after the commit": {noCheck, 1, 0, true},
-		"an unconditional commit":   {noCondition, 1, 0, false},
-		"only one list is fenced":   {oneList, 1, 0, true},
+		"no fence":                   {noFence, 1, 0, true},
+		"k rows are enough":          {smallQuorum, 1, 0, true},
+		"any cut is taken":           {anyCut, 1, 0, true},
+		"no check after the commit":  {noCheck, 1, 0, true},
+		"an unconditional commit":    {noCondition, 1, 0, false},
+		"only one list is fenced":    {oneList, 1, 0, true},
+		"records count in any order": {anyOrder, 1, 0, true},
 	} {
 		if bad, states, _ := explore(r); bad == nil {
 			t.Errorf("%s: nothing is lost in %d states", name, states)

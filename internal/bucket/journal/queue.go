@@ -2,7 +2,6 @@ package journal
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -49,6 +48,7 @@ type queue struct {
 	health Health
 	wake   chan struct{}
 
+	speed
 	pieces    []piece
 	failing   error     // of the last append
 	heard     time.Time // when the last answered call was sent
@@ -90,7 +90,7 @@ func (w *Writer) Reseat(s Seating) {
 	}
 	b := &bench{Seating: s}
 	for row, seat := range s.Seats {
-		q := &queue{row: row, limit: mostRoom, wake: make(chan struct{}, 1)}
+		q := &queue{row: row, limit: mostRoom, speed: speed{never, never}, wake: make(chan struct{}, 1)}
 		if b.queues = append(b.queues, q); !seat.Node.IsZero() {
 			q.holder = w.cfg.Holders(seat.Node)
 			b.stops = append(b.stops, w.spawn(func(ctx context.Context) { w.feed(ctx, b, q) }), w.spawn(func(ctx context.Context) { w.ping(ctx, b, q) }))
@@ -121,84 +121,6 @@ func (w *Writer) send(b *Batch, rows [][]byte) {
 func (q *queue) drop(l *openLog) {
 	l.out[q.row] = true
 	q.pieces = slices.DeleteFunc(q.pieces, func(p piece) bool { return p.log == l })
-}
-
-// feed appends what is queued, in order, until it succeeds.
-func (w *Writer) feed(ctx context.Context, b *bench, q *queue) {
-	for retry := firstRetry; ctx.Err() == nil; {
-		next := w.peek(q)
-		if next == nil {
-			select {
-			case <-q.wake:
-			case <-ctx.Done():
-			}
-			continue
-		}
-		sent := time.Now()
-		if err := w.appended(b, q, next, sent, w.append(ctx, q, next)); err == nil {
-			retry = firstRetry
-		} else if pause(ctx, retry) {
-			retry = min(2*retry, lastRetry)
-		}
-	}
-}
-
-// peek returns the pieces of the next append.
-func (w *Writer) peek(q *queue) (next []piece) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	size := 0
-	for i, p := range q.pieces {
-		if size += len(p.p); i > 0 && (size > joinedAppend || p.log != next[0].log) {
-			break
-		}
-		next = append(next, p)
-	}
-	return next
-}
-
-func (w *Writer) append(ctx context.Context, q *queue, pieces []piece) error {
-	first := pieces[0]
-	p := first.p
-	if last := pieces[len(pieces)-1]; len(pieces) > 1 {
-		p = Buffer(int(last.offset-first.offset) + len(last.p))
-		for _, piece := range pieces {
-			copy(p[piece.offset-first.offset:], piece.p)
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeFor(int64(len(p)))+callTime)
-	defer cancel()
-	name := logs.Name{Lane: w.cfg.Key.Public(), Epoch: w.cfg.Epoch, Number: first.log.number, Row: q.row}
-	err := q.holder.Append(ctx, name, first.offset, p)
-	if err == nil && len(pieces) > 1 {
-		Recycle(p)
-	}
-	return err
-}
-
-// appended takes in a holder's answer, and returns its error if the append has to be repeated.
-func (w *Writer) appended(b *bench, q *queue, pieces []piece, sent time.Time, err error) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	defer w.review()
-	l := pieces[0].log
-	if errors.Is(err, logs.ErrDiverged) {
-		q.drop(l)
-		err = nil
-	} else if err == nil {
-		for _, p := range pieces {
-			l.acked[q.row], q.taken = p.offset+int64(len(p.p)), q.taken+int64(len(p.p))
-			Recycle(p.p)
-		}
-		if !l.out[q.row] { // or else they have left the queue already
-			clear(q.pieces[:len(pieces)])
-			q.pieces = q.pieces[len(pieces):]
-		}
-		w.confirm(b, q, sent)
-		w.acknowledge()
-	}
-	q.failing, q.fenced = err, q.fenced || errors.Is(err, logs.ErrFenced)
-	return err
 }
 
 // Ended returns the logs before a position that EndLog has returned, once the holders that answer have their

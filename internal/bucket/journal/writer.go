@@ -18,8 +18,7 @@ const (
 	// logSize is where a log ends at the latest: k times the length of its rows.
 	logSize = 32 << 20
 
-	// fullInFlight is how many records may be on their way before a full batch has to wait. Another batch waits
-	// for all of them: each holder appends one after another, so it would only make the groups smaller.
+	// fullInFlight is how many records may be on their way before a full batch has to wait.
 	fullInFlight = 4
 )
 
@@ -63,6 +62,7 @@ type Writer struct {
 	spawn   func(func(context.Context)) context.CancelFunc
 	running sync.WaitGroup
 	wake    chan struct{}             // tells the sealer to look at the batch
+	alarm   *time.Timer               // does so when the batch will be due
 	lease   atomic.Pointer[time.Time] // until when no successor can have written
 	refusal atomic.Pointer[error]     // changed under mu
 	needs   atomic.Int64              // changed under mu
@@ -73,7 +73,8 @@ type Writer struct {
 	failure  error         // why it has ended
 	alone    bool          // one call has the journal to itself
 	batch    *Batch
-	last     *Batch   // the newest that was cut
+	last     *Batch // the newest that was cut
+	lastCut  time.Time
 	flight   []*Batch // cut, and not durable
 	progress time.Time
 	records  uint64 // durable ones
@@ -94,6 +95,7 @@ func NewWriter(cfg Config) *Writer {
 		w.running.Go(func() { f(ctx) })
 		return cancel
 	}
+	w.alarm = time.NewTimer(never)
 	w.lease.Store(new(time.Now()))
 	w.refusal.Store(new(error))
 	w.last = &Batch{end: cfg.Start, done: make(chan struct{})}
@@ -262,6 +264,7 @@ func (w *Writer) sealBatches(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-w.wake:
+		case <-w.alarm.C:
 		}
 		for b := w.cut(); b != nil; b = w.cut() {
 			rows, err := w.encode(b, prev)
@@ -280,8 +283,7 @@ func (w *Writer) cut() *Batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	b := w.batch
-	due := b.wanted && len(w.flight) == 0 || b.full() && len(w.flight) < fullInFlight
-	if !due || w.failure != nil {
+	if !w.due() || w.failure != nil {
 		return nil
 	}
 	if b.Offset == 0 {
@@ -292,7 +294,7 @@ func (w *Writer) cut() *Batch {
 	}
 	b.log, b.sealed = w.logs[len(w.logs)-1], uint32(seal.SealedSize(b.plainSize(), 1))
 	b.durable = w.cfg.Cut(b.sealed)
-	w.last, w.flight = b, append(w.flight, b)
+	w.last, w.lastCut, w.flight = b, time.Now(), append(w.flight, b)
 	b.log.cut = int64(b.Offset) + recordSize(b.log.Code, b.sealed)
 	if b.endsLog || b.log.cut*int64(b.log.Code.K) >= w.logLimit() {
 		w.begin(b.Log+1, 0)

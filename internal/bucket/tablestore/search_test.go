@@ -137,6 +137,7 @@ type run struct {
 	vault    *memvault.Vault
 	faulty   *memvault.Node
 	device   byte
+	distance time.Duration // the least round trip to the nodes; with one, appends overlap
 	writer   *gateway
 	replaced []*gateway // they live on, and may be cut off
 }
@@ -147,7 +148,8 @@ func TestRandomHistories(t *testing.T) {
 		for i := range uint64(effort.Pick(3, 12)) {
 			r := &run{history: &history{t: t}, random: rand.New(rand.NewPCG(seed, i)), device: 1}
 			r.vault = memvault.New(twoOfFour, 4+r.random.IntN(2))
-			r.faulty, r.writer = r.vault.Nodes[r.random.IntN(4)], start(t, r.vault, 1)
+			r.faulty, r.distance = r.vault.Nodes[r.random.IntN(4)], time.Duration(i%2)*roundTrip
+			r.writer = r.start()
 			var done []string
 			for range 30 {
 				done = append(done, r.step())
@@ -185,7 +187,7 @@ func (r *run) step() string {
 		"fault":       func() { r.faulty.Set(memvault.Mode(r.random.IntN(6))) },
 		"wipe":        r.faulty.Wipe,
 		"cut off":     func() { r.writer.client.CrashAfter(r.random.IntN(40)) },
-		"lose calls":  func() { r.writer.client.Intercept(r.flaky()) },
+		"lose calls":  func() { r.writer.client.Intercept(r.flaky("Append", "Commit")) },
 		"restart":     func() { r.restart(r.writer.dir) },
 		"new machine": func() { r.restart("") },
 		"take over":   r.takeOver,
@@ -207,15 +209,16 @@ func (r *run) step() string {
 	return name
 }
 
-// flaky delays calls, and loses some of them or their answers: half of those of Commit.
-func (r *run) flaky() func(string, bool) error {
+// flaky delays calls, and loses some calls of these methods or their answers: half of those of Commit.
+func (r *run) flaky(lossy ...string) func(string, bool) error {
 	var mu sync.Mutex
 	random := rand.New(rand.NewPCG(r.random.Uint64(), 0))
 	return func(method string, _ bool) error {
 		mu.Lock()
 		delay, luck := random.IntN(30), random.IntN(20)
 		mu.Unlock()
-		if time.Sleep(time.Duration(delay) * time.Millisecond); method == "Commit" && luck < 6 || method == "Append" && luck < 2 {
+		time.Sleep(r.distance/2 + time.Duration(delay)*time.Millisecond)
+		if slices.Contains(lossy, method) && (method == "Commit" && luck < 6 || luck < 2) {
 			return memvault.ErrDown
 		}
 		return nil
@@ -224,15 +227,29 @@ func (r *run) flaky() func(string, bool) error {
 
 func (r *run) writeEverywhere() {
 	var wg sync.WaitGroup
-	for _, g := range append(r.replaced, r.writer, r.writer) {
+	for _, g := range append(r.replaced, r.writer, r.writer, r.writer) {
 		wg.Go(func() { _ = r.write(g) })
+		time.Sleep(r.distance / 3)
 	}
 	wg.Wait()
 }
 
+// start starts a process of the present device. At a distance its calls take varying times, and so overtake each other.
+func (r *run) start(options ...option) *gateway {
+	client := r.vault.Client(r.device)
+	if r.distance > 0 {
+		client.Intercept(r.flaky())
+	}
+	g, err := tryStart(r.t, client, options...)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return g
+}
+
 func (r *run) restart(dir string) {
 	r.writer.kill()
-	r.writer = start(r.t, r.vault, r.device, in(dir))
+	r.writer = r.start(in(dir))
 	eventually(r.t, "the gateway writes", r.writer.writes)
 }
 
@@ -248,10 +265,7 @@ func (r *run) takeOver() {
 		_, _ = old.Commit(r.t.Context())
 	})
 	r.device++
-	g, err := tryStart(r.t, r.vault.Client(r.device), withWords(r.vault))
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	g := r.start(withWords(r.vault))
 	eventually(r.t, "the successor writes", g.writes)
 	if len(r.replaced) > 0 {
 		r.replaced[0].kill()

@@ -28,6 +28,9 @@ const (
 	Full         // it refuses appends
 )
 
+// AppendBehindGap is the name under which Vault.Calls counts the appends that began behind the end of their log.
+const AppendBehindGap = "Append behind a gap"
+
 // Node is a holder of logs and shards.
 type Node struct {
 	tablestore.Seat
@@ -169,6 +172,9 @@ func (h holder) Append(ctx context.Context, name logs.Name, offset int64, p []by
 			f = &file{}
 		}
 		size := int64(len(f.data))
+		if offset > size && h.mode == Up {
+			h.vault.calls[AppendBehindGap]++
+		}
 		known := f.data[min(offset, size):min(offset+int64(len(p)), size)]
 		switch grows := len(known) < len(p); {
 		case h.mode == Lying:
