@@ -91,7 +91,9 @@ func (s *session) closeLog(ctx context.Context, p *volume.Stores, c closing) (st
 	case c.Size+int64(len(c.Suffix)) != c.rowSize:
 		err = shardrpc.ErrMismatch
 	default:
-		err = s.shelve(ctx, p, c.row(io.MultiReader(log.Section(0, c.Size), bytes.NewReader(c.Suffix))))
+		prefix, done := p.Logs.Prefix(log, c.Size)
+		err = s.shelve(ctx, p, c.row(io.MultiReader(prefix, bytes.NewReader(c.Suffix))))
+		done()
 	}
 	if err == nil && c.Size == log.Size {
 		return true, p.Logs.Close(logstore.Closing{Log: c.log, Shard: c.key}, log.Size)

@@ -100,7 +100,7 @@ func (l *lane) write(e *entry, p []byte) error {
 	if err := l.root(); err != nil {
 		return unwritable(err)
 	}
-	flags := os.O_WRONLY
+	flags := os.O_RDWR
 	if e.size == 0 {
 		flags |= os.O_CREATE
 	}
@@ -115,7 +115,7 @@ func (l *lane) write(e *entry, p []byte) error {
 	if info, err := f.Stat(); err != nil || info.Size() < e.size {
 		return errors.Join(logs.ErrDiverged, err) // a write would leave a hole
 	}
-	if _, err = f.WriteAt(p, e.size); err == nil {
+	if err = l.store.writeAt(f, p, e.size); err == nil {
 		err = syncData(f)
 	}
 	if err == nil && e.size == 0 {

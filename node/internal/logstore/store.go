@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/direct"
 	"holdfast/store"
 )
 
@@ -38,8 +39,9 @@ func (l Load) minus(o Load) Load { return Load{l.Files - o.Files, l.Bytes - o.By
 // Store is the logs of all vaults. It is safe for concurrent use, and keeps no file open between calls.
 // Locks are taken in the order vault.fencing, lane.mu, Store.mu.
 type Store struct {
-	config Config
-	limits limits
+	config  Config
+	limits  limits
+	buffers direct.Pool
 
 	mu        sync.Mutex
 	vaults    map[ident.CID]*vault
