@@ -70,7 +70,7 @@ func (s *Store) branchOff(ctx context.Context, start head) (*epoch, error) {
 	}
 	s.notBefore = time.Now().Add(journal.Lease)
 	s.adopt(start)
-	if err := s.rebuild(ctx, start); err != nil {
+	if err := s.rebuild(ctx, start, nil); err != nil {
 		return nil, err
 	}
 	if start.Branch.Generation = own.generation; start.Branch.From == 0 {

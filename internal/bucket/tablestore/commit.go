@@ -79,13 +79,13 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 	if m.Notice, err = s.noticeRow(ctx); err != nil {
 		return nil, err
 	}
-	if m.Runs, err = e.writeRuns(ctx, runsOutside(m.Runs, e.emptied), at.Number); err != nil {
+	if err := e.writeRuns(ctx, &m, at); err != nil {
 		return nil, err
 	}
 	if m.End, err = e.journal.EndLog(ctx); err != nil {
 		return nil, err
 	}
-	m.Replay, m.Time = at.At, s.local.durable.Load().Time
+	m.Time = s.local.durable.Load().Time
 	m.Peak, e.covers = m.Peak.with(e.scales.weight(), s.ledger.Now(), s.terms.Load().Retention), covers
 	m.Peak.Now = s.local.saved.Load().Rows
 	holdsRun := map[uint64]bool{}
@@ -95,7 +95,8 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 			holdsRun[c.Log] = true
 		}
 	}
-	m.Logs = slices.DeleteFunc(slices.Clone(m.Logs), func(l closedLog) bool { return !holdsRun[l.Number] })
+	// SPEC: `logs` has every log of these two steps.
+	m.Logs = slices.DeleteFunc(slices.Clone(m.Logs), func(l closedLog) bool { return !holdsRun[l.Number] && l.Number < m.Replay.Log })
 	return &m, nil
 }
 
@@ -176,41 +177,6 @@ func (r *replica) mappedLogs() (all []closedLog, err error) {
 		all = append(all, l)
 	}
 	return all, nil
-}
-
-// writeRuns returns runs that reach up to a transaction. It writes one, which replaces those that it has half the weight of.
-func (e *epoch) writeRuns(ctx context.Context, runs []run, number uint64) ([]run, error) {
-	local := e.store.local
-	if number == upto(runs) {
-		return runs, nil
-	}
-	if len(runs) > 0 {
-		sum, err := local.changedWeight(upto(runs))
-		if err != nil {
-			return nil, err
-		}
-		for len(runs) > 0 && (2*sum >= runs[len(runs)-1].Weight || len(runs) == maxRuns || upto(runs) < local.saved.Load().Base) {
-			sum, runs = sum+runs[len(runs)-1].Weight, runs[:len(runs)-1]
-		}
-	}
-	u, walk := &upload{store: e.store, epoch: e, room: journal.RoomForVital}, local.walkRun(upto(runs), number)
-	defer u.Close()
-	for {
-		chunk, err := walk.next()
-		if err == nil && len(chunk) > 0 {
-			err = u.Add(ctx, chunk)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if len(chunk) == 0 {
-			break
-		}
-	}
-	if err := e.journal.Flush(ctx); err != nil {
-		return nil, err
-	}
-	return append(slices.Clone(runs), run{Upto: number, Weight: walk.weight, Chunks: appendChunks(nil, u.placed())}), nil
 }
 
 // finish closes the logs of the planned commit and offers it, with new seats if there are better ones.

@@ -134,7 +134,11 @@ func (s *Store) costs(ctx context.Context) (all []cost, err error) {
 	// A run is written again together with all later ones.
 	var later int64
 	ofRuns := map[uint64]int64{}
-	for _, r := range slices.Backward(s.current().Runs) {
+	h := s.current()
+	if p := s.local.partialAfter(h.manifest); p != nil {
+		h.Runs = append(slices.Clip(h.Runs), p.Run)
+	}
+	for _, r := range slices.Backward(h.Runs) {
 		chunks, _ := r.chunks() // they were parsed or made here
 		for _, c := range chunks {
 			later += int64(c.Stored)
@@ -200,7 +204,7 @@ func (e *epoch) empty(ctx context.Context, logs map[uint64]bool) error {
 		c := e.newCopies(journal.RoomForCompaction)
 		defer c.Close()
 		chunks := chunksIn(step, func(log uint64) bool { return logs[log] })
-		unread, err := e.readSurviving(ctx, chunks, func(chunk table.Chunk, plain []byte) error { return c.add(ctx, chunk, plain) })
+		unread, err := e.readSurviving(ctx, chunks, func(chunk table.Chunk, plain []byte) error { return c.addPaced(ctx, chunk, plain) })
 		if err != nil {
 			return err
 		}

@@ -24,6 +24,14 @@ func (e *epoch) newCopies(room journal.Room) copies {
 	return copies{&upload{store: e.store, epoch: e, room: room}, map[table.Chunk]int{}}
 }
 
+// addPaced is add for work that has no bound.
+func (c copies) addPaced(ctx context.Context, original table.Chunk, plain []byte) error {
+	if err := c.epoch.pace(ctx); err != nil {
+		return err
+	}
+	return c.add(ctx, original, plain)
+}
+
 func (c copies) add(ctx context.Context, original table.Chunk, plain []byte) error {
 	err := c.Add(ctx, plain)
 	if err == nil {
@@ -51,7 +59,7 @@ func chunksIn(rows []table.Row, chosen func(log uint64) bool) (chunks []table.Ch
 // appendAgain copies those chunks of some rows that lie in the chosen logs.
 func (e *epoch) appendAgain(ctx context.Context, from table.Reader, rows []table.Row, chosen func(log uint64) bool) (copies, error) {
 	chunks, c := chunksIn(rows, chosen), e.newCopies(journal.RoomForContent)
-	err := from.Read(ctx, chunks, func(i int, plain []byte) error { return c.add(ctx, chunks[i], plain) })
+	err := from.Read(ctx, chunks, func(i int, plain []byte) error { return c.addPaced(ctx, chunks[i], plain) })
 	if err != nil {
 		c.Close()
 	}
@@ -118,6 +126,9 @@ func inSteps(rows iter.Seq2[table.Row, error], logs map[uint64]bool, f func([]ta
 //
 // SPEC: The transaction reads each row again, and replaces only chunks that it still names.
 func (c copies) repoint(ctx context.Context, seen []table.Row) error {
+	if err := c.epoch.pace(ctx); err != nil {
+		return err
+	}
 	return c.epoch.update(ctx, journal.RoomForCompaction, func(t table.Tx) error {
 		placed, room := t.Chunks(c.upload), int64(table.MaxTransaction)
 		for _, old := range seen {

@@ -73,6 +73,9 @@ func (c copies) addAlone(ctx context.Context, chunks []table.Chunk) error {
 	size := 0
 	flush := func() error {
 		defer func() { originals, plains, size = nil, nil, 0 }()
+		if err := c.epoch.pace(ctx); err != nil {
+			return err
+		}
 		return refused(c.epoch.journal.Alone(ctx, func(ctx context.Context) (err error) {
 			for i := 0; i < len(plains) && err == nil; i++ {
 				err = c.add(ctx, originals[i], plains[i])

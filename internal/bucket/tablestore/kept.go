@@ -40,6 +40,9 @@ func (s *Store) Keep(ctx context.Context, sets [][]table.Row) (made []Commit, er
 		if err := e.journal.Alone(ctx, func(ctx context.Context) error { return addRows(ctx, runs[i], sets[i]) }); err != nil {
 			return nil, refused(err)
 		}
+		if err := e.pace(ctx); err != nil {
+			return nil, err
+		}
 	}
 	// SPEC: The ordinary commit just before it stores the run.
 	if _, err := s.Commit(ctx); err != nil {
@@ -99,7 +102,7 @@ type Choose func(chosen table.View, from Commit, row table.Row) (table.Row, erro
 // other commits than those. Complete is false if one of them could not be read.
 func OpenKept(ctx context.Context, commits Commits, dir string, only func(ident.CID) bool, choose Choose) (*Snapshot, error) {
 	return withSnapshot(ctx, commits, dir, func(s *Snapshot, el election) error {
-		if err := s.rebuild(ctx, emptyHead()); err != nil {
+		if err := s.rebuild(ctx, emptyHead(), nil); err != nil {
 			return err
 		}
 		s.Complete = el.Proven

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"runtime/debug"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,6 +53,8 @@ type saved struct {
 	Writer   [16]byte `cbor:"writer"`   // the process that last wrote the vault from this copy
 	Rows     int64    `cbor:"rows"`     // the weight of all saved rows
 	weight   int64
+
+	Partial *partialRun `cbor:"partial,omitempty"`
 }
 
 // openLocal opens the file. One that cannot be used is begun anew.
@@ -176,7 +177,7 @@ func (l *local) update(f func(*bolt.Tx, *saved) error) error {
 			if err := f(tx, &s); err != nil {
 				return err
 			}
-			l.db.NoSync = !s.Complete // an incomplete file is not used after a crash
+			l.db.NoSync, l.db.NoGrowSync = !s.Complete, !s.Complete // an incomplete file is not used after a crash
 			p, err := wire.Encode(s)
 			if err != nil {
 				return err
@@ -202,19 +203,8 @@ func (l *local) save() error {
 		d := l.durable.Load()
 		changes := d.after(s.Mark.Number)
 		s.Mark, s.weight = d.mark, d.weight
-		return writeChanges(tx, s, changes, false)
+		return writeChanges(tx, s, changes)
 	})
-}
-
-// load writes a part of a run into an incomplete copy.
-func (l *local) load(changes []*change, base bool) error {
-	return l.update(func(tx *bolt.Tx, s *saved) error { return writeChanges(tx, s, slices.Values(changes), base) })
-}
-
-// loaded says which state the runs have given.
-func (l *local) loaded(m mark, base uint64) error {
-	l.durable.Store(&layer{mark: m, tree: newTree(), floor: m.Number})
-	return l.set(func(s *saved) { s.Mark, s.Base = m, base })
 }
 
 func (l *local) set(f func(*saved)) error {

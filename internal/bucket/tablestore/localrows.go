@@ -79,16 +79,24 @@ type rowWriter struct {
 	live          map[uint64]int64 // differences
 }
 
-func writeChanges(tx *bolt.Tx, s *saved, changes iter.Seq[*change], sorted bool) error {
+func newRowWriter(tx *bolt.Tx, s *saved) rowWriter {
 	w := rowWriter{tx.Bucket([]byte(rowsBucket)), tx.Bucket([]byte(changedBucket)), s, map[uint64]int64{}}
-	if w.changed.FillPercent = 0.95; sorted {
-		w.rows.FillPercent = 0.9
-	}
+	w.changed.FillPercent = 0.95
+	return w
+}
+
+func writeChanges(tx *bolt.Tx, s *saved, changes iter.Seq[*change]) error {
+	w := newRowWriter(tx, s)
 	for c := range changes {
 		if err := w.write(c); err != nil {
 			return err
 		}
 	}
+	return w.countLive(tx)
+}
+
+// countLive ends the writer's work.
+func (w rowWriter) countLive(tx *bolt.Tx) error {
 	live := tx.Bucket([]byte(liveBucket))
 	for log, n := range w.live {
 		key := changedKey(log, nil)
@@ -110,7 +118,7 @@ func writeChanges(tx *bolt.Tx, s *saved, changes iter.Seq[*change], sorted bool)
 	return nil
 }
 
-func (w rowWriter) write(c *change) (err error) {
+func (w rowWriter) write(c *change) error {
 	heft := weight(c.Row)
 	if stored := w.rows.Get(c.Key); stored != nil {
 		old, number, err := parseStored(c.Key, stored)
@@ -123,6 +131,11 @@ func (w rowWriter) write(c *change) (err error) {
 		w.count(old, -1)
 		heft = max(heft, weight(old)) // so that deleting much leads to a new base
 	}
+	return w.put(c, heft)
+}
+
+// put makes a change whose old row, if it has one, is no longer counted.
+func (w rowWriter) put(c *change, heft int64) (err error) {
 	if c.gone {
 		err = w.rows.Delete(c.Key)
 	} else {
@@ -206,10 +219,11 @@ type runWalk struct {
 
 // walkRun begins the run of the changes after a transaction, or the base after 0.
 func (l *local) walkRun(after, upto uint64) *runWalk {
+	w := &runWalk{local: l, upto: upto, bucket: changedBucket, from: changedKey(after+1, nil)}
 	if after == 0 {
-		return &runWalk{local: l, upto: upto, bucket: rowsBucket, from: []byte{0}}
+		w.bucket, w.from = rowsBucket, []byte{0}
 	}
-	return &runWalk{local: l, upto: upto, bucket: changedBucket, from: changedKey(after+1, nil)}
+	return w
 }
 
 // next returns the next chunk, which is valid until the next call, or nothing at the end.

@@ -21,56 +21,61 @@ var errPassed = errors.New("the time has passed")
 
 // OpenAt is OpenNewest for the table as it was at a time. Commit is the one that was the newest then. Complete is
 // false if nodes that may have transactions up to that time do not answer. The error may be a *TooEarlyError,
-// ErrFuture or ErrNoTable.
-func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string) (*Snapshot, error) {
+// ErrFuture or ErrNoTable. If prefixes are given, the Snapshot has only the rows whose keys begin with one of them.
+func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string, only ...[]byte) (*Snapshot, error) {
 	if err := checkPast(l, at); err != nil {
 		return nil, err
 	}
-	return openAt(ctx, l, at, dir, func(el election, start head) (journal.Source, func(journal.Position) bool) {
-		poll := journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime))
-		return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
+	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
+		s.only = only
+		return s.loadAt(ctx, el, at, func(start head) (journal.Source, func(journal.Position) bool) {
+			poll := journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime))
+			return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
+		})
 	})
 }
 
 // OpenFromAt is OpenAt with any source of open logs, and without a clock. Complete is true only if a later
 // transaction or epoch was found.
 func OpenFromAt(ctx context.Context, c Commits, open OpenLogs, at time.Time, dir string) (*Snapshot, error) {
-	return openAt(ctx, c, at, dir, func(_ election, start head) (journal.Source, func(journal.Position) bool) {
-		return open(start.Commit.Lane, start.Epoch), func(journal.Position) bool { return false }
+	return withSnapshot(ctx, c, dir, func(s *Snapshot, el election) error {
+		return s.loadAt(ctx, el, at, func(start head) (journal.Source, func(journal.Position) bool) {
+			return open(start.Commit.Lane, start.Epoch), func(journal.Position) bool { return false }
+		})
 	})
 }
 
-func openAt(ctx context.Context, c Commits, at time.Time, dir string, open func(election, head) (journal.Source, func(end journal.Position) bool)) (*Snapshot, error) {
-	return withSnapshot(ctx, c, dir, func(s *Snapshot, el election) error {
-		if len(el.Commits) == 0 {
-			return ErrNoTable
-		}
-		line := newTimeline(s.manifests, el.Standing)
-		start, err := line.start(ctx, at)
-		if err != nil {
-			return err
-		}
-		if start.Epoch == 0 || start.Commit.Released {
-			return line.tooEarly(ctx, at, start)
-		}
-		s.adopt(start)
-		if err := s.rebuild(ctx, start); err != nil {
-			return err
-		}
-		s.Commit = start.Commit
+// holdersAfter returns the logs that follow a commit, and a function that reports whether an end of them is certain.
+type holdersAfter func(start head) (_ journal.Source, certain func(end journal.Position) bool)
+
+func (s *Snapshot) loadAt(ctx context.Context, el election, at time.Time, open holdersAfter) error {
+	if len(el.Commits) == 0 {
+		return ErrNoTable
+	}
+	line := newTimeline(s.manifests, el.Standing)
+	start, err := line.start(ctx, at)
+	if err != nil {
+		return err
+	}
+	if start.Epoch == 0 || start.Commit.Released {
+		return line.tooEarly(ctx, at, start)
+	}
+	s.adopt(start)
+	s.Commit = start.Commit
+	return s.rebuild(ctx, start, func() error {
 		p := replay{Snapshot: s, line: line, start: start, until: at, at: start.End, unlinked: map[uint64]bounds{}}
-		holders, certain := open(el, start)
+		holders, certain := open(start)
 		return p.run(ctx, holders, certain)
 	})
 }
 
 // At is OpenAt, with the Snapshot's files in the Store's folder.
-func (s *Store) At(ctx context.Context, at time.Time) (*Snapshot, error) {
+func (s *Store) At(ctx context.Context, at time.Time, only ...[]byte) (*Snapshot, error) {
 	dir := filepath.Join(s.cfg.Dir, pastDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	return OpenAt(ctx, s.ledger, at, dir)
+	return OpenAt(ctx, s.ledger, at, dir, only...)
 }
 
 // replay follows the chain from a starting commit to a time. It never leaves that commit's epoch:

@@ -117,21 +117,25 @@ func (a alone) ReadRow(ctx context.Context, segment ident.CID, row int, offset i
 
 func eachCommitStandsAlone(t *testing.T, v *memvault.Vault) {
 	t.Helper()
+	for _, e := range v.Entries() {
+		if !e.Aside && !e.Released {
+			standsAlone(t, v, e)
+		}
+	}
+}
+
+func standsAlone(t *testing.T, v *memvault.Vault, e memvault.Entry) {
+	t.Helper()
 	none := func(ident.PublicKey, uint64) journal.Source {
 		return journal.SourceFunc(func(uint64) []journal.Row { return nil })
 	}
-	for _, e := range v.Entries() {
-		if e.Aside || e.Released {
-			continue
-		}
-		s, err := tablestore.OpenFrom(t.Context(), alone{v.Client(9), e}, none, t.TempDir())
-		if err == nil {
-			_, err = readAll(t.Context(), s)
-			err = errors.Join(err, s.Close())
-		}
-		if err != nil {
-			t.Fatalf("commit %d: %v", e.Height, err)
-		}
+	s, err := tablestore.OpenFrom(t.Context(), alone{v.Client(9), e}, none, t.TempDir())
+	if err == nil {
+		_, err = readAll(t.Context(), s)
+		err = errors.Join(err, s.Close())
+	}
+	if err != nil {
+		t.Fatalf("commit %d: %v", e.Height, err)
 	}
 }
 

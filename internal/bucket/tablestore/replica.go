@@ -29,6 +29,8 @@ type replica struct {
 	electing  chan struct{}       // held during elect, so that older terms never replace newer ones
 	seats     [256]journal.Health // by row: most closed logs have the same holders
 	joined    head                // the local copy is known to be on the chain of this commit's epoch
+	only      [][]byte            // the prefixes of the rows that are loaded; none for all
+	sorting   *sorter             // takes the changes that are applied during a rebuild
 
 	mu     sync.RWMutex // is taken before the journal's lock
 	head   head
@@ -197,14 +199,20 @@ func (r *replica) advance(ctx context.Context, h head, open journal.Source, each
 		}
 		return code, open.Rows(log)
 	})
-	if err := r.reach(ctx, h, open); err != nil {
-		return journal.Position{}, err
+	var end journal.Position
+	follow := func() (err error) {
+		end, err = r.followOpen(ctx, h, open, each)
+		each = nil // it has seen the records
+		return err
 	}
-	end, err := r.followOpen(ctx, h, open, each)
-	if errors.Is(err, errAstray) && expendable(end) {
-		if err = r.rebuild(ctx, h); err == nil {
-			end, err = r.followOpen(ctx, h, open, nil)
-		}
+	err := r.reach(ctx, h, open)
+	anew := errors.Is(err, errAstray)
+	if err == nil {
+		err = follow()
+		anew = errors.Is(err, errAstray) && expendable(end)
+	}
+	if anew {
+		err = r.rebuild(ctx, h, follow)
 	}
 	if err == nil && len(h.Runs) > 0 {
 		err = r.local.dropChanged(h.Runs[0].Upto)
@@ -212,19 +220,17 @@ func (r *replica) advance(ctx context.Context, h head, open journal.Source, each
 	return end, err
 }
 
-// reach brings the local copy at least as far as a commit's end.
+// reach brings the local copy at least as far as a commit's end. With errAstray it has to be rebuilt.
 func (r *replica) reach(ctx context.Context, h head, open journal.Source) error {
 	if at := r.local.durable.Load().At; r.local.usable() {
 		if at.Log >= h.End.Log || at.Same(h.End) {
 			return nil
 		}
 		if h.End.Log-at.Log <= farBehind {
-			if err := r.replayClosed(ctx, h, open); !errors.Is(err, errAstray) {
-				return err
-			}
+			return r.replayClosed(ctx, h, open)
 		}
 	}
-	return r.rebuild(ctx, h)
+	return errAstray
 }
 
 // replayClosed follows the chain from the local copy to a commit's end. Holders still serve the logs that the commit does not name.
@@ -246,52 +252,6 @@ func (r *replica) replayClosed(ctx context.Context, h head, holders journal.Sour
 		return *failure.Load()
 	}
 	return errAstray
-}
-
-// rebuild loads the table as it is at a commit's end.
-func (r *replica) rebuild(ctx context.Context, h head) error {
-	if err := r.local.reset(); err != nil {
-		return err
-	}
-	var base uint64
-	for i, run := range h.Runs {
-		number := run.Upto
-		if i == 0 {
-			base, number = run.Upto, 0
-		}
-		if err := r.readRun(ctx, run, number, func(changes []*change) error { return r.local.load(changes, i == 0) }); err != nil {
-			return err
-		}
-	}
-	if err := r.local.loaded(mark{Number: upto(h.Runs), Time: h.Time, At: h.Replay}, base); err != nil {
-		return err
-	}
-	err := r.replayClosed(ctx, h, nil)
-	if errors.Is(err, errAstray) {
-		return fmt.Errorf("%w: the logs of commit %.8s do not lead to its end", ErrMalformed, h.Commit.Entry.Hex())
-	}
-	if err == nil {
-		err = r.local.save()
-	}
-	if err != nil {
-		return err
-	}
-	return r.local.set(func(s *saved) { s.Complete = true })
-}
-
-// readRun calls f with the changes in each chunk of a run. They are valid during f.
-func (r *replica) readRun(ctx context.Context, run run, number uint64, f func([]*change) error) error {
-	chunks, err := run.chunks()
-	if err != nil {
-		return err
-	}
-	return r.Read(ctx, chunks, func(_ int, plain []byte) error {
-		changes, err := parseRun(plain, number)
-		if err != nil {
-			return err
-		}
-		return f(changes)
-	})
 }
 
 func (r *replica) followOpen(ctx context.Context, h head, open journal.Source, each func(journal.Record) error) (journal.Position, error) {
@@ -356,8 +316,14 @@ func (r *replica) applyAll(all []transaction, end journal.Position) error {
 			return fmt.Errorf("%w: transaction %d follows %d", ErrMalformed, t.number, next.Number)
 		}
 		next.Number, next.Time = t.number, max(next.Time, t.time)
-		for _, c := range t.changes {
-			next.add(c)
+	}
+	add := func(c *change) error { next.add(c); return nil }
+	if r.sorting != nil {
+		add = r.sorting.add
+	}
+	for _, t := range all {
+		if err := r.eachWanted(t.changes, add); err != nil {
+			return err
 		}
 	}
 	next.At = end

@@ -19,6 +19,9 @@ var errRewinding = fmt.Errorf("%w: the bucket is being rewound", table.ErrUnavai
 // Other changes of those rows get table.ErrUnavailable meanwhile. Approve is called once the rows have come to rest,
 // and its error ends the call before any change. One Rewind runs at a time.
 func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, approve func() error) error {
+	if !past.has(prefix) { // the rows that it lacks would be deleted
+		return errors.New("the table of the past was loaded without some of the rows to rewind")
+	}
 	if !s.rewinding.CompareAndSwap(nil, &prefix) {
 		return errors.New("another rewind is running")
 	}
@@ -117,6 +120,9 @@ func (e *epoch) restore(ctx context.Context, past *Snapshot, step []Difference, 
 		return err
 	}
 	defer c.Close()
+	if err := e.pace(ctx); err != nil {
+		return err
+	}
 	return e.updateVital(ctx, func(t table.Tx) error {
 		placed := t.Chunks(c.upload)
 		for _, d := range step {

@@ -48,7 +48,7 @@ type Config struct {
 	CacheSize int64
 
 	CommitEvery time.Duration    // how long a change may stay uncommitted; 0 is an hour
-	CommitAfter int64            // bytes from which a commit is made sooner; 0 is 256 MiB
+	CommitAfter int64            // bytes from which a commit is made sooner, and that one appends of a run; 0 is 256 MiB
 	Log         *slog.Logger     // may be nil
 	Waits       func() bool      // reports whether the Ledger waits for another command now; may be nil
 	Now         func() time.Time // decides when a commit is due; time.Now if nil

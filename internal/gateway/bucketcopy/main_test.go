@@ -68,7 +68,7 @@ func newSide(t *testing.T, n byte) *side {
 	s.memory.Amend(func(terms *tablestore.Terms) { terms.Keys = s.keys })
 	s.Client = s.memory.Client(1)
 	var err error
-	s.store, err = tablestore.Open(t.Context(), tablestore.Config{Ledger: s, Device: s.Device, Dir: t.TempDir()})
+	s.store, err = tablestore.Open(t.Context(), tablestore.Config{Ledger: s, Device: s.Device, Dir: t.TempDir(), CommitAfter: 256 << 10})
 	check(t, err)
 	t.Cleanup(func() { _ = s.store.Close(context.Background()) }) // its nodes may be down
 	s.keeper = bucketpast.New(s.store, s)

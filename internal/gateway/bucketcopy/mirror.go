@@ -15,6 +15,7 @@ import (
 type Store interface {
 	table.Store
 	UpdateAfter(ctx context.Context, number uint64, change func(table.Tx) error) error
+	Pace(ctx context.Context) error
 }
 
 // Outcome is what a copy has done to one bucket.

@@ -69,6 +69,7 @@ func byPlace(a, b table.Chunk) int {
 type transfer struct {
 	spare spareFunc
 	to    table.Upload
+	pace  func(context.Context) error
 	index map[seal.ChunkID]int // in the upload, by the source's ID
 	bytes int64
 }
@@ -107,8 +108,11 @@ type applyFunc func(table.Tx, []change) error
 // attempt stores a step's content, marks the changes whose content cannot be read, and calls apply with the others,
 // whose chunks are then the destination's. It returns how much content it has sent.
 func (s *step) attempt(ctx context.Context, from table.Reader, to Store, after uint64, apply applyFunc) (int64, error) {
-	t := transfer{spare: s.spare, to: to.NewUpload(), index: map[seal.ChunkID]int{}}
+	t := transfer{spare: s.spare, to: to.NewUpload(), pace: to.Pace, index: map[seal.ChunkID]int{}}
 	defer t.to.Close()
+	if err := t.pace(ctx); err != nil {
+		return 0, err
+	}
 	if err := t.sendAll(ctx, from, s.changes); err != nil {
 		return 0, err
 	}
@@ -144,6 +148,9 @@ func (t *transfer) send(ctx context.Context, from table.Reader, chunks []table.C
 	unread = from.Read(ctx, chunks, func(i int, plain []byte) error {
 		if _, sent := t.index[chunks[i].ID]; sent {
 			return nil
+		}
+		if err = t.pace(ctx); err != nil { // one row may have 16 GiB
+			return err
 		}
 		if err = t.to.Add(ctx, plain); err == nil {
 			t.index[chunks[i].ID], t.bytes = len(t.index), t.bytes+int64(len(plain))

@@ -35,7 +35,7 @@ func (p Plan) Empty() bool { return p.Back.Objects+p.Changed.Objects+p.Gone.Obje
 // PlanRewind compares a bucket in a table with its state at a time, and changes nothing. The error may be
 // bucket.ErrNoBucket, or one of tablestore.OpenAt.
 func PlanRewind(ctx context.Context, present table.Reader, l tablestore.Ledger, name string, to time.Time) (Plan, error) {
-	past, err := tablestore.OpenAt(ctx, l, to, "")
+	past, err := tablestore.OpenAt(ctx, l, to, "", bucket.Prefix(name))
 	if err != nil {
 		return Plan{}, err
 	}

@@ -36,7 +36,7 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 			return p, err
 		}
 	}
-	past, err := k.store.At(ctx, r.To)
+	past, err := k.store.At(ctx, r.To, bucket.Prefix(r.Bucket))
 	if err != nil {
 		return p, err
 	}

@@ -39,6 +39,7 @@ type Node struct {
 	// The vault's lock guards the rest.
 	mode       Mode
 	quota      int64 // 0 for none
+	mostOpen   int64 // 0 for no limit
 	changed    chan struct{}
 	files      map[logs.Name]*file
 	shards     map[shardID][]byte
@@ -74,6 +75,25 @@ func (n *Node) Limit(quota int64) {
 	n.vault.mu.Lock()
 	defer n.vault.mu.Unlock()
 	n.quota = quota
+}
+
+// LimitOpen lets the node refuse appends beyond so many bytes of logs that no committed segment has.
+func (n *Node) LimitOpen(most int64) {
+	n.vault.mu.Lock()
+	defer n.vault.mu.Unlock()
+	n.mostOpen = most
+}
+
+func (n *Node) overflows(more int64) bool {
+	if n.mostOpen == 0 {
+		return false
+	}
+	for _, f := range n.files {
+		if !n.covered(f) {
+			more += int64(len(f.data))
+		}
+	}
+	return more > n.mostOpen
 }
 
 func (n *Node) room() int64 {
@@ -187,7 +207,7 @@ func (h holder) Append(ctx context.Context, name logs.Name, offset int64, p []by
 			return logs.ErrDiverged
 		case grows && h.mode == Leaving:
 			return logs.ErrLeaving
-		case grows && h.mode == Full, int64(len(p)-len(known)) > h.room():
+		case grows && (h.mode == Full || h.overflows(int64(len(p)-len(known)))), int64(len(p)-len(known)) > h.room():
 			return logs.ErrFull
 		}
 		f.data, f.written = append(f.data, p[len(known):]...), time.Now()

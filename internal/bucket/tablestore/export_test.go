@@ -1,0 +1,25 @@
+package tablestore
+
+import (
+	"context"
+	"iter"
+
+	"holdfast/internal/bucket/table"
+)
+
+// RunIsPartial reports whether the next commit continues a run.
+func (s *Store) RunIsPartial() bool { return s.local.partialAfter(s.current().manifest) != nil }
+
+// RunCount returns how many runs the newest commit has.
+func (s *Store) RunCount() int { return len(s.current().Runs) }
+
+// Plant puts new rows, whose keys ascend, straight into the local file. The first base then stores them.
+func (s *Store) Plant(ctx context.Context, rows iter.Seq[table.Row]) error {
+	l := loader{local: s.local}
+	for row := range rows {
+		if err := l.add(ctx, &change{Row: row}); err != nil {
+			return err
+		}
+	}
+	return l.flush(ctx)
+}

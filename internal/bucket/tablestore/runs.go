@@ -1,0 +1,157 @@
+package tablestore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+)
+
+// This file holds the rule by which the writer's own work never fills the room that holders have for open logs.
+
+// partialRun is a run that is being written. Between commits it is kept in the local file, whose mark is behind its
+// chunks. So it outlives a crash, and goes with a copy that is not on the chain.
+type partialRun struct {
+	Of    ident.CID        `cbor:"of"`    // the fingerprint of the commits that it continues
+	Keeps int              `cbor:"keeps"` // how many of their runs stay before it
+	Run   run              `cbor:"run"`
+	At    journal.Position `cbor:"at"`   // behind transaction Run.Upto
+	From  []byte           `cbor:"from"` // where its runWalk goes on; nil before the first part and after the last
+}
+
+// fingerprint is the same for all commits since a run was last finished.
+func (m manifest) fingerprint() ident.CID {
+	return ident.SumRaw(wire.MustEncode(manifest{Runs: m.Runs, Replay: m.Replay}))
+}
+
+// partialAfter returns the run that the commit after m continues, or nil.
+func (l *local) partialAfter(m manifest) *partialRun {
+	if p := l.saved.Load().Partial; p != nil && p.Of == m.fingerprint() {
+		return p
+	}
+	return nil
+}
+
+// runsAreBehind is true from the first part of a long run until one commit after its last, and while the replay is long.
+// That commit spares readers the replay of all that was written beside the run.
+func (s *Store) runsAreBehind() bool {
+	h := s.current()
+	return s.local.saved.Load().Partial != nil || h.End.Log-h.Replay.Log > farBehind
+}
+
+func (s *Store) commitAfter() int64 { return cmp.Or(s.cfg.CommitAfter, defaultCommitAfter) }
+
+// writeRuns appends the next part of a run, and changes the runs and the replay of m if that was the last part.
+// At is the saved state.
+//
+// SPEC: Until the run is whole, each commit keeps the earlier `runs` and `replay`.
+func (e *epoch) writeRuns(ctx context.Context, m *manifest, at mark) (err error) {
+	local := e.store.local
+	if at.At.Same(m.End) { // the log before is not needed
+		at.At = m.End
+	}
+	p := local.partialAfter(*m)
+	if p == nil && local.saved.Load().Partial != nil {
+		if err := local.set(func(s *saved) { s.Partial = nil }); err != nil {
+			return err
+		}
+	}
+	if p == nil {
+		runs := runsOutside(m.Runs, e.emptied)
+		if at.Number == upto(runs) {
+			m.Runs, m.Replay = runs, at.At
+			return nil
+		}
+		if runs, err = local.runsThatStay(runs); err != nil {
+			return err
+		}
+		p = &partialRun{Of: m.fingerprint(), Keeps: len(runs), Run: run{Upto: at.Number, Chunks: appendChunks(nil, nil)}, At: at.At}
+	}
+	if p, err = e.appendPart(ctx, *p, upto(m.Runs[:p.Keeps])); err != nil {
+		return err
+	}
+	if p.From != nil {
+		if err := local.save(); err != nil {
+			return err
+		}
+		return local.set(func(s *saved) { s.Partial = p })
+	}
+	m.Runs, m.Replay = append(slices.Clone(m.Runs[:p.Keeps]), p.Run), p.At
+	if now := local.durable.Load(); now.Number == p.Run.Upto { // a reader need not replay the run's own records
+		m.Replay = now.At
+	}
+	return nil
+}
+
+// runsThatStay leaves out the runs that the next one replaces: those that it has half the weight of.
+func (l *local) runsThatStay(runs []run) ([]run, error) {
+	if len(runs) == 0 {
+		return nil, nil
+	}
+	sum, err := l.changedWeight(upto(runs))
+	for len(runs) > 0 && (2*sum >= runs[len(runs)-1].Weight || len(runs) == maxRuns || upto(runs) < l.saved.Load().Base) {
+		sum, runs = sum+runs[len(runs)-1].Weight, runs[:len(runs)-1]
+	}
+	return runs, err
+}
+
+// appendPart appends at least one chunk of the run of the changes after a transaction, and returns when that is durable.
+//
+// SPEC: A commit stops appending its run after 256 MiB, or once the open logs have grown by that much.
+func (e *epoch) appendPart(ctx context.Context, p partialRun, after uint64) (*partialRun, error) {
+	chunks, err := p.Run.chunks()
+	if err != nil {
+		return nil, err
+	}
+	u, walk := &upload{store: e.store, epoch: e, room: journal.RoomForVital}, e.store.local.walkRun(after, p.Run.Upto)
+	defer u.Close()
+	if p.From != nil {
+		walk.from = p.From
+	}
+	most, before := e.store.commitAfter(), e.journal.Status().Uncommitted
+	for size := int64(0); size == 0 || max(size, e.journal.Status().Uncommitted-before) < most; {
+		chunk, err := walk.next()
+		if err == nil && len(chunk) > 0 {
+			err = u.Add(ctx, chunk)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if size += int64(len(chunk)); walk.from == nil {
+			break
+		}
+	}
+	if err := e.journal.Flush(ctx); err != nil {
+		return nil, err
+	}
+	p.Run.Chunks, p.Run.Weight, p.From = appendChunks(nil, append(chunks, u.placed()...)), p.Run.Weight+walk.weight, walk.from
+	return &p, nil
+}
+
+// Pace is called between the appends of long work. While commits keep up, it returns at once.
+func (s *Store) Pace(ctx context.Context) error {
+	e, err := s.writing()
+	if err != nil {
+		return err
+	}
+	return e.pace(ctx)
+}
+
+// pace must be called neither in the turn of the commits nor within the journal's Alone.
+//
+// SPEC: Rewinds, compaction, holds and copies wait for a commit whenever the open logs have 512 MiB.
+func (e *epoch) pace(ctx context.Context) error {
+	behind := func() bool { return e.journal.Status().Uncommitted/2 >= e.store.commitAfter() }
+	if !behind() {
+		return nil
+	}
+	return e.beside(ctx, func(ctx context.Context) error {
+		if !behind() {
+			return nil
+		}
+		return e.commit(ctx, false)
+	})
+}
