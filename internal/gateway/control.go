@@ -80,7 +80,7 @@ func (g *Gateway) serveTask(w http.ResponseWriter, r *http.Request) {
 	control := http.NewResponseController(w)
 	_ = control.EnableFullDuplex() // the server is ours, and has it
 	w.Header().Set("Connection", "close")
-	result, err := g.runTask(r, frames{w, control.Flush})
+	result, err := g.runTask(r.WithContext(table.WithCaching(r.Context(), table.Uncached)), frames{w, control.Flush})
 	if r.Context().Err() != nil {
 		panic(http.ErrAbortHandler)
 	}

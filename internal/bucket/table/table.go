@@ -121,15 +121,28 @@ type Reader interface {
 	Read(ctx context.Context, chunks []Chunk, f func(i int, plain []byte) error) error
 }
 
-type streamingKey struct{}
+// Caching says what a Read does with the Reader's caches.
+type Caching int
 
-// Streaming marks a context whose calls of Read are parts of a stream, however short each is.
-func Streaming(ctx context.Context) context.Context {
-	return context.WithValue(ctx, streamingKey{}, true)
+// The ways of caching.
+const (
+	Cached    Caching = iota // a short read is kept
+	Streaming                // the read is part of a stream, however short it is
+	Uncached                 // the read is to show that the nodes have the content
+)
+
+type cachingKey struct{}
+
+// WithCaching returns a context for calls of Read.
+func WithCaching(ctx context.Context, c Caching) context.Context {
+	return context.WithValue(ctx, cachingKey{}, c)
 }
 
-// IsStreaming reports whether a context is one of Streaming.
-func IsStreaming(ctx context.Context) bool { return ctx.Value(streamingKey{}) != nil }
+// CachingOf returns what WithCaching was given, or Cached.
+func CachingOf(ctx context.Context) Caching {
+	c, _ := ctx.Value(cachingKey{}).(Caching)
+	return c
+}
 
 // Prefetcher is a Reader that can fetch a chunk before it is asked for.
 type Prefetcher interface {

@@ -52,7 +52,10 @@ func newChunkCache() *chunkCache {
 }
 
 // get returns a chunk, which must not be changed, or nil.
-func (c *chunkCache) get(chunk table.Chunk) []byte {
+func (c *chunkCache) get(ctx context.Context, chunk table.Chunk) []byte {
+	if table.CachingOf(ctx) == table.Uncached {
+		return nil
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	plain, ok := c.chunks.Get(keyOf(chunk))

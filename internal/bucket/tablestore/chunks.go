@@ -74,9 +74,9 @@ func (c *content) fill(ctx context.Context, g *group) error {
 		if !possible(chunk) {
 			return fmt.Errorf("read chunk %v: %w", chunk.ID, seal.ErrChunk)
 		}
-		g.plains[i] = c.cache.get(chunk)
+		g.plains[i] = c.cache.get(ctx, chunk)
 	}
-	if before := g.lacking(); before > 0 && c.disk != nil {
+	if before := g.lacking(); before > 0 && c.disk != nil && table.CachingOf(ctx) != table.Uncached {
 		_, keys := c.needs(g)
 		_ = c.decode(ctx, g, keys, c.onDisk) // the holders have the rest
 		c.cache.diskHits.Add(before - g.lacking())

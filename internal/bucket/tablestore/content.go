@@ -17,7 +17,7 @@ import (
 
 const (
 	groupsAhead    = 3               // of one Read
-	allGroupsAhead = 8               // of all Reads together
+	allGroupsAhead = 6               // of all Reads together
 	slowReader     = 2 * time.Second // for one group
 	keptKeys       = 4096
 )
@@ -74,9 +74,9 @@ type group struct {
 // Read implements table.Reader.
 func (c *content) Read(ctx context.Context, chunks []table.Chunk, f func(int, []byte) error) error {
 	for i, chunk := range chunks {
-		plain := c.cache.get(chunk)
+		plain := c.cache.get(ctx, chunk)
 		if plain == nil {
-			s := stream{content: c, chunks: chunks, keep: isShort(chunks) && !table.IsStreaming(ctx), next: i, depth: groupsAhead}
+			s := stream{content: c, chunks: chunks, keep: isShort(chunks) && table.CachingOf(ctx) == table.Cached, next: i, depth: groupsAhead}
 			return s.run(ctx, f)
 		}
 		if err := f(i, plain); err != nil {

@@ -311,3 +311,15 @@ func TestEqualContentElsewhereHidesNoLostRecord(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUncachedReadAsksTheHolders(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		o := committed(t, v, 10_000)
+		g, d := far(t, v, cached)
+		o.areIn(t, g)
+		first := d.sent()
+		if got, err := readAll(table.WithCaching(t.Context(), table.Uncached), g); err != nil || !o.equal(got) || d.sent() < first+10_000 {
+			t.Errorf("the read fetched %d bytes: %v", d.sent()-first, err)
+		}
+	})
+}

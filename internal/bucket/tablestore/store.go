@@ -293,6 +293,9 @@ func (s *Store) keepSaving(ctx context.Context) {
 		case <-tick.C:
 		case <-s.unsaved:
 		}
+		if s.disk != nil {
+			s.disk.MakeRoom()
+		}
 		if !s.local.usable() {
 			continue
 		}

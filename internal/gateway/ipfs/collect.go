@@ -24,6 +24,7 @@ const (
 // Collect removes the rows of blocks that have been neither offered, nor part of a pinned or published root,
 // for a time of at least MinKeep. It may run beside everything else. It stops if it cannot follow such a root.
 func Collect(ctx context.Context, s table.Store, now time.Time, keep time.Duration) (removed Size, err error) {
+	ctx = table.WithCaching(ctx, table.Uncached)
 	c := &collector{store: s, before: now.Add(-max(keep, MinKeep)), needed: dag.Set{}, seen: dag.Set{}, salvaged: dag.Set{}}
 	if err := c.mark(ctx); err != nil {
 		return removed, err

@@ -78,6 +78,7 @@ func (f *Fetching) Attempt(ctx context.Context, p Pin, origins []Origin) (_ Pin,
 
 // measure first asks for the block that was missing, so that an origin that is still away costs no walk of the DAG.
 func (f *Fetching) measure(ctx context.Context, source dag.Source, root cid.Cid) (Size, error) {
+	ctx = table.WithCaching(ctx, table.Uncached)
 	if f.missing.Defined() {
 		if _, err := dag.Load(ctx, source, f.missing); err != nil {
 			return Size{}, err

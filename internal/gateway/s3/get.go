@@ -74,7 +74,7 @@ func (c *call) getObject() error {
 func (d *download) send(span bucket.Span) (err error) {
 	c, ctx := d.c, d.c.ctx()
 	if d.length > table.ShortRead {
-		ctx = table.Streaming(ctx)
+		ctx = table.WithCaching(ctx, table.Streaming)
 	}
 	// Even one byte of a large object makes the store read a whole chunk.
 	cost := min(d.object.Size, downloadCost, max(d.length, table.ChunkSize))

@@ -22,16 +22,16 @@ const (
 
 	// MinSize is the smallest limit.
 	MinSize = 1 << 20
-	// spared is the free space below which the file stops growing.
-	spared = 256 << 20
+	// spared is the free space below which the file stops growing. Below half of that, MakeRoom empties it.
+	spared = 1 << 30
 )
 
 // Cache is safe for concurrent use. It needs no memory for its entries, and no time to start.
 type Cache struct {
-	file          *os.File
-	free          func() int64
-	buckets, ring uint64
-	next          atomic.Uint64
+	file                *os.File
+	free                func() int64
+	size, buckets, ring uint64
+	next                atomic.Uint64
 
 	mu     sync.Mutex // is held while next moves
 	length int64      // of the file
@@ -43,21 +43,38 @@ func Open(path string, size int64) (*Cache, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cache{file: f, buckets: uint64(size) / tableShare / bucketSize, free: func() int64 { return diskspace.Free(filepath.Dir(path)) }}
-	c.ring = uint64(size) - headerSize - c.buckets*bucketSize
+	c := &Cache{file: f, size: uint64(size), free: func() int64 { return diskspace.Free(filepath.Dir(path)) }}
+	c.buckets = c.size / tableShare / bucketSize
+	c.ring = c.size - headerSize - c.buckets*bucketSize
 	var header [headerSize]byte
 	_, _ = f.ReadAt(header[:], 0) // a header that cannot be read names no limit
 	info, err := f.Stat()
 	if err == nil && binary.LittleEndian.Uint64(header[:]) == uint64(size) && info.Size() <= size {
 		c.length = info.Size()
 		c.next.Store(binary.LittleEndian.Uint64(header[8:]))
-	} else if err = f.Truncate(0); err == nil {
-		err = c.write(0, uint64(size), 0)
+	} else {
+		err = c.empty()
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	c.MakeRoom()
 	return c, nil
+}
+
+func (c *Cache) empty() error {
+	c.length = 0
+	c.next.Store(0)
+	return errors.Join(c.file.Truncate(0), c.write(0, c.size, 0))
+}
+
+// MakeRoom gives the file's space back if its disk is nearly full. It is called now and then.
+func (c *Cache) MakeRoom() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.length > headerSize && c.free() < spared/2 {
+		_ = c.empty() // nothing else could free the space
+	}
 }
 
 // Close closes the file. Later calls find and store nothing.

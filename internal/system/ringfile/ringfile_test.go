@@ -75,6 +75,11 @@ func TestTheFileDoesNotGrowOnAFullDisk(t *testing.T) {
 	if count(t, c, 0, 199); count(t, c, 199, 200) != 1 || sizeOf(t, path) != before {
 		t.Errorf("the file went from %d to %d bytes, or lacks the newest entry", before, sizeOf(t, path))
 	}
+	c.free = func() int64 { return spared/2 - 1 }
+	c.MakeRoom()
+	if put(c, 200, 210); count(t, c, 0, 210) != 0 || sizeOf(t, path) > headerSize {
+		t.Errorf("the file keeps %d bytes of a disk that is nearly full", sizeOf(t, path))
+	}
 }
 
 // FuzzAnyFileBecomesACache checks that no header and no table keeps a cache from working.
