@@ -43,7 +43,8 @@ const (
 
 // Parts lists them all.
 func Parts() []Part {
-	return append([]Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, S3}, s3Parts()...)
+	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, S3}
+	return append(parts, s3Parts()...)
 }
 
 func s3Parts() []Part { return []Part{S3Puts, S3Ranges, S3Uplinks, S3Small, S3Large, S3Keys} }

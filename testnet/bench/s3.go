@@ -79,8 +79,10 @@ func (b *bench) s3(ctx context.Context, dir string) error {
 	return nil
 }
 
-// atMinIO gives rows their figures of MinIO: the rate of writing to the row put, that of reading to the rows gets, and its peak to memory.
-func (s *s3Round) atMinIO(ctx context.Context, measure func(endpoint) (put, get float64, err error), memory, put string, gets ...string) error {
+// atMinIO gives the named rows MinIO's peak memory, its rate of writing and its rate of reading.
+func (s *s3Round) atMinIO(
+	ctx context.Context, measure func(endpoint) (put, get float64, err error), memory, put string, gets ...string,
+) error {
 	if _, err := exec.LookPath("minio"); err != nil {
 		for _, op := range append(gets, put, memory) {
 			s.missing[op] = "no comparison: minio is not installed"

@@ -86,7 +86,9 @@ func (s farRound) storeFar(ctx context.Context) (*os.File, file, error) {
 	if err != nil {
 		return nil, f, err
 	}
-	_, err = s.gateway.run(ctx, load{1, 1, 0, func(c *s3Client, _ int) error { return c.do(http.MethodPut, farObject, r, f.size, io.Discard) }})
+	_, err = s.gateway.run(ctx, load{1, 1, 0, func(c *s3Client, _ int) error {
+		return c.do(http.MethodPut, farObject, r, f.size, io.Discard)
+	}})
 	if err == nil {
 		err = s.gateway.stop()
 	}
@@ -98,7 +100,9 @@ func (s farRound) storeFar(ctx context.Context) (*os.File, file, error) {
 
 // read has one client of a new gateway read ranges of one size, and compares them. It also returns the bytes that were
 // fetched for each that was served.
-func (s farRound) read(ctx context.Context, nodeUp int64, content io.ReaderAt, size int64, offsets []int64) (took effect, fetched float64, err error) {
+func (s farRound) read(ctx context.Context, nodeUp int64, content io.ReaderAt, size int64, offsets []int64) (
+	took effect, fetched float64, err error,
+) {
 	want := make([]byte, size)
 	err = s.atDistance(ctx, nodeUp, func() (err error) {
 		before := s.line.Carried().Down
@@ -115,7 +119,7 @@ func (s farRound) read(ctx context.Context, nodeUp int64, content io.ReaderAt, s
 	return took, fetched, err
 }
 
-// ranges reads the object's last quarter in order, so that no reading ahead is in vain, and then single ranges from all over it.
+// ranges reads the object's last quarter in order, so that no reading ahead is in vain, and then single ranges of the rest.
 func (s farRound) ranges(ctx context.Context) error {
 	content, f, err := s.storeFar(ctx)
 	if err != nil {
@@ -136,8 +140,8 @@ func (s farRound) ranges(ctx context.Context) error {
 		inOrder = append(inOrder, f.size-left*sequentialRange)
 	}
 	random := rand.New(source(s.Seed, "ranges"))
-	for _, i := range random.Perm(int(max(1, f.size/rangeSpacing))) {
-		scattered = append(scattered, int64(i)*rangeSpacing+random.Int64N(minSize-randomRange))
+	for _, i := range random.Perm(int(max(1, f.size*3/4/rangeSpacing))) {
+		scattered = append(scattered, int64(i)*rangeSpacing+random.Int64N(minSize/2))
 	}
 	if err := measure("sequential", sequentialRange, inOrder); err != nil {
 		return err

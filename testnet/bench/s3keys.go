@@ -64,7 +64,7 @@ func (s *s3Round) measureKeys(ctx context.Context, have, keys int) (get, list ef
 	if err := s.fill(ctx, have, keys); err != nil {
 		return get, list, fmt.Errorf("fill a bucket: %w", err)
 	}
-	if err := s.gateway.start(ctx); err != nil {
+	if err := s.gateway.start(ctx, noDiskCache); err != nil {
 		return get, list, err
 	}
 	settle()

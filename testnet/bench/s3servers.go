@@ -36,10 +36,14 @@ type gatewayLine struct {
 	Writable bool   `json:"writable"`
 }
 
+// noDiskCache is the flag of a gateway whose reads must not be served by what was fetched for others.
+const noDiskCache = "--cache-size=0"
+
 // start returns when the gateway takes writes. The caller stops it, also after an error.
-func (g *gateway) start(ctx context.Context) error {
+func (g *gateway) start(ctx context.Context, flags ...string) error {
 	ctx, cancel := context.WithCancel(ctx)
-	cmd := g.client.command(ctx, "serve", "s3", "--listen", "127.0.0.1:0", "--stop-timeout", lastCommitPatience.String())
+	args := []string{"serve", "s3", "--listen", "127.0.0.1:0", "--stop-timeout", lastCommitPatience.String()}
+	cmd := g.client.command(ctx, append(args, flags...)...)
 	var said bytes.Buffer
 	cmd.Stderr, cmd.WaitDelay = &said, lastCommitPatience
 	out, err := cmd.StdoutPipe()
@@ -83,12 +87,12 @@ func (g *gateway) stop() error {
 	return end()
 }
 
-// restart leaves the gateway with its table on disk, and with nothing in memory.
-func (g *gateway) restart(ctx context.Context) error {
+// restart leaves the gateway with its table and its cache on disk, and with nothing in memory.
+func (g *gateway) restart(ctx context.Context, flags ...string) error {
 	if err := g.stop(); err != nil {
 		return err
 	}
-	return g.start(ctx)
+	return g.start(ctx, flags...)
 }
 
 // startMinIO starts MinIO with one drive in dir, on a free port of 127.0.0.1. It contacts no other machine.

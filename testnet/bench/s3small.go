@@ -16,6 +16,7 @@ const (
 	opPutSmall    = "PUT of 10 KB"
 	opGetCached   = "GET of 10 KB, cached"
 	opGetCold     = "GET of 10 KB, uncached"
+	opGetDisk     = "GET of 10 KB, from the disk cache after a restart"
 	opGetOnce     = "GET of 10 KB, only most file keys cached"
 	opMemorySmall = "peak memory, objects of 10 KB"
 
@@ -57,12 +58,21 @@ func (s *s3Round) getCached(ctx context.Context, e endpoint, objects int) (effec
 	return e.run(ctx, l)
 }
 
-// getEach reads objects once each, in random order.
-func (s *s3Round) getEach(ctx context.Context, op string, objects []int) error {
-	order := rand.New(source(s.Seed, op)).Perm(len(objects))
-	took, err := s.gateway.run(ctx, load{s3Clients, min(len(objects), 5*cachedObjects), 0, func(c *s3Client, i int) error {
-		return c.expect(smallObject(objects[order[i]]), s.content(objects[order[i]], objectSize))
-	}})
+// getEach has a new gateway read the objects before, and then measures reading the others once each, in random order.
+func (s *s3Round) getEach(ctx context.Context, op string, before, objects []int, flags ...string) error {
+	if err := s.gateway.restart(ctx, flags...); err != nil {
+		return err
+	}
+	get := func(objects []int) (effect, error) {
+		order := rand.New(source(s.Seed, op)).Perm(len(objects))
+		return s.gateway.run(ctx, load{s3Clients, min(len(objects), 5*cachedObjects), 0, func(c *s3Client, i int) error {
+			return c.expect(smallObject(objects[order[i]]), s.content(objects[order[i]], objectSize))
+		}})
+	}
+	if _, err := get(before); err != nil {
+		return err
+	}
+	took, err := get(objects)
 	if err == nil {
 		s.keep(op, took.rate(), perSecond, took)
 	}
@@ -76,11 +86,11 @@ func (s *s3Round) smallAtMinIO(ctx context.Context) error {
 			get, err = s.getCached(ctx, e, put.requests)
 		}
 		return put.rate(), get.rate(), err
-	}, opMemorySmall, opPutSmall, opGetCached, opGetCold, opGetOnce)
+	}, opMemorySmall, opPutSmall, opGetCached, opGetCold, opGetDisk, opGetOnce)
 }
 
 func (s *s3Round) smallObjects(ctx context.Context) error {
-	if err := s.gateway.start(ctx); err != nil {
+	if err := s.gateway.start(ctx, noDiskCache); err != nil {
 		return err
 	}
 	written, put, err := s.putSmall(ctx, s.gateway.endpoint)
@@ -93,15 +103,14 @@ func (s *s3Round) smallObjects(ctx context.Context) error {
 		return err
 	}
 	s.keep(opGetCached, get.rate(), perSecond, get)
-	if err := s.gateway.restart(ctx); err != nil {
-		return err
-	}
 	// A client waits for each write, so no two of its objects share a record, and so a file key.
 	slices.SortFunc(written[:], func(a, b []int) int { return len(b) - len(a) })
-	if err := s.getEach(ctx, opGetCold, written[0]); err != nil {
-		return err
+	for _, op := range []string{opGetCold, opGetDisk} { // the first fills the disk cache
+		if err := s.getEach(ctx, op, nil, written[0]); err != nil {
+			return err
+		}
 	}
-	if err := s.getEach(ctx, opGetOnce, slices.Concat(written[1:]...)); err != nil {
+	if err := s.getEach(ctx, opGetOnce, written[0], slices.Concat(written[1:]...), noDiskCache); err != nil {
 		return err
 	}
 	return s.keepMemory(opMemorySmall)
