@@ -9,7 +9,7 @@ type aloneKey struct{}
 // All other calls that add or flush wait meanwhile, so write must have its bytes at hand.
 func (w *Writer) Alone(ctx context.Context, write func(context.Context) error) error {
 	w.mu.Lock()
-	if err := w.admit(ctx); err != nil {
+	if err := w.admit(ctx, brimBatch); err != nil {
 		w.mu.Unlock()
 		return err
 	}

@@ -9,8 +9,11 @@ import (
 )
 
 const (
-	// fullBatch is the size from which a batch takes nothing more. One more chunk or transaction may exceed it.
-	fullBatch = 4 << 20
+	// fullBatch is the size from which a batch takes no more large content. All else is taken up to brimBatch, so that
+	// it does not compete with waiting uploads. One more chunk or transaction may exceed either.
+	fullBatch  = 4 << 20
+	brimBatch  = 6 << 20
+	smallChunk = 64 << 10
 
 	changesChunk  = 1 << 20
 	directoryRow  = 48 // docs/format.md, section 4

@@ -68,7 +68,8 @@ func (w *Writer) nextAppend(q *queue, calls []*appendCall) *appendCall {
 	if len(calls) > 0 {
 		// Half the interval, so that a record which took less time to seal than the one before is not held back.
 		last := calls[len(calls)-1]
-		if len(calls) >= smallInFlight || q.failing != nil || last.pieces[0].log.out[q.row] || time.Since(last.sent) < q.interval()/2 {
+		soon := time.Since(last.sent) < q.interval()/2
+		if soon || len(calls) >= smallInFlight || q.failing != nil || last.pieces[0].log.out[q.row] {
 			return nil
 		}
 		for _, c := range calls {

@@ -153,21 +153,25 @@ func (w *Writer) await(ctx context.Context, ready func() bool) error {
 	return ctx.Err()
 }
 
-// admit waits until the batch has room. The lock is held.
-func (w *Writer) admit(ctx context.Context) error {
-	if err := w.await(ctx, func() bool { return w.Refusal() != nil || !w.batch.full() && !w.excludes(ctx) }); err != nil {
+// admit waits until the batch is smaller than a limit. The lock is held.
+func (w *Writer) admit(ctx context.Context, limit int64) error {
+	if err := w.await(ctx, func() bool { return w.Refusal() != nil || w.batch.need() < limit && !w.excludes(ctx) }); err != nil {
 		return err
 	}
 	return w.Refusal()
 }
 
-// Write calls fill, alone among all fills, to add one chunk. It waits for room, and not for the holders.
+// Write calls fill, alone among all fills, to add one chunk of that size. It waits for room, and not for the holders.
 // The record is sent when it is full, or when a caller waits for it. The chunk is refused with logs.ErrFull rather
 // than take the room that its kind must leave.
-func (w *Writer) Write(ctx context.Context, r Room, fill func(*Batch)) error {
+func (w *Writer) Write(ctx context.Context, r Room, size int, fill func(*Batch)) error {
+	limit := int64(fullBatch)
+	if size <= smallChunk || r == RoomForVital {
+		limit = brimBatch
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err := w.admit(ctx); err != nil {
+	if err := w.admit(ctx, limit); err != nil {
 		return err
 	}
 	if w.lacks(r) {
@@ -222,7 +226,7 @@ func (w *Writer) EndLog(ctx context.Context) (Position, error) {
 func (w *Writer) want(ctx context.Context, needed func(*Batch) bool) (*Batch, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err := w.admit(ctx); err != nil {
+	if err := w.admit(ctx, brimBatch); err != nil {
 		return nil, err
 	}
 	if !needed(w.batch) {

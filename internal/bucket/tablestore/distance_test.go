@@ -4,14 +4,18 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore/memvault"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 )
 
-const roundTrip = 50 * time.Millisecond
+const farTrip = 50 * time.Millisecond
 
 // startBehind starts a gateway whose calls all pass a hook.
 func startBehind(t *testing.T, v *memvault.Vault, hook func(method string, done bool) error) *gateway {
@@ -55,9 +59,9 @@ func TestSmallRecordsOverlapOnlyAtADistance(t *testing.T) {
 		trip, flush                     time.Duration
 		clients, leastPuts, mostRecords int // in a second
 	}{
-		"two distant clients":     {roundTrip, 0, 2, 38, 42},
-		"many distant clients":    {roundTrip, 0, 16, 250, 86},
-		"distant and slow disks":  {roundTrip, 25 * time.Millisecond, 16, 150, 45},
+		"two distant clients":     {farTrip, 0, 2, 38, 42},
+		"many distant clients":    {farTrip, 0, 16, 250, 86},
+		"distant and slow disks":  {farTrip, 25 * time.Millisecond, 16, 150, 45},
 		"nearby, with slow disks": {time.Millisecond, 19 * time.Millisecond, 16, 380, 53},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -84,7 +88,7 @@ func TestAppendsThatOvertakeOrFail(t *testing.T) {
 	memvault.Bubble(t, func(t *testing.T) {
 		gaps := 0
 		for i := range uint64(8) {
-			r := &run{random: rand.New(rand.NewPCG(seed, i)), distance: roundTrip}
+			r := &run{random: rand.New(rand.NewPCG(seed, i)), distance: farTrip}
 			v, acked, last := memvault.New(twoOfFour, 4), objects{}, 10+r.random.IntN(50)
 			g := startBehind(t, v, r.flaky("Append"))
 			putFor(g, 8, time.Minute, func(key string, content []byte) {
@@ -117,7 +121,7 @@ func TestAppendsThatOvertakeOrFail(t *testing.T) {
 func TestAnOvertakenAppendCostsNoHolder(t *testing.T) {
 	seed := seeded.Seed(t)
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
-		r := &run{random: rand.New(rand.NewPCG(seed, 0)), distance: roundTrip}
+		r := &run{random: rand.New(rand.NewPCG(seed, 0)), distance: farTrip}
 		g, acked := startBehind(t, v, r.flaky("Append")), objects{}
 		putFor(g, 8, 3*time.Second, func(key string, content []byte) { acked[key] = content })
 		commits := g.Stats().Commits
@@ -126,5 +130,38 @@ func TestAnOvertakenAppendCostsNoHolder(t *testing.T) {
 			t.Errorf("%d appends were behind a gap, and the holders needed %d commits to catch up", gaps, g.Stats().Commits-commits)
 		}
 		acked.areInVault(t, v)
+	})
+}
+
+func TestASmallWritePassesWaitingUploads(t *testing.T) {
+	effort.Slow(t)
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		g, want := start(t, v, 1), objects{"large": noise(22 << 20), "small": noise(10_000)}
+		for _, n := range v.Nodes {
+			n.Set(memvault.Hung)
+		}
+		var wg sync.WaitGroup
+		var added atomic.Bool
+		wg.Go(func() { _ = g.tryPut("large", want["large"]) }) // areIn finds what has failed
+		synctest.Wait()
+		wg.Go(func() {
+			u := g.NewUpload()
+			defer u.Close()
+			_ = u.Add(t.Context(), want["small"])
+			_ = g.Update(t.Context(), func(tx table.Tx) error {
+				tx.Put(table.Row{Key: []byte("small"), Chunks: tx.Chunks(u)})
+				added.Store(true)
+				return nil
+			})
+		})
+		if synctest.Wait(); !added.Load() {
+			t.Error("the small write waits for room in the next record, beside the upload")
+		}
+		for _, n := range v.Nodes {
+			n.Set(memvault.Up)
+		}
+		wg.Wait()
+		want.areIn(t, g)
+		want.areInVault(t, v)
 	})
 }

@@ -148,7 +148,7 @@ func TestRandomHistories(t *testing.T) {
 		for i := range uint64(effort.Pick(3, 12)) {
 			r := &run{history: &history{t: t}, random: rand.New(rand.NewPCG(seed, i)), device: 1}
 			r.vault = memvault.New(twoOfFour, 4+r.random.IntN(2))
-			r.faulty, r.distance = r.vault.Nodes[r.random.IntN(4)], time.Duration(i%2)*roundTrip
+			r.faulty, r.distance = r.vault.Nodes[r.random.IntN(4)], time.Duration(i%2)*farTrip
 			r.writer = r.start()
 			var done []string
 			for range 30 {

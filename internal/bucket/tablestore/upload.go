@@ -83,7 +83,7 @@ func (u *upload) add(ctx context.Context, plain []byte) error {
 	defer journal.Recycle(buf)
 	stored, coding := seal.Compress(buf, plain)
 	c := table.Chunk{ID: u.store.terms.Load().Keys.ID(seal.KindData, plain), Size: uint32(len(plain))}
-	err := u.epoch.journal.Write(ctx, u.room, func(b *journal.Batch) {
+	err := u.epoch.journal.Write(ctx, u.room, len(stored), func(b *journal.Batch) {
 		offset := b.AddChunk(seal.Row{ID: c.ID, Plain: c.Size, Coding: coding}, stored)
 		c.Place = table.Place{Log: b.Log, Record: b.Offset, Offset: offset, Stored: uint32(len(stored)), Coding: coding}
 		u.chunks = append(u.placed(), c)
