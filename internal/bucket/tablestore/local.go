@@ -36,6 +36,7 @@ type local struct {
 	durable atomic.Pointer[layer]
 	saved   atomic.Pointer[saved]
 	damaged atomic.Bool
+	resets  atomic.Uint64
 	saving  sync.Mutex // held while the file is changed
 
 	// mu is read-locked while a view takes its state of the file and its layer. A layer drops changes only after
@@ -92,6 +93,7 @@ func (l *local) open() (err error) {
 
 // reset empties the copy. It shows nothing until it is complete again.
 func (l *local) reset() error {
+	l.resets.Add(1)
 	l.saving.Lock()
 	defer l.saving.Unlock()
 	l.mu.Lock()

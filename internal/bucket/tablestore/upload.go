@@ -22,7 +22,7 @@ type upload struct {
 	chunks  []table.Chunk
 	waiting []*journal.Batch // of the last chunks, whose Sealed is not set yet
 	durable int              // how many of the chunks are known to be
-	lost    uint64           // the count of restarts that have lost durable records, before the first chunk
+	resets  uint64           // of the local copy, before the first chunk
 	pinned  []uint64
 	room    journal.Room // that it may use
 	closed  bool
@@ -55,11 +55,11 @@ func (u *upload) Add(ctx context.Context, plain []byte) error {
 	}
 }
 
-// outlivesEpoch reports whether a later epoch has all chunks.
+// outlivesEpoch reports whether a later epoch has all chunks. A restart that drops a durable record rebuilds the local copy.
 //
-// SPEC: An upload goes on after a restart only if all its records were durable, and the restart has lost none that was.
+// SPEC: An upload goes on after a restart only if all its records were durable, and the local copy was not rebuilt.
 func (u *upload) outlivesEpoch() bool {
-	return u.durable > 0 && u.durable == len(u.chunks) && u.lost == u.store.counters.lost.Load()
+	return u.durable > 0 && u.durable == len(u.chunks) && u.resets == u.store.local.resets.Load()
 }
 
 func (u *upload) add(ctx context.Context, plain []byte) error {
@@ -70,9 +70,9 @@ func (u *upload) add(ctx context.Context, plain []byte) error {
 		return errors.New("the upload is closed")
 	}
 	if u.epoch == nil {
-		u.lost = u.store.counters.lost.Load()
+		u.resets = u.store.local.resets.Load()
 	}
-	// The epoch is read first, since a restart counts a loss before it begins one.
+	// The epoch is read first, since a restart rebuilds the copy before it begins one.
 	if e, err := u.store.writing(); u.epoch == nil || u.outlivesEpoch() {
 		if err != nil {
 			return err

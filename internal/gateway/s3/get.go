@@ -78,17 +78,24 @@ func (d *download) send(span bucket.Span) (err error) {
 	}
 	// Even one byte of a large object makes the store read a whole chunk.
 	cost := min(d.object.Size, downloadCost, max(d.length, table.ChunkSize))
+	var start share
+	defer start.release()
 	for span.Len() > 0 {
-		switch c.reserved = c.tryDirect(c.memory.send, cost); {
+		if c.reserved, err = c.tryDirect(c.memory.send, cost); err != nil {
+			return err
+		}
+		switch starts := c.own(c.memory.send).starts; {
 		case !c.reserved.direct:
 			d.turn = table.ChunkSize
 			if c.reserved, err = c.await(c.memory.send, 2*min(cost, d.turn), d.length); err != nil {
 				return err
 			}
-		case c.sent < firstTurn:
-			d.turn = firstTurn
-		default:
+		case c.sent >= firstTurn || c.cramped:
 			d.turn = math.MaxInt64
+		case span.Len() > table.ChunkSize && starts.TryAcquire(firstTurn):
+			d.turn, start = firstTurn, share{of: starts, bytes: firstTurn}
+		default:
+			d.turn = c.sent + 1 // the turns double
 		}
 		if err := span.SendSome(ctx, c.config.Store, d, d.turn); err != nil && !errors.Is(err, errSlowed) {
 			return err
@@ -96,6 +103,7 @@ func (d *download) send(span bucket.Span) (err error) {
 		if err := c.flush(); err != nil {
 			return err
 		}
+		start.release()
 	}
 	return nil
 }
@@ -255,7 +263,7 @@ func (d *download) Write(p []byte) (int, error) {
 		d.begin()
 	}
 	err := d.c.deliver(p)
-	if err == nil && d.turn > firstTurn && d.c.slow() {
+	if err == nil && d.turn > firstTurn && d.c.mustSpool() {
 		err = errSlowed
 	}
 	return len(p), err

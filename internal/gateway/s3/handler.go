@@ -109,6 +109,7 @@ type call struct {
 	virtual     bool // the host names the bucket
 	record      Record
 	reserved    share
+	cramped     bool        // the disk had no room for spools when it last took a share
 	spool       spool.Spool // of the response
 }
 

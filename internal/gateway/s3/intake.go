@@ -158,9 +158,12 @@ func (m memory) allocate(p *piece, size int) {
 // collect reads size bytes, or fewer and the reader's error, for which it takes a share of cost bytes. Without a direct
 // share it gathers them in a spool first. The piece must be released, also after an error.
 func (c *call) collect(r io.Reader, size int, cost int64) (p piece, err error) {
-	if p.held = c.tryDirect(c.memory.receive, cost); p.held.direct {
+	if p.held, err = c.tryDirect(c.memory.receive, cost); err != nil {
+		return p, err
+	}
+	if p.held.direct {
 		c.memory.allocate(&p, size)
-		for cost <= smallBody || !c.slow() {
+		for cost <= smallBody || !c.mustSpool() {
 			n, err := r.Read(p.data[len(p.data):size])
 			if p.data = p.data[:len(p.data)+n]; err != nil || len(p.data) == size {
 				return p, err
@@ -179,7 +182,7 @@ func (c *call) collect(r io.Reader, size int, cost int64) (p piece, err error) {
 	if c.slow() {
 		p.lasting = time.Now().Add(outageTime)
 	}
-	if p.held, err = c.await(c.memory.receive, cost, s.Len()); err != nil {
+	if p.held, err = c.await(c.memory.receive, cost, c.received); err != nil {
 		return p, err
 	}
 	c.memory.allocate(&p, size)

@@ -1,17 +1,22 @@
 package s3
 
 import (
+	"context"
+	"net/http"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/spool"
 )
 
 const (
 	smallBody    = 64 << 10 // needs no share: the limit on connections bounds these
-	downloadCost = 5 << 20  // the record that the store holds for a long download
+	downloadCost = 8 << 20  // the record that the store holds for a long download, sealed and opened
 	listingCost  = 1 << 20
+	crampedWait  = 30 * time.Second
 )
 
 // budget is what some requests may hold in buffers together. No request waits for a share that another one holds
@@ -21,6 +26,8 @@ type budget struct {
 	direct *semaphore.Weighted
 	// These are held only while the gateway and the nodes work. Transfers of at most one chunk do not queue behind long ones.
 	short, long *semaphore.Weighted
+	// starts is room in the spools for the first turns of downloads. It is only tried.
+	starts *semaphore.Weighted
 }
 
 // memory has separate budgets, so that a client which pipes downloads into uploads cannot block itself, and anonymous
@@ -36,12 +43,12 @@ func newMemory() memory {
 	}
 	mib := func(n int64) *semaphore.Weighted { return semaphore.NewWeighted(n << 20) }
 	m := memory{
-		receive:   budget{direct: mib(64), short: mib(xmlCost * maxListXML >> 20), long: mib(16)},
-		send:      budget{direct: mib(80), short: mib(16), long: mib(32)},
-		anonymous: budget{direct: mib(32), short: mib(8), long: mib(24)},
+		receive:   budget{direct: mib(48), short: mib(xmlCost * maxListXML >> 20), long: mib(16)},
+		send:      budget{direct: mib(96), short: mib(16), long: mib(32), starts: mib(128)},
+		anonymous: budget{direct: mib(32), short: mib(8), long: mib(24), starts: mib(64)},
 		small:     pool(smallBody), large: pool(table.ChunkSize),
 	}
-	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(20)}
+	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(32)}
 	return m
 }
 
@@ -66,16 +73,27 @@ func (c *call) own(b budget) budget {
 	return b
 }
 
-// tryDirect returns a direct share, or none if the client is slow or the budget is used up.
-func (c *call) tryDirect(b budget, bytes int64) share {
+// tryDirect returns a direct share, or none if the client is slow or the budget is used up. Only while the disk has no
+// room for spools does it wait for one.
+func (c *call) tryDirect(b budget, bytes int64) (share, error) {
 	if bytes <= smallBody {
-		return share{direct: true}
+		return share{direct: true}, nil
 	}
-	if of := c.own(b).direct; !c.slow() && of.TryAcquire(bytes) {
-		return share{of, bytes, true}
+	of := c.own(b).direct
+	if c.cramped = !spool.HasRoom(c.config.SpoolDir, c.who == nil); c.cramped {
+		ctx, cancel := context.WithTimeout(c.ctx(), crampedWait)
+		defer cancel()
+		if of.Acquire(ctx, bytes) != nil {
+			return share{}, refuse(http.StatusServiceUnavailable, "SlowDown", "Too many transfers are running. Try again.")
+		}
+	} else if c.slow() || !of.TryAcquire(bytes) {
+		return share{}, nil
 	}
-	return share{}
+	return share{of, bytes, true}, nil
 }
+
+// mustSpool reports whether the request has to give up its direct share.
+func (c *call) mustSpool() bool { return c.slow() && !c.cramped }
 
 // await waits for a share to work on a transfer of some length. The caller releases it before it waits for the client.
 func (c *call) await(b budget, bytes, length int64) (share, error) {
@@ -92,7 +110,7 @@ func (c *call) await(b budget, bytes, length int64) (share, error) {
 // reserve replaces the request's share by one of either kind.
 func (c *call) reserve(b budget, bytes, length int64) (err error) {
 	c.reserved.release()
-	if c.reserved = c.tryDirect(b, bytes); !c.reserved.direct {
+	if c.reserved, err = c.tryDirect(b, bytes); err == nil && !c.reserved.direct {
 		c.reserved, err = c.await(b, bytes, length)
 	}
 	return err
@@ -100,7 +118,7 @@ func (c *call) reserve(b budget, bytes, length int64) (err error) {
 
 // deliver sends bytes of the response. What the request may not keep in memory meanwhile stays in the spool until flush.
 func (c *call) deliver(p []byte) error {
-	for len(p) > 0 && c.spool.Len() == 0 && (c.reserved.direct && !c.slow() || c.reserved.of == nil && len(p) <= smallBody) {
+	for len(p) > 0 && c.spool.Len() == 0 && (c.reserved.direct && !c.mustSpool() || c.reserved.of == nil && len(p) <= smallBody) {
 		n, err := c.Write(p[:min(len(p), sendStep)])
 		if p = p[n:]; err != nil {
 			return err

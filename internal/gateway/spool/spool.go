@@ -11,6 +11,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"holdfast/internal/system/diskspace"
 )
 
 const (
@@ -36,6 +38,13 @@ func Sweep(dir string) {
 	for _, file := range left {
 		_ = os.Remove(filepath.Join(dir, file.Name()))
 	}
+}
+
+// HasRoom reports whether a transfer may spool in a folder. The rest of the disk is kept for the table, and anonymous
+// clients leave some for those with a key.
+func HasRoom(dir string, anonymous bool) bool {
+	free := diskspace.Free(dir)
+	return free >= 192<<20 || free >= 128<<20 && !anonymous
 }
 
 // Len returns how many bytes it holds.

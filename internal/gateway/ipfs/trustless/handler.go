@@ -58,7 +58,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer func() { _ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) }()
-	if h.direct.TryAcquire(1) {
+	if h.direct.TryAcquire(1) || !spool.HasRoom(h.SpoolDir, true) && h.direct.Acquire(r.Context(), 1) == nil {
 		defer h.direct.Release(1)
 		h.serve(patient{w}, r, q, h.source)
 		return
