@@ -2,6 +2,7 @@ package tablestore
 
 import (
 	"context"
+	"errors"
 	"iter"
 
 	"holdfast/internal/bucket/table"
@@ -15,11 +16,14 @@ func (s *Store) RunCount() int { return len(s.current().Runs) }
 
 // Plant puts new rows, whose keys ascend, straight into the local file. The first base then stores them.
 func (s *Store) Plant(ctx context.Context, rows iter.Seq[table.Row]) error {
+	if err := s.local.set(func(s *saved) { s.Complete = false }); err != nil { // so that nothing is flushed
+		return err
+	}
 	l := loader{local: s.local}
 	for row := range rows {
 		if err := l.add(ctx, &change{Row: row}); err != nil {
 			return err
 		}
 	}
-	return l.flush(ctx)
+	return errors.Join(l.flush(ctx), s.local.set(func(s *saved) { s.Complete = true }))
 }

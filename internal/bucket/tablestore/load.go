@@ -11,7 +11,7 @@ import (
 )
 
 // loadBatch is the weight of the rows that one transaction of the local file loads.
-const loadBatch = 1 << 20
+const loadBatch = 512 << 10
 
 // rebuild loads the table as it is at a commit's end, with the records that further then applies, unless it is nil.
 // The copy is complete also if further fails. It is written once and in the order of the keys: the base has that

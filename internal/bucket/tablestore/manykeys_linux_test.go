@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"runtime/pprof"
 	"slices"
@@ -124,6 +125,7 @@ func (m *manyKeys) name(i int) (string, [32]byte) {
 // digests and chunks.
 func plant(b *testing.B, keys int) *manyKeys {
 	v := memvault.New(twoOfFour, 4)
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // this part is not measured
 	m, ctx := &manyKeys{b: b, keys: keys, ledger: onDisk{v.Client(1), v, b.TempDir()}}, b.Context()
 	m.open()
 	u, content := m.NewUpload(), noise(16)

@@ -3,14 +3,19 @@ package tablestore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"time"
 
 	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 )
 
 // This file holds the rule by which the writer's own work never fills the room that holders have for open logs.
+
+const lastPaceRetry = 128 * time.Second
 
 // partialRun is a run that is being written. Between commits it is kept in the local file, whose mark is behind its
 // chunks. So it outlives a crash, and goes with a copy that is not on the chain.
@@ -140,18 +145,21 @@ func (s *Store) Pace(ctx context.Context) error {
 	return e.pace(ctx)
 }
 
-// pace must be called neither in the turn of the commits nor within the journal's Alone.
+// pace repeats a commit that fails, for about four minutes. It must be called neither in the turn of the commits nor within the journal's Alone.
 //
 // SPEC: Rewinds, compaction, holds and copies wait for a commit whenever the open logs have 512 MiB.
 func (e *epoch) pace(ctx context.Context) error {
 	behind := func() bool { return e.journal.Status().Uncommitted/2 >= e.store.commitAfter() }
-	if !behind() {
-		return nil
-	}
-	return e.beside(ctx, func(ctx context.Context) error {
-		if !behind() {
-			return nil
+	for retry := firstRetry; behind(); retry *= 2 {
+		err := e.beside(ctx, func(ctx context.Context) error {
+			if !behind() {
+				return nil
+			}
+			return e.commit(ctx, false)
+		})
+		if err == nil || retry > lastPaceRetry || e.life.Err() != nil || e.ending.Load() || errors.Is(err, table.ErrFull) || !pause(ctx, retry) {
+			return err
 		}
-		return e.commit(ctx, false)
-	})
+	}
+	return nil
 }

@@ -1,12 +1,14 @@
 package tablestore_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -130,6 +132,41 @@ func TestALongRunGoesOnAfterEachKill(t *testing.T) {
 	})
 }
 
+// All that is written beside a run has to be replayed by a reader until the run is whole.
+func TestUploadsDoNotStarveALongRun(t *testing.T) {
+	effort.Slow(t)
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		g := start(t, v, 1)
+		objects{}.grow(g, "a", 6<<20)
+		g.client.Intercept(func(method string, done bool) error {
+			if method == "Append" && done {
+				time.Sleep(100 * time.Millisecond)
+			}
+			return nil
+		})
+		var uploaders sync.WaitGroup
+		var sent atomic.Int64
+		ctx, stop := context.WithCancel(t.Context())
+		chunk := noise(table.ChunkSize)
+		for range 32 {
+			uploaders.Go(func() {
+				u := g.NewUpload()
+				defer u.Close()
+				for sent.Load() < 200 && u.Add(ctx, chunk) == nil {
+					sent.Add(1)
+				}
+			})
+		}
+		g.commit()
+		stop()
+		uploaders.Wait()
+		entries := v.Entries()
+		if logs := len(entries[len(entries)-1].Closed); g.RunCount() != 1 || logs > 4 {
+			t.Errorf("a run of 6 MiB is spread over %d logs of 32 MiB", logs)
+		}
+	})
+}
+
 // longRuns is a random history in which most commits have a part of a run.
 type longRuns struct {
 	t      *testing.T
@@ -207,6 +244,25 @@ func (r *longRuns) crashInACommit() {
 	r.g.client.CrashAfter(1 + r.random.IntN(40))
 	_, _ = r.g.Commit(r.t.Context())
 	r.restart(in(r.g.dir))
+}
+
+func TestLongWorkOutlastsFailingCommits(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		g, o := start(t, v, 1, smallParts), objects{}
+		for _, outage := range []time.Duration{time.Minute, time.Hour} {
+			began := time.Now()
+			g.client.Intercept(func(method string, _ bool) error {
+				if method == "Commit" && time.Since(began) < outage {
+					return memvault.ErrDown
+				}
+				return nil
+			})
+			o.grow(g, "a", 512<<10)
+			if err := g.Pace(t.Context()); (err == nil) != (outage == time.Minute) || time.Since(began) > 5*time.Minute {
+				t.Errorf("in an outage of %v, Pace returned %v after %v", outage, err, time.Since(began))
+			}
+		}
+	})
 }
 
 // No time passes within these calls, so the commits that come by the clock do not help them.

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	sortMemory = 32 << 20 // bytes of changes that are sorted together
-	sortBuffer = 64 << 10 // for each part of the file
+	sortMemory = 8 << 20  // bytes of changes that are sorted together
+	sortBuffer = 16 << 10 // for each part of the file
 )
 
 // sorter orders any number of changes by key, and those of one key as they were added. Its file has sorted parts, in
