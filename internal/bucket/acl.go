@@ -52,6 +52,11 @@ func (a ACL) Allows(user string, p Permission, groups bool) bool {
 	return has&p == p
 }
 
+// OfGroups returns the grants to groups, without an owner.
+func (a ACL) OfGroups() ACL {
+	return ACL{Grants: slices.DeleteFunc(slices.Clone(a.Grants), func(g Grant) bool { return g.Group == OneUser })}
+}
+
 // Equal reports whether two ACLs have the same owner, and the same grants in the same order.
 func (a ACL) Equal(b ACL) bool { return a.Owner == b.Owner && slices.Equal(a.Grants, b.Grants) }
 

@@ -82,7 +82,7 @@ func nameOf(row table.Row) (string, error) {
 	return string(name), nil
 }
 
-// Document names a configuration that few requests need. It is kept as S3's XML.
+// Document names a configuration that few requests need. It is kept as S3's XML or, for Policy, its JSON.
 type Document string
 
 // The documents.
@@ -91,6 +91,7 @@ const (
 	Lifecycle    Document = "lifecycle"
 	Tagging      Document = "tagging"
 	PublicAccess Document = "publicAccessBlock"
+	Policy       Document = "policy"
 )
 
 // Document returns a configuration, or nil if the bucket has none.

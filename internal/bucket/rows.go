@@ -25,6 +25,12 @@ func VersionIn(row table.Row) (*Object, error) {
 	return nil, nil
 }
 
+// SetsAccess reports whether a row holds the policy or the public access block of a bucket.
+func SetsAccess(row table.Row) bool {
+	_, rest, _ := bytes.Cut(row.Key, []byte{0})
+	return len(rest) > 0 && rest[0] == settingsRow && (Document(rest[1:]) == Policy || Document(rest[1:]) == PublicAccess)
+}
+
 // Current reports whether a request without a version ID gets this version's content.
 func (o *Object) Current() bool { return o.current() }
 

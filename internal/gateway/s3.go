@@ -21,7 +21,7 @@ const S3Door = "s3"
 // S3 says how the S3 protocol is served.
 type S3 struct {
 	Keys      func() *keys.Set // nil follows the profile's file of access keys
-	Anonymous bool             // requests without a key may read what ACLs grant to everyone
+	Anonymous bool             // requests without a key may read what ACLs and policies grant to everyone
 	Finished  func(s3.Record)  // is called after each request, concurrently; may be nil
 }
 

@@ -84,6 +84,7 @@ type rewound struct {
 	Back, Changed, Gone struct{ Objects, Bytes int64 }
 	Others, Locked      int64
 	Existed, Complete   bool
+	Access              bool
 }
 
 func (o *order) rewind(flags ...string) (*rewound, transcript, error) {
@@ -108,6 +109,9 @@ func (m rewound) points() []phrase {
 	add("rewind_gone", m.Gone.Objects, m.Gone.Bytes)
 	add("rewind_others", m.Others, 0)
 	add("rewind_unlocked", m.Locked, 0)
+	if m.Access {
+		all = append(all, say("rewind_access"))
+	}
 	return all
 }
 

@@ -24,6 +24,7 @@ type Plan struct {
 	Back, Changed, Gone Count // Changed has the sizes of then
 	Others              int64 // rows of old versions, delete markers, parts, uploads and settings
 	Locked              int64 // versions that are locked now, and would go or get a weaker lock
+	Access              bool  // the policy or the public access block changes, so the bucket may become public
 
 	Complete bool      // no write before that time can be missing
 	Began    time.Time // a whole second after all earlier writes and before all changes; a rewind to it undoes this one
@@ -98,6 +99,7 @@ func (p *Plan) add(d tablestore.Difference, then *bucket.Bucket) error {
 		p.Gone.add(present)
 	default:
 		p.Others++
+		p.Access = p.Access || then != nil && (bucket.SetsAccess(d.Then) || bucket.SetsAccess(d.Now))
 	}
 	if present == nil {
 		return nil

@@ -35,7 +35,7 @@ func (c *call) addAttribute(d *document, b *bucket.Bucket, o *bucket.Object, nam
 	case "ETag":
 		d.add(name, o.ETag.String())
 	case "StorageClass":
-		d.add(name, storageClass)
+		d.add(name, storageClass(o.Attributes))
 	case "ObjectSize":
 		d.number(name, o.Size)
 	case "Checksum":

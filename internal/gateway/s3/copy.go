@@ -133,12 +133,12 @@ func (c *call) inherit(o *bucket.Object, s source) error {
 	if err := cmp.Or(headersErr, tagsErr); err != nil {
 		return err
 	}
-	changes := ownHeaders || ownTags || s.named || c.header("X-Amz-Storage-Class") != "" || c.header("X-Amz-Checksum-Algorithm") != ""
+	changes := ownHeaders || ownTags || s.named || cmp.Or(c.header(classHeader), c.header(encryptionHeader), c.header("X-Amz-Checksum-Algorithm")) != ""
 	if s.Bucket == c.bucket && s.Key == c.key && !changes {
 		return invalidRequest("A copy of an object to itself must change its metadata.")
 	}
 	if !ownHeaders {
-		o.Headers = s.Headers
+		o.Headers = withClass(s.Headers, storageClass(o.Attributes))
 	}
 	if !ownTags {
 		o.Tags = s.Tags

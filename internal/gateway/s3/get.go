@@ -221,19 +221,17 @@ func (d *download) describe() {
 	c.set("Last-Modified", o.Modified.Format(http.TimeFormat))
 	c.set("Vary", "Origin")
 	c.set("Content-Type", "binary/octet-stream")
-	// A stored page gets an origin of its own, and runs no script.
-	c.set("Content-Security-Policy", "sandbox")
 	for _, p := range o.Headers {
 		c.set(p.Name, p.Value)
 	}
-	if len(c.signed.Query) == 0 {
-		return
-	}
-	for _, name := range contentHeaders() {
-		if value := c.query("response-" + strings.ToLower(name)); value != "" {
-			c.set(name, value)
+	if len(c.signed.Query) > 0 {
+		for _, name := range contentHeaders() {
+			if value := c.query("response-" + strings.ToLower(name)); value != "" {
+				c.set(name, value)
+			}
 		}
 	}
+	c.set("Content-Security-Policy", sandboxFor(c.w.Header().Get("Content-Type")))
 }
 
 func (d *download) begin() {

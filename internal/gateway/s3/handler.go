@@ -32,7 +32,7 @@ type Config struct {
 	External *url.URL
 	// TrustForwarded accepts X-Forwarded-Host and X-Forwarded-Proto.
 	TrustForwarded bool
-	// Anonymous lets requests without a key read what ACLs grant to everyone. They never write.
+	// Anonymous lets requests without a key read what ACLs and policies grant to everyone. They never write.
 	Anonymous bool
 	// ComplianceLimit says how far ahead a date in compliance mode may lie. Zero refuses the mode.
 	// A nil function sets no limit.
@@ -106,7 +106,8 @@ type call struct {
 	keys        *keys.Set
 	who         *keys.Key // nil if the request is anonymous
 	bucket, key string
-	virtual     bool // the host names the bucket
+	virtual     bool   // the host names the bucket
+	traits      traits // of the operation
 	record      Record
 	reserved    share
 	cramped     bool        // the disk had no room for spools when it last took a share
@@ -169,6 +170,9 @@ func (c *call) markStale() {
 // begin sends the status and the headers.
 func (c *call) begin(status int) {
 	c.markStale()
+	if c.key != "" && status < http.StatusBadRequest {
+		c.set(encryptionHeader, encryption)
+	}
 	c.wire.begin(status)
 }
 
@@ -207,8 +211,11 @@ func (c *call) serve() (err error) {
 	if err != nil {
 		return err
 	}
-	c.record.Operation = op.name
-	if c.who == nil && op.traits&signedInBody == 0 && !(c.config.Anonymous && op.traits&public != 0) {
+	c.record.Operation, c.traits = op.name, op.traits
+	if c.who == nil && op.traits&public != 0 && !c.config.Anonymous {
+		return refuse(http.StatusForbidden, "AccessDenied", "Access Denied. This gateway runs without --anonymous, so each request needs a key.")
+	}
+	if c.who == nil && op.traits&(signedInBody|public) == 0 {
 		return denied()
 	}
 	if err := cmp.Or(c.checkParameters(op), c.checkHeaders(c.signed.Header, op.traits)); err != nil {

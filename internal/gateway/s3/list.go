@@ -86,7 +86,7 @@ func (l listing) object(o *bucket.Object, withOwner bool) {
 		l.optional("ChecksumAlgorithm", o.Checksum.Kind.String())
 		l.optional("ChecksumType", o.Checksum.Type().String())
 		l.number("Size", o.Size)
-		l.add("StorageClass", storageClass)
+		l.add("StorageClass", storageClass(o.Attributes))
 	}
 	if withOwner {
 		l.user("Owner", o.ACL.Owner)
@@ -215,7 +215,7 @@ func (d *document) upload(u *bucket.Upload) {
 	d.add("UploadId", u.ID.String())
 	d.user("Initiator", u.ACL.Owner)
 	d.user("Owner", u.ACL.Owner)
-	d.add("StorageClass", storageClass)
+	d.add("StorageClass", storageClass(u.Attributes))
 	d.optional("ChecksumAlgorithm", u.Kind.String())
 	d.optional("ChecksumType", u.Type.String())
 }

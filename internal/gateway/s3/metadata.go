@@ -19,6 +19,18 @@ func contentHeaders() [6]string {
 	return [...]string{"Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-Type", "Expires"}
 }
 
+// sandboxFor returns the Content-Security-Policy of an object. No object runs a script, and a page gets an origin of its own.
+// Audio and video keep the gateway's origin, since the browser's player could not fetch them from another one.
+func sandboxFor(contentType string) string {
+	for _, played := range [...]string{"audio/", "video/", "application/ogg", "application/x-mpegurl", "application/vnd.apple.mpegurl"} {
+		// Of several types, a browser uses the last.
+		if strings.HasPrefix(strings.ToLower(contentType), played) && strings.Count(contentType, "/") == 1 {
+			return "sandbox allow-same-origin"
+		}
+	}
+	return "sandbox"
+}
+
 // storedHeaders returns the headers to keep, spelled as they are sent back: S3 has user metadata in lower case.
 func storedHeaders(h http.Header) ([]bucket.Pair, error) {
 	var kept []bucket.Pair
@@ -61,6 +73,10 @@ func (c *call) newAttributes() (a bucket.Attributes, err error) {
 	}
 	if a.Headers, err = storedHeaders(c.signed.Header); err != nil {
 		return a, err
+	}
+	if c.header(classHeader) == reducedClass {
+		a.Headers = withClass(a.Headers, reducedClass)
+		c.set(classHeader, reducedClass)
 	}
 	if a.Tags, err = headerTags(c.header("X-Amz-Tagging")); err != nil {
 		return a, err

@@ -24,7 +24,7 @@ const (
 	matches                         // honours If-Match
 	noneMatches                     // honours If-None-Match
 	locks                           // honours the headers of object lock
-	anyParameter                    // ignores unknown parameters with a value, which links use to get past caches
+	anyParameter                    // ignores unknown parameters, which links use to get past caches
 )
 
 // operation is one row of the table that routes requests. docs/reference/s3.md is checked against it.
@@ -90,6 +90,9 @@ func bucketOperations() []operation {
 		{"GetBucketLifecycleConfiguration", get, onBucket, "lifecycle", "", 0, getDocument(bucket.Lifecycle, "NoSuchLifecycleConfiguration")},
 		{"GetBucketTagging", get, onBucket, "tagging", "", 0, getDocument(bucket.Tagging, "NoSuchTagSet")},
 		{"GetPublicAccessBlock", get, onBucket, "publicAccessBlock", "", 0, getDocument(bucket.PublicAccess, "NoSuchPublicAccessBlockConfiguration")},
+		{"GetBucketPolicy", get, onBucket, "policy", "", 0, getDocument(bucket.Policy, noPolicy)},
+		{"GetBucketPolicyStatus", get, onBucket, "policyStatus", "", 0, (*call).getPolicyStatus},
+		{"GetBucketEncryption", get, onBucket, "encryption", "", 0, (*call).getEncryption},
 		{"ListMultipartUploads", get, onBucket, "uploads", listing + "max-uploads key-marker upload-id-marker ", 0, (*call).listUploads},
 		{"ListObjectVersions", get, onBucket, "versions", listing + "max-keys key-marker version-id-marker ", 0, (*call).listVersions},
 		{"ListObjectsV2", get, onBucket, "list-type", listing + "max-keys start-after continuation-token fetch-owner ", public, (*call).listObjectsV2},
@@ -101,6 +104,8 @@ func bucketOperations() []operation {
 		{"PutBucketLifecycleConfiguration", put, onBucket, "lifecycle", "", 0, (*call).putLifecycle},
 		{"PutBucketTagging", put, onBucket, "tagging", "", 0, (*call).putBucketTags},
 		{"PutPublicAccessBlock", put, onBucket, "publicAccessBlock", "", 0, (*call).putPublicAccess},
+		{"PutBucketPolicy", put, onBucket, "policy", "", 0, (*call).putPolicy},
+		{"PutBucketEncryption", put, onBucket, "encryption", "", 0, (*call).putEncryption},
 		{"CreateBucket", put, onBucket, "", "", 0, (*call).createBucket},
 		{"DeleteObjects", post, onBucket, "delete", "", 0, (*call).deleteObjects},
 		{"PostObject", post, onBucket, "", "", signedInBody, (*call).postObject},
@@ -108,6 +113,8 @@ func bucketOperations() []operation {
 		{"DeleteBucketLifecycle", del, onBucket, "lifecycle", "", 0, deleteDocument(bucket.Lifecycle)},
 		{"DeleteBucketTagging", del, onBucket, "tagging", "", 0, deleteDocument(bucket.Tagging)},
 		{"DeletePublicAccessBlock", del, onBucket, "publicAccessBlock", "", 0, (*call).deletePublicAccess},
+		{"DeleteBucketPolicy", del, onBucket, "policy", "", 0, deleteDocument(bucket.Policy)},
+		{"DeleteBucketEncryption", del, onBucket, "encryption", "", 0, (*call).deleteEncryption},
 		{"DeleteBucket", del, onBucket, "", "", 0, (*call).deleteBucket},
 	}
 }

@@ -2,6 +2,8 @@ package s3
 
 import (
 	"net/http"
+	"regexp"
+	"slices"
 	"strings"
 
 	"holdfast/internal/bucket/checksum"
@@ -18,21 +20,34 @@ type feature struct {
 
 func refusedFeatures() []feature {
 	return []feature{
-		{"Bucket policies", "policy policyStatus abac"},
+		{"Access control by tags", "abac"},
 		{"Ownership controls", "ownershipControls x-amz-object-ownership"},
 		{"Grants by email address", "EmailAddress"},
-		{"Server-side encryption", "encryption x-amz-server-side-encryption* x-amz-copy-source-server-side-encryption*"},
-		{"Storage classes other than STANDARD", "x-amz-storage-class restore intelligent-tiering"},
+		{"Encryption other than AES256", "KMSMasterKeyID x-amz-server-side-encryption* x-amz-copy-source-server-side-encryption*"},
+		{"Storage classes other than STANDARD and REDUCED_REDUNDANCY", "x-amz-storage-class restore intelligent-tiering"},
 		{"Lifecycle transitions", "Transition NoncurrentVersionTransition"},
 		{"MFA delete", "x-amz-mfa MfaDelete"},
 		{"Website hosting", "website x-amz-website-redirect-location"},
 		{"Replication", "replication"},
-		{"Notifications and logging", "notification logging"},
+		{"Notifications and logging", "notification events logging"},
 		{"Reports", "analytics inventory metrics metadataConfiguration metadataTable"},
 		{"Acceleration and requester pays", "accelerate requestPayment"},
 		{"Select and torrents", "select select-type torrent"},
+		{"Annotations", "annotation"},
 		{"Directory buckets, appending and renaming", "session renameObject x-amz-write-offset-bytes"},
 	}
+}
+
+// featureOf returns the name of the refused feature that a parameter, a header or an element asks for, or "".
+func featureOf(name string) string {
+	for _, f := range refusedFeatures() {
+		for sign := range strings.FieldsSeq(f.signs) {
+			if prefix, open := strings.CutSuffix(sign, "*"); sign == name || open && strings.HasPrefix(name, prefix) {
+				return f.name
+			}
+		}
+	}
+	return ""
 }
 
 // notImplemented refuses a parameter, a header or an XML element.
@@ -40,27 +55,36 @@ func notImplemented(kind, name string) error {
 	if kind == "header" {
 		name = strings.ToLower(name)
 	}
-	for _, f := range refusedFeatures() {
-		for sign := range strings.FieldsSeq(f.signs) {
-			if prefix, open := strings.CutSuffix(sign, "*"); sign == name || open && strings.HasPrefix(name, prefix) {
-				return refuse(http.StatusNotImplemented, "NotImplemented", "Not implemented: %s (the %s %.100q).", f.name, kind, name)
-			}
-		}
+	if f := featureOf(name); f != "" {
+		return refuse(http.StatusNotImplemented, "NotImplemented", "Not implemented: %s (the %s %.100q).", f, kind, name)
 	}
 	return refuse(http.StatusNotImplemented, "NotImplemented", "The %s %.100q is not implemented for this request.", kind, name)
+}
+
+// hint matches the parameters that change the meaning of no read. The first three offer a server to add details or to save work.
+// The others get past caches; no parameter of S3 begins with anything but a letter.
+var hint = regexp.MustCompile(`^(metadata|withUpdatedAt|allow-unordered|v|t|ts|cb|nocache|[^A-Za-z].*|)$`)
+
+// ignores reports whether a parameter that the operation does not take leaves the meaning of the request as it is.
+func (c *call) ignores(op *operation, name, value string) bool {
+	switch {
+	case strings.HasPrefix(strings.ToLower(name), "x-amz-"):
+		return false
+	case strings.HasPrefix(name, "x-"): // S3 leaves these to the client's own logs
+		return true
+	case op.traits&anyParameter != 0: // without a value, a name of S3 asks for something other than the content
+		return value != "" || featureOf(name) == "" && !slices.ContainsFunc(c.operations, func(o operation) bool { return o.selector == name })
+	}
+	return (op.method == http.MethodGet || op.method == http.MethodHead) && hint.MatchString(name)
 }
 
 func (c *call) checkParameters(op *operation) error {
 	for name, values := range c.signed.Query {
 		known := name == op.selector || strings.Contains(op.parameters, " "+name+" ") && !strings.Contains(name, " ")
-		amazon := strings.HasPrefix(strings.ToLower(name), "x-amz-")
 		switch {
 		case known && len(values) > 1:
 			return invalidArgument("The parameter %q is given twice.", name)
-		case known:
-		case !amazon && strings.HasPrefix(name, "x-"): // S3 leaves these to the client's own logs
-		case !amazon && op.traits&anyParameter != 0 && values[0] != "":
-		default:
+		case !known && !c.ignores(op, name, values[0]):
 			return notImplemented("parameter", name)
 		}
 	}
@@ -83,7 +107,8 @@ func knownHeaders() map[string]bool {
 		bypass-governance-retention object-attributes max-parts part-number-marker storage-class object-ownership`
 	// These describe the client, or offer something that needs no action here.
 	const harmless = `user-agent api-version cf-id te request-payer optional-object-attributes
-		bucket-object-lock-token transition-default-minimum-object-size`
+		bucket-object-lock-token transition-default-minimum-object-size
+		confirm-remove-self-bucket-access server-side-encryption-bucket-key-enabled`
 	known := map[string]bool{}
 	for name := range strings.FieldsSeq(names + " " + harmless) {
 		known[http.CanonicalHeaderKey("x-amz-"+name)] = true
@@ -100,8 +125,10 @@ func (c *call) checkHeaders(h http.Header, t traits) error {
 	for name, values := range h {
 		ok := !strings.HasPrefix(name, "X-Amz-") || c.headers[name] || strings.HasPrefix(name, metaPrefix)
 		switch {
-		case name == "X-Amz-Storage-Class":
-			ok = len(values) == 1 && (values[0] == storageClass || values[0] == "")
+		case name == classHeader:
+			ok = len(values) == 1 && (values[0] == standardClass || values[0] == reducedClass || values[0] == "")
+		case name == encryptionHeader:
+			ok = len(values) == 1 && values[0] == encryption
 		case name == "X-Amz-Object-Ownership":
 			ok = len(values) == 1 && values[0] == "ObjectWriter"
 		case !writes:

@@ -10,7 +10,7 @@ import (
 
 // need is what a request must have: a right of its key, or else a grant of an ACL.
 type need struct {
-	action     keys.Actions
+	action     keys.Actions      // 0 to learn only that the bucket exists
 	object     string            // a key, the prefix of a listing, or "" for the whole bucket
 	permission bucket.Permission // 0 if no grant can stand in for the right
 }
@@ -24,6 +24,21 @@ func (c *call) entitled(b *bucket.Bucket, action keys.Actions, object string) bo
 
 // member reports whether the key has any right in the bucket.
 func (c *call) member(b *bucket.Bucket) bool { return c.who != nil && c.who.Sees(subject(b)) }
+
+// allows is the one decision of rights. A need is met by a right of the key, by a grant of the ACL, or by the bucket's policy.
+// Old says that the request is about a version other than the current one. Anonymous requests and policies never
+// reach those: an overwrite should end their reading, and version IDs can be guessed.
+func (c *call) allows(b *bucket.Bucket, acl bucket.ACL, n need, old bool) (bool, error) {
+	switch {
+	case c.entitled(b, n.action, n.object):
+		return true, nil
+	case c.granted(b, acl, n.permission) && (c.who != nil || !old):
+		return true, nil
+	case old:
+		return false, nil
+	}
+	return c.published(b, n)
+}
 
 // granted reports whether an ACL gives a permission. A key with rights in the bucket is held to them: it gains
 // nothing from having written an object, and from a group only what it could read without signing.
@@ -39,6 +54,10 @@ func (c *call) granted(b *bucket.Bucket, acl bucket.ACL, p bucket.Permission) bo
 	if c.who.Name == acl.Owner && !c.guest(b) {
 		return false
 	}
+	// SPEC: A grant to the bucket's owner adds nothing to that key's present rights.
+	if c.who.Name == b.ACL.Owner {
+		acl = acl.OfGroups()
+	}
 	member := c.member(b)
 	return acl.Allows(c.who.Name, p, !b.IgnorePublic && !member)
 }
@@ -51,18 +70,18 @@ func (c *call) guest(b *bucket.Bucket) bool {
 
 // may judges a need by the bucket's ACL.
 func (c *call) may(b *bucket.Bucket, n need) error {
-	if c.entitled(b, n.action, n.object) || c.granted(b, b.ACL, n.permission) {
-		return nil
+	if allowed, err := c.allows(b, b.ACL, n, false); allowed || err != nil {
+		return err
 	}
 	return denied()
 }
 
 // maySee admits to what every user of a bucket may know about it.
 func (c *call) maySee(b *bucket.Bucket) error {
-	if c.member(b) || c.granted(b, b.ACL, bucket.MayRead) {
+	if c.member(b) {
 		return nil
 	}
-	return denied()
+	return c.may(b, need{permission: bucket.MayRead})
 }
 
 func (c *call) mayAdminister(b *bucket.Bucket) error { return c.may(b, need{action: keys.Admin}) }
@@ -75,15 +94,16 @@ func (c *call) mayWrite(b *bucket.Bucket) error {
 // key learns that there is no such object. For a delete marker it returns both the marker and an error.
 func (c *call) find(b *bucket.Bucket, id bucket.VersionID, n need) (*bucket.Object, error) {
 	o, err := b.Object(n.object, id)
-	allowed := c.entitled(b, n.action, n.object)
-	if err == nil && !o.Marker {
-		// A grant does not reach old versions for anonymous requests: an overwrite should end their reading.
-		if allowed || c.granted(b, o.ACL, n.permission) && (c.who != nil || o.Latest()) {
-			return o, nil
-		}
-		return nil, denied()
+	exists, acl, old := err == nil && !o.Marker, bucket.ACL{}, id != ""
+	if exists {
+		acl, old = o.ACL, !o.Latest()
 	}
-	if !allowed && c.may(b, need{keys.List, n.object, bucket.MayRead}) != nil {
+	switch allowed, err := c.allows(b, acl, n, old); {
+	case err != nil:
+		return nil, err
+	case allowed && exists:
+		return o, nil
+	case !allowed && (exists || c.may(b, need{keys.List, n.object, bucket.MayRead}) != nil):
 		return nil, denied()
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"encoding/xml"
 	"net/http"
 
 	"holdfast/internal/bucket"
@@ -39,19 +40,27 @@ func (c *call) putDocument(name bucket.Document, root string, value any) error {
 	return c.setDocument(name, text)
 }
 
-// getDocument returns the operation that sends a document. Missing is S3's code for a bucket without it.
+// document returns a configuration of the request's bucket. Missing is S3's code for a bucket without it.
+func (c *call) document(name bucket.Document, missing string) (text []byte, err error) {
+	err = c.view(c.mayAdminister, func(b *bucket.Bucket) (err error) {
+		text, err = b.Document(name)
+		return err
+	})
+	if err == nil && text == nil {
+		err = refuse(http.StatusNotFound, missing, "The bucket has no %s configuration.", name)
+	}
+	return text, err
+}
+
+// getDocument returns the operation that sends a document.
 func getDocument(name bucket.Document, missing string) func(*call) error {
 	return func(c *call) error {
-		var text []byte
-		err := c.view(c.mayAdminister, func(b *bucket.Bucket) (err error) {
-			text, err = b.Document(name)
-			return err
-		})
+		text, err := c.document(name, missing)
 		if err != nil {
 			return err
 		}
-		if text == nil {
-			return refuse(http.StatusNotFound, missing, "The bucket has no %s configuration.", name)
+		if name == bucket.Policy {
+			return c.sendAs("application/json", http.StatusOK, text)
 		}
 		return c.send(http.StatusOK, text)
 	}
@@ -102,8 +111,17 @@ func (c *call) putVersioning() error {
 	return c.configure(func(_ *bucket.Editor, s *bucket.Settings) { s.Versioning = state })
 }
 
-// publicAccessBlock has two settings about policies, which hold by themselves: no bucket has a policy.
+// publicAccessBlock is the document PublicAccess. The bucket's settings repeat its two flags about ACLs.
 type publicAccessBlock struct{ BlockPublicAcls, IgnorePublicAcls, BlockPublicPolicy, RestrictPublicBuckets bool }
+
+func blockOf(b *bucket.Bucket) (block publicAccessBlock, err error) {
+	text, err := b.Document(bucket.PublicAccess)
+	if err != nil || text == nil {
+		return block, err
+	}
+	err = xml.Unmarshal(text, &block)
+	return block, err
+}
 
 func (c *call) putPublicAccess() error {
 	const root = "PublicAccessBlockConfiguration"

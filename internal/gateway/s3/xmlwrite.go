@@ -19,7 +19,6 @@ const (
 	xmlDeclaration = xml.Header
 	namespace      = "http://s3.amazonaws.com/doc/2006-03-01/"
 	timeLayout     = "2006-01-02T15:04:05.000Z"
-	storageClass   = "STANDARD"
 )
 
 // document builds a response. Package xml would silently replace the control characters in a key.
@@ -131,8 +130,10 @@ func encodeXML(root string, value any) ([]byte, error) {
 
 func (c *call) reply(d *document) error { return c.send(http.StatusOK, d.finish()) }
 
-func (c *call) send(status int, text []byte) error {
-	c.set("Content-Type", "application/xml")
+func (c *call) send(status int, text []byte) error { return c.sendAs("application/xml", status, text) }
+
+func (c *call) sendAs(contentType string, status int, text []byte) error {
+	c.set("Content-Type", contentType)
 	c.set("Content-Length", strconv.Itoa(len(text)))
 	c.begin(status)
 	if c.request.Method == http.MethodHead {

@@ -27,6 +27,7 @@ type rewindMessage struct {
 	Gone     count     `json:"gone"`             // objects that did not exist then
 	Others   int64     `json:"others"`           // old versions, delete markers, parts, uploads and settings that change
 	Locked   int64     `json:"locked"`           // locked versions that go, or get a weaker lock
+	Access   bool      `json:"access"`           // the bucket's policy or public access block changes
 	Complete bool      `json:"complete"`         // no write before that time can be missing
 	Undo     *cli.Time `json:"undo_to,omitzero"` // the value of --to that undoes it
 	DryRun   bool      `json:"dry_run"`
@@ -143,7 +144,7 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	when := typed.FormatTime(r.To)
 	switch {
 	case a.JSON:
-		a.Emit(rewindMessage{r.Bucket, cli.Time(r.To.Truncate(time.Second)), p.Existed, count(p.Back), count(p.Changed), count(p.Gone), p.Others, p.Locked, p.Complete, cli.TimeIfSet(undo), dry})
+		a.Emit(rewindMessage{r.Bucket, cli.Time(r.To.Truncate(time.Second)), p.Existed, count(p.Back), count(p.Changed), count(p.Gone), p.Others, p.Locked, p.Access, p.Complete, cli.TimeIfSet(undo), dry})
 	case p.Empty():
 		a.Printf("bucket %s is already as it was at %s\n", r.Bucket, when)
 	case dry:
@@ -174,6 +175,9 @@ func printChanges(a *cli.App, p bucketpast.Plan) {
 	}
 	if p.Others > 0 {
 		a.Printf("  %-12s  %d among old versions, uploads and settings\n", "others", p.Others)
+	}
+	if p.Access {
+		a.Printf("  the policy and the public access block of that time apply again; they can make objects public\n")
 	}
 	if !p.Existed {
 		a.Printf("  the bucket did not exist then, so it is removed\n")

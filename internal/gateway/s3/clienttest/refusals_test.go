@@ -145,11 +145,11 @@ func TestWhatIsNotImplementedIsRefused(t *testing.T) {
 	g := newGateway(t, false, s3.Config{}, nil)
 	const refused = "501 NotImplemented"
 	g.want("200", "owner", "PUT /shop/a", "kept", "X-Amz-Storage-Class: STANDARD")
-	for _, line := range []string{"PUT /shop?policy", "GET /shop?website", "DELETE /shop?encryption", "DELETE /shop?versioning", "POST /shop/a?restore", "PUT /shop/a?future=1", "PUT /shop/a?partNumber=1", "GET /shop/a?torrent"} {
+	for _, line := range []string{"PUT /shop?abac", "GET /shop?website", "DELETE /shop?replication", "DELETE /shop?versioning", "POST /shop/a?restore", "PUT /shop/a?future=1", "PUT /shop/a?partNumber=1", "GET /shop/a?torrent"} {
 		g.want(refused, "owner", line, "")
 	}
 	for _, header := range []string{
-		"X-Amz-Server-Side-Encryption: AES256", "X-Amz-Storage-Class: GLACIER", "X-Amz-Write-Offset-Bytes: 4", "X-Amz-Future: 1", "X-Amz-If-Match-Size: 4",
+		"X-Amz-Server-Side-Encryption: aws:kms", "X-Amz-Storage-Class: GLACIER", "X-Amz-Write-Offset-Bytes: 4", "X-Amz-Future: 1", "X-Amz-If-Match-Size: 4",
 		"If-Unmodified-Since: Sat, 29 Oct 1994 19:43:31 GMT", "Content-Range: bytes 0-1/4",
 	} {
 		g.want(refused, "owner", "PUT /shop/a", "", header)
