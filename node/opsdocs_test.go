@@ -129,7 +129,7 @@ func TestAlertRules(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range []string{"HoldfastVaultNotSafe", "HoldfastStatusOld", "HoldfastNewsOpen", "HoldfastNewsIncomplete"} {
+	for _, name := range []string{"HoldfastVaultNotSafe", "HoldfastStatusOld", "HoldfastNewsOpen", "HoldfastNewsIncomplete", "HoldfastGatewayDown"} {
 		if !seen[name] {
 			t.Errorf("no rule %s", name)
 		}
@@ -197,7 +197,7 @@ func TestDashboard(t *testing.T) {
 		}
 	}
 	must(t, json.Unmarshal([]byte(readDocument(t, "ops/grafana.json")), &board))
-	if board.UID == "" || board.Title == "" || board.SchemaVersion == 0 || len(board.Templating.List) != 2 {
+	if board.UID == "" || board.Title == "" || board.SchemaVersion == 0 || len(board.Templating.List) != 3 {
 		t.Errorf("%+v", board)
 	}
 	taken, ids := map[[2]int]string{}, map[int]bool{}

@@ -96,7 +96,7 @@ groups:
   - name: holdfast-node
     rules:
       - alert: HoldfastNodeDown
-        expr: up{job=~".*holdfast.*"} == 0
+        expr: up{job=~".*holdfast.*",job!~".*gateway.*"} == 0
         for: 15m
         labels:
           severity: warning
@@ -219,6 +219,14 @@ groups:
           description: "The node could not announce them to the network: it is cut off, or its bootstrap nodes are gone."
   - name: holdfast-gateway
     rules:
+      - alert: HoldfastGatewayDown
+        expr: up{job=~".*holdfast.*",job=~".*gateway.*"} == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} does not answer"
+          description: "Start it. If its machine is lost, run holdfast serve s3 --take-over on another one."
       - alert: HoldfastGatewayNotReady
         expr: holdfast_gateway_ready == 0
         for: 5m
@@ -226,7 +234,7 @@ groups:
           severity: critical
         annotations:
           summary: "the S3 gateway {{ $labels.instance }} refuses writes"
-          description: "Its /readyz gives the reason, and holdfast status says which nodes do not answer."
+          description: "Its log gives the reason, and holdfast status says which nodes do not answer."
       - alert: HoldfastGatewayFull
         expr: holdfast_gateway_full == 1
         for: 5m
@@ -256,3 +264,26 @@ groups:
         annotations:
           summary: "the S3 gateway {{ $labels.instance }} has lost acknowledged writes"
           description: "More nodes have lost data than the vault allows for. Send the last hour's objects again, and run holdfast check."
+      - alert: HoldfastGatewayLostData
+        expr: max by (instance) (holdfast_gateway_concerns{kind="gateway_lost"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} has met lost data"
+          description: "Run holdfast check, which names the lost objects, and upload them again."
+      - alert: HoldfastGatewayErrors
+        expr: sum by (instance) (rate(holdfast_s3_requests_total{status=~"500|503"}[5m])) > 0.05 * sum by (instance) (rate(holdfast_s3_requests_total[5m]))
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} fails more than 5% of its requests"
+          description: "Its access log has the error codes. SlowDown means too many transfers, and ServiceUnavailable too few nodes."
+      - alert: HoldfastGatewayHoldersBehind
+        expr: holdfast_gateway_rows_behind > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "holders lack the newest writes of the S3 gateway {{ $labels.instance }}"
+          description: "These writes survive fewer failures than the vault allows for. holdfast status says which nodes do not answer."

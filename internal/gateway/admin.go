@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -15,31 +16,57 @@ import (
 	"holdfast/internal/webpage"
 )
 
-// admin is the listener for this machine's own tools, on loopback only.
+// admin is a listener for health and metrics. Only the one on loopback has the control channel.
 type admin struct {
 	listener net.Listener
 	token    string  // that a task has to show
 	server   *server // nil until the gateway starts
 }
 
-func listenAdmin(ctx context.Context, address string) (*admin, error) {
-	l, err := webpage.Listen(ctx, cmp.Or(address, "127.0.0.1:0"))
+// ErrMonitor says that Config.Monitor cannot be used.
+var ErrMonitor = errors.New("the address for health and metrics cannot be used")
+
+// listenAdmin opens the admin listener, and the monitor's if that has an address.
+func (g *Gateway) listenAdmin(ctx context.Context) error {
+	l, err := webpage.Listen(ctx, cmp.Or(g.cfg.Admin, "127.0.0.1:0"))
 	if errors.Is(err, webpage.ErrAddress) {
-		return nil, fmt.Errorf("open admin listener: %w", err)
+		return fmt.Errorf("open admin listener: %w", err)
 	} else if err != nil {
-		return nil, fmt.Errorf("open admin listener: %w: %w", ErrListen, err)
+		return fmt.Errorf("open admin listener: %w: %w", ErrListen, err)
 	}
-	return &admin{listener: l, token: rand.Text()}, nil
+	g.admin = &admin{listener: l, token: rand.Text()}
+	if g.cfg.Monitor == "" {
+		return nil
+	}
+	monitor, err := Listen(ctx, Address{Listen: g.cfg.Monitor, AllowPlain: true}, nil)
+	if err != nil {
+		g.admin.close(ctx)
+		return fmt.Errorf("%w: %s", ErrMonitor, strings.TrimPrefix(err.Error(), ErrListen.Error()+": "))
+	}
+	g.monitor = &admin{listener: monitor.Listener}
+	return nil
 }
 
-func (g *Gateway) serveAdmin() {
+// health returns the routes that change nothing. The reason for not being ready can name operators and devices.
+func (g *Gateway) health(withReason bool) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, !g.stopping.Load(), "") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		s := g.Status()
+		if !withReason {
+			s.Why = ""
+		}
 		answerHealth(w, s.Ready, s.Why)
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(g.meters.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 10 * time.Second}))
+	return mux
+}
+
+func (g *Gateway) serveAdmin() {
+	if g.monitor != nil {
+		g.monitor.server = g.serve(g.monitor.listener, g.health(false))
+	}
+	mux := g.health(true)
 	mux.HandleFunc("POST "+taskPath+"{name}", g.serveTask)
 	g.admin.server = g.serve(g.admin.listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !webpage.IsLoopback(r.Host) { // a site whose name was pointed at this machine

@@ -39,6 +39,8 @@ type Config struct {
 	CacheSize   int64         // of the disk cache, as in tablestore.Config
 
 	Admin string // the loopback address of health, metrics and the control channel; any port if empty
+	// Monitor is a second address of health and metrics, which other machines may reach. It may be empty.
+	Monitor string
 	// Errors are sentinels that errors.Is still finds in a task's error after the control channel.
 	Errors []error
 
@@ -52,12 +54,13 @@ type Config struct {
 
 // Gateway is one process's service of a vault. It is made by New, started once, and closed once.
 type Gateway struct {
-	cfg    Config
-	unlock func() // of the profile's gateway lock
-	meters *meters
-	admin  *admin
-	doors  []*entrance
-	tasks  []anyTask
+	cfg     Config
+	unlock  func() // of the profile's gateway lock
+	meters  *meters
+	admin   *admin
+	monitor *admin // nil without Config.Monitor
+	doors   []*entrance
+	tasks   []anyTask
 
 	store    atomic.Pointer[bucketvault.Store] // nil until it has opened
 	why      atomic.Pointer[string]            // the store has not opened
@@ -98,7 +101,7 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 	}
 	g.loadReport()
 	g.meters = newMeters(g.Status, c.Program)
-	if g.admin, err = listenAdmin(ctx, c.Admin); err != nil {
+	if err = g.listenAdmin(ctx); err != nil {
 		g.unlock()
 		return nil, err
 	}
@@ -123,6 +126,14 @@ func (g *Gateway) ReadOnly() bool { return g.cfg.ReadOnly }
 
 // AdminURL returns where health and metrics are served.
 func (g *Gateway) AdminURL() string { return "http://" + g.admin.listener.Addr().String() }
+
+// MonitorURL returns where other machines find health and metrics, or "".
+func (g *Gateway) MonitorURL() string {
+	if g.monitor == nil {
+		return ""
+	}
+	return "http://" + g.monitor.listener.Addr().String()
+}
 
 // Store returns the store; nil while the network has been away since the start.
 func (g *Gateway) Store() *bucketvault.Store { return g.store.Load() }
@@ -248,6 +259,9 @@ func (g *Gateway) Close(ctx context.Context) error {
 	var closing sync.WaitGroup
 	for _, d := range g.doors {
 		closing.Go(func() { d.close(drain) })
+	}
+	if g.monitor != nil {
+		closing.Go(func() { g.monitor.close(drain) })
 	}
 	g.admin.close(drain)
 	closing.Wait()

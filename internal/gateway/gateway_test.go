@@ -77,6 +77,11 @@ func TestGatewayWaitsForTheNetworkAndRunsTasks(t *testing.T) {
 		check(t, err)
 	}
 
+	c.Monitor = "nowhere"
+	if _, err := New(ctx, c); !errors.Is(err, ErrMonitor) {
+		t.Errorf("an invalid address for metrics: %v", err)
+	}
+	c.Monitor = "127.0.0.1:0"
 	g, err := New(ctx, c)
 	check(t, err)
 	g.tasks = append(g.tasks, echo())
@@ -119,6 +124,19 @@ func TestGatewayWaitsForTheNetworkAndRunsTasks(t *testing.T) {
 		t.Errorf("a foreign host name: %d", got)
 	}
 	checkTasks(t, client)
+	checkMonitor(t, g)
+}
+
+// The second address answers under any host name, and has no route to the tasks.
+func checkMonitor(t *testing.T, g *Gateway) {
+	for path, want := range map[string]int{"/livez": 200, "/readyz": 200, "/metrics": 200, taskPath + "echo": 404} {
+		if got, body := get(t, g.MonitorURL()+path, "gateway.example"); got != want {
+			t.Errorf("%s at the second address: %d, %s", path, got, body)
+		}
+	}
+	if got, _ := get(t, g.AdminURL()+taskPath+"echo", ""); got != http.StatusMethodNotAllowed {
+		t.Errorf("the admin listener does not know the path of tasks: %d", got)
+	}
 }
 
 func checkTasks(t *testing.T, client *Client) {

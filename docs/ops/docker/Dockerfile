@@ -1,4 +1,4 @@
-# A node for a NAS. Build it at the top of a clone:
+# A node for a NAS, or an S3 gateway. Build it at the top of a clone:
 #
 #   docker build -f docs/ops/docker/Dockerfile -t holdfast .
 
@@ -20,5 +20,5 @@ RUN chmod 0755 /usr/local/bin/entrypoint.sh
 ENV HOLDFAST_HOME=/data HOLDFAST_NODE=/data/node HOLDFAST_CACHE=/data/cache
 USER 4710:4710
 VOLUME /data
-EXPOSE 4710
+EXPOSE 4710 9000 9002
 ENTRYPOINT ["/usr/local/bin/entrypoint.sh"]

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"holdfast/vault/local"
 )
 
 // fakeProgram logs its calls, and joins with the invitation "good code" alone.
@@ -50,4 +52,37 @@ func TestEntryPointJoinsOnce(t *testing.T) {
 			t.Errorf("%+v: calls %q, %v: %s", c, calls, err, out)
 		}
 	}
+}
+
+func TestEntryPointGivesAGatewayItsKeys(t *testing.T) {
+	bin, data, secret := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "keys")
+	put(t, filepath.Join(bin, "holdfast"), fakeProgram)
+	home := local.Home{Dir: data}
+	serve := func(code int, says string) {
+		t.Helper()
+		put(t, filepath.Join(data, "calls"), "")
+		cmd := entryPoint(t, bin, data, "", "", "serve", "s3")
+		cmd.Env = append(cmd.Env, "HOLDFAST_S3_KEYS="+secret)
+		out, err := cmd.CombinedOutput()
+		served := get(filepath.Join(data, "calls")) == "serve s3\n"
+		if served != (code == 0) || cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), says) {
+			t.Errorf("want %d and %q; served is %v, %v: %s", code, says, served, err, out)
+		}
+	}
+	serve(64, "cannot be read")
+	put(t, secret, "first")
+	serve(64, "vault join")
+	put(t, home.KeyFile("shop"), "")
+	put(t, home.AccessKeyFile("shop"), "made by hand")
+	serve(64, "already has access keys")
+	if err := os.Remove(home.AccessKeyFile("shop")); err != nil {
+		t.Fatal(err)
+	}
+	serve(0, "")
+	serve(0, "")
+	if put(t, secret, "second"); get(home.AccessKeyFile("shop")) != "second" {
+		t.Error("the gateway's keys do not follow the secret")
+	}
+	put(t, home.KeyFile("other"), "")
+	serve(64, "2 vaults")
 }

@@ -31,7 +31,11 @@ func printKey(a *cli.App, k keys.Key, endpoint string) error {
 		a.Printf("added access key %s (%s) with the rights: %s\n", k.Name, k.ID, m.rights())
 	default:
 		a.Printf("# access key %s, with the rights: %s\n# the secret is shown only this once\n", k.Name, m.rights())
-		for _, v := range [][2]string{{"AWS_ACCESS_KEY_ID", k.ID}, {"AWS_SECRET_ACCESS_KEY", k.Secret}, {"AWS_DEFAULT_REGION", region}, {"AWS_ENDPOINT_URL", endpoint}} {
+		for _, v := range [][2]string{
+			{"AWS_ACCESS_KEY_ID", k.ID}, {"AWS_SECRET_ACCESS_KEY", k.Secret},
+			{"AWS_REGION", region}, {"AWS_DEFAULT_REGION", region}, // the JavaScript SDK reads only the first, and boto3 only the second
+			{"AWS_ENDPOINT_URL", endpoint},
+		} {
 			if runtime.GOOS == "windows" {
 				a.Printf("$env:%s = '%s'\n", v[0], v[1])
 			} else {

@@ -76,7 +76,7 @@ type s3Door struct {
 func (d *s3Door) flags(c *cobra.Command) {
 	d.add(c, S3Listen)
 	c.Flags().StringArrayVar(&d.domains, "domain", nil, "host `name` of the endpoint, so that BUCKET.NAME selects a bucket; can be repeated")
-	c.Flags().BoolVar(&d.anonymous, "anonymous", false, "let requests without a key read what has the ACL public-read")
+	c.Flags().BoolVar(&d.anonymous, "anonymous", false, "let requests without a key read what an ACL or a bucket policy makes public")
 	c.Flags().StringVar(&d.accessLog, "access-log", "", "append a line for each request to this `file`; - for standard error")
 	c.Flags().StringVar(&d.ipfs.listen, "ipfs-listen", "", "also serve IPFS at this `address`, such as "+ipfsListen+", with the same TLS flags")
 	c.Flags().StringVar(&d.ipfs.external, "ipfs-external-url", "", "the `URL` that IPFS clients use if a proxy stands in front")

@@ -41,6 +41,7 @@ type door interface {
 // process has the flags that all doors share.
 type process struct {
 	admin      string
+	monitor    string
 	notifyFile string
 	cacheSize  string
 	readOnly   bool
@@ -57,6 +58,7 @@ type process struct {
 func (p *process) lasting(c *cobra.Command) {
 	c.Flags().StringVar(&p.admin, "admin", "", "loopback address for health and metrics, such as 127.0.0.1:9001 (default: any port)")
 	c.Flags().StringVar(&p.cacheSize, "cache-size", "1GiB", "largest `size` of the disk cache, which keeps what was read, encrypted; 0 turns it off")
+	c.Flags().StringVar(&p.monitor, "metrics-listen", "", "also serve health and metrics, and nothing else, at this `address`, such as :9002")
 	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
 	c.Flags().StringVar(&p.notifyFile, "config", "",
 		"file with the [notify] table for alarms (default: $"+notifying.EnvConfig+", or holdfast.toml in holdfast's home folder)")
@@ -83,7 +85,7 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	if c, err = gateways.Config(a); err != nil {
 		return c, err
 	}
-	c.Admin, c.ReadOnly, c.Without = p.admin, p.readOnly, p.without
+	c.Admin, c.Monitor, c.ReadOnly, c.Without = p.admin, p.monitor, p.readOnly, p.without
 	if c.CacheSize, err = cacheSize(p.cacheSize); err != nil {
 		return c, err
 	}
@@ -180,7 +182,7 @@ func (p *process) serve(ctx context.Context, g *gateway.Gateway, c gateway.Confi
 			return done, err
 		}
 	}
-	t.started(status, g.AdminURL())
+	t.started(status, cmp.Or(g.MonitorURL(), g.AdminURL()))
 	if !g.ReadOnly() {
 		p.adviseRoute(t.a)
 	}
