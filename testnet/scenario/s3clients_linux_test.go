@@ -42,6 +42,7 @@ func recipes() []recipe {
 			after:  `test "$(sqlite3 restored.db 'select sum(length(item)) from orders')" = 12000003`},
 		{heading: "pgBackRest", tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select item from orders')" = tea`},
 		{heading: "Python", after: `test "$(python3 program)" = paid`},
+		{heading: "JavaScript", after: `mv program main.mjs; ln -s "$HOLDFAST_NODE_MODULES" node_modules; test "$(node main.mjs)" = paid`},
 		{heading: "Go", after: `mv program main.go; test "$(go -C "$MODULE" run "$PWD/main.go")" = paid`},
 	}
 }
@@ -69,9 +70,9 @@ type section struct {
 	program  string   // the fenced lines
 }
 
-func readClientsPage(t *testing.T) map[string]section {
+func readSections(t *testing.T, path string) map[string]section {
 	t.Helper()
-	text, err := os.ReadFile(clientsPage)
+	text, err := os.ReadFile(path)
 	must(t, err)
 	sections, heading, fenced := map[string]section{}, "", false
 	for line := range strings.Lines(string(text)) {
@@ -100,7 +101,7 @@ func readClientsPage(t *testing.T) map[string]section {
 // The recipes for S3 clients work as typed. HOLDFAST_S3_CLIENTS=all also runs those that CI leaves out.
 func TestS3ClientRecipes(t *testing.T) {
 	t.Parallel()
-	page := readClientsPage(t)
+	page := readSections(t, clientsPage)
 	if len(page) != len(recipes())+2 || page["Before you begin"].serve == nil || page["TLS"].serve == nil {
 		t.Fatalf("%s has other sections than this test types: %v", clientsPage, page)
 	}
@@ -189,7 +190,7 @@ func newTerminal(t *testing.T, m Machine) terminal {
 	of := strings.Split(string(goEnv), "\n")
 	return terminal{m, home, []string{
 		"HOME=" + home, "PATH=" + filepath.Dir(m.Program) + ":" + os.Getenv("PATH"), "LANG=C.UTF-8", "AWS_EC2_METADATA_DISABLED=true",
-		"HOLDFAST_HOME=" + m.Home(), "HOLDFAST_CACHE=" + m.Cache(),
+		"HOLDFAST_HOME=" + m.Home(), "HOLDFAST_CACHE=" + m.Cache(), "HOLDFAST_NODE_MODULES=" + os.Getenv("HOLDFAST_NODE_MODULES"),
 		"GOCACHE=" + of[0], "GOMODCACHE=" + of[1], "GOFLAGS=" + of[2], "MODULE=" + filepath.Dir(of[3]),
 	}}
 }
