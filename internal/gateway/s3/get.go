@@ -231,7 +231,7 @@ func (d *download) describe() {
 			}
 		}
 	}
-	c.set("Content-Security-Policy", sandboxFor(c.w.Header().Get("Content-Type")))
+	c.set("Content-Security-Policy", securityPolicy(c.w.Header().Get("Content-Type")))
 }
 
 func (d *download) begin() {

@@ -2,6 +2,7 @@ package s3
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,14 +20,14 @@ func contentHeaders() [6]string {
 	return [...]string{"Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-Type", "Expires"}
 }
 
-// sandboxFor returns the Content-Security-Policy of an object. No object runs a script, and a page gets an origin of its own.
-// Audio and video keep the gateway's origin, since the browser's player could not fetch them from another one.
-func sandboxFor(contentType string) string {
-	for _, played := range [...]string{"audio/", "video/", "application/ogg", "application/x-mpegurl", "application/vnd.apple.mpegurl"} {
-		// Of several types, a browser uses the last.
-		if strings.HasPrefix(strings.ToLower(contentType), played) && strings.Count(contentType, "/") == 1 {
-			return "sandbox allow-same-origin"
-		}
+// played matches the types that a browser opens in its player. It leaves out XML, and lists of types, of which a browser uses the last.
+var played = regexp.MustCompile(`(?i)^((audio|video)/[\w.-]+|application/(ogg|x-mpegurl|vnd\.apple\.mpegurl))\s*(;[^/]*)?$`)
+
+// securityPolicy returns the Content-Security-Policy of an object. No object runs a script, and a page gets an origin of its own.
+// Audio and video get no sandbox, because the browser's player can neither fetch them nor start by itself in one.
+func securityPolicy(contentType string) string {
+	if played.MatchString(contentType) {
+		return "script-src 'none'; object-src 'none'"
 	}
 	return "sandbox"
 }

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/minio/minio-go/v7/pkg/policy"
@@ -164,12 +163,12 @@ func silence() string {
 	return string(le.AppendUint32(b, 8000)) + strings.Repeat("\x80", 8000)
 }
 
-func TestOnlyMediaKeepTheirOrigin(t *testing.T) {
-	const media = "sandbox allow-same-origin"
+func TestOnlyMediaHaveNoSandbox(t *testing.T) {
+	const media = "script-src 'none'; object-src 'none'"
 	g := newGateway(t, false, s3.Config{}, nil)
 	for kind, want := range map[string]string{
 		"audio/wav": media, `Video/mp4; codecs="avc1, mp4a"`: media, "application/ogg": media,
-		"text/html": "sandbox", "image/svg+xml": "sandbox", "video/mp4, text/html": "sandbox",
+		"text/html": "sandbox", "image/svg+xml": "sandbox", "video/mp4; a=b, text/html": "sandbox", "audio/x+xml": "sandbox",
 	} {
 		g.want("200", "owner", "PUT /shop/a", "", "Content-Type: "+kind)
 		if got := g.want("200", "owner", "GET /shop/a", ""); got.Get("Content-Security-Policy") != want {
@@ -189,9 +188,5 @@ func TestALinkToARecordingPlays(t *testing.T) {
 	home := strings.Replace(g.URL, "127.0.0.1", "shop.localhost", 1)
 	b := pagetest.Open(t, home)
 	b.Do("open the link", chromedp.Navigate(home+"/clip?1699"))
-	for end := time.Now().Add(time.Minute); !pagetest.Eval[bool](b, `document.querySelector("video")?.duration == 1`); { // the sandbox has no timers for Until
-		if <-time.After(20 * time.Millisecond); time.Now().After(end) {
-			t.Fatal("the player does not load the recording")
-		}
-	}
+	b.Until("the player loads the recording", `document.querySelector("video")?.duration == 1`)
 }
