@@ -18,12 +18,17 @@ until mc alias set old "$MINIO_URL" "$MINIO_ROOT_USER" "$MINIO_ROOT_PASSWORD" &&
 mc mb old/unused
 mc mb --with-lock old/tax
 mc retention set --default governance 2d old/tax
+curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$MINIO_ROOT_USER:$MINIO_ROOT_PASSWORD" -T photos/empty "$MINIO_URL/tax/2020/expired" \
+	-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -H 'Content-MD5: 1B2M2Y8AsgTpgAmY7PhCfg==' -H 'x-amz-meta-year: 2020' -H 'x-amz-tagging: paid=yes' \
+	-H 'x-amz-object-lock-mode: COMPLIANCE' -H "x-amz-object-lock-retain-until-date: $(date -u -d '5 seconds' +%FT%TZ)"
+expiry=$(date -d '6 seconds' +%s)
 mc cp photos/empty old/tax/
 mc legalhold set old/tax/empty
 mc cp --recursive --attr 'Cache-Control=max-age=60;Color=blue' --tags 'a=1&b=two words' photos/ old/photos/
 mc tag set old/photos 'team=web shop'
 mc ilm rule add --expire-days 30 --prefix tmp/ old/photos
 mc anonymous set download old/photos/2026/
+until [ "$(date +%s)" -ge "$expiry" ]; do sleep 1; done
 `
 
 const sameSettings = `
@@ -38,7 +43,7 @@ mc retention info --default new/tax | grep 2DAYS
 // The page that moves a MinIO's buckets works as typed, and its verification finds what differs.
 func TestMoveFromMinIO(t *testing.T) {
 	effort.Slow(t)
-	for _, program := range []string{"minio", "mc", "rclone", "jq"} {
+	for _, program := range []string{"minio", "mc", "rclone", "jq", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skip(err)
 		}
@@ -59,7 +64,8 @@ func TestMoveFromMinIO(t *testing.T) {
 			"grep -x 'unused: the same' verdicts\ngrep -x 'photos: " + verdict + "' verdicts"
 	}
 	must(t, term.run("", strings.Join([]string{
-		oldMinIO, page["Connect"].commands, page["Make the buckets"].commands, page["Copy the objects"].commands, sameSettings, verify("the same"),
+		oldMinIO, page["Connect"].commands, page["Make the buckets"].commands, page["Copy the objects"].commands,
+		page["Finish the locks"].commands, sameSettings, verify("the same"),
 		"mc tag set old/photos/empty a=2", verify("DIFFERENT"),
 		"mc cp --preserve old/photos/empty new/photos/empty", verify("the same"),
 	}, "\n")))

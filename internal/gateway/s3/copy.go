@@ -46,6 +46,9 @@ func (c *call) source(v table.View) (s source, err error) {
 	if s.Object, err = c.find(b, id, need{keys.Read, key, bucket.MayRead}); err != nil {
 		return s, err
 	}
+	if !c.entitled(b, keys.Read, key) && !c.granted(b, s.ACL, bucket.MayRead) {
+		s.Tags = nil // a policy opens only the content
+	}
 	if unmodified, err := judgeRead(c.signed.Header, copySource+"-", s.Object); err != nil || unmodified {
 		return s, bucket.ErrCondition
 	}

@@ -48,7 +48,7 @@ func TestAPolicyOpensOnlyWhatItNames(t *testing.T) {
 		g := newGateway(t, false, s3.Config{Anonymous: allowed}, map[string]string{"app": "write:shop/app/"})
 		g.want("200", "owner", "PUT /shop?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
 		old := g.want("200", "owner", "PUT /shop/public/a", "old").Get("X-Amz-Version-Id")
-		g.want("200", "owner", "PUT /shop/public/a", "new")
+		g.want("200", "owner", "PUT /shop/public/a", "new", "X-Amz-Tagging: cost=5")
 		g.want("200", "owner", "PUT /shop/secret", "")
 		text := g.anonymousPolicy(policy.BucketPolicyReadOnly, "public/")
 		g.want(forbidden, "app", "PUT /shop?policy", text)
@@ -67,6 +67,9 @@ func TestAPolicyOpensOnlyWhatItNames(t *testing.T) {
 		}
 		g.want(open, "", "GET /shop?location", "")
 		g.want(open, "app", "PUT /shop/app/copy", "", "X-Amz-Copy-Source: shop/public/a")
+		if allowed && strings.Contains(g.want("200", "owner", "GET /shop/app/copy?tagging", "").body, "cost") {
+			t.Error("a copy gives away the tags of a public object")
+		}
 		g.want(forbidden, "app", "PUT /shop/app/copy", "", "X-Amz-Copy-Source: shop/public/a?versionId="+old)
 		g.want(forbidden, "app", "PUT /shop/public/copy", "", "X-Amz-Copy-Source: shop/public/a")
 	}
