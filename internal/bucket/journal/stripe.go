@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"holdfast/erasure"
@@ -18,6 +19,9 @@ const (
 	hedgeRate = 1 << 20
 	hedgeWait = 3 // a request may wait for others at its holder, up to this many times its own size in all
 )
+
+// choosing is held from the choice of holders until their load counts, so that stripes which start together choose different ones.
+var choosing sync.Mutex
 
 // stripe is the same range of one data row, or of all k.
 type stripe struct {
@@ -63,6 +67,7 @@ func (s *stripe) order(code erasure.Code, rows []Row) []Row {
 
 // fetch gives the extents their data. It asks the wanted row alone if it can, else k rows, and one more for each that fails or is late.
 func (s *stripe) fetch(ctx context.Context, code erasure.Code, rows []Row) error {
+	choosing.Lock()
 	rows, s.data = s.order(code, rows), make([][]byte, code.N)
 	late := make(chan time.Time, len(rows))
 	g := fan.Gathering[Row, []byte]{Sources: rows, First: code.K, Needed: code.K, Late: late}
@@ -71,10 +76,11 @@ func (s *stripe) fetch(ctx context.Context, code erasure.Code, rows []Row) error
 			g.Sources = rows[:1]
 		}
 	}
-	for _, r := range rows[:min(g.First, len(rows))] { // at once, so that the next stripe chooses others
+	for _, r := range rows[:min(g.First, len(rows))] {
 		r.Health.load(s.to - s.from)
 		defer r.Health.load(s.from - s.to)
 	}
+	choosing.Unlock()
 	g.Fetch = func(ctx context.Context, r Row) ([]byte, error) {
 		return r.hedged(ctx, s.from, s.to-s.from, func() { late <- time.Now() })
 	}

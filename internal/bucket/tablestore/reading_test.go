@@ -160,8 +160,7 @@ func TestALargeReadUsesAllUplinks(t *testing.T) {
 		d.limited = true
 		begun := time.Now()
 		o.areIn(t, g)
-		// Two records that start at the same instant may choose the same holders.
-		if share := size / time.Since(begun).Seconds() / (4 * uplink); share < 0.7 || d.sent() > size*21/20 {
+		if share := size / time.Since(begun).Seconds() / (4 * uplink); share < 0.8 || d.sent() > size*21/20 {
 			t.Errorf("the read reached %.2f of the uplinks' sum, and fetched %d bytes", share, d.sent())
 		}
 	})
@@ -203,6 +202,7 @@ func TestPausedReadersGiveUpTheirReadAhead(t *testing.T) {
 					t.Errorf("a paused reader got other bytes: %v", err)
 				}
 			})
+			synctest.Wait()
 		}
 		time.Sleep(time.Minute)
 		begun := time.Now()

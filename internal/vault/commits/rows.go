@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket/table"
@@ -80,12 +81,17 @@ func (l *Ledger) describe(ctx context.Context, segment ident.CID) error {
 }
 
 func (l *Ledger) newReader() *object.Reader {
-	log := l.rep.Options.Log
+	options := l.rep.Options
+	var named sync.Map // nodes
 	return object.NewReader(object.ReaderConfig{
 		Locate: l.locate, Holder: l.holder, Line: impatient{l.rep.Line}, Stragglers: l.rep.Stragglers,
 		Fault: func(node ident.PublicKey, ref shardrpc.Ref, err error) {
-			if errors.Is(err, shardrpc.ErrLied) || errors.Is(err, shardrpc.ErrCorrupt) {
-				log.Warn("a node sent corrupt data; other shards are used", "node", node.String(), "shard", ref.String())
+			if !errors.Is(err, shardrpc.ErrLied) && !errors.Is(err, shardrpc.ErrCorrupt) {
+				return
+			}
+			options.Log.Warn("a node sent corrupt data; other shards are used", "node", node.String(), "shard", ref.String())
+			if _, again := named.LoadOrStore(node, true); !again && options.Serves { // a gateway shows only warnings
+				options.Warn(fmt.Sprintf("node %v sent corrupt data, so other nodes were read; next: holdfast check --read-data", node))
 			}
 		},
 	})
