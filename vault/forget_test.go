@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -587,4 +588,24 @@ func bytesOnDisk(t testing.TB, n *testnet.Network) (total int64) {
 		}
 	}
 	return total
+}
+
+func TestStrandedSnapshotsAreNamedTogether(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := clienttest.CreateWith(t, clienttest.NewNetwork(t, 4, 4), func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 3} })
+	tree := t.TempDir()
+	clienttest.WriteRandom(t, filepath.Join(tree, "file"), 100)
+	before := []string{m.Backup(tree).ID(), m.Backup(tree).ID(), m.Backup(tree).ID()}
+	mustChange(m, charters.Change{Rotate: true})
+	m.Backup(tree)
+	s := m.Synced()
+	defer s.Close()
+	for last, want := range map[int][]string{3: nil, 2: nil, 1: before} {
+		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: last}})
+		if err != nil || len(c.Later) != 4-last || !slices.Equal(c.Stranded, want) {
+			t.Errorf("keeping %d leaves %d for later, and strands %q: %v", last, len(c.Later), c.Stranded, err)
+		}
+	}
 }

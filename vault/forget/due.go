@@ -52,20 +52,50 @@ func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bo
 		ids = append(ids, l.CID)
 	}
 	expiries, err := pl.requests.Expiries(ctx, ids, now)
+	stranded := map[ident.CID]bool{}
 	wait, waits := lull(cases, *c, pl.Charter().Terms().Cooling, now)
 	for _, e := range expiries {
 		switch rule := pl.requests.TermsOf(e.Link).Expiry; {
 		case e.Now(now):
 		case rule != (ledger.Expiry{}) && !early:
 			c.Later[e.Link.CID] = Wait{e.Due, pl.whyNotExpired(e, rule)}
-			if !e.Enough && pl.requests.EraOf(e.Link) != pl.Chain().Era() {
-				c.Stranded = append(c.Stranded, e.Link.CID.Hex())
-			}
+			stranded[e.Link.CID] = !e.Enough && pl.requests.EraOf(e.Link) != pl.Chain().Era()
 		case waits:
 			c.Later[e.Link.CID] = wait
 		}
 	}
+	c.Stranded = pl.lastStranded(*c, stranded)
 	return err
+}
+
+// lastStranded returns the IDs of those stranded snapshots that no other of their source and era will follow. Deleting
+// some earlier would strand the older ones that count on them, and so need the words again and again.
+func (pl *Planner) lastStranded(c Choice, stranded map[ident.CID]bool) (ids []string) {
+	type series struct {
+		lane   ident.PublicKey
+		source [16]byte
+		era    ledger.Era
+	}
+	of := func(l history.Link) series { return series{l.Entry.Lane, l.Entry.Source, pl.requests.EraOf(l)} }
+	waits, keeps := map[series]bool{}, map[series]bool{}
+	for _, g := range c.Groups {
+		for _, d := range g.Decisions {
+			l := c.Judged[d.ID].Link
+			if _, later := c.Later[l.CID]; later && !stranded[l.CID] {
+				waits[of(l)] = true
+			} else if d.Stays() && (!d.Term.Endless || of(l).era == pl.Chain().Era()) {
+				keeps[of(l)] = true
+			}
+		}
+	}
+	for _, snap := range c.Leave {
+		s := of(snap.Link)
+		goesOn := keeps[series{s.lane, s.source, pl.Chain().Era()}] // otherwise the rules let go of no more
+		if stranded[snap.Link.CID] && !waits[s] && (!keeps[s] || !goesOn) {
+			ids = append(ids, snap.ID())
+		}
+	}
+	return ids
 }
 
 func (pl *Planner) whyNotExpired(e requests.Expiry, rule ledger.Expiry) string {

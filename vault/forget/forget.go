@@ -56,7 +56,8 @@ type Choice struct {
 	Later map[ident.CID]Wait
 
 	// Stranded are the IDs of those of Later that no later run will ask for. They are the last from before a key
-	// rotation or a change of members, so routine expiry never counts enough newer ones.
+	// rotation or a change of members, so routine expiry never counts enough newer ones. They are listed once the
+	// policy has let go of all that will share their fate, so that one request deletes them.
 	Stranded []string
 
 	// Contested are the open requests that name snapshots which the policy keeps. The policy

@@ -21,7 +21,7 @@ func (f Facts) ofJobs() []concern.Concern {
 }
 
 func (f Facts) ofKeepRules() (all []concern.Concern) {
-	const most = 10
+	const most = 100 // a change strands 7 by default, and one command should delete them all
 	for _, s := range f.Jobs {
 		if len(s.Stranded) == 0 {
 			continue
