@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"holdfast/internal/vault/loss"
 	"holdfast/vault/catalog"
@@ -19,12 +20,16 @@ import (
 // mostParts is up to how many paths of a source each is judged alone.
 const mostParts = 16
 
-// census counts the files of one backup, and compares them with those of the last one.
+// longestWalk is how long a backup reads another device's snapshot.
+const longestWalk = 15 * time.Minute
+
+// census counts the files of one backup, and compares them with those of its predecessor.
 type census struct {
 	*commit
 	note     censusNote
 	accepted catalog.Acceptance
-	meant    map[string]bool // the emptied paths whose loss was accepted, as they are in the snapshot
+	meant    map[string]bool    // the emptied paths whose loss was accepted, as they are in the snapshot
+	taken    *snapshot.Snapshot // the predecessor, if this is the source's first backup
 
 	mu       sync.Mutex
 	counters []*loss.Counter // for each of note.Parts
@@ -60,9 +65,9 @@ func (n *census) beginCounting() {
 	}
 }
 
-// readLast takes the open losses from the last snapshot, and counts its files where the notes name no snapshot that is left.
+// readLast takes the open losses from the predecessor, and counts its files where the notes name no snapshot that is left.
 func (n *census) readLast(ctx context.Context) error {
-	last, err := n.Catalog.LastBackup(ctx, n.Device(), n.source())
+	last, err := n.Catalog.Predecessor(ctx, n.common, n.source())
 	if err != nil {
 		return err
 	}
@@ -72,6 +77,11 @@ func (n *census) readLast(ctx context.Context) error {
 	if n.accepted, err = n.Catalog.Acceptance(ctx, n.Device(), n.source()); err != nil {
 		return err
 	}
+	if last.Open && (!n.isOwn(last) || last.Info.Carried != nil && last.Info.Carried.Height == 0) {
+		if compare, err := n.takeOver(ctx, last); !compare {
+			return err
+		}
+	}
 	stale := map[string][]int{} // parts, by the snapshot that has their state; "" is the last
 	for i := range n.note.Parts {
 		if p := &n.note.Parts[i]; !n.ownSnapshot(p.Before).Link.CID.Defined() {
@@ -80,18 +90,51 @@ func (n *census) readLast(ctx context.Context) error {
 		}
 	}
 	for id, parts := range stale {
-		from := last
 		if id != "" {
-			from, err = n.Catalog.VersionOf(ctx, n.Device(), n.source(), id)
-		}
-		if err == nil && from.Open {
-			err = n.recount(ctx, from, parts)
+			err = n.recountVersion(ctx, last, id, parts)
+		} else {
+			err = n.replay(ctx, last, parts)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (n *census) isOwn(s catalog.Snapshot) bool {
+	return s.Link.Entry.Lane == n.Device() && s.Link.Entry.Source == n.source()
+}
+
+// takeOver begins a source after a predecessor, and reports whether to compare with that. A device in use goes on
+// telling of its own losses, so only those of a revoked one are inherited.
+func (n *census) takeOver(ctx context.Context, last catalog.Snapshot) (compare bool, err error) {
+	e := last.Link.Entry
+	accepted, err := n.Catalog.Acceptance(ctx, e.Lane, e.Source)
+	n.taken, n.note.Losses = &last.Info, nil
+	if n.History.Revoked[e.Lane] {
+		n.note.Losses = accepted.Open(last.Info.Losses)
+	}
+	return err == nil && !accepted.Always, err
+}
+
+// replay counts the last snapshot, and first the one before its loss: bringing that back is no further loss.
+func (n *census) replay(ctx context.Context, last catalog.Snapshot, parts []int) error {
+	if all := last.Info.Losses; len(all) > 0 && !all[0].Emptied {
+		if err := n.recountVersion(ctx, last, all[0].Before, parts); err != nil {
+			return err
+		}
+	}
+	return n.recount(ctx, last, parts)
+}
+
+// recountVersion is recount for the snapshot that a loss of another one names.
+func (n *census) recountVersion(ctx context.Context, of catalog.Snapshot, id string, parts []int) error {
+	from, err := n.Catalog.VersionOf(ctx, of.Link.Entry.Lane, of.Link.Entry.Source, id)
+	if err != nil {
+		return err
+	}
+	return n.recount(ctx, from, parts)
 }
 
 // emptiedLoss returns the loss of a part that was emptied in the last snapshot.
@@ -102,14 +145,21 @@ func (n *census) emptiedLoss(p censusPart) (snapshot.Loss, bool) {
 	return snapshot.Loss{}, false
 }
 
-// recount gives some parts the state that they have in a snapshot.
+// recount gives some parts the state that they have in a snapshot, if that is Open.
 func (n *census) recount(ctx context.Context, from catalog.Snapshot, parts []int) error {
+	if !from.Open {
+		return nil
+	}
+	id := from.ID() // by which it is found from another source
+	if n.isOwn(from) {
+		id = from.Original()
+	}
 	n.beginCounting()
 	if err := n.countIn(ctx, from); err != nil {
 		return err
 	}
 	for _, i := range parts {
-		n.note.Parts[i].Before = from.Original()
+		n.note.Parts[i].Before = id
 		n.note.Parts[i].Tracker.Observe(n.counters[i], 0)
 	}
 	return nil
@@ -121,10 +171,15 @@ func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
 		n.addStream(last.Info.Stats.Bytes)
 		return nil
 	}
-	if !n.knowsRules() && len(n.heldRows(n.source())) > 0 {
+	if n.taken == nil && !n.knowsRules() && len(n.heldRows(n.source())) > 0 {
 		return nil
 	}
-	trees := n.Content.TreeReader(ctx, []history.Link{last.Link})
+	ctx, cancel := n.limitWalk(ctx, last)
+	defer cancel()
+	trees, err := n.treesOf(ctx, last)
+	if err != nil {
+		return err
+	}
 	defer trees.Close()
 	return snapshot.Walk(ctx, trees, last.Info.Root, "/", func(path string, node *snapshot.Node) error {
 		if node.Type == snapshot.File {
@@ -132,6 +187,32 @@ func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
 		}
 		return nil
 	})
+}
+
+// openTrees is the directories of a snapshot, opened for reading.
+type openTrees interface {
+	snapshot.Source
+	Close()
+}
+
+// treesOf opens the directories of a snapshot. This machine may lack the index parts of another device's.
+func (c *commit) treesOf(ctx context.Context, snap catalog.Snapshot) (openTrees, error) {
+	if snap.Link.Entry.Lane == c.Device() {
+		return c.Content.TreeReader(ctx, []history.Link{snap.Link}), nil
+	}
+	stored, err := c.Content.Open(ctx, snap.Link, nil)
+	if err != nil {
+		return nil, err
+	}
+	return stored, nil
+}
+
+// limitWalk keeps a thief's endless tree from holding up a backup.
+func (c *commit) limitWalk(ctx context.Context, snap catalog.Snapshot) (context.Context, context.CancelFunc) {
+	if snap.Link.Entry.Lane == c.Device() {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, longestWalk)
 }
 
 // applyAcceptance takes in the losses that were intended. For its own paths, an accepted one is as good as AllowEmpty.
@@ -206,6 +287,9 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 	_, unmounted := n.archiver.Mounted()
 	for i, counter := range n.counters {
 		p, has := &n.note.Parts[i], func(path string) bool { return n.partOf(snapshot.PathIn(path)) == i }
+		if n.taken != nil && snap.ExcludesMoreThan(*n.taken) {
+			p.Tracker = loss.Tracker{}
+		}
 		known := len(p.Tracker.States) > 0 && p.Tracker.States[0].Tally.Items > 0
 		if l, open := n.emptiedLoss(*p); open && !known && !n.job.AllowEmpty { // only a person can tell whether its files return
 			l.Emptied = false

@@ -6,18 +6,17 @@ import (
 	"slices"
 
 	"holdfast/vault/catalog"
-	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
 // lastHeld looks into the last complete snapshot of the source and the checkpoints since, which it
 // opens when it is asked. Without a complete one it looks under the machine's other names: a container
-// may have a new name each night, and no notes. Failing that, it takes the last carried one, such as an import.
+// may have a new name each night, and no notes. Failing that, it takes the predecessor, such as an import.
 type lastHeld struct {
 	*commit
 	looked bool
 	snaps  []catalog.Snapshot // empty if there is none, or they cannot be read
-	source *object.Reader
+	source openTrees
 }
 
 func (l *lastHeld) open(ctx context.Context) {
@@ -30,37 +29,19 @@ func (l *lastHeld) open(ctx context.Context) {
 		earlier, err = l.earlierUnder(ctx, true)
 	}
 	if n := len(earlier); err == nil && (n == 0 || earlier[n-1].Info.Partial) {
-		var carried []catalog.Snapshot
-		carried, err = l.lastCarried(ctx)
-		earlier = append(earlier, carried...)
+		var last catalog.Snapshot
+		if last, err = l.Catalog.Predecessor(ctx, l.common, l.commit.source()); last.Open {
+			earlier = append(earlier, last)
+		}
+	}
+	if err == nil && len(earlier) > 0 {
+		l.source, err = l.treesOf(ctx, earlier[len(earlier)-1])
 	}
 	if err != nil {
 		l.Warn("a path holds no files; cannot check now whether it held any in the last snapshot (%v)", err)
-	} else if len(earlier) > 0 {
-		l.snaps, l.source = earlier, l.Content.Reader(nil)
+	} else {
+		l.snaps = earlier
 	}
-}
-
-// lastCarried returns the newest complete carried snapshot, if any, that a keep policy counts among this source's.
-func (l *lastHeld) lastCarried(ctx context.Context) (last []catalog.Snapshot, err error) {
-	source := l.commit.source()
-	for _, link := range l.History.Lanes[l.Device()] {
-		if link.Entry.Source != source || l.Releases.IsForgotten(link.CID) {
-			continue
-		}
-		snap, err := l.Catalog.Open(ctx, link)
-		if err != nil {
-			return nil, err
-		}
-		c := snap.Info.Carried
-		if c == nil || snap.Info.Partial || snap.ForAnother() || snap.OriginID() != "" {
-			continue
-		}
-		if last == nil || !c.Time.Time().Before(last[0].Info.Carried.Time.Time()) {
-			last = []catalog.Snapshot{snap}
-		}
-	}
-	return last, nil
 }
 
 func (l *lastHeld) close() {
@@ -75,7 +56,11 @@ func (l *lastHeld) held(ctx context.Context, path string, emptyOnes bool) bool {
 	if !l.looked {
 		l.open(ctx)
 	}
-	return slices.ContainsFunc(l.snaps, func(snap catalog.Snapshot) bool { return l.heldIn(ctx, snap.Info, path, emptyOnes) })
+	return slices.ContainsFunc(l.snaps, func(snap catalog.Snapshot) bool {
+		ctx, cancel := l.limitWalk(ctx, snap)
+		defer cancel()
+		return l.heldIn(ctx, snap.Info, path, emptyOnes)
+	})
 }
 
 func (l *lastHeld) heldIn(ctx context.Context, info snapshot.Snapshot, path string, emptyOnes bool) bool {

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
+	"holdfast/internal/vault/lossalarm"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -197,4 +198,81 @@ func TestACopiedKeyDisplacesNoSnapshot(t *testing.T) {
 	s.check(session.CountAsSigned(foreign[0].CID))
 	s.check(session.Close())
 	s.waits(own) // it is a true snapshot now, and follows a loss
+}
+
+// joined returns another machine that backs up the same folder.
+func (s lossShop) joined(name string) lossShop {
+	return lossShop{s.owner.Joined(name, devices.NewDevice{Rights: ledger.Full}), s.owner, s.dir}
+}
+
+func (s lossShop) revoke(name string) {
+	session := s.owner.Open()
+	defer session.Close()
+	_, err := session.Registry.RevokeDevice(s.T.Context(), s.owner.Kit.Entropy, name)
+	s.check(err)
+}
+
+// tells checks which snapshots the open losses name, and returns those.
+func (s lossShop) tells(before ...string) []catalog.Loss {
+	s.T.Helper()
+	session := s.owner.Synced()
+	defer session.Close()
+	losses, err := session.Losses(s.T.Context())
+	s.check(err)
+	if !slices.EqualFunc(losses, before, func(l catalog.Loss, id string) bool { return l.Last.ID() == id && l.Kept }) {
+		s.T.Fatalf("%d losses, want those after %q: %+v", len(losses), before, losses)
+	}
+	return losses
+}
+
+func TestALossBetweenTwoDevicesOfOneMachineIsTold(t *testing.T) {
+	for _, c := range []struct{ name, next, files string }{
+		{"recovered", "till", "encrypted"}, {"recovered without files", "till", ""}, {"revoked", "new", "encrypted"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newLossShop(t)
+			old := s.joined("till")
+			good := old.night("good")
+			if c.next != "till" {
+				s.revoke("till")
+			}
+			next := s.joined(c.next)
+			next.night(c.files)
+			newest := next.night(c.files)
+			if l := s.tells(good)[0]; !strings.HasSuffix(lossalarm.InSource(l).Next, "accept "+newest[:8]) {
+				t.Errorf("the advice is: %s", lossalarm.InSource(l).Next)
+			}
+			if c.next == "till" && c.files != "" {
+				if old.night("good"); !slices.Contains(s.kept(), good) {
+					t.Error("the policy lets go of the snapshot before the loss")
+				}
+			}
+			s.decide(next.Merchant, newest, vault.LossDecision{Accept: true})
+			s.tells()
+		})
+	}
+}
+
+func TestAnotherMachineIsNoPredecessor(t *testing.T) {
+	s := newLossShop(t)
+	s.joined("web-1").night("one")
+	s.joined("web-2").night("two")
+	for _, host := range []string{"db-1", "db-2"} {
+		for i := range 20 {
+			s.check(os.WriteFile(filepath.Join(s.dir, fmt.Sprint(i)), fmt.Append(nil, host, i), 0o600))
+		}
+		_, err := runBackup(s.Merchant, t.Context(), vault.Backup{Paths: []string{s.dir}, Host: host}, nil)
+		s.check(err)
+	}
+	s.tells()
+}
+
+func TestALossOutlastsItsDeviceAndRestoringIsNoSecondOne(t *testing.T) {
+	s := newLossShop(t)
+	old := s.joined("till")
+	good := old.night("good")
+	old.night("encrypted")
+	s.revoke("till")
+	s.joined("till").night("good")
+	s.tells(good)
 }

@@ -120,13 +120,20 @@ func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link) (all []L
 	return all, nil
 }
 
-// VersionOf returns the snapshot of a source with an ID or, if that is deleted, its newest replacement. Without either it is not Open.
+// VersionOf returns the snapshot with an ID or, if that is deleted, its newest replacement. Without either it is not Open.
+// The source is searched for an ID that is not of this vault. Any other may be of another source, as a Predecessor is.
 func (cat *Catalog) VersionOf(ctx context.Context, lane ident.PublicKey, source [16]byte, original string) (Snapshot, error) {
+	named := func(l history.Link) bool { return l.CID.Hex() == original }
+	for _, other := range cat.DeviceLanes() {
+		if i := slices.IndexFunc(cat.History.Lanes[other], named); i >= 0 {
+			lane, source = other, cat.History.Lanes[other][i].Entry.Source
+		}
+	}
 	live, err := cat.ownLinks(lane, source)
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if i := slices.IndexFunc(live, func(l history.Link) bool { return l.CID.Hex() == original }); i >= 0 {
+	if i := slices.IndexFunc(live, named); i >= 0 {
 		live = live[i : i+1]
 	}
 	for _, l := range slices.Backward(live) {
@@ -134,7 +141,7 @@ func (cat *Catalog) VersionOf(ctx context.Context, lane ident.PublicKey, source 
 		if err != nil {
 			return Snapshot{}, err
 		}
-		if snap.Open && !snap.Info.Partial && snap.Original() == original {
+		if snap.Open && !snap.Info.Partial && (named(l) || snap.Original() == original || snap.Info.CarriedFrom() == original) {
 			err = cat.ProveTime(ctx, &snap.Link)
 			return snap, err
 		}

@@ -18,12 +18,13 @@ func (pl *Planner) doubts(ctx context.Context) (func(catalog.Snapshot, keep.Snap
 	if err != nil {
 		return nil, fmt.Errorf("look for sudden losses: %w", err)
 	}
-	before := map[string]bool{}
+	before, newest := map[string]bool{}, map[string]bool{}
 	for _, l := range losses {
-		before[l.Before] = before[l.Before] || l.Kept
+		id := l.Last.Original()
+		before[id], newest[l.Newest.ID()] = before[id] || l.Kept, true
 	}
 	return func(snap catalog.Snapshot, s keep.Snapshot) keep.Snapshot {
-		s.Foreign, s.BeforeLoss = foreign[snap.Link.CID], before[snap.Original()]
+		s.Foreign, s.BeforeLoss, s.AfterLoss = foreign[snap.Link.CID], before[snap.Original()], newest[snap.ID()]
 		return s
 	}, nil
 }

@@ -17,6 +17,9 @@ func withDoubted(all []Snapshot, judge func([]Snapshot) []Decision) []Decision {
 		if out[i], judged = judged[0], judged[1:]; s.BeforeLoss {
 			out[i].because("the last before a sudden loss")
 		}
+		if s.AfterLoss && !out[i].Stays() {
+			out[i].because("it records a sudden loss")
+		}
 	}
 	return out
 }

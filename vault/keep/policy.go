@@ -60,6 +60,7 @@ type Snapshot struct {
 	Foreign bool // it has this machine's key, but was made elsewhere
 
 	BeforeLoss bool // it is the last one before a sudden loss that is not accepted
+	AfterLoss  bool // it is the newest of a source with such a loss, which would end with it
 
 	// Original is the same for a snapshot and its replacements, which are newer by Number. It may be empty.
 	Original string

@@ -32,8 +32,11 @@ func InSource(l catalog.Loss) concern.Concern {
 		return c
 	}
 	c.Subject = what + "; " + keeping(fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), l.Kept, l.Change.Before.Bytes)
-	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; after that, or if this was intended: holdfast loss accept %.8[1]s",
-		l.Last.ID())
+	if last, newest := l.Last.Link.Entry, l.Newest.Link.Entry; last.Lane == newest.Lane && last.Source == newest.Source {
+		name = l.Last.ID() // it stays the same while the alarm lasts
+	}
+	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; after that, or if this was intended: holdfast loss accept %.8s",
+		l.Last.ID(), name)
 	if !l.Last.Open { // this device may not read
 		c.Next = fmt.Sprintf("on a machine that may read, bring it back with: holdfast restore %.8s --target DIR; "+
 			"after that, or if this was intended, run on this machine: holdfast loss accept %.8[1]s", l.Last.ID())
