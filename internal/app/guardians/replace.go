@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
@@ -77,6 +78,22 @@ func position(ch ledger.Charter, name string) int {
 
 // Named reports whether a charter has a guardian of some name.
 func Named(ch ledger.Charter, name string) bool { return position(ch, name) >= 0 }
+
+// HasReplaced reports whether a key serves, and came in by a change that took out a guardian of some name.
+func HasReplaced(s *vault.Session, key ident.PublicKey, old string) bool {
+	var after ledger.Charter
+	for _, c := range slices.Backward(s.Chain().Since(s.Vault())) {
+		if _, serves := c.Guardian(key); serves {
+			after = c
+		} else if at := position(c, old); at >= 0 && len(after.Guardians) > 0 {
+			_, stays := after.Guardian(c.Guardians[at].Key)
+			return !stays
+		} else {
+			break
+		}
+	}
+	return false
+}
 
 // InviteSuccessor returns the invitation of the person who is to take a guardian's place, and makes it unless it is
 // under way. A present guardian is invited anew until she has answered with a key that the vault has never had.

@@ -3,10 +3,12 @@ package vaultcmd
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -35,6 +37,7 @@ type ChangeFlags struct {
 	upgrade, yes                bool
 	strictHolds                 string
 	guarded, setsGuarded        bool
+	asksMore                    bool // than --replace-guardian
 }
 
 func vaultChange(a *cli.App) *cobra.Command {
@@ -67,6 +70,9 @@ func vaultChange(a *cli.App) *cobra.Command {
 				return followNetwork(c.Context(), a, follow, f)
 			}
 			f.setsGuarded = c.Flags().Changed("guarded-membership")
+			c.LocalFlags().VisitAll(func(fl *pflag.Flag) {
+				f.asksMore = f.asksMore || fl.Changed && !slices.Contains([]string{"replace-guardian", "phrase-file", "yes", "reason"}, fl.Name)
+			})
 			change, err := f.Change()
 			if err != nil {
 				return err
@@ -183,6 +189,9 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 	}
 	if edit.Replace, err = successors(ctx, a, f.replacedGuardians); err != nil {
 		return err
+	}
+	if len(f.replacedGuardians) > 0 && len(edit.Replace) == 0 && !f.asksMore {
+		return nil
 	}
 	s, kit, err := openAsOwner(ctx, a, f.phrase)
 	if err != nil {

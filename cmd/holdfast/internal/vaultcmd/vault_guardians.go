@@ -38,8 +38,8 @@ func (f ChangeFlags) guardianEdit() (e guardians.Edit, err error) {
 	return e, err
 }
 
-// successors returns the replacements that --replace-guardian names. It invites each successor who has no verified
-// key yet, and fails as waiting until all have one. That needs no kit.
+// successors returns the replacements that --replace-guardian names, apart from completed ones. It invites each successor
+// who has no verified key yet, and fails as waiting until all have one. That needs no kit.
 func successors(ctx context.Context, a *cli.App, pairs []string) (all []guardians.Replacement, err error) {
 	if len(pairs) == 0 {
 		return nil, nil
@@ -59,7 +59,15 @@ func successors(ctx context.Context, a *cli.App, pairs []string) (all []guardian
 		if !other {
 			ref = name
 		}
+		if p, err := guarding.GuardiansOf([]string{ref}); err == nil && guardians.HasReplaced(s, p[0].Key, typed.Name(name)) {
+			a.Say("nothing is left to do: %s is already replaced; if the new key is lost too, first run: holdfast guardian invite %s --again",
+				name, shell.Quote(p[0].Name))
+			continue
+		}
 		old, refs = append(old, typed.Name(name)), append(refs, ref)
+	}
+	if len(old) == 0 {
+		return nil, nil
 	}
 	if err := guardians.CanReplace(m, s.Charter(), old...); err != nil {
 		return nil, explainGuardians(err)
