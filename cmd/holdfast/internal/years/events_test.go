@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -72,15 +73,30 @@ func (w *world) expect(e *episode, route string, days int, kinds ...string) {
 // toSunday returns the days until the next backup.
 func (w *world) toSunday() int { return (7 - w.day%7) % 7 }
 
-// crash ends a node and the gateway just after a write, and starts them again.
+// crash cuts the power of all nodes and the gateway just after a write. They start again from copies of their folders
+// that were made while they ran, so nothing that they do at an orderly stop counts.
 func crash(w *world, _ *episode) {
-	name := w.anyNode()
 	w.putInBucket(archive, fmt.Sprint("before-crash-", w.day), w.noise(small))
-	w.stopNode(name, w.day)
-	if w.gateway != nil {
+	names, served, dirs := w.running(), w.gateway != nil, []string{w.shop}
+	for _, name := range names {
+		dirs = append(dirs, w.net.NodeDir(name))
+	}
+	for _, dir := range dirs {
+		_ = exec.CommandContext(w.ctx, "cp", "-a", dir, dir+".cut").Run() // a temporary file may vanish meanwhile
+	}
+	w.stopGateway()
+	for _, name := range names {
+		w.stopNode(name, w.day)
+	}
+	for _, dir := range dirs {
+		check(os.RemoveAll(dir), os.Rename(dir+".cut", dir))
+	}
+	for _, name := range names {
+		w.startNode(name)
+	}
+	if served {
 		w.startGateway()
 	}
-	w.startNode(name)
 }
 
 func wipeDisk(w *world, e *episode) {

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -22,6 +23,9 @@ import (
 type gateway struct {
 	url  string
 	stop func()
+
+	writable atomic.Bool
+	ready    chan struct{} // tells that writable may have become true
 }
 
 const accessKey, accessSecret = "SHOPAPPLICATION", "the-secret-of-the-shops-application"
@@ -40,16 +44,19 @@ func (w *world) startGateway(flags ...string) {
 	}
 	ctx, cancel := context.WithCancel(w.ctx)
 	ready, ended, lastWords := make(chan struct{}, 1), make(chan struct{}), make(chan string, 1)
-	g, a := &gateway{stop: func() { cancel(); <-ended }}, w.app(w.shop)
+	g, a := &gateway{stop: func() { cancel(); <-ended }, ready: ready}, w.app(w.shop)
 	a.Err = writerFunc(func(line []byte) { w.trace("gateway: %s", line); offer(lastWords, string(line)) })
 	a.Out = writerFunc(func(line []byte) {
 		var m struct {
 			Endpoint string
-			Writable bool
+			Writable *bool
 		}
 		if _ = json.Unmarshal(line, &m); m.Endpoint != "" {
 			g.url = m.Endpoint
-		} else if m.Writable {
+		} else if m.Writable != nil {
+			g.writable.Store(*m.Writable)
+		}
+		if g.writable.Load() {
 			offer(ready, struct{}{})
 		}
 	})
@@ -58,6 +65,7 @@ func (w *world) startGateway(flags ...string) {
 	select {
 	case <-ready:
 		w.gateway = g
+		w.awaitLoops("commit the buckets", "look for sudden losses", "send the gateway's alarms", "check the gateway")
 		return
 	case <-ended:
 	case <-time.After(time.Minute):
@@ -65,6 +73,34 @@ func (w *world) startGateway(flags ...string) {
 	g.stop()
 	offer(lastWords, "")
 	panic(fmt.Errorf("the gateway takes no writes: %s", <-lastWords))
+}
+
+// awaitLoops returns when the loops run. They start after the gateway is ready, and days of the story can pass in that moment.
+func (w *world) awaitLoops(names ...string) {
+	tick, limit := time.NewTicker(time.Millisecond), time.After(time.Minute)
+	defer tick.Stop()
+	for len(names) > 0 {
+		select {
+		case <-tick.C:
+			if called, _ := w.rounds.Call(w.ctx, names[0]); called > 0 {
+				names = names[1:]
+			}
+		case <-limit:
+			panic(fmt.Errorf("no loop has the name %q", names[0]))
+		}
+	}
+}
+
+// awaitWrites gives the gateway the real minute after which it notices a new grant.
+func (w *world) awaitWrites() {
+	w.commit()
+	for limit := time.After(90 * time.Second); w.gateway != nil && !w.gateway.writable.Load(); {
+		select {
+		case <-w.gateway.ready:
+		case <-limit:
+			panic("the gateway takes no writes after the renewal")
+		}
+	}
 }
 
 func offer[T any](c chan T, v T) {

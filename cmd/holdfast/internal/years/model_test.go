@@ -225,6 +225,7 @@ func (w *world) mostSpace() int {
 	)
 	total := w.frozen + len(w.objects)*(small+perEntry) + len(w.locks)*(small+perEntry)
 	total += min(w.day/7, mostTiny) * perEntry / 2
+	total += w.changes[w.vault] * 7 * (large + perEntry) // stranded backups wait for the last of them
 	for series := 0; series <= w.series; series++ {
 		all := slices.DeleteFunc(slices.Clone(w.backups), func(b backup) bool { return b.series != series })
 		total += (needed(all, kept(all, w.day-lingers)) + min(len(all), 5)) * (large + perEntry)

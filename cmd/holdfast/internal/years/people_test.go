@@ -59,14 +59,16 @@ type people struct {
 	busy     map[int]bool // days that are played besides Sundays
 	said     string       // all that the owner's own commands have printed
 	revoked  []string
-	changed  string // the vault of the last news of a new charter
-	leaving  string // the node whose operator leaves
+	changes  map[string]int // by vault: the new charters whose stranded backups have raised no alarm yet
+	leaving  string         // the node whose operator leaves
 	notes    []string
 	failures map[string]bool
 }
 
 func newPeople() people {
-	return people{inbox: &inbox{}, standing: map[string]message{}, busy: map[int]bool{}, failures: map[string]bool{}}
+	return people{
+		inbox: &inbox{}, standing: map[string]message{}, busy: map[int]bool{}, failures: map[string]bool{}, changes: map[string]int{},
+	}
 }
 
 func (w *world) receive(_ http.ResponseWriter, r *http.Request) {
@@ -113,11 +115,12 @@ func (w *world) runErrands() (ran bool) {
 func (w *world) readMessages() {
 	for _, m := range w.inbox.take() {
 		w.note("%s", m)
-		if m.Kind == "charter" {
-			w.changed = w.vault
+		if m.Kind == "charter" && m.route == owner {
+			w.changes[w.vault]++
 		}
-		// The manual says that a change of the key or the operators strands the backups before it.
-		if m.Kind == "keep_rules_stuck" && w.changed == w.vault && !w.isOpen(ofRules) {
+		// The manual says that a change of the key or the operators strands the backups before it, and that one alarm names them all.
+		if m.Kind == "keep_rules_stuck" && w.changes[w.vault] > 0 && !w.isOpen(ofRules) {
+			w.changes[w.vault]--
 			w.open = append(w.open, &episode{event: event{name: "stranded-backups", scope: ofRules}, start: w.day})
 		}
 		if w.isCalm() && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
@@ -207,7 +210,7 @@ func allAdvice() []step {
 		{`holdfast vault change --follow-network`, func(w *world, _ message, _ []string) { w.followNetwork() }},
 		{`bring back (op-\d+)(.*)`, (*world).bringBack},
 		{`holdfast (vault change --renew --phrase-file KIT)`, typeIt},
-		{`holdfast (forget ` + command + `)`, (*world).deleteStranded},
+		{`holdfast (forget ` + command + `)`, typeIt},
 		{`holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }},
 		{`holdfast (run ` + command + `)`, func(w *world, _ message, words []string) { w.runJob(w.types(words[1])) }},
 		{`time to repair|the alarm ends when it passes`, nil},
@@ -254,18 +257,6 @@ func (w *world) judgeRequest(m message, words []string) {
 	if m.route == owner {
 		w.run(w.shop, "news", "--seen")
 	}
-}
-
-// deleteStranded asks for one deletion at a time. Further backups are stranded for some weeks, and each has its own time.
-func (w *world) deleteStranded(_ message, words []string) {
-	if slices.ContainsFunc(w.errands, func(e errand) bool { return strings.HasPrefix(e.what, "forget ") }) {
-		return
-	}
-	w.typesThen(words[1], func() {
-		if i := slices.IndexFunc(w.open, func(e *episode) bool { return e.scope == ofRules }); i >= 0 {
-			w.open[i].start = w.day
-		}
-	})
 }
 
 func (w *world) restoreFolder(_ message, words []string) {
@@ -452,7 +443,10 @@ func (w *world) allow(m message, words []string) {
 }
 
 func (w *world) renewGrant(_ message, words []string) {
-	w.typesThen(words[1], func() { w.ends["grant"] = w.day + 365 })
+	w.typesThen(words[1], func() {
+		w.ends["grant"] = w.day + 365
+		w.awaitWrites()
+	})
 }
 
 func (w *world) replaceDisk(m message, _ []string) {

@@ -165,9 +165,7 @@ func (w *world) playDay() {
 		w.call(gatewayRounds())
 	}
 	w.commit()
-	if w.setClock(3*time.Hour + 30*time.Minute); !began { // so a full day has passed since a harm of yesterday was first seen
-		w.setClock(3*time.Hour + 45*time.Minute)
-	}
+	w.setClock(w.hourOfChecks(began))
 	if w.day%28 == 0 || w.isOpen(ofNodes) || w.isOpen(ofTime) {
 		w.call(nodeRounds())
 	}
@@ -185,12 +183,28 @@ func (w *world) playDay() {
 	}
 	if w.readMessages(); w.day%28 == 0 && len(w.open) == 0 {
 		w.traffic[w.day] = w.net.Written() - sent + w.drilled
+		w.trace("traffic: %d bytes, of which %d for the drill", w.traffic[w.day], w.drilled)
 	}
 	if w.runErrands() {
 		w.commit()
 		w.readMessages()
 	}
 	w.endEvents()
+}
+
+// hourOfChecks is later than yesterday's if an event began then, so that a full day has passed since its harm was first seen.
+func (w *world) hourOfChecks(began bool) time.Duration {
+	const step = 15 * time.Minute
+	hour := 3*time.Hour + 30*time.Minute
+	if yesterday, ok := w.firstSeen[w.day-1]; ok {
+		hour = yesterday + step
+	} else if !began {
+		hour += step
+	}
+	if began {
+		w.firstSeen[w.day] = hour
+	}
+	return hour
 }
 
 func (w *world) watch() {

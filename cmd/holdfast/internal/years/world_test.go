@@ -40,6 +40,8 @@ type world struct {
 	day    int
 	ahead  atomic.Int64 // of the system's clock
 
+	firstSeen map[int]time.Duration // the hour of the checks, on days on which an event began
+
 	shop      string            // the folder of the shop's machine
 	kit       string            // empty while it is lost
 	vault     string            // its ID
@@ -66,7 +68,7 @@ cat >"$HOLDFAST_HOME/table.new" && mv "$HOLDFAST_HOME/table.new" "$HOLDFAST_HOME
 func newWorld(t *testing.T, s story) *world {
 	w := &world{story: s, t: t, rounds: &bg.Rounds{}, dir: t.TempDir(), guardians: map[string]string{}, down: map[string]int{}}
 	w.ctx, w.random = bg.WithRounds(t.Context(), w.rounds), rand.New(rand.NewPCG(s.seed, 1))
-	w.model, w.people = newModel(), newPeople()
+	w.model, w.people, w.firstSeen = newModel(), newPeople(), map[int]time.Duration{}
 	w.write(w.path("bin/crontab"), fakeCrontab)
 	w.write(w.path("bin/systemctl"), "#!/bin/sh\nexit 1\n")
 	for name, value := range map[string]string{
@@ -97,7 +99,7 @@ func (w *world) setClock(hour time.Duration) {
 	if to := firstDay().AddDate(0, 0, w.day).Add(hour); w.ahead.Load() == 0 || to.After(w.now()) {
 		w.ahead.Store(int64(time.Until(to)))
 		if w.gateway != nil { // it would have committed meanwhile
-			w.call([]string{"commit the buckets", "check the gateway"})
+			w.call([]string{"follow the charter", "commit the buckets", "check the gateway"})
 		}
 	}
 }
@@ -213,15 +215,15 @@ func (w *world) call(names []string) {
 		if called == 0 && w.day == 0 {
 			w.fail(harness, "no loop has the name %q", name)
 		}
-		if took := time.Since(began); err != nil || took > 200*time.Millisecond {
-			w.trace("round %q [%d ms]: %v", name, took.Milliseconds(), err)
+		if took := time.Since(began); err != nil || called == 0 || took > 200*time.Millisecond {
+			w.trace("round %q of %d loops [%d ms]: %v", name, called, took.Milliseconds(), err)
 		}
 	}
 }
 
 func gatewayRounds() []string {
 	return []string{
-		"follow the charter", "apply lifecycle rules", "collect IPFS blocks", "keep the buckets' past", "look for locks without holds",
+		"apply lifecycle rules", "collect IPFS blocks", "keep the buckets' past", "look for locks without holds",
 	}
 }
 
