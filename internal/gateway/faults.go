@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/failure"
 )
 
 const (
@@ -69,8 +70,8 @@ func (c condition) unwritable() concern.Concern {
 		Next:    "check this machine's network connection, and have the nodes started that holdfast status names",
 	}
 	switch {
-	case errors.Is(c.Trouble, tablestore.ErrWaits):
-		one.Next = nextWaits
+	case errors.Is(c.Trouble, tablestore.ErrWaits), errors.Is(failure.Mark(c.Trouble), failure.ErrNoRight):
+		one.Next = nextFor(c.Trouble)
 	case errors.Is(c.Trouble, table.ErrLost), errors.Is(c.Trouble, tablestore.ErrUnusable):
 		one.Next = "waiting does not help; stop the gateway, and go on from an earlier state with " +
 			"holdfast serve s3 --take-over --at TIME --phrase-file KIT"
@@ -79,8 +80,6 @@ func (c condition) unwritable() concern.Concern {
 	}
 	return one
 }
-
-const nextWaits = "end the other holdfast command that writes to this vault, or let it finish"
 
 func (c condition) full() concern.Concern {
 	one := concern.Concern{

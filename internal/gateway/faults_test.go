@@ -16,7 +16,10 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/failure"
+	"holdfast/ledger"
 	"holdfast/vault/local"
+	"holdfast/vault/replica"
 )
 
 // rig is a gateway without a store, whose route notes what it is told.
@@ -135,6 +138,21 @@ func TestOnlyTheNetworkMayFailAChoreOnce(t *testing.T) {
 			t.Errorf("step %d: %+v, %v", i, all, decided)
 		} else if raised && (!strings.HasPrefix(all[0].Next, step.next) || strings.Contains(all[0].Subject, "\n")) {
 			t.Errorf("step %d: %+v", i, all)
+		}
+	}
+}
+
+func TestALapsedDeviceIsNotBlamedOnTheNodes(t *testing.T) {
+	for want, lapse := range map[string]*failure.LapseError{
+		"renew it; the gateway then tries again": {Err: replica.ErrNoRight, Next: "renew it"},
+		"join; after joining, start the gateway": {Err: errors.Join(replica.ErrNoRight, ledger.ErrRevoked), Next: "join"},
+	} {
+		c := condition{Status: Status{Stats: tablestore.Stats{Trouble: lapse}}}
+		chores, _ := new(chore).judge(lapse)
+		for _, one := range []concern.Concern{c.unwritable(), c.uncommitted(), chores[0]} {
+			if !strings.HasPrefix(one.Next, want) {
+				t.Errorf("%q advises: %s", one.Kind, one.Next)
+			}
 		}
 	}
 }

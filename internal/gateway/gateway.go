@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -62,10 +63,11 @@ type Gateway struct {
 	doors   []*entrance
 	tasks   []anyTask
 
-	store    atomic.Pointer[bucketvault.Store] // nil until it has opened
-	why      atomic.Pointer[string]            // the store has not opened
-	strict   atomic.Int64                      // the charter's limit of strict holds, in nanoseconds
-	expires  atomic.Bool                       // the charter has routine expiry
+	store    atomic.Pointer[bucketvault.Store]  // nil until it has opened
+	why      atomic.Pointer[string]             // the store has not opened
+	strict   atomic.Int64                       // the charter's limit of strict holds, in nanoseconds
+	expires  atomic.Bool                        // the charter has routine expiry
+	lapse    atomic.Pointer[failure.LapseError] // nil while the device has its rights
 	stopping atomic.Bool
 
 	board        *board
@@ -229,6 +231,7 @@ func (g *Gateway) copyCharter(s *bucketvault.Store) {
 	c := s.Vault.Charter()
 	g.strict.Store(int64(time.Duration(c.StrictHolds) * time.Second))
 	g.expires.Store(c.Expiry != ledger.Expiry{})
+	g.lapse.Store(s.Vault.Lapse())
 }
 
 // Wait returns nil when ctx ends, or the error after which the gateway cannot go on.

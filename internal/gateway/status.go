@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
@@ -25,5 +26,10 @@ func (g *Gateway) Status() Status {
 	}
 	s := Status{Stats: store.Stats(), Open: true, Concerns: g.board.look(g.now()).Concerns}
 	s.Ready = !g.stopping.Load() && (s.Writable || s.Full && !s.Stale || g.cfg.ReadOnly)
+	if lapse := g.lapse.Load(); lapse != nil && !errors.Is(s.Trouble, tablestore.ErrOtherWriter) {
+		if s.Trouble = lapse; !s.Writable { // the nodes refuse the device, which the store takes for silence
+			s.Why = lapse.Error()
+		}
+	}
 	return s
 }

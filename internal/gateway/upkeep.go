@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/notify"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/failure"
+	"holdfast/ledger"
 )
 
 const (
@@ -45,6 +46,11 @@ func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
 
 // attempted reports how an attempt at a chore has ended.
 func (g *Gateway) attempted(c *chore, err error) {
+	if s := g.Store(); err != nil && s != nil {
+		if lapse := s.Vault.Lapse(); lapse != nil {
+			err = lapse
+		}
+	}
 	// The alarm of a full gateway already says that space is short.
 	covered := c.kind != bucketview.GatewayHolds && errors.Is(err, table.ErrFull) && g.Status().Full
 	if all, decided := c.judge(err); decided && !covered {
@@ -57,15 +63,21 @@ func (g *Gateway) attempted(c *chore, err error) {
 // nextFor says what ends a failure of the gateway's own work. Err may be nil.
 func nextFor(err error) string {
 	const retried = "; the gateway then tries again by itself"
+	var lapse *failure.LapseError
 	switch marked := failure.Mark(err); {
+	case errors.As(err, &lapse) && errors.Is(err, ledger.ErrRevoked):
+		return lapse.Next + "; after joining, start the gateway once with --take-over"
+	case lapse != nil:
+		return lapse.Next + retried
 	case errors.Is(err, tablestore.ErrWaits):
-		return nextWaits
+		return "end the other holdfast command that writes to this vault, or let it finish"
 	case errors.Is(err, table.ErrFull), errors.Is(marked, failure.ErrFull):
 		return "ask the operators for more space" + retried
 	case errors.Is(err, table.ErrLost), errors.Is(marked, failure.ErrLost):
 		return "run holdfast check, and delete or upload again the objects that are lost" + retried
 	case errors.Is(marked, failure.ErrNoRight):
-		return "enrol the gateway anew with holdfast vault join --rights gateway --phrase-file KIT, and start it with --take-over"
+		return "enrol the gateway anew with holdfast vault join --name NEW --rights gateway --phrase-file KIT, " +
+			"and start it with --vault NEW --take-over"
 	case err != nil && mayPass(err):
 		return "have the nodes started that holdfast status names" + retried
 	}

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -69,7 +70,7 @@ func (r *reading) connected(ctx context.Context, w *workspace) error {
 	if r.out.Standing, err = rep.Sync(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(r.out.Standing.Enough(), rep.CheckRead()); err != nil {
+	if err := cmp.Or(rep.CheckRead(), r.out.Standing.Enough()); err != nil { // members show nothing to a device without a grant
 		return err
 	}
 	fetcher := content.New(rep)

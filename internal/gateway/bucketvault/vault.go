@@ -1,6 +1,7 @@
 package bucketvault
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/commits"
+	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -36,6 +38,7 @@ type Vault struct {
 
 	mu      sync.Mutex // held while session is used
 	session *vault.Session
+	refused error // by the last Sync
 }
 
 var _ tablestore.Ledger = (*Vault)(nil)
@@ -58,6 +61,9 @@ func Open(ctx context.Context, c Config) (*Vault, error) {
 	}
 	v.cfg, v.session, v.device, v.Ledger = c, s, s.Profile.Device, commits.New(s.Replica, &v.mu)
 	if err := v.check(ctx); err != nil {
+		if lapse := failure.Lapse(s, err); lapse != nil {
+			err = lapse
+		}
 		_ = v.Close() // it has written caches only
 		return nil, err
 	}
@@ -107,5 +113,16 @@ func (v *Vault) Sync(ctx context.Context) (tablestore.Standing, error) {
 		v.session.Profile = p
 	}
 	v.mu.Unlock()
-	return v.Ledger.Sync(ctx)
+	st, err := v.Ledger.Sync(ctx)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.refused = err
+	return st, err
+}
+
+// Lapse returns nil unless the device's grant has ended, or the last Sync has found it revoked. It uses no network.
+func (v *Vault) Lapse() *failure.LapseError {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return failure.Lapse(v.session, cmp.Or(v.session.CheckGrant(), v.refused))
 }

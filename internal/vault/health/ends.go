@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 )
@@ -20,11 +21,6 @@ func (f Facts) ofEnds() (all []concern.Concern) {
 		all = append(all, c)
 	}
 	return all
-}
-
-// HintRenewDevice is the step for a device whose grant ends.
-func HintRenewDevice(ref string) string {
-	return "the owner runs: holdfast vault device renew " + ref + " --expires 1y --phrase-file KIT"
 }
 
 // EndNotice is what is said of ends of one kind, the earliest first, that are all over or all ahead.
@@ -82,9 +78,9 @@ func (n EndNotice) Next(ch ledger.Charter) string {
 	case n[0].Kind == holders.EndAllowance:
 		return fmt.Sprintf("the operator runs: holdfast node allow %s --quota SIZE --until 1y --dir DIR", ch.ID())
 	case len(n) > 1:
-		return HintRenewDevice("DEVICE")
+		return failure.HintRenewDevice("DEVICE")
 	}
-	return HintRenewDevice(n[0].Name)
+	return failure.HintRenewDevice(n[0].Name)
 }
 
 // Line is the text with its next step.

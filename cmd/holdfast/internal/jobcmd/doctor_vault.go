@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/access"
-	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/node"
@@ -66,8 +66,8 @@ func (e *examination) network(ctx context.Context) (err error) {
 	}
 	defer s.Close()
 	defer func() {
-		if hint := cli.HintForDevice(s, err); hint != "" {
-			err = exit.WithHint(err, exit.NoRight, hint)
+		if lapse := failure.Lapse(s, err); lapse != nil {
+			err = exit.WithHint(err, exit.NoRight, lapse.Next)
 		}
 	}()
 	st, err := s.Sync(ctx)
@@ -132,7 +132,7 @@ func (e *examination) grant(g ledger.Grant, now time.Time) {
 		text += " until " + typed.FormatTime(ledger.Time(g.Expires))
 	}
 	if g.Expires != 0 && ledger.NoticeDue(ledger.Time(g.Expires), now) {
-		e.note(node.Dubious, "grant", health.HintRenewDevice(g.Name), "%s", text)
+		e.note(node.Dubious, "grant", failure.HintRenewDevice(g.Name), "%s", text)
 		return
 	}
 	e.good("grant", "%s", text)
