@@ -594,7 +594,8 @@ func TestStrandedSnapshotsAreNamedTogether(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	m := clienttest.CreateWith(t, clienttest.NewNetwork(t, 4, 4), func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 3} })
+	n := clienttest.NewNetwork(t, 4, 4)
+	m := clienttest.CreateWith(t, n, func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 3} })
 	tree := t.TempDir()
 	clienttest.WriteRandom(t, filepath.Join(tree, "file"), 100)
 	before := []string{m.Backup(tree).ID(), m.Backup(tree).ID(), m.Backup(tree).ID()}

@@ -35,8 +35,8 @@ func InSource(l catalog.Loss) concern.Concern {
 	if last, newest := l.Last.Link.Entry, l.Newest.Link.Entry; last.Lane == newest.Lane && last.Source == newest.Source {
 		name = l.Last.ID() // it stays the same while the alarm lasts
 	}
-	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; after that, or if this was intended: holdfast loss accept %.8s",
-		l.Last.ID(), name)
+	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; "+
+		"after that, or if this was intended: holdfast loss accept %.8s", l.Last.ID(), name)
 	if !l.Last.Open { // this device may not read
 		c.Next = fmt.Sprintf("on a machine that may read, bring it back with: holdfast restore %.8s --target DIR; "+
 			"after that, or if this was intended, run on this machine: holdfast loss accept %.8[1]s", l.Last.ID())
