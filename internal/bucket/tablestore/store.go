@@ -64,6 +64,8 @@ type Store struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	unsaved chan struct{}
+
+	longUpload chan struct{} // is held while a chunk of a long upload waits for the journal
 	wanted  chan table.Chunk // for the prefetchers
 
 	id       [16]byte // of this process, in manifests
@@ -89,6 +91,7 @@ var _ table.Store = (*Store)(nil)
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	s := &Store{cfg: cfg, ledger: cfg.Ledger, log: cfg.Log, unsaved: make(chan struct{}, 1), pins: pins{counts: map[uint64]int{}}}
 	s.wanted = make(chan table.Chunk)
+	s.longUpload = make(chan struct{}, 1)
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

@@ -83,6 +83,15 @@ func (u *upload) add(ctx context.Context, plain []byte) error {
 	defer journal.Recycle(buf)
 	stored, coding := seal.Compress(buf, plain)
 	c := table.Chunk{ID: u.store.terms.Load().Keys.ID(seal.KindData, plain), Size: uint32(len(plain))}
+	// Only one long upload at a time waits at the journal, so a short one does not compete with hundreds.
+	if u.room == journal.RoomForContent && (len(u.chunks) > 0 || len(plain) >= table.ChunkSize) {
+		select {
+		case u.store.longUpload <- struct{}{}:
+			defer func() { <-u.store.longUpload }()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	err := u.epoch.journal.Write(ctx, u.room, len(stored), func(b *journal.Batch) {
 		offset := b.AddChunk(seal.Row{ID: c.ID, Plain: c.Size, Coding: coding}, stored)
 		c.Place = table.Place{Log: b.Log, Record: b.Offset, Offset: offset, Stored: uint32(len(stored)), Coding: coding}
