@@ -65,8 +65,8 @@ type Store struct {
 	running sync.WaitGroup
 	unsaved chan struct{}
 
-	longUpload chan struct{} // is held while a chunk of a long upload waits for the journal
-	wanted  chan table.Chunk // for the prefetchers
+	longUpload chan struct{}    // is held while a chunk of a long upload waits for the journal
+	wanted     chan table.Chunk // for the prefetchers
 
 	id       [16]byte // of this process, in manifests
 	epoch    atomic.Pointer[epoch]
