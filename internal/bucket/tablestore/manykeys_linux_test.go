@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"math"
@@ -34,11 +35,14 @@ import (
 
 // The benchmarks of "Many keys" in docs/reference/measured.md.
 
+var mostKeys = flag.Int("many-keys", 10_000_000, "the larger table of BenchmarkManyKeys, a multiple of 100,000")
+
 const readable = 100_000 // planted objects whose content can be read
 
 // BenchmarkFreshGateway starts a gateway without a local copy, on a base of a million keys and 600,000 later ones.
 func BenchmarkFreshGateway(b *testing.B) {
 	m := plant(b, 1_000_000)
+	usual := debug.SetGCPercent(800)                    // this part is not measured
 	for _, n := range []int{400_000, 150_000, 50_000} { // no run replaces the one before
 		for range n / 5000 {
 			m.put(5000)
@@ -49,13 +53,14 @@ func BenchmarkFreshGateway(b *testing.B) {
 		b.Fatalf("the table has %d runs", m.RunCount())
 	}
 	m.stop()
+	debug.SetGCPercent(usual)
 	m.startFresh()
 	m.stop()
 }
 
 // BenchmarkManyKeys measures a fresh gateway, and then its requests.
 func BenchmarkManyKeys(b *testing.B) {
-	for _, keys := range []int{100_000, 10_000_000} {
+	for _, keys := range []int{100_000, *mostKeys} {
 		b.Run(fmt.Sprint(keys), func(b *testing.B) {
 			m, order := plant(b, keys), rand.Perm(readable)
 			m.stop()
@@ -200,18 +205,24 @@ func (m *manyKeys) startFresh() {
 }
 
 func (m *manyKeys) measure(what string, n int, f func(i int)) {
-	before := m.cpu()
+	before, faults := m.cpu(), m.usage()
 	pprof.Do(m.b.Context(), pprof.Labels("phase", what), func(context.Context) {
 		for i := range n {
 			f(i)
 		}
 	})
 	m.b.ReportMetric(float64((m.cpu()-before).Microseconds())/float64(n), "CPU-us/"+what)
+	after := m.usage()
+	m.b.Logf("%s: %d calls, %d minor and %d major page faults", what, n, after.Minflt-faults.Minflt, after.Majflt-faults.Majflt)
+}
+
+func (m *manyKeys) usage() (u syscall.Rusage) {
+	m.must(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	return u
 }
 
 func (m *manyKeys) cpu() time.Duration {
-	var u syscall.Rusage
-	m.must(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	u := m.usage()
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
