@@ -94,9 +94,7 @@ func (b *Bucket) listWithChunks(q Query) (Page[*Object], error) {
 type Summary struct {
 	Name string
 	Settings
-	Objects, Bytes        int64 // the current objects
-	OldVersions, OldBytes int64
-	Markers               int64
+	Usage // without uploads
 }
 
 // Summaries counts what each bucket holds, internal ones too. It reads every version, a page at a time.
@@ -107,7 +105,9 @@ func Summaries(ctx context.Context, r table.Reader) ([]Summary, error) {
 	}
 	for i := range all {
 		err := pages(ctx, r, all[i].Name, "", (*Bucket).Versions, func(p []*Object) error {
-			all[i].add(p)
+			for _, o := range p {
+				all[i].add(o.usage())
+			}
 			return nil
 		})
 		if err != nil {
@@ -115,19 +115,6 @@ func Summaries(ctx context.Context, r table.Reader) ([]Summary, error) {
 		}
 	}
 	return all, nil
-}
-
-func (s *Summary) add(versions []*Object) {
-	for _, o := range versions {
-		switch {
-		case o.Marker:
-			s.Markers++
-		case o.Latest():
-			s.Objects, s.Bytes = s.Objects+1, s.Bytes+o.Size
-		default:
-			s.OldVersions, s.OldBytes = s.OldVersions+1, s.OldBytes+o.Size
-		}
-	}
 }
 
 func buckets(ctx context.Context, r table.Reader) (all []Summary, err error) {

@@ -81,6 +81,11 @@ func (g *Gateway) loadReport() {
 	if !g.cfg.ReadOnly {
 		r, _ = bucketview.ReadGatewayReport(g.cfg.Home, g.cfg.Name) // the first check replaces a damaged one
 	}
+	for _, c := range r.Concerns {
+		if c.Kind == bucketview.GatewayQuota {
+			g.refusals.note(c.Key, time.Time{})
+		}
+	}
 	g.telling = g.newTelling()
 	g.board, g.unheld, g.lost = newBoard(r.Concerns, g.telling.Trigger), r.Unheld, r.Lost
 }

@@ -77,6 +77,7 @@ type Gateway struct {
 	lost         []bucketview.Lost
 	lostRestarts uint64      // that lost has counted
 	metLoss      atomic.Bool // a request has failed with table.ErrLost
+	refusals     refusals
 
 	requests sync.RWMutex // shared by each request that may use the store
 	servers  sync.WaitGroup
@@ -218,6 +219,7 @@ func (g *Gateway) watch(ctx context.Context, last table.State) error {
 		}
 		if !g.cfg.ReadOnly {
 			g.checkFaults(now, &past)
+			g.checkQuotas(ctx)
 		}
 	})
 }

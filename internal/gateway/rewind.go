@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"holdfast/internal/bucket/tablestore"
@@ -15,6 +16,7 @@ var ErrTooEarly = errors.New("that time is before the earliest commit")
 
 // Rewinding is what a command can ask of bucketpast.Rewinding.
 type Rewinding struct {
+	// Bucket is NAME, or NAME/PREFIX. An older gateway refuses the second, while it would ignore another field and rewind everything.
 	Bucket                 string
 	To                     time.Time
 	DropLocked, Incomplete bool
@@ -28,8 +30,9 @@ func PlanRewind() Task[Rewinding, bucketpast.Plan] { return rewinding("plan-rewi
 
 func rewinding(name string, writes bool) Task[Rewinding, bucketpast.Plan] {
 	run := func(ctx context.Context, s *bucketvault.Store, r Rewinding, _ Streams) (bucketpast.Plan, error) {
+		name, prefix, _ := strings.Cut(r.Bucket, "/")
 		p, err := bucketpast.Of(s).Rewind(ctx, bucketpast.Rewinding{
-			Bucket: r.Bucket, To: r.To, DryRun: !writes, DropLocked: r.DropLocked, Incomplete: r.Incomplete,
+			Bucket: name, Prefix: prefix, To: r.To, DryRun: !writes, DropLocked: r.DropLocked, Incomplete: r.Incomplete,
 		})
 		return p, markTooEarly(err)
 	}

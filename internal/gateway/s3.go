@@ -42,6 +42,9 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		Finished: func(r s3.Record) {
 			g.meters.count(r)
 			g.noteLoss(r.Err)
+			if r.Code == s3.QuotaExceeded {
+				g.refusals.note(r.Bucket, g.now())
+			}
 			if r.Err != nil && !errors.Is(r.Err, context.Canceled) && !errors.Is(r.Err, table.ErrUnavailable) && r.Status >= http.StatusInternalServerError {
 				failures.tell(fmt.Sprintf("request %s (%s) failed: %v", r.ID, r.Operation, r.Err))
 			}

@@ -12,7 +12,7 @@ import (
 // tasks lists what a gateway does for other commands.
 func tasks() []anyTask {
 	return []anyTask{
-		ListBuckets(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
+		ListBuckets(), MeasureBucket(), ShowQuota(), SetQuota(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
 		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 	}
 }

@@ -85,6 +85,7 @@ type rewound struct {
 	Others, Locked      int64
 	Existed, Complete   bool
 	Access              bool
+	Prefix              string
 }
 
 func (o *order) rewind(flags ...string) (*rewound, transcript, error) {
@@ -129,7 +130,7 @@ func previewRewind(_ context.Context, o *order) (report, error) {
 	}
 	plan := say("rewind_plan", "bucket", o.get("bucket"), "time", m.To)
 	r := report{concern: concern{Tone: watch, Text: plan, Next: say("rewind_plan_next")}}
-	if r.Points, r.Body = m.points(), m.To; !m.Existed {
+	if r.Points, r.Body = m.points(), m.To; !m.Existed && m.Prefix == "" {
 		r.Points = append(r.Points, say("rewind_removes_bucket"))
 	}
 	return r, nil

@@ -27,6 +27,8 @@ const (
 var (
 	// ErrUnavailable says that too few nodes answer. A transaction that ends so may still take effect.
 	ErrUnavailable = errors.New("too few nodes answer")
+	// ErrRewinding comes with ErrUnavailable while a rewind changes the rows. Nothing was changed.
+	ErrRewinding = errors.New("a rewind is in progress here; try again shortly")
 	// ErrLost says that the holders have answered, and too few of them still have the content. Waiting does not help.
 	ErrLost = errors.New("the data is lost: too few nodes still have their part of it")
 	// ErrReadOnly says that this store is not the vault's writer. Nothing was changed.

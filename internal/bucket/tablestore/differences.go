@@ -67,10 +67,23 @@ func (view paged) page(from []byte, most int) (page []table.Row, err error) {
 // Difference is a key whose row is not the same in two tables. A row without a key is missing.
 type Difference struct{ Then, Now table.Row }
 
-// Differences compares the rows that have a prefix, in the order of their keys. Nothing follows an error.
+// Differences compares the rows that have each prefix, in the order of their keys. It leaves out quotas, whose counts
+// belong to their own table. Nothing follows an error.
 //
 // SPEC: Two rows are the same if their values and the IDs of their chunks are, wherever those are stored.
-func Differences(ctx context.Context, then, now table.Reader, prefix []byte) iter.Seq2[Difference, error] {
+func Differences(ctx context.Context, then, now table.Reader, prefixes ...[]byte) iter.Seq2[Difference, error] {
+	return func(yield func(Difference, error) bool) {
+		for _, prefix := range prefixes {
+			for d, err := range differences(ctx, then, now, prefix) {
+				if !table.IsQuotaKey(d.Then.Key) && !table.IsQuotaKey(d.Now.Key) && !yield(d, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+func differences(ctx context.Context, then, now table.Reader, prefix []byte) iter.Seq2[Difference, error] {
 	return func(yield func(Difference, error) bool) {
 		a, stopA := iter.Pull2(Paged(ctx, then).Scan(prefix))
 		defer stopA()

@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/bucket/table"
 )
 
-var errRewinding = fmt.Errorf("%w: the bucket is being rewound", table.ErrUnavailable)
+var errRewinding = fmt.Errorf("%w: %w", table.ErrUnavailable, table.ErrRewinding)
 
 // Rewind makes the rows that have a prefix the same as in a Snapshot from At. It only appends, and can be repeated
 // after an interruption. Content that no commit has yet is appended again, so a Commit should precede At.
@@ -19,15 +19,33 @@ var errRewinding = fmt.Errorf("%w: the bucket is being rewound", table.ErrUnavai
 // Other changes of those rows get table.ErrUnavailable meanwhile. Approve is called once the rows have come to rest,
 // and its error ends the call before any change. One Rewind runs at a time.
 func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, approve func() error) error {
-	if !past.has(prefix) { // the rows that it lacks would be deleted
-		return errors.New("the table of the past was loaded without some of the rows to rewind")
-	}
-	if !s.rewinding.CompareAndSwap(nil, &prefix) {
+	find := func() (Scope, error) { return Scope{Prefixes: [][]byte{prefix}}, nil }
+	return s.RewindScope(ctx, past, find, approve)
+}
+
+// Scope is the rows that a rewind changes.
+type Scope struct {
+	Prefixes [][]byte // of their keys; they ascend, and none begins with another
+	Keep     []byte   // the key of another row, which may change but not go meanwhile; may be nil
+}
+
+func (sc *Scope) has(key []byte) bool {
+	i, found := slices.BinarySearchFunc(sc.Prefixes, key, bytes.Compare)
+	return found || i > 0 && bytes.HasPrefix(key, sc.Prefixes[i-1])
+}
+
+// RewindScope is Rewind for rows that depend on the present table. Find is asked again until the rows that it names are at rest.
+func (s *Store) RewindScope(ctx context.Context, past *Snapshot, find func() (Scope, error), approve func() error) error {
+	if !s.rewinding.CompareAndSwap(nil, &Scope{}) {
 		return errors.New("another rewind is running")
 	}
 	defer s.rewinding.Store(nil)
-	if err := s.Update(ctx, func(table.Tx) error { return nil }); err != nil {
+	scope, err := s.bringToRest(ctx, find)
+	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(scope.Prefixes, func(p []byte) bool { return !past.has(p) }) { // the rows that it lacks would be deleted
+		return errors.New("the table of the past was loaded without some of the rows to rewind")
 	}
 	if err := approve(); err != nil {
 		return err
@@ -36,7 +54,7 @@ func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, appro
 	if err != nil {
 		return err
 	}
-	shared, err := s.sharedLogs(ctx, past, prefix)
+	shared, err := s.sharedLogs(ctx, past, scope)
 	if err != nil {
 		return err
 	}
@@ -47,7 +65,7 @@ func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, appro
 	}
 	var step []Difference
 	var sum int64
-	for d, err := range Differences(ctx, past, s, prefix) {
+	for d, err := range Differences(ctx, past, s, scope.Prefixes...) {
 		if err != nil {
 			return err
 		}
@@ -61,16 +79,30 @@ func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, appro
 	return e.restore(ctx, past, step, shared)
 }
 
-// resting reports whether only a rewind may change a key now.
-func (s *Store) resting(key []byte) bool {
-	prefix := s.rewinding.Load()
-	return prefix != nil && bytes.HasPrefix(key, *prefix)
+// bringToRest returns a Scope that no transaction changes any more. A write that was under way may have widened it.
+func (s *Store) bringToRest(ctx context.Context, find func() (Scope, error)) (Scope, error) {
+	for {
+		scope, err := find()
+		if err != nil || slices.EqualFunc(scope.Prefixes, s.rewinding.Load().Prefixes, bytes.Equal) {
+			return scope, err
+		}
+		s.rewinding.Store(&scope)
+		if err := s.Update(ctx, func(table.Tx) error { return nil }); err != nil {
+			return scope, err
+		}
+	}
+}
+
+// resting reports whether only a rewind may make a change now.
+func (s *Store) resting(c *change) bool {
+	scope := s.rewinding.Load()
+	return scope != nil && (scope.has(c.Key) || c.gone && bytes.Equal(c.Key, scope.Keep))
 }
 
 // sharedLogs returns the committed logs that the differing old rows name, as far as their numbers mean the same today.
-func (s *Store) sharedLogs(ctx context.Context, past *Snapshot, prefix []byte) (map[uint64]closedLog, error) {
+func (s *Store) sharedLogs(ctx context.Context, past *Snapshot, scope Scope) (map[uint64]closedLog, error) {
 	shared, then, now := map[uint64]closedLog{}, past.current(), s.current()
-	for d, err := range Differences(ctx, past, s, prefix) {
+	for d, err := range Differences(ctx, past, s, scope.Prefixes...) {
 		if err != nil {
 			return nil, err
 		}

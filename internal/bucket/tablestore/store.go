@@ -75,7 +75,7 @@ type Store struct {
 	counters counters
 	pins     pins
 
-	rewinding atomic.Pointer[[]byte] // the prefix of the rows that a Rewind changes
+	rewinding atomic.Pointer[Scope] // the rows that a Rewind changes
 
 	// These belong to the goroutine that restarts.
 	wrote     bool      // it has been the writer

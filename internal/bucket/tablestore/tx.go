@@ -29,6 +29,7 @@ type tx struct {
 	growth int64        // of the table's weight, at most
 	kind   journal.Room // the room that it may use
 	room   journal.Room // RoomForRows if that is there; otherwise RoomForDeletions or RoomForVital
+	meters []meter
 	err    error
 }
 
@@ -42,7 +43,7 @@ func (e *epoch) update(ctx context.Context, kind journal.Room, change func(table
 	}
 	var refusal error
 	wrote := false
-	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(b, kind, change) })
+	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(b, kind, table.HeedsQuota(ctx), change) })
 	switch {
 	case err != nil:
 		return refused(err)
@@ -67,7 +68,7 @@ func refused(err error) error {
 
 var errRestarted = fmt.Errorf("%w: the gateway has stopped or restarted its journal", table.ErrUnavailable)
 
-func (e *epoch) run(b *journal.Batch, kind journal.Room, change func(table.Tx) error) (wrote bool, err error) {
+func (e *epoch) run(b *journal.Batch, kind journal.Room, limited bool, change func(table.Tx) error) (wrote bool, err error) {
 	internal := kind == journal.RoomForVital
 	if e.ending.Load() && !internal {
 		return false, errRestarted
@@ -87,6 +88,9 @@ func (e *epoch) run(b *journal.Batch, kind journal.Room, change func(table.Tx) e
 	}
 	if err := change(t); err != nil || t.err != nil || len(t.changes) == 0 {
 		return false, cmp.Or(t.err, err)
+	}
+	if t.saveMeters(limited); t.err != nil {
+		return false, t.err
 	}
 	if t.room == journal.RoomForVital || t.room == journal.RoomForDeletions && t.growth >= 0 {
 		return false, table.ErrFull
@@ -152,7 +156,7 @@ func (t *tx) add(c *change) {
 		t.err = cmp.Or(t.err, table.ErrTooLarge)
 	}
 	// A rewind compares chunks by their IDs, so their places may change.
-	if !t.internal && t.kind != journal.RoomForCompaction && t.epoch.store.resting(c.Key) {
+	if !t.internal && t.kind != journal.RoomForCompaction && t.epoch.store.resting(c) {
 		t.err = cmp.Or(t.err, errRewinding)
 	}
 	// Where room is short, the row that is replaced is worth a look-up.
@@ -160,6 +164,9 @@ func (t *tx) add(c *change) {
 		var old table.Row
 		old, _, t.err = t.Get(c.Key)
 		t.growth -= weight(old)
+	}
+	if t.err == nil {
+		t.err = t.measure(c)
 	}
 	if t.err != nil {
 		return

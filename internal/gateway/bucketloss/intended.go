@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"holdfast/internal/bucket"
 	"holdfast/internal/vault/loss"
 )
 
@@ -81,31 +83,75 @@ func (w *Watch) forgetDrops(now time.Time) {
 	w.book.Drops = slices.DeleteFunc(w.book.Drops, func(d loss.Drop) bool { return d.Accepted && now.Sub(time.UnixMilli(d.Time)) > dropShown })
 }
 
+// Rewind is what a rewind is about to do.
+type Rewind struct {
+	Bucket, Prefix string
+	To             time.Time
+	Locked         int64      // versions that it drops or unlocks
+	Removes        loss.Tally // current objects that it removes or replaces
+}
+
 // Rewinding is called before a rewind changes a bucket, and resume after it, also after an error. What goes in between is
-// no loss. Locked versions that go are entered first. A finished rewind to the state before an open loss ends that.
-func (w *Watch) Rewinding(ctx context.Context, name string, to time.Time, locked int64) (resume func(finished bool) error, err error) {
+// no loss. Locked versions that go are entered first. A finished rewind of the whole bucket to the state before an open
+// loss ends that.
+func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished bool) error, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.ledger.Now()
 	if err := w.look(ctx, now); err != nil {
 		return func(bool) error { return nil }, err
 	}
-	if locked > 0 {
-		w.book.AddDrop(loss.Drop{Bucket: name, Versions: locked, Time: now.UnixMilli()})
+	if err := w.allowFor(ctx, r, now); err != nil {
+		return func(bool) error { return nil }, err
 	}
-	b := w.tracker(name)
-	b.Tracker.States, b.counted, b.resting = nil, false, true
+	if r.Locked > 0 {
+		w.book.AddDrop(loss.Drop{Bucket: r.Bucket, Versions: r.Locked, Time: now.UnixMilli()})
+	}
+	b := w.tracker(r.Bucket)
+	b.counted, b.resting = false, true
 	err = w.saveBook(ctx)
 	if err == nil {
-		err = w.saveTrackers(ctx, w.store.UpdateVital, name)
+		err = w.saveTrackers(ctx, w.store.UpdateVital, r.Bucket)
 	}
-	return func(finished bool) error { return w.rewound(ctx, name, to, finished) }, err
+	return func(finished bool) error { return w.rewound(ctx, r, finished) }, err
 }
 
-func (w *Watch) rewound(ctx context.Context, name string, to time.Time, finished bool) error {
+// allowFor keeps a rewind from looking like a loss, and from hiding one outside its prefix.
+//
+// SPEC: Once rewinds of prefixes have removed a tenth of the objects or bytes of any census, the censuses begin anew
+// with one of the objects outside the prefix.
+func (w *Watch) allowFor(ctx context.Context, r Rewind, now time.Time) error {
+	b := w.tracker(r.Bucket)
+	if r.Prefix == "" || len(b.Tracker.States) == 0 {
+		b.Tracker.States, b.Rewound = nil, loss.Tally{}
+		return nil
+	}
+	b.Rewound = loss.Tally{Items: b.Rewound.Items + r.Removes.Items, Bytes: b.Rewound.Bytes + r.Removes.Bytes}
+	if !slices.ContainsFunc(b.Tracker.States, func(s loss.Census) bool {
+		return s.Tally.Items > 0 && (10*b.Rewound.Items > s.Tally.Items || 10*b.Rewound.Bytes > s.Tally.Bytes)
+	}) {
+		return nil
+	}
+	c := b.Tracker.Count(now, w.random)
+	for o, err := range bucket.Objects(ctx, w.store, r.Bucket, "") {
+		if err != nil {
+			return err
+		}
+		if !strings.HasPrefix(o.Key, r.Prefix) {
+			c.Add(itemOf(o))
+		}
+	}
+	b.Tracker.States, b.Rewound = nil, loss.Tally{}
+	b.Tracker.Observe(c, loss.Window)
+	return nil
+}
+
+func (w *Watch) rewound(ctx context.Context, r Rewind, finished bool) error {
 	w.mu.Lock()
-	w.tracker(name).resting, w.seen = false, 0
-	w.book.End(func(l loss.InBucket) bool { return finished && l.Bucket == name && l.Since/1000 == to.Unix() })
+	w.tracker(r.Bucket).resting, w.seen = false, 0
+	w.book.End(func(l loss.InBucket) bool {
+		return finished && r.Prefix == "" && l.Bucket == r.Bucket && l.Since/1000 == r.To.Unix()
+	})
 	w.mu.Unlock()
 	if !finished {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket"
@@ -20,11 +21,14 @@ func (c *Count) add(o *bucket.Object) { c.Objects, c.Bytes = c.Objects+1, c.Byte
 // Plan says what a rewind changes.
 type Plan struct {
 	Existed, Exists bool // the bucket, then and now
+	Remade          bool // only with a prefix: the bucket was deleted and made again since, so its owner may be another
+	Blank           bool // only with a prefix: it has no version, and nothing changes, so it may be misspelt
 
 	Back, Changed, Gone Count // Changed has the sizes of then
+	Overwritten         int64 // the present bytes of Changed
 	Others              int64 // rows of old versions, delete markers, parts, uploads and settings
 	Locked              int64 // versions that are locked now, and would go or get a weaker lock
-	Access              bool  // the policy or the public access block changes, so the bucket may become public
+	Access              bool  // the policy, the public access block or a public ACL changes, so the bucket may become public
 
 	Complete bool      // no write before that time can be missing
 	Began    time.Time // a whole second after all earlier writes and before all changes; a rewind to it undoes this one
@@ -36,40 +40,81 @@ func (p Plan) Empty() bool { return p.Back.Objects+p.Changed.Objects+p.Gone.Obje
 // PlanRewind compares a bucket in a table with its state at a time, and changes nothing. The error may be
 // bucket.ErrNoBucket, or one of tablestore.OpenAt.
 func PlanRewind(ctx context.Context, present table.Reader, l tablestore.Ledger, name string, to time.Time) (Plan, error) {
-	past, err := tablestore.OpenAt(ctx, l, to, "", bucket.Prefix(name))
+	r := Rewinding{Bucket: name, To: to}
+	past, err := tablestore.OpenAt(ctx, l, to, "", r.needed()...)
 	if err != nil {
 		return Plan{}, err
 	}
 	defer past.Close() // it removes a cache
-	return compare(ctx, past, present, name, l.Now())
+	return r.compare(ctx, past, present, l.Now())
 }
 
-func compare(ctx context.Context, past *tablestore.Snapshot, present table.Reader, name string, now time.Time) (p Plan, err error) {
-	p = Plan{Complete: past.Complete, Began: now.Truncate(time.Second).Add(time.Second)}
-	if !bucket.ValidName(name) && !bucket.Internal(name) {
-		return p, bucket.ErrName
+// needed returns the beginnings of the keys that the table of the past must have.
+func (r Rewinding) needed() [][]byte {
+	if r.Prefix == "" {
+		return [][]byte{bucket.Prefix(r.Bucket)}
 	}
-	then, err := open(ctx, past, name)
+	return bucket.NeededBelow(r.Bucket, r.Prefix)
+}
+
+// scope returns the rows that the rewind changes. A bucket cannot be deleted while a part of it comes back.
+func (r Rewinding) scope(ctx context.Context, past, present table.Reader) (tablestore.Scope, error) {
+	switch {
+	case !bucket.ValidName(r.Bucket) && (r.Prefix != "" || !bucket.Internal(r.Bucket)):
+		return tablestore.Scope{}, bucket.ErrName
+	case r.Prefix == "":
+		return tablestore.Scope{Prefixes: r.needed()}, nil
+	case !bucket.ValidPrefix(r.Prefix):
+		return tablestore.Scope{}, fmt.Errorf("%w, and a prefix ends in a slash", bucket.ErrKey)
+	}
+	rows, err := bucket.RowsBelow(r.Bucket, r.Prefix, tablestore.Paged(ctx, past), tablestore.Paged(ctx, present))
+	return tablestore.Scope{Prefixes: rows, Keep: bucket.SettingsKey(r.Bucket)}, err
+}
+
+// compare returns the Plan. With a refusal its Began is zero.
+func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, present table.Reader, now time.Time) (Plan, error) {
+	scope, err := r.scope(ctx, past, present)
 	if err != nil {
-		return p, err
+		return Plan{}, err
 	}
-	today, err := open(ctx, present, name)
+	then, err := open(ctx, past, r.Bucket)
 	if err != nil {
-		return p, err
+		return Plan{}, err
 	}
-	p.Existed, p.Exists = then != nil, today != nil
-	for d, err := range tablestore.Differences(ctx, past, present, bucket.Prefix(name)) {
+	today, err := open(ctx, present, r.Bucket)
+	if err != nil {
+		return Plan{}, err
+	}
+	p := Plan{Existed: then != nil, Exists: today != nil, Complete: past.Complete, Began: now.Truncate(time.Second).Add(time.Second)}
+	var stays *bucket.Bucket // whose settings the old versions must fit
+	if r.Prefix == "" {
+		p.Access = p.Existed && grantsMore(then, today)
+	} else if stays, p.Remade = today, p.Existed && p.Exists && !then.Created.Equal(today.Created); p.Existed && !p.Exists {
+		return Plan{}, ErrDeleted
+	}
+	for d, err := range tablestore.Differences(ctx, past, present, scope.Prefixes...) {
 		if err == nil {
-			err = p.add(d, then)
+			err = p.add(d, then, stays)
 		}
 		if err != nil {
-			return p, err
+			return Plan{}, err
 		}
 	}
 	if !p.Existed && !p.Exists && p.Empty() { // an interrupted rewind may have left rows
-		return p, fmt.Errorf("%w, and did not at that time", bucket.ErrNoBucket)
+		return Plan{}, fmt.Errorf("%w, and did not at that time", bucket.ErrNoBucket)
+	}
+	if stays != nil && p.Empty() {
+		some, err := stays.Versions(bucket.Query{Prefix: r.Prefix, Max: 1})
+		p.Blank = err == nil && len(some.Items) == 0
 	}
 	return p, nil
+}
+
+// grantsMore reports whether a bucket's old ACL has a grant to a group that its present one lacks. Today may be nil.
+func grantsMore(then, today *bucket.Bucket) bool {
+	return slices.ContainsFunc(then.ACL.OfGroups().Grants, func(g bucket.Grant) bool {
+		return today == nil || !slices.Contains(today.ACL.Grants, g)
+	})
 }
 
 // open returns a bucket that can be read at length, or nil if there is none.
@@ -81,8 +126,11 @@ func open(ctx context.Context, r table.Reader, name string) (*bucket.Bucket, err
 	return b, err
 }
 
-func (p *Plan) add(d tablestore.Difference, then *bucket.Bucket) error {
+func (p *Plan) add(d tablestore.Difference, then, stays *bucket.Bucket) error {
 	old, err := bucket.VersionIn(d.Then)
+	if err == nil && old != nil && stays != nil {
+		err = stays.Fits(old)
+	}
 	if err != nil {
 		return err
 	}
@@ -93,6 +141,7 @@ func (p *Plan) add(d tablestore.Difference, then *bucket.Bucket) error {
 	switch was, is := old != nil && old.Current(), present != nil && present.Current(); {
 	case was && is:
 		p.Changed.add(old)
+		p.Overwritten += present.Size
 	case was:
 		p.Back.add(old)
 	case is:

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketloss"
+	"holdfast/internal/vault/loss"
 )
 
 // Refusals of Rewind. Nothing was changed.
@@ -14,11 +16,14 @@ var (
 	ErrLocked = errors.New("the rewind would remove or unlock versions that are locked now")
 	// ErrIncomplete says that Plan.Complete is false.
 	ErrIncomplete = errors.New("nodes that may have writes from before that time do not answer")
+	// ErrDeleted says that a prefix has no bucket to come back into.
+	ErrDeleted = errors.New("the bucket was deleted since that time, and the rewind of a prefix does not make it again")
 )
 
 // Rewinding asks for a bucket as it was at a time. If it did not exist then, it is removed.
 type Rewinding struct {
 	Bucket string
+	Prefix string // if any, only the keys that begin with it come back, and the bucket keeps its settings
 	To     time.Time
 
 	DryRun     bool
@@ -27,22 +32,22 @@ type Rewinding struct {
 	Planned    func(Plan) // is called before any change or refusal; may be nil
 }
 
-// Rewind brings a bucket back, and returns what that has changed. Writes to the bucket get table.ErrUnavailable
-// meanwhile. After an interruption the bucket is partly rewound, and the same call finishes it. The error may also
-// be one of PlanRewind.
+// Rewind brings a bucket back, and returns what that has changed. Writes to the bucket, or below the prefix, get
+// table.ErrUnavailable meanwhile. After an interruption the bucket is partly rewound, and the same call finishes it.
+// The error may also be one of PlanRewind.
 func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 	if !r.DryRun { // so that the old content is in segments, and need not be copied
 		if _, err := k.store.Commit(ctx); err != nil {
 			return p, err
 		}
 	}
-	past, err := k.store.At(ctx, r.To, bucket.Prefix(r.Bucket))
+	past, err := k.store.At(ctx, r.To, r.needed()...)
 	if err != nil {
 		return p, err
 	}
 	defer past.Close() // it removes a cache
 	plan := func() (err error) {
-		if p, err = compare(ctx, past, k.store, r.Bucket, k.vault.Now()); err == nil && r.Planned != nil {
+		if p, err = r.compare(ctx, past, k.store, k.vault.Now()); err == nil && r.Planned != nil {
 			r.Planned(p)
 		}
 		return err
@@ -52,7 +57,8 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		return p, err
 	}
 	resume := func(bool) error { return nil }
-	err = k.store.Rewind(ctx, past, bucket.Prefix(r.Bucket), func() error {
+	find := func() (tablestore.Scope, error) { return r.scope(ctx, past, k.store) }
+	err = k.store.RewindScope(ctx, past, find, func() error {
 		if err := plan(); err != nil {
 			return err
 		}
@@ -60,7 +66,9 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 			return err
 		}
 		var err error
-		if resume, err = k.losses.Rewinding(ctx, r.Bucket, r.To, p.Locked); err != nil {
+		removes := loss.Tally{Items: p.Gone.Objects + p.Changed.Objects, Bytes: p.Gone.Bytes + p.Overwritten}
+		intent := bucketloss.Rewind{Bucket: r.Bucket, Prefix: r.Prefix, To: r.To, Locked: p.Locked, Removes: removes}
+		if resume, err = k.losses.Rewinding(ctx, intent); err != nil {
 			return err
 		}
 		select {

@@ -13,6 +13,9 @@ import (
 	"holdfast/internal/gateway/s3/sigv4"
 )
 
+// QuotaExceeded is the Code of a request that a bucket's quota has refused.
+const QuotaExceeded = "QuotaExceeded"
+
 func refuse(status int, code, format string, args ...any) error {
 	return &sigv4.Error{Status: status, Code: code, Message: fmt.Sprintf(format, args...)}
 }
@@ -59,8 +62,10 @@ func spell(err error) *sigv4.Error {
 		{bucket.ErrCondition, http.StatusPreconditionFailed, "PreconditionFailed"},
 		{bucket.ErrChanged, http.StatusServiceUnavailable, "SlowDown"},
 		{table.ErrFull, http.StatusInsufficientStorage, "InsufficientStorage"},
+		{table.ErrQuota, http.StatusForbidden, QuotaExceeded},
 		{table.ErrReadOnly, http.StatusForbidden, "AccessDenied"},
 		{table.ErrLost, http.StatusInternalServerError, "DataLost"}, // never 404, on which a mirror would delete its copy
+		{table.ErrRewinding, http.StatusServiceUnavailable, "ServiceUnavailable"},
 		{table.ErrUnavailable, http.StatusServiceUnavailable, "ServiceUnavailable"},
 		{table.ErrTooLarge, http.StatusBadRequest, "EntityTooLarge"},
 		{context.Canceled, http.StatusServiceUnavailable, "ServiceUnavailable"},

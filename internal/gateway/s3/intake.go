@@ -53,14 +53,18 @@ func tooLarge() error {
 }
 
 // receive stores the request's body in an upload. It succeeds only if the body was whole, and its signatures
-// and checksums were right.
-func (c *call) receive(u table.Upload, expected checksum.Expected) (bucket.Digest, error) {
+// and checksums were right. Part is its number in a multipart upload, or 0.
+func (c *call) receive(u table.Upload, expected checksum.Expected, part int) (bucket.Digest, error) {
 	length, d := c.signed.Length, newDigester(expected, c.signed.Trailer)
 	if length > bucket.MaxPart {
 		return bucket.Digest{}, tooLarge()
 	}
+	room, err := c.room(part)
+	if err != nil {
+		return bucket.Digest{}, err
+	}
 	if length < 0 || length >= table.ChunkSize {
-		if err := c.stream(u, d); err != nil {
+		if err := c.stream(u, d, room); err != nil {
 			return bucket.Digest{}, err
 		}
 		return d.finish()
@@ -82,9 +86,25 @@ func (c *call) receive(u table.Upload, expected checksum.Expected) (bucket.Diges
 	return digest, err
 }
 
+// room returns how long the body may be under the bucket's quota, or refuses one that is known to be longer. The transaction
+// decides again, but by then the body has taken space at the nodes.
+func (c *call) room(part int) (room int64, err error) {
+	var id bucket.UploadID
+	if part > 0 {
+		id, _ = bucket.ParseUploadID(c.query("uploadId")) // the upload was found by it
+	}
+	err = c.view(nil, func(b *bucket.Bucket) (err error) {
+		if room, err = b.Room(c.key, id, part); err == nil && c.signed.Length > room {
+			return table.ErrQuota
+		}
+		return err
+	})
+	return room, err
+}
+
 // stream works on three chunks at once: it receives one (with its SHA-256), digests one, and stores one.
 // A chunk that has arrived never waits for the next.
-func (c *call) stream(u table.Upload, d *digester) error {
+func (c *call) stream(u table.Upload, d *digester, room int64) error {
 	ctx, stop := context.WithCancel(c.ctx())
 	defer stop()
 	received, digested := make(chan piece), make(chan piece)
@@ -112,6 +132,8 @@ func (c *call) stream(u table.Upload, d *digester) error {
 		p, readErr = c.collect(c.signed.Body, table.ChunkSize, table.ChunkSize)
 		if size += int64(len(p.data)); size > bucket.MaxPart {
 			readErr = tooLarge()
+		} else if size > room {
+			readErr = table.ErrQuota
 		}
 		if readErr != nil && readErr != io.EOF {
 			stop()

@@ -103,7 +103,7 @@ func (c *call) putPart() error {
 	}
 	content := c.config.Store.NewUpload()
 	defer content.Close()
-	if p.Digest, err = c.receive(content, expected); err != nil {
+	if p.Digest, err = c.receive(content, expected, p.Number); err != nil {
 		return err
 	}
 	if err := c.addPart(p, func(tx table.Tx) ([]table.Chunk, error) { return tx.Chunks(content), nil }); err != nil {

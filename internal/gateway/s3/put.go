@@ -35,7 +35,7 @@ func (c *call) store(a bucket.Attributes) (*bucket.Object, error) {
 	u := c.config.Store.NewUpload()
 	defer u.Close()
 	o := &bucket.Object{Key: c.key, Attributes: a}
-	if o.Digest, err = c.receive(u, expected); err != nil {
+	if o.Digest, err = c.receive(u, expected, 0); err != nil {
 		return nil, err
 	}
 	err = c.update(c.mayWrite, func(tx table.Tx, e *bucket.Editor) error {

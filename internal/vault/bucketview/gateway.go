@@ -19,6 +19,7 @@ import (
 // What only the gateway that writes can know.
 const (
 	GatewayFull        concern.Kind = "gateway_full"        // it refuses uploads for lack of space
+	GatewayQuota       concern.Kind = "gateway_quota"       // a bucket's quota has refused uploads
 	GatewayUnwritable  concern.Kind = "gateway_unwritable"  // it refuses writes for another reason
 	GatewayReplaced    concern.Kind = "gateway_replaced"    // another gateway has taken over
 	GatewayUncommitted concern.Kind = "gateway_uncommitted" // its commits fail or wait
@@ -37,7 +38,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayIdle,
+		GatewayLost, GatewayIdle, GatewayQuota,
 	}
 }
 

@@ -41,6 +41,8 @@ func causes(otherWriter string) []cause {
 		{tablestore.ErrFuture, exit.Usage, "give a past time, such as 2026-03-01T14:30:00, or 2h for two hours ago"},
 		{gateway.ErrTooEarly, exit.Failed, "nothing was changed; choose a later time"},
 		{bucketpast.ErrLocked, exit.Forbidden, "nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates"},
+		{bucketpast.ErrDeleted, exit.Failed, "nothing was changed; make the bucket with any S3 client and run the command again, or rewind the whole bucket"},
+		{bucket.ErrUnfit, exit.Failed, "nothing was changed; change that setting with any S3 client and run the command again, or rewind the whole bucket"},
 		{bucketpast.ErrIncomplete, exit.Network, "nothing was changed; wait until those nodes are up, or add --allow-incomplete"},
 		{tablestore.ErrNoTable, exit.Failed, "start a gateway, and make a bucket with any S3 client: holdfast serve s3"},
 		{vault.ErrNoBuckets, exit.Config, "holdfast vault show prints the vault's version"},

@@ -2,12 +2,10 @@ package nodecmd
 
 import (
 	"iter"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/visible"
 	"holdfast/node"
 )
 
@@ -36,28 +34,6 @@ func printUsageRecord(a *cli.App, m usageMessage) {
 	if m.Complete {
 		complete = "yes"
 	}
-	a.Printf("%s,%s,%s,%s,%d,%d,%d,%d,%d,%d,%d,%d,%d\n", textCell(m.Month), m.Vault, textCell(m.Label), complete,
+	a.Printf("%s,%s,%s,%s,%d,%d,%d,%d,%d,%d,%d,%d,%d\n", cli.TextCell(m.Month), m.Vault, cli.TextCell(m.Label), complete,
 		m.Average, m.Peak, m.End, m.Received, m.Sent, m.RepairReceived, m.RepairSent, m.AuditReceived, m.AuditSent)
-}
-
-var (
-	// words is text that no spreadsheet converts: it begins with a letter, and has no digit, as every date has.
-	words = regexp.MustCompile(`^(\pL\PN*)?$`)
-	// truths are the words that spreadsheets in common languages read as a Boolean.
-	truths = regexp.MustCompile(`(?i)^(true|false|wahr|falsch|vrai|faux|verdadero|verdadeiro|vero|falso|waar|onwaar) *$`)
-	// laterFormula would begin a cell where the list separator is a semicolon.
-	laterFormula = regexp.MustCompile(`;([\pZ"]*[-=+@])`)
-)
-
-// textCell returns a CSV field that stays text in a spreadsheet. Quotes alone do not ensure that, so all
-// but plain words get an apostrophe in front.
-func textCell(text string) string {
-	text = laterFormula.ReplaceAllString(visible.Text(text), ";'$1")
-	if !words.MatchString(text) || truths.MatchString(text) {
-		text = "'" + text
-	}
-	if strings.ContainsAny(text, `",; `) {
-		return `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
-	}
-	return text
 }

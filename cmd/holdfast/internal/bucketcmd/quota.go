@@ -1,0 +1,90 @@
+package bucketcmd
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/gateway"
+	"holdfast/internal/typed"
+)
+
+// quotaMessage is printed by bucket quota.
+type quotaMessage struct {
+	Bucket   string `json:"bucket"`
+	Limit    *int64 `json:"limit,omitzero"` // in bytes; absent without a quota
+	Used     *int64 `json:"used,omitzero"`  // by objects, old versions and unfinished uploads
+	Counting bool   `json:"counting"`       // the first count has not ended, so used is too low
+}
+
+func (quotaMessage) MessageType() string { return "bucket_quota" }
+
+func quotaCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "quota NAME [SIZE | none]", Short: "show or set how much a bucket may hold", Args: cli.Between(1, 2),
+		Long: "Limits the bytes of a bucket's objects, old versions and unfinished uploads together. Uploads that do\n" +
+			"not fit are refused, and raise an alarm. Deletions and rewinds always work. No S3 client can change\n" +
+			"a quota. Set it on the machine of the gateway that writes.",
+		Example:           "  holdfast bucket quota photos 500GB\n  holdfast bucket quota photos none",
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(c *cobra.Command, args []string) error {
+			l, err := parseLimiting(args)
+			if err != nil {
+				return err
+			}
+			task := gateway.ShowQuota()
+			if len(args) > 1 {
+				task = gateway.SetQuota()
+			}
+			return gateways.With(c.Context(), a, task.Writes, func(client *gateway.Client) error {
+				q, err := task.Do(c.Context(), client, l, gateway.Streams{})
+				if err == nil {
+					printQuota(a, l.Bucket, q)
+				}
+				return err
+			})
+		},
+	}
+}
+
+func parseLimiting(args []string) (gateway.Limiting, error) {
+	name, prefix, err := bucketAndPrefix(args[0])
+	switch {
+	case err != nil:
+		return gateway.Limiting{}, err
+	case prefix != "" || bucket.Internal(name):
+		return gateway.Limiting{}, exit.Usagef("%q cannot have a quota; only a whole S3 bucket can", args[0])
+	case len(args) == 1 || strings.EqualFold(args[1], "none"):
+		return gateway.Limiting{Bucket: name, Limit: -1}, nil
+	}
+	size, err := typed.ParseSize(args[1])
+	if err != nil {
+		return gateway.Limiting{}, exit.Usagef("%w; none removes the quota", err)
+	}
+	return gateway.Limiting{Bucket: name, Limit: int64(size)}, nil
+}
+
+func printQuota(a *cli.App, name string, q *table.Quota) {
+	m := quotaMessage{Bucket: name}
+	if q != nil {
+		m = quotaMessage{name, &q.Limit, &q.Used, len(q.Uncounted) > 0}
+	}
+	switch {
+	case a.JSON:
+		a.Emit(m)
+	case q == nil:
+		a.Printf("bucket %s has no quota\n", name)
+	default:
+		a.Printf("bucket %s uses %s of its quota of %s%s\n", name, prose.FormatSize(q.Used), prose.FormatSize(q.Limit),
+			prose.Mark(q.Room() == 0, ", so uploads are refused"))
+	}
+	if m.Counting {
+		a.Warn("the bucket is only partly counted, and may exceed its quota; to finish: holdfast bucket quota %s %d", name, q.Limit)
+	}
+}

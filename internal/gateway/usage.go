@@ -1,0 +1,34 @@
+package gateway
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketvault"
+)
+
+// Measuring has the arguments of bucket.Bucket.Usage.
+type Measuring struct {
+	Bucket, Prefix string
+	Depth          int
+}
+
+// MeasureBucket writes each bucket.Usage to Output as JSON, since there may be millions. It returns the table's state.
+func MeasureBucket() Task[Measuring, table.State] {
+	run := func(ctx context.Context, s *bucketvault.Store, m Measuring, streams Streams) (table.State, error) {
+		state, out := s.State(), bufio.NewWriter(streams.Output)
+		b, err := bucket.Open(tablestore.Paged(ctx, s), m.Bucket)
+		if err != nil {
+			return state, err
+		}
+		lines := json.NewEncoder(out)
+		err = b.Usage(m.Prefix, m.Depth, func(u bucket.Usage) error { return lines.Encode(u) })
+		return state, cmp.Or(err, out.Flush())
+	}
+	return Task[Measuring, table.State]{Name: "measure-bucket", Run: run}
+}
