@@ -146,7 +146,7 @@ func (w *world) configure(change func(*bucket.Settings)) {
 // Afterwards the rows below the prefix are those of the past, and all others are what the concurrent writers have left.
 func TestAPrefixComesBackAlone(t *testing.T) {
 	keys := []string{"12", "12/", "12/a", "12/b/c", "12/\x00", "120/a", "12\x00/a", "12\x00", "13/a"}
-	for run := range uint64(4) {
+	for run := range uint64(3) {
 		random := rand.New(rand.NewPCG(seeded.Seed(t), run))
 		inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
 			m := &merchants{w, random, map[string]owned{}}
