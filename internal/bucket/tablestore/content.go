@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	groupsAhead    = 3               // of one Read
+	groupsAhead    = 5               // of one Read
 	allGroupsAhead = 6               // of all Reads together
 	slowReader     = 2 * time.Second // for one group
 	keptKeys       = 4096
