@@ -56,6 +56,9 @@ func (g *Gateway) health(withReason bool) *http.ServeMux {
 		if !withReason {
 			s.Why = ""
 		}
+		if s.Standby {
+			w.Header().Set(standbyHeader, "true")
+		}
 		answerHealth(w, s.Ready, s.Why)
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(g.meters.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 10 * time.Second}))

@@ -49,6 +49,15 @@ func (b *board) set(kind concern.Kind, all []concern.Concern) (fresh []concern.C
 	}), true
 }
 
+// keepOnly lets all other kinds count as not checked, and reports whether there were any.
+func (b *board) keepOnly(kinds ...concern.Kind) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	before := len(b.byKind)
+	maps.DeleteFunc(b.byKind, func(k concern.Kind, _ []concern.Concern) bool { return !slices.Contains(kinds, k) })
+	return len(b.byKind) < before
+}
+
 // look returns the standing concerns, the most severe first.
 func (b *board) look(now time.Time) concern.Look {
 	b.mu.Lock()

@@ -41,7 +41,11 @@ func (g *Gateway) serveDoor(d Door) *entrance {
 	if d.TLS != nil {
 		l = tls.NewListener(l, d.TLS)
 	}
-	e.server = g.serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*e.handler.Load()).ServeHTTP(w, r) }))
+	e.server = g.serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !g.turnAway(w, r) {
+			(*e.handler.Load()).ServeHTTP(w, r)
+		}
+	}))
 	return e
 }
 

@@ -51,8 +51,8 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 		Subject: "another gateway has taken over the buckets, so this one only reads",
 		Next:    "stop this gateway; if you did not order the takeover, another person has the recovery words",
 	})
-	if c.Ready || !replaced && c.now.Sub(c.refusing) >= unwritableAfter {
-		judge(!c.Ready, c.unwritable())
+	if fine := c.Ready || c.Standby; fine || !replaced && c.now.Sub(c.refusing) >= unwritableAfter {
+		judge(!fine, c.unwritable())
 	}
 	if c.Ready && !c.Stale {
 		if c.Full || c.now.Sub(c.lastFull) >= roomAfter {
@@ -115,7 +115,7 @@ func (c condition) uncommitted() concern.Concern {
 // checkFaults reports the faults of the present condition.
 func (g *Gateway) checkFaults(s Status, past *spells) {
 	now := g.now()
-	if s.Ready {
+	if s.Ready || s.Standby {
 		past.refusing = time.Time{}
 	} else if past.refusing.IsZero() {
 		past.refusing = now
@@ -125,6 +125,10 @@ func (g *Gateway) checkFaults(s Status, past *spells) {
 	}
 	c := condition{Status: s, spells: *past, now: now, expires: g.expires.Load()}
 	g.checkLost(s.Losses)
+	g.checkChanges(s.Changes)
+	if s.Standby {
+		g.leaveToWriter()
+	}
 	for kind, all := range c.faults() {
 		g.report(kind, all...)
 	}

@@ -35,6 +35,7 @@ type Config struct {
 	Program string        // is recorded in commits
 
 	ReadOnly bool // a device that may only read implies it
+	Standby  bool // it writes whenever no other process of its device does, and answers 503 otherwise
 	Succession
 	CommitEvery time.Duration // how long a write may stay uncommitted; 0 is an hour
 	CacheSize   int64         // of the disk cache, as in tablestore.Config
@@ -117,7 +118,7 @@ func (c Config) checked() (Config, error) {
 	if err != nil {
 		return c, err
 	}
-	if g, err := ledger.ReadGrant(p.Grant); err == nil && g.Rights == ledger.Read && !c.asked() {
+	if g, err := ledger.ReadGrant(p.Grant); err == nil && g.Rights == ledger.Read && !c.asked() && !c.Standby {
 		c.ReadOnly = true
 	}
 	c.Options, c.vault = c.Options.WithDefaults(), p.Vault
@@ -178,7 +179,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	}
 	g.copyCharter(s)
 	for _, d := range g.doors {
-		if work := d.admit(s); work != nil {
+		if work := d.admit(forClients{s}); work != nil {
 			g.work.Go("door", func(ctx context.Context) error { work(ctx); return nil })
 		}
 	}

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -33,6 +34,10 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	var host string
+	if c.Standby {
+		host, _ = os.Hostname() // it is only for messages
+	}
 	var opened atomic.Pointer[bucketvault.Store]
 	writable := func() bool { s := opened.Load(); return s != nil && s.State().Writable }
 	c.Options.Waits = func() { c.Options.Warn(tablestore.ErrWaits.Error()) } // a commit waits without a limit
@@ -40,7 +45,7 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
 		tablestore.Config{
 			Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, CacheSize: c.CacheSize, Now: c.Options.Now,
-			Log: newStoreLog(c.Options.Warn, writable),
+			Log: newStoreLog(c.Options.Warn, writable), Standby: c.Standby, Host: host,
 		})
 	opened.Store(s)
 	return s, markTooEarly(err)

@@ -14,7 +14,7 @@ import (
 
 const probeTime = 5 * time.Second
 
-// ProbeWriter returns the gateway that writes for a profile on this machine, if it is ready.
+// ProbeWriter returns the gateway that writes for a profile on this machine, if it is ready or stands by.
 func ProbeWriter(ctx context.Context, h local.Home, name string) (Process, error) {
 	p, found := Running(ctx, h, name)
 	if !found {
@@ -49,7 +49,7 @@ func probe(ctx context.Context, url string) error {
 		return err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
+	if response.StatusCode != http.StatusOK && response.Header.Get(standbyHeader) == "" {
 		return fmt.Errorf("it answers %s", response.Status)
 	}
 	return nil

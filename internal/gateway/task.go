@@ -86,7 +86,7 @@ func awaitWritable(ctx context.Context, s *bucketvault.Store) error {
 		switch now := s.Stats(); {
 		case now.Writable:
 			return nil
-		case errors.Is(now.Trouble, tablestore.ErrOtherWriter):
+		case now.Standby, errors.Is(now.Trouble, tablestore.ErrOtherWriter):
 			return now.Trouble
 		case time.Since(began) > writableTime:
 			return fmt.Errorf("%w: %s", ErrNotWritable, now.Why)

@@ -27,6 +27,9 @@ func (g *Gateway) watchUnheld(ctx context.Context, s *bucketvault.Store) error {
 }
 
 func (g *Gateway) lookForUnheld(ctx context.Context, s *bucketvault.Store) {
+	if s.Stats().Standby {
+		return
+	}
 	if unheld, err := bucketpast.Unheld(ctx, s.Store, s.Vault.Now()); err == nil { // otherwise the last result stands
 		g.noteUnheld(unheld)
 	}
@@ -50,6 +53,7 @@ func (g *Gateway) leaveReport(ctx context.Context) {
 		defer cancel()
 		g.lookForUnheld(ctx, s)
 		g.checkLost(s.Stats().Losses)
+		g.checkChanges(s.Stats().Changes)
 	}
 	g.saveReport(true)
 }

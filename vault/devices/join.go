@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p"
+	"holdfast/seal"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 	"holdfast/vault/replica"
@@ -86,7 +87,7 @@ func joinProfile(ctx context.Context, h local.Home, p local.Profile, o local.Opt
 	if err != nil {
 		return Claimed{}, err
 	}
-	if s.Profile.Keys == p.Keys { // Sync has found no enrolment with keys
+	if s.Profile.Keys == (seal.Keys{}) { // Sync has found no enrolment with keys
 		return Claimed{}, cmp.Or(s.CheckProven(st), ErrNotEnrolled)
 	}
 	if err := h.Save(s.Profile); err != nil {

@@ -78,6 +78,17 @@ func (h Home) Save(p Profile) error {
 	if p.Transient {
 		return nil
 	}
+	data, err := p.encode()
+	if err == nil {
+		err = atomicfile.WriteFile(h.profilePath(p.Name), data, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("save profile %s: %w", p.Name, err)
+	}
+	return nil
+}
+
+func (p Profile) encode() ([]byte, error) {
 	f := profileFile{
 		V: profileVersion, Vault: p.Vault, Charter: p.Charter, Grant: p.Grant,
 		Bootstrap: p.Bootstrap, Keys: p.Keys,
@@ -88,14 +99,7 @@ func (h Home) Save(p Profile) error {
 		seed := id.Seed()
 		f.Identities = append(f.Identities, seed[:])
 	}
-	data, err := wire.Encode(f)
-	if err != nil {
-		return fmt.Errorf("save profile %s: %w", p.Name, err)
-	}
-	if err := atomicfile.WriteFile(h.profilePath(p.Name), data, 0o600); err != nil {
-		return fmt.Errorf("save profile %s: %w", p.Name, err)
-	}
-	return nil
+	return wire.Encode(f)
 }
 
 // Load reads the profile of the vault that this machine calls name.

@@ -201,6 +201,19 @@ func (p *Poll) Heard(within time.Duration) bool {
 	})
 }
 
+// Deserted reports whether so many seats have not heard the writer within that time that it cannot be writing.
+//
+// SPEC: The writer is **gone** if more than f operators have not heard it, and the other rows are not enough.
+func (p *Poll) Deserted(within time.Duration) bool {
+	return !slices.ContainsFunc(p.q.Seatings, func(s Seating) bool {
+		silent := func(row int) bool {
+			l := p.answers[s.Seats[row].Node]
+			return l != nil && (l.silent < 0 || l.silent >= within)
+		}
+		return s.operators(silent) <= s.Faults || s.Enough(func(row int) bool { return !silent(row) })
+	})
+}
+
 // LeaseLeft returns for how long a writer that was fenced may still think itself fresh.
 func (p *Poll) LeaseLeft() (left time.Duration) {
 	for _, s := range p.q.Seatings {

@@ -27,6 +27,7 @@ type manifest struct {
 
 	Epoch    uint64            `cbor:"epoch,omitempty"`
 	Writer   [16]byte          `cbor:"writer,omitzero"` // drawn by each process
+	Host     string            `cbor:"host,omitempty"`  // of that process, if it has a standby
 	Runs     []run             `cbor:"runs,omitempty"`
 	Replay   journal.Position  `cbor:"replay,omitzero"` // the runs and the records from here to End give the table
 	End      journal.Position  `cbor:"end,omitzero"`    // the start of the first open log

@@ -27,6 +27,7 @@ var errUnproven = fmt.Errorf("%w: too few members confirm the newest commit", ta
 func (s *Store) restart(ctx context.Context) (*epoch, error) {
 	el, err := s.elect(ctx)
 	if err != nil {
+		s.follows.Store(false)
 		return nil, err
 	}
 	if err := s.mayWrite(el); err != nil {
@@ -42,7 +43,9 @@ func (s *Store) restart(ctx context.Context) (*epoch, error) {
 		return nil, err
 	}
 	h, err := el.head()
-	if err == nil {
+	if err == nil && s.cfg.Standby && s.cfg.Owner.IsZero() && h.Commit.Lane == s.lane() {
+		err = s.standBy(ctx, el, h)
+	} else if err == nil {
 		err = s.refuseTwin(ctx, h)
 	}
 	if err != nil {
@@ -57,6 +60,10 @@ func (s *Store) restart(ctx context.Context) (*epoch, error) {
 
 // resume commits what was recovered after a commit, and begins the next epoch.
 func (s *Store) resume(ctx context.Context, el election, h head, r *recovered) (*epoch, error) {
+	if h.Writer != s.id {
+		s.counters.takeovers.Add(1)
+		s.local.resets.Add(1) // that process has kept no log for the uploads of this one
+	}
 	next, err := s.commitRecovered(ctx, el, h, r)
 	if err == nil {
 		err = s.check(ctx)
@@ -71,6 +78,7 @@ func (s *Store) resume(ctx context.Context, el election, h head, r *recovered) (
 		return nil, err
 	}
 	s.wrote, s.cfg.Owner = true, ident.PrivateKey{}
+	s.observe(next)
 	return s.begin(ctx, next, h, len(r.logs) > 0), nil
 }
 
@@ -88,7 +96,7 @@ func (s *Store) mayWrite(el election) error {
 	if !el.Proven {
 		return errUnproven
 	}
-	if h := el.lanes[s.lane()].head; s.wrote && h.Epoch > 0 && h.Writer != s.id {
+	if h := el.lanes[s.lane()].head; s.wrote && !s.cfg.Standby && h.Epoch > 0 && h.Writer != s.id {
 		return fmt.Errorf("%w: another process of this device", ErrOtherWriter)
 	}
 	return canOpen(el.Terms)
@@ -158,7 +166,7 @@ func (s *Store) refuseTwin(ctx context.Context, h head) error {
 		poll := journal.Ask(ctx, s.question(h, followTime))
 		// A call that was on its way when the writer died may have arrived in the first second.
 		if poll.Heard(watched - time.Second) {
-			return fmt.Errorf("%w: the same device on another machine", ErrOtherWriter)
+			return fmt.Errorf("%w: the same device on %s", ErrOtherWriter, h.machine())
 		}
 		if !poll.Heard(2*journal.Ping) || watched > journal.Lease {
 			break
@@ -268,7 +276,7 @@ func (s *Store) commitRecovered(ctx context.Context, el election, h head, r *rec
 	own, m := el.lanes[s.lane()], h.manifest
 	// SPEC: An epoch is one more than the height of the lane's commit before, so no lane uses one twice.
 	m.Generation, m.Order, m.Epoch, m.Writer = own.generation, own.order, uint64(own.newest.Height)+1, s.id
-	m.End, m.Time = r.cut.NextLog(), s.local.durable.Load().Time
+	m.End, m.Time, m.Host = r.cut.NextLog(), s.local.durable.Load().Time, s.cfg.Host
 	m.unseat(seating)
 	closer := s.closer(s.chain(h, r.poll), own.newest.Entry)
 	for _, seat := range r.poll.Unheard() {

@@ -19,9 +19,10 @@ const (
 var ErrWaits = errors.New("a commit waits until another holdfast command has finished writing to this vault; a device of its own spares the gateway that")
 
 type counters struct {
-	epochs, commits, failures, records, doubtful, lost atomic.Uint64
+	epochs, commits, failures, records, doubtful, lost, takeovers atomic.Uint64
 
 	trouble atomic.Pointer[error]
+	changes atomic.Pointer[[]Change]
 }
 
 // note remembers what last went wrong, or that all is well, and logs a change.
@@ -85,6 +86,9 @@ type Stats struct {
 	Commit     Commit // the newest of the table; its lane is the writer
 	Generation uint64
 
+	Standby bool     // another process of this device writes
+	Changes []Change // the latest that a standby has seen, its own among them
+
 	// These are zero unless the Store writes.
 	Uncommitted int64     // bytes, which are neither audited nor repaired yet
 	Since       time.Time // of the oldest of them; zero if there are none
@@ -103,8 +107,9 @@ func (s *Store) Stats() Stats {
 		State: s.State(), Trouble: s.trouble(), Commit: h.Commit, Generation: h.Generation,
 		Records: c.records.Load(), Commits: c.commits.Load(), CommitFailures: c.failures.Load(), Epochs: c.epochs.Load(),
 		DoubtfulCuts: c.doubtful.Load(), Losses: c.lost.Load(), CacheHits: s.cache.hits.Load(), CacheMisses: s.cache.misses.Load(),
-		DiskHits: s.cache.diskHits.Load(),
+		DiskHits: s.cache.diskHits.Load(), Changes: s.changes(),
 	}
+	st.Standby = st.Stale && errors.Is(st.Trouble, ErrStandby)
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()
 		st.Records, st.Uncommitted, st.Since, st.Behind = st.Records+j.Records, j.Uncommitted, j.Since, j.Behind

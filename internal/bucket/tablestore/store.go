@@ -44,6 +44,10 @@ type Config struct {
 	// Without names operators or nodes that are gone for good. If they do not answer, their open logs count as empty.
 	Without []ident.PublicKey
 
+	// Standby lets the Store follow another process of its device, and write whenever that is gone.
+	Standby bool
+	Host    string // names this machine in commits; may be empty
+
 	// CacheSize limits the disk cache of sealed content in Dir. With 0 no cache is read or written; a negative size also removes it.
 	CacheSize int64
 
@@ -81,6 +85,7 @@ type Store struct {
 	wrote     bool      // it has been the writer
 	patient   bool      // the last fence has given no certain cut
 	notBefore time.Time // when the lease of a former writer ends
+	vigil     vigil
 }
 
 var _ table.Store = (*Store)(nil)
@@ -111,7 +116,8 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	} else if e, err = s.restart(ctx); errors.Is(err, errDamaged) {
 		e, err = s.restart(ctx) // which rebuilds the copy
 	}
-	if err != nil && (!s.local.usable() || s.terms.Load() == nil || errors.Is(err, ErrOtherWriter) || errors.Is(err, ErrUnusable) || ctx.Err() != nil) {
+	empty := !s.local.usable() && !cfg.Standby || s.terms.Load() == nil
+	if err != nil && (empty || errors.Is(err, ErrOtherWriter) || errors.Is(err, ErrUnusable) || ctx.Err() != nil) {
 		return nil, errors.Join(err, s.closeDir())
 	}
 	s.note(err)
@@ -173,6 +179,9 @@ func (s *Store) writing() (*epoch, error) {
 	if s.reads.Load() {
 		return nil, table.ErrReadOnly
 	}
+	if err := s.trouble(); errors.Is(err, ErrStandby) {
+		return nil, err
+	}
 	return nil, table.ErrUnavailable
 }
 
@@ -211,7 +220,9 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 			if e.ending.Load() {
 				return
 			}
-			e = nil
+			if e = nil; s.cfg.Standby {
+				err = s.stepDown(err)
+			}
 		} else if e, err = s.restart(ctx); e != nil {
 			s.note(nil)
 			continue
@@ -221,6 +232,11 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 		}
 		s.note(err)
 		s.reads.Store(errors.Is(err, ErrOtherWriter))
+		if errors.Is(err, ErrStandby) {
+			retry = lookEvery
+		} else if s.cfg.Standby {
+			retry = min(retry, lastStandbyRetry)
+		}
 		pause(ctx, retry)
 		retry = min(2*retry, lastRetry)
 	}
@@ -238,9 +254,12 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 }
 
 // follow applies what the holders show now, without a fence.
-func (s *Store) follow(ctx context.Context, last *election, sync bool) error {
-	heard := false
-	defer func() { s.follows.Store(heard) }()
+func (s *Store) follow(ctx context.Context, last *election, sync bool) (err error) {
+	defer func() {
+		if err != nil {
+			s.follows.Store(false)
+		}
+	}()
 	if sync {
 		e, err := s.elect(ctx)
 		if err != nil {
@@ -252,13 +271,17 @@ func (s *Store) follow(ctx context.Context, last *election, sync bool) error {
 		return table.ErrUnavailable
 	}
 	h, err := last.head()
-	if err != nil {
-		return err
+	if err == nil {
+		_, err = s.followHead(ctx, *last, h)
 	}
-	poll := journal.Ask(ctx, s.question(h, followTime))
-	end, err := s.advance(ctx, h, poll, nil, func(end journal.Position) bool { return last.Proven && s.expendable(h, poll, end) })
-	heard = err == nil && last.Proven && poll.Verdict(end) != journal.Undecided
 	return err
+}
+
+func (s *Store) followHead(ctx context.Context, el election, h head) (*journal.Poll, error) {
+	poll := journal.Ask(ctx, s.question(h, followTime))
+	end, err := s.advance(ctx, h, poll, nil, func(end journal.Position) bool { return el.Proven && s.expendable(h, poll, end) })
+	s.follows.Store(err == nil && el.Proven && poll.Verdict(end) != journal.Undecided)
+	return poll, err
 }
 
 func (s *Store) question(h head, grace time.Duration) journal.Question {

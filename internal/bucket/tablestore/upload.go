@@ -57,7 +57,7 @@ func (u *upload) Add(ctx context.Context, plain []byte) error {
 
 // outlivesEpoch reports whether a later epoch has all chunks. A restart that drops a durable record rebuilds the local copy.
 //
-// SPEC: An upload goes on after a restart only if all its records were durable, and the local copy was not rebuilt.
+// SPEC: An upload goes on after a restart only if all its records were durable, the local copy was not rebuilt, and no other process has written.
 func (u *upload) outlivesEpoch() bool {
 	return u.durable > 0 && u.durable == len(u.chunks) && u.resets == u.store.local.resets.Load()
 }

@@ -32,7 +32,8 @@ type record struct {
 
 // load reads the book and the trackers, once. A tracker that cannot be read begins anew.
 func (w *Watch) load(ctx context.Context) error {
-	if w.buckets != nil {
+	takeovers := w.store.Takeovers()
+	if w.buckets != nil && takeovers == w.takeovers {
 		return nil
 	}
 	v, buckets := tablestore.Paged(ctx, w.store), map[string]*tracked{}
@@ -55,7 +56,7 @@ func (w *Watch) load(ctx context.Context) error {
 			buckets[string(name)] = b
 		}
 	}
-	w.buckets, w.stored = buckets, row.Value
+	w.buckets, w.stored, w.takeovers, w.seen = buckets, row.Value, takeovers, 0
 	return nil
 }
 

@@ -36,6 +36,8 @@ type Watch struct {
 	book    loss.Book
 	stored  []byte // the book in the table
 	seen    uint64 // the last transaction before the last whole look
+
+	takeovers uint64 // of the store, when the table was read
 }
 
 // tracked is one bucket.

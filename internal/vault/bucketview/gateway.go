@@ -22,6 +22,7 @@ const (
 	GatewayQuota       concern.Kind = "gateway_quota"       // a bucket's quota has refused uploads
 	GatewayUnwritable  concern.Kind = "gateway_unwritable"  // it refuses writes for another reason
 	GatewayReplaced    concern.Kind = "gateway_replaced"    // another gateway has taken over
+	GatewayChanged     concern.Kind = "gateway_changed"     // the writer of a pair has changed without a clean stop
 	GatewayUncommitted concern.Kind = "gateway_uncommitted" // its commits fail or wait
 	GatewayHolds       concern.Kind = "gateway_holds"       // locked versions lack their holds
 	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
@@ -38,7 +39,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayIdle, GatewayQuota,
+		GatewayLost, GatewayIdle, GatewayQuota, GatewayChanged,
 	}
 }
 
@@ -93,6 +94,7 @@ func (r GatewayReport) Save(h local.Home, name string) error {
 // GatewayConcerns returns what the gateway on this machine has last reported. It uses no network.
 func GatewayConcerns(h local.Home, name string, now time.Time) ([]concern.Concern, error) {
 	r, err := ReadGatewayReport(h, name)
+	r.Concerns = slices.DeleteFunc(r.Concerns, func(c concern.Concern) bool { return r.Stopped && c.Kind == GatewayChanged })
 	gone := "; if this machine no longer serves the vault, delete " + shell.Quote(h.GatewayReportFile(name))
 	for i, c := range r.Concerns {
 		if r.Stopped {

@@ -36,6 +36,7 @@ type cause struct {
 func causes(otherWriter string) []cause {
 	return []cause{
 		{tablestore.ErrOtherWriter, exit.NoRight, otherWriter},
+		{tablestore.ErrStandby, exit.NoRight, "nothing was changed; run the command on the machine whose gateway writes"},
 		{tablestore.ErrLocked, exit.Busy, "wait until the other command has finished, or stop the gateway"},
 		{tablestore.ErrUnusable, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; if not, go on from an earlier state: holdfast serve s3 --take-over --at TIME --phrase-file KIT"},
 		{tablestore.ErrFuture, exit.Usage, "give a past time, such as 2026-03-01T14:30:00, or 2h for two hours ago"},

@@ -21,13 +21,13 @@ const S3Listen = "127.0.0.1:9000"
 
 const firstKey = "admin"
 
-// S3Command returns holdfast s3.
-func S3Command(a *cli.App) *cobra.Command {
+// S3Command returns holdfast s3, with the command that sets up a pair.
+func S3Command(a *cli.App, pair *cobra.Command) *cobra.Command {
 	c := &cobra.Command{
 		Use: "s3", Short: "manage the access keys and the service of the S3 endpoint", GroupID: cli.GroupStore,
 		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 service install",
 	}
-	c.AddCommand(keyCommand(a), serviceCommand(a, protocolOf(gateway.S3Door)))
+	c.AddCommand(keyCommand(a), serviceCommand(a, protocolOf(gateway.S3Door)), pair)
 	return cli.Group(c)
 }
 
@@ -39,7 +39,8 @@ func serveS3(a *cli.App) *cobra.Command {
 		Long: "Runs an S3 endpoint until Ctrl-C. The first start makes an access key and prints what a client\n" +
 			"needs. Objects are encrypted on this machine, and a write is answered only when enough operators\n" +
 			"have it on disk. A delete frees nothing by itself: holdfast bucket rewind brings objects back.\n\n" +
-			"A vault has one gateway that writes. Others read with --read-only, or replace it with --take-over.",
+			"A vault has one gateway that writes. Others read with --read-only, or replace it with --take-over.\n" +
+			"Two machines that holdfast s3 pair has set up both run with --standby, and replace each other by themselves.",
 		Example: "  holdfast serve s3\n  holdfast serve s3 --listen :9000 --tls-cert s3.pem --tls-key s3.key\n  holdfast serve s3 --take-over --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, _ []string) error {
 			doors, err := d.doors()
@@ -143,9 +144,9 @@ func (d *s3Door) introduce(ctx context.Context, a *cli.App, opened gateway.Door,
 	return nil
 }
 
-// makeFirstKey makes and prints a key with all rights, unless the profile has ever had one.
+// makeFirstKey makes and prints a key with all rights, unless the profile has ever had one. Each gateway of a pair would make its own.
 func makeFirstKey(ctx context.Context, a *cli.App, c gateway.Config, endpoint string) (made bool, err error) {
-	if _, err := os.Lstat(c.Home.AccessKeyFile(c.Name)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(c.Home.AccessKeyFile(c.Name)); c.Standby || !errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	k := withAllRights(keys.Generate(firstKey))

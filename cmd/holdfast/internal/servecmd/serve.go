@@ -45,6 +45,7 @@ type process struct {
 	notifyFile string
 	cacheSize  string
 	readOnly   bool
+	standby    bool
 	stop       time.Duration
 
 	takeOver   bool
@@ -60,6 +61,7 @@ func (p *process) lasting(c *cobra.Command) {
 	c.Flags().StringVar(&p.cacheSize, "cache-size", "1GiB", "largest `size` of the disk cache, which keeps what was read, encrypted; 0 turns it off")
 	c.Flags().StringVar(&p.monitor, "metrics-listen", "", "also serve health and metrics, and nothing else, at this `address`, such as :9002")
 	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
+	c.Flags().BoolVar(&p.standby, "standby", false, "answer 503 while the other gateway of a pair writes, and take over when it is gone")
 	c.Flags().StringVar(&p.notifyFile, "config", "",
 		"file with the [notify] table for alarms (default: $"+notifying.EnvConfig+", or holdfast.toml in holdfast's home folder)")
 }
@@ -75,6 +77,8 @@ func (p *process) flags(c *cobra.Command) {
 
 func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	switch {
+	case p.readOnly && p.standby:
+		return c, exit.Usagef("--read-only and --standby exclude each other")
 	case p.readOnly && (p.takeOver || len(p.without) > 0):
 		return c, exit.Usagef("--read-only cannot be used with --take-over or --without")
 	case (p.phrase != "" || p.at != "") && !p.takeOver:
@@ -85,7 +89,7 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	if c, err = gateways.Config(a); err != nil {
 		return c, err
 	}
-	c.Admin, c.Monitor, c.ReadOnly, c.Without = p.admin, p.monitor, p.readOnly, p.without
+	c.Admin, c.Monitor, c.ReadOnly, c.Standby, c.Without = p.admin, p.monitor, p.readOnly, p.standby, p.without
 	if c.CacheSize, err = cacheSize(p.cacheSize); err != nil {
 		return c, err
 	}

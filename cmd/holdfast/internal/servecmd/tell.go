@@ -31,6 +31,7 @@ type stateMessage struct {
 	Writable bool   `json:"writable"`
 	Stale    bool   `json:"stale"` // reads may lack acknowledged writes
 	Why      string `json:"why,omitempty"`
+	Standby  bool   `json:"standby,omitempty"` // the other gateway of its pair writes
 }
 
 func (stateMessage) MessageType() string { return "gateway_state" }
@@ -90,11 +91,13 @@ func (t *teller) changed(s gateway.Status) { t.inOrder(func() { t.state(s) }) }
 
 func (t *teller) state(s gateway.Status) {
 	if t.a.JSON {
-		t.a.Emit(stateMessage{s.Ready, s.Writable, s.Stale, s.Why})
+		t.a.Emit(stateMessage{s.Ready, s.Writable, s.Stale, s.Why, s.Standby})
 	}
 	switch {
 	case !s.Open:
 		t.a.Warn("requests get 503 until the vault can be reached; the gateway keeps trying: %s", s.Why)
+	case s.Standby:
+		t.a.Say("%s; requests get 503 until it takes over", s.Why)
 	case s.Writable && !s.Stale:
 		t.a.Say("ready for reads and writes")
 		t.afterTakeover()

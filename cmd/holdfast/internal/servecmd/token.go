@@ -84,7 +84,7 @@ func addToken(ctx context.Context, a *cli.App, c gateway.Config, args []string) 
 
 // makeFirstToken makes and prints a token, unless the profile has ever had one.
 func makeFirstToken(ctx context.Context, a *cli.App, c gateway.Config, endpoint string) (made bool, err error) {
-	if _, err := os.Lstat(c.TokenFile()); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(c.TokenFile()); c.Standby || !errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, keyLockTime)

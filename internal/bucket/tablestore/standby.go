@@ -1,0 +1,158 @@
+package tablestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+)
+
+// This file holds the rule of when a standby takes over from another process of its device. Safety does not rest on it.
+
+const (
+	lookEvery = 500 * time.Millisecond
+	// silence is how long holders must not have heard the writer. The standby then watches for as long again, because
+	// nodes that have just started have not heard it yet.
+	silence = journal.Ping + time.Second
+	// headStart is what a new writer gets, since it is silent until the lease of the one before has ended.
+	headStart = journal.Lease + journal.Ping
+
+	lastStandbyRetry = 2 * journal.Ping
+	mostChanges      = 16
+)
+
+// ErrStandby says that another process of this device writes, and that nothing was changed. It wraps table.ErrUnavailable.
+var ErrStandby error = standbyError{}
+
+type standbyError struct{}
+
+func (standbyError) Error() string { return "this gateway is a standby" }
+
+func (standbyError) Unwrap() error { return table.ErrUnavailable }
+
+// Change is a change of the writing process that did not follow a clean stop.
+type Change struct {
+	From, To string    // describe the machines
+	Time     time.Time // of the new writer's first commit
+}
+
+// vigil is what a standby remembers from one look to the next.
+type vigil struct {
+	seen      head      // the newest commit that it has looked at
+	deposedIn uint64    // the last epoch of this process that another has ended
+	notBefore time.Time // the end of a head start
+	silent    time.Time // of the first look in a row that has found no writer
+}
+
+// machine describes where a commit's writer runs, as far as the commit says.
+func (m manifest) machine() string {
+	if m.Host == "" {
+		return "another machine"
+	}
+	return fmt.Sprintf("the machine %.64q", m.Host)
+}
+
+// standBy returns nil if this process is to restart now. Otherwise it follows the writer, and returns ErrStandby.
+//
+// SPEC: A standby restarts at once after a shutdown, or if the newest epoch is its own and no other process has ended it.
+func (s *Store) standBy(ctx context.Context, el election, h head) error {
+	v := &s.vigil
+	since := v.silent
+	v.silent = time.Time{}
+	if !h.sameEpoch(v.seen) {
+		v.notBefore = time.Now().Add(headStart)
+	}
+	if err := s.observeUpTo(ctx, el, h); err != nil {
+		return err
+	}
+	if len(h.Seatings) == 0 || (h.Writer == s.id || s.wroteLocally(h)) && h.Epoch != v.deposedIn {
+		return nil
+	}
+	poll, err := s.followHead(ctx, el, h)
+	if err != nil {
+		return err
+	}
+	if poll.Verdict(journal.Position{}) == journal.Undecided { // a fence would only stop the writer
+		return &UnheardError{poll.Unheard()}
+	}
+	if poll.Deserted(silence) {
+		if v.silent = since; since.IsZero() {
+			v.silent = time.Now()
+		}
+		if time.Since(v.silent) >= silence && time.Now().After(v.notBefore) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%w for the one on %s", ErrStandby, h.machine())
+}
+
+// stepDown is called when an epoch has ended, and returns the reason as it applies to a standby. The next look
+// shows whether the successor is another device.
+func (s *Store) stepDown(why error) error {
+	s.vigil.seen = s.current()
+	if !errors.Is(why, ErrOtherWriter) {
+		return why
+	}
+	s.vigil.deposedIn, s.vigil.notBefore = s.current().Epoch, time.Now().Add(headStart)
+	return ErrStandby
+}
+
+// observeUpTo goes through the commits since the last look, so that no shutdown between two writers is missed.
+func (s *Store) observeUpTo(ctx context.Context, el election, h head) error {
+	last := s.vigil.seen.Commit
+	for _, c := range el.Commits {
+		if c.Lane != last.Lane || c.Height <= last.Height || c.Height >= h.Commit.Height || c.Released {
+			continue
+		}
+		m, err := s.manifests.read(ctx, c, el.Terms)
+		if err != nil && !errors.Is(err, ErrMalformed) {
+			return err
+		}
+		if err == nil && m.Epoch > 0 {
+			s.observe(head{c, m})
+		}
+	}
+	s.observe(h)
+	return nil
+}
+
+func (s *Store) observe(h head) {
+	if before := s.vigil.seen; h.Writer != before.Writer && len(before.Seatings) > 0 && h.Commit.Lane == before.Commit.Lane {
+		all := s.changes()
+		all = append(all[max(0, len(all)+1-mostChanges):len(all):len(all)], Change{before.machine(), h.machine(), h.Commit.Time})
+		s.counters.changes.Store(&all)
+	}
+	s.vigil.seen = h
+}
+
+func (s *Store) changes() []Change {
+	if all := s.counters.changes.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// Takeovers counts the restarts that have followed another process. What was read from the table before one is out of date.
+func (s *Store) Takeovers() uint64 { return s.counters.takeovers.Load() }
+
+// Defers reports whether clients have to ask another gateway: this one is a standby, or a writer of a pair that is not fresh.
+// After a takeover with the words it only reads, and does not defer.
+func (s *Store) Defers() bool { return s.cfg.Standby && !s.reads.Load() && s.State().Stale }
+
+// ViewForClient is View, but fails with table.ErrUnavailable if the Store defers at any time meanwhile.
+func (s *Store) ViewForClient(ctx context.Context, read func(table.View) error) error {
+	if !s.cfg.Standby || s.reads.Load() {
+		return s.View(ctx, read)
+	}
+	e, err := s.writing()
+	if err != nil {
+		return err
+	}
+	if err = s.View(ctx, read); s.State().Stale || s.epoch.Load() != e {
+		return table.ErrUnavailable
+	}
+	return err
+}
