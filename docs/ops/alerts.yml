@@ -228,7 +228,7 @@ groups:
           summary: "the S3 gateway {{ $labels.instance }} does not answer"
           description: "Start it. If its machine is lost, run holdfast serve s3 --take-over on another one."
       - alert: HoldfastGatewayNotReady
-        expr: holdfast_gateway_ready == 0
+        expr: holdfast_gateway_ready == 0 unless holdfast_gateway_standby == 1
         for: 5m
         labels:
           severity: critical

@@ -78,6 +78,7 @@ func (g statusMetrics) Collect(to chan<- prometheus.Metric) {
 		age = time.Since(s.Since)
 	}
 	gauge("holdfast_gateway_ready", "1 while /readyz answers 200.", one[s.Ready])
+	gauge("holdfast_gateway_standby", "1 while it follows the other gateway of its pair.", one[s.Standby])
 	gauge("holdfast_gateway_writable", "1 while writes are accepted, uploads among them.", one[s.Writable && !s.Full])
 	gauge("holdfast_gateway_full", "1 while uploads are refused for lack of space. Reads and deletions go on.", one[s.Full])
 	collectConcerns(to, s.Concerns)

@@ -32,8 +32,9 @@ type bucketClient struct {
 	t       *testing.T
 	http    *http.Client
 	gateway atomic.Pointer[gateway]
-	clock   atomic.Int64 // orders calls and answers
-	written atomic.Int64 // how many objects outside the histories were acknowledged
+	rivals  atomic.Pointer[[]*gateway] // if set, histories ask any of these
+	clock   atomic.Int64               // orders calls and answers
+	written atomic.Int64               // how many objects outside the histories were acknowledged
 }
 
 type s3Answer struct {
@@ -47,7 +48,22 @@ type s3Answer struct {
 func (a s3Answer) definite() bool { return a.status != 0 && a.status != http.StatusServiceUnavailable }
 
 func (b *bucketClient) send(method, path string, body []byte, header http.Header) s3Answer {
-	endpoint := b.gateway.Load().endpoint.Load()
+	return b.sendTo(b.gateway.Load(), method, path, body, header)
+}
+
+// sendToAny counts a request that a standby has turned away as not sent, so it must have no effect.
+func (b *bucketClient) sendToAny(method, path string, body []byte, header http.Header) s3Answer {
+	all := b.rivals.Load()
+	if all == nil {
+		return b.send(method, path, body, header)
+	}
+	a := b.sendTo((*all)[rand.IntN(len(*all))], method, path, body, header)
+	a.sent, a.stale = a.sent && !bytes.Contains(a.body, []byte("not the writer")), false // a pair serves no stale read
+	return a
+}
+
+func (b *bucketClient) sendTo(g *gateway, method, path string, body []byte, header http.Header) s3Answer {
+	endpoint := g.endpoint.Load()
 	if endpoint == nil {
 		return s3Answer{}
 	}
@@ -109,7 +125,7 @@ func (h *history) do(c objectCall, body []byte) (_ objectCall, recorded bool) {
 		body = nil
 	}
 	began := h.clock.Add(1)
-	a := h.send(method, path, body, header)
+	a := h.sendToAny(method, path, body, header)
 	ended := h.clock.Add(1)
 	if !a.sent || method == http.MethodGet && (a.stale || !a.definite()) {
 		return c, false

@@ -1,0 +1,220 @@
+package tablestore_test
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/bucket/tablestore/memvault"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
+	"holdfast/internal/format/logs"
+	"holdfast/internal/ident"
+)
+
+func standby(c *tablestore.Config) { c.Standby = true }
+
+// within returns the gateway that writes, which it must do so soon.
+func within(t *testing.T, limit time.Duration, all ...*gateway) *gateway {
+	t.Helper()
+	for began := time.Now(); time.Since(began) <= limit; time.Sleep(100 * time.Millisecond) {
+		if i := slices.IndexFunc(all, (*gateway).writes); i >= 0 {
+			return all[i]
+		}
+	}
+	t.Fatalf("no gateway writes after %v: %+v", limit, all[0].Stats())
+	return nil
+}
+
+// staysWith checks that no epoch begins for a while, and that the others stand by.
+func staysWith(t *testing.T, v *memvault.Vault, writer *gateway, others ...*gateway) {
+	t.Helper()
+	before := len(v.Entries())
+	if time.Sleep(40 * time.Second); len(v.Entries()) != before || !writer.writes() {
+		t.Fatalf("the writer has changed again: %+v", writer.Stats())
+	}
+	for _, g := range others {
+		if err := g.tryDelete("a"); !errors.Is(err, tablestore.ErrStandby) || !g.Defers() || !g.Stats().Standby {
+			t.Fatalf("a standby answers %v: %+v", err, g.Stats())
+		}
+	}
+}
+
+func TestAStandbyTakesOverInTimeAndOnlyOnce(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a, b, c, stored := start(t, v, 1, standby), start(t, v, 1, standby), start(t, v, 1, standby), objects{}
+		stored.put(a, "a", 100)
+		v.Nodes[0].Set(memvault.Lying)
+		staysWith(t, v, a, b, c)
+		a.stop()
+		second := within(t, 2*time.Second, b, c)
+		third := map[*gateway]*gateway{b: c, c: b}[second]
+		a = start(t, v, 1, standby, in(a.dir))
+		staysWith(t, v, second, a, third)
+		stored.put(second, "b", 100)
+
+		v.Nodes[0].Set(memvault.Down)
+		second.client.CrashAfter(0)
+		last := within(t, 15*time.Second, a, third)
+		second.client.CrashAfter(-1)
+		staysWith(t, v, last, second)
+		stored.areIn(t, last)
+		for _, g := range []*gateway{a, second, third} {
+			if changes := g.Stats().Changes; len(changes) != 1 {
+				t.Errorf("a clean stop and a crash are told as %v", changes)
+			}
+		}
+
+		successor := start(t, v, 2, withWords(v))
+		eventually(t, "the pair only reads", func() bool { return !last.Defers() && !second.Defers() && !last.writes() })
+		successor.kill()
+		time.Sleep(time.Minute)
+		if err := last.tryDelete("a"); !errors.Is(err, table.ErrReadOnly) || second.writes() {
+			t.Errorf("after a takeover with the words: %v", err)
+		}
+	})
+}
+
+// halfSighted reaches only two holders once it is told to.
+type halfSighted struct {
+	*memvault.Client
+	vault *memvault.Vault
+	from  time.Time
+}
+
+type hiddenHolder struct {
+	logs.Holder
+	from time.Time
+}
+
+func (c halfSighted) Logs(node ident.PublicKey) logs.Holder {
+	if node == c.vault.Nodes[0].Node || node == c.vault.Nodes[1].Node {
+		return hiddenHolder{c.Client.Logs(node), c.from}
+	}
+	return c.Client.Logs(node)
+}
+
+func (h hiddenHolder) List(ctx context.Context, q logs.Query) (logs.Listing, error) {
+	if time.Now().After(h.from) {
+		return logs.Listing{}, memvault.ErrDown
+	}
+	return h.Holder.List(ctx, q)
+}
+
+func TestAWriterThatTooFewHoldersHearIsReplaced(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a := start(t, v, 1, standby, func(c *tablestore.Config) { c.Ledger = halfSighted{v.Client(1), v, time.Now().Add(time.Second)} })
+		b := start(t, v, 1, standby)
+		within(t, 25*time.Second, b)
+		if time.Sleep(time.Minute); !b.writes() || b.Stats().Epochs != 1 || !a.Defers() {
+			t.Errorf("the gateway that is half cut off disturbs the writer: %+v", b.Stats())
+		}
+	})
+}
+
+// The other writer's commits do not keep the logs of an upload that it never knew.
+func TestAnUploadDoesNotOutliveAnotherWriter(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a, b := start(t, v, 1, standby), start(t, v, 1, standby)
+		u := a.NewUpload()
+		defer u.Close()
+		if err := u.Add(table.Lasting(t.Context(), time.Now().Add(time.Minute)), noise(100)); err != nil {
+			t.Fatal(err)
+		}
+		a.client.CrashAfter(0)
+		within(t, 15*time.Second, b)
+		a.client.CrashAfter(-1)
+		staysWith(t, v, b, a)
+		b.stop()
+		if err := within(t, 2*time.Second, a).name("late", u); !errors.Is(err, table.ErrUnavailable) {
+			t.Errorf("the upload has ended with %v", err)
+		}
+	})
+}
+
+// trio is one random history of a writer and two standbys. One node is faulty throughout, in changing ways.
+type trio struct {
+	run
+	all []*gateway
+}
+
+func TestRandomHistoriesWithStandbys(t *testing.T) {
+	seed := seeded.Seed(t)
+	memvault.Bubble(t, func(t *testing.T) {
+		for i := range uint64(effort.Pick(1, 6)) {
+			r := &trio{run: run{history: &history{t: t}, random: rand.New(rand.NewPCG(seed, i)), device: 1, vault: memvault.New(twoOfFour, 4)}}
+			r.faulty, r.distance = r.vault.Nodes[r.random.IntN(4)], time.Duration(i%2)*farTrip
+			r.all = []*gateway{r.start(standby), r.start(standby), r.start(standby)}
+			var done []string
+			for range 25 {
+				done = append(done, r.step())
+				r.useAll(r.random.IntN(6))
+			}
+			for _, g := range r.all {
+				g.client.Intercept(nil)
+				g.client.CrashAfter(-1)
+			}
+			t.Logf("history %d: %v", i, done)
+			time.Sleep(time.Minute)
+			r.verify(within(t, time.Minute, r.all...), r.vault)
+			for _, g := range r.all {
+				g.kill()
+			}
+		}
+	})
+}
+
+// useAll writes and reads at every gateway, in rounds of some seconds. Every read that succeeds must be up to date.
+func (r *trio) useAll(rounds int) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for range rounds {
+		for _, g := range r.all {
+			wg.Go(func() { _ = r.write(g) })
+		}
+		for range 12 {
+			time.Sleep(250 * time.Millisecond)
+			for _, g := range r.all {
+				var list []string
+				_, known := r.next()
+				if g.ViewForClient(r.t.Context(), func(v table.View) (err error) { list, err = listIn(v); return err }) == nil {
+					r.learn(list, known)
+				}
+			}
+		}
+	}
+}
+
+// step mostly harms the writer.
+func (r *trio) step() string {
+	i := slices.IndexFunc(r.all, (*gateway).writes)
+	if i < 0 || r.random.IntN(4) == 0 {
+		i = r.random.IntN(len(r.all))
+	}
+	g, thaw := r.all[i], time.Now().Add(time.Duration(r.random.IntN(20_000))*time.Millisecond)
+	steps := map[string]func(){
+		"kill":        func() { g.kill(); r.all[i] = r.start(standby, in(g.dir)) },
+		"new machine": func() { g.kill(); r.all[i] = r.start(standby) },
+		"stop":        func() { g.ended = true; _ = g.Close(r.t.Context()); r.all[i] = r.start(standby, in(g.dir)) },
+		"freeze":      func() { g.client.Intercept(func(string, bool) error { time.Sleep(time.Until(thaw)); return nil }) },
+		"cut off":     func() { g.client.CrashAfter(r.random.IntN(40)) },
+		"lose calls":  func() { g.client.Intercept(r.flaky("Append", "Commit", "Fence", "List")) },
+		"commit":      func() { _, _ = g.Commit(r.t.Context()) },
+		"fault":       func() { r.faulty.Set(memvault.Mode(r.random.IntN(4))) },
+		"reconnect": func() {
+			for _, g := range r.all {
+				g.client.CrashAfter(-1)
+			}
+		},
+	}
+	name := slices.Sorted(maps.Keys(steps))[r.random.IntN(len(steps))]
+	steps[name]()
+	return name
+}
