@@ -22,8 +22,12 @@ const (
 	lockRetry = 10 * time.Millisecond
 )
 
-// ErrFile says that a file's text is not a set of keys.
-var ErrFile = errors.New("the file is not valid")
+// Why a file is not read or not changed.
+var (
+	ErrFile     = errors.New("the file is not valid")
+	ErrFull     = errors.New("the file of access keys is full")
+	ErrDangling = errors.New("the link leads to no file")
+)
 
 // TokenFile returns the file in a vault's folder that has the tokens of IPFS pinning clients. They are keys
 // without rights, and only their being in another file keeps them from S3.
@@ -54,17 +58,17 @@ func parse(path string, data []byte) (*Set, error) {
 	return s, nil
 }
 
-// Add adds a key, and creates the file and its folder if needed. It refuses with ErrInvalid or ErrExists.
+// Add adds a key, and creates the file and its folder if needed. It refuses with ErrInvalid, ErrExists or ErrFull.
 func Add(ctx context.Context, path string, k Key) error {
-	return update(ctx, path, func(s *Set) ([]Key, error) { return append(s.All(), k), nil })
+	return update(ctx, path, time.Now(), func(s *Set) ([]Key, error) { return append(s.All(), k), nil })
 }
 
 // Remove removes the key with a name or an ID, and returns it. It refuses with ErrNotFound.
 func Remove(ctx context.Context, path, nameOrID string) (removed Key, err error) {
-	err = update(ctx, path, func(s *Set) ([]Key, error) {
-		k := s.index[nameOrID]
-		if k == nil {
-			return nil, fmt.Errorf("%.60q: %w", nameOrID, ErrNotFound)
+	err = update(ctx, path, time.Now(), func(s *Set) ([]Key, error) {
+		k, err := s.Find(nameOrID)
+		if err != nil {
+			return nil, err
 		}
 		removed = *k
 		return slices.DeleteFunc(s.All(), func(other Key) bool { return other.ID == k.ID }), nil
@@ -73,10 +77,12 @@ func Remove(ctx context.Context, path, nameOrID string) (removed Key, err error)
 }
 
 // update replaces the file in one step that survives a crash. It waits for other writers until ctx ends,
-// and never replaces a file that it cannot read.
-func update(ctx context.Context, path string, change func(*Set) ([]Key, error)) error {
+// and never replaces a file that it cannot read. It changes the target of a link, which another gateway may share.
+func update(ctx context.Context, path string, now time.Time, change func(*Set) ([]Key, error)) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
+	} else if target, err := os.Readlink(path); err == nil {
+		return fmt.Errorf("change access keys: %s: %w: %s", path, ErrDangling, target)
 	}
 	lock, err := lockFor(ctx, path)
 	if err != nil {
@@ -90,6 +96,9 @@ func update(ctx context.Context, path string, change func(*Set) ([]Key, error)) 
 	keys, err := change(s)
 	if err != nil {
 		return err
+	}
+	for _, k := range keys {
+		k.revoked.dropEnded(now)
 	}
 	if s, err = NewSet(keys...); err != nil {
 		return err

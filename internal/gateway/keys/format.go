@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/BurntSushi/toml"
 
@@ -35,6 +38,8 @@ type entry struct {
 	Allow []string `toml:"allow,omitempty"`
 	// Whether the key may create buckets, and has all rights in those.
 	CreateBuckets bool `toml:"create_buckets,omitempty"`
+	// Revoked [derived keys](../buckets.md#derived-keys), each as an ID, or as `TIME BUCKET/PREFIX/`. Default: none.
+	Revoked []string `toml:"revoked,omitempty"`
 }
 
 func decode(data []byte) (*Set, error) {
@@ -55,15 +60,44 @@ func decode(data []byte) (*Set, error) {
 			}
 			keys[i].Rights = append(keys[i].Rights, r)
 		}
+		for _, text := range e.Revoked {
+			if err := keys[i].decodeRevocation(text); err != nil {
+				return nil, fmt.Errorf("key %.60q: revoked: %w", e.Name, err)
+			}
+		}
 	}
 	return NewSet(keys...)
+}
+
+func (k *Key) decodeRevocation(text string) error {
+	if !isPrefix(text) {
+		return k.revoke(text, time.Time{})
+	}
+	stamp, place, _ := strings.Cut(text, " ")
+	at, err := time.Parse(time.RFC3339, stamp)
+	if err != nil {
+		return fmt.Errorf(`%.100q must have a time before the prefix, as in "2030-01-02T09:30:00Z shops/12/"`, text)
+	}
+	return k.revoke(place, at)
+}
+
+// Revocations returns what the file says about the keys that were derived from this one.
+func (k *Key) Revocations() (all []string) {
+	for target, at := range k.revoked {
+		if isPrefix(target) {
+			target = at.UTC().Format(time.RFC3339) + " " + target
+		}
+		all = append(all, target)
+	}
+	slices.Sort(all)
+	return all
 }
 
 // encode returns only what can be read again.
 func encode(s *Set) ([]byte, error) {
 	var doc document
 	for _, k := range s.keys {
-		e := entry{Name: k.Name, ID: k.ID, Secret: k.Secret, CreateBuckets: k.CreateBuckets}
+		e := entry{Name: k.Name, ID: k.ID, Secret: k.Secret, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations()}
 		for _, r := range k.Rights {
 			e.Allow = append(e.Allow, r.String())
 		}
@@ -76,7 +110,7 @@ func encode(s *Set) ([]byte, error) {
 		return nil, err
 	}
 	if text.Len() > maxFile {
-		return nil, fmt.Errorf("%w: the file of access keys may have %d MiB", typed.ErrLong, maxFile>>20)
+		return nil, fmt.Errorf("%w: it may have %d MiB, so nothing was changed", ErrFull, maxFile>>20)
 	}
 	_, err := decode(text.Bytes())
 	return text.Bytes(), err

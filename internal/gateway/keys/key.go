@@ -24,6 +24,9 @@ type Key struct {
 	Rights []Right
 	// CreateBuckets lets the key create buckets, and gives it all rights in those that it owns.
 	CreateBuckets bool
+
+	revoked revocations // of the keys that were derived from it
+	parent  *Key        // of a derived key
 }
 
 // Bucket is what rights depend on.
@@ -50,11 +53,15 @@ func (k *Key) Allows(a Actions, b Bucket, object string) bool {
 			granted |= r.Actions
 		}
 	}
-	return a != 0 && granted&a == a
+	// SPEC: A derived key may do only what both its limits and its parent's present rights allow.
+	return a != 0 && granted&a == a && (!k.Derived() || k.parent.Allows(a, b, object))
 }
 
 // Sees reports whether the key has any right in a bucket.
 func (k *Key) Sees(b Bucket) bool {
+	if k.Derived() && !k.parent.Sees(b) {
+		return false
+	}
 	return k.owns(b) || slices.ContainsFunc(k.Rights, func(r Right) bool { return r.inBucket(b.Name) })
 }
 

@@ -13,7 +13,7 @@ import (
 // Actions is a set of actions. None implies another.
 type Actions uint8
 
-// The actions.
+// The actions. The first four have the values of the rights in package s3key.
 const (
 	Read Actions = 1 << iota
 	List
@@ -41,7 +41,8 @@ func (a Actions) String() string {
 	return strings.Join(names, ",")
 }
 
-func parseActions(text string) (a Actions, err error) {
+// ParseActions reads what String returns.
+func ParseActions(text string) (a Actions, err error) {
 	for name := range strings.SplitSeq(text, ",") {
 		name = strings.ToLower(strings.TrimSpace(name))
 		switch i := slices.Index(actionNames(), name); {
@@ -79,7 +80,7 @@ func ParseRight(text string) (Right, error) {
 
 func parseRight(text string) (r Right, err error) {
 	actions, place, limited := strings.Cut(text, ":")
-	if r.Actions, err = parseActions(actions); err != nil {
+	if r.Actions, err = ParseActions(actions); err != nil {
 		return Right{}, err
 	}
 	r.Bucket, r.Prefix, _ = strings.Cut(place, "/")

@@ -35,7 +35,15 @@ func NewSet(keys ...Key) (*Set, error) {
 // All returns the keys in the order in which they were added.
 func (s *Set) All() []Key { return slices.Clone(s.keys) }
 
-// ByID finds a key.
+// Find returns the key with a name or an ID. The error is ErrNotFound.
+func (s *Set) Find(nameOrID string) (*Key, error) {
+	if k := s.index[nameOrID]; k != nil {
+		return k, nil
+	}
+	return nil, fmt.Errorf("%.60q: %w", nameOrID, ErrNotFound)
+}
+
+// ByID finds a stored key.
 func (s *Set) ByID(id string) (*Key, bool) {
 	if k := s.index[id]; k != nil && k.ID == id {
 		return k, true
@@ -51,9 +59,12 @@ func (s *Set) ByName(name string) (*Key, bool) {
 	return nil, false
 }
 
-// Secret returns the secret of the key with an ID.
+// Secret returns the secret of the stored or derived key with an ID. Only Signer says whether that key works now.
 func (s *Set) Secret(id string) (string, bool) {
 	if k, ok := s.ByID(id); ok {
+		return k.Secret, true
+	}
+	if k, _ := s.derived(id); k != nil {
 		return k.Secret, true
 	}
 	return "", false

@@ -55,6 +55,7 @@ type Record struct {
 	Bucket    string
 	Key       string
 	User      string // the name of the access key; empty unless the signature was right
+	DerivedID string // the ID of a derived key; User is then its parent
 	Status    int
 	Code      string // S3's error code, if any
 	Received  int64  // bytes of the bodies
@@ -125,11 +126,19 @@ func (c *call) user() string {
 	return c.who.Name
 }
 
-// identify names the key whose signature was verified, if there is one.
-func (c *call) identify(id string) {
-	if c.who, _ = c.keys.ByID(id); c.who != nil {
-		protect(c.ctx())
+// identify names the key whose signature was verified, if there is one. It refuses a derived key that does not work now.
+func (c *call) identify(id string) (err error) {
+	if c.who, err = c.keys.Signer(id, c.config.Now()); c.who == nil {
+		return nil
 	}
+	if c.who.Derived() {
+		c.record.DerivedID = id
+	}
+	if err != nil {
+		return refuse(http.StatusForbidden, "AccessDenied", "Access Denied: %s. Ask its issuer for a new key.", err.Error())
+	}
+	protect(c.ctx())
+	return nil
 }
 
 // ServeHTTP implements http.Handler.
@@ -206,7 +215,9 @@ func (c *call) serve() (err error) {
 	if c.signed.Version2 && (c.virtual || c.key == "") {
 		return invalidRequest("A link with signature version 2 must address an object in path style. Please use AWS4-HMAC-SHA256.")
 	}
-	c.identify(c.signed.KeyID)
+	if err := c.identify(c.signed.KeyID); err != nil {
+		return err
+	}
 	op, err := c.route()
 	if err != nil {
 		return err

@@ -58,7 +58,10 @@ func (c *call) postObject() error {
 		return err
 	}
 	fields := form.Fields
-	if c.identify(form.KeyID); c.who == nil {
+	if err := c.identify(form.KeyID); err != nil {
+		return err
+	}
+	if c.who == nil {
 		return denied()
 	}
 	c.key, c.signed = fields.Get("Key"), &sigv4.Request{Header: fields, Body: form.File, Length: -1}

@@ -32,6 +32,9 @@ func (c *call) allows(b *bucket.Bucket, acl bucket.ACL, n need, old bool) (bool,
 	switch {
 	case c.entitled(b, n.action, n.object):
 		return true, nil
+	// SPEC: Grants, policies and the ownership of objects give a derived key nothing, not even in a public bucket.
+	case c.who != nil && c.who.Derived():
+		return false, nil
 	case c.granted(b, acl, n.permission) && (c.who != nil || !old):
 		return true, nil
 	case old:

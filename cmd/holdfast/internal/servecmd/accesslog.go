@@ -21,7 +21,8 @@ type accessMessage struct {
 	Time      cli.Time `json:"time,omitzero"` // of its start
 	ID        string   `json:"id"`            // as in x-amz-request-id
 	Remote    string   `json:"remote"`
-	User      string   `json:"user,omitempty"` // the name of the access key
+	User      string   `json:"user,omitempty"`           // the name of the access key
+	DerivedID string   `json:"derived_key_id,omitempty"` // of a key that was derived from that one
 	Method    string   `json:"method"`
 	Operation string   `json:"operation"`
 	Bucket    string   `json:"bucket,omitempty"`
@@ -39,7 +40,8 @@ func (accessMessage) MessageType() string { return "s3_access" }
 
 func accessOf(r s3.Record) accessMessage {
 	m := accessMessage{
-		Time: cli.Time(r.Start), ID: r.ID, Remote: r.Remote, User: r.User, Method: prose.Cut(r.Method, 16), Operation: r.Operation,
+		Time: cli.Time(r.Start), ID: r.ID, Remote: r.Remote, User: r.User, DerivedID: r.DerivedID,
+		Method: prose.Cut(r.Method, 16), Operation: r.Operation,
 		Bucket: prose.Cut(r.Bucket, maxLogged), Key: prose.Cut(r.Key, maxLogged), Status: r.Status, Code: r.Code,
 		Received: r.Received, Sent: r.Sent, Seconds: r.Duration.Seconds(), Aborted: r.Aborted,
 	}
@@ -51,7 +53,8 @@ func accessOf(r s3.Record) accessMessage {
 
 // line has the client's own words only in quotes, so that they cannot pass for other fields.
 func (m accessMessage) line() string {
-	text := fmt.Sprintf("%s %s %s %s %s %q %d %s %d %d %.3f", time.Time(m.Time).UTC().Format("2006-01-02T15:04:05.000Z"), m.ID, m.Remote, cmp.Or(m.User, "-"),
+	user := cmp.Or(m.User, "-") + prose.Mark(m.DerivedID != "", ":") + m.DerivedID
+	text := fmt.Sprintf("%s %s %s %s %s %q %d %s %d %d %.3f", time.Time(m.Time).UTC().Format("2006-01-02T15:04:05.000Z"), m.ID, m.Remote, user,
 		m.Operation, m.Bucket+prose.Mark(m.Key != "", "/")+m.Key, m.Status, cmp.Or(m.Code, prose.Mark(m.Aborted, "aborted"), "-"), m.Received, m.Sent, m.Seconds)
 	if m.Cause != "" {
 		text += fmt.Sprintf(" %q", m.Cause)

@@ -31,20 +31,27 @@ func printKey(a *cli.App, k keys.Key, endpoint string) error {
 		a.Printf("added access key %s (%s) with the rights: %s\n", k.Name, k.ID, m.rights())
 	default:
 		a.Printf("# access key %s, with the rights: %s\n# the secret is shown only this once\n", k.Name, m.rights())
-		for _, v := range [][2]string{
-			{"AWS_ACCESS_KEY_ID", k.ID}, {"AWS_SECRET_ACCESS_KEY", k.Secret},
-			{"AWS_REGION", region}, {"AWS_DEFAULT_REGION", region}, // the JavaScript SDK reads only the first, and boto3 only the second
-			{"AWS_ENDPOINT_URL", endpoint},
-		} {
-			if runtime.GOOS == "windows" {
-				a.Printf("$env:%s = '%s'\n", v[0], v[1])
-			} else {
-				a.Printf("export %s=%s\n", v[0], shell.Quote(v[1]))
-			}
-		}
+		printVariables(a, k.ID, k.Secret, endpoint)
 		a.Printf("# then try: aws --endpoint-url %s s3 %s\n", shell.Quote(endpoint), firstCommand(k))
 	}
 	return a.Written(nil, "make room, remove the key and add it again: holdfast s3 key remove "+k.Name)
+}
+
+// printVariables prints lines for a shell. It leaves out an empty endpoint.
+func printVariables(a *cli.App, id, secret, endpoint string) {
+	for _, v := range [][2]string{
+		{"AWS_ACCESS_KEY_ID", id}, {"AWS_SECRET_ACCESS_KEY", secret},
+		{"AWS_REGION", region}, {"AWS_DEFAULT_REGION", region}, // the JavaScript SDK reads only the first, and boto3 only the second
+		{"AWS_ENDPOINT_URL", endpoint},
+	} {
+		switch {
+		case v[1] == "":
+		case runtime.GOOS == "windows":
+			a.Printf("$env:%s = '%s'\n", v[0], v[1])
+		default:
+			a.Printf("export %s=%s\n", v[0], shell.Quote(v[1]))
+		}
+	}
 }
 
 func firstCommand(k keys.Key) string {

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/keys"
 	"holdfast/internal/typed"
+	"holdfast/s3key"
 )
 
 const (
@@ -33,6 +34,7 @@ type keyMessage struct {
 	ID            string   `json:"access_key_id"`
 	Allow         []string `json:"allow"`
 	CreateBuckets bool     `json:"create_buckets"`
+	Revoked       []string `json:"revoked,omitempty"` // derived keys, each as an ID, or as a time and BUCKET/PREFIX/
 
 	removed bool
 }
@@ -45,7 +47,7 @@ func (m keyMessage) MessageType() string {
 }
 
 func messageOf(k keys.Key) keyMessage {
-	m := keyMessage{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets}
+	m := keyMessage{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations()}
 	for _, r := range k.Rights {
 		m.Allow = append(m.Allow, r.String())
 	}
@@ -67,7 +69,7 @@ func keyCommand(a *cli.App) *cobra.Command {
 		Long:    "Access keys are kept on this machine, beside the vault's profile. A running gateway applies a change\nfrom the next request on.",
 		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key list",
 	}
-	c.AddCommand(keyAdd(a), keyList(a), keyRemove(a))
+	c.AddCommand(keyAdd(a), keyList(a), keyRemove(a), keyDerive(a), keyRevoke(a))
 	return cli.Group(c)
 }
 
@@ -127,12 +129,9 @@ func (f newKey) key(a *cli.App, name string) (keys.Key, error) {
 		return k, exit.Usagef("--id and --secret-file are needed together")
 	}
 	if f.id != "" {
-		secret, err := readSecret(a, f.secret)
-		if err == nil {
-			k.Secret, err = typed.Secret(typed.Text(secret), strings.Fields(secretNames)...)
-		}
-		if err != nil {
-			return k, exit.Usagef("--secret-file: %w", err)
+		var err error
+		if k.Secret, err = readSecret(a, f.secret); err != nil {
+			return k, err
 		}
 		k.ID, _ = typed.Secret(f.id, "AWS_ACCESS_KEY_ID") // an empty ID is refused below
 	}
@@ -147,11 +146,31 @@ func withAllRights(k keys.Key) keys.Key {
 	return k
 }
 
-func readSecret(a *cli.App, path string) ([]byte, error) {
-	if path == "-" {
-		return typed.Read(a.In, maxSecret)
+func readSecret(a *cli.App, path string) (secret string, err error) {
+	data, err := readInput(a, path, maxSecret)
+	if err == nil {
+		secret, err = typed.Secret(typed.Text(data), strings.Fields(secretNames)...)
 	}
-	return typed.ReadFile(path, maxSecret)
+	if err != nil {
+		return "", exit.Usagef("--secret-file: %w", err)
+	}
+	return secret, nil
+}
+
+func readInput(a *cli.App, path string, limit int64) ([]byte, error) {
+	if path == "-" {
+		return typed.Read(a.In, limit)
+	}
+	return typed.ReadFile(path, limit)
+}
+
+func loadKeys(a *cli.App) (*keys.Set, error) {
+	c, err := gateways.Config(a)
+	if err != nil {
+		return nil, err
+	}
+	set, err := keys.Load(c.Home.AccessKeyFile(c.Name))
+	return set, explainKeys(err)
 }
 
 func addKey(ctx context.Context, c gateway.Config, k keys.Key) error {
@@ -168,6 +187,13 @@ func explainKeys(err error) error {
 		return exit.WithHint(err, exit.Config, "correct that file, or remove it and make new keys: holdfast s3 key add NAME")
 	case errors.Is(err, keys.ErrExists):
 		return exit.WithHint(err, exit.Usage, "choose another one, or first remove the key: holdfast s3 key remove NAME")
+	case errors.Is(err, keys.ErrFull):
+		return exit.WithHint(err, exit.Config, "remove a key, which also ends its derived keys and drops their revocations: "+
+			"holdfast s3 key remove NAME")
+	case errors.Is(err, keys.ErrDangling):
+		return exit.WithHint(err, exit.Config, "mount or restore the file that the link names, or remove the link")
+	case errors.Is(err, s3key.ErrInvalid):
+		return exit.UsageError(err)
 	}
 	return err
 }
@@ -177,13 +203,9 @@ func keyList(a *cli.App) *cobra.Command {
 		Use: "list", Short: "list the access keys, without their secrets", Args: cli.Exactly(0),
 		Example: "  holdfast s3 key list",
 		RunE: func(*cobra.Command, []string) error {
-			c, err := gateways.Config(a)
+			set, err := loadKeys(a)
 			if err != nil {
 				return err
-			}
-			set, err := keys.Load(c.Home.AccessKeyFile(c.Name))
-			if err != nil {
-				return explainKeys(err)
 			}
 			printKeys(a, set.All())
 			return nil
@@ -215,7 +237,8 @@ func printKeys(a *cli.App, all []keys.Key) {
 func keyRemove(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "remove an access key; its buckets and objects stay", Args: cli.Exactly(1),
-		Long:    "NAME is the key's name or its access key ID. A later key of the same name owns the same buckets.",
+		Long: "NAME is the key's name or its access key ID. A later key of the same name owns the same buckets.\n" +
+			"All keys that were derived from it end too. To end only some of those, use holdfast s3 key revoke.",
 		Example: "  holdfast s3 key remove shop",
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
 			if c, err := gateways.Config(a); err == nil && len(args) == 0 {

@@ -2,6 +2,7 @@ package clienttest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -33,6 +34,8 @@ type gateway struct {
 	*testing.T
 	*httptest.Server
 	store *tabletest.Memory
+	// secrets has those of derived keys, by their IDs.
+	secrets map[string]string
 }
 
 func newGateway(t *testing.T, secure bool, config s3.Config, rights map[string]string) *gateway {
@@ -105,7 +108,7 @@ func (g *gateway) request(user, line, body string, headers ...string) *http.Requ
 	}
 	if user != "" {
 		signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
-		g.must(signer.SignHTTP(g.Context(), aws.Credentials{AccessKeyID: user, SecretAccessKey: secret}, r, r.Header.Get("X-Amz-Content-Sha256"), "s3", "us-east-1", time.Now()))
+		g.must(signer.SignHTTP(g.Context(), aws.Credentials{AccessKeyID: user, SecretAccessKey: cmp.Or(g.secrets[user], secret)}, r, r.Header.Get("X-Amz-Content-Sha256"), "s3", "us-east-1", time.Now()))
 	}
 	return r
 }
