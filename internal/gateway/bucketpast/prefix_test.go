@@ -116,8 +116,8 @@ func (m *merchants) compare() {
 		if m.check(err); !bytes.HasPrefix(row.Key, bucket.Prefix(shop)) {
 			break
 		}
-		want := left[string(row.Key)]
-		if !bytes.Equal(row.Value, want.Value) || !slices.EqualFunc(row.Chunks, want.Chunks, func(a, b table.Chunk) bool { return a.ID == b.ID }) {
+		want, sameID := left[string(row.Key)], func(a, b table.Chunk) bool { return a.ID == b.ID }
+		if !bytes.Equal(row.Value, want.Value) || !slices.EqualFunc(row.Chunks, want.Chunks, sameID) {
 			m.t.Fatalf("the row %q of %q is wrong", row.Key, want.by)
 		}
 		m.check(m.store.Read(m.t.Context(), row.Chunks, func(_ int, plain []byte) error { size += int64(len(plain)); return nil }))
