@@ -37,6 +37,7 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 	var host string
 	if c.Standby {
 		host, _ = os.Hostname() // it is only for messages
+		c.Options.Warn = withoutRepeats(c.Options.Warn)
 	}
 	var opened atomic.Pointer[bucketvault.Store]
 	writable := func() bool { s := opened.Load(); return s != nil && s.State().Writable }

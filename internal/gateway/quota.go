@@ -109,7 +109,7 @@ func (r *refusals) concerns(v table.View, now time.Time) (all []concern.Concern,
 
 // checkQuotas reports the buckets that are at their quotas. A table that cannot be read decides nothing.
 func (g *Gateway) checkQuotas(ctx context.Context) {
-	if s := g.Store(); s != nil {
+	if s := g.Store(); s != nil && !s.Defers() {
 		if all, err := g.refusals.concerns(tablestore.Paged(ctx, s), g.now()); err == nil {
 			g.report(bucketview.GatewayQuota, all...)
 		}

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
@@ -43,6 +45,17 @@ func (g *Gateway) turnAway(w http.ResponseWriter, r *http.Request) bool {
 	w.WriteHeader(http.StatusServiceUnavailable)
 	_, _ = io.WriteString(w, "<Error><Code>ServiceUnavailable</Code><Message>This gateway is not the writer now.</Message></Error>")
 	return true
+}
+
+// withoutRepeats passes on the same warning once an hour. A standby syncs twice a second, and each sync may warn.
+func withoutRepeats(warn func(string)) func(string) {
+	said, _ := lru.New[string, time.Time](64) // only a size below 1 is refused
+	return func(text string) {
+		if last, _ := said.Get(text); time.Since(last) >= time.Hour {
+			said.Add(text, time.Now())
+			warn(text)
+		}
+	}
 }
 
 // checkChanges reports the changes of writer for a day. The key is the time, so one that is not told yet outlives a restart.

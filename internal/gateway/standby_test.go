@@ -9,6 +9,21 @@ import (
 	"holdfast/internal/vault/bucketview"
 )
 
+func TestAStandbyRepeatsAWarningOnlyAfterAnHour(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		said := ""
+		warn := withoutRepeats(func(text string) { said += text })
+		for range 3 {
+			warn("a")
+			warn("b")
+			time.Sleep(40 * time.Minute)
+		}
+		if said != "abab" {
+			t.Errorf("the log has %q", said)
+		}
+	})
+}
+
 func TestAStandbyTellsOnlyOfChangesOfWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		home, full := t.TempDir(), well()
