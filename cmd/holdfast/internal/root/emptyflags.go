@@ -21,8 +21,8 @@ var neverEmpty = []string{
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "webhook-secret-file", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
-	"allow", "prefixes", "id", "secret-file", "keys", "cache-size", "tls-cert", "tls-key", "domain", "external-url", "access-log", "older-than",
-	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at", "notice",
+	"allow", "id", "secret-file", "keys", "cache-size", "tls-cert", "tls-key", "domain", "external-url", "access-log", "older-than",
+	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at", "notice", "prefixes",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -254,6 +254,9 @@ func keyRemove(a *cli.App) *cobra.Command {
 			ctx, cancel := context.WithTimeout(c.Context(), keyLockTime)
 			defer cancel()
 			k, err := keys.Remove(ctx, config.Home.AccessKeyFile(config.Name), args[0])
+			if parent, _, notDerived := s3key.Parse(args[0]); errors.Is(err, keys.ErrNotFound) && notDerived == nil {
+				return exit.WithHint(err, exit.Usage, "revoke this derived key instead: holdfast s3 key revoke "+parent+" "+args[0])
+			}
 			if err != nil {
 				return explainKeys(err)
 			}

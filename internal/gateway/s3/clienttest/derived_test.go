@@ -167,8 +167,9 @@ func (w *world) send(user, line, body string, headers ...string) *httptest.Respo
 
 func (w *world) setParent(parent keys.Key) {
 	parent.Name, parent.ID, parent.Secret = "parent", "parent", secret
+	other := keys.Key{Name: "other", ID: "other", Secret: secret, CreateBuckets: true, Rights: []keys.Right{{Actions: keys.All}}}
 	var err error
-	w.set, err = keys.NewSet(parent, keys.Key{Name: "other", ID: "other", Secret: secret, CreateBuckets: true, Rights: []keys.Right{{Actions: keys.All}}})
+	w.set, err = keys.NewSet(parent, other)
 	w.must(err)
 }
 
@@ -204,13 +205,15 @@ func publicPolicy(name string) string {
 }
 
 func (w *world) attempt() attempt {
-	const completion = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>d41d8cd98f00b204e9800998ecf8427e</ETag></Part></CompleteMultipartUpload>"
+	const completion = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber>" +
+		"<ETag>d41d8cd98f00b204e9800998ecf8427e</ETag></Part></CompleteMultipartUpload>"
 	at, from := pick(w, pick(w, places()...), "shop/12/a"), pick(w, pick(w, places()...), "shop/12/sub/a")
 	name, key, _ := strings.Cut(at, "/")
 	upload, source := "uploadId="+w.uploads[pick(w, at, pick(w, places()...))], []string{"X-Amz-Copy-Source: " + from}
 	prefix := pick(w, "", "1", "12", "12/", "12/", "12/sub/", "13/")
 	listing := pick(w, "marker=", "list-type=2&start-after=", "versions&key-marker=", "uploads&key-marker=",
-		"versions&version-id-marker=null&key-marker=", "uploads&upload-id-marker="+w.uploads[at]+"&key-marker=") + pick(w, "0", "12", "12/a", "120/", "13/")
+		"versions&version-id-marker=null&key-marker=", "uploads&upload-id-marker="+w.uploads[at]+"&key-marker=") +
+		pick(w, "0", "12", "12/a", "120/", "13/")
 	read, write, admin := []right{{keys.Read, at}}, []right{{keys.Write, at}}, []right{{keys.Admin, at}}
 	return pick(w,
 		attempt{line: pick(w, "GET /", "HEAD /") + at, needs: read},
@@ -218,13 +221,15 @@ func (w *world) attempt() attempt {
 		attempt{line: "PUT /" + at, body: "new", needs: write},
 		attempt{line: "DELETE /" + at + "?tagging", needs: write},
 		attempt{line: "DELETE /" + at + pick(w, "", "?versionId=null"), needs: []right{{keys.Delete, at}}},
-		attempt{line: "POST /" + name + "?delete", body: "<Delete><Object><Key>" + key + "</Key></Object></Delete>", needs: []right{{keys.Delete, at}}},
+		attempt{line: "POST /" + name + "?delete", body: "<Delete><Object><Key>" + key + "</Key></Object></Delete>",
+			needs: []right{{keys.Delete, at}}},
 		attempt{line: "PUT /" + at + pick(w, "", "?partNumber=2&"+upload), headers: source, needs: []right{{keys.Write, at}, {keys.Read, from}}},
 		attempt{line: pick(w, "GET /", "DELETE /") + at + "?" + upload, needs: write},
 		attempt{line: "PUT /" + at + "?partNumber=2&" + upload, needs: write},
 		attempt{line: "POST /" + at + "?" + upload, body: completion, needs: write},
 		attempt{line: "POST /" + at + "?uploads", needs: write},
-		attempt{line: "GET /" + name + "?" + listing + "&prefix=" + prefix + pick(w, "", "&delimiter=/"), needs: []right{{keys.List, name + "/" + prefix}}},
+		attempt{line: "GET /" + name + "?" + listing + "&prefix=" + prefix + pick(w, "", "&delimiter=/"),
+			needs: []right{{keys.List, name + "/" + prefix}}},
 		attempt{line: pick(w, "PUT /"+at, "PUT /"+at+"?acl", "POST /"+at+"?uploads", "PUT /"+name+"?acl"), needs: admin,
 			headers: []string{pick(w, "X-Amz-Acl: public-read", "X-Amz-Grant-Read: id=other, uri=http://acs.amazonaws.com/groups/global/AllUsers")}},
 		attempt{line: "PUT /" + name + "?policy", body: publicPolicy(name), needs: admin},
@@ -243,7 +248,8 @@ func (w *world) outside() (all []string) {
 			if inShop && rest[0] != 2 && strings.HasPrefix(rest[1:], "12/") {
 				continue
 			}
-			if inShop && rest[0] == 2 && !slices.ContainsFunc(places()[3:], func(p string) bool { return w.uploads[p] == fmt.Sprintf("%x", rest[1:17]) }) {
+			isPartOf := func(place string) bool { return w.uploads[place] == fmt.Sprintf("%x", rest[1:17]) }
+			if inShop && rest[0] == 2 && !slices.ContainsFunc(places()[3:], isPartOf) {
 				continue
 			}
 			all = append(all, string(row.Key)+string(row.Value))
@@ -263,7 +269,8 @@ func TestADerivedKeyStaysWithinItsParentAndItsLimits(t *testing.T) {
 		before, limit := w.outside(), pick(w, s3key.All, s3key.Rights(1+random.IntN(15)))
 		id := w.derive("parent", limit)
 		for range 250 {
-			held := keys.Right{Actions: pick(w, keys.All, keys.Actions(1+random.IntN(31))), Bucket: pick(w, "", "shop", "far"), Prefix: pick(w, "", "", "1", "12/sub/", "13/")}
+			held := keys.Right{Actions: pick(w, keys.All, keys.Actions(1+random.IntN(31))), Bucket: pick(w, "", "shop", "far")}
+			held.Prefix = pick(w, "", "", "1", "12/sub/", "13/")
 			creates := random.IntN(2) == 0
 			w.setParent(keys.Key{Rights: []keys.Right{held}, CreateBuckets: creates})
 			lacks := func(r right) bool {
@@ -275,7 +282,8 @@ func TestADerivedKeyStaysWithinItsParentAndItsLimits(t *testing.T) {
 			a := w.attempt()
 			answer := w.send(id, a.line, a.body, a.headers...)
 			text := answer.Body.String()
-			done, denied := answer.Code < 300 && !strings.Contains(text, "<Error>"), answer.Code == http.StatusForbidden || strings.Contains(text, "AccessDenied")
+			done := answer.Code < 300 && !strings.Contains(text, "<Error>")
+			denied := answer.Code == http.StatusForbidden || strings.Contains(text, "AccessDenied")
 			if refuse := slices.ContainsFunc(a.needs, lacks); refuse && done || !refuse && denied {
 				t.Fatalf("owner %s, parent %v %v, limit %d: %+v gets %d %s", owner, held, creates, limit, a, answer.Code, text)
 			}

@@ -108,7 +108,8 @@ func (g *gateway) request(user, line, body string, headers ...string) *http.Requ
 	}
 	if user != "" {
 		signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
-		g.must(signer.SignHTTP(g.Context(), aws.Credentials{AccessKeyID: user, SecretAccessKey: cmp.Or(g.secrets[user], secret)}, r, r.Header.Get("X-Amz-Content-Sha256"), "s3", "us-east-1", time.Now()))
+		key := aws.Credentials{AccessKeyID: user, SecretAccessKey: cmp.Or(g.secrets[user], secret)}
+		g.must(signer.SignHTTP(g.Context(), key, r, r.Header.Get("X-Amz-Content-Sha256"), "s3", "us-east-1", time.Now()))
 	}
 	return r
 }
