@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/loss"
 )
 
@@ -87,8 +88,9 @@ func (w *Watch) forgetDrops(now time.Time) {
 type Rewind struct {
 	Bucket, Prefix string
 	To             time.Time
-	Locked         int64      // versions that it drops or unlocks
-	Removes        loss.Tally // current objects that it removes or replaces
+	Locked         int64 // versions that it drops or unlocks
+	// Changes are the rows that it changes. They are read only if there is a Prefix.
+	Changes iter.Seq2[tablestore.Difference, error]
 }
 
 // Rewinding is called before a rewind changes a bucket, and resume after it, also after an error. What goes in between is
@@ -101,7 +103,7 @@ func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished b
 	if err := w.look(ctx, now); err != nil {
 		return func(bool) error { return nil }, err
 	}
-	if err := w.allowFor(ctx, r, now); err != nil {
+	if err := w.tracker(r.Bucket).allowFor(r); err != nil {
 		return func(bool) error { return nil }, err
 	}
 	if r.Locked > 0 {
@@ -118,31 +120,20 @@ func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished b
 
 // allowFor keeps a rewind from looking like a loss, and from hiding one outside its prefix.
 //
-// SPEC: Once rewinds of prefixes have removed a tenth of the objects or bytes of any census, the censuses begin anew
-// with one of the objects outside the prefix.
-func (w *Watch) allowFor(ctx context.Context, r Rewind, now time.Time) error {
-	b := w.tracker(r.Bucket)
-	if r.Prefix == "" || len(b.Tracker.States) == 0 {
-		b.Tracker.States, b.Rewound = nil, loss.Tally{}
+// SPEC: The objects that it removes or replaces are taken out of the censuses, which keep all others.
+func (b *tracked) allowFor(r Rewind) error {
+	if r.Prefix == "" {
+		b.Tracker.States = nil
 		return nil
 	}
-	b.Rewound = loss.Tally{Items: b.Rewound.Items + r.Removes.Items, Bytes: b.Rewound.Bytes + r.Removes.Bytes}
-	if !slices.ContainsFunc(b.Tracker.States, func(s loss.Census) bool {
-		return s.Tally.Items > 0 && (10*b.Rewound.Items > s.Tally.Items || 10*b.Rewound.Bytes > s.Tally.Bytes)
-	}) {
-		return nil
-	}
-	c := b.Tracker.Count(now, w.random)
-	for o, err := range bucket.Objects(ctx, w.store, r.Bucket, "") {
+	for d, err := range r.Changes {
 		if err != nil {
 			return err
 		}
-		if !strings.HasPrefix(o.Key, r.Prefix) {
-			c.Add(itemOf(o))
+		if o, _ := bucket.VersionIn(d.Now); o != nil && o.Current() { // the plan has read every row
+			b.Tracker.Excuse(itemOf(o))
 		}
 	}
-	b.Tracker.States, b.Rewound = nil, loss.Tally{}
-	b.Tracker.Observe(c, loss.Window)
 	return nil
 }
 

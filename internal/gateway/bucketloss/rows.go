@@ -27,7 +27,6 @@ type record struct {
 	Tracker    loss.Tracker `cbor:"tracker"`
 	Rules      [16]byte     `cbor:"rules,omitzero"`        // a hash of its lifecycle rules; zero without any
 	RulesSince int64        `cbor:"rules_since,omitempty"` // the time of the last census without these
-	Rewound    loss.Tally   `cbor:"rewound,omitzero"`      // what rewinds of prefixes have removed since the censuses began anew
 }
 
 // load reads the book and the trackers, once. A tracker that cannot be read begins anew.
@@ -99,7 +98,7 @@ func (w *Watch) saveTrackers(ctx context.Context, update updater, names ...strin
 		for _, name := range names {
 			var value []byte
 			if b := w.buckets[name]; !b.gone {
-				value = wire.MustEncode(record{b.Tracker.Short(), b.Rules, b.RulesSince, b.Rewound})
+				value = wire.MustEncode(record{b.Tracker.Short(), b.Rules, b.RulesSince})
 			}
 			set(tx, trackerPrefix+name, value)
 		}

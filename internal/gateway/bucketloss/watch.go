@@ -124,7 +124,9 @@ func (w *Watch) judge(ctx context.Context, now time.Time) error {
 	}
 	if number == w.seen {
 		for _, b := range w.buckets {
-			b.Tracker.Unchanged(now, loss.Window)
+			if !b.resting { // the last look has passed over it
+				b.Tracker.Unchanged(now, loss.Window)
+			}
 		}
 		return nil
 	}

@@ -25,7 +25,6 @@ type Plan struct {
 	Blank           bool // only with a prefix: it has no version, and nothing changes, so it may be misspelt
 
 	Back, Changed, Gone Count // Changed has the sizes of then
-	Overwritten         int64 // the present bytes of Changed
 	Others              int64 // rows of old versions, delete markers, parts, uploads and settings
 	Locked              int64 // versions that are locked now, and would go or get a weaker lock
 	Access              bool  // the policy, the public access block or a public ACL changes, so the bucket may become public
@@ -141,7 +140,6 @@ func (p *Plan) add(d tablestore.Difference, then, stays *bucket.Bucket) error {
 	switch was, is := old != nil && old.Current(), present != nil && present.Current(); {
 	case was && is:
 		p.Changed.add(old)
-		p.Overwritten += present.Size
 	case was:
 		p.Back.add(old)
 	case is:

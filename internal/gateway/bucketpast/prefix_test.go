@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/dev/seeded"
+	"holdfast/internal/gateway/bucketloss"
 )
 
 // merchants writes at random, and notes for each row the object key whose write has made it.
@@ -290,6 +291,54 @@ func TestRewindsOfPrefixesRaiseNoAlarmAndHideNone(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheRewindOfAPrefixForgetsNoLossElsewhere(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		write := func(from, to int, content string) {
+			for i := from; i < to; i++ {
+				w.put(fmt.Sprint(i/5, "/", i), fmt.Sprint(content, i))
+			}
+			w.look()
+		}
+		write(0, 30, "true")
+		clean := w.moment()
+		write(0, 13, "junk")
+		p := w.rewind(Rewinding{Prefix: "0/", To: clean})
+		for range 12 { // each undoes the last, and so half of them remove the same objects
+			p = w.rewind(Rewinding{Prefix: "0/", To: p.Began})
+		}
+		if open := w.look().Losses; len(open) > 0 {
+			t.Fatalf("less than half is lost: %+v", open)
+		}
+		write(13, 22, "junk")
+		open := w.look().Losses
+		if len(open) != 1 {
+			t.Fatalf("17 of 30 objects are junk, and the losses are %+v", open)
+		}
+		if p := w.rewind(Rewinding{To: time.UnixMilli(open[0].Since)}); p.Changed.Objects != 17 {
+			t.Errorf("the rewind to the named time: %+v", p)
+		}
+	})
+}
+
+func TestALossDuringTheRewindOfAPrefixNamesATimeBeforeIt(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		w.put("other/a", noise(5000))
+		w.look()
+		nothing := func(func(tablestore.Difference, error) bool) {}
+		resume, err := w.losses.Rewinding(t.Context(), bucketloss.Rewind{Bucket: shop, Prefix: "12/", Changes: nothing})
+		w.check(err)
+		w.moment()
+		w.remove("other/a")
+		w.look()
+		w.look() // it finds no new transaction
+		w.check(resume(true))
+		w.rewind(Rewinding{To: time.UnixMilli(w.look().Losses[0].Since)})
+		if _, err := bucket.Get(t.Context(), w.store, shop, "other/a"); err != nil {
+			t.Errorf("the rewind to the named time has not brought the object back: %v", err)
+		}
+	})
 }
 
 func TestARewindSaysThatAPublicACLComesBack(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketloss"
-	"holdfast/internal/vault/loss"
 )
 
 // Refusals of Rewind. Nothing was changed.
@@ -65,9 +64,12 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		if err := k.approve(ctx, r, p); err != nil || p.Empty() {
 			return err
 		}
-		var err error
-		removes := loss.Tally{Items: p.Gone.Objects + p.Changed.Objects, Bytes: p.Gone.Bytes + p.Overwritten}
-		intent := bucketloss.Rewind{Bucket: r.Bucket, Prefix: r.Prefix, To: r.To, Locked: p.Locked, Removes: removes}
+		scope, err := find()
+		if err != nil {
+			return err
+		}
+		changes := tablestore.Differences(ctx, past, k.store, scope.Prefixes...)
+		intent := bucketloss.Rewind{Bucket: r.Bucket, Prefix: r.Prefix, To: r.To, Locked: p.Locked, Changes: changes}
 		if resume, err = k.losses.Rewinding(ctx, intent); err != nil {
 			return err
 		}

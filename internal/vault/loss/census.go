@@ -165,17 +165,20 @@ func (c *Counter) hasBack(earlier Census) bool {
 	return back > 0 && 4*back >= 3*len(earlier.Sample)/entrySize
 }
 
-// without takes an object out of a census that has counted it.
+// without takes an object out of a census that has counted it. A rewind can take the same object out more than once,
+// so those in the sample always stay counted.
 func (s *Census) without(it Item) {
 	if it.Written.UnixMilli() > s.Time {
 		return
 	}
-	if s.Tally.Items = max(0, s.Tally.Items-1); !it.filled() {
+	if !it.filled() {
+		s.Tally.Items = max(s.Filled, s.Tally.Items-1)
 		return
 	}
-	s.Filled, s.Tally.Bytes = max(0, s.Filled-1), max(0, s.Tally.Bytes-it.Size)
-	e := it.entry()
-	if at := bytes.Index(s.Sample, e[:writtenAt]); at%entrySize == 0 && at+entrySize <= len(s.Sample) {
+	if at := bytes.Index(s.Sample, it.entry()[:writtenAt]); at%entrySize == 0 && at+entrySize <= len(s.Sample) {
 		s.Sample = slices.Delete(s.Sample, at, at+entrySize)
+	}
+	if s.Filled > int64(len(s.Sample)/entrySize) {
+		s.Filled, s.Tally = s.Filled-1, Tally{max(0, s.Tally.Items-1), max(0, s.Tally.Bytes-it.Size)}
 	}
 }
