@@ -65,7 +65,7 @@ type refusals struct {
 
 type refusal struct {
 	time  time.Time // of the last one; zero if that was before the gateway's start
-	limit int64     // the quota at that time; negative until the next check
+	limit int64     // the quota at the first one; negative until the next check
 }
 
 func (r *refusals) note(name string, at time.Time) {
@@ -74,7 +74,11 @@ func (r *refusals) note(name string, at time.Time) {
 	if r.buckets == nil {
 		r.buckets = map[string]refusal{}
 	}
-	r.buckets[name] = refusal{at, -1}
+	last, known := r.buckets[name]
+	if !known {
+		last.limit = -1
+	}
+	r.buckets[name] = refusal{at, last.limit}
 }
 
 // concerns forgets the refusals that need no person any more, and returns the others.

@@ -56,7 +56,8 @@ func (t *tx) saveMeters(limited bool) {
 		if m.added == 0 || t.err != nil {
 			continue
 		}
-		if limited && m.added > m.quota.Room() {
+		// During the first count even a deletion can add, by moving a version into the rows that are counted.
+		if limited && len(m.quota.Uncounted) == 0 && m.added > m.quota.Room() {
 			t.err = table.ErrQuota
 			return
 		}

@@ -73,3 +73,23 @@ func TestAQuotaIsCountedWhileWritesGoOn(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUnfinishedCountRefusesNoDeletion(t *testing.T) {
+	inWorld(t, bucket.Settings{Versioning: bucket.Versioned}, func(t *testing.T, w *world) {
+		w.put("a", noise(500))
+		w.put("a", "x")
+		uncounted, _ := (&bucket.Object{Bucket: shop, Key: "b"}).RowKeys()
+		w.check(w.store.Update(t.Context(), func(tx table.Tx) error {
+			tx.Put(table.Quota{Limit: 1, Used: 1, Uncounted: uncounted}.Row(bucket.Prefix(shop)))
+			return nil
+		}))
+		w.check(bucket.Update(table.WithinQuota(t.Context()), w.store, shop, func(e *bucket.Editor) error {
+			o, err := e.Object("a", "")
+			_, removing := e.Delete(bucket.Deletion{Key: "a", Version: o.Version()})
+			return errors.Join(err, removing)
+		}))
+		if w.check(w.store.SetQuota(t.Context(), bucket.Prefix(shop), 1)); w.quota().Used != 500 {
+			t.Errorf("the count is %d", w.quota().Used)
+		}
+	})
+}
