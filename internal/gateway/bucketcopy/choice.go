@@ -12,7 +12,7 @@ import (
 type Choice struct {
 	Skip  []string // buckets that are not copied
 	Leave []string // BUCKET or BUCKET/PREFIX, whose versions are copied without their locks
-	// OnlyAdd refuses a bucket in which the copy would remove, overwrite or unlock anything.
+	// OnlyAdd refuses a bucket in which the copy would remove, overwrite or unlock anything. It copies no quotas.
 	OnlyAdd bool
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketpast"
@@ -70,6 +71,14 @@ func copyInto(ctx context.Context, from *Source, store *tablestore.Store, keeper
 	if r.Buckets, err = mirrorAll(ctx, from, store, store, o); err != nil {
 		return r, err
 	}
+	for _, b := range r.Buckets {
+		if b.Refused != nil || o.OnlyAdd {
+			continue
+		}
+		if err := copyQuota(ctx, from, store, bucket.Prefix(b.Name)); err != nil {
+			return r, fmt.Errorf("copy the quota of bucket %s: %w", b.Name, err)
+		}
+	}
 	if slices.ContainsFunc(r.Buckets, func(b Outcome) bool { return b.Name == roots.Bucket && b.Lost > 0 }) {
 		if r.LostRoots, err = nameLostRoots(ctx, store, tell); err != nil {
 			return r, err
@@ -82,6 +91,21 @@ func copyInto(ctx context.Context, from *Source, store *tablestore.Store, keeper
 		return r, fmt.Errorf("make the holds of the copy: %w", err)
 	}
 	return r, nil
+}
+
+// copyQuota gives a bucket the limit that it has in the source, or none. The destination counts for itself.
+func copyQuota(ctx context.Context, from table.Reader, to *tablestore.Store, group []byte) error {
+	want, err := table.QuotaOf(tablestore.Paged(ctx, from), group)
+	has, failure := table.QuotaOf(tablestore.Paged(ctx, to), group)
+	switch {
+	case err != nil || failure != nil:
+		return errors.Join(err, failure)
+	case want == nil && has != nil:
+		return to.SetQuota(ctx, group, -1)
+	case want != nil && (has == nil || has.Limit != want.Limit || len(has.Uncounted) > 0):
+		return to.SetQuota(ctx, group, want.Limit)
+	}
+	return nil
 }
 
 // nameLostRoots finds the roots that lack a block in the destination.

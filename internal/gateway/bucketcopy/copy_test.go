@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucket/tablestore/memvault"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/seal"
@@ -88,6 +89,21 @@ func TestCopyEqualsItsSourceAndSendsOnlyDifferences(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestACopyHasTheQuotaOfItsOriginal(t *testing.T) {
+	inPair(t, versioned, func(t *testing.T, p *pair) {
+		for i, limit := range []int64{1000, 1, -1} {
+			p.from.put("a", "12345", bucket.Lock{})
+			check(t, p.from.store.SetQuota(t.Context(), bucket.Prefix(shop), limit))
+			p.copy()
+			p.wantEqual()
+			q, err := table.QuotaOf(tablestore.Paged(t.Context(), p.to.source()), bucket.Prefix(shop))
+			if err != nil || (q == nil) != (limit < 0) || q != nil && (q.Limit != limit || q.Used != int64(5*i+5)) {
+				t.Errorf("the original's limit is %d, and the copy has %+v: %v", limit, q, err)
+			}
+		}
+	})
 }
 
 func TestOpenLogsAreCopiedWithHalfOfTheNodes(t *testing.T) {
