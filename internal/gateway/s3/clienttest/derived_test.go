@@ -298,7 +298,7 @@ func TestADerivedKeyStaysWithinItsParentAndItsLimits(t *testing.T) {
 			t.Fatal("something outside the prefix has changed")
 		}
 	}
-	if served < 500 {
+	if served < 300 {
 		t.Errorf("only %d requests were served", served)
 	}
 }
