@@ -28,7 +28,7 @@ const (
 		"MINIO_SECRET_KEY MINIO_ROOT_PASSWORD"
 )
 
-// keyMessage is printed by s3 key list for each access key, and by s3 key remove as "s3_key_removed".
+// keyMessage is printed by s3 key list for each access key, by s3 key change, and by s3 key remove as "s3_key_removed".
 type keyMessage struct {
 	Name          string   `json:"name"`
 	ID            string   `json:"access_key_id"`
@@ -69,7 +69,7 @@ func keyCommand(a *cli.App) *cobra.Command {
 		Long:    "Access keys are kept on this machine, beside the vault's profile. A running gateway applies a change\nfrom the next request on.",
 		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key list",
 	}
-	c.AddCommand(keyAdd(a), keyList(a), keyRemove(a), keyDerive(a), keyRevoke(a))
+	c.AddCommand(keyAdd(a), keyList(a), keyChange(a), keyRemove(a), keyDerive(a), keyRevoke(a))
 	return cli.Group(c)
 }
 
@@ -106,14 +106,48 @@ func keyAdd(a *cli.App) *cobra.Command {
 			return printKey(a, k, cmp.Or(running.Doors[gateway.S3Door], "http://"+S3Listen))
 		},
 	}
-	c.Flags().StringArrayVar(&f.allow, "allow", nil, "a `right`, such as read,write:photos/2026/; can be repeated")
-	c.Flags().BoolVar(&f.create, "create-buckets", false, "let the key create buckets, and do everything in those")
+	f.rightsFlags(c)
 	c.Flags().StringVar(&f.id, "id", "", "with --secret-file: keep this access key ID of another service (default: a random one)")
 	c.Flags().StringVar(&f.secret, "secret-file", "", "with --id: `file` with the secret to keep; - for standard input")
 	return c
 }
 
-func (f newKey) key(a *cli.App, name string) (keys.Key, error) {
+func (f *newKey) rightsFlags(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.allow, "allow", nil, "a `right`, such as read,write:photos/2026/; can be repeated")
+	c.Flags().BoolVar(&f.create, "create-buckets", false, "let the key create buckets, and do everything in those")
+}
+
+func keyChange(a *cli.App) *cobra.Command {
+	var f newKey
+	c := &cobra.Command{
+		Use: "change NAME --allow RIGHT", Short: "replace the rights of an access key", Args: cli.Exactly(1),
+		Long:    "Name all rights that the key is to have. It keeps its ID, its secret and the revocations of its derived keys.",
+		Example: "  holdfast s3 key change platform --allow all:shops --allow all:invoices",
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(f.allow) == 0 && !f.create {
+				return exit.Usagef("--allow or --create-buckets is needed")
+			}
+			k, err := f.key(a, args[0])
+			if err != nil {
+				return err
+			}
+			config, err := gateways.Config(a)
+			if err != nil {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(c.Context(), keyLockTime)
+			defer cancel()
+			if k, err = keys.Allow(ctx, config.Home.AccessKeyFile(config.Name), args[0], k.Rights, k.CreateBuckets); err == nil {
+				printKeys(a, []keys.Key{k})
+			}
+			return explainKeys(err)
+		},
+	}
+	f.rightsFlags(c)
+	return c
+}
+
+func (f *newKey) key(a *cli.App, name string) (keys.Key, error) {
 	k := keys.Generate(name)
 	for _, text := range f.allow {
 		r, err := keys.ParseRight(text)
@@ -186,7 +220,7 @@ func explainKeys(err error) error {
 	case errors.Is(err, keys.ErrFile):
 		return exit.WithHint(err, exit.Config, "correct that file, or remove it and make new keys: holdfast s3 key add NAME")
 	case errors.Is(err, keys.ErrExists):
-		return exit.WithHint(err, exit.Usage, "choose another one, or first remove the key: holdfast s3 key remove NAME")
+		return exit.WithHint(err, exit.Usage, "choose another one, or change that key's rights: holdfast s3 key change NAME --allow RIGHT")
 	case errors.Is(err, keys.ErrFull):
 		return exit.WithHint(err, exit.Config, "remove a key, which also ends its derived keys and drops their revocations: "+
 			"holdfast s3 key remove NAME")
@@ -259,6 +293,9 @@ func keyRemove(a *cli.App) *cobra.Command {
 			}
 			if err != nil {
 				return explainKeys(err)
+			}
+			if len(k.Revocations()) > 0 {
+				a.Warn("the key's revocations are gone too; do not use its secret again, or the revoked keys will work again")
 			}
 			if m := messageOf(k); a.JSON {
 				m.removed = true
