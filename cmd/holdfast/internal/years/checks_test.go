@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -30,11 +31,28 @@ func ways() []func(*world) {
 
 func (w *world) readOnMachine() {
 	w.readOn(w.shop, "on the machine")
-	for key, content := range w.buckets[live] {
-		if got, _ := w.s3(http.MethodGet, live+"/"+key, ""); got != content && !w.unsure[live+"/"+key] {
-			w.fail(exact, "the gateway does not return %s/%s", live, key)
+	w.readAtGateway(live)
+}
+
+// readAtGateway reads each object that the model has or the gateway lists.
+func (w *world) readAtGateway(bucket string) {
+	all := maps.Clone(w.buckets[bucket])
+	list, _ := w.s3(http.MethodGet, bucket+"?list-type=2", "")
+	for _, m := range regexp.MustCompile(`<Key>(.*?)</Key>`).FindAllStringSubmatch(list, -1) {
+		all[m[1]] = w.buckets[bucket][m[1]]
+	}
+	for key, content := range all {
+		if got, _ := w.s3(http.MethodGet, bucket+"/"+key, ""); got != content && !w.unsure[bucket+"/"+key] {
+			w.fail(exact, "the gateway returns %d bytes of %s/%s that are not the %d acknowledged ones", len(got), bucket, key, len(content))
 		}
 	}
+}
+
+func (w *world) bucketNames() []string {
+	if len(w.buckets[shops]) > 0 {
+		return []string{live, archive, tax, shops}
+	}
+	return []string{live, archive, tax}
 }
 
 func (w *world) readWithKit() {
@@ -61,7 +79,7 @@ func (w *world) shares() (flags []string) {
 
 func (w *world) readOn(machine, way string) {
 	w.compareBackups(way, w.do(machine, "snapshots", "--json").out, func(id string) contents { return w.restored(machine, "restore", id) })
-	for _, bucket := range []string{live, archive, tax} {
+	for _, bucket := range w.bucketNames() {
 		w.compareBucket(way, bucket, w.restored(machine, "restore", "--bucket", bucket, "--versions", "locked"))
 	}
 	for _, some := range []contents{w.objects, w.buckets[pins]} {
@@ -88,7 +106,7 @@ func (w *world) readFromDisks() {
 	restored := func(more ...string) contents { return w.restored(machine, slices.Concat(args, more)...) }
 	list := w.do(machine, append(args, "--list", "--json")...).out
 	w.compareBackups(way, list, func(id string) contents { return restored("--snapshot", id) })
-	for _, bucket := range []string{live, archive, tax} {
+	for _, bucket := range w.bucketNames() {
 		w.compareBucket(way, bucket, restored("--bucket", bucket))
 	}
 	if len(w.objects) > 0 {
@@ -174,9 +192,17 @@ func (w *world) compareBucket(way, bucket string, got contents) {
 		}
 		w.wantAmong(way, "a locked version", got, locked)
 	}
-	want := w.buckets[bucket]
+	want, unsure := contents{}, map[string]bool{} // by the files' names, as got is
+	for key, content := range w.buckets[bucket] {
+		want[filepath.Base(key)] = content
+	}
+	for path, is := range w.unsure {
+		if is && strings.HasPrefix(path, bucket+"/") {
+			unsure[filepath.Base(path)] = true
+		}
+	}
 	for _, key := range slices.Concat(slices.Collect(maps.Keys(got)), slices.Collect(maps.Keys(want))) {
-		if got[key] != want[key] && !w.unsure[bucket+"/"+key] && key[0] != '%' {
+		if got[key] != want[key] && !unsure[key] && key[0] != '%' {
 			w.fail(exact, "%s, %s/%s has %d bytes that are not the %d acknowledged ones", way, bucket, key, len(got[key]), len(want[key]))
 			return
 		}

@@ -32,6 +32,7 @@ type event struct {
 	scope  scope
 	happen func(*world, *episode)
 	silent bool              // it needs no person, so no message may come
+	always bool              // every story has it twice
 	due    func(*world) bool // if set, the event is not drawn but happens whenever this holds
 }
 
@@ -54,6 +55,9 @@ func events() []event {
 		{name: "files-encrypted", scope: ofData, happen: encryptFiles},
 		{name: "everything-deleted", scope: ofData, happen: deleteEverything},
 		{name: "hold", scope: ofData, happen: holdBackup, silent: true},
+		{name: "writer-stops", scope: ofKeys, happen: stopWriter, silent: true, always: true},
+		{name: "writer-lost", scope: ofKeys, happen: loseWriter, always: true},
+		{name: "emptied-prefix", scope: ofData, happen: emptyPrefix, silent: true, always: true},
 		{name: "running-out", scope: ofTime, happen: runOut, due: func(w *world) bool { return len(w.runningOut()) > 0 }},
 	}
 }
@@ -63,11 +67,19 @@ type expected struct {
 	route string
 	kinds []string // any of them will do
 	by    int
+	from  string // if set, it has to come from this machine of a pair
 }
 
 func (w *world) expect(e *episode, route string, days int, kinds ...string) {
-	e.expected = append(e.expected, &expected{route, kinds, w.day + days})
+	e.expected = append(e.expected, &expected{route: route, kinds: kinds, by: w.day + days})
 	w.busy[w.day+days] = true
+}
+
+// expectOfWriter expects a message today. In a pair, one from the shop's job or from the standby does not count.
+func (w *world) expectOfWriter(e *episode, kind string) {
+	if w.expect(e, owner, 0, kind); w.pair != nil {
+		e.expected[len(e.expected)-1].from = filepath.Base(w.writer())
+	}
 }
 
 // toSunday returns the days until the next backup.
@@ -75,9 +87,13 @@ func (w *world) toSunday() int { return (7 - w.day%7) % 7 }
 
 // crash cuts the power of all nodes and the gateway just after a write. They start again from copies of their folders
 // that were made while they ran, so nothing that they do at an orderly stop counts.
-func crash(w *world, _ *episode) {
+func crash(w *world, e *episode) {
 	w.putInBucket(archive, fmt.Sprint("before-crash-", w.day), w.noise(small))
 	names, served, dirs := w.running(), w.gateway != nil, []string{w.shop}
+	if w.pair != nil && served {
+		dirs = append(dirs, w.pair.machines()...)
+		w.expectChange(e)
+	}
 	for _, name := range names {
 		dirs = append(dirs, w.net.NodeDir(name))
 	}
@@ -190,10 +206,10 @@ func runOut(w *world, e *episode) {
 
 // loseMachine follows "The worst day" of the manual.
 func loseMachine(w *world, _ *episode) {
-	w.stopGateway()
+	w.stopShopGateway()
 	check(os.RemoveAll(w.shop), os.RemoveAll(w.path("shop")))
 	w.shop = w.newMachine("shop")
-	maps.DeleteFunc(w.standing, func(_ string, m message) bool { return m.route == owner }) // a lost machine ends no alarm
+	w.dropAlarmsOf("")
 	w.setClock(2 * time.Hour)
 	key := []string{"--phrase-file", w.kit}
 	if len(w.guardians) > 0 && w.random.IntN(2) == 0 {
@@ -298,7 +314,7 @@ func stealAccessKey(w *world, e *episode) {
 	for _, key := range slices.Sorted(maps.Keys(w.before[live])) {
 		w.putInBucket(live, key, w.noise(large))
 	}
-	w.expect(e, owner, 0, "bucket_loss")
+	w.expectOfWriter(e, "bucket_loss")
 }
 
 func encryptFiles(w *world, e *episode) {
@@ -324,12 +340,12 @@ func deleteEverything(w *world, e *episode) {
 	for cid := range w.before[pins] {
 		w.unpin(cid)
 	}
-	w.expect(e, owner, 0, "bucket_loss")
+	w.expectOfWriter(e, "bucket_loss")
 }
 
 func holdBackup(w *world, _ *episode) {
 	last := &w.backups[len(w.backups)-1]
-	if _, ok := w.succeeds("hold", snapshotAt(w.do(w.shop, "snapshots", "--json").out, last.time), "--until", "500d"); ok {
+	if _, ok := w.succeeds(w.shop, "hold", snapshotAt(w.do(w.shop, "snapshots", "--json").out, last.time), "--until", "500d"); ok {
 		last.heldUntil = w.day + 500
 	}
 }

@@ -19,13 +19,15 @@ import (
 	"holdfast/cmd/holdfast/internal/root"
 )
 
-// gateway is a run of holdfast serve s3 on the shop's machine.
+// gateway is a run of holdfast serve s3.
 type gateway struct {
 	url  string
 	stop func()
 
-	writable atomic.Bool
-	ready    chan struct{} // tells that writable may have become true
+	writable, standsBy atomic.Bool
+	changed            chan struct{} // tells that those may have changed
+	ended              chan struct{}
+	lastWords          atomic.Value // a string
 }
 
 const accessKey, accessSecret = "SHOPAPPLICATION", "the-secret-of-the-shops-application"
@@ -35,44 +37,72 @@ type writerFunc func(line []byte)
 
 func (f writerFunc) Write(p []byte) (int, error) { f(p); return len(p), nil }
 
-// startGateway returns when the gateway takes writes.
+// startGateway starts the vault's pair if it has one, and otherwise a gateway on the shop's machine. It returns when writes are taken.
 func (w *world) startGateway(flags ...string) {
 	w.stopGateway()
-	if !strings.Contains(w.do(w.shop, "s3", "key", "list").out, accessKey) {
-		w.write(w.path("secret"), accessSecret)
-		w.do(w.shop, "s3", "key", "add", "app", "--id", accessKey, "--secret-file", w.path("secret"))
+	if w.pair != nil {
+		flags = append(flags, "--standby")
 	}
+	machine := w.writer()
+	if !strings.Contains(w.do(machine, "s3", "key", "list").out, accessKey) {
+		w.write(w.path("secret"), accessSecret)
+		w.do(machine, "s3", "key", "add", "app", "--id", accessKey, "--secret-file", w.path("secret"))
+	}
+	w.sendClientsTo(w.serve(machine, flags...))
+	if w.pair != nil {
+		w.startStandby()
+	}
+}
+
+// serve starts a gateway, and does not wait for it.
+func (w *world) serve(machine string, flags ...string) *gateway {
 	ctx, cancel := context.WithCancel(w.ctx)
-	ready, ended, lastWords := make(chan struct{}, 1), make(chan struct{}), make(chan string, 1)
-	g, a := &gateway{stop: func() { cancel(); <-ended }, ready: ready}, w.app(w.shop)
-	a.Err = writerFunc(func(line []byte) { w.trace("gateway: %s", line); offer(lastWords, string(line)) })
+	g, a := &gateway{changed: make(chan struct{}, 1), ended: make(chan struct{})}, w.app(machine)
+	g.stop = func() { w.app(machine); cancel(); <-g.ended }
+	a.Err = writerFunc(func(line []byte) {
+		w.trace("gateway on %s: %s", filepath.Base(machine), line)
+		g.lastWords.Store(string(line))
+	})
 	a.Out = writerFunc(func(line []byte) {
 		var m struct {
 			Endpoint string
 			Writable *bool
+			Standby  bool
 		}
 		if _ = json.Unmarshal(line, &m); m.Endpoint != "" {
 			g.url = m.Endpoint
 		} else if m.Writable != nil {
 			g.writable.Store(*m.Writable)
-		}
-		if g.writable.Load() {
-			offer(ready, struct{}{})
+			g.standsBy.Store(m.Standby)
+			offer(g.changed, struct{}{})
 		}
 	})
-	args := []string{"serve", "s3", "--json", "--listen", "127.0.0.1:0", "--config", filepath.Join(w.shop, "home", "holdfast.toml")}
-	go func() { defer close(ended); root.Execute(ctx, append(args, flags...), a) }()
-	select {
-	case <-ready:
-		w.gateway = g
-		w.awaitLoops("commit the buckets", "look for sudden losses", "send the gateway's alarms", "check the gateway")
-		return
-	case <-ended:
-	case <-time.After(time.Minute):
+	args := []string{"serve", "s3", "--json", "--listen", "127.0.0.1:0", "--config", configOf(machine)}
+	go func() { defer close(g.ended); root.Execute(ctx, append(args, flags...), a) }()
+	return g
+}
+
+func configOf(machine string) string { return filepath.Join(machine, "home", "holdfast.toml") }
+
+// await returns when one of the gateway's states holds. It waits longer than the real minute after which a gateway notices a new grant.
+func (g *gateway) await(state *atomic.Bool, otherwise string) {
+	for limit := time.After(90 * time.Second); !state.Load(); {
+		select {
+		case <-g.changed:
+			continue
+		case <-g.ended:
+		case <-limit:
+		}
+		g.stop()
+		panic(fmt.Errorf("%s: %v", otherwise, g.lastWords.Load()))
 	}
-	g.stop()
-	offer(lastWords, "")
-	panic(fmt.Errorf("the gateway takes no writes: %s", <-lastWords))
+}
+
+// sendClientsTo returns when the gateway takes writes.
+func (w *world) sendClientsTo(g *gateway) {
+	g.await(&g.writable, "the gateway takes no writes")
+	w.gateway = g
+	w.awaitLoops("commit the buckets", "look for sudden losses", "send the gateway's alarms", "check the gateway")
 }
 
 // awaitLoops returns when the loops run. They start after the gateway is ready, and days of the story can pass in that moment.
@@ -91,15 +121,9 @@ func (w *world) awaitLoops(names ...string) {
 	}
 }
 
-// awaitWrites gives the gateway the real minute after which it notices a new grant.
 func (w *world) awaitWrites() {
-	w.commit()
-	for limit := time.After(90 * time.Second); w.gateway != nil && !w.gateway.writable.Load(); {
-		select {
-		case <-w.gateway.ready:
-		case <-limit:
-			panic("the gateway takes no writes after the renewal")
-		}
+	if w.commit(); w.gateway != nil {
+		w.gateway.await(&w.gateway.writable, "the gateway takes no writes after the renewal")
 	}
 }
 
@@ -110,9 +134,10 @@ func offer[T any](c chan T, v T) {
 	}
 }
 
+// stopGateway stops the standby first, so that it does not take over.
 func (w *world) stopGateway() {
+	w.stopStandby()
 	if w.gateway != nil {
-		w.app(w.shop)
 		w.gateway.stop()
 		w.gateway = nil
 	}

@@ -43,6 +43,7 @@ type model struct {
 
 	written map[int]int   // bytes that went into the buckets, by day
 	frozen  int           // bytes of the buckets' past that a replaced gateway has left
+	old     int           // bytes of the old versions in shops
 	traffic map[int]int64 // of quiet Sundays, each with one drill
 	drilled int64         // the bytes of the last drill, on whichever day it ran
 }
@@ -52,16 +53,18 @@ const (
 	live    = "live"    // its objects are overwritten
 	archive = "archive" // it only grows
 	tax     = "tax"     // it has locked versions
+	shops   = "shops"   // it has versions, and a prefix for each merchant; the first event that needs it makes it
 	pins    = "_ipfs"
 
 	keptDays, keptMonths = 90, 12 // as setup says
+	lockDays             = 400
 	large, small         = 24_000, 500
 	perEntry             = 24_000 // two small segments, whose shards take whole blocks
 )
 
 func newModel() model {
 	return model{
-		files: contents{}, objects: contents{}, buckets: map[string]contents{live: {}, archive: {}, tax: {}, pins: {}},
+		files: contents{}, objects: contents{}, buckets: map[string]contents{live: {}, archive: {}, tax: {}, shops: {}, pins: {}},
 		before: map[string]contents{}, unsure: map[string]bool{}, ends: map[string]int{}, written: map[int]int{}, traffic: map[int]int64{},
 	}
 }
@@ -173,7 +176,7 @@ func (w *world) work() {
 }
 
 func (w *world) lockInvoice(key string) {
-	l := lock{w.noise(small), w.day + 400}
+	l := lock{w.noise(small), w.day + lockDays}
 	until := firstDay().AddDate(0, 0, l.until+1).UTC().Format(time.RFC3339)
 	if w.putInBucket(tax, key, l.content, "X-Amz-Object-Lock-Mode", "GOVERNANCE", "X-Amz-Object-Lock-Retain-Until-Date", until) {
 		w.locks = append(w.locks, l)
@@ -181,8 +184,8 @@ func (w *world) lockInvoice(key string) {
 }
 
 // succeeds runs a command of the shop's work, which may fail only while something is wrong.
-func (w *world) succeeds(args ...string) (result, bool) {
-	r := w.run(w.shop, args...)
+func (w *world) succeeds(machine string, args ...string) (result, bool) {
+	r := w.run(machine, args...)
 	if r.code != 0 && w.isCalm() {
 		w.fail(quiet, "holdfast %s fails on a quiet day: %s", args[0], r)
 	}
@@ -192,7 +195,7 @@ func (w *world) succeeds(args ...string) (result, bool) {
 func (w *world) putObject() {
 	content := w.noise(small)
 	w.write(w.path("report.pdf"), content)
-	if r, ok := w.succeeds("put", w.path("report.pdf")); ok {
+	if r, ok := w.succeeds(w.shop, "put", w.path("report.pdf")); ok {
 		w.objects[find(`(baf\w+)`, r.out)] = content
 	}
 }
@@ -206,13 +209,13 @@ func (w *world) pin() {
 	length := binary.AppendUvarint(nil, uint64(len(root)+len(content)))
 	w.write(w.path("site.car"), string([]byte{byte(len(header))})+header+string(length)+root+content)
 	cid := "b" + strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString([]byte(root)))
-	if _, ok := w.succeeds("import", "car", w.path("site.car")); ok {
+	if _, ok := w.succeeds(w.writer(), "import", "car", w.path("site.car")); ok {
 		w.buckets[pins][cid] = content
 	}
 }
 
 func (w *world) unpin(cid string) {
-	w.succeeds("ipfs", "unpin", cid)
+	w.succeeds(w.writer(), "ipfs", "unpin", cid)
 	delete(w.buckets[pins], cid)
 }
 
@@ -223,7 +226,7 @@ func (w *world) mostSpace() int {
 		lingers    = keptDays + 7 + 35 // routine expiry and the trash; then a few weekly steps, and late people
 		mostTiny   = 128               // logs that compaction leaves alone
 	)
-	total := w.frozen + len(w.objects)*(small+perEntry) + len(w.locks)*(small+perEntry)
+	total := w.frozen + 2*w.old + len(w.objects)*(small+perEntry) + len(w.locks)*(small+perEntry)
 	total += min(w.day/7, mostTiny) * perEntry / 2
 	total += w.changes[w.vault] * 7 * (large + perEntry) // stranded backups wait for the last of them
 	for series := 0; series <= w.series; series++ {

@@ -28,6 +28,7 @@ const (
 
 type message struct {
 	route                   string
+	from                    string // the machine of a pair; empty for all others
 	Kind, Message, Severity string
 }
 
@@ -72,7 +73,7 @@ func newPeople() people {
 }
 
 func (w *world) receive(_ http.ResponseWriter, r *http.Request) {
-	m := message{route: r.URL.Path[1:]}
+	m := message{route: r.URL.Path[1:], from: r.URL.RawQuery}
 	if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
 		w.t.Errorf("a message on the route of the %s: %v", m.route, err)
 	}
@@ -126,8 +127,13 @@ func (w *world) readMessages() {
 		if w.isCalm() && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
 			w.fail(quiet, "%s", m)
 		}
+		if m.Kind == "gateway_changed" && !slices.ContainsFunc(w.open, func(e *episode) bool { return e.unclean }) {
+			w.fail(quiet, "all stops were clean, but the %s", m)
+		}
 		for _, e := range w.open {
-			e.expected = slices.DeleteFunc(e.expected, func(x *expected) bool { return x.route == m.route && slices.Contains(x.kinds, m.Kind) })
+			e.expected = slices.DeleteFunc(e.expected, func(x *expected) bool {
+				return x.route == m.route && slices.Contains(x.kinds, m.Kind) && (x.from == "" || x.from == m.from)
+			})
 		}
 		w.read(m)
 	}
@@ -139,6 +145,11 @@ func (w *world) readMessages() {
 			return w.day >= x.by
 		})
 	}
+}
+
+// dropAlarmsOf is for a machine that is gone, and so ends none of the owner's alarms. The name is as in message.from.
+func (w *world) dropAlarmsOf(name string) {
+	maps.DeleteFunc(w.standing, func(_ string, m message) bool { return m.route == owner && m.from == name })
 }
 
 // subject is the same for an alarm and for its end.
@@ -199,6 +210,8 @@ func allAdvice() []step {
 		{`holdfast restore (\w+) --target DIR.*holdfast (loss accept \w+)`, (*world).restoreFolder},
 		{`holdfast (bucket rewind (\S+) --to [^\s;]+)`, (*world).rewind},
 		{`if the key was stolen.*holdfast (vault device revoke (\w+) --phrase-file KIT)`, (*world).revokeStolen},
+		{`see that both gateways run`, func(w *world, _ message, _ []string) { w.completePair() }},
+		{`if this machine no longer serves the vault, delete '?([^\s';]+)`, (*world).deleteReport},
 		{`holdfast operator certify`, (*world).certify},
 		{`holdfast node allow (\w+)`, (*world).allow},
 		{`holdfast (vault device renew ` + command + `)`, (*world).renewGrant},
@@ -217,11 +230,15 @@ func allAdvice() []step {
 	}
 }
 
-// types runs a command on the shop's machine as the owner reads it. One that has to wait is repeated each Sunday.
+// types runs a command as the owner reads it, on the machine that the manual names. One that has to wait is repeated each Sunday.
 func (w *world) types(line string) result { return w.typesThen(line, func() {}) }
 
 func (w *world) typesThen(line string, done func()) result {
-	r := w.run(w.shop, strings.Fields(strings.NewReplacer("KIT", w.kit, "'", "").Replace(line))...)
+	machine := w.shop
+	if strings.HasPrefix(line, "bucket ") {
+		machine = w.writer()
+	}
+	r := w.run(machine, strings.Fields(strings.NewReplacer("KIT", w.kit, "'", "").Replace(line))...)
 	w.said += r.String()
 	switch vault := w.vault; {
 	case r.code == 0, strings.Contains(r.said, "was released by request"): // the job has carried it out
@@ -290,7 +307,7 @@ func (w *world) revokeStolen(_ message, words []string) {
 
 func (w *world) joinAgain(_ message, words []string) {
 	w.typesThen(words[1], func() {
-		w.stopGateway()
+		w.stopShopGateway()
 		if strings.Contains(w.do(w.shop, "s3", "key", "list").out, accessKey) {
 			w.fail(advice, "the access key that lay beside the stolen device's key still works")
 		}
@@ -302,7 +319,7 @@ func (w *world) joinAgain(_ message, words []string) {
 func (w *world) resume() {
 	w.said += w.setUp("--phrase-file", w.kit).String()
 	for _, key := range w.devices() {
-		if key != w.device() && !slices.Contains(w.revoked, key) {
+		if key != w.device() && (w.pair == nil || key != w.pair.device) && !slices.Contains(w.revoked, key) {
 			w.do(w.shop, "vault", "device", "revoke", key, "--phrase-file", w.kit, "--yes")
 			w.revoked = append(w.revoked, key)
 		}
@@ -313,7 +330,13 @@ func (w *world) resume() {
 
 func (w *world) takeOver() {
 	delete(w.ends, "grant")
-	w.series++
+	if w.series++; w.pair == nil {
+		w.replaceGateway()
+	}
+}
+
+// replaceGateway takes the buckets over with the words.
+func (w *world) replaceGateway() {
 	w.frozen += w.recentPast(keptDays + 7)
 	w.startGateway("--take-over", "--phrase-file", w.kit)
 }
@@ -362,6 +385,7 @@ func (w *world) moveThen(done func()) {
 	}
 	w.kit, w.vault, w.frozen = kit, must(homeOf(w.shop).Load("shop")).Vault.String(), 0
 	w.written[w.day] += 14 * large
+	w.giveUpPair()
 	delete(w.ends, "grant")
 	for _, name := range w.running() {
 		if end, ok := w.ends["allowance "+name]; ok {

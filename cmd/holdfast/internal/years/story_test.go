@@ -43,7 +43,7 @@ func TestYears(t *testing.T) {
 	}
 }
 
-// The three short stories are the form for CI. Rules of internal/dev/weakened name them.
+// The short stories are the form for CI. Rules of internal/dev/weakened name them.
 
 func TestSuddenLosses(t *testing.T) {
 	effort.Slow(t)
@@ -60,6 +60,11 @@ func TestFailingNodes(t *testing.T) {
 	play(t, inOrder(3, "crash", "node-away", "wiped-disk"))
 }
 
+func TestStandbyAndPrefix(t *testing.T) {
+	effort.Slow(t)
+	play(t, inOrder(5, "writer-lost", "emptied-prefix", "writer-stops", "stolen-access-key"))
+}
+
 func TestTheSeedDrawsTheStory(t *testing.T) {
 	if a, again, b := draw(1, 1095).String(), draw(1, 1095).String(), draw(2, 1095).String(); a != again || a == b {
 		t.Errorf("the seeds 1, 1 and 2 draw:\n%s\n%s\n%s", a, again, b)
@@ -67,7 +72,10 @@ func TestTheSeedDrawsTheStory(t *testing.T) {
 	for _, e := range events() {
 		drawn := e.due != nil
 		for seed := range uint64(8) {
-			drawn = drawn || strings.Contains(draw(seed+1, 1095).String(), e.name)
+			has := strings.Contains(draw(seed+1, 1095).String(), e.name)
+			if drawn = drawn || has; e.always && !has {
+				t.Errorf("the seed %d does not draw %s", seed+1, e.name)
+			}
 		}
 		if !drawn {
 			t.Errorf("eight seeds never draw %s", e.name)
@@ -90,10 +98,18 @@ type episode struct {
 	start    int
 	until    int           // the harm lasts at least until this day
 	expected []*expected   // messages that have not come yet
+	unclean  bool          // the writer of a pair has gone without a clean stop
 	undone   func() string // says what the harm still does; may be nil
 }
 
 const sixthMonth = 150 // its first day. It has no events, so that there are quiet days to compare with.
+
+func pastSixthMonth(d int) int {
+	if d > sixthMonth-30 && d < sixthMonth+31 {
+		return d + 61
+	}
+	return d
+}
 
 func draw(seed uint64, days int) story {
 	r := rand.New(rand.NewPCG(seed, 0))
@@ -102,13 +118,17 @@ func draw(seed uint64, days int) story {
 		var deck []event
 		for d := 8 + r.IntN(300); d < days-longest; d += longest + r.IntN(300) {
 			if len(deck) == 0 {
-				deck = slices.DeleteFunc(events(), func(e event) bool { return e.scope != scope || e.due != nil })
+				deck = slices.DeleteFunc(events(), func(e event) bool { return e.scope != scope || e.due != nil || e.always })
 				r.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
 			}
-			if d > sixthMonth-30 && d < sixthMonth+31 {
-				d += 61
-			}
+			d = pastSixthMonth(d)
 			s.plan, deck = append(s.plan, episode{event: deck[0], start: d}), deck[1:]
+		}
+	}
+	for _, e := range slices.DeleteFunc(events(), func(e event) bool { return !e.always }) {
+		for half := range 2 {
+			span := max(1, (days-longest)/2)
+			s.plan = append(s.plan, episode{event: e, start: pastSixthMonth(8 + half*span + r.IntN(span))})
 		}
 	}
 	slices.SortStableFunc(s.plan, func(a, b episode) int { return cmp.Compare(a.start, b.start) })

@@ -48,6 +48,7 @@ type world struct {
 	guardians map[string]string // the key file of each; empty while it is lost
 	down      map[string]int    // until which day a node's operator cannot start it
 	gateway   *gateway          // nil while none runs
+	pair      *pair             // nil while the gateway's place is the shop's machine
 	made      int               // counts the names that fresh has given out
 }
 
