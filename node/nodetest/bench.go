@@ -82,7 +82,7 @@ func NewBenchOf(t testing.TB, dir string, v *ledgertest.Vault, member int) *Benc
 	b.Volume, err = volume.Open(t.Context(), volume.Config{
 		Dir: dir, Keys: b.Keys, Volumes: settings.NewVolumeList(dir, settings.Config{Capacity: Capacity}),
 		Audits: audit.Rules{Every: audit.DefaultEvery, RepairAfter: audit.DefaultRepair, Vetting: audit.RealVetting, Now: b.Clock.Now},
-		Doubt:  mustWatch(t, dir, b.Clock.Now).Doubt, Meters: b.Meters, Now: b.Clock.Now, Log: b.Log,
+		Doubt:  mustWatch(t, dir, b.Clock.Now).Doubt, Meters: b.Meters, Now: b.Clock.Now, Stopwatch: b.Clock.Now, Log: b.Log,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 // openLogs charges the logs to the book, and so to quotas and usage figures, and to the main volume's capacity.
 func (v *Volume) openLogs(p *Stores) (*logstore.Store, error) {
 	return logstore.Open(logstore.Config{
-		Dir: filepath.Join(p.dir, settings.LogsName), Shards: p.Shelf, Listed: v.Listed, Now: v.Now,
+		Dir: filepath.Join(p.dir, settings.LogsName), Shards: p.Shelf, Listed: v.Listed, Now: v.Now, Stopwatch: v.Stopwatch,
 		Charge: func(vault ident.CID, device ident.PublicKey, change logstore.Load) {
 			p.logged.Add(change.Bytes)
 			p.Book.ChargeLogs(book.Account{Vault: vault, Device: device}, book.Usage{Bytes: change.Bytes, Shards: change.Files})

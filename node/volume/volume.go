@@ -55,6 +55,8 @@ type Config struct {
 	Now      func() time.Time
 	Log      *slog.Logger
 
+	Stopwatch func() time.Time // measures how long a gateway has been silent; nil: the system's monotonic clock
+
 	OnResume       func()              // the main volume is available again
 	OnDisksChanged func()              // another volume has appeared or was removed
 	OnLost         func()              // a shard's file has vanished; there may be more

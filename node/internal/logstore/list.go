@@ -2,6 +2,7 @@ package logstore
 
 import (
 	"slices"
+	"time"
 
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
@@ -65,7 +66,7 @@ func (s *Store) hear(id laneID) {
 			break
 		}
 	}
-	s.heard[id] = s.config.Now()
+	s.heard[id] = s.stopwatch()
 }
 
 func (s *Store) silent(id laneID) int64 {
@@ -75,5 +76,12 @@ func (s *Store) silent(id laneID) int64 {
 	if !known {
 		return -1
 	}
-	return max(0, s.config.Now().Sub(last).Milliseconds())
+	return max(0, s.stopwatch().Sub(last).Milliseconds())
+}
+
+func (s *Store) stopwatch() time.Time {
+	if s.config.Stopwatch == nil {
+		return time.Now()
+	}
+	return s.config.Stopwatch()
 }

@@ -24,6 +24,9 @@ type Config struct {
 	Listed func(vault ident.CID) bool // by the operator
 	Now    func() time.Time
 
+	// Stopwatch measures the silence of writers; nil is time.Now. Their leases run in real time, whatever Now says.
+	Stopwatch func() time.Time
+
 	// Charge is told of every change in what the logs take, also during Open. Copies and folders are charged to the
 	// zero device. It must not call the Store.
 	Charge func(vault ident.CID, device ident.PublicKey, change Load)
