@@ -109,6 +109,13 @@ func (w *world) stopStandby() {
 	}
 }
 
+// followWriter is the load balancer. After a takeover that no event has caused, the alarm is the only failure.
+func (w *world) followWriter() {
+	if p := w.pair; p != nil && p.standby != nil && p.standby.writable.Load() {
+		w.gateway, p.standby, p.writer, p.second = p.standby, w.gateway, p.second, p.writer
+	}
+}
+
 // handOver ends the writer just after it has acknowledged writes, and returns when the standby serves them.
 func (w *world) handOver() {
 	w.putInBucket(live, fmt.Sprint("page-", w.day%12), w.noise(large))

@@ -178,6 +178,7 @@ func play(t *testing.T, s story) {
 // playDay plays one day. The nodes' rounds and the guardian's watch run on every fourth Sunday, and while an event concerns them.
 func (w *world) playDay() {
 	sunday, sent := w.day%7 == 0, w.net.Written()
+	w.followWriter()
 	w.setClock(time.Hour)
 	began := w.beginEvents()
 	if sunday {
