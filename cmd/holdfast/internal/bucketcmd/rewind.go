@@ -69,9 +69,6 @@ func rewindCommand(a *cli.App) *cobra.Command {
 			if r.to == "" {
 				return exit.Usagef("--to is needed: a time, or a duration before now")
 			}
-			if r.yes && r.prefix == "" && strings.HasSuffix(args[0], "/") { // as from shops/$MERCHANT with an empty variable
-				return exit.Usagef("%s has an empty prefix; to rewind the whole bucket with --yes, write %s", args[0], r.name)
-			}
 			if r.To, err = typed.ParsePast(r.to, a.Clock()); err != nil {
 				return exit.Usagef("--to: %w", err)
 			}
