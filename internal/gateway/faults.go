@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/failure"
@@ -26,6 +28,10 @@ const (
 type spells struct {
 	refusing time.Time // since when it is not ready; zero while it is
 	lastFull time.Time
+
+	keys      *keys.Set // at the last check
+	keysSum   [sha256.Size]byte
+	keysWrong time.Time // since when they are missing, or are not the writer's; zero otherwise
 }
 
 // condition is all that decides about the faults of the gateway that writes.
@@ -75,6 +81,8 @@ func (c condition) unwritable() concern.Concern {
 	case errors.Is(c.Trouble, table.ErrLost), errors.Is(c.Trouble, tablestore.ErrUnusable):
 		one.Next = "waiting does not help; stop the gateway, and go on from an earlier state with " +
 			"holdfast serve s3 --take-over --at TIME --phrase-file KIT"
+	case errors.Is(c.Trouble, tablestore.ErrUnsaved):
+		one.Next = "free space on this machine's disk, or repair it"
 	case errors.As(c.Trouble, new(*tablestore.UnheardError)):
 		one.Next = "have those nodes started; only if one is gone for good, stop the gateway and run holdfast serve s3 --without OPERATOR"
 	}
@@ -126,6 +134,7 @@ func (g *Gateway) checkFaults(s Status, past *spells) {
 	c := condition{Status: s, spells: *past, now: now, expires: g.expires.Load()}
 	g.checkLost(s.Losses)
 	g.checkChanges(s.Changes)
+	g.checkKeys(s, past)
 	if s.Standby {
 		g.leaveToWriter()
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/failure"
@@ -25,6 +26,8 @@ const (
 	watchEvery = time.Second
 	// drainTime is how long requests may go on when the gateway stops.
 	drainTime = 5 * time.Second
+	// pairDrainTime is shorter, because the standby takes over only afterwards.
+	pairDrainTime = time.Second
 )
 
 // Config names a profile, and says how it is served. Only Home and Name are required.
@@ -63,6 +66,8 @@ type Gateway struct {
 	monitor *admin // nil without Config.Monitor
 	doors   []*entrance
 	tasks   []anyTask
+
+	accessKeys func() *keys.Set // nil without a door for S3
 
 	store    atomic.Pointer[bucketvault.Store]  // nil until it has opened
 	why      atomic.Pointer[string]             // the store has not opened
@@ -260,7 +265,11 @@ func (g *Gateway) Close(ctx context.Context) error {
 	g.stopping.Store(true)
 	defer g.unlock()
 	err := g.withdraw()
-	drain, cancel := context.WithTimeout(ctx, drainTime)
+	limit := drainTime
+	if g.cfg.Standby {
+		limit = pairDrainTime
+	}
+	drain, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var closing sync.WaitGroup
 	for _, d := range g.doors {

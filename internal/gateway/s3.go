@@ -34,6 +34,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		}
 		c.Keys = w.Current
 	}
+	g.accessKeys = c.Keys
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	config := s3.Config{
 		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,

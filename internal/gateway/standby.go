@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -25,6 +26,8 @@ const (
 	// standbyHeader is set by /readyz at a standby that follows a writer.
 	standbyHeader = "X-Holdfast-Standby"
 	changeStands  = 24 * time.Hour
+	// keysWrongAfter leaves time to copy a changed key file, and for the writer's next commit.
+	keysWrongAfter = 3 * time.Minute
 )
 
 // forClients is the store behind the doors.
@@ -80,9 +83,46 @@ func (g *Gateway) checkChanges(changes []tablestore.Change) {
 	})...)
 }
 
+// checkKeys reports access keys that are missing, or are not the writer's. The alarm outlasts a takeover, until the keys change.
+func (g *Gateway) checkKeys(s Status, past *spells) {
+	if !g.cfg.Standby || g.accessKeys == nil {
+		return
+	}
+	if set := g.accessKeys(); set != past.keys {
+		if sum := set.Sum(); sum != past.keysSum {
+			past.keysSum, past.keysWrong = sum, time.Time{}
+		}
+		past.keys = set
+	}
+	if store := g.Store(); store != nil {
+		store.SetKeys(past.keysSum)
+	}
+	one := concern.Concern{
+		Kind: bucketview.GatewayKeys, Severity: concern.Warning,
+		Subject: "the gateways of the pair have different access keys, so a takeover can revive a removed key",
+		Next:    "give both machines the newest key file; holdfast s3 key list shows the keys of each",
+	}
+	none := len(past.keys.All()) == 0
+	if none {
+		one.Subject = "this gateway of the pair has no access keys, or cannot read them, so it refuses every client when it writes"
+	}
+	switch {
+	case s.Standby && !s.OtherKeys && !none:
+	case !past.keysWrong.IsZero() && g.now().Sub(past.keysWrong) >= keysWrongAfter:
+		g.report(bucketview.GatewayKeys, one)
+		return
+	case s.Standby || none:
+		past.keysWrong = cmp.Or(past.keysWrong, g.now())
+		return
+	}
+	past.keysWrong = time.Time{}
+	g.report(bucketview.GatewayKeys)
+}
+
 // leaveToWriter drops the concerns that only the writer can judge, and does not tell that they have ended.
 func (g *Gateway) leaveToWriter() {
-	dropped := g.board.keepOnly(bucketview.GatewayChanged, bucketview.GatewayLost, bucketview.GatewayUnwritable, bucketview.GatewayReplaced)
+	dropped := g.board.keepOnly(bucketview.GatewayChanged, bucketview.GatewayKeys,
+		bucketview.GatewayLost, bucketview.GatewayUnwritable, bucketview.GatewayReplaced)
 	g.saving.Lock()
 	dropped = dropped || !g.unheld.IsZero()
 	g.saving.Unlock()

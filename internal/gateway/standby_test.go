@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/vault/bucketview"
 )
 
@@ -46,5 +47,25 @@ func TestAStandbyTellsOnlyOfChangesOfWriter(t *testing.T) {
 			t.Errorf("at the end, status has %+v, %v", all, err)
 		}
 		r.spend(t, time.Hour, Status{}, "gateway_unwritable") // it sees no writer, and cannot become one
+	})
+}
+
+func TestAPairTellsOfMissingOrDifferentKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, set := newRig(t, t.TempDir()), &keys.Set{}
+		defer r.stop()
+		r.cfg.Standby, r.accessKeys = true, func() *keys.Set { return set }
+		same := Status{Stats: tablestore.Stats{Standby: true, Trouble: tablestore.ErrStandby}, Open: true}
+		other := same
+		other.OtherKeys = true
+		r.spend(t, 5*time.Minute, same, "gateway_keys")
+		set, _ = keys.NewSet(keys.Generate("old"))
+		r.spend(t, time.Hour, same, "gateway_keys over")
+		r.spend(t, 2*time.Minute, other) // the file is being copied
+		r.spend(t, time.Hour, same)
+		r.spend(t, 5*time.Minute, other, "gateway_keys")
+		r.spend(t, time.Hour, well()) // it has taken over with those keys
+		set, _ = keys.NewSet(keys.Generate("new"))
+		r.spend(t, time.Hour, well(), "gateway_keys over")
 	})
 }

@@ -51,7 +51,9 @@ func (g *Gateway) leaveReport(ctx context.Context) {
 	if s := g.Store(); s != nil && !g.cfg.ReadOnly {
 		ctx, cancel := context.WithTimeout(ctx, unheldTime)
 		defer cancel()
-		g.lookForUnheld(ctx, s)
+		if !g.cfg.Standby { // a successor waits, and looks for itself
+			g.lookForUnheld(ctx, s)
+		}
 		g.checkLost(s.Stats().Losses)
 		g.checkChanges(s.Stats().Changes)
 	}

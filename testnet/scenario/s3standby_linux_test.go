@@ -36,7 +36,7 @@ func TestS3HistoriesWithStandbys(t *testing.T) {
 	}
 	other := s.machines[(s.writer+1)%len(s.machines)]
 	r, err := other.Run(t.Context(), "bucket", "rewind", "shop", "--to", "1s", "--yes")
-	if wantCode(t, r, err, exitNoRight); !strings.Contains(r.String(), "is a standby for the one on the machine") {
+	if wantCode(t, r, err, exitNoRight); !strings.Contains(r.String(), "is a standby") {
 		t.Errorf("a rewind at a standby: %s", r)
 	}
 	r, err = other.Run(t.Context(), "s3", "key", "remove", "test")

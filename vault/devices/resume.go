@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"holdfast/internal/gateway/keys"
 	"holdfast/ledger"
@@ -54,6 +55,12 @@ func endAccessKeys(h local.Home, name string, warn func(string)) error {
 	for _, s := range []struct{ file, command string }{
 		{h.AccessKeyFile(name), "holdfast s3 key add NAME"}, {keys.TokenFile(h.VaultDir(name)), "holdfast ipfs token add NAME"},
 	} {
+		if _, err := os.Readlink(s.file); err == nil { // a new pair would link to the same secrets again
+			target, err := filepath.EvalSymlinks(s.file)
+			if err == nil && os.Remove(s.file) == nil {
+				s.file = target
+			}
+		}
 		if err := os.Rename(s.file, s.file+".revoked"); err == nil {
 			warn(fmt.Sprintf("the secrets in %s.revoked no longer work, since they lay beside the revoked key; make new ones: %s", s.file, s.command))
 		} else if !errors.Is(err, fs.ErrNotExist) {

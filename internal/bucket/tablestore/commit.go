@@ -85,7 +85,7 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 	if m.End, err = e.journal.EndLog(ctx); err != nil {
 		return nil, err
 	}
-	m.Time = s.local.durable.Load().Time
+	m.Time, m.Keys = s.local.durable.Load().Time, s.ownKeys()
 	m.Peak, e.covers = m.Peak.with(e.scales.weight(), s.ledger.Now(), s.terms.Load().Retention), covers
 	m.Peak.Now = s.local.saved.Load().Rows
 	holdsRun := map[uint64]bool{}

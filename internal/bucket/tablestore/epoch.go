@@ -140,7 +140,7 @@ func (e *epoch) restartHelps(st journal.Status) bool {
 func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), e.store.now().Sub(e.committed)
 	due := e.planned != nil || e.reseat.Load() || age >= commitAtLeast || e.owed && age >= every || st.Gaps && age >= mendAfter ||
-		st.Tight && st.Uncommitted >= commitWhenTight || e.store.runsAreBehind() ||
+		st.Tight && st.Uncommitted >= commitWhenTight || e.store.runsAreBehind() || age >= keysAfter && e.store.keysDiffer() ||
 		st.Uncommitted >= e.store.commitAfter() || !st.Since.IsZero() && e.store.now().Sub(st.Since) >= every
 	// A commit that came first has made the status out of date.
 	if !due || e.ending.Load() || e.planned == nil && (e.journal.Refusal() != nil || e.journal.Status().Since != st.Since) {

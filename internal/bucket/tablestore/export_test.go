@@ -27,3 +27,13 @@ func (s *Store) Plant(ctx context.Context, rows iter.Seq[table.Row]) error {
 	}
 	return errors.Join(l.flush(ctx), s.local.set(func(s *saved) { s.Complete = true }))
 }
+
+// FillDisk keeps the local file from growing.
+func (s *Store) FillDisk() {
+	s.local.saving.Lock()
+	defer s.local.saving.Unlock()
+	s.local.db.MaxSize = 1
+}
+
+// PoseAs makes the commits of a standby name another process as their writer.
+func (s *Store) PoseAs(other *Store) { s.id = other.id }

@@ -49,10 +49,11 @@ type local struct {
 type saved struct {
 	V        uint64   `cbor:"v"`
 	Mark     mark     `cbor:"mark"`
-	Complete bool     `cbor:"complete"` // or else it is being loaded
-	Base     uint64   `cbor:"base"`     // the index of changes lacks those up to this number
-	Writer   [16]byte `cbor:"writer"`   // the process that last wrote the vault from this copy
-	Rows     int64    `cbor:"rows"`     // the weight of all saved rows
+	Complete bool     `cbor:"complete"`        // or else it is being loaded
+	Base     uint64   `cbor:"base"`            // the index of changes lacks those up to this number
+	Writer   [16]byte `cbor:"writer"`          // the process that last wrote the vault from this copy
+	Epoch    uint64   `cbor:"epoch,omitempty"` // that it has last written, or followed as a standby
+	Rows     int64    `cbor:"rows"`            // the weight of all saved rows
 	weight   int64
 
 	Partial *partialRun `cbor:"partial,omitempty"`

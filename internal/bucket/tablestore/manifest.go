@@ -28,6 +28,8 @@ type manifest struct {
 	Epoch    uint64            `cbor:"epoch,omitempty"`
 	Writer   [16]byte          `cbor:"writer,omitzero"` // drawn by each process
 	Host     string            `cbor:"host,omitempty"`  // of that process, if it has a standby
+	Keys     []byte            `cbor:"keys,omitempty"`  // stands for that process's access keys, if it has a standby
+	Cuts     []cut             `cbor:"cuts,omitempty"`  // the latest that standbys have made in this lane
 	Runs     []run             `cbor:"runs,omitempty"`
 	Replay   journal.Position  `cbor:"replay,omitzero"` // the runs and the records from here to End give the table
 	End      journal.Position  `cbor:"end,omitzero"`    // the start of the first open log
@@ -40,6 +42,12 @@ type manifest struct {
 	Notice   []byte            `cbor:"notice,omitempty"` // the value of the row NoticeKey
 
 	Kept *kept `cbor:"kept,omitempty"` // only without an epoch
+}
+
+// cut is where a standby has ended the epoch of another machine.
+type cut struct {
+	Epoch uint64           `cbor:"epoch"`
+	At    journal.Position `cbor:"at"`
 }
 
 // run has the rows that were changed after the run before it, up to a transaction. The first is the base.

@@ -72,7 +72,7 @@ func (s *Store) resume(ctx context.Context, el election, h head, r *recovered) (
 		err = ctx.Err()
 	}
 	if err == nil {
-		err = s.local.set(func(l *saved) { l.Writer = s.id })
+		err = s.local.set(func(l *saved) { l.Writer, l.Epoch = s.id, next.Epoch })
 	}
 	if err != nil {
 		return nil, err
@@ -238,14 +238,7 @@ func (s *Store) fence(ctx context.Context, h head, order ident.Signed) (r *recov
 	if r.poll.Verdict(journal.Position{}) == journal.Undecided {
 		each = nil // it will not write, so the logs need not be read again
 	}
-	r.cut, err = s.advance(ctx, h, r.poll, each, func(end journal.Position) bool {
-		ok := s.expendable(h, r.poll, end)
-		if ok && s.dropsAcknowledged(h, end) {
-			s.counters.lost.Add(1)
-			s.log.Error("acknowledged writes are lost: more nodes have lost data than the vault allows for", "log", end.Log, "offset", end.Offset)
-		}
-		return ok
-	})
+	r.cut, err = s.advance(ctx, h, r.poll, each, func(end journal.Position) bool { return s.expendable(h, r.poll, end) })
 	if errors.Is(err, errAstray) || err == nil && each == nil {
 		return nil, &UnheardError{r.poll.Unheard()}
 	}
@@ -278,6 +271,11 @@ func (s *Store) commitRecovered(ctx context.Context, el election, h head, r *rec
 	m.Generation, m.Order, m.Epoch, m.Writer = own.generation, own.order, uint64(own.newest.Height)+1, s.id
 	m.End, m.Time, m.Host = r.cut.NextLog(), s.local.durable.Load().Time, s.cfg.Host
 	m.unseat(seating)
+	if h.Commit.Lane != s.lane() {
+		m.Cuts = nil
+	} else if s.cfg.Standby && len(h.Seatings) > 0 && !s.wroteLocally(h) {
+		m.Cuts = withLatest(m.Cuts, cut{h.Epoch, r.cut})
+	}
 	closer := s.closer(s.chain(h, r.poll), own.newest.Entry)
 	for _, seat := range r.poll.Unheard() {
 		closer.Skip(seat.Node)

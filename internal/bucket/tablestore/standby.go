@@ -1,7 +1,11 @@
 package tablestore
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"crypto/hkdf"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -22,10 +26,14 @@ const (
 
 	lastStandbyRetry = 2 * journal.Ping
 	mostChanges      = 16
+	keysAfter        = time.Minute // between commits for the sake of changed access keys
 )
 
 // ErrStandby says that another process of this device writes, and that nothing was changed. It wraps table.ErrUnavailable.
 var ErrStandby error = standbyError{}
+
+// ErrUnsaved says that this machine's disk is full or fails. A gateway of a pair then leaves the writing to another.
+var ErrUnsaved = fmt.Errorf("%w: the local copy of the table cannot be saved", table.ErrUnavailable)
 
 type standbyError struct{}
 
@@ -43,6 +51,7 @@ type Change struct {
 type vigil struct {
 	seen      head      // the newest commit that it has looked at
 	deposedIn uint64    // the last epoch of this process that another has ended
+	lostIn    uint64    // the last epoch whose loss it has counted
 	notBefore time.Time // the end of a head start
 	silent    time.Time // of the first look in a row that has found no writer
 }
@@ -68,25 +77,64 @@ func (s *Store) standBy(ctx context.Context, el election, h head) error {
 	if err := s.observeUpTo(ctx, el, h); err != nil {
 		return err
 	}
+	s.checkCuts(h)
 	if len(h.Seatings) == 0 || (h.Writer == s.id || s.wroteLocally(h)) && h.Epoch != v.deposedIn {
-		return nil
+		return s.saveIn(0)
 	}
 	poll, err := s.followHead(ctx, el, h)
-	if err != nil {
-		return err
+	if err == nil && s.local.saved.Load().Epoch != h.Epoch {
+		err = s.saveIn(h.Epoch)
 	}
-	if poll.Verdict(journal.Position{}) == journal.Undecided { // a fence would only stop the writer
+	if errors.Is(err, errAstray) || err == nil && poll.Verdict(journal.Position{}) == journal.Undecided { // a fence would only stop the writer
 		return &UnheardError{poll.Unheard()}
+	} else if err != nil {
+		return err
 	}
 	if poll.Deserted(silence) {
 		if v.silent = since; since.IsZero() {
 			v.silent = time.Now()
 		}
 		if time.Since(v.silent) >= silence && time.Now().After(v.notBefore) {
-			return nil
+			return s.saveIn(0)
 		}
 	}
 	return fmt.Errorf("%w for the one on %s", ErrStandby, h.machine())
+}
+
+// saveIn saves the local copy, and notes the epoch that it follows unless that is 0. So it also tests the disk.
+func (s *Store) saveIn(epoch uint64) error {
+	if !s.local.usable() {
+		return nil
+	}
+	if err := cmp.Or(s.local.save(), s.local.set(func(l *saved) { l.Epoch = cmp.Or(epoch, l.Epoch) })); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnsaved, err)
+	}
+	return nil
+}
+
+// checkCuts counts a loss if another machine has cut off what this one had acknowledged.
+func (s *Store) checkCuts(h head) {
+	for _, c := range h.Cuts {
+		if c.Epoch == s.local.saved.Load().Epoch && c.Epoch != s.vigil.lostIn && behind(s.local.durable.Load().Acknowledged, c.At) {
+			s.vigil.lostIn = c.Epoch
+			s.noteLost(c.At)
+		}
+	}
+}
+
+// SetKeys gives a hash of the access keys of a gateway of a pair. Commits show it only under the device's secret key.
+func (s *Store) SetKeys(sum [sha256.Size]byte) {
+	seed := s.cfg.Device.Seed()
+	tag, _ := hkdf.Key(sha256.New, seed[:], sum[:], "holdfast access keys", 16) // only a far greater length is refused
+	s.keys.Store(tag)
+}
+
+func (s *Store) ownKeys() []byte { tag, _ := s.keys.Load().([]byte); return tag }
+
+// keysDiffer reports whether the newest commit was made with other access keys than this process has.
+func (s *Store) keysDiffer() bool {
+	own := s.ownKeys()
+	return own != nil && !bytes.Equal(own, s.current().Keys)
 }
 
 // stepDown is called when an epoch has ended, and returns the reason as it applies to a standby. The next look
@@ -120,12 +168,17 @@ func (s *Store) observeUpTo(ctx context.Context, el election, h head) error {
 }
 
 func (s *Store) observe(h head) {
-	if before := s.vigil.seen; h.Writer != before.Writer && len(before.Seatings) > 0 && h.Commit.Lane == before.Commit.Lane {
-		all := s.changes()
-		all = append(all[max(0, len(all)+1-mostChanges):len(all):len(all)], Change{before.machine(), h.machine(), h.Commit.Time})
-		s.counters.changes.Store(&all)
+	before := s.vigil.seen
+	deposed := before.Epoch == s.vigil.deposedIn && h.Epoch != before.Epoch // whatever the successor says of itself
+	if (deposed || h.Writer != before.Writer && len(before.Seatings) > 0) && h.Commit.Lane == before.Commit.Lane {
+		s.counters.changes.Store(new(withLatest(s.changes(), Change{before.machine(), h.machine(), h.Commit.Time})))
 	}
 	s.vigil.seen = h
+}
+
+// withLatest appends to a copy of a list, and keeps the last mostChanges.
+func withLatest[T any](all []T, one T) []T {
+	return append(all[max(0, len(all)+1-mostChanges):len(all):len(all)], one)
 }
 
 func (s *Store) changes() []Change {

@@ -139,6 +139,108 @@ func TestAnUploadDoesNotOutliveAnotherWriter(t *testing.T) {
 	})
 }
 
+// loseLastWrite leaves one readable row of an acknowledged record, and a second at node 1, which is down.
+func loseLastWrite(v *memvault.Vault, writer *gateway) objects {
+	o := objects{}
+	v.Nodes[3].Set(memvault.Down)
+	o.put(writer, "a", 100)
+	time.Sleep(3 * time.Second)
+	writer.kill()
+	v.Nodes[3].Set(memvault.Up)
+	v.Nodes[0].Wipe()
+	v.Nodes[1].Set(memvault.Down)
+	return o
+}
+
+func TestAStandbyWaitsForARecordThatItHasFollowed(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+			a, b := start(t, v, 1, standby), start(t, v, 1, standby)
+			o := loseLastWrite(v, a)
+			for range 2 { // also after its own restart
+				if time.Sleep(time.Minute); b.writes() || !errors.As(b.Stats().Trouble, new(*tablestore.UnheardError)) {
+					t.Fatalf("the standby has not waited: %+v", b.Stats())
+				}
+				b.kill()
+				b = start(t, v, 1, standby, in(b.dir))
+			}
+			if returns {
+				v.Nodes[1].Set(memvault.Up)
+				o.areIn(t, within(t, time.Minute, b))
+				return
+			}
+			b.kill()
+			b = start(t, v, 1, standby, in(b.dir), func(c *tablestore.Config) { c.Without = []ident.PublicKey{v.Nodes[1].Operator} })
+			if st := within(t, time.Minute, b).Stats(); st.Losses != 1 {
+				t.Errorf("the loss is not told: %+v", st)
+			}
+		})
+	}
+}
+
+func TestAFormerWriterTellsOfWhatAStandbyHasCutOff(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a := start(t, v, 1, standby)
+		loseLastWrite(v, a)
+		b := within(t, time.Minute, start(t, v, 1, standby))
+		for range 20 { // the former writer is then far behind
+			objects{}.put(b, "b", 100)
+			b.commit()
+		}
+		b.kill()
+		within(t, time.Minute, start(t, v, 1, standby))
+		a = start(t, v, 1, standby, in(a.dir))
+		if time.Sleep(10 * time.Second); a.Stats().Losses != 1 {
+			t.Errorf("the loss is not told once: %+v", a.Stats())
+		}
+	})
+}
+
+func TestAFencedWriterTellsOfASuccessorThatPosesAsIt(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a, thief := start(t, v, 1, standby), start(t, v, 1, standby)
+		pose := sync.OnceFunc(func() { thief.PoseAs(a.Store) })
+		thief.client.Intercept(func(method string, _ bool) error {
+			if method == "Sync" { // in the goroutine that restarts
+				pose()
+			}
+			return nil
+		})
+		eventually(t, "the change is told", func() bool { return len(a.Stats().Changes) > 0 })
+	})
+}
+
+func TestAWriterWithAFullDiskHandsOver(t *testing.T) {
+	effort.Slow(t)
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a, b := start(t, v, 1, standby), start(t, v, 1, standby)
+		a.FillDisk()
+		var err error
+		for i := byte(1); i < 40 && err == nil; i++ {
+			err = a.Update(t.Context(), func(tx table.Tx) error {
+				tx.Put(table.Row{Key: []byte{i}, Value: make([]byte, table.MaxValue)})
+				return nil
+			})
+		}
+		if within(t, 20*time.Second, b); !errors.Is(err, tablestore.ErrUnsaved) || !a.Defers() || a.Stats().Epochs != 1 {
+			t.Errorf("%v: %+v", err, a.Stats())
+		}
+	})
+}
+
+func TestAStandbyLearnsThatTheWritersKeysHaveChanged(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a, b := start(t, v, 1, standby), start(t, v, 1, standby)
+		b.SetKeys([32]byte{1})
+		for _, sum := range []byte{1, 2} {
+			a.SetKeys([32]byte{sum})
+			if time.Sleep(65 * time.Second); b.Stats().OtherKeys != (sum != 1) {
+				t.Errorf("with the keys %d: %+v", sum, b.Stats())
+			}
+		}
+	})
+}
+
 // trio is one random history of a writer and two standbys. One node is faulty throughout, in changing ways.
 type trio struct {
 	run
@@ -163,6 +265,9 @@ func TestRandomHistoriesWithStandbys(t *testing.T) {
 			}
 			t.Logf("history %d: %v", i, done)
 			time.Sleep(time.Minute)
+			if !slices.ContainsFunc(r.all, func(g *gateway) bool { return !errors.As(g.Stats().Trouble, new(*tablestore.UnheardError)) }) {
+				r.faulty.Set(memvault.Up) // all have followed a record that only this node can complete
+			}
 			r.verify(within(t, time.Minute, r.all...), r.vault)
 			for _, g := range r.all {
 				g.kill()

@@ -86,8 +86,9 @@ type Stats struct {
 	Commit     Commit // the newest of the table; its lane is the writer
 	Generation uint64
 
-	Standby bool     // another process of this device writes
-	Changes []Change // the latest that a standby has seen, its own among them
+	Standby   bool     // another process of this device writes
+	Changes   []Change // the latest that a standby has seen, its own among them
+	OtherKeys bool     // the newest commit was made with other access keys than those of SetKeys
 
 	// These are zero unless the Store writes.
 	Uncommitted int64     // bytes, which are neither audited nor repaired yet
@@ -107,7 +108,7 @@ func (s *Store) Stats() Stats {
 		State: s.State(), Trouble: s.trouble(), Commit: h.Commit, Generation: h.Generation,
 		Records: c.records.Load(), Commits: c.commits.Load(), CommitFailures: c.failures.Load(), Epochs: c.epochs.Load(),
 		DoubtfulCuts: c.doubtful.Load(), Losses: c.lost.Load(), CacheHits: s.cache.hits.Load(), CacheMisses: s.cache.misses.Load(),
-		DiskHits: s.cache.diskHits.Load(), Changes: s.changes(),
+		DiskHits: s.cache.diskHits.Load(), Changes: s.changes(), OtherKeys: s.keysDiffer(),
 	}
 	st.Standby = st.Stale && errors.Is(st.Trouble, ErrStandby)
 	if e := s.epoch.Load(); e != nil {

@@ -79,6 +79,7 @@ type Store struct {
 	counters counters
 	pins     pins
 
+	keys      atomic.Value          // a []byte for manifest.Keys
 	rewinding atomic.Pointer[Scope] // the rows that a Rewind changes
 
 	// These belong to the goroutine that restarts.
@@ -293,15 +294,33 @@ func (s *Store) question(h head, grace time.Duration) journal.Question {
 }
 
 // expendable reports whether a local copy that goes beyond the end of the chain may be given up.
+// It counts the loss if so.
 //
 // SPEC: A writer that knows of an acknowledged record behind the cut waits for every seat that is not gone.
 func (s *Store) expendable(h head, poll *journal.Poll, end journal.Position) bool {
-	return poll.Verdict(end) != journal.Undecided && (!s.dropsAcknowledged(h, end) || len(poll.Unheard()) == 0)
+	ok := poll.Verdict(end) != journal.Undecided && (!s.dropsAcknowledged(h, end) || len(poll.Unheard()) == 0)
+	if ok && s.dropsAcknowledged(h, end) {
+		s.noteLost(end)
+	}
+	return ok
 }
 
+func (s *Store) noteLost(cut journal.Position) {
+	s.counters.lost.Add(1)
+	s.log.Error("acknowledged writes are lost: more nodes have lost data than the vault allows for", "log", cut.Log, "offset", cut.Offset)
+}
+
+// SPEC: A standby takes every record that it has followed in the newest epoch for acknowledged.
 func (s *Store) dropsAcknowledged(h head, cut journal.Position) bool {
-	known := s.local.durable.Load().Acknowledged
-	return s.wroteLocally(h) && (known.Log > cut.Log || known.Log == cut.Log && known.Offset > cut.Offset)
+	known := s.local.durable.Load()
+	if s.wroteLocally(h) {
+		return behind(known.Acknowledged, cut)
+	}
+	return s.cfg.Standby && h.Commit.Lane == s.lane() && h.Epoch == s.local.saved.Load().Epoch && behind(known.At, cut)
+}
+
+func behind(p, cut journal.Position) bool {
+	return p.Log > cut.Log || p.Log == cut.Log && p.Offset > cut.Offset
 }
 
 // wroteLocally reports whether a commit's process has used this local copy.

@@ -38,7 +38,10 @@ type tx struct {
 func (e *epoch) update(ctx context.Context, kind journal.Room, change func(table.Tx) error) error {
 	if l := e.store.local; l.unsaved() >= saveNow {
 		if err := l.save(); err != nil {
-			return fmt.Errorf("%w: %w", table.ErrUnavailable, err)
+			if err = fmt.Errorf("%w: %w", ErrUnsaved, err); e.store.cfg.Standby {
+				e.end(err)
+			}
+			return err
 		}
 	}
 	var refusal error

@@ -18,6 +18,8 @@ type Store struct {
 	*tablestore.Store
 	Vault  *Vault
 	Losses *bucketloss.Watch
+
+	paired bool // a standby waits for its last commit, and then looks for sudden losses itself
 }
 
 // OpenStore opens a profile and its table: as the writer if c.Writes is set, else as a reading gateway. It fills in
@@ -33,7 +35,7 @@ func OpenStore(ctx context.Context, c Config, t tablestore.Config) (*Store, erro
 		_ = v.Close() // it has written caches only
 		return nil, fmt.Errorf("open the buckets of vault %s: %w", c.Name, err)
 	}
-	return &Store{s, v, bucketloss.New(s, v)}, nil
+	return &Store{s, v, bucketloss.New(s, v), t.Standby}, nil
 }
 
 func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablestore.Store, err error) {
@@ -71,7 +73,9 @@ func tableDirs(parent string, writes bool) (dirs []string) {
 // Close looks for sudden losses and makes a last commit, unless ctx ends first, and leaves the network. An error
 // loses nothing that was acknowledged.
 func (s *Store) Close(ctx context.Context) error {
-	s.Losses.Close(ctx)
+	if !s.paired {
+		s.Losses.Close(ctx)
+	}
 	err := s.Store.Close(ctx)
 	return errors.Join(err, s.Vault.Close())
 }

@@ -33,7 +33,7 @@ var (
 // without rights, and only their being in another file keeps them from S3.
 func TokenFile(vaultDir string) string { return filepath.Join(vaultDir, "ipfs-tokens.toml") }
 
-// Load reads a file of keys. A missing file has none.
+// Load reads a file of keys. A missing file has none, but a link to one is ErrDangling.
 func Load(path string) (*Set, error) {
 	data, err := read(path)
 	if err != nil {
@@ -44,6 +44,11 @@ func Load(path string) (*Set, error) {
 
 func read(path string) ([]byte, error) {
 	data, err := typed.ReadFile(path, maxFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		if target, failed := os.Readlink(path); failed == nil {
+			err = fmt.Errorf("%s: %w: %s", path, ErrDangling, target)
+		}
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read access keys: %w", err)
 	}
@@ -96,8 +101,6 @@ func Remove(ctx context.Context, path, nameOrID string) (removed Key, err error)
 func update(ctx context.Context, path string, now time.Time, change func(*Set) ([]Key, error)) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
-	} else if target, err := os.Readlink(path); err == nil {
-		return fmt.Errorf("change access keys: %s: %w: %s", path, ErrDangling, target)
 	}
 	lock, err := lockFor(ctx, path)
 	if err != nil {

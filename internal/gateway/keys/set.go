@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 )
@@ -34,6 +35,12 @@ func NewSet(keys ...Key) (*Set, error) {
 
 // All returns the keys in the order in which they were added.
 func (s *Set) All() []Key { return slices.Clone(s.keys) }
+
+// Sum returns a hash of the keys, their rights and their revocations. It lets guesses of a secret be tested, so it is secret too.
+func (s *Set) Sum() [sha256.Size]byte {
+	text, _ := encode(s) // the sets that are too large for a file share one hash
+	return sha256.Sum256(text)
+}
 
 // Find returns the key with a name or an ID. The error is ErrNotFound.
 func (s *Set) Find(nameOrID string) (*Key, error) {

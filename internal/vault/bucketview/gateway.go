@@ -23,6 +23,7 @@ const (
 	GatewayUnwritable  concern.Kind = "gateway_unwritable"  // it refuses writes for another reason
 	GatewayReplaced    concern.Kind = "gateway_replaced"    // another gateway has taken over
 	GatewayChanged     concern.Kind = "gateway_changed"     // the writer of a pair has changed without a clean stop
+	GatewayKeys        concern.Kind = "gateway_keys"        // a gateway of a pair has no access keys, or others than the writer
 	GatewayUncommitted concern.Kind = "gateway_uncommitted" // its commits fail or wait
 	GatewayHolds       concern.Kind = "gateway_holds"       // locked versions lack their holds
 	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
@@ -39,7 +40,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayIdle, GatewayQuota, GatewayChanged,
+		GatewayLost, GatewayIdle, GatewayQuota, GatewayChanged, GatewayKeys,
 	}
 }
 

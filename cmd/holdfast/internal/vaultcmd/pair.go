@@ -102,6 +102,9 @@ func (f pairFlags) export(ctx context.Context, a *cli.App, path string) error {
 	if err != nil {
 		return err
 	}
+	if set, err := keys.Load(h.AccessKeyFile(name)); f.phrase != "" && err == nil && len(set.All()) > 0 {
+		a.Warn("the key file has access keys from before this device; after a theft, remove each: holdfast s3 key remove NAME")
+	}
 	f.print(a, h, s.Profile)
 	a.Say("%s is secret; on the other machine run holdfast s3 pair join FILE, and then delete it on both", path)
 	a.Say("next, on both machines: holdfast serve s3 --standby")
@@ -141,7 +144,9 @@ func (f pairFlags) join(ctx context.Context, a *cli.App, path string) error {
 	}
 	p.Name, p.Bootstrap = cmp.Or(f.name, p.Name), append(addrs, p.Bootstrap...)
 	if known, err := h.Load(p.Name); err != nil || known.Device.Public() != p.Device.Public() { // or else the command is repeated
-		if _, err := devices.JoinPair(ctx, h, p, a.Options()); err != nil {
+		if _, err := devices.JoinPair(ctx, h, p, a.Options()); errors.Is(err, local.ErrExists) {
+			return fmt.Errorf("%w; if that device was revoked, move %s away and join again; otherwise give --name", err, h.VaultDir(p.Name))
+		} else if err != nil {
 			return err
 		}
 	}
