@@ -3,7 +3,9 @@ package scenario
 import (
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -43,6 +45,35 @@ func TestS3HistoriesWithStandbys(t *testing.T) {
 	wantCode(t, r, err, 0)
 	if a := s.send(http.MethodGet, s.acknowledged[0], nil, nil); a.status != http.StatusForbidden {
 		t.Errorf("a key that was removed at a standby gets %d", a.status)
+	}
+}
+
+func TestANewPairAfterATheftHasNoOldKeys(t *testing.T) {
+	effort.Slow(t)
+	t.Parallel()
+	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Code: "2/4"})
+	dir, first, second := t.TempDir(), w.Machine, w.Machine
+	first.Dir, second.Dir = t.TempDir(), t.TempDir()
+	old, next, keys := filepath.Join(dir, "old.txt"), filepath.Join(dir, "next.txt"), "--keys="+filepath.Join(dir, "keys.toml")
+	run := func(m Machine, args ...string) string {
+		r, err := m.Run(t.Context(), args...)
+		wantCode(t, r, err, 0)
+		return r.String()
+	}
+	run(first, "s3", "pair", "export", old, keys, "--phrase-file", w.Kit, "--device", "pair")
+	run(second, "s3", "pair", "join", old, keys)
+	run(first, "s3", "key", "add", "stolen")
+	run(w.Machine, "vault", "device", "revoke", "pair", "--phrase-file", w.Kit)
+	run(first, "s3", "pair", "export", next, keys, "--phrase-file", w.Kit, "--device", "next")
+	r, _ := second.Run(t.Context(), "s3", "pair", "join", next, keys)
+	folder := regexp.MustCompile(`move (.+?) away`).FindStringSubmatch(r.String())
+	if folder == nil {
+		t.Fatalf("a join at the revoked machine: %s", r)
+	}
+	must(t, os.Rename(folder[1], filepath.Join(dir, "revoked")))
+	run(second, "s3", "pair", "join", next, keys)
+	if list := run(first, "s3", "key", "list") + run(second, "s3", "key", "list"); strings.Contains(list, "stolen") {
+		t.Errorf("the new pair has the old key: %s", list)
 	}
 }
 

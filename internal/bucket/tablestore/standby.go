@@ -85,7 +85,8 @@ func (s *Store) standBy(ctx context.Context, el election, h head) error {
 	if err == nil && s.local.saved.Load().Epoch != h.Epoch {
 		err = s.saveIn(h.Epoch)
 	}
-	if errors.Is(err, errAstray) || err == nil && poll.Verdict(journal.Position{}) == journal.Undecided { // a fence would only stop the writer
+	// A fence would only stop the writer.
+	if errors.Is(err, errAstray) || err == nil && poll.Verdict(journal.Position{}) == journal.Undecided {
 		return &UnheardError{poll.Unheard()}
 	} else if err != nil {
 		return err
