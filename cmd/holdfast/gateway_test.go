@@ -61,7 +61,7 @@ func awaitGateway(ts *testscript.TestScript, neg bool, args []string) {
 		case "gateway_serving":
 			ts.Setenv(strings.ToUpper(m.Protocol)+"_URL", m.Endpoint)
 			ts.Setenv("ADMIN_URL", m.Admin)
-		case "s3_key_added":
+		case "s3_key_added", "s3_key_derived":
 			ts.Setenv("AWS_ACCESS_KEY_ID", m.ID)
 			ts.Setenv("AWS_SECRET_ACCESS_KEY", m.Secret)
 		}

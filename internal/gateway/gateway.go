@@ -51,10 +51,11 @@ type Config struct {
 
 	Opened  func(Facts)  // is told when the store has opened; may be nil
 	Changed func(Status) // is told of each state after the one that Start has returned with; may be nil
-	// Routes returns where the concerns of a gateway that writes are sent. It is called about every minute, and may be nil.
+	// Routes returns where the gateway's concerns are sent. It is called about every minute, and may be nil.
 	Routes func() []concern.Route
 
-	vault ident.CID
+	vault   ident.CID
+	trustee bool // it is a gateway that reads the present, and so looks for sudden losses itself
 }
 
 // Gateway is one process's service of a vault. It is made by New, started once, and closed once.
@@ -123,11 +124,19 @@ func (c Config) checked() (Config, error) {
 	if err != nil {
 		return c, err
 	}
-	if g, err := ledger.ReadGrant(p.Grant); err == nil && g.Rights == ledger.Read && !c.asked() && !c.Standby {
-		c.ReadOnly = true
-	}
-	c.Options, c.vault = c.Options.WithDefaults(), p.Vault
+	c.ReadOnly = c.ReadOnly || c.OnReadDevice() && !c.asked() && !c.Standby
+	c.Options, c.vault, c.trustee = c.Options.WithDefaults(), p.Vault, c.ReadOnly && c.At.IsZero()
 	return c, nil
+}
+
+// OnReadDevice reports whether the profile's device may only read.
+func (c Config) OnReadDevice() bool {
+	p, err := c.Home.Load(c.Name)
+	if err != nil {
+		return false
+	}
+	g, err := ledger.ReadGrant(p.Grant)
+	return err == nil && g.Rights == ledger.Read
 }
 
 // ReadOnly reports whether the gateway was meant not to write.
@@ -163,7 +172,10 @@ func (g *Gateway) Start(ctx context.Context, doors ...Door) (Status, error) {
 	s := g.Status()
 	g.work.Go("watch", func(ctx context.Context) error { return g.watch(ctx, s.State) })
 	g.work.Go("open", g.keepOpening)
-	if !g.cfg.ReadOnly && g.cfg.Routes != nil {
+	if g.cfg.trustee {
+		g.work.Go("losses", g.watchAsTrustee)
+	}
+	if (!g.cfg.ReadOnly || g.cfg.trustee) && g.cfg.Routes != nil {
 		g.work.Go("tell", g.telling.Run)
 	}
 	return s, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketloss"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/vault/loss"
@@ -17,6 +18,19 @@ func (g *Gateway) watchLosses(ctx context.Context, s *bucketvault.Store) error {
 		book.Drops = slices.DeleteFunc(book.Drops, func(d loss.Drop) bool { return d.Accepted })
 		g.report(lossalarm.LocksDropped, lossalarm.OfDrops(book)...)
 	})
+	return nil
+}
+
+// watchAsTrustee reports the sudden losses that this gateway finds itself.
+func (g *Gateway) watchAsTrustee(ctx context.Context) error {
+	losses, censuses := g.cfg.Home.TrusteeFiles(g.cfg.Name)
+	t := bucketloss.NewTrustee(losses, censuses, withoutRepeats(g.cfg.Options.Warn))
+	t.Run(ctx, func() *tablestore.Store {
+		if s := g.Store(); s != nil {
+			return s.Store
+		}
+		return nil
+	}, func(b lossalarm.TrusteeBook) { g.report(lossalarm.TrusteeLoss, b.Concerns()...) })
 	return nil
 }
 

@@ -22,7 +22,7 @@ import (
 // Succession is what a person decides about an earlier writer.
 type Succession struct {
 	Owner   ident.PrivateKey // from the words; with it this device takes over from another writer
-	At      time.Time        // with Owner: the time whose state is taken over, unless it is zero
+	At      time.Time        // with Owner: the time whose state is taken over; with ReadOnly: the time that is served
 	Without []string         // names or keys of operators that are gone for good
 }
 
@@ -46,7 +46,7 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
 		tablestore.Config{
 			Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, CacheSize: c.CacheSize, Now: c.Options.Now,
-			Log: newStoreLog(c.Options.Warn, writable), Standby: c.Standby, Host: host,
+			Log: newStoreLog(c.Options.Warn, writable), Standby: c.Standby, Host: host, Salvage: c.trustee,
 		})
 	opened.Store(s)
 	return s, markTooEarly(err)

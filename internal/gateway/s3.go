@@ -38,6 +38,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	config := s3.Config{
 		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
+		IgnoreACLs:      g.cfg.OnReadDevice() && !c.Anonymous,
 		SpoolDir:        g.spoolDir(),
 		ComplianceLimit: func() time.Duration { return time.Duration(g.strict.Load()) },
 		Finished: func(r s3.Record) {

@@ -25,7 +25,7 @@ func (g *Gateway) Status() Status {
 		return Status{Stats: tablestore.Stats{State: table.State{Stale: true, Unsure: true, Why: *g.why.Load()}}, Concerns: g.board.look(g.now()).Concerns}
 	}
 	s := Status{Stats: store.Stats(), Open: true, Concerns: g.board.look(g.now()).Concerns}
-	s.Ready = !g.stopping.Load() && !store.Defers() && (s.Writable || s.Full && !s.Stale || g.cfg.ReadOnly)
+	s.Ready = !g.stopping.Load() && !store.Defers() && (s.Writable || s.Full && !s.Stale || g.cfg.ReadOnly && s.Loaded)
 	if lapse := g.lapse.Load(); lapse != nil && !errors.Is(s.Trouble, tablestore.ErrOtherWriter) {
 		if s.Trouble, s.Standby = lapse, false; !s.Writable { // the nodes refuse the device, which the store takes for silence
 			s.Why = lapse.Error()

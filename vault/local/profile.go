@@ -67,6 +67,11 @@ func (h Home) AccessKeyFile(name string) string {
 // GatewayFile is the file with the address and the token of a vault's running gateway. It need not exist.
 func (h Home) GatewayFile(name string) string { return statefile.Gateway.In(h.VaultDir(name)).Path }
 
+// TrusteeFiles returns the files in which read-only gateways keep the sudden losses that they have found, and their censuses.
+func (h Home) TrusteeFiles(name string) (losses, censuses string) {
+	return statefile.TrusteeLosses.In(h.VaultDir(name)).Path, statefile.TrusteeCensuses.In(h.VaultDir(name)).Path
+}
+
 // GatewayReportFile returns the file in which that gateway says what needs a person.
 func (h Home) GatewayReportFile(name string) string {
 	return statefile.GatewayReport.In(h.VaultDir(name)).Path

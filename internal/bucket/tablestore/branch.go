@@ -30,7 +30,7 @@ func (s *Store) takeOverAt(ctx context.Context, at time.Time) (*epoch, error) {
 	}
 	defer past.Close() // it removes a cache
 	if !past.Complete {
-		s.log.Warn("some nodes do not answer, so the last writes before that time may be missing; rewind to it once they are back")
+		s.log.Warn("the last writes before that time may be missing; if nodes are away, rewind to it once they are back")
 	}
 	e, err := s.branchOff(ctx, past.current())
 	if err != nil {

@@ -19,6 +19,8 @@ const pastDir = "past"
 // errPassed ends a replay at the first transaction after its time.
 var errPassed = errors.New("the time has passed")
 
+var errIncomplete = errors.New("nodes that may have more writes up to that time do not answer, or the writer has stored garbage")
+
 // OpenAt is OpenNewest for the table as it was at a time. Commit is the one that was the newest then. Complete is
 // false if nodes that may have transactions up to that time do not answer. The error may be a *TooEarlyError,
 // ErrFuture or ErrNoTable. If prefixes are given, the Snapshot has only the rows whose keys begin with one of them.
@@ -28,11 +30,36 @@ func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string, only ...[]b
 	}
 	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
 		s.only = only
-		return s.loadAt(ctx, el, at, func(start head) (journal.Source, func(journal.Position) bool) {
-			poll := journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime))
-			return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
-		})
+		return s.loadAt(ctx, el, at, askHolders(ctx, l, el))
 	})
+}
+
+func askHolders(ctx context.Context, l Ledger, el election) holdersAfter {
+	return func(start head) (journal.Source, func(journal.Position) bool) {
+		poll := journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime))
+		return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
+	}
+}
+
+func (s *Store) showsPast() bool { return s.cfg.Device.IsZero() && !s.cfg.At.IsZero() }
+
+// loadPast makes the Store's own copy the table at Config.At. With errIncomplete that can be read all the same.
+func (s *Store) loadPast(ctx context.Context) error {
+	if err := checkPast(s.ledger, s.cfg.At); err != nil {
+		return err
+	}
+	el, err := s.elect(ctx)
+	if err != nil {
+		return err
+	}
+	past := &Snapshot{replica: s.replica}
+	if err := past.loadAt(ctx, el, s.cfg.At, askHolders(ctx, s.ledger, el)); err != nil {
+		return err
+	}
+	if s.follows.Store(past.Complete); !past.Complete {
+		return errIncomplete
+	}
+	return nil
 }
 
 // OpenFromAt is OpenAt with any source of open logs, and without a clock. Complete is true only if a later
@@ -88,6 +115,7 @@ type replay struct {
 
 	at       journal.Position
 	passed   bool
+	garbled  bool              // the replay has ended at a record that cannot be used
 	unlinked map[uint64]bounds // of the last record that counts, in each log that is known only at holders
 }
 
@@ -130,7 +158,7 @@ func (p *replay) run(ctx context.Context, holders journal.Source, certain func(e
 			break
 		}
 	}
-	p.Complete = p.Complete || p.passed || !unread && certain(p.at)
+	p.Complete = !p.garbled && (p.Complete || p.passed || !unread && certain(p.at))
 	return ctx.Err()
 }
 
@@ -141,8 +169,9 @@ func (p *replay) follow(ctx context.Context, source journal.Source, used func(jo
 	}
 	p.at, err = p.chain(p.start, source).Follow(ctx, p.at, func(rec journal.Record) error {
 		all, err := p.transactions(rec)
-		if err != nil {
-			return err
+		// SPEC: A record that cannot be opened, or whose transactions are malformed, ends step 2, and the table is then not complete.
+		if p.garbled = err != nil || !ascend(all, p.local.durable.Load().Number); p.garbled {
+			return errPassed
 		}
 		later := slices.IndexFunc(all, func(t transaction) bool { return t.time > p.until.UnixMilli() })
 		if later != 0 {

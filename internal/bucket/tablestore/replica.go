@@ -308,13 +308,24 @@ func (r *replica) apply(rec journal.Record) error {
 	return r.applyAll(all, rec.Next())
 }
 
+// ascend reports whether transactions may follow the one with a number.
+func ascend(all []transaction, last uint64) bool {
+	for _, t := range all {
+		if t.number <= last || t.number > 1<<62 {
+			return false
+		}
+		last = t.number
+	}
+	return true
+}
+
 // applyAll adds transactions, which bring the local copy to a position.
 func (r *replica) applyAll(all []transaction, end journal.Position) error {
 	next := r.local.durable.Load().fork(r.local.saved.Load().Mark.Number)
+	if !ascend(all, next.Number) {
+		return fmt.Errorf("%w: the transactions after %d are out of order", ErrMalformed, next.Number)
+	}
 	for _, t := range all {
-		if t.number <= next.Number || t.number > 1<<62 {
-			return fmt.Errorf("%w: transaction %d follows %d", ErrMalformed, t.number, next.Number)
-		}
 		next.Number, next.Time = t.number, max(next.Time, t.time)
 	}
 	add := func(c *change) error { next.add(c); return nil }

@@ -85,6 +85,7 @@ type Stats struct {
 
 	Commit     Commit // the newest of the table; its lane is the writer
 	Generation uint64
+	Loaded     bool // the table can be read
 
 	Standby   bool     // another process of this device writes
 	Changes   []Change // the latest that a standby has seen, its own among them
@@ -108,7 +109,7 @@ func (s *Store) Stats() Stats {
 		State: s.State(), Trouble: s.trouble(), Commit: h.Commit, Generation: h.Generation,
 		Records: c.records.Load(), Commits: c.commits.Load(), CommitFailures: c.failures.Load(), Epochs: c.epochs.Load(),
 		DoubtfulCuts: c.doubtful.Load(), Losses: c.lost.Load(), CacheHits: s.cache.hits.Load(), CacheMisses: s.cache.misses.Load(),
-		DiskHits: s.cache.diskHits.Load(), Changes: s.changes(), OtherKeys: s.keysDiffer(),
+		DiskHits: s.cache.diskHits.Load(), Changes: s.changes(), OtherKeys: s.keysDiffer(), Loaded: s.local.usable(),
 	}
 	st.Standby = st.Stale && errors.Is(st.Trouble, ErrStandby)
 	if e := s.epoch.Load(); e != nil {

@@ -1,6 +1,7 @@
 package tablestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -40,7 +41,10 @@ type Config struct {
 	// Owner is the key from the words. With it the Store takes over from another writer.
 	Owner ident.PrivateKey
 	// At, with Owner, takes over the table as it was at that time. Open then returns only a Store that writes.
+	// Without Device, the Store shows that time until it is closed, and no Store of the present may use Dir later.
 	At time.Time
+	// Salvage opens a Store that only reads whatever the writer has stored. It follows the newest commit that can be used.
+	Salvage bool
 	// Without names operators or nodes that are gone for good. If they do not answer, their open logs count as empty.
 	Without []ident.PublicKey
 
@@ -74,8 +78,9 @@ type Store struct {
 
 	id       [16]byte // of this process, in manifests
 	epoch    atomic.Pointer[epoch]
-	reads    atomic.Bool // it will never write
-	follows  atomic.Bool // it reads, and enough nodes have answered its last look
+	reads    atomic.Bool  // it will never write
+	follows  atomic.Bool  // it reads, and enough nodes have answered its last look
+	followed atomic.Int64 // when the last such look began, in milliseconds
 	counters counters
 	pins     pins
 
@@ -108,7 +113,11 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		return nil, err
 	}
 	var e *epoch
-	if s.reads.Load() {
+	if s.showsPast() {
+		if err = s.loadPast(ctx); err != nil && !errors.Is(err, errIncomplete) {
+			return nil, errors.Join(err, s.closeDir())
+		}
+	} else if s.reads.Load() {
 		err = s.follow(ctx, &election{}, true)
 	} else if !cfg.At.IsZero() {
 		if e, err = s.takeOverAt(ctx, cfg.At); err != nil {
@@ -118,7 +127,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		e, err = s.restart(ctx) // which rebuilds the copy
 	}
 	empty := !s.local.usable() && !cfg.Standby || s.terms.Load() == nil
-	if err != nil && (empty || errors.Is(err, ErrOtherWriter) || errors.Is(err, ErrUnusable) || ctx.Err() != nil) {
+	if err != nil && (!cfg.Salvage && (empty || errors.Is(err, ErrOtherWriter) || errors.Is(err, ErrUnusable)) || ctx.Err() != nil) {
 		return nil, errors.Join(err, s.closeDir())
 	}
 	s.note(err)
@@ -241,6 +250,9 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 		pause(ctx, retry)
 		retry = min(2*retry, lastRetry)
 	}
+	for s.showsPast() && pause(ctx, followSync) {
+		_, _ = s.elect(ctx) // it only keeps the device's grant and the nodes' addresses current
+	}
 	var last election
 	var synced time.Time
 	for pause(ctx, followTime) {
@@ -256,14 +268,17 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 
 // follow applies what the holders show now, without a fence.
 func (s *Store) follow(ctx context.Context, last *election, sync bool) (err error) {
-	defer func() {
+	defer func(began time.Time) {
 		if err != nil {
 			s.follows.Store(false)
+		} else if s.follows.Load() {
+			s.followed.Store(began.UnixMilli())
 		}
-	}()
+	}(s.ledger.Now())
 	if sync {
 		e, err := s.elect(ctx)
 		if err != nil {
+			last.Proven = false
 			return err
 		}
 		*last = e
@@ -272,10 +287,23 @@ func (s *Store) follow(ctx context.Context, last *election, sync bool) (err erro
 		return table.ErrUnavailable
 	}
 	h, err := last.head()
-	if err == nil {
-		_, err = s.followHead(ctx, *last, h)
+	if err != nil && (!s.cfg.Salvage || h.Epoch == 0) {
+		return err
 	}
-	return err
+	el := *last
+	el.Proven = el.Proven && err == nil
+	_, failure := s.followHead(ctx, el, h)
+	return cmp.Or(err, failure)
+}
+
+// Version is the same for two states of one Store only if their rows are.
+type Version struct{ loads, transaction uint64 }
+
+// Followed returns the version of a Store that only reads, and a time at which the holders had nothing newer. That is in
+// milliseconds, and 0 if none is known.
+func (s *Store) Followed() (v Version, until int64) {
+	until = s.followed.Load()
+	return Version{s.local.resets.Load(), s.Transactions()}, until
 }
 
 func (s *Store) followHead(ctx context.Context, el election, h head) (*journal.Poll, error) {

@@ -25,6 +25,8 @@ type Decision struct {
 	Always bool   // so is every later loss. A Decision with neither takes that back
 }
 
+func (d Decision) means(name string) bool { return d.Accept && (d.Bucket == "" || name == d.Bucket) }
+
 // Decide looks, records a decision, and returns what it has ended.
 func (w *Watch) Decide(ctx context.Context, d Decision) (ended loss.Book, err error) {
 	if ended, err = w.decide(ctx, d); err != nil {
@@ -43,13 +45,12 @@ func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err er
 	if err := w.look(ctx, now); err != nil {
 		return ended, err
 	}
-	meant := func(name string) bool { return d.Accept && (d.Bucket == "" || name == d.Bucket) }
 	if d.Always || !d.Accept {
 		if err := w.book.SetAlways(d.Bucket, d.Always); err != nil {
 			return ended, err
 		}
 	}
-	ended.Losses = w.book.End(func(l loss.InBucket) bool { return meant(l.Bucket) })
+	ended.Losses = w.book.End(func(l loss.InBucket) bool { return d.means(l.Bucket) })
 	accepted := map[string]bool{}
 	for _, l := range ended.Losses {
 		if !accepted[l.Bucket] { // one acceptance counts once
@@ -58,12 +59,12 @@ func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err er
 		accepted[l.Bucket] = true
 	}
 	for i, drop := range w.book.Drops {
-		if meant(drop.Bucket) && !drop.Accepted {
+		if d.means(drop.Bucket) && !drop.Accepted {
 			w.book.Drops[i].Accepted, ended.Drops = true, append(ended.Drops, drop)
 		}
 	}
 	for name, b := range w.buckets {
-		if n := len(b.Tracker.States); meant(name) && n > 0 { // what has gone so far adds to no later loss
+		if n := len(b.Tracker.States); d.means(name) && n > 0 { // what has gone so far adds to no later loss
 			b.Tracker.States, b.unsaved = b.Tracker.States[n-1:], true
 		}
 	}
@@ -72,7 +73,7 @@ func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err er
 	}
 	// Full nodes refuse other rows, and an old tracker would repeat the loss after a restart.
 	for name, b := range w.buckets {
-		if meant(name) && b.unsaved && (d.Bucket != "" || accepted[name]) {
+		if d.means(name) && b.unsaved && (d.Bucket != "" || accepted[name]) {
 			err = errors.Join(err, w.saveTrackers(ctx, w.store.UpdateVital, name))
 		}
 	}

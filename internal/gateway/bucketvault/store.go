@@ -49,7 +49,7 @@ func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablesto
 		t.Device = v.device
 	}
 	if t.Dir == "" {
-		dirs = tableDirs(dir, v.cfg.Writes)
+		dirs = tableDirs(dir, v.cfg.Writes, !t.At.IsZero())
 	}
 	for _, t.Dir = range dirs {
 		if s, err = tablestore.Open(ctx, t); !errors.Is(err, tablestore.ErrLocked) {
@@ -60,12 +60,16 @@ func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablesto
 }
 
 // tableDirs lists the folders of which a gateway takes the first that is not in use.
-func tableDirs(parent string, writes bool) (dirs []string) {
+func tableDirs(parent string, writes, past bool) (dirs []string) {
 	if writes {
 		return []string{filepath.Join(parent, "writer")}
 	}
+	kind := "reader"
+	if past {
+		kind = "past"
+	}
 	for i := range mostReaders {
-		dirs = append(dirs, filepath.Join(parent, fmt.Sprintf("reader-%d", i+1)))
+		dirs = append(dirs, filepath.Join(parent, fmt.Sprintf("%s-%d", kind, i+1)))
 	}
 	return dirs
 }

@@ -34,6 +34,8 @@ type Config struct {
 	TrustForwarded bool
 	// Anonymous lets requests without a key read what ACLs and policies grant to everyone. They never write.
 	Anonymous bool
+	// IgnoreACLs holds every key to its own rights, where the writer of the store is not trusted.
+	IgnoreACLs bool
 	// ComplianceLimit says how far ahead a date in compliance mode may lie. Zero refuses the mode.
 	// A nil function sets no limit.
 	ComplianceLimit func() time.Duration

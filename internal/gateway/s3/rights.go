@@ -47,7 +47,8 @@ func (c *call) allows(b *bucket.Bucket, acl bucket.ACL, n need, old bool) (bool,
 // nothing from having written an object, and from a group only what it could read without signing.
 func (c *call) granted(b *bucket.Bucket, acl bucket.ACL, p bucket.Permission) bool {
 	switch {
-	case p == 0:
+	// SPEC: On a device with the right `read`, no ACL or policy opens anything unless the gateway runs with `--anonymous`.
+	case p == 0, c.config.IgnoreACLs:
 		return false
 	case c.config.Anonymous && p == bucket.MayRead && acl.Allows("", p, !b.IgnorePublic):
 		return true

@@ -24,3 +24,20 @@ func TestAKeyThatLostItsRightsKeepsNoObject(t *testing.T) {
 		t.Error("a key that may write by a grant cannot read its own object")
 	}
 }
+
+func TestNoACLOpensAnythingAtATrustee(t *testing.T) {
+	b := &bucket.Bucket{Name: "shops", Settings: bucket.Settings{ACL: bucket.ACL{Owner: "platform"}}}
+	public, err := cannedACL("public-read", "platform", "platform")
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := bucket.ACL{Owner: "platform", Grants: []bucket.Grant{{User: "other", Permission: bucket.MayRead}}}
+	for _, acl := range []bucket.ACL{public, named} {
+		for _, ignored := range []bool{false, true} {
+			c := &call{Handler: &Handler{config: Config{IgnoreACLs: ignored}}, who: &keys.Key{Name: "other"}}
+			if c.granted(b, acl, bucket.MayRead) == ignored {
+				t.Errorf("%+v has the wrong effect with IgnoreACLs %v", acl, ignored)
+			}
+		}
+	}
+}

@@ -24,6 +24,7 @@ type source struct {
 func sources() []source {
 	return []source{
 		{kinds: bucketview.GatewayKinds(), read: bucketview.GatewayConcerns},
+		{kinds: []concern.Kind{lossalarm.TrusteeLoss}, read: lossalarm.OfTrustee},
 		{kinds: []concern.Kind{lossalarm.SuddenLoss}, ask: lossalarm.OfBackups},
 		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: foreignSnapshots},
 		{kinds: []concern.Kind{ObjectsExposed}, ask: exposedObjects},

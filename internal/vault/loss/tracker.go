@@ -22,6 +22,8 @@ type Tracker struct {
 	// Run is the time of the state before the last run of losses, and Losing that of the run's last census.
 	Run    int64 `cbor:"run,omitempty"`
 	Losing int64 `cbor:"losing,omitempty"`
+	// Strict allows for nothing that the data's writer could have arranged: no loss is usual, a restore, or small beside a later state.
+	Strict bool `cbor:"-"`
 }
 
 // Sudden is a sudden loss.
@@ -35,6 +37,9 @@ type Sudden struct {
 // Observe judges a census from Count, and then remembers it. Earlier states stay for a window, so that a loss is
 // noticed although each census sees only a small part of it. After a sudden loss they are forgotten.
 func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found bool) {
+	if t.Strict {
+		t.Missed, t.Ordinary = nil, nil
+	}
 	if slices.ContainsFunc(t.Missed, c.hasBack) { // so the replacement was not intended either
 		*t = Tracker{States: []Census{c.census}}
 		return Sudden{}, false
@@ -42,7 +47,8 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 	t.Missed = slices.DeleteFunc(t.Missed, func(s Census) bool { return time.UnixMilli(c.census.Time).Sub(time.UnixMilli(s.Time)) > Settled })
 	t.followRun(c)
 	worst, sudden := t.judge(c)
-	if sudden || slices.ContainsFunc(t.States, c.hasWiped) {
+	lost := func(s Census) bool { return c.hasWiped(s) || t.Strict && c.Since(s).sudden(s.Filled, 0) }
+	if sudden || slices.ContainsFunc(t.States, lost) {
 		before := t.stateBefore(c)
 		loss = Sudden{c.Since(before), time.UnixMilli(before.Time), time.UnixMilli(c.census.Time), before.isBatch()}
 		if loss.Kind() == Replaced && len(t.Missed) < mostMissed {

@@ -24,12 +24,16 @@ func BucketFlag(name string) string {
 	return "--bucket " + name
 }
 
+func happenedIn(l loss.InBucket) string {
+	if l.Bucket == roots.Bucket {
+		return happened("the IPFS store", "pinned or published root", l.Change)
+	}
+	return happened("bucket "+l.Bucket, "object", l.Change)
+}
+
 // InBucket returns the concern about one open loss.
 func InBucket(l loss.InBucket) concern.Concern {
-	since, what := time.UnixMilli(l.Since), happened("bucket "+l.Bucket, "object", l.Change)
-	if l.Bucket == roots.Bucket {
-		what = happened("the IPFS store", "pinned or published root", l.Change)
-	}
+	since, what := time.UnixMilli(l.Since), happenedIn(l)
 	c := concern.Concern{
 		Kind: BucketLoss, Key: fmt.Sprintf("%s/%d", l.Bucket, l.Since), Severity: concern.Critical,
 		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Before.Bytes),
@@ -47,7 +51,9 @@ func InBucket(l loss.InBucket) concern.Concern {
 }
 
 // OfBuckets returns the concerns of kind BucketLoss. Beyond the kept ones and the few largest, the losses are one concern.
-func OfBuckets(b loss.Book) (all []concern.Concern) {
+func OfBuckets(b loss.Book) []concern.Concern { return largest(b, InBucket) }
+
+func largest(b loss.Book, word func(loss.InBucket) concern.Concern) (all []concern.Concern) {
 	b = b.Clone()
 	rank := func(l loss.InBucket) int64 {
 		if l.Kept {
@@ -57,11 +63,11 @@ func OfBuckets(b loss.Book) (all []concern.Concern) {
 	}
 	slices.SortStableFunc(b.Losses, func(x, y loss.InBucket) int { return cmp.Compare(rank(y), rank(x)) })
 	for _, l := range b.Losses[:min(len(b.Losses), loss.MostKept+2)] {
-		all = append(all, InBucket(l))
+		all = append(all, word(l))
 	}
 	if more := len(b.Losses) - len(all); more > 0 {
 		all = append(all, concern.Concern{
-			Kind: BucketLoss, Key: "more", Severity: concern.Critical,
+			Kind: all[0].Kind, Key: "more", Severity: concern.Critical,
 			Subject: fmt.Sprintf("buckets have had further sudden losses, %d in all, such as in %s", more, b.Losses[len(all)].Bucket),
 			Next:    "see how to bring each back with: holdfast loss list",
 		})

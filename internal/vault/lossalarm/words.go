@@ -12,7 +12,8 @@ import (
 const (
 	SuddenLoss      concern.Kind = "sudden_loss" // in a source of backups
 	ForeignSnapshot concern.Kind = "foreign_snapshot"
-	BucketLoss      concern.Kind = "bucket_loss" // also of pins
+	BucketLoss      concern.Kind = "bucket_loss"  // also of pins
+	TrusteeLoss     concern.Kind = "trustee_loss" // a read-only gateway on this machine has found it
 	LocksDropped    concern.Kind = "locks_dropped"
 	DropAccepted    concern.Kind = "drop_accepted" // a note that follows LocksDropped
 )

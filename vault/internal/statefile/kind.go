@@ -31,6 +31,8 @@ const (
 	Gateway
 	GatewayReport
 	Aside
+	TrusteeLosses
+	TrusteeCensuses
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -69,6 +71,8 @@ func table() []row {
 		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},
 		GatewayReport:    {"gateway-concerns", mib, "`status` misses the alarms of the gateway until it finds them again"},
 		Aside:            {"aside", 20, "the vault that `vault move` fills, or has replaced, makes every command need `--vault`"},
+		TrusteeLosses:    {"trustee-losses", mib, "the alarms of a read-only gateway end, and its `--always` is forgotten"},
+		TrusteeCensuses:  {"trustee-censuses", 1024 * mib, "a read-only gateway does not notice a sudden loss from the time when it was off"},
 	}
 }
 

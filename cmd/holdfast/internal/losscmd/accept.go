@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/bucketloss"
@@ -45,7 +46,8 @@ func acceptCommand(a *cli.App) *cobra.Command {
 	c := d.command(a, cobra.Command{
 		Use: "accept [SNAP]", Short: "say that a loss was intended, so that its alarm ends and the state before it may expire",
 		Long: "Name a source by any of its snapshots, on its machine or on one with full rights. Name a bucket or\n" +
-			"the pins on the machine of the gateway that writes; no S3 key or pinning token can do this.\n\n" +
+			"the pins on the machine of the gateway that writes; no S3 key or pinning token can do this.\n" +
+			"The alarm of a read-only gateway ends only on that gateway's machine.\n\n" +
 			"If SNAP has this machine's key but was made elsewhere, it counts as this machine's from now on.",
 		Example: "  holdfast loss accept 9e07c1aa\n  holdfast loss accept --bucket scratch --always",
 	})
@@ -112,13 +114,25 @@ func bucketWords(name string) string {
 }
 
 func (d *decision) aboutBucket(ctx context.Context, a *cli.App) error {
-	return gateways.With(ctx, a, true, func(c *gateway.Client) error {
-		ended, err := gateway.DecideLoss().Do(ctx, c, bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always}, gateway.Streams{})
-		if err == nil {
-			d.print(a, bucketWords(d.bucket), len(ended.Losses)+len(ended.Drops))
-		}
+	c, err := gateways.Config(a)
+	if err != nil {
 		return err
-	})
+	}
+	decision := bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always}
+	file, _ := c.Home.TrusteeFiles(c.Name)
+	ended, trustee, err := bucketloss.DecideAsTrustee(ctx, file, decision)
+	if err == nil && (!trustee || !c.OnReadDevice()) {
+		err = gateways.With(ctx, a, true, func(c *gateway.Client) error {
+			book, err := gateway.DecideLoss().Do(ctx, c, decision, gateway.Streams{})
+			ended += len(book.Losses) + len(book.Drops)
+			return err
+		})
+	}
+	if err != nil && (!trustee || !errors.Is(err, tablestore.ErrOtherWriter)) {
+		return err
+	}
+	d.print(a, bucketWords(d.bucket), ended)
+	return nil
 }
 
 func (d *decision) aboutSnapshot(ctx context.Context, a *cli.App, ref string) error {

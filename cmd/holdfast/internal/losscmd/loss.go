@@ -28,7 +28,7 @@ func Command(a *cli.App) *cobra.Command {
 
 // lossMessage is printed by loss list for each thing that waits for a person.
 type lossMessage struct {
-	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, foreign_snapshot, locks_dropped or drop_accepted
+	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, trustee_loss, foreign_snapshot, locks_dropped or drop_accepted
 	Key      string `json:"key"`      // the same for as long as it lasts
 	Severity string `json:"severity"` // critical, or note for a drop that was accepted
 	Subject  string `json:"subject"`
@@ -53,6 +53,9 @@ func list(ctx context.Context, a *cli.App) error {
 	}
 	defer s.Close()
 	all, book, err := waiting(ctx, s)
+	file, _ := s.Home.TrusteeFiles(s.Name())
+	own, noOwn := lossalarm.ReadTrusteeBook(file)
+	all, book.Always, err = append(all, own.Each()...), append(book.Always, own.Always...), errors.Join(err, noOwn)
 	for _, c := range all {
 		if a.JSON {
 			a.Emit(lossMessage{string(c.Kind), c.Key, string(c.Severity), c.Subject, c.Next})

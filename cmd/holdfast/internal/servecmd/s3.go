@@ -40,6 +40,7 @@ func serveS3(a *cli.App) *cobra.Command {
 			"needs. Objects are encrypted on this machine, and a write is answered only when enough operators\n" +
 			"have it on disk. A delete frees nothing by itself: holdfast bucket rewind brings objects back.\n\n" +
 			"A vault has one gateway that writes. Others read with --read-only, or replace it with --take-over.\n" +
+			"A gateway that reads looks for sudden losses itself, and with --at it serves a past time instead.\n" +
 			"Two machines that holdfast s3 pair has set up both run with --standby, and replace each other by themselves.",
 		Example: "  holdfast serve s3\n  holdfast serve s3 --listen :9000 --tls-cert s3.pem --tls-key s3.key\n  holdfast serve s3 --take-over --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, _ []string) error {

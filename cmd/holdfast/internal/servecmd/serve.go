@@ -71,7 +71,8 @@ func (p *process) flags(c *cobra.Command) {
 	cli.SpanFlag(c, &p.stop, "stop-timeout", gateways.StopTime, "how long a stop waits for running requests and the last commit")
 	c.Flags().BoolVar(&p.takeOver, "take-over", false, "replace the gateway that writes now; needs the recovery words")
 	c.Flags().StringVar(&p.phrase, "phrase-file", "", "with --take-over: file with the kit or the 24 words; - for standard input")
-	c.Flags().StringVar(&p.at, "at", "", "with --take-over: go on from the state at this `time`, if the newest one is unusable; later writes are dropped")
+	c.Flags().StringVar(&p.at, "at", "",
+		"with --read-only: serve the state at this `time`; with --take-over: go on from it, and drop later writes")
 	c.Flags().StringArrayVar(&p.without, "without", nil, "start without this `operator`, which is gone for good; writes that only it can confirm are given up")
 }
 
@@ -81,8 +82,10 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 		return c, exit.Usagef("--read-only and --standby exclude each other")
 	case p.readOnly && (p.takeOver || len(p.without) > 0):
 		return c, exit.Usagef("--read-only cannot be used with --take-over or --without")
-	case (p.phrase != "" || p.at != "") && !p.takeOver:
-		return c, exit.Usagef("--phrase-file and --at are only for --take-over")
+	case p.phrase != "" && !p.takeOver:
+		return c, exit.Usagef("--phrase-file is only for --take-over")
+	case p.at != "" && !p.takeOver && !p.readOnly:
+		return c, exit.Usagef("--at needs --read-only or --take-over")
 	case slices.Contains(p.without, ""):
 		return c, exit.Usagef("--without: %w", cli.ErrEmptyValue)
 	}
@@ -93,13 +96,13 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	if c.CacheSize, err = cacheSize(p.cacheSize); err != nil {
 		return c, err
 	}
-	if !p.takeOver {
-		return c, nil
-	}
 	if p.at != "" {
 		if c.At, err = typed.ParsePast(p.at, a.Clock()); err != nil {
 			return c, exit.Usagef("--at: %w", err)
 		}
+	}
+	if !p.takeOver {
+		return c, nil
 	}
 	if p.phrase == "" && a.CanAsk() {
 		p.phrase = "-"
@@ -130,7 +133,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	}
 	cli.LimitMemory(gateways.SoftMemory)
 	defer shell.OutliveOutput()()
-	t := &teller{a: a, takesOver: p.takeOver}
+	t := &teller{a: a, takesOver: p.takeOver, at: c.At}
 	c.Opened, c.Changed, c.Routes = t.opened, t.changed, p.routes(a, c)
 	g, err := gateway.New(ctx, c)
 	if err != nil {
@@ -187,7 +190,7 @@ func (p *process) serve(ctx context.Context, g *gateway.Gateway, c gateway.Confi
 		}
 	}
 	t.started(status, cmp.Or(g.MonitorURL(), g.AdminURL()))
-	if !g.ReadOnly() {
+	if !g.ReadOnly() || c.At.IsZero() {
 		p.adviseRoute(t.a)
 	}
 	return done, g.Wait(ctx)

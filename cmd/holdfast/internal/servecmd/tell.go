@@ -3,11 +3,13 @@ package servecmd
 import (
 	"errors"
 	"sync"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway"
+	"holdfast/internal/typed"
 	"holdfast/ledger"
 )
 
@@ -47,6 +49,7 @@ func (stoppedMessage) MessageType() string { return "gateway_stopped" }
 type teller struct {
 	a        *cli.App
 	readOnly bool
+	at       time.Time // of --at
 
 	mu        sync.Mutex
 	begun     bool
@@ -101,6 +104,11 @@ func (t *teller) state(s gateway.Status) {
 	case s.Writable && !s.Stale:
 		t.a.Say("ready for reads and writes")
 		t.afterTakeover()
+	case t.readOnly && s.Trouble == nil && !t.at.IsZero():
+		t.a.Say("ready for reads of the buckets as they were at %s", typed.FormatTime(t.at))
+	case t.readOnly && !s.Loaded:
+		t.a.Warn("requests get 503 until the buckets can be read: %s", s.Why)
+		t.a.Say("next: if that lasts, serve an earlier state with --read-only --at TIME")
 	case t.readOnly && s.Trouble == nil:
 		t.a.Say("ready for reads, which may lag behind the gateway that writes")
 	case t.readOnly, s.Writable:

@@ -1,0 +1,112 @@
+package lossalarm
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/loss"
+	"holdfast/vault/local"
+)
+
+const (
+	mostTrusteeBook = 1 << 20
+	bookLockTime    = 10 * time.Second
+)
+
+// TrusteeBook lists what the read-only gateways of a profile have found. It is a file on their machine.
+type TrusteeBook struct {
+	loss.Book
+	Unread Unread `json:",omitzero"`
+}
+
+// Unread says that the buckets cannot be read, unless it is zero.
+type Unread struct {
+	Since    int64 // the time to go back to, in milliseconds; 0 if they never could be read
+	Why      string
+	Accepted bool
+}
+
+// ReadTrusteeBook returns an empty book if there is none, and with an error.
+func ReadTrusteeBook(file string) (b TrusteeBook, err error) {
+	data, err := typed.ReadFile(file, mostTrusteeBook)
+	if err == nil {
+		err = json.Unmarshal(data, &b)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return TrusteeBook{}, fmt.Errorf("read %s: %w", file, err)
+	}
+	return b, nil
+}
+
+// ChangeTrusteeBook changes the book under its lock, and returns it also if it could not be saved. A damaged one begins anew.
+func ChangeTrusteeBook(ctx context.Context, file string, change func(*TrusteeBook)) (TrusteeBook, error) {
+	ctx, cancel := context.WithTimeout(ctx, bookLockTime)
+	defer cancel()
+	lock := flock.New(file + ".lock")
+	_, err := lock.TryLockContext(ctx, bookLockTime/200)
+	defer lock.Close()
+	b, damage := ReadTrusteeBook(file)
+	change(&b)
+	stored, _ := typed.ReadFile(file, mostTrusteeBook) // what cannot be read is written
+	if data, _ := json.Marshal(b); err == nil && !bytes.Equal(data, stored) {
+		err = atomicfile.WriteOwned(file, data, 0o600)
+	}
+	return b, errors.Join(damage, err)
+}
+
+// OfTrustee returns the concerns of kind TrusteeLoss. It uses no network.
+func OfTrustee(h local.Home, name string, _ time.Time) ([]concern.Concern, error) {
+	file, _ := h.TrusteeFiles(name)
+	b, err := ReadTrusteeBook(file)
+	return b.Concerns(), err
+}
+
+// Concerns is Each, with the smaller of many losses as one concern.
+func (b TrusteeBook) Concerns() []concern.Concern {
+	return append(largest(b.Book, atTrustee), b.Unread.concerns()...)
+}
+
+// Each returns a concern for each thing that waits for the trustee.
+func (b TrusteeBook) Each() (all []concern.Concern) {
+	for _, l := range b.Losses {
+		all = append(all, atTrustee(l))
+	}
+	return append(all, b.Unread.concerns()...)
+}
+
+func atTrustee(l loss.InBucket) concern.Concern {
+	since := time.UnixMilli(l.Since)
+	return concern.Concern{
+		Kind: TrusteeLoss, Key: fmt.Sprintf("%s/%d", l.Bucket, l.Since), Severity: concern.Critical,
+		Subject: happenedIn(l) + "; its state of " + typed.FormatTime(since) + " may expire after the retention",
+		Next: fmt.Sprintf("serve that state with: holdfast serve s3 --read-only --at %s; "+
+			"the writer brings it back with: holdfast bucket rewind %s --to %[1]s; "+
+			"to end this alarm, run on this machine: holdfast loss accept %[3]s", since.Format(time.RFC3339), l.Bucket, BucketFlag(l.Bucket)),
+	}
+}
+
+func (u Unread) concerns() []concern.Concern {
+	if u.Why == "" || u.Accepted {
+		return nil
+	}
+	at := "TIME"
+	if u.Since > 0 {
+		at = time.UnixMilli(u.Since).Format(time.RFC3339)
+	}
+	return []concern.Concern{{
+		Kind: TrusteeLoss, Key: "unread", Severity: concern.Critical,
+		Subject: "the read-only gateway cannot read the present state of the buckets, so it may miss a loss: " + u.Why,
+		Next: "if holdfast status reaches the nodes, serve the last good state with: holdfast serve s3 --read-only --at " + at +
+			"; to end this alarm, run on this machine: holdfast loss accept --all-buckets",
+	}}
+}
