@@ -70,7 +70,11 @@ func onPlatform(t *testing.T, test func(*platform)) {
 		standing, err := p.Sync(t.Context())
 		p.check(err)
 		p.keys = slices.Clone(standing.Identities)
-		p.writer, err = tablestore.Open(t.Context(), tablestore.Config{Ledger: p, Device: p.Device, Dir: t.TempDir()})
+		c := tablestore.Config{Ledger: p, Device: p.Device, Dir: t.TempDir()}
+		first, err := tablestore.Open(t.Context(), c) // its epoch has the empty table
+		p.check(err)
+		p.check(first.Close(t.Context()))
+		p.writer, err = tablestore.Open(t.Context(), c)
 		p.check(err)
 		defer p.writer.Close(context.Background()) // it may have been fenced
 		p.update(func(tx table.Tx) error { _, err := bucket.Create(tx, shop, bucket.Settings{}); return err })
