@@ -57,7 +57,7 @@ func (s farRound) puts(ctx context.Context) error {
 		}
 		for _, clients := range []int{1, 2, s3Clients} {
 			took, err := s.gateway.run(ctx, load{clients, clients, s.loadTime() / 2, func(c *s3Client, i int) error {
-				return c.put(fmt.Sprintf("%s-%d", smallObject(i), clients), s.content(i, objectSize))
+				return c.Put(fmt.Sprintf("%s-%d", smallObject(i), clients), s.content(i, objectSize))
 			}})
 			if err != nil {
 				return err
@@ -87,7 +87,7 @@ func (s farRound) storeFar(ctx context.Context) (*os.File, file, error) {
 		return nil, f, err
 	}
 	_, err = s.gateway.run(ctx, load{1, 1, 0, func(c *s3Client, _ int) error {
-		return c.do(http.MethodPut, farObject, r, f.size, io.Discard)
+		return c.Do(http.MethodPut, farObject, r, f.size, io.Discard)
 	}})
 	if err == nil {
 		err = s.gateway.stop()
@@ -110,7 +110,7 @@ func (s farRound) read(ctx context.Context, nodeUp int64, content io.ReaderAt, s
 			if _, err := content.ReadAt(want, offsets[i]); err != nil {
 				return err
 			}
-			c.header = fmt.Sprintf("Range: bytes=%d-%d\r\n", offsets[i], offsets[i]+size-1)
+			c.Header = fmt.Sprintf("Range: bytes=%d-%d\r\n", offsets[i], offsets[i]+size-1)
 			return c.expect(farObject, want)
 		}})
 		fetched = float64(s.line.Carried().Down-before) / float64(size) / float64(len(offsets))

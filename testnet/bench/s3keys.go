@@ -79,7 +79,7 @@ func (s *s3Round) measureKeys(ctx context.Context, have, keys int) (get, list ef
 	s.keep(opGet, get.rate(), perSecond, get)
 	list, err = s.gateway.run(ctx, load{s3Clients, s3Clients, s.loadTime() / 2, func(c *s3Client, i int) error {
 		after := order[i%keys] % (keys - page)
-		body, err := c.get(fmt.Sprintf("/keys?list-type=2&max-keys=%d&start-after=%s", page, keyName(after)))
+		body, err := c.Get(fmt.Sprintf("/keys?list-type=2&max-keys=%d&start-after=%s", page, keyName(after)))
 		if err == nil && (bytes.Count(body, []byte("<Key>")) != page || !bytes.Contains(body, []byte("<Key>"+keyName(after+page)))) {
 			err = fmt.Errorf("list after %s: %w", keyName(after), ErrDiffers)
 		}

@@ -41,7 +41,7 @@ func (s *s3Round) putLarge(ctx context.Context, e endpoint, f file) (effect, err
 	defer r.Close()
 	settle()
 	return e.run(ctx, f.asObjects(func(c *s3Client, target string, offset, size int64) error {
-		return c.do(http.MethodPut, target, io.NewSectionReader(r, offset, size), size, io.Discard)
+		return c.Do(http.MethodPut, target, io.NewSectionReader(r, offset, size), size, io.Discard)
 	}))
 }
 
@@ -54,7 +54,7 @@ func (s *s3Round) getLarge(ctx context.Context, e endpoint, f file) (effect, err
 	defer os.Remove(w.Name())
 	settle()
 	took, err := e.run(ctx, f.asObjects(func(c *s3Client, target string, offset, _ int64) error {
-		if err := c.do(http.MethodGet, target, nil, 0, io.NewOffsetWriter(w, offset)); err != nil {
+		if err := c.Do(http.MethodGet, target, nil, 0, io.NewOffsetWriter(w, offset)); err != nil {
 			return err
 		}
 		return w.Sync()

@@ -40,7 +40,7 @@ func (s *s3Round) putSmall(ctx context.Context, e endpoint) (written [s3Clients]
 	settle()
 	took, err = e.run(ctx, load{s3Clients, 2 * s3Clients, s.loadTime(), func(c *s3Client, i int) error {
 		written[c.number] = append(written[c.number], i)
-		return c.put(smallObject(i), s.content(i, objectSize))
+		return c.Put(smallObject(i), s.content(i, objectSize))
 	}})
 	return written, took, err
 }
@@ -126,7 +126,7 @@ func (s *s3Round) loneObjects(ctx context.Context) error {
 		return err
 	}
 	took, err := s.gateway.run(ctx, load{1, int(s.Each/time.Millisecond) + 1, 0, func(c *s3Client, i int) error {
-		return c.put("/bench/lone/"+strconv.Itoa(i), s.content(noiseSize/2+i, objectSize))
+		return c.Put("/bench/lone/"+strconv.Itoa(i), s.content(noiseSize/2+i, objectSize))
 	}})
 	if err = errors.Join(err, s.gateway.stop()); err != nil {
 		return err

@@ -30,8 +30,9 @@ const (
 )
 
 func DemoCommand(a *cli.App) *cobra.Command {
-	var s3 bool
+	var s3, platform bool
 	var listen string
+	var size platformSize
 	c := &cobra.Command{
 		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", GroupID: cli.GroupTry, Args: cli.Between(0, 1),
 		Long: "Starts 8 nodes of 8 operators as real processes and backs up PATH (default: the Go toolchain's\n" +
@@ -41,17 +42,24 @@ func DemoCommand(a *cli.App) *cobra.Command {
 			"new machine, and every file is compared. The demo takes under a minute, uses only this machine,\n" +
 			"and leaves no processes or files behind.\n\n" +
 			"With --s3 it starts 4 nodes, a vault and an S3 endpoint instead, prints what a client needs, and\n" +
-			"runs until Ctrl-C.",
-		Example: "  holdfast demo\n  holdfast demo ~/Documents\n  holdfast demo --s3",
+			"runs until Ctrl-C.\n\n" +
+			"With --platform it plays the worst day of a platform that stores its merchants' files in one bucket.\n" +
+			"One merchant is brought back alone, an employee destroys all he can, and the trustees recover it.",
+		Example: "  holdfast demo\n  holdfast demo ~/Documents\n  holdfast demo --s3\n  holdfast demo --platform --merchants 100 --objects 5000",
 		RunE: func(c *cobra.Command, args []string) error {
 			if s3 && len(args) > 0 || !s3 && listen != "" {
 				return exit.Usagef("--s3 takes no PATH, and --listen is only for --s3")
+			}
+			if err := size.check(c, platform, s3 || len(args) > 0); err != nil {
+				return err
 			}
 			signal.Ignore(syscall.SIGPIPE) // whoever reads along may go; the demo cleans up
 			ctx, stop := untilOrphaned(c.Context())
 			defer stop()
 			if s3 {
 				return demoS3(ctx, a, listen)
+			} else if platform {
+				return demoPlatform(ctx, a, size)
 			}
 			source, err := demoSource(args)
 			if err != nil {
@@ -62,6 +70,8 @@ func DemoCommand(a *cli.App) *cobra.Command {
 	}
 	c.Flags().BoolVar(&s3, "s3", false, "run an S3 endpoint on a test network, until Ctrl-C")
 	c.Flags().StringVar(&listen, "listen", "", "with --s3: loopback `address` of the endpoint (default: 127.0.0.1:9000, or any port if that is taken)")
+	c.Flags().BoolVar(&platform, "platform", false, "play the worst day of a platform with many merchants")
+	size.flags(c)
 	return c
 }
 
@@ -128,6 +138,12 @@ type story struct {
 	timings []timing
 }
 
+// chapter is a numbered step of a story.
+type chapter struct {
+	title string
+	do    func(context.Context) error
+}
+
 type timing struct {
 	what string
 	took time.Duration
@@ -146,10 +162,7 @@ func demo(ctx context.Context, a *cli.App, source string) (err error) {
 			return fmt.Errorf("make sample files: %w", err)
 		}
 	}
-	for _, part := range []struct {
-		title string
-		do    func(context.Context) error
-	}{
+	for _, part := range []chapter{
 		{"start 8 nodes of 8 operators, each a process with its own disk folder", s.start},
 		{"three people make guardians' keys, each on a machine of their own", s.makeGuardians},
 		{"make a vault; the recovery kit goes on paper, a share of it to each guardian", s.create},
