@@ -72,8 +72,11 @@ func readSpots(ctx context.Context, r table.Reader, spots, before []table.Chunk)
 	return r.Read(ctx, fresh, func(int, []byte) error { return nil })
 }
 
-func (t *Trustee) newest() map[string]loss.Census {
-	all := map[string]loss.Census{}
+// states has one census of each of some buckets.
+type states map[string]loss.Census
+
+func (t *Trustee) newest() states {
+	all := states{}
 	for name, b := range t.Buckets {
 		if len(b.States) > 0 {
 			all[name] = b.States[len(b.States)-1]
@@ -90,7 +93,7 @@ type shortfall struct {
 }
 
 // compare loads the table from the vault, as a new gateway would, as it was just before a whole second.
-func (t *Trustee) compare(ctx context.Context, s *tablestore.Store, second time.Time, want map[string]loss.Census) (f shortfall, err error) {
+func (t *Trustee) compare(ctx context.Context, s *tablestore.Store, second time.Time, want states) (f shortfall, err error) {
 	past, err := s.At(ctx, second.Add(-time.Millisecond))
 	if err != nil {
 		return f, err
@@ -111,7 +114,7 @@ func (t *Trustee) compare(ctx context.Context, s *tablestore.Store, second time.
 
 // goBack returns the whole second before which the vault has most of some censuses. That is earlier than their own
 // time if the writer has dated its transactions back. The store may be nil.
-func (t *Trustee) goBack(ctx context.Context, s *tablestore.Store, from time.Time, want map[string]loss.Census, deadline time.Time) time.Time {
+func (t *Trustee) goBack(ctx context.Context, s *tablestore.Store, from time.Time, want states, deadline time.Time) time.Time {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	best, least := from.Truncate(time.Second), int64(math.MaxInt64)

@@ -163,7 +163,7 @@ type finding struct {
 func (t *Trustee) judgeBucket(ctx context.Context, s *tablestore.Store, name string, now time.Time, found []finding) ([]finding, error) {
 	b := t.Buckets[name]
 	b.Strict = true
-	c, states := b.Count(now, t.random), slices.Clone(b.States)
+	c, earlier := b.Count(now, t.random), slices.Clone(b.States)
 	counted, err := t.count(ctx, s, name, c)
 	if err != nil {
 		return found, err
@@ -172,8 +172,8 @@ func (t *Trustee) judgeBucket(ctx context.Context, s *tablestore.Store, name str
 	if known && last.sum == counted.sum {
 		b.Unchanged(now, loss.Window)
 	} else if sudden, lost := b.Observe(c, loss.Window); lost {
-		slices.Reverse(states)
-		before := states[slices.IndexFunc(states, func(s loss.Census) bool { return s.Time == sudden.Since.UnixMilli() })]
+		slices.Reverse(earlier)
+		before := earlier[slices.IndexFunc(earlier, func(s loss.Census) bool { return s.Time == sudden.Since.UnixMilli() })]
 		found = append(found, finding{sudden, name, before})
 	}
 	if err = readSpots(ctx, s, counted.spots, last.spots); err != nil {
@@ -189,8 +189,9 @@ func (t *Trustee) enter(ctx context.Context, s *tablestore.Store, found []findin
 	for _, f := range found {
 		trial := t.book.Clone()
 		trial.Add(f.bucket, f.Sudden)
-		if slices.ContainsFunc(trial.Losses, func(l loss.InBucket) bool { return l.Bucket == f.bucket && l.Since/1000+1 == f.Since.Unix() }) {
-			f.Since = t.goBack(ctx, s, f.Since, map[string]loss.Census{f.bucket: f.before}, deadline)
+		entered := func(l loss.InBucket) bool { return l.Bucket == f.bucket && l.Since/1000+1 == f.Since.Unix() }
+		if slices.ContainsFunc(trial.Losses, entered) {
+			f.Since = t.goBack(ctx, s, f.Since, states{f.bucket: f.before}, deadline)
 		}
 		t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Add(f.bucket, f.Sudden) })
 	}

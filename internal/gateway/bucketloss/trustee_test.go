@@ -337,7 +337,8 @@ func TestOnlyTheTrusteeEndsItsAlarm(t *testing.T) {
 		if p.start(); p.alarm(time.Second).IsZero() {
 			t.Fatal("a restart or the writer has ended the alarm")
 		}
-		if p.decide(Decision{Bucket: "other", Accept: true}) != 0 || p.decide(Decision{Bucket: shop, Accept: true}) != 1 || !p.alarm(5*time.Second).IsZero() {
+		if p.decide(Decision{Bucket: "other", Accept: true}) != 0 || p.decide(Decision{Bucket: shop, Accept: true}) != 1 ||
+			!p.alarm(5*time.Second).IsZero() {
 			t.Fatal("accepting has not ended the alarm of that bucket alone")
 		}
 		if !lose() {

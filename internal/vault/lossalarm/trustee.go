@@ -91,7 +91,8 @@ func atTrustee(l loss.InBucket) concern.Concern {
 		Subject: happenedIn(l) + "; its state of " + typed.FormatTime(since) + " may expire after the retention",
 		Next: fmt.Sprintf("serve that state with: holdfast serve s3 --read-only --at %s; "+
 			"the writer brings it back with: holdfast bucket rewind %s --to %[1]s; "+
-			"to end this alarm, run on this machine: holdfast loss accept %[3]s", since.Format(time.RFC3339), l.Bucket, BucketFlag(l.Bucket)),
+			"to end this alarm, run on this machine: holdfast loss accept %[3]s",
+			since.Format(time.RFC3339), l.Bucket, BucketFlag(l.Bucket)),
 	}
 }
 

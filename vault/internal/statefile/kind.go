@@ -72,7 +72,7 @@ func table() []row {
 		GatewayReport:    {"gateway-concerns", mib, "`status` misses the alarms of the gateway until it finds them again"},
 		Aside:            {"aside", 20, "the vault that `vault move` fills, or has replaced, makes every command need `--vault`"},
 		TrusteeLosses:    {"trustee-losses", mib, "the alarms of a read-only gateway end, and its `--always` is forgotten"},
-		TrusteeCensuses:  {"trustee-censuses", 1024 * mib, "a read-only gateway does not notice a sudden loss from the time when it was off"},
+		TrusteeCensuses:  {"trustee-censuses", 1024 * mib, "a read-only gateway misses a sudden loss from when it was off"},
 	}
 }
 
