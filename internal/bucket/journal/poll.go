@@ -179,6 +179,13 @@ func (p *Poll) Verdict(cut Position) Verdict {
 	return v
 }
 
+// Durable reports whether enough rows list the record that ends at a position.
+func (p *Poll) Durable(end Position) bool {
+	return end.Offset > 0 && slices.ContainsFunc(p.q.Seatings, func(s Seating) bool {
+		return s.Enough(func(row int) bool { return p.size(s.Seats[row].Node, end.Log, row) >= int64(end.Offset) })
+	})
+}
+
 // Unheard returns the seats that have not answered and are not gone.
 func (p *Poll) Unheard() (seats []Seat) {
 	for _, s := range p.q.Seatings {

@@ -16,7 +16,7 @@ type mark struct {
 	Number uint64           `cbor:"number"` // of its last transaction
 	Time   int64            `cbor:"time"`   // the latest of any transaction
 	At     journal.Position `cbor:"at"`
-	// Acknowledged is as far as a writer with this copy knew records to be durable. Records that were only read may never have been.
+	// Acknowledged is as far as a writer or a standby with this copy knew records to be durable. Later ones may never have been.
 	Acknowledged journal.Position `cbor:"acknowledged"`
 }
 

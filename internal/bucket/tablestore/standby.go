@@ -81,10 +81,7 @@ func (s *Store) standBy(ctx context.Context, el election, h head) error {
 	if len(h.Seatings) == 0 || (h.Writer == s.id || s.wroteLocally(h)) && h.Epoch != v.deposedIn {
 		return s.saveIn(0)
 	}
-	poll, err := s.followHead(ctx, el, h)
-	if err == nil && s.local.saved.Load().Epoch != h.Epoch {
-		err = s.saveIn(h.Epoch)
-	}
+	poll, err := s.followWriter(ctx, el, h)
 	// A fence would only stop the writer.
 	if errors.Is(err, errAstray) || err == nil && poll.Verdict(journal.Position{}) == journal.Undecided {
 		return &UnheardError{poll.Unheard()}
@@ -102,6 +99,26 @@ func (s *Store) standBy(ctx context.Context, el election, h head) error {
 	return fmt.Errorf("%w for the one on %s", ErrStandby, h.machine())
 }
 
+// followWriter follows the newest epoch, and notes how far its records are durable. Under load the last record is
+// seldom durable yet, so the last one of the look before is judged too.
+func (s *Store) followWriter(ctx context.Context, el election, h head) (*journal.Poll, error) {
+	before, sameEpoch := s.local.durable.Load().At, s.local.saved.Load().Epoch == h.Epoch
+	poll, err := s.followHead(ctx, el, h)
+	if err != nil {
+		return poll, err
+	}
+	next := *s.local.durable.Load()
+	if poll.Durable(next.At) {
+		next.Acknowledged = next.At
+	} else if sameEpoch && behind(next.At, before) && poll.Durable(before) {
+		next.Acknowledged = before
+	}
+	if s.local.durable.Store(&next); s.local.saved.Load().Epoch != h.Epoch {
+		err = s.saveIn(h.Epoch)
+	}
+	return poll, err
+}
+
 // saveIn saves the local copy, and notes the epoch that it follows unless that is 0. So it also tests the disk.
 func (s *Store) saveIn(epoch uint64) error {
 	if !s.local.usable() {
@@ -113,7 +130,7 @@ func (s *Store) saveIn(epoch uint64) error {
 	return nil
 }
 
-// checkCuts counts a loss if another machine has cut off what this one had acknowledged.
+// checkCuts counts a loss if another machine has cut off what this one knew to be durable.
 func (s *Store) checkCuts(h head) {
 	for _, c := range h.Cuts {
 		if c.Epoch == s.local.saved.Load().Epoch && c.Epoch != s.vigil.lostIn && behind(s.local.durable.Load().Acknowledged, c.At) {

@@ -152,7 +152,7 @@ func loseLastWrite(v *memvault.Vault, writer *gateway) objects {
 	return o
 }
 
-func TestAStandbyWaitsForARecordThatItHasFollowed(t *testing.T) {
+func TestAStandbyWaitsForADurableRecord(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 			a, b := start(t, v, 1, standby), start(t, v, 1, standby)
@@ -176,6 +176,34 @@ func TestAStandbyWaitsForARecordThatItHasFollowed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAStandbyGivesUpARecordThatWasNeverDurable(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		a, b, stored := start(t, v, 1, standby), start(t, v, 1, standby), objects{}
+		stored.put(a, "durable", 100)
+		time.Sleep(time.Second)
+		v.Nodes[2].Set(memvault.Leaving)
+		v.Nodes[3].Set(memvault.Leaving)
+		outcome := make(chan error, 1)
+		go func() { outcome <- a.tryPut("on two rows", noise(100)) }()
+		time.Sleep(2 * time.Second)
+		if seen, err := readAll(t.Context(), b); err != nil || len(seen) != 2 {
+			t.Fatalf("the standby has followed %d objects: %v", len(seen), err)
+		}
+		a.kill()
+		v.Nodes[0].Set(memvault.Down)
+		v.Nodes[2].Set(memvault.Up)
+		v.Nodes[3].Set(memvault.Up)
+		if <-outcome == nil {
+			t.Fatal("a record on two rows was acknowledged")
+		}
+		stored.areIn(t, within(t, 15*time.Second, b))
+		a = start(t, v, 1, standby, in(a.dir))
+		if time.Sleep(10 * time.Second); a.Stats().Losses+b.Stats().Losses != 0 {
+			t.Errorf("a loss is told: %+v, %+v", a.Stats(), b.Stats())
+		}
+	})
 }
 
 func TestAFormerWriterTellsOfWhatAStandbyHasCutOff(t *testing.T) {
@@ -265,9 +293,6 @@ func TestRandomHistoriesWithStandbys(t *testing.T) {
 			}
 			t.Logf("history %d: %v", i, done)
 			time.Sleep(time.Minute)
-			if !slices.ContainsFunc(r.all, func(g *gateway) bool { return !errors.As(g.Stats().Trouble, new(*tablestore.UnheardError)) }) {
-				r.faulty.Set(memvault.Up) // all have followed a record that only this node can complete
-			}
 			r.verify(within(t, time.Minute, r.all...), r.vault)
 			for _, g := range r.all {
 				g.kill()

@@ -338,13 +338,10 @@ func (s *Store) noteLost(cut journal.Position) {
 	s.log.Error("acknowledged writes are lost: more nodes have lost data than the vault allows for", "log", cut.Log, "offset", cut.Offset)
 }
 
-// SPEC: A standby takes every record that it has followed in the newest epoch for acknowledged.
+// SPEC: Only a record that is known to be durable is waited for or reported as lost.
 func (s *Store) dropsAcknowledged(h head, cut journal.Position) bool {
-	known := s.local.durable.Load()
-	if s.wroteLocally(h) {
-		return behind(known.Acknowledged, cut)
-	}
-	return s.cfg.Standby && h.Commit.Lane == s.lane() && h.Epoch == s.local.saved.Load().Epoch && behind(known.At, cut)
+	followed := s.cfg.Standby && h.Commit.Lane == s.lane() && h.Epoch == s.local.saved.Load().Epoch
+	return (followed || s.wroteLocally(h)) && behind(s.local.durable.Load().Acknowledged, cut)
 }
 
 func behind(p, cut journal.Position) bool {
