@@ -51,7 +51,9 @@ func (s *Span) load(b *Bucket, limit int) error {
 			if !found || sizeOf(row.Chunks) != x.Size {
 				return ErrChanged
 			}
-			s.chunks = append(s.chunks, row.Chunks...)
+			if s.chunks = append(s.chunks, row.Chunks...); len(s.chunks) > mostChunks {
+				return fmt.Errorf("read %q: it has too many chunks: %w", o.Key, ErrFormat)
+			}
 		}
 	}
 	s.trim()
@@ -60,6 +62,9 @@ func (s *Span) load(b *Bucket, limit int) error {
 	}
 	return nil
 }
+
+// mostChunks bounds the memory for forged extents. The largest object has fewer.
+const mostChunks = 1 << 24
 
 // inParts reports whether the chunks have yet to be read from part rows.
 func (o *Object) inParts() bool { return o.upload != "" && len(o.Chunks) == 0 }

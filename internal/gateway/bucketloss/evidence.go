@@ -23,9 +23,10 @@ import (
 
 const (
 	spotsInBucket = 8
+	leastLacking  = 10          // objects; a few may change between a census and an audit
 	searchTime    = time.Minute // that an alarm waits for its time to be checked
 
-	firstAudit = 10 * time.Minute // after the start; also the longest that one may take
+	firstAudit = 10 * time.Minute // after the start
 	auditEvery = time.Hour
 )
 
@@ -36,18 +37,23 @@ type tally struct {
 }
 
 // count adds a bucket's objects to a census. It believes neither their digests nor their dates.
-func (t *Trustee) count(ctx context.Context, r table.Reader, name string, c *loss.Counter) (out tally, err error) {
+// Half of the spots are in an old census, so that new junk cannot displace them.
+func (t *Trustee) count(ctx context.Context, r table.Reader, name string, c *loss.Counter, old loss.Census) (out tally, err error) {
 	if name == roots.Bucket {
 		err = countRoots(ctx, r, func(it loss.Item) { c.Add(it); out.sum += maphash.Comparable(t.seed, it) })
 		return out, err
 	}
-	var ranks []uint64
+	var ranks [2][]uint64
+	var spots [2][]table.Chunk
+	known := old.Contents()
 	var text []byte
 	for o, err := range bucket.Objects(ctx, r, name, "") {
 		if errors.Is(err, bucket.ErrNoBucket) {
 			break
 		} else if err != nil {
 			return out, fmt.Errorf("list bucket %s: %w", name, err)
+		} else if o.Key == "" { // a page that ends with it would begin the listing anew
+			return out, fmt.Errorf("list bucket %s: an object has no key", name)
 		}
 		text = fmt.Appendf(text[:0], "%d %d %s", o.Size, len(o.Key), o.Key)
 		for _, chunk := range o.Chunks {
@@ -56,11 +62,16 @@ func (t *Trustee) count(ctx context.Context, r table.Reader, name string, c *los
 		content, rank := sha256.Sum256(text), maphash.Bytes(t.seed, text)
 		c.Add(loss.Item{Name: o.Key, Content: [8]byte(content[:]), Size: min(max(o.Size, 0), 1<<43)})
 		out.sum += rank
-		if at, _ := slices.BinarySearch(ranks, rank); at < spotsInBucket && len(o.Chunks) > 0 {
-			n := min(len(ranks), spotsInBucket-1)
-			ranks, out.spots = slices.Insert(ranks[:n], at, rank), slices.Insert(out.spots[:n], at, o.Chunks[rank%uint64(len(o.Chunks))])
+		i := 0
+		if known[[8]byte(content[:])] {
+			i = 1
+		}
+		if at, _ := slices.BinarySearch(ranks[i], rank); at < spotsInBucket && len(o.Chunks) > 0 {
+			n, chunk := min(len(ranks[i]), spotsInBucket-1), o.Chunks[rank%uint64(len(o.Chunks))]
+			ranks[i], spots[i] = slices.Insert(ranks[i][:n], at, rank), slices.Insert(spots[i][:n], at, chunk)
 		}
 	}
+	out.spots = append(spots[0], spots[1]...)
 	return out, nil
 }
 
@@ -85,6 +96,16 @@ func (t *Trustee) newest() states {
 	return all
 }
 
+// oldest returns a bucket's first census with content, unless another one is no later.
+func (t *Trustee) oldest(name string, other loss.Census) loss.Census {
+	if b := t.Buckets[name]; b != nil {
+		if i := slices.IndexFunc(b.States, func(s loss.Census) bool { return s.Filled > 0 && s.Time < other.Time }); i >= 0 {
+			return b.States[i]
+		}
+	}
+	return other
+}
+
 // shortfall is what the vault's table at some time lacks of the trustee's censuses.
 type shortfall struct {
 	gone   int64
@@ -102,12 +123,12 @@ func (t *Trustee) compare(ctx context.Context, s *tablestore.Store, second time.
 	f.last = past.Time
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		c := (&loss.Tracker{States: []loss.Census{want[name]}}).Count(second, t.random)
-		counted, err := t.count(ctx, past, name, c)
+		counted, err := t.count(ctx, past, name, c, t.oldest(name, want[name]))
 		if err = cmp.Or(err, readSpots(ctx, past, counted.spots, nil)); err != nil {
 			return f, err
 		}
 		gone := c.Since(want[name]).Gone
-		f.gone, f.halved = f.gone+gone, f.halved || 2*gone > want[name].Filled
+		f.gone, f.halved = f.gone+gone, f.halved || gone >= leastLacking && 2*gone > want[name].Filled
 	}
 	return f, nil
 }
@@ -135,15 +156,18 @@ func (t *Trustee) goBack(ctx context.Context, s *tablestore.Store, from time.Tim
 // audit checks now and then that the commits still give the table. The store follows the logs, and so misses false runs.
 func (t *Trustee) audit(ctx context.Context, s *tablestore.Store) error {
 	began := time.Now()
-	if _, until := s.Followed(); until > 0 && len(t.Buckets) > 0 && !began.Before(t.nextAudit) {
-		ctx, cancel := context.WithTimeout(ctx, firstAudit)
+	if _, until := s.Followed(); until > 0 && len(t.Buckets) > 0 && len(t.changes) == 0 && !began.Before(t.nextAudit) {
+		ctx, cancel := context.WithTimeout(ctx, 2*t.patience)
 		defer cancel()
-		f, err := t.compare(ctx, s, time.UnixMilli(until).Truncate(time.Second), t.newest())
+		want := t.newest()
+		maps.DeleteFunc(want, func(name string, _ loss.Census) bool { return slices.Contains(t.book.Always, name) })
+		f, err := t.compare(ctx, s, time.UnixMilli(until).Truncate(time.Second), want)
+		t.allowLonger(ctx)
 		if err == nil && f.halved {
 			err = errors.New("the commits lack most of the objects that the logs have shown")
 		}
-		if t.doubt, t.nextAudit = err, time.Now().Add(time.Minute); err == nil || ctx.Err() != nil {
-			t.doubt, t.nextAudit = nil, time.Now().Add(max(auditEvery, restFactor*time.Since(began)))
+		if t.doubt, t.nextAudit = err, time.Now().Add(time.Minute); err == nil {
+			t.nextAudit = time.Now().Add(max(auditEvery, restFactor*time.Since(began)))
 		}
 	}
 	return t.doubt

@@ -9,6 +9,7 @@ import (
 	"hash/maphash"
 	"io/fs"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -42,12 +43,13 @@ type Trustee struct {
 	seed                 maphash.Seed
 
 	censuses
-	book    lossalarm.TrusteeBook
-	changes []func(*lossalarm.TrusteeBook) // that the book's file lacks
-	tallies map[string]tally               // of each bucket's last count
-	seen    tablestore.Version             // by the last whole look
-	unsaved bool
-	doubt   error // of the last audit
+	book     lossalarm.TrusteeBook
+	changes  []func(*lossalarm.TrusteeBook) // that the book's file lacks
+	tallies  map[string]tally               // of each bucket's last count
+	seen     tablestore.Version             // by the last whole look
+	unsaved  bool
+	patience time.Duration // that a look may take
+	doubt    error         // of the last audit
 
 	progress, nextLook, nextAudit, saved time.Time
 }
@@ -63,6 +65,7 @@ func NewTrustee(bookFile, censusFile string, warn func(string)) *Trustee {
 	t := &Trustee{bookFile: bookFile, censusFile: censusFile, warn: warn, seed: maphash.MakeSeed(), tallies: map[string]tally{}}
 	t.random = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())) //nolint:gosec // it only draws samples
 	t.progress, t.nextAudit, t.Buckets = time.Now(), time.Now().Add(firstAudit), map[string]*loss.Tracker{}
+	t.patience = unreadAfter
 	var stored censuses
 	data, err := typed.ReadFile(censusFile, mostCensuses)
 	if err == nil {
@@ -76,6 +79,9 @@ func NewTrustee(bookFile, censusFile string, warn func(string)) *Trustee {
 		warn(fmt.Sprintf("a sudden loss from before this start is not noticed: read %s: %v", censusFile, err))
 	}
 	t.book, _ = lossalarm.ReadTrusteeBook(bookFile) // save reports the damage
+	if t.book.Unread.Why != "" {                    // an audit may have raised it
+		t.nextAudit = time.Now()
+	}
 	return t
 }
 
@@ -131,14 +137,16 @@ func (t *Trustee) judge(ctx context.Context, s *tablestore.Store) (until int64, 
 		}
 		return until, nil
 	}
-	present, unlisted := names(ctx, s)
+	looking, cancel := context.WithTimeout(ctx, t.patience)
+	defer cancel()
+	present, unlisted := names(looking, s)
 	for _, name := range present {
 		t.Buckets[name] = cmp.Or(t.Buckets[name], &loss.Tracker{})
 	}
 	var found []finding
 	for name := range t.Buckets {
 		var failure error
-		found, failure = t.judgeBucket(ctx, s, name, now, found)
+		found, failure = t.judgeBucket(looking, s, name, now, found)
 		if _, exists := slices.BinarySearch(present, name); !exists && unlisted == nil && failure == nil {
 			delete(t.Buckets, name)
 			delete(t.tallies, name)
@@ -146,11 +154,19 @@ func (t *Trustee) judge(ctx context.Context, s *tablestore.Store) (until int64, 
 		err = cmp.Or(err, failure)
 	}
 	t.nextLook = time.Now().Add(min(restFactor*time.Since(began), longestRest).Truncate(time.Second))
+	t.allowLonger(looking)
 	t.enter(ctx, s, found)
 	if t.seen, err = version, cmp.Or(unlisted, err); err != nil {
 		t.seen = tablestore.Version{}
 	}
 	return until, err
+}
+
+// allowLonger doubles the patience if it has run out. That has raised an alarm, and the table may only be large.
+func (t *Trustee) allowLonger(ctx context.Context) {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		t.patience = min(2*t.patience, time.Hour)
+	}
 }
 
 // finding is a sudden loss with the state before it.
@@ -164,7 +180,7 @@ func (t *Trustee) judgeBucket(ctx context.Context, s *tablestore.Store, name str
 	b := t.Buckets[name]
 	b.Strict = true
 	c, earlier := b.Count(now, t.random), slices.Clone(b.States)
-	counted, err := t.count(ctx, s, name, c)
+	counted, err := t.count(ctx, s, name, c, t.oldest(name, loss.Census{Time: math.MaxInt64}))
 	if err != nil {
 		return found, err
 	}

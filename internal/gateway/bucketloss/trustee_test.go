@@ -228,6 +228,17 @@ func harms() map[string]func(*platform) {
 		"misplace the chunks": func(p *platform) {
 			p.forge("m/", func(tx table.Tx, r table.Row) { r.Chunks[0].Offset++; tx.Put(r) })
 		},
+		"misplace the chunks in a flood": func(p *platform) {
+			p.forge("late/", func(tx table.Tx, r table.Row) {
+				for i := range 40 * objects {
+					tx.Put(table.Row{Key: fmt.Append(bytes.Clone(r.Key), i), Value: r.Value, Chunks: r.Chunks})
+				}
+			})
+			p.forge("m/", func(tx table.Tx, r table.Row) { r.Chunks[0].Offset++; tx.Put(r) })
+		},
+		"an object without a key": func(p *platform) {
+			p.forge("m/0", func(tx table.Tx, r table.Row) { r.Key = append(bucket.Prefix(shop), 3); tx.Put(r) })
+		},
 		"garbage in a row": func(p *platform) { p.forge("m/0", func(tx table.Tx, r table.Row) { r.Value = []byte{9}; tx.Put(r) }) },
 		"garbage in a record": func(p *platform) {
 			p.memory.Rotate()

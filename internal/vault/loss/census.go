@@ -59,6 +59,15 @@ func (s Census) entries() iter.Seq[[]byte] {
 	return slices.Chunk(s.Sample[:len(s.Sample)/entrySize*entrySize], entrySize)
 }
 
+// Contents returns the fingerprints in the sample.
+func (s Census) Contents() map[[8]byte]bool {
+	all := map[[8]byte]bool{}
+	for e := range s.entries() {
+		all[[8]byte(e)] = true
+	}
+	return all
+}
+
 // Counter takes a census, and looks for the samples of earlier ones. It is for one goroutine.
 type Counter struct {
 	census   Census
