@@ -97,7 +97,7 @@ func (t *Trustee) Run(ctx context.Context, store func() *tablestore.Store, tell 
 		}
 		return nil
 	}, bg.AtOnce()).Run(ctx)
-	t.save(context.WithoutCancel(ctx), 0)
+	t.save(ctx, 0)
 }
 
 // look judges the table. If it has not got further for a while, that is an alarm too.
@@ -216,7 +216,7 @@ func (t *Trustee) enter(ctx context.Context, s *tablestore.Store, found []findin
 // save writes the book, and then the censuses if they have changed or are so old. So a crash can repeat a loss, and never drops one.
 func (t *Trustee) save(ctx context.Context, old time.Duration) {
 	var err error
-	t.book, err = lossalarm.ChangeTrusteeBook(ctx, t.bookFile, func(b *lossalarm.TrusteeBook) {
+	t.book, err = lossalarm.ChangeTrusteeBook(context.WithoutCancel(ctx), t.bookFile, func(b *lossalarm.TrusteeBook) {
 		for _, change := range t.changes {
 			change(b)
 		}

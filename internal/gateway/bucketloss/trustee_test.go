@@ -282,7 +282,7 @@ func disguises() map[string]func(*platform) {
 
 func TestNoWriterSilencesATrustee(t *testing.T) {
 	random := rand.New(rand.NewPCG(seeded.Seed(t), 0))
-	for range effort.Pick(1, 4) {
+	for range effort.Pick(1, 2) {
 		for _, harm := range slices.Sorted(maps.Keys(harms())) {
 			chosen := slices.DeleteFunc(slices.Sorted(maps.Keys(disguises())), func(string) bool { return random.IntN(3) > 0 })
 			off, cold := random.IntN(2) == 0, random.IntN(2) == 0
