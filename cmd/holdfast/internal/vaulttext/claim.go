@@ -102,6 +102,7 @@ func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
 		a.Say("to replace their gateway with this machine: holdfast serve s3 --take-over --phrase-file KIT")
 		return
 	}
+	a.Say("to serve them for reading: holdfast serve s3 --read-only")
 	a.Say("to replace their gateway with this machine: holdfast vault join --name gateway --rights gateway --phrase-file KIT")
 	a.Say("and then: holdfast serve s3 --vault gateway --take-over --phrase-file KIT")
 }
