@@ -53,6 +53,7 @@ type Census struct {
 	Tally  Tally  `cbor:"tally"`
 	Filled int64  `cbor:"filled"` // the items from which the sample is drawn
 	Sample []byte `cbor:"sample"`
+	Until  int64  `cbor:"until,omitempty"` // when the next census found another state
 }
 
 func (s Census) entries() iter.Seq[[]byte] {

@@ -298,6 +298,21 @@ func TestAnIdleBucketForgetsOldLosses(t *testing.T) {
 	}
 }
 
+func TestTheFirstLookAfterAPauseMayFallIntoALoss(t *testing.T) {
+	for first := 1; first < 12; first++ {
+		p := newPlace(t, true, 1)
+		p.write("f%d", 0, 12, 20*kb)
+		p.look(time.Second)
+		good := p.now
+		p.write("f%d", 0, first, 20*kb)
+		p.look(2 * Window)
+		p.write("f%d", first, 12, 20*kb)
+		if p.look(time.Second); len(p.found) != 1 || !p.found[0].Since.Equal(good) {
+			t.Errorf("with %d objects gone at the first look: found %+v, want a loss since %v", first, p.found, good)
+		}
+	}
+}
+
 func TestTheStateBeforeIsTheLastWholeOne(t *testing.T) {
 	for name, history := range map[string]func(*place){
 		"after a quiet month": func(p *place) {

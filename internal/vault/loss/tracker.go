@@ -61,6 +61,9 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 	if n := len(t.States); n > 1 && c.older > 0 && c.older >= t.States[n-1].Tally.Items {
 		t.States = t.States[:n-1]
 	}
+	if n := len(t.States); n > 0 && t.States[n-1].Until == 0 {
+		t.States[n-1].Until = c.census.Time
+	}
 	t.States, t.Gone = append(t.States, c.census), worst.Gone
 	t.forget(window)
 	t.States = thinned(t.States, t.Run)
@@ -116,15 +119,17 @@ func (t *Tracker) stateBefore(c *Counter) Census {
 	return best
 }
 
-// forget drops the states that are a window older than the newest. What has gone since them was ordinary.
+// forget drops the states that were seen to end a window ago. What has gone since them was ordinary.
+// Their own time would not do: after a day without looks, the first look may fall into a loss that goes on.
 func (t *Tracker) forget(window time.Duration) {
 	newest := t.States[len(t.States)-1]
 	old := func(ms int64) bool { return time.UnixMilli(newest.Time).Sub(time.UnixMilli(ms)).Abs() >= window }
-	if t.Gone > 0 && len(t.States) > 1 && old(t.States[0].Time) && old(t.Noted) {
+	ended := func(s Census) bool { return old(max(s.Time, s.Until)) }
+	if t.Gone > 0 && len(t.States) > 1 && ended(t.States[0]) && old(t.Noted) {
 		t.note(t.Gone)
 		t.Noted, t.Gone = newest.Time, 0
 	}
-	t.States = append(slices.DeleteFunc(t.States[:len(t.States)-1], func(s Census) bool { return old(s.Time) }), newest)
+	t.States = append(slices.DeleteFunc(t.States[:len(t.States)-1], ended), newest)
 }
 
 // exceeds reports whether a change has lost more than another one that ends in the same state.

@@ -99,8 +99,8 @@ func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.ahead.Lo
 func (w *world) setClock(hour time.Duration) {
 	if to := firstDay().AddDate(0, 0, w.day).Add(hour); w.ahead.Load() == 0 || to.After(w.now()) {
 		w.ahead.Store(int64(time.Until(to)))
-		if w.gateway != nil { // it would have committed meanwhile
-			w.call([]string{"follow the charter", "commit the buckets", "check the gateway"})
+		if w.gateway != nil { // it would have looked and committed meanwhile
+			w.call([]string{"follow the charter", "look for sudden losses", "commit the buckets", "check the gateway"})
 		}
 	}
 }
