@@ -108,7 +108,6 @@ func collectConcerns(to chan<- prometheus.Metric, all []concern.Concern) {
 	for _, kind := range bucketview.GatewayKinds() {
 		counts[kind] = 0
 	}
-	delete(counts, bucketview.GatewayIdle) // only other commands find it
 	for _, c := range all {
 		counts[c.Kind]++
 	}

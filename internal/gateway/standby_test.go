@@ -46,6 +46,9 @@ func TestAStandbyTellsOnlyOfChangesOfWriter(t *testing.T) {
 		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name, time.Now()); len(all) > 0 || err != nil {
 			t.Errorf("at the end, status has %+v, %v", all, err)
 		}
+		if all, err := bucketview.IdleGateway(r.cfg.Home, r.cfg.Name, time.Now()); len(all) > 0 || err != nil {
+			t.Errorf("at the end, the standby is idle: %+v, %v", all, err)
+		}
 		r.spend(t, time.Hour, Status{}, "gateway_unwritable") // it sees no writer, and cannot become one
 	})
 }

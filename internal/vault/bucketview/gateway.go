@@ -40,7 +40,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayIdle, GatewayQuota, GatewayChanged, GatewayKeys,
+		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys,
 	}
 }
 
@@ -96,11 +96,10 @@ func (r GatewayReport) Save(h local.Home, name string) error {
 func GatewayConcerns(h local.Home, name string, now time.Time) ([]concern.Concern, error) {
 	r, err := ReadGatewayReport(h, name)
 	r.Concerns = slices.DeleteFunc(r.Concerns, func(c concern.Concern) bool { return r.Stopped && c.Kind == GatewayChanged })
-	gone := "; if this machine no longer serves the vault, delete " + shell.Quote(h.GatewayReportFile(name))
 	for i, c := range r.Concerns {
 		if r.Stopped {
 			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " +
-				c.Next + gone
+				c.Next + ifGone(h, name)
 		}
 	}
 	for _, l := range r.Lost {
@@ -108,15 +107,26 @@ func GatewayConcerns(h local.Home, name string, now time.Time) ([]concern.Concer
 			r.Concerns = append(r.Concerns, l.Concern)
 		}
 	}
+	return r.Concerns, err
+}
+
+// IdleGateway returns a concern if the gateway of a profile has left locked versions without holds for too long.
+// It does not count once the State is TakenFrom that profile's device.
+func IdleGateway(h local.Home, name string, now time.Time) ([]concern.Concern, error) {
+	r, err := ReadGatewayReport(h, name)
 	explained := slices.ContainsFunc(r.Concerns, func(c concern.Concern) bool {
 		return c.Kind == GatewayHolds || c.Kind == GatewayUnwritable
 	})
-	if !r.Unheld.IsZero() && now.Sub(r.Unheld) > mostUnheld && !explained {
-		r.Concerns = append(r.Concerns, concern.Concern{
-			Kind: GatewayIdle, Severity: concern.Warning,
-			Subject: "locked objects have waited since " + typed.FormatTime(r.Unheld) + " for the gateway to make their holds at the nodes",
-			Next:    "start or restart the gateway with holdfast serve s3, and leave it running" + gone,
-		})
+	if r.Unheld.IsZero() || now.Sub(r.Unheld) <= mostUnheld || explained {
+		return nil, err
 	}
-	return r.Concerns, err
+	return []concern.Concern{{
+		Kind: GatewayIdle, Severity: concern.Warning,
+		Subject: "locked objects have waited since " + typed.FormatTime(r.Unheld) + " for the gateway to make their holds at the nodes",
+		Next:    "start or restart the gateway with holdfast serve s3, and leave it running" + ifGone(h, name),
+	}}, nil
+}
+
+func ifGone(h local.Home, name string) string {
+	return "; if this machine no longer serves the vault, delete " + shell.Quote(h.GatewayReportFile(name))
 }

@@ -88,6 +88,15 @@ func survey(ctx context.Context, rep *replica.Replica) (newest tablestore.Commit
 	return newest, live, snapshots
 }
 
+// TakenFrom reports whether another device is the writer, and so makes the holds. A revoked one makes none. The State may be nil.
+func (s *State) TakenFrom(device ident.PublicKey, h *history.History) bool {
+	if s == nil || s.Commit.Lane == device {
+		return false
+	}
+	_, enrolled, revoked := h.GrantOf(s.Commit.Lane)
+	return enrolled && !revoked
+}
+
 // Alarm is why the buckets need a person.
 type Alarm string
 

@@ -60,9 +60,24 @@ func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
 		found := append(lossalarm.OfBuckets(book), lossalarm.OfDrops(book)...)
 		f.report(source{kinds: []concern.Kind{lossalarm.BucketLoss, lossalarm.LocksDropped}}, found, err)
 	}
+	idle, err := f.idleGateways(s)
+	f.report(source{kinds: []concern.Kind{bucketview.GatewayIdle}}, idle, err)
 	if seesLess(s) { // it must not end an alarm that the other profile has raised
 		f.Asked = slices.DeleteFunc(f.Asked, func(kind concern.Kind) bool { return kind == lossalarm.SuddenLoss || kind == ObjectsExposed })
 	}
+}
+
+// idleGateways needs the ledger, because a gateway that has stopped does not learn of its successor.
+func (f *Facts) idleGateways(s *vault.Session) (all []concern.Concern, failed error) {
+	for _, name := range Profiles(s.Home, f.Vault) {
+		p, err := s.Home.Load(name)
+		if failed = errors.Join(failed, err); err != nil || f.Status.Buckets.TakenFrom(p.Device.Public(), s.History) {
+			continue
+		}
+		found, err := bucketview.IdleGateway(s.Home, name, s.Options.Now())
+		all, failed = append(all, found...), errors.Join(failed, err)
+	}
+	return all, failed
 }
 
 // report takes in what a source has found. Members that have not answered may know of more in the ledger.

@@ -191,10 +191,3 @@ func (w *world) expectChange(e *episode) {
 	e.silent, e.unclean = false, true
 	w.expectOfWriter(e, "gateway_changed")
 }
-
-// deleteReport ends the alarms that the gateway on the shop's machine has left behind.
-func (w *world) deleteReport(m message, words []string) {
-	if w.pair != nil && m.from == "" {
-		check(os.RemoveAll(words[1]))
-	}
-}

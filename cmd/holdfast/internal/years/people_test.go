@@ -211,7 +211,6 @@ func allAdvice() []step {
 		{`holdfast (bucket rewind (\S+) --to [^\s;]+)`, (*world).rewind},
 		{`if the key was stolen.*holdfast (vault device revoke (\w+) --phrase-file KIT)`, (*world).revokeStolen},
 		{`see that both gateways run`, func(w *world, _ message, _ []string) { w.completePair() }},
-		{`if this machine no longer serves the vault, delete '?([^\s';]+)`, (*world).deleteReport},
 		{`holdfast operator certify`, (*world).certify},
 		{`holdfast node allow (\w+)`, (*world).allow},
 		{`holdfast (vault device renew ` + command + `)`, (*world).renewGrant},
