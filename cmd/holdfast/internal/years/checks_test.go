@@ -224,6 +224,7 @@ func (w *world) concerns() (all []string) {
 	r := w.run(w.shop, "status", "--json")
 	var s struct {
 		Concerns []struct{ Kind, Severity, Subject, Next string }
+		Verdict  string
 	}
 	for line := range strings.Lines(r.out) {
 		_ = json.Unmarshal([]byte(line), &s) // only one message has concerns
@@ -233,7 +234,7 @@ func (w *world) concerns() (all []string) {
 			all = append(all, fmt.Sprintf("%s: %s; next: %s", c.Kind, c.Subject, c.Next))
 		}
 	}
-	if r.code != 0 && len(all) == 0 {
+	if (r.code != 0 || s.Verdict == "reduced") && len(all) == 0 { // the latter needs no person, but repair has to end it
 		return []string{r.String()}
 	}
 	return all
