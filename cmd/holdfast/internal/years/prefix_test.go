@@ -27,8 +27,10 @@ func emptyPrefix(w *world, _ *episode) {
 	}
 	w.s3(http.MethodPut, shops, "")
 	w.s3(http.MethodPut, shops+"?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
-	for i := range 12 {
-		w.putInShop([]string{careless, neighbour, "7/"}[i%3], fmt.Sprint("item-", i), w.noise(small))
+	if len(w.buckets[shops]) == 0 { // to overwrite them all would be a sudden loss
+		for i := range 12 {
+			w.putInShop([]string{careless, neighbour, "7/"}[i%3], fmt.Sprint("item-", i), w.noise(small))
+		}
 	}
 	to, vault := w.now().Add(time.Minute), w.vault
 	w.ahead.Add(int64(2 * time.Minute))
