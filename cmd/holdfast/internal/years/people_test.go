@@ -206,6 +206,7 @@ func allAdvice() []step {
 		{`holdfast (guardian|release) (veto|undo) (\w+)`, (*world).judgeRequest},
 		{`device thief was enrolled.*holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }}, // the owner has none of that name
 		{`was enrolled`, nil},
+		{`shows how to renew it`, nil}, // the alarm about the grant names the command
 		{`holdfast (vault join ` + command + `)`, (*world).joinAgain},
 		{`holdfast restore (\w+) --target DIR.*holdfast (loss accept \w+)`, (*world).restoreFolder},
 		{`holdfast (bucket rewind (\S+) --to [^\s;]+)`, (*world).rewind},
