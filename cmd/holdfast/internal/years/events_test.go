@@ -340,6 +340,7 @@ func deleteEverything(w *world, e *episode) {
 	for cid := range w.before[pins] {
 		w.unpin(cid)
 	}
+	w.call([]string{"look for sudden losses"}) // the week's work may pin again within the second
 	w.expectOfWriter(e, "bucket_loss")
 }
 
