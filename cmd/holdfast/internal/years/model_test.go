@@ -74,7 +74,7 @@ func kept(all []backup, today int) (some []backup) {
 	months := map[string]bool{}
 	for _, b := range slices.Backward(all) {
 		month := b.time.Format("2006-01")
-		monthly := !months[month] && len(months) < keptMonths
+		monthly := len(b.files) > 0 && !months[month] && len(months) < keptMonths // an emptied snapshot stands for no month
 		if monthly {
 			months[month] = true
 		}
