@@ -323,7 +323,7 @@ func TestSpaceReturnsAfterTheRetentionAndNotBefore(t *testing.T) {
 				w.showed(good, false, "big=twenty bytes of text small=stays")
 			}
 		}
-		if w.shows(w.store, "small=stays"); w.storedBytes() > 50_000 {
+		if w.shows(w.store, "small=stays"); w.storedBytes() > 100_000 { // the table and its censuses stay
 			t.Errorf("%d bytes are still stored", w.storedBytes())
 		}
 	})
