@@ -37,6 +37,7 @@ type epoch struct {
 	ending  atomic.Bool                     // the Store is being closed
 	seating atomic.Pointer[journal.Seating] // in use
 	reseat  atomic.Bool                     // other seats would be better
+	begun   atomic.Uint64                   // the number of its last transaction, durable or not
 	leaving chan struct{}
 	life    context.Context // ends with the epoch, and has the reason
 	end     context.CancelCauseFunc

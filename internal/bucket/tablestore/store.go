@@ -81,6 +81,7 @@ type Store struct {
 	reads    atomic.Bool  // it will never write
 	follows  atomic.Bool  // it reads, and enough nodes have answered its last look
 	followed atomic.Int64 // when the last such look began, in milliseconds
+	awaited  atomic.Int64 // the last result of AwaitEarlier, in milliseconds
 	counters counters
 	pins     pins
 

@@ -99,6 +99,7 @@ func (e *epoch) run(b *journal.Batch, kind journal.Room, limited bool, change fu
 		return false, table.ErrFull
 	}
 	e.scales.put.Add(max(t.growth, 0))
+	e.begun.Store(t.number)
 	t.layer.Number, t.layer.Time = t.number, max(t.time, t.layer.Time)
 	e.pending, e.gathered = t.layer, append(e.gathered, t.changes...)
 	e.scratch = appendTransaction(e.scratch[:0], t.transaction)

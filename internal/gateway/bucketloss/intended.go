@@ -41,7 +41,7 @@ func (w *Watch) Decide(ctx context.Context, d Decision) (ended loss.Book, err er
 func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := w.ledger.Now()
+	now := w.store.AwaitEarlier(ctx)
 	if err := w.look(ctx, now); err != nil {
 		return ended, err
 	}
@@ -100,7 +100,7 @@ type Rewind struct {
 func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished bool) error, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := w.ledger.Now()
+	now := w.store.AwaitEarlier(ctx)
 	if err := w.look(ctx, now); err != nil {
 		return func(bool) error { return nil }, err
 	}

@@ -103,7 +103,7 @@ func (w *Watch) publish(ctx context.Context) error {
 func (w *Watch) Look(ctx context.Context) (loss.Book, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err := w.look(ctx, w.ledger.Now()); err != nil {
+	if err := w.look(ctx, w.store.AwaitEarlier(ctx)); err != nil {
 		return loss.Book{}, err
 	}
 	_ = w.save(ctx, false)
