@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/system/shell"
 )
 
@@ -63,8 +64,9 @@ func pageCommands(t *testing.T, change func(command string) string) string {
 
 // TestIPFSPage types the page with a real Kubo, in namespaces that have only loopback and end with the test.
 func TestIPFSPage(t *testing.T) {
-	if os.Getenv("HOLDFAST_NEED_KUBO") != "1" {
-		t.Skip("set HOLDFAST_NEED_KUBO=1; it needs ipfs, curl and root")
+	effort.Slow(t)
+	if _, err := exec.LookPath("ipfs"); err != nil || os.Getuid() != 0 {
+		t.Skip("needs Kubo and root")
 	}
 	for name, change := range map[string]func(string) string{
 		"typed": func(command string) string { return command },
@@ -82,7 +84,7 @@ func TestIPFSPage(t *testing.T) {
 			defer cancel()
 			cmd := exec.CommandContext(ctx, "unshare", "--net", "--pid", "--mount-proc", "--kill-child", "bash", "-c", pageCommands(t, change))
 			cmd.Dir = t.TempDir()
-			cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir}
+			cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "IPFS_TELEMETRY=off"}
 			out, err := cmd.CombinedOutput()
 			if t.Logf("%s", out); err != nil || !strings.Contains(string(out), "\nsame\n") {
 				t.Fatalf("the page's commands have not brought the files back: %v", err)

@@ -23,7 +23,7 @@ const clientsPage = "../../docs/guides/s3-clients.md"
 // recipe is a section of that page. Its commands are typed by bash, which stops at the first failure.
 type recipe struct {
 	heading       string
-	always        bool   // it runs wherever its program is installed; the others only with HOLDFAST_S3_CLIENTS
+	installed     string // a command that succeeds if the client is installed
 	tls           bool   // the section TLS comes first
 	user          string // who types, if the test runs as root
 	before, after string // what the page takes for granted, and the check of the result
@@ -33,17 +33,19 @@ const samePhotos = "diff -r photos restored"
 
 func recipes() []recipe {
 	return []recipe{
-		{heading: "aws-cli", after: samePhotos},
-		{heading: "rclone", always: true, before: "export RCLONE_S3_UPLOAD_CUTOFF=8M", after: samePhotos},
-		{heading: "restic", always: true, after: "diff -r photos restored/photos\n" + pruneTheFilm},
-		{heading: "s3cmd", after: samePhotos},
-		{heading: "Litestream",
+		{heading: "aws-cli", installed: "command -v aws", after: samePhotos},
+		{heading: "rclone", installed: "command -v rclone", before: "export RCLONE_S3_UPLOAD_CUTOFF=8M", after: samePhotos},
+		{heading: "restic", installed: "command -v restic", after: "diff -r photos restored/photos\n" + pruneTheFilm},
+		{heading: "s3cmd", installed: "command -v s3cmd", after: samePhotos},
+		{heading: "Litestream", installed: "command -v litestream",
 			before: `sqlite3 shop.db "pragma journal_mode = wal; create table orders (item); insert into orders values (randomblob(12000000))"`,
 			after:  `test "$(sqlite3 restored.db 'select sum(length(item)) from orders')" = 12000003`},
-		{heading: "pgBackRest", tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select item from orders')" = tea`},
-		{heading: "Python", after: `test "$(python3 program)" = paid`},
-		{heading: "JavaScript", after: `mv program main.mjs; ln -s "$HOLDFAST_NODE_MODULES" node_modules; test "$(node main.mjs)" = paid`},
-		{heading: "Go", after: `mv program main.go; test "$(go -C "$MODULE" run "$PWD/main.go")" = paid`},
+		{heading: "pgBackRest", installed: "command -v pgbackrest",
+			tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select item from orders')" = tea`},
+		{heading: "Python", installed: "python3 -c 'import boto3'", after: `test "$(python3 program)" = paid`},
+		{heading: "JavaScript", installed: `test -d "$HOLDFAST_NODE_MODULES"`,
+			after: `mv program main.mjs; ln -s "$HOLDFAST_NODE_MODULES" node_modules; test "$(node main.mjs)" = paid`},
+		{heading: "Go", installed: "command -v go", after: `mv program main.go; test "$(go -C "$MODULE" run "$PWD/main.go")" = paid`},
 	}
 }
 
@@ -98,7 +100,7 @@ func readSections(t *testing.T, path string) map[string]section {
 	return sections
 }
 
-// The recipes for S3 clients work as typed. HOLDFAST_S3_CLIENTS=all also runs those that CI leaves out.
+// The recipes for S3 clients work as typed.
 func TestS3ClientRecipes(t *testing.T) {
 	t.Parallel()
 	page := readSections(t, clientsPage)
@@ -111,7 +113,7 @@ func TestS3ClientRecipes(t *testing.T) {
 		}
 		t.Run(r.heading, func(t *testing.T) {
 			effort.Slow(t)
-			r.skipUnlessWanted(t)
+			r.skipUnlessInstalled(t)
 			t.Parallel()
 			for p := newPatience(); ; {
 				refused, err := r.try(t, page)
@@ -126,15 +128,9 @@ func TestS3ClientRecipes(t *testing.T) {
 	}
 }
 
-func (r recipe) skipUnlessWanted(t *testing.T) {
-	if os.Getenv("HOLDFAST_S3_CLIENTS") == "all" {
-		return
-	}
-	if !r.always {
-		t.Skip("runs with HOLDFAST_S3_CLIENTS=all")
-	}
-	if _, err := exec.LookPath(r.heading); err != nil && os.Getenv("HOLDFAST_NEED_"+strings.ToUpper(r.heading)) != "1" {
-		t.Skip(err)
+func (r recipe) skipUnlessInstalled(t *testing.T) {
+	if err := exec.CommandContext(t.Context(), "sh", "-c", r.installed).Run(); err != nil {
+		t.Skipf("the client is not installed: %s: %v", r.installed, err)
 	}
 }
 

@@ -42,14 +42,15 @@ func TestStartPages(t *testing.T) {
 			s.t, s.street = t, newStreet(t)
 			s.tell()
 			complete = true
+			runs = append(runs, s.runs...)
+			if faults = faultsOf(pages, runs); len(faults) > 0 {
+				t.Skipf("this round differs from the pages: %q", faults[0]) // a skip shows in the report of a passing run
+			}
 		})
 		switch {
-		case complete:
-			runs = append(runs, s.runs...)
-			faults = faultsOf(pages, runs)
 		case s.setback != "":
 			faults = []string{s.setback}
-		case !t.Failed():
+		case !complete && !t.Failed():
 			continue // -run has left this round out
 		}
 		if len(faults) == 0 || t.Failed() {
@@ -124,7 +125,7 @@ type telling struct {
 // breakOff ends this telling, which is no failure yet.
 func (s *telling) breakOff(format string, args ...any) {
 	s.setback = fmt.Sprintf(format, args...)
-	s.t.SkipNow()
+	s.t.Skipf("this round broke off: %q", s.setback)
 }
 
 // find returns the shortest command in a code block that has all of a step's words, and the arguments to type for it.

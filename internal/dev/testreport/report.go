@@ -29,6 +29,7 @@ type report struct {
 	results         map[string]string  // by package and test: pass, fail or skip
 	packages, tests []timing
 	failed          []string
+	skipped         []skip
 }
 
 func newReport(out io.Writer) *report {
@@ -72,8 +73,11 @@ func (r *report) endTest(e event) {
 	name := e.Package + " " + e.Test
 	r.results[name] = e.Action
 	r.tests = append(r.tests, timing{name, e.Elapsed})
-	if e.Action == "fail" {
+	switch e.Action {
+	case "fail":
 		r.failed = append(r.failed, name)
+	case "skip":
+		r.noteSkip(e)
 	}
 }
 

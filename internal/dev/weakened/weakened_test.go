@@ -1,6 +1,7 @@
 package weakened
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -15,8 +16,9 @@ import (
 
 // The flags of TestEachRuleIsNeeded: go test ./internal/dev/weakened -rule 'quorum|veto' -v
 var (
-	all  = flag.Bool("all", false, "leave out each rule of rules.txt in turn: about an hour on two cores")
-	some = flag.String("rule", "", "leave out the rules of rules.txt that match this expression")
+	all   = flag.Bool("all", false, "leave out each rule of rules.txt in turn: about an hour on two cores")
+	some  = flag.String("rule", "", "leave out the rules of rules.txt that match this expression")
+	share = flag.String("share", "", "as K/N, leave out every Nth rule of rules.txt, beginning with the Kth")
 )
 
 // weakenThemselves are tests that leave out rules on their own, and look whether that is found.
@@ -88,7 +90,7 @@ func declared(t *testing.T, test named) bool {
 // Without a rule, the attempt passes that the threat model says must fail: the test that
 // shows it fails. A program that cannot be built shows nothing.
 func TestEachRuleIsNeeded(t *testing.T) {
-	if !*all && *some == "" {
+	if !*all && *some == "" && *share == "" {
 		t.Skip("builds the program once for each rule: go test ./internal/dev/weakened -all -timeout 3h, or -rule REGEXP")
 	}
 	chosen, err := regexp.Compile(*some)
@@ -97,7 +99,7 @@ func TestEachRuleIsNeeded(t *testing.T) {
 	}
 	rules, _ := readRules(t)
 	left := 0
-	for _, w := range rules {
+	for _, w := range shareOf(t, rules, cmp.Or(*share, "1/1")) {
 		if chosen.MatchString(w.rule) {
 			left++
 			t.Run(w.rule, w.isNeeded)
@@ -106,6 +108,19 @@ func TestEachRuleIsNeeded(t *testing.T) {
 	if left == 0 {
 		t.Errorf("no rule matches %s", *some)
 	}
+}
+
+// shareOf returns the Kth of N shares, which together have each rule once.
+func shareOf(t *testing.T, rules []weakening, share string) []weakening {
+	var k, n int
+	if _, err := fmt.Sscanf(share, "%d/%d", &k, &n); err != nil || k < 1 || k > n {
+		t.Fatalf("-share %s: want K/N, with K from 1 to N", share)
+	}
+	var chosen []weakening
+	for i := k - 1; i < len(rules); i += n {
+		chosen = append(chosen, rules[i])
+	}
+	return chosen
 }
 
 func (w weakening) isNeeded(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 func TestTenResticSnapshotsRestoreIdentically(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, "only starts programs")
-	if _, err := exec.LookPath("restic"); err != nil && os.Getenv("HOLDFAST_NEED_RESTIC") != "1" {
+	if _, err := exec.LookPath("restic"); err != nil {
 		t.Skip("restic is not installed")
 	}
 	dir := t.TempDir()
