@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/node/ownstore"
 	"holdfast/internal/vault/failure"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -35,6 +36,8 @@ type Vault struct {
 	name    string
 	options local.Options
 	grace   time.Duration
+	network string
+	store   *ownstore.Demand // starts the nodes of this machine's own store
 
 	turn    chan struct{} // holds a value while a call writes
 	mu      sync.Mutex    // orders the beginning of calls and Close
@@ -50,6 +53,9 @@ type Vault struct {
 
 // Open opens the vault with this name or ID. An empty name means $HOLDFAST_VAULT, or else the only vault
 // on this machine. Options may be nil. Open does not use the network.
+//
+// If the vault is in a store on this machine's own disks, and no process runs its nodes, the first call starts them
+// in this one. Close stops them.
 func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	o = cmp.Or(o, &Options{})
 	if err := ctx.Err(); err != nil {
@@ -59,8 +65,9 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find this machine's vaults: %w", err)
 	}
+	var profile local.Profile
 	if name, err = home.Find(cmp.Or(name, os.Getenv(local.EnvVault))); err == nil {
-		_, err = home.Load(name)
+		profile, err = home.Load(name)
 	}
 	if err != nil {
 		return nil, failure.Mark(fmt.Errorf("open a vault in %s: %w", home.Dir, err))
@@ -75,6 +82,9 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	}
 	v := &Vault{grace: grace, home: home, name: name, turn: make(chan struct{}, 1)}
 	v.options = local.Options{SendOnce: once, Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()
+	first, _ := profile.FirstCharter() // each call reports a damaged one
+	v.network = first.Network
+	v.store = &ownstore.Demand{Store: ownstore.Store{Home: home.Dir}, Warn: o.Warn}
 	v.alive, v.end = context.WithCancel(context.Background())
 	return v, nil
 }
@@ -90,6 +100,7 @@ func (v *Vault) Close() error {
 	v.mu.Unlock()
 	v.running.Wait()
 	v.options.Shared.CloseIdle()
+	v.store.Close()
 	return nil
 }
 
@@ -132,18 +143,23 @@ const (
 // session is a vault.Session that counts while it has the index in the cache.
 type session struct {
 	*vault.Session
-	standing poll.Standing
-	release  func()
+	standing   poll.Standing
+	release    func()
+	leaveStore func()
 }
 
 func (s session) close() {
 	s.Close()
 	s.release()
+	s.leaveStore()
 }
 
 // connect returns a session whose view of the vault is up to date. The caller closes it. Only one session can
 // have the index in the cache, so a reader does not wait for it behind another call.
 func (v *Vault) connect(ctx context.Context, p purpose) (s session, err error) {
+	if s.leaveStore, err = v.store.Use(ctx, v.network); err != nil {
+		return s, err
+	}
 	o := v.options
 	o.Reads, o.Adds = p == toRead || p == toServe, p == toWrite
 	if o.Reads || o.Adds { // a status waits for every node
@@ -156,6 +172,7 @@ func (v *Vault) connect(ctx context.Context, p purpose) (s session, err error) {
 	}
 	if s.Session, err = vault.Open(ctx, v.home, v.name, o); err != nil {
 		s.release()
+		s.leaveStore()
 		return s, err
 	}
 	update := s.Sync

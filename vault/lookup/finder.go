@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/ondemand"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -187,6 +188,9 @@ const unheardAfter = 2 * time.Second
 
 // JoinNetwork makes a host that only dials.
 func JoinNetwork(ctx context.Context, key ident.PrivateKey, network string, bootstrap []string, o local.Options) (*p2p.Host, error) {
+	if err := ondemand.Start(ctx, network); err != nil {
+		return nil, err
+	}
 	host, err := p2p.New(ctx, p2p.Config{Key: key, Network: network, Bootstrap: bootstrap, Book: o.Book, Now: o.Now, Log: o.Log})
 	if err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/ondemand"
 	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -106,6 +107,9 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 }
 
 func (rep *Replica) openHost(ctx context.Context, cfg p2p.Config) (err error) {
+	if err := ondemand.Start(ctx, cfg.Network); err != nil {
+		return err
+	}
 	if shared := rep.Options.Shared; shared != nil {
 		rep.Host, rep.releaseHost, err = shared.Use(ctx, cfg)
 		rep.joined = true

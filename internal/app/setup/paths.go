@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/site"
@@ -36,12 +37,24 @@ func KeysIn(h local.Home) []string {
 // OwnFolders are never backed up: other owners' data, what can be rebuilt, and secret keys.
 func OwnFolders(h local.Home) []string {
 	own := slices.DeleteFunc(append([]string{nodehost.DefaultDir(), h.Cache}, KeysIn(h)...), func(dir string) bool { return dir == "" })
+	if l, err := seats.Load(h.Dir); err == nil {
+		own = append(own, FoldersOfStore(h, l)...)
+	}
 	for i := range own {
 		if whole, err := filepath.Abs(own[i]); err == nil {
 			own[i] = whole
 		}
 	}
 	return own
+}
+
+// FoldersOfStore returns where a store keeps its data and its keys.
+func FoldersOfStore(h local.Home, l seats.Layout) []string {
+	all := []string{seats.HomeDir(h.Dir)}
+	for _, f := range l.Folders {
+		all = append(all, f.Dir())
+	}
+	return all
 }
 
 // SourcesOf checks that each path can be read. Own are holdfast's folders, which are never backed up.

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/networkrpc"
+	"holdfast/internal/ondemand"
 	"holdfast/p2p"
 )
 
@@ -55,6 +56,9 @@ func dial(ctx context.Context, c p2p.Config) (_ *p2p.Host, err error) {
 		return nil, fmt.Errorf("network %s is %w: no address of it is known", c.Network, p2p.ErrUnreachable)
 	}
 	if c.Key, err = ident.GenerateKey(rand.Reader); err != nil {
+		return nil, err
+	}
+	if err := ondemand.Start(ctx, c.Network); err != nil {
 		return nil, err
 	}
 	h, err := p2p.New(ctx, c)

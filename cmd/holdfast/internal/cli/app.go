@@ -24,6 +24,7 @@ type App struct {
 	Out, Err io.Writer
 	Now      func() time.Time // the system's clock if nil
 	Args     []string         // the command line, as typed
+	Program  string           // this executable, if it may be started again in the background
 	NoHelp   error            // why -h was no call for help; a help function cannot return it
 
 	JSON  bool

@@ -29,6 +29,7 @@ func (invitationMessage) MessageType() string { return "network_invitation" }
 func networkInvite(a *cli.App) *cobra.Command {
 	var dir, quota, expires string
 	var merchant, withdraw bool
+	var open opening
 	c := &cobra.Command{
 		Use: "invite NAME", Short: "print an invitation for an operator or a merchant", Args: cli.Exactly(1),
 		Long: "Prints one line to send. It admits one participant, under this name, and anyone who has it can use\n" +
@@ -44,7 +45,10 @@ func networkInvite(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := siteOf(dir)
+			if err := open.apply(c.Context(), a); err != nil {
+				return err
+			}
+			s, err := speakerOf(c.Context(), dir)
 			if err != nil {
 				return err
 			}
@@ -52,11 +56,12 @@ func networkInvite(a *cli.App) *cobra.Command {
 			if err != nil {
 				return orderRefused(s, err)
 			}
-			printInvitation(a, t, inv)
+			printInvitation(a, s, t, inv)
 			return a.Written(nil, "free disk space and run the same command again")
 		},
 	}
 	thisnode.DirFlag(c, &dir)
+	open.flags(c)
 	c.Flags().BoolVar(&merchant, "merchant", false, "invite a participant that stores, and runs no node")
 	c.Flags().StringVar(&quota, "quota", "", "how much the merchant may store on each node, such as 50GB (default: no limit)")
 	c.Flags().StringVar(&expires, "expires", "7d", "how long the invitation lasts, such as 2d, or its last day")
@@ -87,13 +92,14 @@ func termsOf(name string, merchant bool, quota, expires string) (t keeper.Terms,
 	return t, err
 }
 
-func printInvitation(a *cli.App, t keeper.Terms, inv site.Invitation) {
+func printInvitation(a *cli.App, s site.Site, t keeper.Terms, inv site.Invitation) {
 	if a.JSON {
 		a.Emit(invitationMessage{inv.Line, t.Name, t.Merchant, t.Quota, cli.Time(inv.Expires), string(inv.Scope)})
 	} else {
 		a.Printf("%s\n", inv.Line)
 	}
 	switch {
+	case warnOfStoreScope(a, s, inv.Scope):
 	case inv.Scope == site.Machine:
 		a.Warn("the invitation works only on this machine: the node listens on loopback; change listen in node.toml, restart the node, and invite again")
 	case inv.Shut:

@@ -32,7 +32,7 @@ func networkRemove(a *cli.App) *cobra.Command {
 			"shard. NAME is a name or a fingerprint, as holdfast network status shows them.",
 		Example: "  holdfast network remove kiosk\n  holdfast network remove kiosk --cancel",
 		RunE: func(c *cobra.Command, args []string) error {
-			s, err := siteOf(dir)
+			s, err := speakerOf(c.Context(), dir)
 			if err != nil {
 				return err
 			}

@@ -29,7 +29,7 @@ func networkStatus(a *cli.App) *cobra.Command {
 			if wait <= 0 {
 				return exit.Usagef("--timeout must be longer than 0")
 			}
-			s, err := siteOf(dir)
+			s, err := speakerOf(c.Context(), dir)
 			if err != nil {
 				return err
 			}

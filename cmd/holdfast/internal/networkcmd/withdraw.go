@@ -23,7 +23,7 @@ func withdrawInvitations(ctx context.Context, a *cli.App, dir, name string) erro
 	if err := network.CheckName(name); err != nil {
 		return err
 	}
-	s, err := siteOf(dir)
+	s, err := speakerOf(ctx, dir)
 	if err != nil {
 		return err
 	}

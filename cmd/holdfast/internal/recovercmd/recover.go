@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/restorecmd"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaulttext"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
@@ -34,6 +35,7 @@ const recoverLife = 30 * 24 * time.Hour
 // recoverFlags are how a recovery was typed, from the network or from disks.
 type recoverFlags struct {
 	phrase, name      string
+	store             thisstore.Folders
 	bootstrap, shares []string
 	guardians         []string
 	lines             []invitation.Envelope // what guardians holds
@@ -68,6 +70,9 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if name, ok := f.recoveredBefore(a, args); ok {
+				if _, err := f.openStore(c.Context(), a, local.Kit{}); err != nil {
+					return err
+				}
 				return restoreRecovered(c.Context(), a, name, f)
 			}
 			return recoverOnline(c.Context(), a, args, f)
@@ -83,6 +88,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.restore.Options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
 	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-newer", restorecmd.OverwriteHelp+"; without it, files that differ are kept")
 	fl.Lookup("overwrite").DefValue = "" // or help shows it
+	f.store.Flag(c, "a `folder` of your own store, wherever it is mounted now; repeat for each that you have")
 	f.restore.WorstDayFlags(c)
 	a.LineFlags(c)
 	run := withOffline(a, c, &f).RunE
@@ -122,7 +128,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	}
 	got, err := access.KitPointer(a).Claim(ctx, h, claim)
 	if err != nil {
-		return err
+		return f.withStoreHint(err, claim.Kit)
 	}
 	defer func() {
 		if err == nil {
@@ -165,7 +171,11 @@ func claimFrom(ctx context.Context, a *cli.App, args []string, f recoverFlags) (
 	if err != nil {
 		return c, err
 	}
-	if c.Bootstrap, err = waysIn(ctx, a, &f, s, c.Bootstrap); err != nil {
+	own, err := f.openStore(ctx, a, s.Kit)
+	if err != nil {
+		return c, err
+	}
+	if c.Bootstrap, err = waysIn(ctx, a, &f, s, append(own, c.Bootstrap...)); err != nil {
 		return c, err
 	}
 	if f.pointer != "" {

@@ -56,6 +56,7 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 			return exit.Usagef("--guardian needs the network; with --offline, give each share with --share")
 		}
 		if f.offline {
+			f.from = append(f.from, f.store...)
 			f.from, args = f.moreDisks(args)
 			return recoverOffline(c.Context(), a, args, f)
 		}

@@ -22,6 +22,7 @@ import (
 	"holdfast/cmd/holdfast/internal/servecmd"
 	"holdfast/cmd/holdfast/internal/setupcmd"
 	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/storecmd"
 	"holdfast/cmd/holdfast/internal/uicmd"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/cmd/holdfast/internal/watchcmd"
@@ -44,7 +45,7 @@ func commands(a *cli.App) []*cobra.Command {
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
 	merchant = append(merchant, carrycmd.CompactCommand(a), losscmd.Command(a), setupcmd.Command(a))
-	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a, vaultcmd.PairCommand(a)), bucketcmd.Command(a),
+	merchant = append(merchant, storecmd.Command(a), servecmd.ServeCommand(a, setupcmd.VaultOnStore), servecmd.S3Command(a, vaultcmd.PairCommand(a)), bucketcmd.Command(a),
 		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)
 	for _, c := range merchant {

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/uicmd"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/local"
@@ -25,6 +26,7 @@ func Main() int {
 	defer context.AfterFunc(ctx, stop)()
 	a := cli.Stdio()
 	a.Grace = local.Grace
+	a.Program, _ = os.Executable() // without it, a store's nodes run in this process
 	return Execute(ctx, uicmd.ForDoubleClick(os.Args[1:]), a)
 }
 
@@ -39,6 +41,8 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
+	ctx, done := thisstore.OnDemand(ctx, a)
+	defer done()
 	ran, err := root.ExecuteContextC(ctx)
 	a.Everyday = isEveryday(ran)
 	if err == nil {

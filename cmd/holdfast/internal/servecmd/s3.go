@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/keys"
 )
@@ -31,7 +32,8 @@ func S3Command(a *cli.App, pair *cobra.Command) *cobra.Command {
 	return cli.Group(c)
 }
 
-func serveS3(a *cli.App) *cobra.Command {
+func serveS3(a *cli.App, makeVault VaultMaker) *cobra.Command {
+	var store thisstore.Folders
 	var p process
 	var d s3Door
 	c := &cobra.Command{
@@ -42,17 +44,21 @@ func serveS3(a *cli.App) *cobra.Command {
 			"A vault has one gateway that writes. Others read with --read-only, or replace it with --take-over.\n" +
 			"A gateway that reads looks for sudden losses itself, and with --at it serves a past time instead.\n" +
 			"Two machines that holdfast s3 pair has set up both run with --standby, and replace each other by themselves.",
-		Example: "  holdfast serve s3\n  holdfast serve s3 --listen :9000 --tls-cert s3.pem --tls-key s3.key\n  holdfast serve s3 --take-over --phrase-file kit.txt",
+		Example: "  holdfast serve s3\n  holdfast serve s3 --store /srv/holdfast\n  holdfast serve s3 --listen :9000 --tls-cert s3.pem --tls-key s3.key\n  holdfast serve s3 --take-over --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, _ []string) error {
 			doors, err := d.doors()
 			if err != nil {
 				return gateways.Explain(err)
+			}
+			if err := p.onStore(c.Context(), a, store, makeVault); err != nil {
+				return err
 			}
 			return p.run(c.Context(), a, doors...)
 		},
 	}
 	p.flags(c)
 	d.flags(c)
+	store.Flag(c, "keep the data in this `folder`, and make the vault if there is none; repeat for up to 4 disks")
 	c.Flags().BoolVar(&d.noFirstKey, "no-first-key", false, "never make an access key or a token, so that no secret gets into a log")
 	return c
 }

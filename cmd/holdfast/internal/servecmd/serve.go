@@ -13,20 +13,25 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/ringfile"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/vault/local"
 )
 
+// VaultMaker gives this machine a vault in a store on some folders, unless it has one. The kit may be nil.
+type VaultMaker func(context.Context, *cli.App, thisstore.Folders, *local.Kit) error
+
 // ServeCommand returns holdfast serve.
-func ServeCommand(a *cli.App) *cobra.Command {
+func ServeCommand(a *cli.App, makeVault VaultMaker) *cobra.Command {
 	c := &cobra.Command{
 		Use: "serve", Short: "let other programs store in a vault", GroupID: cli.GroupStore,
 		Example: "  holdfast serve s3\n  holdfast serve ipfs",
 	}
-	c.AddCommand(serveS3(a), serveIPFS(a))
+	c.AddCommand(serveS3(a, makeVault), serveIPFS(a))
 	return cli.Group(c)
 }
 
@@ -76,18 +81,25 @@ func (p *process) flags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&p.without, "without", nil, "start without this `operator`, which is gone for good; writes that only it can confirm are given up")
 }
 
-func (p *process) config(a *cli.App) (c gateway.Config, err error) {
+func (p *process) checkFlags() error {
 	switch {
 	case p.readOnly && p.standby:
-		return c, exit.Usagef("--read-only and --standby exclude each other")
+		return exit.Usagef("--read-only and --standby exclude each other")
 	case p.readOnly && (p.takeOver || len(p.without) > 0):
-		return c, exit.Usagef("--read-only cannot be used with --take-over or --without")
+		return exit.Usagef("--read-only cannot be used with --take-over or --without")
 	case p.phrase != "" && !p.takeOver:
-		return c, exit.Usagef("--phrase-file is only for --take-over")
+		return exit.Usagef("--phrase-file is only for --take-over")
 	case p.at != "" && !p.takeOver && !p.readOnly:
-		return c, exit.Usagef("--at needs --read-only or --take-over")
+		return exit.Usagef("--at needs --read-only or --take-over")
 	case slices.Contains(p.without, ""):
-		return c, exit.Usagef("--without: %w", cli.ErrEmptyValue)
+		return exit.Usagef("--without: %w", cli.ErrEmptyValue)
+	}
+	return nil
+}
+
+func (p *process) config(a *cli.App) (c gateway.Config, err error) {
+	if err := p.checkFlags(); err != nil {
+		return c, err
 	}
 	if c, err = gateways.Config(a); err != nil {
 		return c, err

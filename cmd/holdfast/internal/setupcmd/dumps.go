@@ -19,7 +19,7 @@ func (s *session) settleDumps(ctx context.Context) (err error) {
 			s.line("  %s", strings.Join(server.Command, " "))
 		}
 		wanted := !s.noDumps
-		if s.asks(wanted) {
+		if s.asks(wanted && !s.onStore()) {
 			wanted, err = s.confirm(ctx, "Try that, and add the job?")
 		}
 		return !wanted

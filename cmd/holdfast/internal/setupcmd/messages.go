@@ -23,6 +23,9 @@ type planMessage struct {
 	Questions []question `json:"questions"` // that no flag has answered; --yes takes their defaults
 	NewVault  *vaultJSON `json:"new_vault,omitempty"`
 
+	Store   []storeFolderJSON `json:"store,omitempty"`   // the folders of this machine's own store; new_vault then has no operators
+	Promise string            `json:"promise,omitempty"` // what a new store survives, in words
+
 	Servers     []serverJSON  `json:"servers,omitempty"`      // that run in the paths; each gets a job for its dump
 	OldMachines []machineJSON `json:"old_machines,omitempty"` // with --dry-run after a recovery: those that this one may have replaced
 }
@@ -84,7 +87,7 @@ type guardianJSON struct {
 
 // stepMessage is printed by setup at the end of each step; for job, schedule and backup once for each job.
 type stepMessage struct {
-	Step    string     `json:"step"`  // vault, kit, guardians, old_machine, notify, job, dump, schedule, backup or drill
+	Step    string     `json:"step"`  // store, vault, kit, guardians, old_machine, notify, job, dump, schedule, backup or drill
 	State   state      `json:"state"` // done, present (nothing was to do), skipped or failed
 	Message string     `json:"message"`
 	Todo    []todoJSON `json:"todo,omitempty"` // of the step kit: what should not wait for the first backup
@@ -130,13 +133,16 @@ func (s *session) planMessage() planMessage {
 	if s.start == startNew {
 		m.NewVault = s.vaultJSON()
 	}
+	if m.Store = s.storeJSON(); s.own.New {
+		m.Promise = promiseOf(s.own.Layout)
+	}
 	return m
 }
 
 func (s *session) vaultJSON() *vaultJSON {
 	margins, relay := s.offer.Margins(s.chosen)
 	v := &vaultJSON{
-		Network: s.offer.Network, Closed: s.offer.Closed, Enough: s.checkEnough(len(s.chosen)) == nil, Warning: s.patronText(),
+		Network: s.offer.Network, Closed: s.offer.Closed, Enough: s.onStore() || s.checkEnough(len(s.chosen)) == nil, Warning: s.patronText(),
 		MayBeLost: margins.Lost, MayBeDown: margins.Down, OnlyRelay: relay.Name, Replaceable: margins.Replaceable,
 		Operators: []operatorJSON{}, Guardians: []guardianJSON{}, Threshold: s.needed(), Unguarded: s.unguardedTexts(), Kit: s.kit,
 	}

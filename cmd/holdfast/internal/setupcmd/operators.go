@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/site"
@@ -23,7 +24,7 @@ func (s *session) survey(ctx context.Context) (err error) {
 		s.Say("waiting a moment for operators that have just joined: %s", namesOf(late))
 	})
 	if errors.Is(err, pass.ErrNone) {
-		return exit.WithHint(err, exit.Usage, "ask an operator for an invitation, then run holdfast network join; for an open network, add --bootstrap ADDR")
+		return errNowhere()
 	}
 	if err != nil {
 		return err
@@ -166,8 +167,12 @@ func (s *session) survivalText() string {
 
 // unguardedTexts says what a vault without guardians cannot do.
 func (s *session) unguardedTexts() []string {
-	replace := fmt.Sprintf("you can replace only %s in the vault's whole life", prose.Plural(setup.MarginsOf(len(s.chosen)).Replaceable, "operator"))
-	if len(s.chosen) < setup.EnoughOperators {
+	count := len(s.chosen)
+	if s.onStore() {
+		count = seats.Count
+	}
+	replace := fmt.Sprintf("you can replace only %s in the vault's whole life", prose.Plural(setup.MarginsOf(count).Replaceable, "operator"))
+	if count < setup.EnoughOperators {
 		replace = "you can never replace an operator"
 	}
 	return []string{

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/ident"
+	"holdfast/internal/node/ownstore"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
@@ -47,6 +48,7 @@ type plan struct {
 	pages    paper.Language
 
 	start   start
+	own     ownstore.Plan // zero unless the vault is in a store on this machine
 	written setup.Written
 	words   *local.Kit   // nil if the kit is not at hand
 	first   ident.Signed // the charter of an unfinished vault
@@ -63,7 +65,13 @@ func (s *session) read(ctx context.Context, paths []string) (err error) {
 	if err != nil {
 		return err
 	}
-	if s.sources, err = setup.SourcesOf(paths, setup.OwnFolders(s.home)); err != nil {
+	if err := s.offerWays(ctx); err != nil {
+		return err
+	}
+	if err := s.planStore(); err != nil {
+		return err
+	}
+	if s.sources, err = setup.SourcesOf(paths, s.ownFolders()); err != nil {
 		return exit.WithHint(err, exit.Usage, "name the folders to back up; nothing was made")
 	}
 	if err := s.checkFlags(ctx); err != nil {
@@ -127,6 +135,9 @@ func (s *session) findVault(ctx context.Context) (err error) {
 		}
 		s.words = &kit
 	}
+	if err := s.useStore(ctx); err != nil {
+		return err
+	}
 	names, err := s.home.Names()
 	switch {
 	case err != nil:
@@ -142,7 +153,7 @@ func (s *session) findVault(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	s.name = cmp.Or(s.name, s.VaultRef(), setup.NameAfter(s.sources.Paths[0], s.home.Taken))
+	s.name = cmp.Or(s.name, s.VaultRef(), setup.NameAfter(cmp.Or(cmp.Or(s.sources.Paths...), gatewayVault), s.home.Taken))
 	if err := local.CheckName(s.name); err != nil {
 		return exit.Usagef("--name: %w", err)
 	}
@@ -207,7 +218,7 @@ func (s *session) jobsOfVault() []jobs.Job {
 func (s *session) findJobs() (err error) {
 	var rest []string
 	s.jobNames, rest = setup.Split(s.jobsOfVault(), s.sources.Paths)
-	s.unlisted, err = setup.SourcesOf(rest, setup.OwnFolders(s.home))
+	s.unlisted, err = setup.SourcesOf(rest, s.ownFolders())
 	return err
 }
 
@@ -224,7 +235,7 @@ func (s *session) checkOutside(file string) error {
 }
 
 func (s *session) checkNewKit(file string) error {
-	return cmp.Or(s.checkOutside(file), s.written.CheckPlace(s.home, file))
+	return cmp.Or(s.checkOutside(file), s.checkApartFromStore(file), s.written.CheckPlace(s.home, file))
 }
 
 // checkKits looks at the kit that is to be written, and at those that are here.
@@ -238,7 +249,7 @@ func (s *session) checkKits() error {
 			return exit.WithHint(err, exit.Usage, "move that file to another folder, and run the command again")
 		}
 	}
-	if s.start != startNew || s.asks(!s.given("kit")) {
+	if s.start != startNew || s.puts("kit") {
 		return nil
 	}
 	if err := s.checkNewKit(s.kit); err != nil {

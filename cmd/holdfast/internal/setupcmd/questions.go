@@ -34,7 +34,8 @@ func (s *session) openQuestions() []question {
 		}
 	}
 	add := func(isOpen bool, id, flags string) {
-		if isOpen {
+		takesDefault := s.onStore() && id != "notify" && id != "times" // with the mail server, that makes three questions
+		if isOpen && !takesDefault {
 			open = append(open, question{id, flags})
 		}
 	}
@@ -61,6 +62,8 @@ func (s *session) decide(ctx context.Context) error {
 		if err := s.checkGuardians(); err != nil && named {
 			return exit.Usagef("--guardian: %w", err)
 		}
+	}
+	if s.start == startNew && !s.onStore() {
 		if err := s.survey(ctx); err != nil {
 			return err
 		}
@@ -76,6 +79,9 @@ func (s *session) decide(ctx context.Context) error {
 	steps := []func(context.Context) error{s.showExisting, s.settleSchedule, s.settleNotify}
 	if s.start == startNew {
 		steps = []func(context.Context) error{s.settleOperators, s.settleGuardians, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
+	}
+	if s.start == startNew && s.onStore() {
+		steps = []func(context.Context) error{s.showStore, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
 	}
 	for _, settle := range append(steps, s.settleDumps) {
 		if err := settle(ctx); err != nil {
@@ -247,6 +253,8 @@ func (s *session) settleSchedule(ctx context.Context) error {
 	}
 	if s.timers.Dry && s.needsJob() && !s.noSchedule {
 		s.say("Backups would run %s.", s.schedule)
+	} else if s.onStore() && s.asks(s.needsJob() && !s.noSchedule) {
+		s.say("Backups will run %s; --schedule sets another time.", s.schedule)
 	}
 	return nil
 }
@@ -275,6 +283,10 @@ func (s *session) settleNotify(ctx context.Context) error {
 func (s *session) askMailServer(ctx context.Context) error {
 	t := &s.tell
 	err := s.ask(ctx, "The mail server", &t.SMTP, func(text string) error { return notify.Config{SMTP: text}.Check() })
+	if s.onStore() {
+		s.say("If that server needs a login, give it with --smtp-user and --smtp-password-file.")
+		return err
+	}
 	if err == nil && t.SMTP != notify.DefaultSMTP {
 		err = s.ask(ctx, "Your user name there, or Enter for none", &t.SMTPUser, func(string) error { return nil })
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
@@ -23,6 +24,7 @@ const defaultSchedule = "daily 03:30"
 
 // flags are the flags of setup. An answer to a question replaces its flag's default.
 type flags struct {
+	store                                      thisstore.Folders
 	name, kit, phrase, language, schedule      string
 	bootstrap, operators, guardians, revoke    []string
 	threshold                                  int
@@ -52,14 +54,15 @@ func Command(a *cli.App) *cobra.Command {
 	var f flags
 	c := &cobra.Command{
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
-		Args: cli.ArgCheck(cobra.MinimumNArgs(1)),
+		Args: needsPaths,
 		Long: "Asks a few questions. Then creates a vault and its kit, tests the notifications, schedules\n" +
 			"the backups, makes the first one, and schedules a weekly test of restoring.\n\n" +
+			threeWays + "\n\n" +
 			"Every question has a flag, and --yes takes the defaults. Run it again after an interruption:\n" +
 			"it does only what is missing. With --phrase-file, a recovered or new machine goes on backing\n" +
 			"up into the kit's vault, and setup offers to revoke the old one.\n\n" +
 			"Exit code 8 means that the backup is saved, but another step has failed.",
-		Example: "  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
+		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
 			s := &session{App: a, flags: f, cmd: c}
 			s.timers.Lingers = true // scheduleStep sees to it
@@ -70,9 +73,18 @@ func Command(a *cli.App) *cobra.Command {
 	return c
 }
 
+// needsPaths shows the ways to start to a person who has typed only the verb.
+func needsPaths(_ *cobra.Command, paths []string) error {
+	if len(paths) > 0 {
+		return nil
+	}
+	return exit.WithHint(errors.New("name the folders to back up: holdfast setup PATH"), exit.Usage, exit.Explain(errNowhere()).Hint)
+}
+
 func (f *flags) define(c *cobra.Command) {
 	fl := c.Flags()
 	fl.BoolVar(&f.yes, "yes", false, "take the default for every question that no flag answers")
+	f.store.Flag(c, "start alone, and keep the backups in this `folder`; repeat for up to 4 disks")
 	fl.StringVar(&f.name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
 	f.defineVault(c)
@@ -117,6 +129,13 @@ func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }
 
 func (s *session) now() time.Time { return s.Options().WithDefaults().Now() }
 
+func (s *session) lock(ctx context.Context) (unlock func(), err error) {
+	if unlock, err = setup.Lock(ctx, s.home); errors.Is(err, local.ErrBusy) {
+		err = exit.WithHint(errors.New("another holdfast setup is running on this machine"), exit.Busy, "wait until it has finished")
+	}
+	return unlock, err
+}
+
 func (s *session) run(ctx context.Context, paths []string) error {
 	if err := s.read(ctx, paths); err != nil {
 		return err
@@ -131,10 +150,7 @@ func (s *session) run(ctx context.Context, paths []string) error {
 		unattended.SayDry(s.App)
 		return nil
 	}
-	unlock, err := setup.Lock(ctx, s.home)
-	if errors.Is(err, local.ErrBusy) {
-		return exit.WithHint(errors.New("another holdfast setup is running on this machine"), exit.Busy, "wait until it has finished")
-	}
+	unlock, err := s.lock(ctx)
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,9 @@ import (
 // vaultStep gives the machine a vault to which it may add.
 func (s *session) vaultStep(ctx context.Context) error {
 	s.line("")
+	if err := s.storeStep(ctx); err != nil {
+		return err
+	}
 	s.Vault = s.name
 	switch s.start {
 	case startNew:
@@ -58,7 +61,7 @@ func (s *session) create(ctx context.Context) error {
 		return err
 	}
 	s.written = setup.LastKit(s.home)
-	s.step("vault", stateDone, "Vault %s is created, with %s.", s.name, prose.Plural(len(s.chosen), "operator"))
+	s.step("vault", stateDone, "Vault %s is created%s.", s.name, prose.Mark(!s.onStore(), ", with "+prose.Plural(len(s.chosen), "operator")))
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/app/ui"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/webpage"
@@ -87,6 +88,9 @@ func serve(ctx context.Context, a *cli.App, f flags) error {
 		return exit.WithHint(err, exit.Failed, "choose another port, or leave out --listen to get a free one")
 	}
 	defer l.Close()
+	if err := thisstore.Start(ctx); err != nil {
+		a.Warn("%v", err)
+	}
 	url := server.URL(l)
 	if a.JSON {
 		a.Emit(uiMessage{url})

@@ -1,0 +1,108 @@
+package setupcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/internal/app/setup"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/network/pass"
+	"holdfast/internal/system/mounts"
+)
+
+// storeFolderJSON is a folder of this machine's own store.
+type storeFolderJSON struct {
+	Path  string `json:"path"`
+	Disk  int    `json:"disk"` // folders on one device have the same number
+	Seats int    `json:"seats"`
+}
+
+func (s *session) storeJSON() (all []storeFolderJSON) {
+	for _, f := range s.own.Folders {
+		all = append(all, storeFolderJSON{f.Path, f.Disk, len(s.own.In(f))})
+	}
+	return all
+}
+
+// showStore says beforehand what a store protects from, and what a dead disk will take.
+func (s *session) showStore(context.Context) error {
+	s.say("Your data will be kept on this machine, encrypted and at twice its size. The store has %d seats, and any 2 of them restore everything:", seats.Count)
+	for _, f := range s.storeJSON() {
+		s.line("  disk %d  %-7s  %s", f.Disk, prose.Plural(f.Seats, "seat"), f.Path)
+	}
+	s.say("%s", promiseOf(s.own.Layout))
+	for _, f := range s.own.Folders {
+		if mounts.IsVolatile(f.Path) {
+			s.Warn("%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
+		}
+	}
+	if home := cli.Absolute(s.home.Dir); mounts.IsVolatile(home) {
+		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
+	}
+	if len(s.people) == 0 {
+		s.say("A friend can take over one seat later. More seats need guardians, or a move to a new vault.")
+	}
+	return nil
+}
+
+func promiseOf(l seats.Layout) string {
+	var fullest seats.Folder
+	for _, f := range l.Folders {
+		if len(l.OnDisk(f.Disk)) > len(l.OnDisk(fullest.Disk)) {
+			fullest = f
+		}
+	}
+	switch len(l.OnDisk(fullest.Disk)) {
+	case 1:
+		return "It survives mistakes and the loss of any two disks, but not of this machine. Backups go on without one disk."
+	case 2:
+		return "It survives mistakes and the loss of one disk, but not of this machine. If a disk with 2 seats dies, backups stop until you replace it. " +
+			"That is a move to a new vault with a new kit, and needs room for a second copy. Four disks avoid it."
+	}
+	return fmt.Sprintf("It survives mistakes and bad sectors, but not the loss of disk %d or of this machine. To add a disk later: holdfast store add DIR", fullest.Disk)
+}
+
+const threeWays = `There are three ways to start:
+  alone, on your own disks:  holdfast setup PATH --store DIR
+  found a network:           holdfast network create NAME --name YOU --offer 1TB
+  join one, by invitation:   holdfast network join CODE`
+
+// errNowhere ends a set-up on a machine that has neither a store nor a network.
+func errNowhere() error {
+	return exit.WithHint(errors.New("this machine has no place for backups yet"), exit.Usage,
+		"to start alone on your own disks: holdfast setup PATH --store DIR; to found a network: holdfast network create; "+
+			"to join one: holdfast network join CODE; for an open network, add --bootstrap ADDR")
+}
+
+// offerWays lets a person on an empty machine choose how to start. Starting alone goes on at once.
+func (s *session) offerWays(ctx context.Context) error {
+	names, _ := s.home.Names() // findVault reports that
+	_, noNetwork := pass.Open(s.home.Dir)
+	isEmpty := len(names) == 0 && errors.Is(noNetwork, pass.ErrNone) && setup.LastKit(s.home).Kit == nil
+	hasChosen := len(s.store)+len(s.bootstrap) > 0 || s.phrase != ""
+	if !s.asks(isEmpty && !hasChosen) {
+		return nil
+	}
+	for line := range strings.SplitSeq(threeWays, "\n") {
+		s.line("%s", line)
+	}
+	var folder string
+	err := s.ask(ctx, "To start alone, type a folder on another disk; Enter stops", &folder, func(text string) (err error) {
+		if text != "" {
+			_, err = thisstore.Folders{typedPath(text)}.Plan(s.App)
+		}
+		return err
+	})
+	if err != nil || folder == "" {
+		return cmp.Or(err, errNowhere())
+	}
+	s.store = thisstore.Folders{typedPath(folder)}
+	return nil
+}

@@ -1,0 +1,83 @@
+package storecmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
+	"holdfast/internal/system/diskspace"
+)
+
+// folderMessage is printed by store list for each folder, and at the end of store add and store replace.
+type folderMessage struct {
+	Path     string     `json:"path"`
+	Disk     int        `json:"disk"` // folders on one device have the same number
+	Present  bool       `json:"present"`
+	Free     int64      `json:"free_bytes"`
+	Seats    []seatJSON `json:"seats"`
+	VolumeOf string     `json:"volume_of,omitempty"` // the seat to which the folder adds space
+}
+
+func (folderMessage) MessageType() string { return "store_folder" }
+
+type seatJSON struct {
+	Name    string `json:"name"`
+	Dir     string `json:"dir"` // for --dir of holdfast node
+	Port    int    `json:"port"`
+	Running bool   `json:"running"`
+}
+
+func listCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "list the store's folders and seats, without starting them", Args: cli.Exactly(0),
+		Example: "  holdfast store list",
+		RunE:    onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.list(ctx) }),
+	}
+}
+
+func (m *machine) list(ctx context.Context) (err error) {
+	if m.layout, err = m.store.Layout(); err != nil {
+		return err
+	}
+	for _, f := range m.layout.Folders {
+		if described := m.describe(ctx, f); m.JSON {
+			m.Emit(described)
+		} else {
+			m.print(described)
+		}
+	}
+	return nil
+}
+
+func (m *machine) describe(ctx context.Context, f seats.Folder) folderMessage {
+	l := m.layout
+	d := folderMessage{Path: f.Path, Disk: f.Disk, Present: ownstore.CheckFolder(l, f) == nil, Seats: []seatJSON{}}
+	if d.Present {
+		d.Free = diskspace.Free(f.Path)
+	}
+	if f.VolumeOf > 0 {
+		d.VolumeOf = l.Seats[f.VolumeOf-1].Name()
+	}
+	for _, seat := range l.In(f) {
+		d.Seats = append(d.Seats, seatJSON{seat.Name(), l.NodeDir(seat), seat.Port, m.store.Check(ctx, l, seat) == nil})
+	}
+	return d
+}
+
+func (m *machine) print(f folderMessage) {
+	state := "MISSING"
+	if f.Present {
+		state = prose.FormatSize(f.Free) + " free"
+	}
+	m.Printf("%s: disk %d, %s\n", f.Path, f.Disk, state)
+	for _, seat := range f.Seats {
+		m.Printf("  %s is %srunning (port %d)\n", seat.Name, prose.Mark(!seat.Running, "not "), seat.Port)
+	}
+	if f.VolumeOf != "" {
+		m.Printf("  adds space to %s\n", f.VolumeOf)
+	}
+}

@@ -1,0 +1,43 @@
+package storecmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
+)
+
+// Command returns holdfast store.
+func Command(a *cli.App) *cobra.Command {
+	c := &cobra.Command{
+		Use: "store", Short: "manage the disks of a store on this machine", GroupID: cli.GroupMerchant,
+		Example: "  holdfast store list",
+	}
+	c.AddCommand(listCommand(a), runCommand(a), stopCommand(a))
+	return cli.Group(c)
+}
+
+// machine is this machine's store, as a command has found it.
+type machine struct {
+	*cli.App
+	store  ownstore.Store
+	layout seats.Layout
+}
+
+// onStore makes the function of a command that needs the store to exist.
+func onStore(a *cli.App, run func(ctx context.Context, m *machine, args []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) (err error) {
+		m := &machine{App: a}
+		if m.store, err = thisstore.Of(a); err != nil {
+			return err
+		}
+		if m.layout, err = m.store.Layout(); err == nil {
+			err = run(c.Context(), m, args)
+		}
+		return thisstore.Explain(err)
+	}
+}

@@ -1,0 +1,72 @@
+package thisstore
+
+import (
+	"cmp"
+	"context"
+	"sync"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/node/ownstore"
+	"holdfast/internal/ondemand"
+)
+
+// nodes is one command line's use of the store's nodes.
+type nodes struct {
+	a *cli.App
+
+	mu      sync.Mutex
+	command []string
+	demand  *ownstore.Demand // nil until the first use
+	release func()
+}
+
+type nodesKey struct{}
+
+// OnDemand returns a context under which the store's nodes start when they are first dialled. Call done at the end.
+func OnDemand(ctx context.Context, a *cli.App) (_ context.Context, done func()) {
+	n := &nodes{a: a}
+	if a.Program != "" {
+		n.command = []string{a.Program, "store", "run", "--on-demand"}
+	}
+	return ondemand.With(context.WithValue(ctx, nodesKey{}, n), n.start), n.close
+}
+
+// RunInside makes this process run the nodes itself if none does. It is for a server, before its first use of them.
+func RunInside(ctx context.Context) {
+	if n, ok := ctx.Value(nodesKey{}).(*nodes); ok {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.command = nil
+	}
+}
+
+// Start returns when all seats run that can. It does nothing on a machine without a store.
+func Start(ctx context.Context) error { return ondemand.Start(ctx, "") }
+
+func (n *nodes) start(ctx context.Context, name string) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	store, homeless := Of(n.a)
+	d := cmp.Or(n.demand, &ownstore.Demand{Store: store, Command: n.command, Warn: func(text string) { n.a.Warn("%s", text) }})
+	if homeless != nil || !d.Serves(name) {
+		return nil
+	}
+	if n.release != nil {
+		return d.Await(ctx)
+	}
+	n.demand = d
+	release, err := d.Use(ctx, name)
+	n.release = release
+	return err
+}
+
+func (n *nodes) close() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.release != nil {
+		n.release()
+	}
+	if n.demand != nil {
+		n.demand.Close()
+	}
+}

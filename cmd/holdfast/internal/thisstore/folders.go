@@ -1,0 +1,113 @@
+package thisstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
+	"holdfast/vault/local"
+)
+
+// Of returns this machine's store, which need not exist.
+func Of(a *cli.App) (ownstore.Store, error) {
+	h, err := cli.Home()
+	return ownstore.Store{Home: cli.Absolute(h.Dir), Now: a.Now}, err
+}
+
+// Folders are the values of --store.
+type Folders []string
+
+// Flag adds --store to a command.
+func (f *Folders) Flag(c *cobra.Command, usage string) {
+	c.Flags().StringArrayVar((*[]string)(f), "store", nil, usage)
+}
+
+// PathOf returns the folder that a person means, who may have named the store's own part of it.
+func PathOf(given string) (string, error) {
+	if given == "" {
+		return "", exit.Usagef("the store's folder: %w", cli.ErrEmptyValue)
+	}
+	path := cli.Absolute(given)
+	if _, err := seats.ReadFile(path); err == nil && filepath.Base(path) == seats.Subfolder {
+		path = filepath.Dir(path)
+	}
+	return path, nil
+}
+
+func (f Folders) read(a *cli.App) (s ownstore.Store, paths []string, err error) {
+	for _, given := range f {
+		path, err := PathOf(given)
+		if err != nil {
+			return s, nil, err
+		}
+		paths = append(paths, path)
+	}
+	s, err = Of(a)
+	return s, paths, err
+}
+
+// Plan checks the folders, and writes nothing.
+func (f Folders) Plan(a *cli.App) (ownstore.Plan, error) {
+	s, paths, err := f.read(a)
+	if err != nil {
+		return ownstore.Plan{}, err
+	}
+	p, err := s.Plan(paths)
+	return p, Explain(err)
+}
+
+// Apply makes the store, or lets this machine use the one in the folders. It returns the seats' addresses.
+func (f Folders) Apply(ctx context.Context, a *cli.App) (addrs []string, _ error) {
+	s, paths, err := f.read(a)
+	if err != nil {
+		return nil, err
+	}
+	p, err := s.Apply(ctx, paths)
+	if err != nil {
+		return nil, Explain(err)
+	}
+	for _, why := range p.Unused {
+		a.Warn("%v", why)
+	}
+	return s.Addrs(p.Layout)
+}
+
+// CheckKit refuses folders in which a kit's vault cannot be.
+func CheckKit(p ownstore.Plan, kit local.Kit) error {
+	switch {
+	case p.New:
+		return exit.WithHint(fmt.Errorf("%s holds no store: %w", p.Folders[0].Path, ownstore.ErrAbsent), exit.Config,
+			"give --store the folders that hold "+seats.Subfolder+"; nothing was made")
+	case kit.Network != "" && kit.Network != p.Network():
+		return exit.WithHint(errors.New("the kit is not for the store in these folders"), exit.WrongPhrase, "give this store's kit; nothing was made")
+	}
+	return nil
+}
+
+// Explain adds the next step to an error of the store.
+func Explain(err error) error {
+	switch {
+	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, ownstore.ErrAbsent):
+		return exit.WithHint(err, exit.Config, "nothing was written there; mount the disk; or, if none belongs there, make a folder in it and name that")
+	case errors.Is(err, ownstore.ErrUnfit):
+		return exit.WithHint(err, exit.Usage, "nothing was written there; correct that, or name another folder")
+	case errors.Is(err, ownstore.ErrAbsent), errors.Is(err, ownstore.ErrSuperseded):
+		return exit.WithHint(err, exit.Network, "mount the disk, and run the command again; if it is dead: holdfast store replace OLD NEW --phrase-file KIT")
+	case errors.Is(err, ownstore.ErrForeign):
+		return exit.WithHint(err, exit.Usage, "holdfast store list shows the folders, and holdfast store add DIR adds one")
+	case errors.Is(err, ownstore.ErrJoined):
+		return exit.WithHint(err, exit.Usage, "leave out --store; or give the store a home of its own, by setting "+cli.EnvHome)
+	case errors.Is(err, ownstore.ErrBusy):
+		return exit.WithHint(err, exit.Busy, "end the backup, gateway, page or other program that uses it, and run the command again")
+	case errors.Is(err, seats.ErrNone):
+		return exit.WithHint(err, exit.NoVault, "to make one: holdfast setup PATH --store DIR")
+	}
+	return err
+}

@@ -1,0 +1,102 @@
+package ownstore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/mounts"
+	"holdfast/node/settings"
+)
+
+// leastRoom is what a node keeps free on its disk, and the smallest capacity beside that.
+const leastRoom = 2 * settings.MinCapacity
+
+// checkFit returns nil if a path can become one more folder of a layout. It leaves nothing there.
+func (s Store) checkFit(l seats.Layout, path string) error {
+	err := s.checkApart(l, path)
+	if err == nil {
+		err = checkDisk(path)
+	}
+	if err != nil {
+		return fmt.Errorf("%s %w: %w", path, ErrUnfit, err)
+	}
+	return nil
+}
+
+// SPEC: The words and this machine's device keys never lie in a store's folder.
+func (s Store) checkApart(l seats.Layout, path string) error {
+	if Holds(path, s.Home) {
+		return fmt.Errorf("it holds %s, with the keys that open the data; name a folder beside that one", s.Home)
+	}
+	if slices.Contains(strings.Split(filepath.ToSlash(resolved(filepath.Dir(path))), "/"), seats.Subfolder) {
+		return errors.New("it lies in a store")
+	}
+	for _, f := range l.Folders {
+		if Holds(f.Path, path) || Holds(path, f.Path) {
+			return fmt.Errorf("it overlaps with the store's folder %s", f.Path)
+		}
+	}
+	if exists(filepath.Join(path, settings.ConfigName)) {
+		return errors.New("it is the folder of a node")
+	}
+	return nil
+}
+
+func checkDisk(path string) error {
+	if point := mounts.Missing(resolved(path)); point != "" {
+		return fmt.Errorf("%s looks like a mount point: %w", point, ErrAbsent)
+	}
+	dir := nearest(path)
+	info, err := os.Stat(dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%s does not exist: %w", dir, ErrAbsent)
+	case err != nil:
+		return err
+	case !info.IsDir():
+		return fmt.Errorf("%s is not a folder", dir)
+	case diskspace.Free(dir) < leastRoom:
+		return fmt.Errorf("it has %s free, and needs %s", prose.FormatSize(diskspace.Free(dir)), prose.FormatSize(leastRoom))
+	}
+	return tryWriting(dir)
+}
+
+// tryWriting does what a node does with a shard.
+func tryWriting(dir string) error {
+	trial, err := os.MkdirTemp(dir, ".holdfast-trial-")
+	if err != nil {
+		return fmt.Errorf("this user cannot write in %s: %w", dir, cmp.Or(errors.Unwrap(err), err))
+	}
+	defer os.RemoveAll(trial)
+	file := filepath.Join(trial, "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		return err
+	}
+	if err := os.Link(file, file+"-link"); err != nil {
+		return errors.New("its file system has no hard links, like FAT and exFAT")
+	}
+	return nil
+}
+
+// checkVacant refuses a path at which any store has left files.
+func checkVacant(path string) error {
+	dir := seats.Folder{Path: path}.Dir()
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
+		return fmt.Errorf("%s %w: %s is in the way; move it aside, or delete it if you are sure", path, ErrUnfit, dir)
+	}
+	return nil
+}
+
+// capacityOf is what a seat offers in a folder. Seats that share a disk also stop when that is full.
+func capacityOf(f seats.Folder) int64 {
+	return min(max(diskspace.Free(f.Dir()), settings.MinCapacity), settings.MaxCapacity)
+}

@@ -1,0 +1,125 @@
+package ownstore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"holdfast/internal/format/seats"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/mounts"
+	"holdfast/node/settings"
+)
+
+// markOf is an empty file whose name says which folder this is. No bad sector in a file can change that.
+func markOf(f seats.Folder) string { return filepath.Join(f.Dir(), "folder-"+f.ID) }
+
+// CheckFolder returns nil if a folder of a layout is at its path.
+//
+// SPEC: A seat starts only from the folder whose ID the newest layout names.
+func CheckFolder(l seats.Layout, f seats.Folder) error {
+	_, err := os.Lstat(markOf(f))
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if found, err := seats.ReadFile(f.Dir()); err == nil && found.Store == l.Store {
+		if _, current := l.Folder(found.Here); !current {
+			return fmt.Errorf("the folder in %s %w", f.Path, ErrSuperseded)
+		}
+	}
+	return fmt.Errorf("the store's folder is missing from %s: %w", f.Path, ErrAbsent)
+}
+
+// checkSeat returns nil if a seat's node is where the layout says.
+func checkSeat(l seats.Layout, seat seats.Seat) error {
+	if err := CheckFolder(l, l.FolderOf(seat)); err != nil {
+		return err
+	}
+	if !exists(filepath.Join(l.NodeDir(seat), settings.ConfigName)) {
+		return fmt.Errorf("%s has lost its files in %s", seat.Name(), l.FolderOf(seat).Path)
+	}
+	return nil
+}
+
+// Present returns the active seats whose files are there.
+func Present(l seats.Layout) []seats.Seat {
+	return slices.DeleteFunc(l.Active(), func(seat seats.Seat) bool { return checkSeat(l, seat) != nil })
+}
+
+// writeLayout saves a layout in a folder, but never in an empty mount point.
+func writeLayout(l seats.Layout, f seats.Folder) error {
+	if err := CheckFolder(l, f); err != nil {
+		return err
+	}
+	return seats.File{Here: f.ID, Layout: l}.Write(f.Dir())
+}
+
+// newFolder describes a folder at a path. It shares the number of a folder that is on the same disk.
+func newFolder(l seats.Layout, path string) seats.Folder {
+	f := seats.Folder{ID: randomID(8), Path: path, Disk: 1}
+	for _, other := range l.Folders {
+		isThere := l.Generation == 0 || CheckFolder(l, other) == nil
+		if isThere && mounts.SameDisk(nearest(path), nearest(other.Path)) {
+			f.Disk = other.Disk
+			break
+		}
+		f.Disk = max(f.Disk, other.Disk+1)
+	}
+	return f
+}
+
+// furnish makes a new folder, with the keys from which any seat can be remade.
+func (s Store) furnish(l seats.Layout, f seats.Folder) error {
+	if err := os.MkdirAll(f.Dir(), 0o700); err != nil {
+		return err
+	}
+	if err := os.WriteFile(markOf(f), nil, 0o600); err != nil {
+		return err
+	}
+	if err := copyKeys(seats.HomeDir(s.Home), f.Dir()); err != nil {
+		return err
+	}
+	_ = atomicfile.SyncDir(filepath.Dir(f.Path)) // this user may not read it, and then has not changed it
+	return errors.Join(writeLayout(l, f), atomicfile.SyncDir(f.Path))
+}
+
+// FolderAt returns the folder of a layout that a path names.
+func FolderAt(l seats.Layout, path string) (seats.Folder, bool) {
+	for _, f := range l.Folders {
+		if resolved(f.Path) == resolved(path) {
+			return f, true
+		}
+	}
+	return seats.Folder{}, false
+}
+
+// Holds reports whether a path is a folder or lies in it, through any link. Neither needs to exist.
+func Holds(folder, path string) bool {
+	rel, err := filepath.Rel(resolved(folder), resolved(path))
+	return err == nil && filepath.IsLocal(rel)
+}
+
+// resolved follows the links in as much of a path as exists.
+func resolved(path string) string {
+	if whole, err := filepath.Abs(path); err == nil {
+		path = whole
+	}
+	if plain, err := filepath.EvalSymlinks(path); err == nil {
+		return plain
+	}
+	if dir := filepath.Dir(path); dir != path {
+		return filepath.Join(resolved(dir), filepath.Base(path))
+	}
+	return path
+}
+
+// nearest returns a folder without links, or its parent if it is still to be made.
+func nearest(path string) string {
+	if path = resolved(path); !exists(path) {
+		return filepath.Dir(path)
+	}
+	return path
+}

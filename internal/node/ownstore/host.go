@@ -1,0 +1,140 @@
+package ownstore
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/fan"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/ondemand"
+	"holdfast/node"
+	"holdfast/node/settings"
+)
+
+// retryAfter is the pause after a seat has failed to start.
+const retryAfter = 5 * time.Second
+
+// host runs all seats whose folders are present, until ctx ends, the home loses its store, or done reports true.
+// The caller holds hostLock.
+func (s Store) host(ctx context.Context, done func() bool) {
+	var all []*runner
+	for i := range seats.Count {
+		all = append(all, &runner{store: s, index: i})
+	}
+	defer fan.Each(all, fan.All, (*runner).stop)
+	held := identify(s.file(hostLock))
+	for held.isAt(s.file(hostLock)) && !done() {
+		l, err := s.Layout()
+		if errors.Is(err, seats.ErrNone) {
+			return
+		}
+		if err == nil { // commands report a damaged layout, and what runs goes on
+			fan.Each(all, fan.All, func(r *runner) { r.follow(ctx, l) })
+		}
+		if !pause(ctx, lookEvery) {
+			return
+		}
+	}
+}
+
+// fileIdentity tells a file from a later one at its path, as on a disk that was plugged in again.
+type fileIdentity struct{ info fs.FileInfo }
+
+func identify(path string) fileIdentity {
+	info, _ := os.Stat(path) // a missing file equals no other
+	return fileIdentity{info}
+}
+
+func (f fileIdentity) isAt(path string) bool { return os.SameFile(f.info, identify(path).info) }
+
+// runner starts and stops the node of one seat.
+type runner struct {
+	store Store
+	index int
+
+	end     func()       // nil while the node is stopped
+	lock    fileIdentity // of the node's folder
+	listen  []string
+	volumes []seats.Folder
+	failed  time.Time
+}
+
+func nodeLock(l seats.Layout, seat seats.Seat) string {
+	return filepath.Join(l.NodeDir(seat), settings.LockName)
+}
+
+func (r *runner) follow(ctx context.Context, l seats.Layout) {
+	seat := l.Seats[r.index]
+	wanted := r.isWanted(l)
+	if !wanted || !r.runsAs(l) {
+		r.stop()
+	}
+	if wanted && r.end == nil && time.Since(r.failed) >= retryAfter {
+		err := r.start(ctx, l)
+		if ctx.Err() != nil {
+			return
+		}
+		if r.store.noteFailure(seat, err); err != nil {
+			r.failed = time.Now()
+		}
+	}
+}
+
+func (r *runner) isWanted(l seats.Layout) bool {
+	seat := l.Seats[r.index]
+	return !seat.Retired && checkSeat(l, seat) == nil && !isHeld(r.store.file(pauseLock(seat)))
+}
+
+// runsAs reports whether the node was started in the way that a layout asks for.
+func (r *runner) runsAs(l seats.Layout) bool {
+	seat := l.Seats[r.index]
+	return r.lock.isAt(nodeLock(l, seat)) && slices.Equal(r.listen, listenOf(l, seat)) && slices.Equal(r.volumes, volumeFolders(l, seat))
+}
+
+// start may leave the node stopped without an error, for the next look.
+func (r *runner) start(ctx context.Context, l seats.Layout) error {
+	s, seat := r.store, l.Seats[r.index]
+	if isHeld(nodeLock(l, seat)) { // another home's process runs it
+		return nil
+	}
+	if tryListen(loopback, seat.Port) != nil {
+		return s.leavePort(ctx, l, seat)
+	}
+	if now, err := s.Layout(); err != nil || now.Generation != l.Generation { // a move may have ended just now
+		return err
+	}
+	if err := s.configure(ctx, l, seat); err != nil {
+		return err
+	}
+	log := s.log().With("seat", seat.Name())
+	ctx, cancel := context.WithCancel(ondemand.With(ctx, nil))
+	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{Now: s.Now, Log: log, Home: s.Home})
+	if err != nil {
+		cancel()
+		return err
+	}
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := n.Run(ctx); err != nil {
+			log.Warn("the node has not stopped cleanly", "error", err)
+		}
+	})
+	r.end = func() { cancel(); running.Wait() }
+	r.lock = identify(nodeLock(l, seat))
+	r.listen = listenOf(l, seat)
+	r.volumes = volumeFolders(l, seat)
+	return nil
+}
+
+func (r *runner) stop() {
+	if r.end != nil {
+		r.end()
+		r.end = nil
+	}
+}

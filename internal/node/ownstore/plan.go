@@ -1,0 +1,119 @@
+package ownstore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"holdfast/internal/format/seats"
+	"holdfast/internal/network/pass"
+)
+
+// Plan is what some folders mean for a home. Nothing is written until Apply.
+type Plan struct {
+	seats.Layout
+	New     bool    // the store is still to be made
+	Adopted bool    // the store exists, and is new to this home
+	Unused  []error // why some of the folders are left out
+}
+
+// Plan looks at one or more absolute paths: new folders, or those of a store, wherever they are mounted now.
+func (s Store) Plan(paths []string) (p Plan, err error) {
+	l, unknown := s.Layout()
+	found := map[string]seats.File{}
+	for _, path := range paths {
+		f, err := seats.ReadFile(seats.Folder{Path: path}.Dir())
+		if errors.Is(err, fs.ErrPermission) {
+			return p, fmt.Errorf("%s %w: %w", path, ErrUnfit, err)
+		}
+		if err != nil {
+			continue
+		}
+		if found[path] = f; l.Store == "" && f.Generation > 0 {
+			l = f.Layout
+		}
+		l = l.Newest(f.Layout)
+	}
+	switch {
+	case l.Store != "":
+		p, err = planExisting(Plan{Layout: l, Adopted: unknown != nil}, paths, found)
+	case errors.Is(unknown, seats.ErrNone):
+		p, err = s.planNew(paths)
+	default:
+		err = unknown
+	}
+	if own, none := pass.Open(s.Home); err == nil && none == nil && own.Name != p.Network() {
+		err = fmt.Errorf("%w: %s", ErrJoined, own.Name)
+	}
+	return p, err
+}
+
+func planExisting(p Plan, paths []string, found map[string]seats.File) (Plan, error) {
+	seen := map[string]string{}
+	for _, path := range paths {
+		f, holdsStore := found[path]
+		_, isKnown := FolderAt(p.Layout, path)
+		known, isCurrent := p.Folder(f.Here)
+		switch {
+		case !holdsStore && isKnown: // whatever uses the store reports it
+		case !holdsStore && p.Adopted:
+			p.Unused = append(p.Unused, fmt.Errorf("%s holds no store: %w", path, ErrAbsent))
+		case f.Store != p.Store:
+			return p, fmt.Errorf("%s %w", path, ErrForeign)
+		case !isCurrent:
+			p.Unused = append(p.Unused, fmt.Errorf("the folder in %s %w", path, ErrSuperseded))
+		case isCopy(known, path) && (!p.Adopted || seen[f.Here] != ""):
+			return p, fmt.Errorf("%s %w: it is a copy of %s", path, ErrUnfit, known.Path)
+		default:
+			p.Layout = p.WithPath(f.Here, path)
+			seen[f.Here] = path
+		}
+	}
+	return p, nil
+}
+
+// isCopy reports whether a folder that was found at a path is also still at its known one.
+func isCopy(known seats.Folder, path string) bool {
+	there, gone := os.Stat(markOf(known))
+	here, err := os.Stat(markOf(seats.Folder{ID: known.ID, Path: path}))
+	return gone == nil && err == nil && !os.SameFile(here, there)
+}
+
+func (s Store) planNew(paths []string) (Plan, error) {
+	if len(paths) > seats.Count {
+		return Plan{}, fmt.Errorf("%s %w: a new store has at most %d folders", paths[seats.Count], ErrUnfit, seats.Count)
+	}
+	l := seats.Layout{Store: randomID(4)}
+	unfinished := s.unfinished()
+	for _, path := range paths {
+		if err := s.checkFit(l, path); err != nil {
+			return Plan{}, err
+		}
+		_, wasBegun := FolderAt(unfinished, path)
+		if err := checkVacant(path); err != nil && !wasBegun {
+			return Plan{}, err
+		}
+		l.Folders = append(l.Folders, newFolder(l, path))
+	}
+	return Plan{Layout: spread(l), New: true}, nil
+}
+
+// spread gives each folder a seat, and the other seats to the disks that have the fewest.
+func spread(l seats.Layout) seats.Layout {
+	for i := range l.Seats {
+		f := slices.MinFunc(l.Folders, func(a, b seats.Folder) int { return compareLoad(l, a, b) })
+		if i < len(l.Folders) {
+			f = l.Folders[i]
+		}
+		l.Seats[i] = seats.Seat{Number: i + 1, Folder: f.ID}
+	}
+	return l
+}
+
+// compareLoad orders folders by the seats on their disks, and then by their own.
+func compareLoad(l seats.Layout, a, b seats.Folder) int {
+	return cmp.Or(len(l.OnDisk(a.Disk))-len(l.OnDisk(b.Disk)), len(l.In(a))-len(l.In(b)))
+}

@@ -1,0 +1,70 @@
+package ownstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"holdfast/internal/fan"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/typed"
+	"holdfast/node"
+)
+
+// errStarting is the state of a seat that is expected to answer soon.
+var errStarting = errors.New("is not running")
+
+func failureName(seat seats.Seat) string { return seat.Name() + ".failure" }
+
+// noteFailure tells other processes why a seat does not start. Nil takes that back.
+func (s Store) noteFailure(seat seats.Seat, err error) {
+	if err == nil {
+		_ = os.Remove(s.file(failureName(seat))) // there is usually none
+		return
+	}
+	if s.failureOf(seat) != err.Error() {
+		s.log().Error("a seat cannot start", "seat", seat.Name(), "error", err)
+		_ = atomicfile.WriteFile(s.file(failureName(seat)), []byte(err.Error()), 0o600) // without it, commands wait longer
+	}
+}
+
+func (s Store) failureOf(seat seats.Seat) string {
+	text, _ := typed.ReadFile(s.file(failureName(seat)), 64<<10) // there is usually none
+	return string(text)
+}
+
+// Check returns nil if a seat's node runs and serves, and else why not.
+func (s Store) Check(ctx context.Context, l seats.Layout, seat seats.Seat) error {
+	if err := checkSeat(l, seat); err != nil {
+		return err
+	}
+	who := seat.Name() + " in " + l.FolderOf(seat).Path
+	switch err := node.Ready(ctx, l.NodeDir(seat)); {
+	case err == nil:
+		return nil
+	case errors.Is(err, node.ErrNotReady):
+		return fmt.Errorf("%s: %w", who, err)
+	case isHeld(s.file(pauseLock(seat))):
+		return fmt.Errorf("%s is stopped while another command changes the store", who)
+	case s.failureOf(seat) != "":
+		return fmt.Errorf("%s cannot start: %s", who, s.failureOf(seat))
+	}
+	return fmt.Errorf("%s %w", who, errStarting)
+}
+
+// troubles returns what is wrong with the seats and with the folders that add space.
+func (s Store) troubles(ctx context.Context, l seats.Layout) []error {
+	all := fan.Map(l.Active(), fan.All, func(seat seats.Seat) error { return s.Check(ctx, l, seat) })
+	for _, f := range l.Folders {
+		if f.VolumeOf > 0 && !l.Seats[f.VolumeOf-1].Retired {
+			all = append(all, CheckFolder(l, f))
+		}
+	}
+	return slices.DeleteFunc(all, func(err error) bool { return err == nil })
+}
+
+// Runs reports whether a process runs the nodes, or is about to.
+func (s Store) Runs() bool { return isHeld(s.file(hostLock)) || isHeld(s.file(serviceLock)) }

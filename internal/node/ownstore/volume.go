@@ -1,0 +1,64 @@
+package ownstore
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/format/seats"
+	"holdfast/node"
+	"holdfast/node/settings"
+)
+
+// volumePrefix begins the names of the volumes that the layout gives to a node. A folder's ID follows.
+const volumePrefix = "folder-"
+
+func volumePath(f seats.Folder) string { return filepath.Join(f.Dir(), settings.VolumeName) }
+
+// volumeFolders returns the folders that add space to a seat, as far as they are present.
+func volumeFolders(l seats.Layout, seat seats.Seat) []seats.Folder {
+	return slices.DeleteFunc(slices.Clone(l.Folders), func(f seats.Folder) bool { return f.VolumeOf != seat.Number || CheckFolder(l, f) != nil })
+}
+
+// volumesOf returns a node's volumes at their present paths, and without those that were replaced.
+func volumesOf(l seats.Layout, all []settings.VolumeConfig) (kept []settings.VolumeConfig) {
+	for _, v := range all {
+		if id, isOurs := strings.CutPrefix(v.Name, volumePrefix); isOurs {
+			f, isCurrent := l.Folder(id)
+			if !isCurrent {
+				continue
+			}
+			v.Path = volumePath(f)
+		}
+		kept = append(kept, v)
+	}
+	return kept
+}
+
+// attachVolumes gives a stopped node the volumes that its configuration lacks. Shards that are on them stay.
+func attachVolumes(ctx context.Context, l seats.Layout, seat seats.Seat, c settings.Config) error {
+	for _, f := range volumeFolders(l, seat) {
+		add := settings.VolumeChange{Do: settings.VolumeAdd, Name: volumePrefix + f.ID, Path: volumePath(f), Capacity: capacityOf(f)}
+		if _, err := c.Volume(add.Name); err == nil {
+			continue
+		}
+		if _, err := node.ChangeVolume(ctx, l.NodeDir(seat), add); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// smallestSeat returns the seat that has the least space. Every seat stores the same amount, so it fills first.
+func smallestSeat(l seats.Layout, among []seats.Seat) seats.Seat {
+	room := func(seat seats.Seat) int64 {
+		free := capacityOf(l.FolderOf(seat))
+		for _, f := range volumeFolders(l, seat) {
+			free += capacityOf(f)
+		}
+		return free
+	}
+	return slices.MinFunc(among, func(a, b seats.Seat) int { return cmp.Compare(room(a), room(b)) })
+}
