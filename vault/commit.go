@@ -119,6 +119,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 		c.end()
 		return nil, nil, err
 	}
+	b.Archive.Network = s.Charter().Network
 	c.archiver = &snapshot.Archiver{Sink: sink{c.writer}, Options: b.Archive}
 	return c, work, nil
 }

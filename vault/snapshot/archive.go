@@ -71,6 +71,8 @@ type ArchiveOptions struct {
 	// except that file. A rule is a name, or a name, a colon and the bytes that
 	// the file must begin with; anything else is an ErrPattern.
 	ExcludeIfPresent []string
+	// Network is the one that takes the backup. If it is a store on this machine, its folders are left out.
+	Network string
 	// Excludes are further rules.
 	Excludes []func(path string, n *Node) bool
 	// Listed are those of the given paths, absolute and clean, that come from a list. A link

@@ -242,7 +242,7 @@ func (r *archiving) settleGhosts(f *folder, d *pendingDir) {
 // leavesOut applies the rules to something that was not given by name.
 func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 	path := v.path()
-	if v.excluded {
+	if v.excluded || n.Type == Dir && r.isOwnStore(v) {
 		return true
 	}
 	for _, f := range r.options.Excludes {

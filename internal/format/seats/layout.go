@@ -37,7 +37,6 @@ type Seat struct {
 	Number  int    `json:"number"` // from 1
 	Folder  string `json:"folder"` // an ID
 	Port    int    `json:"port"`
-	Remade  bool   `json:"remade,omitempty"`  // it has lost its votes, and the vault does not have its new key yet
 	Retired bool   `json:"retired,omitempty"` // it was handed over and emptied, and never starts again
 }
 

@@ -57,6 +57,9 @@ func Closed(dir string) bool {
 // Install makes the node in dir, which does not run, one of a closed network. It replaces any
 // list that is there.
 func Install(dir string, l *network.List) error {
+	if err := owner.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("save the list of participants: %w: %w", networkrpc.ErrStorage, err)
+	}
 	_, generation, _ := load(dir)
 	return save(dir, state{list: l}, generation+1)
 }
@@ -75,8 +78,8 @@ func Read(dir string) (*network.List, error) {
 
 func save(dir string, s state, generation int64) error {
 	p, err := wire.Encode(file{fileVersion, generation, s.list.Encode(), s.invitations})
-	if err == nil {
-		err = owner.MkdirAll(filepath.Join(dir, Folder), 0o700)
+	if err == nil && !Closed(dir) {
+		err = owner.Mkdir(filepath.Join(dir, Folder), 0o700) // and not the node's folder, whose disk may be gone
 	}
 	p = append(ident.SumRaw(p).Bytes(), p...)
 	for _, path := range copies(dir) {

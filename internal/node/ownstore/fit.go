@@ -70,21 +70,12 @@ func checkDisk(path string) error {
 	return tryWriting(dir)
 }
 
-// tryWriting does what a node does with a shard.
 func tryWriting(dir string) error {
 	trial, err := os.MkdirTemp(dir, ".holdfast-trial-")
 	if err != nil {
 		return fmt.Errorf("this user cannot write in %s: %w", dir, cmp.Or(errors.Unwrap(err), err))
 	}
-	defer os.RemoveAll(trial)
-	file := filepath.Join(trial, "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		return err
-	}
-	if err := os.Link(file, file+"-link"); err != nil {
-		return errors.New("its file system has no hard links, like FAT and exFAT")
-	}
-	return nil
+	return os.Remove(trial)
 }
 
 // checkVacant refuses a path at which any store has left files.

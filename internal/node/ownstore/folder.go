@@ -79,11 +79,14 @@ func (s Store) furnish(l seats.Layout, f seats.Folder) error {
 	if err := os.WriteFile(markOf(f), nil, 0o600); err != nil {
 		return err
 	}
+	if err := writeLayout(l, f); err != nil {
+		return err
+	}
 	if err := copyKeys(seats.HomeDir(s.Home), f.Dir()); err != nil {
 		return err
 	}
 	_ = atomicfile.SyncDir(filepath.Dir(f.Path)) // this user may not read it, and then has not changed it
-	return errors.Join(writeLayout(l, f), atomicfile.SyncDir(f.Path))
+	return errors.Join(atomicfile.SyncDir(f.Dir()), atomicfile.SyncDir(f.Path))
 }
 
 // FolderAt returns the folder of a layout that a path names.

@@ -21,7 +21,6 @@ func (s Store) makeNode(l seats.Layout, seat seats.Seat) error {
 	}
 	config, err := s.configOf(l, seat, settings.Config{
 		Network: l.Network(), Capacity: capacityOf(l.FolderOf(seat)), Admin: settings.DefaultAdmin,
-		RepairRate: -1, // the limit spares a line, and here is none
 	})
 	if err == nil {
 		err = identity.Prepare(dir, config, s.now)
@@ -62,11 +61,23 @@ func (s Store) configOf(l seats.Layout, seat seats.Seat, c settings.Config) (_ s
 	c.Zone = l.ZoneOf(seat).String()
 	c.Listen = listenOf(l, seat)
 	c.Router = l.Router
+	if c.RepairRate <= 0 { // the owner has set no rate
+		c.RepairRate = repairRateOf(l)
+	}
 	c.Volumes = volumesOf(l, c.Volumes)
 	others := l
 	others.Seats[seat.Number-1].Retired = true
 	c.Bootstrap, err = s.Addrs(others)
 	return c, err
+}
+
+// repairRateOf lifts the usual limit while no repair can cross a line.
+func repairRateOf(l seats.Layout) int64 {
+	const usual, unlimited = 0, -1
+	if l.Listen == "" {
+		return unlimited
+	}
+	return usual
 }
 
 // configure brings a stopped seat's files up to date with the layout. It writes only what differs, so a seat on a

@@ -17,7 +17,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/owner"
 )
 
 // A month's file is a header, one record for each row, and the CRC-32 of these, all big-endian.
@@ -141,7 +140,7 @@ func (f folder) write(s *sheet) error {
 	}
 	p, err := s.encode()
 	if err == nil {
-		err = owner.MkdirAll(string(f), 0o700)
+		err = f.create()
 	}
 	if err != nil {
 		return err
@@ -162,4 +161,12 @@ func (f folder) tidy(keep Month) error {
 		}
 	}
 	return errors.Join(err, atomicfile.RemoveTemp(string(f)))
+}
+
+// create makes the folder, but not the node's folder above it, whose disk may be gone.
+func (f folder) create() error {
+	if err := owner.Mkdir(string(f), 0o700); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
 }

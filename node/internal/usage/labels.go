@@ -8,7 +8,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 )
 
@@ -47,7 +46,7 @@ func (m *Meter) Label(names map[ident.CID]string) error {
 	}
 	p, err := json.Marshal(all)
 	if err == nil {
-		err = owner.MkdirAll(string(m.folder), 0o700)
+		err = m.folder.create()
 	}
 	if err == nil {
 		err = atomicfile.WriteOwned(filepath.Join(string(m.folder), labelsName), p, 0o600)

@@ -20,13 +20,14 @@ import (
 // waysOn is what can be done about a vault in which too few members vote. Whether the silent ones are
 // gone for good is known only to their operators.
 type waysOn struct {
-	silent []string // empty if all answer, and too many have lost their votes
-	Ways   []Way
+	silent  []string // empty if all answer, and too many have lost their votes
+	missing []string // folders of this machine's own store
+	Ways    []Way
 }
 
 // Way is one way to get backups going again in a vault without a quorum.
 type Way struct {
-	Name  string `json:"way"` // new_vault or rescue
+	Name  string `json:"way"` // new_vault, rescue or new_disk
 	Text  string `json:"text"`
 	Steps []step `json:"steps"`
 }
@@ -53,6 +54,10 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, false
 	}
 	slices.Sort(w.silent)
+	if w.missing = missingFolders(s); len(w.missing) > 0 {
+		w.Ways = []Way{wayByNewDisk(w.missing)}
+		return w, true
+	}
 	w.Ways = []Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
 	return w, true
 }
@@ -125,6 +130,8 @@ func exactSpan(d time.Duration) string {
 func (w waysOn) Summary() string {
 	const newVault = "carry everything into a new vault with holdfast vault move"
 	switch {
+	case len(w.missing) > 0:
+		return "mount the disk of " + prose.Some(w.missing) + "; if it is dead: " + replaceDisk(w.missing[0])
 	case len(w.silent) == 0:
 		return newVault + "; holdfast status prints the commands"
 	case len(w.Ways[1].Steps) == 0:
@@ -144,7 +151,9 @@ func (w waysOn) Write(printf func(format string, args ...any)) {
 			printf("%s%s\n", indent, strings.TrimSuffix(line, "\n"))
 		}
 	}
-	if len(w.silent) > 0 {
+	if len(w.missing) > 0 {
+		paragraph("", "The store takes no backups without "+prose.Some(w.missing)+".")
+	} else if len(w.silent) > 0 {
 		paragraph("", "If "+w.gone()+", these are the ways on:")
 	} else {
 		paragraph("", "Too few operators have their votes for a backup. The ways on:")
@@ -180,6 +189,9 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 		return err
 	}
 	e := exit.Explain(err)
+	if len(w.missing) > 0 {
+		return exit.WithHint(StuckError{fmt.Errorf("the store lacks %s: %w", prose.Some(w.missing), err), w}, e.Exit, w.Summary())
+	}
 	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
 		return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint)
 	}

@@ -219,11 +219,11 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 
 // applyChange makes a change, and says what has become of it. With yes it voids requests without asking.
 func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, yes bool) error {
-	return reportOn(ctx, a, s, yes, func() (charters.Changed, error) { return s.Charters.Change(ctx, words, c) })
+	return ReportOn(ctx, a, s, yes, func() (charters.Changed, error) { return s.Charters.Change(ctx, words, c) })
 }
 
-// reportOn is applyChange for any way to make the change.
-func reportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, change func() (charters.Changed, error)) error {
+// ReportOn is applyChange for any way to make the change.
+func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, change func() (charters.Changed, error)) error {
 	before, voided := s.Charter(), reviewVoiding(a, s, yes)
 	out, err := change()
 	if unusable := new(charters.UnusableError); errors.As(err, &unusable) {

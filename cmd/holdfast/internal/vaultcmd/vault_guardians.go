@@ -118,7 +118,7 @@ func changeGuardians(ctx context.Context, a *cli.App, s *vault.Session, words se
 		return err
 	}
 	var r guardians.Result
-	err = reportOn(ctx, a, s, yes, func() (_ charters.Changed, err error) {
+	err = ReportOn(ctx, a, s, yes, func() (_ charters.Changed, err error) {
 		if r, err = guardians.Change(ctx, m, s, words, e, c); r.Untold != nil {
 			guarding.WarnUntold(a, r.Untold)
 		}

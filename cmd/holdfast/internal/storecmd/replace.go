@@ -1,0 +1,116 @@
+package storecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault"
+)
+
+func replaceCommand(a *cli.App) *cobra.Command {
+	var words ownerFlags
+	c := &cobra.Command{
+		Use: "replace OLD NEW", Short: "replace a disk of the store, dead or working", Args: cli.Exactly(2),
+		Long: "Seats that still work are moved to NEW. Those of a dead disk are made anew, which needs the kit, and the\n" +
+			"other seats rebuild their data. If two seats are dead, everything moves to a new vault with a new kit.\n\n" +
+			"NEW may be the same path as OLD, with a new disk. The dead folder is never used again, and never wiped.\n" +
+			"Run the command again after an interruption.",
+		Example: "  holdfast store replace /mnt/b /mnt/c --phrase-file kit.txt",
+		RunE: onStore(a, func(ctx context.Context, m *machine, args []string) error {
+			old, badOld := thisstore.PathOf(args[0])
+			path, badNew := newPath(args[1])
+			if err := cmp.Or(badOld, badNew, words.read(m)); err != nil {
+				return err
+			}
+			if err := m.replace(ctx, old, path, &words); err != nil {
+				return err
+			}
+			words.mends = true
+			return m.conclude(ctx, path, words)
+		}),
+	}
+	words.define(c)
+	c.Flags().BoolVar(&words.yes, "yes", false, "ask nothing")
+	return c
+}
+
+func (m *machine) replace(ctx context.Context, oldPath, path string, words *ownerFlags) error {
+	old, hasOld := ownstore.FolderAt(m.layout, oldPath)
+	successor, hasNew := ownstore.FolderAt(m.layout, path)
+	if !hasOld && hasNew {
+		m.Say("%s is not in the store any more", oldPath)
+		return nil
+	} else if !hasOld {
+		return fmt.Errorf("%s %w", oldPath, ownstore.ErrForeign)
+	}
+	if err := thisstore.Start(ctx); err != nil {
+		return err
+	}
+	r := ownstore.Replacement{Old: old, Path: path}
+	r.Lost = slices.DeleteFunc(m.layout.In(old), func(seat seats.Seat) bool { return m.store.Check(ctx, m.layout, seat) == nil })
+	works := len(r.Lost) == 0 && ownstore.CheckFolder(m.layout, old) == nil
+	if works && old == successor {
+		m.Say("the disk in %s works, and stays", path)
+		return nil
+	}
+	if len(r.Lost) > 0 {
+		if err := m.reviewLoss(ctx, r, words); err != nil {
+			return err
+		}
+	}
+	return m.store.Replace(ctx, r, m.tell)
+}
+
+// reviewLoss makes sure that the vault can do without some seats, before they are given up.
+//
+// SPEC: A dead folder is replaced only while two other members answer.
+func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words *ownerFlags) error {
+	v, err := m.openVault(ctx)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if err := words.need(m, v.Charter()); err != nil {
+		return err
+	}
+	voters := v.Voters()
+	if needed := v.Charter().Coded().K; voters.Able < needed {
+		return exit.WithHint(fmt.Errorf("nothing was replaced: the data needs %d members, and has %d", needed, voters.Able), exit.OutOfReach,
+			"plug in the other disks; to read what is left on a damaged one: holdfast recover --offline --from DIR")
+	}
+	m.Say("%s in %s will be given up for good, even if the disk returns", prose.Plural(len(r.Lost), "seat"), r.Old.Path)
+	if countMembers(v.Charter(), m.layout, r.Lost) > voters.MayLose() {
+		m.Say("too few seats keep their votes, so everything will move to a new vault with a new kit")
+	}
+	if words.yes || !m.CanAsk() {
+		return nil
+	}
+	answer, err := m.AskLine(ctx, "Is that disk dead? [y/N]")
+	if answer = strings.ToLower(typed.Plain(answer)); err == nil && answer != "y" && answer != "yes" {
+		err = vault.ErrDeclined
+	}
+	return err
+}
+
+// countMembers returns how many of some seats are in a charter.
+func countMembers(c ledger.Charter, l seats.Layout, some []seats.Seat) (n int) {
+	for _, member := range c.Members {
+		if seat, isOurs := seatOfMember(l, member); isOurs && slices.Contains(some, seat) {
+			n++
+		}
+	}
+	return n
+}

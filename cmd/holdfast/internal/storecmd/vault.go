@@ -1,0 +1,116 @@
+package storecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/cmd/holdfast/internal/vaultcmd"
+	"holdfast/internal/format/seats"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/charters"
+)
+
+// openVault opens the store's vault and asks its members, however few of them answer.
+func (m *machine) openVault(ctx context.Context) (*vault.Session, error) {
+	v, err := m.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if v.Charter().Network != m.layout.Network() {
+		return nil, errors.Join(exit.Usagef("vault %s is not in the store; name another with --vault", v.Name()), v.Close())
+	}
+	if _, err := v.Sync(ctx); err != nil && exit.Explain(err).Exit != exit.Network {
+		return nil, errors.Join(err, v.Close())
+	}
+	return v, nil
+}
+
+// updateVault gives the charter the seats' new vote keys and disks. Where no quorum is left for that, it moves the vault.
+func (m *machine) updateVault(ctx context.Context, words ownerFlags) error {
+	if words.kit == nil && !words.mends {
+		return thisstore.Start(ctx)
+	}
+	v, err := m.openVault(ctx)
+	if err != nil {
+		return err
+	}
+	if v.Voters().MayLose() >= 0 || !words.mends {
+		defer v.Close()
+		return m.renew(ctx, v, words)
+	}
+	if err := cmp.Or(words.need(m, v.Charter()), v.Close()); err != nil {
+		return err
+	}
+	return m.moveVault(ctx, v.Name(), words)
+}
+
+func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags) error {
+	lostVotes := len(v.Voters().Lost) > 0
+	newDisks := words.kit != nil && !slices.Equal(v.Charter().Members, withZones(m.layout, v.Charter().Members))
+	if !lostVotes && !newDisks {
+		return nil
+	}
+	if err := words.need(m, v.Charter()); err != nil {
+		return err
+	}
+	if !v.Voters().Accept() {
+		return exit.WithHint(errors.New("the new disk is ready, but too few other members answer to go on"), exit.Network,
+			"bring the others back, and run the same command again; if another disk is dead, replace that one too")
+	}
+	change := charters.Change{Renew: true, Alter: func(next *ledger.Charter) error {
+		next.Members = withZones(m.layout, next.Members)
+		return nil
+	}}
+	err := vaultcmd.ReportOn(ctx, m.App, v, words.yes, func() (charters.Changed, error) {
+		return v.Charters.Change(ctx, words.kit.Entropy, change)
+	})
+	if err == nil && lostVotes {
+		m.Say("the other seats now rebuild the lost data; holdfast status shows when all is there")
+	}
+	return err
+}
+
+// withZones returns members with the disks on which the seats among them are now.
+func withZones(l seats.Layout, members []ledger.Member) []ledger.Member {
+	members = slices.Clone(members)
+	for i, member := range members {
+		if seat, isOurs := seatOfMember(l, member); isOurs {
+			members[i].Zone = l.ZoneOf(seat).String()
+		}
+	}
+	return members
+}
+
+func seatOfMember(l seats.Layout, member ledger.Member) (seats.Seat, bool) {
+	zone, _ := seats.ParseZone(member.Zone) // another node's names no machine
+	for _, seat := range l.Seats {
+		if zone.Machine == l.Store && member.Name == seat.Name() {
+			return seat, true
+		}
+	}
+	return seats.Seat{}, false
+}
+
+// moveVault is holdfast vault move. Without a terminal it keeps all rules, holds and locks.
+func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) error {
+	args := []string{"vault", "move", "--again", "--vault", name}
+	if words.yes || m.JSON || !m.CanAsk() {
+		args = append(args, "--yes")
+	}
+	inner := m.Inner(m.In, args, false)
+	root := m.Tree(inner)
+	inner.JSON = m.JSON
+	inner.Quiet = m.Quiet
+	inner.Wait = m.Wait
+	root.SetArgs(args)
+	err := root.ExecuteContext(ctx)
+	if err != nil {
+		m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
+	}
+	return err
+}

@@ -1,0 +1,68 @@
+package ownstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"holdfast/internal/format/seats"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+)
+
+// move takes a seat to another folder, with its votes and shards.
+//
+// SPEC: A seat is stopped while it is copied, and its old folder learns of the move before the copy may start.
+func (e *edit) move(ctx context.Context, seat seats.Seat, to seats.Folder) error {
+	e.tell(fmt.Sprintf("moving %s to %s", seat.Name(), to.Path))
+	next := e.l
+	next.Seats[seat.Number-1].Folder = to.ID
+	next.Generation++
+	moved := next.Seats[seat.Number-1]
+	err := e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
+		size, err := copyTree(ctx, e.l.NodeDir(seat), next.NodeDir(moved))
+		if err != nil {
+			return err
+		}
+		if err := settings.SetCapacity(next.NodeDir(moved), min(size+capacityOf(to), settings.MaxCapacity)); err != nil {
+			return err
+		}
+		if err := e.certify(next, moved); err != nil {
+			return err
+		}
+		if err := writeLayout(next, e.l.FolderOf(seat)); err != nil {
+			return err
+		}
+		return e.commit(next)
+	})
+	if err != nil {
+		return fmt.Errorf("move %s: %w", seat.Name(), err)
+	}
+	e.l = next
+	return e.removeMoved()
+}
+
+// removeMoved deletes the copies that moves have left behind. Only such a copy has the vote key of a seat that is elsewhere.
+func (e *edit) removeMoved() (err error) {
+	for _, seat := range Present(e.l) {
+		for _, f := range without(e.l, e.l.FolderOf(seat)) {
+			if CheckFolder(e.l, f) != nil {
+				continue
+			}
+			left := filepath.Join(f.Dir(), seat.Name())
+			if votesAlike(left, e.l.NodeDir(seat)) {
+				err = errors.Join(err, os.Rename(left, left+".moved"))
+			}
+			err = errors.Join(err, os.RemoveAll(left+".moved"))
+		}
+	}
+	return err
+}
+
+func votesAlike(dir, other string) bool {
+	a, unread := identity.ReadKeys(dir)
+	b, err := identity.ReadKeys(other)
+	return unread == nil && err == nil && a.Cert.Vote == b.Cert.Vote
+}

@@ -1,0 +1,103 @@
+package ownstore
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/keeper"
+)
+
+// Replacement says which folder is to take another's place.
+type Replacement struct {
+	Old  seats.Folder
+	Path string       // of the new folder; that of the old one if it is gone
+	Lost []seats.Seat // those of Old that are remade empty; the others are moved
+}
+
+// Replace takes a folder out of the store for good. It leaves what a lost seat has there untouched. A remade seat votes
+// once a charter has its new key. The same call finishes one that was interrupted.
+func (s Store) Replace(ctx context.Context, r Replacement, tell func(string)) error {
+	return s.change(ctx, func(l seats.Layout) error {
+		if _, isCurrent := l.Folder(r.Old.ID); !isCurrent {
+			return nil
+		}
+		e := &edit{Store: s, l: l, tell: tell}
+		f, err := e.admit(r.Path, r.Old)
+		if err != nil {
+			return err
+		}
+		if f.VolumeOf > 0 || r.Old.VolumeOf > 0 && len(l.In(f)) > 0 {
+			return fmt.Errorf("%s %w: the store uses it already", f.Path, ErrUnfit)
+		}
+		for _, seat := range l.In(r.Old) {
+			step := e.move
+			if slices.ContainsFunc(r.Lost, func(lost seats.Seat) bool { return lost.Number == seat.Number }) {
+				step = e.remake
+			}
+			if err := step(ctx, seat, f); err != nil {
+				return err
+			}
+		}
+		if r.Old.VolumeOf > 0 {
+			return e.replaceVolume(ctx, r.Old, f)
+		}
+		return e.drop(r.Old, f)
+	})
+}
+
+// remake gives a seat an empty node in another folder. Its operator and node keys stay, so it is the same member.
+func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) error {
+	e.tell(fmt.Sprintf("making %s anew in %s", seat.Name(), to.Path))
+	list, err := e.participants(e.l)
+	if err != nil {
+		return err
+	}
+	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
+		seat.Folder = to.ID
+		e.l.Seats[seat.Number-1] = seat
+		e.l.Generation++
+		dir := e.l.NodeDir(seat)
+		if exists(dir) { // from an interrupted move; it may have the last copy of some shards
+			if err := os.Rename(dir, dir+".unused-"+randomID(4)); err != nil {
+				return err
+			}
+		}
+		if err := e.makeNode(e.l, seat); err != nil {
+			return err
+		}
+		if err := keeper.Install(dir, list); err != nil {
+			return err
+		}
+		return e.commit(e.l)
+	})
+}
+
+// replaceVolume carries the shards over if they are there. Otherwise the seat reports them as lost, and they are rebuilt.
+func (e *edit) replaceVolume(ctx context.Context, old, f seats.Folder) error {
+	seat := e.l.Seats[old.VolumeOf-1]
+	e.tell(fmt.Sprintf("giving %s the space of %s", seat.Name(), f.Path))
+	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
+		if CheckFolder(e.l, old) == nil && exists(volumePath(old)) {
+			if _, err := copyTree(ctx, volumePath(old), volumePath(f)); err != nil {
+				return err
+			}
+		}
+		f.VolumeOf = seat.Number
+		e.l.Folders = append(without(e.l, f), f)
+		return e.drop(old, f)
+	})
+}
+
+// drop takes a folder without active seats out of the layout.
+func (e *edit) drop(old, successor seats.Folder) error {
+	for i, retired := range e.l.Seats {
+		if retired.Folder == old.ID {
+			e.l.Seats[i].Folder = successor.ID
+		}
+	}
+	e.l.Folders = without(e.l, old)
+	return e.save()
+}
