@@ -1,0 +1,57 @@
+package mounts
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func makeDirs(t *testing.T, names ...string) string {
+	top := t.TempDir()
+	for _, name := range names {
+		if err := os.MkdirAll(filepath.Join(top, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return top
+}
+
+func TestMountPointsWithoutTheirDisks(t *testing.T) {
+	top := makeDirs(t, "my disk/old", "mnt/empty", "mnt/used/store", "plain")
+	listed := listedIn("# UUID=0 " + top + "/plain\nUUID=1 " + top + `/my\040disk/ ext4 nofail 0 2` + "\nproc /proc proc\n")
+	for path, want := range map[string]string{
+		"/my disk/old": "/my disk", "/mnt/empty": "/mnt/empty", "/mnt/empty/store": "/mnt/empty", "/mnt/none": "/mnt/none",
+		"/mnt/used/store": "", "/plain": "",
+	} {
+		if got := strings.TrimPrefix(missing(top+path, listed, []string{top + "/mnt"}), top); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
+	if got := missing("/proc/sys", listed, nil); got != "" {
+		t.Errorf("%s is mounted", got)
+	}
+}
+
+func TestAVolumeLiesOnTheDiskOfItsPartition(t *testing.T) {
+	top := makeDirs(t, "sda/sda2/partition", "dm-0/slaves/sda2")
+	if err := os.Symlink("sda/sda2", top+"/sda2"); err != nil {
+		t.Fatal(err)
+	}
+	if got := disksBelow(top, "dm-0"); !slices.Equal(got, []string{"sda"}) {
+		t.Errorf("got %v", got)
+	}
+	if !SameDisk(top, top+"/sda") || SameDisk(top, "/proc") {
+		t.Error("file systems are not told apart")
+	}
+}
+
+func FuzzMountTable(f *testing.F) {
+	f.Add("UUID=1 /mnt/my\\040disk ext4 nofail 0 2\n")
+	f.Fuzz(func(t *testing.T, table string) {
+		if points := listedIn(table); len(points) > strings.Count(table, "\n")+1 || slices.Contains(points, "") {
+			t.Errorf("got %q", points)
+		}
+	})
+}
