@@ -37,7 +37,7 @@ type Vault struct {
 	options local.Options
 	grace   time.Duration
 	network string
-	store   *ownstore.Demand // starts the nodes of this machine's own store
+	nodes   *ownstore.Demand // starts the nodes of this machine's own store
 
 	turn    chan struct{} // holds a value while a call writes
 	mu      sync.Mutex    // orders the beginning of calls and Close
@@ -84,7 +84,7 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	v.options = local.Options{SendOnce: once, Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()
 	first, _ := profile.FirstCharter() // each call reports a damaged one
 	v.network = first.Network
-	v.store = &ownstore.Demand{Store: ownstore.Store{Home: home.Dir}, Warn: o.Warn}
+	v.nodes = &ownstore.Demand{Store: ownstore.Store{Home: home.Dir}, Warn: o.Warn}
 	v.alive, v.end = context.WithCancel(context.Background())
 	return v, nil
 }
@@ -100,7 +100,7 @@ func (v *Vault) Close() error {
 	v.mu.Unlock()
 	v.running.Wait()
 	v.options.Shared.CloseIdle()
-	v.store.Close()
+	v.nodes.Close()
 	return nil
 }
 
@@ -157,7 +157,7 @@ func (s session) close() {
 // connect returns a session whose view of the vault is up to date. The caller closes it. Only one session can
 // have the index in the cache, so a reader does not wait for it behind another call.
 func (v *Vault) connect(ctx context.Context, p purpose) (s session, err error) {
-	if s.leaveStore, err = v.store.Use(ctx, v.network); err != nil {
+	if s.leaveStore, err = v.nodes.Use(ctx, v.network); err != nil {
 		return s, err
 	}
 	o := v.options

@@ -17,6 +17,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 )
 
 // A month's file is a header, one record for each row, and the CRC-32 of these, all big-endian.

@@ -1,5 +1,17 @@
 package cli
 
+import (
+	"strings"
+
+	"holdfast/internal/format/seats"
+)
+
+func isAboutOwnDisk(line string) bool {
+	zone, _, _ := strings.Cut(strings.TrimPrefix(line, `zone "`), `"`)
+	_, isOwn := seats.ParseZone(zone)
+	return isOwn
+}
+
 // SayLaw says who holds more shards of a segment than may be lost together, where the
 // operators that there are leave no other way.
 func (a *App) SayLaw(broken []string) {
@@ -7,6 +19,9 @@ func (a *App) SayLaw(broken []string) {
 		return // it stands in the result
 	}
 	for _, line := range broken {
+		if isAboutOwnDisk(line) { // its owner has chosen that, and status says what it means
+			continue
+		}
 		a.Warn("%s: the available operators allow no better spread; add operators in other zones", line)
 	}
 }
