@@ -13,7 +13,7 @@ import (
 // Expire applies the lifecycle rules of all buckets, and returns how many versions and uploads it has removed
 // or hidden. It writes nothing unless something is due, and a failure in one bucket does not stop the others.
 func Expire(ctx context.Context, s table.Store, now time.Time) (int, error) {
-	ctx = table.MakingRoom(ctx)
+	ctx = table.WithAuthor(table.MakingRoom(ctx), table.Author{ID: table.ByLifecycle})
 	all, err := buckets(ctx, s)
 	x := expiry{store: s, now: now}
 	for _, b := range all {

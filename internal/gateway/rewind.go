@@ -1,11 +1,15 @@
 package gateway
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
@@ -20,6 +24,11 @@ type Rewinding struct {
 	Bucket                 string
 	To                     time.Time
 	DropLocked, Incomplete bool
+
+	Prefixes []string        `json:",omitempty"`
+	Undo     *changes.Choice `json:",omitempty"`
+	Missing  bool            `json:",omitempty"`
+	List     bool            `json:",omitempty"` // Output gets every bucketpast.Item as JSON, and not only the conflicts
 }
 
 // Rewind brings a bucket back to a time.
@@ -28,13 +37,40 @@ func Rewind() Task[Rewinding, bucketpast.Plan] { return rewinding("rewind", true
 // PlanRewind says what Rewind would change.
 func PlanRewind() Task[Rewinding, bucketpast.Plan] { return rewinding("plan-rewind", false) }
 
+// selective gives a task another name. An older gateway refuses that, while it would ignore the newer fields.
+func selective(t Task[Rewinding, bucketpast.Plan]) Task[Rewinding, bucketpast.Plan] {
+	t.Name += "-selected"
+	return t
+}
+
+// Task returns the task that carries the request out, or only plans it.
+func (r Rewinding) Task(dry bool) Task[Rewinding, bucketpast.Plan] {
+	t := Rewind()
+	if dry {
+		t = PlanRewind()
+	}
+	if len(r.Prefixes) > 0 || r.Undo != nil || r.Missing || r.List {
+		return selective(t)
+	}
+	return t
+}
+
 func rewinding(name string, writes bool) Task[Rewinding, bucketpast.Plan] {
-	run := func(ctx context.Context, s *bucketvault.Store, r Rewinding, _ Streams) (bucketpast.Plan, error) {
+	run := func(ctx context.Context, s *bucketvault.Store, r Rewinding, streams Streams) (bucketpast.Plan, error) {
 		name, prefix, _ := strings.Cut(r.Bucket, "/")
+		out := bufio.NewWriter(streams.Output)
+		lines := json.NewEncoder(out)
 		p, err := bucketpast.Of(s).Rewind(ctx, bucketpast.Rewinding{
 			Bucket: name, Prefix: prefix, To: r.To, DryRun: !writes, DropLocked: r.DropLocked, Incomplete: r.Incomplete,
+			Prefixes: r.Prefixes, Undo: r.Undo, Missing: r.Missing,
+			Each: func(item bucketpast.Item) error {
+				if !r.List && item.Conflict == "" {
+					return nil
+				}
+				return lines.Encode(item)
+			},
 		})
-		return p, markTooEarly(err)
+		return p, cmp.Or(markTooEarly(err), out.Flush())
 	}
 	return Task[Rewinding, bucketpast.Plan]{Name: name, Writes: writes, Run: run}
 }

@@ -14,6 +14,7 @@ func tasks() []anyTask {
 	return []anyTask{
 		ListBuckets(), MeasureBucket(), ShowQuota(), SetQuota(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
 		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
+		selective(PlanRewind()), selective(Rewind()),
 	}
 }
 

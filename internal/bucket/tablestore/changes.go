@@ -51,11 +51,16 @@ type transaction struct {
 	number  uint64
 	time    int64 // milliseconds since 1970
 	changes []*change
+	author  table.Author
 }
 
 func appendTransaction(p []byte, t transaction) []byte {
 	p = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(p, t.number), uint64(t.time))
-	p = binary.AppendUvarint(p, uint64(len(t.changes)))
+	if t.author.ID == "" {
+		p = binary.AppendUvarint(p, uint64(len(t.changes)))
+	} else {
+		p = appendChange(binary.AppendUvarint(p, uint64(len(t.changes)+1)), authorChange(t.author))
+	}
 	for _, c := range t.changes {
 		p = appendChange(p, c)
 	}
@@ -154,6 +159,11 @@ func parseTransactions(b []byte, sealed uint32) (all []transaction, err error) {
 		t := transaction{number: binary.LittleEndian.Uint64(p.take(8)), time: int64(binary.LittleEndian.Uint64(p.take(8)))}
 		for n := p.count(len(b), 3); n > 0 && !p.failed; n-- {
 			c := p.change(t.number)
+			if first := len(t.changes) == 0 && t.author.ID == ""; first {
+				if t.author = authorIn(c); t.author.ID != "" {
+					continue
+				}
+			}
 			fillSealed(c.Chunks, sealed)
 			t.changes = append(t.changes, c)
 		}

@@ -124,3 +124,16 @@ func (d Difference) same() bool {
 	return d.Then.Key != nil && d.Now.Key != nil && bytes.Equal(d.Then.Value, d.Now.Value) &&
 		slices.EqualFunc(d.Then.Chunks, d.Now.Chunks, func(a, b table.Chunk) bool { return a.ID == b.ID })
 }
+
+// Differs reports whether there is a row, and it is not the same on both sides.
+func (d Difference) Differs() bool { return d.Key() != nil && !d.same() }
+
+// Key returns that of either row.
+func (d Difference) Key() []byte {
+	if d.Then.Key != nil {
+		return d.Then.Key
+	}
+	return d.Now.Key
+}
+
+func (d Difference) weight() int64 { return weight(d.Then) + weight(d.Now) }

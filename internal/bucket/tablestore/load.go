@@ -101,7 +101,7 @@ func (r *replica) eachWanted(changes []*change, f func(*change) error) error {
 
 // has reports whether this copy has all rows whose keys begin with a prefix.
 func (r *replica) has(prefix []byte) bool {
-	return len(r.only) == 0 || slices.ContainsFunc(r.only, func(p []byte) bool { return bytes.HasPrefix(prefix, p) })
+	return len(r.only) == 0 || (&Scope{Prefixes: r.only}).has(prefix)
 }
 
 // loader fills an empty local file with changes that come in the order of their keys. The last of each key counts.

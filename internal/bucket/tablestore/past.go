@@ -29,7 +29,7 @@ func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string, only ...[]b
 		return nil, err
 	}
 	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
-		s.only = only
+		s.only = Disjoint(only)
 		return s.loadAt(ctx, el, at, askHolders(ctx, l, el))
 	})
 }
@@ -98,11 +98,17 @@ func (s *Snapshot) loadAt(ctx context.Context, el election, at time.Time, open h
 
 // At is OpenAt, with the Snapshot's files in the Store's folder.
 func (s *Store) At(ctx context.Context, at time.Time, only ...[]byte) (*Snapshot, error) {
-	dir := filepath.Join(s.cfg.Dir, pastDir)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	dir, err := s.Scratch()
+	if err != nil {
 		return nil, err
 	}
 	return OpenAt(ctx, s.ledger, at, dir, only...)
+}
+
+// Scratch returns a folder for temporary files, which the next start empties.
+func (s *Store) Scratch() (string, error) {
+	dir := filepath.Join(s.cfg.Dir, pastDir)
+	return dir, os.MkdirAll(dir, 0o700)
 }
 
 // replay follows the chain from a starting commit to a time. It never leaves that commit's epoch:

@@ -5,13 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"iter"
 	"slices"
 
 	"holdfast/internal/bucket/table"
 )
 
 var errRewinding = fmt.Errorf("%w: %w", table.ErrUnavailable, table.ErrRewinding)
+
+var errOtherRewind = errors.New("another rewind is running")
 
 // Rewind makes the rows that have a prefix the same as in a Snapshot from At. It only appends, and can be repeated
 // after an interruption. Content that no commit has yet is appended again, so a Commit should precede At.
@@ -29,6 +31,16 @@ type Scope struct {
 	Keep     []byte   // the key of another row, which may change but not go meanwhile; may be nil
 }
 
+// Disjoint returns the prefixes in ascending order, without those that begin with another.
+func Disjoint(prefixes [][]byte) (kept [][]byte) {
+	for _, p := range slices.SortedFunc(slices.Values(prefixes), bytes.Compare) {
+		if len(kept) == 0 || !bytes.HasPrefix(p, kept[len(kept)-1]) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
 func (sc *Scope) has(key []byte) bool {
 	i, found := slices.BinarySearchFunc(sc.Prefixes, key, bytes.Compare)
 	return found || i > 0 && bytes.HasPrefix(key, sc.Prefixes[i-1])
@@ -37,7 +49,7 @@ func (sc *Scope) has(key []byte) bool {
 // RewindScope is Rewind for rows that depend on the present table. Find is asked again until the rows that it names are at rest.
 func (s *Store) RewindScope(ctx context.Context, past *Snapshot, find func() (Scope, error), approve func() error) error {
 	if !s.rewinding.CompareAndSwap(nil, &Scope{}) {
-		return errors.New("another rewind is running")
+		return errOtherRewind
 	}
 	defer s.rewinding.Store(nil)
 	scope, err := s.bringToRest(ctx, find)
@@ -50,33 +62,13 @@ func (s *Store) RewindScope(ctx context.Context, past *Snapshot, find func() (Sc
 	if err := approve(); err != nil {
 		return err
 	}
-	e, err := s.writing()
-	if err != nil {
-		return err
-	}
-	shared, err := s.sharedLogs(ctx, past, scope)
-	if err != nil {
-		return err
-	}
-	unpin, err := e.revive(ctx, slices.Collect(maps.Values(shared)))
+	rows := Differences(ctx, past, s, scope.Prefixes...)
+	r, unpin, err := s.newRestorer(ctx, past, rows)
 	defer unpin()
 	if err != nil {
 		return err
 	}
-	var step []Difference
-	var sum int64
-	for d, err := range Differences(ctx, past, s, scope.Prefixes...) {
-		if err != nil {
-			return err
-		}
-		if step, sum = append(step, d), sum+weight(d.Then)+weight(d.Now); sum >= stepWeight {
-			if err := e.restore(ctx, past, step, shared); err != nil {
-				return err
-			}
-			step, sum = step[:0], 0
-		}
-	}
-	return e.restore(ctx, past, step, shared)
+	return r.restoreAll(ctx, rows)
 }
 
 // bringToRest returns a Scope that no transaction changes any more. A write that was under way may have widened it.
@@ -100,9 +92,9 @@ func (s *Store) resting(c *change) bool {
 }
 
 // sharedLogs returns the committed logs that the differing old rows name, as far as their numbers mean the same today.
-func (s *Store) sharedLogs(ctx context.Context, past *Snapshot, scope Scope) (map[uint64]closedLog, error) {
+func (s *Store) sharedLogs(past *Snapshot, rows iter.Seq2[Difference, error]) (map[uint64]closedLog, error) {
 	shared, then, now := map[uint64]closedLog{}, past.current(), s.current()
-	for d, err := range Differences(ctx, past, s, scope.Prefixes...) {
+	for d, err := range rows {
 		if err != nil {
 			return nil, err
 		}
@@ -138,33 +130,5 @@ func (e *epoch) revive(ctx context.Context, old []closedLog) (unpin func(), err 
 			u.pinned = append(u.pinned, l.Number)
 		}
 		return e.mapLogs(ctx, e.store.current().End.Log)
-	})
-}
-
-// restore undoes some differences in one transaction.
-func (e *epoch) restore(ctx context.Context, past *Snapshot, step []Difference, shared map[uint64]closedLog) error {
-	rows := make([]table.Row, len(step))
-	for i, d := range step {
-		rows[i] = d.Then
-	}
-	c, err := e.appendAgain(ctx, past, rows, func(log uint64) bool { _, ok := shared[log]; return !ok })
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if err := e.pace(ctx); err != nil {
-		return err
-	}
-	return e.updateVital(ctx, func(t table.Tx) error {
-		placed := t.Chunks(c.upload)
-		for _, d := range step {
-			if d.Then.Key == nil {
-				t.Delete(d.Now.Key)
-				continue
-			}
-			row, _ := c.replace(d.Then, placed)
-			t.Put(row)
-		}
-		return nil
 	})
 }

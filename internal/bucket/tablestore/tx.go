@@ -46,7 +46,7 @@ func (e *epoch) update(ctx context.Context, kind journal.Room, change func(table
 	}
 	var refusal error
 	wrote := false
-	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(b, kind, table.HeedsQuota(ctx), change) })
+	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(ctx, b, kind, change) })
 	switch {
 	case err != nil:
 		return refused(err)
@@ -71,7 +71,7 @@ func refused(err error) error {
 
 var errRestarted = fmt.Errorf("%w: the gateway has stopped or restarted its journal", table.ErrUnavailable)
 
-func (e *epoch) run(b *journal.Batch, kind journal.Room, limited bool, change func(table.Tx) error) (wrote bool, err error) {
+func (e *epoch) run(ctx context.Context, b *journal.Batch, kind journal.Room, change func(table.Tx) error) (wrote bool, err error) {
 	internal := kind == journal.RoomForVital
 	if e.ending.Load() && !internal {
 		return false, errRestarted
@@ -92,7 +92,7 @@ func (e *epoch) run(b *journal.Batch, kind journal.Room, limited bool, change fu
 	if err := change(t); err != nil || t.err != nil || len(t.changes) == 0 {
 		return false, cmp.Or(t.err, err)
 	}
-	if t.saveMeters(limited); t.err != nil {
+	if t.saveMeters(table.HeedsQuota(ctx)); t.err != nil {
 		return false, t.err
 	}
 	if t.room == journal.RoomForVital || t.room == journal.RoomForDeletions && t.growth >= 0 {
@@ -102,6 +102,7 @@ func (e *epoch) run(b *journal.Batch, kind journal.Room, limited bool, change fu
 	e.begun.Store(t.number)
 	t.layer.Number, t.layer.Time = t.number, max(t.time, t.layer.Time)
 	e.pending, e.gathered = t.layer, append(e.gathered, t.changes...)
+	t.author = table.AuthorOf(ctx)
 	e.scratch = appendTransaction(e.scratch[:0], t.transaction)
 	b.AddChanges(e.scratch)
 	return true, nil

@@ -2,6 +2,7 @@ package bucketpast
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 )
@@ -16,13 +18,13 @@ import (
 // Count is a number of current objects, with their size.
 type Count struct{ Objects, Bytes int64 }
 
-func (c *Count) add(o *bucket.Object) { c.Objects, c.Bytes = c.Objects+1, c.Bytes+o.Size }
+func (c *Count) add(size int64) { c.Objects, c.Bytes = c.Objects+1, c.Bytes+size }
 
 // Plan says what a rewind changes.
 type Plan struct {
 	Existed, Exists bool // the bucket, then and now
 	Remade          bool // only with a prefix: the bucket was deleted and made again since, so its owner may be another
-	Blank           bool // only with a prefix: it has no version, and nothing changes, so it may be misspelt
+	Blank           bool // nothing changes, since the prefix has no version or no change was chosen; something may be misspelt
 
 	Back, Changed, Gone Count // Changed has the sizes of then
 	Others              int64 // rows of old versions, delete markers, parts, uploads and settings
@@ -31,6 +33,24 @@ type Plan struct {
 
 	Complete bool      // no write before that time can be missing
 	Began    time.Time // a whole second after all earlier writes and before all changes; a rewind to it undoes this one
+
+	// These are only for a rewind that keeps later work. Its Others counts objects and settings, not rows.
+	Conflicts int64
+	Unnamed   int64     // changes in the span that stay because they name no access key
+	Ended     time.Time // after all changes
+}
+
+func (p *Plan) count(effect changes.Change) {
+	switch effect.Kind {
+	case changes.Added:
+		p.Back.add(effect.Bytes)
+	case changes.Replaced, changes.Metadata:
+		p.Changed.add(effect.Bytes)
+	case changes.Deleted:
+		p.Gone.add(effect.Bytes)
+	default:
+		p.Others++
+	}
 }
 
 // Empty reports whether the bucket is already as it was.
@@ -49,25 +69,30 @@ func PlanRewind(ctx context.Context, present table.Reader, l tablestore.Ledger, 
 }
 
 // needed returns the beginnings of the keys that the table of the past must have.
-func (r Rewinding) needed() [][]byte {
-	if r.Prefix == "" {
+func (r Rewinding) needed() (all [][]byte) {
+	if r.whole() {
 		return [][]byte{bucket.Prefix(r.Bucket)}
 	}
-	return bucket.NeededBelow(r.Bucket, r.Prefix)
+	for _, prefix := range r.prefixes() {
+		all = append(all, bucket.NeededBelow(r.Bucket, prefix)...)
+	}
+	return all
 }
 
 // scope returns the rows that the rewind changes. A bucket cannot be deleted while a part of it comes back.
 func (r Rewinding) scope(ctx context.Context, past, present table.Reader) (tablestore.Scope, error) {
-	switch {
-	case !bucket.ValidName(r.Bucket) && (r.Prefix != "" || !bucket.Internal(r.Bucket)):
-		return tablestore.Scope{}, bucket.ErrName
-	case r.Prefix == "":
-		return tablestore.Scope{Prefixes: r.needed()}, nil
-	case !bucket.ValidPrefix(r.Prefix):
-		return tablestore.Scope{}, fmt.Errorf("%w, and a prefix ends in a slash", bucket.ErrKey)
+	if err := r.check(); err != nil || r.whole() {
+		return tablestore.Scope{Prefixes: r.needed()}, err
 	}
-	rows, err := bucket.RowsBelow(r.Bucket, r.Prefix, tablestore.Paged(ctx, past), tablestore.Paged(ctx, present))
-	return tablestore.Scope{Prefixes: rows, Keep: bucket.SettingsKey(r.Bucket)}, err
+	var all [][]byte
+	for _, prefix := range r.prefixes() {
+		rows, err := bucket.RowsBelow(r.Bucket, prefix, tablestore.Paged(ctx, past), tablestore.Paged(ctx, present))
+		if err != nil {
+			return tablestore.Scope{}, err
+		}
+		all = append(all, rows...)
+	}
+	return tablestore.Scope{Prefixes: tablestore.Disjoint(all), Keep: bucket.SettingsKey(r.Bucket)}, nil
 }
 
 // compare returns the Plan. With a refusal its Began is zero.
@@ -84,16 +109,16 @@ func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, prese
 	if err != nil {
 		return Plan{}, err
 	}
-	p := Plan{Existed: then != nil, Exists: today != nil, Complete: past.Complete, Began: now.Truncate(time.Second).Add(time.Second)}
+	p := Plan{Existed: then != nil, Exists: today != nil, Complete: past.Complete, Began: nextSecond(now)}
 	var stays *bucket.Bucket // whose settings the old versions must fit
-	if r.Prefix == "" {
+	if r.whole() {
 		p.Access = p.Existed && grantsMore(then, today)
 	} else if stays, p.Remade = today, p.Existed && p.Exists && !then.Created.Equal(today.Created); p.Existed && !p.Exists {
 		return Plan{}, ErrDeleted
 	}
 	for d, err := range tablestore.Differences(ctx, past, present, scope.Prefixes...) {
 		if err == nil {
-			err = p.add(d, then, stays)
+			err = cmp.Or(p.add(d, then, stays), r.list(d))
 		}
 		if err != nil {
 			return Plan{}, err
@@ -103,10 +128,28 @@ func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, prese
 		return Plan{}, fmt.Errorf("%w, and did not at that time", bucket.ErrNoBucket)
 	}
 	if stays != nil && p.Empty() {
-		some, err := stays.Versions(bucket.Query{Prefix: r.Prefix, Max: 1})
-		p.Blank = err == nil && len(some.Items) == 0
+		p.Blank = !slices.ContainsFunc(r.prefixes(), func(prefix string) bool {
+			some, err := stays.Versions(bucket.Query{Prefix: prefix, Max: 1})
+			return err != nil || len(some.Items) > 0
+		})
 	}
 	return p, nil
+}
+
+// list tells Each of a setting or a current object.
+func (r Rewinding) list(d tablestore.Difference) error {
+	if r.Each == nil {
+		return nil
+	}
+	s, ok := bucket.SubjectOf(d.Key())
+	if !ok {
+		return nil
+	}
+	effect, err := changes.Describe(s, tablestore.Difference{Then: d.Now, Now: d.Then})
+	if err != nil || effect.Kind == changes.Versions {
+		return err
+	}
+	return r.Each(Item{Change: effect, Setting: s.Setting})
 }
 
 // grantsMore reports whether a bucket's old ACL has a grant to a group that its present one lacks. Today may be nil.
@@ -139,11 +182,11 @@ func (p *Plan) add(d tablestore.Difference, then, stays *bucket.Bucket) error {
 	}
 	switch was, is := old != nil && old.Current(), present != nil && present.Current(); {
 	case was && is:
-		p.Changed.add(old)
+		p.Changed.add(old.Size)
 	case was:
-		p.Back.add(old)
+		p.Back.add(old.Size)
 	case is:
-		p.Gone.add(present)
+		p.Gone.add(present.Size)
 	default:
 		p.Others++
 		p.Access = p.Access || then != nil && (bucket.SetsAccess(d.Then) || bucket.SetsAccess(d.Now))

@@ -3,8 +3,13 @@ package bucketpast
 import (
 	"context"
 	"errors"
+	"fmt"
+	"iter"
+	"slices"
 	"time"
 
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketloss"
 )
@@ -25,20 +30,57 @@ type Rewinding struct {
 	Prefix string // if any, only the keys that begin with it come back, and the bucket keeps its settings
 	To     time.Time
 
+	Prefixes []string        // stand in for Prefix
+	Undo     *changes.Choice // stands in for To: only these changes are undone, and no write is stopped
+	Missing  bool            // only objects that have no current version come back, and no write is stopped
+
 	DryRun     bool
-	DropLocked bool       // go on in spite of ErrLocked, once holds keep those versions
-	Incomplete bool       // go on in spite of ErrIncomplete
-	Planned    func(Plan) // is called before any change or refusal; may be nil
+	DropLocked bool             // go on in spite of ErrLocked, once holds keep those versions
+	Incomplete bool             // go on in spite of ErrIncomplete
+	Planned    func(Plan)       // is called before any change or refusal; may be nil
+	Each       func(Item) error // is told of each object and setting; may be nil
+}
+
+// someObjects stands for the prefix of a rewind that has no single one.
+const someObjects = "*"
+
+func (r Rewinding) keepsLaterWork() bool { return r.Undo != nil || r.Missing }
+
+// prefixes returns none for the whole bucket.
+func (r Rewinding) prefixes() []string {
+	if len(r.Prefixes) == 0 && r.Prefix != "" {
+		return []string{r.Prefix}
+	}
+	return r.Prefixes
+}
+
+func (r Rewinding) whole() bool { return len(r.prefixes()) == 0 }
+
+func (r Rewinding) check() error {
+	partial := !r.whole() || r.keepsLaterWork()
+	switch {
+	case !bucket.ValidName(r.Bucket) && (partial || !bucket.Internal(r.Bucket)):
+		return bucket.ErrName
+	case slices.ContainsFunc(r.prefixes(), func(p string) bool { return !bucket.ValidPrefix(p) }):
+		return fmt.Errorf("%w, and a prefix ends in a slash", bucket.ErrKey)
+	}
+	return nil
 }
 
 // Rewind brings a bucket back, and returns what that has changed. Writes to the bucket, or below the prefix, get
 // table.ErrUnavailable meanwhile. After an interruption the bucket is partly rewound, and the same call finishes it.
 // The error may also be one of PlanRewind.
 func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
+	if err := r.check(); err != nil {
+		return p, err
+	}
 	if !r.DryRun { // so that the old content is in segments, and need not be copied
 		if _, err := k.store.Commit(ctx); err != nil {
 			return p, err
 		}
+	}
+	if r.keepsLaterWork() {
+		return k.mend(ctx, r)
 	}
 	past, err := k.store.At(ctx, r.To, r.needed()...)
 	if err != nil {
@@ -68,18 +110,26 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		if err != nil {
 			return err
 		}
-		changes := tablestore.Differences(ctx, past, k.store, scope.Prefixes...)
-		intent := bucketloss.Rewind{Bucket: r.Bucket, Prefix: r.Prefix, To: r.To, Locked: p.Locked, Changes: changes}
-		if resume, err = k.losses.Rewinding(ctx, intent); err != nil {
-			return err
-		}
-		select {
-		case <-time.After(min(p.Began.Sub(k.vault.Now()), time.Second) + 10*time.Millisecond): // so that Began is before all changes
-		case <-ctx.Done():
-		}
-		return ctx.Err()
+		resume, err = k.announce(ctx, r, p, tablestore.Differences(ctx, past, k.store, scope.Prefixes...))
+		return err
 	})
 	return p, errors.Join(err, resume(err == nil))
+}
+
+// announce tells the watch for losses, and waits so that Began is before all changes. Resume is never nil.
+func (k *Keeper) announce(ctx context.Context, r Rewinding, p Plan, rows iter.Seq2[tablestore.Difference, error]) (resume func(bool) error, err error) {
+	intent := bucketloss.Rewind{Bucket: r.Bucket, Prefix: r.Prefix, To: r.To, Locked: p.Locked, Changes: rows}
+	if r.keepsLaterWork() || len(r.Prefixes) > 0 {
+		intent.Prefix = someObjects
+	}
+	if resume, err = k.losses.Rewinding(ctx, intent); err != nil {
+		return resume, err
+	}
+	select {
+	case <-time.After(min(p.Began.Sub(k.vault.Now()), time.Second) + 10*time.Millisecond):
+	case <-ctx.Done():
+	}
+	return resume, ctx.Err()
 }
 
 // approve lets no lock defeat a rewind, and no rewind destroy a locked version.

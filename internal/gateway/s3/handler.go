@@ -133,9 +133,13 @@ func (c *call) identify(id string) (err error) {
 	if c.who, err = c.keys.Signer(id, c.config.Now()); c.who == nil {
 		return nil
 	}
+	author := table.Author{ID: id}
 	if c.who.Derived() {
 		c.record.DerivedID = id
+	} else {
+		author.Name = c.who.Name
 	}
+	c.request = *c.request.WithContext(table.WithAuthor(c.ctx(), author))
 	if err != nil {
 		return refuse(http.StatusForbidden, "AccessDenied", "Access Denied: %s. Ask its issuer for a new key.", err.Error())
 	}
