@@ -38,6 +38,9 @@ func Trace(ctx context.Context, l Ledger, dir string, t Tracing) (*Snapshot, err
 	if err := checkPast(l, t.Since); err != nil {
 		return nil, err
 	}
+	if now := l.Now(); now.Before(t.Until) {
+		t.Until = now
+	}
 	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
 		s.only = Disjoint(t.Only)
 		return (&tracer{Snapshot: s, Tracing: t}).run(ctx, l, el)

@@ -3,7 +3,6 @@ package bucketcmd
 import (
 	"context"
 	"encoding/json"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -63,15 +62,9 @@ func duCommand(a *cli.App) *cobra.Command {
 }
 
 func (d du) run(ctx context.Context, a *cli.App, client *gateway.Client) error {
-	lines, sent := io.Pipe()
-	printed := make(chan struct{})
-	go func() {
-		defer close(printed)
-		a.Buffered(func() { lines.CloseWithError(d.print(a, json.NewDecoder(lines))) })
-	}()
+	sent, done := printLines(a, d.print)
 	state, err := gateway.MeasureBucket().Do(ctx, client, d.Measuring, gateway.Streams{Output: sent})
-	_ = sent.Close() // it never fails
-	if <-printed; err == nil && state.Stale {
+	if done(); err == nil && state.Stale {
 		a.Say("the newest writes may be missing, since the gateway that writes has not confirmed these figures")
 	}
 	return err

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway"
@@ -41,6 +42,7 @@ func causes(otherWriter string) []cause {
 		{tablestore.ErrUnusable, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; if not, go on from an earlier state: holdfast serve s3 --take-over --at TIME --phrase-file KIT"},
 		{tablestore.ErrFuture, exit.Usage, "give a past time, such as 2026-03-01T14:30:00, or 2h for two hours ago"},
 		{gateway.ErrTooEarly, exit.Failed, "nothing was changed; choose a later time"},
+		{changes.ErrForgotten, exit.Failed, "nothing was changed; give a later --since, or bring back deleted objects with --to TIME --missing"},
 		{bucketpast.ErrLocked, exit.Forbidden, "nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates"},
 		{bucketpast.ErrDeleted, exit.Failed, "nothing was changed; first make the bucket with any S3 client, or rewind all of it"},
 		{bucket.ErrUnfit, exit.Failed, "nothing was changed; first change that setting with any S3 client, or rewind the whole bucket"},

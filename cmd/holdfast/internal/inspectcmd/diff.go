@@ -16,19 +16,27 @@ import (
 func DiffCommand(a *cli.App) *cobra.Command {
 	var f catalog.Filter
 	var metadata bool
+	var b bucketFlags
 	c := &cobra.Command{
-		Use: "diff SNAP[:PATH] SNAP[:PATH]", Short: "show what changed between two snapshots", GroupID: cli.GroupMerchant, Args: cli.Exactly(2),
+		Use: "diff SNAP[:PATH] SNAP[:PATH]", Short: "show what changed between two snapshots, or in a bucket", GroupID: cli.GroupMerchant, Args: b.args(2),
 		Long: "Lists the paths that differ: + added, - removed, M other content, T other type, U other metadata\n" +
 			"only. M? means other content with the same size and times, which may be a failing disk.\n" +
-			"latest is the latest of the other snapshot's host and paths. A PATH on one side applies to both.",
-		Example: "  holdfast diff 9e07c1aa latest\n  holdfast diff 9e07c1aa:/srv/shop latest:/srv/shop --metadata",
+			"latest is the latest of the other snapshot's host and paths. A PATH on one side applies to both.\n\n" +
+			"With --bucket, the arguments are two times, and the second is now unless it is given. Each key that\n" +
+			"differs has the time and the access key of its last change. A hostile gateway can lie about those.",
+		Example: "  holdfast diff 9e07c1aa latest\n  holdfast diff 9e07c1aa:/srv/shop latest:/srv/shop --metadata\n" +
+			"  holdfast diff --bucket shops/12/ 2d 1d\n  holdfast diff --bucket shops 1d --by prefix",
 		RunE: func(c *cobra.Command, args []string) error {
+			if b.place != "" {
+				return b.diff(a, c, args)
+			}
 			if err := cmp.Or(snaps.NeedPath(args[0]), snaps.NeedPath(args[1])); err != nil {
 				return err
 			}
 			return inquire(c.Context(), a, func(q *inquiry) error { return q.diff(c.Context(), args, f, metadata) })
 		},
 	}
+	b.add(c, "prefix")
 	snaps.FilterFlags(c, &f)
 	c.Flags().BoolVar(&metadata, "metadata", false, "also list changes of mode, owner, time and attributes")
 	return c

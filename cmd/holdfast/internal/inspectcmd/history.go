@@ -27,17 +27,25 @@ type historyFlags struct {
 	metadata bool
 	version  int
 	restore  restorecmd.RestoreFlags
+	bucket   bucketFlags
+	keys     []string
 }
 
 func HistoryCommand(a *cli.App) *cobra.Command {
 	var f historyFlags
 	c := &cobra.Command{
-		Use: "history PATH", Short: "list the versions of a file or folder, and restore one", GroupID: cli.GroupMerchant, Args: cli.Exactly(1),
+		Use: "history PATH", Short: "list and restore versions of a file, or list a bucket's changes", GroupID: cli.GroupMerchant, Args: f.bucket.args(1),
 		Long: "Lists the versions of PATH, oldest first, with the first time and the last snapshot in which each\n" +
 			"was seen. A relative PATH begins at the working directory. Numbers depend on the snapshots that\n" +
-			"are chosen, so give --restore the same flags; scripts should use holdfast restore SNAP:PATH.",
-		Example: "  holdfast history /srv/shop/prices.csv\n  holdfast history /srv/shop/prices.csv --restore 2 --target /tmp/old",
+			"are chosen, so give --restore the same flags; scripts should use holdfast restore SNAP:PATH.\n\n" +
+			"With --bucket, it lists each change of the last 7 days, or from --since on, with its time and its\n" +
+			"access key. PATH is then an optional KEY or PREFIX/. A hostile gateway can lie about key and time.",
+		Example: "  holdfast history /srv/shop/prices.csv\n  holdfast history /srv/shop/prices.csv --restore 2 --target /tmp/old\n" +
+			"  holdfast history --bucket shops --since 2d --by key\n  holdfast history --bucket shops/12/ --key export --csv",
 		RunE: func(c *cobra.Command, args []string) error {
+			if f.bucket.place != "" {
+				return f.bucket.history(a, c, args, f.keys)
+			}
 			at := args[0]
 			if at == "" {
 				return exit.Usagef("PATH is empty (is a shell variable not set?)")
@@ -59,7 +67,9 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(c)
+	f.bucket.add(c, "key", "prefix", "minute", "hour", "day")
 	fl := c.Flags()
+	fl.StringArrayVar(&f.keys, "key", nil, "with --bucket: only the changes by the access key with this `ID` or name; can be repeated")
 	fl.BoolVar(&f.metadata, "metadata", false, "also count a change of mode, owner, time or attributes as a version")
 	fl.IntVar(&f.version, "restore", 0, "restore the version with this `number`")
 	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", "the folder to restore into")

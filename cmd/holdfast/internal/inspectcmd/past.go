@@ -29,20 +29,24 @@ type pastFlags struct {
 
 func (f *pastFlags) add(c *cobra.Command) {
 	snaps.FilterFlags(c, &f.filter)
-	c.Flags().Var(periodFlag{first: &f.period.First}, "since", "only snapshots from this time on: 2026-03, 2026-03-14, '2026-03-14 18:00', yesterday, or 30d ago")
-	c.Flags().Var(periodFlag{last: &f.period.Last}, "until", "only snapshots up to the end of this time")
+	c.Flags().Var(&periodFlag{first: &f.period.First}, "since", "only snapshots from this time on: 2026-03, 2026-03-14, '2026-03-14 18:00', yesterday, or 30d ago")
+	c.Flags().Var(&periodFlag{last: &f.period.Last}, "until", "only snapshots up to the end of this time")
 }
 
 // periodFlag sets the start of a period, its end, or both.
-type periodFlag struct{ first, last *time.Time }
+type periodFlag struct {
+	first, last *time.Time
+	text        string // as it was typed
+}
 
 // Type is what help calls the value.
-func (periodFlag) Type() string { return "time" }
+func (*periodFlag) Type() string { return "time" }
 
-func (periodFlag) String() string { return "" }
+func (p *periodFlag) String() string { return p.text }
 
 // Set reads what was typed.
-func (p periodFlag) Set(text string) error {
+func (p *periodFlag) Set(text string) error {
+	p.text = text
 	parse := typed.ParsePeriod
 	if p.first != nil && p.last != nil {
 		parse = typed.ParseWhole

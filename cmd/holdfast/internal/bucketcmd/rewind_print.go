@@ -1,0 +1,175 @@
+package bucketcmd
+
+import (
+	"fmt"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/bucket/changes"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/gateway/bucketpast"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+)
+
+// rewindMessage is printed by bucket rewind when it is done, or at the end of a dry run.
+type rewindMessage struct {
+	Bucket   string    `json:"bucket"`
+	Prefix   string    `json:"prefix,omitempty"` // if only the keys below it are rewound
+	To       cli.Time  `json:"to,omitzero"`
+	Existed  bool      `json:"existed"`          // at that time; if not, the bucket is removed, or the prefix is emptied
+	Remade   bool      `json:"remade,omitempty"` // with a prefix: the bucket was deleted and made again since
+	Back     count     `json:"back"`             // objects that come back
+	Changed  count     `json:"changed"`          // objects that get their earlier content or metadata
+	Gone     count     `json:"gone"`             // objects that did not exist then
+	Others   int64     `json:"others"`           // old versions, delete markers, parts, uploads and settings that change
+	Locked   int64     `json:"locked"`           // locked versions that go, or get a weaker lock
+	Access   bool      `json:"access"`           // the bucket's policy, public access block or public ACL changes
+	Complete bool      `json:"complete"`         // no write before that time can be missing
+	Undo     *cli.Time `json:"undo_to,omitzero"` // the value of --to that undoes it
+	DryRun   bool      `json:"dry_run"`
+
+	Prefixes  int       `json:"prefixes,omitempty"` // in the list
+	Since     *cli.Time `json:"since,omitzero"`     // in place of to
+	Until     *cli.Time `json:"until,omitzero"`
+	Conflicts int64     `json:"conflicts"`           // each has had a line of its own
+	UndoSince *cli.Time `json:"undo_since,omitzero"` // after --since or --missing: with undo_until and --key :rewind, it undoes this
+	UndoUntil *cli.Time `json:"undo_until,omitzero"`
+}
+
+func (rewindMessage) MessageType() string { return "bucket_rewind" }
+
+type count struct {
+	Objects int64 `json:"objects"`
+	Bytes   int64 `json:"bytes"`
+}
+
+// undoTo is the last second before a rewind: --to means the end of its second, and the changes begin with Began.
+func undoTo(p bucketpast.Plan) time.Time { return p.Began.Add(-time.Second) }
+
+// ownChanges chooses what a rewind that keeps later work has done.
+func ownChanges(p bucketpast.Plan) changes.Choice {
+	return changes.Choice{Since: p.Began, Until: p.Ended, Keys: []string{table.ByRewind}}
+}
+
+func (r rewind) message(p bucketpast.Plan, dry bool) rewindMessage {
+	second := func(t time.Time) *cli.Time { return cli.TimeIfSet(t.Truncate(time.Second)) }
+	m := rewindMessage{
+		Bucket: r.name, Prefix: r.prefix, Prefixes: len(r.Prefixes), To: cli.Time(r.To.Truncate(time.Second)),
+		Existed: p.Existed, Remade: p.Remade, Back: count(p.Back), Changed: count(p.Changed), Gone: count(p.Gone),
+		Others: p.Others, Conflicts: p.Conflicts, Locked: p.Locked, Access: p.Access, Complete: p.Complete, DryRun: dry,
+	}
+	if r.Undo != nil {
+		m.Since, m.Until = second(r.Undo.Since), second(r.Undo.Until)
+	}
+	switch {
+	case dry || p.Empty():
+	case r.keepsLaterWork():
+		m.UndoSince, m.UndoUntil = second(p.Began), second(p.Ended)
+	default:
+		m.Undo = second(undoTo(p))
+	}
+	return m
+}
+
+func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
+	switch {
+	case a.JSON:
+		a.Emit(r.message(p, dry))
+	case r.keepsLaterWork():
+		r.printSelected(a, p, dry)
+	default:
+		r.printWhole(a, p, dry)
+	}
+	if !p.Complete {
+		a.Warn("writes from shortly before that time may be missing, since nodes do not answer%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
+	}
+	if p.Unnamed > 0 {
+		a.Warn("--key passes over %s for which no access key is recorded", prose.Plural(int(p.Unnamed), "change"))
+	}
+	switch locked := prose.Plural(int(p.Locked), "locked version"); {
+	case p.Locked > 0 && dry && !r.DropLocked:
+		a.Warn("it would remove or unlock %s, so the rewind needs --drop-locked", locked)
+	case p.Locked > 0 && !dry && !a.JSON:
+		a.PrintHint("holds keep %s; to list them: holdfast bucket locked %s", locked, r.name)
+	}
+}
+
+// target names what is rewound, as a singular.
+func (r rewind) target() string {
+	if len(r.Prefixes) > 0 {
+		return fmt.Sprintf("each listed prefix (%d)", len(r.Prefixes))
+	}
+	return r.noun() + " " + r.Bucket
+}
+
+func (r rewind) printWhole(a *cli.App, p bucketpast.Plan, dry bool) {
+	switch when := typed.FormatTime(r.To); {
+	case p.Blank:
+		a.Printf("%s has no objects, and had none at %s\n", r.target(), when)
+		a.PrintHint("to list the prefixes: holdfast bucket du %s", r.name)
+	case p.Empty():
+		a.Printf("%s is already as it was at %s\n", r.target(), when)
+	case dry:
+		a.Printf("rewinding %s to %s would change:\n", r.target(), when)
+		r.printChanges(a, p)
+	default:
+		a.Printf("%s is as it was at %s:\n", r.target(), when)
+		r.printChanges(a, p)
+		a.PrintHint("to undo this: %s", r.command(" --to "+flagTime(undoTo(p))))
+	}
+}
+
+func (r rewind) printSelected(a *cli.App, p bucketpast.Plan, dry bool) {
+	idle := p.Empty() && p.Conflicts == 0
+	switch {
+	case p.Blank:
+		a.Printf("nothing to undo: %s has no change%s in that span\n", r.target(), prose.Mark(len(r.keys) > 0, " by that key"))
+		a.PrintHint("to see its changes: holdfast history --bucket %s --by key", shell.Quote(r.Bucket))
+	case idle && r.Undo == nil:
+		a.Printf("%s lacks no object that it had at %s\n", r.target(), typed.FormatTime(r.To))
+	case idle:
+		a.Printf("nothing is left to undo in %s\n", r.target())
+	default:
+		if dry {
+			a.Printf("in %s, the rewind would change:\n", r.target())
+		} else {
+			a.Printf("in %s, the rewind has changed:\n", r.target())
+		}
+		r.printChanges(a, p)
+	}
+	if !dry && !p.Empty() {
+		a.PrintHint("to undo this: %s", r.command(spanFlags(ownChanges(p))))
+	}
+}
+
+func (r rewind) printChanges(a *cli.App, p bucketpast.Plan) {
+	for _, row := range []struct {
+		what string
+		bucketpast.Count
+	}{{"brought back", p.Back}, {"set back", p.Changed}, {"removed", p.Gone}} {
+		a.Printf("  %-12s  %s, %s\n", row.what, prose.Plural(int(row.Objects), "object"), prose.FormatSize(row.Bytes))
+	}
+	others, absent := "old versions, uploads and settings", "it is removed"
+	if r.prefix != "" || len(r.Prefixes) > 0 {
+		others, absent = "old versions and uploads", "the prefix is emptied"
+	}
+	if p.Others > 0 {
+		a.Printf("  %-12s  %d among %s\n", "others", p.Others, others)
+	}
+	if p.Conflicts > 0 {
+		a.Printf("  %-12s  %d, listed above\n", "conflicts", p.Conflicts)
+	}
+	if p.Access {
+		a.Printf("  the policy, the ACL and the public access block of that time apply again; they can make objects public\n")
+	}
+	if p.Remade {
+		a.Printf("  the bucket was deleted and made again since; its present owner and policy apply to the objects\n")
+	}
+	if !p.Existed {
+		a.Printf("  the bucket did not exist then, so %s\n", absent)
+	} else if !p.Exists && !p.Empty() {
+		a.Printf("  the bucket was deleted since, so it is made again\n")
+	}
+}
