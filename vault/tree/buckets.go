@@ -39,6 +39,7 @@ type buckets struct {
 	generation uint64
 	opened     bool      // in this generation
 	kept       []Buckets // the last two, so that open files outlast a renewal
+	expired    bool      // the next renewal does not wait until they are idle
 	users      int
 	used       time.Time
 }
@@ -47,11 +48,23 @@ type buckets struct {
 func (b *buckets) renew(open func(context.Context) (Buckets, error)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.open = open; !b.opened || b.users > 0 || time.Since(b.used) < bucketsIdle {
+	idle := b.opened && b.users == 0 && time.Since(b.used) >= bucketsIdle
+	if b.open = open; !idle && !b.expired {
 		return
 	}
-	b.generation, b.opened = b.generation+1, false
-	b.closeFirst(len(b.kept) - 1)
+	b.generation++
+	b.opened, b.expired = false, false
+	if b.users == 0 {
+		b.closeFirst(max(0, len(b.kept)-1))
+	}
+}
+
+// ExpireBuckets lets the next Refresh show a new state of the buckets, although they were read a moment ago.
+func (t *Tree) ExpireBuckets() {
+	b := &t.sources.buckets
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.expired = true
 }
 
 // closeFirst closes the oldest states. The lock is held, or nothing else runs.

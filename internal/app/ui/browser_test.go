@@ -55,6 +55,7 @@ func TestViewsInABrowser(t *testing.T) {
 		{"alarmed", "branch/", "asked to delete"}, {"unreachable", "archive/", errDead.Error()}, {"empty", "new/", "no backup yet"},
 		{"deletions", "branch/deletions", "timeline"}, {"deletions-empty", "new/deletions", "trash is empty"},
 		{"people", "shop/people", "Anna"}, {"jobs", "shop/jobs", "photos"}, {"pins", "shop/buckets", "invoices"},
+		{"changes", "shop/changes?bucket=photos", "export"},
 		{"snapshots", "shop/snapshots", "nightly"}, {"snapshots-empty", "new/snapshots", "no snapshots"}, {"files", "shop/files" + f.in("/shop"), "prices"},
 		{"search", "shop/files?q=pri", "prices"}, {"versions", "shop/versions" + f.in("/shop/prices.csv"), "Version <"}, {"restore", "shop/restore" + f.in("/shop"), "are restored"},
 	} {

@@ -67,6 +67,7 @@ type Server struct {
 
 	askNetwork func(context.Context) (participantsView, error)
 	askLeaving func(context.Context) (leaving.Progress, error)
+	askChanges func(ctx context.Context, vault, bucket string, span time.Duration) (overview.Changes, error)
 	askStored  func(ctx context.Context, vault string) (overview.Stored, error)
 	listWards  func() ([]guardian.Guarded, error)
 	openWard   func(ident.CID) ward
@@ -93,6 +94,9 @@ func New(cfg Config) (*Server, error) {
 		askNetwork: cfg.lookAtNetwork, listWards: store.List, guarding: map[ident.CID]*wardState{},
 		askStored: func(ctx context.Context, name string) (overview.Stored, error) {
 			return overview.Vault{Home: cfg.Home, Name: name}.Stored(ctx)
+		},
+		askChanges: func(ctx context.Context, name, bucket string, span time.Duration) (overview.Changes, error) {
+			return overview.Vault{Home: cfg.Home, Name: name}.Changes(ctx, bucket, span)
 		},
 		openWard: func(id ident.CID) ward { return overview.Guarded{Home: cfg.Home, Store: store, Vault: id} },
 	}
@@ -148,6 +152,7 @@ func (s *Server) routes() http.Handler {
 	handle("GET", "/vault/{vault}/jobs", s.inVault(s.showJobs))
 	handle("POST", "/vault/{vault}/jobs", s.inVault(s.startJob))
 	handle("GET", "/vault/{vault}/buckets", s.inVault(s.showBuckets))
+	handle("GET", "/vault/{vault}/changes", s.inVault(s.showChanges))
 	handle("GET", "/vault/{vault}/deletions", s.inVault(s.showDeletions))
 	handle("GET", "/vault/{vault}/people", s.inVault(s.showPeople))
 	handle("POST", "/vault/{vault}/invitation", s.inVault(s.manageCandidate))

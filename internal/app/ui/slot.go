@@ -13,10 +13,19 @@ const (
 
 // answer is what is known of a question now.
 type answer[T any] struct {
-	Value T    // the last good one
-	Have  bool // there is one
-	Err   error
-	Busy  bool
+	Value    T    // the last good one
+	Have     bool // there is one
+	Err      error
+	Busy     bool
+	Outdated bool // an action has ended since the work on it began
+}
+
+// current returns the answer without a value from before an action.
+func (a answer[T]) current() answer[T] {
+	if a.Outdated {
+		return answer[T]{Busy: true, Outdated: true}
+	}
+	return a
 }
 
 // question is slow work whose answer a page shows.
@@ -38,7 +47,7 @@ type slot[T any] struct {
 	stop    context.CancelFunc
 }
 
-// ask starts the work if it is due, and returns what is known. Without any answer it waits at most wait.
+// ask starts the work if it is due, and returns what is known. Without a current answer it waits at most wait.
 func (l *slot[T]) ask(s *Server, q question[T], wait time.Duration) answer[T] {
 	l.mu.Lock()
 	if q.key != l.key {
@@ -52,7 +61,7 @@ func (l *slot[T]) ask(s *Server, q question[T], wait time.Duration) answer[T] {
 	}
 	known, done := l.known, l.done
 	l.mu.Unlock()
-	if known.Have || known.Err != nil || wait == 0 {
+	if answered := known.Have || known.Err != nil; answered && !known.Outdated || wait == 0 {
 		return known
 	}
 	select {
@@ -82,6 +91,7 @@ func (l *slot[T]) start(s *Server, q question[T]) {
 		if l.done != done {
 			return nil
 		}
+		l.known.Outdated = l.expired
 		if l.ended, l.known.Err, l.known.Busy = s.now(), err, false; err == nil {
 			l.known.Value, l.known.Have = value, true
 		}
@@ -94,6 +104,7 @@ func (l *slot[T]) expire() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expired = true
+	l.known.Outdated = true
 }
 
 func (l *slot[T]) peek() answer[T] {

@@ -70,11 +70,18 @@ func (v *vaultState) snapshotRow(s *catalog.Snapshot) snapshotRow {
 // treeOf returns the vault's tree. Without one it has answered the request, and returns nil.
 func (s *Server) treeOf(w http.ResponseWriter, r *http.Request, v *vaultState) *tree.Tree {
 	a := v.tree.ask(s, question[*tree.Tree]{every: renewal(v.tree.peek().Err), work: func(ctx context.Context) (*tree.Tree, error) {
-		if t := v.tree.peek().Value; t != nil {
-			return t, t.Refresh(ctx)
+		known := v.tree.peek()
+		if known.Value == nil {
+			return v.Tree(ctx)
 		}
-		return v.Tree(ctx)
+		if known.Outdated {
+			known.Value.ExpireBuckets()
+		}
+		return known.Value, known.Value.Refresh(ctx)
 	}}, patience)
+	if r.Method == http.MethodGet { // a form that is sent must not be lost
+		a = a.current()
+	}
 	switch {
 	case a.Have:
 	case errors.Is(a.Err, replica.ErrNoRight):

@@ -28,6 +28,7 @@ type vaultState struct {
 	tree    slot[*tree.Tree]
 	history slot[overview.History]
 	stored  slot[overview.Stored]
+	changes slot[overview.Changes]
 }
 
 func (s *Server) vaultURL(name string) string { return s.root() + "/vault/" + url.PathEscape(name) }
@@ -97,6 +98,7 @@ func (v *vaultState) changed() {
 	v.tree.expire()
 	v.history.expire()
 	v.stored.expire()
+	v.changes.expire()
 }
 
 func (s *Server) checkAgain(w http.ResponseWriter, r *http.Request, v *vaultState) {
