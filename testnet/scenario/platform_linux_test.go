@@ -49,7 +49,7 @@ func TestPlatformPage(t *testing.T) {
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)                                    // the group may be empty
 	_ = exec.Command(program, "testnet", "down", "--dir", filepath.Join(dir, "net")).Run() // the page may have done it
 	screen, _ := os.ReadFile(log.Name())
-	shown := strings.Split(blocks["text"]+"+ echo 'every object is back'", "\n")
+	shown := strings.Split(blocks["text"]+"+ echo 'no honest write is lost'", "\n")
 	if n := countShown(shown, string(screen)); err != nil || n < len(shown) {
 		logs, _ := exec.Command("sh", "-c", `tail -n 20 "$0"/*.log`, dir).Output() // they only explain the failure
 		t.Fatalf("the page ends with %v, and %d of its %d lines appear:\n%s\n%s", err, n, len(shown), screen, logs)
@@ -95,6 +95,7 @@ func TestPlatformDemo(t *testing.T) {
 	screen, code := playPlatform(t, "")
 	want := []string{
 		"merchant 2 has deleted his 8 objects", "the trustee's webhook gets an alarm:", "objects are identical, and no junk is left",
+		"the key export has deleted", "except for 1 listed conflict", "all 24 new orders are there",
 		"the rewind of one merchant:", "from the decision to full service:",
 	}
 	if code != 0 || countShown(want, screen) < len(want) {

@@ -39,6 +39,7 @@ type demoPlatformMessage struct {
 	Objects        int     `json:"objects"`          // that were compared
 	OneMerchant    float64 `json:"seconds_merchant"` // for the rewind of one merchant
 	FullService    float64 `json:"seconds_recovery"` // from the decision until a merchant has read and written with his new key
+	Undoing        float64 `json:"seconds_undo"`     // for undoing the changes of the stolen key
 	SecondsElapsed float64 `json:"seconds_elapsed"`
 }
 
@@ -84,11 +85,12 @@ type platformDay struct {
 	shops
 	servers []*server
 	pair    [2]*server
+	rescuer *server
 	alarms  <-chan string // from the trustee's route
 	good    string        // the last second before the employee's work
 	failed  error         // the first failure; after it, the steps do and print nothing
 
-	oneMerchant, fullService time.Duration
+	oneMerchant, fullService, undoing time.Duration
 }
 
 func demoPlatform(ctx context.Context, a *cli.App, size platformSize) (err error) {
@@ -110,6 +112,7 @@ func demoPlatform(ctx context.Context, a *cli.App, size platformSize) (err error
 		{"one merchant empties his shop by mistake, and is brought back alone", d.mistake},
 		{"an employee with root destroys all that he can reach", d.sabotage},
 		{"the trustees recover with the words, on an empty machine", d.recover},
+		{"a stolen key harms a third of the merchants, while all go on working", d.theft},
 	} {
 		if err := d.run(running, part.title, part.do); err != nil {
 			return err
@@ -117,12 +120,13 @@ func demoPlatform(ctx context.Context, a *cli.App, size platformSize) (err error
 	}
 	total := time.Since(d.began)
 	if a.JSON {
-		a.Emit(demoPlatformMessage{size.merchants, d.total(), d.oneMerchant.Seconds(), d.fullService.Seconds(), total.Seconds()})
+		a.Emit(demoPlatformMessage{size.merchants, d.total(), d.oneMerchant.Seconds(), d.fullService.Seconds(), d.undoing.Seconds(), total.Seconds()})
 		return nil
 	}
 	a.Printf("\nevery object of %d merchants is back (%s)\n", size.merchants, prose.FormatSpan(total))
 	a.Printf("the rewind of one merchant:        %s\n", prose.FormatSpan(d.oneMerchant))
 	a.Printf("from the decision to full service: %s\n", prose.FormatSpan(d.fullService))
+	a.Printf("undoing the stolen key's changes:  %s\n", prose.FormatSpan(d.undoing))
 	return nil
 }
 
@@ -205,6 +209,7 @@ func (d *platformDay) recover(ctx context.Context) error {
 	d.enter(ctx, rescue, "vault join --rights gateway --device rescue "+withWords)
 	d.enter(ctx, rescue, "vault device revoke platform --yes "+withWords)
 	s := d.serve(ctx, rescue, "--standby --take-over "+withWords, func(s serverState) bool { return s.Ready && s.Writable })
+	d.rescuer = s
 	d.enter(ctx, rescue, "bucket rewind "+shopsBucket+" --yes --to "+d.good)
 	d.issueKeys(ctx, rescue)
 	d.attempt(func() error { return d.tryService(ctx, s.Listen, stolen) })

@@ -53,24 +53,28 @@ func (d *platformDay) typeAt(ctx context.Context, machine, line string, said io.
 // enter runs a command, and returns how long it took. Keys that it prints are added to keys.
 func (d *platformDay) enter(ctx context.Context, machine, line string, keys ...*[]s3key.Key) time.Duration {
 	began := time.Now()
-	d.attempt(func() error {
-		var said bytes.Buffer
-		out, err := d.typeAt(ctx, machine, line, &said).Output()
-		if err != nil {
-			return fmt.Errorf("holdfast %s: %w: %s", line, err, prose.OneLine(said.String()))
+	for text := range bytes.Lines(d.output(ctx, machine, line)) {
+		var k struct {
+			ID     string `json:"access_key_id"`
+			Secret string `json:"secret_access_key"`
 		}
-		for text := range bytes.Lines(out) {
-			var k struct {
-				ID     string `json:"access_key_id"`
-				Secret string `json:"secret_access_key"`
-			}
-			if len(keys) > 0 && json.Unmarshal(text, &k) == nil && k.Secret != "" {
-				*keys[0] = append(*keys[0], s3key.Key(k))
-			}
+		if len(keys) > 0 && json.Unmarshal(text, &k) == nil && k.Secret != "" {
+			*keys[0] = append(*keys[0], s3key.Key(k))
+		}
+	}
+	return d.showTime(began)
+}
+
+// output runs a command, and returns its JSON lines.
+func (d *platformDay) output(ctx context.Context, machine, line string) (out []byte) {
+	d.attempt(func() (err error) {
+		var said bytes.Buffer
+		if out, err = d.typeAt(ctx, machine, line, &said).Output(); err != nil {
+			return fmt.Errorf("holdfast %s: %w: %s", line, err, prose.OneLine(said.String()))
 		}
 		return nil
 	})
-	return d.showTime(began)
+	return out
 }
 
 // showTime returns the time since a command began, and prints it unless it is short.

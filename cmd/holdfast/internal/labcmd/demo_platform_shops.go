@@ -40,6 +40,8 @@ type shops struct {
 	files  []int // how many each merchant has
 	parent s3key.Key
 	keys   []s3key.Key
+
+	revised map[string]bool // the objects that have a second content
 }
 
 func newShops(z platformSize) shops {
@@ -63,6 +65,9 @@ func targetOf(key string) string { return "/" + shopsBucket + "/" + key }
 
 // content is incompressible, and differs for each key.
 func (s *shops) content(key string) []byte {
+	if s.revised[key] {
+		key += " revised"
+	}
 	content := make([]byte, s.size)
 	_, _ = rand.NewChaCha8(sha256.Sum256([]byte(key))).Read(content) // it never fails
 	return content
@@ -168,15 +173,20 @@ func listShop(c *s3conn.Conn, m int, page func(keys []string) error) error {
 	}
 }
 
+func deleteKeys(c *s3conn.Conn, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	body := "<Delete><Quiet>true</Quiet><Object><Key>" + strings.Join(keys, "</Key></Object><Object><Key>") + "</Key></Object></Delete>"
+	sum := md5.Sum([]byte(body)) //nolint:gosec // S3 requires it
+	c.Header = "Content-MD5: " + base64.StdEncoding.EncodeToString(sum[:]) + "\r\n"
+	defer func() { c.Header = "" }()
+	return c.Do(http.MethodPost, "/"+shopsBucket+"?delete=", strings.NewReader(body), int64(len(body)), new(bytes.Buffer))
+}
+
 // deleteShop deletes what a merchant's listing shows, and checks that nothing is left.
 func deleteShop(c *s3conn.Conn, m int) error {
-	err := listShop(c, m, func(keys []string) error {
-		body := "<Delete><Quiet>true</Quiet><Object><Key>" + strings.Join(keys, "</Key></Object><Object><Key>") + "</Key></Object></Delete>"
-		sum := md5.Sum([]byte(body)) //nolint:gosec // S3 requires it
-		c.Header = "Content-MD5: " + base64.StdEncoding.EncodeToString(sum[:]) + "\r\n"
-		defer func() { c.Header = "" }()
-		return c.Do(http.MethodPost, "/"+shopsBucket+"?delete=", strings.NewReader(body), int64(len(body)), new(bytes.Buffer))
-	})
+	err := listShop(c, m, func(keys []string) error { return deleteKeys(c, keys) })
 	if err != nil {
 		return err
 	}
