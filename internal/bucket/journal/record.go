@@ -3,6 +3,7 @@ package journal
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"slices"
 
 	"holdfast/seal"
@@ -37,21 +38,29 @@ func (r Record) Section() ([]byte, error) {
 }
 
 // Changes opens the record, and returns what Batch.AddChanges was given for it.
-func (r Record) Changes(ids []seal.Identity, keys seal.Keys) (changes []byte, err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("open the record at %d in log %d: %w", r.At.Offset, r.At.Log, err)
-		}
-	}()
+func (r Record) Changes(ids []seal.Identity, keys seal.Keys) ([]byte, error) {
 	sealed, err := r.Section()
 	if err != nil {
+		return nil, fmt.Errorf("decode the record at %d in log %d: %w", r.At.Offset, r.At.Log, err)
+	}
+	return r.changesIn(bytes.NewReader(sealed), ids, keys)
+}
+
+func (h Header) changesIn(sealed io.ReaderAt, ids []seal.Identity, keys seal.Keys) (changes []byte, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("open the record at %d in log %d: %w", h.At.Offset, h.At.Log, err)
+		}
+	}()
+	head := make([]byte, min(int(h.Sealed), seal.HeadSize))
+	if _, err := sealed.ReadAt(head, 0); err != nil {
 		return nil, err
 	}
-	key, err := seal.UnwrapHead(sealed[:min(len(sealed), seal.HeadSize)], ids)
+	key, err := seal.UnwrapHead(head, ids)
 	if err != nil {
 		return nil, err
 	}
-	section, err := seal.OpenSectionWithKey(bytes.NewReader(sealed), int64(len(sealed)), key)
+	section, err := seal.OpenSectionWithKey(sealed, int64(h.Sealed), key)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,8 @@ import (
 func FuzzStoredTable(f *testing.F) {
 	chunks := []table.Chunk{{Size: 5, Place: table.Place{Log: 1, Stored: 5}}}
 	changes := []*change{{Row: table.Row{Key: []byte("a"), Value: []byte("b"), Chunks: chunks}}, {Row: table.Row{Key: []byte("c")}, gone: true}}
-	f.Add(appendTransaction(nil, transaction{1, 2, changes}))
+	f.Add(appendTransaction(nil, transaction{number: 1, time: 2, changes: changes}))
+	f.Add(appendTransaction(nil, transaction{1, 2, changes, table.Author{ID: "HF1", Name: "shop"}}))
 	f.Add(appendChange(nil, changes[0]))
 	m := emptyHead().manifest
 	m.Generation, m.Epoch, m.Runs = 1, 1, []run{{Upto: 1, Chunks: appendChunks(nil, chunks)}}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
+	"holdfast/seal"
 )
 
 // Step is what one transaction has changed.
@@ -96,8 +98,8 @@ func (t *tracer) followCommit(ctx context.Context, h head) (err error) {
 		}
 		return nil
 	})
-	t.at, err = t.chain(h, segments).Follow(ctx, t.at, func(rec journal.Record) error { return t.record(ctx, rec) })
-	if err == nil && !t.at.Same(h.End) {
+	t.at, err = t.chain(h, segments).Skim(ctx, t.at, func(rec journal.Skimmed) error { return t.record(ctx, rec.Changes, rec.Sealed) })
+	if errors.Is(err, journal.ErrUnreadable) || err == nil && !t.at.Same(h.End) {
 		return fmt.Errorf("read the changes before %s: %w, or the writer has stored garbage", h.Commit.Time.UTC().Format(time.RFC3339), table.ErrUnavailable)
 	}
 	t.at = h.End
@@ -114,7 +116,7 @@ func (t *tracer) followHolders(ctx context.Context, l Ledger, el election, h hea
 		t.setOpen(func(log uint64) (erasure.Code, []journal.Row) { return codes[log], poll.Rows(log) })
 		t.at, err = t.chain(h, poll).Follow(ctx, t.at, func(rec journal.Record) error {
 			codes[rec.At.Log] = rec.Code
-			return t.record(ctx, rec)
+			return t.record(ctx, rec.Changes, rec.Sealed)
 		})
 		t.Complete = t.passed || unusable == nil && el.Proven && poll.Verdict(t.at) == journal.Certain
 		if err != nil || t.Complete || look == laterLooks || !poll.Heard(journal.Lease) || !pause(ctx, followTime) {
@@ -123,8 +125,13 @@ func (t *tracer) followHolders(ctx context.Context, l Ledger, el election, h hea
 	}
 }
 
-func (t *tracer) record(ctx context.Context, rec journal.Record) error {
-	all, err := t.transactions(rec)
+func (t *tracer) record(ctx context.Context, open func([]seal.Identity, seal.Keys) ([]byte, error), sealed uint32) error {
+	terms := t.terms.Load()
+	encoded, err := open(terms.Identities, terms.Keys)
+	if err != nil {
+		return err
+	}
+	all, err := parseTransactions(encoded, sealed)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 )
 
@@ -187,6 +188,7 @@ func opposite(p Plan) Rewinding {
 
 // Every harmed key is as before the harm or is a conflict, and every other key stays as it is.
 func TestOnlyTheHarmIsUndone(t *testing.T) {
+	effort.Slow(t)
 	keys := []string{"12", "12/", "12/a", "12/ab", "12/b/c", "12/\x00", "120/a", "12\x00/a", "13/a", "13/b", "settings"}
 	for run := range *histories {
 		random := rand.New(rand.NewPCG(seeded.Seed(t), uint64(run)))

@@ -1,15 +1,19 @@
 package bucketpast
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/ident"
 )
 
 func (w *world) history(c changes.Choice) (all []changes.Change) {
@@ -191,5 +195,35 @@ func TestExpiredChangesAreNotUndoneInPart(t *testing.T) {
 		if _, err := w.Rewind(t.Context(), r); !errors.Is(err, changes.ErrForgotten) {
 			t.Fatal(err)
 		}
+	})
+}
+
+// metered counts the bytes that are read from segments.
+type metered struct {
+	tablestore.Ledger
+	bytes atomic.Int64
+}
+
+func (m *metered) ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error {
+	m.bytes.Add(int64(len(dst)))
+	return m.Ledger.ReadRow(ctx, segment, row, offset, dst)
+}
+
+func TestTheHistoryFetchesLittleContent(t *testing.T) {
+	const objects, size = 4, 3 << 20
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		r := w.during(func() {
+			for i := range objects {
+				w.put(fmt.Sprint(i), noise(size))
+			}
+		})
+		w.commit()
+		ledger, sum := &metered{Ledger: w}, changes.Sum{}
+		count := func(c changes.Change) error { sum.Add(c); return nil }
+		_, err := changes.Source{Ledger: ledger, Dir: t.TempDir()}.History(t.Context(), changes.Place{Bucket: shop}, *r.Undo, count)
+		if read := ledger.bytes.Load(); err != nil || sum.Added != objects || read > objects*size/6 {
+			t.Fatalf("%d changes from %d bytes: %v", sum.Added, read, err)
+		}
+		t.Logf("%d bytes were read", ledger.bytes.Load())
 	})
 }
