@@ -60,21 +60,33 @@ func (h *Host) Start(ctx context.Context) error {
 
 // firstAnswer waits until one greeting has succeeded or all have failed.
 func (h *Host) firstAnswer(ctx context.Context, first <-chan error) error {
-	errs := []error{fmt.Errorf("join network: %w", ErrUnreachable)}
+	var errs []error
 	for {
 		select {
 		case err, open := <-first:
 			if !open {
-				return errors.Join(errs...)
+				return joinError{errors.Join(errs...)}
 			}
 			if err == nil {
 				return nil
 			}
 			errs = append(errs, err)
 		case <-ctx.Done():
-			return errors.Join(append(errs, ctx.Err())...)
+			return joinError{errors.Join(append(errs, ctx.Err())...)}
 		}
 	}
+}
+
+// joinError says that no greeting has succeeded. It is ErrUnreachable, but says so only if no node has answered.
+type joinError struct{ greetings error }
+
+func (e joinError) Unwrap() error { return errors.Join(ErrUnreachable, e.greetings) }
+
+func (e joinError) Error() string {
+	if answered := gravity(e.greetings) == slog.LevelWarn; answered {
+		return "join network: " + e.greetings.Error()
+	}
+	return "join network: " + e.Unwrap().Error()
 }
 
 // attempt is when a node may be greeted again, so that the rate is bounded

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/denial"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
@@ -93,9 +94,10 @@ type Result struct {
 	Unread     []snapshot.Unread
 	Notes      snapshot.Notes
 	Durability Durability
-	Law        []string // who holds more of its last entry than may be lost together, a line each
-	Segments   int      // that this run introduced, those of its checkpoints included
-	Silent     []string // names of the members that did not answer before it began, or were passed over
+	Law        []string    // who holds more of its last entry than may be lost together, a line each
+	Segments   int         // that this run introduced, those of its checkpoints included
+	Silent     []string    // names of the members that did not answer before it began, or were passed over
+	Refused    denial.List // those of Silent that answered and refused
 }
 
 // ID is the snapshot's name.

@@ -225,6 +225,7 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 		return Result{}, err
 	}
 	r := Result{Final: final, Snapshot: p.snap, Durability: c.durabilityNow(ctx, c.open, p.done), Law: c.open.law(append(placedAt(p.done), c.placed...)), Segments: c.own + len(p.done.Segments), Silent: c.silent()}
+	r.Refused = c.StandingOf(c.Heard()).Refused
 	return r, c.takeOwn(final.Link, p.body, p.done)
 }
 

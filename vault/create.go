@@ -14,6 +14,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -157,7 +158,7 @@ func beginVault(ctx context.Context, h local.Home, c CreateOptions) (*newVault, 
 func (n *newVault) make(ctx context.Context) error {
 	nodes, err := n.findNodes(ctx)
 	if err != nil && len(nodes) == 0 {
-		return fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+		return denial.Wrap(poll.ErrNetwork, err)
 	}
 	n.now = lookup.JudgedBy(n.Options.Now(), nodes, lookup.AnyNode)
 	n.down = holders.TakeCensus(ctx, n.host, n.Operators, nodes).Down

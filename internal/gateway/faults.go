@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/gateway/keys"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/failure"
 )
 
@@ -72,7 +73,7 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 func (c condition) unwritable() concern.Concern {
 	one := concern.Concern{
 		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
-		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), brief(c.Why)),
+		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), brief(failure.Reword(c.Why, c.Trouble))),
 		Next:    "check this machine's network connection, and have the nodes started that holdfast status names",
 	}
 	switch {
@@ -84,7 +85,9 @@ func (c condition) unwritable() concern.Concern {
 	case errors.Is(c.Trouble, tablestore.ErrUnsaved):
 		one.Next = "free space on this machine's disk, or repair it"
 	case errors.As(c.Trouble, new(*tablestore.UnheardError)):
-		one.Next = "have those nodes started; only if one is gone for good, stop the gateway and run holdfast serve s3 --without OPERATOR"
+		one.Next = "have those nodes started or repaired; only if one is gone for good, stop the gateway and run holdfast serve s3 --without OPERATOR"
+	case denial.In(c.Trouble):
+		one.Next = nextFor(c.Trouble)
 	}
 	return one
 }
@@ -96,7 +99,7 @@ func (c condition) full() concern.Concern {
 		Next:    "ask the operators for more space; or delete objects, whose space returns after the retention",
 	}
 	if !c.expires {
-		one.Next = "ask the operators for more space; or delete objects, and then request their space back with holdfast bucket forget"
+		one.Next = "ask the operators for more space; or delete objects, and then request their space back with holdfast bucket forget --phrase-file KIT"
 	}
 	if !c.Writable {
 		one.Next = "ask the operators for more space; even deletions need some"
@@ -115,7 +118,7 @@ func (c condition) uncommitted() concern.Concern {
 			typed.FormatTime(c.Since)),
 	}
 	if c.Trouble != nil {
-		one.Subject += ": " + brief(c.Trouble.Error())
+		one.Subject += ": " + brief(failure.Text(c.Trouble))
 	}
 	return one
 }

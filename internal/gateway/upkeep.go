@@ -4,17 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
-	"holdfast/internal/format/plain"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/notify"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 )
@@ -41,7 +41,7 @@ func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
 	if !again && mayPass(err) {
 		return nil, false
 	}
-	return []concern.Concern{{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + brief(err.Error()), Next: nextFor(err)}}, true
+	return []concern.Concern{{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + brief(failure.Text(err)), Next: nextFor(err)}}, true
 }
 
 // attempted reports how an attempt at a chore has ended.
@@ -78,19 +78,17 @@ func nextFor(err error) string {
 	case errors.Is(marked, failure.ErrNoRight):
 		return "enrol the gateway anew with holdfast vault join --name NEW --rights gateway --phrase-file KIT, " +
 			"and start it with --vault NEW --take-over"
+	case denial.In(err) && mayPass(err):
+		return "follow what holdfast status advises about the nodes that refuse" + retried
 	case err != nil && mayPass(err):
 		return "have the nodes started that holdfast status names" + retried
 	}
 	return "follow what holdfast doctor and holdfast status advise, and restart the gateway"
 }
 
-// brief returns the first of several failures, which usually have one cause.
+// brief fits a cause into an alarm.
 func brief(cause string) string {
-	first, _, _ := strings.Cut(notify.Redact(plain.Error(cause)), "\n")
-	if len(first) > mostCause {
-		return strings.ToValidUTF8(first[:mostCause], "") + "..."
-	}
-	return first
+	return failure.Shorten(prose.Gist(notify.Redact(cause)), mostCause)
 }
 
 // keep does the daily work on the buckets' past: compaction, holds for object lock, and routine expiry.

@@ -52,6 +52,9 @@ func (r *Refusal) Error() string {
 	return r.Err.Error() + " (it says: " + r.Detail + ")"
 }
 
+// Reason is the refusal without the peer's own words.
+func (r *Refusal) Reason() string { return r.Err.Error() }
+
 func (r *Refusal) Unwrap() error { return r.Err }
 
 // status begins every answer. A refusal is nothing else.

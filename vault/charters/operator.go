@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/poll"
@@ -54,7 +55,7 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 	if unknown {
 		nodes, err := chg.Host.Nodes(ctx)
 		if err != nil && len(nodes) == 0 {
-			return ident.PublicKey{}, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+			return ident.PublicKey{}, denial.Wrap(poll.ErrNetwork, err)
 		}
 		for _, n := range nodes {
 			take(n.Certificate.Name, n.Certificate.Operator)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/holders"
@@ -36,7 +37,7 @@ func (e *UnusableError) Unwrap() error { return poll.ErrTooFewNodes }
 func (chg *Changer) membersOf(ctx context.Context, operators []ident.PublicKey, version int64) (members []ledger.Member, err error) {
 	nodes, err := chg.Host.NodesOf(ctx, holders.NodesOf(chg.Replica, operators))
 	if err != nil && len(nodes) == 0 {
-		return nil, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+		return nil, denial.Wrap(poll.ErrNetwork, err)
 	}
 	usable, others := holders.TakeCensus(ctx, chg.Host, operators, nodes).Sort(version, chg.Options.Now())
 	others = slices.DeleteFunc(others, func(u holders.Unusable) bool { return u.Why != holders.NotFound && u.Why != holders.Unreachable })

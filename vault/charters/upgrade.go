@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/seal"
@@ -93,7 +94,7 @@ func (chg *Changer) checkPrograms(ctx context.Context, next ledger.Charter) erro
 	}
 	nodes, err := chg.Host.NodesOf(ctx, holders.NodesOf(chg.Replica, operators))
 	if ctx.Err() != nil {
-		return fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+		return denial.Wrap(poll.ErrNetwork, err)
 	}
 	if err := CheckPrograms(next.V, nodes); err != nil {
 		return err

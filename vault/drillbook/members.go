@@ -58,8 +58,8 @@ func (m Members) ask(ctx context.Context) (map[ident.PublicKey]shown, error) {
 			delete(all, device)
 		}
 	}
-	if n := poll.Succeeded(answers); n < ledger.Unhidden(len(ch.Members)) {
-		return all, fmt.Errorf("ask for drill reports: %w: only %d of %d operators answered", poll.ErrNetwork, n, len(ch.Members))
+	if poll.Succeeded(answers) < ledger.Unhidden(len(ch.Members)) {
+		return all, fmt.Errorf("ask for drill reports: %w", poll.Turnout(answers).Enough())
 	}
 	return all, nil
 }

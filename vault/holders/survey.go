@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/p2p"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
@@ -130,7 +131,7 @@ func (s *Selector) FindNodes(ctx context.Context) ([]p2p.Node, error) {
 func (s *Selector) Search(ctx context.Context, q p2p.Search) (nodes []p2p.Node, missing int, err error) {
 	nodes, err = s.Host.NodesOf(ctx, q)
 	if err != nil && len(nodes) == 0 {
-		return nil, s.leastOperators(), fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+		return nil, s.leastOperators(), denial.Wrap(poll.ErrNetwork, err)
 	}
 	if err == nil {
 		done := make(chan struct{})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/lookup"
@@ -67,7 +68,7 @@ func (x exporter) export(ctx context.Context, grants []ident.Signed) (*Report, e
 	answers := x.askHeads(ctx, x.chain.Current().Members, nonce)
 	live := answered(answers)
 	if len(live) == 0 {
-		return nil, fmt.Errorf("ask members: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+		return nil, fmt.Errorf("ask members: %w", denial.Wrap(poll.ErrNetwork, poll.NoneAnswers(answers)))
 	}
 	r, ends := x.collect(ctx, live, grants)
 	r.Snapshots = x.snapshots(ctx, answers, r.Cases)

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/ondemand"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -38,7 +39,7 @@ type Finder struct {
 func (f Finder) Find(ctx context.Context, vault ident.CID) (ident.Signed, []p2p.Node, error) {
 	nodes, err := WhoMayKnow(ctx, f.Host, vault)
 	if err != nil && len(nodes) == 0 {
-		return ident.Signed{}, nil, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+		return ident.Signed{}, nil, denial.Wrap(poll.ErrNetwork, err)
 	}
 	if vault.Defined() {
 		signed, err := f.byVault(ctx, vault, nodes)
@@ -199,7 +200,7 @@ func JoinNetwork(ctx context.Context, key ident.PrivateKey, network string, boot
 		host.TellUnheard(unheardAfter, o.Unheard)
 	}
 	if err := host.Start(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", poll.ErrNetwork, err), host.Close())
+		return nil, errors.Join(denial.Wrap(poll.ErrNetwork, err), host.Close())
 	}
 	return host, nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -49,7 +50,7 @@ func (l Lookup) Connect(ctx context.Context) (Finder, []p2p.Node, error) {
 	f := Finder{Host: host, Client: ledgerrpc.NewClient(rpc.Over[p2p.Stream](host), ledgerrpc.Limits{})}
 	nodes, err := WhoMayKnow(ctx, host, l.Vault)
 	if err != nil && len(nodes) == 0 {
-		return Finder{}, nil, errors.Join(fmt.Errorf("%w: %w", poll.ErrNetwork, err), f.Close())
+		return Finder{}, nil, errors.Join(denial.Wrap(poll.ErrNetwork, err), f.Close())
 	}
 	return f, nodes, nil
 }

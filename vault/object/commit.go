@@ -56,7 +56,7 @@ func (w *Writer) Finish(ctx context.Context, sealedSnapshot []byte) (Commit, err
 func (w *Writer) finish(ctx context.Context, batch *batch, sealedSnapshot []byte) (Commit, error) {
 	index, err := w.placeMeta(ctx, batch, sealedSnapshot)
 	if err != nil {
-		return Commit{}, fmt.Errorf("place metadata segment: %w", err)
+		return Commit{}, fmt.Errorf("store the metadata: %w", err)
 	}
 	c := Commit{Index: index, Stats: w.Stats()}
 	for _, p := range batch.placed {

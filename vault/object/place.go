@@ -31,7 +31,7 @@ func (w *Writer) placeAll(ctx context.Context) {
 			err := w.placeData(ctx, s)
 			w.sealed.put(s.memory)
 			if err != nil {
-				w.fail(fmt.Errorf("place segment %d: %w", s.number, err))
+				w.fail(fmt.Errorf("store the data: %w", err))
 				return
 			}
 		case <-ctx.Done():

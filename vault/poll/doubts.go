@@ -8,7 +8,7 @@ func (st Standing) Doubts() (all []string) {
 		all = append(all, fmt.Sprintf("the operators show an older history of lane %s than this machine has seen: they may have been rolled back", lane))
 	}
 	if st.Freshness == 0 && len(st.Older) == 0 {
-		all = append(all, fmt.Sprintf("only %d of %d operators answered: newer snapshots may exist", st.Answers, st.Members))
+		all = append(all, st.Shortfall()+": newer snapshots may exist")
 	}
 	return all
 }

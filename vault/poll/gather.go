@@ -2,7 +2,6 @@ package poll
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -100,11 +99,6 @@ func Succeeded[T any](answers []Answer[T]) int {
 		}
 	}
 	return n
-}
-
-// NoneAnswers says so, and the first member's error.
-func NoneAnswers[T any](answers []Answer[T]) error {
-	return fmt.Errorf("none of %d operators answers; the first: %w", len(answers), firstError(answers))
 }
 
 func firstError[T any](answers []Answer[T]) error {

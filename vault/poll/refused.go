@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -39,7 +40,7 @@ func TooFew[T any](answers []Answer[T], have, need int) error {
 			said = errors.Join(said, fmt.Errorf("%s: %w", a.Member.Name, a.Err))
 		}
 	}
-	r := RefusedError{error: fmt.Errorf("%w: %d of the %d needed agreed: %w", ErrNoQuorum, have, need, said), firmly: firmRefusals(answers)}
+	r := RefusedError{error: denial.Wrap(ErrNoQuorum, fmt.Errorf("%d of the %d needed agreed: %w", have, need, said)), firmly: firmRefusals(answers)}
 	var floors []int64
 	r.Floors = map[ident.PublicKey]int64{}
 	for _, a := range answers {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 )
 
@@ -18,9 +19,10 @@ type Standing struct {
 	Freshness ledger.Freshness
 	Answers   int // members that answered
 	Members   int
-	Silent    []string // names of those that did not
-	Unproved  []string // names of those that named entries and did not show them
-	Older     []string // lanes of which an older head was seen than this machine remembers; Freshness is unknown then
+	Silent    []string    // names of the others, whether they are down or refuse
+	Refused   denial.List // those of Silent that answered and refused
+	Unproved  []string    // names of those that named entries and did not show them
+	Older     []string    // lanes of which an older head was seen than this machine remembers; Freshness is unknown then
 
 	// Clock is how far this machine's clock is ahead of the members', by which everything is
 	// judged then; 0 if it is about right.
@@ -31,10 +33,13 @@ type Standing struct {
 // which none of them knows, or if they show less than this machine has seen.
 func (st Standing) Enough() error {
 	if len(st.Older) > 0 {
-		return fmt.Errorf("%w: the operators show less than this machine has seen", ErrNetwork)
+		return &denial.Error{Text: "the operators show less than this machine has seen", Err: ErrNetwork, SetBack: true}
+	}
+	if st.Freshness == ledger.FreshUnknown && len(st.Refused) > 0 {
+		return &denial.Error{Text: st.Refusals(), Err: ErrNetwork}
 	}
 	if st.Freshness == ledger.FreshUnknown {
-		return fmt.Errorf("%w: only %d of %d operators answered", ErrNetwork, st.Answers, st.Members)
+		return fmt.Errorf("%w: %s", ErrNetwork, st.Shortfall())
 	}
 	return nil
 }
@@ -47,9 +52,10 @@ func AlsoAsked[T any](st Standing, answers []Answer[T]) Standing {
 		return st
 	}
 	st.Freshness, st.Answers, st.Silent, st.Unproved = ledger.FreshUnknown, heard, nil, nil
+	st.Refused = nil
 	for _, a := range answers {
 		if a.Err != nil {
-			st.Silent = append(st.Silent, a.Member.Name)
+			st.Miss(a.Member.Name, a.Err)
 		}
 	}
 	return st

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
@@ -330,7 +331,7 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 		o.entry, o.link, o.basis = e, link, c
 		return nil
 	}
-	return fmt.Errorf("fetch entry %.8s: %w: %w", entry.Hex(), poll.ErrNetwork, failed)
+	return fmt.Errorf("fetch entry %.8s: %w", entry.Hex(), denial.Wrap(poll.ErrNetwork, failed))
 }
 
 // prove returns acks of a quorum for the entry below, at one place: members say that

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
@@ -113,7 +114,7 @@ func (rep *Replica) noBody(ctx context.Context, l history.Link, errs []error) er
 	if err := rep.revokedBy(revoked); err != nil {
 		return err
 	}
-	return fmt.Errorf("fetch body of entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
+	return fmt.Errorf("fetch body of entry %.8s: %w", l.CID.Hex(), denial.Wrap(poll.ErrNetwork, failed))
 }
 
 // fetchBody caches and returns a body, or else each member's error.

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/local"
@@ -138,6 +139,9 @@ func (rep *Replica) checkFirstKeys(ctx context.Context, st poll.Standing, keys s
 // CheckProven fails if so few members answered that a final entry may be hidden, or if a newer charter is missing.
 func (rep *Replica) CheckProven(st poll.Standing) error {
 	if st.Freshness != ledger.FreshProven {
+		if refused := st.Refusals(); refused != "" {
+			return &denial.Error{Text: "newer changes cannot be ruled out: " + refused, Err: poll.ErrNoQuorum}
+		}
 		return fmt.Errorf("%w: %d of %d cannot rule out newer changes", poll.ErrNoQuorum, st.Answers, st.Members)
 	}
 	return rep.CheckCharter()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
@@ -40,7 +41,7 @@ func (rep *Replica) AskHeads(ctx context.Context) ([]poll.Answer[ledger.Heads], 
 			told = true
 			rep.tellAgain(ctx)
 		case st.Answers == 0:
-			return answers, st, fmt.Errorf("ask for the newest snapshots: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+			return answers, st, fmt.Errorf("ask for the newest snapshots: %w", denial.Wrap(poll.ErrNetwork, poll.NoneAnswers(answers)))
 		default:
 			return answers, st, nil
 		}
@@ -107,7 +108,7 @@ func (rep *Replica) StandingOf(answers []poll.Answer[ledger.Heads]) poll.Standin
 		case errors.Is(a.Err, errUnproved):
 			st.Unproved = append(st.Unproved, a.Member.Name)
 		case a.Err != nil:
-			st.Silent = append(st.Silent, a.Member.Name)
+			st.Miss(a.Member.Name, a.Err)
 		}
 	}
 	return st
@@ -301,5 +302,5 @@ func (rep *Replica) encodedLink(ctx context.Context, l history.Link) ([]byte, er
 		}
 		failed = errors.Join(failed, err)
 	}
-	return nil, fmt.Errorf("fetch entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
+	return nil, fmt.Errorf("fetch entry %.8s: %w", l.CID.Hex(), denial.Wrap(poll.ErrNetwork, failed))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/poll"
@@ -85,7 +86,8 @@ func (rep *Replica) WarnLost() error {
 	case len(v.Lost) == 0:
 		return nil
 	case v.MayLose() < 0:
-		return fmt.Errorf("%w: %w: %s; %d of %d are left, and %d are needed", poll.ErrNoQuorum, ErrVotesLost, v.Names(), v.Members-len(v.Lost), v.Members, v.Quorum)
+		text := fmt.Sprintf("%v: %s; %d of %d are left, and %d are needed", ErrVotesLost, v.Names(), v.Members-len(v.Lost), v.Members, v.Quorum)
+		return &denial.Error{Text: text, Err: errors.Join(poll.ErrNoQuorum, ErrVotesLost)}
 	}
 	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes: holdfast vault change --renew --phrase-file KIT gives them new keys", v.Names(), v.Members-v.Quorum+1, v.Members)
 	return nil

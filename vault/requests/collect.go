@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )
@@ -32,11 +33,11 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 	}
 	for _, a := range answers {
 		if a.Err != nil {
-			st.Silent = append(st.Silent, a.Member.Name)
+			st.Miss(a.Member.Name, a.Err)
 		}
 	}
 	if st.Answers == 0 {
-		return nil, st, fmt.Errorf("ask for requests: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+		return nil, st, fmt.Errorf("ask for requests: %w", denial.Wrap(poll.ErrNetwork, poll.NoneAnswers(answers)))
 	}
 	return merge(c, answers), st, nil
 }

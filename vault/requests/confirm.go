@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )
@@ -54,7 +55,7 @@ func Confirmations(ctx context.Context, c poll.Council, charters []ledger.Charte
 		return c.Member(m).Confirmations(ctx, c.InForce.ID())
 	})
 	if poll.Succeeded(answers) == 0 {
-		return nil, fmt.Errorf("ask what guardians confirm: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+		return nil, fmt.Errorf("ask what guardians confirm: %w", denial.Wrap(poll.ErrNetwork, poll.NoneAnswers(answers)))
 	}
 	newest := newestConfirmations(answers, charters)
 	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit) // for handing on: whoever looks does not wait for the slow

@@ -45,7 +45,7 @@ func (desk *Desk) AllCases(ctx context.Context) ([]Case, error) {
 // warned passes a list on, with a warning if it may be incomplete.
 func (desk *Desk) warned(cases []Case, st poll.Standing, err error) ([]Case, poll.Standing, error) {
 	if err == nil && st.Freshness == ledger.FreshUnknown {
-		desk.Warn("only %d of %d operators answered: there may be requests that they do not know", st.Answers, st.Members)
+		desk.Warn("%s: there may be requests that they do not know", st.Shortfall())
 	} else if hidden := desk.Releases.Explained(desk.Council().Now()); err == nil && hidden != nil {
 		desk.Warn("%v", hidden)
 	}

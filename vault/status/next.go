@@ -103,6 +103,8 @@ func (st Status) NextForDoubt(f Findings, standing poll.Standing) Step {
 	switch {
 	case len(standing.Older) > 0:
 		return Step{Kind: StepAskOperators}
+	case len(st.Voters.Lost) > 0 && !st.Voters.Accept():
+		return st.NextForVotes(standing)
 	case !errors.Is(f.Doubt, bucketview.ErrUnchecked):
 		return st.BringBack(standing.Silent)
 	case !f.Accepts:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/advice"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
@@ -24,7 +25,7 @@ func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
 		}
 	}
 	st.Voters.Able -= st.Frozen
-	st.irreplaceable = refusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
+	st.irreplaceable = advice.RefusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
 }
 
 // withinQuotas returns the nodes, with no space at those that have none left for this vault or device.

@@ -2,10 +2,8 @@ package status
 
 import (
 	"slices"
-	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
 	"holdfast/ledger/custody"
 )
 
@@ -56,23 +54,6 @@ func (st *Status) weighProven(m *custody.Map) {
 		st.Gone = min(st.Gone, m.Judge(proven).LostCount)
 	}
 	st.Depleted = len(st.Lacking()) > 0 && !st.MarginSafe(m.Withstands(proven))
-}
-
-// refusesReplacement reports whether a vault could never give the seats of some nodes to new operators. Without
-// any of its members among them, it judges the replacement of one.
-func refusesReplacement(chain ledger.Chain, nodes []ident.PublicKey, now time.Time) bool {
-	ch := chain.Current()
-	next := ch
-	next.Number, next.Vault, next.Prev, next.Members = ch.Number+1, chain.ID(), ch.CID(), slices.Clone(ch.Members)
-	named := func(m ledger.Member) bool { return slices.Contains(nodes, m.Node) }
-	for i, m := range ch.Members {
-		if named(m) || i == 0 && !slices.ContainsFunc(ch.Members, named) {
-			stranger := ident.NewPrivateKey([32]byte{byte(i)}).Public()
-			next.Members[i] = ledger.Member{Operator: stranger, Name: m.Name, Node: stranger, Vote: m.Vote, Zone: m.Zone}
-		}
-	}
-	slices.SortFunc(next.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
-	return chain.Waiting(next, now).Check() != nil
 }
 
 // silentMembers returns the nodes of the members that have not answered the last Sync.

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/advice"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/poll"
@@ -82,7 +83,7 @@ func TestRefusesReplacement(t *testing.T) {
 		for _, m := range v.Charter.Members[:silent] {
 			nodes = append(nodes, m.Node)
 		}
-		if got := refusesReplacement(chain, nodes, ledger.Time(v.Charter.Created).Add(time.Hour)); got != want {
+		if got := advice.RefusesReplacement(chain, nodes, ledger.Time(v.Charter.Created).Add(time.Hour)); got != want {
 			t.Errorf("%d silent: refused is %v", silent, got)
 		}
 	}

@@ -115,7 +115,7 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 	if st := s.standing; len(st.Older) > 0 {
 		s.Doubts = append(s.Doubts, "the members show less than this machine has seen before")
 	} else if st.Freshness != ledger.FreshProven {
-		s.Doubts = append(s.Doubts, fmt.Sprintf("only %d of %d members answered, and the others may know newer data", st.Answers, st.Members))
+		s.Doubts = append(s.Doubts, st.Shortfall()+", and the others may know newer data")
 	}
 	used, err := m.surveySnapshots(ctx, s)
 	if err != nil {

@@ -76,6 +76,7 @@ type Operator struct {
 	Key, Name       string
 	Shards, Missing int64
 	Silent, Doubted bool // one of its nodes is
+	Refuses         bool // a node counts as silent although it answers
 }
 
 // Source is something that is backed up again and again.

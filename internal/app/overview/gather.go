@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -112,6 +113,7 @@ func operatorsOf(holders []status.HolderStatus) (all []Operator) {
 		o := &all[i]
 		o.Shards, o.Missing = o.Shards+h.Shards, o.Missing+h.Missing
 		o.Silent, o.Doubted = o.Silent || h.Err != nil, o.Doubted || h.Doubted || h.Scant
+		o.Refuses = o.Refuses || denial.Reason(h.Err) != ""
 	}
 	return all
 }

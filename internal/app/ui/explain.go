@@ -1,15 +1,14 @@
 package ui
 
 import (
-	"context"
 	"errors"
 	"slices"
 
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/mailbox"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
-	"holdfast/p2p"
 	"holdfast/p2p/mailrpc"
 	"holdfast/vault/guardian"
 	"holdfast/vault/requests"
@@ -45,11 +44,13 @@ func explain(err error) phrase {
 		{say("error_no_say"), []error{requests.ErrNoSay}},
 		{say("error_request_ended"), []error{requests.ErrNoRequest, requests.ErrNothingReleased, ledger.ErrSettled}},
 		{say("error_unnoted"), []error{invite.ErrUnnoted}},
-		{say("error_network"), []error{p2p.ErrUnreachable, context.DeadlineExceeded}},
 	} {
 		if slices.ContainsFunc(known.causes, func(cause error) bool { return errors.Is(err, cause) }) {
 			return known.text
 		}
+	}
+	if denial.Silence(err) && !denial.In(err) {
+		return say("error_network")
 	}
 	return say("error_other")
 }

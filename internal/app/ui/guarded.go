@@ -95,7 +95,7 @@ func (k knownDocket) verdict(vault string) (v verdictView) {
 	d := k.Value
 	switch {
 	case k.Err != nil:
-		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: say("next_unreachable")}, mark{watch, say("mark_unknown")}
+		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: nextForUnchecked(k.Err)}, mark{watch, say("mark_unknown")}
 	case !k.Current:
 		v.concern, v.Mark = concern{Tone: still, Text: say("guard_checking")}, mark{still, say("mark_checking")}
 	case len(d.Open) > 0:

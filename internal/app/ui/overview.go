@@ -93,6 +93,8 @@ func operatorViews(k knowledge, chosen []string) (all []operatorView) {
 	for _, o := range k.Operators {
 		view := operatorView{o, mark{good, say("operator_ok")}, slices.Contains(chosen, o.Key), int(100 * o.Shards / max(sum, 1)), 46 - 26*float64(o.Shards)/float64(most)}
 		switch {
+		case o.Refuses:
+			view.Mark = mark{bad, say("operator_refuses")}
 		case o.Silent:
 			view.Mark = mark{bad, say("operator_silent")}
 		case o.Doubted:

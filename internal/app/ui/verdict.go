@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/app/overview"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/status"
@@ -63,11 +64,18 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 func unchecked(k knowledge) verdictView {
 	view := verdictView{concern: concern{Tone: still, Text: say("verdict_checking")}, Mark: mark{still, say("mark_checking")}}
 	if k.Err != nil {
-		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: say("next_unreachable")}, mark{bad, say("mark_unknown")}, causeOf(k.Err), nil, 0}
+		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Err)}, mark{bad, say("mark_unknown")}, causeOf(k.Err), nil, 0}
 	} else if k.Have {
 		view.Next = say("next_checking", "time", k.At)
 	}
 	return view
+}
+
+func nextForUnchecked(err error) phrase {
+	if denial.In(err) {
+		return say("next_refused")
+	}
+	return say("next_unreachable")
 }
 
 func dataConcern(v *vaultState, f overview.Facts) concern {

@@ -35,9 +35,10 @@ type Question struct {
 
 // Poll has the holders' answers. It is a Source.
 type Poll struct {
-	q       Question
-	nodes   []ident.PublicKey
-	answers map[ident.PublicKey]*listed
+	q        Question
+	nodes    []ident.PublicKey
+	answers  map[ident.PublicKey]*listed
+	refusals map[ident.PublicKey]string
 }
 
 // listed is one holder's answer.
@@ -48,9 +49,24 @@ type listed struct {
 	health Health
 }
 
+// reply is a holder's answer, or why there is none.
+type reply struct {
+	listed *listed
+	err    error
+}
+
+// refusalError is the error of a holder that has answered.
+type refusalError interface {
+	error
+	Reason() string
+}
+
+// Refusals returns the reasons of the nodes that are unheard because they have refused.
+func (p *Poll) Refusals() map[ident.PublicKey]string { return p.refusals }
+
 // Ask asks all seats and members at once.
 func Ask(ctx context.Context, q Question) *Poll {
-	p := &Poll{q: q, answers: map[ident.PublicKey]*listed{}}
+	p := &Poll{q: q, answers: map[ident.PublicKey]*listed{}, refusals: map[ident.PublicKey]string{}}
 	if len(q.Seatings) == 0 {
 		return p
 	}
@@ -64,9 +80,11 @@ func Ask(ctx context.Context, q Question) *Poll {
 	ctx, cancel := context.WithTimeout(ctx, pollTime)
 	defer cancel()
 	var grace *time.Timer
-	for i, answer := range fan.Out(p.nodes, func(node ident.PublicKey) *listed { return q.ask(ctx, node) }) {
-		if answer != nil {
-			p.answers[p.nodes[i]] = answer
+	for i, answer := range fan.Out(p.nodes, func(node ident.PublicKey) reply { return q.ask(ctx, node) }) {
+		if answer.err == nil {
+			p.answers[p.nodes[i]] = answer.listed
+		} else if r, ok := errors.AsType[refusalError](answer.err); ok {
+			p.refusals[p.nodes[i]] = r.Reason()
 		}
 		if grace == nil && p.Verdict(Position{}) != Undecided {
 			grace = time.AfterFunc(q.Grace, cancel)
@@ -76,10 +94,12 @@ func Ask(ctx context.Context, q Question) *Poll {
 	return p
 }
 
-func (q Question) ask(ctx context.Context, node ident.PublicKey) *listed {
+func (q Question) ask(ctx context.Context, node ident.PublicKey) reply {
 	h := q.Holders(node)
-	if q.Fence && h.Fence(ctx, q.Lane, q.Epoch, q.Order) != nil {
-		return nil
+	if q.Fence {
+		if err := h.Fence(ctx, q.Lane, q.Epoch, q.Order); err != nil {
+			return reply{err: err}
+		}
 	}
 	most := 0 // files of one log: its own row, and a copy from each other seat
 	for _, s := range q.Seatings {
@@ -92,10 +112,8 @@ func (q Question) ask(ctx context.Context, node ident.PublicKey) *listed {
 		}
 		return f.Epoch <= q.Epoch
 	})
-	if l.silent = silent; err != nil {
-		return nil
-	}
-	return l
+	l.silent = silent
+	return reply{l, err}
 }
 
 // List calls each for a holder's files, page by page, until it returns false. It returns for how long the holder

@@ -66,7 +66,7 @@ func (s *Store) branchOff(ctx context.Context, start head) (*epoch, error) {
 		r.poll = journal.Ask(ctx, q)
 	}
 	if r.poll.Verdict(journal.Position{}) == journal.Undecided {
-		return nil, &UnheardError{r.poll.Unheard()}
+		return nil, &UnheardError{r.poll.Unheard(), r.poll.Refusals()}
 	}
 	s.notBefore = time.Now().Add(journal.Lease)
 	s.adopt(start)

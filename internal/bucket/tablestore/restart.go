@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/logs"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/seal"
@@ -200,7 +201,7 @@ func (s *Store) recover(ctx context.Context, h head, order ident.Signed) (r *rec
 		case verdict == journal.Certain:
 			return r, nil
 		case verdict == journal.Undecided:
-			return nil, &UnheardError{unheard}
+			return nil, &UnheardError{unheard, r.poll.Refusals()}
 		case waited || len(unheard) == 0:
 			s.counters.doubtful.Add(1)
 			s.log.Warn("the end of the journal is doubtful: a last write is left out, which was not acknowledged unless more nodes have failed than the vault allows for",
@@ -212,14 +213,25 @@ func (s *Store) recover(ctx context.Context, h head, order ident.Signed) (r *rec
 }
 
 // UnheardError says that a restart waits for these seats. It wraps table.ErrUnavailable.
-type UnheardError struct{ Seats []Seat }
+type UnheardError struct {
+	Seats    []Seat
+	refusals map[ident.PublicKey]string // by node
+}
 
 func (e *UnheardError) Error() string {
-	text := "the newest writes may be at operators that do not answer:"
+	var down, refusing string
 	for _, seat := range e.Seats {
-		text += " " + seat.Operator.String()
+		if reason, refused := e.refusals[seat.Node]; refused {
+			refusing += " " + seat.Operator.String() + " (" + reason + ")"
+		} else {
+			down += " " + seat.Operator.String()
+		}
 	}
-	return text
+	const text = "the newest writes may be at operators that "
+	if refusing == "" {
+		return text + "do not answer:" + down
+	}
+	return text + "refuse:" + refusing + prose.Mark(down != "", ", or do not answer:"+down)
 }
 
 func (e *UnheardError) Unwrap() error { return table.ErrUnavailable }
@@ -240,7 +252,7 @@ func (s *Store) fence(ctx context.Context, h head, order ident.Signed) (r *recov
 	}
 	r.cut, err = s.advance(ctx, h, r.poll, each, func(end journal.Position) bool { return s.expendable(h, r.poll, end) })
 	if errors.Is(err, errAstray) || err == nil && each == nil {
-		return nil, &UnheardError{r.poll.Unheard()}
+		return nil, &UnheardError{r.poll.Unheard(), r.poll.Refusals()}
 	}
 	if err == nil && !r.endsAtCut(h.End) { // a rebuild has read the chain a second time
 		err = fmt.Errorf("%w: the holders have changed their answers", table.ErrUnavailable)

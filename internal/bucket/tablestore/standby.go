@@ -84,7 +84,7 @@ func (s *Store) standBy(ctx context.Context, el election, h head) error {
 	poll, err := s.followWriter(ctx, el, h)
 	// A fence would only stop the writer.
 	if errors.Is(err, errAstray) || err == nil && poll.Verdict(journal.Position{}) == journal.Undecided {
-		return &UnheardError{poll.Unheard()}
+		return &UnheardError{poll.Unheard(), poll.Refusals()}
 	} else if err != nil {
 		return err
 	}

@@ -76,6 +76,19 @@ func TestWarningsAreFew(t *testing.T) {
 	}
 }
 
+func TestAPipeIsReadAgainFromLittleMemory(t *testing.T) {
+	for _, lines := range []int{1, maxInMemory} {
+		text := strings.Repeat("s/1/\n", lines)
+		r := NewReplay(strings.NewReader(text))
+		defer r.Close()
+		_, first := io.Copy(io.Discard, r)
+		again, err := io.ReadAll(r.Again())
+		if err = errors.Join(first, err); err != nil || string(again) != text || len(r.head) > maxInMemory {
+			t.Errorf("%d of %d bytes, %d in memory: %v", len(again), len(text), len(r.head), err)
+		}
+	}
+}
+
 // Whatever was read comes back the same from the CSV that a program writes of it.
 func FuzzList(f *testing.F) {
 	f.Add("prefix;\r\n\"s/a,\"\"b/\";\r\ns/1/;s/2/\n")

@@ -18,18 +18,3 @@ func TestTermsCountOnlyAsWords(t *testing.T) {
 		}
 	}
 }
-
-func TestErrorKeepsThePlainLinks(t *testing.T) {
-	for text, want := range map[string]string{
-		"restore a.txt: read chunk 12: data is lost: shard 0: not found\nshard 1: not found": "restore a.txt: data is lost: not found",
-		"open /srv/members: permission denied":                                               "open /srv/members: permission denied",
-		"open /srv/club members: no such job: ledger":                                        "open /srv/club members: no such job: ledger",
-		"too many: at most 20 members":                                                       "too many: at most 20 members",
-		"bad segment":                                                                        "bad segment",
-		"twice\ntwice":                                                                       "twice\ntwice",
-	} {
-		if got := Error(text); got != want {
-			t.Errorf("Error(%q) = %q, want %q", text, got, want)
-		}
-	}
-}

@@ -18,10 +18,9 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/format/plain"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/lossalarm"
 )
@@ -121,7 +120,7 @@ func (t *Trustee) look(ctx context.Context, s *tablestore.Store) {
 		if t.Read > 0 {
 			since = t.goBack(ctx, s, time.UnixMilli(t.Read), t.newest(), time.Now().Add(searchTime)).UnixMilli() - 1
 		}
-		why := prose.Cut(plain.Error(err.Error()), 200)
+		why := failure.Shorten(failure.Text(err), 200)
 		t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Unread.Since, b.Unread.Why = since, why })
 	}
 }

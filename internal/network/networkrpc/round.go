@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
+	"holdfast/p2p/rpc"
 )
 
 // AtOnce is how many nodes are asked at the same time.
@@ -62,6 +63,7 @@ type Report struct {
 	Node     ident.PublicKey `cbor:"node"`
 	Answered bool            `cbor:"answered"`
 	About    About           `cbor:"about"`
+	Refusal  string          `cbor:"refusal,omitempty"` // the reason of a node that has refused; Answered is false then
 }
 
 // Survey asks nodes about themselves, and returns the reports in their order.
@@ -70,9 +72,12 @@ func (c Client) Survey(ctx context.Context, nodes []ident.PublicKey) []Report {
 		ctx, cancel := context.WithTimeout(ctx, surveyLimit)
 		defer cancel()
 		about, err := c.About(ctx, node)
+		if refusal, ok := errors.AsType[*rpc.Refusal](err); ok {
+			return Report{Node: node, Refusal: refusal.Reason()}
+		}
 		if err != nil {
 			return Report{Node: node}
 		}
-		return Report{node, true, about}
+		return Report{Node: node, Answered: true, About: about}
 	})
 }

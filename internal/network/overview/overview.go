@@ -48,6 +48,7 @@ type Node struct {
 	Version       string
 	Offered, Used int64
 	Leaving       bool
+	Refusal       string // the reason, if it is Silent because it has refused to say more
 }
 
 // Answered reports whether the node has said anything of itself.
@@ -95,7 +96,7 @@ func Of(l *network.List, self ident.PublicKey, reports []networkrpc.Report) (row
 
 func nodeOf(key ident.PublicKey, r networkrpc.Report, leaving bool) Node {
 	if !r.Answered {
-		return Node{Key: key, Reach: Silent, Leaving: leaving}
+		return Node{Key: key, Reach: Silent, Leaving: leaving, Refusal: r.Refusal}
 	}
 	a := r.About
 	n := Node{Key: key, Reach: Reach(a.Reach), Through: a.Through, Version: a.Version, Offered: a.Offered, Used: a.Used, Leaving: leaving || a.Leaving}

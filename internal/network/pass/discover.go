@@ -56,6 +56,9 @@ func discover(ctx context.Context, client networkrpc.Client, charter ledger.Char
 		if slices.ContainsFunc(answers, func(f fetched) bool { return f.err == nil || errors.Is(f.err, p2p.ErrNotFound) }) {
 			return nil, ErrUnclaimed
 		}
+		if i := slices.IndexFunc(answers, func(f fetched) bool { return refusal(f.err) }); i >= 0 {
+			return nil, fmt.Errorf("the list of participants is %w, because %s refuses: %w", p2p.ErrUnreachable, charter.Members[i].Name, answers[i].err)
+		}
 		return nil, fmt.Errorf("ask the members for the list of participants: %w", p2p.ErrUnreachable)
 	}
 	l, reports := answers[at].list, map[ident.PublicKey][]network.Removal{}

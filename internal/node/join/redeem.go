@@ -147,9 +147,19 @@ func unreached(ctx context.Context, inv invitation.Network, err error) error {
 		return invitation.ErrUnknown
 	case time.Now().After(inv.Expires):
 		return invitation.ErrExpired
+	case errors.Is(err, p2p.ErrRefused), errors.As(err, new(*rpc.Refusal)):
+		return refusedError{err}
 	}
 	return fmt.Errorf("%w: %w", ErrUnreachable, err)
 }
+
+// refusedError counts as ErrUnreachable, since the invitation is not used up either.
+type refusedError struct{ cause error }
+
+func (e refusedError) Error() string {
+	return "the inviter's node answers but refuses: " + e.cause.Error()
+}
+func (e refusedError) Unwrap() []error { return []error{ErrUnreachable, e.cause} }
 
 // apply signs the request, and verifies it as the inviter will.
 func apply(l *network.List, inv invitation.Network, key ident.PrivateKey, n *Node) (request ident.Signed, a network.Applicant, err error) {

@@ -2,9 +2,9 @@ package health
 
 import (
 	"holdfast/internal/concern"
-	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/failure"
 )
 
 func (f Facts) ofBuckets() []concern.Concern {
@@ -25,7 +25,7 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"
 		c.Next = "holdfast trash list shows whether it can be brought back"
 	case bucketview.Unchecked:
-		c.Subject, c.Next = "cannot check the buckets: "+prose.Cut(prose.Gist(plain.Error(b.Err.Error())), 200), hintRetry
+		c.Subject, c.Next = "cannot check the buckets: "+failure.Shorten(prose.Gist(failure.Text(b.Err)), 200), hintRetry
 	case bucketview.Thin:
 		c.Subject = "the newest writes to the buckets are not on enough operators that answer"
 		if b.Running || !b.Restartable {

@@ -26,7 +26,11 @@ func (f Facts) ofOperators() (all []concern.Concern) {
 	for _, name := range f.Silent() {
 		if !slices.ContainsFunc(f.Status.Voters.Lost, func(m replica.LostMember) bool { return m.Name == name }) {
 			next := StepText(f.Status.BringBackOrReplace([]string{name}))
-			all = append(all, warning(OperatorAway, name, "operator "+name+" of vault "+f.Name+" does not answer", next))
+			fault := "does not answer"
+			if refused := f.Refused().Among(name); len(refused) > 0 {
+				fault = "answers but refuses: " + refused[0].Reason
+			}
+			all = append(all, warning(OperatorAway, name, "operator "+name+" of vault "+f.Name+" "+fault, next))
 		}
 	}
 	if names := f.Standing.Unproved; len(names) > 0 {

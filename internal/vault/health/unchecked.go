@@ -6,8 +6,9 @@ import (
 	"strings"
 
 	"holdfast/internal/concern"
-	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/failure"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
@@ -69,7 +70,9 @@ func (f Facts) explain(cause error) (why, next string) {
 		return "this machine was revoked, or its grant has ended",
 			"holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
 	case !errors.Is(cause, poll.ErrNetwork):
-		return prose.Cut(prose.Gist(plain.Error(cause.Error())), 300), "fix that cause, then: holdfast watch --once"
+		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), "fix that cause, then: holdfast watch --once"
+	case denial.In(cause):
+		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), denial.Next(cause)
 	case f.Standing.Answers == 0:
 		return "too few of its operators answer", HintNetwork
 	case len(f.Standing.Silent) > 0:

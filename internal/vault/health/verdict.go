@@ -6,9 +6,10 @@ import (
 	"slices"
 
 	"holdfast/internal/concern"
-	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/failure"
 	"holdfast/vault/status"
 )
 
@@ -78,7 +79,7 @@ func (f Facts) atRisk(next string) concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
 	text := "all of " + vault + " can be read, but too much spare data is missing; " + MayGo(st.Withstands)
 	if doubt := st.Buckets.Doubt(); doubt != nil {
-		text = vault + " lacks spare data, and " + plain.Error(doubt.Error())
+		text = vault + " lacks spare data, and " + failure.Text(doubt)
 	}
 	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible"), next)
 	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups()))
@@ -104,6 +105,8 @@ func (f Facts) unknown(next string) concern.Concern {
 	case len(f.Standing.Older) > 0:
 		c.Kind, c.Wait = HistoryMissing, waitIf(len(f.Standing.Silent) > 0)
 		c.Subject = notKnown + "the operators show less of vault " + f.Name + " than this machine has seen before"
+	case len(f.Standing.Refused) > 0:
+		c.Subject = notKnown + "vault " + f.Name + ": " + f.Standing.Refusals()
 	default:
 		c.Subject = fmt.Sprintf(notKnown+"only %d of the %d operators of vault %s answer", f.Standing.Answers, f.Standing.Members, f.Name)
 	}
@@ -125,9 +128,9 @@ func DoubtsBuckets(f status.Findings) bool { return errors.Is(f.Doubt, bucketvie
 // WhyBucketsUnknown words such a doubt.
 func WhyBucketsUnknown(f status.Findings, st status.Status) string {
 	if !f.Accepts {
-		return plain.Error(f.Doubt.Error()) + "; " + RefusesBackups(st)
+		return failure.Text(f.Doubt) + "; " + RefusesBackups(st)
 	}
-	return plain.Error(f.Doubt.Error()) + "; everything else is there"
+	return failure.Text(f.Doubt) + "; everything else is there"
 }
 
 // MayGo says how many more operators may be lost.
@@ -138,7 +141,16 @@ func MayGo(withstands int) string {
 	return "any " + prose.Plural(withstands, "more operator") + " may be lost"
 }
 
-// Silent names the operators that have not answered.
+// Refused lists those of Silent that answer and refuse.
+func (f Facts) Refused() denial.List {
+	all := f.Standing.Refused
+	for _, h := range f.Status.Holders {
+		all = all.With(h.Name, h.Err)
+	}
+	return all
+}
+
+// Silent names the operators that have not answered, or have refused.
 func (f Facts) Silent() []string {
 	names := slices.Clone(f.Standing.Silent)
 	for _, h := range f.Status.Holders {

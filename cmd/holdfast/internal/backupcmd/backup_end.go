@@ -46,13 +46,14 @@ func backupEnd(a *cli.App, r vault.Result) error {
 // awayText says what is still to be placed, and that nobody has to do anything for it.
 func awayText(a *cli.App, r vault.Result) string {
 	d, why := r.Durability, ""
-	switch len(r.Silent) {
+	switch down := r.Refused.Others(r.Silent); len(down) {
 	case 0:
 	case 1:
-		why = " (" + r.Silent[0] + " does not answer)"
+		why = " (" + down[0] + " does not answer)"
 	default:
-		why = " (" + prose.Some(r.Silent) + " do not answer)"
+		why = " (" + prose.Some(down) + " do not answer)"
 	}
+	why += prose.Mark(len(r.Refused) > 0, " ("+r.Refused.String()+")")
 	piped := fmt.Sprintf("%s still to be placed%s; the network does it by itself, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
 		prose.Plural(d.Missing, "shard"), why, d.MinShards, d.N, d.K)
 	return a.ErrWords(piped, "some spare data is still to be placed"+why+"; the network does it by itself, and the snapshot is safe until then")

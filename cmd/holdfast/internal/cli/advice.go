@@ -23,10 +23,14 @@ func (a *App) WithAdvice(c *cobra.Command) {
 			if lapse := new(failure.LapseError); errors.As(err, &lapse) && !errors.As(err, new(exit.Hinted)) {
 				return exit.WithHint(err, exit.NoRight, lapse.Next)
 			}
-			if s := a.lastVault.Load(); err != nil && s != nil && c.Context().Err() == nil && !errors.As(err, new(exit.Hinted)) {
-				return a.advise(s, err)
+			s := a.lastVault.Load()
+			if err == nil || s == nil || c.Context().Err() != nil {
+				return err
 			}
-			return err
+			if !errors.As(err, new(exit.Hinted)) {
+				err = a.advise(s, err)
+			}
+			return withinRules(s, err)
 		}
 	}
 }

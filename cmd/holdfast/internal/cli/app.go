@@ -38,7 +38,7 @@ type App struct {
 	Verbose int    // how often -v was given
 	NoScan  bool   // a backup does not measure its sources first
 
-	Everyday bool // the command's error leaves out what is technical; JSON has all of it
+	Everyday bool // the command's error is worded by failure.Text; JSON has the original
 
 	Grace func() (time.Duration, error) // see PromptOptions; nil waits for every node
 

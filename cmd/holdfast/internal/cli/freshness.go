@@ -17,7 +17,7 @@ func PlainlyNewest(st poll.Standing) string {
 	case st.Freshness == ledger.FreshProven:
 		return ""
 	}
-	return fmt.Sprintf("; newer ones may exist: only %d of %d operators answered", st.Answers, st.Members)
+	return "; newer ones may exist: " + st.Shortfall()
 }
 
 // NewestFound says how sure it is that no member knows a newer snapshot than this machine.
@@ -28,6 +28,8 @@ func NewestFound(st poll.Standing) string {
 		return "newer entries are missing: " + WentBack
 	case st.Freshness == ledger.FreshProven:
 		return fmt.Sprintf("newest snapshot found (%d of %d members answered, enough to prove it)", st.Answers, st.Members)
+	case len(st.Refused) > 0:
+		return "newer snapshots may exist: " + st.Refusals()
 	case silent == 1:
 		return "newest snapshot found; 1 member that did not answer may know a newer one"
 	case st.Freshness == ledger.FreshUnlessHidden:

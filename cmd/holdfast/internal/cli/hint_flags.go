@@ -31,6 +31,7 @@ type VaultReach struct {
 	Key        string // a guardian's, in place of phrase
 	KeyFile    string // for a guardian's commands, where this machine has not noted the key
 	Deviceless bool   // even a list of requests needs phrase or key
+	Unguarded  bool   // only the owner can request a deletion
 }
 
 // begin notes the command that was typed.
@@ -86,7 +87,7 @@ func (h *HintFlags) Complete(text string) string {
 }
 
 func (h *HintFlags) withFlags(c NamedCommand, line string) string {
-	for _, f := range h.flagsFor(c.Cmd) {
+	for _, f := range append(h.flagsFor(c.Cmd), h.ownersFlags(c)...) {
 		flag := "--" + f.name
 		given := " " + flag + " " + shell.Quote(f.value)
 		switch {

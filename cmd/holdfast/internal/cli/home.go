@@ -185,6 +185,7 @@ var ErrChecked = errors.New("the command line is valid")
 // HintsForDevice makes hints reach a vault as its device on this machine can.
 func (a *App) HintsForDevice(s *vault.Session) {
 	a.Hints.About(s.Home, s.Name(), s.Vault())
+	a.Hints.ReachedBy(func(r *VaultReach) { r.Unguarded = len(s.Charter().Guardians) == 0 })
 	if s.Rights() != ledger.Full {
 		a.Hints.NeedWords(false)
 	}

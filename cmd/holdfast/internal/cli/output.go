@@ -12,8 +12,9 @@ import (
 	"syscall"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/failure"
 	"holdfast/internal/visible"
 )
 
@@ -96,7 +97,7 @@ func (a *App) Warn(format string, args ...any) {
 		a.EmitErr(warningMessage{a.Hints.Complete(fmt.Sprintf(format, args...))})
 		return
 	}
-	a.Tell("warning: " + a.Hints.Complete(prose.Cut(prose.OneLine(fmt.Sprintf(format, args...)), 400)))
+	a.Tell("warning: " + a.Hints.Complete(failure.Shorten(prose.OneLine(fmt.Sprintf(format, args...)), 400)))
 }
 
 // Buffered runs a function that prints many lines. A terminal gets each at once.
@@ -136,12 +137,22 @@ func (a *App) Fail(err error) int {
 		a.Tell("next: " + prose.OneLine(e.Hint))
 		return e.Exit.Code
 	}
-	if a.Everyday && e.Exit.Name != exit.Usage.Name && e.Exit.Name != exit.Config.Name { // those quote what was typed
-		e.Message = plain.Error(e.Message)
+	if a.Everyday {
+		e.Message = a.Hints.Complete(failure.Reword(exit.Explain(err).Message, err))
 	}
-	a.Tell("error: " + prose.Cut(prose.OneLine(e.Message), 400))
+	a.Tell("error: " + failure.Shorten(prose.OneLine(e.Message), errorRoom(e.Exit, err)))
 	a.Tell("hint: " + prose.OneLine(e.Hint))
 	return e.Exit.Code
+}
+
+// errorRoom is how many bytes of an error are shown. It is less where the text may quote a whole file, or lists
+// every address that was dialled.
+func errorRoom(k exit.Kind, err error) int {
+	quotesInput := k.Name == exit.Usage.Name || k.Name == exit.Config.Name
+	if quotesInput || denial.Silence(err) && !denial.In(err) {
+		return 400
+	}
+	return 2000
 }
 
 // warningMessage is printed by any command, on standard error, for a problem that does not stop it.

@@ -111,7 +111,7 @@ func explainCause(err error) explained {
 	}
 	for _, c := range Causes() {
 		if errors.Is(err, c.Err) {
-			return explained{c.exit, err.Error(), c.Hint}
+			return explained{c.exit, err.Error(), c.hintFor(err)}
 		}
 	}
 	if message, similar, ok := unknownCommand(err); ok {

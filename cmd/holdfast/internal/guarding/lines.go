@@ -94,7 +94,7 @@ func WarnOfNodes(a *cli.App, p invite.Progress) {
 		a.Warn("an older program without a mailbox runs on %s; this line uses %d others", prose.Plural(p.Old, "node"), p.Nodes)
 	}
 	if p.Silent > 0 && p.State != invite.Verified {
-		a.Warn("%d of the line's %d nodes did not answer, so an answer may be missing", p.Silent, p.Nodes)
+		a.Warn("%d of the line's %d nodes could not be read, so an answer may be missing", p.Silent, p.Nodes)
 	}
 }
 

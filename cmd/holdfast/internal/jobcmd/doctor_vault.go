@@ -102,6 +102,10 @@ func (e *examination) network(ctx context.Context) (err error) {
 func (e *examination) members(st poll.Standing, quorum int) {
 	text := fmt.Sprintf("%d of %d answer; a backup needs %d", st.Answers, st.Members, quorum)
 	hint := "check this machine's connection, and ask the operators (" + prose.Some(slices.Concat(st.Silent, st.Unproved)) + ") to run holdfast node doctor --dir DIR"
+	if len(st.Refused) > 0 {
+		text = fmt.Sprintf("%s; a backup needs %d", st.Refusals(), quorum)
+		hint = "holdfast status names the next step"
+	}
 	switch {
 	case st.Answers < quorum:
 		e.note(node.Bad, "members", hint, "%s", text)
@@ -159,7 +163,7 @@ func (e *examination) quota(ctx context.Context, s *vault.Session) {
 }
 
 func (e *examination) use(u devices.DeviceUse) {
-	text := fmt.Sprintf("%s used and %s left, with redundancy; %d of %d nodes answer", prose.FormatSize(u.Used), prose.FormatSize(u.Bound), u.Nodes-u.Silent, u.Nodes)
+	text := fmt.Sprintf("%s used and %s left, with redundancy; %d of %d nodes report it", prose.FormatSize(u.Used), prose.FormatSize(u.Bound), u.Nodes-u.Silent, u.Nodes)
 	switch {
 	case u.Silent == u.Nodes:
 		e.note(node.Bad, "quota", "holdfast status", "no node says how much space is left")

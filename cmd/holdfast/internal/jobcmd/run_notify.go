@@ -16,11 +16,12 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/watchcmd"
-	"holdfast/internal/format/plain"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/health"
 	"holdfast/p2p"
 	"holdfast/vault/jobs"
@@ -65,9 +66,9 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
 func failureText(failed error) string {
 	e := exit.Explain(failed)
-	text, subject := prose.Cut(prose.Gist(plain.Error(e.Message)), 2000), subjectOf(e.Exit)
+	text, subject := failure.Shorten(prose.Gist(failure.Reword(e.Message, failed)), 2000), subjectOf(e.Exit)
 	switch {
-	case errors.Is(failed, poll.ErrNetwork) && errors.Is(failed, p2p.ErrUnreachable): // the run's log has the addresses that were tried
+	case errors.Is(failed, poll.ErrNetwork) && errors.Is(failed, p2p.ErrUnreachable) && !denial.In(failed): // the run's log has the addresses that were tried
 		text = "the vault's operators cannot be reached"
 	case subject != "":
 		text = subject + "; " + text

@@ -2,6 +2,7 @@ package networkcmd
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"holdfast/internal/network"
 	"holdfast/internal/network/overview"
 	"holdfast/internal/node/site"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/health"
 )
 
@@ -65,6 +67,7 @@ func networkStatus(a *cli.App) *cobra.Command {
 type census struct {
 	operators, merchants int
 	unreachable          []string
+	refused              denial.List // those of unreachable that answer and refuse
 }
 
 func censusOf(rows []overview.Row) (c census) {
@@ -75,6 +78,9 @@ func censusOf(rows []overview.Row) (c census) {
 			c.merchants++
 		case !r.Reachable():
 			c.unreachable = append(c.unreachable, r.Label)
+			if i := slices.IndexFunc(r.Asked, func(n overview.Node) bool { return n.Refusal != "" }); i >= 0 {
+				c.refused = append(c.refused, denial.Operator{Name: r.Label, Reason: r.Asked[i].Refusal})
+			}
 			fallthrough
 		default:
 			c.operators++
@@ -85,6 +91,9 @@ func censusOf(rows []overview.Row) (c census) {
 
 func (c census) verdict() string {
 	switch {
+	case len(c.refused) > 0:
+		down := c.refused.Others(c.unreachable)
+		return c.refused.String() + prose.Mark(len(down) > 0, "; "+prose.Some(down)+" cannot be reached")
 	case len(c.unreachable) > 0:
 		return fmt.Sprintf("%d of %s cannot be reached: %s", len(c.unreachable), prose.Plural(c.operators, "operator"), prose.Some(c.unreachable))
 	case c.operators == 1:
@@ -112,6 +121,8 @@ func sayNext(a *cli.App, rows []overview.Row) {
 		}
 	}
 	switch {
+	case len(c.refused) > 0:
+		a.Say("ask each of these operators to run \"node doctor\" on its own machine")
 	case len(c.unreachable) > 0:
 		a.Say("ask each operator that cannot be reached to run \"node doctor\" on its own machine")
 	case c.operators < fewOperators && operator:

@@ -54,6 +54,7 @@ type nodeJSON struct {
 	Offered int64  `json:"offered"` // bytes; 0 if it is silent
 	Used    int64  `json:"used"`
 	Leaving bool   `json:"leaving"`
+	Refusal string `json:"refusal,omitempty"` // the reason, if it counts as silent because it has refused
 }
 
 func statusMessageOf(v site.View) statusMessage {
@@ -71,7 +72,7 @@ func statusMessageOf(v site.View) statusMessage {
 			p.Votes = append(p.Votes, nameJSON{voter.Name, voter.Fingerprint()})
 		}
 		for _, n := range r.Asked {
-			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving})
+			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal})
 		}
 		m.Participants = append(m.Participants, p)
 	}

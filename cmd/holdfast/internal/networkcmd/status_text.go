@@ -77,6 +77,8 @@ func middleOf(r overview.Row, node int) string {
 		return "removed " + roleOf(r.Participant)
 	case node >= len(r.Asked):
 		return "merchant, " + quotaText(r.Quota)
+	case r.Asked[node].Refusal != "":
+		return "refuses"
 	case !r.Asked[node].Answered():
 		return overview.Silent.Text()
 	}

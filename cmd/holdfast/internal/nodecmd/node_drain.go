@@ -141,7 +141,7 @@ func endUnconfirmed(a *cli.App, d drain.Status) error {
 
 func printVoting(a *cli.App, d drain.Status) {
 	if d.Voting > 0 {
-		a.Printf("the node still votes in %s: keep it running until each owner has replaced it with holdfast vault change --replace OLD=NEW --phrase-file KIT\n", prose.Plural(int(d.Voting), "vault"))
+		a.Printf("the node still votes in %s: keep it running until each owner has replaced it with holdfast vault change --replace OLD=NEW --phrase-file KIT; their holdfast status says if that needs guardians first\n", prose.Plural(int(d.Voting), "vault"))
 	}
 }
 

@@ -164,9 +164,7 @@ func Restore(ctx context.Context, a *cli.App, arg string, f RestoreFlags) error 
 		return err
 	}
 	defer s.Close()
-	if len(st.Silent) > 0 {
-		a.Say("%s", progress.Hangs(st.Silent))
-	}
+	progress.SayMissing(a, st)
 	if f.bucket != "" {
 		return restoreBucket(ctx, a, s, st, arg, f)
 	}

@@ -182,6 +182,8 @@ func TestHintsGetTheFlagsOfTheirRun(t *testing.T) {
 		{"node status --dir /srv/n", cli.VaultReach{}, "run holdfast node doctor, or holdfast operator certify --key FILE --dir DIR; done", "run holdfast node doctor --dir /srv/n, or holdfast operator certify --key FILE --dir /srv/n; done"},
 		{"node status", cli.VaultReach{}, "holdfast node doctor --dir DIR, or holdfast operator certify --key FILE --dir DIR", "holdfast node doctor, or holdfast operator certify --key FILE"},
 		{"node request --dir /srv/n", cli.VaultReach{}, "holdfast operator certify n.req --key FILE --out n.cert", "holdfast operator certify n.req --key FILE --out n.cert"},
+		{"doctor", cli.VaultReach{Unguarded: true}, "holdfast forget SNAP --apply removes it", "holdfast forget SNAP --apply --phrase-file KIT removes it"},
+		{"doctor", cli.VaultReach{}, "holdfast forget SNAP --apply", "holdfast forget SNAP --apply"},
 		{"testnet status --dir net", cli.VaultReach{}, "holdfast node doctor", "holdfast node doctor"},
 		{"run --config j.toml", shop, "then: holdfast run nightly", "then: holdfast run --config j.toml nightly"},
 	} {

@@ -3,8 +3,6 @@ package servecmd
 import (
 	"cmp"
 	"context"
-	"encoding/csv"
-	"errors"
 	"strings"
 	"time"
 
@@ -19,11 +17,8 @@ import (
 	"holdfast/s3key"
 )
 
-const (
-	maxPrefixList = 256 << 20
-	// portableID is the longest access key ID of AWS, which some clients enforce.
-	portableID = 128
-)
+// portableID is the longest access key ID of AWS, which some clients enforce.
+const portableID = 128
 
 // derivedMessage is printed by s3 key derive for each prefix.
 type derivedMessage struct {
@@ -51,11 +46,21 @@ func keyDerive(a *cli.App) *cobra.Command {
 		Example: "  holdfast s3 key derive platform shops/12/ --for 90d\n" +
 			"  holdfast s3 key derive platform --prefixes merchants.txt --for 1y --allow read,list",
 		RunE: func(c *cobra.Command, args []string) error {
-			all, err := f.derive(a, args[0], args[1:])
+			d, err := f.deriver(a, args[0], args[1:])
 			if err != nil {
 				return err
 			}
-			a.Buffered(func() { f.print(c.Context(), a, all) })
+			if f.prefixes != "" {
+				err = deriveList(a, d, f.prefixes)
+			} else {
+				err = f.deriveOne(c.Context(), a, d, args[1])
+			}
+			if err != nil {
+				return err
+			}
+			if d.longest > portableID {
+				a.Warn("an ID has %d characters, and some clients accept only %d; a shorter prefix gives a shorter ID", d.longest, portableID)
+			}
 			return a.Written(nil, "make room, and run the command again")
 		},
 	}
@@ -66,8 +71,8 @@ func keyDerive(a *cli.App) *cobra.Command {
 	return c
 }
 
-// derive returns no key unless it can return all.
-func (f derivation) derive(a *cli.App, name string, places []string) (all []derivedMessage, err error) {
+// deriver checks the flags, and finds the parent key.
+func (f derivation) deriver(a *cli.App, name string, places []string) (*deriver, error) {
 	actions, err := keys.ParseActions(f.allow)
 	switch {
 	case err != nil || actions&keys.Admin != 0 && actions != keys.All:
@@ -78,45 +83,31 @@ func (f derivation) derive(a *cli.App, name string, places []string) (all []deri
 		return nil, exit.Usagef("give either one BUCKET/PREFIX/, or a list with --prefixes")
 	case f.prefixes == "-" && f.secret == "-":
 		return nil, exit.Usagef("--prefixes and --secret-file cannot both read standard input")
-	case f.prefixes != "":
-		if places, err = readPrefixes(a, f.prefixes); err != nil {
-			return nil, exit.Usagef("--prefixes: %w", err)
-		}
 	}
 	parent, err := f.parent(a, name)
 	if err != nil {
 		return nil, err
 	}
-	now, longest := a.Clock().Truncate(time.Second), 0
-	l := s3key.Limits{Rights: s3key.Rights(actions) & s3key.All, Issued: now, End: now.Add(f.life).Truncate(time.Second)}
-	for _, place := range places {
-		if l.Bucket, l.Prefix, err = s3key.Split(place); err != nil {
-			return nil, exit.UsageError(err)
-		}
-		k, err := s3key.Derive(parent, l)
-		if err != nil {
-			return nil, exit.UsageError(err)
-		}
-		all = append(all, derivedMessage{place, k.ID, k.Secret, keys.Actions(l.Rights).String(), cli.Time(l.End)})
-		longest = max(longest, len(k.ID))
-	}
-	if longest > portableID {
-		a.Warn("an ID has %d characters, and some clients accept only %d; a shorter prefix gives a shorter ID", longest, portableID)
-	}
-	return all, nil
+	now := a.Clock().Truncate(time.Second)
+	limits := s3key.Limits{Rights: s3key.Rights(actions) & s3key.All, Issued: now, End: now.Add(f.life).Truncate(time.Second)}
+	return &deriver{parent: parent, limits: limits}, nil
 }
 
-func readPrefixes(a *cli.App, path string) (places []string, err error) {
-	data, err := readInput(a, path, maxPrefixList)
-	for _, line := range typed.Lines(typed.Text(data)) {
-		if line = strings.TrimSpace(line); line != "" {
-			places = append(places, line)
-		}
+// deriver computes keys that differ only in their prefix.
+type deriver struct {
+	parent  s3key.Key
+	limits  s3key.Limits
+	longest int // of the IDs so far
+}
+
+func (d *deriver) derive(place string) (m derivedMessage, err error) {
+	l := d.limits
+	if l.Bucket, l.Prefix, err = s3key.Split(place); err != nil {
+		return m, err
 	}
-	if err == nil && len(places) == 0 {
-		err = errors.New("the list has no prefix")
-	}
-	return places, err
+	k, err := s3key.Derive(d.parent, l)
+	d.longest = max(d.longest, len(k.ID))
+	return derivedMessage{place, k.ID, k.Secret, keys.Actions(l.Rights).String(), cli.Time(l.End)}, err
 }
 
 func (f derivation) parent(a *cli.App, name string) (s3key.Key, error) {
@@ -135,23 +126,14 @@ func (f derivation) parent(a *cli.App, name string) (s3key.Key, error) {
 	return s3key.Key{ID: k.ID, Secret: k.Secret}, nil
 }
 
-func (f derivation) print(ctx context.Context, a *cli.App, all []derivedMessage) {
-	switch {
+func (f derivation) deriveOne(ctx context.Context, a *cli.App, d *deriver, place string) error {
+	switch m, err := d.derive(place); {
+	case err != nil:
+		return exit.UsageError(err)
 	case a.JSON:
-		for _, m := range all {
-			a.Emit(m)
-		}
-	case f.prefixes != "":
-		a.Printf("prefix,access_key_id,secret_access_key\n")
-		var line strings.Builder
-		w := csv.NewWriter(&line)
-		for _, m := range all {
-			line.Reset()
-			_ = w.WriteAll([][]string{{m.Prefix, m.ID, m.Secret}}) // a Builder does not fail
-			a.Printf("%s\n", strings.TrimSuffix(line.String(), "\n"))
-		}
+		a.Emit(m)
 	default:
-		m, endpoint := all[0], ""
+		endpoint := ""
 		if config, err := gateways.Config(a); f.secret == "" && err == nil {
 			running, _ := gateway.Running(ctx, config.Home, config.Name)
 			endpoint = cmp.Or(running.Doors[gateway.S3Door], "http://"+S3Listen)
@@ -159,6 +141,7 @@ func (f derivation) print(ctx context.Context, a *cli.App, all []derivedMessage)
 		a.Printf("# derived key with the rights %s:%s, until %s\n", m.Allow, m.Prefix, typed.FormatTime(time.Time(m.End)))
 		printVariables(a, m.ID, m.Secret, endpoint)
 	}
+	return nil
 }
 
 // revokedMessage is printed by s3 key revoke for each ID or prefix.

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/advice"
 	"holdfast/ledger"
 )
 
@@ -144,7 +145,7 @@ func (t *teller) opened(f gateway.Facts) {
 			t.a.Warn("%s", f.Warning)
 		}
 		if f.Charter.Expiry == (ledger.Expiry{}) {
-			t.a.Warn("routine expiry is off, so deleted and overwritten data takes space until its deletion is approved; to turn it on: holdfast vault change --expiry-after 30d --phrase-file KIT")
+			t.a.Warn("routine expiry is off, so deleted and overwritten data takes space until its deletion is approved; %s", advice.TurnOnExpiry(f.Charter))
 		}
 		if f.BacksUp {
 			t.a.Warn("this device also makes backups, and a restart of the gateway has to wait for one that runs; give the gateway a device of its own, in another %s: holdfast vault join --rights gateway --phrase-file KIT", cli.EnvHome)

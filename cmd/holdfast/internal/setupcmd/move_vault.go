@@ -55,8 +55,8 @@ func (m *mover) warnOfLateFlags() {
 		"expiry-after": time.Duration(has.Expiry.After) * time.Second, "strict-holds": has.StrictHolds,
 	} {
 		if want, err := cli.ParseSpan(m.cmd.Flag(flag).Value.String()); m.given(flag) && m.shown == "" && (err != nil || want != is) {
-			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT",
-				flag, m.move.Target())
+			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT%s",
+				flag, m.move.Target(), prose.Mark(len(m.charter.Guardians) == 0, "; it has no guardians, so its protection can only be raised"))
 		}
 	}
 }

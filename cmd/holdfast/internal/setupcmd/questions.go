@@ -152,7 +152,7 @@ func (s *session) showExisting(context.Context) error {
 		late = append(late, t.flag)
 	}
 	if late = slices.DeleteFunc(late, func(flag string) bool { return !s.given(flag) }); len(late) > 0 {
-		s.Warn("only a new vault takes --%s; holdfast vault show prints this one's rules, and holdfast vault change alters them", strings.Join(late, ", --"))
+		s.Warn("only a new vault takes --%s; holdfast vault show prints this one's rules, and holdfast vault change alters them; lowering its protection needs guardians", strings.Join(late, ", --"))
 	}
 	return nil
 }

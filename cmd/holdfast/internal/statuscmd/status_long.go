@@ -39,8 +39,11 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	a.PrintKinds("covers", st.Kinds())
 	a.Printf("vault %s   %s\n", v.Name, v.Vault)
 	a.Printf("%s\n", cli.NewestFound(standing))
-	for _, name := range standing.Silent {
+	for _, name := range standing.Down() {
 		a.Printf("  silent: %s\n", name)
+	}
+	for _, o := range standing.Refused {
+		a.Printf("  refuses: %s: %s\n", o.Name, o.Reason)
 	}
 	for _, name := range standing.Unproved {
 		a.Printf("  claims entries that it does not provide: %s\n", name)

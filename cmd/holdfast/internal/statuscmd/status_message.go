@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -26,6 +27,7 @@ type statusMessage struct {
 	Answers        int               `json:"answers"`  // members that have answered
 	Members        int               `json:"members"`
 	Silent         []string          `json:"silent"`               // members that have not
+	Refused        denial.List       `json:"refused,omitempty"`    // members that answer and refuse
 	Unproved       []string          `json:"unproved"`             // members that claim entries which they do not provide
 	ClockOffset    float64           `json:"clock_offset_seconds"` // between this machine and the members
 	Devices        int               `json:"devices"`
@@ -52,7 +54,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way)
 	ch, st, standing := s.Charter(), v.Status, v.Standing
 	return statusMessage{
 		Name: s.Name(), Vault: s.Vault().String(), proofFields: proofFieldsOf(st, standing),
-		Answers: standing.Answers, Members: standing.Members, Silent: standing.Silent, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
+		Answers: standing.Answers, Members: standing.Members, Silent: standing.Down(), Refused: standing.Refused, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
 		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
 		Told:           guarding.ToldOf(st.Told),
 		GuardiansHeard: listOf(ch.Guardians, func(g ledger.Guardian) guardianHeard { return guardianHeard{g.Name, cli.TimeIfSet(heard(g, v.Cases))} }),

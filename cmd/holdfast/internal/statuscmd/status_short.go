@@ -37,7 +37,11 @@ func printShort(a *cli.App, v statusView) {
 	if calm = lay("", verdict); !v.Verdict().Safe() {
 		alarms, calm = calm, nil
 	}
-	if names := v.Silent(); len(names) > 0 {
+	refused := v.Refused()
+	if len(refused) > 0 {
+		calm = append(calm, fold(refused.String(), "  ")...)
+	}
+	if names := refused.Others(v.Silent()); len(names) > 0 {
 		calm = append(calm, fold("no answer from "+prose.Some(names), "  ")...)
 	}
 	for _, c := range v.concerns {

@@ -47,6 +47,8 @@ func whyUnknown(f status.Findings, st status.Status, standing poll.Standing) str
 		return health.WhyBucketsUnknown(f, st)
 	case len(standing.Older) > 0:
 		return cli.WentBack
+	case len(standing.Refused) > 0:
+		return standing.Refusals()
 	}
 	return fmt.Sprintf("only %d of %d members answer", standing.Answers, standing.Members)
 }
@@ -91,7 +93,7 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
 	case status.VerdictUnknown:
-		if len(standing.Older) > 0 || health.DoubtsBuckets(f) {
+		if len(standing.Older) > 0 || len(standing.Refused) > 0 || health.DoubtsBuckets(f) {
 			return "not known to be safe: " + whyUnknown(f, st, standing)
 		}
 		if r.Segments == 0 {
@@ -122,6 +124,8 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 // if there are n operators with room to hold them.
 func outlook(st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	switch step := st.NextForShards(ch, standing); {
+	case standing.Answers < ch.Quorum() && len(standing.Refused) > 0:
+		return "nothing is repaired or backed up while only " + standing.Refusals()
 	case standing.Answers < ch.Quorum():
 		return fmt.Sprintf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
 	case step.Kind == status.StepReplace && !step.Irreplaceable:

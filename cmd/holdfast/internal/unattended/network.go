@@ -3,7 +3,6 @@ package unattended
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -26,10 +25,10 @@ func AwaitVault(ctx context.Context, a *cli.App, where lookup.Lookup, limit time
 	}
 	where.Options = local.Options{Book: a.Options().Book}
 	err := await(ctx, limit, func(ctx context.Context) error { return askMembers(ctx, where) }, func() {
-		a.Say("the vault's members do not answer yet; waiting for the network, at most %s", prose.FormatSpan(limit))
+		a.Say("the vault's members are not ready yet; waiting for the network, at most %s", prose.FormatSpan(limit))
 	})
 	if err != nil && ctx.Err() == nil {
-		a.Warn("the vault's members did not answer within %s: %v", prose.FormatSpan(limit), err)
+		a.Warn("the vault's members were not ready within %s: %v", prose.FormatSpan(limit), err)
 	}
 }
 
@@ -70,8 +69,8 @@ func askMembers(ctx context.Context, where lookup.Lookup) (err error) {
 	answers := poll.Gather(ctx, ch.Members, poll.Wait{Enough: ch.Quorum(), Limit: poll.AskLimit}, func(ctx context.Context, m ledger.Member) ([]ident.Signed, error) {
 		return f.Client.Member(m.Node, ident.Signed{}).Charters(ctx, where.Vault)
 	})
-	if n := poll.Succeeded(answers); n < ch.Quorum() {
-		return fmt.Errorf("only %d of %d members answered", n, len(answers))
+	if st := poll.Turnout(answers); st.Answers < ch.Quorum() {
+		return errors.New(st.Shortfall())
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func BoundText(u devices.DeviceUse) string {
 	case u.Unbounded:
 		return "without limit: it has no quota (" + prose.FormatSize(u.Bound) + " are free)"
 	case u.Bound > 0:
-		return "at most " + prose.FormatSize(u.Bound) + prose.Mark(u.Silent > 0, " ("+prose.Plural(u.Silent, "node")+" did not answer)")
+		return "at most " + prose.FormatSize(u.Bound) + prose.Mark(u.Silent > 0, " ("+prose.Plural(u.Silent, "node")+" gave no figure)")
 	}
 	return ""
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -57,11 +58,12 @@ type claimedMessage struct {
 	Buckets   []string        `json:"buckets,omitempty"`
 	Kinds     datakind.Report `json:"kinds"` // what was found; with --target, what is restored
 
-	Freshness          string   `json:"freshness"` // how sure it is that no newer snapshot exists
-	Answers            int      `json:"answers"`   // members that answered
-	Members            int      `json:"members"`
-	Silent             []string `json:"silent"`               // members that did not answer
-	ClockOffsetSeconds float64  `json:"clock_offset_seconds"` // by which this machine's clock is ahead of the members'
+	Freshness          string      `json:"freshness"` // how sure it is that no newer snapshot exists
+	Answers            int         `json:"answers"`   // members that answered
+	Members            int         `json:"members"`
+	Silent             []string    `json:"silent"`               // members that did not answer
+	Refused            denial.List `json:"refused,omitempty"`    // members that answer and refuse
+	ClockOffsetSeconds float64     `json:"clock_offset_seconds"` // by which this machine's clock is ahead of the members'
 }
 
 func (m claimedMessage) MessageType() string { return m.kind }
@@ -72,7 +74,7 @@ func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Ri
 		a.Emit(claimedMessage{
 			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
 			Kinds:     has.Kinds,
-			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Silent), ClockOffsetSeconds: st.Clock.Seconds(),
+			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Down()), Refused: st.Refused, ClockOffsetSeconds: st.Clock.Seconds(),
 		})
 		return
 	}
@@ -81,9 +83,7 @@ func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Ri
 	a.Printf("%s\n", has.found)
 	printBuckets(a, has.Buckets, rights)
 	a.SayOmissions(has.Kinds)
-	if len(st.Silent) > 0 {
-		a.Say("%s", progress.Hangs(st.Silent))
-	}
+	progress.SayMissing(a, st)
 }
 
 // printBuckets names the buckets, and the commands that bring them back.

@@ -1,0 +1,16 @@
+package progress
+
+import (
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/vault/poll"
+)
+
+// SayMissing names the members that a command goes on without.
+func SayMissing(a *cli.App, st poll.Standing) {
+	if down := st.Down(); len(down) > 0 {
+		a.Say("%s", Hangs(down))
+	}
+	if len(st.Refused) > 0 {
+		a.Say("%s; going on with the others", st.Refused.String())
+	}
+}
