@@ -24,7 +24,7 @@ func NewServer(h http.Handler) *http.Server {
 	protocols.SetHTTP1(true)
 	all := newConnections(maxConnections)
 	return &http.Server{
-		Handler: h, Protocols: &protocols, ConnState: all.change, ConnContext: all.accept,
+		Handler: continueEmpty(h), Protocols: &protocols, ConnState: all.change, ConnContext: all.accept,
 		MaxHeaderBytes: maxHeaderBytes, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime,
 	}
 }
