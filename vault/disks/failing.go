@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"holdfast/internal/system/diskspace"
 )
 
 // This file spares a volume after its first read error: it is read block by block, so that an error names
@@ -140,6 +142,13 @@ func (s *spared) keep(id blockID, p []byte) {
 	}
 	if s.spool == nil {
 		return
+	}
+	grows := s.ring[s.next] == blockID{}
+	if grows && diskspace.Allow(filepath.Dir(s.spool.Name()), blockSize) != nil {
+		if s.next == 0 {
+			return
+		}
+		s.next = 0 // the file keeps its length
 	}
 	delete(s.slots, s.ring[s.next])
 	if _, err := s.spool.WriteAt(p, int64(s.next)*blockSize); err == nil {

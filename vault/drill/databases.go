@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/vault/database"
 	"holdfast/vault/snapshot"
 )
@@ -71,7 +72,7 @@ func (r *reading) checkStored(ctx context.Context, v view, path string) {
 			if err != nil {
 				return err
 			}
-			err = snapshot.Dump(ctx, v, v.Snapshot.Info.Root, path+suffix, f)
+			err = snapshot.Dump(ctx, v, v.Snapshot.Info.Root, path+suffix, diskspace.Sparing(f))
 			if err = errors.Join(err, f.Close()); err != nil && !errors.Is(err, snapshot.ErrNotFound) {
 				return err
 			}

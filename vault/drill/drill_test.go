@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -140,7 +141,7 @@ func TestDrills(t *testing.T) {
 	t.Run("full scratch folder", func(t *testing.T) {
 		effort.Slow(t)
 		dir := smallDisk(t)
-		if _, err := s.run(t, Plan{Scratch: dir}, ledger.DrillScratch); !errors.Is(err, snapshot.ErrFull) {
+		if _, err := s.run(t, Plan{Scratch: dir}, ledger.DrillScratch); !errors.Is(err, snapshot.ErrFull) || !strings.Contains(err.Error(), "must stay free") {
 			t.Error(err)
 		}
 		if left, _ := filepath.Glob(filepath.Join(dir, scratchPrefix+"*")); len(left) > 0 || len(s.reported(t).Alarms()) != 1 {

@@ -18,6 +18,8 @@ import (
 // write restores paths of a snapshot into the scratch folder. Owners and attributes that this user
 // cannot set do not fail the drill, nor do device files.
 func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, picked sample) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	var unwritten error
 	var written []string // that may be databases
 	o.Counters = &r.count.Counters
@@ -41,7 +43,11 @@ func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, 
 			r.catalog.Warn("not restored: %s %q: %v", e.Type, e.Path, e.Err)
 		}
 	}
-	_, err := r.restore.Write(ctx, restore.Pass{Data: v, Snapshot: v.Snapshot, Path: "/", Options: o})
+	data := &sparingView{view: v, target: r.target, stop: stop}
+	_, err := r.restore.Write(ctx, restore.Pass{Data: data, Snapshot: v.Snapshot, Path: "/", Options: o})
+	if full := context.Cause(ctx); errors.Is(full, snapshot.ErrFull) {
+		err = full
+	}
 	if err != nil && ofVault(err) {
 		return err
 	}

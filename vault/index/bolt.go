@@ -1,9 +1,11 @@
 package index
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -14,6 +16,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/mapped"
 )
 
@@ -115,13 +118,22 @@ func (f *file) update(use func(tx) error) error {
 			size = t.Size()
 			err := use(&boltTx{t: t, tagger: f.tagger})
 			committing, f.db.MaxSize = err == nil, f.limit(f.path)
-			return err
+			return cmp.Or(err, f.mayGrow(size))
 		})
 		if err != nil && committing {
 			return fmt.Errorf("%w: %w", errUnwritten, err)
 		}
 		return errors.Join(err, f.forget(size, forgetEvery))
 	})
+}
+
+// mayGrow keeps the file from taking the last room of its disk. A tiny one always grows.
+func (f *file) mayGrow(size int64) error {
+	const tiny = 128 << 10
+	if size < tiny {
+		return nil
+	}
+	return diskspace.Allow(filepath.Dir(cmp.Or(f.dir, f.path)), 0)
 }
 
 // A long file is given back from memory after so many looks into it, each of which maps

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/diskspace"
 	"holdfast/vault/internal/statefile"
 )
 
@@ -22,6 +23,10 @@ func TagCache(dir string) {
 
 // WriteCache replaces a file of the cache at once, or leaves it as it was.
 func WriteCache(path string, p []byte) {
+	const oneBlock = 4 << 10
+	if len(p) > oneBlock && diskspace.Allow(filepath.Dir(path), int64(len(p))) != nil {
+		return
+	}
 	tmp := path + ".tmp" + strconv.Itoa(os.Getpid())
 	if os.WriteFile(tmp, p, 0o600) != nil || atomicfile.Rename(tmp, path) != nil {
 		os.Remove(tmp)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/wire"
 )
 
@@ -33,6 +35,7 @@ var (
 // cache, and has nothing that the nodes lack.
 type local struct {
 	path    string
+	scratch bool // it serves one reading, and must leave room on its disk
 	durable atomic.Pointer[layer]
 	saved   atomic.Pointer[saved]
 	damaged atomic.Bool
@@ -173,6 +176,11 @@ func (l *local) update(f func(*bolt.Tx, *saved) error) error {
 	defer l.saving.Unlock()
 	if l.db == nil {
 		return errLoading
+	}
+	if l.scratch {
+		if err := diskspace.Allow(filepath.Dir(l.path), 0); err != nil {
+			return fmt.Errorf("write %s: %w", l.path, err)
+		}
 	}
 	s := *l.saved.Load()
 	err := l.guard(func() error {

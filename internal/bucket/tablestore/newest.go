@@ -82,6 +82,7 @@ func withSnapshot(ctx context.Context, c Commits, dir string, fill func(*Snapsho
 	if s.replica, err = openReplica(c, filepath.Join(s.dir, "table.db")); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(s.dir))
 	}
+	s.local.scratch = true
 	defer func() {
 		if err != nil {
 			_ = s.Close() // the first error tells more

@@ -91,6 +91,9 @@ func (s *Spool) save() (err error) {
 		block, _ := aes.NewCipher(key[:]) // only other sizes are refused
 		s.cipher, _ = cipher.NewGCM(block)
 	}
+	if err := diskspace.Allow(filepath.Dir(s.file.Name()), sealedBlock); err != nil {
+		return err
+	}
 	s.sealed = s.cipher.Seal(s.sealed[:0], nonce(s.blocks), s.tail, nil)
 	if _, err := s.file.WriteAt(s.sealed, s.blocks*sealedBlock); err != nil {
 		return err

@@ -8,14 +8,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Free returns the bytes that the file system of path still gives to this
-// user; a very large number if it does not say.
-func Free(path string) int64 {
+func measure(path string) disk {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(path, &fs); err != nil || fs.Bsize <= 0 {
-		return math.MaxInt64
+		return disk{free: math.MaxInt64}
 	}
-	blocks, size := uint64(fs.Bavail), uint64(fs.Bsize)
+	return disk{free: inBytes(uint64(fs.Bavail), uint64(fs.Bsize)), size: inBytes(uint64(fs.Blocks), uint64(fs.Bsize))}
+}
+
+func inBytes(blocks, size uint64) int64 {
 	if blocks > math.MaxInt64/size {
 		return math.MaxInt64
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"holdfast/internal/system/diskspace"
 )
 
 // spool is an append-only temporary file whose end is in memory. A small one never reaches the disk.
@@ -45,7 +47,7 @@ func (s *spool) flush() (err error) {
 		}
 		_ = os.Remove(s.file.Name()) // where the system allows it, so that a crash leaves nothing
 	}
-	if _, err := s.file.Write(s.tail); err != nil {
+	if _, err := diskspace.Sparing(s.file).Write(s.tail); err != nil {
 		return fmt.Errorf("write the temporary list of the objects: %w", err)
 	}
 	s.written, s.tail = s.size(), s.tail[:0]
