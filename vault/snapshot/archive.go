@@ -97,6 +97,9 @@ type ArchiveOptions struct {
 	// CopyDatabase, if set, makes a consistent copy of the SQLite database that info describes, which is stored in its
 	// place and without its journals. Done closes and removes the copy. After an error the files are stored as they are.
 	CopyDatabase func(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error)
+	// DatabaseAtRest, if set, reports that no program is writing to a database, and that its journals hold no data.
+	// Such a database is read in place, and goes to CopyDatabase only if it changes meanwhile.
+	DatabaseAtRest func(ctx context.Context, path string, info fs.FileInfo) bool
 	// TryOpen has a dry run open each file, to list those that a backup could not read.
 	TryOpen bool
 	// Workers is how many files are read at once; 0 is 4.

@@ -3,15 +3,21 @@ package snapshot
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"holdfast/internal/format/sqlitefile"
 )
 
-// This file holds the rule for SQLite databases: one is stored as a consistent copy without its journals, or else as a
-// plain file with them, and marked as changed.
+// This file holds the rule for SQLite databases. One at rest is stored as it is. One in use is stored as a consistent copy
+// without its journals, or else as a plain file with them, and marked as changed.
+//
+// SPEC: A file at rest comes back byte for byte, whatever it looks like.
+
+var errNoHeader = errors.New("its journal holds data, and SQLite cannot read it; it may be encrypted")
 
 // IsDatabase reports whether a file that begins with these bytes is an SQLite database.
 func IsDatabase(start []byte) bool { return bytes.HasPrefix(start, []byte("SQLite format 3\x00")) }
@@ -34,102 +40,70 @@ func databaseOf(name string) (database string, ok bool) {
 	return "", false
 }
 
-// journaled is a file that has a journal beside it, by the names.
-type journaled struct {
-	known  chan struct{} // nil until the walk hands the file to a reader; closed once copied is set
-	copied bool
-}
-
-// settle tells the walk whether the journals are needed. The first call counts.
-func (d *journaled) settle(copied bool) {
-	if d == nil {
-		return
-	}
-	select {
-	case <-d.known:
-	default:
-		d.copied = copied
-		close(d.known)
-	}
-}
-
-// noteJournals finds the names of a folder that have journals.
-func (r *archiving) noteJournals(d *pendingDir, names []string) {
-	if r.sink == nil || r.options.CopyDatabase == nil {
-		return
-	}
-	for _, name := range names {
-		if database, ok := databaseOf(name); ok {
-			if d.journaled == nil {
-				d.journaled = map[string]*journaled{}
-			}
-			d.journaled[database] = &journaled{}
-		}
-	}
-}
-
-// withJournal returns nil unless a file has a journal. Then it must be read: its changes may lie only there.
-func (r *archiving) withJournal(v *visit) *journaled {
-	if v.named() && r.options.CopyDatabase != nil { // its folder was not listed
-		for _, suffix := range JournalSuffixes() {
-			if _, err := v.in.lstat(v.name + suffix); err == nil {
-				r.noteJournals(v.parent, []string{v.nodeName() + suffix})
-			}
-		}
-	}
-	d := v.parent.journaled[v.nodeName()]
-	if d != nil {
-		d.known = make(chan struct{})
-	}
-	return d
-}
-
-// isInCopy reports whether a name is a journal of a database that is stored as a copy. A database sorts before its
-// journals, so the walk can wait here for its local copy.
-func (v *visit) isInCopy(ctx context.Context) bool {
-	if v.parent.journaled == nil {
-		return false
-	}
-	database, ok := databaseOf(v.nodeName())
-	d := v.parent.journaled[database]
-	if !ok || d == nil || d.known == nil {
-		return false
-	}
-	select {
-	case <-d.known:
-		return d.copied && v.in.isSQLites(v.name)
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// isSQLites tells a journal or its index from a user's file or folder of that name. One that has gone was SQLite's.
-func (f *folder) isSQLites(name string) bool {
-	info, err := f.lstat(name)
-	if err != nil || !info.Mode().IsRegular() {
-		return isGone(err)
-	}
-	file, err := f.open(name)
-	if err != nil {
-		return isGone(err)
-	}
-	defer file.Close()
-	var start [8]byte
-	_, _ = file.ReadAt(start[:], 0) // an unused one is empty, or begins with zeros
-	return isJournal(start[:]) || start == [8]byte{} || binary.NativeEndian.Uint32(start[:]) == indexVersion
-}
-
-// storeDatabase stores a copy of a file if that is a database. If it reports false, the file itself is to be read.
+// storeDatabase stores a consistent state of a file if that is a database. If it reports false, the file is to be read like any other.
 func (r *archiving) storeDatabase(ctx context.Context, j *fileJob, f *os.File, info fs.FileInfo) (stored bool, _ error) {
-	defer j.journaled.settle(false)
+	defer j.journaled.settle(storedPlain)
 	if r.options.CopyDatabase == nil || info.Size() < smallestPage {
 		return false, nil
 	}
-	var start [16]byte
-	if n, _ := f.ReadAt(start[:], 0); !IsDatabase(start[:n]) {
+	if header := headerOf(f); !IsDatabase(header[:]) {
+		if j.journaled != nil && j.in.hasDataInJournal(j.name) {
+			r.noteChanged(j, errNoHeader)
+		}
 		return false, nil
 	}
 	j.node.Database = true
+	if stored, err := r.storeAtRest(ctx, j, f, info); stored {
+		return true, err
+	}
+	return r.storeCopy(ctx, j, info)
+}
+
+// headerOf leaves errors to the reading of the whole file.
+func headerOf(f *os.File) (h sqlitefile.Header) {
+	_, _ = f.ReadAt(h[:], 0)
+	return h
+}
+
+// storeAtRest reads a database in place, without holding a lock. It reports false, and leaves the job as it was, unless the
+// database was at rest from start to end.
+func (r *archiving) storeAtRest(ctx context.Context, j *fileJob, f *os.File, info fs.FileInfo) (stored bool, _ error) {
+	header := headerOf(f) // it counts commits, also where time stamps lag
+	now := TimeOf(r.options.Now())
+	showsWrites := j.node.MTime.settled(Span{now, now}) && j.node.CTime.settled(Span{now, now})
+	if !showsWrites || !r.isAtRest(ctx, j, f, info) {
+		return false, nil
+	}
+	attempt := *j
+	in := newPieceReader(r, f, info)
+	err := r.store(ctx, &attempt, in)
+	if err != nil && in.err == nil {
+		return true, err
+	}
+	readWhole := err == nil && !in.short
+	if !readWhole || headerOf(f) != header || !r.isAtRest(ctx, j, f, info) {
+		r.count.Bytes.Add(-in.read)
+		return false, nil
+	}
+	in.holes.finish()
+	in.describe(&attempt.node)
+	j.node = attempt.node
+	j.node.Verbatim = true
+	j.journaled.settle(storedAtRest)
+	return true, nil
+}
+
+// isAtRest reports whether a database is at rest, and has not changed since info was taken.
+func (r *archiving) isAtRest(ctx context.Context, j *fileJob, f *os.File, info fs.FileInfo) bool {
+	if r.options.DatabaseAtRest == nil || !r.options.DatabaseAtRest(ctx, filepath.Join(j.in.path, j.name), info) {
+		return false
+	}
+	now, err := f.Stat()
+	return err == nil && !touched(info, now)
+}
+
+// storeCopy stores a local copy of a database. If there can be none, it names the database and reports false.
+func (r *archiving) storeCopy(ctx context.Context, j *fileJob, info fs.FileInfo) (stored bool, _ error) {
 	copied, done, err := r.options.CopyDatabase(ctx, filepath.Join(j.in.path, j.name), info)
 	if err == nil {
 		defer done()
@@ -139,7 +113,7 @@ func (r *archiving) storeDatabase(ctx context.Context, j *fileJob, f *os.File, i
 		r.noteChanged(j, cause(err))
 		return false, nil
 	}
-	j.journaled.settle(true)
+	j.journaled.settle(storedCopy)
 	for _, suffix := range JournalSuffixes() { // a restore must not take the file alone for the same as this copy
 		if log, err := j.in.lstat(j.name + suffix); err == nil && log.Size() > 0 && log.ModTime().After(j.node.MTime.Time()) {
 			j.node.MTime = TimeOf(log.ModTime())

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"holdfast/internal/format/sqlitefile"
 )
 
 // pseudoSize is how much is read of a file that claims to be empty, as those of
@@ -28,6 +30,7 @@ type fileJob struct {
 	link *archivedLink // of a file with several names; nil otherwise
 
 	journaled *journaled // nil unless it has a journal beside it
+	unused    bool       // it is a journal, and held no data when its database was stored
 
 	again bool // another file had taken its place
 }
@@ -48,6 +51,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 		r.preview(ctx, j)
 		return
 	}
+	j.unused = v.isJournalOf(ctx, storedAtRest)
 	if j.journaled = r.withJournal(&v); j.journaled != nil {
 		j.node.Link = [2]int64{} // its other names do not have this journal
 	} else if r.unchanged(ctx, &j) {
@@ -127,7 +131,7 @@ func (r *archiving) unchanged(ctx context.Context, j *fileJob) bool {
 
 func (n *Node) takeContent(old *Node) {
 	n.Size, n.Content, n.List, n.Extents = old.Size, old.Content, old.List, old.Extents
-	n.Database = old.Database
+	n.Database, n.Verbatim = old.Database, old.Verbatim
 }
 
 // finish completes the node of a file whose content is known.
@@ -158,11 +162,14 @@ func (r *archiving) readOne(ctx context.Context, j fileJob) (next fileJob, again
 	case err == nil:
 		next, again = r.links.done(ctx, &j, r)
 		r.finish(ctx, j, Done)
+	case errors.As(err, &source) && j.unused:
+		r.dropJournal(ctx, j)
+		next, again = r.links.another(&j)
 	case errors.As(err, &source) && !j.again && r.replaced(&j, err):
 		j.again = true
 		return j, true
 	case errors.As(err, &source):
-		j.journaled.settle(false)
+		j.journaled.settle(storedPlain)
 		r.leaveUnread(ctx, j, source.err)
 		next, again = r.links.another(&j)
 	default:
@@ -242,10 +249,13 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	}
 	in.describe(&j.node)
 	after, err := f.Stat()
+	changing := err != nil || in.short || touched(before, after)
 	switch {
+	case j.unused && (changing || sqlitefile.HoldsData(in.start[:], in.read)):
+		return &sourceError{errLaterJournal}
 	case in.endless && err == nil && after.Size() == before.Size():
 		r.skip(j.path, File, errEndless)
-	case err != nil || in.short || touched(before, after):
+	case changing:
 		r.noteChanged(j, nil) // and kept as it was read
 	}
 	return nil
@@ -292,9 +302,10 @@ type pieceReader struct {
 	piece   int   // the one in hand
 	at      int64 // and how much of it was read
 	read    int64
-	short   bool  // the file ended early
-	endless bool  // it claims to be empty, and was read up to pseudoSize
-	err     error // of the file
+	start   [8]byte // the first bytes, as they were read
+	short   bool    // the file ended early
+	endless bool    // it claims to be empty, and was read up to pseudoSize
+	err     error   // of the file
 }
 
 func newPieceReader(r *archiving, f *os.File, info fs.FileInfo) *pieceReader {
@@ -339,6 +350,9 @@ func (p *pieceReader) Read(b []byte) (int, error) {
 	}
 	off, length := p.pairs[p.piece], p.pairs[p.piece+1]
 	n, err := p.file.ReadAt(b[:min(int64(len(b)), length-p.at)], off+p.at)
+	if at := off + p.at; at < int64(len(p.start)) {
+		copy(p.start[at:], b[:n])
+	}
 	p.at += int64(n)
 	p.read += int64(n)
 	p.count.Bytes.Add(int64(n))

@@ -102,7 +102,7 @@ func (r *archiving) ancestor(s *sources) Node {
 
 // visit stores one name, or lists it.
 func (r *archiving) visit(ctx context.Context, v visit) {
-	if ctx.Err() != nil || v.isInCopy(ctx) {
+	if ctx.Err() != nil || v.isJournalOf(ctx, storedCopy) {
 		return
 	}
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))

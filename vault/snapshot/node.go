@@ -82,8 +82,10 @@ type Node struct {
 	Link   [2]int64     `cbor:"link,omitzero"` // device and inode number
 	Xattrs []Xattr      `cbor:"xattrs,omitempty"`
 
-	// Database says that the file is an SQLite database. Unless Changed is set, its content is a consistent copy.
+	// Database says that the file is an SQLite database. Unless Changed is set, its content is consistent.
 	Database bool `cbor:"database,omitempty"`
+	// Verbatim says that a database was at rest, and that its content is that of the file itself.
+	Verbatim bool `cbor:"verbatim,omitempty"`
 	// Changed says that the file changed while it was read, or is a database that could not be copied.
 	Changed bool `cbor:"changed,omitempty"`
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/format/sqlitefile"
 	"holdfast/seal"
 )
 
@@ -246,7 +247,7 @@ func (j *restoreJob) isStray() bool {
 	if info, err := in.lstat(database); err == nil && info.Mode().IsRegular() {
 		return inPages(info.Size()) || in.showsDatabase(database)
 	}
-	return j.spot.found && isJournal(in.start(j.spot.name))
+	return j.spot.found && sqlitefile.IsJournal(in.start(j.spot.name))
 }
 
 // sparesJournal reports whether Delete leaves a name: a journal goes only after its database, and never once it was moved aside.
@@ -274,13 +275,8 @@ func (l *listing) hasJournal(database string) bool {
 // only the former.
 func (f *folder) showsDatabase(name string) bool {
 	index := binary.NativeEndian.AppendUint32(nil, indexVersion)
-	return IsDatabase(f.start(name)) || isJournal(f.start(name+"-wal")) || isJournal(f.start(name+"-journal")) ||
+	return IsDatabase(f.start(name)) || sqlitefile.IsJournal(f.start(name+"-wal")) || sqlitefile.IsJournal(f.start(name+"-journal")) ||
 		bytes.HasPrefix(f.start(name+indexSuffix), index)
-}
-
-// isJournal reports whether a file begins as SQLite's write-ahead log or rollback journal does.
-func isJournal(start []byte) bool {
-	return bytes.HasPrefix(start, []byte("\x37\x7f\x06")) || bytes.HasPrefix(start, []byte("\xd9\xd5\x05\xf9\x20\xa1\x63\xd7"))
 }
 
 // start returns the first bytes of a regular file; none if it cannot be read.

@@ -12,17 +12,37 @@ import (
 // ErrDamaged says that SQLite has found a fault in a database.
 var ErrDamaged = errors.New("the database is damaged")
 
+var errEncrypted = errors.New("SQLite cannot read it; it seems to be encrypted")
+
 // Check runs SQLite's integrity check on a private copy, which it may change. An error other than ErrDamaged says that
 // the database could not be checked.
-func Check(ctx context.Context, path string) (err error) {
+func Check(ctx context.Context, path string) error {
+	err := checkWith(ctx, path, "integrity_check")
+	if errors.Is(err, sqlite3.ERROR) { // an index needs a collation or a function of the database's own program
+		return checkWith(ctx, path, "quick_check")
+	}
+	return err
+}
+
+// unreadable explains an error of reading a database's schema.
+func unreadable(path string, err error) error {
+	ofContent := errors.Is(err, sqlite3.CORRUPT) || errors.Is(err, sqlite3.NOTADB) || errors.Is(err, sqlite3.ERROR)
+	if header, _, _ := startOf(path); ofContent && header.SuggestsCipher() {
+		return errEncrypted
+	}
+	return err
+}
+
+func checkWith(ctx context.Context, path, pragma string) (err error) {
 	defer catch(&err)
-	c, err := sqlite3.OpenFlags(path, sqlite3.OPEN_READWRITE)
+	c, err := openPrivate(path)
 	if err == nil {
 		defer c.Close()
 		c.SetInterrupt(ctx)
-		if err = check(c, "integrity_check"); errors.Is(err, sqlite3.ERROR) {
-			err = check(c, "quick_check") // an index needs a collation or a function of the database's own program
-		}
+		err = c.Exec(readSchema)
+	}
+	if err = unreadable(path, err); err == nil {
+		err = check(c, pragma)
 	}
 	if errors.Is(err, sqlite3.CORRUPT) || errors.Is(err, sqlite3.NOTADB) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)

@@ -5,93 +5,66 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"math"
 	"net/url"
 	"os"
 	"path/filepath"
-	"sync/atomic"
-	"time"
 
 	"github.com/ncruces/go-sqlite3"
 
-	"holdfast/vault/snapshot"
+	"holdfast/internal/system/diskspace"
 )
 
 // errOpened says that a program opened a database while its files were copied as those of a closed one.
 var errOpened = errors.New("a program opened it during the copy")
 
-// Folder is a private folder for copies, which one backup uses at a time.
-type Folder struct {
-	Path string
-	Wait time.Duration // for a program that has locked its database; 0 is 30 seconds
+// readSchema fails for a database that is encrypted, even if its header is not.
+const readSchema = "SELECT count(*) FROM sqlite_schema"
 
-	waited atomic.Bool // in vain, so that later waits are a tenth as long: a browser keeps dozens locked
+// copyTo makes a consistent copy. Unless a journal holds data, that is exact: it has the bytes of the file.
+func (s source) copyTo(ctx context.Context, to string) (exact bool, err error) {
+	if s.lacksIndex() {
+		return s.recoverTo(to)
+	}
+	if !s.logs() && s.copyExactly(to) { // the lock keeps writers out
+		return true, nil
+	}
+	switch err := s.Exec("BEGIN;" + readSchema); {
+	case errors.Is(err, sqlite3.READONLY_ROLLBACK):
+		if err := s.lock(ctx); err != nil { // SQLite gave it up with its error
+			return false, err
+		}
+		return s.recoverTo(to)
+	case err != nil:
+		return false, unreadable(s.path, err)
+	case s.logs() && s.copyExactly(to): // a transaction that began with an empty -wal keeps checkpoints out
+		return true, nil
+	}
+	return false, s.backupTo(ctx, to)
 }
 
-// Clear removes the folder, with what a killed backup has left there.
-func (f *Folder) Clear() error { return os.RemoveAll(f.Path) }
-
-// Copy is a snapshot.ArchiveOptions.CopyDatabase. A program with a rollback journal cannot commit until it returns.
-// Where the system allows it, the copy has no name by then, so that a kill leaves nothing behind.
-func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error) {
-	var dir string
-	if err = os.MkdirAll(f.Path, 0o700); err == nil {
-		dir, err = os.MkdirTemp(f.Path, "")
+// copyExactly copies the file if it alone is the database. After a failure SQLite's backup may still work, because
+// that skips the page which a writer locks on Windows.
+func (s source) copyExactly(to string) bool {
+	if hasDataInJournal(s.path) {
+		return false
 	}
+	err := write(to, s.file)
 	if err != nil {
-		return nil, nil, err
+		_ = os.Remove(to) // there may be none
 	}
-	defer os.RemoveAll(dir)
-	to := filepath.Join(dir, "copy")
-	if err = f.copyTo(ctx, path, info, to); errors.Is(err, errOpened) {
-		err = f.copyTo(ctx, path, info, to+"2")
-		to += "2"
-	}
-	if err == nil {
-		copied, err = os.Open(to)
-	}
-	return copied, func() { copied.Close(); os.RemoveAll(dir) }, err
+	return err == nil
 }
 
-func (f *Folder) copyTo(ctx context.Context, path string, info fs.FileInfo, to string) (err error) {
-	defer catch(&err)
-	wait := cmp.Or(f.Wait, 30*time.Second)
-	if f.waited.Load() {
-		wait /= 10
-	}
-	src, err := openSource(ctx, path, info, wait)
-	if err != nil {
-		f.waited.CompareAndSwap(false, errors.Is(err, errLocked))
-		return err
-	}
-	defer src.Close()
-	if src.lacksIndex() {
-		return src.recoverTo(to)
-	}
-	if err = src.backupTo(ctx, to); !errors.Is(err, sqlite3.READONLY_ROLLBACK) {
-		return err
-	}
-	if err := src.lock(ctx); err != nil { // SQLite gave it up with its error
-		return err
-	}
-	return src.recoverTo(to)
-}
-
-// backupTo is SQLite's online backup, within one read transaction: without that, each commit would start it again.
+// backupTo is SQLite's online backup. It needs an open transaction: without that, each commit would start it again.
 func (s source) backupTo(ctx context.Context, to string) error {
-	const pagesAtOnce = 4096
-	if err := s.Exec("BEGIN; PRAGMA schema_version"); err != nil {
-		return err
-	}
-	b, err := s.BackupInit("main", uri(to, "_pragma=journal_mode(off)&_pragma=synchronous(off)"))
+	const pagesAtOnce = 64
+	b, err := s.BackupInit("main", uri(to, "_pragma=journal_mode(off)&_pragma=synchronous(off)&_pragma=cache_size(64)"))
 	if err != nil {
 		return err
 	}
 	for done := false; !done && err == nil; {
 		done, err = b.Step(pagesAtOnce)
-		err = cmp.Or(err, ctx.Err())
+		err = cmp.Or(err, ctx.Err(), diskspace.Allow(filepath.Dir(to), 0))
 	}
 	return cmp.Or(err, b.Close())
 }
@@ -101,49 +74,34 @@ func (s source) backupTo(ctx context.Context, to string) error {
 //
 // The shared lock keeps a rollback from starting. It does not stop a writer in WAL mode, but that one needs the
 // -shm file, and cannot remove it again while the lock is held.
-func (s source) recoverTo(to string) error {
+func (s source) recoverTo(to string) (exact bool, err error) {
 	if err := Duplicate(s.file, s.path, to); err != nil {
-		return err
+		return false, err
 	}
 	if s.logs() && !s.lacksIndex() {
-		return errOpened
+		return false, errOpened
 	}
-	c, err := sqlite3.OpenFlags(to, sqlite3.OPEN_READWRITE)
+	if !hasDataInJournal(to) {
+		return true, nil
+	}
+	c, err := openPrivate(to)
 	if err != nil {
-		return err
+		return false, err
 	}
-	return errors.Join(c.Exec("PRAGMA schema_version; PRAGMA wal_checkpoint(truncate)"), c.Close())
+	if err = c.Exec(readSchema + "; PRAGMA wal_checkpoint(truncate)"); err != nil {
+		err = unreadable(s.path, err)
+	}
+	return false, errors.Join(err, c.Close())
 }
 
-// Duplicate copies an open database that no program writes to, and the journals beside its path.
-func Duplicate(db io.ReaderAt, path, to string) error {
-	for _, suffix := range snapshot.JournalSuffixes() {
-		if !isFile(path + suffix) {
-			continue
-		}
-		journal, err := os.Open(path + suffix)
-		if err == nil {
-			err = errors.Join(write(to+suffix, journal), journal.Close())
-		}
-		if err != nil {
-			return err
+// openPrivate opens a copy for writing, if there is room to move its -wal into it.
+func openPrivate(path string) (*sqlite3.Conn, error) {
+	if log, err := os.Stat(path + "-wal"); err == nil {
+		if err := diskspace.Allow(filepath.Dir(path), log.Size()); err != nil {
+			return nil, err
 		}
 	}
-	return write(to, io.NewSectionReader(db, 0, math.MaxInt64))
-}
-
-func write(path string, content io.Reader) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, content)
-	return errors.Join(err, f.Close())
-}
-
-func isFile(path string) bool {
-	info, err := os.Lstat(path)
-	return err == nil && info.Mode().IsRegular()
+	return sqlite3.OpenFlags(path, sqlite3.OPEN_READWRITE)
 }
 
 func uri(path, query string) string { return "file:" + url.PathEscape(path) + "?" + query }

@@ -59,6 +59,18 @@ func openSource(ctx context.Context, path string, info fs.FileInfo, wait time.Du
 	return s, err
 }
 
+// AtRest is a snapshot.ArchiveOptions.DatabaseAtRest. It takes a lock for a moment, since a program that keeps its
+// journal in memory shows an unfinished write in no other way. It does not wait, and writes nothing.
+func AtRest(ctx context.Context, path string, info fs.FileInfo) bool {
+	defer catch(new(error))
+	s, err := openSource(ctx, path, info, 0)
+	if err != nil {
+		return false
+	}
+	defer s.Close()
+	return !hasDataInJournal(s.path)
+}
+
 // lock asks often: a busy program leaves only short gaps between its commits.
 func (s source) lock(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, s.wait, errLocked)

@@ -223,6 +223,7 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.Backu
 	}
 	if f.SQLite {
 		b.Archive.CopyDatabase = copies.Copy
+		b.Archive.DatabaseAtRest = database.AtRest
 	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	b.Count, b.Archive.Counters = count, files

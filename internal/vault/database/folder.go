@@ -1,0 +1,103 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"holdfast/internal/system/diskspace"
+)
+
+// Folder is a private folder for copies, which one backup uses at a time.
+type Folder struct {
+	Path string
+	Wait time.Duration // for a program that has locked its database; 0 is 30 seconds
+
+	waited atomic.Bool  // in vain, so that later waits are a tenth as long: a browser keeps dozens locked
+	room   sync.RWMutex // held while a copy exists; for writing by one that does not fit beside the others
+}
+
+// Clear removes the folder, with what a killed backup has left there.
+func (f *Folder) Clear() error { return os.RemoveAll(f.Path) }
+
+// Copy is a snapshot.ArchiveOptions.CopyDatabase. A program with a rollback journal cannot commit while the copy is made.
+// Where the system allows it, the copy has no name when it is returned, so that a kill leaves nothing behind.
+// If room is short, Copy waits until the other copies are done.
+func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error) {
+	for _, room := range []sync.Locker{f.room.RLocker(), &f.room} {
+		room.Lock()
+		var dir string
+		if copied, dir, err = f.openCopy(ctx, path, info); err == nil {
+			return copied, func() { copied.Close(); os.RemoveAll(dir); room.Unlock() }, nil
+		}
+		room.Unlock()
+		if !errors.Is(err, syscall.ENOSPC) {
+			return nil, nil, err
+		}
+	}
+	return nil, nil, fmt.Errorf("%v; make room for a copy, or set HOLDFAST_CACHE to a folder on a larger disk", err)
+}
+
+// openCopy makes a copy in a new folder, which Windows keeps until the copy is closed.
+func (f *Folder) openCopy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, dir string, err error) {
+	if err = os.MkdirAll(f.Path, 0o700); err == nil {
+		dir, err = os.MkdirTemp(f.Path, "")
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	defer os.RemoveAll(dir)
+	if err := diskspace.Allow(dir, info.Size()); err != nil {
+		return nil, "", err
+	}
+	to := filepath.Join(dir, "copy")
+	written := lastWrite(path)
+	exact, err := f.copyTo(ctx, path, info, to)
+	if errors.Is(err, errOpened) {
+		if err = errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err == nil {
+			exact, err = f.copyTo(ctx, path, info, to)
+		}
+	}
+	if err == nil && !exact {
+		err = refuseDamaged(ctx, to, func() bool { return lastWrite(path).Equal(written) })
+	}
+	if err == nil {
+		copied, err = os.Open(to)
+	}
+	return copied, dir, err
+}
+
+// refuseDamaged returns ErrDamaged for a damaged copy whose source is quiet: a repair has more to work with in the
+// original files. Files that are being written would be torn as well, so then the copy is the best there is.
+func refuseDamaged(ctx context.Context, copied string, quiet func() bool) error {
+	if !quiet() {
+		return nil
+	}
+	if err := checkWith(ctx, copied, "quick_check"); errors.Is(err, ErrDamaged) && quiet() {
+		return err
+	}
+	return nil
+}
+
+func (f *Folder) copyTo(ctx context.Context, path string, info fs.FileInfo, to string) (exact bool, err error) {
+	defer catch(&err)
+	wait := cmp.Or(f.Wait, 30*time.Second)
+	if f.waited.Load() {
+		wait /= 10
+	}
+	src, err := openSource(ctx, path, info, wait)
+	if err != nil {
+		f.waited.CompareAndSwap(false, errors.Is(err, errLocked))
+		return false, err
+	}
+	defer src.Close()
+	return src.copyTo(ctx, to)
+}

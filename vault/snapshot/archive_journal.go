@@ -1,0 +1,125 @@
+package snapshot
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+
+	"holdfast/internal/format/sqlitefile"
+)
+
+// errLaterJournal says that a journal belongs to a later state of its database, and would damage the stored one.
+var errLaterJournal = errors.New("it was written after its database was stored")
+
+// storedAs says how a file was stored, and so what becomes of its journals.
+type storedAs int
+
+const (
+	storedPlain  storedAs = iota // they are stored as they are
+	storedAtRest                 // they are stored as long as they hold no data
+	storedCopy                   // they are left out
+)
+
+// journaled is a file that has a journal beside it, by the names.
+type journaled struct {
+	known  chan struct{} // nil until the walk hands the file to a reader; closed once stored is set
+	stored storedAs
+}
+
+// settle tells the walk whether the journals are needed. The first call counts.
+func (d *journaled) settle(as storedAs) {
+	if d == nil {
+		return
+	}
+	select {
+	case <-d.known:
+	default:
+		d.stored = as
+		close(d.known)
+	}
+}
+
+// noteJournals finds the names of a folder that have journals.
+func (r *archiving) noteJournals(d *pendingDir, names []string) {
+	if r.sink == nil || r.options.CopyDatabase == nil {
+		return
+	}
+	for _, name := range names {
+		if database, ok := databaseOf(name); ok {
+			if d.journaled == nil {
+				d.journaled = map[string]*journaled{}
+			}
+			d.journaled[database] = &journaled{}
+		}
+	}
+}
+
+// withJournal returns nil unless a file has a journal. Then it must be read: its changes may lie only there.
+func (r *archiving) withJournal(v *visit) *journaled {
+	if v.named() && r.options.CopyDatabase != nil { // its folder was not listed
+		for _, suffix := range JournalSuffixes() {
+			if _, err := v.in.lstat(v.name + suffix); err == nil {
+				r.noteJournals(v.parent, []string{v.nodeName() + suffix})
+			}
+		}
+	}
+	d := v.parent.journaled[v.nodeName()]
+	if d != nil {
+		d.known = make(chan struct{})
+	}
+	return d
+}
+
+// isJournalOf reports whether a name is a journal of a database that is stored in some way. A database sorts before its
+// journals, so the walk can wait here until that is known.
+func (v *visit) isJournalOf(ctx context.Context, as storedAs) bool {
+	if v.parent.journaled == nil {
+		return false
+	}
+	database, ok := databaseOf(v.nodeName())
+	d := v.parent.journaled[database]
+	if !ok || d == nil || d.known == nil {
+		return false
+	}
+	select {
+	case <-d.known:
+		return d.stored == as && v.in.isSQLites(v.name)
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// isSQLites tells a journal or its index from a user's file or folder of that name. One that has gone was SQLite's.
+func (f *folder) isSQLites(name string) bool {
+	info, err := f.lstat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return isGone(err)
+	}
+	file, err := f.open(name)
+	if err != nil {
+		return isGone(err)
+	}
+	defer file.Close()
+	var start [8]byte
+	_, _ = file.ReadAt(start[:], 0) // an unused one is empty, or begins with zeros
+	return sqlitefile.IsJournal(start[:]) || start == [8]byte{} || binary.NativeEndian.Uint32(start[:]) == indexVersion
+}
+
+// hasDataInJournal reports whether a journal beside a file holds data.
+func (f *folder) hasDataInJournal(name string) bool {
+	for _, suffix := range JournalSuffixes() {
+		info, err := f.lstat(name + suffix)
+		if err == nil && info.Mode().IsRegular() && sqlitefile.HoldsData(f.start(name+suffix), info.Size()) {
+			return true
+		}
+	}
+	return false
+}
+
+// dropJournal leaves out a journal that the stored database does not need.
+func (r *archiving) dropJournal(ctx context.Context, j fileJob) {
+	j.journaled.settle(storedPlain)
+	r.report.tell(Event{Path: j.path, Type: File, Action: Vanished})
+	j.in.release()
+	j.dir.drop(ctx, j.slot)
+}

@@ -1,0 +1,66 @@
+package snapshot
+
+import (
+	"context"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A program begins to write just after the backup has looked whether the database is at rest.
+func TestDatabaseAtRestIsNeverMixedWithALaterState(t *testing.T) {
+	frames := walStart + strings.Repeat("frame", 10)
+	for name, c := range map[string]struct {
+		look           int
+		file, written  string
+		names, content string
+		verbatim       bool
+	}{
+		"no write":           {0, "", "", "db db-wal", "old", true},
+		"before the reading": {1, "db", databasePage("new") + "page", "db", "with ", false},
+		"during the reading": {2, "db", databasePage("new") + "page", "db", "with ", false},
+		"before its journal": {2, "db-wal", frames, "db", "old", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, m := t.TempDir(), newMemStore()
+			putFile(t, filepath.Join(dir, "db"), databasePage("old"))
+			putFile(t, filepath.Join(dir, "db-wal"), "")
+			looks := 0
+			a := Archiver{Sink: m, Options: ArchiveOptions{
+				CopyDatabase: copier(t),
+				Now:          func() time.Time { return time.Now().Add(time.Hour) },
+				DatabaseAtRest: func(context.Context, string, fs.FileInfo) bool {
+					if looks++; looks == c.look {
+						putFile(t, filepath.Join(dir, c.file), c.written)
+					}
+					return true
+				},
+			}}
+			root, stats, _, err := a.Paths(t.Context(), []string{dir})
+			must(t, err)
+			target := t.TempDir()
+			restore(t, m, root, PathIn(dir), RestoreOptions{Target: target})
+			wantFile(t, filepath.Join(target, "db"), databasePage(c.content))
+			if got := strings.Join(listDir(t, target), " "); got != c.names || stats.Changed+stats.Unread > 0 {
+				t.Errorf("stored %q: %+v", got, stats)
+			}
+			if n := find(t, m, root, PathIn(dir)+"/db"); !n.Database || n.Verbatim != c.verbatim {
+				t.Errorf("%+v", n)
+			}
+		})
+	}
+}
+
+// Release f9276782 stored every database as a copy, and damaged some.
+func TestCopyOfADatabaseIsNeverTakenForUnchanged(t *testing.T) {
+	for _, verbatim := range []bool{false, true} {
+		now := Node{Type: File, Size: smallestPage, MTime: Time{1, 1}}
+		old := now
+		old.takeContent(&Node{Size: smallestPage, Database: true, Verbatim: verbatim})
+		if same := now.sameSince(&old, Span{Time{1000, 0}, Time{1000, 0}}); same != verbatim {
+			t.Errorf("verbatim: %v, unchanged: %v", verbatim, same)
+		}
+	}
+}
