@@ -19,17 +19,18 @@ import (
 	"holdfast/vault/jobs"
 )
 
-// Server is a running PostgreSQL or MySQL whose data folder lies in the sources. A copy of those files cannot be relied on.
+// Server is a running database server. A copy of its files cannot be relied on.
 type Server struct {
-	Product  string // PostgreSQL or MySQL, which stands for MariaDB too
-	Dir      string
-	Command  []string // dumps all its databases; nil if Obstacle says why there is none
-	Obstacle error
+	Product   string   // MySQL stands for MariaDB too
+	Dir       string   // of its data; empty if that is unknown
+	LoginFile string   // where Command looks for a password
+	Command   []string // dumps all its databases; nil if Obstacle says why there is none
+	Obstacle  error
 
 	trial string // the flag that leaves out the rows
 }
 
-// FindServers walks the sources.
+// FindServers walks the sources for the data folders of PostgreSQL and MySQL.
 func FindServers(ctx context.Context, s Sources) (found []Server) {
 	for _, top := range s.Paths {
 		_ = filepath.WalkDir(top+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
@@ -57,7 +58,7 @@ func postgresIn(dir string) []Server {
 	if _, running := processIn(dir, "postgres", "postmaster"); !running || len(lines) < 5 {
 		return nil
 	}
-	s, host := Server{Product: "PostgreSQL", Dir: dir, trial: "--schema-only"}, strings.TrimSpace(lines[4])
+	s, host := Server{Product: "PostgreSQL", Dir: dir, LoginFile: "~/.pgpass", trial: "--schema-only"}, strings.TrimSpace(lines[4])
 	if !filepath.IsAbs(host) {
 		host = "localhost"
 	}
@@ -71,6 +72,7 @@ func postgresIn(dir string) []Server {
 		u, unknown := user.LookupId(strconv.Itoa(uid))
 		if runuser, missing := exec.LookPath("runuser"); unknown == nil && missing == nil {
 			s.Command = slices.Concat([]string{runuser, "-u", u.Username, "--"}, s.Command)
+			s.LoginFile = filepath.Join(u.HomeDir, ".pgpass")
 		}
 	}
 	return []Server{s}
@@ -81,8 +83,8 @@ func mysqlIn(dir string) []Server {
 	if !running {
 		return nil
 	}
-	s := Server{Product: "MySQL", Dir: dir, trial: "--no-data"}
-	flags := []string{"--single-transaction", "--routines", "--events", "--hex-blob", "--all-databases"}
+	s := Server{Product: "MySQL", Dir: dir, LoginFile: "~/.my.cnf", trial: "--no-data"}
+	flags := []string{"--single-transaction", "--routines", "--events", "--hex-blob", "--max-allowed-packet=1G", "--all-databases"}
 	if process != "" {
 		socket := socketOf(process)
 		if socket == "" {
@@ -106,8 +108,8 @@ func (s *Server) dumpWith(programs []string, flags ...string) {
 	s.Obstacle = fmt.Errorf("%s is not installed", strings.Join(programs, " or "))
 }
 
-// Try dumps the definitions of all tables, which takes the same login as the dump itself.
-func (s Server) Try(ctx context.Context) error {
+// Try dumps the definitions of all tables, which takes the same login as the dump itself. Dir is the job's folder.
+func (s Server) Try(ctx context.Context, dir string) error {
 	if s.Obstacle != nil {
 		return s.Obstacle
 	}
@@ -115,7 +117,7 @@ func (s Server) Try(ctx context.Context) error {
 	defer cancel()
 	var said bytes.Buffer
 	trial := exec.CommandContext(ctx, s.Command[0], slices.Concat(s.Command[1:], []string{s.trial})...)
-	trial.Dir, trial.Stderr, trial.WaitDelay = s.Dir, &said, time.Second
+	trial.Dir, trial.Stderr, trial.WaitDelay = dir, &said, time.Second
 	if err := trial.Run(); err != nil {
 		return fmt.Errorf("%w: %s", err, bytes.TrimSpace(said.Bytes()))
 	}
@@ -130,13 +132,11 @@ func (s Server) Job(like jobs.NewJob, taken func(name string) bool) jobs.NewJob 
 
 // In returns the job that dumps the server. One whose dump program is given no port or socket counts.
 func (s Server) In(all []jobs.Job) (name string, found bool) {
-	programs := map[string][]string{"PostgreSQL": {"pg_dump"}, "MySQL": {"mysqldump", "mariadb-dump"}}[s.Product]
 	elsewhere := func(word string) bool {
 		return (strings.HasPrefix(word, "--port=") || strings.HasPrefix(word, "--socket=")) && !slices.Contains(s.Command, word)
 	}
 	for _, j := range all {
-		dumps := slices.ContainsFunc(programs, func(program string) bool { return strings.Contains(j.Value("command"), program) })
-		if dumps && !slices.ContainsFunc(j.Values("command"), elsewhere) {
+		if s.isDumpedBy(j.Value("command")) && !slices.ContainsFunc(j.Values("command"), elsewhere) {
 			return j.Name, true
 		}
 	}

@@ -2,10 +2,13 @@ package setupcmd
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/app/setup"
+	"holdfast/internal/system/shell"
 )
 
 // settleDumps keeps the database servers whose dump is wanted.
@@ -35,8 +38,11 @@ func (s *session) dumpStep(ctx context.Context) error {
 			s.addJobName(name)
 			continue
 		}
-		if err := server.Try(ctx); err != nil {
+		if err := unattended.AsTimer(func() error { return server.Try(ctx, filepath.Dir(s.draft.File)) }); err != nil {
 			s.failed("dump", server.Product+" in "+server.Dir+" is NOT backed up safely, because its dump has failed", err)
+			if server.Obstacle == nil {
+				s.say("The dump was tried as a timer will run it, without this shell's own variables. A password belongs in %s.", server.LoginFile)
+			}
 			s.todo("dump", "Or write a job for "+server.Product+" from a recipe of the manual, or run setup with --no-dumps.")
 			continue
 		}
@@ -48,6 +54,22 @@ func (s *session) dumpStep(ctx context.Context) error {
 		s.step("dump", stateDone, "Job %s stores a dump of %s as %s.", j.Name, server.Product, j.StdinName)
 	}
 	return nil
+}
+
+// nameOtherServers names the database servers of this machine that no job dumps. It connects to none of them.
+func (s *session) nameOtherServers() {
+	for _, server := range setup.ServersWithoutJob(s.draft.Jobs, s.servers) {
+		place := "on this machine"
+		if server.Dir != "" {
+			place = "in " + server.Dir
+		}
+		verdict := server.Product + " is running " + place + ", and is NOT backed up: no job stores a dump of it."
+		if server.Command == nil {
+			s.todo("dump", verdict+` To add one, see "Back up a database" in the manual.`)
+		} else {
+			s.todo("dump", verdict+" To add one, run:", s.command("setup", shell.Quote(server.Dir)))
+		}
+	}
 }
 
 func (s *session) addJobName(name string) {

@@ -30,7 +30,7 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if err := s.findJobs(); err != nil {
 		return err
 	}
-	if err := s.notifyStep(ctx); err != nil {
+	if err := s.asScheduled(func() error { return s.notifyStep(ctx) }); err != nil {
 		return err
 	}
 	if err := s.jobStep(); err != nil {
@@ -49,6 +49,7 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if s.saved {
 		s.drillStep(ctx, timed)
 	}
+	s.nameOtherServers()
 	return err
 }
 
@@ -81,6 +82,9 @@ func (s *session) notifyStep(ctx context.Context) error {
 	}
 	if err := notifying.SendTest(ctx, s.part(), all, notifying.TestMessage(s.id.String(), "")); err != nil {
 		s.failed("notify", "The test message has failed, so no one may be told when a backup fails", err)
+		if routes.Exec != "" && !s.noSchedule {
+			s.say("The command ran as a timer will run it, without this shell's own variables.")
+		}
 		if !isNew {
 			s.todo("test_notify", "Repeat the test message with:", s.command("config", "check", "--notify"))
 		}
@@ -220,7 +224,7 @@ func (s *session) backupStep(ctx context.Context, book jobs.Book, all []jobs.Job
 			continue
 		}
 		s.say("Backing up %s ...", strings.Join(append(j.Values("paths"), j.Values("stdin-name")...), ", "))
-		err := s.runJob(ctx, j)
+		err := s.asScheduled(func() error { return s.runJob(ctx, j) })
 		failed = errors.Join(failed, err)
 		switch {
 		case err == nil:

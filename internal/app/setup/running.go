@@ -1,0 +1,96 @@
+package setup
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/vault/jobs"
+)
+
+// product is a kind of database server.
+type product struct {
+	name             string
+	servers, dumpers []string                  // names of programs
+	in               func(dir string) []Server // nil if setup cannot write its job
+}
+
+func products() []product {
+	return []product{
+		{"PostgreSQL", []string{"postgres", "postmaster"}, []string{"pg_dump", "pg_basebackup"}, postgresIn},
+		{"MySQL", []string{"mariadbd", "mysqld"}, []string{"mysqldump", "mariadb-dump"}, mysqlIn},
+		{"MongoDB", []string{"mongod"}, []string{"mongodump"}, nil},
+		{"SQL Server", []string{"sqlservr"}, []string{"sqlcmd"}, nil},
+		{"Firebird", []string{"firebird"}, []string{"gbak", "nbackup"}, nil},
+	}
+}
+
+// ServersWithoutJob returns the servers of this machine that no job dumps, apart from those that are known already.
+// It finds none on a system without /proc.
+func ServersWithoutJob(all []jobs.Job, known []Server) (found []Server) {
+	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	for _, process := range processes {
+		s, ok := serverOf(process)
+		if !ok || s.mayBeIn(all) {
+			continue
+		}
+		isKnown := slices.ContainsFunc(known, func(k Server) bool { return sameFile(k.Dir, process+"/cwd") })
+		isNamed := slices.ContainsFunc(found, func(f Server) bool { return f.Product == s.Product && f.Dir == s.Dir })
+		if !isKnown && !isNamed {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// serverOf returns the server whose main process has that folder in /proc. The data folder of another user's server, or
+// of one in a container, stays unknown.
+func serverOf(process string) (Server, bool) {
+	program, parent := programOf(process)
+	for _, p := range products() {
+		if !slices.Contains(p.servers, program) {
+			continue
+		}
+		if above, _ := programOf(parent); above == program {
+			break
+		}
+		if dir, _ := os.Readlink(process + "/cwd"); p.in != nil && sameFile(dir, process+"/cwd") {
+			if found := p.in(dir); len(found) > 0 {
+				return found[0], true
+			}
+		}
+		return Server{Product: p.name}, true
+	}
+	return Server{}, false
+}
+
+// programOf returns the name of a process, and its parent's folder in /proc. Both are empty if it has ended.
+func programOf(process string) (program, parent string) {
+	status, _ := os.ReadFile(process + "/status")
+	for line := range strings.Lines(string(status)) {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), ":\t"); {
+		case key == "Name":
+			program = value
+		case key == "State" && strings.HasPrefix(value, "Z"):
+			return "", ""
+		case key == "PPid":
+			parent = "/proc/" + value
+		}
+	}
+	return program, parent
+}
+
+// mayBeIn is In, but also counts a dump in a hook, and any dump if the server's address is unknown.
+func (s Server) mayBeIn(all []jobs.Job) bool {
+	_, found := s.In(all)
+	return found || slices.ContainsFunc(all, func(j jobs.Job) bool {
+		return s.isDumpedBy(j.Value("before")) || s.Command == nil && s.isDumpedBy(j.Value("command"))
+	})
+}
+
+// isDumpedBy reports whether a command names a program that dumps this kind of server.
+func (s Server) isDumpedBy(command string) bool {
+	named := func(program string) bool { return strings.Contains(command, program) }
+	return slices.ContainsFunc(products(), func(p product) bool { return p.name == s.Product && slices.ContainsFunc(p.dumpers, named) })
+}
