@@ -39,12 +39,14 @@ const (
 // together, and agree, proves nothing.
 type Watch struct {
 	read   func() (wall time.Time, passed time.Duration) // passed never jumps
+	asleep func() time.Duration                          // since the boot; passed leaves it out
 	others func() (count int, skew time.Duration)        // the others' median less ours
 	path   string                                        // of the file that remembers the time
 
 	mu     sync.Mutex
 	wall   time.Time
 	passed time.Duration
+	slept  time.Duration
 	jumped time.Duration // all jumps together
 	last   time.Time     // the latest that was written down
 }
@@ -58,7 +60,12 @@ func NewWatch(dir string, now func() time.Time, others func() (int, time.Duratio
 		read:   func() (time.Time, time.Duration) { t := now(); return t.Round(0), t.Sub(start) },
 		others: others, path: filepath.Join(dir, clockName),
 	}
+	w.asleep = timeAsleep
+	if start == start.Round(0) { // such a clock is not the machine's, and does not sleep with it
+		w.asleep = func() time.Duration { return 0 }
+	}
 	w.wall, w.passed = w.read()
+	w.slept = w.asleep()
 	text, err := settings.ReadFile(w.path, clockLimit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read clock: %w", err)
@@ -100,12 +107,16 @@ func (e *AdvisedError) Error() string { return e.Cause.Error() + "; " + e.Next }
 func (e *AdvisedError) Unwrap() error { return e.Cause }
 
 // look adds up jumps. The caller holds the lock.
+//
+// SPEC: Sleep that the system's boot clock confirms is no jump.
 func (w *Watch) look() {
 	wall, passed := w.read()
-	if jump := wall.Sub(w.wall) - (passed - w.passed); jump.Abs() >= clockStep {
+	slept := w.asleep()
+	if jump := wall.Sub(w.wall) - (passed - w.passed) - (slept - w.slept); jump.Abs() >= clockStep {
 		w.jumped += jump
 	}
 	w.wall, w.passed = wall, passed
+	w.slept = slept
 }
 
 // Remember writes the time down, unless it is in doubt, or no other node is there to agree

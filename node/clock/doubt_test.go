@@ -16,6 +16,7 @@ import (
 type machine struct {
 	wall   time.Time
 	passed time.Duration
+	slept  time.Duration
 	count  int           // other nodes
 	skew   time.Duration // their median less ours
 }
@@ -25,12 +26,18 @@ func (m *machine) pass(d time.Duration) {
 	m.passed += d
 }
 
+func (m *machine) sleep(d time.Duration) {
+	m.wall = m.wall.Add(d)
+	m.slept += d
+}
+
 // on begins to watch as a node does that is started on the machine.
 func (m *machine) on(t *testing.T, dir string) *Watch {
 	t.Helper()
 	w, err := NewWatch(dir, func() time.Time { return m.wall }, func() (int, time.Duration) { return m.count, m.skew })
 	must(t, err)
 	w.read = func() (time.Time, time.Duration) { return m.wall, m.passed }
+	w.asleep = func() time.Duration { return m.slept }
 	w.wall, w.passed = w.read()
 	return w
 }
@@ -52,6 +59,12 @@ func TestClockDoubt(t *testing.T) {
 			_ = w.Doubt()
 			m.wall = m.wall.Add(-time.Hour)
 		}, false},
+		"a year of nights asleep": {func(m *machine, w *Watch) {
+			repeat(365, func() { m.pass(16 * time.Hour); m.sleep(8 * time.Hour); _ = w.Doubt() })
+		}, false},
+		"a jump during sleep":              {func(m *machine, _ *Watch) { m.sleep(time.Hour); m.wall = m.wall.Add(time.Hour) }, true},
+		"sleep that the wall clock misses": {func(m *machine, _ *Watch) { m.slept = time.Hour }, true},
+		"sleep that others deny":           {func(m *machine, _ *Watch) { m.sleep(time.Hour); m.count, m.skew = 3, -time.Hour }, true},
 		"many jumps of a minute": {func(m *machine, w *Watch) {
 			repeat(20, func() { m.pass(time.Hour); m.wall = m.wall.Add(time.Minute); _ = w.Doubt() })
 		}, true},
