@@ -57,8 +57,9 @@ func service(program, dir, account string) timer.Service {
 	hidden := func(top string) bool { return within(dir, top) || within(program, top) }
 	return timer.Service{
 		What: "holdfast storage node", Args: []string{program, "node", "run", "--dir", dir}, Data: dir, Account: account,
-		Final:    []int{64, 65}, // the folder or its configuration cannot be used
-		Confined: account == PackageAccount && !slices.ContainsFunc([]string{"/home", "/root", "/run/user", "/tmp", "/var/tmp", "/dev"}, hidden),
+		Final:     []int{65}, // the configuration cannot be used; a missing folder may yet be mounted
+		Removable: true,
+		Confined:  account == PackageAccount && !slices.ContainsFunc([]string{"/home", "/root", "/run/user", "/tmp", "/var/tmp", "/dev"}, hidden),
 	}
 }
 

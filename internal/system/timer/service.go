@@ -36,6 +36,8 @@ type Service struct {
 	// Confined lets the command do nothing but use the network and write to Data, where the scheduler can do that.
 	// Neither the program nor Data may then be in a home or a temporary folder.
 	Confined bool
+	// Removable says that the disk with Data may come late or go away, and that the command deals with that.
+	Removable bool
 	// Provided marks a systemd unit that a package or an administrator has written. It is turned on and off, and
 	// gets Env from a drop-in.
 	Provided bool

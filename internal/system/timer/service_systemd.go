@@ -50,7 +50,7 @@ func (s Service) Unit() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "[Unit]\nDescription=%s\n", s.What)
 	if !s.User { // a user's systemd knows neither these targets nor the mounts
-		fmt.Fprintf(&b, "Wants=network-online.target\nAfter=network-online.target time-sync.target\nRequiresMountsFor=%s\n", plainWords(s.Data))
+		b.WriteString("Wants=network-online.target\nAfter=network-online.target time-sync.target\n" + s.mountLines())
 	}
 	b.WriteString("StartLimitIntervalSec=0\n\n[Service]\nType=exec\n")
 	if s.Account != "" {

@@ -21,7 +21,7 @@ func nodeRun(a *cli.App) *cobra.Command {
 		Use: "run", Short: "run a node in the foreground", Args: cli.Exactly(0),
 		Long: "Runs the node in the foreground and logs to standard error. If its volume is unavailable (for\n" +
 			"example, not mounted), the node pauses: it accepts no shards, writes nothing elsewhere, and\n" +
-			"resumes when the volume is back.",
+			"resumes when the volume is back. A node with a service also waits for the disk with its whole folder.",
 		Example: "  holdfast node run",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := thisnode.NeedDir(dir); err != nil {
@@ -39,11 +39,7 @@ func nodeRun(a *cli.App) *cobra.Command {
 			}
 			defer cli.SaveMemory(ctx)()
 			h, _ := cli.Home() // a service may have none
-			n, err := node.Open(ctx, dir, node.Options{Log: log, Home: h.Dir})
-			if err != nil {
-				return err
-			}
-			return n.Run(ctx)
+			return runOnDisk(ctx, dir, node.Options{Log: log, Home: h.Dir})
 		},
 	}
 	thisnode.DirFlag(c, &dir)
