@@ -41,3 +41,12 @@ func (a *App) advise(s *vault.Session, err error) error {
 	}
 	return a.withWaysOn(s, err)
 }
+
+// MoreHint adds a clause to the hint of an error, and changes nothing else about it.
+type MoreHint struct {
+	Err  error
+	Text string
+}
+
+func (m MoreHint) Error() string { return m.Err.Error() }
+func (m MoreHint) Unwrap() error { return m.Err }

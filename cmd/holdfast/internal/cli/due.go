@@ -6,7 +6,7 @@ import (
 
 // Due is something that a closed network asks of a vault's charter.
 type Due struct {
-	Kind      follow.Kind `json:"kind"` // arrives, leaves, removed, gone, new_node or renew
+	Kind      follow.Kind `json:"kind"` // arrives, leaves, removed, gone, new_node, renew or hands_over
 	Name      string      `json:"name"` // of the operator, by its own word
 	Key       string      `json:"key"`
 	InvitedBy string      `json:"invited_by,omitempty"` // the name and fingerprint of a newcomer's inviter

@@ -117,6 +117,9 @@ func (a *App) Fail(err error) int {
 	if a.Reported {
 		return e.Exit.Code
 	}
+	if more := new(MoreHint); errors.As(err, more) {
+		e.Hint += "; " + more.Text
+	}
 	e.Message, e.Hint = a.Hints.Complete(e.Message), a.Hints.Complete(e.Hint)
 	var stuck StuckError
 	isStuck := errors.As(err, &stuck)

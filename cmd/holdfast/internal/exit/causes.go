@@ -135,7 +135,8 @@ func Causes() []cause {
 		{charters.ErrWaits, Forbidden, "run the same command again when the request has passed; guardians, if any, approve or veto it: holdfast guardian approve REQUEST"},
 		{devices.ErrNotRotated, Network, "run the same command again when more operators are up"},
 		{devices.ErrNoGateways, Forbidden, "upgrade the vault, then repeat this command: holdfast vault change --upgrade --phrase-file KIT"},
-		{charters.ErrUnguarded, Forbidden, "appoint guardians first: invite two or more with holdfast guardian invite NAME, then: holdfast vault change --add-guardian NAME --add-guardian NAME --phrase-file KIT"},
+		{charters.ErrUnguarded, Forbidden, "appoint guardians first: invite two or more with holdfast guardian invite NAME, then: holdfast vault change --add-guardian NAME --add-guardian NAME --phrase-file KIT" +
+			"; a new vault needs neither guardians nor a wait: holdfast vault move"},
 		{holders.ErrNoBackups, Config, "stored data can be restored; to allow backups again, the owner changes the code: holdfast vault change --phrase-file KIT"},
 		{holders.ErrCode, Usage, "name one of the codes that are possible, or leave out --code"},
 		{ledger.ErrSetting, Usage, "choose a shorter time: with this one no request could ever pass"},

@@ -115,7 +115,7 @@ func explainCause(err error) explained {
 		}
 	}
 	if message, similar, ok := unknownCommand(err); ok {
-		return explained{Usage, message, similar + "run holdfast --help for the list of commands"}
+		return explained{Usage, message, similar + "run holdfast help all for the list of commands"}
 	}
 	if errors.As(err, new(ofNode)) {
 		return explained{Failed, err.Error(), hintNothingNode}

@@ -52,7 +52,7 @@ func resticCommands(a *cli.App) []*cobra.Command {
 			Use: use, Short: short, Hidden: true, Args: cli.Exactly(args), Example: "  holdfast " + use + " --compat restic",
 			RunE: func(c *cobra.Command, args []string) error {
 				if !a.LikeRestic() {
-					return exit.WithHint(fmt.Errorf("%s is a command of restic", c.Name()), exit.Usage, "add --compat restic for scripts that need it; holdfast --help lists holdfast's commands")
+					return exit.WithHint(fmt.Errorf("%s is a command of restic", c.Name()), exit.Usage, "add --compat restic for scripts that need it; holdfast help all lists holdfast's commands")
 				}
 				p, err := profileOf(a)
 				if err != nil {

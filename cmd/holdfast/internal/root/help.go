@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,36 +13,64 @@ import (
 	"holdfast/internal/format/prose"
 )
 
-const rootHelp = `holdfast keeps encrypted backups on the disks of a network of independent operators.
+const rootHelp = `holdfast keeps encrypted backups on your own disks, or with a network of independent operators.
 No single operator can read or destroy them, and guardians can stop a deletion.`
 
-// firstCommands are what the program shows without arguments, in the order in which a beginner needs them.
+// firstCommands are what the short help shows, in the order in which a beginner needs them.
 func firstCommands() []string {
-	return []string{"network", "setup", "status", "ui", "backup", "snapshots", "restore", "forget"}
+	return []string{"setup", "status", "ui", "backup", "snapshots", "restore", "recover", "forget", "serve", "network", "guardian", "demo"}
 }
 
 // helpFunc prints the help of any command, fitted to the terminal.
 func helpFunc(a *cli.App) func(*cobra.Command, []string) {
 	return func(c *cobra.Command, _ []string) {
 		usage := c.UsageString()
-		if !c.HasParent() && len(a.Args) == 0 {
+		if !c.HasParent() {
 			usage = firstUsage(c)
 		}
-		for _, line := range helpLines(c, usage, cmp.Or(a.Width(), cli.DefaultWidth)) {
-			a.Printf("%s\n", line)
+		printHelp(a, c, usage)
+	}
+}
+
+func printHelp(a *cli.App, c *cobra.Command, usage string) {
+	for _, line := range helpLines(c, usage, cmp.Or(a.Width(), cli.DefaultWidth)) {
+		a.Printf("%s\n", line)
+	}
+}
+
+// addHelpAll teaches cobra's help command the topic "all".
+func addHelpAll(a *cli.App, root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"}) // it has just been added
+	root.RemoveCommand(help)                  // cobra adds it again when it runs
+	explain, complete := help.Run, help.ValidArgsFunction
+	help.Short = "explain a command; help all lists every command"
+	help.Run = func(c *cobra.Command, args []string) {
+		if !slices.Equal(args, []string{"all"}) {
+			explain(c, args)
+			return
 		}
+		root.InitDefaultHelpFlag()
+		root.InitDefaultVersionFlag()
+		printHelp(a, root, root.UsageString())
+	}
+	help.ValidArgsFunction = func(c *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+		words, directive := complete(c, args, begun)
+		if len(args) == 0 && strings.HasPrefix("all", begun) {
+			words = append(words, "all\tlist every command")
+		}
+		return words, directive
 	}
 }
 
 func firstUsage(root *cobra.Command) string {
-	text := "Start with:\n"
+	text := "Usage: holdfast COMMAND [flags]\n"
 	for _, name := range firstCommands() {
 		if c, _, err := root.Find([]string{name}); err == nil {
 			text += fmt.Sprintf("  %-10s %s\n", name, c.Short)
 		}
 	}
-	return text + "\nTo guard a vault, or to recover one on a new machine, start with holdfast ui.\n" +
-		"holdfast --help lists all commands, and holdfast COMMAND --help explains one.\n"
+	return text + "\nholdfast help all lists all commands, and holdfast COMMAND --help explains one.\n"
 }
 
 // helpLines fits a command's description and usage to a width. Examples stay whole, to be copied.

@@ -22,8 +22,11 @@ func helpOf(t *testing.T, args ...string) string {
 func TestBeginnersHelp(t *testing.T) {
 	rows := regexp.MustCompile(`(?m)^  [a-z-]+ +[a-z]`)
 	short := helpOf(t)
-	if n := len(rows.FindAllString(short, -1)); n != 8 || !strings.Contains(short, "holdfast --help") {
+	if n := len(rows.FindAllString(short, -1)); n != 12 || !strings.Contains(short, "holdfast help all") || strings.Count(short, "\n") > 23 {
 		t.Errorf("%d commands:\n%s", n, short)
+	}
+	if short != helpOf(t, "--help") || short != helpOf(t, "help") {
+		t.Error("--help and help differ from the short help")
 	}
 	for _, name := range firstCommands() {
 		description, _, _ := strings.Cut(helpOf(t, name, "--help"), "\nFlags:")
@@ -33,11 +36,10 @@ func TestBeginnersHelp(t *testing.T) {
 		t.Errorf("%q in:\n%s", words, short)
 	}
 	a, _, _ := clitest.New()
-	for _, all := range []string{helpOf(t, "--help"), helpOf(t, "help")} {
-		for _, c := range newRoot(a).Commands() {
-			if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
-				t.Errorf("the whole help lacks %s", c.Name())
-			}
+	all := helpOf(t, "help", "all")
+	for _, c := range newRoot(a).Commands() {
+		if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
+			t.Errorf("the whole help lacks %s", c.Name())
 		}
 	}
 }

@@ -54,7 +54,7 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	if ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))) {
 		err = exit.InterruptedError{Err: err}
 	}
-	return a.Fail(withPastedHint(err, args))
+	return a.Fail(withSetupHint(withPastedHint(err, args), ran))
 }
 
 // withPastedHint explains a usage error that a no-break space may have caused: a shell does not split words there.
@@ -99,6 +99,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		a.WithAdvice(c)
 		root.AddCommand(c)
 	}
+	addHelpAll(a, root)
 	return root
 }
 

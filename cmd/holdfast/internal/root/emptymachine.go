@@ -1,0 +1,51 @@
+package root
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/network/pass"
+	"holdfast/internal/node/nodehost"
+	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+)
+
+const hintSetup = "nothing is set up on this machine yet; to begin: holdfast setup PATH"
+
+// withSetupHint makes an error on an empty machine name setup.
+func withSetupHint(err error, ran *cobra.Command) error {
+	e := exit.Explain(err)
+	if e.Exit == exit.Interrupted || strings.Contains(e.Hint, "holdfast setup") || worksWithoutSetup(ran) || !isEmptyMachine() {
+		return err
+	}
+	if e.Hint == exit.Explain(local.ErrNoVault).Hint {
+		return exit.WithHint(err, e.Exit, hintSetup+"; for a vault that exists: holdfast recover, or holdfast vault join")
+	}
+	return cli.MoreHint{Err: err, Text: hintSetup}
+}
+
+// worksWithoutSetup reports whether a command line needs nothing of this machine, or is another way to begin.
+// The owner of a lost machine must not be told to start afresh.
+func worksWithoutSetup(c *cobra.Command) bool {
+	bringsItsOwn := slices.ContainsFunc([]string{"dir", "bootstrap", "key", "phrase-file", "share", "store"}, c.Flags().Changed)
+	return bringsItsOwn || cli.IsUnder(c, "setup", "recover", "demo", "testnet", "operator", "verify-receipt", "man",
+		"network create", "network join", "node init", "guardian init", "guardian accept", "incident verify")
+}
+
+// isEmptyMachine reports whether this user has no vault, network or node, and guards no vault.
+func isEmptyMachine() bool {
+	h, err := cli.Home()
+	if err != nil {
+		return false
+	}
+	names, unread := h.Names()
+	_, noNetwork := pass.Open(h.Dir)
+	guarded, _ := guardian.StoreIn(h.Dir).List()
+	hasVault := len(names)+len(guarded) > 0 || unread != nil
+	return !hasVault && errors.Is(noNetwork, pass.ErrNone) && nodehost.DiskAway(nodehost.DefaultDir())
+}
