@@ -20,6 +20,7 @@ func Command(a *cli.App) *cobra.Command {
 		Example: "  holdfast bucket list\n  holdfast bucket rewind photos --to 2h",
 	}
 	c.AddCommand(listCommand(a), duCommand(a), quotaCommand(a), rewindCommand(a), lockedCommand(a), putBackCommand(a), forgetCommand(a))
+	c.AddCommand(createCommand(a))
 	return cli.Group(c)
 }
 
