@@ -70,7 +70,7 @@ func (v *Vault) judge(ctx context.Context, found func(health.Facts) error) error
 func statusOf(f health.Facts) Status {
 	all := f.Concerns()
 	st := Status{
-		Safe: f.Verdict().Safe(), Verdict: string(f.Verdict()), MayFail: f.Status.Withstands,
+		Safe: f.Verdict().Safe(), Verdict: string(f.Verdict()), MayFail: f.Status.MayFail(),
 		Members: f.Standing.Members, Answers: f.Standing.Answers, NeedsAttention: len(health.ExitCode.Select(all)) > 0,
 	}
 	for _, c := range all {

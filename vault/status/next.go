@@ -46,6 +46,8 @@ type Step struct {
 	// The operators in Behind are silent because their Relays are. Names has the relays in their place.
 	Relays, Behind []string `json:",omitzero"`
 
+	// Folders are those of Names, if all of these are seats of this machine's store.
+	Folders []string `json:",omitzero"`
 	// Irreplaceable says that the vault would refuse to replace these operators, so only a new vault can have others.
 	Irreplaceable bool `json:",omitzero"`
 }
@@ -64,7 +66,7 @@ func (st Status) BringBack(silent []string) Step {
 	slices.Sort(s.Relays)
 	s.Relays = slices.Compact(s.Relays)
 	s.Names = slices.Concat(s.Relays, slices.DeleteFunc(s.Names, func(name string) bool { return slices.Contains(s.Relays, name) }))
-	return s
+	return st.withFolders(s)
 }
 
 // BringBackOrReplace returns the step for silent operators that the vault needs in the long run.
@@ -72,7 +74,7 @@ func (st Status) BringBackOrReplace(silent []string) Step {
 	if s := st.BringBack(silent); len(s.Relays) > 0 || !st.Voters.Accept() { // no change passes without a quorum
 		return s
 	}
-	return Step{Kind: StepReplace, Names: silent, Irreplaceable: st.irreplaceable}
+	return st.withFolders(Step{Kind: StepReplace, Names: silent, Irreplaceable: st.irreplaceable})
 }
 
 // Next returns the step that answers the verdict.
@@ -176,7 +178,7 @@ func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	case len(st.BringBack(away).Relays) > 0:
 		return st.BringBack(away)
 	case stuck:
-		return Step{Kind: StepReplace, Names: away, Irreplaceable: st.irreplaceable}
+		return st.withFolders(Step{Kind: StepReplace, Names: away, Irreplaceable: st.irreplaceable})
 	}
 	return Step{Kind: StepWait}
 }

@@ -48,6 +48,7 @@ type Status struct {
 	Nodes      int            // nodes that may be, the same way
 	Alone      []Alone        // what the loss of one party alone would do besides: node, operator, zone
 	Reach      Reach          // what relays mean for these
+	Places     *Places        // the same in disks and machines; nil unless a person's own store has shards
 	Effective  custody.Effective
 	Law        []string // who holds more of a segment than may be lost, a line each: the first ones
 	LawCount   int      // of all such segments and parties
@@ -77,6 +78,7 @@ type Status struct {
 	logs    bucketview.Margin // of the buckets' open logs
 	up      []p2p.Node
 	relayed relays.Map
+	store   ownStore
 	gone    map[ident.PublicKey]bool // nodes whose loss is imagined
 	charter ledger.Charter
 
@@ -245,6 +247,7 @@ func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples i
 		return st, nil, err
 	}
 	st.Members, st.relayed = len(reports), insp.surveyRelays(ctx, m)
+	st.store = insp.findStore(m)
 	if insp.AllDeleted() {
 		st.Deleted = insp.requests.Deletions(ctx)
 	}
@@ -336,6 +339,7 @@ func (insp *Inspector) weighLoss(st *Status, m *custody.Map, loss *custody.Loss)
 	st.Withstands = m.Withstands(loss)
 	group.Wait()
 	insp.weighRelays(st, m, loss)
+	st.Places = st.weighPlaces(m, loss)
 	held := int64(0)
 	for _, h := range st.Holders {
 		held += h.Shards

@@ -33,7 +33,7 @@ type Party struct {
 	Name string // of an operator also the beginning of the key; of a node that, or a node's key
 }
 
-// ParseParty reads "operator=NAME", "zone=NAME" or "node=KEY".
+// ParseParty reads "operator=NAME", "zone=NAME" or "node=KEY", and for a person's own store "disk=FOLDER" or "machine=this".
 func ParseParty(text string) (Party, error) {
 	kind, name, ok := strings.Cut(text, "=")
 	p := Party{custody.Domain(kind), name}
@@ -41,10 +41,10 @@ func ParseParty(text string) (Party, error) {
 		return p, fmt.Errorf("%q is not operator=NAME, zone=NAME or node=KEY", text)
 	}
 	switch p.Kind {
-	case custody.Node, custody.Operator, custody.Zone:
+	case custody.Node, custody.Operator, custody.Zone, diskParty, machineParty:
 		return p, nil
 	}
-	return p, fmt.Errorf("%q: use operator, zone or node, not %q", text, kind)
+	return p, fmt.Errorf("%q: use operator, zone or node, not %q; a store also has disk and machine", text, kind)
 }
 
 // String is the form that ParseParty reads.
@@ -91,6 +91,9 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 	st, loss, err := insp.askHolders(ctx, m, StatusSamples)
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
+	}
+	if parties, err = st.store.expand(m, parties); err != nil {
+		return Loss{}, err
 	}
 	gone, err := insp.holdersOf(m, st.relayed, parties)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -18,10 +19,10 @@ import (
 
 // A creation writes a note of where the kit goes, then the kit, then publishes the vault, and saves the
 // profile last. So after any cut, a vault that nodes know has a kit which the next run finds.
-// No file that holds words is ever removed or replaced.
+// A creation never removes or replaces a file that holds words.
 
 const (
-	noteName  = "last"
+	noteName  = keptkit.NoteName
 	noteLimit = 64 << 10
 )
 
@@ -29,7 +30,7 @@ const (
 var ErrSecondVault = errors.New("this machine has a vault already, and setup makes no second one")
 
 // KitDir is the default folder of the kit.
-func KitDir(h local.Home) string { return filepath.Join(h.Dir, "kit") }
+func KitDir(h local.Home) string { return keptkit.Dir(h) }
 
 // Lock keeps a second set-up of this machine away. The error may be local.ErrBusy.
 func Lock(ctx context.Context, h local.Home) (unlock func(), err error) {

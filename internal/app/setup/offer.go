@@ -37,6 +37,7 @@ type Operator struct {
 	// founder, and in an open network.
 	Inviters []network.Participant
 	since    time.Time
+	zone     string
 }
 
 // Offer is what a network offers to a new vault.
@@ -143,7 +144,7 @@ func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now tim
 func operatorsOf(c holders.Census, now time.Time) (all []Operator) {
 	usable, others := c.Sort(ledger.CharterV1, now)
 	for key, nodes := range usable {
-		all = append(all, Operator{Key: key, Name: nodes[0].Certificate.Name})
+		all = append(all, Operator{Key: key, Name: nodes[0].Certificate.Name, zone: nodes[0].Certificate.Zone})
 	}
 	for _, u := range others {
 		all = append(all, Operator{Key: u.Operator, Name: u.Name, Obstacle: u.Why})

@@ -37,6 +37,8 @@ const (
 	Removed Kind = "removed" // from the network, by a majority of its operators
 	Renew   Kind = "renew"   // a member has lost its votes
 	Arrives Kind = "arrives"
+
+	HandsOver Kind = "hands_over" // a seat of the owner's store, which another operator can take
 )
 
 // Operator is who an item is about. Its names are foreign text.
@@ -74,7 +76,8 @@ func (f Facts) Due() (all []Item) {
 			item.Declined = item.Declined || f.passedOver(p)
 		}
 		item.Declined = item.Declined && !slices.Contains(f.Accepted, p.Key) && slices.Contains([]Kind{Arrives, Removed, Gone}, item.Kind)
-		if item.Kind != "" {
+		formerSeat := item.Kind == Arrives && item.Declined && f.isStoreSeat(p.Name)
+		if item.Kind != "" && !formerSeat {
 			all = append(all, item)
 		}
 	}
@@ -83,6 +86,7 @@ func (f Facts) Due() (all []Item) {
 			all = append(all, Item{Operator: Operator{m.Operator, cmp.Or(f.operator(m.Operator).Name, m.Name)}, Kind: Renew, Urgent: true})
 		}
 	}
+	all = append(all, f.handovers(all)...)
 	slices.SortStableFunc(all, func(a, b Item) int { return cmp.Compare(f.rank(a), f.rank(b)) })
 	return all
 }
@@ -97,6 +101,8 @@ func (f Facts) rank(i Item) int {
 	m, seat := f.Chain.Current().Member(i.Key)
 	switch {
 	case i.Kind == Arrives:
+		return 6
+	case i.Kind == HandsOver:
 		return 5
 	case i.Kind == Renew:
 		return 4
@@ -195,6 +201,8 @@ func (i Item) Text() string {
 		return i.String() + " is gone"
 	case NewNode:
 		return i.String() + " has a new node"
+	case HandsOver:
+		return i.Name + " can be handed over"
 	case Renew:
 		return i.String() + " cannot vote"
 	}

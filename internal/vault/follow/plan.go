@@ -60,6 +60,9 @@ func (s Step) Newcomer() (Item, bool) {
 // Taken reports whether the step is part of this change or of the one that follows.
 func (s Step) Taken() bool { return s.Outcome == Included || s.Outcome == Later }
 
+// reserves reports whether With is free for no other step. A seat that needs guardians keeps its successor meanwhile.
+func (s Step) reserves() bool { return s.Taken() || s.Kind == HandsOver }
+
 // Plan is the next change for what is due.
 type Plan struct {
 	Steps  []Step
@@ -96,12 +99,14 @@ func (f Facts) Plan(skip ...ident.PublicKey) Plan {
 	p.findFree(skip)
 	var plan Plan
 	for _, item := range p.due {
-		if item.Kind == Arrives && slices.ContainsFunc(p.taken, func(s Step) bool { return s.With.Key == item.Key }) {
+		if item.Kind == Arrives && slices.ContainsFunc(plan.Steps, func(s Step) bool { return s.reserves() && s.With.Key == item.Key }) {
 			continue
 		}
 		s := p.decide(item, slices.Contains(skip, item.Key))
 		if s.Taken() {
 			p.taken = append(p.taken, s)
+		}
+		if s.reserves() {
 			p.free = slices.DeleteFunc(p.free, func(i Item) bool { return i.Key == s.With.Key })
 		}
 		if s.Outcome != "" {
@@ -113,13 +118,7 @@ func (f Facts) Plan(skip ...ident.PublicKey) Plan {
 }
 
 func (p *planner) findFree(skip []ident.PublicKey) {
-	ch := p.Chain.Current()
-	p.free = slices.DeleteFunc(slices.Clone(p.due), func(i Item) bool { return i.Kind != Arrives || i.Declined || slices.Contains(skip, i.Key) })
-	for _, o := range p.Participants {
-		if _, seat := ch.Member(o.Key); o.Votes() && ch.Admits(o.Key) && !seat {
-			p.free = append(p.free, Item{Operator: Operator{o.Key, o.Name}})
-		}
-	}
+	p.free = slices.DeleteFunc(p.takers(p.due), func(i Item) bool { return i.Kind == Arrives && slices.Contains(skip, i.Key) })
 	p.free = slices.DeleteFunc(p.free, func(i Item) bool { _, why := p.nodeOf(i.Key); return why != "" })
 }
 
@@ -130,6 +129,8 @@ func (p *planner) decide(item Item, skipped bool) Step {
 	case item.Declined:
 		return Step{Item: item, Outcome: Declined}
 	case item.Kind == Renew && slices.ContainsFunc(p.taken, func(s Step) bool { return s.Key == item.Key }):
+		return Step{}
+	case item.Kind == HandsOver && len(p.free) == 0:
 		return Step{}
 	case item.Kind == Renew:
 		return Step{Item: item, Action: RenewKeys, Outcome: Later}
@@ -158,6 +159,8 @@ func (p *planner) options(item Item) (all []Step) {
 	next := p.after(p.taken)
 	_, seat := next.Member(item.Key)
 	switch {
+	case item.Kind == HandsOver:
+		return []Step{{Item: item, Action: Replace, With: p.free[0]}}
 	case item.Kind == NewNode:
 		return []Step{{Item: item, Action: Move}}
 	case item.Kind == Arrives && len(next.Members) < len(p.Chain.Base().Members):
@@ -240,7 +243,7 @@ func (p *planner) heldBack() (held []ident.PublicKey) {
 		}) {
 			return held
 		}
-		if p.taken[n-1].Kind != Arrives {
+		if kind := p.taken[n-1].Kind; kind != Arrives && kind != HandsOver {
 			break
 		}
 		held = append(held, p.taken[n-1].Key)

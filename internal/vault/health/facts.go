@@ -38,6 +38,8 @@ type Facts struct {
 	Evidence []status.Accusation
 	Closed   bool          // the vault is in a closed network
 	Due      []follow.Item // what that network asks of the charter, the most urgent first
+	Handover Handover
+	KitHere  bool
 
 	Jobs       []jobs.State // of this machine
 	CatchingUp []string     // the jobs that are late, and may still make up for that

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/vault"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/jobs"
@@ -64,6 +65,8 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Sources, err = s.Catalog.Sources(ctx)
 	f.Note(PartSources, err)
 	f.Due, f.Closed = glance.Open(st)
+	f.Handover = HandoverOf(s, st)
+	f.KitHere = len(keptkit.Find(s.Home, f.Vault).Files) > 0
 	f.askSources(ctx, s)
 }
 

@@ -50,6 +50,12 @@ const (
 	NarrowSpread    concern.Kind = "narrow_spread"
 	ChangeDue       concern.Kind = "change_due"
 	UnreadEvents    concern.Kind = "unread_events"
+
+	KitHere     concern.Kind = "kit_here"     // the kit is still where setup has put it
+	OneMachine  concern.Kind = "one_machine"  // the data would be lost with the store's machine
+	GrowthWaits concern.Kind = "growth_waits" // more seats for others need guardians and time
+	SeatMoving  concern.Kind = "seat_moving"
+	SeatSpare   concern.Kind = "seat_spare"
 )
 
 // VerdictKinds lists the kinds that word the verdict.

@@ -15,6 +15,10 @@ import (
 // notes lists what a person should do some day. Most fit one line of a terminal with their next step.
 func (f Facts) notes() (all []concern.Concern) {
 	st := f.Status
+	all = f.ofPlaces()
+	if f.KitHere {
+		all = append(all, note(KitHere, "the kit may be only on this machine", "print it: holdfast vault paper"))
+	}
 	if outdated := f.guardians(func(g requests.Confirmed) bool { return g.Outdated }); len(outdated) > 0 {
 		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update holdfast", "holdfast guardian confirm"))
 	} else if names := f.guardians(func(g requests.Confirmed) bool { return !g.Counts() || g.Old(st.Asked) }); len(names) > 0 {
@@ -35,7 +39,7 @@ func (f Facts) notes() (all []concern.Concern) {
 	if st.Reach.Entrance != "" {
 		all = append(all, note(SoleEntrance, EntranceText(st.Reach.Entrance), HintHostName))
 	}
-	if st.LawCount > 0 {
+	if st.LawCount > 0 && (st.Places == nil || !st.Places.NeedsMachine) { // else the verdict says more
 		all = append(all, note(NarrowSpread, "some data is spread too narrowly", HintVerbose))
 	}
 	if unread := f.unreadText(); unread != "" {

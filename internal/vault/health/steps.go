@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/shell"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
@@ -20,6 +21,9 @@ const (
 
 // StepText words a step that brings back backups or shards.
 func StepText(s status.Step) string {
+	if len(s.Folders) > 0 {
+		return "plug in the disk with " + prose.Some(s.Folders) + "; if it is dead: holdfast store replace " + shell.Quote(s.Folders[0]) + " NEW --phrase-file KIT"
+	}
 	switch s.Kind {
 	case status.StepBackup:
 		return "holdfast backup PATH"

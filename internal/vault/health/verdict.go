@@ -33,9 +33,9 @@ func (f Facts) Headline() concern.Concern {
 	c := concern.Concern{Next: StepText(st.Next(f.Standing))}
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return concern.Concern{Subject: "safe: " + vault + " is whole; " + MayGo(st.Withstands)}
+		return concern.Concern{Subject: SafeLabel(st) + vault + " is whole; " + Margin(st)}
 	case status.VerdictReduced:
-		c.Subject = "safe: all of " + vault + " can be read, but some spare data is missing; " + MayGo(st.Withstands)
+		c.Subject = SafeLabel(st) + "all of " + vault + " can be read, but some spare data is missing; " + Margin(st)
 	case status.VerdictEmpty:
 		c.Subject = "nothing is stored yet in " + vault
 	case status.VerdictUnknown:
@@ -77,7 +77,7 @@ func (f Facts) unreadable(next string) concern.Concern {
 
 func (f Facts) atRisk(next string) concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
-	text := "all of " + vault + " can be read, but too much spare data is missing; " + MayGo(st.Withstands)
+	text := "all of " + vault + " can be read, but too much spare data is missing; " + Margin(st)
 	if doubt := st.Buckets.Doubt(); doubt != nil {
 		text = vault + " lacks spare data, and " + failure.Text(doubt)
 	}

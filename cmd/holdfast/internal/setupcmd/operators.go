@@ -40,6 +40,9 @@ func (s *session) survey(ctx context.Context) (err error) {
 	s.chosen = slices.DeleteFunc(slices.Clone(s.offer.Operators), func(op setup.Operator) bool {
 		return op.Obstacle != "" || len(wanted) > 0 && !wanted[op.Key.String()]
 	})
+	if len(wanted) == 0 {
+		s.chosen = setup.WithFewerSeats(s.chosen)
+	}
 	silent := slices.DeleteFunc(slices.Clone(s.offer.Operators), func(op setup.Operator) bool { return !op.Silent() })
 	if s.written.Kit != nil && len(silent) > 0 { // they may be the ones that know its vault
 		return s.unfinished(exit.WithHint(fmt.Errorf("no answer from %s", namesOf(silent)), exit.Network, ""))
@@ -154,6 +157,9 @@ func (s *session) survivalText() string {
 		text += fmt.Sprintf(" New backups go on with %d of them down.", m.Down)
 	case relay.Carries == 0:
 		text += " New backups need all of them."
+	}
+	if n := setup.SeatsAmong(s.chosen); n > 1 {
+		text += fmt.Sprintf(" But %d of them are on one machine, and are lost together with it.", n)
 	}
 	if relay.Carries > 0 {
 		text += fmt.Sprintf(" %s is the only relay for %d of them, so while it is down, backups and restores may stop. "+

@@ -40,15 +40,16 @@ type marginFields struct {
 	Operators      int   `json:"operators_may_be_lost"` // whichever they are, with relays counted; -1 if data is out of reach
 	AcceptsBackups bool  `json:"accepts_backups"`
 
-	Relays *reachJSON `json:"relays,omitempty"` // if a holder or member depends on relays
+	Relays *reachJSON  `json:"relays,omitempty"` // if a holder or member depends on relays
+	Places *placesJSON `json:"places,omitempty"` // if a store of the owner has shards; its seats count as one operator
 }
 
 func marginFieldsOf(st status.Status) marginFields {
 	r := st.Report
 	return marginFields{
 		Segments: r.Segments, Bytes: r.Bytes, Shards: r.Shards, Doubtful: st.Doubtful, Worst: r.Worst.Live, Margin: r.Worst.Margin(),
-		K: r.Worst.Code.K, N: r.Worst.Code.N, BelowTarget: r.Below, Operators: st.Withstands, AcceptsBackups: st.AcceptsBackups(),
-		Relays: reachOf(st),
+		K: r.Worst.Code.K, N: r.Worst.Code.N, BelowTarget: r.Below, Operators: st.MayFail(), AcceptsBackups: st.AcceptsBackups(),
+		Relays: reachOf(st), Places: placesOf(st),
 	}
 }
 

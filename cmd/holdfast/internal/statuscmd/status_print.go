@@ -34,10 +34,7 @@ func PrintHolders(a *cli.App, st status.Status) {
 			a.Printf("  operator %s, node %s: %s\n", h.Name, h.Node.Short(), line)
 		}
 	}
-	a.Printf("spread: %.1f effective operators, %.1f effective zones; the largest operator holds %.0f %%\n", st.Effective.Operators, st.Effective.Zones, 100*st.Effective.Largest)
-	if line := alone(st); line != "" {
-		a.Printf("%s\n", line)
-	}
+	printSpread(a, st)
 	printRelayed(a, st, "has proved no relay, so the margin does without it")
 	for _, line := range st.Law {
 		a.Printf("law: %s\n", line)

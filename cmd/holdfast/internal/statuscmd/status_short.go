@@ -95,7 +95,7 @@ func noteLine(c concern.Concern) string {
 func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
 	for _, row := range [][2]string{
 		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.Status.Buckets)}, {"guardians", v.guardianSummary()}, {"operators", v.operatorSummary()},
-		{"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
+		{"stored", placesSummary(v.Status.Places)}, {"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
 	} {
 		if row[1] != "" {
 			rows = append(rows, fmt.Sprintf("%-10s %s", row[0]+":", row[1]))
@@ -129,7 +129,7 @@ func (v statusView) operatorSummary() string {
 	for _, h := range v.Status.Holders {
 		names = append(names, h.Operator.String())
 	}
-	if slices.Sort(names); len(names) == 0 {
+	if slices.Sort(names); len(names) == 0 || v.Status.Places != nil {
 		return ""
 	}
 	relayed := len(v.Status.Reach.Relayed)

@@ -16,10 +16,10 @@ import (
 func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return fmt.Sprintf("safe: every byte is there; %s%s; %s", health.MayGo(st.Withstands), olderMargin(f, ch), provedSince(st))
+		return health.SafeLabel(st) + fmt.Sprintf("every byte is there; %s%s; %s", health.Margin(st), olderMargin(f, ch), provedSince(st))
 	case status.VerdictReduced:
-		return fmt.Sprintf("safe: every byte can be read; %s; %d of %s are missing; %s; next: %s",
-			health.MayGo(st.Withstands), f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
+		return health.SafeLabel(st) + fmt.Sprintf("every byte can be read; %s; %d of %s are missing; %s; next: %s",
+			health.Margin(st), f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:
@@ -89,6 +89,9 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	}
 	switch f.Verdict() {
 	case status.VerdictSafe:
+		if st.Places != nil {
+			return "all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); " + health.Margin(st)
+		}
 		return "every byte is safe: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); any " + prose.Plural(st.Withstands, "operator") + " may be lost"
 	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
@@ -117,7 +120,7 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 		return "not safe: all " + prose.Plural(int(r.Shards), "shard") + " are there, but the newest writes to the buckets are on too few operators"
 	}
 	return fmt.Sprintf("%s can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
-		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.MayGo(st.Withstands), outlook(st, ch, standing))
+		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st), outlook(st, ch, standing))
 }
 
 // outlook says what becomes of missing shards: members rebuild them if a quorum is up, and
@@ -128,7 +131,7 @@ func outlook(st status.Status, ch ledger.Charter, standing poll.Standing) string
 		return "nothing is repaired or backed up while only " + standing.Refusals()
 	case standing.Answers < ch.Quorum():
 		return fmt.Sprintf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
-	case step.Kind == status.StepReplace && !step.Irreplaceable:
+	case step.Kind == status.StepReplace && !step.Irreplaceable && len(step.Folders) == 0:
 		return fmt.Sprintf("the vault admits no other operator to take what %s held: bring it back, or put another in its place: %s",
 			strings.Join(step.Names, ", "), "holdfast vault change --replace OLD=NEW --phrase-file KIT")
 	case step.Kind != status.StepWait:

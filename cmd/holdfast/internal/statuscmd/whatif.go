@@ -25,13 +25,14 @@ import (
 func WhatifCommand(a *cli.App) *cobra.Command {
 	var lose []string
 	c := &cobra.Command{
-		Use: "whatif --lose operator=NAME", Short: "show what would be lost if some operators, zones or nodes failed", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "whatif --lose operator=NAME", Short: "show what would be lost if some disks, machines or operators failed", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Shows the effect of permanently losing the given operators, zones or nodes at the same time:\n" +
 			"which segments could not be rebuilt, which snapshots or buckets need them, and whether a backup would still\n" +
 			"be possible. The holders are checked as in holdfast status, and shards that are missing now\n" +
 			"count as lost. A node that would have no relay left is out of reach, and keeps its shards.\n" +
 			"Exits with 21 if data would be lost or out of reach, and with 8 if every snapshot was deleted.",
-		Example: "  holdfast whatif --lose operator=acme\n  holdfast whatif --lose operator=acme --lose zone=north\n  holdfast whatif --lose node=z6Mkr9... --json",
+		Example: "  holdfast whatif --lose disk=/mnt/a\n  holdfast whatif --lose machine=this\n" +
+			"  holdfast whatif --lose operator=acme\n  holdfast whatif --lose operator=acme --lose zone=north\n  holdfast whatif --lose node=z6Mkr9... --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			parties, err := parsePartiesToLose(lose)
 			if err != nil {
@@ -40,13 +41,13 @@ func WhatifCommand(a *cli.App) *cobra.Command {
 			return whatif(c.Context(), a, parties)
 		},
 	}
-	c.Flags().StringArrayVar(&lose, "lose", nil, "operator=NAME, zone=NAME or node=KEY; repeat to lose several at once")
+	c.Flags().StringArrayVar(&lose, "lose", nil, "operator=NAME, zone=NAME, node=KEY, disk=FOLDER or machine=this; repeat to lose several at once")
 	return c
 }
 
 func parsePartiesToLose(lose []string) ([]status.Party, error) {
 	if len(lose) == 0 {
-		return nil, exit.Usagef("--lose is needed: operator=NAME, zone=NAME or node=KEY")
+		return nil, exit.Usagef("--lose is needed: operator=NAME, zone=NAME or node=KEY; for a store of your own, disk=FOLDER or machine=this")
 	}
 	var parties []status.Party
 	for _, text := range lose {
@@ -87,7 +88,8 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 	case f.Verdict() == status.VerdictCutOff:
 		return exit.WithHint(errWouldBeCutOff, exit.OutOfReach, hintAnotherRelay)
 	case loss.Harms():
-		return exit.WithHint(errWouldBeLost, exit.OutOfReach, "spread new backups over more operators or sites; the losses above occur only if all of these fail at once")
+		return exit.WithHint(errWouldBeLost, exit.OutOfReach,
+			againstLoss(loss.After, "spread new backups over more operators or sites")+"; the losses above occur only if all of these fail at once")
 	}
 	return incomplete(f)
 }
@@ -179,7 +181,7 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
 	case r.LostCount == 0:
-		a.Printf("%s would survive: the worst segment has %s and needs %d; %s\n", everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.MayGo(st.Withstands))
+		a.Printf("%s would survive: the worst segment has %s and needs %d; %s\n", everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st))
 	default:
 		a.Printf("lost: %d of %s, %s; %d of %s\n", r.LostCount, prose.Plural(r.Segments, "segment"), prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
@@ -214,7 +216,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	f := st.Findings(standing)
 	switch f.Verdict() {
 	case status.VerdictLost:
-		return "not safe: " + whatIsLost(loss) + " would be lost; next: spread new backups over more operators"
+		return "not safe: " + whatIsLost(loss) + " would be lost; next: " + againstLoss(st, "spread new backups over more operators")
 	case status.VerdictWrong:
 		c, _ := health.OfBuckets(st.Buckets)
 		return "not safe: " + c.String()

@@ -175,7 +175,7 @@ func vaultList(a *cli.App) *cobra.Command {
 				a.Printf("%-20s %s\n", name, p.Vault)
 			}
 			if len(names) == 0 {
-				a.Say("no vault on this machine; next: holdfast vault create NAME --bootstrap ADDR")
+				a.Say("no vault on this machine; next: holdfast setup PATH")
 			}
 			return nil
 		},

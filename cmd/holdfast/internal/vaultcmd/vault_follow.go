@@ -25,7 +25,8 @@ import (
 )
 
 const followHelp = "In a closed network, --follow-network gathers the arrivals, departures and renewals that are due into\n" +
-	"one change. You confirm each new operator: on a terminal, or with --accept or --yes."
+	"one change. You confirm each new operator: on a terminal, or with --accept or --yes. A new operator takes\n" +
+	"a seat of your own store, if you have one, and the kit's file then gets the new addresses."
 
 // followFlags are the flags of `vault change --follow-network`.
 type followFlags struct {
@@ -94,6 +95,7 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if err := r.awaitGuardians(ctx); err != nil {
 		return err
 	}
+	r.adviseOnGrowth(r.plan())
 	if plan := r.plan(); r.dryRun || !plan.Has(follow.Included) {
 		return r.preview(ctx, plan)
 	}
@@ -104,6 +106,7 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if err != nil {
 		return err
 	}
+	defer afterHandover(a, s, s.Charter(), kit, change.phrase)
 	return r.apply(ctx, kit.Entropy)
 }
 
@@ -224,7 +227,8 @@ func (r *following) apply(ctx context.Context, words seal.Entropy) error {
 		plan.Change.Reason, plan.Change.RequestOnly = r.change.reason, r.change.requestOnly
 		before := r.session.Charter().CID()
 		err = applyChange(ctx, r.App, r.session, words, plan.Change, r.change.yes)
-		if err == nil && len(plan.Change.Expel)+len(plan.Change.Replace) > 0 && r.session.Charter().CID() != before {
+		renewsKit := slices.ContainsFunc(plan.Steps, func(s follow.Step) bool { return s.Kind == follow.HandsOver && s.Outcome == follow.Included })
+		if err == nil && !renewsKit && len(plan.Change.Expel)+len(plan.Change.Replace) > 0 && r.session.Charter().CID() != before {
 			r.Say("the kit has the addresses of the old operators; print a new one: holdfast vault paper --phrase-file KIT")
 		}
 		if err == nil && plan.Has(follow.NeedsGuardians) {

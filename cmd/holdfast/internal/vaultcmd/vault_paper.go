@@ -22,28 +22,53 @@ import (
 type paperFlags struct {
 	phrase, page, language, pointer string
 	bootstrap                       []string
+	printed                         bool
 }
 
 func vaultPaper(a *cli.App) *cobra.Command {
 	var f paperFlags
 	c := &cobra.Command{
-		Use: "paper --phrase-file FILE", Short: "write the recovery kit as a page for printing, and the guardians' cards", Args: cli.Exactly(0),
+		Use: "paper [--phrase-file FILE]", Short: "write the recovery kit as a page for printing, and the guardians' cards", Args: cli.Exactly(0),
 		Long: "Writes the kit as an HTML page with the members' current addresses, and beside it a card for each\n" +
 			"guardian. The page is as secret as the kit; the cards hold no secret. No file is replaced.\n" +
-			"If the vault cannot be reached, the page is made from the kit alone, without cards.",
-		Example: "  holdfast vault paper --phrase-file kit.txt\n  holdfast vault paper --phrase-file words.txt --bootstrap ADDR --page /media/stick/kit.html",
-		RunE:    func(c *cobra.Command, _ []string) error { return runPaper(c.Context(), a, f) },
+			"If the vault cannot be reached, the page is made from the kit alone, without cards.\n\n" +
+			"Without --phrase-file it names the page that setup has left on this machine. Once you have a copy,\n" +
+			"--printed asks for three of its words, and then removes the kit from this machine.",
+		Example: "  holdfast vault paper\n  holdfast vault paper --printed\n" +
+			"  holdfast vault paper --phrase-file kit.txt\n  holdfast vault paper --phrase-file words.txt --bootstrap ADDR --page /media/stick/kit.html",
+		RunE: func(c *cobra.Command, _ []string) error { return runPaper(c.Context(), a, f) },
 	}
 	fl := c.Flags()
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.page, "page", "", "where to write the page (default: beside the kit, ending in .html)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
+	fl.BoolVar(&f.printed, "printed", false, "ask for three words of your copy, then remove the kit that setup has left here")
 	guarding.LanguageFlag(c, &f.language)
 	return c
 }
 
 func runPaper(ctx context.Context, a *cli.App, f paperFlags) error {
+	switch {
+	case f.printed && f.phrase+f.page != "":
+		return exit.Usagef("--printed asks for words from your copy, and goes with neither --phrase-file nor --page")
+	case f.printed:
+		return removeKept(ctx, a)
+	case f.phrase != "":
+		return writePaper(ctx, a, f)
+	}
+	kept, _ := keptKit(a) // without it, --phrase-file is asked for
+	if len(kept.Files) > 0 && f.page == "" {
+		showKept(a, kept)
+		return nil
+	}
+	if len(kept.Files) > 0 {
+		f.phrase = kept.Files[len(kept.Files)-1]
+	}
+	return writePaper(ctx, a, f)
+}
+
+func writePaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	language, err := guarding.LanguageOf(f.language)
 	if err != nil {
 		return err

@@ -36,7 +36,9 @@ func (flaw Flaw) Facts() health.Facts {
 }
 
 // Flaws has one for each kind that package health finds, and one that another package reports.
-func Flaws() []Flaw { return slices.Concat(ofData(), ofRequests(), ofWork(), ofOperators(), Notes()) }
+func Flaws() []Flaw {
+	return slices.Concat(ofData(), ofRequests(), ofWork(), ofOperators(), ofStore(), Notes())
+}
 
 // Silence makes an operator fail to answer.
 func Silence(f *health.Facts, operator int) {

@@ -1,0 +1,70 @@
+package statuscmd
+
+import (
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
+	"holdfast/vault/status"
+)
+
+// placesJSON is the margin of a vault with a store of its own. Every other operator is one machine with one disk.
+type placesJSON struct {
+	Cover             status.Cover `json:"cover"` // no_disk, either_disk, any_disk, two_disks, no_machine or machines
+	Text              string       `json:"text"`
+	Here              bool         `json:"here"`  // the store is on this machine
+	Disks             []diskJSON   `json:"disks"` // of the store
+	Machines          int          `json:"machines"`
+	DisksMayBeLost    int          `json:"disks_may_be_lost"` // counted up to 2
+	MachinesMayBeLost int          `json:"machines_may_be_lost"`
+	NeedsMachine      bool         `json:"needs_machine"` // data would be lost with the store's machine
+}
+
+type diskJSON struct {
+	Number  int      `json:"number"`
+	Folders []string `json:"folders"` // empty on another machine
+	Seats   []string `json:"seats"`
+}
+
+func placesOf(st status.Status) *placesJSON {
+	p := st.Places
+	if p == nil {
+		return nil
+	}
+	return &placesJSON{
+		Cover: p.Cover, Text: health.Margin(st), Here: p.Here, Machines: p.Machines, NeedsMachine: p.NeedsMachine,
+		DisksMayBeLost: p.DisksMayFail, MachinesMayBeLost: st.MayFail(),
+		Disks: listOf(p.Disks, func(d status.Disk) diskJSON { return diskJSON{d.Number, prose.ListOf(d.Folders), d.Seats} }),
+	}
+}
+
+// placesSummary is empty for a vault without a store.
+func placesSummary(p *status.Places) string {
+	if p == nil {
+		return ""
+	}
+	others := prose.Mark(p.Machines > 1, prose.Plural(p.Machines-1, "other machine")+" and ")
+	return "on " + others + prose.Plural(len(p.Disks), "disk") + ": " + strings.Join(listOf(p.Disks, status.Disk.Name), ", ")
+}
+
+// printSpread says how evenly the shards lie.
+func printSpread(a *cli.App, st status.Status) {
+	if st.Places != nil {
+		a.Printf("stored: %s\n", placesSummary(st.Places))
+		return
+	}
+	e := st.Effective
+	a.Printf("spread: %.1f effective operators, %.1f effective zones; the largest operator holds %.0f %%\n", e.Operators, e.Zones, 100*e.Largest)
+	if line := alone(st); line != "" {
+		a.Printf("%s\n", line)
+	}
+}
+
+// againstLoss returns the advice for a vault with a store, or else the usual one.
+func againstLoss(st status.Status, usual string) string {
+	if st.Places == nil {
+		return usual
+	}
+	return health.HintInvite
+}

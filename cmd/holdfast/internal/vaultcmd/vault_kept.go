@@ -1,0 +1,91 @@
+package vaultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/access"
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/keptkit"
+	"holdfast/vault/paper"
+)
+
+// kitRemovedMessage is printed by vault paper --printed.
+type kitRemovedMessage struct {
+	Files []string `json:"files"` // empty if the kit was not on this machine
+}
+
+func (kitRemovedMessage) MessageType() string { return "kit_removed" }
+
+// keptKit finds the kit that setup has left for the command's vault. It asks no node.
+func keptKit(a *cli.App) (keptkit.Kept, error) {
+	h, err := cli.Home()
+	if err != nil {
+		return keptkit.Kept{}, err
+	}
+	id, err := access.VaultID(a)
+	if err != nil {
+		return keptkit.Kept{}, err
+	}
+	return keptkit.Find(h, id), nil
+}
+
+func showKept(a *cli.App, k keptkit.Kept) {
+	printed := papers{page: k.Page()}
+	if a.JSON {
+		a.Emit(paperMessage{k.Kit.Vault.String(), printed.files()})
+		return
+	}
+	showPapers(a, printed)
+	a.Say("open it in a browser, print it, and keep it in another building")
+	a.Say("then take it off this machine: holdfast vault paper --printed")
+}
+
+// removeKept removes the kit's files once the owner has typed words from a copy.
+func removeKept(ctx context.Context, a *cli.App) error {
+	k, err := keptKit(a)
+	if err == nil && len(k.Files) > 0 {
+		err = askAndRemove(ctx, a, k)
+	}
+	switch {
+	case err != nil:
+		return err
+	case a.JSON:
+		a.Emit(kitRemovedMessage{prose.ListOf(k.Files)})
+	case len(k.Files) == 0:
+		a.Printf("the kit is no longer where setup has put it\n")
+		a.Say("to search for other copies: holdfast doctor")
+	default:
+		a.Printf("the words are right, and the kit is removed from this machine\n")
+	}
+	return nil
+}
+
+func askAndRemove(ctx context.Context, a *cli.App, k keptkit.Kept) error {
+	if !a.CanAsk() {
+		return exit.WithHint(errors.New("the kit was not removed, because words from your copy must be typed first"), exit.Usage,
+			"run the same command on a terminal, or use the page: holdfast ui")
+	}
+	cli.Writef(a.Err, "type three words from your copy, not from these files, which are then removed:\n")
+	for _, file := range k.Files {
+		cli.Writef(a.Err, "  %s\n", cli.FileName(file))
+	}
+	answers := map[int]string{}
+	for _, q := range paper.Quiz(k.Kit.Entropy) {
+		err := a.AskHidden(ctx, fmt.Sprintf("word %d", q.Number), func(text string) error {
+			answers[q.Number] = strings.TrimSpace(text)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if err := k.Remove(answers); err != nil {
+		return exit.WithHint(err, exit.Failed, "compare your copy with "+k.Page()+", and run the same command again")
+	}
+	return nil
+}

@@ -1,0 +1,98 @@
+package health
+
+import (
+	"slices"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/follow"
+	"holdfast/ledger"
+	"holdfast/vault/status"
+)
+
+// Commands for a person's own store.
+const (
+	HintInvite  = "invite a NAS, a server or a friend: holdfast network invite NAME"
+	hintAddDisk = "add a disk: holdfast store add DIR"
+)
+
+// Margin says what a vault survives: in disks and machines if it has a store, and else in operators.
+func Margin(st status.Status) string {
+	p := st.Places
+	if p == nil {
+		return MayGo(st.Withstands)
+	}
+	if st.Withstands <= 0 {
+		return "no further disk or machine may be lost"
+	}
+	machine := storeMachine(p)
+	switch p.Cover {
+	case status.CoverMachines:
+		return "it survives the loss of any " + prose.Plural(st.MayFail(), "machine") + ", " + machine + " included"
+	case status.CoverNoMachine:
+		return "no further machine may be lost"
+	case status.CoverNoDisk:
+		return "it survives mistakes, but not the loss of a disk or of " + machine
+	}
+	disks := "any one disk"
+	if p.Cover == status.CoverEitherDisk {
+		disks = "either disk"
+	} else if p.Cover == status.CoverTwoDisks && st.Withstands >= 2 {
+		disks = "any two disks"
+	}
+	return "it survives mistakes and the loss of " + disks + ", but not of " + machine
+}
+
+func storeMachine(p *status.Places) string {
+	if p.Here {
+		return "this machine"
+	}
+	return "the store's machine"
+}
+
+// SafeLabel begins a good verdict. Data that one machine can take with it is not called safe.
+func SafeLabel(st status.Status) string {
+	return prose.Mark(st.Places == nil || !st.Places.NeedsMachine, "safe: ")
+}
+
+// NextPlace is the step towards a vault that survives more.
+func NextPlace(p *status.Places) string {
+	if p.Here && len(p.Disks) == 1 {
+		return hintAddDisk
+	}
+	return HintInvite
+}
+
+// GrowthText says what more seats for other operators take, and names the way without that.
+func GrowthText(ch ledger.Charter) string {
+	cooling := prose.FormatSpan(ch.Terms().Cooling)
+	needs := "the guardians' approval and up to " + cooling
+	if len(ch.Guardians) == 0 {
+		needs = "guardians, " + cooling + " to appoint them, and up to " + cooling + " more"
+	}
+	return "more seats for others need " + needs + "; a new vault needs neither guardians nor a wait, but uploads everything again: " + HintMove
+}
+
+// IsSmall reports whether a vault has so few members that its words alone can never add one.
+func IsSmall(ch ledger.Charter) bool { return len(ch.Members) > 0 && ch.Faults() == 0 }
+
+// ofPlaces lists the notes of a vault that could survive more, or is on its way there.
+func (f Facts) ofPlaces() (all []concern.Concern) {
+	if len(f.Handover.Moving) > 0 {
+		all = append(all, note(SeatMoving, "data is still moving away from "+prose.Some(f.Handover.Moving), "keep its machine and disk running"))
+	}
+	if spare := f.Handover.Spare; len(spare) > 0 {
+		all = append(all, note(SeatSpare, "this vault no longer needs "+prose.Some(spare), "holdfast store retire "+spare[0]))
+	}
+	p := f.Status.Places
+	growing := len(f.Due)+len(f.Handover.Moving) > 0
+	hasMore := f.Charter.Operators() > len(f.Charter.Members) || slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.Arrives })
+	seatWaits := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.HandsOver && i.Waits })
+	switch {
+	case seatWaits, IsSmall(f.Charter) && hasMore:
+		all = append(all, note(GrowthWaits, "other operators could take seats", GrowthText(f.Charter)))
+	case p != nil && p.NeedsMachine && !growing && f.Verdict().Safe():
+		all = append(all, note(OneMachine, "the data depends on "+storeMachine(p), NextPlace(p)))
+	}
+	return all
+}

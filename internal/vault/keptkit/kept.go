@@ -1,0 +1,104 @@
+package keptkit
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/system/mounts"
+	"holdfast/internal/typed"
+	"holdfast/vault/local"
+	"holdfast/vault/paper"
+)
+
+const (
+	// NoteName is the file in Dir that names the newest vault, and on its second line where its kit was written.
+	NoteName  = "last"
+	fileLimit = 1 << 20 // the page for printing is the largest
+)
+
+// ErrUnproved refuses to remove a kit of which no copy was shown.
+var ErrUnproved = errors.New("the kit was not removed, because the words do not match it")
+
+// Dir is the default folder of kits.
+func Dir(h local.Home) string { return filepath.Join(h.Dir, "kit") }
+
+// Kept is a vault's kit on this machine.
+type Kept struct {
+	Kit   local.Kit
+	Files []string // pages before their texts; none if the kit is not here
+}
+
+// Find returns the files that hold a vault's words where setup has written them. A kit that was written to another
+// disk, such as a stick, is the owner's copy, and is not among them.
+func Find(h local.Home, id ident.CID) (k Kept) {
+	for _, file := range candidates(h) {
+		if kit, _, err := read(file); err == nil && kit.Vault == id {
+			k.Kit = kit
+			k.Files = append(k.Files, file)
+		}
+	}
+	return k
+}
+
+func candidates(h local.Home) (files []string) {
+	dir, _ := filepath.Abs(Dir(h))
+	entries, _ := os.ReadDir(dir) // without the folder there is no kit
+	for _, e := range entries {
+		files = append(files, filepath.Join(dir, e.Name()))
+	}
+	note, _ := local.ReadLimited(filepath.Join(dir, NoteName), fileLimit)
+	if _, noted, ok := strings.Cut(string(note), "\n"); ok && mounts.Shared(filepath.Dir(noted), h.Dir) {
+		files = append(files, noted, paper.PagePath(noted))
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+// read opens only a plain file: a pipe could block.
+func read(file string) (kit local.Kit, text string, err error) {
+	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() {
+		return kit, "", local.ErrKit
+	}
+	data, err := local.ReadLimited(file, fileLimit)
+	if err != nil {
+		return kit, "", err
+	}
+	kit, err = local.ReadKit(bytes.NewReader(data))
+	return kit, string(data), err
+}
+
+// Page returns the file to print. The kit must be here.
+func (k Kept) Page() string { return k.Files[max(slices.IndexFunc(k.Files, isPage), 0)] }
+
+func isPage(file string) bool { return filepath.Ext(file) == ".html" }
+
+// Asked is how many words of a copy the owner must type.
+const Asked = 3
+
+// Remove removes the files if enough words were typed and all of them are right. Words are numbered from 1.
+//
+// SPEC: The kit's files are removed only after three words from a copy have been typed.
+func (k Kept) Remove(answers map[int]string) error {
+	words := strings.Fields(k.Kit.Entropy.Phrase())
+	if len(answers) < Asked {
+		return ErrUnproved
+	}
+	for number, answer := range answers {
+		if number < 1 || number > len(words) || !strings.EqualFold(typed.Plain(answer), words[number-1]) {
+			return ErrUnproved
+		}
+	}
+	for _, file := range k.Files {
+		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("remove kit: %w", err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package status
+
+import (
+	"maps"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger/custody"
+)
+
+// This file holds how the seats of one person's store count. They fail together, so they count as disks of one machine.
+
+// Cover is the worst loss that a vault with a store survives.
+type Cover string
+
+// The covers. With the first four, the data is lost with the store's machine.
+const (
+	CoverNoDisk     Cover = "no_disk"
+	CoverEitherDisk Cover = "either_disk"
+	CoverAnyDisk    Cover = "any_disk"
+	CoverTwoDisks   Cover = "two_disks"
+	CoverNoMachine  Cover = "no_machine" // some other machine is needed
+	CoverMachines   Cover = "machines"
+)
+
+// Places is a vault's margin in disks and machines. Every other operator counts as one machine with one disk.
+type Places struct {
+	Cover           Cover
+	Here            bool   // the store is on this machine
+	Disks           []Disk // of the store, that must have shards
+	Machines        int    // that must have shards
+	DisksMayFail    int    // whichever they are, counted up to 2; -1 if data is out of reach
+	MachinesMayFail int    // whichever they are; -1 likewise
+	NeedsMachine    bool   // data would be lost with the store's machine
+}
+
+// MayFail is Withstands, with all seats of a store counted as one operator.
+func (st Status) MayFail() int {
+	if st.Places == nil {
+		return st.Withstands
+	}
+	return min(st.Withstands, st.Places.MachinesMayFail)
+}
+
+// weighPlaces returns nil unless seats of a store must have shards. The status must be weighed with the same loss.
+func (st Status) weighPlaces(m *custody.Map, loss *custody.Loss) *Places {
+	p := &Places{Here: st.store.layout.Store != ""}
+	for _, d := range st.store.disks {
+		if slices.ContainsFunc(st.Holders, func(h HolderStatus) bool { return slices.Contains(d.Nodes, h.Node) }) {
+			p.Disks = append(p.Disks, d)
+		}
+	}
+	if len(p.Disks) == 0 {
+		return nil
+	}
+	others := map[ident.PublicKey]bool{}
+	for _, h := range st.Holders {
+		if !slices.Contains(nodesOn(p.Disks...), h.Node) {
+			others[h.Operator] = true
+		}
+	}
+	p.Machines = 1 + len(others)
+	p.weigh(func(lost ...Disk) int { return min(st.Withstands, st.marginWithout(m, loss, nodesOn(lost...))) })
+	return p
+}
+
+// marginWithout returns how many operators may fail besides some nodes; -1 if data would be lost with those.
+func (st Status) marginWithout(m *custody.Map, loss *custody.Loss, nodes []ident.PublicKey) int {
+	loss = loss.Clone()
+	gone := map[ident.PublicKey]bool{}
+	maps.Copy(gone, st.gone)
+	for _, node := range nodes {
+		loss.Node(node)
+		gone[node] = true
+	}
+	margin := m.Withstands(loss)
+	if logs := st.Buckets.Without(gone); logs.Logs > 0 {
+		return min(margin, logs.Withstands)
+	}
+	return margin
+}
+
+func (p *Places) weigh(marginWithout func(...Disk) int) {
+	now, withoutStore := marginWithout(), marginWithout(p.Disks...)
+	p.NeedsMachine = withoutStore < 0
+	p.MachinesMayFail = min(now, withoutStore+1)
+	p.DisksMayFail = min(now, 2)
+	for i, d := range p.Disks {
+		p.DisksMayFail = min(p.DisksMayFail, marginWithout(d)+1)
+		for _, second := range p.Disks[:i] {
+			if p.DisksMayFail == 2 && marginWithout(d, second) < 0 {
+				p.DisksMayFail = 1
+			}
+		}
+	}
+	p.Cover = p.cover()
+}
+
+func (p *Places) cover() Cover {
+	switch {
+	case p.MachinesMayFail > 0:
+		return CoverMachines
+	case !p.NeedsMachine:
+		return CoverNoMachine
+	case p.DisksMayFail <= 0:
+		return CoverNoDisk
+	case p.DisksMayFail == 2:
+		return CoverTwoDisks
+	case len(p.Disks) == 2 && p.Machines == 1:
+		return CoverEitherDisk
+	}
+	return CoverAnyDisk
+}
