@@ -21,6 +21,8 @@ type Facts struct {
 	Next       status.Step
 	Withstands int // further operators that may be lost
 	Operators  []Operator
+	Places     *status.Places // nil without a store
+	Handover   health.Handover
 
 	Snapshots int
 	Stored    int64 // bytes, before redundancy
@@ -71,7 +73,7 @@ type Buckets struct {
 	Alarm       bucketview.Alarm
 }
 
-// Operator sums up the holders of one operator.
+// Operator sums up the holders of one operator, or of one disk of a store.
 type Operator struct {
 	Key, Name       string
 	Shards, Missing int64

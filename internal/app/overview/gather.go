@@ -58,7 +58,9 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 func (g *gathering) addData(found health.Facts) {
 	st := found.Status
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
-	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st.Holders)
+	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
+	g.Places = st.Places
+	g.Handover = found.Handover
 	if b := st.Buckets; b != nil && !b.Deleted {
 		g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}
 	}
@@ -103,12 +105,12 @@ func (g *gathering) warn(text string) {
 	}
 }
 
-func operatorsOf(holders []status.HolderStatus) (all []Operator) {
-	for _, h := range holders {
-		key := h.Operator.String()
+func operatorsOf(st status.Status) (all []Operator) {
+	for _, h := range st.Holders {
+		key, name := partyOf(h, st.Places)
 		i := slices.IndexFunc(all, func(o Operator) bool { return o.Key == key })
 		if i < 0 {
-			i, all = len(all), append(all, Operator{Key: key, Name: h.Name})
+			i, all = len(all), append(all, Operator{Key: key, Name: name})
 		}
 		o := &all[i]
 		o.Shards, o.Missing = o.Shards+h.Shards, o.Missing+h.Missing

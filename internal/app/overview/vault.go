@@ -12,7 +12,6 @@ import (
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/invite"
 	"holdfast/internal/vault/restore"
-	"holdfast/ledger/custody"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
@@ -50,7 +49,8 @@ type Loss struct {
 	Snapshots, Broken int
 	Buckets           bool // objects of them would be lost
 	Withstands        int
-	Backups           bool // would still be possible
+	Places            *status.Places // nil without a store
+	Backups           bool           // would still be possible
 }
 
 // WhatIf weighs the loss of the operators with these keys.
@@ -62,12 +62,12 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 	defer s.Close()
 	var parties []status.Party
 	for _, key := range operators {
-		parties = append(parties, status.Party{Kind: custody.Operator, Name: key})
+		parties = append(parties, partyWith(key))
 	}
 	l, err := s.WhatIf(ctx, parties)
 	f := l.After.Findings(standing)
 	return Loss{
-		Verdict: f.Verdict(), Unsure: f.Doubt != nil,
+		Verdict: f.Verdict(), Unsure: f.Doubt != nil, Places: l.After.Places,
 		Snapshots: l.Snapshots, Broken: len(l.Broken), Buckets: l.Buckets, Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
 	}, err
 }

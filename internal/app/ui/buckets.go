@@ -13,6 +13,7 @@ type bucketsView struct {
 	answer[overview.Stored]
 	Cause, KeysUnread string
 	Keys              []keyView
+	NoGateway         concern
 	URL               string // of the vault
 }
 
@@ -25,7 +26,7 @@ type keyView struct {
 func (s *Server) showBuckets(w http.ResponseWriter, r *http.Request, v *vaultState) {
 	work := func(ctx context.Context) (overview.Stored, error) { return s.askStored(ctx, v.name) }
 	q := question[overview.Stored]{every: renewal(v.stored.peek().Err), work: work}
-	view := bucketsView{answer: v.stored.ask(s, q, patience).current(), URL: v.url}
+	view := bucketsView{answer: v.stored.ask(s, q, patience).current(), URL: v.url, NoGateway: s.noGateway(v)}
 	var err error
 	view.Keys, err = s.keysOf(v)
 	view.Cause, view.KeysUnread = causeOf(view.Err), causeOf(err)

@@ -19,6 +19,9 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 	})
 	for _, c := range health.Page.Select(append(all, health.OfJobs(s.recordedJobs(v))...)) {
 		rows := rowsOf(v, f, c)
+		if rows == nil {
+			rows = s.placeRowsOf(v, f, c)
+		}
 		if rows == nil && c.Kind != health.Blind { // in English, as its source words it; the verdict itself may be what is unknown
 			rows = []concern{{toneOf(c), say("as_is", "text", c.Subject), say("as_is", "text", c.Next), "", nil}}
 		}

@@ -7,6 +7,8 @@ import (
 
 func bucketActions() []action {
 	return []action{
+		{Name: "start-gateway", Tab: "buckets", Form: startGatewayForm, Do: startGateway},
+		{Name: "make-bucket", Tab: "buckets", Form: makeBucketForm, Do: makeBucket},
 		{Name: "add-key", Tab: "buckets", Form: addKeyForm, Do: addKey},
 		{Name: "remove-key", Tab: "buckets", Form: removeKeyForm, Do: removeKey},
 		{Name: "rewind", Tab: "buckets", Form: rewindForm, Preview: previewRewind, Do: rewind},
@@ -14,7 +16,10 @@ func bucketActions() []action {
 	}
 }
 
-func addKeyForm(*order) form {
+func addKeyForm(o *order) form {
+	if missing := o.noGateway(o.Vault); missing.Tone != "" {
+		return form{Obstacle: missing}
+	}
 	level := input{Kind: inputOne, Name: "level", Label: say("key_level")}
 	for _, l := range keyLevels() {
 		key := "key_" + l.name
@@ -31,6 +36,12 @@ type keyAdded struct {
 	Region   string `json:"region"`
 }
 
+func (k keyAdded) lines() []copyLine {
+	return []copyLine{
+		{say("key_id"), k.ID}, {say("key_secret"), k.Secret}, {say("key_endpoint"), k.Endpoint}, {say("key_region"), k.Region},
+	}
+}
+
 func addKey(_ context.Context, o *order) (report, error) {
 	heard, err := o.run("s3", "key", "add", "--allow="+o.get("level")+":"+cmp.Or(o.get("bucket"), "*"), "--", o.get("name"))
 	k := decoded[keyAdded](heard, "s3_key_added")
@@ -39,9 +50,7 @@ func addKey(_ context.Context, o *order) (report, error) {
 	}
 	return report{
 		concern: concern{Tone: good, Text: say("key_added", "name", o.get("name")), Next: say("key_added_next")},
-		Lines: []copyLine{
-			{say("key_id"), k.ID}, {say("key_secret"), k.Secret}, {say("key_endpoint"), k.Endpoint}, {say("key_region"), k.Region},
-		},
+		Lines:   k.lines(),
 	}, nil
 }
 

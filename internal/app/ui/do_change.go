@@ -23,9 +23,9 @@ func (o *order) change(args ...string) (report, error) {
 	case m == nil || err != nil && (m.State == "done" || heard.exitName() != "E_RETENTION"):
 		return o.failed(heard, err)
 	case m.State == "done":
-		return succeed(say("change_done"), say("change_done_next"))
+		return withHandover(report{concern: concern{Tone: good, Text: say("change_done"), Next: say("change_done_next")}}, heard), nil
 	}
-	return report{concern: concern{Tone: watch, Text: say("change_waits"), Next: say("change_waits_next")}}, nil
+	return withHandover(report{concern: concern{Tone: watch, Text: say("change_waits"), Next: say("change_waits_next")}}, heard), nil
 }
 
 // voided warns of the requests that a change of the rules would end.
@@ -136,7 +136,7 @@ func previewFollowing(_ context.Context, o *order) (report, error) {
 		case s.Kind == follow.Arrives && (s.Outcome == follow.Declined || s.Outcome == follow.Unconfirmed):
 			r.Buttons = append(r.Buttons, o.choice("accept", s.dueItem))
 		case s.Outcome == follow.NeedsGuardians:
-			r.Buttons = append(r.Buttons, o.Vault.button("add-guardian"))
+			r.Buttons = append(r.Buttons, o.Vault.button("add-guardian"), o.Vault.button("move"))
 		}
 	}
 	if plan.Changes {

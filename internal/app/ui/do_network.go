@@ -42,7 +42,7 @@ func createNetwork(_ context.Context, o *order) (report, error) {
 }
 
 func inviteForm(o *order) form {
-	if !o.hasNode() {
+	if !o.hasNode() && !o.hasStore() {
 		return obstacle(say("no_node"))
 	}
 	return form{Fields: []input{
@@ -64,7 +64,10 @@ type invitationMessage struct {
 }
 
 func inviteShop(_ context.Context, o *order) (report, error) {
-	args := []string{"network", "invite", "--dir=" + o.cfg.NodeDir}
+	args := []string{"network", "invite"}
+	if o.hasNode() { // else a seat of the store invites
+		args = append(args, "--dir="+o.cfg.NodeDir)
+	}
 	if o.get("role") == "merchant" {
 		if args = append(args, "--merchant"); o.get("quota") != "" {
 			args = append(args, "--quota="+o.get("quota")+"GB")

@@ -134,6 +134,9 @@ func (s *Server) lossOf(v *vaultState, operators []operatorView) concern {
 
 func lossConcern(l overview.Loss, names []string) concern {
 	c := concern{Tone: good, Text: say("loss_survives", "names", names), Next: say("loss_backups", "n", max(l.Withstands, 0))}
+	if l.Places != nil {
+		c.Next = say("loss_backups_go_on")
+	}
 	if !l.Backups {
 		c.Tone, c.Next = watch, say("loss_no_backups")
 	}

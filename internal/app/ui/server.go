@@ -72,6 +72,9 @@ type Server struct {
 	listWards  func() ([]guardian.Guarded, error)
 	openWard   func(ident.CID) ward
 
+	askEndpoint   func(ctx context.Context, vault string) string
+	resumeGateway func(ctx context.Context, vault string) (installed bool, err error)
+
 	mu       sync.Mutex
 	language string // that was chosen
 	vaults   map[string]*vaultState
@@ -97,6 +100,12 @@ func New(cfg Config) (*Server, error) {
 		},
 		askChanges: func(ctx context.Context, name, bucket string, span time.Duration) (overview.Changes, error) {
 			return overview.Vault{Home: cfg.Home, Name: name}.Changes(ctx, bucket, span)
+		},
+		askEndpoint: func(ctx context.Context, name string) string {
+			return overview.Vault{Home: cfg.Home, Name: name}.Endpoint(ctx)
+		},
+		resumeGateway: func(ctx context.Context, name string) (bool, error) {
+			return overview.Vault{Home: cfg.Home, Name: name}.ResumeGateway(ctx)
 		},
 		openWard: func(id ident.CID) ward { return overview.Guarded{Home: cfg.Home, Store: store, Vault: id} },
 	}
@@ -144,6 +153,7 @@ func (s *Server) routes() http.Handler {
 	handle("GET", "/vault/{vault}/{$}", s.inVault(s.showOverview))
 	handle("POST", "/vault/{vault}/check", s.inVault(s.checkAgain))
 	handle("GET", "/vault/{vault}/snapshots", s.inVault(s.showSnapshots))
+	handle("GET", "/vault/{vault}/kit", s.inVault(s.showKeptKit))
 	handle("GET", "/vault/{vault}/files", s.inVault(s.showFiles))
 	handle("GET", "/vault/{vault}/download", s.inVault(s.download))
 	handle("GET", "/vault/{vault}/versions", s.inVault(s.showVersions))

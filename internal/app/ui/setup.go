@@ -322,9 +322,12 @@ func setupResult(t *task, heard transcript, end *setupEnd, err error) concern {
 	return failed(t, heard, say("setup_unsaved"), err)
 }
 
-// showKit sends the kit's page, or its text. It can run nothing, and has no access to these pages.
 func (s *Server) showKit(w http.ResponseWriter, r *http.Request) {
-	files := setup.LastKit(s.cfg.Home).Files()
+	s.serveKit(w, r, setup.LastKit(s.cfg.Home).Files())
+}
+
+// serveKit sends the kit's page, or its text. It can run nothing, and has no access to these pages.
+func (s *Server) serveKit(w http.ResponseWriter, r *http.Request, files []string) {
 	if len(files) == 0 {
 		s.refuse(w, r, http.StatusNotFound, say("kit_gone"), nil)
 		return

@@ -51,6 +51,8 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 		all = append(all[1:], data)
 	case k.Verdict == status.VerdictEmpty:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_empty")}}
+	case k.Places != nil && k.Places.NeedsMachine:
+		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_one_machine")}}
 	default:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_safe")}}
 	}
@@ -91,10 +93,16 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 		if c.Tone = good; f.Withstands <= 0 {
 			c.Text = say("verdict_safe_bare")
 		}
+		if f.Places != nil {
+			c.Text = coverText(f.Places)
+		}
 	case status.VerdictEmpty:
 		c.Tone = still
 	case status.VerdictReduced, status.VerdictUnknown:
 		c.Tone = watch
+	}
+	if f.Verdict == status.VerdictReduced && f.Places != nil {
+		c.Text = say("cover_reduced", "cover", coverText(f.Places))
 	}
 	return c
 }
@@ -103,6 +111,8 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 func withStep(v *vaultState, c concern, s status.Step) concern {
 	c.Next = say("next_"+string(s.Kind), "names", s.Names, "code", s.Code)
 	switch {
+	case len(s.Folders) > 0:
+		c.Next = say("next_plug_in", "folders", s.Folders)
 	case s.Kind == status.StepReplace && s.Irreplaceable:
 		c.Next, c.Buttons = say("next_bring_back_or_move", "names", s.Names), []link{v.button("move")}
 	case s.Kind == status.StepMove:

@@ -43,7 +43,7 @@ func TestEveryKeyExists(t *testing.T) {
 		{"verdict_", "vault/status", "Verdict"}, {"next_", "vault/status", "StepKind"}, {"state_", "ledger", "CaseState"}, {"request_", "ledger", "RequestKind"},
 		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "internal/vault/health", "Part"},
 		{"buckets_", "internal/vault/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "internal/vault/invite", "State"}, {"reach_", "internal/network/overview", "Reach"}, {"step_", "internal/app/ui", "setupStep"},
-		{"due_", "internal/vault/follow", "Kind"}, {"follow_", "internal/vault/follow", "Action"},
+		{"cover_", "vault/status", "Cover"}, {"due_", "internal/vault/follow", "Kind"}, {"follow_", "internal/vault/follow", "Action"},
 	} {
 		for _, value := range constantsOf(t, c[1], c[2]) {
 			keys = append(keys, c[0]+value)

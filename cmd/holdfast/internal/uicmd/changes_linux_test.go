@@ -1,14 +1,12 @@
 package uicmd_test
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -109,14 +107,15 @@ func (p *person) changesTheJob(post *mailtest.Server) {
 
 func (p *person) rewindsABucket() {
 	p.opens("vault/shop/buckets", "This vault has no buckets")
+	p.opens("vault/shop/do/add-key", "No gateway runs")
+	p.startsTheGateway()
 	p.opens("vault/shop/do/add-key", "What may it do?")
 	p.shoot("key-add")
 	p.b.Click(`input[value="all"]`)
 	p.press("#go", form{"name": "till"}, "The key till is made")
 	p.shoot("key-added")
 	key := pagetest.Eval[[]string](p.b, `[...document.querySelectorAll(".line")].map((line) => line.innerText)`)
-	s3 := p.servesS3(aws.Credentials{AccessKeyID: key[0], SecretAccessKey: key[1]})
-	s3("PUT", "/photos", http.StatusOK)
+	s3 := p.speaksS3(key[2], aws.Credentials{AccessKeyID: key[0], SecretAccessKey: key[1]})
 	s3("PUT", "/photos/cat.jpg", http.StatusOK)
 	before := time.Now().Add(time.Second).Truncate(time.Second)
 	p.eventually(func() bool { return time.Since(before) > time.Second })
@@ -147,16 +146,17 @@ func (p *person) rewindsABucket() {
 	p.leave()
 }
 
-// servesS3 starts a gateway, and returns a client that expects a status.
-func (p *person) servesS3(key aws.Credentials) func(method, path string, status int) {
-	c := p.command("serve", "s3", "--listen", "127.0.0.1:0", "--json")
-	out, err := c.StdoutPipe()
-	p.must(err)
-	p.must(c.Start())
-	p.Cleanup(func() { _ = c.Process.Kill(); _ = c.Wait() })
-	line, err := bufio.NewReader(out).ReadString('\n')
-	p.must(err)
-	endpoint := regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(line)
+func (p *person) startsTheGateway() {
+	p.Cleanup(func() { p.must(p.command("s3", "service", "remove").Run()) })
+	p.opens("vault/shop/do/start-gateway?listen=127.0.0.1:0", "runs in the background")
+	p.press("#go", nil, "This first key")
+	p.shoot("gateway-started")
+	p.opens("vault/shop/do/make-bucket", "It is private")
+	p.press("#go", form{"name": "photos"}, "The bucket photos is ready")
+}
+
+// speaksS3 returns a function that sends a signed request, and checks its status.
+func (p *person) speaksS3(endpoint string, key aws.Credentials) func(method, path string, status int) {
 	return func(method, path string, status int) {
 		p.Helper()
 		r, err := http.NewRequest(method, endpoint+path, nil)

@@ -1,0 +1,66 @@
+package ui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"net/http"
+
+	"holdfast/internal/vault/keptkit"
+)
+
+// keptKit has no files if the kit is not on this machine.
+func (s *Server) keptKit(v *vaultState) keptkit.Kept {
+	p, err := s.cfg.Home.Load(v.name)
+	if err != nil {
+		return keptkit.Kept{}
+	}
+	return keptkit.Find(s.cfg.Home, p.Vault)
+}
+
+func (s *Server) showKeptKit(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	s.serveKit(w, r, s.keptKit(v).Files)
+}
+
+func kitRow(v *vaultState) concern {
+	buttons := []link{{URL: v.url + "/kit", Text: say("kit_open")}, v.button("printed")}
+	return concern{Tone: still, Text: say("kit_here"), Next: say("kit_about"), Buttons: buttons}
+}
+
+// askedWords returns one number from each printed column. They stay the same throughout an attempt.
+func askedWords(o *order) (numbers []int) {
+	const rows = 8
+	drawn := crc32.ChecksumIEEE([]byte(o.get("run")))
+	for column := range keptkit.Asked {
+		numbers = append(numbers, column*rows+int(drawn%rows)+1)
+		drawn /= rows
+	}
+	return numbers
+}
+
+func printedForm(o *order) (f form) {
+	files := o.keptKit(o.Vault).Files
+	if len(files) == 0 {
+		return obstacle(say("kit_gone"))
+	}
+	for _, number := range askedWords(o) {
+		f.Fields = append(f.Fields, input{Kind: inputSecret, Name: fmt.Sprint("word-", number), Label: say("kit_word", "number", number)})
+	}
+	f.Fields[len(f.Fields)-1].About = say("kit_removes", "files", files)
+	return f
+}
+
+func removeKit(_ context.Context, o *order) (report, error) {
+	answers := map[int]string{}
+	for _, number := range askedWords(o) {
+		answers[number] = o.get(fmt.Sprint("word-", number))
+	}
+	switch err := o.keptKit(o.Vault).Remove(answers); {
+	case errors.Is(err, keptkit.ErrUnproved):
+		return refuse(say("kit_words_differ"))
+	case err != nil:
+		return report{}, err
+	}
+	return succeed(say("kit_gone"), say("kit_keep_copy"))
+}
