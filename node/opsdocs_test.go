@@ -139,6 +139,21 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
+// A new kind of concern needs no new rule.
+func TestAlertRulesCoverEverySeriousConcern(t *testing.T) {
+	rules := readDocument(t, "ops/alerts.yml")
+	for _, metric := range []string{"holdfast_status_concerns", "holdfast_gateway_concerns_by_severity", "holdfast_alert"} {
+		for _, severity := range []string{"critical", "warning"} {
+			if !strings.Contains(rules, metric+`{severity="`+severity+`"}`) {
+				t.Errorf("no rule fires on every %s of %s", severity, metric)
+			}
+		}
+	}
+	if list := regexp.MustCompile(`(kind|category)[=!].*`).FindString(rules); list != "" {
+		t.Errorf("a rule lists kinds: %s", list)
+	}
+}
+
 // labelsOf returns the labels of what an expression comes to: those by which it adds up,
 // else those that all of its metrics have.
 func labelsOf(expr string, metrics reference.Metrics) []string {

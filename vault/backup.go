@@ -209,7 +209,8 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 		return snapshot.Snapshot{}, nil, err
 	}
 	defer done()
-	c.census = c.beginCensus(ctx)
+	c.paths = newPathNotes(c)
+	c.census = beginCensus(ctx, c.paths)
 	reading, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	end := c.keepOn(work, stop)
@@ -284,13 +285,13 @@ func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unr
 	if len(c.job.Objects) > 0 {
 		return c.objects(ctx, snap)
 	}
-	c.archiver.Options.WasMounted = c.wasMounted()
-	c.archiver.Options.NewRules = !c.knowsRules() && len(c.heldRows(c.source())) > 0
-	c.archiver.Options.MountPoints = c.mountPoints()
+	c.archiver.Options.WasMounted = c.paths.wasMounted()
+	c.archiver.Options.NewRules = c.paths.hasNewRules()
+	c.archiver.Options.MountPoints = c.paths.mountPoints()
 	var err error
 	snap.Root, snap.Stats, snap.Unread, err = c.archiver.Paths(ctx, c.given)
 	if err == nil {
-		snap.Emptied, snap.Omitted = c.emptied(ctx, snap.Stats), c.archiver.Omitted()
+		snap.Emptied, snap.Omitted = c.paths.emptied(ctx, snap.Stats), c.archiver.Omitted()
 		snap.Changes = c.archiver.Changes()
 	}
 	return snap, snap.Unread, err

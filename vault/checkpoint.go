@@ -159,7 +159,7 @@ func (c *commit) cutOff(ctx context.Context, next *round) (cutting, error) {
 	if snap.Root, snap.Stats, snap.Unread, err = c.archiver.Partial(ctx); err != nil {
 		return cutting{}, err
 	}
-	c.keepHeldSoFar()
+	c.paths.keepHeldSoFar()
 	part, err := c.writer.Checkpoint(ctx, next.next)
 	if err != nil {
 		return cutting{}, err

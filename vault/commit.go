@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -36,6 +35,7 @@ type commit struct {
 	writer   *object.Writer
 	end      func() // of the context that the writer works in
 	growth   growth
+	paths    *pathNotes
 	census   *census                  // nil unless it is a backup of paths or of a stream
 	common   snapshot.Snapshot        // what all snapshots of this run share
 	given    []string                 // the paths to read
@@ -52,7 +52,6 @@ type commit struct {
 	reused   []index.Segment          // earlier segments that the snapshot refers to
 	cut      *cutting                 // a checkpoint that is not final; nil: all that were begun are
 	last     ident.CID                // the newest checkpoint of this run
-	noting   sync.Mutex               // held while either goroutine notes what holds files
 }
 
 // round is what one entry is made with: a nonce, and the nodes that were up when it
@@ -307,21 +306,23 @@ func (c *commit) rests(w part) error {
 
 // source names what is backed up. A list that is too long to be named is another source than its
 // folders, and than any other list in these: neither has all that the other one may have.
-func (c *commit) source() [16]byte {
-	if c.job.retag != nil {
+func (c *commit) source() [16]byte { return c.sourceID(c.job, c.common, c.given) }
+
+func (s *Session) sourceID(job Backup, common snapshot.Snapshot, given []string) [16]byte {
+	if job.retag != nil {
 		return history.TagSource()
 	}
-	if history.IsObjectSource(c.job.source) {
-		return c.job.source
+	if history.IsObjectSource(job.source) {
+		return job.source
 	}
-	if k := c.job.Carry; k != nil && (k.KeepSource || c.common.Within) {
+	if k := job.Carry; k != nil && (k.KeepSource || common.Within) {
 		return k.List
 	}
-	paths := catalog.Texts(c.common.Paths)
-	if c.common.Within {
-		paths = c.given
+	paths := catalog.Texts(common.Paths)
+	if common.Within {
+		paths = given
 	}
-	return snapshot.SourceID(c.Profile.Keys, c.common.Host, paths)
+	return snapshot.SourceID(s.Profile.Keys, common.Host, paths)
 }
 
 // refs is the reference set: every segment that this snapshot introduces, those of

@@ -16,6 +16,7 @@ func DryRun(ctx context.Context, s *Session, b Backup) (r Result, err error) {
 	if s == nil {
 		_, r.Snapshot.Stats, r.Unread, err = c.archiver.Paths(ctx, b.Paths)
 	} else if c.common, c.given, err = s.describe(b); err == nil {
+		c.paths = newPathNotes(c)
 		r.Snapshot, r.Unread, err = c.archive(ctx)
 	}
 	r.Notes = c.archiver.Notes()

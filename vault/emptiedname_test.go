@@ -32,7 +32,7 @@ func TestHeldUnderAnotherName(t *testing.T) {
 		{"web", "/mnt", true, true},
 		{"db", "/mnt", false, false},
 	} {
-		c := &commit{Session: s, common: snapshot.Snapshot{Host: night.host, Paths: [][]byte{[]byte(night.path)}}}
+		c := &pathNotes{Session: s, common: snapshot.Snapshot{Host: night.host, Paths: [][]byte{[]byte(night.path)}}}
 		if got := c.heldBefore()[c.pathID(night.path)]; got != night.before {
 			t.Errorf("backup %d, of %s: it held files before is %v", i, night.host, got)
 		}
@@ -65,7 +65,7 @@ func TestHeldByOtherRules(t *testing.T) {
 		{rules: without, allows: true},
 		{rules: all},
 	} {
-		c := &commit{Session: s, job: Backup{Archive: run.rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}}}
+		c := &pathNotes{Session: s, job: Backup{Archive: run.rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}}}
 		disk := c.pathID("/srv/disk")
 		if got := c.heldBefore()[disk]; got != run.before {
 			t.Errorf("backup %d: a disk was there before is %v", i, got)
@@ -84,8 +84,8 @@ func TestHeldByOtherRules(t *testing.T) {
 // A job misses a disk that only another job of the same folder has seen, unless it leaves disks out.
 func TestDiskOfAnotherJobIsMissed(t *testing.T) {
 	s, disk := heldSession(t), t.TempDir()
-	job := func(rules snapshot.ArchiveOptions) *commit {
-		return &commit{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
+	job := func(rules snapshot.ArchiveOptions) *pathNotes {
+		return &pathNotes{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
 	}
 	weekly, one, nightly := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
 	weekly.keepHeld(filled{}, nil, nil)
@@ -117,7 +117,7 @@ func heldSession(t *testing.T) *Session {
 
 // withDisk backs up /srv, and reports whether a disk below it was known before.
 func withDisk(s *Session, host string) bool {
-	c := &commit{Session: s, common: snapshot.Snapshot{Host: host, Paths: [][]byte{[]byte("/srv")}}}
+	c := &pathNotes{Session: s, common: snapshot.Snapshot{Host: host, Paths: [][]byte{[]byte("/srv")}}}
 	disk := c.pathID("/srv/disk")
 	known := c.heldBefore()[disk]
 	c.keepMountPoints([]string{"/srv/disk"})
@@ -136,7 +136,7 @@ func TestLongListLeavesOtherJobsTheirDisks(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	s := heldSession(t)
 	withDisk(s, "web")
-	list, folders := &commit{Session: s, common: snapshot.Snapshot{Host: "web"}}, filled{}
+	list, folders := &pathNotes{Session: s, common: snapshot.Snapshot{Host: "web"}}, filled{}
 	for i := range list.heldFiles()[0].Limit / heldRow / 3 {
 		path := "/photos/" + strconv.Itoa(i)
 		list.common.Paths = append(list.common.Paths, []byte(path))
@@ -155,7 +155,7 @@ func TestLongListLeavesOtherJobsTheirDisks(t *testing.T) {
 func TestMountUnderAnotherNameAfterAnotherJob(t *testing.T) {
 	s := heldSession(t)
 	withDisk(s, "pod-1")
-	other := &commit{Session: s, common: snapshot.Snapshot{Host: "pod-2", Paths: [][]byte{[]byte("/srv")}}}
+	other := &pathNotes{Session: s, common: snapshot.Snapshot{Host: "pod-2", Paths: [][]byte{[]byte("/srv")}}}
 	other.keepHeld(filled{}, nil, &snapshot.Omitted{Exclude: [][]byte{[]byte("/srv/disk")}})
 	if !withDisk(s, "pod-3") {
 		t.Error("the disk is forgotten")
@@ -178,7 +178,7 @@ func TestDiskUnderAnEarlierName(t *testing.T) {
 		{host: "a", missed: true}, {host: "a", allows: true, missed: true},
 		{host: "b", mounted: true}, {host: "a"},
 	} {
-		c := &commit{Session: s, common: snapshot.Snapshot{Host: run.host, OwnName: true, Paths: [][]byte{[]byte(filepath.Dir(disk))}}}
+		c := &pathNotes{Session: s, common: snapshot.Snapshot{Host: run.host, OwnName: true, Paths: [][]byte{[]byte(filepath.Dir(disk))}}}
 		missed := !run.mounted && c.wasMounted()(disk)
 		if missed != run.missed {
 			t.Errorf("run %d: the disk is missed: %v", i, missed)
@@ -197,8 +197,8 @@ func TestDiskUnderAnEarlierName(t *testing.T) {
 // A job is given one more exclusion while its disk is not mounted, after a job that leaves the disk out.
 func TestDiskIsMissedByAChangedJob(t *testing.T) {
 	s, disk := heldSession(t), t.TempDir()
-	job := func(rules snapshot.ArchiveOptions) *commit {
-		return &commit{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
+	job := func(rules snapshot.ArchiveOptions) *pathNotes {
+		return &pathNotes{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
 	}
 	weekly, nightly, changed := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
 	held := filled{weekly.pathID(disk): true}

@@ -131,7 +131,7 @@ func (s *Session) BackupAs(t *testing.T, name string, b Backup) Result {
 	must(t, err)
 	defer c.close()
 	c.common.Host = name
-	must(t, os.RemoveAll(c.heldFiles()[0].Path))
+	must(t, os.RemoveAll(newPathNotes(c).heldFiles()[0].Path))
 	snap, _, err := c.read(t.Context(), work)
 	must(t, err)
 	r, err := c.finish(work, snap)

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/snapshot"
 )
 
 // Losses returns the sudden losses of backups that wait for a person, as of the last Sync. A device that may not read
@@ -25,9 +27,10 @@ func (s *Session) Losses(ctx context.Context) ([]catalog.Loss, error) {
 			continue
 		}
 		listed[note.Source] = true
-		for i, lost := range catalog.Told(open) {
+		kept := loss.ChooseKept(open, func(l snapshot.Loss) string { return l.Before }, func(l snapshot.Loss) int64 { return l.Change.Size() })
+		for _, lost := range open {
 			l := catalog.Loss{Loss: lost, Newest: s.ownSnapshot(note.Newest), Last: s.ownSnapshot(lost.Before)}
-			l.Newest.Info.Host, l.Kept = note.Host, l.Last.Link.CID.Defined() && (i == 0 || l.Emptied)
+			l.Newest.Info.Host, l.Kept = note.Host, l.Last.Link.CID.Defined() && (kept[l.Before] || l.Emptied)
 			all = append(all, l)
 		}
 	}
@@ -47,61 +50,102 @@ func (s *Session) ownSnapshot(id string) catalog.Snapshot {
 // LossDecision is what a person says about the sudden losses of a source.
 type LossDecision struct {
 	Accept  bool // those that are open were intended
-	Always  bool // so is every later one. A decision with neither takes that back
+	Always  bool // so is every later one. A decision with neither takes that back, and all that was taught
 	Program string
+	// Only is the ID of the one loss that is accepted. Always then applies to its path alone.
+	Only string
 }
 
 // DecideLosses records a decision about the source of a snapshot, and returns how many losses it has ended. That needs
 // the source's own device, or full rights. Begin has to be called before.
 func (s *Session) DecideLosses(ctx context.Context, of history.Link, d LossDecision) (ended int, err error) {
+	all, err := s.AnswerLosses(ctx, of, d)
+	return len(all), err
+}
+
+// AnswerLosses is DecideLosses, and returns the losses themselves.
+func (s *Session) AnswerLosses(ctx context.Context, of history.Link, d LossDecision) (ended []snapshot.Loss, err error) {
 	lane, source := of.Entry.Lane, of.Entry.Source
 	if lane != s.Device() && s.History.Grants[s.Device()].Rights != ledger.Full {
-		return 0, fmt.Errorf("%w: deciding about another device's losses needs full rights", replica.ErrNoRight)
+		return nil, fmt.Errorf("%w: deciding about another device's losses needs full rights", replica.ErrNoRight)
 	}
-	a := catalog.Acceptance{Always: d.Always}
-	if d.Accept {
-		if a.Before, err = s.openLosses(ctx, of); err != nil || len(a.Before) == 0 && !d.Always {
-			return 0, err
+	open, earlier, err := s.openLosses(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	a := catalog.Acceptance{Always: d.Always && d.Only == ""}
+	for _, l := range d.choose(open, of) {
+		if s.Catalog.WasRestored(l) {
+			l.Change.Teaches = 0
 		}
+		a.Add(l, d.Always && d.Only != "")
+		ended = append(ended, l)
 	}
-	if _, err := s.Backup(ctx, tagRecord(d.Program, a.Change(lane, source))); err != nil {
-		return 0, fmt.Errorf("store the decision: %w", err)
+	change := a.Change(lane, source)
+	if !d.Accept && !d.Always {
+		change.Remove = append(change.Remove, earlier.Lasting()...)
+	} else if len(change.Add) == 0 {
+		return nil, nil
+	}
+	if _, err := s.Backup(ctx, tagRecord(d.Program, change)); err != nil {
+		return nil, fmt.Errorf("store the decision: %w", err)
 	}
 	if lane != s.Device() {
-		return len(a.Before), nil
+		return ended, nil
 	}
-	return len(a.Before), s.editCensuses(func(all []censusNote) []censusNote {
-		for i, note := range all {
-			if note.Source == source {
-				all[i].Accepted, all[i].Always = append(note.Accepted, a.Before...), d.Always || d.Accept && note.Always
+	return ended, s.editCensuses(func(all []censusNote) []censusNote {
+		for i := range all {
+			if all[i].Source == source {
+				all[i].decide(a, ended)
 			}
 		}
 		return all
 	})
 }
 
-// openLosses returns the values of Before of all open losses of a snapshot's source.
-func (s *Session) openLosses(ctx context.Context, of history.Link) (before []string, err error) {
-	var note censusNote
-	for _, other := range s.censuses() {
-		if other.Source == of.Entry.Source {
-			note = other
+// choose returns the losses that the decision means. The snapshot that an alarm names stands only for the losses after it.
+func (d LossDecision) choose(open []snapshot.Loss, of history.Link) []snapshot.Loss {
+	isNamed := func(l snapshot.Loss) bool { return l.Before == of.CID.Hex() }
+	switch {
+	case !d.Accept:
+		return nil
+	case d.Only != "":
+		return slices.DeleteFunc(open, func(l snapshot.Loss) bool { return l.ID() != d.Only })
+	case !d.Always && slices.ContainsFunc(open, isNamed):
+		return slices.DeleteFunc(open, func(l snapshot.Loss) bool { return !isNamed(l) })
+	}
+	return open
+}
+
+// decide takes in an Acceptance. One that accepts nothing takes back all that applies to later losses.
+func (n *censusNote) decide(a catalog.Acceptance, ended []snapshot.Loss) {
+	n.Accepted, n.Always = append(n.Accepted, a.Before...), n.Always || a.Always
+	for _, l := range ended {
+		n.teach(l)
+	}
+	if len(a.Before) == 0 && !a.Always {
+		lasting := catalog.Acceptance{Before: n.Accepted}.Lasting()
+		n.Accepted = slices.DeleteFunc(n.Accepted, func(tag string) bool { return slices.Contains(lasting, tag) })
+		n.Always = false
+		for i := range n.Parts {
+			n.Parts[i].Routine = 0
 		}
 	}
-	accepted := catalog.Acceptance{Before: note.Accepted, Always: note.Always}
-	if s.CheckRead() == nil {
-		last, err := s.Catalog.LastBackup(ctx, of.Entry.Lane, of.Entry.Source)
-		if err != nil {
-			return nil, err
+}
+
+// openLosses returns the open losses of a snapshot's source, and what was accepted so far.
+func (s *Session) openLosses(ctx context.Context, of history.Link) (open []snapshot.Loss, a catalog.Acceptance, err error) {
+	if s.CheckRead() != nil {
+		for _, note := range s.censuses() {
+			if note.Source == of.Entry.Source {
+				open, a = note.Losses, catalog.Acceptance{Before: note.Accepted, Always: note.Always}
+			}
 		}
-		if accepted, err = s.Catalog.Acceptance(ctx, of.Entry.Lane, of.Entry.Source); err != nil {
-			return nil, err
-		}
-		note.Losses = last.Info.Losses
+		return a.Open(open), a, nil
 	}
-	for _, l := range accepted.Open(note.Losses) {
-		before = append(before, l.Before)
+	last, err := s.Catalog.LastBackup(ctx, of.Entry.Lane, of.Entry.Source)
+	if err == nil {
+		a, err = s.Catalog.Acceptance(ctx, of.Entry.Lane, of.Entry.Source)
 	}
-	slices.Sort(before)
-	return slices.Compact(before), nil
+	return a.Open(last.Info.Losses), a, err
 }

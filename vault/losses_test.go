@@ -107,12 +107,16 @@ func TestASuddenLossWaitsForAPerson(t *testing.T) {
 	}
 	good := s.night("good")
 	forgetAll()
-	s.night("encrypted")
+	junk := s.night("encrypted")
 	forgetAll()
-	newest := s.night("encrypted again")
-	s.waits(good)
+	s.night("encrypted again")
+	s.waits(good, junk)
 	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.waits(junk)
+	s.decide(s.Merchant, junk, vault.LossDecision{Accept: true})
+	newest := s.night("as was taught")
 	s.waits()
+	s.decide(s.Merchant, good, vault.LossDecision{})
 	s.night("once more")
 	s.waits(newest)
 	s.decide(s.Merchant, good, vault.LossDecision{Accept: true, Always: true})
@@ -159,6 +163,24 @@ func TestAcceptingOneEmptiedPathAllowsNoOther(t *testing.T) {
 	}
 }
 
+func TestAnAnswerAboutOnePathLeavesTheOtherGuarded(t *testing.T) {
+	s := newLossShop(t)
+	dirs := []string{s.dir, t.TempDir()}
+	night := func(size int) vault.Result {
+		for _, dir := range dirs {
+			s.check(os.WriteFile(filepath.Join(dir, "dump"), make([]byte, size), 0o600))
+		}
+		return s.Backup(dirs...)
+	}
+	good := night(500_000).ID()
+	first := night(50_000).Snapshot.Losses[0]
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true, Always: true, Only: first.ID()})
+	open := night(5_000).Snapshot.Losses
+	if len(open) != 2 || bytes.Equal(open[0].Path, first.Path) || bytes.Equal(open[1].Path, first.Path) {
+		t.Errorf("%s is always accepted, and the losses are %+v", first.Path, open)
+	}
+}
+
 func TestADeviceThatMayNotReadNoticesALoss(t *testing.T) {
 	s := newLossShop(t)
 	s.Merchant = s.owner.Joined("till", devices.NewDevice{Rights: ledger.Append})
@@ -173,11 +195,11 @@ func TestADeviceThatMayNotReadNoticesALoss(t *testing.T) {
 	again := dump(100_000)
 	s.waits(good)
 	s.decide(s.owner, good, vault.LossDecision{Accept: true}) // which the till does not learn
-	dump(10_000)
+	last := dump(10_000)
 	if !slices.Contains(s.kept(), again) {
 		t.Error("an accepted loss has hidden the next")
 	}
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, last, vault.LossDecision{Accept: true})
 	s.waits()
 }
 
@@ -239,7 +261,7 @@ func TestALossBetweenTwoDevicesOfOneMachineIsTold(t *testing.T) {
 			next := s.joined(c.next)
 			next.night(c.files)
 			newest := next.night(c.files)
-			if l := s.tells(good)[0]; !strings.HasSuffix(lossalarm.InSource(l).Next, "accept "+newest[:8]) {
+			if l := s.tells(good)[0]; !strings.HasSuffix(lossalarm.InSource(l).Next, "accept "+newest[:8]+" --only "+l.ID()) {
 				t.Errorf("the advice is: %s", lossalarm.InSource(l).Next)
 			}
 			if c.next == "till" && c.files != "" {

@@ -43,6 +43,21 @@ groups:
         annotations:
           summary: "vault {{ $labels.vault }} is not safe, or its status has failed on {{ $labels.instance }}"
           description: "Run holdfast status on that machine: its first line gives the reason and the next step."
+      - alert: HoldfastVaultCritical
+        expr: max by (instance, vault, kind) (holdfast_status_concerns{severity="critical"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "vault {{ $labels.vault }} needs a person now: {{ $labels.kind }}"
+          description: "holdfast status on {{ $labels.instance }} gives the cause and the next step."
+      - alert: HoldfastVaultWarning
+        expr: max by (instance, vault, kind) (holdfast_status_concerns{severity="warning"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "vault {{ $labels.vault }} needs a person within days: {{ $labels.kind }}"
+          description: "holdfast status on {{ $labels.instance }} gives the cause and the next step."
       - alert: HoldfastStatusOld
         expr: time() - max by (instance, vault) (holdfast_status_time_seconds) > 93600
         labels:
@@ -111,6 +126,14 @@ groups:
         annotations:
           summary: "the node at {{ $labels.instance }} is paused or has a critical alert"
           description: "holdfast node status says why, and what to do."
+      - alert: HoldfastNodeWarning
+        expr: max by (instance, category) (holdfast_alert{severity="warning"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "the node at {{ $labels.instance }} needs a person within days: {{ $labels.category }}"
+          description: "holdfast node status gives the cause and the next step."
       - alert: HoldfastNodeShut
         expr: holdfast_reachable == 0
         for: 10m
@@ -180,20 +203,6 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Renew it while the node runs: holdfast operator certify --key FILE --dir DIR. Without a valid certificate the node receives no backups and no repairs."
-      - alert: HoldfastAllowanceEnds
-        expr: max by (instance) (holdfast_alert{category="allowance",severity="warning"}) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} stops taking a vault's backups within 60 days"
-          description: "holdfast node status names the vault, the date, and the command that moves it."
-      - alert: HoldfastRosterEnds
-        expr: max by (instance) (holdfast_alert{category="roster",severity="warning"}) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "the roster stops admitting the operator of {{ $labels.instance }} within 60 days"
-          description: "Ask the roster's maintainer to move or remove the operator's until, and copy the new roster to the node."
       - alert: HoldfastAuditsFail
         expr: increase(holdfast_audit_failed_total[1d]) > 0
         labels:
@@ -243,13 +252,20 @@ groups:
         annotations:
           summary: "the S3 gateway {{ $labels.instance }} refuses uploads for lack of space"
           description: "Reads and deletions go on. Ask the operators for more space; holdfast status on its machine has the details."
-      - alert: HoldfastGatewayUpkeepFails
-        expr: max by (instance, kind) (holdfast_gateway_concerns{kind=~"gateway_(holds|expiry|lifecycle|collect)"}) > 0
+      - alert: HoldfastGatewayCritical
+        expr: max by (instance) (holdfast_gateway_concerns_by_severity{severity="critical"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "the gateway {{ $labels.instance }} needs a person now"
+          description: "Its log and holdfast status on its machine give the cause and the next step. holdfast_gateway_concerns has the kind."
+      - alert: HoldfastGatewayWarning
+        expr: max by (instance) (holdfast_gateway_concerns_by_severity{severity="warning"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "the S3 gateway {{ $labels.instance }} cannot make holds or free space ({{ $labels.kind }})"
-          description: "holdfast status on its machine gives the cause and the next step."
+          summary: "the gateway {{ $labels.instance }} needs a person within days"
+          description: "Its log and holdfast status on its machine give the cause and the next step. holdfast_gateway_concerns has the kind."
       - alert: HoldfastGatewayNotCommitting
         expr: holdfast_gateway_uncommitted_age_seconds > 3 * 3600
         labels:
@@ -264,13 +280,6 @@ groups:
         annotations:
           summary: "the S3 gateway {{ $labels.instance }} has lost acknowledged writes"
           description: "More nodes have lost data than the vault allows for. Send the last hour's objects again, and run holdfast check."
-      - alert: HoldfastGatewayLostData
-        expr: max by (instance) (holdfast_gateway_concerns{kind="gateway_lost"}) > 0
-        labels:
-          severity: critical
-        annotations:
-          summary: "the S3 gateway {{ $labels.instance }} has met lost data"
-          description: "Run holdfast check, which names the lost objects, and upload them again."
       - alert: HoldfastGatewayErrors
         expr: sum by (instance) (rate(holdfast_s3_requests_total{status=~"500|503"}[5m])) > 0.05 * sum by (instance) (rate(holdfast_s3_requests_total[5m]))
         for: 10m

@@ -34,6 +34,8 @@ type Concern struct {
 	// Wait is how long it must last before a route is told. It is zero for what is proven, and Patience for an
 	// absence, which may end by itself. A person who asks is told at once.
 	Wait time.Duration `json:"-"`
+	// Daily marks a note that is news. A route gets all news together, in at most one message a day.
+	Daily bool `json:"-"`
 }
 
 // nextSeparator stands between a subject and its next step.

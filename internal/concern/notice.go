@@ -21,12 +21,19 @@ type Notice struct {
 func (n Notice) Text() string {
 	c := n.Concern
 	switch {
+	case n.Over && n.Kind.endsByAnswer():
+		return fmt.Sprintf("ENDED: the alarm of %s no longer waits for an answer; it was: %s", typed.FormatTime(n.Since), c.Subject)
 	case n.Over:
 		return fmt.Sprintf("RECOVERED from the alarm of %s: %s", typed.FormatTime(n.Since), c.Subject)
 	case n.Reminder || n.Wait > 0:
 		c.Subject += "; this has lasted since " + typed.FormatTime(n.Since)
 	}
 	return c.String()
+}
+
+// endsByAnswer reports whether a person can end an alarm of this kind without the data coming back.
+func (k Kind) endsByAnswer() bool {
+	return strings.HasSuffix(string(k), "_loss") || k == "locks_dropped" || k == "foreign_snapshot"
 }
 
 // Condition returns the concern as notify.Reminders takes it. Its key leaves out the severity, so that a

@@ -83,21 +83,34 @@ func (t *Teller) Tell(ctx context.Context, routes []Route, look Look) (failed er
 		due = told.due(routes, look)
 	}
 	for i, r := range routes {
-		for _, n := range due[i] {
+		for _, m := range bundle(due[i], told.of(r), look) {
 			began := time.Now()
-			if err := r.Send(ctx, noticeOf(n, look.Concerns)); err != nil {
+			if err := r.Send(ctx, m.Notice); err != nil {
 				if failed = errors.Join(failed, err); time.Since(began) > hangsAfter {
 					break
 				}
 				continue
 			}
-			told.of(r).Sent(n, look.Time)
+			for _, n := range m.covers {
+				told.of(r).Sent(n, look.Time)
+			}
 		}
 	}
 	if _, err := t.save(told, stored); failed == nil {
 		return err
 	}
 	return failed
+}
+
+// HasTold reports whether a route was sent a concern of a kind after some time, and not its end.
+func (t *Teller) HasTold(route string, kind Kind, after time.Time) bool {
+	told, _ := t.load()
+	for key, r := range told.of(Route{Name: route}) {
+		if kindOf(key) == kind && !r.Over && r.Since.After(after) {
+			return true
+		}
+	}
+	return false
 }
 
 // due returns the notices of each route, the most severe first.

@@ -15,6 +15,7 @@ import (
 func (g *Gateway) watchLosses(ctx context.Context, s *bucketvault.Store) error {
 	s.Losses.Run(ctx, func(book loss.Book) {
 		g.report(lossalarm.BucketLoss, lossalarm.OfBuckets(book)...)
+		g.report(lossalarm.PrefixGone, lossalarm.OfNews(book.News)...)
 		book.Drops = slices.DeleteFunc(book.Drops, func(d loss.Drop) bool { return d.Accepted })
 		g.report(lossalarm.LocksDropped, lossalarm.OfDrops(book)...)
 	})
@@ -30,7 +31,10 @@ func (g *Gateway) watchAsTrustee(ctx context.Context) error {
 			return s.Store
 		}
 		return nil
-	}, func(b lossalarm.TrusteeBook) { g.report(lossalarm.TrusteeLoss, b.Concerns()...) })
+	}, func(b lossalarm.TrusteeBook) {
+		g.report(lossalarm.TrusteeLoss, b.Concerns()...)
+		g.report(lossalarm.PrefixGone, lossalarm.OfNews(b.News)...)
+	})
 	return nil
 }
 

@@ -108,8 +108,14 @@ func collectConcerns(to chan<- prometheus.Metric, all []concern.Concern) {
 	for _, kind := range bucketview.GatewayKinds() {
 		counts[kind] = 0
 	}
+	severities := map[concern.Severity]float64{concern.Critical: 0, concern.Warning: 0, concern.Note: 0}
 	for _, c := range all {
 		counts[c.Kind]++
+		severities[c.Severity]++
+	}
+	bySeverity := prometheus.NewDesc("holdfast_gateway_concerns_by_severity", "Concerns of the gateway that stand, of all kinds.", []string{"severity"}, nil)
+	for severity, n := range severities {
+		to <- prometheus.MustNewConstMetric(bySeverity, prometheus.GaugeValue, n, string(severity))
 	}
 	desc := prometheus.NewDesc("holdfast_gateway_concerns", "Alarms of the gateway that stand.", []string{"kind"}, nil)
 	for kind, n := range counts {

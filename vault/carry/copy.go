@@ -257,6 +257,13 @@ func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (
 	earlier, end := c.earlier(ctx, snap)
 	defer end()
 	info, source := c.describe(snap)
+	if c.gaps != nil && len(snap.Info.Losses) > 0 { // a move carries those that are open
+		accepted, err := c.from.Catalog.Acceptance(ctx, snap.Link.Entry.Lane, snap.Link.Entry.Source)
+		if err != nil {
+			c.from.Warn("losses that were accepted may raise their alarm again: %v", err)
+		}
+		info.Losses = append(info.Losses, accepted.Open(snap.Info.Losses)...)
+	}
 	var lacks *lacking
 	b.Carry = &vault.Carry{
 		Info: info, List: source, KeepSource: true, Barred: c.short.Lost,

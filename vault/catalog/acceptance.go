@@ -2,7 +2,9 @@ package catalog
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -21,13 +23,39 @@ const (
 
 // Acceptance says which losses of a source were intended.
 type Acceptance struct {
-	Before []string // the values of snapshot.Loss.Before
+	Before []string // values of snapshot.Loss.Before, each for all paths, and the tags that Add makes for one
 	Always bool
 }
 
 // Open returns the losses that were not intended.
 func (a Acceptance) Open(all []snapshot.Loss) []snapshot.Loss {
-	return slices.DeleteFunc(slices.Clone(all), func(l snapshot.Loss) bool { return a.Always || slices.Contains(a.Before, l.Before) })
+	return slices.DeleteFunc(slices.Clone(all), a.Covers)
+}
+
+// Covers reports whether a loss was intended.
+func (a Acceptance) Covers(l snapshot.Loss) bool {
+	return a.Always || a.Names(l) || slices.Contains(a.Before, inPath(always, l))
+}
+
+// Names reports whether this very loss was accepted.
+func (a Acceptance) Names(l snapshot.Loss) bool {
+	return slices.Contains(a.Before, l.Before) || slices.Contains(a.Before, inPath(l.Before, l))
+}
+
+// Add accepts one loss, and perhaps all later ones of its path.
+func (a *Acceptance) Add(l snapshot.Loss, later bool) {
+	if a.Before = append(a.Before, inPath(l.Before, l)); later {
+		a.Before = append(a.Before, inPath(always, l))
+	}
+}
+
+// Lasting returns the tags that accept all later losses of a path.
+func (a Acceptance) Lasting() []string {
+	return slices.DeleteFunc(slices.Clone(a.Before), func(tag string) bool { return !strings.HasPrefix(tag, always+":") })
+}
+
+func inPath(tag string, l snapshot.Loss) string {
+	return fmt.Sprintf("%s:%.8x", tag, sha256.Sum256(l.Path))
 }
 
 // Change returns what records the Acceptance. One that accepts nothing takes Always back.

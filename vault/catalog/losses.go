@@ -22,8 +22,6 @@ type Loss struct {
 	// Last is the snapshot before the loss, or its replacement. It is not Open if it was deleted.
 	Last Snapshot
 	Kept bool // keep policies leave Last out
-
-	later bool // its source has an older one
 }
 
 // Foreign returns the entries that have this device's key, but were made elsewhere and are not accepted.
@@ -39,7 +37,7 @@ func (cat *Catalog) Foreign() (map[ident.CID]bool, error) {
 	return foreign, nil
 }
 
-// Losses returns the open losses of the devices in use that are Told, oldest first, as of the last Sync.
+// Losses returns the open losses of the devices in use, oldest first, as of the last Sync.
 // A device that may not read finds none.
 func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 	if len(cat.Profile.Identities) == 0 {
@@ -64,36 +62,13 @@ func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 	slices.SortStableFunc(all, func(a, b Loss) int {
 		return cmp.Or(a.Last.When().Compare(b.Last.When()), cmp.Compare(a.Before, b.Before))
 	})
-	var places []int
-	var sizes []int64
+	// A policy has a rule of its own for the last snapshot with a path that is empty now.
+	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || l.Emptied })
+	kept := loss.ChooseKept(ranked, func(l Loss) string { return l.Before }, func(l Loss) int64 { return l.Change.Size() })
 	for i, l := range all {
-		// A policy has a rule of its own for the last snapshot with a path that is empty now.
-		if all[i].Kept = l.Last.Open && l.Emptied; l.Last.Open && !l.Emptied && !l.later {
-			places, sizes = append(places, i), append(sizes, l.Change.Before.Bytes)
-		}
-	}
-	for i, kept := range loss.ChooseKept(sizes) {
-		all[places[i]].Kept = kept
+		all[i].Kept = l.Last.Open && l.Emptied || kept[l.Before]
 	}
 	return all, nil
-}
-
-// Told returns those of a source's open losses that raise an alarm: the oldest, and the largest of the later ones if it is
-// of another path, or not much smaller.
-func Told(open []snapshot.Loss) []snapshot.Loss {
-	if len(open) < 2 {
-		return open
-	}
-	first := open[0]
-	later := slices.DeleteFunc(slices.Clone(open[1:]), func(l snapshot.Loss) bool {
-		return string(l.Path) == string(first.Path) && l.Change.Before.Bytes < first.Change.Before.Bytes/2
-	})
-	if len(later) == 0 {
-		return open[:1]
-	}
-	return []snapshot.Loss{first, slices.MaxFunc(later, func(a, b snapshot.Loss) int {
-		return cmp.Compare(a.Change.Before.Bytes, b.Change.Before.Bytes)
-	})}
 }
 
 func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link) (all []Loss, err error) {
@@ -110,12 +85,12 @@ func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link) (all []L
 	if err != nil {
 		return nil, err
 	}
-	for i, l := range Told(accepted.Open(newest.Info.Losses)) {
+	for _, l := range accepted.Open(newest.Info.Losses) {
 		last, err := cat.VersionOf(ctx, e.Lane, e.Source, l.Before)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Loss{Loss: l, Newest: *newest, Last: last, later: i > 0 && all[0].Last.Open})
+		all = append(all, Loss{Loss: l, Newest: *newest, Last: last})
 	}
 	return all, nil
 }

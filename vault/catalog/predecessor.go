@@ -67,7 +67,7 @@ func (cat *Catalog) kinshipOf(old Snapshot, next snapshot.Snapshot) kinship {
 		return sameHost
 	}
 	isNew := len(h.Lanes[own]) == 0 || about(h.Lanes[own][0]).After(old.When())
-	if ownNames && isNew && h.Revoked[maker] && cat.Options.Now().Sub(old.When()) < loss.Settled {
+	if ownNames && isNew && h.Revoked[maker] && cat.Options.Now().Sub(old.When()) < loss.Old {
 		return replacedDevice
 	}
 	return unrelated

@@ -17,7 +17,10 @@ type Loss struct {
 	Emptied bool `cbor:"emptied,omitempty"`
 }
 
+// ID names the loss in an answer.
+func (l Loss) ID() string { return l.Change.ID(l.Before + string(l.Path)) }
+
 func (l Loss) invalid() bool {
 	c := l.Change
-	return len(l.Before) != 2*ident.HashSize || min(c.Before.Items, c.Before.Bytes, c.After.Items, c.After.Bytes, c.Gone) < 0
+	return len(l.Before) != 2*ident.HashSize || min(c.Before.Items, c.Before.Bytes, c.After.Items, c.After.Bytes, c.Gone, c.GoneBytes) < 0
 }

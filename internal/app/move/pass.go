@@ -194,6 +194,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 	}
 	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
 	o := bucketcopy.Options{Choice: p.choice(), Lost: func(l bucketcopy.Loss) { p.lose(Item{l.Kind(), l.Name(), l.Err}) }}
+	o.Losses = p.lossesToCarry()
 	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); errors.Is(err, tablestore.ErrOtherWriter) && p.Stage == Moved {
 		p.result.Kinds.Leave("another gateway has taken the new vault over", datakind.InBuckets()...)
 		p.lose(Item{datakind.BucketObjects, "written to the old vault since the switch", err})

@@ -68,6 +68,7 @@ type source struct {
 	standing poll.Standing
 	buckets  *bucketcopy.Source // nil if they cannot be read
 	writer   ident.PublicKey    // the device of their gateway
+	losses   loss.Book
 	Survey
 }
 
@@ -190,17 +191,10 @@ func (s *source) count(snap catalog.Snapshot) {
 
 // surveyBuckets goes on without buckets that cannot be read: the snapshots may still be saved.
 func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
-	losses, err := s.Losses(ctx)
-	if err != nil {
-		s.Doubts = append(s.Doubts, "cannot look for sudden losses in the backups: "+err.Error())
-	}
-	for _, l := range losses {
-		s.Doubts = append(s.Doubts, fmt.Sprintf("a source has suddenly lost data, and keep rules in the new vault do not spare the copy of "+
-			"snapshot %.8s from before that; restore it first, or hold its copy", l.Before))
-	}
 	state := bucketview.Inspect(ctx, s.Replica)
 	if state != nil {
 		s.writer, s.Doubts = state.Commit.Lane, append(s.Doubts, m.doubtsOf(state)...)
+		s.losses, _ = loss.ParseBook(state.Notice) // status reports one that cannot be read
 	}
 	if s.buckets, s.Unreadable = bucketcopy.Open(ctx, s.Session, s.standing, m.BucketsAt); s.Unreadable != nil {
 		s.buckets = nil
@@ -213,20 +207,33 @@ func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 	return err
 }
 
-// doubtsOf names a gateway that the switch cannot stop, and the sudden losses whose remedy, a rewind, stays behind.
+// doubtsOf names a gateway that the switch cannot stop, and the sudden losses whose earlier states stay behind.
 func (m *Move) doubtsOf(state *bucketview.State) (doubts []string) {
 	if state.Running && !m.isOwn(state.Commit.Lane) {
 		doubts = append(doubts, fmt.Sprintf("the gateway on device %s still runs, and what it writes from now on stays behind", state.Writer))
 	}
 	book, _ := loss.ParseBook(state.Notice) // status reports one that cannot be read
 	for _, l := range book.Losses {
-		if m.BucketsAt.IsZero() && !slices.Contains(m.Skip, l.Bucket) {
+		staysBehind := !l.Kept && !l.Expired
+		if staysBehind && m.BucketsAt.IsZero() && !slices.Contains(m.Skip, l.Bucket) {
 			doubts = append(doubts, fmt.Sprintf("bucket %s has suddenly lost data, which is not carried; "+
 				"--buckets-at %s carries all buckets as they were before",
 				l.Bucket, time.UnixMilli(l.Since).UTC().Format(time.RFC3339Nano)))
 		}
 	}
 	return doubts
+}
+
+// lossesToCarry returns nil after the switch, when the new vault has a book of its own. A state from before a loss has no such loss.
+func (p *pass) lossesToCarry() *bucketcopy.Losses {
+	if p.Stage == Moved || p.from.buckets.Unreadable != nil {
+		return nil
+	}
+	book := p.from.losses.Clone()
+	book.End(func(l loss.InBucket) bool { return !p.BucketsAt.IsZero() && p.BucketsAt.UnixMilli() <= l.Since })
+	return &bucketcopy.Losses{Book: book, OpenAt: func(ctx context.Context, at time.Time) (*bucketcopy.Source, error) {
+		return bucketcopy.Open(ctx, p.from.Session, p.from.standing, at)
+	}}
 }
 
 func (m *Move) choice() bucketcopy.Choice {

@@ -5,13 +5,16 @@ import (
 	"time"
 
 	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/lossalarm"
 	"holdfast/vault/snapshot"
 )
 
 // SuddenLoss is an open loss in a source of backups, or in a bucket.
 type SuddenLoss struct {
-	Key    string    // of its concern
+	Key    string // of its concern
+	ID     string // names it in an answer
+	Change loss.Change
 	Before time.Time // of the last state before it; zero if that is gone
 	Kept   bool      // that state does not expire
 
@@ -27,7 +30,7 @@ type SuddenLoss struct {
 func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	book, _ := lossalarm.BookOf(found.Status.Buckets)
 	for _, l := range book.Losses {
-		one := SuddenLoss{Key: lossalarm.InBucket(l).Key, Kept: l.Kept, Bucket: l.Bucket}
+		one := SuddenLoss{Key: lossalarm.InBucket(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Bucket: l.Bucket}
 		if !l.Expired {
 			one.Before = time.UnixMilli(l.Since)
 		}
@@ -39,7 +42,7 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	losses, _ := g.s.Losses(ctx)
 	for _, l := range losses {
 		one := SuddenLoss{
-			Key: lossalarm.InSource(l).Key, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()),
+			Key: lossalarm.InSource(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()),
 			Inside: "/", Newest: l.Newest.ID(),
 		}
 		if len(l.Path) > 0 {

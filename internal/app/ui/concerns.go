@@ -17,7 +17,11 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 	all := slices.DeleteFunc(slices.Clone(f.Concerns), func(c overview.Concern) bool {
 		return slices.Contains(health.VerdictKinds(), c.Kind) || slices.Contains(health.JobKinds(), c.Kind)
 	})
-	for _, c := range health.Page.Select(append(all, health.OfJobs(s.recordedJobs(v))...)) {
+	recorded := s.recordedJobs(v)
+	if health.Has(f.Concerns, lossalarm.SuddenLoss) && !health.Has(f.Concerns, health.JobFailed) {
+		recorded = slices.DeleteFunc(recorded, health.OnlyEmptied)
+	}
+	for _, c := range health.Page.Select(append(all, health.OfJobs(recorded)...)) {
 		rows := rowsOf(v, f, c)
 		if rows == nil {
 			rows = s.placeRowsOf(v, f, c)

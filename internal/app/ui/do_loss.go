@@ -36,7 +36,7 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	if !ok {
 		return nil
 	}
-	row := concern{Tone: bad, Text: lossText(l), Next: say("sudden_gone"), Buttons: []link{v.button("accept-loss", "loss", l.Key)}}
+	row := concern{Tone: bad, Text: lossText(l), Next: say("sudden_gone"), Buttons: []link{v.button("accept-loss", "loss", l.Key, "id", l.ID)}}
 	if l.Before.IsZero() {
 		return []concern{row}
 	}
@@ -67,15 +67,24 @@ func acceptLoss(_ context.Context, o *order) (report, error) {
 	if !ok {
 		return refuse(say("sudden_none"))
 	}
+	if id := o.get("id"); id != "" && id != l.ID {
+		return refuse(say("sudden_grown"))
+	}
 	args := []string{"loss", "accept", l.Newest}
 	if l.Bucket != "" {
 		args = append(args[:2], strings.Fields(lossalarm.BucketFlag(l.Bucket))...)
 	}
+	args = append(args, "--only", l.ID)
 	if o.get("always") != "" {
 		args = append(args, "--always")
 	}
-	if heard, err := o.run(args...); err != nil {
+	heard, err := o.run(args...)
+	if err != nil {
 		return o.failed(heard, err)
 	}
-	return report{concern: concern{Tone: good, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: []phrase{lossText(l)}}, nil
+	points := []phrase{lossText(l)}
+	if l.Change.Teaches > 0 && o.get("always") == "" {
+		points = append(points, say("sudden_taught"))
+	}
+	return report{concern: concern{Tone: good, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: points}, nil
 }

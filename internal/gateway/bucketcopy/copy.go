@@ -24,7 +24,8 @@ const stopTime = 25 * time.Second
 // Options say how a copy is made.
 type Options struct {
 	Choice
-	Lost func(Loss) // is told of each item whose content cannot be read; not nil
+	Losses *Losses    // nil unless it is a move
+	Lost   func(Loss) // is told of each item whose content cannot be read; not nil
 }
 
 // Result is what a copy has done.
@@ -47,6 +48,9 @@ func Copy(ctx context.Context, from *Source, to bucketvault.Config, o Options) (
 		return r, err
 	}
 	if err = awaitWritable(ctx, store); err == nil {
+		err = copyLosses(ctx, store, o)
+	}
+	if err == nil {
 		r, err = copyInto(ctx, from, store.Store, bucketpast.Of(store), o)
 	}
 	closing := ctx

@@ -199,7 +199,7 @@ func (p *pair) try(from *Source) (Result, error) {
 	defer cancel()
 	with := *from
 	with.Reader, p.lost = faulty{from.Reader, p, cancel}, nil
-	return copyInto(ctx, &with, p.to.store, p.to.keeper, Options{p.choice, func(l Loss) { p.lost = append(p.lost, l.Key) }})
+	return copyInto(ctx, &with, p.to.store, p.to.keeper, Options{Choice: p.choice, Lost: func(l Loss) { p.lost = append(p.lost, l.Key) }})
 }
 
 // copy copies and reads back, and returns the outcome of the bucket shop.

@@ -2,7 +2,6 @@ package bucketloss
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -22,10 +21,29 @@ const dropShown = 30 * 24 * time.Hour
 type Decision struct {
 	Bucket string // empty for every bucket with an open loss or drop
 	Accept bool   // what was lost until now was intended
-	Always bool   // so is every later loss. A Decision with neither takes that back
+	Always bool   // so is every later loss. A Decision with neither takes that back, and all that was taught
+	Only   string `json:",omitempty"` // the ID of the one loss that is accepted
 }
 
 func (d Decision) means(name string) bool { return d.Accept && (d.Bucket == "" || name == d.Bucket) }
+
+// record enters the decision in a book, and returns what it has ended. It ends no loss that is not among those shown.
+func (d Decision) record(book *loss.Book, shown []loss.InBucket) (ended loss.Book, err error) {
+	ended.Losses = book.Accept(func(l loss.InBucket) bool {
+		wasShown := slices.ContainsFunc(shown, func(s loss.InBucket) bool { return s.Key() == l.Key() })
+		return d.means(l.Bucket) && wasShown && (d.Only == "" || d.Only == l.ID())
+	})
+	for i, drop := range book.Drops {
+		if d.means(drop.Bucket) && !drop.Accepted && (d.Only == "" || d.Only == loss.DropID) {
+			book.Drops[i].Accepted, ended.Drops = true, append(ended.Drops, drop)
+		}
+	}
+	if isStale := d.Only != "" && len(ended.Losses) == 0; d.Always && !isStale || !d.Accept {
+		delete(book.Routine, d.Bucket)
+		err = book.SetAlways(d.Bucket, d.Always)
+	}
+	return ended, err
+}
 
 // Decide looks, records a decision, and returns what it has ended.
 func (w *Watch) Decide(ctx context.Context, d Decision) (ended loss.Book, err error) {
@@ -41,43 +59,32 @@ func (w *Watch) Decide(ctx context.Context, d Decision) (ended loss.Book, err er
 func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := w.store.AwaitEarlier(ctx)
-	if err := w.look(ctx, now); err != nil {
+	if err := w.load(ctx); err != nil {
 		return ended, err
 	}
-	if d.Always || !d.Accept {
-		if err := w.book.SetAlways(d.Bucket, d.Always); err != nil {
-			return ended, err
-		}
+	shown := slices.DeleteFunc(slices.Clone(w.book.Losses), func(l loss.InBucket) bool { return !d.means(l.Bucket) })
+	if err := w.look(ctx, w.store.AwaitEarlier(ctx)); err != nil {
+		return ended, err
 	}
-	ended.Losses = w.book.End(func(l loss.InBucket) bool { return d.means(l.Bucket) })
-	accepted := map[string]bool{}
-	for _, l := range ended.Losses {
-		if !accepted[l.Bucket] { // one acceptance counts once
-			w.tracker(l.Bucket).Tracker.Intended(l.Change)
-		}
-		accepted[l.Bucket] = true
+	if len(shown) == 0 || d.Always { // it answers no alarm, and speaks of what its author has just deleted
+		shown = slices.Clone(w.book.Losses)
 	}
-	for i, drop := range w.book.Drops {
-		if d.means(drop.Bucket) && !drop.Accepted {
-			w.book.Drops[i].Accepted, ended.Drops = true, append(ended.Drops, drop)
-		}
+	if ended, err = d.record(&w.book, shown); err != nil {
+		return ended, err
 	}
+	var names []string
 	for name, b := range w.buckets {
-		if n := len(b.Tracker.States); d.means(name) && n > 0 { // what has gone so far adds to no later loss
-			b.Tracker.States, b.unsaved = b.Tracker.States[n-1:], true
+		isNamed := name == d.Bucket && d.Accept && d.Only == ""
+		if isNamed || slices.ContainsFunc(ended.Losses, func(l loss.InBucket) bool { return l.Bucket == name }) {
+			b.Tracker.Forgive()
+			names = append(names, name)
 		}
 	}
 	if err := w.saveBook(ctx); err != nil {
 		return ended, err
 	}
 	// Full nodes refuse other rows, and an old tracker would repeat the loss after a restart.
-	for name, b := range w.buckets {
-		if d.means(name) && b.unsaved && (d.Bucket != "" || accepted[name]) {
-			err = errors.Join(err, w.saveTrackers(ctx, w.store.UpdateVital, name))
-		}
-	}
-	return ended, err
+	return ended, w.saveTrackers(ctx, w.store.UpdateVital, names...)
 }
 
 // forgetDrops takes out the accepted drops that were shown for long enough.
@@ -110,8 +117,11 @@ func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished b
 	if r.Locked > 0 {
 		w.book.AddDrop(loss.Drop{Bucket: r.Bucket, Versions: r.Locked, Time: now.UnixMilli()})
 	}
-	b := w.tracker(r.Bucket)
-	b.counted, b.resting = false, true
+	w.tracker(r.Bucket).resting = true
+	w.book.TeachNothing(r.Bucket)
+	if r.Prefix == "" {
+		delete(w.book.Routine, r.Bucket)
+	}
 	err = w.saveBook(ctx)
 	if err == nil {
 		err = w.saveTrackers(ctx, w.store.UpdateVital, r.Bucket)
@@ -121,10 +131,11 @@ func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished b
 
 // allowFor keeps a rewind from looking like a loss, and from hiding one outside its prefix.
 //
-// SPEC: The objects that it removes or replaces are taken out of the censuses, which keep all others.
+// SPEC: The objects that it removes or replaces are taken out of the sample, which keeps all others.
 func (b *tracked) allowFor(r Rewind) error {
 	if r.Prefix == "" {
-		b.Tracker.States = nil
+		b.Tracker = loss.Tracker{}
+		b.changed = nil
 		return nil
 	}
 	for d, err := range r.Changes {
@@ -132,7 +143,7 @@ func (b *tracked) allowFor(r Rewind) error {
 			return err
 		}
 		if o, _ := bucket.VersionIn(d.Now); o != nil && o.Current() { // the plan has read every row
-			b.Tracker.Excuse(itemOf(o))
+			b.Tracker.Excuse(o.Key)
 		}
 	}
 	return nil
@@ -140,7 +151,11 @@ func (b *tracked) allowFor(r Rewind) error {
 
 func (w *Watch) rewound(ctx context.Context, r Rewind, finished bool) error {
 	w.mu.Lock()
-	w.tracker(r.Bucket).resting, w.seen = false, 0
+	b := w.tracker(r.Bucket)
+	b.resting = false
+	if !finished { // objects that were excused are still there
+		b.changed = nil
+	}
 	w.book.End(func(l loss.InBucket) bool {
 		return finished && r.Prefix == "" && l.Bucket == r.Bucket && l.Since/1000 == r.To.Unix()
 	})

@@ -51,23 +51,20 @@ func (t excusingTx) Delete(key []byte) {
 	row, _, _ := t.Get(key) // what cannot be read is not excused
 	if o, _ := bucket.VersionIn(row); o != nil && o.Current() {
 		b := t.watch.tracker(o.Bucket)
-		t.noted[o.Bucket] = t.noted[o.Bucket] || b.noteRules(t.Tx, o.Bucket) == nil
+		if !t.noted[o.Bucket] {
+			open, err := bucket.Open(t.Tx, o.Bucket)
+			t.noted[o.Bucket] = err == nil && b.noteRules(open) == nil
+		}
 		if t.noted[o.Bucket] && o.Modified.UnixMilli() >= b.RulesSince {
-			b.Tracker.Excuse(itemOf(o))
+			b.Tracker.Excuse(o.Key)
 			b.unsaved, b.rest = true, 0
 		}
 	}
 	t.Tx.Delete(key)
 }
 
-// noteRules remembers since when a bucket has had its lifecycle rules. Those that it has at its first census count as old.
-func (b *tracked) noteRules(v table.View, name string) error {
-	open, err := bucket.Open(v, name)
-	if errors.Is(err, bucket.ErrNoBucket) {
-		return nil
-	} else if err != nil {
-		return err
-	}
+// noteRules remembers since when a bucket has had its lifecycle rules. Those that it has at its first look count as old.
+func (b *tracked) noteRules(open *bucket.Bucket) error {
 	text, err := open.Document(bucket.Lifecycle)
 	if err != nil {
 		return err
@@ -77,10 +74,7 @@ func (b *tracked) noteRules(v table.View, name string) error {
 		rules = [16]byte(sum[:])
 	}
 	if rules != b.Rules {
-		b.Rules, b.RulesSince, b.unsaved = rules, 0, true
-		if states := b.Tracker.States; len(states) > 0 {
-			b.RulesSince = states[len(states)-1].Time
-		}
+		b.Rules, b.RulesSince = rules, b.Tracker.Time
 	}
 	return nil
 }

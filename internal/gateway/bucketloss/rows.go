@@ -17,22 +17,24 @@ const (
 	// trackerPrefix, with a bucket's name, is the key of the row that has its tracker.
 	trackerPrefix = "t"
 
-	// A bucket that keeps changing is saved after pauses that double up to this.
+	// A bucket that keeps changing is saved after pauses that double up to this, for each 100 KiB of its row.
 	longestUnsaved = 10 * time.Minute
-	savedTogether  = 64 // trackers in one transaction
+	savedTogether  = 2 << 20 // bytes in one transaction
 )
 
 // record is what is saved of a bucket.
 type record struct {
 	Tracker    loss.Tracker `cbor:"tracker"`
 	Rules      [16]byte     `cbor:"rules,omitzero"`        // a hash of its lifecycle rules; zero without any
-	RulesSince int64        `cbor:"rules_since,omitempty"` // the time of the last census without these
+	RulesSince int64        `cbor:"rules_since,omitempty"` // the time of the last look without these
 }
+
+func (w *Watch) isLoaded() bool { return w.buckets != nil && w.takeovers == w.store.Takeovers() }
 
 // load reads the book and the trackers, once. A tracker that cannot be read begins anew.
 func (w *Watch) load(ctx context.Context) error {
 	takeovers := w.store.Takeovers()
-	if w.buckets != nil && takeovers == w.takeovers {
+	if w.isLoaded() {
 		return nil
 	}
 	v, buckets := tablestore.Paged(ctx, w.store), map[string]*tracked{}
@@ -55,7 +57,9 @@ func (w *Watch) load(ctx context.Context) error {
 			buckets[string(name)] = b
 		}
 	}
-	w.buckets, w.stored, w.takeovers, w.seen = buckets, row.Value, takeovers, 0
+	w.buckets, w.seen = buckets, tablestore.Version{}
+	w.stored = row.Value
+	w.takeovers = takeovers
 	return nil
 }
 
@@ -68,12 +72,7 @@ func (w *Watch) save(ctx context.Context, all bool) error {
 		b := w.buckets[name]
 		return !b.unsaved || !all && w.ledger.Now().Sub(b.saved).Abs() < b.rest
 	})
-	for some := range slices.Chunk(due, savedTogether) {
-		if err := w.saveTrackers(ctx, w.store.Update, some...); err != nil {
-			return err
-		}
-	}
-	return nil
+	return w.saveTrackers(ctx, w.store.Update, due...)
 }
 
 // saveBook may use the reserve: a full vault needs it to know what to keep.
@@ -93,35 +92,45 @@ func (w *Watch) saveBook(ctx context.Context) error {
 type updater func(context.Context, func(table.Tx) error) error
 
 func (w *Watch) saveTrackers(ctx context.Context, update updater, names ...string) error {
-	var number uint64
-	err := update(ctx, func(tx table.Tx) error {
-		for _, name := range names {
-			var value []byte
-			if b := w.buckets[name]; !b.gone {
-				value = wire.MustEncode(record{b.Tracker.Short(), b.Rules, b.RulesSince})
+	for len(names) > 0 {
+		rows := map[string][]byte{}
+		for size := 0; len(names) > 0 && size < savedTogether; names = names[1:] {
+			rows[names[0]] = w.buckets[names[0]].encode()
+			size += len(rows[names[0]]) + 1<<10
+		}
+		err := update(ctx, func(tx table.Tx) error {
+			for name, value := range rows {
+				set(tx, trackerPrefix+name, value)
 			}
-			set(tx, trackerPrefix+name, value)
+			return nil
+		})
+		if err != nil {
+			return err
 		}
-		number = tx.Number()
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	if number == w.seen+1 { // it is no reason for another look
-		w.seen = number
-	}
-	for _, name := range names {
-		b := w.buckets[name]
-		if w.ledger.Now().Sub(b.saved).Abs() > 2*longestUnsaved {
-			b.rest = 0
-		}
-		b.unsaved, b.saved, b.rest = false, w.ledger.Now(), min(max(2*b.rest, time.Second/4), longestUnsaved)
-		if b.gone && !b.resting {
-			delete(w.buckets, name)
+		for name, value := range rows {
+			w.noteSaved(name, longestUnsaved*time.Duration(1+len(value)/(100<<10)))
 		}
 	}
 	return nil
+}
+
+func (b *tracked) encode() []byte {
+	if b.gone {
+		return nil
+	}
+	b.Tracker.Pack()
+	return wire.MustEncode(b.record)
+}
+
+func (w *Watch) noteSaved(name string, longest time.Duration) {
+	b := w.buckets[name]
+	if w.ledger.Now().Sub(b.saved).Abs() > 2*longest {
+		b.rest = 0
+	}
+	b.unsaved, b.saved, b.rest = false, w.ledger.Now(), min(max(2*b.rest, time.Second/4), longest)
+	if b.gone && !b.resting {
+		delete(w.buckets, name)
+	}
 }
 
 // set puts a row, or deletes it if it has no value.

@@ -6,16 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"io/fs"
 	"maps"
-	"math"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"time"
 
-	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/system/atomicfile"
@@ -34,36 +30,33 @@ const (
 // Trustee looks for sudden losses in a Store that only reads. It keeps its state in two files, and takes nothing from
 // the table but the names and chunks of the objects. It is for one goroutine.
 //
-// SPEC: Whatever the writer stores, a look either compares the table with the trustee's own censuses, or fails.
+// SPEC: Whatever the writer stores, a look either compares the table with the trustee's own samples, or fails.
 type Trustee struct {
 	bookFile, censusFile string
 	warn                 func(string)
-	random               *rand.Rand
-	seed                 maphash.Seed
 
-	censuses
+	lookout
+	read     int64 // as censuses.Read
 	book     lossalarm.TrusteeBook
 	changes  []func(*lossalarm.TrusteeBook) // that the book's file lacks
-	tallies  map[string]tally               // of each bucket's last count
-	seen     tablestore.Version             // by the last whole look
 	unsaved  bool
+	saveRest time.Duration // between two saves of changed samples: a second for each 10 KiB
 	patience time.Duration // that a look may take
 	doubt    error         // of the last audit
 
-	progress, nextLook, nextAudit, saved time.Time
+	progress, nextAudit, saved time.Time
 }
 
 // censuses is what a Trustee remembers across a restart.
 type censuses struct {
 	Read    int64 // the time of the state that the last whole look has seen, in milliseconds
-	Buckets map[string]*loss.Tracker
+	Buckets map[string]loss.Tracker
 }
 
 // NewTrustee goes on from the files that an earlier one has left.
 func NewTrustee(bookFile, censusFile string, warn func(string)) *Trustee {
-	t := &Trustee{bookFile: bookFile, censusFile: censusFile, warn: warn, seed: maphash.MakeSeed(), tallies: map[string]tally{}}
-	t.random = rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())) //nolint:gosec // it only draws samples
-	t.progress, t.nextAudit, t.Buckets = time.Now(), time.Now().Add(firstAudit), map[string]*loss.Tracker{}
+	t := &Trustee{bookFile: bookFile, censusFile: censusFile, warn: warn, lookout: lookout{strict: true, buckets: map[string]*tracked{}}}
+	t.progress, t.nextAudit = time.Now(), time.Now().Add(firstAudit)
 	t.patience = unreadAfter
 	var stored censuses
 	data, err := typed.ReadFile(censusFile, mostCensuses)
@@ -71,9 +64,10 @@ func NewTrustee(bookFile, censusFile string, warn func(string)) *Trustee {
 		err = json.Unmarshal(data, &stored)
 	}
 	if err == nil {
-		t.Read = stored.Read
-		maps.Copy(t.Buckets, stored.Buckets)
-		maps.DeleteFunc(t.Buckets, func(_ string, b *loss.Tracker) bool { return b == nil })
+		t.read = stored.Read
+		for name, b := range stored.Buckets {
+			t.tracker(name).Tracker = b
+		}
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		warn(fmt.Sprintf("a sudden loss from before this start is not noticed: read %s: %v", censusFile, err))
 	}
@@ -84,18 +78,14 @@ func NewTrustee(bookFile, censusFile string, warn func(string)) *Trustee {
 	return t
 }
 
-// Run looks as often as a Watch does, and tells the book every second until ctx ends. The store is nil until it has opened.
+// Run looks as often as a Watch does, and tells the book after each look until ctx ends. The store is nil until it has opened.
 func (t *Trustee) Run(ctx context.Context, store func() *tablestore.Store, tell func(lossalarm.TrusteeBook)) {
-	_ = bg.NewLoop("look for sudden losses", time.Second, func(ctx context.Context) error { // it ends only with ctx
-		if !time.Now().Before(t.nextLook) {
-			t.look(ctx, store())
-		}
-		if ctx.Err() == nil {
+	t.keepLooking(ctx, time.Now, func(ctx context.Context) {
+		if t.look(ctx, store()); ctx.Err() == nil {
 			t.save(ctx, time.Minute)
 			tell(t.book)
 		}
-		return nil
-	}, bg.AtOnce()).Run(ctx)
+	})
 	t.save(ctx, 0)
 }
 
@@ -103,12 +93,12 @@ func (t *Trustee) Run(ctx context.Context, store func() *tablestore.Store, tell 
 func (t *Trustee) look(ctx context.Context, s *tablestore.Store) {
 	until, err := int64(0), table.ErrUnavailable
 	if s != nil {
-		until, err = t.judge(ctx, s)
+		until, err = t.judgeFollowed(ctx, s)
 		err = cmp.Or(err, t.audit(ctx, s))
 	}
 	switch {
-	case err == nil && until != 0 && until != t.Read:
-		t.Read, t.progress = until, time.Now()
+	case err == nil && until != 0 && until != t.read:
+		t.read, t.progress = until, time.Now()
 		if t.book.Unread.Why != "" {
 			t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Unread = lossalarm.Unread{} })
 		}
@@ -117,47 +107,23 @@ func (t *Trustee) look(ctx context.Context, s *tablestore.Store) {
 		if s != nil {
 			err = cmp.Or(s.Stats().Trouble, err, table.ErrUnavailable)
 		}
-		if t.Read > 0 {
-			since = t.goBack(ctx, s, time.UnixMilli(t.Read), t.newest(), time.Now().Add(searchTime)).UnixMilli() - 1
+		if t.read > 0 {
+			since = t.goBack(ctx, s, time.UnixMilli(t.read), t.seenAt(t.read), time.Now().Add(searchTime)).UnixMilli() - 1
 		}
 		why := failure.Shorten(failure.Text(err), 200)
 		t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Unread.Since, b.Unread.Why = since, why })
 	}
 }
 
-// judge returns the time of the state that it has seen. A bucket that cannot be read keeps no other from being judged.
-func (t *Trustee) judge(ctx context.Context, s *tablestore.Store) (until int64, err error) {
-	began := time.Now()
-	version, until := s.Followed()
-	now := time.UnixMilli(cmp.Or(until, t.Read, began.UnixMilli()))
-	if version == t.seen && t.seen != (tablestore.Version{}) {
-		for _, b := range t.Buckets {
-			b.Unchanged(now, loss.Window)
-		}
-		return until, nil
-	}
+// judgeFollowed returns the time of the state that it has seen.
+func (t *Trustee) judgeFollowed(ctx context.Context, s *tablestore.Store) (until int64, err error) {
+	_, until = s.Followed()
 	looking, cancel := context.WithTimeout(ctx, t.patience)
 	defer cancel()
-	present, unlisted := names(looking, s)
-	for _, name := range present {
-		t.Buckets[name] = cmp.Or(t.Buckets[name], &loss.Tracker{})
-	}
-	var found []finding
-	for name := range t.Buckets {
-		var failure error
-		found, failure = t.judgeBucket(looking, s, name, now, found)
-		if _, exists := slices.BinarySearch(present, name); !exists && unlisted == nil && failure == nil {
-			delete(t.Buckets, name)
-			delete(t.tallies, name)
-		}
-		err = cmp.Or(err, failure)
-	}
-	t.nextLook = time.Now().Add(min(restFactor*time.Since(began), longestRest).Truncate(time.Second))
+	found, err := t.judge(looking, s, time.UnixMilli(cmp.Or(until, t.read, time.Now().UnixMilli())), t.book.Book)
 	t.allowLonger(looking)
 	t.enter(ctx, s, found)
-	if t.seen, err = version, cmp.Or(unlisted, err); err != nil {
-		t.seen = tablestore.Version{}
-	}
+	maps.DeleteFunc(t.buckets, func(_ string, b *tracked) bool { return b.gone && b.changed != nil })
 	return until, err
 }
 
@@ -168,88 +134,67 @@ func (t *Trustee) allowLonger(ctx context.Context) {
 	}
 }
 
-// finding is a sudden loss with the state before it.
-type finding struct {
-	loss.Sudden
-	bucket string
-	before loss.Census
-}
-
-func (t *Trustee) judgeBucket(ctx context.Context, s *tablestore.Store, name string, now time.Time, found []finding) ([]finding, error) {
-	b := t.Buckets[name]
-	b.Strict = true
-	c, earlier := b.Count(now, t.random), slices.Clone(b.States)
-	counted, err := t.count(ctx, s, name, c, t.oldest(name, loss.Census{Time: math.MaxInt64}))
-	if err != nil {
-		return found, err
-	}
-	last, known := t.tallies[name]
-	if known && last.sum == counted.sum {
-		b.Unchanged(now, loss.Window)
-	} else if sudden, lost := b.Observe(c, loss.Window); lost {
-		slices.Reverse(earlier)
-		before := earlier[slices.IndexFunc(earlier, func(s loss.Census) bool { return s.Time == sudden.Since.UnixMilli() })]
-		found = append(found, finding{sudden, name, before})
-	}
-	if err = readSpots(ctx, s, counted.spots, last.spots); err != nil {
-		counted.spots = nil
-	}
-	t.tallies[name], t.unsaved = counted, t.unsaved || !known || last.sum != counted.sum
-	return found, err
-}
-
 // enter adds losses to the book, each new one with a time at which its data can really be read.
 func (t *Trustee) enter(ctx context.Context, s *tablestore.Store, found []finding) {
 	deadline := time.Now().Add(searchTime)
 	for _, f := range found {
-		trial := t.book.Clone()
-		trial.Add(f.bucket, f.Sudden)
-		entered := func(l loss.InBucket) bool { return l.Bucket == f.bucket && l.Since/1000+1 == f.Since.Unix() }
-		if slices.ContainsFunc(trial.Losses, entered) {
-			f.Since = t.goBack(ctx, s, f.Since, states{f.bucket: f.before}, deadline)
+		if f.Sudden != nil && t.book.IsNew(f.bucket, *f.Sudden) {
+			since := &f.Sudden.Since.Time
+			*since = t.goBack(ctx, s, time.UnixMilli(*since), states{f.bucket: f.Sudden.Had}, deadline).UnixMilli()
 		}
-		t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Add(f.bucket, f.Sudden) })
+		if f.Sudden != nil || f.Restored || f.News.Count > 0 {
+			t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Enter(f.bucket, f.Verdict) })
+		}
+		t.unsaved = true
 	}
 }
 
 // save writes the book, and then the censuses if they have changed or are so old. So a crash can repeat a loss, and never drops one.
 func (t *Trustee) save(ctx context.Context, old time.Duration) {
 	var err error
+	if len(t.changes) > 0 {
+		old = 0
+	} else if t.unsaved {
+		old = min(old, t.saveRest)
+	}
 	t.book, err = lossalarm.ChangeTrusteeBook(context.WithoutCancel(ctx), t.bookFile, func(b *lossalarm.TrusteeBook) {
 		for _, change := range t.changes {
 			change(b)
 		}
+		b.News = loss.RecentNews(b.News, t.read)
 	})
 	if err == nil {
 		t.changes = nil
 	}
-	if err == nil && (t.unsaved || time.Since(t.saved) >= old) {
-		short := censuses{t.Read, map[string]*loss.Tracker{}}
-		for name, b := range t.Buckets {
-			short.Buckets[name] = new(b.Short())
+	if err == nil && time.Since(t.saved) >= old {
+		all := censuses{t.read, map[string]loss.Tracker{}}
+		for name, b := range t.buckets {
+			b.Tracker.Pack()
+			all.Buckets[name] = b.Tracker
 		}
-		data, _ := json.Marshal(short) // it has only numbers and bytes
+		data, _ := json.Marshal(all) // it has only numbers, texts and bytes
 		err = atomicfile.WriteOwned(t.censusFile, data, 0o600)
 		t.unsaved, t.saved = err != nil, time.Now()
+		t.saveRest = time.Duration(len(data)/(10<<10)) * time.Second
 	}
 	if err != nil {
 		t.warn(fmt.Sprintf("a restart may forget what this gateway knows of sudden losses: %v", err))
 	}
 }
 
-// DecideAsTrustee records a decision in the book of a profile's read-only gateways, and counts what it has ended.
+// DecideAsTrustee records a decision in the book of a profile's read-only gateways, and returns what it has ended.
+// The alarm that the buckets cannot be read comes as a loss without a bucket.
 // Exists is false if none has run. It uses no network.
-func DecideAsTrustee(ctx context.Context, bookFile string, d Decision) (ended int, exists bool, refusal error) {
+func DecideAsTrustee(ctx context.Context, bookFile string, d Decision) (ended loss.Book, exists bool, refusal error) {
 	if _, err := os.Stat(bookFile); errors.Is(err, fs.ErrNotExist) {
-		return 0, false, nil
+		return ended, false, nil
 	}
 	_, err := lossalarm.ChangeTrusteeBook(ctx, bookFile, func(b *lossalarm.TrusteeBook) {
-		if d.Always || !d.Accept {
-			refusal = b.SetAlways(d.Bucket, d.Always)
-		}
-		ended = len(b.End(func(l loss.InBucket) bool { return d.means(l.Bucket) }))
-		if d.means("") && b.Unread.Why != "" && !b.Unread.Accepted {
-			b.Unread.Accepted, ended = true, ended+1
+		ended, refusal = d.record(&b.Book, slices.Clone(b.Losses))
+		isMeant := d.means("") && (d.Only == "" || d.Only == lossalarm.UnreadID)
+		if isMeant && b.Unread.Why != "" && !b.Unread.Accepted {
+			b.Unread.Accepted = true
+			ended.Losses = append(ended.Losses, loss.InBucket{})
 		}
 	})
 	return ended, true, errors.Join(refusal, err)

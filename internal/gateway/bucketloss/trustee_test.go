@@ -131,7 +131,7 @@ func (p *platform) alarm(within time.Duration) time.Time {
 func (p *platform) decide(d Decision) int {
 	ended, _, err := DecideAsTrustee(p.t.Context(), filepath.Join(p.dir, "book"), d)
 	p.check(err)
-	return ended
+	return len(ended.Losses)
 }
 
 func (p *platform) update(change func(table.Tx) error) {
@@ -332,7 +332,7 @@ func TestATrusteeNoticesThatThePastLacksWhatItHasSeen(t *testing.T) {
 
 func TestOnlyTheTrusteeEndsItsAlarm(t *testing.T) {
 	onPlatform(t, func(p *platform) {
-		p.remove("m/1") // less than half
+		p.remove("m/3")
 		if !p.alarm(firstAudit + unreadAfter + time.Minute).IsZero() {
 			t.Fatal("an ordinary day has raised an alarm")
 		}

@@ -76,10 +76,10 @@ func TestTheStateBeforeALossOutlastsExpiry(t *testing.T) {
 				w.days(6)
 				w.put("junk", noise(5000))
 				w.look()
-				w.remove("junk") // a later loss is told, and keeps nothing more
+				w.remove("junk") // a later loss is told, and keeps its state too
 				w.days(6)
 				open := w.published().Losses
-				if len(open) != 2 || !open[0].Kept || open[1].Kept || open[0].Change.Before.Items != 2 || w.liveCommits() > 7 {
+				if len(open) != 2 || !open[0].Kept || !open[1].Kept || open[0].Change.Before.Items != 2 || w.liveCommits() > 9 {
 					t.Fatalf("%d commits are left, and the losses are %+v", w.liveCommits(), open)
 				}
 				w.rewind(Rewinding{To: time.UnixMilli(open[0].Since)})
@@ -105,14 +105,61 @@ func TestAnAcceptedLossExpires(t *testing.T) {
 		if needed, err := tablestore.Needed(t.Context(), w, since); err != nil || len(needed) > 0 {
 			t.Errorf("the state before is still there: %v, %v", needed, err)
 		}
-		if len(lose()) != 1 {
-			t.Error("accepting once has covered the next loss")
+		if len(lose()) != 0 {
+			t.Error("accepting has not taught that such young data goes")
+		}
+		w.put("a", noise(5000))
+		if w.days(1); len(lose()) != 1 {
+			t.Error("accepting has covered the loss of older data")
 		}
 		if w.decide(bucketloss.Decision{Bucket: shop, Accept: true, Always: true}); len(lose()) != 0 {
 			t.Error("accepting always has not covered the next loss")
 		}
 		if w.decide(bucketloss.Decision{Bucket: shop}); len(lose()) != 1 {
 			t.Error("that cannot be taken back")
+		}
+	})
+}
+
+func TestAnAnswerEndsOnlyWhatWasShown(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		lose := func() {
+			w.put("a", noise(5000))
+			w.look()
+			w.skip(40 * day)
+			w.look()
+			w.remove("a")
+		}
+		lose()
+		first := w.look().Losses[0]
+		lose()
+		second := w.look().Losses[1]
+		w.decide(bucketloss.Decision{Bucket: shop, Accept: true, Only: first.ID()})
+		if open := w.look().Losses; len(open) != 1 || open[0] != second {
+			t.Fatalf("after the answer to the first loss: %+v", open)
+		}
+		lose() // which no look has found yet
+		w.decide(bucketloss.Decision{Bucket: shop, Accept: true})
+		if open := w.look().Losses; len(open) != 1 || open[0] == second {
+			t.Fatalf("after the answer to the second loss: %+v", open)
+		}
+	})
+}
+
+func TestOneMerchantAmongManyIsNews(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		for i := range 20 {
+			w.put(fmt.Sprint("shops/", i, "/a"), fmt.Sprint(i))
+		}
+		w.days(8)
+		w.put("shops/1/b", "new")
+		w.look()
+		w.remove("shops/12/a", "shops/1/a")
+		w.commit() // so that the changes are no longer in memory
+		w.put("shops/1/c", "new")
+		w.look()
+		if b := w.look(); len(b.Losses) > 0 || len(b.News) != 1 || !slices.Equal(b.News[0].Folders, []string{"shops/12/"}) {
+			t.Errorf("%+v", b)
 		}
 	})
 }

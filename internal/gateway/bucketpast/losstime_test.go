@@ -73,3 +73,13 @@ func TestAnAlarmNamesATimeBeforeAWriteThatWasUnderWay(t *testing.T) {
 		})
 	}
 }
+
+func TestAnAlarmNamesATimeBeforeJunkThatWasReplaced(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		w.settlePages()
+		w.put("a", "junk-a")
+		w.look()
+		w.putPages(pageKeys, "more-")
+		w.rewindsToGoodPages()
+	})
+}

@@ -22,7 +22,9 @@ func (f Facts) ofSources() []concern.Concern {
 	for i := range overdue { // a job of this machine may be about to end it
 		overdue[i].Wait = waitIf(len(f.CatchingUp) > 0 || slices.ContainsFunc(f.Jobs, func(s jobs.State) bool { return s.Open }))
 	}
-	return append(overdue, f.byDevice(SourceEmpty, func(src catalog.Source) bool { return src.Empty && !src.Overdue(now) })...)
+	return append(overdue, f.byDevice(SourceEmpty, func(src catalog.Source) bool {
+		return src.Empty && !src.Overdue(now) && !f.lossExplainsSource(src)
+	})...)
 }
 
 func (f Facts) byDevice(kind concern.Kind, troubled func(catalog.Source) bool) (all []concern.Concern) {

@@ -6,6 +6,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
@@ -48,6 +49,9 @@ type Facts struct {
 	Asked    []concern.Kind    // the kinds for which Reported is complete
 
 	Unchecked map[Part]error // why a part may be incomplete
+
+	emptied []catalog.Snapshot // whose emptied paths are open losses
+	news    []loss.News        // only routes get it
 }
 
 // Part is a part of the facts that can fail on its own.

@@ -13,7 +13,7 @@ import (
 )
 
 func (f Facts) ofJobs() []concern.Concern {
-	all := OfJobs(f.Jobs)
+	all := OfJobs(slices.DeleteFunc(slices.Clone(f.Jobs), f.lossExplainsJob))
 	for i, c := range all {
 		all[i].Wait = waitIf(slices.Contains(f.CatchingUp, c.Key))
 	}

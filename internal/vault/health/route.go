@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/lossalarm"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/jobs"
@@ -17,7 +18,7 @@ import (
 
 // Look returns what a route is to be told of the facts: one concern for each cause. Began is when the check began.
 func (f Facts) Look(began time.Time) concern.Look {
-	all := Route.Select(f.Concerns())
+	all := append(Route.Select(f.Concerns()), lossalarm.OfNews(f.news)...)
 	var told, covered []concern.Concern
 	for _, c := range all {
 		if c.Kind == BucketsHidden || c.Kind == VotedTwice { // no step ends these, so a reminder would not help
@@ -101,7 +102,7 @@ func (f Facts) Message(n concern.Notice) (kind, text string) {
 		}
 		return "drill_removed", "a drill is no longer recorded, so its alarm ends: " + n.Subject
 	case JobFailed, JobMissed, JobUnknown:
-		if slices.ContainsFunc(f.ofJobs(), func(c concern.Concern) bool { return c.Key == n.Key }) {
+		if slices.ContainsFunc(OfJobs(f.Jobs), func(c concern.Concern) bool { return c.Key == n.Key }) {
 			return "", ""
 		}
 		return "job_recovered", n.Text()

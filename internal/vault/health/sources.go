@@ -34,6 +34,10 @@ func sources() []source {
 // readSources reads the files of every profile: all of them share one record of what a route was told.
 func (f *Facts) readSources(h local.Home, now time.Time) {
 	names := Profiles(h, f.Vault)
+	for _, name := range names {
+		f.news = append(f.news, vault.GoneFolders(h, name)...)
+		f.Asked = append(f.Asked, lossalarm.FolderGone)
+	}
 	for _, src := range sources() {
 		if src.read == nil || len(names) == 0 {
 			continue
@@ -55,10 +59,14 @@ func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
 			f.report(src, found, err)
 		}
 	}
+	if Has(f.Reported, lossalarm.SuddenLoss) {
+		f.findEmptied(ctx, s)
+	}
 	if b := f.Status.Buckets; b == nil || b.Err == nil && !b.Blind { // each of these is a concern of its own
 		book, err := lossalarm.BookOf(b)
+		f.news = append(f.news, book.News...)
 		found := append(lossalarm.OfBuckets(book), lossalarm.OfDrops(book)...)
-		f.report(source{kinds: []concern.Kind{lossalarm.BucketLoss, lossalarm.LocksDropped}}, found, err)
+		f.report(source{kinds: []concern.Kind{lossalarm.BucketLoss, lossalarm.LocksDropped, lossalarm.PrefixGone}}, found, err)
 	}
 	idle, err := f.idleGateways(s)
 	f.report(source{kinds: []concern.Kind{bucketview.GatewayIdle}}, idle, err)

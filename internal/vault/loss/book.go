@@ -3,20 +3,30 @@ package loss
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"holdfast/internal/wire"
 )
 
-// mostListed bounds each list of a Book, since an S3 key may be able to make any number of buckets.
-const mostListed = 1000
+const (
+	// Refill is how long a bucket may take to get a few objects' size back, as when a dump is deleted before the next is uploaded.
+	Refill = 3 * time.Minute
+
+	mostListed   = 1000 // in each list of a Book, since an S3 key may be able to make any number of buckets
+	mostInBucket = 8
+	leastPause   = 10 * time.Second // between two events
+)
 
 // Book lists what waits for a person in a vault's buckets. The pins go by the name of their bucket.
 type Book struct {
-	Losses []InBucket `cbor:"losses,omitempty"` // oldest first; of each bucket the oldest, and the largest since
+	Losses []InBucket `cbor:"losses,omitempty"` // oldest first
 	Drops  []Drop     `cbor:"drops,omitempty"`
 	Always []string   `cbor:"always,omitempty"` // the buckets in which every loss is intended
+	// Routine has the Policy.Routine of buckets.
+	Routine map[string]time.Duration `cbor:"routine,omitempty" json:",omitempty"`
+	News    []News                   `cbor:"news,omitempty" json:",omitempty"`
 }
 
 // InBucket is a sudden loss that is not accepted. Times are in milliseconds.
@@ -25,14 +35,36 @@ type InBucket struct {
 	Change Change `cbor:"change"`
 	Since  int64  `cbor:"since"`           // of the state before: the last millisecond of a second
 	Found  int64  `cbor:"found"`           // when it last went on
-	Batch  bool   `cbor:"batch,omitempty"` // the objects were written together
+	Batch  bool   `cbor:"batch,omitempty"` // as Sudden.Batch
+	Last   int64  `cbor:"last,omitempty"`  // takes the place of Since if that state has expired
+	First  int64  `cbor:"first,omitempty"` // the first Since, once that has changed
 
 	Kept    bool `cbor:"kept,omitempty"`    // expiry leaves that state out
 	Expired bool `cbor:"expired,omitempty"` // that state is no longer there
 }
 
 // MayRefill reports whether the loss ends by itself if the bucket soon has its size again. Replacing one dump is no sudden loss.
-func (l InBucket) MayRefill() bool { return l.Batch && l.Change.Before.Items < leastGone }
+func (l InBucket) MayRefill() bool { return l.Batch && l.Change.Gone < manyItems }
+
+// Key is the same for as long as the loss is open.
+func (l InBucket) Key() string { return fmt.Sprintf("%s/%d", l.Bucket, cmp.Or(l.First, l.Since)) }
+
+// ID names the loss in an answer.
+func (l InBucket) ID() string { return l.Change.ID(l.Key()) }
+
+// MoveTo names another state that has the lost data.
+func (l *InBucket) MoveTo(since int64) { l.First, l.Since, l.Last = cmp.Or(l.First, l.Since), since, 0 }
+
+func (l InBucket) size() int64 { return l.Change.Size() }
+
+// goesOnWith reports whether a further loss is of the same event, and the same state brings it back. A slow event may pause for longer.
+func (l InBucket) goesOnWith(s Sudden) bool {
+	pause := min(max(span(l.Since, l.Found), leastPause), runPause)
+	return !l.Expired && span(l.Found, s.Since.Time) < pause && span(l.Since, s.Written) <= time.Second
+}
+
+// DropID names a bucket's drops in an answer.
+const DropID = "locks"
 
 // Drop is a rewind that has removed locked versions, or weakened their locks.
 type Drop struct {
@@ -50,7 +82,7 @@ func ParseBook(p []byte) (b Book, err error) {
 	if err := wire.Decode(p, &b); err != nil {
 		return Book{}, fmt.Errorf("read the list of sudden losses: %w", err)
 	}
-	if max(len(b.Losses), len(b.Drops), len(b.Always)) > mostListed {
+	if max(len(b.Losses), len(b.Drops), len(b.Always), len(b.Routine), len(b.News)) > mostListed {
 		return Book{}, fmt.Errorf("read the list of sudden losses: %w: it is too long", wire.ErrMalformed)
 	}
 	return b, nil
@@ -58,7 +90,7 @@ func ParseBook(p []byte) (b Book, err error) {
 
 // Encode returns no bytes for an empty Book.
 func (b Book) Encode() []byte {
-	if len(b.Losses)+len(b.Drops)+len(b.Always) == 0 {
+	if len(b.Losses)+len(b.Drops)+len(b.Always)+len(b.Routine)+len(b.News) == 0 {
 		return nil
 	}
 	return wire.MustEncode(b)
@@ -66,53 +98,91 @@ func (b Book) Encode() []byte {
 
 // Clone returns a Book that shares nothing with this one.
 func (b Book) Clone() Book {
-	return Book{slices.Clone(b.Losses), slices.Clone(b.Drops), slices.Clone(b.Always)}
+	return Book{slices.Clone(b.Losses), slices.Clone(b.Drops), slices.Clone(b.Always), maps.Clone(b.Routine), slices.Clone(b.News)}
 }
 
-// Add enters a sudden loss. One that goes on with the bucket's last is not entered again.
-func (b *Book) Add(bucket string, s Sudden) {
+// Enter takes in what a look has found in a bucket.
+func (b *Book) Enter(bucket string, v Verdict) {
 	if slices.Contains(b.Always, bucket) {
 		return
 	}
-	l := InBucket{Bucket: bucket, Change: s.Change, Since: s.Since.Unix()*1000 - 1, Found: s.Found.UnixMilli(), Batch: s.Batch}
-	var own []int
-	for i, open := range b.Losses {
-		if open.Bucket == bucket {
-			own = append(own, i)
+	if v.Restored {
+		b.TeachNothing(bucket)
+		delete(b.Routine, bucket)
+	}
+	if v.Sudden != nil {
+		b.add(bucket, *v.Sudden)
+		b.Rank()
+	}
+	b.News = AddNews(b.News, bucket, v.News)
+}
+
+// SecondBefore returns the last millisecond of the second before a time. A rewind goes to such a time.
+func SecondBefore(ms int64) int64 { return ms/1000*1000 - 1 }
+
+func (b *Book) of(bucket string) []InBucket {
+	return slices.DeleteFunc(slices.Clone(b.Losses), func(l InBucket) bool { return l.Bucket != bucket })
+}
+
+// IsNew reports whether a loss would get an entry of its own.
+func (b *Book) IsNew(bucket string, s Sudden) bool {
+	own := b.of(bucket)
+	goesOn := s.Rest || len(own) > 0 && own[len(own)-1].goesOnWith(s)
+	return !goesOn && !slices.Contains(b.Always, bucket)
+}
+
+func (b *Book) add(bucket string, s Sudden) {
+	own := b.of(bucket)
+	l := InBucket{Bucket: bucket, Change: s.Change, Since: SecondBefore(s.Since.Time), Last: SecondBefore(s.Last), Found: s.Found, Batch: s.Batch}
+	if n := len(own) - 1; n >= 0 && (own[n].Since == l.Since || !b.IsNew(bucket, s)) {
+		b.Losses[slices.Index(b.Losses, own[n])].grow(s)
+	} else if !s.Rest {
+		own = Shorten(append(own, l), mostInBucket, InBucket.size)
+		b.End(func(l InBucket) bool { return l.Bucket == bucket && !slices.Contains(own, l) })
+		b.Losses = Shorten(append(b.Losses, l), mostListed, InBucket.size)
+	}
+}
+
+func (l *InBucket) grow(s Sudden) {
+	c := &l.Change
+	c.After = s.After
+	c.Gone, c.GoneBytes = min(c.Gone+s.Gone, c.Before.Items), min(c.Size()+s.GoneBytes, c.Before.Bytes)
+	if c.Teaches > 0 {
+		c.Teaches = max(c.Teaches, s.Teaches)
+	}
+	l.Found = s.Found
+	l.Batch = l.Batch && s.Batch
+}
+
+// TeachNothing says that a bucket's open losses were not intended, even if they are accepted.
+func (b *Book) TeachNothing(bucket string) {
+	for i, l := range b.Losses {
+		if l.Bucket == bucket {
+			b.Losses[i].Change.Teaches = 0
 		}
 	}
-	if len(own) > 0 {
-		switch last := &b.Losses[own[len(own)-1]]; {
-		case s.Since.Sub(time.UnixMilli(last.Found)) < runPause && s.Before.Bytes <= 2*last.Change.Before.Bytes:
-			if last.Found = l.Found; s.Kind() == Emptied {
-				last.Change.After = s.After
-			}
-			return
-		case len(own) > 1 && s.Before.Bytes <= last.Change.Before.Bytes:
-			return
-		case len(own) > 1:
-			b.Losses = slices.Delete(b.Losses, own[1], own[1]+1)
+}
+
+// Accept is End for losses that were intended.
+func (b *Book) Accept(chosen func(InBucket) bool) []InBucket {
+	ended := b.End(chosen)
+	for _, l := range ended {
+		if b.Routine == nil {
+			b.Routine = map[string]time.Duration{}
+		}
+		if l.Change.Teaches > b.Routine[l.Bucket] && len(b.Routine) < mostListed {
+			b.Routine[l.Bucket] = min(l.Change.Teaches, Old)
 		}
 	}
-	if b.Losses = append(b.Losses, l); len(b.Losses) > mostListed {
-		smallest := slices.MinFunc(b.Losses[1:], func(x, y InBucket) int { return cmp.Compare(x.Change.Before.Bytes, y.Change.Before.Bytes) })
-		b.Losses = slices.DeleteFunc(b.Losses, func(l InBucket) bool { return l == smallest })
-	}
-	b.Rank()
+	return ended
 }
 
 // Rank sets Kept.
 func (b *Book) Rank() {
-	var first []int
-	var sizes []int64
-	seen := map[string]bool{}
+	there := slices.DeleteFunc(slices.Clone(b.Losses), func(l InBucket) bool { return l.Expired })
+	kept := ChooseKept(there, func(l InBucket) int64 { return l.Since }, InBucket.size)
 	for i, l := range b.Losses {
-		if b.Losses[i].Kept = false; !seen[l.Bucket] && !l.Expired {
-			first, sizes, seen[l.Bucket] = append(first, i), append(sizes, l.Change.Before.Bytes), true
-		}
-	}
-	for i, kept := range ChooseKept(sizes) {
-		b.Losses[first[i]].Kept = kept
+		b.Losses[i].Kept = kept[l.Since]
 	}
 }
 
@@ -129,8 +199,8 @@ func (b *Book) End(ends func(InBucket) bool) (ended []InBucket) {
 // Refilled ends the loss of a bucket that holds so much now, if that has come back in time.
 func (b *Book) Refilled(bucket string, holds Tally, now time.Time) {
 	b.End(func(l InBucket) bool {
-		before := l.Change.Before
-		return l.Bucket == bucket && l.MayRefill() && now.Sub(time.UnixMilli(l.Found)) < Refill && holds.Items > 0 && 2*holds.Bytes >= before.Bytes
+		isBack := holds.Items > l.Change.After.Items && holds.Bytes-l.Change.After.Bytes >= l.size()/2
+		return l.Bucket == bucket && l.MayRefill() && isBack && span(l.Found, now.UnixMilli()) < Refill
 	})
 }
 

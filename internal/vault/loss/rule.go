@@ -1,104 +1,151 @@
 package loss
 
 import (
-	"cmp"
-	"path"
 	"slices"
-	"strings"
 	"time"
 )
 
 // The limits of the rule.
 const (
-	// MostKept is how many snapshots, and how many states of the buckets, a vault keeps for open losses.
-	MostKept = 5
-	// Window is how far back the states reach with which a bucket is compared.
-	Window = 24 * time.Hour
-	// Settled is the age below which deleting an object is the routine of rotations and prunes.
-	Settled = 35 * 24 * time.Hour
+	// Settled is the age from which data counts in any place.
+	Settled = 7 * day
+	// Old is the age from which no loss is routine.
+	Old = 35 * day
 
-	// Refill is how long a bucket of few objects may take to get its size back, as when a dump is deleted before the next is uploaded.
-	Refill = 3 * time.Minute
+	day    = 24 * time.Hour
+	window = 4 * day // in which losses add up
 
-	leastGone  = 10      // items
-	leastBytes = 4 << 10 // before a shrinkage
-	shrinkage  = 5       // a factor
+	suddenShare = 1.0 / 8
+	shrinkage   = 5 // a factor
+	manyItems   = 10
+	manyBytes   = 1 << 20
+	leastBytes  = 4 << 10
 
-	probeTime  = 3 * time.Second
-	batchTime  = 12 * time.Hour
-	leastWiped = 3 // objects
-	wipedSpan  = 36 * time.Hour
-	// runPause is how long nothing must go for the next loss to be another one. It is longer than any pause between two looks.
-	runPause = 10 * time.Minute
+	probeTime    = 3 * time.Second // for which a client's test of its connection leaves an object
+	leastRoutine = time.Hour
 )
 
-// Tally counts what a path, a bucket or the list of pins holds.
-type Tally struct {
-	Items int64 `cbor:"items"`
-	Bytes int64 `cbor:"bytes"`
+// Policy is what differs between places.
+type Policy struct {
+	// Live says that looks follow each other within seconds, so that one event spans several.
+	Live bool
+	// Strict allows for nothing that the data's writer could arrange, and believes none of its dates.
+	Strict bool
+	// Routine is the age up to which a person has said that data goes routinely.
+	Routine time.Duration
 }
 
-// Change compares two states.
-type Change struct {
-	Before Tally `cbor:"before"`
-	After  Tally `cbor:"after"`
-	// Gone counts the items whose content is no longer there under any name. Above SampleSize items it is an estimate.
-	Gone int64 `cbor:"gone"`
+// amount sums up some members.
+type amount struct {
+	sampled      Tally
+	items, bytes float64 // that they stand for
 }
 
-// Kind is why a change is a sudden loss.
-type Kind int
+func sum(lists ...[]*member) (a amount) {
+	for _, m := range slices.Concat(lists...) {
+		a.sampled.Items++
+		a.sampled.Bytes += m.Size
+		a.items += m.weight()
+		a.bytes += m.weight() * float64(m.Size)
+	}
+	return a
+}
 
-// The kinds. Of several the first counts.
-const (
-	Emptied Kind = iota + 1
-	Shrunk
-	Replaced // or deleted
-)
+func (a amount) shareOf(all amount) (byNumber, bySize float64) {
+	return a.items / max(all.items, 1), a.bytes / max(all.bytes, 1)
+}
 
-// Kind describes a change that is a sudden loss.
-func (c Change) Kind() Kind {
+func (a amount) isTiny() bool { return a.sampled.Items < manyItems && a.sampled.Bytes < leastBytes }
+
+// judge returns those of the settled members that have gone which make a sudden loss.
+//
+// SPEC: The alarm comes if, within four days, an eighth of the settled data is lost, by number or by size, if half of it is
+// overwritten, or if nothing is left.
+func (l *Look) judge(gone []*member, share float64) []*member {
+	if len(gone) == 0 {
+		return nil
+	}
+	guarded := where(l.in(present), func(m *member) bool {
+		return l.hasSettledName(m) && (l.Strict || !l.isRoutine(m, span(m.Born, l.now)))
+	})
+	all := sum(gone, where(guarded, l.hasSettledContent)) // files that change all the time dilute no share of the number
+	all.bytes = sum(where(gone, func(m *member) bool { return m.Fate != overwritten }), guarded).bytes
+	if byNumber, bySize := sum(gone).shareOf(all); len(gone) >= manyItems && byNumber >= share && max(byNumber, bySize) > 0.5 {
+		return gone
+	}
+	lost := where(gone, func(m *member) bool { return m.Fate != overwritten || l.Strict })
+	counted := sum(lost)
+	byNumber, bySize := counted.shareOf(all)
+	isProbe := l.Live && len(lost) == 1 && counted.isTiny() && lost[0].age() < probeTime
 	switch {
-	case c.Before.Items > 0 && c.After.Items == 0:
-		return Emptied
-	case c.Before.Bytes >= leastBytes && c.After.Bytes < c.Before.Bytes/shrinkage:
-		return Shrunk
+	case l.after.Items == 0 && !isProbe,
+		counted.sampled.Items >= manyItems && max(byNumber, bySize) >= share,
+		counted.sampled.Bytes >= manyBytes && bySize >= share,
+		counted.sampled.Bytes >= leastBytes && bySize > 2.0/3:
+		return lost
 	}
-	return Replaced
+	return nil
 }
 
-// sudden judges a change of a state in which so many items had content.
+// suddenLoss returns the members whose loss raises an alarm, if there are any. At a trustee the loss of half is never routine.
+func (l *Look) suddenLoss() []*member {
+	lost := l.judge(l.in(missing), suddenShare)
+	if len(lost) == 0 && l.Strict {
+		return l.judge(l.in(missing, routine), 0.5)
+	}
+	return lost
+}
+
+// measureLife sets the times up to which names and contents are settled.
 //
-// SPEC: A loss is sudden if nothing is left, if less than a fifth of the size is left, or if more than half of the files,
-// objects or pins are gone or have other content.
-func (c Change) sudden(filled, usual int64) bool {
-	return c.Kind() != Replaced || c.Gone >= leastGone && c.Gone > filled/2 && c.Gone > 2*usual
+// SPEC: A file, an object or a pin is settled once its name has lasted for a week, or for half as long as the oldest one in its place.
+func (l *Look) measureLife() {
+	born, written := l.Time, l.Time
+	for _, m := range l.in(present, leaving) {
+		born, written = min(born, m.Born), min(written, m.Written)
+	}
+	l.bornBy = l.Time - min(Settled.Milliseconds(), (l.Time-born)/2)
+	l.writtenBy = l.Time - min(Settled.Milliseconds(), (l.Time-written)/2)
 }
 
-// ChooseKept says which losses keep their state. It gets the sizes before, oldest loss first.
-// A thief's small decoys displace none that matters.
-//
-// SPEC: Only the oldest open loss of a bucket or source keeps a state, and a vault keeps at most five snapshots and five
-// states of its buckets: the oldest, and the four largest.
-func ChooseKept(sizes []int64) []bool {
-	kept, order := make([]bool, len(sizes)), make([]int, len(sizes))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order[min(1, len(order)):], func(a, b int) int { return cmp.Compare(sizes[b], sizes[a]) })
-	for _, i := range order[:min(len(order), MostKept)] {
-		kept[i] = true
-	}
-	return kept
+func (l *Look) hasSettledName(m *member) bool    { return m.Born <= l.bornBy }
+func (l *Look) hasSettledContent(m *member) bool { return m.Written <= l.writtenBy }
+
+func (l *Look) isRoutine(m *member, age time.Duration) bool {
+	return age < l.Routine && !m.Spared && !m.Old
 }
 
-// isLog reports whether a name is that of a database's write-ahead log, as Litestream stores it. A newer copy of the
-// database makes all of these obsolete at once. Level 9 of the LTX files has those copies.
-func isLog(name string) bool {
-	dir, file := path.Split(name)
-	folder := path.Base(dir)
-	if strings.HasSuffix(file, ".ltx") {
-		return strings.TrimLeft(folder, "0") != "9"
+// classify says whether a member that has just gone counts.
+func (l *Look) classify(m *member) state {
+	switch {
+	case m.Chance == 0:
+		return dropped
+	case !l.hasSettledName(m), m.Fate == overwritten && !l.hasSettledContent(m):
+		return young
+	case l.isRoutine(m, m.age()):
+		return routine
 	}
-	return folder == "wal" || strings.HasSuffix(file, ".wal.lz4")
+	return missing
 }
+
+// lesson returns the age up to which data goes routinely if a loss is accepted.
+// Settled data that is older than all that was lost, or lies in other folders, is spared from that.
+func (l *Look) lesson(lost []*member) time.Duration {
+	recent := where(lost, func(m *member) bool { return m.age() < Old })
+	if 2*len(recent) <= len(lost) {
+		return 0
+	}
+	var oldest time.Duration
+	hit := map[uint32]bool{}
+	for _, m := range recent {
+		oldest = max(oldest, m.age())
+		hit[m.Area] = true
+	}
+	for _, m := range l.in(present) {
+		isOlder := span(m.Written, l.now) > oldest+oldest/8
+		m.Spared = l.hasSettledName(m) && (!hit[m.Area] || isOlder)
+	}
+	return min(max(oldest*(Old/Settled), leastRoutine), Old).Round(time.Hour)
+}
+
+func span(from, to int64) time.Duration { return time.UnixMilli(to).Sub(time.UnixMilli(from)) }

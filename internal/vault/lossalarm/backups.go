@@ -1,8 +1,10 @@
 package lossalarm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/typed"
@@ -12,7 +14,13 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/releases"
 	"holdfast/vault/replica"
+	"holdfast/vault/snapshot"
 )
+
+// HappenedInPath says what a path has lost.
+func HappenedInPath(l snapshot.Loss) string {
+	return happened(visible.Text(cmp.Or(string(l.Path), "the backup")), "file", l.Change)
+}
 
 // InSource returns the concern about one open loss.
 func InSource(l catalog.Loss) concern.Concern {
@@ -28,10 +36,10 @@ func InSource(l catalog.Loss) concern.Concern {
 	c := concern.Concern{Kind: SuddenLoss, Key: l.Before + visible.Text(string(l.Path)), Severity: concern.Critical}
 	if !l.Last.Link.CID.Defined() {
 		c.Subject = what + "; the last snapshot before that was deleted"
-		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s", name)
+		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s --only %s", name, l.ID())
 		return c
 	}
-	c.Subject = what + "; " + keeping(fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), l.Kept, l.Change.Before.Bytes)
+	c.Subject = what + "; " + keeping(fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), l.Kept, l.Change.Size())
 	if last, newest := l.Last.Link.Entry, l.Newest.Link.Entry; last.Lane == newest.Lane && last.Source == newest.Source {
 		name = l.Last.ID() // it stays the same while the alarm lasts
 	}
@@ -41,14 +49,22 @@ func InSource(l catalog.Loss) concern.Concern {
 		c.Next = fmt.Sprintf("on a machine that may read, bring it back with: holdfast restore %.8s --target DIR; "+
 			"after that, or if this was intended, run on this machine: holdfast loss accept %.8[1]s", l.Last.ID())
 	}
+	c.Next += " --only " + l.ID()
 	return c
 }
 
 // OfBackups returns the concerns of kind SuddenLoss, as of the last Sync.
 func OfBackups(ctx context.Context, s *vault.Session) (all []concern.Concern, err error) {
 	losses, err := s.Losses(ctx)
-	for _, l := range losses {
-		all = append(all, InSource(l))
+	for i, l := range losses {
+		c := InSource(l)
+		isOfPath := func(e catalog.Loss) bool {
+			return e.Kept && e.Newest.ID() == l.Newest.ID() && string(e.Path) == string(l.Path)
+		}
+		if first := slices.IndexFunc(losses[:i], isOfPath); first >= 0 {
+			c.Subject += fmt.Sprintf("; this continues the loss that began after snapshot %.8s", losses[first].Last.ID())
+		}
+		all = append(all, c)
 	}
 	return all, err
 }

@@ -24,7 +24,10 @@ func BucketFlag(name string) string {
 	return "--bucket " + name
 }
 
-func happenedIn(l loss.InBucket) string {
+func flagsOf(l loss.InBucket) string { return BucketFlag(l.Bucket) + " --only " + l.ID() }
+
+// HappenedIn says what a bucket has lost.
+func HappenedIn(l loss.InBucket) string {
 	if l.Bucket == roots.Bucket {
 		return happened("the IPFS store", "pinned or published root", l.Change)
 	}
@@ -33,16 +36,16 @@ func happenedIn(l loss.InBucket) string {
 
 // InBucket returns the concern about one open loss.
 func InBucket(l loss.InBucket) concern.Concern {
-	since, what := time.UnixMilli(l.Since), happenedIn(l)
+	since, what := time.UnixMilli(l.Since), HappenedIn(l)
 	c := concern.Concern{
-		Kind: BucketLoss, Key: fmt.Sprintf("%s/%d", l.Bucket, l.Since), Severity: concern.Critical,
-		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Before.Bytes),
+		Kind: BucketLoss, Key: l.Key(), Severity: concern.Critical,
+		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Size()),
 		Next: fmt.Sprintf(onGateway+"bring it back with: holdfast bucket rewind %s --to %s; if this was intended: holdfast loss accept %s",
-			l.Bucket, since.Format(time.RFC3339), BucketFlag(l.Bucket)),
+			l.Bucket, since.Format(time.RFC3339), flagsOf(l)),
 	}
 	if l.Expired {
 		c.Subject = what + "; its state of " + typed.FormatTime(since) + " has been deleted"
-		c.Next = "see whether holdfast trash list still has it; then, " + onGateway + "run: holdfast loss accept " + BucketFlag(l.Bucket)
+		c.Next = "see whether holdfast trash list still has it; then, " + onGateway + "run: holdfast loss accept " + flagsOf(l)
 	}
 	if l.MayRefill() {
 		c.Wait = loss.Refill
@@ -54,16 +57,21 @@ func InBucket(l loss.InBucket) concern.Concern {
 func OfBuckets(b loss.Book) []concern.Concern { return largest(b, InBucket) }
 
 func largest(b loss.Book, word func(loss.InBucket) concern.Concern) (all []concern.Concern) {
+	byAge := b.Losses
 	b = b.Clone()
 	rank := func(l loss.InBucket) int64 {
 		if l.Kept {
 			return math.MaxInt64
 		}
-		return l.Change.Before.Bytes
+		return l.Change.Size()
 	}
 	slices.SortStableFunc(b.Losses, func(x, y loss.InBucket) int { return cmp.Compare(rank(y), rank(x)) })
 	for _, l := range b.Losses[:min(len(b.Losses), loss.MostKept+2)] {
-		all = append(all, word(l))
+		c := word(l)
+		if first := byAge[slices.IndexFunc(byAge, func(e loss.InBucket) bool { return e.Bucket == l.Bucket })]; first != l {
+			c.Subject += "; this continues the loss that began after " + typed.FormatTime(time.UnixMilli(first.Since))
+		}
+		all = append(all, c)
 	}
 	if more := len(b.Losses) - len(all); more > 0 {
 		all = append(all, concern.Concern{
@@ -92,7 +100,7 @@ func OfDrops(b loss.Book) (all []concern.Concern) {
 			Subject: fmt.Sprintf("a rewind of bucket %s removed or unlocked %s at %s; holds keep the data",
 				d.Bucket, plural(d.Versions, "locked version"), typed.FormatTime(time.UnixMilli(d.Time))),
 			Next: fmt.Sprintf(onGateway+"return the versions with: holdfast bucket put-back %s; "+
-				"after that, or if this was intended: holdfast loss accept --bucket %[1]s", d.Bucket),
+				"after that, or if this was intended: holdfast loss accept --bucket %[1]s --only %s", d.Bucket, loss.DropID),
 		}
 		if d.Accepted {
 			c.Kind, c.Severity, c.Subject = DropAccepted, concern.Note, c.Subject+", and this was accepted"

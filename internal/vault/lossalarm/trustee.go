@@ -29,6 +29,9 @@ type TrusteeBook struct {
 	Unread Unread `json:",omitzero"`
 }
 
+// UnreadID names the alarm of Unread in an answer.
+const UnreadID = "unread"
+
 // Unread says that the buckets cannot be read, unless it is zero.
 type Unread struct {
 	Since    int64 // the time to go back to, in milliseconds; 0 if they never could be read
@@ -87,12 +90,12 @@ func (b TrusteeBook) Each() (all []concern.Concern) {
 func atTrustee(l loss.InBucket) concern.Concern {
 	since := time.UnixMilli(l.Since)
 	return concern.Concern{
-		Kind: TrusteeLoss, Key: fmt.Sprintf("%s/%d", l.Bucket, l.Since), Severity: concern.Critical,
-		Subject: happenedIn(l) + "; its state of " + typed.FormatTime(since) + " may expire after the retention",
+		Kind: TrusteeLoss, Key: l.Key(), Severity: concern.Critical,
+		Subject: HappenedIn(l) + "; its state of " + typed.FormatTime(since) + " may expire after the retention",
 		Next: fmt.Sprintf("serve that state with: holdfast serve s3 --read-only --at %s; "+
 			"the writer brings it back with: holdfast bucket rewind %s --to %[1]s; "+
 			"to end this alarm, run on this machine: holdfast loss accept %[3]s",
-			since.Format(time.RFC3339), l.Bucket, BucketFlag(l.Bucket)),
+			since.Format(time.RFC3339), l.Bucket, flagsOf(l)),
 	}
 }
 
@@ -105,9 +108,9 @@ func (u Unread) concerns() []concern.Concern {
 		at = time.UnixMilli(u.Since).Format(time.RFC3339)
 	}
 	return []concern.Concern{{
-		Kind: TrusteeLoss, Key: "unread", Severity: concern.Critical,
+		Kind: TrusteeLoss, Key: UnreadID, Severity: concern.Critical,
 		Subject: "the read-only gateway cannot read the present state of the buckets, so it may miss a loss: " + u.Why,
 		Next: "if holdfast status reaches the nodes, serve the last good state with: holdfast serve s3 --read-only --at " + at +
-			"; to end this alarm, run on this machine: holdfast loss accept --all-buckets",
+			"; to end this alarm, run on this machine: holdfast loss accept --all-buckets --only " + UnreadID,
 	}}
 }

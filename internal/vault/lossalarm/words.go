@@ -16,6 +16,8 @@ const (
 	TrusteeLoss     concern.Kind = "trustee_loss" // a read-only gateway on this machine has found it
 	LocksDropped    concern.Kind = "locks_dropped"
 	DropAccepted    concern.Kind = "drop_accepted" // a note that follows LocksDropped
+	FolderGone      concern.Kind = "folder_gone"   // news of a source
+	PrefixGone      concern.Kind = "prefix_gone"   // news of a bucket
 )
 
 func plural(n int64, noun string) string { return prose.Plural(int(n), noun) }
@@ -23,17 +25,21 @@ func plural(n int64, noun string) string { return prose.Plural(int(n), noun) }
 // happened says what has become of a place that holds items of some kind.
 func happened(place, noun string, c loss.Change) string {
 	before := fmt.Sprintf("%s (%s)", plural(c.Before.Items, noun), prose.FormatSize(c.Before.Bytes))
-	switch c.Kind() {
-	case loss.Emptied:
+	switch {
+	case c.Emptied():
 		return fmt.Sprintf("%s was emptied of %s", place, before)
-	case loss.Shrunk:
+	case c.Shrunk():
 		return fmt.Sprintf("%s shrank from %s to %s", place, prose.FormatSize(c.Before.Bytes), prose.FormatSize(c.After.Bytes))
 	}
 	gone := fmt.Sprint(c.Gone)
 	if c.Before.Items > loss.SampleSize {
 		gone = "about " + gone
 	}
-	return fmt.Sprintf("%s had %s of its %s deleted or replaced", place, gone, before)
+	text := fmt.Sprintf("%s had %s of its %s deleted or replaced", place, gone, before)
+	if c.GoneBytes > 0 && c.GoneBytes < c.Before.Bytes {
+		text += ", which took " + prose.FormatSize(c.GoneBytes)
+	}
+	return text
 }
 
 // keeping says whether a state is kept, and what that costs.

@@ -18,7 +18,8 @@ import (
 type Source struct {
 	Read  func(context.Context, catalog.Snapshot, *object.Counters) (catalog.Data, error)
 	Check func(kind seal.Kind, id seal.ChunkID, plain []byte) error
-	Home  local.Home // whose keys stay as they are; zero if this machine has none
+	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
+	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
 }
 
 // FromCatalog reads from the network of an open vault.
@@ -29,7 +30,7 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	return Source{Read: read, Check: check, Home: cat.Home}
+	return Source{Read: read, Check: check, Home: cat.Home, Note: cat.NoteRestore}
 }
 
 // FromData reads a bucket that is open, and leaves it open.
@@ -120,6 +121,9 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 	}
 	if !o.DryRun { // its early passes have put nothing in place
 		o = early
+	}
+	if !o.DryRun && r.src.Note != nil {
+		r.src.Note(ctx, snap)
 	}
 	return r.full(ctx, snap, path, o)
 }

@@ -160,7 +160,12 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	defer shell.OutliveOutput()()
 	r.Describe, r.Warn = failureText, func(err error) { a.Warn("job %s: %v", s.Name, err) }
 	r.Now = a.Clock
-	r.Tell = func(ctx context.Context, s jobs.State) error { return tellJob(ctx, book, s) }
+	r.Tell = func(ctx context.Context, s jobs.State) error {
+		if health.OnlyEmptied(s) {
+			_ = forwardNews(ctx, a, book, s) // a route that misses the loss gets the job's alarm
+		}
+		return tellJob(ctx, book, s)
+	}
 	s, failed := book.Record(ctx, s, r)
 	code := 0
 	switch {
@@ -261,7 +266,7 @@ func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 	case errors.Is(err, jobs.ErrHook):
 		return exit.WithHint(err, exit.Failed, "see the hook's output above; fix the cause, then: holdfast run "+j.Name)
 	case j.Keeps() && !errors.As(err, new(jobs.UnreadError)) && slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
-		const skipped = "its keep rules were skipped, so nothing was held or deleted"
+		const skipped = health.KeepRulesSkipped
 		return notify.WithCause(err, strings.TrimPrefix(notify.Cause(err)+"; "+skipped, "; "))
 	case exit.Explain(err).Exit == exit.Usage:
 		return misconfigured(j, err)

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/watchcmd"
+	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
@@ -23,6 +24,7 @@ import (
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/lossalarm"
 	"holdfast/p2p"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
@@ -140,6 +142,7 @@ func tellUnrecorded(ctx context.Context, a *cli.App, j jobs.Job, failure error) 
 // tellJob sends a job's alarm, or its end, where that was not sent yet.
 func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
 	senders := sendersOf(ctx, s)
+	maps.DeleteFunc(senders, func(route string, _ func() error) bool { return health.OnlyEmptied(s) && knowsOfLoss(route, s) })
 	if err := book.Tell(s, senders); err != nil {
 		return fmt.Errorf("send the alarm of job %s: %w", s.Name, err)
 	}
@@ -147,6 +150,17 @@ func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
 		return fmt.Errorf("announce the recovery of job %s: %w", s.Name, err)
 	}
 	return nil
+}
+
+// knowsOfLoss reports whether a route has a standing alarm about a loss from after the job's last success.
+func knowsOfLoss(route string, s jobs.State) bool {
+	h, noHome := cli.Home()
+	vault, noVault := ident.ParseCID(s.Vault)
+	if noHome != nil || noVault != nil {
+		return false
+	}
+	teller := concern.Teller{File: string(news.Watched(h, vault)) + "-told"}
+	return teller.HasTold(route, lossalarm.SuddenLoss, s.Succeeded)
 }
 
 // forwardFor returns what sends the warnings of a backup on its job's routes, each once.

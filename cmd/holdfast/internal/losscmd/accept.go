@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/lossalarm"
+	"holdfast/internal/visible"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
@@ -29,14 +30,15 @@ import (
 // decision is one run of loss accept or loss watch.
 type decision struct {
 	accept, always            bool
-	bucket                    string
+	bucket, only              string
 	pins, allBuckets, foreign bool
 }
 
 // decidedMessage is printed by loss accept and loss watch.
 type decidedMessage struct {
-	Accepted int  `json:"accepted"` // losses, drops of locked versions, or snapshots that were made elsewhere
-	Always   bool `json:"always"`   // later losses were accepted too
+	Accepted int   `json:"accepted"`                  // losses, drops of locked versions, or snapshots that were made elsewhere
+	Always   bool  `json:"always"`                    // later losses were accepted too
+	Routine  int64 `json:"routine_seconds,omitempty"` // the age up to which data may now go there without an alarm
 }
 
 func (decidedMessage) MessageType() string { return "loss_decided" }
@@ -48,10 +50,13 @@ func acceptCommand(a *cli.App) *cobra.Command {
 		Long: "Name a source by any of its snapshots, on its machine or on one with full rights. Name a bucket or\n" +
 			"the pins on the machine of the gateway that writes; no S3 key or pinning token can do this.\n" +
 			"The alarm of a read-only gateway ends only on that gateway's machine.\n\n" +
+			"Data of about the lost data's age may then go there without an alarm, unless you have brought\n" +
+			"it back. Data older than 35 days stays guarded.\n\n" +
 			"If SNAP has this machine's key but was made elsewhere, it counts as this machine's from now on.",
 		Example: "  holdfast loss accept 9e07c1aa\n  holdfast loss accept --bucket scratch --always",
 	})
 	c.Flags().BoolVar(&d.always, "always", false, "also accept every later loss of this source or bucket, or of the pins")
+	c.Flags().StringVar(&d.only, "only", "", "accept only the loss with this `id`, which its alarm gives; --always then means only its path")
 	c.Flags().BoolVar(&d.allBuckets, "all-buckets", false, "accept the open losses of all buckets and of the pins")
 	c.Flags().BoolVar(&d.foreign, "foreign", false, "accept all snapshots that have this machine's key but were made elsewhere")
 	return c
@@ -59,7 +64,7 @@ func acceptCommand(a *cli.App) *cobra.Command {
 
 func watchCommand(a *cli.App) *cobra.Command {
 	return (&decision{}).command(a, cobra.Command{
-		Use: "watch [SNAP]", Short: "raise alarms again where accept --always has ended them",
+		Use: "watch [SNAP]", Short: "raise alarms again where accept has made losses routine",
 		Example: "  holdfast loss watch --bucket scratch",
 	})
 }
@@ -95,6 +100,8 @@ func (d *decision) check(args []string) error {
 	switch {
 	case named != 1:
 		return exit.WithHint(errors.New("name one snapshot, one bucket or the pins"), exit.Usage, "holdfast loss list shows the command for each loss")
+	case d.only != "" && d.foreign:
+		return exit.Usagef("--only names a loss; to accept one snapshot, name it in place of --foreign")
 	case d.always && (d.allBuckets || d.foreign):
 		return exit.Usagef("--always needs one source, one bucket or the pins")
 	case len(args) == 0 && !d.allBuckets && !d.foreign && !bucket.ValidName(d.bucket) && !bucket.Internal(d.bucket):
@@ -118,21 +125,22 @@ func (d *decision) aboutBucket(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
-	decision := bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always}
+	decision := bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always, Only: d.only}
 	file, _ := c.Home.TrusteeFiles(c.Name)
-	ended, trustee, err := bucketloss.DecideAsTrustee(ctx, file, decision)
+	own, trustee, err := bucketloss.DecideAsTrustee(ctx, file, decision)
+	var ended answered
+	ended.addBook(own)
 	if err == nil && (!trustee || !c.OnReadDevice()) {
 		err = gateways.With(ctx, a, true, func(c *gateway.Client) error {
 			book, err := gateway.DecideLoss().Do(ctx, c, decision, gateway.Streams{})
-			ended += len(book.Losses) + len(book.Drops)
+			ended.addBook(book)
 			return err
 		})
 	}
 	if err != nil && (!trustee || !errors.Is(err, tablestore.ErrOtherWriter)) {
 		return err
 	}
-	d.print(a, bucketWords(d.bucket), ended)
-	return nil
+	return d.print(a, bucketWords(d.bucket), ended)
 }
 
 func (d *decision) aboutSnapshot(ctx context.Context, a *cli.App, ref string) error {
@@ -149,18 +157,25 @@ func (d *decision) aboutSnapshot(ctx context.Context, a *cli.App, ref string) er
 		return err
 	}
 	foreign = slices.DeleteFunc(foreign, func(l history.Link) bool { return !strings.HasPrefix(l.CID.Hex(), typed.Ref(ref)) })
-	if len(foreign) == 1 && len(ref) >= catalog.MinPrefix && d.accept && !d.always {
+	if len(foreign) == 1 && len(ref) >= catalog.MinPrefix && d.accept && !d.always && d.only == "" {
 		return adopt(a, s, foreign)
 	}
 	snap, err := s.Catalog.Resolve(ctx, ref, catalog.Filter{})
 	if err != nil {
 		return err
 	}
-	ended, err := s.DecideLosses(ctx, snap.Link, vault.LossDecision{Accept: d.accept, Always: d.always, Program: "holdfast " + cli.Version()})
-	if err == nil {
-		d.print(a, fmt.Sprintf("the source of snapshot %.8s", snap.ID()), ended)
+	losses, err := s.AnswerLosses(ctx, snap.Link, vault.LossDecision{Accept: d.accept, Always: d.always, Only: d.only, Program: "holdfast " + cli.Version()})
+	if err != nil {
+		return err
 	}
-	return err
+	var ended answered
+	place := fmt.Sprintf("the source of snapshot %.8s", snap.ID())
+	for _, l := range losses {
+		if ended.add(lossalarm.HappenedInPath(l), l.Change); d.only != "" && len(l.Path) > 0 {
+			place = visible.Text(string(l.Path))
+		}
+	}
+	return d.print(a, place, ended)
 }
 
 func (d *decision) aboutForeign(ctx context.Context, a *cli.App) error {
@@ -192,19 +207,4 @@ func adopt(a *cli.App, s *vault.Session, foreign []history.Link) error {
 		a.Printf("accepted %s from elsewhere as this machine's\n", prose.Plural(len(ids), "snapshot"))
 	}
 	return nil
-}
-
-func (d *decision) print(a *cli.App, place string, ended int) {
-	switch {
-	case a.JSON:
-		a.Emit(decidedMessage{ended, d.always})
-	case !d.accept:
-		a.Printf("a sudden loss in %s raises an alarm again\n", place)
-	case d.always:
-		a.Printf("every loss in %s is accepted from now on; holdfast loss watch takes that back\n", place)
-	case ended == 0:
-		a.Printf("no loss in %s waits for you\n", place)
-	default:
-		a.Printf("the loss in %s is accepted; its alarm ends, and earlier states expire as usual\n", place)
-	}
 }

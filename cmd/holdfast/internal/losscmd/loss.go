@@ -3,11 +3,15 @@ package losscmd
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/lossalarm"
@@ -18,7 +22,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "loss", Short: "list sudden losses of data, and accept those that were intended", GroupID: cli.GroupMerchant,
-		Long: "When a source, a bucket or the pins suddenly lose most of their data, holdfast raises an alarm,\n" +
+		Long: "When a source, a bucket or the pins suddenly lose much of their data, holdfast raises an alarm,\n" +
 			"and jobs and gateways keep the last state before the loss. Both last until you accept the loss.",
 		Example: "  holdfast loss list\n  holdfast loss accept --bucket scratch",
 	}
@@ -68,6 +72,11 @@ func list(ctx context.Context, a *cli.App) error {
 	}
 	for _, name := range book.Always {
 		a.Say("losses are always accepted for %s; to end that: holdfast loss watch %s", bucketWords(name), lossalarm.BucketFlag(name))
+	}
+	for _, routine := range []map[string]time.Duration{book.Routine, own.Routine} {
+		for _, name := range slices.Sorted(maps.Keys(routine)) {
+			a.Say("data up to %s old goes routinely in %s", prose.FormatSpan(routine[name]), bucketWords(name))
+		}
 	}
 	return err
 }

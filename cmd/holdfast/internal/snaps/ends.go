@@ -1,8 +1,12 @@
 package snaps
 
-import "errors"
+import (
+	"errors"
+
+	"holdfast/internal/vault/health"
+)
 
 var (
-	ErrEmptied = errors.New("saved, but a source that held files before is empty; earlier snapshots have those files")
+	ErrEmptied = errors.New(health.SavedButEmptied)
 	ErrBelow   = errors.New("saved, but with less than a safe margin")
 )

@@ -13,7 +13,7 @@ import (
 // opens when it is asked. Without a complete one it looks under the machine's other names: a container
 // may have a new name each night, and no notes. Failing that, it takes the predecessor, such as an import.
 type lastHeld struct {
-	*commit
+	*pathNotes
 	looked bool
 	snaps  []catalog.Snapshot // empty if there is none, or they cannot be read
 	source openTrees
@@ -24,13 +24,13 @@ func (l *lastHeld) open(ctx context.Context) {
 	if l.CheckRead() != nil {
 		return
 	}
-	earlier, err := l.earlier(ctx)
+	earlier, err := l.earlier(ctx, false)
 	if n := len(earlier); err == nil && (n == 0 || earlier[n-1].Info.Partial) && l.common.OwnName && !l.common.Within {
-		earlier, err = l.earlierUnder(ctx, true)
+		earlier, err = l.earlier(ctx, true)
 	}
 	if n := len(earlier); err == nil && (n == 0 || earlier[n-1].Info.Partial) {
 		var last catalog.Snapshot
-		if last, err = l.Catalog.Predecessor(ctx, l.common, l.commit.source()); last.Open {
+		if last, err = l.Catalog.Predecessor(ctx, l.common, l.pathNotes.source()); last.Open {
 			earlier = append(earlier, last)
 		}
 	}

@@ -2,9 +2,11 @@ package vault
 
 import (
 	"bytes"
+	"context"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"holdfast/vault/catalog"
 	"holdfast/vault/internal/statefile"
@@ -13,16 +15,45 @@ import (
 
 // This file holds the notes in which a machine remembers which of its paths hold files.
 
+// pathNotes finds the paths of one backup that were emptied.
+type pathNotes struct {
+	*Session
+	job      Backup
+	common   snapshot.Snapshot
+	given    []string
+	archiver *snapshot.Archiver
+	earlier  func(ctx context.Context, otherNames bool) ([]catalog.Snapshot, error)
+
+	meant  map[string]bool // the emptied paths whose loss was accepted, as they are in the snapshot
+	noting sync.Mutex      // held while the reader or a checkpoint notes what holds files
+}
+
+func newPathNotes(c *commit) *pathNotes {
+	return &pathNotes{
+		Session: c.Session, job: c.job, common: c.common, given: c.given, archiver: c.archiver, earlier: c.earlierUnder, meant: map[string]bool{},
+	}
+}
+
+func (c *pathNotes) source() [16]byte { return c.sourceID(c.job, c.common, c.given) }
+
+// mayBeEmpty reports whether a person has said that a path, or a disk below one, is meant to be empty.
+func (c *pathNotes) mayBeEmpty(path string) bool {
+	return c.job.AllowEmpty || c.meant[snapshot.PathIn(path)]
+}
+
+// hasNewRules reports whether this source was backed up before, but only by other rules.
+func (c *pathNotes) hasNewRules() bool { return !c.knowsRules() && len(c.heldRows(c.source())) > 0 }
+
 // filled are the paths that held files when a source was last backed up from here, by pathID. A
 // device that cannot read its own snapshots has nothing else to tell it.
 type filled map[[16]byte]bool
 
 func (h filled) add(id [16]byte) { h[id] = true }
 
-func (c *commit) pathID(path string) [16]byte { return c.idUnder(c.common.Host, path) }
+func (c *pathNotes) pathID(path string) [16]byte { return c.idUnder(c.common.Host, path) }
 
-func (c *commit) idUnder(host string, paths ...string) [16]byte {
-	return snapshot.SourceID(c.Profile.Keys, host, paths)
+func (s *Session) idUnder(host string, paths ...string) [16]byte {
+	return snapshot.SourceID(s.Profile.Keys, host, paths)
 }
 
 // The file has a row for each path of each source: source and path. It stands beside the profile:
@@ -41,7 +72,7 @@ const anyName = ""
 var wasRead [16]byte
 
 // heldFiles returns the file for this job's rows, and then the other one.
-func (c *commit) heldFiles() []statefile.File {
+func (c *pathNotes) heldFiles() []statefile.File {
 	dir := c.Home.VaultDir(c.Profile.Name)
 	files := []statefile.File{statefile.Held.In(dir), statefile.HeldLists.In(dir)}
 	if len(c.common.Paths) > longList { // from a file, or from a pattern of the shell
@@ -52,7 +83,7 @@ func (c *commit) heldFiles() []statefile.File {
 
 // jobID names this source as it is backed up by these rules. All jobs of one source begin with the same
 // half of its name.
-func (c *commit) jobID() [16]byte {
+func (c *pathNotes) jobID() [16]byte {
 	id, rules := c.source(), c.idUnder("", c.job.Archive.Rules()...)
 	copy(id[8:], rules[8:])
 	return id
@@ -60,19 +91,19 @@ func (c *commit) jobID() [16]byte {
 
 // begunID names the rows that the checkpoints of this job leave until its first backup is complete. No
 // other job replaces them.
-func (c *commit) begunID() [16]byte {
+func (c *pathNotes) begunID() [16]byte {
 	id := c.jobID()
 	id[15] ^= 1
 	return id
 }
 
 // knowsRules reports whether this source was backed up by the same rules before.
-func (c *commit) knowsRules() bool { return len(c.heldRows(c.jobID())) > 0 }
+func (c *pathNotes) knowsRules() bool { return len(c.heldRows(c.jobID())) > 0 }
 
 // heldBefore returns the rows of this source: those of the last backup by the same rules, since one
 // that leaves a disk out knows nothing of it; or else of any. Where a machine has another name than
 // before, as a container has each time, the paths count that were given, and the disks below them.
-func (c *commit) heldBefore() filled {
+func (c *pathNotes) heldBefore() filled {
 	out := c.heldRows(c.jobID())
 	if len(out) == 0 {
 		out = c.heldRows(c.source())
@@ -89,9 +120,9 @@ func (c *commit) heldBefore() filled {
 	return out
 }
 
-func (c *commit) heldRows(source [16]byte) filled { return c.rowsBeginning(source[:]) }
+func (c *pathNotes) heldRows(source [16]byte) filled { return c.rowsBeginning(source[:]) }
 
-func (c *commit) rowsBeginning(prefix []byte) filled {
+func (c *pathNotes) rowsBeginning(prefix []byte) filled {
 	out := filled{}
 	for _, file := range c.heldFiles() {
 		p, _, _ := file.Load()
@@ -109,7 +140,7 @@ func (c *commit) rowsBeginning(prefix []byte) filled {
 
 // keepHeld replaces them, and takes from the other jobs of this source what is meant to be empty. If
 // there is no room for all, sources go that come up least.
-func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
+func (c *pathNotes) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	now.add(wasRead)
 	next := map[[16]byte]filled{c.begunID(): {}}
 	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted}.Scope()
@@ -118,11 +149,11 @@ func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	c.replaceRows(next, meant)
 }
 
-func (c *commit) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
+func (c *pathNotes) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
 
 // gainedID takes the place of a path's ID under anyName from when a source first finds files in it, until
 // one finds none. So of machines that share a profile, one that lacks the path has to allow that only once.
-func (c *commit) gainedID(path string) [16]byte {
+func (c *pathNotes) gainedID(path string) [16]byte {
 	id := c.idUnder(anyName, path)
 	id[15] ^= 1
 	return id
@@ -130,7 +161,7 @@ func (c *commit) gainedID(path string) [16]byte {
 
 // addAnyName adds the rows of anyName to next: those of now, and earlier ones of paths that this run
 // has not seen. Seen is nil for a checkpoint, which takes nothing away.
-func (c *commit) addAnyName(next map[[16]byte]filled, now filled, seen func(path string) bool) {
+func (c *pathNotes) addAnyName(next map[[16]byte]filled, now filled, seen func(path string) bool) {
 	if c.common.Within { // a list holds other files each night
 		return
 	}
@@ -151,7 +182,7 @@ func (c *commit) addAnyName(next map[[16]byte]filled, now filled, seen func(path
 
 // keepHeldSoFar adds what holds files in a checkpoint. A disk may not be mounted again after the restart
 // that has interrupted its first backup. It does not make the rules known: it has not seen everything.
-func (c *commit) keepHeldSoFar() {
+func (c *pathNotes) keepHeldSoFar() {
 	if !c.archiver.HasData() {
 		return
 	}
@@ -184,7 +215,7 @@ func (c *commit) keepHeldSoFar() {
 	c.replaceRows(next, nil)
 }
 
-func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {
+func (c *pathNotes) replaceRows(next map[[16]byte]filled, meant filled) {
 	source, file := c.source(), c.heldFiles()[0]
 	old, _, _ := file.Load()
 	var p []byte
@@ -202,7 +233,7 @@ func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {
 }
 
 // note writes a file so that it survives a power cut, after which a disk is most likely not mounted.
-func (c *commit) note(file statefile.File, p []byte) {
+func (c *pathNotes) note(file statefile.File, p []byte) {
 	if err := file.Save(p); err != nil {
 		c.Warn("cannot save which paths hold files, so the next backup may not notice an unmounted disk: %v", err)
 	}
@@ -211,16 +242,16 @@ func (c *commit) note(file statefile.File, p []byte) {
 // The rows hold no names, so a second file lists the mount points that backups have passed, newest
 // first, each ended by a zero byte. With it a disk is missed even if its mount point has gone too.
 
-func (c *commit) mountsFile() statefile.File {
+func (c *pathNotes) mountsFile() statefile.File {
 	return statefile.Mounts.In(c.Home.VaultDir(c.Profile.Name))
 }
 
-func (c *commit) mountPoints() []string {
+func (c *pathNotes) mountPoints() []string {
 	p, _, _ := c.mountsFile().Load()
 	return strings.FieldsFunc(string(p), func(r rune) bool { return r == 0 })
 }
 
-func (c *commit) keepMountPoints(now []string) {
+func (c *pathNotes) keepMountPoints(now []string) {
 	if len(now) == 0 {
 		return
 	}

@@ -20,7 +20,7 @@ var ErrEmptyStream = errors.New("the stream was empty; no snapshot was made")
 // file system was mounted. Empty files count as none: a dump that has failed leaves one, and people
 // put one where a disk is to be mounted. Of a list only folders count: that one of its files is gone
 // is listed as unread.
-func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
+func (c *pathNotes) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	c.noting.Lock()
 	defer c.noting.Unlock()
 	before, now, meant := c.heldBefore(), filled{}, filled{}
@@ -32,7 +32,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	sure := c.knowsRules() // before tells all; else it may be of other rules
 	withoutFiles, withoutBytes := c.archiver.Bare()
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
-	last := lastHeld{commit: c}
+	last := lastHeld{pathNotes: c}
 	defer last.close()
 	anyJob, gained := c.heldByOtherJobs(), c.gainedSince()
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
@@ -79,7 +79,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 
 // heldAsTyped returns the rows that this source has left under the spelling that was typed. On Windows
 // earlier programs recorded that one, and not the one on disk.
-func (c *commit) heldAsTyped() filled {
+func (c *pathNotes) heldAsTyped() filled {
 	var typed []string
 	for _, path := range c.job.Paths {
 		if abs, err := filepath.Abs(path); err == nil {
@@ -136,14 +136,14 @@ func isMissing(path string) bool {
 
 // gainedSince tells which paths have begun to hold files since this source last found them empty: the
 // machine may have had another name meanwhile. A given name stands for another machine.
-func (c *commit) gainedSince() func(path string) bool {
+func (c *pathNotes) gainedSince() func(path string) bool {
 	rows := c.heldRows(c.anyNameID())
 	return func(path string) bool { return c.common.OwnName && !c.common.Within && rows[c.gainedID(path)] }
 }
 
 // heldByOtherJobs returns the rows of the job of this source that ran last. For new rules it returns
 // those of all its jobs: the last one may leave out a disk that this one stored before it was changed.
-func (c *commit) heldByOtherJobs() filled {
+func (c *pathNotes) heldByOtherJobs() filled {
 	source := c.source()
 	if c.knowsRules() {
 		return c.heldRows(source)
@@ -153,7 +153,7 @@ func (c *commit) heldByOtherJobs() filled {
 
 // wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
 // or one under another host name, has found since this one last ran.
-func (c *commit) wasMounted() func(path string) bool {
+func (c *pathNotes) wasMounted() func(path string) bool {
 	held, anyJob, gained := c.heldBefore(), c.heldByOtherJobs(), c.gainedSince()
 	maps.Copy(held, c.heldRows(c.begunID()))
 	return func(path string) bool {

@@ -1,0 +1,63 @@
+package losscmd
+
+import (
+	"fmt"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/loss"
+	"holdfast/internal/vault/lossalarm"
+)
+
+// answered is what a decision has ended.
+type answered struct {
+	texts   []string
+	routine time.Duration
+}
+
+func (e *answered) add(text string, c loss.Change) {
+	e.texts = append(e.texts, text)
+	e.routine = max(e.routine, c.Teaches)
+}
+
+func (e *answered) addBook(b loss.Book) {
+	for _, l := range b.Losses {
+		if l.Bucket == "" {
+			e.add("the read-only gateway cannot read the buckets", l.Change)
+		} else {
+			e.add(lossalarm.HappenedIn(l), l.Change)
+		}
+	}
+	for _, d := range b.Drops {
+		e.add("a rewind of bucket "+d.Bucket+" dropped "+prose.Plural(int(d.Versions), "locked version"), loss.Change{})
+	}
+}
+
+func (d *decision) print(a *cli.App, place string, ended answered) error {
+	say := func(format string, args ...any) { a.Printf("%s\n", prose.Wrap(fmt.Sprintf(format, args...), 80)) }
+	switch {
+	case d.only != "" && len(ended.texts) == 0:
+		err := fmt.Errorf("nothing was accepted: loss %q of %s has ended, or has grown since it was shown", d.only, place)
+		return exit.WithHint(err, exit.Failed, "holdfast loss list shows the command for each loss")
+	case a.JSON:
+		a.Emit(decidedMessage{len(ended.texts), d.always, int64(ended.routine.Seconds())})
+	case !d.accept:
+		say("a sudden loss in %s raises an alarm again", place)
+	case d.always:
+		say("every loss in %s is accepted from now on; holdfast loss watch takes that back", place)
+	case len(ended.texts) == 0:
+		say("no loss in %s waits for you", place)
+	default:
+		for _, text := range ended.texts {
+			say("this loss is accepted: %s", text)
+		}
+		say("the alarm ends, and earlier states expire as usual")
+		if ended.routine > 0 {
+			say("from now on, data up to %s old may go there without an alarm; older data stays guarded, and holdfast loss watch takes this back",
+				prose.FormatSpan(ended.routine))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package health
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/jobs"
+)
+
+// This file holds the rule that an emptied path is one concern: its sudden loss stands for the empty source and the failed job.
+
+// The parts of a job's error that say no more than the sudden loss of an emptied path.
+const (
+	SavedButEmptied  = "saved, but a source that held files before is empty; earlier snapshots have those files"
+	KeepRulesSkipped = "its keep rules were skipped, so nothing was held or deleted"
+)
+
+// OnlyEmptied reports whether a job's last run has failed for no other reason than an emptied path.
+func OnlyEmptied(s jobs.State) bool {
+	return s.Result() == jobs.Failed && strings.TrimSuffix(s.Error, "; "+KeepRulesSkipped) == SavedButEmptied
+}
+
+func (f *Facts) findEmptied(ctx context.Context, s *vault.Session) {
+	losses, _ := s.Losses(ctx) // without them each concern stands for itself
+	for _, l := range losses {
+		if l.Emptied {
+			f.emptied = append(f.emptied, l.Newest)
+		}
+	}
+}
+
+func (f Facts) lossExplainsSource(src catalog.Source) bool {
+	return slices.ContainsFunc(f.emptied, func(snap catalog.Snapshot) bool { return snap.ID() == src.ID })
+}
+
+// lossExplainsJob cannot see the tags on a device that may not read, which knows only its own losses.
+func (f Facts) lossExplainsJob(s jobs.State) bool {
+	return OnlyEmptied(s) && slices.ContainsFunc(f.emptied, func(snap catalog.Snapshot) bool {
+		return !snap.Open || slices.Contains(snap.Info.Tags, "job:"+s.Name)
+	})
+}

@@ -1,0 +1,74 @@
+package loss
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"math/bits"
+	"slices"
+	"time"
+)
+
+// MostKept is how many snapshots, and how many states of the buckets, a vault keeps for open losses.
+const MostKept = 5
+
+// Tally counts what a path, a bucket or the list of pins holds.
+type Tally struct {
+	Items int64 `cbor:"items"`
+	Bytes int64 `cbor:"bytes"`
+}
+
+// Change describes a sudden loss. Above SampleSize items its figures are estimates.
+type Change struct {
+	Before    Tally `cbor:"before"`
+	After     Tally `cbor:"after"`
+	Gone      int64 `cbor:"gone"` // items
+	GoneBytes int64 `cbor:"gone_bytes,omitempty"`
+	// Teaches is the Policy.Routine that follows if the loss is accepted.
+	Teaches time.Duration `cbor:"teaches,omitempty"`
+}
+
+// Emptied reports whether nothing is left.
+func (c Change) Emptied() bool { return c.Before.Items > 0 && c.After.Items == 0 }
+
+// Shrunk reports whether little of the size is left.
+func (c Change) Shrunk() bool {
+	return c.Before.Bytes >= leastBytes && c.After.Bytes < c.Before.Bytes/shrinkage
+}
+
+// Size returns the bytes that were lost. Earlier releases did not record them.
+func (c Change) Size() int64 { return cmp.Or(c.GoneBytes, c.Before.Bytes) }
+
+// ID names the loss with some key in an answer. It has changed by the time that the loss has doubled.
+func (c Change) ID(key string) string {
+	return fmt.Sprintf("%.3x", sha256.Sum256(fmt.Append(nil, key, bits.Len64(uint64(c.Gone)))))
+}
+
+// ChooseKept returns the states to keep for some losses, which come oldest first. Small decoys displace none that matters.
+//
+// SPEC: A vault keeps at most five snapshots and five states of its buckets: those before the oldest loss and the four largest.
+func ChooseKept[L any, S comparable](losses []L, state func(L) S, size func(L) int64) map[S]bool {
+	losses = slices.Clone(losses)
+	slices.SortStableFunc(losses[min(1, len(losses)):], func(a, b L) int { return cmp.Compare(size(b), size(a)) })
+	kept := map[S]bool{}
+	for _, l := range losses {
+		if len(kept) < MostKept {
+			kept[state(l)] = true
+		}
+	}
+	return kept
+}
+
+// Shorten takes the smallest losses out of a list that is too long. The oldest and the newest stay.
+func Shorten[L any](losses []L, most int, size func(L) int64) []L {
+	for len(losses) > most {
+		smallest := 1
+		for i := 2; i < len(losses)-1; i++ {
+			if size(losses[i]) <= size(losses[smallest]) {
+				smallest = i
+			}
+		}
+		losses = slices.Delete(losses, smallest, smallest+1)
+	}
+	return losses
+}

@@ -1,0 +1,170 @@
+package loss
+
+import (
+	"bytes"
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// The limits of the folders that are followed. Those nearest to the top come first, and then the oldest.
+const (
+	mostFolders     = 5000
+	mostFolderBytes = 160 << 10
+	deepestFolder   = 6
+)
+
+// folder is one that holds items.
+type folder struct {
+	Path  []byte `cbor:"p"` // with its last slash
+	Born  int64  `cbor:"b"`
+	Least uint32 `cbor:"l"` // the lowest fingerprint below it, by which it is known under another name
+
+	met, gone, excused bool
+}
+
+func (f folder) compare(path string) int { return bytes.Compare(f.Path, []byte(path)) }
+
+// folderLook is the part of a Look that follows folders.
+type folderLook struct {
+	added   map[string]*folder
+	atDepth [deepestFolder]int // counts those
+	doubted map[string]*folder
+	last    string    // the folder of the last item
+	above   []*folder // the followed ones of that path
+}
+
+// foldersOf yields the folders above a name, from the top.
+func foldersOf(name string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for end, depth := 0, 0; depth < deepestFolder; depth++ {
+			next := strings.IndexByte(name[end:], '/')
+			if end += next + 1; next < 0 || !yield(name[:end]) {
+				return
+			}
+		}
+	}
+}
+
+func (t *Tracker) folder(path string) *folder {
+	if i, found := slices.BinarySearchFunc(t.Folders, path, folder.compare); found {
+		return &t.Folders[i]
+	}
+	return nil
+}
+
+func (l *Look) seeFolders(it Item) {
+	fl, content := &l.folders, uint32(it.Content)
+	if dir := it.Name[:strings.LastIndexByte(it.Name, '/')+1]; dir != fl.last {
+		fl.last, fl.above = dir, fl.above[:0]
+		for path := range foldersOf(dir) {
+			f := cmp.Or(l.folder(path), fl.added[path])
+			if count := &fl.atDepth[len(fl.above)]; f == nil && *count < mostFolders {
+				f = &folder{Path: []byte(path), Born: l.now, Least: content}
+				fl.added[path] = f
+				*count++
+			} else if f == nil {
+				break
+			}
+			fl.above = append(fl.above, f)
+		}
+	}
+	for _, f := range fl.above {
+		if l.whole && !f.met || content < f.Least {
+			f.Least = content
+		}
+		f.met = l.whole
+		f.Born = min(f.Born, l.dateOf(it))
+	}
+}
+
+func (l *Look) doubtFolders(name string) {
+	for path := range foldersOf(name) {
+		if f := l.folder(path); f != nil {
+			l.folders.doubted[path] = f
+		}
+	}
+}
+
+// CheckFolders asks about the folders of the names that were missed. A whole look does not need it.
+func (l *Look) CheckFolders(isEmpty func(path string) (bool, error)) (err error) {
+	for path, f := range l.folders.doubted {
+		if f.gone, err = isEmpty(path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finishFolders returns the settled folders that have gone, unless an alarm tells of that event.
+func (l *Look) finishFolders(alarmed bool) (news News) {
+	var gone []folder
+	staying := l.Folders[:0]
+	for _, f := range l.Folders {
+		if f.met || !l.whole && !f.gone {
+			staying = append(staying, folder{Path: f.Path, Born: f.Born, Least: f.Least})
+		} else if !f.excused {
+			gone = append(gone, f)
+		}
+	}
+	l.Folders = withFolders(staying, maps.Values(l.folders.added))
+	before := l.news.Count
+	if alarmed {
+		l.news = News{}
+	} else if len(gone) > 0 {
+		l.noteGone(gone)
+	}
+	if !l.Live || l.news.Count == before || span(l.news.Since, l.now) > runPause {
+		news, l.news = l.news, News{}
+	}
+	return news
+}
+
+func (l *Look) noteGone(gone []folder) {
+	renamed, rotated := map[uint32]bool{}, map[string]bool{}
+	for _, f := range l.Folders {
+		if f.Born > l.bornBy && !l.Strict {
+			renamed[f.Least] = true
+			rotated[undated(string(f.Path))] = true
+		}
+	}
+	parent := ""
+	for _, f := range gone {
+		path, age := string(f.Path), span(f.Born, l.now)
+		if parent != "" && strings.HasPrefix(path, parent) {
+			continue
+		}
+		parent = path
+		isRoutine := age < l.Routine || age < Old && rotated[undated(path)] || age < Settled && l.hasRotatedIn(path)
+		if f.Born <= l.bornBy && !isRoutine && !renamed[f.Least] {
+			l.news.add(path, l.Mark)
+		}
+	}
+}
+
+func (l *Look) hasRotatedIn(path string) bool {
+	_, area := seriesOf(Item{Name: path})
+	return slices.ContainsFunc(l.members, func(m *member) bool { return m.State == routine && m.Gone == l.now && m.Area == area })
+}
+
+// withFolders adds folders within the limits, and keeps the order of their paths.
+func withFolders(all []folder, added iter.Seq[*folder]) []folder {
+	known := len(all)
+	for f := range added {
+		all = append(all, folder{Path: f.Path, Born: f.Born, Least: f.Least})
+	}
+	if len(all) == known {
+		return all
+	}
+	depth := func(f folder) int { return bytes.Count(f.Path, []byte("/")) }
+	slices.SortFunc(all, func(a, b folder) int { return cmp.Or(depth(a)-depth(b), cmp.Compare(a.Born, b.Born)) })
+	size := 0
+	all = slices.DeleteFunc(all[:min(len(all), mostFolders)], func(f folder) bool {
+		size += len(f.Path)
+		return size > mostFolderBytes
+	})
+	slices.SortFunc(all, func(a, b folder) int { return bytes.Compare(a.Path, b.Path) })
+	return all
+}

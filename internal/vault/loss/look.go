@@ -1,0 +1,199 @@
+package loss
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+)
+
+// Item is a file, an object or a pin.
+type Item struct {
+	Name     string // within its place, with slashes
+	Content  uint64 // a hash
+	Size     int64
+	Modified time.Time // zero if it is not known
+	Pin      bool
+}
+
+// Look takes in what has changed since the last one. Its work follows the changes. It is for one goroutine.
+// After a Look that is not finished, and after the Tracker was loaded, the next must be Whole.
+type Look struct {
+	*Tracker
+	Policy
+	now               int64
+	bornBy, writtenBy int64 // see measureLife
+	whole             bool
+	after             Tally
+
+	byName  map[uint64]*member  // the present ones
+	met     map[*member]bool    // in a whole look
+	guarded map[*member]float32 // the chances of the settled ones
+	sought  map[uint64]int      // how many more copies of each content are followed
+	unseen  map[uint64]bool     // of an earlier release's census
+	thinAt  int
+	folders folderLook
+}
+
+// Look begins a look at the state of some time.
+func (t *Tracker) Look(now time.Time, p Policy) *Look {
+	t.unpack()
+	if len(t.Salt) == 0 {
+		t.Salt = []byte(rand.Text()[:16])
+	}
+	l := &Look{
+		Tracker: t, Policy: p, now: now.UnixMilli(), after: t.Tally, thinAt: len(t.members) + 2*SampleSize,
+		byName: map[uint64]*member{}, met: map[*member]bool{}, guarded: map[*member]float32{}, sought: map[uint64]int{},
+		unseen: t.lastCensus().contents().Set(), folders: folderLook{added: map[string]*folder{}, doubted: map[string]*folder{}},
+	}
+	if span(l.now, t.Time) < 2*time.Second { // each look has a time of its own
+		l.now = max(l.now, t.Time+1)
+	}
+	t.Time = min(t.Time, l.now-1) // the clock may have been set back
+	l.forget()
+	l.measureLife()
+	limit(where(t.in(present), func(m *member) bool { return m.Chance > 0 && l.hasSettledName(m) }))
+	for _, m := range t.in(present, leaving, missing, told) {
+		if m.Chance > 0 {
+			l.sought[m.Content]++
+		} else if m.Copy {
+			l.sought[m.Content]--
+		}
+		if m.State == present {
+			l.byName[m.Name] = m
+		}
+		if l.hasSettledName(m) {
+			l.guarded[m] = m.Chance
+		}
+	}
+	return l
+}
+
+// forget drops the members that have gone too long ago to matter.
+func (l *Look) forget() {
+	lasts := [dropped + 1]time.Duration{leaving: Old, missing: window, told: Old, young: l.pause(), routine: l.pause()}
+	for _, m := range l.members {
+		m.Born, m.Written = min(m.Born, l.Time), min(m.Written, l.Time)
+		m.Copy = m.Copy && l.Live && m.State == present && span(m.Written, l.now) < window
+		if m.State != present && span(m.Gone, l.now).Abs() >= lasts[min(m.State, dropped)] {
+			m.State = dropped
+		}
+	}
+}
+
+// Whole says that all items will be seen from here on, so that the others have gone.
+func (l *Look) Whole() {
+	l.whole = true
+	l.after = Tally{}
+	l.odds = [2]odds{}
+	for i := range l.Folders {
+		l.Folders[i].met = false
+	}
+}
+
+// WantsWhole reports whether the sample should be drawn again, which is so once a day, and if little of it is left.
+func (l *Look) WantsWhole() bool {
+	return span(l.Scanned, l.now).Abs() >= day || l.odds != [2]odds{} && len(l.byName) < SampleSize/4
+}
+
+func (t *Tracker) hash(name string) uint64 {
+	sum := sha256.Sum256(append(append(make([]byte, 0, 256), t.Salt...), name...))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// See takes in an item that is there, and reports whether it is a settled one of the sample.
+func (l *Look) See(it Item) (settled bool) {
+	l.seeFolders(it)
+	delete(l.unseen, it.Content)
+	name := l.hash(it.Name)
+	quiet := l.whole && it.Modified.UnixMilli() < l.Scanned
+	m := l.byName[name]
+	if m == nil {
+		m = l.draw(name, it, quiet)
+	} else if m.Content != it.Content || m.Size != it.Size {
+		m = l.replace(m, it)
+	}
+	if l.whole {
+		l.after.Items++
+		l.after.Bytes += it.Size
+	}
+	if m == nil {
+		return false
+	}
+	if l.whole {
+		l.met[m] = true
+		m.Quiet = quiet
+		if chance := l.oddsOf(quiet).chance(m.Size); m.Lot < chance {
+			m.Chance = max(m.Chance, chance)
+		}
+	}
+	if len(l.members) >= l.thinAt {
+		l.thin()
+	}
+	return l.hasSettledContent(m)
+}
+
+// Miss takes in a name that is not there.
+func (l *Look) Miss(name string) {
+	l.doubtFolders(name)
+	if m := l.byName[l.hash(name)]; m != nil {
+		l.leave(m, deleted)
+	}
+}
+
+// draw returns nil for a name that is not followed.
+func (l *Look) draw(name uint64, it Item, quiet bool) *member {
+	lot := (float32(name>>41) + 0.5) / (1 << 23)
+	chance, isCopy := l.oddsOf(quiet).chance(it.Size), l.sought[it.Content] > 0
+	if lot >= chance {
+		chance = 0
+	}
+	if isCopy {
+		l.sought[it.Content]--
+	} else if chance == 0 {
+		return nil
+	}
+	m := &member{Name: name, Lot: lot, Chance: chance, Copy: isCopy, Born: l.dateOf(it)}
+	m.Series, m.Area = seriesOf(it)
+	m.Old = l.Scanned == 0 && !it.Modified.IsZero() && span(it.Modified.UnixMilli(), l.now) >= Old
+	return l.enter(m, it)
+}
+
+// dateOf believes only the dates that a gateway has given itself. A file that was unpacked today can have any.
+func (l *Look) dateOf(it Item) int64 {
+	if l.Live && !l.Strict && !it.Modified.IsZero() {
+		return min(it.Modified.UnixMilli(), l.now)
+	}
+	return l.now
+}
+
+func (l *Look) replace(old *member, it Item) *member {
+	next := *old
+	next.Old = false
+	l.guarded[&next] = l.guarded[old]
+	if it.Size*shrinkage < old.Size {
+		l.leave(old, cut)
+	} else {
+		l.leave(old, overwritten)
+	}
+	return l.enter(&next, it)
+}
+
+func (l *Look) enter(m *member, it Item) *member {
+	m.Content, m.Size, m.Written = it.Content, it.Size, l.dateOf(it)
+	l.members = append(l.members, m)
+	l.byName[m.Name] = m
+	if !l.whole {
+		l.after.add(m, 1)
+	}
+	return m
+}
+
+func (l *Look) leave(m *member, f fate) {
+	m.State, m.Fate = leaving, f
+	m.Seen, m.Gone = l.Time, l.now
+	delete(l.byName, m.Name)
+	if !l.whole {
+		l.after.add(m, -1)
+	}
+}

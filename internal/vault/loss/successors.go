@@ -1,0 +1,124 @@
+package loss
+
+import (
+	"hash/crc32"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file holds the two ways in which a name goes without a loss: it is renamed, or gives way to the next of its series.
+
+// followRenames passes the age of each member that has gone to a newer one with its content.
+// It returns how many have come back after an alarm. Each of those may displace one item that came after it, as junk does.
+func (l *Look) followRenames() (returned int) {
+	holders := map[uint64][]*member{}
+	for _, m := range l.in(present) {
+		holders[m.Content] = append(holders[m.Content], m)
+	}
+	lostAt := l.now
+	for _, m := range l.in(leaving, missing, told) {
+		same := holders[m.Content]
+		i := slices.IndexFunc(same, func(heir *member) bool {
+			return heir.Name == m.Name || heir.Written > m.Written && (len(same) == 1 || !l.hasSettledContent(heir))
+		})
+		if i < 0 || same[i].Size != m.Size {
+			continue
+		}
+		if m.State == told {
+			returned++
+			lostAt = min(lostAt, m.Seen)
+		}
+		same[i].inherit(m)
+	}
+	junk := where(l.in(leaving, missing), func(m *member) bool { return m.Written > lostAt && !l.Strict })
+	for _, m := range junk[:min(len(junk), returned)] {
+		m.State = dropped
+	}
+	return returned
+}
+
+func (m *member) inherit(from *member) {
+	m.Born, m.Written = min(m.Born, from.Born), min(m.Written, from.Written)
+	m.Lot, m.Chance, m.Copy = from.Lot, from.Chance, from.Copy
+	m.Old, m.Spared = from.Old, from.Spared
+	from.State = dropped
+}
+
+func (l *Look) followRotations() {
+	gone, staying := map[uint32][]*member{}, map[uint32][]*member{}
+	for _, m := range l.in(present, missing, routine) {
+		if m.State == present {
+			staying[m.Series] = append(staying[m.Series], m)
+		} else if m.Fate == deleted {
+			gone[m.Series] = append(gone[m.Series], m)
+		}
+	}
+	for series, some := range gone {
+		if l.rotates(some, staying[series]) {
+			for _, m := range some {
+				m.State = routine
+			}
+			if len(some) < manyItems && series>>endingShift != 0 {
+				l.followIncrements(some[0])
+			}
+		}
+	}
+}
+
+// followIncrements lets the short-lived names go that came after a full copy which has rotated, and have its ending.
+func (l *Look) followIncrements(full *member) {
+	for _, m := range l.in(missing) {
+		isAlike := m.Area == full.Area && m.Series>>endingShift == full.Series>>endingShift
+		if isAlike && m.Fate == deleted && m.Born >= full.Born && !m.hasLasted() {
+			m.State = routine
+		}
+	}
+}
+
+func (m *member) hasLasted() bool { return m.Old || span(m.Born, m.Seen) >= Settled }
+
+// rotates judges the members of one series.
+//
+// SPEC: A series rotates if fewer than ten names give way to as many new ones, or if its oldest names go within their first
+// week while new ones come.
+func (l *Look) rotates(gone, staying []*member) bool {
+	newest, smallest := gone[0].Born, gone[0].Size
+	for _, m := range gone {
+		newest = max(newest, m.Born)
+		smallest = min(smallest, m.Size)
+	}
+	successors := len(where(staying, func(m *member) bool {
+		isNew := !l.hasSettledName(m) && span(m.Born, l.Time) < day
+		return isNew && m.Size*shrinkage >= smallest
+	}))
+	oldestFirst := !slices.ContainsFunc(staying, func(m *member) bool { return m.Born < newest })
+	shortLived := !slices.ContainsFunc(gone, (*member).hasLasted)
+	isStream := oldestFirst && shortLived && gone[0].Series != pinSeries
+	return len(gone) < manyItems && len(gone) <= successors || isStream && successors > 0
+}
+
+const (
+	pinSeries   = 0
+	endingShift = 22 // the bits of a series above this are a hash of the name's ending, and 0 without one
+)
+
+var (
+	number     = regexp.MustCompile(`[[:xdigit:]]{6,}|[[:xdigit:]]*\d[[:xdigit:]]*`)
+	longNumber = regexp.MustCompile(`[[:xdigit:]][[:xdigit:]/:T._-]{6,}[[:xdigit:]]`)
+)
+
+// undated takes dates and hashes out of a folder's path. A short number stays, since it may stand for a merchant.
+func undated(folder string) string { return longNumber.ReplaceAllString(folder, "0") }
+
+func seriesOf(it Item) (series, area uint32) {
+	if it.Pin {
+		return pinSeries, 0
+	}
+	folder, file := path.Split(it.Name)
+	top, _, _ := strings.Cut(folder, "/")
+	series = crc32.ChecksumIEEE([]byte("/" + undated(folder) + number.ReplaceAllString(file, "0")))
+	series = series%(1<<endingShift) | crc32.ChecksumIEEE([]byte(number.ReplaceAllString(path.Ext(file), "0")))<<endingShift
+	return series, crc32.ChecksumIEEE([]byte(number.ReplaceAllString(top, "0")))
+}

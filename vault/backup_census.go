@@ -1,0 +1,210 @@
+package vault
+
+import (
+	"cmp"
+	"context"
+	"hash/fnv"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"holdfast/internal/vault/loss"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+// This file applies the rule of sudden losses to a backup.
+
+// mostParts is up to how many paths of a source each is judged alone.
+const mostParts = 16
+
+// census counts the files of one backup, and compares them with those of its predecessor.
+type census struct {
+	*pathNotes
+	note     censusNote
+	accepted catalog.Acceptance
+	taken    *snapshot.Snapshot // the predecessor, if this is the source's first backup
+
+	mu     sync.Mutex
+	looks  []*loss.Look // for each of note.Parts
+	within []string     // the parts' paths in the snapshot
+}
+
+// beginCensus returns nil for what is no backup. A backup never fails for its census: what cannot be read is warned of.
+func beginCensus(ctx context.Context, c *pathNotes) *census {
+	if c.job.Carry != nil || c.job.Object || len(c.job.Objects) > 0 {
+		return nil
+	}
+	n := &census{pathNotes: c, note: c.loadCensus()}
+	n.accepted = catalog.Acceptance{Before: n.note.Accepted, Always: n.note.Always}
+	for _, p := range n.note.Parts {
+		n.within = append(n.within, strings.TrimSuffix(snapshot.PathIn(string(p.Path)), "/")+"/")
+	}
+	if c.CheckRead() == nil {
+		if err := n.readLast(ctx); err != nil && ctx.Err() == nil {
+			c.Warn("cannot compare this backup with the last snapshot, so a sudden loss may go unnoticed: %v", err)
+		}
+	}
+	n.applyAcceptance()
+	n.beginLooks(n.Options.Now())
+	c.archiver.Options.Stored = n.add
+	return n
+}
+
+// beginLooks works on copies, so that a part whose look is not kept stays as it was.
+func (n *census) beginLooks(now time.Time) {
+	n.looks = nil
+	for _, p := range n.note.Parts {
+		look := p.Tracker.Clone().Look(now, loss.Policy{Routine: p.Routine})
+		look.Snapshot = p.Before
+		look.Whole()
+		n.looks = append(n.looks, look)
+	}
+}
+
+// applyAcceptance takes in the losses that were intended. For its own paths, an accepted one is as good as AllowEmpty.
+func (n *census) applyAcceptance() {
+	here := catalog.Acceptance{Before: n.note.Accepted}
+	for _, l := range n.note.Losses {
+		if !n.accepted.Names(l) {
+			continue
+		}
+		if !here.Names(l) && !n.Catalog.WasRestored(l) { // DecideLosses has taught the others
+			n.note.teach(l)
+		}
+		for _, path := range catalog.Texts(n.note.Emptied) {
+			if i := n.partOf(snapshot.PathIn(path)); l.Emptied && i >= 0 && string(n.note.Parts[i].Path) == string(l.Path) {
+				n.meant[snapshot.PathIn(path)] = true
+			}
+		}
+	}
+	n.note.Accepted = n.accepted.Lasting()
+}
+
+// partOf returns the innermost part that has a path of the snapshot, or -1.
+func (n *census) partOf(path string) int {
+	best := -1
+	for i, dir := range n.within {
+		if (strings.HasPrefix(path, dir) || path == dir[:len(dir)-1]) && (best < 0 || len(dir) > len(n.within[best])) {
+			best = i
+		}
+	}
+	return best
+}
+
+func (n *census) add(path string, node *snapshot.Node) {
+	sum := fnv.New64a() // of keyed hashes
+	sum.Write(node.Content)
+	sum.Write(node.List)
+	if i := n.partOf(path); i >= 0 {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		name := strings.TrimPrefix(path, n.within[i])
+		n.looks[i].See(loss.Item{Name: name, Content: sum.Sum64(), Size: node.Size, Modified: node.MTime.Time()})
+	}
+}
+
+func (n *census) addStream(size int64) { n.looks[0].See(loss.Item{Size: size}) }
+
+// judge sets the Losses of the finished snapshot. The census may be nil.
+func (n *census) judge(snap *snapshot.Snapshot) {
+	if n == nil {
+		return
+	}
+	if n.job.Stream != nil {
+		n.addStream(snap.Stats.Bytes)
+	}
+	var found []snapshot.Loss
+	for i := range n.looks {
+		found = append(found, n.judgePart(i, snap)...)
+	}
+	lasting := slices.DeleteFunc(slices.Clone(n.note.Losses), func(l snapshot.Loss) bool { return l.Emptied })
+	open := loss.Shorten(n.accepted.Open(append(lasting, found...)), snapshot.MaxLosses, func(l snapshot.Loss) int64 { return l.Change.Size() })
+	if len(open) == 0 {
+		open = nil
+	}
+	snap.Losses, n.note.Losses, n.note.Emptied, n.note.Always = open, open, snap.Emptied, n.accepted.Always
+}
+
+// judgePart returns the new losses of one part.
+//
+// An emptied path keeps the state from before. So the loss ends if the files return, and stays if junk takes their place.
+func (n *census) judgePart(i int, snap *snapshot.Snapshot) (found []snapshot.Loss) {
+	p, look := &n.note.Parts[i], n.looks[i]
+	has := func(path string) bool { return n.partOf(snapshot.PathIn(path)) == i }
+	held, v := p.Tracker.Held(), look.Finish()
+	if n.taken != nil && snap.ExcludesMoreThan(*n.taken) {
+		held, v = loss.Tally{}, loss.Verdict{}
+		look.Forgive()
+	}
+	if l, open := n.emptiedLoss(*p); open && held.Items == 0 && !n.job.AllowEmpty { // only a person can tell whether its files return
+		l.Emptied = false
+		found = append(found, l)
+	}
+	if slices.ContainsFunc(catalog.Texts(snap.Emptied), has) {
+		if held.Items > 0 {
+			change := loss.Change{Before: held, After: look.Tally, Gone: max(0, held.Items-look.Tally.Items)}
+			found = append(found, snapshot.Loss{Before: p.Before, Path: p.Path, Change: change, Emptied: true})
+		}
+		return found
+	}
+	_, unmounted := n.archiver.Mounted()
+	allowed := look.Tally.Bytes == 0 || slices.ContainsFunc(unmounted, has) // or else it would be in Emptied
+	if allowed {
+		look.Forgive()
+	} else {
+		found = append(found, n.enter(p, v)...)
+	}
+	p.Before, p.Tracker = "", *look.Clone()
+	return found
+}
+
+// enter notes a verdict, and returns its loss.
+func (n *census) enter(p *censusPart, v loss.Verdict) []snapshot.Loss {
+	if v.Restored {
+		p.Routine = 0
+		n.note.Losses = slices.Clone(n.note.Losses)
+		for i, l := range n.note.Losses {
+			if string(l.Path) == string(p.Path) {
+				n.note.Losses[i].Change.Teaches = 0
+			}
+		}
+	}
+	l := snapshot.Loss{Before: p.Before, Path: p.Path}
+	if !n.accepted.Covers(l) {
+		n.note.News = loss.AddNews(n.note.News, cmp.Or(string(p.Path), "the backup")+" on "+n.common.Host, v.News)
+	}
+	if v.Sudden == nil {
+		return nil
+	}
+	if l.Change = v.Sudden.Change; n.ownSnapshot(v.Sudden.Since.Snapshot).Link.CID.Defined() {
+		l.Before = v.Sudden.Since.Snapshot
+	}
+	return []snapshot.Loss{l}
+}
+
+// save notes the census of an acknowledged backup. The census may be nil.
+func (n *census) save(id string) {
+	if n == nil {
+		return
+	}
+	for i := range n.note.Parts {
+		if p := &n.note.Parts[i]; p.Before == "" {
+			p.Before = id
+		}
+	}
+	n.note.Host, n.note.Newest = n.common.Host, id
+	err := n.editCensuses(func(all []censusNote) []censusNote {
+		all = slices.DeleteFunc(all, func(other censusNote) bool { return other.Job == n.note.Job })
+		for i := range all { // the other jobs of the source go on from here
+			if all[i].Source == n.note.Source {
+				all[i].Losses, all[i].Emptied, all[i].Accepted, all[i].Newest = n.note.Losses, n.note.Emptied, n.note.Accepted, id
+			}
+		}
+		return append(all, n.note)
+	})
+	if err != nil {
+		n.Warn("cannot save what this backup holds, so the next one may not notice a sudden loss: %v", err)
+	}
+}
