@@ -49,6 +49,9 @@ type Charter struct {
 	StrictHolds    int64 `cbor:"strict,omitempty" since:"2"`  // s, how far ahead a strict hold may end
 	GuardedMembers bool  `cbor:"guarded,omitempty" since:"2"` // guardians approve each new member and holder
 
+	// LongPast says which states the devices hold unasked. Members do not read it.
+	LongPast Raw `cbor:"past,omitzero" since:"2"`
+
 	cid    ident.CID
 	quorum int      // that counts instead of the members' own; 0 for none: see Electorate
 	lost   Seats    // see Reaffirming

@@ -166,6 +166,9 @@ func (s *Session) Backup(ctx context.Context, b Backup) (Result, error) {
 		r, err := s.backupOnce(ctx, b)
 		r.Segments += before
 		s.noteClosing(ctx, err)
+		if err == nil && b.Carry == nil {
+			s.holdLongPast(ctx, r.Final.Link)
+		}
 		if err == nil || try == maxAgain {
 			return r, err
 		}

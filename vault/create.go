@@ -15,6 +15,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -54,6 +55,7 @@ type CreateOptions struct {
 	Version        int64
 	StrictHolds    time.Duration // how far ahead a strict hold may end; needs version 2
 	GuardedMembers bool          // guardians approve each new member and holder; needs version 2
+	LongPast       longpast.Rule // which states are held for months and years; needs version 2
 
 	// Confirm is shown what was chosen, and may refuse. Nil agrees.
 	Confirm func(Plan) error
@@ -121,9 +123,12 @@ func (c CreateOptions) checkSettings() error {
 	if c.Rights.ValidUnder(ledger.Charter{V: cmp.Or(c.Version, ledger.NewestCharter)}) != nil {
 		return devices.ErrNoGateways
 	}
+	if err := c.LongPast.Check(); err != nil {
+		return err
+	}
 	return charters.CheckSettings(ledger.Charter{}, ledger.Charter{
 		V: cmp.Or(c.Version, ledger.NewestCharter), Retention: seconds(c.Retention), Cooling: seconds(c.Cooling), Trash: seconds(c.Trash),
-		StrictHolds: seconds(c.StrictHolds), GuardedMembers: c.GuardedMembers, Threshold: int64(c.Threshold),
+		StrictHolds: seconds(c.StrictHolds), GuardedMembers: c.GuardedMembers, Threshold: int64(c.Threshold), LongPast: c.longPast(),
 	})
 }
 
@@ -337,6 +342,9 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 	c.Members, c.Code = n.plan.Members, ledger.Code(n.plan.Code)
 	c.Retention, c.Cooling, c.Trash = seconds(n.Retention), seconds(n.Cooling), seconds(n.Trash)
 	c.V, c.Expiry, c.StrictHolds, c.GuardedMembers = n.plan.Version, n.Expiry, seconds(n.StrictHolds), n.GuardedMembers
+	if c.Upgraded() {
+		c.LongPast = n.longPast()
+	}
 	c.Identity, c.Recipient = local.FirstIdentity, id.Recipient().String()
 	if err := charters.AppointGuardians(n.entropy, n.Guardians, n.Threshold)(c); err != nil {
 		return ident.Signed{}, err

@@ -11,6 +11,7 @@ from basics import Failure, attempt, blake3_each, cid, decode, integer, unseal, 
 from holds import Holds
 from journal import Journal
 from rows import CHUNK, HISTORY, OBJECT, PLACE, SETTINGS, VERSIONS, Fields, content_of, file_name, version_in
+from states import named, no_state, stands_alone
 from vault import DATA, TREE, directory, verified_chunks
 
 MAX_FOLDERS = 512
@@ -37,7 +38,10 @@ def find_commits(vault):
             since.setdefault(lane, made)
             if manifest.get("epoch") and not ("no entry" in snapshot["notes"] and (lane, snapshot.get("parent")) in followed):
                 rank = manifest["generation"], -since[lane], integer(manifest["epoch"]), integer(manifest["end"]["log"]), made
-                commits.append(manifest | {"lane": lane, "made": made, "rank": rank, "forgotten": "forgotten" in snapshot["notes"]})
+                forgotten = "forgotten" in snapshot["notes"]
+                commits.append(manifest | {"lane": lane, "made": made, "rank": rank, "forgotten": forgotten, "name": name,
+                                           "held": name in vault.held and not forgotten, "label": integer(manifest.get("label", 0)),
+                                           "time": integer(manifest.get("time", 0))})
             elif manifest.get("kept") and "forgotten" not in snapshot["notes"]:
                 holds.append(manifest | {"name": name, "made": made})
     kept = {commit["lane"] for commit in commits if not commit["forgotten"]}
@@ -76,21 +80,38 @@ class Table:
     def read(self, commits, until, report):
         if not commits:
             raise Failure("found no commit of any bucket")
-        earlier = [c for c in commits if until is None or max(c["made"], c.get("time", 0)) <= until]
+        earlier = [c for c in commits if until is None or max(c["made"], c["time"]) <= until]
+        if state := until is not None and named(commits, until):
+            if not earlier or stands_alone(commits, state):
+                warn(f"reading the held state {state['name'][:8]}, without later writes")
+                self.load(state, [], None, alone=True)
+                return
         if not earlier:
-            raise Failure("the first commit on these disks is later than that time")
+            raise no_state("the first commit on these disks is later than that time", commits, until)
         base, later = earlier[-1], [c for c in commits if c["rank"] > earlier[-1]["rank"]]
+        try:
+            end = self.load(base, later, until)
+        except Failure as error:
+            if until is None or not base["forgotten"]:
+                raise
+            raise no_state("the state of that time was deleted", commits, until) from error
+        if end and self.may_lack_writes(end, [base] + later, commits):
+            if until is not None and later and later[0]["forgotten"] and any(c["held"] for c in commits):
+                raise no_state("the writes up to that time were deleted", commits, until)
+            report("the last writes may be missing; add disks of other operators")
+
+    def load(self, base, later, until, alone=False):
+        """Reads a commit's table and, unless alone, the writes after it. Returns what replay does."""
         self.journal, self.time = Journal(self.vault, base), base.get("time", 0)
         self.journal.closed.update((log["number"], cid(log["segment"])) for log in base.get("logs", []))
         for log in (log for commit in later for log in commit.get("logs", [])):
             self.journal.later[log["number"]].add(cid(log["segment"]))
         self.read_runs(base)
-        end = self.replay(base, until)
+        end = self.replay(base, until, alone)
         for key, value, _ in self.scan(b"\0l"):
             self.journal.closed.setdefault(int.from_bytes(key[2:], "big"), value[6:])
         self.journal.rows.cache_clear()
-        if end and self.may_lack_writes(end, [base] + later, commits):
-            report("the last writes may be missing; add disks of other operators")
+        return end
 
     def apply(self, key, value, chunks):
         if value is None:
@@ -107,10 +128,12 @@ class Table:
                 while changes.more():
                     self.apply(*changes.change())
 
-    def replay(self, commit, until):
+    def replay(self, commit, until, alone):
         """Applies the records that follow the runs. Returns where they end, or None at a transaction after until."""
         at, reached = commit["end"], commit["replay"]["prev"] == commit["end"]["prev"]
         for record in self.journal.follow(commit["end"] if reached else commit["replay"]):
+            if reached and alone:
+                break
             section = unseal(record.sealed, self.vault.identities)
             ids = [row[0] for row in directory(section) if row[4] == TREE]
             parts = list(verified_chunks("a record", lambda: section, TREE, self.vault.dedup_keys[TREE], lambda _: True)) if ids else []

@@ -20,10 +20,11 @@ import time
 try:
     import keys
     from basics import Failure, age_identity, attempt, printable, run, warn
-    from buckets import Table
+    from buckets import Table, find_commits
     from disks import Disks
     from extract import TYPES, Extraction, make_folder
     from roots import list_roots
+    from states import list_states
     from vault import Vault
 except ModuleNotFoundError as error:
     print(f"rescue: Python lacks the module {error.name}; README.md lists the packages to install", file=sys.stderr)
@@ -59,6 +60,7 @@ def parse_arguments():
     bucket.add_argument("--versions", choices=("none", "locked", "all"),
                         help="which other versions go into the folder %%versions (default: locked, and with --at none)")
     commands.add_parser("locked", help="list the locked versions, also those that their buckets no longer show").set_defaults(at=None)
+    commands.add_parser("states", help="list the held states of the buckets, with their times for --at").set_defaults(at=None)
     roots = commands.add_parser("roots", help="list the pinned and published IPFS roots")
     for command in buckets, bucket, roots:
         command.add_argument("--at", type=moment, metavar="TIME", help="as it was at this second, such as 2026-12-10T18:00:00Z")
@@ -197,6 +199,9 @@ def list_locked(table):
 
 
 def read_buckets(arguments, vault, report):
+    if arguments.command == "states":
+        list_states(find_commits(vault)[0])
+        return
     table = Table(vault, arguments.at, report)
     warn(f"the last change that was read is of {date([table.time // 1000])}")
     if arguments.command == "roots":

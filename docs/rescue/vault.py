@@ -65,6 +65,7 @@ class Vault:
     """A vault on some disks. Its tables are in a temporary file without a name, to bound memory."""
 
     def __init__(self, disks, vault_id, root, charters):
+        self.held = set()  # the names of the entries that have got a hold
         self.disks, self.id, self.owner = disks, vault_id, charters[0]["owner"]
         salt, named = charters[0]["salt"], {charter["identity"] for charter in charters}
         numbers = sorted(named, reverse=True) + [max(named) + 1 + i for i in range(UNNAMED_IDENTITIES)]
@@ -116,6 +117,8 @@ class Vault:
         return name, decode(link["body"]) if entry["kind"] == "snapshot" else None
 
     def add_height(self, entry):
+        if entry["kind"] == "hold":
+            self.held.update(cid(target)[4:].hex() for target in entry["hold"]["targets"])
         if entry["kind"] in ("snapshot", "hold"):  # a hold takes a height, but has nothing to extract
             prev = cid(entry["prev"]) if "prev" in entry else None
             self.lanes[entry["lane"]][integer(entry["height"])] = {"prev": prev, "clock": integer(entry["clock"])}

@@ -202,6 +202,9 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	}
 	g.store.Store(s)
 	g.work.Go("charter", func(ctx context.Context) error { return g.followCharter(ctx, s) })
+	if g.cfg.trustee {
+		g.work.Go("long past", func(ctx context.Context) error { return g.checkLongPast(ctx, s) })
+	}
 	if !g.cfg.ReadOnly {
 		g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
 		g.work.Go("upkeep", func(ctx context.Context) error { return g.keep(ctx, s) })
@@ -297,6 +300,7 @@ func (g *Gateway) Close(ctx context.Context) error {
 	err = errors.Join(err, g.work.Close(ctx))
 	g.leaveReport(ctx)
 	if s := g.Store(); s != nil {
+		g.cfg.holdBeforeStop(ctx, s)
 		err = errors.Join(err, s.Close(ctx))
 	}
 	return err

@@ -153,6 +153,7 @@ func (c *Client) Close(ctx context.Context) error {
 		case <-closing.Done():
 		}
 	}()
+	c.cfg.holdBeforeStop(closing, c.store)
 	return c.store.Close(closing)
 }
 

@@ -52,7 +52,8 @@ func (g *Gateway) attempted(c *chore, err error) {
 		}
 	}
 	// The alarm of a full gateway already says that space is short.
-	covered := c.kind != bucketview.GatewayHolds && errors.Is(err, table.ErrFull) && g.Status().Full
+	holds := c.kind == bucketview.GatewayHolds || c.kind == bucketview.GatewayLongPast
+	covered := !holds && errors.Is(err, table.ErrFull) && g.Status().Full
 	if all, decided := c.judge(err); decided && !covered {
 		g.report(c.kind, all...)
 	} else {
@@ -95,6 +96,7 @@ func brief(cause string) string {
 func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	holds := &chore{kind: bucketview.GatewayHolds, severity: concern.Critical, undone: "new object locks may lack their holds at the nodes"}
 	expiry := &chore{kind: bucketview.GatewayExpiry, severity: concern.Warning, undone: "the space of deleted objects does not return"}
+	past := &chore{kind: bucketview.GatewayLongPast, severity: concern.Warning, undone: "the long past lacks this month"}
 	bucketpast.Of(s).Run(ctx, func(r bucketpast.Report, err error) {
 		if n := r.Compacted.Unreadable; n > 0 {
 			g.warn("compaction has passed over blocks of data that it cannot read, %d in all; holdfast check names the objects that are lost", n)
@@ -105,6 +107,7 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 		if r.NotHeld == nil {
 			g.noteUnheld(false)
 		}
+		g.attempted(past, r.NoLongPast)
 		g.attempted(holds, r.NotHeld)
 		if r.NotFreed == nil && r.Compacted.Unreadable > 0 {
 			r.NotFreed = fmt.Errorf("compaction cannot read %d logs: %w", r.Compacted.Unreadable, table.ErrUnavailable)

@@ -31,6 +31,8 @@ func CheckSettings(prev, next ledger.Charter) error {
 	switch {
 	case !next.Upgraded() && (next.StrictHolds > 0 || next.GuardedMembers):
 		return ErrVersionOne
+	case !next.Upgraded() && !next.LongPast.IsZero():
+		return fmt.Errorf("%w, and so does the long past", ErrVersionOne)
 	case next.GuardedMembers && next.Threshold == 0:
 		return ErrNoApprovers
 	}

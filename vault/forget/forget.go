@@ -169,6 +169,9 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 	if err := pl.inheritVetoes(ctx, c.Refused, c.Leave); err != nil {
 		return Choice{}, err
 	}
+	if err := pl.spareUnheld(ctx, &c); err != nil {
+		return Choice{}, err
+	}
 	return c, pl.postpone(ctx, cases, f.Early, &c)
 }
 

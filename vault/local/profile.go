@@ -72,6 +72,11 @@ func (h Home) TrusteeFiles(name string) (losses, censuses string) {
 	return statefile.TrusteeLosses.In(h.VaultDir(name)).Path, statefile.TrusteeCensuses.In(h.VaultDir(name)).Path
 }
 
+// TrusteePastFile returns the file in which read-only gateways keep what they expect of the long past.
+func (h Home) TrusteePastFile(name string) string {
+	return statefile.TrusteePast.In(h.VaultDir(name)).Path
+}
+
 // GatewayReportFile returns the file in which that gateway says what needs a person.
 func (h Home) GatewayReportFile(name string) string {
 	return statefile.GatewayReport.In(h.VaultDir(name)).Path

@@ -81,6 +81,7 @@ func (c commits) Sync(ctx context.Context) (tablestore.Standing, error) {
 	v := c.v
 	out := tablestore.Standing{Terms: tablestore.Terms{Vault: v.ID, Owner: v.owner, Identities: v.ids, Keys: v.keys}}
 	out.Proven = true // no member can be asked for more
+	held := v.heldUntil()
 	lastKept := map[ident.PublicKey]int64{}
 	for _, s := range c.used {
 		if e := s.Link.Entry; !s.Released {
@@ -90,7 +91,9 @@ func (c commits) Sync(ctx context.Context) (tablestore.Standing, error) {
 	for _, s := range c.used {
 		e := s.Link.Entry
 		released := s.Released && len(lastKept) > 0 && (lastKept[e.Lane] == 0 || e.Height < lastKept[e.Lane])
-		out.Commits = append(out.Commits, tablestore.Commit{Entry: s.Link.CID, Lane: e.Lane, Height: e.Height, Time: s.Link.Time, Released: released})
+		out.Commits = append(out.Commits, tablestore.Commit{
+			Entry: s.Link.CID, Lane: e.Lane, Height: e.Height, Time: s.Link.Time, Released: released, HeldUntil: held[s.Link.CID],
+		})
 	}
 	slices.SortFunc(out.Commits, func(a, b tablestore.Commit) int {
 		return cmp.Or(a.Lane.Compare(b.Lane), cmp.Compare(a.Height, b.Height))

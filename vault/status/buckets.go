@@ -56,7 +56,7 @@ func (insp *Inspector) brokenHolds(ctx context.Context, lost map[ident.CID]bool)
 		return 0, nil
 	}
 	numbers, kept := insp.numbersOf(lost), insp.History.Kept()
-	for _, l := range bucketview.Held(insp.Replica) {
+	for _, l := range bucketview.Held(ctx, insp.Replica) {
 		set, err := segments.ReferenceSet(ctx, insp.Replica, l, 0)
 		if err != nil {
 			return 0, fmt.Errorf("what the locked versions need: %w", err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 )
 
@@ -25,6 +26,8 @@ const (
 	RuleCodeK       Rule = "code_k"
 	RuleCodeN       Rule = "code_n"
 	RuleVersion     Rule = "version"
+	RuleKeepMonthly Rule = "keep_monthly"
+	RuleKeepYearly  Rule = "keep_yearly"
 
 	RuleGuarded  Rule = "guarded_membership" // switches
 	RuleRecovery Rule = "recovery"           // guardians can recover the vault
@@ -73,6 +76,9 @@ type Party struct {
 
 // Changes lists the rules that differ between two charters. Each charter also has new vote keys.
 func Changes(before, after ledger.Charter) (all []Change) {
+	if _, stated := longpast.Stated(after); !stated {
+		after.LongPast = before.LongPast
+	}
 	was := settingsOf(before)
 	for i, is := range settingsOf(after) {
 		if b := was[i].After; b.Number != is.After.Number || !slices.Equal(b.List, is.After.List) {
@@ -108,6 +114,7 @@ func settingsOf(c ledger.Charter) []Change {
 	}
 	number := func(r Rule, u Unit, n int64) Change { return Change{Rule: r, Unit: u, After: Value{Number: n}} }
 	list := func(r Rule, l []Party) Change { return Change{Rule: r, Unit: Parties, After: Value{List: l}} }
+	past, _ := longpast.Stated(c)
 	on := map[bool]int64{true: 1}
 	return []Change{
 		number(RuleRetention, Seconds, c.Retention), number(RuleCooling, Seconds, c.Cooling), number(RuleTrash, Seconds, c.Trash),
@@ -115,6 +122,6 @@ func settingsOf(c ledger.Charter) []Change {
 		list(RuleGuardians, guardians), number(RuleThreshold, Count, c.Threshold), number(RuleRecovery, Switch, on[len(c.Secret) > 0]),
 		list(RuleMembers, members), list(RuleHolders, holders), number(RuleOperators, Count, int64(c.Operators())),
 		number(RuleGuarded, Switch, on[c.GuardedMembers]), number(RuleCodeK, Count, int64(c.Code.K)), number(RuleCodeN, Count, int64(c.Code.N)),
-		number(RuleVersion, Count, c.V),
+		number(RuleVersion, Count, c.V), number(RuleKeepMonthly, Count, int64(past.Monthly)), number(RuleKeepYearly, Count, int64(past.Yearly)),
 	}
 }

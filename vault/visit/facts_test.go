@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -296,6 +297,9 @@ func TestEverySettingIsAChange(t *testing.T) {
 			*p = (*p)[1:]
 		case *[]ledger.Guardian:
 			*p = []ledger.Guardian{{Name: "Eve"}}
+		case *ledger.Raw:
+			before.V, after.V = ledger.CharterV2, ledger.CharterV2
+			*p = longpast.Default().Encode()
 		case *ledger.Code:
 			p.K++
 		case *ledger.Expiry:

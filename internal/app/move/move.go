@@ -98,7 +98,7 @@ func movedName(h local.Home, ref string) (string, error) {
 }
 
 // Choose adds to what stays behind, for this run and all later ones. Leave names strict holds by their snapshots' IDs,
-// and locks as BUCKET or BUCKET/PREFIX; their data is carried. Skip names snapshots and buckets that are not carried.
+// and locks as BUCKET or BUCKET/PREFIX; their data is carried. Skip names snapshots, buckets and held states that are not carried.
 func (m *Move) Choose(leave, skip []string) {
 	add := func(list *[]string, names []string) {
 		for _, name := range names {

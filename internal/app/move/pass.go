@@ -195,6 +195,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
 	o := bucketcopy.Options{Choice: p.choice(), Lost: func(l bucketcopy.Loss) { p.lose(Item{l.Kind(), l.Name(), l.Err}) }}
 	o.Losses = p.lossesToCarry()
+	o.States = p.from.statesToCarry()
 	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); errors.Is(err, tablestore.ErrOtherWriter) && p.Stage == Moved {
 		p.result.Kinds.Leave("another gateway has taken the new vault over", datakind.InBuckets()...)
 		p.lose(Item{datakind.BucketObjects, "written to the old vault since the switch", err})
@@ -203,6 +204,8 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 		return err
 	}
 	p.carried = !p.from.buckets.Empty()
+	p.result.Sent += p.buckets.States.Sent
+	p.result.ReadBack += p.buckets.States.Read.Bytes
 	p.buckets.Fill(p.result.Kinds, p.from.Buckets)
 	for _, b := range p.buckets.Buckets {
 		if p.result.Sent += b.Bytes; b.Refused != nil {

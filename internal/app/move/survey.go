@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -30,6 +31,7 @@ const leastID = 8
 // Survey is what a pass has found in the old vault.
 type Survey struct {
 	Charter   ledger.Charter
+	LongPast  longpast.Rule
 	Now       time.Time
 	Addresses []string // of its members that answer
 
@@ -37,6 +39,7 @@ type Survey struct {
 	Holds              []StrictHold
 	Revoked            []Maker // whose snapshots may be a thief's
 	Buckets            bucketcopy.Contents
+	States             []HeldState
 	Unreadable         error    // why the buckets cannot be read at all
 	Doubts             []string // why the vault may have data that is not carried
 
@@ -112,7 +115,7 @@ func (m *Move) openAs(ctx context.Context, name string) (_ *source, err error) {
 }
 
 func (m *Move) survey(ctx context.Context, s *source) error {
-	s.Survey = Survey{Charter: s.Session.Charter(), Now: s.Options.Now(), Addresses: answering(s.Session)}
+	s.Survey = Survey{Charter: s.Session.Charter(), LongPast: longpast.Of(s.Chain()), Now: s.Options.Now(), Addresses: answering(s.Session)}
 	if st := s.standing; len(st.Older) > 0 {
 		s.Doubts = append(s.Doubts, "the members show less than this machine has seen before")
 	} else if st.Freshness != ledger.FreshProven {
@@ -125,6 +128,7 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 	if err := m.surveyBuckets(ctx, s); err != nil {
 		return err
 	}
+	m.surveyStates(ctx, s, used)
 	for _, name := range m.fresh {
 		if !used[name] && !s.Buckets.Used[name] {
 			return fmt.Errorf("%.100q: %w", name, ErrNoSuchItem)

@@ -67,6 +67,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 	case health.JobFailed, health.JobMissed, health.JobUnknown:
 		text := say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key)
 		return []concern{{watch, text, say("next_job"), v.url + "/jobs", nil}}
+	case health.LongPastOff:
+		return []concern{{still, say("past_off"), say("past_off_next", "command", c.Next), "", nil}}
 	case health.BucketsAlarm:
 		if f.Buckets != nil {
 			return []concern{bucketRow(v, f.Buckets)}

@@ -27,8 +27,9 @@ func moveForm(o *order) form {
 			moving.Fields = append(moving.Fields, input{Kind: inputCheck, Name: name, Label: label, Optional: true, Folded: true})
 		}
 		leave := ask(inputLines, "leave", "move_leave").optional()
-		leave.Folded = true
-		moving.Fields = append(moving.Fields, leave)
+		skip := ask(inputLines, "skip", "move_skip").optional()
+		leave.Folded, skip.Folded = true, true
+		moving.Fields = append(moving.Fields, leave, skip)
 		return moving
 	})
 }
@@ -45,6 +46,9 @@ func moveArgs(o *order) []string {
 	}
 	for _, item := range linesOf(o.get("leave")) {
 		args = append(args, "--leave="+item)
+	}
+	for _, item := range linesOf(o.get("skip")) {
+		args = append(args, "--skip="+item)
 	}
 	return args
 }
@@ -63,6 +67,11 @@ type movePlan struct {
 		Bucket   string `json:"bucket"`
 		Versions int    `json:"versions"`
 	} `json:"locks"`
+	States []struct {
+		ID   string    `json:"id"`
+		Time time.Time `json:"time"`
+		Left bool      `json:"left_behind"`
+	} `json:"held_states"`
 }
 
 // moveEnd has the fields of the message move that the page shows.
@@ -120,6 +129,11 @@ func (p movePlan) points() []phrase {
 	}
 	for _, l := range p.Locks {
 		all = append(all, say("move_locks", "bucket", l.Bucket, "count", l.Versions))
+	}
+	for _, s := range p.States {
+		if !s.Left {
+			all = append(all, say("move_state", "id", short(s.ID), "time", s.Time))
+		}
 	}
 	if len(p.Doubts) > 0 {
 		all = append(all, say("move_doubt"))

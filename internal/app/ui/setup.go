@@ -273,6 +273,7 @@ func (s *Server) chooseGuardians(w http.ResponseWriter, r *http.Request) {
 func (s *Server) chooseOperators(w http.ResponseWriter, r *http.Request) {
 	a := answers{
 		Threshold: field(r, "threshold"), Few: field(r, "few") != "", Hour: field(r, "hour"),
+		Monthly: field(r, "keep-monthly"), Yearly: field(r, "keep-yearly"),
 		Mail: field(r, "mail"), SMTP: field(r, "smtp"), SMTPUser: field(r, "smtp-user"), PasswordFile: field(r, "password-file"),
 	}
 	form := r.PostForm

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/vault/longpast"
 )
 
 // defaultHour is when the page proposes to back up.
@@ -20,6 +22,8 @@ type answers struct {
 	Few       bool
 	Times     []waitingTime
 	Hour      string // of the daily backup; empty for no schedule
+
+	Monthly, Yearly string // the counts of the long past; empty for the defaults
 
 	Mail, SMTP, SMTPUser, PasswordFile string
 }
@@ -50,6 +54,8 @@ func (a answers) args(more ...string) []string {
 	for _, t := range a.Times {
 		flag(t.Flag, t.Value)
 	}
+	flag("keep-monthly", a.Monthly)
+	flag("keep-yearly", a.Yearly)
 	if a.Hour == "" {
 		args = append(args, "--no-schedule")
 	} else {
@@ -91,6 +97,7 @@ type newVault struct {
 	Replaceable int           `json:"replaceable"`
 	Threshold   int           `json:"threshold"`
 	Times       []waitingTime `json:"times"`
+	LongPast    longpast.Rule `json:"long_past"`
 	Guardians   []struct {
 		Name string `json:"name"`
 	} `json:"guardians"`

@@ -269,6 +269,7 @@ func (s *Store) offer(ctx context.Context, m manifest, closer *journal.Closer, e
 		d.Closed = append(d.Closed, Closed(segment))
 		m.Logs = append(m.Logs, closedLog{l.Start.Log, ident.SumDagCBOR(segment.Descriptor), uint8(l.Code.K), uint8(l.Code.N), uint32(l.Size)})
 	}
+	m.Label = s.label.Load()
 	if d.Manifest, err = wire.Encode(m); err != nil {
 		return head{}, err
 	}

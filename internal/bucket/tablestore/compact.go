@@ -29,15 +29,25 @@ type Compacted struct {
 
 // Compact appends the live content of logs that are mostly dead, or of very many tiny ones, again, and commits.
 // Writes go on meanwhile. The space returns when the older commits expire. A log that cannot be read stops no other.
-// Held are commits of Keep that stay, so emptying their logs would free nothing.
-func (s *Store) Compact(ctx context.Context, held ...ident.CID) (done Compacted, err error) {
+// Held are commits that stay, so emptying their logs would free nothing.
+func (s *Store) Compact(ctx context.Context, held ...ident.CID) (Compacted, error) {
+	return s.compact(ctx, held, true)
+}
+
+// CompactHeld is Compact that also empties the logs of held states, so that the next one does not keep them too.
+// A full vault has no room for that.
+func (s *Store) CompactHeld(ctx context.Context, held ...ident.CID) (Compacted, error) {
+	return s.compact(ctx, held, false)
+}
+
+func (s *Store) compact(ctx context.Context, held []ident.CID, spareStates bool) (done Compacted, err error) {
 	e, err := s.writing()
 	if err != nil {
 		return done, err
 	}
 	costs, err := s.costs(ctx)
 	if err == nil {
-		costs, err = s.withoutKept(ctx, costs, held)
+		costs, err = s.withoutKept(ctx, costs, held, spareStates || e.compactionLimits().full)
 	}
 	if err != nil {
 		return done, err
@@ -72,8 +82,9 @@ func (s *Store) Compact(ctx context.Context, held ...ident.CID) (done Compacted,
 	return done, nil
 }
 
-// withoutKept leaves out the logs that some commits of Keep refer to. It passes over a commit that cannot be read.
-func (s *Store) withoutKept(ctx context.Context, costs []cost, entries []ident.CID) ([]cost, error) {
+// withoutKept leaves out the logs that some commits of Keep refer to, and with states those of the other commits too.
+// It passes over a commit that cannot be read.
+func (s *Store) withoutKept(ctx context.Context, costs []cost, entries []ident.CID, states bool) ([]cost, error) {
 	if len(entries) == 0 {
 		return costs, nil
 	}
@@ -89,7 +100,12 @@ func (s *Store) withoutKept(ctx context.Context, costs []cost, entries []ident.C
 		if !named[c.Entry] {
 			continue
 		}
-		if m, err := s.manifests.read(ctx, c, standing.Terms); err == nil && m.Kept != nil {
+		switch m, err := s.manifests.read(ctx, c, standing.Terms); {
+		case err != nil:
+		case m.Epoch > 0 && states:
+			state := State{firstOpen: m.End.Log, branch: m.Branch}
+			costs = slices.DeleteFunc(costs, func(c cost) bool { return s.MayKeep(state, c.log) })
+		case m.Kept != nil:
 			for _, l := range m.Kept.Logs {
 				segments[l.Segment] = true
 			}

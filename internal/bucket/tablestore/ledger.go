@@ -89,6 +89,8 @@ type Commit struct {
 	Height   int64
 	Time     time.Time // certified
 	Released bool
+
+	HeldUntil time.Time // the end of its longest hold, which may have passed; zero if it never had one
 }
 
 // Draft is a commit whose new segments are with their holders.

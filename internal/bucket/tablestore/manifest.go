@@ -40,6 +40,7 @@ type manifest struct {
 	Branch   branch            `cbor:"branch,omitzero"`
 	Peak     peak              `cbor:"peak,omitzero"`
 	Notice   []byte            `cbor:"notice,omitempty"` // the value of the row NoticeKey
+	Label    int64             `cbor:"label,omitempty"`  // the time that the state had in the vault from which it was carried
 
 	Kept *kept `cbor:"kept,omitempty"` // only without an epoch
 }

@@ -80,6 +80,20 @@ func (s *Snapshot) loadAt(ctx context.Context, el election, at time.Time, open h
 		return ErrNoTable
 	}
 	line := newTimeline(s.manifests, el.Standing)
+	named, err := line.named(ctx, at)
+	if err != nil {
+		return err
+	}
+	if !line.standsAlone(named.Commit) {
+		if err := s.replayTo(ctx, line, at, open); named.Epoch == 0 || !errors.As(err, new(*TooEarlyError)) {
+			return err
+		}
+	}
+	return s.loadAlone(ctx, named)
+}
+
+// replayTo loads the starting commit of a time, and the writes from there to that time.
+func (s *Snapshot) replayTo(ctx context.Context, line timeline, at time.Time, open holdersAfter) error {
 	start, err := line.start(ctx, at)
 	if err != nil {
 		return err

@@ -86,6 +86,7 @@ type Store struct {
 	pins     pins
 
 	keys      atomic.Value          // a []byte for manifest.Keys
+	label     atomic.Int64          // for manifest.Label; 0 except during CommitLabelled
 	rewinding atomic.Pointer[Scope] // the rows that a Rewind changes
 
 	// These belong to the goroutine that restarts.

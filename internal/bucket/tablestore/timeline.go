@@ -22,14 +22,21 @@ var ErrFuture = errors.New("that time is in the future")
 type TooEarlyError struct {
 	At       time.Time
 	Earliest time.Time // the first whole second after At that has a commit; zero if there is none
+	Previous time.Time // the second of the last state before At; zero if there is none
 }
 
 func (e *TooEarlyError) Error() string {
 	text := "the vault has no state of the buckets at " + e.At.UTC().Format(time.RFC3339)
 	if e.Earliest.IsZero() {
-		return text + " or later"
+		text += " or later"
 	}
-	return text + "; the earliest possible time after that is " + e.Earliest.UTC().Format(time.RFC3339)
+	if !e.Previous.IsZero() {
+		text += "; the last state before that is of " + e.Previous.UTC().Format(time.RFC3339)
+	}
+	if !e.Earliest.IsZero() {
+		text += "; the earliest possible time after that is " + e.Earliest.UTC().Format(time.RFC3339)
+	}
+	return text
 }
 
 // timeline has the commits of all lanes in the order of their certified times, which no device can choose.
@@ -114,7 +121,11 @@ func (l timeline) tooEarly(ctx context.Context, at time.Time, start head) error 
 	if err != nil {
 		return err
 	}
-	return &TooEarlyError{at, h.firstSecond()}
+	early := &TooEarlyError{At: at, Earliest: h.firstSecond()}
+	if err := l.addNeighbours(ctx, early); err != nil {
+		return err
+	}
+	return early
 }
 
 func (h head) firstSecond() time.Time {

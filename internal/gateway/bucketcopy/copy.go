@@ -26,6 +26,8 @@ type Options struct {
 	Choice
 	Losses *Losses    // nil unless it is a move
 	Lost   func(Loss) // is told of each item whose content cannot be read; not nil
+
+	States []tablestore.State // held states of the source that are carried first, in this order
 }
 
 // Result is what a copy has done.
@@ -34,6 +36,7 @@ type Result struct {
 	LostRoots int64
 	LostLocks int64 // locked versions, in a bucket or only in a hold
 	LostHeld  int64 // those of them that only a hold has
+	States    CarriedStates
 }
 
 // Copy makes the buckets of a profile's vault equal to the source's, and gives locked versions their holds. It is
@@ -47,11 +50,16 @@ func Copy(ctx context.Context, from *Source, to bucketvault.Config, o Options) (
 	if err != nil {
 		return r, err
 	}
+	var states CarriedStates
 	if err = awaitWritable(ctx, store); err == nil {
+		states, err = copyStates(ctx, from, store.Store, store.Vault, o)
+	}
+	if err == nil {
 		err = copyLosses(ctx, store, o)
 	}
 	if err == nil {
 		r, err = copyInto(ctx, from, store.Store, bucketpast.Of(store), o)
+		r.States = states
 	}
 	closing := ctx
 	if err != nil {
@@ -89,6 +97,9 @@ func copyInto(ctx context.Context, from *Source, store *tablestore.Store, keeper
 		}
 	}
 	if r.LostHeld, err = copyHeld(ctx, from, store, keeper, o, r); err != nil {
+		return r, err
+	}
+	if err := keeper.BeginLongPast(ctx); err != nil {
 		return r, err
 	}
 	if _, err := keeper.Upkeep(ctx); err != nil {

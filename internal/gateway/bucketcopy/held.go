@@ -62,7 +62,7 @@ func copyHeld(ctx context.Context, from *Source, to Store, keeper *bucketpast.Ke
 			return stored, err
 		}
 		lost++
-		o.Lost(Loss{h.Bucket, h.Key, h.Version(), true, unread})
+		o.Lost(Loss{Bucket: h.Bucket, Key: h.Key, Version: h.Version(), Locked: true, Err: unread})
 		return h, bucketpast.ErrSkip
 	})
 	if err != nil {

@@ -2,12 +2,14 @@ package bucketcopy
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/ipfs/roots"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
 	"holdfast/seal"
 )
@@ -20,6 +22,7 @@ type Loss struct {
 	Version     bucket.VersionID
 	Locked      bool
 	Err         error
+	State       ident.CID // the held state that has it; undefined for the present
 }
 
 // Kind returns the kind of data that is lost.
@@ -35,6 +38,13 @@ func (l Loss) Kind() datakind.Kind {
 
 // Name returns what messages call the item.
 func (l Loss) Name() string {
+	if l.State.Defined() {
+		return fmt.Sprintf("%s in the held state %.8s", l.item(), l.State.Hex())
+	}
+	return l.item()
+}
+
+func (l Loss) item() string {
 	switch {
 	case l.Bucket == roots.Bucket:
 		return l.Key
@@ -84,7 +94,7 @@ func (m *mirror) account(ctx context.Context, c change) error {
 		return nil
 	}
 	m.Lost++
-	m.lost(Loss{o.Bucket, o.Key, o.Version(), !(bucket.Lock{}).Covers(o.Lock, m.source.Now), c.lost})
+	m.lost(Loss{Bucket: o.Bucket, Key: o.Key, Version: o.Version(), Locked: !(bucket.Lock{}).Covers(o.Lock, m.source.Now), Err: c.lost})
 	return m.hide(ctx, o)
 }
 

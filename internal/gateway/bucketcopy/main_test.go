@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/seal"
 )
@@ -83,6 +84,8 @@ func check(t *testing.T, err error) {
 }
 
 func (*side) Charter() ledger.Charter { return ledger.Charter{StrictHolds: 365 * 24 * 60 * 60} }
+
+func (*side) LongPast() longpast.Rule { return longpast.Rule{} }
 
 func (s *side) Holds(context.Context) (map[ident.CID]ledger.Kept, error) {
 	kept := map[ident.CID]ledger.Kept{}

@@ -30,7 +30,8 @@ type Source struct {
 	Unreadable error
 	Locked     *locked.Set // nil if the vault has no buckets
 
-	view *bucketview.Table // nil if the vault has no buckets
+	view      *bucketview.Table // nil if the vault has no buckets
+	openState func(ctx context.Context, entry ident.CID) (*tablestore.Snapshot, error)
 }
 
 // Open reads the newest state with its open logs or, unless at is zero, the state at that time. The session's last
@@ -52,7 +53,7 @@ func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time)
 		return snap, err
 	}
 	view, err := bucketview.OpenWith(ctx, s.Replica, st, open)
-	if err != nil && at.IsZero() && len(bucketview.Held(s.Replica)) > 0 {
+	if err != nil && at.IsZero() && len(bucketview.Held(ctx, s.Replica)) > 0 {
 		if view, err = bucketview.OpenWithHolds(ctx, s.Replica, st); err == nil {
 			from.Unreadable = cmp.Or(view.Doubt, tablestore.ErrNoTable)
 		}
@@ -68,6 +69,7 @@ func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time)
 		return nil, err
 	}
 	from.Reader, from.view, from.Doubt = view, view, cmp.Or(view.Doubt, from.Locked.Doubt)
+	from.openState = view.OpenState
 	from.MayGoBack = view.Doubt == nil || !at.IsZero()
 	return from, nil
 }

@@ -8,12 +8,14 @@ import (
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 )
 
 // Forgetting is a person's request to give up the past of all buckets before a time.
 type Forgetting struct {
 	Before time.Time // zero is now
+	States []string  // if any, it names only these held states, each by its ID or by a day, month or year
 	Locked bool      // also name commits that only a plain hold keeps: governance mode and legal holds
 	DryRun bool
 	Reason string
@@ -24,6 +26,8 @@ type Forgetting struct {
 type Forgotten struct {
 	Commits  []tablestore.Commit // that it names
 	Held     int                 // commits that it leaves out for their holds
+	Named    []tablestore.State  // the held states among Commits
+	Staying  []tablestore.State  // the held states from before the time, which it leaves out
 	Earliest time.Time           // to which a bucket can be rewound without them; zero if the table has no state
 	Deleted  bucketvault.Deleted
 }
@@ -34,11 +38,7 @@ func Forget(ctx context.Context, v Vault, f Forgetting) (out Forgotten, err erro
 	if now := v.Now(); f.Before.IsZero() || f.Before.After(now) {
 		f.Before = now
 	}
-	stops := ledger.RequestExpiry // every hold
-	if f.Locked {
-		stops = ledger.RequestRelease
-	}
-	if out, err = superseded(ctx, v, f.Before, stops); err != nil || f.DryRun {
+	if out, err = f.choose(ctx, v); err != nil || f.DryRun {
 		return out, err
 	}
 	out.Deleted, err = v.Delete(ctx, bucketvault.Deletion{Commits: entries(out.Commits), Reason: f.Reason, Release: true, Owner: f.Owner})
@@ -70,7 +70,7 @@ func superseded(ctx context.Context, v Vault, before time.Time, kind ledger.Requ
 //
 // SPEC: Routine expiry names no commit that is needed at any time within the longer of the retention and `after`.
 // Nor does it name one that the time before an open loss needs.
-func (k *Keeper) expire(ctx context.Context) (bucketvault.Deleted, error) {
+func (k *Keeper) expire(ctx context.Context, holdIsDue bool) (bucketvault.Deleted, error) {
 	v := k.vault
 	t := v.Charter().Terms()
 	window := max(t.Retention, time.Duration(t.Expiry.After)*time.Second)
@@ -83,6 +83,10 @@ func (k *Keeper) expire(ctx context.Context) (bucketvault.Deleted, error) {
 		return bucketvault.Deleted{}, err
 	}
 	old.Commits = slices.DeleteFunc(old.Commits, func(c tablestore.Commit) bool { return kept[c.Entry] })
+	// SPEC: While that hold fails, expiry spares the state and all later ones.
+	if month := longpast.Month(v.Now()); holdIsDue {
+		old.Commits = slices.DeleteFunc(old.Commits, func(c tablestore.Commit) bool { return !c.Time.Before(month) })
+	}
 	return v.Delete(ctx, bucketvault.Deletion{Commits: entries(old.Commits), Reason: "superseded bucket commits"})
 }
 

@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 )
 
@@ -44,6 +45,7 @@ type world struct {
 	skipped   time.Duration
 	certified map[ident.CID]time.Time
 	lost      []ident.CID // segments
+	rule      longpast.Rule
 }
 
 func inWorld(t *testing.T, s bucket.Settings, test func(*testing.T, *world)) {
@@ -116,6 +118,8 @@ func (w *world) Charter() ledger.Charter {
 	const seconds = int64(day / time.Second)
 	return ledger.Charter{Retention: 2 * seconds, Expiry: ledger.Expiry{After: 3 * seconds}, StrictHolds: 365 * seconds}
 }
+
+func (w *world) LongPast() longpast.Rule { return w.rule }
 
 func (w *world) Holds(context.Context) (map[ident.CID]ledger.Kept, error) {
 	kept := map[ident.CID]ledger.Kept{}

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/gateway/bucketloss"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 )
 
@@ -31,6 +32,7 @@ const (
 type Vault interface {
 	tablestore.Ledger
 	Charter() ledger.Charter
+	LongPast() longpast.Rule
 	Holds(ctx context.Context) (map[ident.CID]ledger.Kept, error)
 	Delete(ctx context.Context, d bucketvault.Deletion) (bucketvault.Deleted, error)
 }
@@ -41,11 +43,14 @@ type Keeper struct {
 	vault   Vault
 	losses  *bucketloss.Watch
 	holding chan struct{} // is taken while holds are made
+	monthly monthly
 }
 
 // New returns the Keeper of a store and its ledger. A store has only one.
 func New(s *tablestore.Store, v Vault) *Keeper {
-	return &Keeper{store: s, vault: v, losses: bucketloss.New(s, v), holding: make(chan struct{}, 1)}
+	k := &Keeper{store: s, vault: v, losses: bucketloss.New(s, v), holding: make(chan struct{}, 1)}
+	k.monthly.passed = map[ident.CID]bool{}
+	return k
 }
 
 // Of is New for a store that already has a watch for sudden losses.
@@ -62,19 +67,21 @@ type Report struct {
 	Deleted   bucketvault.Deleted
 
 	NotHeld, NotFreed error // why holds, and why compaction or routine expiry, were not carried out in full
+	NoLongPast        error // why this month's first state is not held
 }
 
 // Upkeep makes holds, compacts and asks for routine expiry. A step that fails does not stop the others.
 func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	began := k.vault.Now()
+	_, r.NoLongPast = k.HoldLongPast(ctx)
 	r.Held, r.NotHeld = k.holdLocked(ctx)
 	if r.Compacted, err = k.compact(ctx); err != nil {
 		err = fmt.Errorf("compact the logs: %w", err)
 	}
 	var expiring error
-	r.Deleted, expiring = k.expire(ctx)
+	r.Deleted, expiring = k.expire(ctx, r.NoLongPast != nil)
 	r.NotFreed = errors.Join(err, expiring)
-	if err := errors.Join(r.NotHeld, r.NotFreed); err != nil {
+	if err := errors.Join(r.NoLongPast, r.NotHeld, r.NotFreed); err != nil {
 		return r, err
 	}
 	return r, k.store.UpdateVital(ctx, func(tx table.Tx) error {
@@ -85,12 +92,26 @@ func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 
 // SPEC: A log that a hold keeps, or that cannot be read, is passed over.
 func (k *Keeper) compact(ctx context.Context) (tablestore.Compacted, error) {
+	if k.vault.LongPast().Imminent(k.vault.Now()) {
+		return k.CompactHeld(ctx)
+	}
+	return k.compactWith(ctx, k.store.Compact)
+}
+
+// CompactHeld also copies the live content out of the logs of held states.
+func (k *Keeper) CompactHeld(ctx context.Context) (tablestore.Compacted, error) {
+	return k.compactWith(ctx, k.store.CompactHeld)
+}
+
+type compaction func(ctx context.Context, held ...ident.CID) (tablestore.Compacted, error)
+
+func (k *Keeper) compactWith(ctx context.Context, compact compaction) (tablestore.Compacted, error) {
 	kept, err := k.vault.Holds(ctx)
 	if err != nil {
 		return tablestore.Compacted{}, err
 	}
 	maps.DeleteFunc(kept, func(_ ident.CID, holds ledger.Kept) bool { return holds.Until <= k.vault.Now().UnixMilli() })
-	return k.store.Compact(ctx, slices.Collect(maps.Keys(kept))...)
+	return compact(ctx, slices.Collect(maps.Keys(kept))...)
 }
 
 // Run calls Upkeep whenever it is due and the store writes, and done after each round. It returns when ctx ends.
@@ -99,7 +120,12 @@ func (k *Keeper) Run(ctx context.Context, done func(Report, error)) {
 	_ = bg.NewLoop("keep the buckets' past", lookEvery, func(ctx context.Context) error { // it ends only with ctx
 		// Full nodes refuse writes, and only expiry can make room.
 		state, every := k.store.State(), period(k.vault.Charter().Terms())
-		if !state.Stale && k.vault.Now().Sub(failed).Abs() >= min(every, retryAfter) && k.due(ctx, every) {
+		if state.Stale {
+			return nil
+		}
+		held, unheld := k.HoldLongPast(ctx) // it waits for no round, but a round reports its outcome
+		rested := k.vault.Now().Sub(failed).Abs() >= min(every, retryAfter)
+		if held || rested && (unheld != nil || k.due(ctx, every)) {
 			r, err := k.Upkeep(ctx)
 			if err != nil {
 				failed = k.vault.Now()

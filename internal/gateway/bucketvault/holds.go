@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 )
 
@@ -18,4 +19,11 @@ func (v *Vault) Holds(ctx context.Context) (map[ident.CID]ledger.Kept, error) {
 	kept := v.session.History.Kept()
 	maps.DeleteFunc(kept, func(id ident.CID, _ ledger.Kept) bool { return v.session.Releases.IsForgotten(id) })
 	return kept, nil
+}
+
+// LongPast returns the rule in force, as of the last Sync.
+func (v *Vault) LongPast() longpast.Rule {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return longpast.Of(v.session.Chain())
 }

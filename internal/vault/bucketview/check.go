@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 
@@ -14,9 +13,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckettree"
 	"holdfast/internal/vault/datakind"
-	"holdfast/vault/history"
 	"holdfast/vault/object"
-	"holdfast/vault/segments"
 )
 
 // checkPage is about how many rows and chunks are checked at a time.
@@ -119,26 +116,10 @@ func (c *checking) log(number uint64) *checkedLog {
 
 // referred returns the segments that the newest commit keeps from being released.
 func (t *Table) referred(ctx context.Context) (map[ident.CID]bool, error) {
-	referred := map[ident.CID]bool{}
 	if !t.snap.Commit.Entry.Defined() { // only holds are left
-		return referred, nil
+		return nil, nil
 	}
-	links := t.rep.History.Lanes[t.snap.Commit.Lane]
-	i := slices.IndexFunc(links, func(l history.Link) bool { return l.CID == t.snap.Commit.Entry })
-	if i < 0 {
-		return nil, fmt.Errorf("commit %.8s is no longer in its lane", t.snap.Commit.Entry.Hex())
-	}
-	set, err := segments.ReferenceSet(ctx, t.rep, links[i], 0)
-	if err != nil {
-		return nil, err
-	}
-	all, err := segments.OfBuckets(ctx, t.rep)
-	for _, seg := range all.Segments {
-		if set.Contains(seg.Lane, seg.Number) && !t.rep.Releases.Segments[seg.CID] {
-			referred[seg.CID] = true
-		}
-	}
-	return referred, err
+	return t.ledger.Referred(ctx, t.snap.Commit.Entry)
 }
 
 // page returns the chunks of some rows, and the key of the next row; nil after the last.

@@ -26,6 +26,7 @@ const (
 	GatewayKeys        concern.Kind = "gateway_keys"        // a gateway of a pair has no access keys, or others than the writer
 	GatewayUncommitted concern.Kind = "gateway_uncommitted" // its commits fail or wait
 	GatewayHolds       concern.Kind = "gateway_holds"       // locked versions lack their holds
+	GatewayLongPast    concern.Kind = "gateway_long_past"   // this month's first state lacks its hold
 	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
 	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
@@ -40,7 +41,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys,
+		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast,
 	}
 }
 

@@ -14,13 +14,14 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/segments"
 )
 
 // OpenWithHolds is Open for a reader of locked versions. If the newest state cannot be read, and commits are held, it returns
 // an empty table with the failure as its Doubt.
 func OpenWithHolds(ctx context.Context, rep *replica.Replica, st poll.Standing) (*Table, error) {
 	t, failure := Open(ctx, rep, st)
-	if failure == nil || ctx.Err() != nil || len(Held(rep)) == 0 {
+	if failure == nil || ctx.Err() != nil || len(Held(ctx, rep)) == 0 {
 		return t, failure
 	}
 	t, err := OpenWith(ctx, rep, st, func(ctx context.Context, l tablestore.Ledger, dir string) (*tablestore.Snapshot, error) {
@@ -35,12 +36,16 @@ func OpenWithHolds(ctx context.Context, rep *replica.Replica, st poll.Standing) 
 	return t, nil
 }
 
-// Held returns the bucket commits that have or once had a hold, and are not deleted.
-func Held(rep *replica.Replica) (held []history.Link) {
+// Held returns the commits of locked versions that have or once had a hold, and are not deleted. A held commit that
+// cannot be read counts as one.
+func Held(ctx context.Context, rep *replica.Replica) (held []history.Link) {
 	kept := rep.History.Kept()
 	for _, lane := range rep.DeviceLanes() {
 		for _, l := range rep.History.Lanes[lane] {
-			if _, ok := kept[l.CID]; ok && l.IsBucketCommit() && !rep.Releases.IsForgotten(l.CID) {
+			if _, ok := kept[l.CID]; !ok || !l.IsBucketCommit() || rep.Releases.IsForgotten(l.CID) {
+				continue
+			}
+			if aside, err := segments.IsPartial(ctx, rep, l); aside || err != nil {
 				held = append(held, l)
 			}
 		}

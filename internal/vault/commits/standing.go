@@ -72,6 +72,7 @@ func (l *Ledger) terms() (t tablestore.Terms, err error) {
 // commits leaves out the lanes of devices that never had the right: any device that may add can name the source.
 // A released commit gets its device's time unless the certified one is at hand, which costs a fetch for each.
 func (l *Ledger) commits(ctx context.Context) (all []tablestore.Commit, err error) {
+	kept := l.rep.History.Kept()
 	for _, lane := range l.rep.DeviceLanes() {
 		links := l.rep.History.Lanes[lane]
 		if !slices.ContainsFunc(links, history.Link.IsBucketCommit) {
@@ -94,6 +95,9 @@ func (l *Ledger) commits(ctx context.Context) (all []tablestore.Commit, err erro
 			}
 			if c.Time = link.Time; c.Time.IsZero() {
 				c.Time = releases.MadeAt(link)
+			}
+			if k, held := kept[link.CID]; held {
+				c.HeldUntil = ledger.Time(k.Until)
 			}
 			all = append(all, c)
 		}

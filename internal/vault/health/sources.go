@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/lossalarm"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -28,6 +29,8 @@ func sources() []source {
 		{kinds: []concern.Kind{lossalarm.SuddenLoss}, ask: lossalarm.OfBackups},
 		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: foreignSnapshots},
 		{kinds: []concern.Kind{ObjectsExposed}, ask: exposedObjects},
+		{kinds: []concern.Kind{LongPastOff}, ask: longPastOff},
+		{kinds: []concern.Kind{longpast.TrusteeAlarm}, read: longpast.OfTrustee},
 	}
 }
 
@@ -68,6 +71,7 @@ func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
 		found := append(lossalarm.OfBuckets(book), lossalarm.OfDrops(book)...)
 		f.report(source{kinds: []concern.Kind{lossalarm.BucketLoss, lossalarm.LocksDropped, lossalarm.PrefixGone}}, found, err)
 	}
+	f.askLongPast(ctx, s)
 	idle, err := f.idleGateways(s)
 	f.report(source{kinds: []concern.Kind{bucketview.GatewayIdle}}, idle, err)
 	if seesLess(s) { // it must not end an alarm that the other profile has raised

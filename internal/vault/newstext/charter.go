@@ -1,10 +1,12 @@
 package newstext
 
 import (
+	"bytes"
 	"fmt"
 	"time"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 )
 
@@ -15,6 +17,9 @@ func versionChanges(before, after ledger.Charter) (all []string) {
 	}
 	if before.StrictHolds != after.StrictHolds {
 		all = append(all, StrictHoldsText(after))
+	}
+	if rule, ok := longpast.Stated(after); ok && !bytes.Equal(before.LongPast, after.LongPast) {
+		all = append(all, "the long past is "+rule.String())
 	}
 	if before.GuardedMembers != after.GuardedMembers {
 		all = append(all, approvalText(after))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/replica"
@@ -14,7 +15,7 @@ import (
 
 // Part is the whole segments that are stored for one reason.
 type Part struct {
-	Reason Reason `json:"reason"`               // snapshots, objects, buckets, holds, key_rotation, past or deleted
+	Reason Reason `json:"reason"`               // snapshots, objects, buckets, holds, key_rotation, past, long_past or deleted
 	Bytes  int64  `json:"size"`                 // of the segments that no earlier reason keeps
 	Coded  int64  `json:"size_with_redundancy"` // the same at all nodes together
 	Needed int64  `json:"needed_size"`          // of all segments that it needs
@@ -84,6 +85,7 @@ func gather(ctx context.Context, rep *replica.Replica, known Known) (needs, erro
 			return l.Entry.Kind != ledger.KindSnapshot || rep.Releases.IsForgotten(l.CID)
 		})
 		rep.FetchBodies(ctx, live)
+		ends := longPastEnds(ctx, rep, live, kept)
 		entries := make([]entry, len(live))
 		for i, l := range live {
 			partial, err := segments.IsPartial(ctx, rep, l)
@@ -95,6 +97,7 @@ func gather(ctx context.Context, rep *replica.Replica, known Known) (needs, erro
 				object: known.Objects[l.CID] || history.IsObjectSource(l.Entry.Source), commit: l.IsBucketCommit(),
 				present: l.CID == known.Present, held: rep.Options.Now().Before(ledger.Time(kept[l.CID].Until)),
 			}
+			entries[i].longPast = entries[i].held && !partial && (l.IsBucketCommit() || ends[kept[l.CID].Until])
 		}
 		reasons := reasonsOf(entries, newer)
 		for set, err := range segments.ReferenceSets(ctx, rep, live) {
@@ -108,4 +111,17 @@ func gather(ctx context.Context, rep *replica.Replica, known Known) (needs, erro
 		}
 	}
 	return all, nil
+}
+
+// longPastEnds returns the ends of the holds that the long past has given some entries. Nothing else marks such a hold.
+func longPastEnds(ctx context.Context, rep *replica.Replica, all []history.Link, kept map[ident.CID]ledger.Kept) map[int64]bool {
+	rule := longpast.Of(rep.Chain())
+	ends := map[int64]bool{}
+	for _, l := range all {
+		k, held := kept[l.CID]
+		if held && rule.On() && rep.ProveTime(ctx, &l) == nil && rule.Made(longpast.Held{Certified: l.Time, Until: ledger.Time(k.Until)}) {
+			ends[k.Until] = true
+		}
+	}
+	return ends
 }

@@ -18,12 +18,13 @@ const (
 	Holds     Reason = "holds"        // on snapshots, and for locked versions
 	Rotation  Reason = "key_rotation" // the last entries before one, or before a like change of members
 	Past      Reason = "past"         // earlier commits of the buckets
+	LongPast  Reason = "long_past"    // the held first states of months and years
 	Deleted   Reason = "deleted"      // no entry needs it, and it is not released yet
 )
 
 // Reasons returns all. A segment that is stored for several counts for the first of them.
 func Reasons() []Reason {
-	return []Reason{Snapshots, Objects, Buckets, Holds, Rotation, Past, Deleted}
+	return []Reason{Snapshots, Objects, Buckets, Holds, Rotation, Past, LongPast, Deleted}
 }
 
 // entry is what decides the Reason of an entry that is not deleted.
@@ -34,6 +35,8 @@ type entry struct {
 	partial bool
 
 	object, commit, present, held bool
+
+	longPast bool // its hold is one of the long past
 }
 
 // reasonsOf judges the entries of one lane, given the lowest first. Routine expiry needs so many newer ones of an era;
@@ -52,6 +55,8 @@ func reasonsOf(lane []entry, needs int64) map[ident.CID]Reason {
 			out[e.id] = Objects
 		case e.present:
 			out[e.id] = Buckets
+		case e.longPast:
+			out[e.id] = LongPast
 		case e.held:
 			out[e.id] = Holds
 		case e.era < lastEra[e.source] && newer[of] < needs:

@@ -34,6 +34,7 @@ const (
 	Aside
 	TrusteeLosses
 	TrusteeCensuses
+	TrusteePast
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -75,6 +76,7 @@ func table() []row {
 		Aside:            {"aside", 20, "the vault that `vault move` fills, or has replaced, makes every command need `--vault`"},
 		TrusteeLosses:    {"trustee-losses", mib, "the alarms of a read-only gateway end, and its `--always` is forgotten"},
 		TrusteeCensuses:  {"trustee-censuses", 1024 * mib, "a read-only gateway misses a sudden loss from when it was off"},
+		TrusteePast:      {"trustee-past", mib, "a read-only gateway forgets which holds it expects, and its alarms about them"},
 	}
 }
 

@@ -34,6 +34,9 @@ type forgetMessage struct {
 	Deleted  int       `json:"deleted"`           // commits that were released now
 	Segments int       `json:"segments"`          // that were released now
 	DryRun   bool      `json:"dry_run"`
+
+	States  []string `json:"states"`      // the IDs of the held states that --state has named
+	Staying []string `json:"held_states"` // those of the earlier held states that stay
 }
 
 func (forgetMessage) MessageType() string { return "bucket_forget" }
@@ -41,35 +44,57 @@ func (forgetMessage) MessageType() string { return "bucket_forget" }
 func forgetCommand(a *cli.App) *cobra.Command {
 	var f bucketpast.Forgetting
 	var older, phrase string
-	var apply bool
+	var apply, compact bool
 	c := &cobra.Command{
-		Use: "forget --older-than AGE", Short: "request the deletion of the buckets' old states, to free space", Args: cli.Exactly(0),
+		Use: "forget --older-than AGE | --state ID", Short: "request the deletion of the buckets' old states, to free space", Args: cli.Exactly(0),
 		Long: "Deleted and overwritten objects take space for as long as a commit has them. This requests the\n" +
 			"deletion of the commits that no later time needs, those of a replaced gateway too. It concerns\n" +
-			"all buckets, and never their present content. Afterwards they cannot be rewound beyond that time.\n\n" +
+			"all buckets, and never their present content. Afterwards they cannot be rewound beyond that time,\n" +
+			"except to the held states of the long past. Those go only when --state names them.\n\n" +
 			"Without --apply it only shows what it would request. The request takes the steps of any deletion.",
-		Example: "  holdfast bucket forget --older-than 30d\n  holdfast bucket forget --older-than 30d --apply",
+		Example: "  holdfast bucket forget --older-than 30d\n  holdfast bucket forget --older-than 30d --apply\n" +
+			"  holdfast bucket forget --state 9e07c1aa --apply",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			if older == "" {
-				return exit.Usagef("--older-than is needed: a duration such as 30d, or a time")
-			}
-			if f.Before, err = typed.ParsePast(older, a.Clock()); err != nil {
-				return exit.Usagef("--older-than: %w", err)
-			}
-			if f.Before.After(a.Clock().Add(time.Second)) {
-				return exit.Usagef("--older-than: %s is not over yet", typed.FormatTime(f.Before))
+			if f.Before, err = forgetBefore(f, older, a.Clock()); err != nil {
+				return err
 			}
 			f.DryRun = f.DryRun || !apply
+			if compact && !f.DryRun {
+				if err := compactHeld(c.Context(), a); err != nil {
+					return err
+				}
+			}
 			return gateways.Explain(forget(c.Context(), a, f, phrase))
 		},
 	}
 	c.Flags().StringVar(&older, "older-than", "", "give up the states that are older than this `age`, such as 30d, or than a time")
+	c.Flags().StringArrayVar(&f.States, "state", nil, "give up the held state with this `ID`, or those of a day, month or year; can be repeated")
+	c.Flags().BoolVar(&compact, "compact", false, "first copy live data out of mostly deleted logs, also those of held states")
 	c.Flags().BoolVar(&apply, "apply", false, "make the request")
 	c.Flags().BoolVarP(&f.DryRun, "dry-run", "n", false, "only show what would be requested, even with --apply")
 	c.Flags().BoolVar(&f.Locked, "drop-locked", false, "also name commits that are held for governance mode or a legal hold")
 	c.Flags().StringVar(&f.Reason, "reason", "", "why, for those who approve or veto")
 	c.Flags().StringVar(&phrase, "phrase-file", "", "ask as the owner: file with the kit or the 24 words; - for standard input")
 	return c
+}
+
+// forgetBefore reads --older-than. The time is zero if states are named instead.
+func forgetBefore(f bucketpast.Forgetting, older string, now time.Time) (before time.Time, err error) {
+	switch named := len(f.States) > 0; {
+	case named && (older != "" || f.Locked):
+		return before, exit.Usagef("--state excludes --older-than and --drop-locked")
+	case named:
+		return before, nil
+	case older == "":
+		return before, exit.Usagef("--older-than is needed: a duration such as 30d, or a time")
+	}
+	if before, err = typed.ParsePast(older, now); err != nil {
+		return before, exit.Usagef("--older-than: %w", err)
+	}
+	if before.After(now.Add(time.Second)) {
+		return before, exit.Usagef("--older-than: %s is not over yet", typed.FormatTime(before))
+	}
+	return before, nil
 }
 
 func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase string) error {
@@ -111,18 +136,25 @@ func warnOfLosses(ctx context.Context, a *cli.App, v *bucketvault.Vault, before 
 func printForgotten(a *cli.App, f bucketpast.Forgetting, done bucketpast.Forgotten) {
 	d, before := done.Deleted, typed.FormatTime(f.Before)
 	if a.JSON {
-		m := forgetMessage{cli.Time(f.Before.Truncate(time.Second)), len(done.Commits), done.Held, cli.TimeIfSet(done.Earliest), []string{}, d.Commits, d.Segments, f.DryRun}
+		m := forgetMessage{
+			cli.Time(f.Before.Truncate(time.Second)), len(done.Commits), done.Held, cli.TimeIfSet(done.Earliest), []string{}, d.Commits, d.Segments, f.DryRun,
+			idsOf(done.Named), idsOf(done.Staying),
+		}
 		for _, k := range d.Waiting {
 			m.Waiting = append(m.Waiting, k.ID())
 		}
 		a.Emit(m)
 		return
 	}
-	if len(done.Commits) == 0 {
+	if len(done.Named) > 0 {
+		printNamed(a, done.Named)
+	} else if len(done.Commits) == 0 {
 		a.Printf("no commit can go without losing a state after %s\n", before)
 	} else {
 		a.Printf("%s can go, with states from before %s\n", prose.Plural(len(done.Commits), "commit"), before)
-		if !done.Earliest.IsZero() {
+		if len(done.Staying) > 0 {
+			printStaying(a, done)
+		} else if !done.Earliest.IsZero() {
 			a.Printf("the earliest possible rewind is then to %s\n", typed.FormatTime(done.Earliest))
 		}
 	}

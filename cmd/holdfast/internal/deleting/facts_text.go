@@ -234,6 +234,7 @@ func ruleName(r visit.Rule) string {
 		visit.RuleCodeK: "shards that a restore needs", visit.RuleCodeN: "shards stored", visit.RuleVersion: "version of the charter",
 		visit.RuleGuarded: "guarded membership", visit.RuleRecovery: "recovery by guardians", visit.RuleHolders: "other operators",
 		visit.RuleShares: "guardians' shares", visit.RuleEncryption: "key for new data",
+		visit.RuleKeepMonthly: "months of the long past", visit.RuleKeepYearly: "years of the long past",
 	}[r], string(r))
 }
 

@@ -100,6 +100,7 @@ func reasonText(r space.Reason) string {
 	return map[space.Reason]string{
 		space.Snapshots: "snapshots", space.Objects: "objects from put", space.Buckets: "buckets and IPFS roots", space.Holds: "holds",
 		space.Rotation: "a key rotation", space.Past: "the past of the buckets", space.Deleted: "deleted data",
+		space.LongPast: "the long past",
 	}[r]
 }
 

@@ -144,7 +144,9 @@ func (d *platformDay) open(ctx context.Context) error {
 	if runtime.GOOS == "windows" { // where a link needs a privilege
 		keys = ""
 	}
-	d.enter(ctx, office, "vault create "+demoVault+" --bootstrap net/bootstrap --kit kit.txt --code 2/4 --expiry-after 30d --no-paper --yes")
+	d.enter(ctx, office, "vault create "+demoVault+" --bootstrap net/bootstrap --kit kit.txt --code 2/4 --expiry-after 30d --long-past --no-paper --yes")
+	d.tell("%s", longPastNote())
+	d.tell(longPastCost)
 	d.enter(ctx, gateway1, "s3 pair export pair.txt --device platform "+withWords+keys)
 	d.enter(ctx, gateway2, "s3 pair join pair.txt"+keys)
 	d.enter(ctx, trustee, "vault join --rights read --device trustee "+withWords)

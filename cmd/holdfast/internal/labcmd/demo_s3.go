@@ -45,6 +45,7 @@ func demoS3(ctx context.Context, a *cli.App, listen string) (err error) {
 	defer func() { err = errors.Join(err, s.cleanUp()) }()
 	m := demoS3Message{filepath.Join(dir, oldMachine, "home"), filepath.Join(dir, oldMachine, "cache"), filepath.Join(dir, "kit.txt"), filepath.Join(dir, "net")}
 	a.Say("starting %d nodes and a vault; Ctrl-C ends the demo, and removes all that it has stored", demoS3Nodes)
+	a.Say("%s; %s", longPastNote(), longPastCost)
 	if err := s.startForS3(ctx, m); err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
@@ -72,7 +73,7 @@ func (s *story) startForS3(ctx context.Context, m demoS3Message) error {
 		return err
 	}
 	_, err = s.call(ctx, oldMachine, nil, "vault", "create", demoVault, "--bootstrap", s.network.BootstrapFile(), "--kit", m.Kit,
-		"--code", "2/4", "--expiry-after", "30d", "--strict-holds", "10y", "--no-paper", "--yes")
+		"--code", "2/4", "--expiry-after", "30d", "--strict-holds", "10y", "--long-past", "--no-paper", "--yes")
 	return err
 }
 

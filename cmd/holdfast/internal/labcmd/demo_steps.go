@@ -16,6 +16,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/longpast"
 	"holdfast/testnet"
 	"holdfast/vault/guardian"
 	"holdfast/vault/snapshot"
@@ -42,18 +43,29 @@ func (s *story) start(ctx context.Context) error {
 	return nil
 }
 
+const longPastCost = "deleted data takes space for that long"
+
+// longPastNote says what the vault of each demo keeps.
+func longPastNote() string {
+	return "the vault holds " + longpast.Default().String()
+}
+
 func (s *story) kit() string { return filepath.Join(s.dir, "paper", "kit.txt") }
 
 func (s *story) create(ctx context.Context) error {
 	if err := os.Mkdir(filepath.Dir(s.kit()), 0o700); err != nil {
 		return err
 	}
-	args := []string{"vault", "create", demoVault, "--bootstrap", s.network.BootstrapFile(), "--kit", s.kit(), "--threshold", "2", "--yes"}
+	args := []string{"vault", "create", demoVault, "--bootstrap", s.network.BootstrapFile(), "--kit", s.kit(), "--threshold", "2", "--yes", "--long-past"}
 	for _, name := range guardianNames() {
 		args = append(args, "--guardian", guardian.PublicPath(s.guardianKey(name)))
 	}
 	sum, err := s.call(ctx, oldMachine, nil, args...)
 	s.vaultID = sum.Vault
+	if err == nil {
+		s.note("%s", longPastNote())
+		s.note(longPastCost)
+	}
 	return err
 }
 

@@ -65,6 +65,7 @@ func (d *deadDisks) openTable(ctx context.Context, name string, at time.Time) (*
 
 // listBuckets only warns of a failure, since the snapshots were listed.
 func (d *deadDisks) listBuckets(ctx context.Context, at time.Time, kinds datakind.Report) {
+	defer d.listHeldStates(ctx)
 	t, err := d.openTable(ctx, "", at)
 	var all []bucket.Summary
 	if err == nil {

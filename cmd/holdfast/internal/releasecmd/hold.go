@@ -176,13 +176,16 @@ func holdKept(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice
 }
 
 func holdListCommand(a *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var accept bool
+	c := &cobra.Command{
 		Use: "list", Short: "list what is held, and until when", Args: cli.Exactly(0), Example: "  holdfast hold list",
-		RunE: func(c *cobra.Command, _ []string) error { return listHolds(c.Context(), a) },
+		RunE: func(c *cobra.Command, _ []string) error { return listHolds(c.Context(), a, accept) },
 	}
+	c.Flags().BoolVar(&accept, "accept", false, "at a trustee: end this machine's alarms about the long past")
+	return c
 }
 
-func listHolds(ctx context.Context, a *cli.App) error {
+func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 	s, st, err := a.SyncedToRead(ctx)
 	if err != nil {
 		return err
@@ -200,13 +203,28 @@ func listHolds(ctx context.Context, a *cli.App) error {
 	snapshots, objects := catalog.CountKinds(held)
 	kinds.Handle(datakind.Snapshots, snapshots)
 	kinds.Handle(datakind.Objects, objects)
+	states, err := listHeldStates(ctx, a, s, st)
+	if err != nil {
+		a.Warn("held states of the buckets may be missing from this list: %v", err)
+	}
 	listLockedHolds(ctx, a, s, st, kinds)
 	a.Say("%s held", cmp.Or(kinds.Handled(), datakind.Snapshots.Count(0)))
+	if states > 0 {
+		kinds.Cover(datakind.BucketObjects, datakind.IPFSRoots)
+		a.Say("%s of the buckets held; to read one: %s --at TIME", prose.Plural(states, "state"), snaps.HintRestoreBucket)
+	} else if s.Catalog.HasBuckets() {
+		kinds.Leave("without a lock they have no holds, and the retention protects them", datakind.BucketObjects, datakind.IPFSRoots)
+	}
 	if a.SayOmissions(kinds); s.Catalog.HasBuckets() {
 		a.EmitKinds(kinds)
 	}
 	if st.Freshness != ledger.FreshProven {
 		a.Warn("too few members answered to rule out further holds")
+	}
+	if accept {
+		if err := acceptLongPast(ctx, a, s); err != nil {
+			return err
+		}
 	}
 	return a.Written(nil, "free disk space and run the same command again")
 }
@@ -215,11 +233,13 @@ func listHolds(ctx context.Context, a *cli.App) error {
 type holdMessage struct {
 	ID          string        `json:"id"`
 	ShortID     string        `json:"short_id"`
-	Time        cli.Time      `json:"time,omitzero"` // of the snapshot
+	Time        cli.Time      `json:"time,omitzero"` // of the snapshot; for a state of the buckets, the time that opens it
 	Until       cli.Time      `json:"until,omitzero"`
 	Strict      bool          `json:"strict"` // a strict hold is in force
 	StrictUntil *cli.Time     `json:"strict_until,omitzero"`
-	Kind        datakind.Kind `json:"kind"` // snapshots, objects, or locked_versions for a commit of the buckets
+	Kind        datakind.Kind `json:"kind"`             // snapshots, objects, locked_versions, or bucket_objects for a state of all buckets and pins
+	Label       *cli.Time     `json:"label,omitzero"`   // of a state that a move has carried: its original date, as its writer claims
+	Carried     *cli.Time     `json:"carried,omitzero"` // the certified time at which such a state entered this vault
 }
 
 func (holdMessage) MessageType() string { return "hold" }

@@ -27,9 +27,8 @@ func listLockedHolds(ctx context.Context, a *cli.App, s *vault.Session, st poll.
 		}
 		return
 	}
-	r.Leave("without a lock they have no holds, and the retention protects them", datakind.BucketObjects, datakind.IPFSRoots)
 	kept, now := s.History.Kept(), s.Options.Now()
-	for _, l := range bucketview.Held(s.Replica) {
+	for _, l := range bucketview.Held(ctx, s.Replica) {
 		if k := kept[l.CID]; now.Before(ledger.Time(k.Until)) {
 			l.Time = cmp.Or(l.Time, releases.MadeAt(l))
 			printHeld(a, catalog.Snapshot{Link: l}, k, now)

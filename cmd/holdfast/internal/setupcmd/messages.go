@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/longpast"
 )
 
 // planMessage is printed by setup before it makes anything, also with --dry-run. It has all that the questions show.
@@ -55,6 +56,7 @@ type vaultJSON struct {
 	OnlyRelay   string         `json:"only_relay,omitempty"` // an operator whose failure puts others out of reach
 	Replaceable int            `json:"replaceable"`          // operators in the vault's life, without guardians
 	Times       []timeJSON     `json:"times"`
+	LongPast    longpast.Rule  `json:"long_past"`
 	Guardians   []guardianJSON `json:"guardians"`
 	Threshold   int            `json:"threshold"`
 	Unguarded   []string       `json:"without_guardians"` // what such a vault cannot do
@@ -143,7 +145,7 @@ func (s *session) vaultJSON() *vaultJSON {
 	margins, relay := s.offer.Margins(s.chosen)
 	v := &vaultJSON{
 		Network: s.offer.Network, Closed: s.offer.Closed, Enough: s.onStore() || s.checkEnough(len(s.chosen)) == nil, Warning: s.patronText(),
-		MayBeLost: margins.Lost, MayBeDown: margins.Down, OnlyRelay: relay.Name, Replaceable: margins.Replaceable,
+		MayBeLost: margins.Lost, MayBeDown: margins.Down, OnlyRelay: relay.Name, Replaceable: margins.Replaceable, LongPast: s.longPast(),
 		Operators: []operatorJSON{}, Guardians: []guardianJSON{}, Threshold: s.needed(), Unguarded: s.unguardedTexts(), Kit: s.kit,
 	}
 	for _, op := range s.offer.Operators {

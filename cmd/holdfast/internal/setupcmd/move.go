@@ -77,6 +77,7 @@ func (f *flags) defineForMove(c *cobra.Command) {
 	for i, t := range waitingTimes {
 		fl.StringVar(&f.times[i], t.flag, "", t.meaning+" (default: the old vault's)")
 	}
+	f.pastFlags.Define(fl, "the old vault's")
 	jobcmd.ConfigFlag(c)
 }
 
@@ -85,7 +86,7 @@ func (f *moveFlags) define(c *cobra.Command) {
 	fl.StringVar(&f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
 	fl.StringArrayVar(&f.leave, "leave", nil,
 		"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
-	fl.StringArrayVar(&f.skip, "skip", nil, "do not carry the snapshot with this ID, or this bucket; can be repeated")
+	fl.StringArrayVar(&f.skip, "skip", nil, "do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
 	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time`, or newest (default: as in the last run, or newest)")
 	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
 	fl.BoolVar(&f.anyway, "switch-anyway", false, "switch even if items are lost, or newer data may exist")

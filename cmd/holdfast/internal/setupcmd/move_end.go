@@ -126,7 +126,7 @@ func (m *mover) showBehind(b move.Behind) {
 		}
 	}
 	item(true, "the ledger, which old receipts refer to, with its requests, news and drills; the copies have new snapshot IDs")
-	item(b.Past, "the past of the buckets: a rewind in the new vault reaches back only to this move")
+	item(b.Past, "the past of the buckets: a rewind in the new vault reaches back only to this move, and to held states")
 	item(!m.move.BucketsAt.IsZero(), "all writes to the buckets after "+typed.FormatTime(m.move.BucketsAt))
 	item(b.Deleted > 0, prose.Plural(b.Deleted, "deleted snapshot")+", which may still be in the trash")
 	item(b.Checkpoints > 0, prose.Plural(b.Checkpoints, "checkpoint")+" that later snapshots have replaced")

@@ -22,7 +22,8 @@ type movePlanMessage struct {
 	Roots       int64            `json:"ipfs_roots"`
 	StrictHolds []strictHoldJSON `json:"strict_holds"`
 	Locks       []locksJSON      `json:"locks"`
-	Doubts      []string         `json:"doubts"` // why the old vault may have data that is not carried
+	States      []heldStateJSON  `json:"held_states"` // of the buckets
+	Doubts      []string         `json:"doubts"`      // why the old vault may have data that is not carried
 }
 
 func (movePlanMessage) MessageType() string { return "move_plan" }
@@ -60,6 +61,7 @@ func (m *mover) planOf(s move.Survey, limit time.Duration) movePlanMessage {
 	p := movePlanMessage{
 		DryRun: m.timers.Dry, Name: m.name, OldVault: m.move.Old.String(), Snapshots: s.Snapshots, Objects: s.Objects, Roots: s.Buckets.Roots,
 		Buckets: []string{}, StrictHolds: []strictHoldJSON{}, Locks: []locksJSON{}, Doubts: prose.ListOf(s.Doubts),
+		States: statesOf(s.States),
 	}
 	for _, b := range s.Buckets.Buckets {
 		p.Buckets = append(p.Buckets, b.Name)

@@ -26,6 +26,7 @@ func (m *mover) review(ctx context.Context, s move.Survey) error {
 	}
 	if m.shown == "" {
 		m.showContents(s)
+		m.showStates(s.States)
 	}
 	if m.JSON {
 		m.Emit(m.planOf(s, limit))

@@ -11,9 +11,11 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/app/move"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 )
@@ -28,6 +30,10 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 		m.warnOfLateFlags()
 		return move.Rules(m.charter).StrictHolds, err
 	}
+	if err := m.pastFlags.Check(); err != nil {
+		return 0, err
+	}
+	m.pastPreset = s.LongPast
 	old := move.Rules(s.Charter)
 	was := [...]time.Duration{
 		retention: old.Retention, cooling: old.Cooling, trash: old.Trash, expiry: time.Duration(old.Expiry.After) * time.Second,
@@ -50,6 +56,9 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 // warnOfLateFlags is silent about the flags that a repeated command line has, unless they ask for other times.
 func (m *mover) warnOfLateFlags() {
 	has := move.Rules(m.charter)
+	if past, _ := longpast.Stated(m.charter); m.shown == "" && m.pastFlags.Apply(past) != past {
+		m.Warn("the new vault exists, so its long past stays; to alter it: holdfast vault change --vault %s --phrase-file KIT", m.move.Target())
+	}
 	for flag, is := range map[string]time.Duration{
 		"retention": has.Retention, "cooling-off": has.Cooling, "trash": has.Trash,
 		"expiry-after": time.Duration(has.Expiry.After) * time.Second, "strict-holds": has.StrictHolds,
@@ -144,6 +153,7 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 	if guarded {
 		m.line("  the guardians approve every new operator")
 	}
+	m.say("%s", vaultcmd.LongPastText(m.longPast()))
 }
 
 func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.Duration, guarded bool) error {

@@ -109,6 +109,9 @@ func (s *session) checkFlags(ctx context.Context) error {
 	if err := errors.Join(s.tell.Check(), s.tell.CheckFiles()); err != nil {
 		return exit.UsageError(err)
 	}
+	if err := s.pastFlags.Check(); err != nil {
+		return err
+	}
 	for i, t := range waitingTimes {
 		if _, err := t.parse(s.times[i]); err != nil {
 			return exit.Usagef("--%s: %w", t.flag, err)

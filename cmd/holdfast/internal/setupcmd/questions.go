@@ -147,7 +147,7 @@ func (s *session) showExcluded() {
 // showExisting also names the flags that come too late.
 func (s *session) showExisting(context.Context) error {
 	s.say("Vault %s exists. Setup does only what is missing.", s.name)
-	late := []string{"operator", "guardian", "threshold", "kit"}
+	late := []string{"operator", "guardian", "threshold", "kit", "long-past", "keep-monthly", "keep-yearly"}
 	for _, t := range waitingTimes {
 		late = append(late, t.flag)
 	}

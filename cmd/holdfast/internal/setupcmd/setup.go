@@ -15,8 +15,10 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
+	"holdfast/internal/vault/longpast"
 	"holdfast/vault/local"
 )
 
@@ -29,6 +31,8 @@ type flags struct {
 	bootstrap, operators, guardians, revoke    []string
 	threshold                                  int
 	times                                      [len(waitingTimes)]string
+	pastFlags                                  vaultcmd.LongPastFlags
+	pastPreset                                 longpast.Rule // applies where pastFlags say nothing
 	tell                                       notify.Config
 	timers                                     unattended.Flags // with --dry-run
 	yes, few                                   bool
@@ -91,6 +95,8 @@ func (f *flags) define(c *cobra.Command) {
 	for i, t := range waitingTimes {
 		fl.StringVar(&f.times[i], t.flag, t.preset, t.meaning)
 	}
+	f.pastPreset = longpast.Default()
+	f.pastFlags.Define(fl, "on")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
 	fl.BoolVar(&f.noDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")

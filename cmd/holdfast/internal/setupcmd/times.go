@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/vault"
 )
@@ -49,7 +51,10 @@ func (s *session) span(i int) time.Duration {
 	return d
 }
 
+func (s *session) longPast() longpast.Rule { return s.pastFlags.Apply(s.pastPreset) }
+
 func (s *session) setTimes(c *vault.CreateOptions) {
+	c.LongPast = s.longPast()
 	c.Retention, c.Cooling, c.Trash = s.span(retention), s.span(cooling), s.span(trash)
 	if after := int64(s.span(expiry) / time.Second); after > 0 {
 		c.Expiry = ledger.Expiry{After: after, Newer: newerSnapshots}
@@ -65,6 +70,7 @@ func days(d time.Duration) string {
 }
 
 func (s *session) showTimes() {
+	s.say("\n%s", vaultcmd.LongPastText(s.longPast()))
 	s.say("\nThe waiting times protect your snapshots from a thief or a mistake:")
 	for i, t := range waitingTimes {
 		s.line("  %9s  %s", days(s.span(i)), t.meaning)

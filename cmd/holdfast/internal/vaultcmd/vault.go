@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/longpast"
 	"holdfast/internal/visible"
 	"holdfast/vault"
 	"holdfast/vault/holders"
@@ -82,6 +83,8 @@ type vaultMessage struct {
 	StrictHolds    int64 `json:"strict_holds_seconds"`
 	GuardedMembers bool  `json:"guarded_membership"`
 
+	LongPast longpast.Rule `json:"long_past"`
+
 	Guardians int          `json:"guardians"`
 	Threshold int64        `json:"threshold,omitempty"`
 	People    []personJSON `json:"guardian_list,omitempty"`
@@ -113,7 +116,7 @@ func vaultMessageOf(s *vault.Session) vaultMessage {
 		Name: s.Name(), Vault: s.Vault().String(), Network: c.Network, Code: c.Coded().String(), Quorum: c.Quorum(),
 		Admitted: len(c.Admitted), Retention: c.Retention, Cooling: c.Cooling, Trash: c.Trash,
 		ExpiryAfter: c.Expiry.After, ExpiryNewer: c.Expiry.Newer, Guardians: len(c.Guardians), Threshold: c.Threshold,
-		Version: c.V, StrictHolds: c.StrictHolds, GuardedMembers: c.GuardedMembers,
+		Version: c.V, StrictHolds: c.StrictHolds, GuardedMembers: c.GuardedMembers, LongPast: longpast.Of(s.Chain()),
 		Device: s.Device().String(), Rights: string(s.Rights()), Created: cli.Time(s.Created()), Charter: c.Number, Others: holders.Admitted(s.Replica),
 	}
 	for _, m := range c.Members {
@@ -144,6 +147,9 @@ func printVault(a *cli.App, s *vault.Session) {
 	a.Printf("retention %s   cooling-off %s   trash %s\n", span(v.Retention), span(v.Cooling), span(v.Trash))
 	if v.ExpiryAfter > 0 {
 		a.Printf("routine expiry after %s, with %s\n", span(v.ExpiryAfter), prose.Plural(int(v.ExpiryNewer), "newer snapshot"))
+	}
+	if v.LongPast.On() {
+		a.Printf("long past: %s\n", v.LongPast)
 	}
 	a.Printf("%s\n", versionSettings(s.Charter()))
 	guarding.PrintGuardians(a, s.Charter())

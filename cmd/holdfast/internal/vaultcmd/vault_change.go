@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
@@ -37,6 +38,7 @@ type ChangeFlags struct {
 	upgrade, yes                bool
 	strictHolds                 string
 	guarded, setsGuarded        bool
+	past                        LongPastFlags
 	asksMore                    bool // than --replace-guardian
 }
 
@@ -114,6 +116,7 @@ func (f *ChangeFlags) define(c *cobra.Command) {
 	fl.BoolVar(&f.yes, "yes", false, voidYesHelp+"; with --follow-network, also accept every new operator")
 	fl.BoolVar(&f.upgrade, "upgrade", false, "upgrade the charter to version 2, which allows holds and guarded membership")
 	fl.StringVar(&f.strictHolds, "strict-holds", "", strictHoldsHelp+"; a higher limit waits like a deletion")
+	f.past.Define(fl, "unchanged")
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp+"; =false turns it off, which lowers protection")
 }
 
@@ -121,7 +124,7 @@ func (f *ChangeFlags) define(c *cobra.Command) {
 func (f ChangeFlags) Change() (charters.Change, error) {
 	c := charters.Change{Renew: f.renew, Rotate: f.rotate, Upgrade: f.upgrade, RequestOnly: f.requestOnly, Reason: f.reason, Coded: f.Code != ""}
 	alter, err := f.times()
-	if err != nil {
+	if err := errors.Join(err, f.past.Check()); err != nil {
 		return c, err
 	}
 	var code erasure.Code
@@ -204,6 +207,7 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 	if err := f.operators(&c, func(ref string) (ident.PublicKey, error) { return findOperator(ctx, a, s, ref) }); err != nil {
 		return err
 	}
+	c.Alter = f.past.alter(longpast.Of(s.Chain()), c.Alter)
 	if request != "" {
 		k, err := s.Requests.Case(ctx, request)
 		if err != nil {
@@ -226,6 +230,7 @@ func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.E
 // ReportOn is applyChange for any way to make the change.
 func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, change func() (charters.Changed, error)) error {
 	before, voided := s.Charter(), reviewVoiding(a, s, yes)
+	past := longpast.Of(s.Chain())
 	out, err := change()
 	if unusable := new(charters.UnusableError); errors.As(err, &unusable) {
 		out.Unusable = unusable.Operators
@@ -242,6 +247,9 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 		voided.told = nil
 	}
 	ReportChange(a, out, voided.told, err)
+	if now := longpast.Of(s.Chain()); now != past {
+		a.Say("%s", LongPastText(now))
+	}
 	if code, better := charters.BestCode(out.Charter); better && out.Charter.Operators() > before.Operators() {
 		a.Say("new data keeps the code %v. %d operators allow %v, but removing one of them then needs guardians: holdfast vault change --code %v --phrase-file KIT", out.Charter.Coded(), out.Charter.Operators(), code, code)
 	}

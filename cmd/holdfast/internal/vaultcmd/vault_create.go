@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/longpast"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -42,6 +43,7 @@ type createFlags struct {
 	yes, noPaper               bool
 	version                    int64
 	strictHolds                string
+	past                       LongPastFlags
 	guarded                    bool
 }
 
@@ -75,6 +77,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.expiryAfter, "expiry-after", "", "routine expiry: age after which snapshots can be deleted without guardians, such as 90d (default: never)")
 	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "routine expiry: number of newer complete snapshots of the same device and source that must exist")
 	fl.StringVar(&f.strictHolds, "strict-holds", "0", strictHoldsHelp)
+	f.past.Define(fl, "off")
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
 	fl.Int64Var(&f.version, "charter-version", 0, "version of the charter: 1 for older programs, or 2 (default: 2 if all members support it)")
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
@@ -142,7 +145,8 @@ func (f createFlags) versioned(c *vault.CreateOptions) (err error) {
 	}
 	c.Version, c.GuardedMembers = f.version, f.guarded
 	c.StrictHolds, err = cli.ParseSpan(cmp.Or(f.strictHolds, "0"))
-	return err
+	c.LongPast = f.past.Apply(longpast.Rule{})
+	return errors.Join(err, f.past.Check())
 }
 
 // expiryNewer is how many newer snapshots routine expiry asks for, if nothing else is said.
@@ -242,6 +246,9 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	showPapers(a, printed)
 	guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
 	showAlone(a, a.Out, plan)
+	if past := f.past.Apply(longpast.Rule{}); past.On() && plan.Version >= ledger.CharterV2 {
+		a.Say("%s", LongPastText(past))
+	}
 	guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
 	if f.pointer != "" {
 		a.Say("publish at %s the output of: holdfast vault pointer --phrase-file %s", f.pointer, f.kit)

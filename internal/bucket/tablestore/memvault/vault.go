@@ -36,8 +36,7 @@ type Vault struct {
 type Entry struct {
 	tablestore.Commit
 	tablestore.Draft
-	HeldUntil time.Time
-	Strict    bool
+	Strict bool
 }
 
 // Segments returns all that the entry refers to.

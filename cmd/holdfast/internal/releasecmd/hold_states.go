@@ -1,0 +1,64 @@
+package releasecmd
+
+import (
+	"context"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/longpast"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/poll"
+)
+
+// listHeldStates prints the held states of the buckets, and returns how many there are.
+func listHeldStates(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (int, error) {
+	if !s.Catalog.HasBuckets() || !s.Rights().CanRead() {
+		return 0, nil
+	}
+	states, err := bucketview.HeldStates(ctx, s.Replica, st)
+	kept := s.History.Kept()
+	for _, state := range states {
+		printState(a, state, ledger.Time(kept[state.Entry].StrictUntil), s.Options.Now())
+	}
+	return len(states), err
+}
+
+func printState(a *cli.App, s tablestore.State, strictUntil, now time.Time) {
+	id := s.Entry.Hex()
+	m := holdMessage{ID: id, ShortID: id[:8], Time: cli.Time(s.At.Local()), Until: cli.Time(s.HeldUntil.Local()), Kind: datakind.BucketObjects}
+	if now.Before(strictUntil) {
+		m.Strict, m.StrictUntil = true, cli.TimeIfSet(strictUntil.Local())
+	}
+	if !s.Label.IsZero() {
+		m.Label, m.Carried = cli.TimeIfSet(s.Label), cli.TimeIfSet(s.Time.Local())
+	}
+	if a.JSON {
+		a.Emit(m)
+		return
+	}
+	a.Printf("%s  %s  held until %s%s  (buckets%s)\n", m.ShortID, typed.FormatTime(s.At), s.HeldUntil.Local().Format(time.DateOnly),
+		prose.Mark(m.Strict, ", strictly"), prose.Mark(m.Carried != nil, ", carried"))
+}
+
+// acceptLongPast ends the alarms of this profile's read-only gateways, and names each.
+func acceptLongPast(ctx context.Context, a *cli.App, s *vault.Session) error {
+	var ended []concern.Concern
+	accept := func(b *longpast.Book) { ended = b.Accept(longpast.Of(s.Chain())) }
+	if _, err := longpast.ChangeBook(ctx, s.Home.TrusteePastFile(s.Name()), accept); err != nil {
+		return err
+	}
+	for _, c := range ended {
+		a.Say("accepted: %s", c.Subject)
+	}
+	if len(ended) == 0 {
+		a.Say("no read-only gateway on this machine has an alarm about the long past")
+	}
+	return nil
+}

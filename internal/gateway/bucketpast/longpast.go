@@ -1,0 +1,133 @@
+package bucketpast
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/longpast"
+)
+
+// monthly is what a Keeper remembers of the long past. The ledger has all that must survive a restart.
+type monthly struct {
+	mu     sync.Mutex
+	month  time.Time // nothing more is due in this month under rule
+	rule   longpast.Rule
+	passed map[ident.CID]bool // commits that do not count as a month's first state
+}
+
+// HoldLongPast makes the present month's hold if it is due, and reports whether it has made one.
+func (k *Keeper) HoldLongPast(ctx context.Context) (made bool, err error) {
+	m := &k.monthly
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	rule := k.vault.LongPast()
+	now := k.vault.Now()
+	if !rule.On() || m.rule == rule && m.month.Equal(longpast.Month(now)) {
+		return false, nil
+	}
+	held, err := heldThisYear(ctx, k.vault, now)
+	term := dueAfter(held, rule, now)
+	if err == nil && term > 0 {
+		made, err = k.holdFirst(ctx, longpast.Month(now), term)
+	}
+	if err != nil {
+		return false, fmt.Errorf("hold this month's first state: %w", err)
+	}
+	if made || term == 0 {
+		m.rule, m.month = rule, longpast.Month(now)
+	}
+	return made, nil
+}
+
+// BeginLongPast lets no commit so far count as the month's first state. Those of a copy are unfinished, or of older data.
+func (k *Keeper) BeginLongPast(ctx context.Context) error {
+	k.monthly.mu.Lock()
+	defer k.monthly.mu.Unlock()
+	standing, err := k.vault.Sync(ctx)
+	for _, c := range standing.Commits {
+		k.monthly.passed[c.Entry] = true
+	}
+	return err
+}
+
+// heldThisYear includes states that were deleted since, and leaves out those that a move has carried.
+func heldThisYear(ctx context.Context, v tablestore.Commits, now time.Time) ([]tablestore.State, error) {
+	held, err := tablestore.States(ctx, v, func(c tablestore.Commit) bool {
+		return c.HeldUntil.After(now) && !c.Time.Before(longpast.Year(now))
+	})
+	return slices.DeleteFunc(held, func(s tablestore.State) bool { return !s.Label.IsZero() }), err
+}
+
+func dueAfter(states []tablestore.State, rule longpast.Rule, now time.Time) longpast.Term {
+	var held []longpast.Held
+	for _, s := range states {
+		held = append(held, longpast.Held{Certified: s.Time, Until: s.HeldUntil})
+	}
+	return rule.Due(now, held)
+}
+
+// holdFirst holds the first state of a month, and commits one if there is none.
+func (k *Keeper) holdFirst(ctx context.Context, month time.Time, term longpast.Term) (made bool, err error) {
+	first, err := k.firstState(ctx, month)
+	if err != nil || first.Time.Before(month) { // there is none yet, or the members' month has not begun
+		return false, err
+	}
+	return true, k.vault.Hold(ctx, first.Entry, term.End(first.Time), false)
+}
+
+// firstState chooses among this device's commits, since a gateway can hold no others.
+//
+// SPEC: In the month of the first commit, states count from the first that has an object.
+func (k *Keeper) firstState(ctx context.Context, month time.Time) (none tablestore.Commit, _ error) {
+	isNew := true
+	states, err := tablestore.States(ctx, k.vault, func(c tablestore.Commit) bool {
+		isNew = isNew && !c.Time.Before(month)
+		return !c.Time.Before(month) && !c.Released && k.store.Wrote(c) && !k.monthly.passed[c.Entry]
+	})
+	if err != nil {
+		return none, err
+	}
+	for _, s := range states {
+		if counts, err := k.counts(ctx, s, isNew); err != nil || counts {
+			return s.Commit, err
+		}
+		k.monthly.passed[s.Entry] = true
+	}
+	if isNew {
+		if filled, err := hasObjects(ctx, k.store); err != nil || !filled {
+			return none, err
+		}
+	}
+	return k.store.Commit(ctx)
+}
+
+func (k *Keeper) counts(ctx context.Context, s tablestore.State, needsObjects bool) (bool, error) {
+	if carried := !s.Label.IsZero(); carried || !needsObjects {
+		return !carried, nil
+	}
+	past, err := k.store.StateOf(ctx, s.Entry)
+	if err != nil {
+		return false, err
+	}
+	defer past.Close() // it removes a cache
+	return hasObjects(ctx, past)
+}
+
+func hasObjects(ctx context.Context, r table.Reader) (bool, error) {
+	for b, err := range bucket.All(tablestore.Paged(ctx, r), "") {
+		if err != nil {
+			return false, err
+		}
+		if some, err := b.Versions(bucket.Query{Max: 1}); err != nil || len(some.Items) > 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
