@@ -1,3 +1,5 @@
+//go:build slow
+
 package uicmd_test
 
 import (

@@ -1,3 +1,3 @@
 // Package clienttest has only tests: aws-sdk-go-v2 and minio-go against the handler, over a table in memory.
-// They stand apart because these libraries compile slowly, above all for fuzzing.
+// These libraries compile slowly, so the tests stand apart and need the build tag slow.
 package clienttest
