@@ -227,3 +227,34 @@ func TestTheHistoryFetchesLittleContent(t *testing.T) {
 		t.Logf("%d bytes were read", ledger.bytes.Load())
 	})
 }
+
+func TestMissingObjectsComeBackFromTheLongPast(t *testing.T) {
+	withLongPast(t, func(t *testing.T, w *world) {
+		w.putInParts("a", "old")
+		w.put("b", "old")
+		w.put("c", "old")
+		w.upkeep()
+		w.skip(day)
+		w.dropVersion("a")
+		w.remove("b")
+		w.put("c", "later")
+		w.commit()
+		for range 2 {
+			w.nextMonth(time.Minute)
+			w.upkeep()
+			w.expireAll()
+		}
+		w.skip(time.Minute)
+		w.put("d", "later")
+		at := w.heldStates(3)[0].At.Add(time.Second - 1)
+		if got := w.diff(at); got != "a deleted dated=false, b deleted dated=false, c replaced dated=false, d added dated=true" {
+			t.Error(got)
+		}
+		w.rewind(Rewinding{To: at, Missing: true})
+		w.skip(8 * 366 * day) // the hold ends
+		w.expireAll()
+		w.stop()
+		w.start()
+		w.shows(w.store, "a=old b=old c=later d=later")
+	})
+}

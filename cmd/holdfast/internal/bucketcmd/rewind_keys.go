@@ -33,7 +33,7 @@ func (r rewind) printItems(a *cli.App, lines *json.Decoder) error {
 			return err
 		}
 		action, words := actionOf(item.Kind)
-		name := cli.FileName(item.Key + prose.Mark(item.Setting, " (of the bucket)"))
+		name := item.Key + prose.Mark(item.Setting, " (of the bucket)")
 		switch {
 		case a.JSON:
 			a.Emit(rewindKeyMessage{

@@ -40,9 +40,9 @@ func (r *changeReport) add(c changes.Change) error {
 		r.Printf("%s,%s,%s,%d,%s,%s,%s\n", cli.TextCell(r.name), cli.TextCell(c.Key), c.Kind, c.Bytes,
 			timeCell(c.Time), cli.TextCell(c.Author.ID), cli.TextCell(c.Author.Name))
 	case c.Time.IsZero():
-		r.Printf("%-25s  %-8s  %s\n", "-", c.Kind, cli.FileName(c.Key))
+		r.Printf("%-25s  %-8s  %s\n", "-", c.Kind, c.Key)
 	default:
-		r.Printf("%s  %-8s  %s  by %s\n", typed.FormatTime(c.Time), c.Kind, cli.FileName(c.Key), gateways.AuthorText(c.Author))
+		r.Printf("%s  %-8s  %s  by %s\n", typed.FormatTime(c.Time), c.Kind, c.Key, gateways.AuthorText(c.Author))
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (r *changeReport) printSums() {
 			r.Printf("%s%s\n", gateways.AuthorText(s.Author), prose.Mark(s.Author.Name != "", ", with the ID "+s.Author.ID))
 			r.Printf("  %s\n  from %s to %s\n", countsText(*s), typed.FormatTime(s.First), typed.FormatTime(s.Last))
 		case r.by == "prefix":
-			r.Printf(sumColumns, s.Added, s.Replaced, s.Deleted, s.Others, cli.FileName(r.name+"/"+s.Prefix))
+			r.Printf(sumColumns, s.Added, s.Replaced, s.Deleted, s.Others, r.name+"/"+s.Prefix)
 		default:
 			r.Printf(sumColumns, s.Added, s.Replaced, s.Deleted, s.Others, typed.FormatTime(s.Period))
 		}
