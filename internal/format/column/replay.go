@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"holdfast/internal/system/diskspace"
 )
 
 const (
@@ -65,7 +67,7 @@ func (r *Replay) keep(p []byte) (err error) {
 		}
 		_ = os.Remove(r.rest.Name()) // so that a killed process leaves nothing; on Windows, Close does it
 	}
-	_, err = r.rest.Write(p)
+	_, err = diskspace.Sparing(r.rest).Write(p)
 	return err
 }
 

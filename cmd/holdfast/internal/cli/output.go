@@ -97,7 +97,13 @@ func (a *App) Warn(format string, args ...any) {
 		a.EmitErr(warningMessage{a.Hints.Complete(fmt.Sprintf(format, args...))})
 		return
 	}
-	a.Tell("warning: " + a.Hints.Complete(failure.Shorten(prose.OneLine(fmt.Sprintf(format, args...)), 400)))
+	text := fmt.Sprintf(format, args...)
+	for _, arg := range args {
+		if err, ok := arg.(error); ok {
+			text = failure.Reword(text, err)
+		}
+	}
+	a.Tell("warning: " + a.Hints.Complete(failure.Shorten(prose.OneLine(text), 400)))
 }
 
 // Buffered runs a function that prints many lines. A terminal gets each at once.

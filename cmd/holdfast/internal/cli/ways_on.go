@@ -195,5 +195,8 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
 		return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint)
 	}
+	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
+		e.Hint = "stored data can be restored" // the vault would refuse new vote keys
+	}
 	return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint+"; "+w.Summary())
 }

@@ -60,7 +60,9 @@ func TestLostDataKeepsEveryCause(t *testing.T) {
 	lost := fmt.Errorf("read chunk 1: %w: %w", object.ErrUnreadable, fmt.Errorf("segment 2: %w: %w", object.ErrLost, causes))
 	wantAll(t, shown(fmt.Errorf("restore club members: %w", lost)), "restore club members: "+object.ErrLost.Error(),
 		"sent corrupt data", "does not have the data", "does not answer", "open the cache: a new cause")
-	if text := shown(lost); plain.Find(text) != "" {
+	var warning bytes.Buffer
+	(&cli.App{Err: &warning}).Warn("a.txt: %v", lost)
+	if text := shown(lost) + warning.String(); plain.Find(text) != "" {
 		t.Error(text)
 	}
 }
