@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"slices"
+	"strings"
 
 	"holdfast/internal/format/sqlitefile"
 )
@@ -70,6 +72,32 @@ func (r *archiving) withJournal(v *visit) *journaled {
 	return d
 }
 
+// neededJournals returns the journals of a database that was given by itself, if the stored file lacks their data.
+func (v *visit) neededJournals(ctx context.Context) (needed []visit) {
+	for _, suffix := range JournalSuffixes() {
+		journal := visit{in: v.in, name: v.name + suffix, parent: v.parent}
+		if journal.isJournalOf(ctx, storedPlain) && v.in.holdsData(journal.name) {
+			needed = append(needed, journal)
+		}
+	}
+	return needed
+}
+
+// visitJournalsBefore keeps a folder's names in order. It stores the journals that sort before the next given name, or
+// all if that is empty, and returns those that sort after it.
+func (r *archiving) visitJournalsBefore(ctx context.Context, journals []visit, next string) (later []visit) {
+	slices.SortFunc(journals, func(a, b visit) int { return strings.Compare(a.name, b.name) })
+	for _, v := range journals {
+		switch {
+		case next == "" || v.name < next:
+			r.visit(ctx, v)
+		case v.name > next:
+			later = append(later, v)
+		}
+	}
+	return later
+}
+
 // isJournalOf reports whether a name is a journal of a database that is stored in some way. A database sorts before its
 // journals, so the walk can wait here until that is known.
 func (v *visit) isJournalOf(ctx context.Context, as storedAs) bool {
@@ -107,13 +135,12 @@ func (f *folder) isSQLites(name string) bool {
 
 // hasDataInJournal reports whether a journal beside a file holds data.
 func (f *folder) hasDataInJournal(name string) bool {
-	for _, suffix := range JournalSuffixes() {
-		info, err := f.lstat(name + suffix)
-		if err == nil && info.Mode().IsRegular() && sqlitefile.HoldsData(f.start(name+suffix), info.Size()) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(JournalSuffixes(), func(suffix string) bool { return f.holdsData(name + suffix) })
+}
+
+func (f *folder) holdsData(journal string) bool {
+	info, err := f.lstat(journal)
+	return err == nil && info.Mode().IsRegular() && sqlitefile.HoldsData(f.start(journal), info.Size())
 }
 
 // dropJournal leaves out a journal that the stored database does not need.

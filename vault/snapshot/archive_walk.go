@@ -42,17 +42,22 @@ func (r *archiving) walkSources(ctx context.Context, s *sources, d *pendingDir) 
 }
 
 func (r *archiving) walkChildren(ctx context.Context, s *sources, d *pendingDir) {
+	var journals []visit // of the given files so far
 	for _, c := range s.sorted() {
 		if ctx.Err() != nil {
 			return
 		}
+		journals = r.visitJournalsBefore(ctx, journals, c.name)
 		if !c.given {
 			r.walkAncestor(ctx, c, d)
 			continue
 		}
 		in := folderByPath(filepath.Dir(c.path))
-		r.visit(ctx, visit{in: in, name: filepath.Base(c.path), src: c, parent: d})
+		v := visit{in: in, name: filepath.Base(c.path), src: c, parent: d}
+		r.visit(ctx, v)
+		journals = append(journals, v.neededJournals(ctx)...)
 	}
+	r.visitJournalsBefore(ctx, journals, "")
 }
 
 func (r *archiving) walkAncestor(ctx context.Context, s *sources, parent *pendingDir) {
