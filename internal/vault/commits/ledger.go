@@ -21,6 +21,7 @@ type Ledger struct {
 	using  sync.Locker // held while rep is used
 	rep    *replica.Replica
 	grants grants
+	demand *demand // nil if each Sync finds the places of all segments
 
 	vault  ident.CID
 	shards *shardrpc.Client
@@ -54,6 +55,7 @@ func New(rep *replica.Replica, using sync.Locker) *Ledger {
 func AsOf(rep *replica.Replica, st poll.Standing) *Ledger {
 	l := New(rep, nil)
 	l.synced = &st
+	l.demand = &demand{opened: map[ident.CID]bool{}}
 	return l
 }
 

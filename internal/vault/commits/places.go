@@ -78,6 +78,7 @@ func (l *Ledger) findPlaces(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	l.demand = nil
 	for _, segment := range l.places.put(all, true) {
 		l.rows.Relocate(segment)
 	}

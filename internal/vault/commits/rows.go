@@ -52,7 +52,7 @@ type lostError struct{ error }
 func (e lostError) Unwrap() []error { return []error{e.error, table.ErrLost} }
 
 // describe makes sure that a segment's place and descriptor are known. It waits for the replica only
-// if the segment is newer than the last Sync, or the cache has lost its entry's body.
+// if the segment was not looked for yet, or the cache has lost its entry's body.
 func (l *Ledger) describe(ctx context.Context, segment ident.CID) error {
 	at, known := l.places.get(segment)
 	if at.descriptor != nil {
@@ -66,7 +66,7 @@ func (l *Ledger) describe(ctx context.Context, segment ident.CID) error {
 	l.using.Lock()
 	defer l.using.Unlock()
 	if at, known = l.places.get(segment); !known {
-		if _, err := l.sync(ctx); err != nil {
+		if err := l.seek(ctx, segment); err != nil {
 			return err
 		}
 		if at, known = l.places.get(segment); !known {

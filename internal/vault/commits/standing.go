@@ -37,7 +37,7 @@ func (l *Ledger) sync(ctx context.Context) (out tablestore.Standing, err error) 
 	if err == nil {
 		out.Commits, err = l.commits(ctx)
 	}
-	if err == nil {
+	if err == nil && l.demand == nil {
 		err = l.findPlaces(ctx)
 	}
 	if err != nil {
