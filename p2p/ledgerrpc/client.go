@@ -38,6 +38,7 @@ type Member struct {
 	node  ident.PublicKey
 	grant ident.Signed
 	pool  *rpc.Pool
+	short bool // see Short
 }
 
 var (

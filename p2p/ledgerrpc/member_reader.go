@@ -12,7 +12,7 @@ import (
 
 // Charters implements Reader.
 func (m *Member) Charters(ctx context.Context, vault ident.CID) ([]ident.Signed, error) {
-	list, err := m.askList(ctx, Charters, vaultRequest{Op: Charters, Vault: vault}, nil, chartersAnswer)
+	list, err := m.askList(ctx, Charters, vaultRequest{Op: Charters, Vault: vault, Short: m.short}, nil, chartersAnswer)
 	if err != nil {
 		return nil, err
 	}

@@ -44,6 +44,7 @@ func (m *Member) Cases(ctx context.Context, vault, after ident.CID) ([][]byte, e
 }
 
 func (m *Member) cases(ctx context.Context, r casesRequest) ([][]byte, error) {
+	r.Short = m.short
 	var cases [][]byte
 	err := m.ask(ctx, Cases, r, nil, casesAnswer, func(got [][]byte) error {
 		for _, p := range got {

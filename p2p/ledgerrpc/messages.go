@@ -19,6 +19,7 @@ type vaultRequest struct {
 	Vault ident.CID    `cbor:"vault"`
 	Grant ident.Signed `cbor:"grant,omitzero"`
 	Parts []uint64     `cbor:"parts,omitempty"`
+	Short bool         `cbor:"short,omitempty"`
 }
 
 // ownerRequest asks for vaults by the owner's ID.

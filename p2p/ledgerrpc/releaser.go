@@ -103,6 +103,7 @@ type casesRequest struct {
 	Vault ident.CID `cbor:"vault"`
 	After ident.CID `cbor:"after,omitzero"`
 	Since int64     `cbor:"since,omitempty"`
+	Short bool      `cbor:"short,omitempty"`
 }
 
 // freeRequest asks for free segments.

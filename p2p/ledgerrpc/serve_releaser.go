@@ -71,7 +71,7 @@ func (s *server) cases(ctx context.Context, x *rpc.Exchange, request []byte) err
 		return err
 	}
 	return s.load(ctx, x, casesAnswer, func() ([][]byte, error) {
-		list, err := s.casesSince(ctx, m)
+		list, err := s.wantedCases(ctx, m)
 		return page(list[:min(len(list), MaxCases)]), err
 	})
 }

@@ -26,6 +26,9 @@ func (s *server) ofVault(ctx context.Context, x *rpc.Exchange, request []byte) e
 			if err != nil {
 				return nil, err
 			}
+			if m.Short {
+				list = list[:min(len(list), 1)]
+			}
 			return encodeCharters(list)
 		})
 	case Propose:

@@ -145,7 +145,7 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 	if err != nil {
 		return Choice{}, err
 	}
-	cases, err := pl.requests.Cases(ctx)
+	cases, err := pl.requests.CurrentCases(ctx)
 	if err != nil {
 		return Choice{}, err
 	}

@@ -37,6 +37,9 @@ type Options struct {
 	// Serves says that the session answers other programs' reads, perhaps for days. It leaves the local
 	// index to other commands and fills one of its own, and waits only briefly for a lost network.
 	Serves bool
+	// Recurs says of a session with Serves that it is short, and is opened again and again. Such sessions keep their
+	// index for the next one, which then need not fetch every move of a shard again.
+	Recurs bool
 	// Unheard is told of bootstrap addresses that have not answered some seconds after a machine without a
 	// profile began to look for a vault. It is called from another goroutine, and may be nil.
 	Unheard func(addrs []string)

@@ -59,7 +59,7 @@ func (f Finder) Find(ctx context.Context, vault ident.CID) (ident.Signed, []p2p.
 // decide.
 func (f Finder) byVault(ctx context.Context, vault ident.CID, nodes []p2p.Node) (ident.Signed, error) {
 	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
-		return m.Charters(ctx, vault)
+		return m.Short().Charters(ctx, vault)
 	})
 	signed, err := f.first(ctx, vault, found)
 	if err != nil {

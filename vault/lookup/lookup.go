@@ -89,7 +89,7 @@ func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (l
 // the newest has a rival.
 func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (_ ledger.Chain, outdated bool, _ error) {
 	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
-		return m.Charters(ctx, vault)
+		return m.Short().Charters(ctx, vault)
 	})
 	first, err := f.first(ctx, vault, found)
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path/filepath"
+	"time"
 
 	"github.com/zeebo/blake3"
 
@@ -18,6 +20,11 @@ func (rep *Replica) renewIndex() error {
 	}
 	if !rep.Options.Serves {
 		if err := index.Remove(rep.IndexConfig()); err != nil {
+			return err
+		}
+	}
+	if rep.Options.Recurs {
+		if err := index.Remove(rep.secondIndex()); err != nil {
 			return err
 		}
 	}
@@ -73,6 +80,11 @@ func (rep *Replica) LeaveIndex(ctx context.Context) {
 // openIndex opens the cache on disk. While another command has it, or where it cannot be
 // written, this one does with an index in memory, which it fills from the nodes.
 func (rep *Replica) openIndex() *index.Index {
+	if rep.Options.Recurs {
+		if x, err := index.Open(rep.secondIndex()); err == nil {
+			return x
+		}
+	}
 	if rep.Options.Serves {
 		return index.Temporary(rep.IndexConfig())
 	}
@@ -89,6 +101,14 @@ func (rep *Replica) openIndex() *index.Index {
 // IndexConfig describes this device's index, with the key that authenticates its records.
 func (rep *Replica) IndexConfig() index.Config {
 	return index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device(), Key: rep.CacheKey(indexContext)}
+}
+
+// secondIndex describes the index of the sessions that recur. One that finds it in use does not wait.
+func (rep *Replica) secondIndex() index.Config {
+	c := rep.IndexConfig()
+	c.Dir = filepath.Join(rep.Home.CacheDir(rep.vault), "second")
+	c.Wait = time.Millisecond
+	return c
 }
 
 // CacheKey derives the key with which this device authenticates one part of the vault's cache.

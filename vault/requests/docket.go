@@ -30,6 +30,14 @@ func (desk *Desk) Cases(ctx context.Context) ([]Case, error) {
 	return cases, err
 }
 
+// CurrentCases is Cases for a caller that acts on them. Void requests for a change of the rules may be missing.
+func (desk *Desk) CurrentCases(ctx context.Context) ([]Case, error) {
+	c := desk.Council()
+	c.Member = func(m ledger.Member) poll.Seat { return desk.Member(m).Short() }
+	cases, _, err := desk.warned(Docket(ctx, c, desk.Releases))
+	return cases, err
+}
+
 // CasesHeard is Cases, and says how many members have answered: with too few there may be
 // requests that none of them knows, and a warning says so.
 func (desk *Desk) CasesHeard(ctx context.Context) ([]Case, poll.Standing, error) {
@@ -134,7 +142,7 @@ func handReleases(ctx context.Context, c poll.Council, m ledger.Member, r *relea
 
 // OpenCases returns the cases that can still come to something.
 func (desk *Desk) OpenCases(ctx context.Context) ([]Case, error) {
-	cases, err := desk.Cases(ctx)
+	cases, err := desk.CurrentCases(ctx)
 	return slices.DeleteFunc(cases, func(k Case) bool { return !k.State.Open() }), err
 }
 

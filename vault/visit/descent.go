@@ -28,7 +28,7 @@ type descent struct {
 	head   history.Link
 	lowest history.Link    // that was read; zero at first
 	size   int64           // of the next page
-	source ident.PublicKey // the node that sent the last page
+	source ident.PublicKey // the node that sent the last page; zero if none did
 	shown  int             // members that have this head
 }
 
@@ -106,8 +106,12 @@ func (v *Visit) descend(ctx context.Context, d *descent, dated func(history.Link
 	if d.lowest.Entry.Height == 1 || ctx.Err() != nil {
 		return nil
 	}
+	if links := v.cachedPage(d, dated); len(links) > 0 {
+		d.pass(links, ident.PublicKey{})
+		return links
+	}
 	for _, a := range poll.Gather(ctx, v.council.InForce.Members, poll.Wait{Enough: 1, Limit: poll.AskLimit}, func(ctx context.Context, m ledger.Member) ([]history.Link, error) {
-		if d.size > firstPage && m.Node != d.source {
+		if !d.source.IsZero() && m.Node != d.source {
 			select {
 			case <-time.After(headStart):
 			case <-ctx.Done():
@@ -117,11 +121,17 @@ func (v *Visit) descend(ctx context.Context, d *descent, dated func(history.Link
 		return v.pageBelow(ctx, m, d, dated)
 	}) {
 		if a.Err == nil {
-			d.lowest, d.source, d.size = a.Value[len(a.Value)-1], a.Member.Node, min(4*d.size, ledgerrpc.MaxLinks)
+			d.pass(a.Value, a.Member.Node)
 			return a.Value
 		}
 	}
 	return nil
+}
+
+// pass moves the position below a page.
+func (d *descent) pass(page []history.Link, source ident.PublicKey) {
+	d.lowest, d.source = page[len(page)-1], source
+	d.size = min(4*d.size, ledgerrpc.MaxLinks)
 }
 
 // pageBelow fetches the next page of a descent from one member.
@@ -136,6 +146,14 @@ func (v *Visit) pageBelow(ctx context.Context, m ledger.Member, d *descent, date
 		}
 		page, from = append(page, some...), from+int64(len(some))
 	}
+	if out, err = v.provePage(page, above, dated); err == nil {
+		v.cachePage(d, page)
+	}
+	return out, err
+}
+
+// provePage verifies the encoded links below an entry, and returns them with the newest first.
+func (v *Visit) provePage(page [][]byte, above ledger.Entry, dated func(history.Link) bool) (out []history.Link, err error) {
 	for _, p := range slices.Backward(page) {
 		link, err := ledger.ParseLink(p)
 		if err != nil || link.Entry.CID() != above.Prev {

@@ -29,7 +29,7 @@ type Vault struct {
 }
 
 func (v Vault) synced(ctx context.Context, o local.Options) (*vault.Session, poll.Standing, error) {
-	o.Serves = true // leaves the local index to backups
+	o.Serves, o.Recurs = true, true // leaves the local index to backups
 	s, err := vault.Open(ctx, v.Home, v.Name, o)
 	if err != nil {
 		return nil, poll.Standing{}, err

@@ -37,7 +37,7 @@ type Deleted struct {
 // that are deleted or asked for are passed over. It returns what was done, also with an error.
 func (v *Vault) Delete(ctx context.Context, d Deletion) (out Deleted, err error) {
 	o := v.cfg.Options
-	o.Serves = true
+	o.Serves, o.Recurs = true, true
 	s, err := vault.Open(ctx, v.cfg.Home, v.cfg.Name, o)
 	if err != nil {
 		return out, err
@@ -134,7 +134,7 @@ func (r deleting) unasked(d Deletion) (ids []ident.CID, err error) {
 
 // carryOut leaves requests that also name backups to the commands that have made them.
 func (r deleting) carryOut(ctx context.Context) error {
-	cases, err := r.Requests.Cases(ctx)
+	cases, err := r.Requests.CurrentCases(ctx)
 	if err != nil {
 		return err
 	}

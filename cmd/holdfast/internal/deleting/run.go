@@ -18,7 +18,7 @@ import (
 
 // RunLeftover releases what requests that were carried out have freed together.
 func RunLeftover(ctx context.Context, a *cli.App, s *vault.Session) error {
-	cases, err := s.Requests.Cases(ctx)
+	cases, err := s.Requests.CurrentCases(ctx)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func RunAll(ctx context.Context, a *cli.App, s *vault.Session, meant func(reques
 // CarryOut carries out the requests that have passed, of those that are meant, and returns
 // those that wait. One that fails does not keep the others from being carried out.
 func CarryOut(ctx context.Context, a *cli.App, s *vault.Session, meant func(requests.Case) bool) (waiting []requests.Case, err error) {
-	cases, err := s.Requests.Cases(ctx)
+	cases, err := s.Requests.CurrentCases(ctx)
 	if err != nil {
 		return nil, err
 	}

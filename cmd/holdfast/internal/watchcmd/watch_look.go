@@ -38,7 +38,7 @@ func (w *watcher) lookAsAny(ctx context.Context, h local.Home, names []string) (
 
 func (w *watcher) lookAsDevice(ctx context.Context, h local.Home, name string) (health.Facts, error) {
 	o := w.Options()
-	o.Serves = true // leaves the local index to backups
+	o.Serves, o.Recurs = true, true // leaves the local index to backups
 	s, err := vault.Open(ctx, h, name, o)
 	if err != nil {
 		return w.unreached(ctx, err), err
@@ -63,6 +63,7 @@ func (w *watcher) lookAsVisitor(ctx context.Context, h local.Home, where lookup.
 		return w.unreached(ctx, err), err
 	}
 	defer v.Close()
+	v.UseCache(h)
 	f := health.Visit(ctx, h, v, w.now())
 	return f, missed(f)
 }

@@ -1,0 +1,48 @@
+package bucketvault_test
+
+import (
+	"testing"
+
+	"holdfast/internal/vault/commits"
+	"holdfast/vault"
+	"holdfast/vault/index"
+)
+
+func TestANewMachineFetchesOnlyTheCommitsThatItReads(t *testing.T) {
+	m, ctx := newWorld(t, 4, nil), t.Context()
+	g := m.gateway(true)
+	first, unneeded := g.commit()
+	g.commit()
+	g.commit()
+	_, needed := g.commit()
+	newest, _ := g.commit(needed)
+	m.home.Cache = t.TempDir()
+	m.command(func(s *vault.Session) {
+		l := commits.AsOf(s.Replica, must(s.Sync(ctx))(t))
+		defer l.Close()
+		must(l.Sync(ctx))(t)
+		must(l.Manifest(ctx, newest))(t)
+		reads(t, l, needed)
+		if s.History.IsRead(first) {
+			t.Error("a commit was fetched that the newest does not need")
+		}
+		reads(t, l, unneeded)
+	})
+}
+
+func TestSessionsThatRecurRememberTheMovesOfShards(t *testing.T) {
+	m := newWorld(t, 4, nil)
+	o := m.options()
+	o.Serves, o.Recurs = true, true
+	open := func() *vault.Session { return must(vault.Open(t.Context(), m.home, "shop", o))(t) }
+	first, beside := open(), open()
+	member, read := first.Charter().Members[0].Node, index.Cursor{Next: 7}
+	check(t, first.Index.AddMoves(member, read, nil, nil))
+	check(t, beside.Close())
+	check(t, first.Close())
+	next := open()
+	defer next.Close()
+	if at := must(next.Index.Cursor(member))(t); at != read {
+		t.Errorf("the next session asks for the moves from %v on", at)
+	}
+}
