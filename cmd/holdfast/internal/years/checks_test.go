@@ -49,10 +49,13 @@ func (w *world) readAtGateway(bucket string) {
 }
 
 func (w *world) bucketNames() []string {
-	if len(w.buckets[shops]) > 0 {
-		return []string{live, archive, tax, shops}
+	names := []string{live, archive, tax}
+	for _, name := range []string{shops, market} {
+		if len(w.buckets[name]) > 0 {
+			names = append(names, name)
+		}
 	}
-	return []string{live, archive, tax}
+	return names
 }
 
 func (w *world) readWithKit() {
@@ -91,10 +94,9 @@ func (w *world) readOn(machine, way string) {
 	}
 }
 
-// readFromDisks leaves out as many disks as the vault promises to survive, unless a node is in trouble.
-func (w *world) readFromDisks() {
-	const way = "from disks"
-	names, machine := w.running(), w.fresh("spare")
+// offlineCommand leaves out as many disks as the vault promises to survive, unless a node is in trouble.
+func (w *world) offlineCommand() []string {
+	names := w.running()
 	w.random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	if w.isCalm() {
 		names = names[2:]
@@ -103,6 +105,12 @@ func (w *world) readFromDisks() {
 	for _, name := range names {
 		args = append(args, "--from", w.net.NodeDir(name))
 	}
+	return slices.Clip(args)
+}
+
+func (w *world) readFromDisks() {
+	const way = "from disks"
+	args, machine := w.offlineCommand(), w.fresh("spare")
 	restored := func(more ...string) contents { return w.restored(machine, slices.Concat(args, more)...) }
 	list := w.do(machine, append(args, "--list", "--json")...).out
 	w.compareBackups(way, list, func(id string) contents { return restored("--snapshot", id) })
@@ -192,8 +200,12 @@ func (w *world) compareBucket(way, bucket string, got contents) {
 		}
 		w.wantAmong(way, "a locked version", got, locked)
 	}
+	w.compareObjects(way, bucket, got, w.buckets[bucket])
+}
+
+func (w *world) compareObjects(way, bucket string, got, objects contents) {
 	want, unsure := contents{}, map[string]bool{} // by the files' names, as got is
-	for key, content := range w.buckets[bucket] {
+	for key, content := range objects {
 		want[filepath.Base(key)] = content
 	}
 	for path, is := range w.unsure {
@@ -229,12 +241,16 @@ func (w *world) concerns() (all []string) {
 	for line := range strings.Lines(r.out) {
 		_ = json.Unmarshal([]byte(line), &s) // only one message has concerns
 	}
+	ignored := false
 	for _, c := range s.Concerns {
-		if c.Severity != "note" {
+		if w.ignores(c.Kind) {
+			ignored = true
+		} else if c.Severity != "note" {
 			all = append(all, fmt.Sprintf("%s: %s; next: %s", c.Kind, c.Subject, c.Next))
 		}
 	}
-	if (r.code != 0 || s.Verdict == "reduced") && len(all) == 0 { // the latter needs no person, but repair has to end it
+	fails := r.code != 0 && !ignored
+	if (fails || s.Verdict == "reduced") && len(all) == 0 { // the latter needs no person, but repair has to end it
 		return []string{r.String()}
 	}
 	return all

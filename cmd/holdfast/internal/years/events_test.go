@@ -33,10 +33,13 @@ type event struct {
 	happen func(*world, *episode)
 	silent bool              // it needs no person, so no message may come
 	always bool              // every story has it twice
+	unread bool              // it belongs to the stories in which no one reads an alarm about lost data
+	needs  func(*world) bool // if set, the event does nothing unless this holds
 	due    func(*world) bool // if set, the event is not drawn but happens whenever this holds
 }
 
 func events() []event {
+	served := func(w *world) bool { return w.gateway != nil }
 	return []event{
 		{name: "crash", scope: ofNodes, happen: crash, silent: true},
 		{name: "wiped-disk", scope: ofNodes, happen: wipeDisk},
@@ -47,17 +50,18 @@ func events() []event {
 		{name: "short-allowance", scope: ofNodes, happen: shortAllowance},
 		{name: "lost-machine", scope: ofKeys, happen: loseMachine},
 		{name: "lost-kit", scope: ofKeys, happen: loseKit},
-		{name: "lost-guardian-key", scope: ofKeys, happen: loseGuardianKey},
+		{name: "lost-guardian-key", scope: ofKeys, happen: loseGuardianKey, needs: func(w *world) bool { return len(w.guardians) > 0 }},
 		{name: "short-grant", scope: ofKeys, happen: shortGrant},
 		{name: "stolen-device", scope: ofKeys, happen: stealDevice},
 		{name: "stolen-kit", scope: ofKeys, happen: stealKit},
-		{name: "stolen-access-key", scope: ofData, happen: stealAccessKey},
+		{name: "stolen-access-key", scope: ofData, happen: stealAccessKey, needs: served},
 		{name: "files-encrypted", scope: ofData, happen: encryptFiles},
 		{name: "everything-deleted", scope: ofData, happen: deleteEverything},
 		{name: "hold", scope: ofData, happen: holdBackup, silent: true},
-		{name: "writer-stops", scope: ofKeys, happen: stopWriter, silent: true, always: true},
-		{name: "writer-lost", scope: ofKeys, happen: loseWriter, always: true},
-		{name: "emptied-prefix", scope: ofData, happen: emptyPrefix, silent: true, always: true},
+		{name: "writer-stops", scope: ofKeys, happen: stopWriter, needs: served, silent: true, always: true},
+		{name: "writer-lost", scope: ofKeys, happen: loseWriter, needs: served, always: true},
+		{name: "emptied-prefix", scope: ofData, happen: emptyPrefix, needs: served, silent: true, always: true},
+		{name: "harmed-merchants", scope: ofData, happen: harmMerchants, needs: served, always: true},
 		{name: "running-out", scope: ofTime, happen: runOut, due: func(w *world) bool { return len(w.runningOut()) > 0 }},
 	}
 }
@@ -240,9 +244,6 @@ func loseKit(w *world, _ *episode) {
 }
 
 func loseGuardianKey(w *world, _ *episode) {
-	if len(w.guardians) == 0 {
-		return
-	}
 	name := pick(w.random, w.keyHolders())
 	check(os.RemoveAll(w.path(name)))
 	w.guardians[name] = ""
@@ -307,9 +308,6 @@ func (w *world) harm(e *episode, place string, has contents) {
 }
 
 func stealAccessKey(w *world, e *episode) {
-	if w.gateway == nil {
-		return
-	}
 	w.harm(e, live, w.buckets[live])
 	for _, key := range slices.Sorted(maps.Keys(w.before[live])) {
 		w.putInBucket(live, key, w.noise(large))
@@ -347,6 +345,6 @@ func deleteEverything(w *world, e *episode) {
 func holdBackup(w *world, _ *episode) {
 	last := &w.backups[len(w.backups)-1]
 	if _, ok := w.succeeds(w.shop, "hold", snapshotAt(w.do(w.shop, "snapshots", "--json").out, last.time), "--until", "500d"); ok {
-		last.heldUntil = w.day + 500
+		last.heldUntil = max(last.heldUntil, w.day+500)
 	}
 }

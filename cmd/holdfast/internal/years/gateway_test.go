@@ -1,6 +1,7 @@
 package years
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5" //nolint:gosec // S3 asks for it
 	"encoding/base64"
@@ -143,6 +144,13 @@ func (w *world) stopGateway() {
 	}
 }
 
+// withKey signs some requests with another access key, which has the same secret.
+func (w *world) withKey(id string, requests func()) {
+	w.signer = id
+	defer func() { w.signer = "" }()
+	requests()
+}
+
 // s3 sends a signed request, and reports whether it was acknowledged. Headers are pairs of a name and a value.
 func (w *world) s3(method, path, body string, headers ...string) (answer string, ok bool) {
 	if w.gateway == nil {
@@ -154,7 +162,7 @@ func (w *world) s3(method, path, body string, headers ...string) (answer string,
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	key := aws.Credentials{AccessKeyID: accessKey, SecretAccessKey: accessSecret}
+	key := aws.Credentials{AccessKeyID: cmp.Or(w.signer, accessKey), SecretAccessKey: accessSecret}
 	check(signer.NewSigner().SignHTTP(w.ctx, key, r, "UNSIGNED-PAYLOAD", "s3", "us-east-1", w.now()))
 	r.Close = true
 	reply, err := http.DefaultClient.Do(r)

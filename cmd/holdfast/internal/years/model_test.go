@@ -39,6 +39,9 @@ type model struct {
 	before  map[string]contents // what a bucket, or the folder, had before a harm that is not undone yet
 	unsure  map[string]bool     // BUCKET/KEY, if its last write was refused: it may have taken effect
 	locks   []lock
+	states  []state
+	thefts  []theft
+	raid    *raid          // nil unless harm to the merchants waits to be undone
 	ends    map[string]int // the day on which a certificate, a grant or an allowance runs out
 
 	written map[int]int   // bytes that went into the buckets, by day
@@ -54,6 +57,7 @@ const (
 	archive = "archive" // it only grows
 	tax     = "tax"     // it has locked versions
 	shops   = "shops"   // it has versions, and a prefix for each merchant; the first event that needs it makes it
+	market  = "market"  // the same without versions
 	pins    = "_ipfs"
 
 	keptDays, keptMonths = 90, 12 // as setup says
@@ -64,7 +68,7 @@ const (
 
 func newModel() model {
 	return model{
-		files: contents{}, objects: contents{}, buckets: map[string]contents{live: {}, archive: {}, tax: {}, shops: {}, pins: {}},
+		files: contents{}, objects: contents{}, buckets: map[string]contents{live: {}, archive: {}, tax: {}, shops: {}, market: {}, pins: {}},
 		before: map[string]contents{}, unsure: map[string]bool{}, ends: map[string]int{}, written: map[int]int{}, traffic: map[int]int64{},
 	}
 }
@@ -114,7 +118,15 @@ func (w *world) fillFolder() {
 }
 
 func (w *world) noteBackup() {
-	w.backups = append(w.backups, backup{time: w.now(), files: maps.Clone(w.files), series: w.series})
+	var previous time.Time
+	if n := len(w.backups); n > 0 && w.backups[n-1].series == w.series {
+		previous = w.backups[n-1].time
+	}
+	b := backup{time: w.now(), files: maps.Clone(w.files), series: w.series}
+	if !*noLongPast { // such a run is to fail at the stolen data
+		b.heldUntil = holdEnd(previous, b.time)
+	}
+	w.backups = append(w.backups, b)
 }
 
 func (w *world) fillBuckets() {
@@ -124,6 +136,9 @@ func (w *world) fillBuckets() {
 	for i := range 12 {
 		w.putInBucket(live, fmt.Sprint("page-", i), w.noise(large))
 		w.putInBucket(archive, fmt.Sprint("old-", i), w.noise(small))
+	}
+	if w.unread {
+		w.fillMarket()
 	}
 	w.pin()
 	w.lockInvoice("invoice-0")
@@ -238,7 +253,7 @@ func (w *world) mostSpace() int {
 			total += 2 * len(content) // compaction waits until half of a log is unused
 		}
 	}
-	return redundancy * (total + w.recentPast(lingers))
+	return redundancy * (total + w.recentPast(lingers) + w.longPast(w.day-lingers+keptDays))
 }
 
 // needed counts the backups that have first stored a file of a kept one. A segment stays while any part of it is needed.

@@ -156,9 +156,6 @@ func (w *world) checkHolds(by int) {
 
 // stopWriter restarts the writer, as for an upgrade. The standby may have followed it for months.
 func stopWriter(w *world, e *episode) {
-	if w.gateway == nil {
-		return
-	}
 	w.setUpPair(e)
 	w.completePair()
 	w.handOver()
@@ -167,9 +164,6 @@ func stopWriter(w *world, e *episode) {
 
 // loseWriter first lets a gateway write that has no time for a last commit. Its end then looks like a crash to all others.
 func loseWriter(w *world, e *episode) {
-	if w.gateway == nil {
-		return
-	}
 	w.setUpPair(e)
 	w.completePair()
 	w.startStandby("--stop-timeout", "0")

@@ -115,6 +115,10 @@ func (w *world) runErrands() (ran bool) {
 
 func (w *world) readMessages() {
 	for _, m := range w.inbox.take() {
+		if w.ignores(m.Kind) {
+			w.trace("unread: %s", m)
+			continue
+		}
 		w.note("%s", m)
 		if m.Kind == "charter" && m.route == owner {
 			w.changes[w.vault]++
@@ -209,6 +213,7 @@ func allAdvice() []step {
 		{`shows how to renew it`, nil}, // the alarm about the grant names the command
 		{`holdfast (vault join ` + command + `)`, (*world).joinAgain},
 		{`holdfast restore (\w+) --target DIR.*holdfast (loss accept \w+)`, (*world).restoreFolder},
+		{`holdfast bucket rewind ` + market, (*world).answerRaid},
 		{`holdfast (bucket rewind (\S+) --to [^\s;]+)`, (*world).rewind},
 		{`if the key was stolen.*holdfast (vault device revoke (\w+) --phrase-file KIT)`, (*world).revokeStolen},
 		{`see that both gateways run`, func(w *world, _ message, _ []string) { w.completePair() }},
@@ -292,6 +297,9 @@ func (w *world) rewind(_ message, words []string) {
 			w.buckets[bucket] = w.before[bucket]
 			delete(w.before, bucket)
 			w.written[w.day] += 14 * large
+			if bucket != pins && w.gateway != nil { // otherwise a later way of reading would get the blame
+				w.readAtGateway(bucket)
+			}
 		}
 	})
 }

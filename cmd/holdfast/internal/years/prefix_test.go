@@ -22,9 +22,6 @@ func (w *world) putInShop(merchant, name, content string) {
 
 // emptyPrefix harms too little of the bucket for an alarm. The merchant notices it himself, some days later.
 func emptyPrefix(w *world, _ *episode) {
-	if w.gateway == nil {
-		return
-	}
 	w.s3(http.MethodPut, shops, "")
 	w.s3(http.MethodPut, shops+"?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
 	if len(w.buckets[shops]) == 0 { // to overwrite them all would be a sudden loss

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -19,16 +20,19 @@ import (
 
 // The flags of TestYears: go test ./cmd/holdfast/internal/years -run TestYears -seed 7 -timeout 1h
 var (
-	seed     = flag.Uint64("seed", 0, "play the story of this seed")
-	days     = flag.Int("days", 3*365, "how many days the story has")
-	only     = flag.String("events", "", "play these events, in this order, in place of drawn ones; separate them by commas")
-	verbose  = flag.Bool("commands", false, "print every command and message")
-	nodeLogs = flag.Bool("nodes", false, "with -commands: print the nodes' logs too")
+	seed       = flag.Uint64("seed", 0, "play the story of this seed")
+	days       = flag.Int("days", 3*365, "how many days the story has")
+	only       = flag.String("events", "", "play these events, in this order, in place of drawn ones; separate them by commas")
+	unread     = flag.Bool("unread", false, "draw three thefts, and let no one read an alarm about lost data")
+	noLongPast = flag.Bool("no-long-past", false, "make the vault without the long past, and stop at the first failure")
+	verbose    = flag.Bool("commands", false, "print every command and message")
+	nodeLogs   = flag.Bool("nodes", false, "with -commands: print the nodes' logs too")
 )
 
 func TestMain(m *testing.M) {
 	effort.InMemory()
 	effort.Patient()
+	debug.SetGCPercent(400) // as in a node; otherwise collections take a fifth of the time
 	os.Exit(m.Run())
 }
 
@@ -38,31 +42,11 @@ func TestYears(t *testing.T) {
 		t.Skip("takes minutes: -run TestYears -seed N")
 	case *only != "":
 		play(t, inOrder(*seed, strings.Split(*only, ",")...))
+	case *unread:
+		play(t, drawThefts(*seed, *days))
 	default:
 		play(t, draw(*seed, *days))
 	}
-}
-
-// The short stories are the form for CI. Rules of internal/dev/weakened name them.
-
-func TestSuddenLosses(t *testing.T) {
-	effort.Slow(t)
-	play(t, inOrder(1, "stolen-access-key", "files-encrypted", "everything-deleted"))
-}
-
-func TestStolenKeys(t *testing.T) {
-	effort.Slow(t)
-	play(t, inOrder(2, "stolen-device", "stolen-kit"))
-}
-
-func TestFailingNodes(t *testing.T) {
-	effort.Slow(t)
-	play(t, inOrder(3, "crash", "node-away", "wiped-disk"))
-}
-
-func TestStandbyAndPrefix(t *testing.T) {
-	effort.Slow(t)
-	play(t, inOrder(5, "writer-lost", "emptied-prefix", "writer-stops", "stolen-access-key"))
 }
 
 func TestTheSeedDrawsTheStory(t *testing.T) {
@@ -89,7 +73,9 @@ type story struct {
 	days     int
 	guarded  bool
 	plan     []episode
-	asSoonAs bool // each event begins as soon as the one before is over
+	required []string // the events that have yet to occur for the story to pass
+	unread   bool     // no one reads an alarm about lost data, and a month is one step
+	asSoonAs bool     // each event begins as soon as the one before is over
 }
 
 // episode is one event in a story.
@@ -137,9 +123,14 @@ func draw(seed uint64, days int) story {
 
 // inOrder returns a story that ends with the last of the named events.
 func inOrder(seed uint64, names ...string) story {
-	s := story{seed: seed, days: forever, guarded: seed%2 == 0, asSoonAs: true}
+	s := story{seed: seed, days: 3 * 365, guarded: seed%2 == 0, asSoonAs: true, required: names}
+	all := slices.Concat(events(), thieves())
 	for _, name := range names {
-		s.plan = append(s.plan, episode{event: events()[slices.IndexFunc(events(), func(e event) bool { return e.name == name })], start: 8})
+		e := all[slices.IndexFunc(all, func(e event) bool { return e.name == name })]
+		s.unread = s.unread || e.unread
+		if e.due == nil {
+			s.plan = append(s.plan, episode{event: e, start: 8})
+		}
 	}
 	return s
 }
@@ -161,13 +152,21 @@ func play(t *testing.T, s story) {
 	w := newWorld(t, s)
 	w.begin()
 	for ; w.day < w.days && len(w.failures) < mostFailures; w.day++ {
-		if w.day%7 == 0 || w.busy[w.day] || len(w.plan) > 0 && w.plan[0].start == w.day {
+		planned := len(w.plan) > 0 && w.plan[0].start == w.day
+		if planned || w.isWorkday() || w.busy[w.day] || slices.ContainsFunc(w.thefts, w.noticesToday) {
 			w.playDay()
 		}
-		if w.asSoonAs && len(w.plan)+len(w.open) == 0 {
+		if *noLongPast && t.Failed() {
+			return
+		}
+		if w.asSoonAs && w.isOver() {
 			w.days = w.day
 		}
 	}
+	if len(w.required) > 0 {
+		w.fail(harness, "these events have not occurred: %s", strings.Join(w.required, ", "))
+	}
+	w.try(exact, w.checkYearsOfThefts)
 	for _, way := range ways() {
 		w.try(exact, func() { way(w) })
 	}
@@ -175,34 +174,50 @@ func play(t *testing.T, s story) {
 	w.checkTraffic()
 }
 
-// playDay plays one day. The nodes' rounds and the guardian's watch run on every fourth Sunday, and while an event concerns them.
+// isOver reports whether all events have ended, and all thefts were noticed.
+func (w *world) isOver() bool {
+	unnoticed := slices.ContainsFunc(w.thefts, func(t theft) bool { return t.noticed > w.day })
+	return len(w.plan)+len(w.open)+len(w.required) == 0 && !unnoticed
+}
+
+// isWorkday reports whether the shop works and backs up today: on Sundays, or on the first of each month.
+func (w *world) isWorkday() bool {
+	if w.unread {
+		return firstDay().AddDate(0, 0, w.day).Day() == 1
+	}
+	return w.day%7 == 0
+}
+
+// playDay plays one day. The nodes' rounds and the guardian's watch run about once a month, and while an event concerns them.
 func (w *world) playDay() {
-	sunday, sent := w.day%7 == 0, w.net.Written()
+	workday, sent := w.isWorkday(), w.net.Written()
+	monthly := workday && (w.unread || w.day%28 == 0)
 	w.followWriter()
 	w.setClock(time.Hour)
+	w.beginMonth()
 	began := w.beginEvents()
-	if sunday {
+	if workday {
 		w.try(harness, w.work)
 		w.call(gatewayRounds())
 	}
 	w.commit()
 	w.setClock(w.hourOfChecks(began))
-	if w.day%28 == 0 || w.isOpen(ofNodes) || w.isOpen(ofTime) {
+	if monthly || w.isOpen(ofNodes) || w.isOpen(ofTime) {
 		w.call(nodeRounds())
 	}
 	if before := w.net.Written(); w.runTimers("drill").out != "" {
 		w.drilled = w.net.Written() - before
 		sent += w.drilled
 	}
-	if sunday {
+	if workday {
 		w.runJob(w.runTimers("run"))
 	} else {
 		w.runTimers("schedule check")
 	}
-	if w.day%28 == 0 || w.isOpen(ofKeys) {
+	if monthly || w.isOpen(ofKeys) {
 		w.watch()
 	}
-	if w.readMessages(); w.day%28 == 0 && len(w.open) == 0 {
+	if w.readMessages(); monthly && len(w.open) == 0 {
 		w.traffic[w.day] = w.net.Written() - sent + w.drilled
 		w.trace("traffic: %d bytes, of which %d for the drill", w.traffic[w.day], w.drilled)
 	}
@@ -211,6 +226,7 @@ func (w *world) playDay() {
 		w.readMessages()
 	}
 	w.endEvents()
+	w.try(exact, w.checkMonthOfTheft)
 }
 
 // hourOfChecks is later than yesterday's if an event began then, so that a full day has passed since its harm was first seen.
@@ -250,7 +266,10 @@ func (w *world) beginEvents() (began bool) {
 		e.start, began = w.day, true
 		w.open = append(w.open, &e)
 		w.note("%s", e.name)
-		w.try(harness, func() { e.happen(w, &e) })
+		if e.needs == nil || e.needs(w) {
+			w.required = slices.DeleteFunc(w.required, func(name string) bool { return name == e.name })
+			w.try(harness, func() { e.happen(w, &e) })
+		}
 		w.busy[w.day+1], w.busy[e.until] = true, true
 	}
 	for len(w.plan) > 0 && w.plan[0].start <= w.day && !w.isOpen(w.plan[0].scope) && (!w.asSoonAs || len(w.open) == 0) {

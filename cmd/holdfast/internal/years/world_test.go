@@ -49,6 +49,7 @@ type world struct {
 	down      map[string]int    // until which day a node's operator cannot start it
 	gateway   *gateway          // nil while none runs
 	pair      *pair             // nil while the gateway's place is the shop's machine
+	signer    string            // the ID of the access key for requests; empty for that of the shop
 	made      int               // counts the names that fresh has given out
 }
 
@@ -162,12 +163,16 @@ func (w *world) newMachine(name string) string {
 	return machine
 }
 
-// setUp runs setup on the shop's machine. The job is weekly, so that a week without events is one step,
+// setUp runs setup on the shop's machine. The job runs on workdays only, so that the time between them is one step,
 // and a drill in four weeks is enough.
 func (w *world) setUp(flags ...string) result {
 	defer w.run(w.shop, "drill", "install", "--every", "28d", "--scheduler", "cron")
+	schedule := "sun 03:30"
+	if w.unread {
+		schedule = "monthly 1 03:30"
+	}
 	return w.do(w.shop, append([]string{
-		"setup", w.path("shop"), "--yes", "--json", "--scheduler", "cron", "--schedule", "sun 03:30", "--webhook", w.routes.URL + "/" + owner,
+		"setup", w.path("shop"), "--yes", "--json", "--scheduler", "cron", "--schedule", schedule, "--webhook", w.routes.URL + "/" + owner,
 	}, flags...)...)
 }
 
@@ -178,12 +183,16 @@ func (w *world) begin() {
 	if w.guarded {
 		flags = append(flags[:2], w.appoint()...)
 	}
+	if *noLongPast {
+		flags = append(flags, "--long-past=false")
+	}
 	w.fillFolder()
 	w.vault = find(`"vault":"(baf\w+)"`, w.setUp(flags...).out)
 	w.noteBackup()
 	w.confirmGuardians()
 	w.startGateway()
 	w.fillBuckets()
+	w.beginMonth()
 	w.inbox.take() // test messages, and the news of the new vault
 }
 
