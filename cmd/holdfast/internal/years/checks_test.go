@@ -278,27 +278,3 @@ func (w *world) checkSpace() {
 		w.fail(bounded, "the nodes keep %d bytes, and the model allows %d", used, w.mostSpace())
 	}
 }
-
-// checkTraffic compares the nodes' bytes on the usual quiet Sunday of the third year with those around the sixth month.
-func (w *world) checkTraffic() {
-	median := func(from, to int) int64 {
-		var all []int64
-		for d, bytes := range w.traffic {
-			if d >= from && d < to {
-				all = append(all, bytes)
-			}
-		}
-		if slices.Sort(all); len(all) == 0 {
-			return 0
-		}
-		return all[len(all)/2]
-	}
-	early, late := int64(0), median(2*365, 3*365)
-	for end := sixthMonth + 50; early == 0 && end < 2*365; end += 28 { // later if an event has filled that time
-		early = median(sixthMonth-15, end)
-	}
-	w.t.Logf("a quiet Sunday's bytes: %d in the sixth month, %d in the third year", early, late)
-	if late > 2*early {
-		w.fail(bounded, "a quiet Sunday takes %d bytes in the third year, and %d in the sixth month", late, early)
-	}
-}

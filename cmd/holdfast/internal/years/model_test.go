@@ -44,11 +44,12 @@ type model struct {
 	raid    *raid          // nil unless harm to the merchants waits to be undone
 	ends    map[string]int // the day on which a certificate, a grant or an allowance runs out
 
-	written map[int]int   // bytes that went into the buckets, by day
-	frozen  int           // bytes of the buckets' past that a replaced gateway has left
-	old     int           // bytes of the old versions in shops
-	traffic map[int]int64 // of quiet Sundays, each with one drill
-	drilled int64         // the bytes of the last drill, on whichever day it ran
+	written map[int]int     // bytes that went into the buckets, by day
+	frozen  int             // bytes of the buckets' past that a replaced gateway has left
+	old     int             // bytes of the old versions in shops
+	traffic map[int]traffic // by day
+	moves   int64           // to a new vault
+	drilled int64           // the bytes of the last drill, on whichever day it ran
 }
 
 const (
@@ -69,7 +70,7 @@ const (
 func newModel() model {
 	return model{
 		files: contents{}, objects: contents{}, buckets: map[string]contents{live: {}, archive: {}, tax: {}, shops: {}, market: {}, pins: {}},
-		before: map[string]contents{}, unsure: map[string]bool{}, ends: map[string]int{}, written: map[int]int{}, traffic: map[int]int64{},
+		before: map[string]contents{}, unsure: map[string]bool{}, ends: map[string]int{}, written: map[int]int{}, traffic: map[int]traffic{},
 	}
 }
 
@@ -125,6 +126,10 @@ func (w *world) noteBackup() {
 	b := backup{time: w.now(), files: maps.Clone(w.files), series: w.series}
 	if !*noLongPast { // such a run is to fail at the stolen data
 		b.heldUntil = holdEnd(previous, b.time)
+	}
+	if !previous.IsZero() { // the last backup before a month is held with its first
+		last := &w.backups[len(w.backups)-1]
+		last.heldUntil = max(last.heldUntil, b.heldUntil)
 	}
 	w.backups = append(w.backups, b)
 }

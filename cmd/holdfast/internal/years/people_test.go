@@ -212,7 +212,7 @@ func allAdvice() []step {
 		{`was enrolled`, nil},
 		{`shows how to renew it`, nil}, // the alarm about the grant names the command
 		{`holdfast (vault join ` + command + `)`, (*world).joinAgain},
-		{`holdfast restore (\w+) --target DIR.*holdfast (loss accept \w+)`, (*world).restoreFolder},
+		{`holdfast restore (\w+) --target DIR.*holdfast (loss accept \w+(?: --only \w+)?)`, (*world).restoreFolder},
 		{`holdfast bucket rewind ` + market, (*world).answerRaid},
 		{`holdfast (bucket rewind (\S+) --to [^\s;]+)`, (*world).rewind},
 		{`if the key was stolen.*holdfast (vault device revoke (\w+) --phrase-file KIT)`, (*world).revokeStolen},
@@ -393,6 +393,7 @@ func (w *world) moveThen(done func()) {
 	}
 	w.kit, w.vault, w.frozen = kit, must(homeOf(w.shop).Load("shop")).Vault.String(), 0
 	w.written[w.day] += 14 * large
+	w.moves++
 	w.giveUpPair()
 	delete(w.ends, "grant")
 	for _, name := range w.running() {

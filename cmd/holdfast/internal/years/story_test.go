@@ -203,7 +203,7 @@ func (w *world) playDay() {
 	w.commit()
 	w.setClock(w.hourOfChecks(began))
 	if monthly || w.isOpen(ofNodes) || w.isOpen(ofTime) {
-		w.call(nodeRounds())
+		sent += w.runNodes()
 	}
 	if before := w.net.Written(); w.runTimers("drill").out != "" {
 		w.drilled = w.net.Written() - before
@@ -218,8 +218,8 @@ func (w *world) playDay() {
 		w.watch()
 	}
 	if w.readMessages(); monthly && len(w.open) == 0 {
-		w.traffic[w.day] = w.net.Written() - sent + w.drilled
-		w.trace("traffic: %d bytes, of which %d for the drill", w.traffic[w.day], w.drilled)
+		w.traffic[w.day] = traffic{routine: w.net.Written() - sent, drill: w.drilled}
+		w.trace("traffic: %+v", w.traffic[w.day])
 	}
 	if w.runErrands() {
 		w.commit()
@@ -315,6 +315,9 @@ func (w *world) endEvents() {
 	if len(left) > 0 {
 		w.fail(advice, "after %d days: %s", longest, strings.Join(left, "\n        "))
 		w.errands, w.standing = nil, map[string]message{}
+	}
+	if w.isOpen(ofNodes) {
+		w.auditForADay()
 	}
 	w.note("it is over")
 	w.open = nil

@@ -139,10 +139,10 @@ func (w *world) run(machine string, args ...string) result {
 	ctx, cancel := context.WithTimeout(w.ctx, commandLimit)
 	defer cancel()
 	var out, said bytes.Buffer
-	a, began := w.app(machine), time.Now()
+	a, cost := w.app(machine), w.measure()
 	a.Out, a.Err = &out, &said
 	r := result{root.Execute(ctx, args, a), out.String(), said.String()}
-	w.trace("%s$ %s [%d ms]: %.1500s", filepath.Base(machine), strings.Join(args, " "), time.Since(began).Milliseconds(), r)
+	w.trace("%s$ %s [%s]: %.1500s", filepath.Base(machine), strings.Join(args, " "), cost(), r)
 	return r
 }
 
@@ -220,13 +220,13 @@ func (w *world) call(names []string) {
 	ctx, cancel := context.WithTimeout(w.ctx, 3*time.Minute)
 	defer cancel()
 	for _, name := range names {
-		began := time.Now()
+		cost := w.measure()
 		called, err := w.rounds.Call(ctx, name)
 		if called == 0 && w.day == 0 {
 			w.fail(harness, "no loop has the name %q", name)
 		}
-		if took := time.Since(began); err != nil || called == 0 || took > 200*time.Millisecond {
-			w.trace("round %q of %d loops [%d ms]: %v", name, called, took.Milliseconds(), err)
+		if c := cost(); err != nil || called == 0 || c.isNotable() {
+			w.trace("round %q of %d loops [%s]: %v", name, called, c, err)
 		}
 	}
 }
