@@ -33,6 +33,8 @@ func (k *Keeper) HoldLongPast(ctx context.Context) (made bool, err error) {
 		return false, nil
 	}
 	held, err := heldThisYear(ctx, k.vault, now)
+	// SPEC: A writer counts only its own held states, since those of the writer before may be a thief's.
+	held = slices.DeleteFunc(held, func(s tablestore.State) bool { return !k.store.Wrote(s.Commit) })
 	term := dueAfter(held, rule, now)
 	if err == nil && term > 0 {
 		made, err = k.holdFirst(ctx, longpast.Month(now), term)

@@ -1,6 +1,7 @@
 package bucketpast
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -84,6 +85,24 @@ func TestEachMonthsFirstStateOutlastsAThief(t *testing.T) {
 		_, err = w.Rewind(t.Context(), Rewinding{Bucket: shop, To: held[0].At})
 		w.check(err)
 		w.shows(w.store, "a=0")
+	})
+}
+
+func TestANewWriterMakesItsOwnYearlyHold(t *testing.T) {
+	withLongPast(t, func(t *testing.T, w *world) {
+		w.put("a", "junk")
+		w.upkeep()
+		w.stop()
+		w.nextMonth(0)
+		w.Client = w.memory.Client(2)
+		s, err := tablestore.Open(t.Context(), tablestore.Config{Ledger: w, Device: w.Device, Owner: w.memory.Owner, Dir: t.TempDir()})
+		w.check(err)
+		defer s.Close(context.Background())
+		_, err = New(s, w).HoldLongPast(t.Context())
+		w.check(err)
+		if own := w.heldStates(2)[1]; own.HeldUntil.Before(own.Time.AddDate(7, 0, 0)) {
+			t.Errorf("its state is held until %v", own.HeldUntil)
+		}
 	})
 }
 

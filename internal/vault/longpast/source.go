@@ -121,22 +121,8 @@ func (s *Survey) from(ctx context.Context, all []history.Link, since time.Time) 
 	return all[first:], err
 }
 
-// held returns this year's held states of a source. For the buckets, those of earlier writers count too.
-func (s *Survey) held(ctx context.Context, of Source) (all []Held, _ error) {
-	if of.ID != history.BucketSource() {
-		return s.heldIn(ctx, of)
-	}
-	for _, lane := range s.cat.DeviceLanes() {
-		held, err := s.heldIn(ctx, Source{lane, of.ID})
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, held...)
-	}
-	return all, nil
-}
-
-func (s *Survey) heldIn(ctx context.Context, of Source) (held []Held, _ error) {
+// held returns this year's held states of a source.
+func (s *Survey) held(ctx context.Context, of Source) (held []Held, _ error) {
 	recent, err := s.from(ctx, s.sources[of], Year(s.now))
 	if err != nil {
 		return nil, err

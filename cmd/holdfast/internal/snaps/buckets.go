@@ -140,7 +140,7 @@ func explainTable(err error) error {
 	case errors.Is(err, tablestore.ErrNoTable):
 		return exit.WithHint(tablestore.ErrNoTable, exit.Failed, "holdfast snapshots lists what it has")
 	case errors.Is(err, tablestore.ErrFuture), errors.As(err, new(*tablestore.TooEarlyError)):
-		return exit.WithHint(err, exit.Usage, "give --at another time")
+		return exit.WithHint(err, exit.Usage, "give --at another time; holdfast hold list shows those of the held states")
 	case errors.Is(err, tablestore.ErrUnusable), errors.Is(err, tablestore.ErrMalformed):
 		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; --at TIME reads an earlier state")
 	}
