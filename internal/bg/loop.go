@@ -87,7 +87,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if waiting, ok := l.begin(due); ok {
 			l.finish(waiting, l.call(ctx))
-			due, tick = false, l.interval(l.every)
+			due, tick = false, l.interval(RoundsOf(ctx).stretch(l.every))
 		}
 		select {
 		case <-ctx.Done():

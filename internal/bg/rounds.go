@@ -4,12 +4,26 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 )
 
 // Rounds knows the loops that run under one context, so that a caller with a clock of its own can run their rounds
 // without waiting for their timers. The zero value knows none.
 type Rounds struct {
+	// Beat, if set, makes all loops with a shorter interval run together, that often. An idle process with many
+	// loops spends most of its time on waking up.
+	Beat time.Duration
+
 	loops sync.Map // the keys are *Loop
+}
+
+// stretch returns how long a loop waits in place of d. R may be nil.
+func (r *Rounds) stretch(d time.Duration) time.Duration {
+	if r == nil || d <= 0 || d >= r.Beat {
+		return d
+	}
+	now := time.Now()
+	return now.Truncate(r.Beat).Add(r.Beat).Sub(now)
 }
 
 type roundsKey struct{}

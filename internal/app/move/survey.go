@@ -118,7 +118,7 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 	s.Survey = Survey{Charter: s.Session.Charter(), LongPast: longpast.Of(s.Chain()), Now: s.Options.Now(), Addresses: answering(s.Session)}
 	if st := s.standing; len(st.Older) > 0 {
 		s.Doubts = append(s.Doubts, "the members show less than this machine has seen before")
-	} else if st.Freshness != ledger.FreshProven {
+	} else if st.Freshness != ledger.FreshProven && !m.ownSeatsKnowAll(s) {
 		s.Doubts = append(s.Doubts, st.Shortfall()+", and the others may know newer data")
 	}
 	used, err := m.surveySnapshots(ctx, s)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ondemand"
@@ -20,9 +21,15 @@ import (
 // retryAfter is the pause after a seat has failed to start.
 const retryAfter = 5 * time.Second
 
+// beat is how often the nodes look at their files and disks. Requests do not wait for it.
+const beat = 3 * time.Second
+
 // host runs all seats whose folders are present, until ctx ends, the home loses its store, or done reports true.
 // The caller holds hostLock.
 func (s Store) host(ctx context.Context, done func() bool) {
+	if bg.RoundsOf(ctx) == nil {
+		ctx = bg.WithRounds(ctx, &bg.Rounds{Beat: beat})
+	}
 	var all []*runner
 	for i := range seats.Count {
 		all = append(all, &runner{store: s, index: i})

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/app/setup"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/notify"
 	"holdfast/vault/guardian"
 	"holdfast/vault/jobs"
@@ -158,6 +159,10 @@ func (s *session) showExisting(context.Context) error {
 }
 
 func (s *session) settleOperators(ctx context.Context) error {
+	if l, err := seats.Load(s.home.Dir); err == nil && l.Network() == s.offer.Network && l.Listen == "" && len(s.chosen) == seats.Count {
+		s.say("It is kept in this machine's store. %s", promiseOf(l))
+		return nil
+	}
 	s.showOperators()
 	if err := s.checkEnough(len(s.chosen)); err != nil {
 		return err
