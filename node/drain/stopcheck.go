@@ -126,7 +126,7 @@ func (s *StopChecker) judgeAll(ctx context.Context, r *stopRound, views []stopVi
 		case err == nil:
 			views = append(views, v)
 		case !errors.Is(err, errRemoved):
-			out = append(out, StopVault{Vault: vault.String(), Why: "its members do not answer: " + err.Error()})
+			out = append(out, StopVault{Vault: vault.String(), Why: "its members give no report: " + err.Error()})
 		case s.emptied(ctx, v.charter):
 			out = append(out, StopVault{Vault: vault.String(), Quorum: v.charter.Quorum()})
 		default:

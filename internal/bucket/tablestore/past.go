@@ -19,7 +19,7 @@ const pastDir = "past"
 // errPassed ends a replay at the first transaction after its time.
 var errPassed = errors.New("the time has passed")
 
-var errIncomplete = errors.New("nodes that may have more writes up to that time do not answer, or the writer has stored garbage")
+var errIncomplete = errors.New("nodes that may have more writes up to that time have not sent them, or the writer has stored garbage")
 
 // OpenAt is OpenNewest for the table as it was at a time. Commit is the one that was the newest then. Complete is
 // false if nodes that may have transactions up to that time do not answer. The error may be a *TooEarlyError,

@@ -19,7 +19,7 @@ var (
 	// ErrLocked says that Plan.Locked is not 0.
 	ErrLocked = errors.New("the rewind would remove or unlock versions that are locked now")
 	// ErrIncomplete says that Plan.Complete is false.
-	ErrIncomplete = errors.New("nodes that may have writes from before that time do not answer")
+	ErrIncomplete = errors.New("nodes that may have writes from before that time have not sent them; holdfast status says why")
 	// ErrDeleted says that a prefix has no bucket to come back into.
 	ErrDeleted = errors.New("the bucket was deleted since that time, and the rewind of a prefix does not make it again")
 )

@@ -78,7 +78,7 @@ func (n *Network) Refresh(ctx context.Context, h *p2p.Host) (network.Round, erro
 	client := networkrpc.Over(h)
 	if n.List == nil {
 		if n.List = n.fetch(ctx, client, h.Known()); n.List == nil {
-			return nil, fmt.Errorf("network %s is %w: no node has sent the list of participants", n.Name, p2p.ErrUnreachable)
+			return nil, n.whyNoList(ctx, h)
 		}
 	}
 	held := &shared{list: n.List}
@@ -86,7 +86,7 @@ func (n *Network) Refresh(ctx context.Context, h *p2p.Host) (network.Round, erro
 	n.List = held.list.Settle(round)
 	nodes := n.List.Nodes()
 	if !slices.ContainsFunc(nodes, func(node ident.PublicKey) bool { return round[node] }) {
-		return round, fmt.Errorf("network %s is %w: no node has answered", n.Name, p2p.ErrUnreachable)
+		return round, n.whyNoList(ctx, h)
 	}
 	return round, n.saveList()
 }

@@ -83,7 +83,7 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 		r.printWhole(a, p, dry)
 	}
 	if !p.Complete {
-		a.Warn("writes from shortly before that time may be missing, since nodes do not answer%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
+		a.Warn("writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
 	}
 	if p.Unnamed > 0 {
 		a.Warn("--key passes over %s for which no access key is recorded", prose.Plural(int(p.Unnamed), "change"))

@@ -114,7 +114,7 @@ func (f bucketFlags) report(ctx context.Context, a *cli.App, read func(changes.S
 			return gateways.Explain(err)
 		}
 		if r.conclude(known); !known.Complete {
-			return snaps.StaleBucket(errors.New("the newest changes may be missing, since nodes do not answer or the writer has stored garbage"))
+			return snaps.StaleBucket(errors.New("the newest changes may be missing, since not all nodes have sent theirs, or the writer has stored garbage"))
 		}
 		return nil
 	})
