@@ -23,7 +23,7 @@ func TestAStoreIsNotCalledSafe(t *testing.T) {
 }
 
 func TestStartAlone(t *testing.T) {
-	m := newMachine(t, nil, healthy()).standIn(prints(`{"message_type":"setup","name":"shop","complete":true}`)).serve()
+	m := newMachine(t, nil).standIn(prints(`{"message_type":"setup","name":"shop","complete":true}`)).serve()
 	m.until("", "do/alone")
 	const page = "do/alone?run=1"
 	m.step(page, url.Values{"paths": {"/shop"}, "stores": {"disk"}}, "outcome bad")
