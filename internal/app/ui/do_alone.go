@@ -23,16 +23,36 @@ func aloneArgs(o *order, more ...string) []string {
 	return a.args(append(more, "--config="+o.cfg.JobsFile, "--language="+o.Language)...)
 }
 
+// storePlan has the fields of setup_plan that describe a store.
+type storePlan struct {
+	Folders []struct {
+		Disk int `json:"disk"`
+	} `json:"store"`
+}
+
+func (p storePlan) sharesADisk() bool {
+	disks := map[int]bool{}
+	for _, f := range p.Folders {
+		disks[f.Disk] = true
+	}
+	return len(disks) < len(p.Folders)
+}
+
 // previewAlone has setup check the folders, and says what a store cannot protect against.
 func previewAlone(_ context.Context, o *order) (report, error) {
 	paths, stores := linesOf(o.get("paths")), linesOf(o.get("stores"))
 	if slices.ContainsFunc(slices.Concat(paths, stores), func(path string) bool { return !filepath.IsAbs(path) }) {
 		return refuse(say("restore_relative"))
 	}
-	if heard, err := o.run(aloneArgs(o, "--dry-run")...); err != nil {
+	heard, err := o.run(aloneArgs(o, "--dry-run")...)
+	if err != nil {
 		return o.failed(heard, err)
 	}
 	plan := concern{Tone: still, Text: say("alone_plan", "paths", paths, "stores", stores)}
+	if p := decoded[storePlan](heard, "setup_plan"); p != nil && p.sharesADisk() {
+		plan.Tone = watch
+		plan.Next = say("alone_same_disk")
+	}
 	return report{concern: plan, Points: []phrase{say("alone_space"), say("alone_disks"), say("alone_machine")}}, nil
 }
 

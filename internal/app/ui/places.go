@@ -31,7 +31,7 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 			row.Next = say("next_add_disk")
 		}
 		if f.Places.Here {
-			row.Buttons = []link{s.button("invite")}
+			row.Buttons = []link{{URL: s.doURL("invite"), Text: say("invite_machine")}}
 		}
 	case c.Kind == health.GrowthWaits:
 		row.Text, row.Next = say("growth_waits"), say("growth_waits_next")

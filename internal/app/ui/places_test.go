@@ -23,11 +23,12 @@ func TestAStoreIsNotCalledSafe(t *testing.T) {
 }
 
 func TestStartAlone(t *testing.T) {
-	m := newMachine(t, nil).standIn(prints(`{"message_type":"setup","name":"shop","complete":true}`)).serve()
+	m := newMachine(t, nil).standIn(prints(`{"message_type":"setup_plan","store":[{"disk":1},{"disk":1}]}`,
+		`{"message_type":"setup","name":"shop","complete":true}`)).serve()
 	m.until("", "do/alone")
 	const page = "do/alone?run=1"
 	m.step(page, url.Values{"paths": {"/shop"}, "stores": {"disk"}}, "outcome bad")
-	preview := m.step(page, url.Values{"paths": {"/shop"}, "stores": {"/a\r\n/b"}}, "can destroy the backups")
+	preview := m.step(page, url.Values{"paths": {"/shop"}, "stores": {"/a\r\n/b"}}, "on the same disk")
 	m.step(page, confirmation(preview), "Your files are backed up")
 	m.ran("setup --yes --store=/a --store=/b --config=DIR/holdfast.toml --language=en --no-schedule -- /shop")
 }

@@ -41,3 +41,8 @@ func runsHere(s *vault.Session, name string) bool {
 	}
 	return slices.ContainsFunc(layout.Active(), func(seat seats.Seat) bool { return seat.Name() == name })
 }
+
+// handoverNeedsGuardians reports whether even the first seat that is due cannot go without guardians.
+func (f Facts) handoverNeedsGuardians() bool {
+	return len(f.Due) > 0 && f.Due[0].Kind == follow.HandsOver && f.Due[0].Waits && len(f.Charter.Guardians) == 0
+}

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/follow"
 	"holdfast/ledger"
+	"holdfast/vault/requests"
 	"holdfast/vault/status"
 )
 
@@ -89,6 +90,7 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 	hasMore := f.Charter.Operators() > len(f.Charter.Members) || slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.Arrives })
 	seatWaits := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.HandsOver && i.Waits })
 	switch {
+	case len(f.Due) > 0 && slices.ContainsFunc(f.OpenCases(), changesRules): // the request says what is next
 	case seatWaits, IsSmall(f.Charter) && hasMore:
 		all = append(all, note(GrowthWaits, "other operators could take seats", GrowthText(f.Charter)))
 	case p != nil && p.NeedsMachine && !growing && f.Verdict().Safe():
@@ -96,3 +98,5 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 	}
 	return all
 }
+
+func changesRules(k requests.Case) bool { return k.Request.Kind == ledger.RequestCharter }

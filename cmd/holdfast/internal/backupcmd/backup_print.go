@@ -23,7 +23,7 @@ func printBackup(a *cli.App, b vault.Backup, r vault.Result, took time.Duration,
 		if m.BytesBuilt > 0 {
 			a.Printf("the nodes built another %s of redundancy\n", prose.FormatSize(m.BytesBuilt))
 		}
-		a.Printf("%s\n", plainlyDurable(d))
+		a.Printf("%s\n", plainlyDurable(d, a.UsesStore()))
 	} else { // scripts read these lines
 		a.Printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSize(s.Added), prose.FormatSize(s.Stored), prose.FormatSpan(took))
 		a.Printf("%s; %d of %d members have the certificate\n", durableText(d), r.Final.Acks, r.Final.Members)
@@ -49,9 +49,12 @@ func summaryOf(b vault.Backup, r vault.Result, took time.Duration, changes *snap
 }
 
 // plainlyDurable is durableText for a terminal.
-func plainlyDurable(d vault.Durability) string {
+func plainlyDurable(d vault.Durability, onStore bool) string {
 	if d.MinShards < d.K {
 		return "not durable: some of its data is out of reach, and cannot be restored now"
+	}
+	if onStore { // its seats are not independent operators
+		return "durable: it is stored; to see what it survives: holdfast status"
 	}
 	return "durable: it is stored with " + prose.Plural(d.Operators, "operator")
 }

@@ -2,11 +2,14 @@ package cli
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/vault/failure"
+	"holdfast/ledger"
 	"holdfast/vault"
 )
 
@@ -50,3 +53,12 @@ type MoreHint struct {
 
 func (m MoreHint) Error() string { return m.Err.Error() }
 func (m MoreHint) Unwrap() error { return m.Err }
+
+// UsesStore reports whether the vault that was opened last has a seat in one person's store.
+func (a *App) UsesStore() bool {
+	s := a.lastVault.Load()
+	return s != nil && slices.ContainsFunc(s.Charter().Members, func(m ledger.Member) bool {
+		_, own := seats.ParseZone(m.Zone)
+		return own
+	})
+}

@@ -24,7 +24,7 @@ func guardianConfirm(a *cli.App) *cobra.Command {
 	var f access.PlaceFlags
 	var name string
 	c := &cobra.Command{
-		Use: "confirm", Short: "verify your share, and record a confirmation with the members", Args: cli.Exactly(0),
+		Use: "confirm", Short: "verify your share, and record a confirmation with the operators", Args: cli.Exactly(0),
 		Long: "Fetches the vault's charter, decrypts and verifies your share, and sends the members a signed\n" +
 			"confirmation, which holdfast status shows with its age. The confirmation reveals nothing about\n" +
 			"the share. Confirm when you become a guardian, whenever the guardians change, and once a year.\n" +

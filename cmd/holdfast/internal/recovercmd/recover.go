@@ -48,7 +48,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	f := recoverFlags{restore: restorecmd.RestoreFlags{AllHosts: true, ReportAll: true}}
 	c := &cobra.Command{
 		Use: "recover [VAULT] [--phrase-file FILE | --guardian LINE --guardian LINE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", GroupID: cli.GroupRecovery, Args: cli.Between(0, 1),
-		Long: "Finds the vault, verifies its history from the first charter on, reports whether newer snapshots\n" +
+		Long: "Finds the vault, verifies its history from its beginning, reports whether newer snapshots\n" +
 			"may exist, and gives this machine read access. With --phrase-file, FILE is the recovery kit or a\n" +
 			"file with only the 24 words. With --share, each FILE comes from a guardian: the output of\n" +
 			"holdfast guardian share show, or the guardian's key file. With neither, it asks on the terminal,\n" +

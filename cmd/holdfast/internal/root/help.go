@@ -64,7 +64,7 @@ func addHelpAll(a *cli.App, root *cobra.Command) {
 }
 
 func firstUsage(root *cobra.Command) string {
-	text := "Usage: holdfast COMMAND [flags]\n"
+	text := "Start with:\n"
 	for _, name := range firstCommands() {
 		if c, _, err := root.Find([]string{name}); err == nil {
 			text += fmt.Sprintf("  %-10s %s\n", name, c.Short)

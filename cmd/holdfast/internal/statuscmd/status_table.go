@@ -26,9 +26,14 @@ func printTable(a *cli.App, st status.Status, verbose bool) {
 		slices.SortStableFunc(holders, func(x, y status.HolderStatus) int { return wellness(x) - wellness(y) })
 		holders = holders[:mostHolders]
 	}
-	a.Printf("%-16s %-12s %-12s %8s %8s  %s\n", "operator", "node", "zone", "shards", "proved", "since")
+	zoneWidth := 12
+	if st.Places != nil {
+		zoneWidth = 20
+	}
+	a.Printf("%-16s %-12s %-*s %8s %8s  %s\n", "operator", "node", zoneWidth, "zone", "shards", "proved", "since")
 	for _, h := range holders {
-		a.Printf("%-16s %-12s %-12s %8d %8s  %s\n", visible.Name(h.Name), h.Node.Short(), visible.Name(h.Zone), h.Shards, fmt.Sprintf("%d/%d", h.Proved, h.Asked), since(h, st))
+		a.Printf("%-16s %-12s %-*s %8d %8s  %s\n", visible.Name(h.Name), h.Node.Short(),
+			zoneWidth, visible.Name(h.Zone), h.Shards, fmt.Sprintf("%d/%d", h.Proved, h.Asked), since(h, st))
 	}
 	if more := len(st.Holders) - len(holders); more > 0 {
 		a.PrintHint("and %s more: holdfast status --verbose", prose.Plural(more, "holder"))

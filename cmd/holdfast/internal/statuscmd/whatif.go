@@ -181,7 +181,8 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
 	case r.LostCount == 0:
-		a.Printf("%s would survive: the worst segment has %s and needs %d; %s\n", everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st))
+		a.PrintSentence(fmt.Sprintf("%s would survive: the worst segment has %s and needs %d; %s",
+			everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st)))
 	default:
 		a.Printf("lost: %d of %s, %s; %d of %s\n", r.LostCount, prose.Plural(r.Segments, "segment"), prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
