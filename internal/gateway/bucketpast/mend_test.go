@@ -237,8 +237,10 @@ func TestMissingObjectsComeBackFromTheLongPast(t *testing.T) {
 		w.skip(day)
 		w.dropVersion("a")
 		w.remove("b")
-		w.put("c", "later")
-		w.commit()
+		for range 8 { // until no held state has the log of the deletions
+			w.put("c", "later")
+			w.commit()
+		}
 		for range 2 {
 			w.nextMonth(time.Minute)
 			w.upkeep()

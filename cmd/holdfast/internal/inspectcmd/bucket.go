@@ -38,22 +38,20 @@ func (f *bucketFlags) add(c *cobra.Command, groupings ...string) {
 	fl.BoolVar(&f.csv, "csv", false, "with --bucket: print CSV for a spreadsheet")
 }
 
-// args checks the number of arguments, and that the flags are all for snapshots or all for a bucket.
-func (f *bucketFlags) args(ofSnapshots int) cobra.PositionalArgs {
-	return func(c *cobra.Command, args []string) error {
-		foreign, complaint := []string{"by", "depth", "csv", "key"}, "--%s needs --bucket NAME"
-		if f.place != "" {
-			foreign = []string{"device", "host", "path", "tag", "restore", "target", "overwrite"}
-			complaint = "--%s is for snapshots, and cannot be used with --bucket"
-		}
-		if i := slices.IndexFunc(foreign, c.Flags().Changed); i >= 0 {
-			return exit.Usagef(complaint, foreign[i])
-		}
-		if f.place != "" {
-			return nil
-		}
-		return cli.Exactly(ofSnapshots)(c, args)
+// checkForm checks the number of arguments, and that the flags are all for snapshots or all for a bucket.
+func (f *bucketFlags) checkForm(c *cobra.Command, args []string, ofSnapshots int) error {
+	foreign, complaint := []string{"by", "depth", "csv", "key"}, "--%s needs --bucket NAME"
+	if f.place != "" {
+		foreign = []string{"device", "host", "path", "tag", "restore", "target", "overwrite"}
+		complaint = "--%s is for snapshots, and cannot be used with --bucket"
 	}
+	if i := slices.IndexFunc(foreign, c.Flags().Changed); i >= 0 {
+		return exit.Usagef(complaint, foreign[i])
+	}
+	if f.place != "" {
+		return nil
+	}
+	return cli.Exactly(ofSnapshots)(c, args)
 }
 
 func (f *bucketFlags) read(a *cli.App, c *cobra.Command) error {

@@ -41,7 +41,7 @@ func (f bucketFlags) history(a *cli.App, c *cobra.Command, args, keys []string) 
 		known, err := source.History(c.Context(), f.where(), chosen, r.add)
 		if !known.From.IsZero() {
 			r.since = known.From
-			a.Warn("the vault has single changes only from %s on; holdfast diff --bucket compares earlier states", typed.FormatTime(known.From))
+			a.Warn("the vault has single changes only from %s on; for earlier states: holdfast diff --bucket NAME TIME", typed.FormatTime(known.From))
 		}
 		if known.Unnamed > 0 {
 			a.Warn("--key passes over %s for which no access key is recorded", prose.Plural(int(known.Unnamed), "change"))

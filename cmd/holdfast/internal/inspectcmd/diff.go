@@ -18,7 +18,7 @@ func DiffCommand(a *cli.App) *cobra.Command {
 	var metadata bool
 	var b bucketFlags
 	c := &cobra.Command{
-		Use: "diff SNAP[:PATH] SNAP[:PATH]", Short: "show what changed between two snapshots, or in a bucket", GroupID: cli.GroupMerchant, Args: b.args(2),
+		Use: "diff SNAP[:PATH] SNAP[:PATH]", Short: "show what changed between two snapshots, or in a bucket", GroupID: cli.GroupMerchant, Args: cobra.ArbitraryArgs,
 		Long: "Lists the paths that differ: + added, - removed, M other content, T other type, U other metadata\n" +
 			"only. M? means other content with the same size and times, which may be a failing disk.\n" +
 			"latest is the latest of the other snapshot's host and paths. A PATH on one side applies to both.\n\n" +
@@ -27,6 +27,9 @@ func DiffCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast diff 9e07c1aa latest\n  holdfast diff 9e07c1aa:/srv/shop latest:/srv/shop --metadata\n" +
 			"  holdfast diff --bucket shops/12/ 2d 1d\n  holdfast diff --bucket shops 1d --by prefix",
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := b.checkForm(c, args, 2); err != nil {
+				return err
+			}
 			if b.place != "" {
 				return b.diff(a, c, args)
 			}

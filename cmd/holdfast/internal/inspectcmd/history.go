@@ -34,7 +34,7 @@ type historyFlags struct {
 func HistoryCommand(a *cli.App) *cobra.Command {
 	var f historyFlags
 	c := &cobra.Command{
-		Use: "history PATH", Short: "list and restore versions of a file, or list a bucket's changes", GroupID: cli.GroupMerchant, Args: f.bucket.args(1),
+		Use: "history PATH", Short: "list and restore versions of a file, or list a bucket's changes", GroupID: cli.GroupMerchant, Args: cobra.ArbitraryArgs,
 		Long: "Lists the versions of PATH, oldest first, with the first time and the last snapshot in which each\n" +
 			"was seen. A relative PATH begins at the working directory. Numbers depend on the snapshots that\n" +
 			"are chosen, so give --restore the same flags; scripts should use holdfast restore SNAP:PATH.\n\n" +
@@ -43,6 +43,9 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast history /srv/shop/prices.csv\n  holdfast history /srv/shop/prices.csv --restore 2 --target /tmp/old\n" +
 			"  holdfast history --bucket shops --since 2d --by key\n  holdfast history --bucket shops/12/ --key export --csv",
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.bucket.checkForm(c, args, 1); err != nil {
+				return err
+			}
 			if f.bucket.place != "" {
 				return f.bucket.history(a, c, args, f.keys)
 			}

@@ -200,7 +200,7 @@ func (s *story) pressUntil(button string, values form, result string) {
   const b = document.querySelector(%q);
   if (!b?.checkVisibility() || document.querySelector(".outcome.still")) return false;
   for (const [name, value] of Object.entries(%s ?? {})) Object.assign(b.form.elements.namedItem(name), {value, checked: true});
-  b.click();
+  b.click ? b.click() : b.dispatchEvent(new MouseEvent("click"));
   return true;
 })()`, button, fields)
 	var pressed time.Time
