@@ -352,7 +352,7 @@ func TestGone(t *testing.T) {
 		}
 		w.round()
 		got := w.of(m, h)
-		if got.State != ledger.HolderGone || got.Down < 24*time.Hour || w.now.Sub(got.Since) < 24*time.Hour || !strings.Contains(got.Why, "has been down since") {
+		if got.State != ledger.HolderGone || got.Down < 24*time.Hour || w.now.Sub(got.Since) < 24*time.Hour || !strings.Contains(got.Why, "has not served its shards since") {
 			t.Errorf("%s: %+v", name, got)
 		}
 		h.down = nil
