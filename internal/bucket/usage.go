@@ -108,15 +108,21 @@ func (b *Bucket) Room(key string, id UploadID, part int) (int64, error) {
 	if q == nil {
 		return math.MaxInt64, err
 	}
+	freed, err := b.Replaces(key, id, part)
+	return q.Room() + freed, err
+}
+
+// Replaces returns the bytes that a new version of a key, or a part of an upload, would free.
+func (b *Bucket) Replaces(key string, id UploadID, part int) (int64, error) {
 	if id != "" {
 		old, _, err := b.view.Get(b.partKey(id, part))
-		return q.Room() + sizeOf(old.Chunks), err
+		return sizeOf(old.Chunks), err
 	}
 	old, err := b.Object(key, Null)
 	if err == nil && b.Versioning != Versioned {
-		return q.Room() + old.Size, nil
+		return old.Size, nil
 	} else if Missing(err) {
 		err = nil
 	}
-	return q.Room(), err
+	return 0, err
 }

@@ -22,10 +22,11 @@ const (
 
 // ping asks a holder for its fence and its room.
 func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
-	query := logs.Query{From: logs.Name{Lane: w.cfg.Key.Public(), Epoch: logs.MaxNumber, Number: 1}, Writer: true}
+	query := logs.Query{From: logs.Name{Lane: w.cfg.Key.Public(), Epoch: logs.MaxNumber, Number: 1}}
 	for wait := time.Duration(0); pause(ctx, wait); {
 		w.mu.Lock()
 		taken := q.taken
+		query.Writer = !w.givesWay(b)
 		w.mu.Unlock()
 		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, Lease)
@@ -39,14 +40,25 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 		wait = Ping - took
 		w.mu.Lock()
 		q.trip = min(q.trip, took)
-		q.limit = taken + min(max(listing.Room, 0), mostRoom)
-		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced {
+		if query.Writer {
+			q.limit = taken + min(max(listing.Room, 0), mostRoom)
+		}
+		// SPEC: Such a call renews no lease, because a successor would not wait for it.
+		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced && query.Writer {
 			w.confirm(b, q, sent)
 		}
 		w.reviewNeeds()
 		w.review()
 		w.mu.Unlock()
 	}
+}
+
+// givesWay reports whether the holders are to think the writer gone. The lock is held.
+//
+// SPEC: A writer of a pair whose lease has run out, and which too few rows answer, asks the holders only as a reader.
+func (w *Writer) givesWay(b *bench) bool {
+	lapsed := time.Since(*w.lease.Load()) > Ping
+	return w.cfg.GivesWay && lapsed && !b.Enough(func(row int) bool { return b.queues[row].answers() })
 }
 
 func (q *queue) answers() bool { return time.Since(q.heard) < Lease }

@@ -52,19 +52,7 @@ func (h Header) changesIn(sealed io.ReaderAt, ids []seal.Identity, keys seal.Key
 			err = fmt.Errorf("open the record at %d in log %d: %w", h.At.Offset, h.At.Log, err)
 		}
 	}()
-	head := make([]byte, min(int(h.Sealed), seal.HeadSize))
-	if _, err := sealed.ReadAt(head, 0); err != nil {
-		return nil, err
-	}
-	key, err := seal.UnwrapHead(head, ids)
-	if err != nil {
-		return nil, err
-	}
-	section, err := seal.OpenSectionWithKey(sealed, int64(h.Sealed), key)
-	if err != nil {
-		return nil, err
-	}
-	chunks, err := section.Directory()
+	section, chunks, err := h.openSection(sealed, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -85,4 +73,22 @@ func (h Header) changesIn(sealed io.ReaderAt, ids []seal.Identity, keys seal.Key
 		changes = append(changes, plain...)
 	}
 	return changes, nil
+}
+
+// openSection returns the section with its directory.
+func (h Header) openSection(sealed io.ReaderAt, ids []seal.Identity) (*seal.Section, []seal.Row, error) {
+	head := make([]byte, min(int(h.Sealed), seal.HeadSize))
+	if _, err := sealed.ReadAt(head, 0); err != nil {
+		return nil, nil, err
+	}
+	key, err := seal.UnwrapHead(head, ids)
+	if err != nil {
+		return nil, nil, err
+	}
+	section, err := seal.OpenSectionWithKey(sealed, int64(h.Sealed), key)
+	if err != nil {
+		return nil, nil, err
+	}
+	chunks, err := section.Directory()
+	return section, chunks, err
 }

@@ -38,12 +38,7 @@ func (c Chain) Skim(ctx context.Context, at Position, each func(Skimmed) error) 
 		if !ok || ctx.Err() != nil {
 			return at, ctx.Err()
 		}
-		for _, w := range log.windows {
-			if w.ahead = min(2*w.ahead, readAhead); h.Sealed >= skimFrom {
-				w.ahead = skimAhead
-			}
-		}
-		section, err := log.section(ctx, h)
+		section, err := log.skim(ctx, h)
 		if err == nil {
 			err = each(Skimmed{h, section})
 		}
@@ -58,7 +53,13 @@ type readerAt func(p []byte, offset int64) (int, error)
 
 func (f readerAt) ReadAt(p []byte, offset int64) (int, error) { return f(p, offset) }
 
-func (l *logReader) section(ctx context.Context, h Header) (io.ReaderAt, error) {
+// skim returns the section of a record, and adapts how far rows are read ahead.
+func (l *logReader) skim(ctx context.Context, h Header) (io.ReaderAt, error) {
+	for _, w := range l.windows {
+		if w.ahead = min(2*w.ahead, readAhead); h.Sealed >= skimFrom {
+			w.ahead = skimAhead
+		}
+	}
 	if h.Sealed < skimFrom {
 		r, ok := l.record(ctx, h.At.Offset, &h.At)
 		if !ok {

@@ -51,6 +51,8 @@ type Config struct {
 	// Cut is told that the batch takes nothing more. The function that it returns is called when the record is
 	// durable, in the order of the records and before any caller learns of it. Both run alone, as a fill does.
 	Cut func(sealed uint32) (durable func(end Position))
+	// GivesWay says that a standby may take over while too few holders answer this writer.
+	GivesWay bool
 	// Now dates the start of each log; time.Now if nil.
 	Now func() time.Time
 }

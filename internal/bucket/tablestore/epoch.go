@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/ident"
 	"holdfast/seal"
 )
@@ -47,6 +48,8 @@ type epoch struct {
 	gathered []*change // since the last cut
 	scratch  []byte
 
+	prefixes prefixquota.Counts // of pending
+
 	// turn is held during a commit, and guards the rest.
 	turn      chan struct{}
 	after     ident.CID // the lane's newest commit
@@ -72,7 +75,7 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
 		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut,
-		Committed: e.scales.committed, Reserve: e.scales.reserve, Now: s.now,
+		Committed: e.scales.committed, Reserve: e.scales.reserve, Now: s.now, GivesWay: s.cfg.Standby,
 	})
 	if !h.Seatings[0].Tolerant() {
 		s.log.Warn(intolerant, "code", t.Code.String(), "faults", t.Faults)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/bucket/table"
 )
 
@@ -113,4 +114,20 @@ func countOn(v table.View, group []byte, q *table.Quota) error {
 	}
 	q.Uncounted = nil
 	return nil
+}
+
+func (t *tx) changedKeys(yield func([]byte) bool) {
+	for _, c := range t.changes {
+		if !yield(c.Key) {
+			return
+		}
+	}
+}
+
+// PrefixUsed returns what a prefix with a quota holds at least. It is exact after the epoch's first write that heeds that quota.
+func (s *Store) PrefixUsed(p prefixquota.Place) int64 {
+	if e := s.epoch.Load(); e != nil {
+		return e.prefixes.Used(p)
+	}
+	return 0
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -347,4 +348,56 @@ func (r *trio) step() string {
 	name := slices.Sorted(maps.Keys(steps))[r.random.IntN(len(steps))]
 	steps[name]()
 	return name
+}
+
+// cutOff cannot list the first node's logs while it is told so.
+type cutOff struct {
+	*memvault.Client
+	vault *memvault.Vault
+	cut   *atomic.Bool
+}
+
+type cutHolder struct {
+	logs.Holder
+	cut *atomic.Bool
+}
+
+func (c cutOff) Logs(node ident.PublicKey) logs.Holder {
+	if node == c.vault.Nodes[0].Node {
+		return cutHolder{c.Client.Logs(node), c.cut}
+	}
+	return c.Client.Logs(node)
+}
+
+func (h cutHolder) List(ctx context.Context, q logs.Query) (logs.Listing, error) {
+	if h.cut.Load() {
+		return logs.Listing{}, memvault.ErrDown
+	}
+	return h.Holder.List(ctx, q)
+}
+
+func TestAWriterWithoutAQuorumGivesWayOnlyToAStandbyWithOne(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		var cutA, cutB atomic.Bool
+		a := start(t, v, 1, standby, func(c *tablestore.Config) { c.Ledger = cutOff{v.Client(1), v, &cutA} })
+		b := start(t, v, 1, standby, func(c *tablestore.Config) { c.Ledger = cutOff{v.Client(1), v, &cutB} })
+		v.Nodes[3].Set(memvault.Down)
+		stored := objects{}
+		stored.put(a, "a", 100)
+		commits := len(v.Entries())
+		cutA.Store(true)
+		cutB.Store(true)
+		time.Sleep(2 * time.Minute)
+		cutA.Store(false)
+		cutB.Store(false)
+		within(t, 5*time.Second, a)
+		if staysWith(t, v, a, b); len(v.Entries()) != commits {
+			t.Fatal("an epoch has begun although neither had a quorum")
+		}
+		cutA.Store(true)
+		stored.put(within(t, 30*time.Second, b), "b", 100)
+		cutA.Store(false)
+		staysWith(t, v, b, a)
+		stored.areIn(t, b)
+	})
 }

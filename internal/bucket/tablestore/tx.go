@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/logs"
 )
@@ -46,7 +47,11 @@ func (e *epoch) update(ctx context.Context, kind journal.Room, change func(table
 	}
 	var refusal error
 	wrote := false
-	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(ctx, b, kind, change) })
+	run := func(b *journal.Batch) { wrote, refusal = e.run(ctx, b, kind, change) }
+	err := e.journal.Transact(ctx, run)
+	for err == nil && errors.Is(refusal, prefixquota.ErrCounting) { // change has not been called yet
+		err = e.journal.Transact(ctx, run)
+	}
 	switch {
 	case err != nil:
 		return refused(err)
@@ -82,6 +87,11 @@ func (e *epoch) run(ctx context.Context, b *journal.Batch, kind journal.Room, ch
 	}
 	defer v.close()
 	v.internal = internal
+	limit, err := e.prefixes.Prepare(v, prefixquota.Heeded(ctx))
+	if err != nil {
+		return false, err
+	}
+	before := *v
 	t := &tx{view: v, epoch: e, batch: b, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
 	if t.kind, t.room = kind, journal.RoomForRows; b.Room > kind {
 		t.room = max(b.Room, journal.RoomForDeletions)
@@ -97,6 +107,9 @@ func (e *epoch) run(ctx context.Context, b *journal.Batch, kind journal.Room, ch
 	}
 	if t.room == journal.RoomForVital || t.room == journal.RoomForDeletions && t.growth >= 0 {
 		return false, table.ErrFull
+	}
+	if err := e.prefixes.Record(&before, t, t.changedKeys, limit); err != nil {
+		return false, err
 	}
 	e.scales.put.Add(max(t.growth, 0))
 	e.begun.Store(t.number)
