@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/keys"
 	"holdfast/internal/gateway/s3"
@@ -36,6 +37,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	}
 	g.accessKeys = c.Keys
 	failures := &throttle{warn: g.cfg.Options.Warn}
+	fullPrefixes := &throttle{warn: g.cfg.Options.Warn}
 	config := s3.Config{
 		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
 		IgnoreACLs:      g.cfg.OnReadDevice() && !c.Anonymous,
@@ -44,7 +46,9 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		Finished: func(r s3.Record) {
 			g.meters.count(r)
 			g.noteLoss(r.Err)
-			if r.Code == s3.QuotaExceeded {
+			if r.PrefixFull {
+				fullPrefixes.tell(fmt.Sprintf("an upload did not fit the quota of %q", r.Bucket+"/"+bucket.TopPrefix(r.Key)))
+			} else if r.Code == s3.QuotaExceeded {
 				g.refusals.note(r.Bucket, g.now())
 			}
 			if r.Err != nil && !errors.Is(r.Err, context.Canceled) && !errors.Is(r.Err, table.ErrUnavailable) && r.Status >= http.StatusInternalServerError {

@@ -32,3 +32,15 @@ func MeasureBucket() Task[Measuring, table.State] {
 	}
 	return Task[Measuring, table.State]{Name: "measure-bucket", Run: run}
 }
+
+// HasObjects reports whether anything is stored below a prefix. The error may be bucket.ErrNoBucket.
+func HasObjects() Task[Measuring, bool] {
+	run := func(ctx context.Context, s *bucketvault.Store, m Measuring, _ Streams) (bool, error) {
+		b, err := bucket.Open(tablestore.Paged(ctx, s), m.Bucket)
+		if err != nil {
+			return false, err
+		}
+		return b.HasBelow(m.Prefix)
+	}
+	return Task[Measuring, bool]{Name: "has-objects", Run: run}
+}

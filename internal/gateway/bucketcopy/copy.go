@@ -87,7 +87,7 @@ func copyInto(ctx context.Context, from *Source, store *tablestore.Store, keeper
 		if b.Refused != nil || o.OnlyAdd {
 			continue
 		}
-		if err := copyQuota(ctx, from, store, bucket.Prefix(b.Name)); err != nil {
+		if err := errors.Join(copyQuota(ctx, from, store, bucket.Prefix(b.Name)), copyPrefixQuotas(ctx, from, store, b.Name)); err != nil {
 			return r, fmt.Errorf("copy the quota of bucket %s: %w", b.Name, err)
 		}
 	}

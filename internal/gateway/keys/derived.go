@@ -28,6 +28,9 @@ var (
 // Derived reports whether the key was computed from another one, whose Name it has.
 func (k *Key) Derived() bool { return k.parent != nil }
 
+// LocksFreely reports whether the key may set locks beyond a bucket's default where it may write.
+func (k *Key) LocksFreely() bool { return !k.Derived() || !k.parent.NoDerivedLocks }
+
 // derived returns the derived key with an ID, or nil if the ID is not that of one, or its parent is not in the set.
 func (s *Set) derived(id string) (*Key, s3key.Limits) {
 	parentID, l, err := s3key.Parse(id)
@@ -61,6 +64,16 @@ func (s *Set) Signer(id string, now time.Time) (*Key, error) {
 		return k, ErrRevoked
 	}
 	return k, nil
+}
+
+// Again returns the key that has signed a running request as this set has it, or nil if it was removed or revoked.
+// A derived key that has ended since the request began still counts, for as long as its revocation would be kept.
+func (s *Set) Again(signer *Key, began, now time.Time) *Key {
+	k, err := s.Signer(signer.ID, now.Add(-min(now.Sub(began), revocationGrace)))
+	if k == nil || err != nil || k.Secret != signer.Secret {
+		return nil
+	}
+	return k
 }
 
 // revocations has the IDs of derived keys with their ends, and each BUCKET/PREFIX/ with the last time of issue that it covers.

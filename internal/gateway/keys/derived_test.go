@@ -26,7 +26,7 @@ func TestRevocations(t *testing.T) {
 	check(t, Revoke(t.Context(), path, "shop", now.Add(time.Second/2), "photos/12/", one, "photos/A b/", "photos/a b/"))
 	check(t, Revoke(t.Context(), path, "ID1", now.Add(-time.Hour), "photos/12/")) // the clock has gone back
 	check(t, Add(t.Context(), path, Generate("other")))
-	_, err := Allow(t.Context(), path, "shop", []Right{{Actions: All}}, false) // it must revive none
+	_, err := Change(t.Context(), path, "shop", func(k *Key) { k.Rights, k.CreateBuckets = []Right{{Actions: All}}, false }) // it must revive none
 	check(t, err)
 	s, err := Load(path)
 	check(t, err)

@@ -68,15 +68,15 @@ func Add(ctx context.Context, path string, k Key) error {
 	return update(ctx, path, time.Now(), func(s *Set) ([]Key, error) { return append(s.All(), k), nil })
 }
 
-// Allow replaces the rights of the key with a name or an ID, and returns it. Its secret and its revocations stay.
+// Change changes the rights of the key with a name or an ID, and returns it. Its secret and its revocations stay.
 // It refuses with ErrNotFound or ErrInvalid.
-func Allow(ctx context.Context, path, nameOrID string, rights []Right, createBuckets bool) (changed Key, err error) {
+func Change(ctx context.Context, path, nameOrID string, change func(*Key)) (changed Key, err error) {
 	err = update(ctx, path, time.Now(), func(s *Set) ([]Key, error) {
 		k, err := s.Find(nameOrID)
 		if err != nil {
 			return nil, err
 		}
-		k.Rights, k.CreateBuckets = rights, createBuckets // the set is this call's own
+		change(k) // the set is this call's own
 		changed = *k
 		return s.All(), nil
 	})

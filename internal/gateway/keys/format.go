@@ -38,6 +38,8 @@ type entry struct {
 	Allow []string `toml:"allow,omitempty"`
 	// Whether the key may create buckets, and has all rights in those.
 	CreateBuckets bool `toml:"create_buckets,omitempty"`
+	// Whether its derived keys are denied any lock beyond a bucket's default.
+	NoDerivedLocks bool `toml:"no_derived_locks,omitempty"`
 	// Revoked [derived keys](../buckets.md#derived-keys), each as an ID, or as `TIME BUCKET/PREFIX/`. Default: none.
 	Revoked []string `toml:"revoked,omitempty"`
 }
@@ -52,7 +54,7 @@ func decode(data []byte) (*Set, error) {
 	}
 	keys := make([]Key, len(doc.Keys))
 	for i, e := range doc.Keys {
-		keys[i] = Key{ID: e.ID, Secret: e.Secret, Name: e.Name, CreateBuckets: e.CreateBuckets}
+		keys[i] = Key{ID: e.ID, Secret: e.Secret, Name: e.Name, CreateBuckets: e.CreateBuckets, NoDerivedLocks: e.NoDerivedLocks}
 		for _, text := range e.Allow {
 			r, err := ParseRight(text)
 			if err != nil {
@@ -97,7 +99,7 @@ func (k *Key) Revocations() (all []string) {
 func encode(s *Set) ([]byte, error) {
 	var doc document
 	for _, k := range s.keys {
-		e := entry{Name: k.Name, ID: k.ID, Secret: k.Secret, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations()}
+		e := entry{Name: k.Name, ID: k.ID, Secret: k.Secret, CreateBuckets: k.CreateBuckets, NoDerivedLocks: k.NoDerivedLocks, Revoked: k.Revocations()}
 		for _, r := range k.Rights {
 			e.Allow = append(e.Allow, r.String())
 		}

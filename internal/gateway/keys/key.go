@@ -24,6 +24,8 @@ type Key struct {
 	Rights []Right
 	// CreateBuckets lets the key create buckets, and gives it all rights in those that it owns.
 	CreateBuckets bool
+	// NoDerivedLocks denies the keys that are derived from it any lock beyond a bucket's default.
+	NoDerivedLocks bool
 
 	revoked revocations // of the keys that were derived from it
 	parent  *Key        // of a derived key
@@ -63,6 +65,13 @@ func (k *Key) Sees(b Bucket) bool {
 		return false
 	}
 	return k.owns(b) || slices.ContainsFunc(k.Rights, func(r Right) bool { return r.inBucket(b.Name) })
+}
+
+// Reaches reports whether the key can have a right to any object below a prefix, whoever owns the bucket.
+func (k *Key) Reaches(bucket, prefix string) bool {
+	return k.CreateBuckets || slices.ContainsFunc(k.Rights, func(r Right) bool {
+		return r.inBucket(bucket) && (strings.HasPrefix(prefix, r.Prefix) || strings.HasPrefix(r.Prefix, prefix))
+	})
 }
 
 // MayCreate reports whether the key may create any bucket, or would administer this one.

@@ -75,7 +75,10 @@ func (c *call) createBucket() error {
 	if err != nil {
 		return err
 	}
-	err = c.config.Store.Update(c.ctx(), func(tx table.Tx) error {
+	err = c.transact(func(tx table.Tx) error {
+		if !c.who.MayCreate(c.bucket) { // its rights may have changed
+			return denied()
+		}
 		if _, err := bucket.Create(tx, c.bucket, s); !errors.Is(err, bucket.ErrExists) {
 			return err
 		}

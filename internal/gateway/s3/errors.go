@@ -9,11 +9,12 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/s3/sigv4"
 )
 
-// QuotaExceeded is the Code of a request that a bucket's quota has refused.
+// QuotaExceeded is the Code of a request that a quota has refused.
 const QuotaExceeded = "QuotaExceeded"
 
 func refuse(status int, code, format string, args ...any) error {
@@ -62,6 +63,7 @@ func spell(err error) *sigv4.Error {
 		{bucket.ErrCondition, http.StatusPreconditionFailed, "PreconditionFailed"},
 		{bucket.ErrChanged, http.StatusServiceUnavailable, "SlowDown"},
 		{table.ErrFull, http.StatusInsufficientStorage, "InsufficientStorage"},
+		{prefixquota.ErrExceeded, http.StatusForbidden, QuotaExceeded},
 		{table.ErrQuota, http.StatusForbidden, QuotaExceeded},
 		{table.ErrReadOnly, http.StatusForbidden, "AccessDenied"},
 		{table.ErrLost, http.StatusInternalServerError, "DataLost"}, // never 404, on which a mirror would delete its copy
@@ -109,6 +111,7 @@ func (c *call) fail(err error) {
 		e.Message += " " + sentence(errors.New(state.Shortage()))
 	}
 	c.record.Code = e.Code
+	c.record.PrefixFull = errors.Is(err, prefixquota.ErrExceeded)
 	if e.Status >= http.StatusInternalServerError {
 		c.record.Err = err
 	}

@@ -92,7 +92,7 @@ func (d *download) send(span bucket.Span) (err error) {
 			}
 		case c.sent >= firstTurn || c.cramped:
 			d.turn = math.MaxInt64
-		case span.Len() > table.ChunkSize && starts.TryAcquire(firstTurn):
+		case span.Len() > table.ChunkSize && !c.crowded && starts.TryAcquire(firstTurn):
 			d.turn, start = firstTurn, share{of: starts, bytes: firstTurn}
 		default:
 			d.turn = c.sent + 1 // the turns double

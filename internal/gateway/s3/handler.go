@@ -25,7 +25,7 @@ const StaleHeader = "X-Holdfast-Stale"
 // Config is what a Handler needs. Only Store and Keys are required.
 type Config struct {
 	Store table.Store
-	Keys  func() *keys.Set // is called once for each request
+	Keys  func() *keys.Set // is called for each request, and again in its transactions
 	// Domains are the host names below which a name selects a bucket. External's is one too.
 	Domains []string
 	// External is the address that clients use if a proxy stands in front.
@@ -64,6 +64,8 @@ type Record struct {
 	Sent      int64
 	Aborted   bool  // the response was cut off after it had begun
 	Err       error // the cause of a status from 500 on, or of an abort
+
+	PrefixFull bool // the quota that has refused it is that of a prefix
 }
 
 // Handler answers S3 requests. It needs paths as clients sent them, so no http.ServeMux may stand before it.
@@ -115,6 +117,10 @@ type call struct {
 	reserved    share
 	cramped     bool        // the disk had no room for spools when it last took a share
 	spool       spool.Spool // of the response
+
+	cancel  context.CancelFunc // ends the request
+	leave   func()             // ends its transfer; nil unless it was admitted as one
+	crowded bool               // its tenant has no room for long first turns
 }
 
 func (c *call) ctx() context.Context      { return c.request.Context() }
@@ -143,13 +149,15 @@ func (c *call) identify(id string) (err error) {
 	if err != nil {
 		return refuse(http.StatusForbidden, "AccessDenied", "Access Denied: %s. Ask its issuer for a new key.", err.Error())
 	}
-	protect(c.ctx())
+	protect(c.ctx(), c.tenant(), c.cancel)
 	return nil
 }
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := &call{Handler: h, request: *r, wire: newWire(w, r), spool: spool.Spool{Dir: h.config.SpoolDir}}
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	c := &call{Handler: h, request: *r.WithContext(ctx), cancel: cancel, wire: newWire(w, r), spool: spool.Spool{Dir: h.config.SpoolDir}}
 	c.request.Body = &c.wire
 	c.record = Record{ID: fmt.Sprintf("%016X", rand.Uint64()), Start: h.config.Now(), Remote: r.RemoteAddr, Method: r.Method, Operation: "Unknown"}
 	defer c.finish()
@@ -194,6 +202,9 @@ func (c *call) begin(status int) {
 func (c *call) finish() {
 	c.reserved.release()
 	c.spool.Close()
+	if c.leave != nil {
+		c.leave()
+	}
 	if c.config.Finished == nil {
 		return
 	}

@@ -86,25 +86,9 @@ func (c *call) receive(u table.Upload, expected checksum.Expected, part int) (bu
 	return digest, err
 }
 
-// room returns how long the body may be under the bucket's quota, or refuses one that is known to be longer. The transaction
-// decides again, but by then the body has taken space at the nodes.
-func (c *call) room(part int) (room int64, err error) {
-	var id bucket.UploadID
-	if part > 0 {
-		id, _ = bucket.ParseUploadID(c.query("uploadId")) // the upload was found by it
-	}
-	err = c.view(nil, func(b *bucket.Bucket) (err error) {
-		if room, err = b.Room(c.key, id, part); err == nil && c.signed.Length > room {
-			return table.ErrQuota
-		}
-		return err
-	})
-	return room, err
-}
-
 // stream works on three chunks at once: it receives one (with its SHA-256), digests one, and stores one.
 // A chunk that has arrived never waits for the next.
-func (c *call) stream(u table.Upload, d *digester, room int64) error {
+func (c *call) stream(u table.Upload, d *digester, room allowance) error {
 	ctx, stop := context.WithCancel(c.ctx())
 	defer stop()
 	received, digested := make(chan piece), make(chan piece)
@@ -132,8 +116,10 @@ func (c *call) stream(u table.Upload, d *digester, room int64) error {
 		p, readErr = c.collect(c.signed.Body, table.ChunkSize, table.ChunkSize)
 		if size += int64(len(p.data)); size > bucket.MaxPart {
 			readErr = tooLarge()
-		} else if size > room {
-			readErr = table.ErrQuota
+		} else if size > room.bytes {
+			readErr = room.refusal
+		} else if readErr == nil {
+			readErr = c.recheck()
 		}
 		if readErr != nil && readErr != io.EOF {
 			stop()

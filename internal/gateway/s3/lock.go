@@ -80,6 +80,17 @@ func (c *call) checkNewLock(l bucket.Lock, otherwise bucket.Retention) error {
 	return nil
 }
 
+// mayLock judges a lock that the request asks for, on a version that was written at some time.
+//
+// SPEC: With `no_derived_locks` in its parent's entry, a derived key sets no legal hold, and no retention that is stricter or ends later than the bucket's default.
+func (c *call) mayLock(b *bucket.Bucket, l bucket.Lock, written time.Time) error {
+	byDefault := bucket.Lock{Mode: b.Default.Mode, Until: b.Default.Until(written.UTC())}
+	if c.who.LocksFreely() || byDefault.Covers(l, c.config.Now()) {
+		return nil
+	}
+	return refuse(http.StatusForbidden, "AccessDenied", "Access Denied: this key may set no lock beyond the bucket's default retention.")
+}
+
 func (c *call) setLock(l bucket.Lock) {
 	if l.Mode != bucket.NoMode {
 		c.set(lockMode, modeNames()[l.Mode])
@@ -134,9 +145,13 @@ func (c *call) putRetention() error {
 	if err != nil {
 		return err
 	}
-	return c.amend(keys.Write, 0, func(_ *bucket.Bucket, a *bucket.Attributes) error {
+	return c.amend(keys.Write, 0, func(b *bucket.Bucket, a *bucket.Attributes) error {
+		o, err := c.addressed(b, keys.Write, 0)
+		if err != nil {
+			return err
+		}
 		a.Lock.Mode, a.Lock.Until = l.Mode, l.Until
-		return nil
+		return c.mayLock(b, l, o.Modified)
 	})
 }
 
@@ -170,7 +185,7 @@ func (c *call) putLegalHold() error {
 			return refuse(http.StatusForbidden, "AccessDenied", "Lifting a legal hold needs a key with the right admin.")
 		}
 		a.Lock.Hold = hold
-		return nil
+		return c.mayLock(b, bucket.Lock{Hold: hold}, c.config.Now())
 	})
 }
 

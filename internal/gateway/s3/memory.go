@@ -28,6 +28,8 @@ type budget struct {
 	short, long *semaphore.Weighted
 	// starts is room in the spools for the first turns of downloads. It is only tried.
 	starts *semaphore.Weighted
+	// transfers keeps one tenant from taking all of the spools, or of direct while the disk has no room for those.
+	transfers *transfers
 }
 
 // memory has separate budgets, so that a client which pipes downloads into uploads cannot block itself, and anonymous
@@ -43,12 +45,12 @@ func newMemory() memory {
 	}
 	mib := func(n int64) *semaphore.Weighted { return semaphore.NewWeighted(n << 20) }
 	m := memory{
-		receive:   budget{direct: mib(48), short: mib(xmlCost * maxListXML >> 20), long: mib(16)},
-		send:      budget{direct: mib(96), short: mib(16), long: mib(32), starts: mib(128)},
+		receive:   budget{direct: mib(48), short: mib(xmlCost * maxListXML >> 20), long: mib(16), transfers: newTransfers()},
+		send:      budget{direct: mib(96), short: mib(16), long: mib(32), starts: mib(128), transfers: newTransfers()},
 		anonymous: budget{direct: mib(32), short: mib(8), long: mib(24), starts: mib(64)},
 		small:     pool(smallBody), large: pool(table.ChunkSize),
 	}
-	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(32)}
+	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(32), transfers: m.send.transfers}
 	return m
 }
 
@@ -78,6 +80,9 @@ func (c *call) own(b budget) budget {
 func (c *call) tryDirect(b budget, bytes int64) (share, error) {
 	if bytes <= smallBody {
 		return share{direct: true}, nil
+	}
+	if err := c.admit(b); err != nil {
+		return share{}, err
 	}
 	of := c.own(b).direct
 	if c.cramped = !spool.HasRoom(c.config.SpoolDir, c.who == nil); c.cramped {

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
@@ -67,7 +68,7 @@ func (c *call) newAttributes() (a bucket.Attributes, err error) {
 			return err
 		}
 		retention = b.Default
-		return b.Admits(a.Lock)
+		return cmp.Or(b.Admits(a.Lock), c.mayLock(b, a.Lock, c.config.Now()))
 	})
 	if err != nil {
 		return a, err

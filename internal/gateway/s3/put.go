@@ -71,6 +71,7 @@ func (c *call) postObject() error {
 	if err := cmp.Or(checkAddress(c.bucket, c.key), c.checkHeaders(fields, matches|noneMatches|locks)); err != nil {
 		return err
 	}
+	protect(c.ctx(), c.tenant(), c.cancel) // only now is its prefix known
 	a, err := c.newAttributes()
 	if text := fields.Get("Tagging"); err == nil && text != "" {
 		var t tagging

@@ -160,7 +160,7 @@ func (c *call) settings(check func(*bucket.Bucket) error) (s bucket.Settings, er
 
 // update changes the request's bucket, if check admits the request within the same transaction.
 func (c *call) update(check func(*bucket.Bucket) error, change func(table.Tx, *bucket.Editor) error) error {
-	return c.config.Store.Update(table.WithinQuota(c.ctx()), func(tx table.Tx) error {
+	return c.transact(func(tx table.Tx) error {
 		e, err := bucket.Edit(tx, c.bucket)
 		if err != nil {
 			return c.judge(c.bucket, nil, err, expectedOwner)

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 )
@@ -29,9 +30,7 @@ func NewServer(h http.Handler) *http.Server {
 	}
 }
 
-// connections limits how many are open. A new one displaces the one that has waited longest for a request, so silent
-// clients cannot lock others out. If few are waiting, and so may have only just come, it displaces the oldest request
-// without a key instead. If all others have a request with a key, the new one is closed.
+// connections limits how many are open. Beyond the limit, each new one displaces another.
 type connections struct {
 	limit int
 
@@ -43,6 +42,10 @@ type connections struct {
 type connection struct {
 	since        uint64 // when it got or ended a request
 	busy, signed bool
+
+	// These are set if it is signed.
+	tenant tenant
+	cancel context.CancelFunc
 }
 
 type protectKey struct{}
@@ -53,19 +56,19 @@ func newConnections(limit int) *connections {
 
 func (all *connections) accept(ctx context.Context, conn net.Conn) context.Context {
 	limitUnsent(beneathTLS(conn))
-	return context.WithValue(ctx, protectKey{}, func() {
+	return context.WithValue(ctx, protectKey{}, func(t tenant, cancel context.CancelFunc) {
 		all.mu.Lock()
 		defer all.mu.Unlock()
-		if _, open := all.open[conn]; open {
-			all.open[conn] = connection{busy: true, signed: true}
+		if c, open := all.open[conn]; open {
+			all.open[conn] = connection{since: c.since, busy: true, signed: true, tenant: t, cancel: cancel}
 		}
 	})
 }
 
-// protect keeps the connection of a request from being displaced until that request ends.
-func protect(ctx context.Context) {
-	if mark, ok := ctx.Value(protectKey{}).(func()); ok {
-		mark()
+// protect counts the connection of a request for a tenant until that request ends. Cancel is called if it is displaced.
+func protect(ctx context.Context, t tenant, cancel context.CancelFunc) {
+	if mark, ok := ctx.Value(protectKey{}).(func(tenant, context.CancelFunc)); ok {
+		mark(t, cancel)
 	}
 }
 
@@ -81,12 +84,41 @@ func (all *connections) change(conn net.Conn, state http.ConnState) {
 	if len(all.open) <= all.limit {
 		return
 	}
-	conn, waiting := all.oldest(false)
-	if unsigned, n := all.oldest(true); n > 0 && waiting <= all.limit/16 {
-		conn = unsigned
+	conn = all.displaced()
+	if c := all.open[conn]; c.signed {
+		defer c.cancel()
 	}
 	delete(all.open, conn)
 	_ = beneathTLS(conn).Close() // that of TLS would write, and could wait
+}
+
+// displaced chooses the connection that must go. A few may wait or lack a key, since they may have only just come,
+// or be a balancer's checks.
+func (all *connections) displaced() net.Conn {
+	for _, busy := range []bool{false, true} {
+		if conn, n := all.oldest(busy); n > all.limit/16 {
+			return conn
+		}
+	}
+	return all.newestOfBusiest()
+}
+
+// newestOfBusiest returns the newest request of the tenant that has the most, in the group that has the most.
+func (all *connections) newestOfBusiest() (newest net.Conn) {
+	held := loads{}
+	for _, c := range all.open {
+		if c.signed {
+			held.add(c.tenant, 1)
+		}
+	}
+	var highest [3]int64
+	for conn, c := range all.open {
+		rank := [3]int64{held.ofGroup(c.tenant), held[c.tenant], int64(c.since)}
+		if slices.Compare(rank[:], highest[:]) > 0 {
+			newest, highest = conn, rank
+		}
+	}
+	return newest
 }
 
 // oldest returns the first of the waiting connections, or of those with a request without a key, and their number.

@@ -128,7 +128,7 @@ func TestNewConnectionsDisplaceWaitingOnes(t *testing.T) {
 	} {
 		all.change(&conns[step.conn], step.state)
 		if step.state == http.StateActive {
-			protect(all.accept(t.Context(), &conns[step.conn]))
+			protect(all.accept(t.Context(), &conns[step.conn]), tenant{"a", "b"}, func() {})
 		}
 	}
 	for i, conn := range conns {
@@ -145,7 +145,7 @@ func TestRequestsWithoutAKeyCannotTakeAllConnections(t *testing.T) {
 			all.change(&conns[i], http.StateActive)
 		}
 		if i == 0 {
-			protect(all.accept(t.Context(), &conns[i]))
+			protect(all.accept(t.Context(), &conns[i]), tenant{"a", "b"}, func() {})
 		}
 	}
 	for i, conn := range conns {

@@ -18,6 +18,7 @@ import (
 const (
 	sealedBlock = 32 << 10
 	blockSize   = sealedBlock - 16 // leaves room for the tag
+	forTable    = 128 << 20        // of the disk
 )
 
 // Spool is a queue of bytes that takes at most 64 KiB of memory. It is for one goroutine, and must be closed.
@@ -44,8 +45,11 @@ func Sweep(dir string) {
 // clients leave some for those with a key.
 func HasRoom(dir string, anonymous bool) bool {
 	free := diskspace.Free(dir)
-	return free >= 192<<20 || free >= 128<<20 && !anonymous
+	return free >= 192<<20 || free >= forTable && !anonymous
 }
+
+// Room returns how many more bytes the spools of clients with a key may take in a folder.
+func Room(dir string) int64 { return max(0, diskspace.Free(dir)-forTable) }
 
 // Len returns how many bytes it holds.
 func (s *Spool) Len() int64 { return s.blocks*blockSize + int64(len(s.tail)) }

@@ -44,21 +44,32 @@ func (forgetMessage) MessageType() string { return "bucket_forget" }
 func forgetCommand(a *cli.App) *cobra.Command {
 	var f bucketpast.Forgetting
 	var older, phrase string
-	var apply, compact bool
+	var apply, compact, erasing bool
 	c := &cobra.Command{
-		Use: "forget --older-than AGE | --state ID", Short: "request the deletion of the buckets' old states, to free space", Args: cli.Exactly(0),
+		Use: "forget --older-than AGE | --state ID | --erase", Short: "request the deletion of the buckets' old states, to free space", Args: cli.Exactly(0),
 		Long: "Deleted and overwritten objects take space for as long as a commit has them. This requests the\n" +
 			"deletion of the commits that no later time needs, those of a replaced gateway too. It concerns\n" +
 			"all buckets, and never their present content. Afterwards they cannot be rewound beyond that time,\n" +
 			"except to the held states of the long past. Those go only when --state names them.\n\n" +
+			"Deleted data also stays for as long as live data shares its log. --erase copies that live data, so\n" +
+			"the deleted data goes with the states from before now. Run it on the machine of the gateway that writes.\n\n" +
 			"Without --apply it only shows what it would request. The request takes the steps of any deletion.",
 		Example: "  holdfast bucket forget --older-than 30d\n  holdfast bucket forget --older-than 30d --apply\n" +
-			"  holdfast bucket forget --state 9e07c1aa --apply",
+			"  holdfast bucket forget --state 9e07c1aa --apply\n  holdfast bucket forget --erase",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
+			f.DryRun = f.DryRun || !apply
+			if namesNothing := older == "" && len(f.States) == 0 && !f.Locked; erasing && namesNothing {
+				return erase(c.Context(), a, f.DryRun)
+			}
 			if f.Before, err = forgetBefore(f, older, a.Clock()); err != nil {
 				return err
 			}
-			f.DryRun = f.DryRun || !apply
+			if erasing {
+				if err := erase(c.Context(), a, f.DryRun); err != nil {
+					return err
+				}
+				f.Before, _ = forgetBefore(f, older, a.Clock()) // an age counts from the end of the copying
+			}
 			if compact && !f.DryRun {
 				if err := compactHeld(c.Context(), a); err != nil {
 					return err
@@ -70,6 +81,7 @@ func forgetCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&older, "older-than", "", "give up the states that are older than this `age`, such as 30d, or than a time")
 	c.Flags().StringArrayVar(&f.States, "state", nil, "give up the held state with this `ID`, or those of a day, month or year; can be repeated")
 	c.Flags().BoolVar(&compact, "compact", false, "first copy live data out of mostly deleted logs, also those of held states")
+	c.Flags().BoolVar(&erasing, "erase", false, "first copy live data out of every log with deleted content")
 	c.Flags().BoolVar(&apply, "apply", false, "make the request")
 	c.Flags().BoolVarP(&f.DryRun, "dry-run", "n", false, "only show what would be requested, even with --apply")
 	c.Flags().BoolVar(&f.Locked, "drop-locked", false, "also name commits that are held for governance mode or a legal hold")

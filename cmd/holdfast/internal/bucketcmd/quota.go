@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
@@ -26,15 +27,28 @@ type quotaMessage struct {
 func (quotaMessage) MessageType() string { return "bucket_quota" }
 
 func quotaCommand(a *cli.App) *cobra.Command {
-	return &cobra.Command{
-		Use: "quota NAME [SIZE | none]", Short: "show or set how much a bucket may hold", Args: cli.Between(1, 2),
+	var each bool
+	c := &cobra.Command{
+		Use: "quota NAME[/PREFIX/] [SIZE | none]", Short: "show or set how much a bucket or a prefix may hold", Args: cli.Between(1, 2),
 		Long: "Limits the bytes of a bucket's objects, old versions and unfinished uploads together. Uploads that do\n" +
 			"not fit are refused, and raise an alarm. Deletions and rewinds always work. No S3 client can change\n" +
-			"a quota. Set it on the machine of the gateway that writes.",
-		Example:           "  holdfast bucket quota photos 500GB\n  holdfast bucket quota photos none",
+			"a quota. Set it on the machine of the gateway that writes.\n\n" +
+			"--each-prefix sets the default for every top-level prefix. NAME/PREFIX/ makes an exception, and the\n" +
+			"size default ends it. A full prefix raises no alarm.",
+		Example: "  holdfast bucket quota photos 500GB\n  holdfast bucket quota photos none\n" +
+			"  holdfast bucket quota shops 2GB --each-prefix\n  holdfast bucket quota shops/12/ 50GB",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
-			l, err := parseLimiting(args)
+			name, prefix, err := bucketAndPrefix(args[0])
+			switch {
+			case err != nil:
+				return err
+			case each && prefix != "":
+				return exit.Usagef("--each-prefix needs a bucket without a prefix")
+			case each || prefix != "":
+				return prefixQuota(c.Context(), a, prefixquota.Place{Bucket: name, Prefix: prefix}, args[1:])
+			}
+			l, err := parseLimiting(name, args[1:])
 			if err != nil {
 				return err
 			}
@@ -46,24 +60,24 @@ func quotaCommand(a *cli.App) *cobra.Command {
 				q, err := task.Do(c.Context(), client, l, gateway.Streams{})
 				if err == nil {
 					printQuota(a, l.Bucket, q)
+					mentionPrefixQuotas(c.Context(), a, client, name)
 				}
 				return err
 			})
 		},
 	}
+	c.Flags().BoolVar(&each, "each-prefix", false, "show or set the quota that each top-level prefix has")
+	return c
 }
 
-func parseLimiting(args []string) (gateway.Limiting, error) {
-	name, prefix, err := bucketAndPrefix(args[0])
+func parseLimiting(name string, args []string) (gateway.Limiting, error) {
 	switch {
-	case err != nil:
-		return gateway.Limiting{}, err
-	case prefix != "" || bucket.Internal(name):
-		return gateway.Limiting{}, exit.Usagef("%q cannot have a quota; only a whole S3 bucket can", args[0])
-	case len(args) == 1 || strings.EqualFold(args[1], "none"):
+	case bucket.Internal(name):
+		return gateway.Limiting{}, exit.Usagef("%q cannot have a quota; only an S3 bucket can", name)
+	case len(args) == 0 || strings.EqualFold(args[0], "none"):
 		return gateway.Limiting{Bucket: name, Limit: -1}, nil
 	}
-	size, err := typed.ParseSize(args[1])
+	size, err := typed.ParseSize(args[0])
 	if err != nil {
 		return gateway.Limiting{}, exit.Usagef("%w; none removes the quota", err)
 	}

@@ -43,6 +43,7 @@ func causes(otherWriter string) []cause {
 		{tablestore.ErrFuture, exit.Usage, "give a past time, such as 2026-03-01T14:30:00, or 2h for two hours ago"},
 		{changes.ErrForgotten, exit.Failed, "nothing was changed; give a later --since, or bring back deleted objects with --to TIME --missing"},
 		{gateway.ErrTooEarly, exit.Failed, "nothing was changed; choose a later time, or one from holdfast hold list"},
+		{tablestore.ErrNotErased, exit.Failed, "run the command again once there is room and the uploads have ended; holdfast check finds damage"},
 		{tablestore.ErrNoState, exit.Usage, "holdfast hold list shows the held states"},
 		{bucketpast.ErrNewest, exit.Failed, "delete the objects, and repeat this command after the gateway's next commit"},
 		{bucketpast.ErrLocked, exit.Forbidden, "nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates"},

@@ -140,6 +140,9 @@ func (d *decision) aboutBucket(ctx context.Context, a *cli.App) error {
 	if err != nil && (!trustee || !errors.Is(err, tablestore.ErrOtherWriter)) {
 		return err
 	}
+	if len(ended.texts) == 0 && bucket.ValidName(d.bucket) {
+		warnIfNoBucket(ctx, a, d.bucket)
+	}
 	return d.print(a, bucketWords(d.bucket), ended)
 }
 

@@ -182,6 +182,7 @@ func keyRevoke(a *cli.App) *cobra.Command {
 					a.Printf("revoked the derived key %s\n", target)
 				}
 			}
+			warnUnmatched(c.Context(), a, args[0], args[1:])
 			return nil
 		},
 	}

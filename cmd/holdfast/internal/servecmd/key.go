@@ -20,6 +20,7 @@ import (
 )
 
 const (
+	noDerivedLocks = "no-derived-locks"
 	// keyLockTime is how long a change of the keys waits for another one.
 	keyLockTime = 30 * time.Second
 	maxSecret   = 4 << 10
@@ -36,6 +37,8 @@ type keyMessage struct {
 	CreateBuckets bool     `json:"create_buckets"`
 	Revoked       []string `json:"revoked,omitempty"` // derived keys, each as an ID, or as a time and BUCKET/PREFIX/
 
+	NoDerivedLocks bool `json:"no_derived_locks,omitempty"` // its derived keys set no lock beyond a bucket's default
+
 	removed bool
 }
 
@@ -47,7 +50,7 @@ func (m keyMessage) MessageType() string {
 }
 
 func messageOf(k keys.Key) keyMessage {
-	m := keyMessage{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations()}
+	m := keyMessage{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations(), NoDerivedLocks: k.NoDerivedLocks}
 	for _, r := range k.Rights {
 		m.Allow = append(m.Allow, r.String())
 	}
@@ -60,13 +63,16 @@ func (m keyMessage) rights() string {
 	if m.CreateBuckets {
 		all = append(all, "create-buckets")
 	}
+	if m.NoDerivedLocks {
+		all = append(all, noDerivedLocks)
+	}
 	return cmp.Or(strings.Join(all, " "), "none")
 }
 
 func keyCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "key", Short: "manage the access keys of S3 clients",
-		Long:    "Access keys are kept on this machine, beside the vault's profile. A running gateway applies a change\nfrom the next request on.",
+		Long:    "Access keys are kept on this machine, beside the vault's profile. A running gateway applies a change\nat once, also to running uploads.",
 		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key list",
 	}
 	c.AddCommand(keyAdd(a), keyList(a), keyChange(a), keyRemove(a), keyDerive(a), keyRevoke(a))
@@ -77,6 +83,7 @@ func keyCommand(a *cli.App) *cobra.Command {
 type newKey struct {
 	allow      []string
 	create     bool
+	noLocks    bool
 	id, secret string
 }
 
@@ -115,17 +122,21 @@ func keyAdd(a *cli.App) *cobra.Command {
 func (f *newKey) rightsFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.allow, "allow", nil, "a `right`, such as read,write:photos/2026/; can be repeated")
 	c.Flags().BoolVar(&f.create, "create-buckets", false, "let the key create buckets, and do everything in those")
+	c.Flags().BoolVar(&f.noLocks, noDerivedLocks, false, "deny its derived keys any lock beyond a bucket's default; =false allows them")
 }
 
 func keyChange(a *cli.App) *cobra.Command {
 	var f newKey
 	c := &cobra.Command{
 		Use: "change NAME --allow RIGHT", Short: "replace the rights of an access key", Args: cli.Exactly(1),
-		Long:    "Name all rights that the key is to have. It keeps its ID, its secret and the revocations of its derived keys.",
+		Long: "Name all rights that the key is to have. It keeps its ID, its secret and the revocations of its derived keys.\n" +
+			"--no-derived-locks changes only when it is given, and alone it leaves the rights as they are.",
 		Example: "  holdfast s3 key change platform --allow all:shops --allow all:invoices",
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(f.allow) == 0 && !f.create {
-				return exit.Usagef("--allow or --create-buckets is needed")
+			setsRights := len(f.allow) > 0 || f.create
+			setsLocks := c.Flags().Changed(noDerivedLocks)
+			if !setsRights && !setsLocks {
+				return exit.Usagef("--allow or --create-buckets is needed, or --no-derived-locks")
 			}
 			k, err := f.key(a, args[0])
 			if err != nil {
@@ -137,7 +148,15 @@ func keyChange(a *cli.App) *cobra.Command {
 			}
 			ctx, cancel := context.WithTimeout(c.Context(), keyLockTime)
 			defer cancel()
-			if k, err = keys.Allow(ctx, config.Home.AccessKeyFile(config.Name), args[0], k.Rights, k.CreateBuckets); err == nil {
+			change := func(stored *keys.Key) {
+				if setsRights {
+					stored.Rights, stored.CreateBuckets = k.Rights, k.CreateBuckets
+				}
+				if setsLocks {
+					stored.NoDerivedLocks = f.noLocks
+				}
+			}
+			if k, err = keys.Change(ctx, config.Home.AccessKeyFile(config.Name), args[0], change); err == nil {
 				printKeys(a, []keys.Key{k})
 			}
 			return explainKeys(err)
@@ -149,6 +168,7 @@ func keyChange(a *cli.App) *cobra.Command {
 
 func (f *newKey) key(a *cli.App, name string) (keys.Key, error) {
 	k := keys.Generate(name)
+	k.NoDerivedLocks = f.noLocks
 	for _, text := range f.allow {
 		r, err := keys.ParseRight(text)
 		if err != nil {

@@ -61,8 +61,7 @@ type (
 
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !authorized(r, s.config.Tokens()) {
-		w.Header().Set("WWW-Authenticate", "Bearer")
-		refuse(w, http.StatusUnauthorized, "UNAUTHORIZED", "the access token is missing or invalid")
+		s.fail(w, r, errToken)
 		return
 	}
 	s.mux.ServeHTTP(w, r)
@@ -93,6 +92,9 @@ func (s *Service) fail(w http.ResponseWriter, r *http.Request, err error) {
 		err = table.ErrUnavailable
 	}
 	switch {
+	case errors.Is(err, errToken):
+		w.Header().Set("WWW-Authenticate", "Bearer")
+		refuse(w, http.StatusUnauthorized, "UNAUTHORIZED", errToken.Error())
 	case errors.Is(err, errRequest):
 		refuse(w, http.StatusBadRequest, "BAD_REQUEST", err.Error())
 	case errors.Is(err, ipfs.ErrNoPin):
@@ -142,7 +144,7 @@ func (s *Service) add(w http.ResponseWriter, r *http.Request) error {
 		return fmt.Errorf("%w: a pin may have a name of %d characters, %d origins and %d entries of meta", errRequest, maxName, maxOrigins, maxMeta)
 	}
 	old := r.PathValue("id")
-	queued, err := ipfs.Queue(r.Context(), s.config.Store, ipfs.Pin{Root: root, Name: p.Name, Origins: p.Origins, Meta: p.Meta, From: sender(r)}, old)
+	queued, err := ipfs.Queue(r.Context(), s.storeFor(r), ipfs.Pin{Root: root, Name: p.Name, Origins: p.Origins, Meta: p.Meta, From: sender(r)}, old)
 	if err != nil {
 		return err
 	}
@@ -172,7 +174,7 @@ func (s *Service) get(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Service) remove(w http.ResponseWriter, r *http.Request) error {
-	err := ipfs.Unpin(r.Context(), s.config.Store, r.PathValue("id"))
+	err := ipfs.Unpin(r.Context(), s.storeFor(r), r.PathValue("id"))
 	if err == nil {
 		s.stop(r.PathValue("id"))
 		s.wakeUp()

@@ -1,10 +1,13 @@
 package pinning
 
 import (
+	"context"
 	"crypto/subtle"
+	"errors"
 	"net/http"
 	"strings"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/keys"
 )
 
@@ -16,4 +19,26 @@ func authorized(r *http.Request, tokens *keys.Set) bool {
 	id, _, _ := strings.Cut(token, ".")
 	k, ok := tokens.ByID(id)
 	return ok && strings.EqualFold(scheme, "Bearer") && subtle.ConstantTimeCompare([]byte(token), []byte(Token(*k))) == 1
+}
+
+var errToken = errors.New("the access token is missing or invalid")
+
+// requestStore checks a request's token again in each transaction, since it may have been removed meanwhile.
+type requestStore struct {
+	table.Store
+	request *http.Request
+	tokens  func() *keys.Set
+}
+
+func (s *Service) storeFor(r *http.Request) table.Store {
+	return requestStore{s.config.Store, r, s.config.Tokens}
+}
+
+func (s requestStore) Update(ctx context.Context, change func(table.Tx) error) error {
+	return s.Store.Update(ctx, func(tx table.Tx) error {
+		if !authorized(s.request, s.tokens()) {
+			return errToken
+		}
+		return change(tx)
+	})
 }
