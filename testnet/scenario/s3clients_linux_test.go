@@ -25,6 +25,7 @@ type recipe struct {
 	heading       string
 	installed     string // a command that succeeds if the client is installed
 	tls           bool   // the section TLS comes first
+	follows       string // the heading of a recipe that is typed before it
 	user          string // who types, if the test runs as root
 	before, after string // what the page takes for granted, and the check of the result
 }
@@ -42,12 +43,18 @@ func recipes() []recipe {
 			after:  `test "$(sqlite3 restored.db 'select sum(length(item)) from orders')" = 12000003`},
 		{heading: "pgBackRest", installed: "command -v pgbackrest",
 			tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select item from orders')" = tea`},
+		{heading: "PostgreSQL and its files", installed: "command -v pgbackrest", follows: "pgBackRest",
+			tls: true, user: "postgres", before: ownCluster, after: onlyTheInvoice},
 		{heading: "Python", installed: "python3 -c 'import boto3'", after: `test "$(python3 program)" = paid`},
 		{heading: "JavaScript", installed: `test -d "$HOLDFAST_NODE_MODULES"`,
 			after: `mv program main.mjs; ln -s "$HOLDFAST_NODE_MODULES" node_modules; test "$(node main.mjs)" = paid`},
 		{heading: "Go", installed: "command -v go", after: `mv program main.go; test "$(go -C "$MODULE" run "$PWD/main.go")" = paid`},
 	}
 }
+
+const onlyTheInvoice = `test "$(psql -Atc 'select file from invoices')" = 1.txt
+aws s3 sync s3://files files
+test "$(grep -r . files)" = files/1.txt:paid`
 
 // pruneTheFilm makes restic repack and delete, for which one snapshot gives no reason.
 const pruneTheFilm = `rm photos/film.mov
@@ -155,7 +162,7 @@ func (r recipe) try(t *testing.T, page map[string]section) (refused bool, err er
 	must(t, term.run("", start.commands))
 	s := page[r.heading]
 	must(t, os.WriteFile(filepath.Join(term.home, "program"), []byte(s.program), 0o644))
-	err = term.run(r.user, strings.Join([]string{". ./s3.env", r.before, s.commands, r.after}, "\n"))
+	err = term.run(r.user, strings.Join([]string{". ./s3.env", r.before, page[r.follows].commands, s.commands, r.after}, "\n"))
 	requests, _ := os.ReadFile(log) // it only explains a failure
 	if failed := regexp.MustCompile(`(?m)^.*\b(NotImplemented|InternalError)\b.*$`).FindAll(requests, 5); failed != nil {
 		t.Errorf("the gateway could not serve:\n%s", bytes.Join(failed, []byte("\n")))
