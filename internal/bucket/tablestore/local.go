@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -14,7 +13,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/system/diskspace"
 	"holdfast/internal/wire"
 )
 
@@ -177,15 +175,13 @@ func (l *local) update(f func(*bolt.Tx, *saved) error) error {
 	if l.db == nil {
 		return errLoading
 	}
-	if l.scratch {
-		if err := diskspace.Allow(filepath.Dir(l.path), 0); err != nil {
-			return fmt.Errorf("write %s: %w", l.path, err)
-		}
-	}
 	s := *l.saved.Load()
 	err := l.guard(func() error {
 		return l.db.Update(func(tx *bolt.Tx) error {
 			if err := f(tx, &s); err != nil {
+				return err
+			}
+			if err := l.mayHold(s.Rows); err != nil {
 				return err
 			}
 			l.db.NoSync, l.db.NoGrowSync = !s.Complete, !s.Complete // an incomplete file is not used after a crash

@@ -8,8 +8,6 @@ import (
 	"io"
 	"os"
 	"slices"
-
-	"holdfast/internal/system/diskspace"
 )
 
 const (
@@ -69,7 +67,7 @@ func (s *sorter) spill() {
 	slices.SortFunc(s.entries, func(a, b sortEntry) int {
 		return cmp.Or(bytes.Compare(s.data[a.key:a.keyEnd], s.data[b.key:b.keyEnd]), cmp.Compare(a.start, b.start))
 	})
-	w, size := bufio.NewWriterSize(diskspace.Sparing(s.file), sortBuffer), int64(len(s.data))
+	w, size := bufio.NewWriterSize(s.writer(), sortBuffer), int64(len(s.data))
 	for _, e := range s.entries {
 		_, _ = w.Write(s.data[e.start:e.end]) // Flush has the error
 	}
