@@ -26,9 +26,10 @@ def named(commits, until):
     """Returns the held state that a time in milliseconds means, or None."""
     begun = [c for c in commits if not c["forgotten"] and 0 <= until // 1000 - second(commits, c) <= SLACK]
     last = max(begun, key=lambda c: (second(commits, c), c["held"]), default=None)
-    if last and last["held"] and (not last["label"] or until // 1000 == second(commits, last) or until >= last["made"]):
-        return last
-    return None
+    if not last or not last["held"]:
+        return None
+    superseded = any(until > c["made"] + 3000 for c in commits if c["rank"] > last["rank"])
+    return last if until // 1000 == second(commits, last) or until >= last["made"] and not superseded else None
 
 
 def stands_alone(commits, state):

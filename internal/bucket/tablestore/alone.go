@@ -30,6 +30,11 @@ func (l timeline) second(h head) time.Time {
 	return h.firstSecond()
 }
 
+// exactTime tells apart the held states of one second, so that a writer cannot hide one behind another.
+func (h head) exactTime() time.Time { return h.firstSecond().Add(time.Duration(h.Commit.Height)) }
+
+func (h head) isExactly(at time.Time) bool { return h.Commit.wasHeld() && at.Equal(h.exactTime()) }
+
 func (l timeline) precedes(at time.Time) bool { return at.Before(l.commits[0].Time) }
 
 // each calls f with those of some chosen commits that are states.
@@ -49,8 +54,8 @@ func (l timeline) each(ctx context.Context, choose func(Commit) bool, f func(hea
 	return nil
 }
 
-// named returns the state in whose second a time lies. Of several it takes the first held one, which no later writer
-// can displace, or else the last. Its epoch is 0 if there is none.
+// named returns the state in whose second a time lies. Of several it takes the one with that exact time, the
+// first held one, or else the last. Its epoch is 0 if there is none.
 func (l timeline) named(ctx context.Context, at time.Time) (found head, err error) {
 	second := at.Truncate(time.Second)
 	candidate := func(c Commit) bool {
@@ -58,7 +63,8 @@ func (l timeline) named(ctx context.Context, at time.Time) (found head, err erro
 		return !c.Released && near || c.wasHeld() && l.precedes(at)
 	}
 	err = l.each(ctx, candidate, func(h head) {
-		if !found.Commit.wasHeld() && (second.Equal(l.second(h)) || second.Equal(h.firstSecond())) {
+		inSecond := second.Equal(l.second(h)) || second.Equal(h.firstSecond())
+		if h.isExactly(at) || inSecond && !found.Commit.wasHeld() {
 			found = h
 		}
 	})

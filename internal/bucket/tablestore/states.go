@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -17,7 +18,7 @@ var ErrNoState = errors.New("the vault has no such state of the buckets")
 // State is the table as one commit has it. It needs no other commit.
 type State struct {
 	Commit
-	At    time.Time // the whole second at which OpenAt finds it
+	At    time.Time // at which OpenAt finds it; a whole second, unless an earlier state has that
 	Label time.Time // the time that it had in another vault, as its writer claims; zero if it was not carried
 
 	firstOpen uint64
@@ -37,8 +38,8 @@ func States(ctx context.Context, commits Commits, choose func(Commit) bool) (all
 	taken := map[int64]bool{}
 	err = line.each(ctx, choose, func(h head) {
 		at := line.second(h)
-		if taken[at.Unix()] { // a label opens the first state that has it
-			at = h.firstSecond()
+		if taken[at.Unix()] { // a second opens the first held state that has it
+			at = h.exactTime()
 		}
 		taken[at.Unix()] = true
 		all = append(all, State{Commit: h.Commit, At: at, Label: h.label(), firstOpen: h.End.Log, branch: h.Branch})
@@ -48,7 +49,8 @@ func States(ctx context.Context, commits Commits, choose func(Commit) bool) (all
 
 // HeldStates returns the states that a hold keeps now.
 func HeldStates(ctx context.Context, commits Commits, now time.Time) ([]State, error) {
-	return States(ctx, commits, func(c Commit) bool { return !c.Released && c.HeldUntil.After(now) })
+	all, err := States(ctx, commits, Commit.wasHeld) // one whose hold has ended still takes its second
+	return slices.DeleteFunc(all, func(s State) bool { return !s.HeldUntil.After(now) }), err
 }
 
 // OpenState reads the table of one commit, and no later write. Dir is as for OpenNewest. The error may be ErrNoState.

@@ -78,6 +78,6 @@ func HasID(s tablestore.State, name string) bool {
 }
 
 func means(name string, s tablestore.State, now time.Time) bool {
-	first, last, err := typed.ParseWhole(name, now)
+	first, last, err := typed.ParseWhole(name, now.UTC()) // west of it, a month's first state lies in the month before
 	return HasID(s, name) || err == nil && !s.At.Before(first) && !s.At.After(last)
 }

@@ -106,6 +106,25 @@ func TestANewWriterMakesItsOwnYearlyHold(t *testing.T) {
 	})
 }
 
+func TestHeldStatesOfOneSecondHaveTheirOwnTimes(t *testing.T) {
+	withLongPast(t, func(t *testing.T, w *world) {
+		w.nextMonth(time.Millisecond)
+		for i := range 3 {
+			w.put("a", fmt.Sprint(i))
+			c, err := w.store.Commit(t.Context())
+			w.check(errors.Join(err, w.Hold(t.Context(), c.Entry, w.Now().Add(day), false)))
+		}
+		w.expireAll()
+		west := w.Now().In(time.FixedZone("", -5*3600))
+		for i, s := range w.heldStates(3) {
+			w.showed(s.At, false, fmt.Sprint("a=", i))
+			if !means("2000-02", s, west) || means("2000-01", s, west) {
+				t.Errorf("the state of %v is not February's", s.At)
+			}
+		}
+	})
+}
+
 func TestExpirySparesAStateWhileItsHoldFails(t *testing.T) {
 	withLongPast(t, func(t *testing.T, w *world) {
 		w.put("a", "first")

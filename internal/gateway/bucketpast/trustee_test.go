@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/longpast"
@@ -44,6 +45,7 @@ func TestATrusteeChecksTheMonthsHold(t *testing.T) {
 			w.check(errors.Join(err, w.Hold(w.t.Context(), c.Entry, w.Now().Add(90*day), false)))
 		}, "overdue"},
 		"deletes first": {func(w *watched, look func() string) {
+			w.lock("a", bucket.Lock{Hold: bucket.HoldOff}) // new metadata takes nothing out of the sample
 			w.skip(time.Hour)
 			look()
 			w.remove("a")

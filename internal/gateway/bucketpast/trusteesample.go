@@ -66,7 +66,8 @@ func lowest(marks []uint64) []uint64 {
 	return marks[:min(len(marks), sampleRows)]
 }
 
-// eachRow calls f with every row of the buckets and its fingerprint, which does not depend on where content is stored.
+// eachRow calls f with every row of the buckets and its fingerprint. That leaves out metadata and the places of
+// content, which a writer could change to empty the sample.
 func eachRow(ctx context.Context, r table.Reader, salt string, f func(table.Row, uint64)) error {
 	all := bucket.Prefix("")[:1]
 	var p []byte
@@ -74,7 +75,10 @@ func eachRow(ctx context.Context, r table.Reader, salt string, f func(table.Row,
 		if err != nil || !bytes.HasPrefix(row.Key, all) {
 			return err
 		}
-		p = fmt.Appendf(p[:0], "%s %d %d %s%s", salt, len(row.Key), len(row.Value), row.Key, row.Value)
+		p = fmt.Appendf(p[:0], "%s %d %d %s", salt, len(row.Key), len(row.Chunks), row.Key)
+		if o, _ := bucket.VersionIn(row); o != nil { // a malformed version so gets another fingerprint
+			p = fmt.Appendf(p, " %d %t %q", o.Size, o.Marker, o.Upload())
+		}
 		for _, c := range row.Chunks {
 			p = append(p, c.ID[:]...)
 		}

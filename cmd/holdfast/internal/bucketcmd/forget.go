@@ -79,7 +79,7 @@ func forgetCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&older, "older-than", "", "give up the states that are older than this `age`, such as 30d, or than a time")
-	c.Flags().StringArrayVar(&f.States, "state", nil, "give up the held state with this `ID`, or those of a day, month or year; can be repeated")
+	c.Flags().StringArrayVar(&f.States, "state", nil, "give up the held state with this `ID`, or those of a day, month or year in UTC; can be repeated")
 	c.Flags().BoolVar(&compact, "compact", false, "first copy live data out of mostly deleted logs, also those of held states")
 	c.Flags().BoolVar(&erasing, "erase", false, "first copy live data out of every log with deleted content")
 	c.Flags().BoolVar(&apply, "apply", false, "make the request")

@@ -24,7 +24,7 @@ func (d *deadDisks) listHeldStates(ctx context.Context) {
 		if d.JSON {
 			d.Emit(diskStateMessage{s.Entry.Hex(), cli.Time(s.At)})
 		} else {
-			d.Printf("held state %.8s of the buckets: --at %s\n", s.Entry.Hex(), s.At.UTC().Format(time.RFC3339))
+			d.Printf("held state %.8s of the buckets: --at %s\n", s.Entry.Hex(), s.At.UTC().Format(time.RFC3339Nano))
 		}
 	}
 }

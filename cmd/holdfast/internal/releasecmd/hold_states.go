@@ -43,7 +43,11 @@ func printState(a *cli.App, s tablestore.State, strictUntil, now time.Time) {
 		a.Emit(m)
 		return
 	}
-	a.Printf("%s  %s  held until %s%s  (buckets%s)\n", m.ShortID, typed.FormatTime(s.At), s.HeldUntil.Local().Format(time.DateOnly),
+	at := typed.FormatTime(s.At)
+	if s.At.Nanosecond() != 0 {
+		at = s.At.UTC().Format("2006-01-02 15:04:05.000000000Z")
+	}
+	a.Printf("%s  %s  held until %s%s  (buckets%s)\n", m.ShortID, at, s.HeldUntil.Local().Format(time.DateOnly),
 		prose.Mark(m.Strict, ", strictly"), prose.Mark(m.Carried != nil, ", carried"))
 }
 
