@@ -83,3 +83,18 @@ func TestAnAlarmNamesATimeBeforeJunkThatWasReplaced(t *testing.T) {
 		w.rewindsToGoodPages()
 	})
 }
+
+func TestAnAlarmNamesATimeAfterYesterdaysWork(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		w.putPages(pageKeys[:3], "draft-")
+		w.putPages(pageKeys[3:], "good-")
+		w.look()
+		w.days(10)
+		w.putPages(pageKeys[:3], "good-")
+		w.look()
+		w.days(1)
+		w.look()
+		w.putPages(pageKeys, "junk-")
+		w.rewindsToGoodPages()
+	})
+}
