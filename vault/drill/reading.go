@@ -112,7 +112,7 @@ func (r *reading) everyKind(ctx context.Context) (all []source, done func(), err
 	}
 	r.out.Kinds.Handle(datakind.Snapshots, int64(len(all)))
 	buckets, done, err := r.buckets(ctx)
-	return slices.Concat(all, objects, buckets), done, err
+	return slices.Concat(r.withOneFormer(all), objects, buckets), done, err
 }
 
 // sources chooses the snapshots that restore --all-hosts would. With others, a vault without snapshots is no failure.
