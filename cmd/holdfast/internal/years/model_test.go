@@ -142,9 +142,7 @@ func (w *world) fillBuckets() {
 		w.putInBucket(live, fmt.Sprint("page-", i), w.noise(large))
 		w.putInBucket(archive, fmt.Sprint("old-", i), w.noise(small))
 	}
-	if w.unread {
-		w.fillMarket()
-	}
+	w.fillMarket()
 	w.pin()
 	w.lockInvoice("invoice-0")
 	w.deleteInBucket(tax, "invoice-0")

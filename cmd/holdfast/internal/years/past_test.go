@@ -41,10 +41,13 @@ func (w *world) beginMonth() {
 	if len(w.states) > 0 {
 		previous = w.states[len(w.states)-1].time
 	}
-	if sameMonth(previous, w.now()) {
+	if sameMonth(previous, firstDay().AddDate(0, 0, w.day)) {
 		return
 	}
-	w.call([]string{"keep the buckets' past"})
+	w.setClock(time.Minute)
+	if w.unread || w.day == 0 || !w.isWorkday() { // a Sunday has its daily round after the work, which may lock versions
+		w.call([]string{"keep the buckets' past"})
+	}
 	s := state{time: w.now(), buckets: map[string]contents{}, heldUntil: holdEnd(previous, w.now())}
 	for name, objects := range w.buckets {
 		s.buckets[name] = maps.Clone(objects)

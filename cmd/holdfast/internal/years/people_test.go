@@ -128,7 +128,8 @@ func (w *world) readMessages() {
 			w.changes[w.vault]--
 			w.open = append(w.open, &episode{event: event{name: "stranded-backups", scope: ofRules}, start: w.day})
 		}
-		if w.isCalm() && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
+		isTrueNews := m.Kind == "prefix_gone" && strings.Contains(m.Message, shops+": "+careless) && w.isOpen(ofData)
+		if w.isCalm() && !isTrueNews && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
 			w.fail(quiet, "%s", m)
 		}
 		if m.Kind == "gateway_changed" && !slices.ContainsFunc(w.open, func(e *episode) bool { return e.unclean }) {

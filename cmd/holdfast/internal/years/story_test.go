@@ -32,6 +32,7 @@ var (
 func TestMain(m *testing.M) {
 	effort.InMemory()
 	effort.Patient()
+	time.Local = time.UTC   // the shop's months are those of the long past
 	debug.SetGCPercent(400) // as in a node; otherwise collections take a fifth of the time
 	os.Exit(m.Run())
 }
@@ -193,11 +194,13 @@ func (w *world) playDay() {
 	workday, sent := w.isWorkday(), w.net.Written()
 	monthly := workday && (w.unread || w.day%28 == 0)
 	w.followWriter()
-	w.setClock(time.Hour)
 	w.beginMonth()
+	w.setClock(time.Hour)
 	began := w.beginEvents()
 	if workday {
 		w.try(harness, w.work)
+	}
+	if workday || w.unread {
 		w.call(gatewayRounds())
 	}
 	w.commit()

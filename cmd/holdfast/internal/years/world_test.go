@@ -191,6 +191,7 @@ func (w *world) begin() {
 	w.noteBackup()
 	w.confirmGuardians()
 	w.startGateway()
+	w.awaitLoops("keep the buckets' past") // its first round would hold the buckets while they are half filled
 	w.fillBuckets()
 	w.beginMonth()
 	w.inbox.take() // test messages, and the news of the new vault
