@@ -19,8 +19,9 @@ type Layout struct {
 	Generation int64       `json:"generation"` // grows with each change; 0 while the store is being made
 	Folders    []Folder    `json:"folders"`
 	Seats      [Count]Seat `json:"seats"`
-	Listen     string      `json:"listen,omitempty"` // the IP address for other machines; empty until an invitation
-	Router     string      `json:"router,omitempty"` // as in node.toml
+	Listen     string      `json:"listen,omitempty"`   // the IP address for other machines; empty until an invitation
+	Router     string      `json:"router,omitempty"`   // as in node.toml
+	Replaced   []string    `json:"replaced,omitempty"` // the paths of former folders, which a script may still name
 }
 
 // Folder is one place of a store.

@@ -47,7 +47,7 @@ func (d *Demand) Use(ctx context.Context, name string) (release func(), err erro
 	watch, cancel := context.WithCancel(context.Background())
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for pause(watch, lookEvery) {
+		for nextLook(watch) {
 			_ = d.start(watch) // the user's own requests fail meanwhile
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"holdfast/internal/dev/effort"
@@ -128,6 +129,16 @@ func TestAnInterruptedCreationBeginsAnew(t *testing.T) {
 	must(t, err)
 	if len(Present(p.Layout)) != seats.Count {
 		t.Errorf("present are %v", Present(p.Layout))
+	}
+}
+
+func TestAMoveNeedsRoomOnTheSurvivingDisk(t *testing.T) {
+	p, err := Store{Home: t.TempDir()}.Plan([]string{t.TempDir(), t.TempDir()})
+	must(t, err)
+	r := Replacement{Old: p.Folders[1], Path: t.TempDir()}
+	must(t, CheckRoom(p.Layout, r, 1))
+	if err := CheckRoom(p.Layout, r, 1<<55); err == nil || !strings.Contains(err.Error(), p.Folders[0].Path) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -87,6 +87,26 @@ func checkVacant(path string) error {
 	return nil
 }
 
+// CheckRoom returns nil if every seat can take so many more bytes after a replacement.
+func CheckRoom(l seats.Layout, r Replacement, perSeat int64) error {
+	successor := newFolder(l, r.Path)
+	successor.ID = r.Old.ID
+	l.Folders = append(without(l, r.Old), successor)
+	for _, f := range l.Folders {
+		needed := int64(0)
+		for _, seat := range l.In(f) {
+			needed += perSeat
+			for _, more := range volumeFolders(l, seat) {
+				needed -= min(perSeat, capacityOf(more))
+			}
+		}
+		if free := diskspace.Free(nearest(f.Path)); needed > 0 && free < needed+leastRoom {
+			return fmt.Errorf("%s has %s free, and needs %s", f.Path, prose.FormatSize(free), prose.FormatSize(needed+leastRoom))
+		}
+	}
+	return nil
+}
+
 // capacityOf is what a seat offers in a folder. Seats that share a disk also stop when that is full.
 func capacityOf(f seats.Folder) int64 {
 	return min(max(diskspace.Free(f.Dir()), settings.MinCapacity), settings.MaxCapacity)

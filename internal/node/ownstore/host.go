@@ -44,7 +44,7 @@ func (s Store) host(ctx context.Context, done func() bool) {
 		if err == nil { // commands report a damaged layout, and what runs goes on
 			fan.Each(all, fan.All, func(r *runner) { r.follow(ctx, l) })
 		}
-		if !pause(ctx, lookEvery) {
+		if !nextLook(ctx) {
 			return
 		}
 	}

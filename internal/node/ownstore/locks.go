@@ -76,6 +76,12 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
+// nextLook waits for a moment at which the nodes' loops wake too. It reports false if ctx ends first.
+func nextLook(ctx context.Context) bool {
+	now := time.Now()
+	return pause(ctx, now.Truncate(lookEvery).Add(lookEvery).Sub(now))
+}
+
 // whileStopped calls work while no process runs some seats. The others go on.
 func (s Store) whileStopped(ctx context.Context, l seats.Layout, some []seats.Seat, work func() error) error {
 	for _, seat := range some {

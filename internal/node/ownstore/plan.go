@@ -59,6 +59,8 @@ func planExisting(p Plan, paths []string, found map[string]seats.File) (Plan, er
 		known, isCurrent := p.Folder(f.Here)
 		switch {
 		case !holdsStore && isKnown: // whatever uses the store reports it
+		case !holdsStore && slices.Contains(p.Replaced, path):
+			p.Unused = append(p.Unused, fmt.Errorf("the folder in %s %w", path, ErrSuperseded))
 		case !holdsStore && p.Adopted:
 			p.Unused = append(p.Unused, fmt.Errorf("%s holds no store: %w", path, ErrAbsent))
 		case f.Store != p.Store:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"holdfast/internal/format/seats"
@@ -43,6 +44,11 @@ func (s Store) Replace(ctx context.Context, r Replacement, tell func(string)) er
 		}
 		if r.Old.VolumeOf > 0 {
 			return e.replaceVolume(ctx, r.Old, f)
+		}
+		if len(r.Lost) == 0 {
+			if err := e.removeKeys(r.Old); err != nil {
+				return err
+			}
 		}
 		return e.drop(r.Old, f)
 	})
@@ -85,10 +91,21 @@ func (e *edit) replaceVolume(ctx context.Context, old, f seats.Folder) error {
 				return err
 			}
 		}
+		if err := e.removeKeys(old); err != nil {
+			return err
+		}
 		f.VolumeOf = seat.Number
 		e.l.Folders = append(without(e.l, f), f)
 		return e.drop(old, f)
 	})
+}
+
+// removeKeys takes the seats' keys off a working disk that leaves the store, and may be given away.
+func (e *edit) removeKeys(old seats.Folder) error {
+	if CheckFolder(e.l, old) != nil {
+		return nil
+	}
+	return os.RemoveAll(filepath.Join(old.Dir(), keysName))
 }
 
 // drop takes a folder without active seats out of the layout.
@@ -99,5 +116,6 @@ func (e *edit) drop(old, successor seats.Folder) error {
 		}
 	}
 	e.l.Folders = without(e.l, old)
+	e.l.Replaced = append(e.l.Replaced, old.Path)
 	return e.save()
 }

@@ -5,19 +5,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
-	"holdfast/internal/typed"
-	"holdfast/ledger"
-	"holdfast/vault"
 )
 
 func replaceCommand(a *cli.App) *cobra.Command {
@@ -44,6 +38,7 @@ func replaceCommand(a *cli.App) *cobra.Command {
 	}
 	words.define(c)
 	c.Flags().BoolVar(&words.yes, "yes", false, "ask nothing")
+	c.Flags().BoolVar(&words.acceptsLoss, "accept-loss", false, "go on even if some data cannot be read without the dead disk")
 	return c
 }
 
@@ -72,45 +67,4 @@ func (m *machine) replace(ctx context.Context, oldPath, path string, words *owne
 		}
 	}
 	return m.store.Replace(ctx, r, m.tell)
-}
-
-// reviewLoss makes sure that the vault can do without some seats, before they are given up.
-//
-// SPEC: A dead folder is replaced only while two other members answer.
-func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words *ownerFlags) error {
-	v, err := m.openVault(ctx)
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	if err := words.need(m, v.Charter()); err != nil {
-		return err
-	}
-	voters := v.Voters()
-	if needed := v.Charter().Coded().K; voters.Able < needed {
-		return exit.WithHint(fmt.Errorf("nothing was replaced: the data needs %d members, and has %d", needed, voters.Able), exit.OutOfReach,
-			"plug in the other disks; to read what is left on a damaged one: holdfast recover --offline --from DIR")
-	}
-	m.Say("%s in %s will be given up for good, even if the disk returns", prose.Plural(len(r.Lost), "seat"), r.Old.Path)
-	if countMembers(v.Charter(), m.layout, r.Lost) > voters.MayLose() {
-		m.Say("too few seats keep their votes, so everything will move to a new vault with a new kit")
-	}
-	if words.yes || !m.CanAsk() {
-		return nil
-	}
-	answer, err := m.AskLine(ctx, "Is that disk dead? [y/N]")
-	if answer = strings.ToLower(typed.Plain(answer)); err == nil && answer != "y" && answer != "yes" {
-		err = vault.ErrDeclined
-	}
-	return err
-}
-
-// countMembers returns how many of some seats are in a charter.
-func countMembers(c ledger.Charter, l seats.Layout, some []seats.Seat) (n int) {
-	for _, member := range c.Members {
-		if seat, isOurs := seatOfMember(l, member); isOurs && slices.Contains(some, seat) {
-			n++
-		}
-	}
-	return n
 }

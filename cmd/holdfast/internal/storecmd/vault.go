@@ -39,6 +39,9 @@ func (m *machine) updateVault(ctx context.Context, words ownerFlags) error {
 	if err != nil {
 		return err
 	}
+	if len(v.Voters().Lost) > 0 {
+		defer m.nameOtherVaults(v)
+	}
 	if v.Voters().MayLose() >= 0 || !words.mends {
 		defer v.Close()
 		return m.renew(ctx, v, words)
@@ -96,10 +99,10 @@ func seatOfMember(l seats.Layout, member ledger.Member) (seats.Seat, bool) {
 	return seats.Seat{}, false
 }
 
-// moveVault is holdfast vault move. Without a terminal it keeps all rules, holds and locks.
+// moveVault is holdfast vault move.
 func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) error {
 	args := []string{"vault", "move", "--again", "--vault", name}
-	if words.yes || m.JSON || !m.CanAsk() {
+	if words.yes {
 		args = append(args, "--yes")
 	}
 	inner := m.Inner(m.In, args, false)

@@ -12,10 +12,11 @@ import (
 
 // ownerFlags are what a command has been given for changing the vault.
 type ownerFlags struct {
-	phrase string
-	yes    bool
-	mends  bool       // seats that have lost their votes are to vote again
-	kit    *local.Kit // nil if none is at hand
+	acceptsLoss bool
+	phrase      string
+	yes         bool
+	mends       bool       // seats that have lost their votes are to vote again
+	kit         *local.Kit // nil if none is at hand
 }
 
 func (f *ownerFlags) define(c *cobra.Command) {

@@ -1,0 +1,97 @@
+package storecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/status"
+)
+
+// reviewLoss makes sure that the vault can do without some seats, before they are given up.
+func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words *ownerFlags) error {
+	v, err := m.openVault(ctx)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if err := words.need(m, v.Charter()); err != nil {
+		return err
+	}
+	size, err := checkReadable(ctx, v, words.acceptsLoss)
+	if err != nil {
+		return err
+	}
+	if countMembers(v.Charter(), m.layout, r.Lost) > v.Voters().MayLose() {
+		m.Say("too few seats keep their votes, so everything has to move to a new vault with a new kit")
+		if err := ownstore.CheckRoom(m.layout, r, size/int64(v.Charter().Coded().K)); err != nil {
+			return exit.WithHint(fmt.Errorf("nothing was replaced: %w", err), exit.Full,
+				"free space there; or first move that folder to a larger disk: holdfast store replace FOLDER LARGER")
+		}
+	}
+	m.Say("%s in %s will be given up for good, even if the disk returns", prose.Plural(len(r.Lost), "seat"), r.Old.Path)
+	if words.yes {
+		return nil
+	}
+	return m.confirmDead(ctx)
+}
+
+// checkReadable returns the size of the vault's data.
+//
+// SPEC: A dead folder is replaced only while the other members can restore everything.
+func checkReadable(ctx context.Context, v *vault.Session, acceptsLoss bool) (size int64, _ error) {
+	const hint = "plug in every disk that still works; to read what is left on a damaged one: holdfast recover --offline --from DIR"
+	if needed, able := v.Charter().Coded().K, v.Voters().Able; able < needed {
+		return 0, exit.WithHint(fmt.Errorf("nothing was replaced: the data needs %d members, and has %d", needed, able), exit.OutOfReach, hint)
+	}
+	st, err := v.Status(ctx, status.StatusSamples)
+	if err != nil {
+		return 0, err
+	}
+	if st.Withstands < 0 && !acceptsLoss {
+		return 0, exit.WithHint(errors.New("nothing was replaced: some data cannot be read without the missing disks"), exit.OutOfReach,
+			hint+"; to give that data up, add --accept-loss")
+	}
+	return st.Report.Bytes, nil
+}
+
+func (m *machine) confirmDead(ctx context.Context) error {
+	if !m.CanAsk() {
+		return exit.WithHint(errors.New("nothing was replaced: there is no terminal to ask on"), exit.Usage, "if that disk is dead, add --yes")
+	}
+	answer, err := m.AskLine(ctx, "Is that disk dead? [y/N]")
+	if answer = strings.ToLower(typed.Plain(answer)); err == nil && answer != "y" && answer != "yes" {
+		err = vault.ErrDeclined
+	}
+	return err
+}
+
+// countMembers returns how many of some seats are in a charter.
+func countMembers(c ledger.Charter, l seats.Layout, some []seats.Seat) (n int) {
+	for _, member := range c.Members {
+		if seat, isOurs := seatOfMember(l, member); isOurs && slices.Contains(some, seat) {
+			n++
+		}
+	}
+	return n
+}
+
+// nameOtherVaults warns of the store's other vaults, which have lost the same votes and have words of their own.
+func (m *machine) nameOtherVaults(v *vault.Session) {
+	names, _ := v.Home.Names() // the vault was found among them
+	for _, name := range slices.DeleteFunc(names, v.Home.IsAside) {
+		p, _ := v.Home.Load(name) // its own commands report a damaged one
+		if first, _ := p.FirstCharter(); first.Network == m.layout.Network() && p.Vault != v.Vault() {
+			m.Warn("vault %s is in this store too; run the same command with --vault %s and its kit", name, name)
+		}
+	}
+}
