@@ -237,7 +237,7 @@ func TestEveryOperationMeetsEveryKind(t *testing.T) {
 
 // copyToSecondVault uses a machine of its own, so that the first one keeps its single vault.
 func (v *everyKind) copyToSecondVault() {
-	v.Run(0, "loss", "accept", "--bucket", "tax") // or else the move doubts that it has everything
+	v.Run(0, "loss", "accept", "--bucket", "tax") // or else the move carries the state before it too
 	v.On("mover")
 	v.Run(0, "recover", "--phrase-file", v.Kit)
 	v.wantEveryKind("vault", "move", "--yes", "--no-switch")

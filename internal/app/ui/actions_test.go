@@ -61,8 +61,8 @@ func eventful() *fake {
 	facts.Requests[0].Changes = troubled().d.Open[1].Facts.Changes
 	facts.Due, facts.Leaving = []overview.Due{{Kind: follow.Leaves, Name: "garage"}}, []string{"garage"}
 	facts.Losses = []overview.SuddenLoss{
-		{Key: "a", Before: noon.Add(-day), Kept: true, Host: "till", Paths: []string{"/var/lib/till"}, Snapshot: "9e07", Inside: "/", Newest: "51c0"},
-		{Key: "b", Bucket: "photos"},
+		{Key: "a", ID: "a1", Before: noon.Add(-day), Kept: true, Host: "till", Paths: []string{"/var/lib/till"}, Snapshot: "9e07", Inside: "/", Newest: "51c0"},
+		{Key: "b", ID: "b1", Bucket: "photos"},
 	}
 	facts.Concerns = append([]overview.Concern{
 		{Kind: lossalarm.SuddenLoss, Key: "a", Severity: "critical"}, {Kind: lossalarm.BucketLoss, Key: "b", Severity: "critical"},
@@ -99,8 +99,8 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 		{v + "veto?request=ea8ef63200&", "", "", "request <bdi>ea8ef632", "release veto --phrase-file=- -- ea8ef63200"},
 		{v + "undo?request=77aa01bc00&", "", "", "have undone", "trash undo -- 77aa01bc00"},
 		{v + "acknowledge?", "", "Read these events", "are acknowledged", "news --seen"},
-		{v + "accept-loss?loss=a&", "sure=yes", "", "is ended", "loss accept 51c0"},
-		{v + "accept-loss?loss=b&", "sure=yes&always=yes", "", "is ended", "loss accept --bucket photos --always"},
+		{v + "accept-loss?loss=a&", "sure=yes", "", "is ended", "loss accept 51c0 --only a1"},
+		{v + "accept-loss?loss=b&", "sure=yes&always=yes", "", "is ended", "loss accept --bucket photos --only b1 --always"},
 	} {
 		page := c.page + "run=1"
 		form, _ := url.ParseQuery(c.form)

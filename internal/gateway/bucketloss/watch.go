@@ -96,7 +96,7 @@ func (w *Watch) look(ctx context.Context, now time.Time) error {
 		if b := w.buckets[f.bucket]; f.Sudden != nil || f.News.Count > 0 {
 			b.rest = 0
 		} else {
-			w.book.Refilled(f.bucket, b.Tracker.Tally, now)
+			w.book.Refilled(f.bucket, &b.Tracker)
 		}
 	}
 	if err != nil {

@@ -109,7 +109,7 @@ func TestAnAcceptedLossExpires(t *testing.T) {
 			t.Error("accepting has not taught that such young data goes")
 		}
 		w.put("a", noise(5000))
-		if w.days(1); len(lose()) != 1 {
+		if w.days(2); len(lose()) != 1 {
 			t.Error("accepting has covered the loss of older data")
 		}
 		if w.decide(bucketloss.Decision{Bucket: shop, Accept: true, Always: true}); len(lose()) != 0 {

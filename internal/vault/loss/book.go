@@ -33,11 +33,12 @@ type Book struct {
 type InBucket struct {
 	Bucket string `cbor:"bucket"`
 	Change Change `cbor:"change"`
-	Since  int64  `cbor:"since"`           // of the state before: the last millisecond of a second
-	Found  int64  `cbor:"found"`           // when it last went on
-	Batch  bool   `cbor:"batch,omitempty"` // as Sudden.Batch
-	Last   int64  `cbor:"last,omitempty"`  // takes the place of Since if that state has expired
-	First  int64  `cbor:"first,omitempty"` // the first Since, once that has changed
+	Since  int64  `cbor:"since"`            // of the state before: the last millisecond of a second
+	Found  int64  `cbor:"found"`            // when it last went on
+	Batch  bool   `cbor:"batch,omitempty"`  // as Sudden.Batch
+	Series uint32 `cbor:"series,omitempty"` // as Sudden.Series
+	Last   int64  `cbor:"last,omitempty"`   // takes the place of Since if that state has expired
+	First  int64  `cbor:"first,omitempty"`  // the first Since, once that has changed
 
 	Kept    bool `cbor:"kept,omitempty"`    // expiry leaves that state out
 	Expired bool `cbor:"expired,omitempty"` // that state is no longer there
@@ -134,6 +135,7 @@ func (b *Book) IsNew(bucket string, s Sudden) bool {
 func (b *Book) add(bucket string, s Sudden) {
 	own := b.of(bucket)
 	l := InBucket{Bucket: bucket, Change: s.Change, Since: SecondBefore(s.Since.Time), Last: SecondBefore(s.Last), Found: s.Found, Batch: s.Batch}
+	l.Series = s.Series
 	if n := len(own) - 1; n >= 0 && (own[n].Since == l.Since || !b.IsNew(bucket, s)) {
 		b.Losses[slices.Index(b.Losses, own[n])].grow(s)
 	} else if !s.Rest {
@@ -196,11 +198,11 @@ func (b *Book) End(ends func(InBucket) bool) (ended []InBucket) {
 	return ended
 }
 
-// Refilled ends the loss of a bucket that holds so much now, if that has come back in time.
-func (b *Book) Refilled(bucket string, holds Tally, now time.Time) {
+// Refilled ends the loss of a bucket if the next names of the lost series have come in time.
+func (b *Book) Refilled(bucket string, t *Tracker) {
 	b.End(func(l InBucket) bool {
-		isBack := holds.Items > l.Change.After.Items && holds.Bytes-l.Change.After.Bytes >= l.size()/2
-		return l.Bucket == bucket && l.MayRefill() && isBack && span(l.Found, now.UnixMilli()) < Refill
+		inTime := l.Bucket == bucket && l.MayRefill() && span(l.Found, t.Time) < Refill
+		return inTime && t.arrived(l.Series, l.Since) > l.size()/(2*max(l.Change.Gone, 1)) && t.Tally.Bytes-l.Change.After.Bytes >= l.size()/2
 	})
 }
 

@@ -29,14 +29,20 @@ func TestNoOpenLossHidesALaterOneOrDisplacesALargerOne(t *testing.T) {
 }
 
 func TestADumpMayBeDeletedJustBeforeTheNext(t *testing.T) {
-	for _, wait := range []time.Duration{time.Minute, time.Hour} {
+	for _, c := range []struct {
+		wait time.Duration
+		next string
+		open int
+	}{{time.Minute, "dump-2.sql", 0}, {time.Hour, "dump-2.sql", 1}, {time.Minute, "dump-1.sql.locked", 1}} {
 		p := newPlace(t, true, 1)
-		p.write("dump", 1, 1<<20)
+		p.write("dump-1.sql", 1, 1<<20)
 		p.pass(day)
 		p.wipe("")
-		p.pass(wait)
-		if p.book.Refilled("here", Tally{1, 1 << 20}, p.now); (len(p.book.Losses) == 0) != (wait < Refill) {
-			t.Errorf("after %s: %+v", wait, p.book)
+		p.pass(c.wait)
+		p.write(c.next, 1, 1<<20)
+		p.pass(time.Second)
+		if p.book.Refilled("here", &p.tracker); len(p.book.Losses) != c.open {
+			t.Errorf("%+v: %+v", c, p.book)
 		}
 	}
 }

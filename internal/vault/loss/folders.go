@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"iter"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 )
@@ -24,6 +25,8 @@ type folder struct {
 
 	met, gone, excused bool
 }
+
+func (f folder) depth() uint32 { return uint32(bytes.Count(f.Path, []byte("/"))) }
 
 func (f folder) compare(path string) int { return bytes.Compare(f.Path, []byte(path)) }
 
@@ -57,6 +60,9 @@ func (t *Tracker) folder(path string) *folder {
 
 func (l *Look) seeFolders(it Item) {
 	fl, content := &l.folders, uint32(it.Content)
+	if it.Size == 0 { // it tells no folder from another
+		content = math.MaxUint32
+	}
 	if dir := it.Name[:strings.LastIndexByte(it.Name, '/')+1]; dir != fl.last {
 		fl.last, fl.above = dir, fl.above[:0]
 		for path := range foldersOf(dir) {
@@ -99,7 +105,7 @@ func (l *Look) CheckFolders(isEmpty func(path string) (bool, error)) (err error)
 }
 
 // finishFolders returns the settled folders that have gone, unless an alarm tells of that event.
-func (l *Look) finishFolders(alarmed bool) (news News) {
+func (l *Look) finishFolders(alarmed, ofYoungData bool) (news News) {
 	var gone []folder
 	staying := l.Folders[:0]
 	for _, f := range l.Folders {
@@ -113,10 +119,12 @@ func (l *Look) finishFolders(alarmed bool) (news News) {
 	before := l.news.Count
 	if alarmed {
 		l.news = News{}
-	} else if len(gone) > 0 {
+		gone = slices.DeleteFunc(gone, func(f folder) bool { return !ofYoungData || span(f.Born, l.now) < Old })
+	}
+	if len(gone) > 0 {
 		l.noteGone(gone)
 	}
-	if !l.Live || l.news.Count == before || span(l.news.Since, l.now) > runPause {
+	if !l.Live || alarmed || l.news.Count == before || span(l.news.Since, l.now) > runPause {
 		news, l.news = l.news, News{}
 	}
 	return news
@@ -124,8 +132,11 @@ func (l *Look) finishFolders(alarmed bool) (news News) {
 
 func (l *Look) noteGone(gone []folder) {
 	renamed, rotated := map[uint32]bool{}, map[string]bool{}
+	shared := map[[2]uint32]bool{} // by settled neighbours, as a default logo is
 	for _, f := range l.Folders {
-		if f.Born > l.bornBy && !l.Strict {
+		if f.Born <= l.bornBy {
+			shared[[2]uint32{f.depth(), f.Least}] = true
+		} else if !l.Strict {
 			renamed[f.Least] = true
 			rotated[undated(string(f.Path))] = true
 		}
@@ -138,7 +149,8 @@ func (l *Look) noteGone(gone []folder) {
 		}
 		parent = path
 		isRoutine := age < l.Routine || age < Old && rotated[undated(path)] || age < Settled && l.hasRotatedIn(path)
-		if f.Born <= l.bornBy && !isRoutine && !renamed[f.Least] {
+		isRenamed := renamed[f.Least] && !shared[[2]uint32{f.depth(), f.Least}]
+		if f.Born <= l.bornBy && !isRoutine && !isRenamed {
 			l.news.add(path, l.Mark)
 		}
 	}
@@ -158,8 +170,7 @@ func withFolders(all []folder, added iter.Seq[*folder]) []folder {
 	if len(all) == known {
 		return all
 	}
-	depth := func(f folder) int { return bytes.Count(f.Path, []byte("/")) }
-	slices.SortFunc(all, func(a, b folder) int { return cmp.Or(depth(a)-depth(b), cmp.Compare(a.Born, b.Born)) })
+	slices.SortFunc(all, func(a, b folder) int { return cmp.Or(cmp.Compare(a.depth(), b.depth()), cmp.Compare(a.Born, b.Born)) })
 	size := 0
 	all = slices.DeleteFunc(all[:min(len(all), mostFolders)], func(f folder) bool {
 		size += len(f.Path)

@@ -71,7 +71,7 @@ func (t *Tracker) Look(now time.Time, p Policy) *Look {
 
 // forget drops the members that have gone too long ago to matter.
 func (l *Look) forget() {
-	lasts := [dropped + 1]time.Duration{leaving: Old, missing: window, told: Old, young: l.pause(), routine: l.pause()}
+	lasts := [dropped + 1]time.Duration{leaving: Old, missing: window, shrinking: window, told: Old, young: l.pause(), routine: l.pause()}
 	for _, m := range l.members {
 		m.Born, m.Written = min(m.Born, l.Time), min(m.Written, l.Time)
 		m.Copy = m.Copy && l.Live && m.State == present && span(m.Written, l.now) < window

@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -21,8 +22,8 @@ const (
 	manyBytes   = 1 << 20
 	leastBytes  = 4 << 10
 
-	probeTime    = 3 * time.Second // for which a client's test of its connection leaves an object
-	leastRoutine = time.Hour
+	probeTime = 3 * time.Second // for which a client's test of its connection leaves an object
+	trialTime = time.Hour       // data that went sooner may only have been a trial, and teaches little
 )
 
 // Policy is what differs between places.
@@ -120,12 +121,25 @@ func (l *Look) classify(m *member) state {
 	switch {
 	case m.Chance == 0:
 		return dropped
+	case l.hasSettledName(m) && m.Fate == overwritten && !l.hasSettledContent(m) && 4*l.sizeNow(m) < 3*m.Size:
+		return shrinking
 	case !l.hasSettledName(m), m.Fate == overwritten && !l.hasSettledContent(m):
 		return young
 	case l.isRoutine(m, m.age()):
 		return routine
 	}
 	return missing
+}
+
+func (l *Look) sizeNow(m *member) int64 { return cmp.Or(l.byName[m.Name], m).Size }
+
+// followCuts lets a content go again if its name has been cut down in several steps.
+func (l *Look) followCuts() {
+	for _, m := range l.in(missing, shrinking) {
+		if m.Fate == overwritten && l.sizeNow(m)*shrinkage < m.Size {
+			m.State, m.Fate = leaving, cut
+		}
+	}
 }
 
 // lesson returns the age up to which data goes routinely if a loss is accepted.
@@ -145,7 +159,10 @@ func (l *Look) lesson(lost []*member) time.Duration {
 		isOlder := span(m.Written, l.now) > oldest+oldest/8
 		m.Spared = l.hasSettledName(m) && (!hit[m.Area] || isOlder)
 	}
-	return min(max(oldest*(Old/Settled), leastRoutine), Old).Round(time.Hour)
+	if oldest < trialTime {
+		return day
+	}
+	return Old
 }
 
 func span(from, to int64) time.Duration { return time.UnixMilli(to).Sub(time.UnixMilli(from)) }

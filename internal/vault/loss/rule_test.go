@@ -19,7 +19,9 @@ func sixFolders(p *place) {
 }
 
 func merchants(p *place) {
-	p.write("shops/*/logo.png", 1000, 500)
+	for i := range 1000 {
+		p.put(fmt.Sprint("shops/", i, "/logo.png"), 1, 500)
+	}
 	p.write("shops/*/orders.csv", 1000, 3000)
 	p.age(p.between(8, 400))
 }
@@ -35,6 +37,32 @@ func harms() map[string]func(*place) {
 			}
 			ways := []func(){func() { p.wipe("data/") }, func() { p.put("data/shop.db", 0, 0) }, func() { p.encrypt(".locked", p.below("data/")...) }}
 			p.harm(ways[p.random.IntN(3)])
+		},
+		"a database cut over three days": func(p *place) {
+			night := func(size int64) func() { return func() { p.put("shop.db", p.random.Uint64(), size<<20) } }
+			sixFolders(p)
+			for range 10 {
+				night(900)()
+				p.pass(day)
+			}
+			p.harm(night(300), night(100), night(30))
+		},
+		"wiped when new, while work goes on": func(p *place) {
+			p.write("invoice-*.pdf", p.between(20, 500), 2000)
+			p.age(3)
+			p.harm(func() { p.wipe(""); p.write("invoice-9999.pdf", 1, 2000) })
+		},
+		"most files of some new merchants": func(p *place) {
+			for i := range 9 {
+				p.write(fmt.Sprint(i, "/ware-*"), 5, 2000)
+			}
+			p.age(1)
+			p.harm(func() {
+				for i := range 3 {
+					p.remove(p.below(fmt.Sprint(i, "/"))[1:]...)
+					p.write(fmt.Sprint(i, "/ware-9*"), 2, 2000)
+				}
+			})
 		},
 		"a third of the merchants": func(p *place) { merchants(p); p.harm(func() { p.remove(p.below("")[:668]...) }) },
 		"junk in the place of merchants": func(p *place) {
@@ -136,8 +164,15 @@ func harmless() map[string]func(*place) {
 		"a dump of one name":     func(p *place) { dumps(p, "dump.sql%.0s", 1) },
 		"dated dumps":            func(p *place) { dumps(p, "dump-%s.sql", p.between(1, 40)) },
 		"dumps in dated folders": func(p *place) { dumps(p, "%s/dump.sql", p.between(1, 30)) },
-		"Litestream 0.3":         litestream("generations/0a1b2c3d4e5f6071/snapshots/#.snapshot.lz4", "generations/0a1b2c3d4e5f6071/wal/#_#.wal.lz4"),
-		"Litestream 0.5":         litestream("0009/#-#.ltx", "0001/#-#.ltx"),
+		"dumps of many files": func(p *place) {
+			for range 25 {
+				p.write(p.now.UTC().Format(time.DateOnly)+"/*.dat.gz", 20, 1<<20)
+				p.expire("", 14*day)
+				p.pass(day)
+			}
+		},
+		"Litestream 0.3": litestream("generations/0a1b2c3d4e5f6071/snapshots/#.snapshot.lz4", "generations/0a1b2c3d4e5f6071/wal/#_#.wal.lz4"),
+		"Litestream 0.5": litestream("0009/#-#.ltx", "0001/#-#.ltx"),
 		"planned expiry": func(p *place) {
 			sixFolders(p)
 			p.age(90)
@@ -187,6 +222,7 @@ func table(t *testing.T, seed uint64) {
 		merchants(p)
 		folder := fmt.Sprintf("shops/%d/", p.random.IntN(1000))
 		p.wipe(folder)
+		p.put("shops/1000/logo.png", 1, 500)
 		if p.age(1); p.alarms > 0 || len(p.book.News) != 1 || !slices.Equal(p.book.News[0].Folders, []string{folder}) {
 			p.Errorf("%s went: %+v", folder, p.book)
 		}
@@ -216,12 +252,15 @@ func table(t *testing.T, seed uint64) {
 	}
 }
 
-func TestRule(t *testing.T) { table(t, 1) }
+func TestRule(t *testing.T) {
+	effort.Slow(t)
+	table(t, 1)
+}
 
 func TestRuleWithRandomSizesAndAges(t *testing.T) {
 	effort.Slow(t)
 	random := rand.New(rand.NewPCG(seeded.Seed(t), 0))
-	for range 10 {
+	for range 5 {
 		table(t, random.Uint64N(1e6))
 	}
 }

@@ -29,13 +29,14 @@ type member struct {
 type state uint8
 
 const (
-	present state = iota
-	leaving       // it has gone in this look
-	missing       // it counts towards an alarm
-	told          // it has raised one
-	young         // it has gone before it was settled
-	routine       // it has gone in a rotation, or as a person has allowed
-	dropped       // it is no longer followed
+	present   state = iota
+	leaving         // it has gone in this look
+	missing         // it counts towards an alarm
+	told            // it has raised one
+	young           // it has gone before it was settled
+	routine         // it has gone in a rotation, or as a person has allowed
+	shrinking       // its name has much less now, and may go on to lose the rest
+	dropped         // it is no longer followed
 )
 
 type fate uint8

@@ -43,6 +43,7 @@ func (m *member) inherit(from *member) {
 	m.Born, m.Written = min(m.Born, from.Born), min(m.Written, from.Written)
 	m.Lot, m.Chance, m.Copy = from.Lot, from.Chance, from.Copy
 	m.Old, m.Spared = from.Old, from.Spared
+	m.Seen = from.Gone // so that it counts as having arrived
 	from.State = dropped
 }
 
@@ -70,8 +71,7 @@ func (l *Look) followRotations() {
 // followIncrements lets the short-lived names go that came after a full copy which has rotated, and have its ending.
 func (l *Look) followIncrements(full *member) {
 	for _, m := range l.in(missing) {
-		isAlike := m.Area == full.Area && m.Series>>endingShift == full.Series>>endingShift
-		if isAlike && m.Fate == deleted && m.Born >= full.Born && !m.hasLasted() {
+		if m.isLike(full) && m.Fate == deleted && m.Born >= full.Born && !m.hasLasted() {
 			m.State = routine
 		}
 	}
@@ -81,22 +81,42 @@ func (m *member) hasLasted() bool { return m.Old || span(m.Born, m.Seen) >= Sett
 
 // rotates judges the members of one series.
 //
-// SPEC: A series rotates if fewer than ten names give way to as many new ones, or if its oldest names go within their first
-// week while new ones come.
+// SPEC: A series rotates if fewer than ten names give way to as many new ones. More may do so if they are its oldest, and under 35 days old.
 func (l *Look) rotates(gone, staying []*member) bool {
 	newest, smallest := gone[0].Born, gone[0].Size
 	for _, m := range gone {
 		newest = max(newest, m.Born)
 		smallest = min(smallest, m.Size)
 	}
-	successors := len(where(staying, func(m *member) bool {
-		isNew := !l.hasSettledName(m) && span(m.Born, l.Time) < day
-		return isNew && m.Size*shrinkage >= smallest
-	}))
+	isSuccessor := func(m *member) bool {
+		return !l.hasSettledName(m) && span(m.Born, l.Time) < day && m.Size*shrinkage >= smallest
+	}
+	successors := where(staying, isSuccessor)
+	went, came := sum(gone), sum(successors)
 	oldestFirst := !slices.ContainsFunc(staying, func(m *member) bool { return m.Born < newest })
-	shortLived := !slices.ContainsFunc(gone, (*member).hasLasted)
-	isStream := oldestFirst && shortLived && gone[0].Series != pinSeries
-	return len(gone) < manyItems && len(gone) <= successors || isStream && successors > 0
+	switch {
+	case len(gone) < manyItems && len(gone) <= len(successors):
+		return true
+	case len(successors) == 0, !oldestFirst, gone[0].Series == pinSeries:
+		return false
+	case len(gone) < manyItems && slices.ContainsFunc(staying, l.hasSettledName):
+		return false
+	case slices.ContainsFunc(gone, (*member).hasLasted):
+		isOld := slices.ContainsFunc(gone, func(m *member) bool { return m.age() >= Old })
+		return !isOld && went.items <= came.items && len(staying) > len(successors)
+	}
+	merged := where(l.in(present), func(m *member) bool { return m.isLike(gone[0]) && isSuccessor(m) })
+	return came.items*shrinkage >= went.items || sum(merged).bytes*shrinkage >= went.bytes
+}
+
+// isLike reports whether two names have the same top folder and the same ending.
+func (m *member) isLike(other *member) bool {
+	return m.Area == other.Area && m.Series>>endingShift == other.Series>>endingShift
+}
+
+// arrived returns the size of the names of a series that have come since a time.
+func (t *Tracker) arrived(series uint32, since int64) int64 {
+	return sum(where(t.in(present), func(m *member) bool { return m.Series == series && (m.Written > since || m.Seen > since) })).sampled.Bytes
 }
 
 const (

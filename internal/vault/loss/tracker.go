@@ -93,7 +93,7 @@ func (t *Tracker) Excuse(name string) {
 
 // Forgive keeps what has gone so far from adding to a later loss.
 func (t *Tracker) Forgive() {
-	for _, m := range t.in(missing) {
+	for _, m := range t.in(missing, shrinking) {
 		m.State = dropped
 	}
 }

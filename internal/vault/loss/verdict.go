@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -29,9 +30,10 @@ type Sudden struct {
 	Had     Contents // of that state
 	Last    int64    // the time of the look before, in milliseconds
 	Found   int64
-	Written int64 // when the newest of the lost data came
-	Batch   bool  // all of it came within half a day, and is not Old
-	Rest    bool  // it is only the end of the last loss, and no alarm by itself
+	Written int64  // when the newest of the lost data came
+	Batch   bool   // all of it came within half a day, and is not Old
+	Series  uint32 // of the largest lost item
+	Rest    bool   // it is only the end of the last loss, and no alarm by itself
 }
 
 // Finish judges what was seen, and remembers it.
@@ -46,6 +48,7 @@ func (l *Look) Finish() (v Verdict) {
 	returned := l.followRenames()
 	v.Restored = l.Awaited > 0 && returned >= l.Awaited
 	l.Awaited = max(0, l.Awaited-returned)
+	l.followCuts()
 	l.measureLife()
 	left := l.in(leaving)
 	for _, m := range left {
@@ -65,7 +68,7 @@ func (l *Look) Finish() (v Verdict) {
 		v.Sudden = l.judgeCensus()
 	}
 	alarmed := v.Sudden != nil || l.losing
-	v.News = l.finishFolders(alarmed)
+	v.News = l.finishFolders(alarmed, v.Sudden != nil && v.Sudden.Teaches > 0)
 	l.losing = l.Live && alarmed && goesOn
 	l.remember()
 	return v
@@ -78,7 +81,7 @@ func (l *Look) tell(lost []*member) *Sudden {
 		Before: since.Tally, After: l.after, Teaches: l.lesson(lost),
 		Gone: min(int64(gone.items+0.5), since.Tally.Items), GoneBytes: min(int64(gone.bytes), since.Tally.Bytes),
 	}}
-	for _, m := range l.in(missing, young, routine) {
+	for _, m := range l.in(missing, young, routine, shrinking) {
 		m.State = dropped
 	}
 	if !l.losing {
@@ -92,6 +95,7 @@ func (l *Look) tell(lost []*member) *Sudden {
 			l.Awaited += 1 - i%2
 		}
 	}
+	s.Series = slices.MaxFunc(lost, func(a, b *member) int { return cmp.Compare(a.Size, b.Size) }).Series
 	s.Batch = !slices.ContainsFunc(lost, func(m *member) bool { return span(m.Written, s.Written) > day/2 || span(m.Written, l.now) >= Old })
 	return s
 }
@@ -125,10 +129,11 @@ func (l *Look) stateBefore(lost []*member) Mark {
 func (l *Look) remember() {
 	limit(l.in(young, routine))
 	limit(l.in(told))
+	limit(l.in(shrinking))
 	l.members = where(l.members, func(m *member) bool { return m.State != dropped && (m.Chance > 0 || m.Copy) })
 	l.Sample = nil
 	needed := map[int64]bool{}
-	for _, m := range l.in(missing, young, routine) {
+	for _, m := range l.in(missing, young, routine, shrinking) {
 		needed[m.Seen] = true
 	}
 	l.Marks = slices.DeleteFunc(l.Marks, func(m Mark) bool { return !needed[m.Time] })

@@ -35,6 +35,8 @@ func (e *answered) addBook(b loss.Book) {
 	}
 }
 
+func days(age time.Duration) string { return prose.Plural(int(age.Hours()/24), "day") }
+
 func (d *decision) print(a *cli.App, place string, ended answered) error {
 	say := func(format string, args ...any) { a.Printf("%s\n", prose.Wrap(fmt.Sprintf(format, args...), 80)) }
 	switch {
@@ -56,7 +58,7 @@ func (d *decision) print(a *cli.App, place string, ended answered) error {
 		say("the alarm ends, and earlier states expire as usual")
 		if ended.routine > 0 {
 			say("from now on, data up to %s old may go there without an alarm; older data stays guarded, and holdfast loss watch takes this back",
-				prose.FormatSpan(ended.routine))
+				days(ended.routine))
 		}
 	}
 	return nil

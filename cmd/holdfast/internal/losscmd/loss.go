@@ -11,7 +11,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/concern"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/lossalarm"
@@ -75,7 +74,7 @@ func list(ctx context.Context, a *cli.App) error {
 	}
 	for _, routine := range []map[string]time.Duration{book.Routine, own.Routine} {
 		for _, name := range slices.Sorted(maps.Keys(routine)) {
-			a.Say("data up to %s old goes routinely in %s", prose.FormatSpan(routine[name]), bucketWords(name))
+			a.Say("data up to %s old goes routinely in %s", days(routine[name]), bucketWords(name))
 		}
 	}
 	return err
