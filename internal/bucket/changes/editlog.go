@@ -31,8 +31,9 @@ type edit struct {
 	subject bucket.Subject
 	Stamp
 	key    []byte
-	before table.Row // without a key if there was none, or if the change is not chosen
+	before table.Row // without a key if there was none, or if the change cannot be undone
 	after  fingerprint
+	tidies bool // a lifecycle rule has made it, and has left the current version alone
 }
 
 // editLog sorts edits by Subject in a file, so that memory does not grow with their number.
@@ -46,6 +47,7 @@ type storedEdit struct {
 	Key     []byte      `cbor:"k,omitempty"`
 	After   fingerprint `cbor:"a"`
 	Existed bool        `cbor:"e"`
+	Tidies  bool        `cbor:"y"`
 }
 
 func newEditLog(dir string) (editLog, error) {
@@ -54,7 +56,7 @@ func newEditLog(dir string) (editLog, error) {
 }
 
 func (l editLog) add(e edit) error {
-	stored := storedEdit{e.Time.UnixMilli(), []byte(e.Author.ID), []byte(e.Author.Name), e.key, e.after, e.before.Key != nil}
+	stored := storedEdit{e.Time.UnixMilli(), []byte(e.Author.ID), []byte(e.Author.Name), e.key, e.after, e.before.Key != nil, e.tidies}
 	value, err := wire.Encode(stored)
 	if err != nil {
 		return err
@@ -81,6 +83,7 @@ func (l editLog) all() iter.Seq2[edit, error] {
 			}
 			e.subject, _ = bucket.SubjectOf(row.Key)
 			e.Stamp = Stamp{time.UnixMilli(stored.Time), table.Author{ID: string(stored.ID), Name: string(stored.Name)}}
+			e.tidies = stored.Tidies
 			e.key, e.after = stored.Key, stored.After
 			if stored = (storedEdit{}); !yield(e, err) || err != nil {
 				return

@@ -20,8 +20,10 @@ type series struct {
 func (s *series) add(e edit, chosen bool) {
 	// SPEC: A rewind that gives rows only values which they had in the series does not break it.
 	retraces := e.Author.ID == table.ByRewind && s.held[e.after]
+	// SPEC: The expiry of older versions joins the series that it follows.
+	joins := e.tidies && s.before != nil && !s.broken
 	switch {
-	case chosen:
+	case chosen || joins:
 		s.extend(e)
 	case s.before != nil && !retraces:
 		s.broken = true

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket"
@@ -72,9 +73,11 @@ func (r *Repairs) note(e event, c Choice) error {
 	if r.Chosen == 0 {
 		return nil
 	}
+	current := e.subject.RowKey()
+	tidies := e.Author.ID == table.ByLifecycle && !slices.ContainsFunc(e.rows, func(d tablestore.Difference) bool { return bytes.Equal(d.Key(), current) })
 	for _, d := range e.rows {
-		one := edit{subject: e.subject, Stamp: e.Stamp, key: d.Key(), after: fingerprintOf(d.Key(), d.Now)}
-		if chosen {
+		one := edit{subject: e.subject, Stamp: e.Stamp, key: d.Key(), after: fingerprintOf(d.Key(), d.Now), tidies: tidies}
+		if chosen || tidies {
 			one.before = d.Then
 		}
 		if err := r.log.add(one); err != nil {

@@ -59,6 +59,7 @@ func (k *Keeper) mend(ctx context.Context, r Rewinding) (done Plan, err error) {
 		return planned, err
 	}
 	done = m.blank
+	done.Remade, done.Caveats = planned.Remade, planned.Caveats
 	patches, resume := m.patches(&done), func(bool) error { return nil }
 	err = k.store.Mend(ctx, m.repairs.Past, patches, func() (err error) {
 		if err := k.approve(ctx, r, planned); err != nil || planned.Empty() {
@@ -107,6 +108,10 @@ func fits(r changes.Repair, b *bucket.Bucket) error {
 
 func (m mending) plan() (Plan, error) {
 	p := m.blank
+	around, err := surroundingsIn(m.today)
+	if err != nil {
+		return Plan{}, err
+	}
 	for r, err := range m.wanted {
 		if err == nil {
 			err = m.count(&p, r, m.DryRun)
@@ -114,7 +119,9 @@ func (m mending) plan() (Plan, error) {
 		if err != nil {
 			return Plan{}, err
 		}
+		around.add(r, m.To)
 	}
+	p.Remade, p.Caveats = around.remade, around.Caveats
 	if m.Planned != nil {
 		m.Planned(p)
 	}

@@ -145,7 +145,7 @@ func TestALifecycleRuleAndItsDeletionsAreUndone(t *testing.T) {
 		p := w.rewind(r)
 		expire()
 		w.shows(w.store, "a=old b=later")
-		if b, _ := open(t.Context(), w.store, shop); b.Versioning != bucket.Suspended || p.Conflicts != 1 {
+		if b, _ := open(t.Context(), w.store, shop); b.Versioning != bucket.Suspended || p.Conflicts != 1 || p.Caveats != (Caveats{RulesUndone: true}) {
 			t.Fatalf("%+v, %+v", b.Settings, p)
 		}
 	})
@@ -258,5 +258,37 @@ func TestMissingObjectsComeBackFromTheLongPast(t *testing.T) {
 		w.stop()
 		w.start()
 		w.shows(w.store, "a=old b=old c=later d=later")
+	})
+}
+
+func TestTheExpiryOfOldVersionsIsNoConflict(t *testing.T) {
+	const rule = `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter></Filter>
+		<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>`
+	inWorld(t, bucket.Settings{Versioning: bucket.Versioned}, func(t *testing.T, w *world) {
+		w.edit(func(e *bucket.Editor) error { e.SetDocument(bucket.Lifecycle, []byte(rule)); return nil })
+		w.put("a", "older")
+		w.putInParts("a", "old")
+		before := w.seen("a")
+		r := w.during(func() { w.put("a", "junk") })
+		if n, err := bucket.Expire(t.Context(), w.store, w.Now().Add(3*day)); n != 2 {
+			t.Fatal(n, err)
+		}
+		if p := w.rewind(r); p.Conflicts != 0 || !p.Caveats.MayExpire || p.Remade || w.seen("a") != before {
+			t.Fatalf("%+v\n%s", p, w.seen("a"))
+		}
+	})
+}
+
+func TestAnUndoSaysThatTheBucketWasMadeAgain(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		w.put("a", "old")
+		undo := w.during(func() { w.remove("a") })
+		w.edit(func(e *bucket.Editor) error { _, err := e.Remove(); return err })
+		w.put("b", "makes the bucket again")
+		for _, r := range []Rewinding{{To: undo.Undo.Since, Missing: true, DryRun: true}, undo} {
+			if p := w.rewind(r); !p.Remade {
+				t.Errorf("%+v", p)
+			}
+		}
 	})
 }

@@ -23,7 +23,7 @@ func (c *Count) add(size int64) { c.Objects, c.Bytes = c.Objects+1, c.Bytes+size
 // Plan says what a rewind changes.
 type Plan struct {
 	Existed, Exists bool // the bucket, then and now
-	Remade          bool // only with a prefix: the bucket was deleted and made again since, so its owner may be another
+	Remade          bool // only if the settings stay: the bucket was deleted and made again since, so its owner may be another
 	Blank           bool // nothing changes, since the prefix has no version or no change was chosen; something may be misspelt
 
 	Back, Changed, Gone Count // Changed has the sizes of then
@@ -38,6 +38,7 @@ type Plan struct {
 	Conflicts int64
 	Unnamed   int64     // changes in the span that stay because they name no access key
 	Ended     time.Time // after all changes
+	Caveats   Caveats
 }
 
 func (p *Plan) count(effect changes.Change) {

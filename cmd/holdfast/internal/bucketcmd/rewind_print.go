@@ -2,6 +2,7 @@ package bucketcmd
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -85,6 +86,12 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	if !p.Complete {
 		a.Warn("writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
 	}
+	if p.Caveats.RulesUndone && len(r.keys) > 0 && !slices.Contains(r.keys, table.ByLifecycle) {
+		a.Warn("that key has set lifecycle rules; to bring back what they have deleted: %s", r.command(" --since "+flagTime(r.Undo.Since)+" --key "+table.ByLifecycle))
+	}
+	if p.Caveats.MayExpire {
+		a.Warn("the bucket's lifecycle rules count from the old dates, so they may delete the objects again")
+	}
 	if p.Unnamed > 0 {
 		a.Warn("--key passes over %s for which no access key is recorded", prose.Plural(int(p.Unnamed), "change"))
 	}
@@ -138,6 +145,9 @@ func (r rewind) printSelected(a *cli.App, p bucketpast.Plan, dry bool) {
 			a.Printf("in %s, the rewind has changed:\n", r.target())
 		}
 		r.printChanges(a, p)
+	}
+	if p.Conflicts > 0 && len(r.keys) > 0 {
+		a.Printf("if a conflict names another stolen key, give both keys in one rewind\n")
 	}
 	if !dry && !p.Empty() {
 		a.PrintHint("to undo this: %s", r.command(spanFlags(ownChanges(p))))
