@@ -32,6 +32,7 @@ type Places struct {
 	DisksMayFail    int    // whichever they are, counted up to 2; -1 if data is out of reach
 	MachinesMayFail int    // whichever they are; -1 likewise
 	NeedsMachine    bool   // data would be lost with the store's machine
+	NeedsKitCopy    bool   // the only words may be on this machine; set by the caller, who knows where the kit is
 }
 
 // MayFail is Withstands, with all seats of a store counted as one operator.

@@ -40,14 +40,16 @@ func askedWords(o *order) (numbers []int) {
 }
 
 func printedForm(o *order) (f form) {
-	files := o.keptKit(o.Vault).Files
-	if len(files) == 0 {
+	kept := o.keptKit(o.Vault)
+	if len(kept.Files) == 0 {
 		return obstacle(say("kit_gone"))
 	}
 	for _, number := range askedWords(o) {
 		f.Fields = append(f.Fields, input{Kind: inputSecret, Name: fmt.Sprint("word-", number), Label: say("kit_word", "number", number)})
 	}
-	f.Fields[len(f.Fields)-1].About = say("kit_removes", "files", files)
+	if files := kept.Removable(); len(files) > 0 {
+		f.Fields[len(f.Fields)-1].About = say("kit_removes", "files", files)
+	}
 	return f
 }
 
@@ -62,5 +64,5 @@ func removeKit(_ context.Context, o *order) (report, error) {
 	case err != nil:
 		return report{}, err
 	}
-	return succeed(say("kit_gone"), say("kit_keep_copy"))
+	return succeed(say("kit_confirmed"), say("kit_keep_copy"))
 }

@@ -9,7 +9,11 @@ import (
 
 // coverText says what a vault with a store survives, in disks and machines.
 func coverText(p *status.Places) phrase {
-	return say("cover_"+string(p.Cover), "machine", storeMachine(p), "n", p.MachinesMayFail)
+	cover := say("cover_"+string(p.Cover), "machine", storeMachine(p), "n", p.MachinesMayFail)
+	if p.NeedsKitCopy && p.DisksMayFail > 0 {
+		return say("cover_needs_kit", "cover", cover)
+	}
+	return cover
 }
 
 func storeMachine(p *status.Places) phrase {

@@ -8,7 +8,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
-	"holdfast/internal/vault/keptkit"
 	"holdfast/vault"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/jobs"
@@ -66,7 +65,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Note(PartSources, err)
 	f.Due, f.Closed = glance.Open(st)
 	f.Handover = HandoverOf(s, st)
-	f.KitHere = len(keptkit.Find(s.Home, f.Vault).Files) > 0
+	f.KitHere = FindKit(s, st.Places)
 	f.askSources(ctx, s)
 }
 

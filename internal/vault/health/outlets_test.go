@@ -52,6 +52,11 @@ const matrix = `
 	keys_unconfirmed   -    -    -      -
 	guardians_untold   -    -    -      -
 	weak_relays        -    x    -      once
+	kit_here           -    x    -      -
+	one_machine        -    x    -      -
+	growth_waits       -    x    -      -
+	seat_moving        -    x    -      -
+	seat_spare         -    x    -      -
 	sole_entrance      -    x    -      -
 	narrow_spread      -    x    -      -
 	change_due         -    x    -      -

@@ -6,7 +6,9 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
+	"holdfast/vault"
 	"holdfast/vault/requests"
 	"holdfast/vault/status"
 )
@@ -26,6 +28,23 @@ func Margin(st status.Status) string {
 	if st.Withstands <= 0 {
 		return "no further disk or machine may be lost"
 	}
+	return survival(st) + prose.Mark(p.NeedsKitCopy && p.DisksMayFail > 0, "; "+KitCondition)
+}
+
+// KitCondition qualifies every promise while the disk with this machine's keys may have the only kit.
+const KitCondition = "this holds only once the kit is printed"
+
+// FindKit reports whether the vault's kit is still on this machine, and notes what that means for a store's margin.
+func FindKit(s *vault.Session, p *status.Places) (here bool) {
+	here = len(keptkit.Find(s.Home, s.Vault()).Files) > 0
+	if p != nil {
+		p.NeedsKitCopy = here && len(s.Charter().Guardians) == 0
+	}
+	return here
+}
+
+func survival(st status.Status) string {
+	p := st.Places
 	machine := storeMachine(p)
 	switch p.Cover {
 	case status.CoverMachines:
@@ -83,7 +102,8 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 		all = append(all, note(SeatMoving, "data is still moving away from "+prose.Some(f.Handover.Moving), "keep its machine and disk running"))
 	}
 	if spare := f.Handover.Spare; len(spare) > 0 {
-		all = append(all, note(SeatSpare, "this vault no longer needs "+prose.Some(spare), "holdfast store retire "+spare[0]))
+		all = append(all, note(SeatSpare, "this vault no longer needs "+prose.Some(spare),
+			"check that your paper kit has the new addresses, then: holdfast store retire "+spare[0]))
 	}
 	p := f.Status.Places
 	growing := len(f.Due)+len(f.Handover.Moving) > 0

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/typed"
 	"holdfast/vault/local"
@@ -33,19 +34,32 @@ func Dir(h local.Home) string { return filepath.Join(h.Dir, "kit") }
 type Kept struct {
 	Kit   local.Kit
 	Files []string // pages before their texts; none if the kit is not here
+
+	home local.Home
 }
 
-// Find returns the files that hold a vault's words where setup has written them. A kit that was written to another
-// disk, such as a stick, is the owner's copy, and is not among them.
-func Find(h local.Home, id ident.CID) (k Kept) {
+// Find returns the files that hold a vault's words where setup has written them. Those on another disk count
+// only until the owner has shown a copy.
+func Find(h local.Home, id ident.CID) Kept {
+	k := Kept{home: h}
 	for _, file := range candidates(h) {
 		if kit, _, err := read(file); err == nil && kit.Vault == id {
 			k.Kit = kit
 			k.Files = append(k.Files, file)
 		}
 	}
+	if len(k.Files) > 0 && local.Absent(k.copiedMark()) != nil {
+		k.Files = k.Removable()
+	}
 	return k
 }
+
+// Removable leaves out the files on other disks. One on a stick may be the very copy that the owner reads from.
+func (k Kept) Removable() []string {
+	return slices.DeleteFunc(slices.Clone(k.Files), func(file string) bool { return !mounts.Shared(filepath.Dir(file), k.home.Dir) })
+}
+
+func (k Kept) copiedMark() string { return filepath.Join(Dir(k.home), "copied-"+k.Kit.Vault.Hex()) }
 
 func candidates(h local.Home) (files []string) {
 	dir, _ := filepath.Abs(Dir(h))
@@ -54,7 +68,7 @@ func candidates(h local.Home) (files []string) {
 		files = append(files, filepath.Join(dir, e.Name()))
 	}
 	note, _ := local.ReadLimited(filepath.Join(dir, NoteName), fileLimit)
-	if _, noted, ok := strings.Cut(string(note), "\n"); ok && mounts.Shared(filepath.Dir(noted), h.Dir) {
+	if _, noted, ok := strings.Cut(string(note), "\n"); ok {
 		files = append(files, noted, paper.PagePath(noted))
 	}
 	slices.Sort(files)
@@ -82,7 +96,7 @@ func isPage(file string) bool { return filepath.Ext(file) == ".html" }
 // Asked is how many words of a copy the owner must type.
 const Asked = 3
 
-// Remove removes the files if enough words were typed and all of them are right. Words are numbered from 1.
+// Remove removes the Removable files if enough words were typed and all of them are right. Words are numbered from 1.
 //
 // SPEC: The kit's files are removed only after three words from a copy have been typed.
 func (k Kept) Remove(answers map[int]string) error {
@@ -95,10 +109,14 @@ func (k Kept) Remove(answers map[int]string) error {
 			return ErrUnproved
 		}
 	}
-	for _, file := range k.Files {
+	removable := k.Removable()
+	for _, file := range removable {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove kit: %w", err)
 		}
+	}
+	if len(removable) < len(k.Files) {
+		return atomicfile.WriteOwned(k.copiedMark(), nil, 0o600)
 	}
 	return nil
 }

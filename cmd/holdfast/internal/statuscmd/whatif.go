@@ -80,6 +80,7 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 	if err != nil {
 		return err
 	}
+	health.FindKit(s, loss.After.Places)
 	PrintLoss(a, parties, standing, loss)
 	f := loss.After.Findings(standing)
 	switch {
@@ -235,6 +236,9 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
 	case st.Report.Segments == 0 || len(st.Deleted) > 0:
 		return "there is nothing to lose; " + backups
+	}
+	if st.Places != nil && st.Places.NeedsKitCopy {
+		return "every byte would survive; " + health.KitCondition + "; " + backups
 	}
 	return "every byte would survive; " + backups
 }

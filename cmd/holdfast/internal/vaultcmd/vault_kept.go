@@ -16,7 +16,7 @@ import (
 
 // kitRemovedMessage is printed by vault paper --printed.
 type kitRemovedMessage struct {
-	Files []string `json:"files"` // empty if the kit was not on this machine
+	Files []string `json:"files"` // that were removed
 }
 
 func (kitRemovedMessage) MessageType() string { return "kit_removed" }
@@ -55,10 +55,12 @@ func removeKept(ctx context.Context, a *cli.App) error {
 	case err != nil:
 		return err
 	case a.JSON:
-		a.Emit(kitRemovedMessage{prose.ListOf(k.Files)})
+		a.Emit(kitRemovedMessage{prose.ListOf(k.Removable())})
 	case len(k.Files) == 0:
-		a.Printf("the kit is no longer where setup has put it\n")
+		a.Printf("there is no kit to remove where setup has put it\n")
 		a.Say("to search for other copies: holdfast doctor")
+	case len(k.Removable()) < len(k.Files):
+		a.PrintSentence("the words are right; the kit on the other disk stays, so take that disk away, or delete the kit from it")
 	default:
 		a.Printf("the words are right, and the kit is removed from this machine\n")
 	}
@@ -70,9 +72,9 @@ func askAndRemove(ctx context.Context, a *cli.App, k keptkit.Kept) error {
 		return exit.WithHint(errors.New("the kit was not removed, because words from your copy must be typed first"), exit.Usage,
 			"run the same command on a terminal, or use the page: holdfast ui")
 	}
-	cli.Writef(a.Err, "type three words from your copy, not from these files, which are then removed:\n")
-	for _, file := range k.Files {
-		cli.Writef(a.Err, "  %s\n", cli.FileName(file))
+	cli.Writef(a.Err, "type three words from your copy of the kit, not from a file on this machine\n")
+	for _, file := range k.Removable() {
+		cli.Writef(a.Err, "  this then removes %s\n", cli.FileName(file))
 	}
 	answers := map[int]string{}
 	for _, q := range paper.Quiz(k.Kit.Entropy) {

@@ -13,8 +13,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -90,5 +92,28 @@ func TestRenewedKitKeepsWordsLanguageAndNotes(t *testing.T) {
 		if file == kept.Page() && !bytes.Contains(text, []byte("zh-Hans")) {
 			t.Error("the page has changed its language")
 		}
+	}
+}
+
+func TestKitOnAnotherDiskIsNotedButNeverRemoved(t *testing.T) {
+	h, kept := keepKit(t, ledgertest.NewVault("shop", 4).Charter)
+	other := "/dev/shm"
+	if mounts.Shared(h.Dir, other) {
+		other = "/var/tmp"
+	}
+	stick, err := os.MkdirTemp(other, "stick")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(stick)
+	file := filepath.Join(stick, "kit.txt")
+	err = setup.KeepKit(h, kept.Kit, file)
+	if kept = keptkit.Find(h, kept.Kit.Vault); err != nil || !slices.Contains(kept.Files, file) {
+		t.Fatal(err, kept.Files)
+	}
+	words := strings.Fields(kept.Kit.Entropy.Phrase())
+	err = kept.Remove(map[int]string{1: words[0], 9: words[8], 24: words[23]})
+	if noted := keptkit.Find(h, kept.Kit.Vault).Files; err != nil || len(noted) > 0 || local.Absent(file) == nil {
+		t.Error(err, noted)
 	}
 }
