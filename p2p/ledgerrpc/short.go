@@ -3,7 +3,9 @@ package ledgerrpc
 import (
 	"context"
 	"slices"
+	"sync"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
 
@@ -17,14 +19,19 @@ func (m *Member) Short() *Member {
 
 // wantedCases reads on behind a page of which nothing is wanted, because an empty page marks the end.
 //
-// SPEC: With `short`, a member may omit the requests for a charter that are void and have no veto.
+// SPEC: With `short`, a member may omit the requests for a charter that were made under an earlier one and have no veto.
 func (s *server) wantedCases(ctx context.Context, m casesRequest) ([][]byte, error) {
+	charters := sync.OnceValue(func() []ident.Signed {
+		all, _ := s.Reader.Charters(ctx, m.Vault) // without them nothing is left out
+		return all
+	})
+	isPast := func(encoded []byte) bool { return isPastChange(encoded, charters) }
 	for ctx.Err() == nil {
 		list, err := s.casesSince(ctx, m)
 		if err != nil || !m.Short || len(list) == 0 {
 			return list, err
 		}
-		if wanted := slices.DeleteFunc(slices.Clone(list), isPastChange); len(wanted) > 0 {
+		if wanted := slices.DeleteFunc(slices.Clone(list), isPast); len(wanted) > 0 {
 			return wanted, nil
 		}
 		last, _ := ledger.ParseCase(list[len(list)-1]) // isPastChange has parsed it
@@ -33,7 +40,11 @@ func (s *server) wantedCases(ctx context.Context, m casesRequest) ([][]byte, err
 	return nil, ctx.Err()
 }
 
-func isPastChange(encoded []byte) bool {
+func isPastChange(encoded []byte, charters func() []ident.Signed) bool {
 	c, err := ledger.ParseCase(encoded)
-	return err == nil && c.Asked().Kind == ledger.RequestCharter && c.State == ledger.StateVoid && len(c.Vetoes) == 0
+	if err != nil || c.Asked().Kind != ledger.RequestCharter || len(c.Vetoes) > 0 {
+		return false
+	}
+	under := slices.IndexFunc(charters(), func(s ident.Signed) bool { return s.CID() == c.Asked().Charter })
+	return under >= 0 && under < len(charters())-1
 }

@@ -2,7 +2,6 @@ package ledgerrpc_test
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"testing"
 
@@ -12,15 +11,14 @@ import (
 	"holdfast/p2p/ledgerrpc"
 )
 
-func aChange(t *testing.T, state ledger.CaseState) []byte {
-	v := ledgertest.NewVault("cases", 2)
+func aChange(t *testing.T, v *ledgertest.Vault) []byte {
 	r := v.DraftRequest(ledger.RequestCharter)
-	r.Successor, r.Reason = v.Signed.CID(), fmt.Sprint(state)
+	r.Successor = v.Signed.CID()
 	request, err := ledger.SignRequest(v.Owner, r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := ledger.Case{Request: request, Successor: v.Signed, State: state}.Encode()
+	p, err := ledger.Case{Request: request, Successor: v.Signed, State: ledger.StateVoid}.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,10 +34,12 @@ func TestShortCasesLackOnlyPastChanges(t *testing.T) {
 			t.Errorf("%d cases, want %d: %v", len(got), len(want), err)
 		}
 	}
-	open, past, deletion := aChange(t, ledger.StateRequested), aChange(t, ledger.StateVoid), aCase(1)
-	f.cases = [][]byte{open, past, deletion}
-	lists(m.Short(), open, deletion)
-	lists(m, open, past, deletion)
+	earlier, inForce := ledgertest.NewVault("cases", 2), ledgertest.NewVault("in force", 2)
+	f.charters = []ident.Signed{earlier.Signed, inForce.Signed}
+	recent, past, deletion := aChange(t, inForce), aChange(t, earlier), aCase(1)
+	f.cases = [][]byte{recent, past, deletion}
+	lists(m.Short(), recent, deletion)
+	lists(m, recent, past, deletion)
 	f.cases = [][]byte{past}
 	lists(m.Short())
 }

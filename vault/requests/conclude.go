@@ -42,6 +42,10 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 			return
 		}
 	}
+	if isPastChange(c, k) {
+		k.State, k.Why = ledger.StateVoid, "the vault's rules have changed since"
+		return
+	}
 	k.State = ledger.StateRequested
 	for i := len(progress) - 1; i >= 0; i-- {
 		if k.Says(progress[i:]...) >= k.Quorum {
@@ -60,6 +64,13 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 			k.Why += fmt.Sprintf("; %d call it void or expired, too few to prove that it cannot pass", ended)
 		}
 	}
+}
+
+// isPastChange reports whether a request is for the successor of a charter that has one. The chain proves that it is
+// void, also if most members have left it out of their lists.
+func isPastChange(c poll.Council, k *Case) bool {
+	_, known := c.Chain.At(k.Request.Charter)
+	return k.Request.Kind == ledger.RequestCharter && known && k.Request.Charter != c.InForce.CID()
 }
 
 // mayStillPass reports whether members that judge a request open could be part of a quorum. Liars
