@@ -39,7 +39,7 @@ type raid struct {
 func harmMerchants(w *world, e *episode) {
 	r := &raid{vault: w.vault, key: fmt.Sprint("UPLOADEROFDAY", w.day), before: contents{}}
 	w.write(w.path("secret"), accessSecret)
-	w.do(w.writer(), "s3", "key", "add", strings.ToLower(r.key), "--id", r.key, "--secret-file", w.path("secret"))
+	w.changeKeys("add", strings.ToLower(r.key), "--id", r.key, "--secret-file", w.path("secret"))
 	w.fillMarket()
 	w.setClock(time.Hour + 5*time.Minute)
 	w.withKey(r.key, func() { w.putInBucket(market, ware(1, 0), w.noise(small)) })
@@ -125,7 +125,7 @@ func (w *world) undoHarm(r *raid) {
 	if key != r.key {
 		w.fail(told, "history blames the key %s, but %s was stolen", key, r.key)
 	}
-	w.run(w.writer(), "s3", "key", "remove", strings.ToLower(key)) // a new machine does not have it
+	w.changeKeys("remove", strings.ToLower(key)) // a new machine does not have it
 	undone := w.do(w.writer(), "bucket", "rewind", market, "--since", since.Format(time.RFC3339), "--key", key, "--yes", "--json")
 	var listed []string
 	for _, c := range changesIn(undone, "bucket_rewind_key") {

@@ -109,6 +109,18 @@ func (w *world) stopStandby() {
 	}
 }
 
+// changeKeys runs a command of s3 key. A standby follows in real time, so it stops until the writer has committed the
+// change: otherwise the next jump of the clock would look like hours with other keys.
+func (w *world) changeKeys(args ...string) {
+	w.stopStandby()
+	w.run(w.writer(), append([]string{"s3", "key"}, args...)...)
+	w.ahead.Add(int64(2 * time.Minute))
+	w.call([]string{"check the gateway", "commit the buckets"})
+	if w.pair != nil {
+		w.startStandby()
+	}
+}
+
 // followWriter is the load balancer. After a takeover that no event has caused, the alarm is the only failure.
 func (w *world) followWriter() {
 	if p := w.pair; p != nil && p.standby != nil && p.standby.writable.Load() {
