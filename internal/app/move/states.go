@@ -24,8 +24,12 @@ func (m *Move) surveyStates(ctx context.Context, s *source, used map[string]bool
 	if err != nil {
 		s.Doubts = append(s.Doubts, "cannot list all held states of the buckets: "+err.Error())
 	}
+	noPresent := s.buckets == nil || s.buckets.Unreadable != nil // the last held state would pass for it
+	if noPresent && len(held) > 0 {
+		s.Doubts = append(s.Doubts, "the held states are carried only with a present state; choose one with --buckets-at TIME")
+	}
 	for _, state := range held {
-		h := HeldState{State: state}
+		h := HeldState{State: state, Left: noPresent}
 		for _, name := range m.Skip {
 			if bucketpast.HasID(state, name) {
 				h.Left, used[name] = true, true
@@ -35,10 +39,9 @@ func (m *Move) surveyStates(ctx context.Context, s *source, used map[string]bool
 	}
 }
 
-// statesToCarry returns none without a present state, because the last of them would then pass for it.
 func (s *source) statesToCarry() (all []tablestore.State) {
 	for _, h := range s.States {
-		if !h.Left && s.buckets.Unreadable == nil {
+		if !h.Left {
 			all = append(all, h.State)
 		}
 	}

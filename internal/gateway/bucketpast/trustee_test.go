@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/longpast"
@@ -45,10 +44,11 @@ func TestATrusteeChecksTheMonthsHold(t *testing.T) {
 			w.check(errors.Join(err, w.Hold(w.t.Context(), c.Entry, w.Now().Add(90*day), false)))
 		}, "overdue"},
 		"deletes first": {func(w *watched, look func() string) {
-			w.lock("a", bucket.Lock{Hold: bucket.HoldOff}) // new metadata takes nothing out of the sample
+			w.put("renamed", "1") // that takes nothing out of the sample
+			w.remove("a")
 			w.skip(time.Hour)
 			look()
-			w.remove("a")
+			w.remove("renamed")
 			w.upkeep()
 		}, "1 of 3 sampled"},
 	} {

@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -40,10 +41,11 @@ func (t Trustee) sample(ctx context.Context, b *longpast.Book, now time.Time) er
 		return errBehind
 	}
 	b.Salt = cmp.Or(b.Salt, rand.Text())
-	var sample, lasting []uint64
+	var sample []uint64
+	lasting := map[uint64]bool{}
 	err := eachRow(ctx, t.Store, b.Salt, func(_ table.Row, mark uint64) {
 		if _, seen := slices.BinarySearch(b.Sample, mark); seen {
-			lasting = append(lasting, mark)
+			lasting[mark] = true
 		}
 		if sample = append(sample, mark); len(sample) == 4*sampleRows {
 			sample = lowest(sample)
@@ -53,7 +55,7 @@ func (t Trustee) sample(ctx context.Context, b *longpast.Book, now time.Time) er
 		return err
 	}
 	if turned {
-		b.Lasting, b.Sample = lowest(lasting), nil
+		b.Lasting, b.Sample = slices.Sorted(maps.Keys(lasting)), nil
 	}
 	if b.Sampled = now; longpast.Month(t.Vault.Now().Add(turnTime)).Equal(month) { // or it may have the next month's writes
 		b.Sample = lowest(sample)
@@ -63,10 +65,11 @@ func (t Trustee) sample(ctx context.Context, b *longpast.Book, now time.Time) er
 
 func lowest(marks []uint64) []uint64 {
 	slices.Sort(marks)
+	marks = slices.Compact(marks)
 	return marks[:min(len(marks), sampleRows)]
 }
 
-// eachRow calls f with every row of the buckets and its fingerprint. That leaves out metadata and the places of
+// eachRow calls f with every row of the buckets and its fingerprint. That leaves out metadata, and the names and places of
 // content, which a writer could change to empty the sample.
 func eachRow(ctx context.Context, r table.Reader, salt string, f func(table.Row, uint64)) error {
 	all := bucket.Prefix("")[:1]
@@ -75,7 +78,10 @@ func eachRow(ctx context.Context, r table.Reader, salt string, f func(table.Row,
 		if err != nil || !bytes.HasPrefix(row.Key, all) {
 			return err
 		}
-		p = fmt.Appendf(p[:0], "%s %d %d %s", salt, len(row.Key), len(row.Chunks), row.Key)
+		p = fmt.Appendf(p[:0], "%s %d", salt, len(row.Chunks))
+		if len(row.Chunks) == 0 {
+			p = fmt.Appendf(p, " %q", row.Key)
+		}
 		if o, _ := bucket.VersionIn(row); o != nil { // a malformed version so gets another fingerprint
 			p = fmt.Appendf(p, " %d %t %q", o.Size, o.Marker, o.Upload())
 		}
@@ -99,21 +105,21 @@ func (t Trustee) verify(ctx context.Context, s tablestore.State, b *longpast.Boo
 		return err
 	}
 	defer held.Close() // it removes a cache
-	missing := len(b.Lasting)
+	found := map[uint64]bool{}
 	logs := map[uint64]bool{}
 	var spots []table.Chunk
 	err = eachRow(ctx, held, b.Salt, func(row table.Row, mark uint64) {
 		for _, c := range row.Chunks {
 			logs[c.Log] = true
 		}
-		if rank, lasts := slices.BinarySearch(b.Lasting, mark); lasts {
-			if missing--; rank < spotChunks && len(row.Chunks) > 0 {
+		if rank, lasts := slices.BinarySearch(b.Lasting, mark); lasts && !found[mark] {
+			if found[mark] = true; rank < spotChunks && len(row.Chunks) > 0 {
 				spots = append(spots, row.Chunks[mark%uint64(len(row.Chunks))])
 			}
 		}
 	})
 	name := fmt.Sprintf("the held state %.8s of %s", s.Entry.Hex(), typed.FormatTime(s.At))
-	switch {
+	switch missing := len(b.Lasting) - len(found); {
 	case err != nil:
 		return err
 	case missing > 0:
