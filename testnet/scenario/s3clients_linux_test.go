@@ -28,6 +28,7 @@ type recipe struct {
 	follows       string // the heading of a recipe that is typed before it
 	user          string // who types, if the test runs as root
 	before, after string // what the page takes for granted, and the check of the result
+	rewound       string // the check after its rewind
 }
 
 const samePhotos = "diff -r photos restored"
@@ -44,7 +45,7 @@ func recipes() []recipe {
 		{heading: "pgBackRest", installed: "command -v pgbackrest",
 			tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select item from orders')" = tea`},
 		{heading: "PostgreSQL and its files", installed: "command -v pgbackrest", follows: "pgBackRest",
-			tls: true, user: "postgres", before: ownCluster, after: onlyTheInvoice},
+			tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select file from invoices')" = 1.txt`, rewound: onlyTheInvoice},
 		{heading: "Python", installed: "python3 -c 'import boto3'", after: `test "$(python3 program)" = paid`},
 		{heading: "JavaScript", installed: `test -d "$HOLDFAST_NODE_MODULES"`,
 			after: `mv program main.mjs; ln -s "$HOLDFAST_NODE_MODULES" node_modules; test "$(node main.mjs)" = paid`},
@@ -52,8 +53,7 @@ func recipes() []recipe {
 	}
 }
 
-const onlyTheInvoice = `test "$(psql -Atc 'select file from invoices')" = 1.txt
-aws s3 sync s3://files files
+const onlyTheInvoice = `aws --endpoint-url https://localhost:9000 --ca-bundle s3.pem s3 sync s3://files files
 test "$(grep -r . files)" = files/1.txt:paid`
 
 // pruneTheFilm makes restic repack and delete, for which one snapshot gives no reason.
@@ -76,6 +76,7 @@ psql -c 'create table large as select gen_random_uuid() from generate_series(1, 
 type section struct {
 	commands string   // the indented lines, except the one that starts the gateway
 	serve    []string // the arguments of that one
+	rewind   string   // the line that the gateway's user types last
 	program  string   // the fenced lines
 }
 
@@ -94,6 +95,8 @@ func readSections(t *testing.T, path string) map[string]section {
 			s.program += line
 		case strings.HasPrefix(line, "    holdfast serve "):
 			s.serve = strings.Fields(line)[1:]
+		case strings.HasPrefix(line, "    holdfast bucket rewind "):
+			s.rewind = line
 		case strings.HasPrefix(line, "    "):
 			s.commands += line[4:]
 		default:
@@ -163,6 +166,9 @@ func (r recipe) try(t *testing.T, page map[string]section) (refused bool, err er
 	s := page[r.heading]
 	must(t, os.WriteFile(filepath.Join(term.home, "program"), []byte(s.program), 0o644))
 	err = term.run(r.user, strings.Join([]string{". ./s3.env", r.before, page[r.follows].commands, s.commands, r.after}, "\n"))
+	if err == nil && r.rewound != "" {
+		err = term.run("", ". ./s3.env\n"+s.rewind+r.rewound)
+	}
 	requests, _ := os.ReadFile(log) // it only explains a failure
 	if failed := regexp.MustCompile(`(?m)^.*\b(NotImplemented|InternalError)\b.*$`).FindAll(requests, 5); failed != nil {
 		t.Errorf("the gateway could not serve:\n%s", bytes.Join(failed, []byte("\n")))

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/locked"
+	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucket/tablestore/memvault"
@@ -96,8 +97,14 @@ func TestACopyHasTheQuotaOfItsOriginal(t *testing.T) {
 		for i, limit := range []int64{1000, 1, -1} {
 			p.from.put("a", "12345", bucket.Lock{})
 			check(t, p.from.store.SetQuota(t.Context(), bucket.Prefix(shop), limit))
+			ofPrefix := prefixquota.Limit{Place: prefixquota.PlaceOf(shop, "12/"), Bytes: limit}
+			check(t, p.from.store.Update(t.Context(), func(tx table.Tx) error { ofPrefix.Save(tx); return nil }))
 			p.copy()
 			p.wantEqual()
+			all, err := prefixquota.Limits(tablestore.Paged(t.Context(), p.to.source()), shop)
+			if err != nil || (all == nil) != (limit < 0) || all != nil && all[0] != ofPrefix {
+				t.Errorf("the limit of the original's prefix is %d, and the copy has %+v: %v", limit, all, err)
+			}
 			q, err := table.QuotaOf(tablestore.Paged(t.Context(), p.to.source()), bucket.Prefix(shop))
 			if err != nil || (q == nil) != (limit < 0) || q != nil && (q.Limit != limit || q.Used != int64(5*i+5)) {
 				t.Errorf("the original's limit is %d, and the copy has %+v: %v", limit, q, err)

@@ -219,3 +219,19 @@ func TestNothingIsCalledAbsentInAnOutage(t *testing.T) {
 		t.Error(got.Code)
 	}
 }
+
+func TestATokenThatIsRemovedDuringARequestChangesNothing(t *testing.T) {
+	store := &tabletest.Memory{}
+	a := newAPI(pinning.Config{Store: store})
+	k := keys.Generate("stolen")
+	tokens := must(keys.NewSet(k))
+	once := func() (present *keys.Set) {
+		present, tokens = tokens, &keys.Set{}
+		return present
+	}
+	thief := api{pinning.New(pinning.Config{Store: store, Tokens: once}), pinning.Token(k)}
+	thief.do(t, "POST", "/pins", `{"cid":"bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"}`, 401)
+	if n := a.do(t, "GET", "/pins?status=queued", "", 200).Count; n != 0 {
+		t.Errorf("%d pins are queued", n)
+	}
+}
