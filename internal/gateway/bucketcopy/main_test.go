@@ -85,6 +85,8 @@ func check(t *testing.T, err error) {
 
 func (*side) Charter() ledger.Charter { return ledger.Charter{StrictHolds: 365 * 24 * 60 * 60} }
 
+func (s *side) TermsOf([]tablestore.Commit) ledger.Terms { return s.Charter().Terms() }
+
 func (*side) LongPast() longpast.Rule { return longpast.Rule{} }
 
 func (s *side) Holds(context.Context) (map[ident.CID]ledger.Kept, error) {

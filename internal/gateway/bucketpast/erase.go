@@ -3,6 +3,7 @@ package bucketpast
 import (
 	"bytes"
 	"context"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket"
@@ -46,16 +47,14 @@ func (k *Keeper) PlanErasure(ctx context.Context) (e Erasure, err error) {
 		return e, err
 	}
 	now := k.vault.Now()
-	for _, c := range standing.Commits {
-		if c.Released {
-			continue
-		}
+	commits := slices.DeleteFunc(slices.Clone(standing.Commits), func(c tablestore.Commit) bool { return c.Released })
+	for _, c := range commits {
 		e.ByRequest = e.ByRequest || !k.store.Wrote(c)
 		if c.HeldUntil.After(later(now, e.LockedUntil)) && k.store.LocksKeep(ctx, c, e.Erasure) {
 			e.LockedUntil = c.HeldUntil
 		}
 	}
-	e.setDates(k.vault.Charter().Terms(), now)
+	e.setDates(k.vault.TermsOf(commits), now)
 	kept, err := k.losses.Kept(ctx)
 	e.OpenLoss = len(kept) > 0
 	return e, err

@@ -119,6 +119,8 @@ func (w *world) Charter() ledger.Charter {
 	return ledger.Charter{Retention: 2 * seconds, Expiry: ledger.Expiry{After: 3 * seconds}, StrictHolds: 365 * seconds}
 }
 
+func (w *world) TermsOf([]tablestore.Commit) ledger.Terms { return w.Charter().Terms() }
+
 func (w *world) LongPast() longpast.Rule { return w.rule }
 
 func (w *world) Holds(context.Context) (map[ident.CID]ledger.Kept, error) {

@@ -32,6 +32,7 @@ const (
 type Vault interface {
 	tablestore.Ledger
 	Charter() ledger.Charter
+	TermsOf(commits []tablestore.Commit) ledger.Terms
 	LongPast() longpast.Rule
 	Holds(ctx context.Context) (map[ident.CID]ledger.Kept, error)
 	Delete(ctx context.Context, d bucketvault.Deletion) (bucketvault.Deleted, error)

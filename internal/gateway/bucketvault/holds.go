@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
@@ -26,4 +27,18 @@ func (v *Vault) LongPast() longpast.Rule {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return longpast.Of(v.session.Chain())
+}
+
+// TermsOf returns the terms for deleting some commits: the strictest of all charters since the first of them.
+func (v *Vault) TermsOf(commits []tablestore.Commit) ledger.Terms {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	chain := v.session.Chain()
+	first := chain.Current()
+	for _, c := range commits {
+		if under := chain.Under(c.Lane, c.Height); under.Number < first.Number {
+			first = under
+		}
+	}
+	return ledger.Strictest(chain.Since(first.CID())...)
 }

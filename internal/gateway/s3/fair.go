@@ -42,16 +42,21 @@ func (l loads) add(t tenant, n int64) {
 type transfers struct {
 	mu      sync.Mutex
 	running loads
-	ended   chan struct{} // is closed and replaced whenever one ends
+	// widest has the largest share of each group since it last ran nothing. Shares shrink as spools grow, and one
+	// tenant would otherwise come to fill its group's.
+	widest map[string]int64
+	ended  chan struct{} // is closed and replaced whenever one ends
 }
 
-func newTransfers() *transfers { return &transfers{running: loads{}, ended: make(chan struct{})} }
+func newTransfers() *transfers {
+	return &transfers{running: loads{}, widest: map[string]int64{}, ended: make(chan struct{})}
+}
 
 // enter waits until a tenant runs fewer transfers than its share, and its group fewer than one and a half times that.
 // It returns how many the group runs then.
 func (all *transfers) enter(ctx context.Context, t tenant, share int64) (int64, error) {
 	all.mu.Lock()
-	for all.running[t] >= share || all.running.ofGroup(t) >= share+share/2 {
+	for all.running[t] >= share || all.running.ofGroup(t) >= 3*max(share, all.widest[t.group])/2 {
 		ended := all.ended
 		all.mu.Unlock()
 		select {
@@ -63,13 +68,16 @@ func (all *transfers) enter(ctx context.Context, t tenant, share int64) (int64, 
 	}
 	defer all.mu.Unlock()
 	all.running.add(t, 1)
+	all.widest[t.group] = max(share, all.widest[t.group])
 	return all.running.ofGroup(t), nil
 }
 
 func (all *transfers) leave(t tenant) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.running.add(t, -1)
+	if all.running.add(t, -1); all.running.ofGroup(t) == 0 {
+		delete(all.widest, t.group)
+	}
 	close(all.ended)
 	all.ended = make(chan struct{})
 }

@@ -43,12 +43,13 @@ func TestTheBusiestTenantLosesItsNewestConnections(t *testing.T) {
 func TestTransfersBeyondATenantsShareWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newTransfers()
+		share := int64(10)
 		admits := func(who tenant, want int) {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			for i := range want + 1 {
-				if _, err := all.enter(ctx, who, 10); (err == nil) != (i < want) {
+				if _, err := all.enter(ctx, who, share); (err == nil) != (i < want) {
 					t.Fatalf("transfer %d of %v: %v", i, who, err)
 				}
 			}
@@ -58,5 +59,7 @@ func TestTransfersBeyondATenantsShareWait(t *testing.T) {
 		admits(tenant{"b", "1"}, 10)
 		time.AfterFunc(time.Second, func() { all.leave(tenant{"a", "1"}) })
 		admits(tenant{"a", "3"}, 1)
+		share = 4 // the spools have grown
+		admits(tenant{"b", "2"}, 4)
 	})
 }

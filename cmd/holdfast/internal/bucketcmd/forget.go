@@ -59,13 +59,13 @@ func forgetCommand(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			f.DryRun = f.DryRun || !apply
 			if namesNothing := older == "" && len(f.States) == 0 && !f.Locked; erasing && namesNothing {
-				return erase(c.Context(), a, f.DryRun)
+				return erase(c.Context(), a, f.DryRun, false)
 			}
 			if f.Before, err = forgetBefore(f, older, a.Clock()); err != nil {
 				return err
 			}
 			if erasing {
-				if err := erase(c.Context(), a, f.DryRun); err != nil {
+				if err := erase(c.Context(), a, f.DryRun, older != ""); err != nil {
 					return err
 				}
 				f.Before, _ = forgetBefore(f, older, a.Clock()) // an age counts from the end of the copying

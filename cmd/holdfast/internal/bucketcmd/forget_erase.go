@@ -38,7 +38,8 @@ type keepingState struct {
 	Deleted int64    `json:"deleted_versions"` // that it has, and the buckets no longer have; -1 if it cannot be read
 }
 
-func erase(ctx context.Context, a *cli.App, dryRun bool) error {
+// erase names the request that has to follow, unless this command makes it.
+func erase(ctx context.Context, a *cli.App, dryRun, requests bool) error {
 	p := &erasurePrinter{app: a, dryRun: dryRun}
 	err := gateways.With(ctx, a, true, func(c *gateway.Client) error {
 		_, err := gateway.Erase().Do(ctx, c, gateway.Erasing{DryRun: dryRun}, gateway.Streams{Output: p})
@@ -52,7 +53,7 @@ func erase(ctx context.Context, a *cli.App, dryRun bool) error {
 		return nil
 	}
 	a.Say("done: only states from before now still have the deleted data")
-	if p.plan.ByRequest {
+	if p.plan.ByRequest && !requests {
 		a.Say("next: holdfast bucket forget --older-than %s --apply", a.Clock().Add(time.Second).UTC().Format(time.RFC3339))
 	}
 	return nil
