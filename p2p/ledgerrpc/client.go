@@ -60,7 +60,7 @@ func (m *Member) ask(ctx context.Context, verb Verb, request any, parts [][]byte
 		if err := c.Ask(refusals, request, &a, parts...); err != nil {
 			return err
 		}
-		got, err := c.Parts(a.Parts, b)
+		got, err := readParts(c, a, b)
 		if err != nil {
 			return err
 		}

@@ -20,6 +20,7 @@ type movesRequest struct {
 	From  int64        `cbor:"from"`
 	Store [8]byte      `cbor:"store,omitzero"`
 	Grant ident.Signed `cbor:"grant,omitzero"`
+	Zstd  bool         `cbor:"zstd,omitempty"`
 }
 
 // movesAnswer is followed by pairs of a receipt and a certificate.
@@ -28,6 +29,7 @@ type movesAnswer struct {
 	Parts  []uint64 `cbor:"parts,omitempty"`
 	Store  [8]byte  `cbor:"store"`
 	Next   int64    `cbor:"next"`
+	Plain  []uint64 `cbor:"plain,omitempty"` // see compress
 }
 
 // placedRequest asks who holds shards.

@@ -11,13 +11,13 @@ import (
 
 // Moves implements Placer.
 func (m *Member) Moves(ctx context.Context, vault ident.CID, from ledger.MovesCursor) (list []Placement, next ledger.MovesCursor, err error) {
-	r := movesRequest{Op: Moves, Vault: vault, From: from.Next, Store: from.Store, Grant: m.grant}
+	r := movesRequest{Op: Moves, Vault: vault, From: from.Next, Store: from.Store, Grant: m.grant, Zstd: true}
 	err = m.pool.Do(ctx, func(c *rpc.Call) error {
 		var a movesAnswer
 		if err := c.Ask(refusals, r, &a); err != nil {
 			return err
 		}
-		got, err := c.Parts(a.Parts, movesBounds)
+		got, err := readParts(c, answer{Parts: a.Parts, Plain: a.Plain}, movesBounds)
 		if err != nil {
 			return err
 		}

@@ -39,7 +39,7 @@ func (m *Member) Links(ctx context.Context, vault ident.CID, lane ident.PublicKe
 		return nil, fmt.Errorf("ask for links: %w: %d from height %d", ErrBadRequest, limit, from)
 	}
 	var links [][]byte
-	r := linksRequest{Op: Links, Vault: vault, Lane: lane, From: from, Limit: uint64(limit)}
+	r := linksRequest{Op: Links, Vault: vault, Lane: lane, From: from, Limit: uint64(limit), Zstd: true}
 	b := linksAnswer
 	b.Count = limit
 	err := m.ask(ctx, Links, r, nil, b, func(got [][]byte) error {
@@ -74,7 +74,7 @@ func (m *Member) Entry(ctx context.Context, vault, entry ident.CID) ([]byte, err
 // Body implements Reader.
 func (m *Member) Body(ctx context.Context, vault, body ident.CID) ([]byte, error) {
 	var p []byte
-	r := nameRequest{Op: Body, Vault: vault, Name: body, Grant: m.grant}
+	r := nameRequest{Op: Body, Vault: vault, Name: body, Grant: m.grant, Zstd: true}
 	err := m.ask(ctx, Body, r, nil, bodyAnswer, func(got [][]byte) error {
 		if len(got) != 1 || ident.SumDagCBOR(got[0]) != body {
 			return fmt.Errorf("%w: another body", ErrLied)

@@ -2,6 +2,7 @@ package ledgerrpc_test
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -369,6 +370,7 @@ func TestEarlyRefusal(t *testing.T) {
 	_, err = m.Propose(t.Context(), vault, object("p"), object("e"), make([]byte, ledger.MaxBody))
 	wantErr(t, err, ledgerrpc.ErrBusy)
 	f.bodies[vault] = make([]byte, 2<<20)
+	rand.Read(f.bodies[vault]) // the limit counts what is held for sending, and zeros compress
 	_, err = m.Body(t.Context(), vault, vault)
 	wantErr(t, err, ledgerrpc.ErrBusy)
 	if _, err := m.Heads(t.Context(), vault, nonce); err != nil {

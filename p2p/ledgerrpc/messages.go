@@ -42,6 +42,7 @@ type linksRequest struct {
 	Lane  ident.PublicKey `cbor:"lane"`
 	From  int64           `cbor:"from"`
 	Limit uint64          `cbor:"limit"`
+	Zstd  bool            `cbor:"zstd,omitempty"`
 }
 
 // nameRequest asks for an entry or a body by its CID.
@@ -50,6 +51,7 @@ type nameRequest struct {
 	Vault ident.CID    `cbor:"vault"`
 	Name  ident.CID    `cbor:"name"`
 	Grant ident.Signed `cbor:"grant,omitzero"`
+	Zstd  bool         `cbor:"zstd,omitempty"`
 }
 
 type acceptRequest struct {
@@ -61,6 +63,7 @@ type acceptRequest struct {
 type answer struct {
 	Status uint64   `cbor:"status"`
 	Parts  []uint64 `cbor:"parts,omitempty"`
+	Plain  []uint64 `cbor:"plain,omitempty"` // see compress
 }
 
 // decode reads a request's frame; what it refuses is a bad request.

@@ -17,16 +17,17 @@ func (s *server) moves(ctx context.Context, x *rpc.Exchange, request []byte) err
 		return err
 	}
 	var a movesAnswer
-	return s.loadAs(ctx, x, movesBounds, func() ([][]byte, error) {
+	frame := func(sent answer) any {
+		a.Parts, a.Plain = sent.Parts, sent.Plain
+		return a
+	}
+	return s.loadLong(ctx, x, longAnswer{movesBounds, m.Zstd, frame}, func() ([][]byte, error) {
 		list, next, err := s.Placer.Moves(ctx, m.Vault, ledger.MovesCursor{Store: m.Store, Next: m.From})
 		if err != nil {
 			return nil, err
 		}
 		a.Store, a.Next = next.Store, next.Next
 		return encodePlacements(list)
-	}, func(lengths []uint64) any {
-		a.Parts = lengths
-		return a
 	})
 }
 

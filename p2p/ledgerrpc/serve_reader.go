@@ -31,7 +31,7 @@ func (s *server) links(ctx context.Context, x *rpc.Exchange, request []byte) err
 	if _, err := s.take(ctx, x, Request{Verb: Links, Vault: m.Vault}, nil); err != nil {
 		return err
 	}
-	return s.load(ctx, x, linksAnswer, func() ([][]byte, error) {
+	return s.loadLong(ctx, x, longAnswer{bounds: linksAnswer, zstd: m.Zstd}, func() ([][]byte, error) {
 		links, err := s.Reader.Links(ctx, m.Vault, m.Lane, m.From, int(m.Limit))
 		return page(links), err
 	})
@@ -60,7 +60,7 @@ func (s *server) byName(ctx context.Context, x *rpc.Exchange, request []byte) er
 	if m.Op == Entry {
 		read, b = s.Reader.Entry, entryAnswer
 	}
-	return s.load(ctx, x, b, func() ([][]byte, error) {
+	return s.loadLong(ctx, x, longAnswer{bounds: b, zstd: m.Zstd}, func() ([][]byte, error) {
 		p, err := read(ctx, m.Vault, m.Name)
 		return [][]byte{p}, err
 	})
