@@ -96,10 +96,33 @@ func (w *world) startStandby(flags ...string) {
 	g := w.serve(w.pair.second, append(flags, "--standby")...)
 	g.await(&g.standsBy, "the second gateway does not stand by")
 	w.pair.standby = g
-	reply := must(http.DefaultClient.Do(must(http.NewRequestWithContext(w.ctx, http.MethodGet, g.url+"/_readyz", http.NoBody))))
-	if check(reply.Body.Close()); reply.StatusCode != http.StatusServiceUnavailable {
-		w.fail(exact, "a standby answers %s at /_readyz", reply.Status)
+	if code := w.readiness(g); code != http.StatusServiceUnavailable {
+		w.fail(exact, "a standby answers %d at /_readyz", code)
 	}
+}
+
+// readiness returns the status code that a load balancer gets.
+func (w *world) readiness(g *gateway) int {
+	reply := must(http.DefaultClient.Do(must(http.NewRequestWithContext(w.ctx, http.MethodGet, g.url+"/_readyz", http.NoBody))))
+	check(reply.Body.Close())
+	return reply.StatusCode
+}
+
+// awaitNewKey follows a revocation. A gateway that has looked between the change of the vault's key and its own new
+// enrolment tries again some real seconds later, which the next jump of the clock would turn into hours.
+func (w *world) awaitNewKey() {
+	w.stopStandby()
+	tick, limit := time.NewTicker(100*time.Millisecond), time.After(time.Minute)
+	defer tick.Stop()
+	for w.readiness(w.gateway) != http.StatusOK {
+		select {
+		case <-tick.C:
+		case <-limit:
+			panic(fmt.Errorf("the gateway takes no writes after a revocation: %v", w.gateway.lastWords.Load()))
+		}
+	}
+	w.call([]string{"check the gateway"})
+	w.startStandby()
 }
 
 func (w *world) stopStandby() {

@@ -341,6 +341,8 @@ func (w *world) takeOver() {
 	delete(w.ends, "grant")
 	if w.series++; w.pair == nil {
 		w.replaceGateway()
+	} else {
+		w.awaitNewKey()
 	}
 }
 
