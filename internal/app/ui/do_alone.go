@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -25,7 +26,8 @@ func aloneArgs(o *order, more ...string) []string {
 
 // storePlan has the fields of setup_plan that describe a store.
 type storePlan struct {
-	Folders []struct {
+	NewVault *newVault `json:"new_vault"`
+	Folders  []struct {
 		Disk int `json:"disk"`
 	} `json:"store"`
 }
@@ -49,11 +51,16 @@ func previewAlone(_ context.Context, o *order) (report, error) {
 		return o.failed(heard, err)
 	}
 	plan := concern{Tone: still, Text: say("alone_plan", "paths", paths, "stores", stores)}
-	if p := decoded[storePlan](heard, "setup_plan"); p != nil && p.sharesADisk() {
+	p := cmp.Or(decoded[storePlan](heard, "setup_plan"), &storePlan{})
+	if p.sharesADisk() {
 		plan.Tone = watch
 		plan.Next = say("alone_same_disk")
 	}
-	return report{concern: plan, Points: []phrase{say("alone_space"), say("alone_disks"), say("alone_machine")}}, nil
+	points := []phrase{say("alone_space")}
+	if v := p.NewVault; v != nil && v.LongPast.On() {
+		points = append(points, say("alone_past", "months", v.LongPast.Monthly, "years", v.LongPast.Yearly), say("past_cost"))
+	}
+	return report{concern: plan, Points: append(points, say("alone_disks"), say("alone_machine"))}, nil
 }
 
 func startAlone(_ context.Context, o *order) (report, error) {
