@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"time"
 
 	"holdfast/internal/format/seats"
 	"holdfast/node/identity"
@@ -64,6 +65,9 @@ func (s Store) configOf(l seats.Layout, seat seats.Seat, c settings.Config) (_ s
 	if c.RepairRate <= 0 { // the owner has set no rate
 		c.RepairRate = repairRateOf(l)
 	}
+	if c.RepairTurn == 0 || c.RepairTurn == localTurn {
+		c.RepairTurn = repairTurnOf(l)
+	}
 	c.Volumes = volumesOf(l, c.Volumes)
 	others := l
 	others.Seats[seat.Number-1].Retired = true
@@ -78,6 +82,17 @@ func repairRateOf(l seats.Layout) int64 {
 		return unlimited
 	}
 	return usual
+}
+
+// localTurn is how long a seat leaves a repair to another one. A remade seat may be first in line, and not act yet.
+const localTurn = settings.Duration(10 * time.Second)
+
+// repairTurnOf shortens the usual wait while all stewards are on this machine.
+func repairTurnOf(l seats.Layout) settings.Duration {
+	if l.Listen == "" {
+		return localTurn
+	}
+	return 0
 }
 
 // configure brings a stopped seat's files up to date with the layout. It writes only what differs, so a seat on a

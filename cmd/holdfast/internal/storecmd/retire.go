@@ -74,7 +74,8 @@ func (m *machine) drainSeat(ctx context.Context, seat seats.Seat) error {
 	}
 	if at := slices.IndexFunc(report.Vaults, func(v drain.StopVault) bool { return v.Member }); at >= 0 {
 		return exit.WithHint(fmt.Errorf("nothing was freed: %s still votes in vault %s", seat.Name(), report.Vaults[at].Vault), exit.Failed,
-			"its owner must hand the seat over first: "+health.HintFollow)
+			"its owner must hand the seat over first: "+health.HintFollow+
+				"; the old vault of a move keeps its seats, and frees space only as its data is deleted: holdfast status --vault NAME-old")
 	}
 	if err := leaving.Begin(dir, m.Clock()); err != nil {
 		return err

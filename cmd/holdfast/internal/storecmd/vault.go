@@ -40,7 +40,7 @@ func (m *machine) updateVault(ctx context.Context, words ownerFlags) error {
 		return err
 	}
 	if len(v.Voters().Lost) > 0 {
-		defer m.nameOtherVaults(v)
+		m.nameOtherVaults(v)
 	}
 	if v.Voters().MayLose() >= 0 || !words.mends {
 		defer v.Close()
