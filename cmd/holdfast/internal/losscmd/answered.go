@@ -2,6 +2,7 @@ package losscmd
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -38,7 +39,11 @@ func (e *answered) addBook(b loss.Book) {
 func days(age time.Duration) string { return prose.Plural(int(age.Hours()/24), "day") }
 
 func (d *decision) print(a *cli.App, place string, ended answered) error {
-	say := func(format string, args ...any) { a.Printf("%s\n", prose.Wrap(fmt.Sprintf(format, args...), 80)) }
+	say := func(format string, args ...any) {
+		for line := range strings.SplitSeq(prose.Wrap(fmt.Sprintf(format, args...), 80), "\n") {
+			a.Printf("%s\n", line)
+		}
+	}
 	switch {
 	case d.only != "" && len(ended.texts) == 0:
 		err := fmt.Errorf("nothing was accepted: loss %q of %s has ended, or has grown since it was shown", d.only, place)
