@@ -26,7 +26,7 @@ func (s *session) papersOf(charter ledger.Charter) (all []todoJSON) {
 		}
 		all = append(all,
 			todoJSON{"print_kit", "Print " + what + ", and keep it in another building:", files[:1]},
-			todoJSON{"delete_kit", "Then delete the kit's files. Anyone who has one can read the vault:", files})
+			todoJSON{"delete_kit", "Then remove these secret files with \"holdfast vault paper --printed\":", files})
 	}
 	if cards := s.written.Cards(s.name, charter); len(cards) > 0 {
 		all = append(all, todoJSON{"hand_out_cards", "Give each guardian their card, which says what to do:", cards})
