@@ -16,10 +16,10 @@ import (
 	"holdfast/testnet"
 )
 
-// The flags of longer runs: go test ./testnet/scenario -long, or one figure alone.
+// The flags of longer runs: go test -tags slow ./testnet/scenario -long, or one figure alone.
 var (
 	long  = flag.Bool("long", false, "everything at full size: repairs among 8 nodes, 200 killed clients, a file of 5 GiB, a soak of 10 minutes, nodes held and networks split for a minute")
-	kills = flag.Int("kills", 0, "how often TestClientKilled kills its client; 0: 4, with HOLDFAST_TESTS=all 8, with -long 200")
+	kills = flag.Int("kills", 0, "how often TestClientKilled kills its client; 0: 4, with -tags slow 8, with -long 200")
 	seed  = flag.Uint64("seed", 0, "of what is random; 0: 1, or with -long another one each time")
 )
 

@@ -1,5 +1,6 @@
 // Package effort sets how much work tests do. A plain go test leaves out slow variations of what other
-// tests cover, and draws fewer random cases. With HOLDFAST_TESTS=all, as in .ci/run, everything runs.
+// tests cover, and draws fewer random cases. With the build tag slow, as in .ci/run, everything runs.
+// A file that has only slow tests can carry that tag, so that a plain go test does not compile it.
 // Only tests import it.
 package effort
 
@@ -10,14 +11,15 @@ import (
 	"holdfast/internal/dev/race"
 )
 
-// All reports whether every test runs, at its full size.
-func All() bool { return os.Getenv("HOLDFAST_TESTS") == "all" }
+// All reports whether every test runs, at its full size. HOLDFAST_TESTS=all asks for that in a test program
+// that was built without the tag.
+func All() bool { return hasSlowTag || os.Getenv("HOLDFAST_TESTS") == "all" }
 
 // Slow skips a test unless All.
 func Slow(t testing.TB) {
 	t.Helper()
 	if !All() {
-		t.Skip("slow: runs with HOLDFAST_TESTS=all")
+		t.Skip("slow: runs with -tags slow")
 	}
 }
 

@@ -135,10 +135,10 @@ func (w weakening) isNeeded(t *testing.T) {
 				names = append(names, other.test)
 			}
 		}
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-timeout=5m", "-run", "^("+strings.Join(names, "|")+")$", "./"+test.folder)
+		cmd := exec.CommandContext(t.Context(), "go", "test", "-tags=slow", "-vet=off", "-count=1", "-timeout=5m", "-run", "^("+strings.Join(names, "|")+")$", "./"+test.folder)
 		cmd.Dir = root
 		// Not a flag of this command alone: some tests build programs, or list packages.
-		cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+overlay, "RAPID_NOFAILFILE=1", "HOLDFAST_TESTS=all")
+		cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+overlay, "RAPID_NOFAILFILE=1")
 		out, err := cmd.CombinedOutput()
 		for _, name := range names {
 			if err == nil || !strings.Contains(string(out), "--- FAIL: "+name+" ") {

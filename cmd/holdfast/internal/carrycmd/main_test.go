@@ -1,3 +1,5 @@
+//go:build slow
+
 package carrycmd_test
 
 import (
