@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/member"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
@@ -53,10 +54,26 @@ func (l *Server) Entry(ctx context.Context, vault, entry ident.CID) (out []byte,
 // Body implements ledgerrpc.Reader.
 func (l *Server) Body(ctx context.Context, vault, body ident.CID) (out []byte, err error) {
 	err = l.use(ctx, vault, func(p *volume.Stores) error {
-		if out, err = p.Member.Body(vault, body); errors.Is(err, member.ErrUnknownEntry) {
+		if out, err = bodyNamed(p.Member, vault, body); errors.Is(err, member.ErrUnknownEntry) {
 			return fmt.Errorf("%w: body %v", ledgerrpc.ErrNotFound, body)
 		}
 		return err
 	})
 	return out, err
+}
+
+// bodyNamed takes the CID of a body or of a segment.
+//
+// SPEC: If `name` is a certified segment and no body, the answer is the body of the entry that introduces it.
+func bodyNamed(s *member.Store, vault, name ident.CID) ([]byte, error) {
+	body, unknown := s.Body(vault, name)
+	if !errors.Is(unknown, member.ErrUnknownEntry) {
+		return body, unknown
+	}
+	in, err := s.Introduced(vault, name)
+	if err != nil || in.State != ledger.SegmentCertified {
+		return nil, unknown
+	}
+	link, err := s.Link(vault, in.Entry)
+	return link.Body, err
 }

@@ -84,3 +84,16 @@ func (m *Member) Body(ctx context.Context, vault, body ident.CID) ([]byte, error
 	})
 	return p, err
 }
+
+// BodyWith returns what the member says is the body of the entry that introduces a segment. Nothing of it is verified.
+func (m *Member) BodyWith(ctx context.Context, vault, segment ident.CID) (body []byte, err error) {
+	r := nameRequest{Op: Body, Vault: vault, Name: segment, Grant: m.grant, Zstd: true}
+	err = m.ask(ctx, Body, r, nil, bodyAnswer, func(got [][]byte) error {
+		if len(got) != 1 {
+			return fmt.Errorf("%w: no body", ErrLied)
+		}
+		body = got[0]
+		return nil
+	})
+	return body, err
+}

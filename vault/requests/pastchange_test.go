@@ -14,7 +14,7 @@ func TestOneMemberReopensNoPastChange(t *testing.T) {
 	request := v.DraftRequest(ledger.RequestCharter)
 	chain, err := ledger.NewChain(v.Signed)
 	if err == nil {
-		chain, err = chain.Append(v.Succeed(v.OwnerLane(), v.Next(func(*ledger.Charter) {}), true))
+		chain, err = chain.Append(v.Succeed(v.OwnerLane(), v.Next(func(*ledger.Charter) {}), false))
 	}
 	if err != nil {
 		t.Fatal(err)

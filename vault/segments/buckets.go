@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/ident"
 	"holdfast/vault/history"
 	"holdfast/vault/replica"
 )
@@ -19,20 +20,23 @@ func OfBuckets(ctx context.Context, rep *replica.Replica) (Numbered, error) {
 			return Numbered{}, err
 		}
 	}
-	return ofReadCommits(rep) // only now: one lane's commits need entries of another
+	return OfReadCommits(rep) // only now: one lane's commits need entries of another
 }
 
-// OfBucketCommit is OfBuckets for what one commit needs. It may return more.
-func OfBucketCommit(ctx context.Context, rep *replica.Replica, commit history.Link) (Numbered, error) {
-	if !rep.Releases.IsForgotten(commit.CID) && !rep.History.IsTraced(commit.CID) {
-		if err := trace(ctx, rep, []history.Link{commit}); err != nil {
-			return Numbered{}, err
-		}
+// OfCommitWith returns the segments of the bucket commit that one member names for a segment. They may lack that segment.
+func OfCommitWith(ctx context.Context, rep *replica.Replica, segment ident.CID) (Numbered, error) {
+	commit, err := rep.AskIntroducer(ctx, segment)
+	if err != nil || !commit.IsBucketCommit() {
+		return Numbered{}, err
 	}
-	return ofReadCommits(rep)
+	if err := read(ctx, rep, []history.Link{commit}); err != nil {
+		return Numbered{}, err
+	}
+	return Of(rep, []history.Link{commit})
 }
 
-func ofReadCommits(rep *replica.Replica) (Numbered, error) {
+// OfReadCommits is OfBuckets for the commits that this machine has read already. It uses no network.
+func OfReadCommits(rep *replica.Replica) (Numbered, error) {
 	var commits []history.Link
 	for _, lane := range rep.DeviceLanes() {
 		links := unspent(rep, lane, rep.History.Height(lane))

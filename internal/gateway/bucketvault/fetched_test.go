@@ -12,8 +12,9 @@ func TestANewMachineFetchesOnlyTheCommitsThatItReads(t *testing.T) {
 	m, ctx := newWorld(t, 4, nil), t.Context()
 	g := m.gateway(true)
 	first, unneeded := g.commit()
-	g.commit()
-	g.commit()
+	for range 3 { // a third of all entries is fetched singly, so the second read fetches the rest
+		g.commit()
+	}
 	_, needed := g.commit()
 	newest, _ := g.commit(needed)
 	m.home.Cache = t.TempDir()

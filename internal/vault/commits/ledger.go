@@ -55,7 +55,7 @@ func New(rep *replica.Replica, using sync.Locker) *Ledger {
 func AsOf(rep *replica.Replica, st poll.Standing) *Ledger {
 	l := New(rep, nil)
 	l.synced = &st
-	l.demand = &demand{opened: map[ident.CID]bool{}}
+	l.demand = newDemand(rep.History)
 	return l
 }
 

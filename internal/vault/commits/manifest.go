@@ -38,7 +38,7 @@ func (l *Ledger) open(ctx context.Context, entry ident.CID) (snapshot.Snapshot, 
 			return snapshot.Snapshot{}, ErrUnknown
 		}
 	}
-	if err := l.noteOpened(ctx, link); err != nil {
+	if err := l.countOpened(ctx, link); err != nil {
 		return snapshot.Snapshot{}, err
 	}
 	body, err := segments.SnapshotBody(ctx, l.rep, link)

@@ -2,58 +2,74 @@ package commits
 
 import (
 	"context"
-	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/vault/history"
 	"holdfast/vault/segments"
 )
 
-// A command reads few states of the buckets, while the vault has one for each hour of the last months.
+// A command often reads little of the buckets, while the vault has a commit for each hour of its life.
 //
-// SPEC: A command that opens few bucket commits reads only their bodies, and those that their reference sets need.
+// SPEC: A command that reads little of the buckets fetches only the bodies of the commits that it opens, and of those that introduce its segments.
 
-// fewCommits is how many commits are opened one by one. Beyond that it is quicker to fetch all side by side.
-const fewCommits = 64
+// mostSingly is how many bodies are fetched one by one. Beyond that it is quicker to fetch all side by side.
+const mostSingly = 160
 
-// demand is what a Ledger knows while it finds places only when a read needs them.
+// demand is the state of a Ledger that finds places only when a read needs them. The replica's lock guards it.
 type demand struct {
-	opened   map[ident.CID]bool
-	untraced []history.Link // those opened commits whose segments were not looked for yet
+	left   int  // bodies that may still be fetched one by one
+	primed bool // the places that the cache knows were taken in
 }
 
-// noteOpened is called for each commit whose manifest is read. The replica's lock is held.
-func (l *Ledger) noteOpened(ctx context.Context, commit history.Link) error {
-	d := l.demand
-	if d == nil || d.opened[commit.CID] {
+func newDemand(h *history.History) *demand {
+	entries := 0
+	for _, lane := range h.Lanes {
+		entries += len(lane)
+	}
+	return &demand{left: min(entries/3, mostSingly)}
+}
+
+// countOpened is called before a commit's manifest is read.
+func (l *Ledger) countOpened(ctx context.Context, commit history.Link) error {
+	if l.demand == nil {
 		return nil
 	}
-	if len(d.opened) == fewCommits {
+	if _, cached := l.rep.History.CachedBody(commit); !cached {
+		l.demand.left--
+	}
+	if l.demand.left < 0 {
 		return l.findPlaces(ctx)
 	}
-	d.opened[commit.CID] = true
-	d.untraced = append(d.untraced, commit)
 	return nil
 }
 
-// seek looks for the place of a segment: through the opened commits, the last one first, and then through all.
-// The replica's lock is held.
+// seek looks for the place of a segment.
 func (l *Ledger) seek(ctx context.Context, segment ident.CID) error {
-	d := l.demand
-	if d == nil {
+	if l.demand == nil {
 		_, err := l.sync(ctx)
 		return err
 	}
-	for i, commit := range slices.Backward(d.untraced) {
-		d.untraced = d.untraced[:i]
-		some, err := segments.OfBucketCommit(ctx, l.rep, commit)
-		if err != nil {
-			break // it matters only if findPlaces meets it too
-		}
-		l.places.put(some, false)
-		if _, known := l.places.get(segment); known {
-			return nil
-		}
+	if l.findsSingly(ctx, segment) {
+		return nil
 	}
 	return l.findPlaces(ctx)
+}
+
+// findsSingly looks in the cache, and then asks a member. A failure matters only if findPlaces meets it too.
+func (l *Ledger) findsSingly(ctx context.Context, segment ident.CID) bool {
+	isAmong := func(some segments.Numbered, err error) bool {
+		if err == nil {
+			l.places.put(some, false)
+		}
+		_, known := l.places.get(segment)
+		return known
+	}
+	d := l.demand
+	if !d.primed {
+		if d.primed = true; isAmong(segments.OfReadCommits(l.rep)) {
+			return true
+		}
+	}
+	d.left--
+	return d.left >= 0 && isAmong(segments.OfCommitWith(ctx, l.rep, segment))
 }
