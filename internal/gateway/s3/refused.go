@@ -107,7 +107,7 @@ func knownHeaders() map[string]bool {
 		bypass-governance-retention object-attributes max-parts part-number-marker storage-class object-ownership`
 	// These describe the client, or offer something that needs no action here.
 	const harmless = `user-agent api-version cf-id te request-payer optional-object-attributes
-		bucket-object-lock-token transition-default-minimum-object-size
+		bucket-object-lock-token transition-default-minimum-object-size object-annotation-directive
 		confirm-remove-self-bucket-access server-side-encryption-bucket-key-enabled`
 	known := map[string]bool{}
 	for name := range strings.FieldsSeq(names + " " + harmless) {

@@ -241,3 +241,11 @@ func TestFaultsOfTheStore(t *testing.T) {
 		t.Errorf("the record is %+v", r)
 	}
 }
+
+// aws-cli sends this header with a copy. No object has annotations, so there is nothing to copy or to leave out.
+func TestACopyMayNameADirectiveForAnnotations(t *testing.T) {
+	g := newGateway(t, false, s3.Config{}, nil)
+	g.want("200", "owner", "PUT /shop/a", "paid")
+	g.want("200", "owner", "PUT /shop/b", "", "X-Amz-Copy-Source: /shop/a", "X-Amz-Object-Annotation-Directive: EXCLUDE")
+	g.holds("b", []byte("paid"))
+}
