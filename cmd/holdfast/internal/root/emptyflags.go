@@ -17,7 +17,7 @@ var neverEmpty = []string{
 	"add", "remove", "add-path", "remove-path", "keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "add-guardian", "replace-guardian", "words", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "strict-holds", "rights", "quota", "expires", "until", "for", "grant", "out",
-	"since", "by", "from", "snapshot", "bucket", "version", "versions", "copy-to", "sort", "mode", "archive",
+	"since", "by", "state", "store", "from", "snapshot", "bucket", "version", "versions", "copy-to", "sort", "mode", "archive",
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "webhook-secret-file", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
