@@ -44,17 +44,15 @@ func TestATrusteeChecksTheMonthsHold(t *testing.T) {
 			w.check(errors.Join(err, w.Hold(w.t.Context(), c.Entry, w.Now().Add(90*day), false)))
 		}, "overdue"},
 		"deletes first": {func(w *watched, look func() string) {
-			w.put("renamed", "1") // that takes nothing out of the sample
-			w.remove("a")
 			w.skip(time.Hour)
 			look()
-			w.remove("renamed")
+			w.remove("a")
 			w.upkeep()
 		}, "1 of 3 sampled"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLongPast(t, func(t *testing.T, w *world) {
-				w.put("a", "1")
+				w.put("first name", "1")
 				w.put("b", "2")
 				w.upkeep()
 				w.skip(day)
@@ -75,6 +73,9 @@ func TestATrusteeChecksTheMonthsHold(t *testing.T) {
 				if said := look(); said != "" {
 					t.Fatal(said)
 				}
+				w.put("a", "1") // a new name takes nothing out of the sample
+				w.remove("first name")
+				w.commit()
 				w.nextMonth(0)
 				c.writer(v, look)
 				w.skip(2 * day)

@@ -83,7 +83,7 @@ func eachRow(ctx context.Context, r table.Reader, salt string, f func(table.Row,
 			p = fmt.Appendf(p, " %q", row.Key)
 		}
 		if o, _ := bucket.VersionIn(row); o != nil { // a malformed version so gets another fingerprint
-			p = fmt.Appendf(p, " %d %t %q", o.Size, o.Marker, o.Upload())
+			p = fmt.Appendf(p, " %d %t %t %q", o.Size, o.Marker, o.Current(), o.Upload())
 		}
 		for _, c := range row.Chunks {
 			p = append(p, c.ID[:]...)
