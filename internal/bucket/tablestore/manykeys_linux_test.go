@@ -33,7 +33,7 @@ import (
 	"holdfast/internal/ident"
 )
 
-// The benchmarks of "Many keys" in docs/reference/measured.md.
+// The benchmarks of "Many keys" in docs/reference/benchmarks.md.
 
 var mostKeys = flag.Int("many-keys", 10_000_000, "the larger table of BenchmarkManyKeys, a multiple of 100,000")
 

@@ -27,16 +27,25 @@ const (
 )
 
 // spots are the chunks of a bucket that are read from the nodes. They are of the objects with the lowest secret hashes, so they
-// seldom change. Half of them are of settled objects, so that new junk cannot displace them.
+// seldom change. Half of them are of settled objects, so that new junk cannot displace them. After a failed read, the same
+// objects are read again for as long as they exist, since junk can settle before the failure becomes an alarm.
 type spots struct {
 	seed    maphash.Seed
 	chosen  [2][]spot
 	checked []table.Chunk
+	doubted []uint64 // the ranks of a read that has failed
+	again   []spot   // those of them that still exist
 }
 
 type spot struct {
 	rank  uint64
 	chunk table.Chunk
+}
+
+// clear comes before all objects are offered.
+func (s *spots) clear() {
+	s.chosen = [2][]spot{}
+	s.again = nil
 }
 
 func (s *spots) offer(it loss.Item, chunks []table.Chunk, settled bool) {
@@ -48,16 +57,38 @@ func (s *spots) offer(it loss.Item, chunks []table.Chunk, settled bool) {
 		list = &s.chosen[1]
 	}
 	*list = slices.DeleteFunc(*list, func(other spot) bool { return other.rank == rank })
+	if len(chunks) == 0 {
+		return
+	}
+	offered := spot{rank, chunks[rank%uint64(len(chunks))]}
+	if slices.Contains(s.doubted, rank) {
+		s.again = append(s.again, offered)
+	}
 	at, _ := slices.BinarySearchFunc(*list, rank, func(other spot, rank uint64) int { return cmp.Compare(other.rank, rank) })
-	if at < spotsInBucket && len(chunks) > 0 {
-		*list = slices.Insert((*list)[:min(len(*list), spotsInBucket-1)], at, spot{rank, chunks[rank%uint64(len(chunks))]})
+	if at < spotsInBucket {
+		*list = slices.Insert((*list)[:min(len(*list), spotsInBucket-1)], at, offered)
 	}
 }
 
-// read reads those chunks that were not read before.
+// read reads those chunks that were not read before. After an error, all objects must be offered anew.
 func (s *spots) read(ctx context.Context, r table.Reader) error {
+	if err := s.readFresh(ctx, r, s.again); err != nil {
+		return err
+	}
+	s.doubted, s.again = nil, nil
+	chosen := slices.Concat(s.chosen[:]...)
+	err := s.readFresh(ctx, r, chosen)
+	if err != nil {
+		for _, one := range chosen {
+			s.doubted = append(s.doubted, one.rank)
+		}
+	}
+	return err
+}
+
+func (s *spots) readFresh(ctx context.Context, r table.Reader, some []spot) error {
 	var all, fresh []table.Chunk
-	for _, one := range slices.Concat(s.chosen[:]...) {
+	for _, one := range some {
 		if all = append(all, one.chunk); !slices.Contains(s.checked, one.chunk) {
 			fresh = append(fresh, one.chunk)
 		}

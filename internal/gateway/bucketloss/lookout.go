@@ -150,6 +150,6 @@ func (b *tracked) read(ctx context.Context, s *tablestore.Store, name string, lo
 		}
 	}
 	look.Whole()
-	b.spots.chosen = [2][]spot{}
+	b.spots.clear()
 	return r.all(ctx)
 }
