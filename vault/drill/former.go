@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 )
 
@@ -17,7 +18,7 @@ func (r *reading) withOneFormer(all []source) []source {
 		return all
 	}
 	former := formerAmong(snapshotsOf(all), func(s catalog.Snapshot) bool { return r.catalog.History.Revoked[s.Link.Entry.Lane] })
-	if len(former) == 0 {
+	if len(former) <= 1 {
 		return all
 	}
 	drawn := former[rand.IntN(len(former))]
@@ -29,6 +30,8 @@ func (r *reading) withOneFormer(all []source) []source {
 			r.unsampled += s.Info.Stats.Bytes
 		}
 	}
+	r.out.Snapshots = snapshotsOf(tested)
+	r.out.Kinds.Leave("a sample tests one of those of replaced machines, and --all tests each", datakind.Snapshots)
 	return tested
 }
 
