@@ -219,3 +219,11 @@ func (x *Index) Holders() ([]Holder, error) {
 	}
 	return out, nil
 }
+
+// MovesOf returns the moves of one segment, which need not be in the index itself.
+func (x *Index) MovesOf(segment ident.CID) (moves []Move, err error) {
+	if err := x.view(func(t tx) { moves = getMoves(t, segment) }); err != nil {
+		return nil, fmt.Errorf("list moves: %w", err)
+	}
+	return moves, nil
+}

@@ -12,6 +12,9 @@ import (
 
 // MoveTo brings segments, as their entries place them, up to where their shards are now.
 func MoveTo(rep *replica.Replica, segs []index.Segment) error {
+	if len(segs) <= fewSegments {
+		return moveEach(rep, segs)
+	}
 	at := make(map[ident.CID]int, len(segs))
 	moved := map[int][]index.Move{}
 	for m, err := range rep.Index.Moves() {
@@ -29,6 +32,22 @@ func MoveTo(rep *replica.Replica, segs []index.Segment) error {
 	}
 	for i, moves := range moved {
 		segs[i].Nodes = PlacedNow(rep, segs[i].Nodes, moves, DataRows(rep, segs[i]))
+	}
+	return nil
+}
+
+// fewSegments is how many segments are looked up one by one, in place of a pass over all moves.
+const fewSegments = 32
+
+func moveEach(rep *replica.Replica, segs []index.Segment) error {
+	for i, seg := range segs {
+		moves, err := rep.Index.MovesOf(seg.CID)
+		if err != nil {
+			return fmt.Errorf("look up where shards are now: %w", err)
+		}
+		if len(moves) > 0 {
+			segs[i].Nodes = PlacedNow(rep, seg.Nodes, moves, DataRows(rep, seg))
+		}
 	}
 	return nil
 }

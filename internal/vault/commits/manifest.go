@@ -38,9 +38,7 @@ func (l *Ledger) open(ctx context.Context, entry ident.CID) (snapshot.Snapshot, 
 			return snapshot.Snapshot{}, ErrUnknown
 		}
 	}
-	if err := l.countOpened(ctx, link); err != nil {
-		return snapshot.Snapshot{}, err
-	}
+	l.countOpened(ctx, link)
 	body, err := segments.SnapshotBody(ctx, l.rep, link)
 	if err != nil {
 		return snapshot.Snapshot{}, err

@@ -17,8 +17,9 @@ const mostSingly = 160
 
 // demand is the state of a Ledger that finds places only when a read needs them. The replica's lock guards it.
 type demand struct {
-	left   int  // bodies that may still be fetched one by one
-	primed bool // the places that the cache knows were taken in
+	left   int   // bodies that may still be fetched one by one
+	primed bool  // the places that the cache knows were taken in
+	failed error // why not all places could be found; from then on each is asked for
 }
 
 func newDemand(h *history.History) *demand {
@@ -30,17 +31,23 @@ func newDemand(h *history.History) *demand {
 }
 
 // countOpened is called before a commit's manifest is read.
-func (l *Ledger) countOpened(ctx context.Context, commit history.Link) error {
+func (l *Ledger) countOpened(ctx context.Context, commit history.Link) {
 	if l.demand == nil {
-		return nil
+		return
 	}
 	if _, cached := l.rep.History.CachedBody(commit); !cached {
 		l.demand.left--
 	}
-	if l.demand.left < 0 {
-		return l.findPlaces(ctx)
+	if l.demand.left < 0 && l.demand.failed == nil {
+		_ = l.findAll(ctx) // seek reports it, if a read needs what is missing
 	}
-	return nil
+}
+
+// findAll is findPlaces, which ends the demand if it succeeds.
+func (l *Ledger) findAll(ctx context.Context) error {
+	d := l.demand
+	d.failed = l.findPlaces(ctx)
+	return d.failed
 }
 
 // seek looks for the place of a segment.
@@ -52,7 +59,11 @@ func (l *Ledger) seek(ctx context.Context, segment ident.CID) error {
 	if l.findsSingly(ctx, segment) {
 		return nil
 	}
-	return l.findPlaces(ctx)
+	// A lost body of another commit must not stop a restore that a drill has found possible.
+	if err := l.findAll(ctx); err != nil && !l.findsSingly(ctx, segment) {
+		return err
+	}
+	return nil
 }
 
 // findsSingly looks in the cache, and then asks a member. A failure matters only if findPlaces meets it too.
@@ -71,5 +82,6 @@ func (l *Ledger) findsSingly(ctx context.Context, segment ident.CID) bool {
 		}
 	}
 	d.left--
-	return d.left >= 0 && isAmong(segments.OfCommitWith(ctx, l.rep, segment))
+	mayAsk := d.left >= 0 || d.failed != nil
+	return mayAsk && isAmong(segments.OfCommitWith(ctx, l.rep, segment))
 }
