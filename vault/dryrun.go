@@ -11,7 +11,9 @@ import (
 // next backup finds emptied paths as they are. The session may be nil: then no path is known to be emptied.
 func DryRun(ctx context.Context, s *Session, b Backup) (r Result, err error) {
 	b.dryRun, b.Archive.TryOpen = true, true
-	b.Archive.Network = s.Charter().Network
+	if s != nil {
+		b.Archive.Network = s.Charter().Network
+	}
 	c := &commit{Session: s, job: b, archiver: &snapshot.Archiver{Options: b.Archive}}
 	if s == nil {
 		_, r.Snapshot.Stats, r.Unread, err = c.archiver.Paths(ctx, b.Paths)
