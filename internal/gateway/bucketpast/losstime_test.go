@@ -84,7 +84,11 @@ func TestAnAlarmNamesATimeBeforeJunkThatWasReplaced(t *testing.T) {
 	})
 }
 
-func TestAnAlarmNamesATimeAfterYesterdaysWork(t *testing.T) {
+func TestAnAlarmNamesATimeAfterYesterdaysWork(t *testing.T) { encryptAfterWork(t, 1) }
+
+func TestTheWeeksWorkHidesNoEncryption(t *testing.T) { encryptAfterWork(t, 6) }
+
+func encryptAfterWork(t *testing.T, days int) {
 	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
 		w.putPages(pageKeys[:3], "draft-")
 		w.putPages(pageKeys[3:], "good-")
@@ -92,7 +96,7 @@ func TestAnAlarmNamesATimeAfterYesterdaysWork(t *testing.T) {
 		w.days(10)
 		w.putPages(pageKeys[:3], "good-")
 		w.look()
-		w.days(1)
+		w.days(days)
 		w.look()
 		w.putPages(pageKeys, "junk-")
 		w.rewindsToGoodPages()

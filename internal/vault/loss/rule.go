@@ -71,7 +71,7 @@ func (l *Look) judge(gone []*member, share float64) []*member {
 	})
 	all := sum(gone, where(guarded, l.hasSettledContent)) // files that change all the time dilute no share of the number
 	all.bytes = sum(where(gone, func(m *member) bool { return m.Fate != overwritten }), guarded).bytes
-	if byNumber, bySize := sum(gone).shareOf(all); len(gone) >= manyItems && byNumber >= share && max(byNumber, bySize) > 0.5 {
+	if byNumber, bySize := sum(gone).shareOf(all); l.areMany(gone) && byNumber >= share && max(byNumber, bySize) > 0.5 {
 		return gone
 	}
 	lost := where(gone, func(m *member) bool { return m.Fate != overwritten || l.Strict })
@@ -86,6 +86,16 @@ func (l *Look) judge(gone []*member, share float64) []*member {
 		return lost
 	}
 	return nil
+}
+
+// areMany lets old names that were edited of late fill up the count, so that ordinary work does not hide the
+// encryption of a small place. They stay the smaller part, since some files change all the time.
+func (l *Look) areMany(gone []*member) bool {
+	names := map[uint64]bool{}
+	for _, m := range slices.Concat(gone, where(l.in(young), l.hasSettledName)) {
+		names[m.Name] = true
+	}
+	return len(gone) >= manyItems || len(names) >= manyItems && 2*len(gone) > len(names)
 }
 
 // suddenLoss returns the members whose loss raises an alarm, if there are any. At a trustee the loss of half is never routine.
