@@ -162,6 +162,8 @@ func (m message) subject() string {
 	kind := strings.TrimSuffix(m.Kind, "_recovered")
 	if family, _, _ := strings.Cut(kind, "_"); family == "job" || family == "drill" || family == "node" {
 		kind = family
+	} else if kind == "operator_trouble" { // an operator that is back but has not proved its shards goes on in the same alarm
+		kind = "operator_away"
 	}
 	return strings.TrimSpace(m.route + " " + kind + " " + strings.Join(regexp.MustCompile(`^node op-\d+`).FindAllString(m.Message, 1), ""))
 }
@@ -232,6 +234,7 @@ func allAdvice() []step {
 		{`holdfast (forget ` + command + `)`, typeIt},
 		{`holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }},
 		{`holdfast (run ` + command + `)`, func(w *world, _ message, words []string) { w.runJob(w.types(words[1])) }},
+		{`not all is well with .*holdfast (status --verbose)`, typeIt},
 		{`time to repair|the alarm ends when it passes`, nil},
 	}
 }
