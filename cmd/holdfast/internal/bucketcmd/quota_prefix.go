@@ -64,12 +64,12 @@ func parsePrefixLimit(text string, exception bool) (int64, error) {
 
 func printPrefixQuotas(a *cli.App, p prefixquota.Place, q gateway.PrefixQuotas) {
 	if p.Prefix != "" {
-		prefixQuotaMessage{p.Bucket, p.Prefix, ifLimited(q.Limit), &q.Used, len(q.Exceptions) > 0}.print(a)
+		prefixQuotaMessage{p.Bucket, p.Prefix, ifLimited(q.Limit), &q.Used, len(q.Exceptions) > 0}.show(a)
 		return
 	}
-	prefixQuotaMessage{Bucket: p.Bucket, Limit: ifLimited(q.Limit)}.print(a)
+	prefixQuotaMessage{Bucket: p.Bucket, Limit: ifLimited(q.Limit)}.show(a)
 	for _, l := range q.Exceptions {
-		prefixQuotaMessage{Bucket: p.Bucket, Prefix: l.Prefix, Limit: ifLimited(l.Bytes), Exception: true}.print(a)
+		prefixQuotaMessage{Bucket: p.Bucket, Prefix: l.Prefix, Limit: ifLimited(l.Bytes), Exception: true}.show(a)
 	}
 }
 
@@ -80,7 +80,7 @@ func ifLimited(limit int64) *int64 {
 	return &limit
 }
 
-func (m prefixQuotaMessage) print(a *cli.App) {
+func (m prefixQuotaMessage) show(a *cli.App) {
 	quota := "no quota"
 	if m.Limit != nil {
 		quota = "a quota of " + prose.FormatSize(*m.Limit)

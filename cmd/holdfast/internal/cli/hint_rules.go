@@ -18,9 +18,9 @@ func withinRules(s *vault.Session, err error) error {
 		return err
 	}
 	var failing []ident.PublicKey
-	for _, a := range s.Heard() {
-		if a.Err != nil {
-			failing = append(failing, a.Member.Node)
+	for _, answer := range s.Heard() {
+		if answer.Err != nil {
+			failing = append(failing, answer.Member.Node)
 		}
 	}
 	if !advice.RefusesReplacement(s.Chain(), failing, s.Options.Now()) {

@@ -58,6 +58,7 @@ var printers = map[string]string{
 	"export.go":              "blocks and files of IPFS, not to a terminal",
 	"receipt.go":             "a file, not to a terminal",
 	"node_run.go":            "the log, which visible.NewLog makes",
+	"store_run.go":           "the log, which visible.NewLog makes",
 	"shell.go":               "output of the command that the user gave",
 	"vault_quiz.go":          "prompts with nothing but a number",
 	"testnet_bench_print.go": "measurements of this machine",
