@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -33,7 +32,6 @@ func TestMain(m *testing.M) {
 	effort.InMemory()
 	effort.Patient()
 	time.Local = time.UTC   // the shop's months are those of the long past
-	debug.SetGCPercent(400) // as in a node; otherwise collections take a fifth of the time
 	os.Exit(m.Run())
 }
 
