@@ -162,8 +162,6 @@ func (m message) subject() string {
 	kind := strings.TrimSuffix(m.Kind, "_recovered")
 	if family, _, _ := strings.Cut(kind, "_"); family == "job" || family == "drill" || family == "node" {
 		kind = family
-	} else if kind == "operator_trouble" { // an operator that is back but has not proved its shards goes on in the same alarm
-		kind = "operator_away"
 	}
 	return strings.TrimSpace(m.route + " " + kind + " " + strings.Join(regexp.MustCompile(`^node op-\d+`).FindAllString(m.Message, 1), ""))
 }

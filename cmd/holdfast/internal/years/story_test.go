@@ -31,7 +31,7 @@ var (
 func TestMain(m *testing.M) {
 	effort.InMemory()
 	effort.Patient()
-	time.Local = time.UTC   // the shop's months are those of the long past
+	time.Local = time.UTC // the shop's months are those of the long past
 	os.Exit(m.Run())
 }
 
