@@ -60,7 +60,7 @@ func (r Reminders) Due(standing []Condition, judged func(key string) bool, now t
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(r)) {
-		if told := r[key]; r.observe(key, stands[key] || !judged(key), now) {
+		if told := r[key]; r.observe(key, stands[key], judged(key), now) {
 			due = append(due, Notice{Condition: Condition{Key: key, Urgent: told.Urgent, Text: told.Text}, Over: true, Since: told.Since})
 		}
 	}
@@ -90,13 +90,15 @@ func (r Reminders) noticeOf(c Condition, now time.Time) (n Notice, due bool) {
 // open reports whether the route was told of the condition, and not of its end.
 func (r reminder) open() bool { return !r.Sent.IsZero() && !r.Over }
 
-// observe notes whether a condition may still stand, and reports whether its end is due.
-func (r Reminders) observe(key string, stands bool, now time.Time) bool {
+// observe notes whether a condition stands, and reports whether its end is due. A check that has not judged it
+// neither starts nor interrupts its absence.
+func (r Reminders) observe(key string, stands, judged bool, now time.Time) bool {
 	told := r[key]
+	isGone := judged && !stands
 	switch {
 	case stands:
 		told.Gone = time.Time{}
-	case told.Gone.IsZero():
+	case isGone && told.Gone.IsZero():
 		told.Gone, told.Waiting = now, time.Time{}
 	}
 	r[key] = told
@@ -108,12 +110,12 @@ func (r Reminders) observe(key string, stands bool, now time.Time) bool {
 		}
 		return false
 	case told.Once:
-		if !stands && absent >= remindOthers {
+		if isGone && absent >= remindOthers {
 			delete(r, key)
 		}
 		return false
 	}
-	return !stands && (!told.Unsteady || absent >= steadyTime)
+	return isGone && (!told.Unsteady || absent >= steadyTime)
 }
 
 // SentAt returns when the route was last told of a condition, or of its end; zero for never.

@@ -50,3 +50,27 @@ func TestReminders(t *testing.T) {
 		}
 	}
 }
+
+// A job's run and a full check share one record, and may always take turns.
+func TestAPartialCheckDoesNotDelayTheEndOfAnUnsteadyCondition(t *testing.T) {
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	told := Reminders{}
+	check := func(judged bool, standing ...Condition) []Notice {
+		now = now.Add(2 * time.Hour)
+		due := told.Due(standing, func(string) bool { return judged }, now)
+		for _, n := range due {
+			told.Sent(n, now)
+		}
+		return due
+	}
+	away := Condition{Key: "away"}
+	check(true, away)
+	check(true)
+	check(true, away)
+	if early := append(check(true), check(false)...); len(early) > 0 {
+		t.Fatalf("sent too early: %+v", early)
+	}
+	if due := check(true); len(due) != 1 || !due[0].Over {
+		t.Errorf("want the end, got %+v", due)
+	}
+}
