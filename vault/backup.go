@@ -212,7 +212,6 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 		return snapshot.Snapshot{}, nil, err
 	}
 	defer done()
-	c.paths = newPathNotes(c)
 	c.census = beginCensus(ctx, c.paths)
 	reading, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

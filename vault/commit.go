@@ -120,6 +120,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	}
 	b.Archive.Network = s.Charter().Network
 	c.archiver = &snapshot.Archiver{Sink: sink{c.writer}, Options: b.Archive}
+	c.paths = newPathNotes(c)
 	return c, work, nil
 }
 
