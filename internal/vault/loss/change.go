@@ -28,12 +28,25 @@ type Change struct {
 	Teaches time.Duration `cbor:"teaches,omitempty"`
 }
 
-// Emptied reports whether nothing is left.
-func (c Change) Emptied() bool { return c.Before.Items > 0 && c.After.Items == 0 }
+// Kind says in one word what a loss has left.
+type Kind int
 
-// Shrunk reports whether little of the size is left.
-func (c Change) Shrunk() bool {
-	return c.Before.Bytes >= leastBytes && c.After.Bytes < c.Before.Bytes/shrinkage
+// The kinds. Of several the first counts.
+const (
+	Emptied Kind = iota + 1
+	Shrunk
+	Replaced // or deleted
+)
+
+// Kind describes a change that is a sudden loss.
+func (c Change) Kind() Kind {
+	switch {
+	case c.Before.Items > 0 && c.After.Items == 0:
+		return Emptied
+	case c.Before.Bytes >= leastBytes && c.After.Bytes < c.Before.Bytes/shrinkage:
+		return Shrunk
+	}
+	return Replaced
 }
 
 // Size returns the bytes that were lost. Earlier releases did not record them.

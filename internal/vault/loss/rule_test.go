@@ -318,7 +318,7 @@ func TestAWipeOverManyLooksIsOneLoss(t *testing.T) {
 				p.pass(pause)
 			}
 		})
-		if c := p.book.Losses[0].Change; p.alarms != 1 || !c.Emptied() || c.Gone != 299 {
+		if c := p.book.Losses[0].Change; p.alarms != 1 || c.Kind() != Emptied || c.Gone != 299 {
 			t.Errorf("every %s: %+v", pause, p.book.Losses)
 		}
 	}

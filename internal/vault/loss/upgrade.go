@@ -38,7 +38,7 @@ func (l *Look) judgeCensus() *Sudden {
 	old := l.lastCensus()
 	had, gone := old.contents(), len(l.unseen)
 	c := Change{Before: old.Tally, After: l.after, Gone: int64(gone) * old.Tally.Items / int64(max(len(had), 1))}
-	if replaced := gone >= manyItems && 2*gone > len(had); !replaced && !c.Emptied() && !c.Shrunk() {
+	if replaced := gone >= manyItems && 2*gone > len(had); !replaced && c.Kind() == Replaced {
 		return nil
 	}
 	return &Sudden{Change: c, Since: Mark{Time: old.Time}, Had: had, Last: old.Time, Found: l.now}

@@ -26,9 +26,9 @@ func plural(n int64, noun string) string { return prose.Plural(int(n), noun) }
 func happened(place, noun string, c loss.Change) string {
 	before := fmt.Sprintf("%s (%s)", plural(c.Before.Items, noun), prose.FormatSize(c.Before.Bytes))
 	switch {
-	case c.Emptied():
+	case c.Kind() == loss.Emptied:
 		return fmt.Sprintf("%s was emptied of %s", place, before)
-	case c.Shrunk():
+	case c.Kind() == loss.Shrunk:
 		return fmt.Sprintf("%s shrank from %s to %s", place, prose.FormatSize(c.Before.Bytes), prose.FormatSize(c.After.Bytes))
 	}
 	gone := fmt.Sprint(c.Gone)
