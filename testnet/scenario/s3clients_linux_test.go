@@ -33,6 +33,9 @@ type recipe struct {
 
 const samePhotos = "diff -r photos restored"
 
+// hasCurrentBoto3 fails for a version that ignores the endpoint's variable, and so would look for AWS.
+const hasCurrentBoto3 = "python3 -c 'import boto3; from botocore.configprovider import ConfiguredEndpointProvider'"
+
 func recipes() []recipe {
 	return []recipe{
 		{heading: "aws-cli", installed: "command -v aws", after: samePhotos},
@@ -46,7 +49,7 @@ func recipes() []recipe {
 			tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select item from orders')" = tea`},
 		{heading: "PostgreSQL and its files", installed: "command -v pgbackrest", follows: "pgBackRest",
 			tls: true, user: "postgres", before: ownCluster, after: `test "$(psql -Atc 'select file from invoices')" = 1.txt`, rewound: onlyTheInvoice},
-		{heading: "Python", installed: "python3 -c 'import boto3'", after: `test "$(python3 program)" = paid`},
+		{heading: "Python", installed: hasCurrentBoto3, after: `test "$(python3 program)" = paid`},
 		{heading: "JavaScript", installed: `test -d "$HOLDFAST_NODE_MODULES"`,
 			after: `mv program main.mjs; ln -s "$HOLDFAST_NODE_MODULES" node_modules; test "$(node main.mjs)" = paid`},
 		{heading: "Go", installed: "command -v go", after: `mv program main.go; test "$(go -C "$MODULE" run "$PWD/main.go")" = paid`},
