@@ -179,11 +179,14 @@ func snapshotAt(list string, end time.Time) (id string) {
 	var newest time.Time
 	for line := range strings.Lines(list) {
 		var s struct {
+			Type       string `json:"message_type"`
 			ID, Object string
 			Time       time.Time
 		}
-		_ = json.Unmarshal([]byte(line), &s) // other messages have no such time
-		if age := end.Sub(s.Time); age >= 0 && age < time.Hour && s.Object == "" && s.Time.After(newest) {
+		_ = json.Unmarshal([]byte(line), &s) // other messages need not fit
+		isBackup := s.Type == "snapshot" && s.Object == ""
+		inThatHour := !s.Time.After(end) && end.Sub(s.Time) < time.Hour
+		if isBackup && inThatHour && s.Time.After(newest) {
 			id, newest = s.ID, s.Time
 		}
 	}
