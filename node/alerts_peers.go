@@ -66,5 +66,6 @@ func ofNetwork(s Status, lonely []Alert) []Alert {
 	return []Alert{{
 		Severity: Critical, Category: "network", Hint: why.hint, Detail: s.refusal,
 		Text: fmt.Sprintf("%d of %d other nodes refuse this one: %s", s.refusals, s.refusals+s.Peers, why.text),
+		wait: settleTime, // a newcomer is refused until the list of participants has reached the others
 	}}
 }
