@@ -14,6 +14,7 @@ import (
 type sourceFile struct {
 	file      *os.File
 	mount     *stall.Mount // nil makes the calls direct
+	local     bool         // it is on a local disk
 	keepLocks bool
 }
 
@@ -25,7 +26,7 @@ var readBuffers = sync.Pool{New: func() any { return new([readAtOnce]byte) }}
 
 // openSource opens a regular file, as open does.
 func (f *folder) openSource(name string) (sourceFile, error) {
-	s := sourceFile{mount: f.mountOf(name), keepLocks: f.on != nil && f.on.all.keepLocks}
+	s := sourceFile{mount: f.mountOf(name), local: f.quickMountOf(name) == nil, keepLocks: f.on != nil && f.on.all.keepLocks}
 	if s.keepLocks {
 		if info, err := f.lstat(name); err == nil {
 			if s.file = inuse.Reopen(info); s.file != nil {
@@ -33,27 +34,47 @@ func (f *folder) openSource(name string) (sourceFile, error) {
 			}
 		}
 	}
-	file, err := stall.Open(s.mount, func() (*os.File, error) { return f.open(name) }, s.release)
-	return sourceFile{file, s.mount, s.keepLocks}, err
+	file, err := stall.Open(s.quick(), func() (*os.File, error) { return f.open(name) }, s.release)
+	s.file = file
+	return s, err
+}
+
+// quick is fileSystem.quick for the file.
+func (s sourceFile) quick() *stall.Mount {
+	if s.local && s.mount.Err() == nil {
+		return nil
+	}
+	return s.mount
 }
 
 // ReadAt implements io.ReaderAt.
-func (s sourceFile) ReadAt(p []byte, at int64) (read int, _ error) {
+func (s sourceFile) ReadAt(p []byte, at int64) (read int, err error) {
 	if s.mount == nil {
 		return s.file.ReadAt(p, at)
 	}
-	buf := readBuffers.Get().(*[readAtOnce]byte)
-	var err error
 	for read < len(p) && err == nil {
-		part, from := buf[:min(readAtOnce, len(p)-read)], at+int64(read)
 		var n int
-		n, err = stall.Call(s.mount, func() (int, error) { return s.file.ReadAt(part, from) })
-		read += copy(p[read:], part[:n])
+		if s.quick() == nil {
+			n = readCached(s.file, p[read:], at+int64(read))
+		}
+		if n == 0 {
+			n, err = s.readWatched(p[read:], at+int64(read))
+		}
+		read += n
 	}
+	return read, err
+}
+
+// readWatched reads the start of p in a call that can be given up.
+func (s sourceFile) readWatched(p []byte, at int64) (int, error) {
+	buf := readBuffers.Get().(*[readAtOnce]byte)
+	part := buf[:min(readAtOnce, len(p))]
+	n, err := stall.Call(s.mount, func() (int, error) { return s.file.ReadAt(part, at) })
+	copy(p, part[:n])
 	if s.mount.Err() == nil {
 		readBuffers.Put(buf)
 	}
-	return read, err
+	return n, err
 }
 
 // Seek implements io.Seeker.
@@ -61,10 +82,10 @@ func (s sourceFile) Seek(at int64, whence int) (int64, error) {
 	return stall.Call(s.mount, func() (int64, error) { return s.file.Seek(at, whence) })
 }
 
-func (s sourceFile) stat() (fs.FileInfo, error) { return stall.Call(s.mount, s.file.Stat) }
+func (s sourceFile) stat() (fs.FileInfo, error) { return stall.Call(s.quick(), s.file.Stat) }
 
 func (s sourceFile) xattrs() ([]Xattr, error) {
-	return stall.Call(s.mount, func() ([]Xattr, error) { return fileXattrs(s.file) })
+	return stall.Call(s.quick(), func() ([]Xattr, error) { return fileXattrs(s.file) })
 }
 
 func (s sourceFile) knowsHoles() bool {
@@ -78,8 +99,11 @@ func (s sourceFile) probe() {
 }
 
 func (s sourceFile) close() {
-	stalled := s.mount.Err() != nil
-	stall.Close(s.mount, func() {
+	stalled, mount := s.mount.Err() != nil, s.quick()
+	if s.keepLocks { // release reads the file
+		mount = s.mount
+	}
+	stall.Close(mount, func() {
 		if stalled && !s.keepLocks {
 			hideFromChildren(s.file)
 		}

@@ -18,3 +18,12 @@ func hideFromChildren(f *os.File) {
 		_ = raw.Control(func(fd uintptr) { _ = unix.Dup3(null, int(fd), unix.O_CLOEXEC) }) // without it, only hooks may wait
 	}
 }
+
+// readCached reads as much as the page cache has from an offset on, and never waits for the disk. A result of 0 does
+// not mean that the file ends there.
+func readCached(f *os.File, p []byte, at int64) (n int) {
+	if raw, err := f.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { n, _ = unix.Preadv2(int(fd), [][]byte{p}, at, unix.RWF_NOWAIT) }) // an ordinary read reports any error
+	}
+	return max(n, 0)
+}

@@ -5,3 +5,5 @@ package snapshot
 import "os"
 
 func hideFromChildren(*os.File) {}
+
+func readCached(*os.File, []byte, int64) int { return 0 }
