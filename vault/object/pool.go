@@ -6,7 +6,6 @@ import "sync"
 // first needed. Whoever wants one more waits.
 type pool struct {
 	size  int
-	alloc func(size int) []byte
 	freed func([]byte)
 	free  chan []byte
 
@@ -15,15 +14,9 @@ type pool struct {
 	over bool // release was called: what comes back is given back at once
 }
 
-// newPool makes a pool of buffers in the collector's heap.
+// newPool makes a pool of buffers outside the collector's heap, until release.
 func newPool(size, most int) *pool {
-	alloc := func(n int) []byte { return make([]byte, n) }
-	return &pool{size: size, alloc: alloc, freed: func([]byte) {}, free: make(chan []byte, most)}
-}
-
-// newBigPool makes a pool of buffers outside the collector's heap, until release.
-func newBigPool(size, most int) *pool {
-	return &pool{size: size, alloc: allocBig, freed: freeBig, free: make(chan []byte, most)}
+	return &pool{size: size, freed: freeBig, free: make(chan []byte, most)}
 }
 
 // get returns a buffer of the pool's size with any content, or false if done ends
@@ -53,7 +46,7 @@ func (p *pool) try() ([]byte, bool) {
 		return nil, false
 	}
 	p.made++
-	return p.alloc(p.size), true
+	return allocBig(p.size), true
 }
 
 // put takes a buffer back, whatever slice of it b is, as long as it begins where

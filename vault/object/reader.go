@@ -202,6 +202,7 @@ func (r *Reader) Close() {
 	r.group.Wait()
 	r.cache.clear()
 	r.short.clear()
+	r.chunks.release()
 	r.openings.clear()
 }
 
