@@ -97,6 +97,7 @@ func takeEncoder() *zstd.Encoder {
 		zstd.WithSingleSegment(true), // then the content size is always there
 		zstd.WithEncoderCRC(false),   // the chunk ID is a better one
 		zstd.WithWindowSize(MaxChunk),
+		zstd.WithLowerEncoderMem(true), // its history then has one window, which is enough for a chunk
 		// Without it, text that never repeats, as hexadecimal and base64 dumps, does
 		// not shrink. What it costs for random bytes, the samples save.
 		zstd.WithAllLitEntropyCompression(true),
