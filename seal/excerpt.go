@@ -22,7 +22,8 @@ func ExcerptRange(headerLen int, off, n int64) (lo, hi int64) {
 // chunk's ExcerptRange in one call. The error is ErrChunk or one of src.
 func (k Keys) ReadExcerpt(src io.ReaderAt, size int64, headerLen int, key PayloadKey, r Row) ([]byte, error) {
 	total, ok := plainSize(size, int64(headerLen))
-	if !ok || r.check() != nil || r.Coding != Plain || r.end() > total {
+	inSection := ok && r.check() == nil && r.end() <= total
+	if !inSection || r.Coding != Plain {
 		return nil, fmt.Errorf("read chunk %v: %w", r.ID, ErrChunk)
 	}
 	lo, hi := ExcerptRange(headerLen, int64(r.Offset), int64(r.Stored))

@@ -55,7 +55,8 @@ func (b *Batch) canOutliveMore(diskOf func(Seat) string) bool {
 // expects reports whether a row's seat is healthy, and still gets the records of the log.
 func (l *openLog) expects(row int) bool {
 	q := l.bench.queues[row]
-	return q.holder != nil && q.failing == nil && !q.late && !l.out[row]
+	healthy := q.holder != nil && q.failing == nil && !q.late
+	return healthy && !l.out[row]
 }
 
 // hasCaughtUp reports whether the seat is owed no durable record.
