@@ -3,9 +3,11 @@
 package bucketloss
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/vault/loss"
 )
 
 // The listing is held after its first page, so it has seen a part of the folder that then goes.
@@ -89,6 +92,62 @@ func TestARewindOfAnotherBucketHidesNoLoss(t *testing.T) {
 		}
 		if book, err := w.Look(ctx); len(book.Losses) != 1 || !errors.Is(err, table.ErrRewinding) {
 			p.t.Errorf("beside a rewind that never ends: %+v, %v", book.Losses, err)
+		}
+	})
+}
+
+func TestOnlyARewindEntersAPausedLook(t *testing.T) {
+	for name, call := range map[string]func(context.Context, *Watch) error{
+		"lifecycle": func(ctx context.Context, w *Watch) error {
+			return excusing{w.store, w, time.Now()}.Update(ctx, func(table.Tx) error { return nil })
+		},
+		"suspend": func(ctx context.Context, w *Watch) error { _, err := w.Suspend(ctx); return err },
+		"adopt":   func(ctx context.Context, w *Watch) error { return w.Adopt(ctx, loss.Book{}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onPlatform(t, func(p *platform) {
+				p.stop()
+				ctx, w := p.t.Context(), New(p.writer, p)
+				p.fill("a/", "good", 10)
+				p.pass(time.Minute)
+				var hasPaused, hasEntered atomic.Bool
+				w.beforePage = func(b *tracked) error {
+					if !hasPaused.Swap(true) {
+						w.interrupting.Add(1)
+					}
+					return w.giveWay(b)
+				}
+				var both sync.WaitGroup
+				both.Go(func() { _, err := w.Look(ctx); p.check(err) })
+				p.pass(time.Minute)
+				both.Go(func() { p.check(call(ctx, w)); hasEntered.Store(true) })
+				p.pass(time.Minute)
+				if !hasPaused.Load() || hasEntered.Load() {
+					p.t.Errorf("the look has paused: %v; the call has entered: %v", hasPaused.Load(), hasEntered.Load())
+				}
+
+				w.interrupting.Add(-1)
+				w.rewound(Rewind{Bucket: shop, Prefix: "a/"}, true) // which wakes the look
+				both.Wait()
+			})
+		})
+	}
+}
+
+func TestAFinishedRewindDoesNotFailForTheNextOne(t *testing.T) {
+	onPlatform(t, func(p *platform) {
+		p.stop()
+		ctx, w := p.t.Context(), New(p.writer, p)
+		p.fill("a/", "good", 10)
+		p.pass(time.Minute)
+		resume, err := w.Rewinding(ctx, Rewind{Bucket: shop})
+		p.check(err)
+		w.beforePage = func(b *tracked) error {
+			b.resting = true
+			return w.giveWay(b)
+		}
+		if err := resume(true); err != nil || !w.buckets[shop].resting {
+			p.t.Errorf("beside a rewind that never ends: %v", err)
 		}
 	})
 }

@@ -2,12 +2,14 @@ package bucketloss
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/loss"
 )
@@ -190,8 +192,9 @@ func (w *Watch) rewound(r Rewind, finished bool) {
 	})
 }
 
+// lookAfter follows a finished rewind. A later rewind that cuts the look short is no failure of that one.
 func (w *Watch) lookAfter(ctx context.Context) error {
-	if _, err := w.Look(ctx); err != nil {
+	if _, err := w.Look(ctx); err != nil && !errors.Is(err, table.ErrRewinding) {
 		return err
 	}
 	_ = w.publish(ctx) // the store reports a failed commit, and repeats it

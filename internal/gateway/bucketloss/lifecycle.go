@@ -30,7 +30,7 @@ type excusing struct {
 // Update keeps looks away until the trackers know what has gone.
 func (e excusing) Update(ctx context.Context, change func(table.Tx) error) error {
 	w := e.watch
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	if err := w.load(ctx); err != nil {
 		return err

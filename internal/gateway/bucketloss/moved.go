@@ -10,7 +10,7 @@ import (
 
 // Suspend forgets what the buckets have held, so that nothing that goes before the next look is a loss. It returns the book.
 func (w *Watch) Suspend(ctx context.Context) (loss.Book, error) {
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	err := w.load(ctx)
 	for _, b := range w.buckets {
@@ -21,7 +21,7 @@ func (w *Watch) Suspend(ctx context.Context) (loss.Book, error) {
 
 // Adopt replaces the book.
 func (w *Watch) Adopt(ctx context.Context, book loss.Book) error {
-	w.mu.Lock()
+	w.lock()
 	defer w.mu.Unlock()
 	if err := w.load(ctx); err != nil {
 		return err
