@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/internal/bucket/table"
@@ -129,6 +130,7 @@ func TestAnUploadDoesNotOutliveAnotherWriter(t *testing.T) {
 		if err := u.Add(table.Lasting(t.Context(), time.Now().Add(time.Minute)), noise(100)); err != nil {
 			t.Fatal(err)
 		}
+		synctest.Wait() // a holder that has never heard the writer would make the standby wait for a whole lease more
 		a.client.CrashAfter(0)
 		within(t, 15*time.Second, b)
 		a.client.CrashAfter(-1)
