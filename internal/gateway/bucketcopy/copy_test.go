@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/internal/bucket"
@@ -121,12 +122,29 @@ func TestOpenLogsAreCopiedWithHalfOfTheNodes(t *testing.T) {
 		for range 20 {
 			last = p.from.put("invoice", strings.Repeat("x", 2500), bucket.Lock{})
 		}
+		synctest.Wait() // a write is acknowledged before it has reached the fourth node
 		p.from.memory.Nodes[0].Set(memvault.Down)
 		p.from.memory.Nodes[2].Set(memvault.Down)
 		p.copy()
 		p.wantEqual()
 		if next := p.to.put("other", "new", bucket.Lock{}); next.Version() <= last.Version() {
 			t.Errorf("the copy issues version %s, and its source has issued %s", next.Version(), last.Version())
+		}
+	})
+}
+
+func TestHalfOfTheNodesWithoutTheLastWriteAreADoubtfulSource(t *testing.T) {
+	inPair(t, versioned, func(t *testing.T, p *pair) {
+		nodes := p.from.memory.Nodes
+		p.from.put("invoice", "at four nodes", bucket.Lock{})
+		synctest.Wait()
+		nodes[1].Set(memvault.Leaving) // it refuses appends, and still answers reads
+		p.from.put("invoice", "at three nodes", bucket.Lock{})
+		whole := p.from.source()
+		nodes[0].Set(memvault.Down)
+		nodes[2].Set(memvault.Down)
+		if half := p.from.source(); half.Number >= whole.Number || half.MayGoBack {
+			t.Errorf("two nodes give transaction %d of %d; taken for complete: %v", half.Number, whole.Number, half.MayGoBack)
 		}
 	})
 }
