@@ -2,11 +2,9 @@ package weakened
 
 import (
 	"cmp"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -91,23 +89,53 @@ func declared(t *testing.T, test named) bool {
 // shows it fails. A program that cannot be built shows nothing.
 func TestEachRuleIsNeeded(t *testing.T) {
 	if !*all && *some == "" && *share == "" {
-		t.Skip("builds the program once for each rule: go test ./internal/dev/weakened -all -timeout 3h, or -rule REGEXP")
+		t.Skip("takes long: go test ./internal/dev/weakened -all -timeout 3h, or -rule REGEXP")
 	}
 	chosen, err := regexp.Compile(*some)
 	if err != nil {
 		t.Fatal(err)
 	}
 	rules, _ := readRules(t)
-	left := 0
-	for _, w := range shareOf(t, rules, cmp.Or(*share, "1/1")) {
-		if chosen.MatchString(w.rule) {
-			left++
-			t.Run(w.rule, w.isNeeded)
+	rules = slices.DeleteFunc(shareOf(t, rules, cmp.Or(*share, "1/1")), func(w weakening) bool { return !chosen.MatchString(w.rule) })
+	if len(rules) == 0 {
+		t.Fatalf("no rule matches %s", *some)
+	}
+	builds := buildsFor(t, rules)
+	for _, w := range rules {
+		t.Run(w.rule, func(t *testing.T) {
+			t.Parallel()
+			for _, test := range w.fails {
+				if !builds[w.rule].fails(t, w.rule, test) {
+					t.Errorf("%s %s does not fail", test.folder, test.test)
+				}
+			}
+		})
+	}
+}
+
+// buildsFor returns, for each rule, a build that can leave it out. Most rules share one.
+func buildsFor(t *testing.T, rules []weakening) map[string]*build {
+	t.Helper()
+	builds, switched := map[string]*build{}, newSwitchable(root)
+	for _, w := range rules {
+		files, err := w.weakened()
+		if err != nil {
+			t.Fatal(err)
+		}
+		added, err := switched.add(w.rule, files)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !added {
+			t.Logf("a build of its own: %s", w.rule)
+			builds[w.rule] = newBuild(t, root, files)
 		}
 	}
-	if left == 0 {
-		t.Errorf("no rule matches %s", *some)
+	shared := newBuild(t, root, switched.texts())
+	for _, w := range rules {
+		builds[w.rule] = cmp.Or(builds[w.rule], shared)
 	}
+	return builds
 }
 
 // shareOf returns the Kth of N shares, which together have each rule once.
@@ -121,60 +149,4 @@ func shareOf(t *testing.T, rules []weakening, share string) []weakening {
 		chosen = append(chosen, rules[i])
 	}
 	return chosen
-}
-
-func (w weakening) isNeeded(t *testing.T) {
-	overlay := w.overlay(t)
-	for i, test := range w.fails {
-		if i > 0 && w.fails[i-1].folder == test.folder {
-			continue // ran with the one before
-		}
-		var names []string
-		for _, other := range w.fails {
-			if other.folder == test.folder {
-				names = append(names, other.test)
-			}
-		}
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-tags=slow", "-vet=off", "-count=1", "-timeout=5m", "-run", "^("+strings.Join(names, "|")+")$", "./"+test.folder)
-		cmd.Dir = root
-		// Not a flag of this command alone: some tests build programs, or list packages.
-		cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+overlay, "RAPID_NOFAILFILE=1")
-		out, err := cmd.CombinedOutput()
-		for _, name := range names {
-			if err == nil || !strings.Contains(string(out), "--- FAIL: "+name+" ") {
-				t.Errorf("%s %s does not fail: %v\n%s", test.folder, name, err, out)
-			}
-		}
-		t.Logf("%s", out)
-	}
-}
-
-// overlay writes the weakened files, and the list of them that the go command reads.
-func (w weakening) overlay(t *testing.T) string {
-	t.Helper()
-	files, err := w.weakened()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, replace := t.TempDir(), map[string]string{}
-	for name, text := range files {
-		from, err := filepath.Abs(filepath.Join(root, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		to := filepath.Join(dir, fmt.Sprintf("%d.go", len(replace)))
-		if err := os.WriteFile(to, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		replace[from] = to
-	}
-	list, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		t.Fatal(err)
-	}
-	name := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(name, list, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
 }
