@@ -42,6 +42,10 @@ func TestGuards(t *testing.T) {
 		if answer.StatusCode != c.status || len(answer.Cookies()) > 0 || !strings.HasPrefix(c.url, m.url) && strings.Contains(body, m.secret) {
 			t.Errorf("%s: %s, %v\n%.300s", c.name, answer.Status, answer.Cookies(), body)
 		}
+		// The routes would refuse it too, but they do not compare the secret in constant time.
+		if !strings.HasPrefix(c.url, m.url) && !strings.Contains(body, "open the whole address") {
+			t.Errorf("%s: the guard has let the request pass: %.300s", c.name, body)
+		}
 		if policy := answer.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") || answer.Header.Get("Referrer-Policy") != "same-origin" {
 			t.Errorf("%s: headers %v", c.name, answer.Header)
 		}
