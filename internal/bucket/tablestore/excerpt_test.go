@@ -12,20 +12,25 @@ import (
 
 const smallObject = 10_000
 
-// neighbours are 20 small chunks of one committed record, which has three pieces. Only the last chunk is compressed.
+// neighbours are the chunks of one committed record.
 type neighbours struct {
 	t      *testing.T
 	plains [][]byte
 	chunks []table.Chunk
 }
 
+// committedNeighbours returns 20 small chunks in three pieces. Only the last chunk is compressed.
 func committedNeighbours(t *testing.T, v *memvault.Vault) neighbours {
-	g, n := start(t, v, 1), neighbours{t: t}
-	defer g.stop()
+	var plains [][]byte
 	for range 19 {
-		n.plains = append(n.plains, noise(smallObject))
+		plains = append(plains, noise(smallObject))
 	}
-	n.plains = append(n.plains, bytes.Repeat(noise(100), 100))
+	return committedTogether(t, v, append(plains, bytes.Repeat(noise(100), 100)))
+}
+
+func committedTogether(t *testing.T, v *memvault.Vault, plains [][]byte) neighbours {
+	g, n := start(t, v, 1), neighbours{t: t, plains: plains}
+	defer g.stop()
 	u := g.NewUpload()
 	defer u.Close()
 	for _, p := range n.plains {
@@ -67,6 +72,20 @@ func TestASmallChunkCostsOnlyItsBlocks(t *testing.T) {
 			t.Errorf("a compressed chunk has cost %d bytes, and a check %d; want their whole pieces", compressed, checked)
 		}
 	})
+}
+
+// A few bytes could match their ID by chance under a wrong key, so only the tag of their piece may vouch for them.
+func TestATinyChunkIsNoExcerpt(t *testing.T) {
+	for size, isExcerpt := range map[int]bool{15: false, 16: true} {
+		inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+			n := committedTogether(t, v, [][]byte{noise(smallObject), noise(size), noise(10 * smallObject)})
+			g, d := far(t, v, onlyKeys)
+			n.read(t.Context(), g, d, 0) // with the head
+			if sent := n.read(t.Context(), g, d, 1); (sent < 64<<10) != isExcerpt {
+				t.Errorf("a chunk of %d bytes has cost %d", size, sent)
+			}
+		})
+	}
 }
 
 func TestNeighboursComeInWholePiecesAndStayOnDisk(t *testing.T) {
