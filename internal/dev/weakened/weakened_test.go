@@ -3,7 +3,6 @@ package weakened
 import (
 	"cmp"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,9 +13,8 @@ import (
 
 // The flags of TestEachRuleIsNeeded: go test ./internal/dev/weakened -rule 'quorum|veto' -v
 var (
-	all   = flag.Bool("all", false, "leave out each rule of rules.txt in turn: about two hours on two cores")
-	some  = flag.String("rule", "", "leave out the rules of rules.txt that match this expression")
-	share = flag.String("share", "", "as K/N, leave out every Nth rule of rules.txt, beginning with the Kth")
+	all  = flag.Bool("all", false, "leave out each rule of rules.txt in turn: about half an hour of CPU")
+	some = flag.String("rule", "", "leave out the rules of rules.txt that match this expression")
 )
 
 // weakenThemselves are tests that leave out rules on their own, and look whether that is found.
@@ -88,15 +86,15 @@ func declared(t *testing.T, test named) bool {
 // Without a rule, the attempt passes that the threat model says must fail: the test that
 // shows it fails. A program that cannot be built shows nothing.
 func TestEachRuleIsNeeded(t *testing.T) {
-	if !*all && *some == "" && *share == "" {
-		t.Skip("takes long: go test ./internal/dev/weakened -all -timeout 3h, or -rule REGEXP")
+	if !*all && *some == "" {
+		t.Skip("takes long: go test ./internal/dev/weakened -all -timeout 2h, or -rule REGEXP")
 	}
 	chosen, err := regexp.Compile(*some)
 	if err != nil {
 		t.Fatal(err)
 	}
 	rules, _ := readRules(t)
-	rules = slices.DeleteFunc(shareOf(t, rules, cmp.Or(*share, "1/1")), func(w weakening) bool { return !chosen.MatchString(w.rule) })
+	rules = slices.DeleteFunc(rules, func(w weakening) bool { return !chosen.MatchString(w.rule) })
 	if len(rules) == 0 {
 		t.Fatalf("no rule matches %s", *some)
 	}
@@ -136,17 +134,4 @@ func buildsFor(t *testing.T, rules []weakening) map[string]*build {
 		builds[w.rule] = cmp.Or(builds[w.rule], shared)
 	}
 	return builds
-}
-
-// shareOf returns the Kth of N shares, which together have each rule once.
-func shareOf(t *testing.T, rules []weakening, share string) []weakening {
-	var k, n int
-	if _, err := fmt.Sscanf(share, "%d/%d", &k, &n); err != nil || k < 1 || k > n {
-		t.Fatalf("-share %s: want K/N, with K from 1 to N", share)
-	}
-	var chosen []weakening
-	for i := k - 1; i < len(rules); i += n {
-		chosen = append(chosen, rules[i])
-	}
-	return chosen
 }
