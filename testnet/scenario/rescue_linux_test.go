@@ -40,9 +40,12 @@ func newRescuer(t *testing.T) rescuer {
 		_, err := os.ReadFile(name)
 		must(t, err)
 	}
-	age, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "age").Output()
-	must(t, err)
-	return rescuer{python: python, age: filepath.Dir(strings.TrimSpace(string(age)))}
+	// go tool would ignore the build flags, and so compile the standard library again.
+	age := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "run", "-exec", "cp", "filippo.io/age/cmd/age", age).CombinedOutput(); err != nil {
+		t.Fatalf("build age: %v\n%s", err, out)
+	}
+	return rescuer{python: python, age: age}
 }
 
 // findPython prefers the system's Python, since another on the PATH does not see Debian's packages.
