@@ -12,9 +12,13 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"holdfast/p2p/internal/local"
+	"holdfast/p2p/rpc"
 )
 
-const localProtocol = "near/1"
+const (
+	localProtocol = "near/1"
+	offerSize     = 48
+)
 
 // localPair returns a node that serves localProtocol with f, and a client that knows of its local variant.
 func localPair(t *testing.T, f func(context.Context, Stream)) (node, client *Host) {
@@ -121,7 +125,6 @@ func TestALocalStreamGoesOnAfterADeadline(t *testing.T) {
 func TestBytesStayOnTheStreamWhereTheNodeDeclines(t *testing.T) {
 	node, client := localPair(t, copyBack)
 	node.register(localProtocol+localSuffix, func(s network.Stream) {
-		const offerSize = 48
 		io.CopyN(io.Discard, s, offerSize)
 		s.Write([]byte{0})
 		io.Copy(s, s)
@@ -137,4 +140,28 @@ func TestANodeThatNoLongerHasTheLocalVariantIsReached(t *testing.T) {
 	wantEcho(t, openLocal(t, client, node, false), 64)
 	client.host.Peerstore().AddProtocols(node.host.ID(), client.protocolID(localProtocol)+localSuffix)
 	wantEcho(t, openLocal(t, client, node, false), 64)
+}
+
+func TestALocalHandshakeFailsAsAFirstRequestWould(t *testing.T) {
+	for name, c := range map[string]struct {
+		limit  time.Duration
+		answer func(network.Stream)
+		want   error
+	}{
+		"the node resets the stream": {patience, func(s network.Stream) { s.Reset() }, rpc.ErrBroken},
+		"the node never answers":     {100 * time.Millisecond, func(s network.Stream) { io.Copy(io.Discard, s) }, rpc.ErrTimeout},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := start(t)
+			node.register(localProtocol+localSuffix, func(s network.Stream) {
+				io.CopyN(io.Discard, s, offerSize)
+				c.answer(s)
+			})
+			client := start(t, asClient(), withBootstrap(node.Addrs()...), func(_ *Config, limits *timing) { limits.handler = c.limit })
+			until(t, "the node lists the variant", func() bool { return client.offersLocal(node.host.ID(), client.protocolID(localProtocol)) })
+			if _, err := client.Open(t.Context(), node.ID(), localProtocol); !errors.Is(err, c.want) || !errors.Is(err, ErrUnreachable) {
+				t.Errorf("got %v, want %v", err, c.want)
+			}
+		})
+	}
 }

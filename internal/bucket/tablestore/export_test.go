@@ -55,6 +55,12 @@ func (s *Store) DropIndex() {
 // Weight returns the table's weight, from which the reserve follows.
 func (s *Store) Weight() int64 { return s.epoch.Load().scales.weight() }
 
+// WithLane runs f while it holds the lane.
+func (s *Store) WithLane(ctx context.Context, f func(context.Context) error) error {
+	e := s.epoch.Load()
+	return e.holding(ctx, e.lane, f)
+}
+
 // CommitPausingInRun is Commit that stands still during f, after it has sorted changes for a later run.
 func (s *Store) CommitPausingInRun(ctx context.Context, f func()) error {
 	e, once := s.epoch.Load(), sync.OnceFunc(f)
