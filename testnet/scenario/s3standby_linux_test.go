@@ -62,6 +62,11 @@ func TestANewPairAfterATheftHasNoOldKeys(t *testing.T) {
 		wantCode(t, r, err, 0)
 		return r.String()
 	}
+	refused, err := w.Machine.Run(t.Context(), "s3", "pair", "export", old, "--phrase-file", w.Kit)
+	wantCode(t, refused, err, exitUsage)
+	if !strings.Contains(refused.String(), "HOLDFAST_HOME") {
+		t.Errorf("an export at the machine that has made the vault: %s", refused)
+	}
 	run(first, "s3", "pair", "export", old, keys, "--phrase-file", w.Kit, "--device", "pair")
 	run(second, "s3", "pair", "join", old, keys)
 	run(first, "s3", "key", "add", "stolen")
@@ -79,7 +84,10 @@ func TestANewPairAfterATheftHasNoOldKeys(t *testing.T) {
 	}
 }
 
-const exitNoRight = 13
+const (
+	exitUsage   = 64
+	exitNoRight = 13
+)
 
 // pairStory has three machines of one device.
 type pairStory struct {

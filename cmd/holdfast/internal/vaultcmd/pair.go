@@ -122,6 +122,9 @@ func (f pairFlags) enrolled(ctx context.Context, a *cli.App, h local.Home) (stri
 	}
 	c.Enrol = true
 	got, err := access.KitPointer(a).Claim(ctx, h, c)
+	if errors.Is(err, local.ErrExists) {
+		return "", exit.WithHint(err, exit.Usage, "leave out --phrase-file if this machine is a gateway already; otherwise set another "+cli.EnvHome)
+	}
 	if err != nil {
 		return "", err
 	}
