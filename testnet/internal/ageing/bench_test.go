@@ -83,6 +83,7 @@ func (w *world) measure() map[string]cost {
 			samples[c.name] = append(samples[c.name], cost{cpuUsed() - before, bytes})
 		}
 		w.pass(catchUpEvery) // members learn what the hour has changed
+		w.pass(catchUpEvery) // one that has learned something has a new summary, and is asked once more
 		samples[idleName] = append(samples[idleName], w.pass(catchUpEvery))
 		w.nextStep()
 	}
