@@ -149,6 +149,7 @@ func (w *world) fillBuckets() {
 	w.fillMarket()
 	w.pin()
 	w.lockInvoice("invoice-0")
+	w.lockInvoice("invoice-1") // it stays, because a bucket that loses its only object raises an alarm
 	w.deleteInBucket(tax, "invoice-0")
 }
 
