@@ -17,6 +17,7 @@ func TestCloseDuringADialOfARelay(t *testing.T) {
 	h, closed := build(t), make(chan struct{})
 	ctx, cancel := context.WithCancel(t.Context())
 	var sorted atomic.Bool
+	h.dials.mu.Lock()
 	h.dials.farthest = loopback
 	h.dials.now = func() time.Time {
 		cancel()
@@ -27,6 +28,7 @@ func TestCloseDuringADialOfARelay(t *testing.T) {
 		}
 		return time.Now()
 	}
+	h.dials.mu.Unlock()
 	relay := peer.AddrInfo{ID: newPeer(t), Addrs: []ma.Multiaddr{closedPort(t)}}
 	if err := h.host.Connect(network.WithForceDirectDial(ctx, "relay"), relay); err == nil {
 		t.Fatal("the dial has succeeded")
