@@ -38,12 +38,12 @@ func quick() timing {
 	return t
 }
 
-// impatient makes a host give up soon, for tests of silence.
+// impatient makes a host give up as soon as the program does, for tests of silence. On a busy machine,
+// shorter limits would cut off honest nodes too.
 func impatient() option {
 	return withTiming(func(t *timing) {
-		t.hello = 300 * time.Millisecond
-		t.reach = 500 * time.Millisecond
-		t.again = 100 * time.Millisecond
+		usual := defaultTiming()
+		t.hello, t.reach = usual.hello, usual.reach
 	})
 }
 

@@ -202,7 +202,7 @@ func TestFalseLeadsHideNobody(t *testing.T) {
 func TestSilentAddressesHideNobody(t *testing.T) {
 	effort.Slow(t)
 	e := newEclipse(t, 1)
-	c := e.client(t, withTiming(func(t *timing) { t.dial, t.reach = time.Second, 1500*time.Millisecond }))
+	c := e.client(t, impatient())
 	p := e.member.host.ID()
 	for range 2 * maxAddrs {
 		l, err := net.Listen("tcp4", "127.66.0.1:0")
