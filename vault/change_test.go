@@ -3,7 +3,6 @@
 package vault_test
 
 import (
-	"context"
 	"errors"
 	"sync/atomic"
 	"testing"
@@ -284,18 +283,14 @@ func TestChangeFreezesNobodyTooEarly(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var ahead atomic.Int64
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
 		if name == "node-1" || name == "node-2" {
 			return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		}
 		return time.Now
 	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Down(context.Background()) })
 	m := clienttest.EmptyMachine(t, n)
-	_, _, err = vault.Create(t.Context(), m.Home, vault.CreateOptions{
+	_, _, err := vault.Create(t.Context(), m.Home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Cooling: time.Minute, Rights: ledger.Full, Device: "machine", Options: m.Options(),
 		KeepKit: func(k local.Kit) error { m.Kit = k; return nil },
 	})

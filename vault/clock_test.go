@@ -83,16 +83,12 @@ func TestFormerMemberTellsNoTime(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var behind atomic.Int64
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {
 		if name == "node-1" {
 			return func() time.Time { return time.Now().Add(-time.Duration(behind.Load())) }
 		}
 		return time.Now
 	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Down(context.Background()) })
 	all := map[string]ident.PublicKey{}
 	for _, m := range charterInForce(clienttest.CreateVault(t, n)).Members {
 		all[m.Name] = m.Operator
@@ -127,16 +123,12 @@ func TestLoneMemberUsesUpNoReminder(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	var ahead atomic.Int64
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
 		if name == "node-1" {
 			return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		}
 		return time.Now
 	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { n.Down(context.Background()) })
 	m := clienttest.CreateWith(t, n, func(c *vault.CreateOptions) { c.Trash = 30 * day })
 	first := m.Backup(makeTree(t, 1))
 	s := m.Synced()

@@ -36,17 +36,9 @@ func quickRepair(_ string, c *settings.Config) {
 func TestReadersFollowRepair(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 6, Node: quickRepair})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := n.Down(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 6, Node: quickRepair})
 	m := clienttest.EmptyMachine(t, n)
-	_, _, err = vault.Create(t.Context(), m.Home, vault.CreateOptions{
+	_, _, err := vault.Create(t.Context(), m.Home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap(), Code: erasure.Code{K: 2, N: 4}, Retention: time.Hour, Rights: ledger.Full, Device: "machine",
 		Options: m.Options(), KeepKit: func(k local.Kit) error { m.Kit = k; return nil },
 	})

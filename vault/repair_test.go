@@ -3,7 +3,6 @@
 package vault_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -30,16 +29,7 @@ func newHastyNetwork(t testing.TB, nodes int) *testnet.Network { return newNetwo
 
 func newNetworkOf(t testing.TB, nodes int, of func(string, *settings.Config)) *testnet.Network {
 	t.Helper()
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Node: of})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := n.Down(context.Background()); err != nil {
-			t.Error(err)
-		}
-	})
-	return n
+	return clienttest.StartNetwork(t, testnet.Config{Nodes: nodes, Node: of})
 }
 
 func createCoded(t testing.TB, n *testnet.Network, code erasure.Code) *clienttest.Merchant {

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -53,7 +54,7 @@ func newMachineCoded(t *testing.T, nodes int, code erasure.Code, keepKit func(lo
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	leaktest.Cleanup(t, func() {
 		if err := n.Down(context.Background()); err != nil {
 			t.Error(err)
 		}
@@ -80,7 +81,7 @@ func (m interrupted) begin(t *testing.T) *Session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.Close() })
+	leaktest.Cleanup(t, func() { s.Close() })
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,3 @@
-// Package leaktest knows when the tests of a package have left nothing running: it
-// wraps go.uber.org/goleak with more patience than that has by itself. It knows
-// nothing of what it looks at.
+// Package leaktest keeps tests from leaving goroutines and memory behind. It looks for
+// goroutines with go.uber.org/goleak, and waits longer than that library does.
 package leaktest

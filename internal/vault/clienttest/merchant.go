@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/testnet"
@@ -66,7 +67,7 @@ func (m *Merchant) Open() *vault.Session {
 	if err != nil {
 		m.T.Fatal(err)
 	}
-	m.T.Cleanup(func() { s.Close() })
+	leaktest.Cleanup(m.T, func() { s.Close() })
 	return s
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/leaktest"
 	"holdfast/testnet"
 )
 
@@ -26,7 +27,7 @@ func StartNetwork(t testing.TB, c testnet.Config) *testnet.Network {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	leaktest.Cleanup(t, func() {
 		if err := n.Down(context.Background()); err != nil {
 			t.Error(err)
 		}
