@@ -16,6 +16,7 @@ import (
 )
 
 // crowd is a server, and a host with any number of pools for it. A request "slow" takes a second.
+// So does a request "lingering", and the server still counts it for a moment after the answer.
 type crowd struct {
 	client                 *pipenet.Host
 	streams, peak, refused atomic.Int64
@@ -43,6 +44,10 @@ func (c *crowd) serve(ctx context.Context, x *rpc.Exchange, p []byte) error {
 	if err := wire.Decode(p, &m); err != nil {
 		return err
 	}
+	if m.Op == "lingering" {
+		time.Sleep(time.Second)
+		defer time.Sleep(10 * time.Millisecond)
+	}
 	if m.Op == "slow" {
 		time.Sleep(time.Second / 2)
 		c.peak.Store(max(c.peak.Load(), c.streams.Load()))
@@ -63,6 +68,11 @@ func (c *crowd) ask(ctx context.Context, t *testing.T, l rpc.Limits, op string) 
 		err := call.Ask(table, request{Op: op}, nil)
 		if err == nil {
 			call.Settle()
+		}
+		if err == nil && op == "slow" {
+			// The server counts a request until its handler returns, which may be after the answer has arrived.
+			// The clock of synctest moves only when all goroutines wait, so the handler has returned after this.
+			time.Sleep(time.Nanosecond)
 		}
 		return err
 	})
@@ -99,6 +109,16 @@ func TestPoolsOfOneHostShareOneQueue(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAServerThatCountsAnsweredRequestsFailsNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCrowd(t, rpc.Limits{})
+		c.flood(t, 200, rpc.Limits{}, "lingering")()
+		if c.refused.Load() == 0 {
+			t.Error("the server refused nothing, so no request had to be repeated")
+		}
+	})
 }
 
 func TestBackgroundWorkLeavesRoom(t *testing.T) {
