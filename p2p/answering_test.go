@@ -48,7 +48,7 @@ func TestUnreadDHTAnswersAreFew(t *testing.T) {
 func TestLittleIsKeptOfWhatPeersSayOfThemselves(t *testing.T) {
 	const protocolTag, agentTag = 3<<3 | withLength, 6<<3 | withLength
 	h, r := start(t), newRogue(t)
-	r.SetStreamHandler("/ipfs/id/1.0.0", func(s network.Stream) {
+	replaceIdentify(t, r.Host, func(s network.Stream) {
 		defer s.Close()
 		wire.WriteFrame(s, append(tagged(protocolTag, []byte("/first")), tagged(agentTag, make([]byte, 8000))...))
 		for i := range 8 {
@@ -67,7 +67,7 @@ func TestLittleIsKeptOfWhatPeersSayOfThemselves(t *testing.T) {
 		t.Fatal("the peer is not identified")
 	}
 	if kept, err := h.host.Peerstore().GetProtocols(r.ID()); err != nil || len(kept) != 1 {
-		t.Errorf("%d protocols are kept: %v", len(kept), err)
+		t.Errorf("the protocols %.30q are kept: %v", kept, err)
 	}
 	if _, err := h.host.Peerstore().Get(r.ID(), "AgentVersion"); err == nil {
 		t.Error("its version is kept")

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
@@ -63,7 +62,7 @@ func holdUntilTLS(t *testing.T, node *Host) string {
 // The first request waits neither for the agreement to TLS, nor for the node's list of protocols, nor for a hello.
 func TestEagerClientAsksAfterTwoRoundTrips(t *testing.T) {
 	node := cluster(t, 1)[0]
-	node.host.SetStreamHandler(identify.ID, func(s network.Stream) { <-t.Context().Done(); s.Reset() })
+	replaceIdentify(t, node.host, func(s network.Stream) { <-t.Context().Done(); s.Reset() })
 	node.Handle("yes/1", func(_ context.Context, s Stream) { s.Write([]byte("yes")) })
 	c := eagerClient(t, node, holdUntilTLS(t, node))
 	ask := func(protocol string) (string, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
+	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 	ma "github.com/multiformats/go-multiaddr"
 
@@ -80,6 +81,16 @@ func (r *rogue) reply(f func(network.Stream)) {
 		io.Copy(io.Discard, s)
 		f(s)
 	})
+}
+
+// replaceIdentify makes f the only source of what h says of itself. A new handler is not enough for that,
+// because libp2p also pushes the true list of protocols in the background. Closing its service ends the pushes.
+func replaceIdentify(t testing.TB, h host.Host, f network.StreamHandler) {
+	t.Helper()
+	if err := h.(*assembled).IDService().Close(); err != nil {
+		t.Fatal(err)
+	}
+	h.SetStreamHandler(identify.ID, f)
 }
 
 // serveDHT makes r take part in the network's DHT, with its own idea of what is valid.
