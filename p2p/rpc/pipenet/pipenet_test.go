@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -60,24 +61,25 @@ func TestBytes(t *testing.T) {
 }
 
 func TestWindowAndDeadlines(t *testing.T) {
-	a, b := pipenet.Pipe(key(1), key(2))
-	_ = a.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
-	n, err := a.Write(make([]byte, 2*pipenet.Window))
-	if n != pipenet.Window || !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("write into a full window: %d, %v", n, err)
-	}
-	_ = b.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
-	if n, err := io.Copy(io.Discard, b); n != 0 && err == nil {
-		t.Errorf("read: %d, %v", n, err)
-	}
-	_ = b.SetReadDeadline(time.Time{})
-	_ = a.SetWriteDeadline(time.Time{})
-	woken := make(chan error)
-	go func() { _, err := a.Read(make([]byte, 1)); woken <- err }()
-	_ = a.SetReadDeadline(time.Unix(1, 0)) // also wakes who already waits
-	if err := <-woken; !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pipenet.Pipe(key(1), key(2))
+		_ = a.SetWriteDeadline(time.Now().Add(time.Second))
+		n, err := a.Write(make([]byte, 2*pipenet.Window))
+		if n != pipenet.Window || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("write into a full window: %d, %v", n, err)
+		}
+		_ = b.SetReadDeadline(time.Now().Add(time.Second))
+		if n, err := io.Copy(io.Discard, b); n != pipenet.Window || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("read: %d, %v", n, err)
+		}
+		woken := make(chan error)
+		go func() { _, err := a.Read(make([]byte, 1)); woken <- err }()
+		synctest.Wait()
+		_ = a.SetReadDeadline(time.Unix(1, 0)) // also wakes who already waits
+		if err := <-woken; !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Error(err)
+		}
+	})
 }
 
 func TestResetDropsWhatWasNotRead(t *testing.T) {
