@@ -91,9 +91,10 @@ func usedOnlyByProgram(g Graph) (found []string) {
 
 func TestWhatOnlyTheProgramUsesLiesUnderCmd(t *testing.T) {
 	elsewhere := []Pattern{
-		"internal/gateway/...", // a part of its own
-		"internal/dev/...",     // tools for tests
-		"internal/node/join",   // the vault's tests make closed networks with it, and cannot import from cmd
+		"internal/gateway/...",       // a part of its own
+		"internal/vault/offsite/...", // the engine of off-site copies stays beside what the alarms read of them
+		"internal/dev/...",           // tools for tests
+		"internal/node/join",         // the vault's tests make closed networks with it, and cannot import from cmd
 	}
 	all := Graph{} // a use on one system is enough
 	eachSystem(t, func(t *testing.T, goos string) {

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/app/download"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/offsite/download"
 )
 
 // copyMessage is printed by recover --offsite, drill --offsite and vault move --from-offsite when the copy is listed.

@@ -9,9 +9,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/offsite"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 )
 

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/app/download"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/offsite/download"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"

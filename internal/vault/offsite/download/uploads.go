@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
+	"holdfast/internal/vault/offsite/layout"
 )
 
 // This file tells what has reached the copy when. The times are the provider's, so the vault's keys cannot forge them.

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/object"
 )

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/remote/remotetest"
 	"holdfast/vault/object"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
 )
 
 // ErrVault says that the vault could not be read, so the copy may lack what is new.

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/verify"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/store"

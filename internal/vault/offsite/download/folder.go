@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/vault/offsite/layout"
 )
 
 // This file keeps the folder equal to the listing. An earlier download may be of a later time, or of another copy.

@@ -1,8 +1,8 @@
 package verify
 
 import (
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )

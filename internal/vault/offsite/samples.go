@@ -9,9 +9,9 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
 	"holdfast/store"
 )
 

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
 )
 
 // This file checks a copy without a profile, words or an inventory. It only lists and reads.

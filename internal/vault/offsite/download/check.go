@@ -3,9 +3,9 @@ package download
 import (
 	"errors"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/verify"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )

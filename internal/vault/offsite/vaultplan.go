@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/history"

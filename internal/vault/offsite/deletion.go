@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 

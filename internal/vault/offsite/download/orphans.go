@@ -8,10 +8,10 @@ import (
 	"maps"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
 )
 
 // This file looks at the segments that no verified entry introduces. They are junk, or of an interrupted run, unless

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 

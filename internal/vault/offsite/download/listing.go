@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/offline"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/verify"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )

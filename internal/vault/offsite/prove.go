@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 

@@ -8,10 +8,10 @@ import (
 	"errors"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
 )
 
 // This file judges the versions that a listing has found and the inventory did not know, as after a kill.

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/remote/remotetest"
 	"holdfast/store"

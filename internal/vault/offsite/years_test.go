@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/remote/remotetest"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/verify"
 	"holdfast/ledger"
 )
 

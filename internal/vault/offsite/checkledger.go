@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/layout"
-	"holdfast/cmd/holdfast/internal/app/verify"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
