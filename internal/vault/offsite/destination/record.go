@@ -28,6 +28,11 @@ type Record struct {
 	Attempt time.Time `json:"attempt,omitzero"` // when the last run began
 	Failure Failure   `json:"failure,omitzero"` // of that run; zero if it succeeded, or has not ended
 
+	// FileSystem identifies the one on which a folder was last found. It is empty if that has no lasting identity.
+	FileSystem string `json:"file_system,omitzero"`
+
+	Healing Healing `json:"healing,omitzero"` // of the last run that could look at the vault
+
 	// Former is the copy of the vault that had this name before a move. Its locks are no longer renewed.
 	Former Copy `json:"former,omitzero"`
 }
@@ -52,6 +57,8 @@ type Copy struct {
 
 	// Complete is the time up to which the copy has every commit.
 	Complete time.Time `json:"complete,omitzero"`
+	// Uncommitted is what it lacks all the same.
+	Uncommitted Uncommitted `json:"uncommitted,omitzero"`
 	// LockedUntil is the earliest end of a lock on what was complete then. LongestLock is the latest end of any.
 	LockedUntil time.Time `json:"locked_until,omitzero"`
 	LongestLock time.Time `json:"longest_lock,omitzero"`
@@ -85,7 +92,7 @@ type Cause string
 const (
 	Away       Cause = "away"        // the disk is not connected, or the provider does not answer
 	Refused    Cause = "refused"     // the provider refuses the key, or the key's file is lost
-	Gone       Cause = "gone"        // the bucket no longer exists, or the folder has lost its marker
+	Gone       Cause = "gone"        // the bucket no longer exists, the folder has lost its marker, or its disk was wiped
 	VaultAway  Cause = "vault-away"  // the vault could not be read
 	OtherCause Cause = "other-cause" // such as a full disk or a wrong clock
 )
@@ -120,6 +127,6 @@ func (r Record) of(vault ident.CID, created time.Time) Record {
 	if r.Objects > 0 {
 		r.Former = r.Copy
 	}
-	r.Copy = Copy{Vault: vault, Begun: created}
+	r.Copy, r.Healing = Copy{Vault: vault, Begun: created}, Healing{}
 	return r
 }
