@@ -10,11 +10,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/format/seats"
-	"holdfast/internal/node/ownstore"
 )
 
 // TestFifthReleaseOpensWhole opens all that vault/testdata/release-5.md describes: with the cache that the
@@ -39,20 +36,7 @@ type fifthRelease struct{ unpackedRelease }
 
 func openFifthRelease(t *testing.T, cache string) fifthRelease {
 	r := fifthRelease{unpackRelease(t, "release-5.tar.zst", time.Date(2026, 12, 31, 16, 5, 0, 0, time.UTC))}
-	home := r.Path("till", "home")
-	t.Setenv(cli.EnvHome, home)
-	t.Setenv(cli.EnvCache, r.Path("till", cache))
-
-	layout, err := seats.ReadFile(seats.HomeDir(home))
-	r.Must(err)
-	for i, f := range layout.Folders {
-		layout.Folders[i].Path = r.Path(strings.TrimPrefix(f.Path, "/srv/release-5/"))
-	}
-	r.Must(layout.Write(seats.HomeDir(home)))
-
-	nodes := &ownstore.Demand{Store: ownstore.Store{Home: home, Now: r.now}}
-	t.Cleanup(nodes.Close)
-	r.Must(nodes.Await(t.Context()))
+	r.startStore("/srv/release-5", cache)
 	return r
 }
 

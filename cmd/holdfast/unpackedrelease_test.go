@@ -17,9 +17,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/shoptest"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
 	"holdfast/vault/vaulttest"
 )
 
@@ -33,6 +36,24 @@ func unpackRelease(t *testing.T, archive string, then time.Time) unpackedRelease
 }
 
 func (r unpackedRelease) now() time.Time { return time.Now().Add(r.Ahead) }
+
+// startStore becomes the machine "till", and runs its store. Then is the folder in which the release had all of it.
+func (r unpackedRelease) startStore(then, cache string) {
+	home := r.Path("till", "home")
+	r.Setenv(cli.EnvHome, home)
+	r.Setenv(cli.EnvCache, r.Path("till", cache))
+
+	layout, err := seats.ReadFile(seats.HomeDir(home))
+	r.Must(err)
+	for i, f := range layout.Folders {
+		layout.Folders[i].Path = r.Path(strings.TrimPrefix(f.Path, then))
+	}
+	r.Must(layout.Write(seats.HomeDir(home)))
+
+	nodes := &ownstore.Demand{Store: ownstore.Store{Home: home, Now: r.now}}
+	r.Cleanup(nodes.Close)
+	r.Must(nodes.Await(r.Context()))
+}
 
 func (r unpackedRelease) wantNumbered(dir string, count int, format string) {
 	for i := 1; i <= count; i++ {
