@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/network/addressbook"
 	"holdfast/p2p"
 )
@@ -14,6 +15,9 @@ type Options struct {
 	Log       *slog.Logger     // silent if nil
 	Warn      func(string)     // told of what a person should know; may be nil
 	Bootstrap []string         // more addresses than the profile has
+
+	// Stored is told of each snapshot and each commit of the buckets that the session has made final. It may be nil.
+	Stored func(vault ident.CID)
 
 	// Book is the machine's address book. If it is nil, what has a Home uses the book there.
 	Book p2p.Book

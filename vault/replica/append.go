@@ -163,6 +163,9 @@ func (rep *Replica) made(d *decision) (Final, error) {
 		}
 		return removeDraft(draft)
 	})
+	if e.Kind == ledger.KindSnapshot && rep.Options.Stored != nil {
+		rep.Options.Stored(rep.vault)
+	}
 	return Final{l, len(d.acks), len(rep.charter.Members)}, nil
 }
 

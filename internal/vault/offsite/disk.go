@@ -36,6 +36,9 @@ var (
 	errUnmarked  = errors.New("the folder's file " + layout.Marker + " is lost or damaged; find the cause, remove this copy, and add the folder again")
 )
 
+// ErrWiped says that a copy's disk is connected, and no longer has the copy.
+var ErrWiped = errors.New("its disk is connected, but the copy is no longer on it")
+
 // markerOf returns the ID in a folder's marker, and "" if it has none.
 func markerOf(s remote.Store) string {
 	p, _ := remote.Read(context.Background(), s, remote.Version{Name: layout.Marker}, maxMarker) // one that cannot be read is none
@@ -55,11 +58,12 @@ func mark(ctx context.Context, s remote.Store, id string) error {
 // foundDisk is a destination's folder, opened.
 type foundDisk struct {
 	remote.Conn
-	at remote.Address
+	at         remote.Address
+	fileSystem string // see mounts.Identity
 }
 
 // findDisk takes a disk that does not answer for one that is away.
-func findDisk(c Config, s destination.Settings, upload int64) (foundDisk, error) {
+func findDisk(c Config, s destination.Record, upload int64) (foundDisk, error) {
 	found, err := diskwait.Within("", s.Address.Folder(), diskwait.SpinUp, func() (foundDisk, error) { return searchDisk(c, s, upload) })
 	if errors.Is(err, diskwait.ErrHung) {
 		err = fmt.Errorf("%w: its disk %w", remote.ErrAway, diskwait.ErrHung)
@@ -68,7 +72,7 @@ func findDisk(c Config, s destination.Settings, upload int64) (foundDisk, error)
 }
 
 // searchDisk reads each marker through the open folder, so the disk cannot change in between.
-func searchDisk(c Config, s destination.Settings, upload int64) (foundDisk, error) {
+func searchDisk(c Config, s destination.Record, upload int64) (foundDisk, error) {
 	failure := errUnplugged
 	for i, dir := range placesOf(s.Address.Folder()) {
 		at, err := remote.ParseAddress(dir)
@@ -84,14 +88,37 @@ func searchDisk(c Config, s destination.Settings, upload int64) (foundDisk, erro
 		}
 		// A copy of the folder on this machine's own disk must not pass for the disk.
 		if markerOf(conn) == s.ID && (i == 0 || s.SameDisk || !mounts.Shared(dir, c.Home.Dir)) {
-			return foundDisk{conn, at}, nil
+			return foundDisk{conn, at, mounts.Identity(dir)}, nil
 		}
 		conn.Close()
 	}
-	if errors.Is(failure, errUnplugged) && isUnmarked(c, s.Address) {
+	switch {
+	case !errors.Is(failure, errUnplugged):
+	case isUnmarked(c, s.Address):
 		failure = errUnmarked
+	case s.FileSystem != mounts.Identity(c.Home.Dir) && isConnected(s.FileSystem, s.Address.Folder()):
+		failure = ErrWiped
 	}
 	return foundDisk{}, failure
+}
+
+// isConnected reports whether a file system is mounted where a folder was, or beside that place.
+//
+// SPEC: A copy is gone, and not away, if its file system is mounted and the copy is not on it.
+func isConnected(fileSystem, last string) bool {
+	if fileSystem == "" {
+		return false
+	}
+	existing := last
+	for _, absent := os.Stat(existing); absent != nil && existing != filepath.Dir(existing); _, absent = os.Stat(existing) {
+		existing = filepath.Dir(existing)
+	}
+	isBeside := func(point string) bool {
+		return filepath.Dir(point) == existing || filepath.Dir(point) == filepath.Dir(existing)
+	}
+	return mounts.Identity(existing) == fileSystem || slices.ContainsFunc(mounts.LocalPoints(), func(point string) bool {
+		return isBeside(point) && mounts.Identity(point) == fileSystem
+	})
 }
 
 // isUnmarked reports whether a folder has a copy without a marker, as ransomware leaves it. Its disk is not away.

@@ -49,6 +49,7 @@ type Tally struct {
 	Deleted         int64 // objects
 	Sampled         int64 // objects
 	Unserved        int64 // releases and requests that no member has
+	Healed          int64 // segments that were put back into the vault
 }
 
 // update does a run, and saves what it has learnt also when it fails.
@@ -87,7 +88,7 @@ func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool
 		m.noteReleased(freed)
 	}
 	if m.inv.Whole = true; lost == nil && isNewest {
-		m.record.Complete = p.At
+		m.record.Complete, m.record.Uncommitted = p.At, p.Uncommitted
 	}
 	return cmp.Or(lost, undeleted)
 }

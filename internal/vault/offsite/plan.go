@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 )
 
@@ -36,6 +37,8 @@ type plan struct {
 	At       time.Time // it has everything that was committed before
 	Segments []segment // that a snapshot needs which is not deleted; the newest first
 	Releases []release // that stand, final or not
+
+	Uncommitted destination.Uncommitted // writes from before At that it lacks
 
 	// The ledger's files. Each chain is stored in its order, so that the copy is a whole state at any upload time.
 	Founding  []layout.Object   // the charters, and then the owner's lane

@@ -63,8 +63,9 @@ type Result struct {
 	Tally
 }
 
-// Run brings one destination up to the vault's last commit, renews its locks, and deletes what is due. It can be
-// stopped or killed at any time. It notes its failure in the record, unless ctx has ended.
+// Run gives the vault back what it has lost, brings one destination up to the vault's last commit, renews its locks,
+// and deletes what is due. It can be stopped or killed at any time. It notes its failure in the record,
+// unless ctx has ended.
 //
 // The error is destination.ErrBusy if another process is at work there, which then does this run too. It is
 // remote.ErrAway for a disk that is not connected.
@@ -129,13 +130,16 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 	defer source.close()
 	file, _ := local.ReadLimited(book.InventoryFile(r.ID), inventoryLimit) // a run rebuilds it
 	m := &mirror{
-		store: conn, source: source, now: source.now, random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), progress: o.Progress,
+		store: conn, now: source.now, random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), progress: o.Progress,
 		inv: decodeInventory(file, c.Profile.Vault), record: r.Record, tally: r.Tally,
 		persist: func(r destination.Record, inv *inventory) error { return persist(book, r, inv) },
 	}
+	healing := &healingSource{vaultSource: source, mirror: m, depth: o.Depth}
+	m.source = healing
 	if err = m.update(ctx, o.Depth); errors.Is(err, object.ErrLost) { // they may have been released meanwhile
 		err = m.update(ctx, Weekly)
 	}
+	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally
 	return err
 }
@@ -143,9 +147,9 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 // reach opens a destination, and notes where a disk was found.
 func reach(c Config, r *destination.Record, upload int64) (remote.Conn, error) {
 	if !r.Address.IsBucket() {
-		found, err := findDisk(c, r.Settings, upload)
+		found, err := findDisk(c, *r, upload)
 		if err == nil {
-			r.Address = found.at
+			r.Address, r.FileSystem = found.at, found.fileSystem
 		}
 		return found.Conn, err
 	}
@@ -171,6 +175,8 @@ func persist(book destination.Book, r destination.Record, inv *inventory) error 
 // maxFailure is how much of an error's text is kept.
 const maxFailure = 400
 
+func brief(err error) string { return prose.Cut(prose.OneLine(err.Error()), maxFailure) }
+
 func failureOf(err error, before destination.Failure, now time.Time) destination.Failure {
 	f := destination.Failure{Cause: destination.OtherCause, Since: before.Since}
 	switch {
@@ -182,11 +188,11 @@ func failureOf(err error, before destination.Failure, now time.Time) destination
 		f.Cause = destination.Away
 	case errors.Is(err, remote.ErrRefused), errors.Is(err, remote.ErrNoCredentials):
 		f.Cause = destination.Refused
-	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, errUnmarked):
+	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, errUnmarked), errors.Is(err, ErrWiped):
 		f.Cause = destination.Gone
 	}
 	wasUnplugged := before.Cause == destination.Away && f.Cause == destination.VaultAway
-	if f.Text = prose.Cut(prose.OneLine(err.Error()), maxFailure); f.Since.IsZero() || wasUnplugged {
+	if f.Text = brief(err); f.Since.IsZero() || wasUnplugged {
 		f.Since = now
 	}
 	return f

@@ -70,13 +70,13 @@ func TestOnlyTheDiskItselfIsFilled(t *testing.T) {
 	dir := r.Address.Folder()
 	must(t, errors.Join(os.Rename(dir, dir+"1"), os.Mkdir(dir, 0o700)))
 	must(t, os.WriteFile(filepath.Join(dir, layout.Marker), []byte(markerLabel+newID()), 0o600))
-	found, err := findDisk(c, r.Settings, 0)
+	found, err := findDisk(c, r, 0)
 	if must(t, err); found.at.Folder() != dir+"1" {
 		t.Errorf("found at %s", found.at)
 	}
 	found.Close()
 	r.SameDisk = false // so the folder beside it is a copy on the machine's own disk
-	if _, err := findDisk(c, r.Settings, 0); !errors.Is(err, remote.ErrAway) {
+	if _, err := findDisk(c, r, 0); !errors.Is(err, remote.ErrAway) {
 		t.Errorf("a copy passes for the disk: %v", err)
 	}
 	must(t, errors.Join(c.Book().Save(r), os.Remove(filepath.Join(dir, layout.Marker))))
@@ -91,7 +91,7 @@ func TestDiskWithADamagedMarkerIsNotAway(t *testing.T) {
 	must(t, os.Mkdir(filepath.Join(dir, layout.Ledgers), 0o700))
 	for marker, want := range map[string]destination.Cause{"encrypted": destination.Gone, markerLabel + newID(): destination.Away} {
 		must(t, os.WriteFile(filepath.Join(dir, layout.Marker), []byte(marker), 0o600))
-		_, err := findDisk(c, r.Settings, 0)
+		_, err := findDisk(c, r, 0)
 		if got := failureOf(err, destination.Failure{}, time.Now()); got.Cause != want {
 			t.Errorf("with the marker %q: %+v", marker, got)
 		}

@@ -101,6 +101,11 @@ func (m *mirror) storeSegments(ctx context.Context, all []segment) (lost, err er
 		}
 		defer room.Release(min(s.size(), segmentRoom))
 		files, err := m.source.Shards(ctx, s.ID)
+		if err != nil {
+			if whole, err := m.keepUnserved(ctx, s); whole || err != nil {
+				return err
+			}
+		}
 		switch {
 		case errors.Is(err, object.ErrLost) || errors.Is(err, object.ErrIllCoded):
 			return m.change(func() { gone++ })

@@ -1,0 +1,89 @@
+package offsite
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"sync"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
+	"holdfast/store/disk"
+)
+
+// copiedRows reads rows from a copy. It goes by a listing and not by the inventory, which may have been lost with the vault's shards.
+type copiedRows struct {
+	store remote.Store
+	vault ident.CID
+
+	versions map[layout.Object][]remote.Version // of the segments that were listed last; oldest first
+
+	mu     sync.Mutex
+	failed []layout.Object // rows of which no version is right
+}
+
+// list finds the versions of the rows of some described segments. Those of another length cannot be right.
+func (c *copiedRows) list(ctx context.Context, some []placedSegment) error {
+	sizes, folders := map[ident.CID]int64{}, map[string]bool{}
+	for _, s := range some {
+		sizes[s.CID] = verify.ShardSize(s.encoded, s.descriptor)
+		folders[path.Dir(layout.Object{Kind: layout.Shard, ID: s.CID}.Name(c.vault))+"/"] = true
+	}
+	c.versions = map[layout.Object][]remote.Version{}
+	for folder := range folders {
+		for v, err := range c.store.List(ctx, folder) {
+			if err != nil {
+				return fmt.Errorf("list the copy: %w", err)
+			}
+			if _, o, ok := layout.Parse(v.Name); ok && !v.Marker && v.Size > 0 && v.Size == sizes[o.ID] {
+				all := append(c.versions[o], v)
+				slices.SortStableFunc(all, func(a, b remote.Version) int { return a.Uploaded.Compare(b.Uploaded) })
+				c.versions[o] = all[:min(len(all), maxOthers)]
+			}
+		}
+	}
+	return nil
+}
+
+// fill adds verified rows of a listed segment until there are k, or the copy has no more.
+func (c *copiedRows) fill(ctx context.Context, s placedSegment, rows [][]byte) (err error) {
+	lacking := s.Code.K
+	for _, content := range rows {
+		if content != nil {
+			lacking--
+		}
+	}
+	for row := 0; row < len(rows) && lacking > 0; row++ {
+		if rows[row] != nil {
+			continue
+		}
+		if rows[row], err = c.read(ctx, s, row); err != nil {
+			return fmt.Errorf("read the copy: %w", err)
+		}
+		if rows[row] != nil {
+			lacking--
+		}
+	}
+	return nil
+}
+
+// read returns nil if the copy lacks a row. Only the payload counts, so damage elsewhere in the file costs nothing.
+func (c *copiedRows) read(ctx context.Context, s placedSegment, row int) ([]byte, error) {
+	o, start := layout.Object{Kind: layout.Shard, ID: s.CID, Number: row}, disk.PayloadOffset(s.encoded)
+	for _, v := range c.versions[o] {
+		file, err := remote.Read(ctx, c.store, v, v.Size)
+		if isGeneral(err) {
+			return nil, err
+		}
+		if int64(len(file)) == v.Size && s.isRow(row, file[start:start+s.RowSize]) {
+			return file[start : start+s.RowSize], nil
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed = append(c.failed, o)
+	return nil, nil
+}

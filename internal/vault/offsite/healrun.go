@@ -1,0 +1,100 @@
+package offsite
+
+import (
+	"cmp"
+	"context"
+
+	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
+)
+
+// This file joins the healing to a run. It comes between the plan and the mirror's steps, so a copy that is full still
+// heals, and the mirror finds the vault as whole as it can be.
+
+// healingSource is a vault that takes back from a mirror's copy what it has lost, once in a run.
+type healingSource struct {
+	*vaultSource
+	mirror *mirror
+	depth  Depth
+
+	looked   bool
+	rejected int // rows of the copy that the healing has found to be bad
+}
+
+func (v *healingSource) Plan(ctx context.Context) (*plan, error) {
+	p, err := v.vaultSource.Plan(ctx)
+	if err == nil && !v.looked && v.heal(ctx, p) {
+		p, err = v.vaultSource.Plan(ctx)
+	}
+	if p != nil {
+		p.Uncommitted = uncommittedOf(bucketview.Inspect(ctx, v.session.Replica))
+	}
+	return p, err
+}
+
+// heal reports whether the plan is outdated. Its failure does not keep the copy from being updated.
+func (v *healingSource) heal(ctx context.Context, p *plan) bool {
+	m := v.mirror
+	h := &healer{session: v.session, copy: &copiedRows{store: m.store, vault: m.inv.vault}}
+	synced, err := h.heal(ctx, p, v.readsVault(p))
+	if err != nil && ctx.Err() == nil {
+		v.session.Warn("the vault could not be compared with its off-site copy: %v", err)
+	}
+	if v.looked, m.tally.Healed = true, m.tally.Healed+int64(h.found.Healed); err != nil {
+		return synced
+	}
+	if m.record.Healing = h.found; h.found.Healed+h.found.Beyond+h.found.Blocked > 0 {
+		m.record.Healing.At = v.now()
+	}
+	for _, o := range h.copy.failed {
+		if it := m.inv.items[o]; it.isKept() {
+			it.reject()
+			m.noteLoss(o, &v.rejected)
+		}
+	}
+	return synced
+}
+
+// readsVault reports whether the run verifies a copy so small that the vault's own shards can be read too.
+// In a larger vault, the nodes' scrubs and holdfast check find the rotten ones.
+func (v *healingSource) readsVault(p *plan) bool {
+	var size int64
+	for _, s := range p.Segments {
+		size += s.size()
+	}
+	verified := v.mirror.record.Verified
+	isDue := v.depth > Weekly || !verified.IsZero() && v.now().Sub(verified).Abs() >= verifyEvery
+	return isDue && size <= smallCopy
+}
+
+// uncommittedOf takes a state that may be nil.
+func uncommittedOf(s *bucketview.State) destination.Uncommitted {
+	if s == nil || s.Uncommitted == 0 && s.Doubt() == nil {
+		return destination.Uncommitted{}
+	}
+	return destination.Uncommitted{Bytes: s.Uncommitted, Since: cmp.Or(s.Commit.Time, s.Asked)}
+}
+
+// keepUnserved locks those rows of a segment that the copy has and the vault cannot give: they may be the last ones.
+// They are verified by their names. It reports whether the copy then has all of the segment.
+func (m *mirror) keepUnserved(ctx context.Context, s segment) (whole bool, _ error) {
+	whole = true
+	for _, o := range s.shards() {
+		if !m.lacks(o) {
+			continue
+		}
+		found, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return m.isWholeShard(ctx, o, v) })
+		if err != nil {
+			return false, err
+		}
+		whole = whole && found
+	}
+	return whole, nil
+}
+
+func (m *mirror) isWholeShard(ctx context.Context, o layout.Object, v remote.Version) (bool, error) {
+	return isIntactShard(ctx, m.store, o.Key(m.inv.vault), v, verify.All)
+}
