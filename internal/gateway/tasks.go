@@ -16,7 +16,7 @@ func tasks() []anyTask {
 		CreateBucket(),
 		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 		selective(PlanRewind()), selective(Rewind()),
-		CompactHeld(), Erase(), ShowPrefixQuota(), SetPrefixQuota(), HasObjects(),
+		CompactHeld(), Erase(), ShowPrefixQuota(), SetPrefixQuota(), HasObjects(), commitWrites(),
 	}
 }
 

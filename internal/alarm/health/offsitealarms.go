@@ -1,6 +1,8 @@
 package health
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -35,7 +37,24 @@ func OfOffsite(h local.Home, name string, now time.Time) (all []concern.Concern,
 			all = append(all, ofTrouble(r, t, now))
 		}
 	}
-	return all, err
+	asked, found, unread := destination.AskedOf(h, name)
+	if found {
+		all = append(all, ofAsked(asked))
+	}
+	return all, errors.Join(err, unread)
+}
+
+// AskedKey is the key of the concern about a copy that could not be added yet.
+const AskedKey = "asked"
+
+func ofAsked(a destination.Asked) concern.Concern {
+	subject := "the gateway was asked for an off-site copy at " + a.Address.String() + ", and there is none yet" + prose.Mark(a.Failure != "", ": "+a.Failure)
+	return warning(OffsiteFailing, AskedKey, subject, "mend that, then: "+hintCopyNow+"; to do without it: holdfast offsite remove "+shell.Quote(a.Address.String()))
+}
+
+// HintCopyAnew is the step for a folder that has lost its copy.
+func HintCopyAnew(r destination.Record) string {
+	return fmt.Sprintf("find the cause; then: holdfast offsite remove %.8s && holdfast offsite add %s --no-locks", r.ID, shell.Quote(r.Address.String()))
 }
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
@@ -54,6 +73,9 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 		}
 		return absence(critical(OffsiteLockEnds, r.ID, "the locks of "+subject+" "+ends, hintCopyNow))
 	case destination.Failing:
+		if r.Failure.Cause == destination.Gone && !r.Address.IsBucket() {
+			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
+		}
 		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
 	}
 	state := " is still not complete"

@@ -4,6 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"holdfast/internal/system/shell"
 )
 
 // logLimit is the size from which a start begins a new log.
@@ -25,7 +27,7 @@ func (s Store) spawn(command []string) error {
 	cmd.Env = append(os.Environ(), "HOLDFAST_HOME="+home)
 	cmd.Dir = filepath.VolumeName(home) + string(filepath.Separator)
 	cmd.Stderr = log
-	detach(cmd)
+	shell.Detach(cmd)
 	if err := cmd.Start(); err != nil {
 		return err
 	}

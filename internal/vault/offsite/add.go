@@ -178,7 +178,7 @@ func (t *Trial) Accept(ctx context.Context) error {
 		}
 	}
 	if t.Known && t.Record.Settings == t.before {
-		return nil
+		return book.Settle(t.Record.Address)
 	}
 	end, err := book.Turn(t.Record.ID)
 	if err != nil {
@@ -189,7 +189,10 @@ func (t *Trial) Accept(ctx context.Context) error {
 		newest.Settings = t.Record.Settings
 		t.Record = newest
 	}
-	return book.Save(t.Record)
+	if err := book.Save(t.Record); err != nil {
+		return err
+	}
+	return book.Settle(t.Record.Address)
 }
 
 func (t *Trial) markFolder(ctx context.Context) error {

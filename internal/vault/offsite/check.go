@@ -40,6 +40,7 @@ type Report struct {
 	Snapshots int       // that are not deleted, with the commits of buckets
 	Deleted   int       // snapshots whose release has arrived in the last 60 days
 	Newest    time.Time // when the last snapshot arrived
+	Idle      time.Time // when a run last noted that the vault's gateway had no new writes
 
 	Objects, Bytes int64 // that the snapshots need
 	Missing        int   // objects
@@ -63,6 +64,9 @@ func Check(ctx context.Context, s remote.Store, o CheckOptions) (all []Report, _
 	for _, c := range vaults {
 		if err := c.run(ctx); err != nil {
 			return nil, fmt.Errorf("check vault %.8s: %w", c.report.Vault.Hex(), err)
+		}
+		if c.report.Idle, err = lastIdle(ctx, s, c.report.Vault); err != nil {
+			return nil, fmt.Errorf("list the copy: %w", err)
 		}
 		all = append(all, c.report)
 	}

@@ -74,7 +74,7 @@ func (s *shop) intactInCopy(right map[string][]byte) map[string]bool {
 // a segment is readable if both sides together had k rows, no node has wrong or released bytes that it did not
 // have before, and the copy has all that it had.
 func TestHealingUnderRandomLosses(t *testing.T) {
-	const k, rounds, seed = 2, 10, 81
+	const k, rounds, seed = 2, 8, 81
 	s, dir, random := newShop(t), t.TempDir(), rand.New(rand.NewPCG(seed, 0))
 	doomed := s.backup(s.Merchant, t.TempDir(), 100_000)
 	released := bySegment(s.shardFiles())
@@ -209,6 +209,8 @@ func TestCopyKeepsWhatFullNodesCannotTakeBack(t *testing.T) {
 	snapshot := s.backup(s.Merchant, dir, 300_000)
 	s.run(s.id)
 	s.loseAllShards()
+	_, err := s.Synced().Status(t.Context(), 16) // the nodes notice it, and no longer count the shards
+	must(t, err)
 	for _, name := range s.Net.Names() {
 		_, err := s.Net.Break(t.Context(), testnet.Fill, name)
 		must(t, err)

@@ -21,7 +21,8 @@ type healingSource struct {
 	depth  Depth
 
 	looked   bool
-	rejected int // rows of the copy that the healing has found to be bad
+	isIdle   bool // a gateway runs, and has committed all its writes
+	rejected int  // rows of the copy that the healing has found to be bad
 }
 
 func (v *healingSource) Plan(ctx context.Context) (*plan, error) {
@@ -30,7 +31,9 @@ func (v *healingSource) Plan(ctx context.Context) (*plan, error) {
 		p, err = v.vaultSource.Plan(ctx)
 	}
 	if p != nil {
-		p.Uncommitted = uncommittedOf(bucketview.Inspect(ctx, v.session.Replica))
+		buckets := bucketview.Inspect(ctx, v.session.Replica)
+		p.Uncommitted = uncommittedOf(buckets)
+		v.isIdle = buckets != nil && buckets.Running && p.Uncommitted == destination.Uncommitted{}
 	}
 	return p, err
 }

@@ -139,6 +139,9 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 	if err = m.update(ctx, o.Depth); errors.Is(err, object.ErrLost) { // they may have been released meanwhile
 		err = m.update(ctx, Weekly)
 	}
+	if err == nil && healing.isIdle && m.tally.Sent == 0 {
+		err = noteIdle(ctx, conn, c.Profile.Vault, source.now())
+	}
 	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally
 	return err

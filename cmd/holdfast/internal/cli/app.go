@@ -55,6 +55,9 @@ type App struct {
 
 	cut atomic.Bool // results are missing on standard output: see written
 
+	Automatic bool    // holdfast has started the command by itself, and no person or script
+	Stored    *Stored // shared with the commands that this one runs
+
 	Hints     *HintFlags                    // shared with the commands that a job runs
 	lastVault atomic.Pointer[vault.Session] // that was opened; see WithAdvice
 
@@ -97,7 +100,7 @@ func Terminal(w any) bool {
 func (a *App) Inner(in io.Reader, args []string, checkOnly bool) *App {
 	return &App{
 		In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: args, CheckOnly: checkOnly, Hints: a.Hints,
-		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Tree: a.Tree,
+		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Tree: a.Tree, Stored: a.Stored,
 	}
 }
 

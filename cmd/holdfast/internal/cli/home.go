@@ -53,7 +53,7 @@ func (a *App) Options() local.Options {
 	h, _ := Home() // without a home nothing is remembered
 	return local.Options{
 		Book: addressbook.Book{Dir: h.Dir, Shared: nodehost.DefaultDir()},
-		Now:  a.Now,
+		Now:  a.Now, Stored: a.Stored.Add,
 		Warn: func(text string) { a.Warn("%s", text) },
 		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)},
 		Waits: func() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/ident"
@@ -31,13 +32,22 @@ func copyAfterRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State)
 	copyOffsite(ctx, a, book, s)
 }
 
-// copyAfterCheck goes on with a copy that a run has not finished, and finds a disk that was plugged in since.
+// copyAfterCheck updates the copies of all vaults, also of those without a job. So it goes on with a copy that a run has
+// not finished, and finds a disk that was plugged in since.
 func copyAfterCheck(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.State) {
 	ctx, cancel := context.WithTimeout(ctx, checkTurn)
 	defer cancel()
-	for i, s := range all {
-		if !slices.ContainsFunc(all[:i], func(earlier jobs.State) bool { return earlier.Vault == s.Vault }) {
-			copyOffsite(ctx, a, book, s)
+	h, _ := cli.Home()    // the check has found the jobs there
+	names, _ := h.Names() // a guardian's machine has none
+	for _, name := range names {
+		p, err := h.Load(name)
+		vault := p.Vault.String()
+		if err != nil || thisstore.Rests(a, vault) || !unattended.UpdateOffsite(ctx, a, name) {
+			continue
+		}
+		ofVault := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return s.Vault != vault })
+		if err := forwardNews(ctx, a, book, ofVault...); err != nil {
+			a.Warn("vault %s: %v", name, err)
 		}
 	}
 }

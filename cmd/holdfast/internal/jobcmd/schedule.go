@@ -94,7 +94,7 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 		Use: "check", Short: "send the alarms of failed, killed and missed runs", Args: cli.Exactly(0), Example: "  holdfast schedule check --exit-code",
 		Long: "Sends each alarm that was not delivered yet, and repeats it daily. That needs neither the network\n" +
 			"of nodes nor a readable holdfast.toml. Then sends the news of the jobs' vaults, such as requests\n" +
-			"to delete, and updates their off-site copies. holdfast schedule install makes this run every hour.",
+			"to delete, and updates all off-site copies. holdfast schedule install makes this run every hour.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			f, err := FindJobs(c)
 			if err != nil {

@@ -75,6 +75,7 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
+	defer afterBackground(ctx, a.App, c)()
 	trial, err := offsite.Try(ctx, c, wanted)
 	if err == nil && !trial.Known {
 		a.describe(ctx, c, trial)
@@ -89,7 +90,12 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 	if a.tellAdded(c, trial); a.noCopy {
 		return nil
 	}
-	return (&running{App: a.App, config: c, asked: true}).one(ctx, trial.Record)
+	first := &running{App: a.App, config: c, asked: true}
+	if known, _ := c.Book().List(); len(known) == 1 { // other copies still have to follow
+		a.Stored.Followed(c.Profile.Vault)
+	}
+	first.commitFirst(ctx)
+	return first.each(ctx, []destination.Record{trial.Record}, nil)
 }
 
 func (a *adding) addition(c *cobra.Command, address string) (wanted offsite.Addition, err error) {

@@ -120,7 +120,8 @@ func (k *checking) troubles(r offsite.Report, now time.Time) (all []string) {
 	note(r.Missing > 0, "it lacks "+prose.Plural(r.Missing, "object"))
 	note(r.Damaged > 0, "it has "+prose.Plural(r.Damaged, "damaged object"))
 	note(r.Snapshots == 0, "it has no snapshot that is not deleted")
-	note(!r.Newest.IsZero() && now.Sub(r.Newest) > k.copy.Patience(), "its newest backup is "+prose.Age(r.Newest, now)+" old")
+	isOld := func(t time.Time) bool { return now.Sub(t) > k.copy.Patience() }
+	note(!r.Newest.IsZero() && isOld(r.Newest) && isOld(r.Idle), "its newest backup is "+prose.Age(r.Newest, now)+" old")
 	note(r.Foreign > 0, fmt.Sprintf("objects were overwritten or marked as deleted in the last 30 days: %d", r.Foreign))
 	if k.copy.Locked {
 		endsSoon := r.Unlocked == 0 && !r.LockedUntil.IsZero() && r.LockedUntil.Before(now.Add(destination.LockWarning))
@@ -173,6 +174,9 @@ func (k *checking) tell(r offsite.Report, troubles []string, now time.Time) {
 	}
 	if !r.Newest.IsZero() {
 		k.Printf("  the newest backup arrived at %s\n", health.Moment(r.Newest, now))
+	}
+	if r.Idle.After(r.Newest) {
+		k.Printf("  the gateway had no new writes at %s\n", health.Moment(r.Idle, now))
 	}
 	k.Printf("  %s%s\n", prose.Plural(r.Snapshots, "snapshot"), prose.Mark(r.Deleted > 0, fmt.Sprintf("; %d more were deleted in the last 60 days", r.Deleted)))
 	k.Printf("  %s in %s, of which %d were sampled\n", prose.FormatSize(r.Bytes), prose.Plural(int(r.Objects), "object"), r.Sampled)

@@ -2,7 +2,9 @@ package offsitecmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,9 +12,11 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/vault/local"
 )
 
 // copyMessage is printed by offsite list for each copy, as the last run has left it.
@@ -21,6 +25,7 @@ type copyMessage struct {
 	Address     string    `json:"address"`
 	Locked      bool      `json:"locked"`                 // the provider's locks were proved
 	Complete    *cli.Time `json:"complete,omitempty"`     // it has every commit up to then
+	Uncommitted bool      `json:"uncommitted"`            // it lacks, or may lack, writes to buckets that had no commit then
 	LockedUntil *cli.Time `json:"locked_until,omitempty"` // the end of the earliest lock
 	Verified    *cli.Time `json:"verified,omitempty"`     // the last listing with samples
 	Due         cli.Time  `json:"due"`                    // when it becomes overdue
@@ -28,6 +33,9 @@ type copyMessage struct {
 	Bytes       int64     `json:"bytes"`
 	Failure     string    `json:"failure,omitempty"`  // of the last run
 	Troubles    []string  `json:"troubles,omitempty"` // harmed, key-refused, lock-runs-out, failing or overdue
+
+	UncommittedBytes int64     `json:"uncommitted_bytes,omitempty"` // of those writes, if they could be seen
+	UncommittedSince *cli.Time `json:"uncommitted_since,omitempty"` // the time of the last commit before them
 }
 
 func (copyMessage) MessageType() string { return "offsite_copy" }
@@ -36,6 +44,12 @@ func messageOf(r destination.Record, now time.Time) copyMessage {
 	m := copyMessage{
 		ID: r.ID, Address: r.Address.String(), Locked: r.Locked, Complete: cli.TimeIfSet(r.Complete), LockedUntil: cli.TimeIfSet(r.LockedUntil),
 		Verified: cli.TimeIfSet(r.Verified), Due: cli.Time(r.Due()), Objects: r.Objects, Bytes: r.Bytes, Failure: r.Failure.Text,
+	}
+	if r.LacksWrites() {
+		m.Uncommitted, m.UncommittedBytes, m.UncommittedSince = true, r.Uncommitted.Bytes, cli.TimeIfSet(r.Uncommitted.Since)
+	}
+	if r.Failure.Cause == destination.Gone {
+		m.Complete = nil
 	}
 	for _, t := range r.Troubles(now) {
 		m.Troubles = append(m.Troubles, string(t))
@@ -58,11 +72,13 @@ func list(a *cli.App) error {
 		return err
 	}
 	records, err := c.Book().List()
-	if len(records) == 0 && err == nil {
-		a.Say("this vault has no off-site copy; to add one: %s", health.HintOffsite)
-	}
 	now := a.Clock()
 	concerns, _ := health.OfOffsite(c.Home, c.Profile.Name, now) // it reads the same files
+	if i := slices.IndexFunc(concerns, func(one concern.Concern) bool { return one.Key == health.AskedKey }); i >= 0 {
+		a.Warn("%s", concerns[i])
+	} else if len(records) == 0 && err == nil {
+		a.Say("this vault has no off-site copy; to add one: %s", health.HintOffsite)
+	}
 	for _, r := range records {
 		if a.JSON {
 			a.Emit(messageOf(r, now))
@@ -88,6 +104,9 @@ func details(r destination.Record, now time.Time) []string {
 		size += "; verified " + health.Moment(r.Verified, now)
 	}
 	lines := []string{stateText(r, now), size + prose.Mark(r.Upload > 0, "; sends at most "+cli.LineRate(r.Upload).String())}
+	if r.LacksWrites() {
+		lines = append(lines, lacksText(r))
+	}
 	switch {
 	case r.Failure.Cause == destination.Away && !r.Address.IsBucket():
 		lines = append(lines, "the disk is away; "+dueText(r, now))
@@ -103,14 +122,24 @@ func details(r destination.Record, now time.Time) []string {
 
 // stateText says how far a copy is. What it survives depends on the kit too, which status knows.
 func stateText(r destination.Record, now time.Time) string {
-	if !r.IsComplete() {
+	switch {
+	case r.Failure.Cause == destination.Gone:
+		return "cannot be relied on now"
+	case !r.IsComplete():
 		return "not complete yet"
 	}
 	locks := "not locked, so not safe from root"
 	if r.IsLocked(now) {
 		locks = "locked until " + health.Date(r.LockedUntil, now)
 	}
-	return "complete as of " + health.Moment(r.Complete, now) + "; " + locks
+	return "complete as of " + health.Moment(r.AsOf(), now) + "; " + locks
+}
+
+func lacksText(r destination.Record) string {
+	if r.Uncommitted.Bytes == 0 {
+		return "it lacks any later writes to buckets: this run could not see the uncommitted ones"
+	}
+	return "it lacks " + prose.FormatSize(r.Uncommitted.Bytes) + " of later writes to buckets, which were not committed yet"
 }
 
 func dueText(r destination.Record, now time.Time) string {
@@ -134,15 +163,24 @@ func removeCommand(a *cli.App) *cobra.Command {
 		Use: "remove ADDRESS|ID", Short: "stop updating a copy, and forget its key", Args: cli.Exactly(1),
 		Long:    "Deletes nothing there. The copy can still be restored from, and its locks run\nout. To go on with it later, add it again.",
 		Example: "  holdfast offsite remove /media/usb-monday",
-		RunE:    func(_ *cobra.Command, args []string) error { return remove(a, args[0]) },
+		RunE:    func(c *cobra.Command, args []string) error { return remove(c.Context(), a, args[0]) },
 	}
 }
 
-func remove(a *cli.App, which string) error {
+func remove(ctx context.Context, a *cli.App, which string) error {
 	c, err := configOf(a)
 	if err != nil {
 		return err
 	}
+	if asked, found, err := removeAsked(c.Book(), which); found {
+		if err == nil {
+			tellRemoved(a, destination.Record{Settings: destination.Settings{Address: asked.Address}})
+		}
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, local.DefaultWait)
+	defer cancel()
+	defer afterBackground(limited, a, c)()
 	records, unread := c.Book().List()
 	if records, err = named(records, which); err != nil {
 		return cmp.Or(unread, err)
@@ -154,13 +192,17 @@ func remove(a *cli.App, which string) error {
 	if err := offsite.Remove(c, r.ID); err != nil {
 		return explain(err, r.Address)
 	}
+	tellRemoved(a, r)
+	return nil
+}
+
+func tellRemoved(a *cli.App, r destination.Record) {
 	if a.JSON {
 		a.Emit(removedMessage{r.ID, r.Address.String(), cli.TimeIfSet(r.LongestLock)})
-		return nil
+		return
 	}
 	a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")
 	if now := a.Clock(); r.LongestLock.After(now) {
 		a.PrintFolded("", "Its last lock ends on "+health.Date(r.LongestLock, now)+".")
 	}
-	return nil
 }

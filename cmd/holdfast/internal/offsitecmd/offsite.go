@@ -22,7 +22,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "offsite", Short: "keep a copy in a locked bucket, or on disks that take turns", GroupID: cli.GroupMerchant,
-		Long: "An off-site copy has all of a vault, encrypted, and follows each job by itself.\n" +
+		Long: "An off-site copy has all of a vault, encrypted, and follows each backup.\n" +
 			"In a bucket with object lock, even root on this machine cannot destroy it for\n" +
 			"60 days. To restore from it, see holdfast recover --offsite.",
 		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday\n  holdfast offsite list",

@@ -8,17 +8,22 @@ import (
 	"os"
 	"runtime/debug"
 	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/gateway"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/vault/local"
 )
 
 // running is one run of offsite run, or the first copy of offsite add.
@@ -28,39 +33,83 @@ type running struct {
 	asked           bool // for one copy, so its disk is expected
 	upload          cli.LineRate
 	verify, readAll bool
+	background      bool
+
+	unhealed error // see noteHealing
 }
 
 func runCommand(a *cli.App) *cobra.Command {
 	r := &running{App: a}
 	c := &cobra.Command{
 		Use: "run [ADDRESS|ID]", Short: "bring the copies up to date, and renew their locks", Args: cli.Between(0, 1),
-		Long: "Jobs and gateways do this by themselves. A run continues where the last one\n" +
-			"stopped, passes over disks that are away, and never delays a backup. Once a\n" +
-			"week it lists each copy, verifies samples, and replaces what is missing.",
+		Long: "Commands that store data, jobs and gateways do this by themselves. A run first\n" +
+			"has this machine's gateway commit, and gives the vault back what it has lost.\n" +
+			"It continues where the last one stopped, passes over disks that are away, and\n" +
+			"never delays a backup. Once a week it lists each copy, verifies samples, and\n" +
+			"replaces what is missing.",
 		Example: "  holdfast offsite run\n  holdfast offsite run /media/usb-monday --read-all",
 		RunE:    func(c *cobra.Command, args []string) error { return r.all(c.Context(), args) },
 	}
 	c.Flags().Var(&r.upload, "limit-upload", "upload limit per second for this run, such as 2MB or 10Mbit (default: each copy's own)")
 	c.Flags().BoolVar(&r.verify, "verify", false, "list the copy and verify samples now")
 	c.Flags().BoolVar(&r.readAll, "read-all", false, "verify every byte and every lock; a provider may bill the download")
+	c.Flags().BoolVar(&r.background, unattended.BackgroundFlag, false, "follow a command that has stored data")
+	c.Flag(unattended.BackgroundFlag).Hidden = true
 	return c
 }
 
-// all goes on after a copy has failed, and returns the first failure.
 func (r *running) all(ctx context.Context, args []string) (err error) {
 	if r.config, err = configOf(r.App); err != nil {
 		return err
 	}
+	if r.background {
+		r.Automatic = true
+		return r.inBackground(ctx)
+	}
+	defer afterBackground(ctx, r.App, r.config)()
+	notAdded := r.addAsked(ctx)
 	records, failed := r.config.Book().List()
 	if r.asked = len(args) > 0; r.asked {
 		if records, err = named(records, args[0]); err != nil {
-			return err
+			return cmp.Or(notAdded, err)
 		}
 		r.asked = len(records) == 1
+	} else {
+		failed = cmp.Or(failed, notAdded)
+		r.Stored.Followed(r.config.Profile.Vault)
 	}
 	if len(records) == 0 && failed == nil {
 		r.Say("this vault has no off-site copy; to add one: %s", health.HintOffsite)
 	}
+	if len(records) > 0 {
+		r.commitFirst(ctx)
+	}
+	return r.each(ctx, records, failed)
+}
+
+// commitTime is how long a run waits for the gateway's commit.
+const commitTime = 45 * time.Second
+
+// commitFirst is left out where holdfast has started the run: a gateway's run follows a commit, and would else cause the next.
+//
+// SPEC: A run that a person or a script starts first asks this machine's gateway to commit.
+func (r *running) commitFirst(ctx context.Context) {
+	if r.Automatic {
+		return
+	}
+	limited, cancel := context.WithTimeout(ctx, commitTime)
+	defer cancel()
+	err := gateway.AskToCommit(limited, gateway.Config{Home: r.config.Home, Name: r.config.Profile.Name, Options: r.config.Options})
+	if errors.Is(limited.Err(), context.DeadlineExceeded) && err != nil {
+		err = errors.New("it does not answer")
+	}
+	if err != nil && ctx.Err() == nil {
+		r.Warn("the gateway has not committed, so its newest writes are not copied: %v", err)
+	}
+}
+
+// each goes on after a copy has failed, and returns the first failure.
+func (r *running) each(ctx context.Context, records []destination.Record, failed error) error {
 	for _, record := range records {
 		err := r.one(ctx, record)
 		if ctx.Err() != nil {
@@ -71,11 +120,37 @@ func (r *running) all(ctx context.Context, args []string) (err error) {
 		}
 		failed = cmp.Or(failed, err)
 	}
-	return failed
+	return cmp.Or(failed, r.unhealed)
+}
+
+// noteHealing keeps what the last copy has left unhealed: an earlier one may lack what that one has.
+func (r *running) noteHealing(result offsite.Result) {
+	if result.Healed > 0 {
+		r.Warn("the vault had lost %s; put back from %s", prose.Plural(int(result.Healed), "segment"), result.Address)
+	}
+	h := result.Healing
+	if r.unhealed = nil; h.Blocked == 0 {
+		return
+	}
+	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", prose.Plural(h.Blocked, "segment"), result.Address, h.Obstacle)
+	if r.Automatic { // the copy itself is up to date
+		r.Warn("%v", left)
+		return
+	}
+	r.unhealed = exit.WithHint(left, exit.Attention, "mend that, and run the command again; meanwhile, restore with: "+
+		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Address.String()))
 }
 
 func (r *running) one(ctx context.Context, record destination.Record) error {
+	if !r.Automatic { // a gateway's run usually ends within seconds, and a script wants to know that the copy is complete
+		limited, cancel := context.WithTimeout(ctx, local.DefaultWait)
+		r.config.Book().AwaitTurn(limited, record.ID)
+		cancel()
+	}
 	result, err := r.withProgress(ctx, record.ID)
+	if result.Healing.At.After(record.Healing.At) || err == nil {
+		r.noteHealing(result)
+	}
 	switch at := record.Address; {
 	case errors.Is(err, destination.ErrBusy) && r.depth() == offsite.Weekly: // the other run need not verify
 		r.Say("%s: another holdfast is updating this copy, and will include what is new", at)
@@ -83,6 +158,8 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	case errors.Is(err, remote.ErrAway) && !errors.Is(err, offsite.ErrVault) && !at.IsBucket() && !r.asked:
 		r.tell(result, "away")
 		return nil
+	case errors.Is(err, offsite.ErrWiped):
+		return exit.WithHint(fmt.Errorf("off-site copy %s: %w", at, err), exit.Failed, health.HintCopyAnew(record))
 	case err != nil:
 		return explain(fmt.Errorf("off-site copy %s: %w", at, err), at)
 	}
@@ -146,6 +223,7 @@ type runMessage struct {
 	Renewed     int64  `json:"renewed_locks"`
 	Deleted     int64  `json:"deleted_objects"`
 	Sampled     int64  `json:"verified_objects"`
+	Healed      int64  `json:"healed_segments"` // that the vault had lost, and has got back
 }
 
 func (runMessage) MessageType() string { return "offsite_run" }
@@ -154,12 +232,15 @@ func (r *running) tell(result offsite.Result, outcome string) {
 	now := r.Clock()
 	switch {
 	case r.JSON:
-		r.Emit(runMessage{messageOf(result.Record, now), outcome, result.Sent, result.SentBytes, result.Renewed, result.Deleted, result.Sampled})
+		r.Emit(runMessage{messageOf(result.Record, now), outcome, result.Sent, result.SentBytes, result.Renewed, result.Deleted, result.Sampled, result.Healed})
 	case outcome == "away":
 		r.PrintFolded("  ", fmt.Sprintf("%s: the disk is away; %s", result.Address, dueText(result.Record, now)))
 	default:
 		r.PrintFolded("  ", fmt.Sprintf("%s: %s", result.Address, stateText(result.Record, now)))
 		r.PrintFolded("  ", "  "+workText(result.Tally))
+		if result.LacksWrites() {
+			r.PrintFolded("  ", "  "+lacksText(result.Record))
+		}
 	}
 }
 

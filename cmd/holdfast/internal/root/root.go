@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/uicmd"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/local"
 )
@@ -32,7 +33,7 @@ func Main() int {
 
 // Execute runs one command line and returns the exit code.
 func Execute(ctx context.Context, args []string, a *cli.App) int {
-	a.Args, a.Hints, a.Tree = args, &cli.HintFlags{}, newRoot
+	a.Args, a.Hints, a.Stored, a.Tree = args, &cli.HintFlags{}, &cli.Stored{}, newRoot
 	root := newRoot(a)
 	if err := a.CompatFromEnvironment(); err != nil {
 		return a.Fail(err)
@@ -44,6 +45,7 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	ctx, done := thisstore.OnDemand(ctx, a)
 	defer done()
 	ran, err := root.ExecuteContextC(ctx)
+	unattended.FollowStored(ctx, a)
 	a.Everyday = isEveryday(ran)
 	if err == nil {
 		err = a.NoHelp

@@ -1,6 +1,7 @@
 package servecmd
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault/news"
 )
 
@@ -19,6 +21,8 @@ const (
 	commitLook = 5 * time.Second
 	// idleCopy is how often it runs without one: locks need renewing, and disks come back.
 	idleCopy = time.Hour
+	// firstRetry is the pause while a copy is still to be added, or the buckets cannot be opened. It doubles up to idleCopy.
+	firstRetry = 10 * time.Second
 )
 
 // follower updates the off-site copies after each commit of a gateway that writes, and tells its routes of their alarms.
@@ -30,6 +34,7 @@ type follower struct {
 
 	copied ident.CID // the newest commit when the last run began
 	began  time.Time
+	retry  time.Duration // 0 if nothing waits for the next run
 }
 
 // run returns when ctx ends.
@@ -43,13 +48,23 @@ func (f *follower) run(ctx context.Context) {
 		case <-tick.C:
 		}
 		s := f.g.Status()
-		isDue := s.Commit.Entry != f.copied || f.a.Clock().Sub(f.began).Abs() >= idleCopy
-		if isDue && s.Open && !s.Standby {
+		isDue := s.Commit.Entry != f.copied || f.a.Clock().Sub(f.began).Abs() >= cmp.Or(f.retry, idleCopy)
+		// Buckets that cannot be opened may have lost what the copy has.
+		if isDue && !s.Standby && (s.Open || !f.config.Standby) {
 			f.copied, f.began = s.Commit.Entry, f.a.Clock()
 			unattended.UpdateOffsite(ctx, f.a, f.config.Name)
 			f.tell(ctx)
+			f.planRetry(s.Open)
 		}
 	}
+}
+
+func (f *follower) planRetry(isOpen bool) {
+	if _, isAsked, _ := destination.AskedOf(f.config.Home, f.config.Name); isOpen && !isAsked { // the alarms tell of a damaged note
+		f.retry = 0
+		return
+	}
+	f.retry = min(max(2*f.retry, firstRetry), idleCopy)
 }
 
 // tell shares its record with the gateway, watch and jobs, so that each route gets a message once.

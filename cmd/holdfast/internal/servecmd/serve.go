@@ -22,6 +22,7 @@ import (
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/vault/local"
+	"holdfast/vault/object"
 )
 
 // VaultMaker gives this machine a vault in a store, unless it has one.
@@ -160,6 +161,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	cli.LimitMemory(gateways.SoftMemory)
 	defer shell.OutliveOutput()()
 	t := &teller{a: a, takesOver: p.takeOver, at: c.At}
+	c.Options.Stored = nil // the follower copies each commit, and a gateway leaves no process behind
 	c.Opened, c.Changed, c.Routes = t.opened, t.changed, p.routes(a, c)
 	g, err := gateway.New(ctx, c)
 	if err != nil {
@@ -188,7 +190,8 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	if !p.disposable {
 		gateways.WarnUncommitted(a, closing)
 	}
-	if hasWritten && closing == nil {
+	// A start that fails for lost data heals the vault, so that the next one succeeds.
+	if hasWritten && closing == nil || follows && errors.Is(err, object.ErrLost) {
 		unattended.UpdateOffsite(stopping, a, c.Name)
 	}
 	if err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)) {

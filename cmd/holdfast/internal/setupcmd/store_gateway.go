@@ -3,6 +3,7 @@ package setupcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,9 +11,11 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 )
@@ -80,7 +83,9 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 	if err := s.checkNewCopy(); err != nil {
 		return false, err
 	}
-	s.addGatewayCopy(ctx)
+	if err := s.addGatewayCopy(ctx); err != nil {
+		return false, err
+	}
 	return s.churns(), nil
 }
 
@@ -98,15 +103,39 @@ func (s *session) checkNewCopy() error {
 }
 
 // addGatewayCopy leaves the copying to the gateway. A provider that is away does not keep it from serving.
-func (s *session) addGatewayCopy(ctx context.Context) {
+//
+// SPEC: A copy that a gateway was started with is an alarm until it is added, and each run tries again.
+func (s *session) addGatewayCopy(ctx context.Context) error {
 	if s.offsite.address == "" {
-		return
+		return nil
+	}
+	p, err := s.home.Load(s.name)
+	if err != nil {
+		return err
+	}
+	book := destination.Open(s.home, p)
+	if err := s.offsite.ask(book, s.Clock()); err != nil {
+		s.Warn("the request for an off-site copy cannot be saved: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, offsiteTime)
 	defer cancel()
 	if err := s.addOffsite(ctx, "--no-copy"); err != nil {
-		s.Warn("--offsite has NOT taken effect, and the next start tries again: %v", err)
+		s.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, unattended.NoteNotAdded(book, err)))
 	}
+	return nil
+}
+
+// ask notes the copy before it is tried, so that no crash and no start without the flag forgets it.
+func (f offsiteFlags) ask(book destination.Book, now time.Time) error {
+	address, err := remote.ParseAddress(f.address)
+	if known, _ := book.List(); err != nil || f.isAmong(known) {
+		return err
+	}
+	asked := destination.Asked{Address: address, NoLocks: f.noLocks, Since: now}
+	if f.keyFile != "-" {
+		asked.KeyFile = f.keyFile
+	}
+	return book.Ask(asked)
 }
 
 // presetChurn changes the defaults. A flag for the trash or the expiry still decides.

@@ -41,6 +41,7 @@ func stopCommand(a *cli.App) *cobra.Command {
 		Long:    "The next command that needs the nodes starts them again, and so does a scheduled backup.",
 		Example: "  holdfast store stop",
 		RunE: onStore(a, func(ctx context.Context, m *machine, _ []string) error {
+			unattended.AwaitOffsite(ctx)
 			if err := m.store.Stop(ctx); err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/offsite/destination"
 )
 
@@ -17,14 +18,7 @@ func UpdateOffsite(ctx context.Context, a *cli.App, name string) (failed bool) {
 	if err != nil || ctx.Err() != nil || !destination.Any(h, name) {
 		return false
 	}
-	args := []string{"offsite", "run", "--vault", name}
-	inner := a.Inner(strings.NewReader(""), args, false)
-	inner.Hints = &cli.HintFlags{}
-	root := a.Tree(inner)
-	inner.JSON, inner.Quiet = a.JSON, a.Quiet
-	inner.DiscardResults()
-	root.SetArgs(args)
-	err = root.ExecuteContext(ctx)
+	err = runAutomatic(ctx, a, "offsite", "run", "--vault", name)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		a.Say("the off-site copy is not complete yet; the next run goes on with it")
 	}
@@ -33,4 +27,42 @@ func UpdateOffsite(ctx context.Context, a *cli.App, name string) (failed bool) {
 	}
 	a.Warn("the off-site copy was not updated: %v", err)
 	return true
+}
+
+// runAutomatic runs a command line that asks no question and prints no results.
+func runAutomatic(ctx context.Context, a *cli.App, args ...string) error {
+	inner := a.Inner(strings.NewReader(""), args, false)
+	inner.Hints, inner.Automatic = &cli.HintFlags{}, true
+	root := a.Tree(inner)
+	inner.JSON, inner.Quiet = a.JSON, a.Quiet
+	inner.DiscardResults()
+	root.SetArgs(args)
+	return root.ExecuteContext(ctx)
+}
+
+// AddAsked tries to add a copy that a gateway was asked for, and leaves the copying to the next run. It notes its failure.
+func AddAsked(ctx context.Context, a *cli.App, name string, book destination.Book, asked destination.Asked) error {
+	args := []string{"offsite", "add", "--vault", name, "--yes", "--no-copy"}
+	if asked.KeyFile != "" {
+		args = append(args, "--key-file", asked.KeyFile)
+	}
+	if asked.NoLocks {
+		args = append(args, "--no-locks")
+	}
+	err := runAutomatic(ctx, a, append(args, "--", asked.Address.String())...)
+	if err == nil {
+		return book.Settle(asked.Address)
+	}
+	return errors.Join(err, NoteNotAdded(book, err))
+}
+
+// NoteNotAdded gives the alarm about a copy that is still to be added its cause.
+func NoteNotAdded(book destination.Book, cause error) error {
+	const maxCause = 400
+	asked, found, err := book.Asked()
+	if !found {
+		return err
+	}
+	asked.Failure = prose.Cut(prose.OneLine(cause.Error()), maxCause)
+	return book.Ask(asked)
 }

@@ -56,10 +56,12 @@ func Open(h local.Home, p local.Profile) Book {
 	return b
 }
 
-// Any reports whether the vault of a name has a destination. It is cheap.
+// Any reports whether the vault of a name has a destination, or is to get one. It is cheap.
 func Any(h local.Home, name string) bool {
-	ids, err := Book{dir: filepath.Join(Dir(h), name)}.ids()
-	return len(ids) > 0 || err != nil
+	b := Book{dir: filepath.Join(Dir(h), name)}
+	ids, err := b.ids()
+	_, unasked := os.Stat(b.path(askedFile, ""))
+	return len(ids) > 0 || err != nil || unasked == nil
 }
 
 func (b Book) path(id, suffix string) string { return filepath.Join(b.dir, id+suffix) }

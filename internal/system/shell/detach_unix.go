@@ -1,6 +1,6 @@
 //go:build unix
 
-package ownstore
+package shell
 
 import (
 	"os"
@@ -9,10 +9,11 @@ import (
 )
 
 // inheritedFiles is how many descriptors are closed in the child. A script's lock or pipe among them would else stay
-// open for as long as the nodes run.
+// open for as long as it runs.
 const inheritedFiles = 240
 
-func detach(cmd *exec.Cmd) {
+// Detach makes a command outlive this process and its terminal, with none of the files that this one has inherited.
+func Detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.ExtraFiles = make([]*os.File, inheritedFiles)
 }

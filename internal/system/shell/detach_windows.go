@@ -1,4 +1,4 @@
-package ownstore
+package shell
 
 import (
 	"os/exec"
@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func detach(cmd *exec.Cmd) {
+// Detach makes a command outlive this process and its terminal, with none of the files that this one has inherited.
+func Detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.DETACHED_PROCESS | windows.CREATE_NEW_PROCESS_GROUP}
 }

@@ -1,0 +1,65 @@
+package destination
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"holdfast/internal/vault/offsite/remote"
+	"holdfast/vault/local"
+)
+
+const askedFile = "asked"
+
+// Asked is a copy that a gateway was started with, and that could not be added yet. A vault has at most one.
+type Asked struct {
+	Address remote.Address `json:"address"`
+	KeyFile string         `json:"key_file,omitzero"` // empty if the key comes from the environment
+	NoLocks bool           `json:"no_locks,omitzero"`
+	Failure string         `json:"failure,omitzero"` // of the last attempt
+	Since   time.Time      `json:"since"`
+}
+
+// AskedOf returns the copy that is still to be added to the vault of a name.
+func AskedOf(h local.Home, name string) (_ Asked, found bool, _ error) {
+	return Book{dir: filepath.Join(Dir(h), name)}.Asked()
+}
+
+// Asked returns the copy that is still to be added. One that has been added since, in whatever way, does not count.
+func (b Book) Asked() (a Asked, found bool, _ error) {
+	path := b.path(askedFile, "")
+	text, err := local.ReadLimited(path, recordLimit)
+	if errors.Is(err, fs.ErrNotExist) {
+		return a, false, nil
+	}
+	if err != nil {
+		return a, false, err
+	}
+	if json.Unmarshal(text, &a) != nil || a.Address == (remote.Address{}) {
+		return a, false, fmt.Errorf("%s is damaged; remove it, and start the gateway with --offsite again", path)
+	}
+	known, _ := b.List() // one that cannot be read is added anew
+	return a, !slices.ContainsFunc(known, func(r Record) bool { return r.Address == a.Address }), nil
+}
+
+// Ask notes a copy that is to be added, in place of any other. It survives a crash.
+func (b Book) Ask(a Asked) error {
+	text, err := json.MarshalIndent(a, "", "  ")
+	if err != nil {
+		return err
+	}
+	return b.write(askedFile, "", append(text, '\n'))
+}
+
+// Settle forgets that the copy at an address was asked for, if it was.
+func (b Book) Settle(at remote.Address) error {
+	if a, _, _ := b.Asked(); a.Address != at { // a damaged note stays, and is an alarm
+		return nil
+	}
+	return os.Remove(b.path(askedFile, ""))
+}
