@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/system/ringfile"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
 )
@@ -150,7 +151,24 @@ func cacheSize(text string) (int64, error) {
 }
 
 // run serves the doors until ctx ends, which is the usual end and no failure.
+// If the buckets cannot be opened for lost data, it tries again after the off-site copies have given back what they have.
 func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
+	err := p.runOnce(ctx, a, doors)
+	if !errors.Is(err, object.ErrLost) || p.readOnly {
+		return err
+	}
+	c, noVault := gateways.Config(a)
+	if noVault != nil || !destination.Any(c.Home, c.Name) {
+		return err
+	}
+	unattended.UpdateOffsite(ctx, a, c.Name)
+	if p.phrase == "-" { // the words can be read only once
+		return err
+	}
+	return p.runOnce(ctx, a, doors)
+}
+
+func (p *process) runOnce(ctx context.Context, a *cli.App, doors []door) error {
 	c, err := p.config(a)
 	if err != nil {
 		return err
@@ -190,8 +208,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	if !p.disposable {
 		gateways.WarnUncommitted(a, closing)
 	}
-	// A start that fails for lost data heals the vault, so that the next one succeeds.
-	if hasWritten && closing == nil || follows && errors.Is(err, object.ErrLost) {
+	if hasWritten && closing == nil {
 		unattended.UpdateOffsite(stopping, a, c.Name)
 	}
 	if err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)) {

@@ -14,7 +14,7 @@ import (
 const (
 	// Marker is the file by which a folder is known wherever it is mounted. A bucket has none.
 	Marker = "holdfast-offsite"
-	// Probes is the folder of the small objects with which a bucket's locks were proved.
+	// Probes is the folder of the small objects with which a bucket's locks were proved, and of idle gateways' notes.
 	Probes = "probe/"
 	// Ledgers is the folder that has a folder for each vault of a copy.
 	Ledgers = "ledger/"
