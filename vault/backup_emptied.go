@@ -109,16 +109,24 @@ func setOf(paths []string) map[string]bool {
 	return out
 }
 
+// readAt returns where the backup reads a path.
+func (c *pathNotes) readAt(path string) string {
+	if c.archiver == nil {
+		return c.job.Archive.ReadAt(path)
+	}
+	return c.archiver.ReadAt(path)
+}
+
 // answers is false for a path whose mount the backup has given up: a look at it would hang.
 func (c *pathNotes) answers(path string) bool {
-	return c.archiver == nil || c.archiver.Answers(c.job.Archive.ReadAt(path))
+	return c.archiver == nil || c.archiver.Answers(c.readAt(path))
 }
 
 func (c *pathNotes) isFolder(path string) bool {
 	if !c.answers(path) {
 		return false
 	}
-	info, err := os.Stat(c.job.Archive.ReadAt(path))
+	info, err := os.Stat(c.readAt(path))
 	return err == nil && info.IsDir()
 }
 
@@ -129,9 +137,9 @@ func (c *pathNotes) isVacant(path string) bool {
 		return err == nil && info.Mode().IsRegular() && info.Size() == 0
 	}
 	if !c.isFolder(path) {
-		return c.answers(path) && blank(os.Stat(c.job.Archive.ReadAt(path)))
+		return c.answers(path) && blank(os.Stat(c.readAt(path)))
 	}
-	items, err := os.ReadDir(c.job.Archive.ReadAt(path))
+	items, err := os.ReadDir(c.readAt(path))
 	return err == nil && !slices.ContainsFunc(items, func(item fs.DirEntry) bool {
 		return item.Name() != "lost+found" && !(item.Type().IsRegular() && blank(item.Info()))
 	})
@@ -141,7 +149,7 @@ func (c *pathNotes) isMissing(path string) bool {
 	if !c.answers(path) {
 		return false
 	}
-	_, err := os.Lstat(c.job.Archive.ReadAt(path))
+	_, err := os.Lstat(c.readAt(path))
 	return errors.Is(err, fs.ErrNotExist)
 }
 

@@ -84,6 +84,7 @@ type ArchiveOptions struct {
 	Listed []string
 	// ReadFrom maps a live folder to the folder that is read in its place, such as a snapshot of its file system.
 	// Both are absolute and clean, and the live one is at or above a given path. All else sees only the live paths.
+	// A disk that is mounted below the live folder is read live, unless the snapshot shows it.
 	ReadFrom map[string]string
 	// OneFileSystem stays on the file systems of the given paths. A mount point
 	// is kept as an empty directory.
@@ -177,7 +178,7 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 	defer context.AfterFunc(ctx, run.systems.watch.Hurry)()
 	run.given = newSources(abs)
 	run.given.list(a.Options.Listed)
-	if err := run.given.redirect(a.Options.ReadFrom, run.systems); err != nil {
+	if err := run.redirect(); err != nil {
 		return seal.ChunkID{}, Stats{}, nil, err
 	}
 	run.root.source = run.given
@@ -188,6 +189,7 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 	a.run.Store(run)
 	root, err := run.paths(ctx, run.given)
 	run.missUnseen(abs)
+	run.noteUnshown(abs)
 	run.tellStalled()
 	unread := run.unread.list()
 	if err == nil && run.found.Load() == 0 {
@@ -233,7 +235,7 @@ func (a *Archiver) Answers(path string) bool {
 		return true
 	}
 	_, on, _ := run.systems.follow(path)
-	return on.mount.Err() == nil
+	return !on.mount.HasHung()
 }
 
 // archiving is one call of Paths.
@@ -260,6 +262,8 @@ type archiving struct {
 	maps     func() inuse.Maps
 	log      *walkLog // nil for a dry run and for streams
 	gone     goneNames
+	live     liveMounts
+	births   birthClock
 
 	files, dirs, others, bytes, added atomic.Int64 // for Stats
 	changed, vanished                 atomic.Int64
@@ -281,6 +285,7 @@ func newArchiving(sink Sink, o ArchiveOptions) *archiving {
 		systems: newFileSystems(o.KeepLocks),
 		maps:    sync.OnceValue(inuse.ReadMaps),
 		window:  make(chan struct{}, waiting),
+		births:  newBirthClock(),
 	}
 	if r.count == nil {
 		r.count = new(Counters)

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"io/fs"
 	"os"
@@ -19,8 +20,12 @@ import (
 type secondListing struct {
 	*archiving
 	changed []loggedFolder
-	renamed map[fileNumber]likeness // what is stored under a name that it has left since
-	added   map[string][][]byte     // tree objects with the new nodes of a folder, by its path in the snapshot
+	renamed map[fileNumber]likeness       // what is stored under a name that it has left since
+	arrived map[fileNumber][]*replacement // by the file that has taken a stored name
+	wanted  map[string]map[string]bool    // the stored names that are taken again, by folder
+	mixed   map[string]bool               // see Notes.Mixed
+	lost    map[fileNumber]Time           // when the files that had vanished at their turn were listed
+	added   map[string][][]byte           // tree objects with the new nodes of a folder, by its path in the snapshot
 }
 
 // fileNumber names a file whatever it is called, as listings do.
@@ -42,7 +47,10 @@ func (r *archiving) listAgain(ctx context.Context, root seal.ChunkID) (seal.Chun
 	}
 	r.log.isRead = true
 	s := &secondListing{archiving: r, renamed: map[fileNumber]likeness{}, added: map[string][][]byte{}}
+	s.arrived, s.wanted, s.lost = map[fileNumber][]*replacement{}, map[string]map[string]bool{}, r.gone.listedAt()
+	s.mixed = map[string]bool{}
 	err := r.log.each(ctx, s.examine)
+	s.chooseReplacements()
 	r.withReaders(ctx, func() {
 		for i := 0; err == nil && ctx.Err() == nil && i < len(s.changed); i++ {
 			err = s.takeNewNames(ctx, s.changed[i])
@@ -66,28 +74,39 @@ func (s *secondListing) examine(was loggedFolder) error {
 	if f == nil {
 		return nil
 	}
-	f.release()
+	defer f.release()
 	before, err := s.log.listing(was)
 	if err != nil {
 		return err
 	}
-	if len(s.newNames(was, before, now)) > 0 {
+	changed := len(s.newNames(was, before, now)) > 0
+	if before.lostAny(now) {
+		err = s.log.nodes(was, func(n *Node) error {
+			old, _ := before.find(string(n.Name))
+			switch e, there := now.find(old.name); {
+			case old.inode == 0:
+			case !there:
+				s.renamed[storedNumber(was, old, n)] = likenessOf(n)
+			case e.inode != 0 && e.inode != old.inode:
+				changed = s.noteReplaced(replacedName{f, was, before, e}, n) || changed
+			}
+			return nil
+		})
+	}
+	if changed {
 		s.changed = append(s.changed, was)
 	}
-	if !before.lostAny(now) {
-		return nil
-	}
-	return s.log.nodes(was, func(n *Node) error {
-		if e, _ := before.find(string(n.Name)); e.inode != 0 && !now.has(e.name) {
-			s.renamed[fileNumber{was.Stamp.Device, e.inode}] = likenessOf(n)
-		}
-		return nil
-	})
+	return err
+}
+
+// storedNumber names the file that was stored for an entry. It may have taken that name after the listing.
+func storedNumber(in loggedFolder, e entry, n *Node) fileNumber {
+	return fileNumber{in.Stamp.Device, cmp.Or(uint64(n.Inode), e.inode)}
 }
 
 func (l entryList) lostAny(now entryList) bool {
 	for _, e := range l {
-		if !now.has(e.name) {
+		if same, _ := now.find(e.name); same != e {
 			return true
 		}
 	}
@@ -161,12 +180,7 @@ func (s *secondListing) takeNewNames(ctx context.Context, was loggedFolder) erro
 		return nil
 	}
 	defer f.release()
-	var wanted entryList
-	for _, e := range s.newNames(was, before, now) {
-		if !s.isStored(f, was, e) && !isLaterJournal(f, before, e.name) {
-			wanted = append(wanted, e)
-		}
-	}
+	wanted := s.choose(f, was, before, now)
 	if len(wanted) == 0 {
 		return nil
 	}
@@ -178,6 +192,40 @@ func (s *secondListing) takeNewNames(ctx context.Context, was loggedFolder) erro
 	s.settleGhosts(f, d)
 	d.leave(ctx)
 	return nil
+}
+
+// choose returns the entries of a changed folder that are to be read now.
+func (s *secondListing) choose(f *folder, was loggedFolder, before, now entryList) (wanted entryList) {
+	path := string(was.Path)
+	whole := s.gone.areAllIn(path, now, func(e entry) bool { return s.ageOf(f, e, was.Opened, maxDepth) != older })
+	for _, e := range s.newNames(was, before, now) {
+		if s.isStored(f, was, e) || isLaterJournal(f, before, e.name) {
+			continue
+		}
+		age := older
+		if !before.has(e.name) && !s.options.Exclude.matchItself(path+"/"+e.name) {
+			age = s.ageOf(f, e, was.Opened, maxDepth)
+		}
+		if age == later && whole {
+			continue
+		}
+		if wanted = append(wanted, e); age != older {
+			s.noteMixed(was)
+		}
+	}
+	for name := range s.wanted[path] {
+		if e, there := now.find(name); there {
+			wanted = append(wanted, e)
+		}
+	}
+	return wanted.sorted()
+}
+
+func (s *secondListing) noteMixed(f loggedFolder) {
+	if path := cmp.Or(string(f.Path), "/"); !s.mixed[path] {
+		s.mixed[path] = true
+		s.notes.mixed.add(path)
+	}
 }
 
 // isStored reports whether the snapshot has this very file or folder, unchanged, under a name that it has left.

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -22,7 +21,7 @@ import (
 var errNoHeader = errors.New("its journal holds data, and SQLite cannot read it; it may be encrypted")
 
 // IsDatabase reports whether a file that begins with these bytes is an SQLite database.
-func IsDatabase(start []byte) bool { return bytes.HasPrefix(start, []byte("SQLite format 3\x00")) }
+func IsDatabase(start []byte) bool { return sqlitefile.IsDatabase(start) }
 
 // JournalSuffixes make the names of the files in which SQLite keeps transactions beside a database.
 func JournalSuffixes() []string { return []string{"-journal", "-wal"} }

@@ -59,6 +59,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 		r.walkChildren(ctx, v.src, d)
 	} else {
 		v.dev = id
+		r.noteLive(&v)
 		r.reportStandIn(f, path, id)
 		r.walkFolder(ctx, f, v, d)
 	}
@@ -82,8 +83,7 @@ func (r *archiving) leaveOutMount(path string, foreign bool) {
 
 // reportStandIn lists the empty folder that a btrfs snapshot has in the place of each subvolume inside it.
 func (r *archiving) reportStandIn(f *folder, path string, id identity) {
-	const standInInode = 2 // files and folders begin at 256
-	if f.on == nil || !f.on.btrfs || id.ino != standInInode {
+	if !f.on.isStandIn(id) {
 		return
 	}
 	if r.options.Exclude.empties(path) {
@@ -94,8 +94,14 @@ func (r *archiving) reportStandIn(f *folder, path string, id identity) {
 	}
 }
 
-// listFolder returns the names in a directory, and keeps the listing for the second one.
-func (r *archiving) listFolder(f *folder, v visit, d *pendingDir) []string {
+func (on *fileSystem) isStandIn(id identity) bool {
+	const standInInode = 2 // files and folders begin at 256
+	return on != nil && on.btrfs && id.ino == standInInode
+}
+
+// listFolder returns the names in a directory, and keeps the listing for the second one. If the listing got no answer,
+// the folder is to get no further call.
+func (r *archiving) listFolder(f *folder, v visit, d *pendingDir) (names []string, answered bool) {
 	entries, err := f.steadyList()
 	if isGone(err) && f.removed() {
 		r.vanish(d, d.path, Dir)
@@ -105,16 +111,19 @@ func (r *archiving) listFolder(f *folder, v visit, d *pendingDir) []string {
 		d.listed = &listedFolder{f.path, entries, f.opened, f.stamp, walkContext{v.src, d.source, d.origin, f.on}}
 	}
 	if errors.Is(err, stall.ErrNoAnswer) {
-		return nil
+		return nil, false
 	}
-	return entries.names()
+	return entries.names(), true
 }
 
 // walkFolder visits what is in a directory.
 func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendingDir) {
-	names := r.listFolder(f, v, d)
+	names, answered := r.listFolder(f, v, d)
 	r.noteJournals(d, names)
-	only, tagged := r.tagIn(f)
+	only, tagged := "", false
+	if answered {
+		only, tagged = r.tagIn(f)
+	}
 	if tagged {
 		r.options.Exclude.leftOut(d.path)
 		d.listed = nil

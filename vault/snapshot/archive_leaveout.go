@@ -11,7 +11,7 @@ import (
 // leavesOut applies the rules to something that was not given by name.
 func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 	path := v.path()
-	if v.excluded || n.Type == Dir && r.isOwnStore(v) {
+	if v.excluded || n.Type == Dir && r.isOwnStore(v) || r.live.reentersSnapshot(path, id) {
 		return true
 	}
 	for _, f := range r.options.Excludes {
@@ -20,6 +20,9 @@ func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 		}
 	}
 	if n.Type == Dir && id.dev != v.parent.dev.dev && r.leavesOutServed(v) {
+		return true
+	}
+	if r.leavesOutRuntime(v) {
 		return true
 	}
 	if n.Type != Dir && r.foreign(v, id) {

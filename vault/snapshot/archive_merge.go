@@ -56,6 +56,10 @@ func (s *secondListing) merge(ctx context.Context, f loggedFolder, trees map[str
 		if err := addBefore(n); err != nil {
 			return err
 		}
+		if len(added) > 0 && bytes.Equal(added[0].Name, n.Name) { // another file has taken its name
+			s.uncount(n)
+			return nil
+		}
 		return w.add(ctx, n)
 	})
 	if err == nil {

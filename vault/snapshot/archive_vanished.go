@@ -85,6 +85,40 @@ func (g *goneNames) has(folder, name string) bool {
 	return found
 }
 
+// areAllIn reports whether a later listing of a folder has all that had vanished in it: under the same name, or under
+// another that is no new file with its number.
+func (g *goneNames) areAllIn(folder string, now entryList, isNew func(entry) bool) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.byFolder[folder]) == 0 {
+		return g.count <= maxGone
+	}
+	byInode := map[uint64]entry{}
+	for _, e := range now {
+		byInode[e.inode] = e
+	}
+	for name, file := range g.byFolder[folder] {
+		renamed := byInode[file.number.inode]
+		if !now.has(name) && (renamed.inode == 0 || isNew(renamed)) {
+			return false
+		}
+	}
+	return true
+}
+
+// listedAt returns when the vanished files were listed.
+func (g *goneNames) listedAt() map[fileNumber]Time {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	all := map[fileNumber]Time{}
+	for _, names := range g.byFolder {
+		for _, file := range names {
+			all[file.number] = latest(all[file.number], file.listed)
+		}
+	}
+	return all
+}
+
 // paths returns the first of the vanished paths.
 func (g *goneNames) paths() (all [][]byte) {
 	g.mu.Lock()

@@ -14,6 +14,7 @@ type visit struct {
 	parent *pendingDir
 	again  bool // another directory had taken its place
 	way    bool // it is stored and does not count as found
+	live   bool // it is a mount that is read live, in a folder of a snapshot
 
 	marked   bool // its folder has a marker file
 	excluded bool // a marker or a pattern leaves it out; never true of what was given
@@ -39,7 +40,11 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 	if ctx.Err() != nil || v.isJournalOf(ctx, storedCopy) {
 		return
 	}
-	v.followRedirect()
+	if live := r.openLive(&v); live != nil {
+		defer live.release()
+	} else {
+		v.followRedirect()
+	}
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))
 	v.parent.wanted = v.parent.wanted || !v.excluded
 	if v.excluded && !v.marked {
@@ -91,6 +96,7 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 		r.skip(v.path(), "", fs.ErrInvalid)
 		return
 	}
+	r.births.observe(v.in.on, n.CTime)
 	if v.named() {
 		v.dev = id
 	} else if r.leavesOut(&v, &n, id) {

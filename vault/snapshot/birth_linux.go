@@ -2,18 +2,15 @@ package snapshot
 
 import "golang.org/x/sys/unix"
 
-// mayPredate reports whether a name in an opened folder may have been created before a moment. That is
-// true of every name on a share, which has its own clock and may fail to find an existing file.
-func (f *folder) mayPredate(name string, moment Time) bool {
+// birth returns when a name in an opened folder was created. That is unknown for every name on a share, which has its
+// own clock and may fail to find an existing file.
+func (f *folder) birth(name string) (_ Time, known bool) {
 	if !f.isLocal() {
-		return true
+		return Time{}, false
 	}
 	var st unix.Statx_t
 	err := unix.Statx(int(f.self.Fd()), name, unix.AT_SYMLINK_NOFOLLOW|unix.AT_NO_AUTOMOUNT, unix.STATX_BTIME, &st)
-	if err != nil || st.Mask&unix.STATX_BTIME == 0 {
-		return true
-	}
-	return Time{st.Btime.Sec, int64(st.Btime.Nsec)}.settled(Span{moment, moment})
+	return Time{st.Btime.Sec, int64(st.Btime.Nsec)}, err == nil && st.Mask&unix.STATX_BTIME != 0
 }
 
 // isLocal reports whether an opened folder is known to be on a local file system.

@@ -2,5 +2,5 @@
 
 package snapshot
 
-// mayPredate is true: on these systems a local disk is not told from a share.
-func (f *folder) mayPredate(string, Time) bool { return true }
+// birth is unknown: on these systems a local disk is not told from a share.
+func (f *folder) birth(string) (_ Time, known bool) { return Time{}, false }

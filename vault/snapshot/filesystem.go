@@ -12,7 +12,7 @@ import (
 
 // This file decides which mount a call of the walk depends on, and so what is passed over if the call gets no answer.
 //
-// SPEC: A mount that leaves a call unanswered for a minute is reported as unread, and gets no further call in that backup.
+// SPEC: A mount that answers nothing for a minute is reported as unread, and gets no further call in that backup.
 
 // fileSystems are those that one backup has come to. They are safe for concurrent use.
 type fileSystems struct {
@@ -76,7 +76,7 @@ func (from *fileSystem) of(path string, id identity) *fileSystem {
 	if on != nil {
 		return on
 	}
-	on = &fileSystem{all: s, mount: s.watch.Mount(path)}
+	on = &fileSystem{all: s, mount: s.watch.Probed(path, func() bool { return answersProbe(path) })}
 	var err error
 	if on.traits, err = stall.Call(on.mount, func() (traits, error) { return traitsOf(path) }); isGone(err) {
 		return on // the next of its files tells more
@@ -166,7 +166,7 @@ func (f *folder) mountOf(name string) *stall.Mount {
 // quick returns the mount for calls that a local disk answers from memory, as a rule. There it is nil, because to watch
 // such a call would take longer than to make it, and an unchanged backup makes few others.
 func (on *fileSystem) quick() *stall.Mount {
-	if on == nil || on.local && len(on.all.points) > 0 && on.mount.Err() == nil {
+	if on == nil || on.local && len(on.all.points) > 0 && !on.mount.HasHung() {
 		return nil
 	}
 	return on.mount

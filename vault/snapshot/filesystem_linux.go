@@ -1,6 +1,11 @@
 package snapshot
 
-import "golang.org/x/sys/unix"
+import (
+	"errors"
+	"io/fs"
+
+	"golang.org/x/sys/unix"
+)
 
 const zfsMagic = 0x2fc12fc1
 
@@ -31,4 +36,10 @@ func traitsOfType(kind uint32) traits {
 		return traits{automounts: true}
 	}
 	return traits{}
+}
+
+// answersProbe makes a call that a share passes on to its server, as a rule. The path may have been removed since.
+func answersProbe(path string) bool {
+	_, err := traitsOf(path)
+	return err == nil || errors.Is(err, fs.ErrNotExist)
 }

@@ -2,5 +2,13 @@
 
 package snapshot
 
+import "os"
+
 // traitsOf knows no type of file system on these systems.
 func traitsOf(string) (traits, error) { return traits{}, nil }
+
+// answersProbe makes a small call to the file system of a path, which may have been removed since.
+func answersProbe(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil || os.IsNotExist(err)
+}

@@ -11,16 +11,25 @@ type Notes struct {
 	Unmatched  []string // rules that have left out nothing, as they were given
 	Mounts     [][]byte // paths of other file systems that OneFileSystem has left out: the first ones
 	More       int      // how many more there are
-	Kernel     [][]byte // paths of the kernel's own file systems, a desktop's and holdfast mount's, which are left out where they were not given: the first ones
+	Kernel     [][]byte // paths of the kernel's own file systems, /dev, /run, a desktop's and holdfast mount's, which are left out where they were not given: the first ones
 	KernelMore int      // how many more there are
 
 	// Changed are the first of the files that Stats.Changed counts, by path. Err is nil unless the file is a database
 	// that could not be copied.
 	Changed []Failure
 
+	// ReadLive are the first mounts that were read live, because the snapshot of ArchiveOptions.ReadFrom does not show them.
+	// Unshown are the first that are not in the backup, because that snapshot has no folder in their place.
+	ReadLive, Unshown         [][]byte
+	ReadLiveMore, UnshownMore int
+
+	// Mixed are the first folders that have changed during the backup, and may be stored in a state that they never had.
+	Mixed     [][]byte
+	MixedMore int
+
 	Vanished [][]byte // the first paths of those that Stats.Vanished counts
 	Closed   [][]byte // the first lost+found folders that were left out, because only root can read them
-	Stalled  []string // mounts that were passed over because they did not answer, by their paths in the file system
+	Stalled  []string // mounts that have left a call unanswered, by their paths in the file system
 	// NotListedAgain says why folders that changed during the backup were not listed a second time; nil if they were.
 	NotListedAgain error
 }
@@ -39,6 +48,9 @@ func (a *Archiver) Notes() Notes {
 	}
 	n.Mounts, n.More = run.notes.others.list()
 	n.Kernel, n.KernelMore = run.notes.kernel.list()
+	n.ReadLive, n.ReadLiveMore = run.notes.live.list()
+	n.Unshown, n.UnshownMore = run.notes.unshown.list()
+	n.Mixed, n.MixedMore = run.notes.mixed.list()
 	n.Closed, _ = run.notes.closed.list()
 	n.Vanished, n.Stalled, n.NotListedAgain = run.gone.paths(), run.systems.watch.Stalled(), run.notes.notListedAgain
 	n.Changed = slices.SortedFunc(slices.Values(run.notes.changed), func(a, b Failure) int { return strings.Compare(a.Path, b.Path) })
@@ -49,6 +61,7 @@ func (a *Archiver) Notes() Notes {
 // the kernel's own. They also name the files that changed.
 type notes struct {
 	others, kernel, closed leftMounts
+	live, unshown, mixed   leftMounts
 	notListedAgain         error
 
 	mu      sync.Mutex
@@ -72,6 +85,13 @@ func (l *leftMounts) add(path string) {
 		l.paths = append(l.paths, []byte(path))
 	} else {
 		l.more++
+	}
+}
+
+// addOnce is add for a path that may come again.
+func (l *leftMounts) addOnce(path string) {
+	if paths, _ := l.list(); !slices.ContainsFunc(paths, func(p []byte) bool { return string(p) == path }) {
+		l.add(path)
 	}
 }
 

@@ -106,7 +106,7 @@ func (d *place) enter() error {
 	case (d.way || d.run.scope.Names(d.path()) || !d.run.scope.Covers(d.path())) && mayLeadToFolder(p.folder, s.name):
 		return fmt.Errorf("%w: a link to a folder, which may hold more; restore SNAP:PATH into its place there, or remove the link", ErrInTheWay)
 	case d.run.options.Overwrite != Always:
-		return ErrInTheWay
+		return inTheWayOfFolder(p.folder, s.name, info)
 	default:
 		if !dry {
 			err = p.folder.root.Remove(s.name)
@@ -120,6 +120,15 @@ func (d *place) enter() error {
 	}
 	p.guard()
 	return d.mkdir()
+}
+
+// inTheWayOfFolder says what has the name of a folder that is to be restored.
+func inTheWayOfFolder(in *folder, name string, info fs.FileInfo) error {
+	if info.Mode()&fs.ModeSymlink == 0 {
+		return fmt.Errorf("%w: a file, where the snapshot has a folder; --overwrite always replaces it", ErrInTheWay)
+	}
+	to, _ := in.readlink(name) // without it, the message still says that it is a link
+	return fmt.Errorf("%w: a link to %q, which a restore does not follow; restore SNAP:PATH into its place there, or remove the link", ErrInTheWay, to)
 }
 
 // mayLeadToFolder reports whether a name that is no directory is a link to one, or to something

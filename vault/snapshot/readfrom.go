@@ -43,16 +43,27 @@ func (m readFrom) resolved(systems *fileSystems) (readFrom, error) {
 	return out, nil
 }
 
+// ReadAt is ArchiveOptions.ReadAt for the last call of Paths, which also knows the mounts that are read live.
+func (a *Archiver) ReadAt(path string) string {
+	if run := a.run.Load(); run != nil {
+		return run.live.places.at(path)
+	}
+	return a.Options.ReadAt(path)
+}
+
 // redirect has the given paths read from the snapshots that cover them.
-func (s *sources) redirect(asTyped readFrom, systems *fileSystems) error {
-	if len(asTyped) == 0 {
+func (r *archiving) redirect() error {
+	if len(r.options.ReadFrom) == 0 {
 		return nil
 	}
-	m, err := asTyped.resolved(systems)
-	if err == nil {
-		m.apply(s, false)
+	m, err := readFrom(r.options.ReadFrom).resolved(r.systems)
+	if err != nil {
+		return err
 	}
-	return err
+	r.live = findLiveMounts(m, r.systems)
+	r.live.places.apply(r.given, false)
+	r.noteGivenLive(r.given)
+	return nil
 }
 
 func (m readFrom) apply(s *sources, inSnapshot bool) {

@@ -228,6 +228,9 @@ type restoring struct {
 	buf     []byte    // the walk's: for verifying
 	lastDir *place    // the walk's: of the job before
 
+	runtime []string  // see runtimeIn
+	room    roomTally // the walk's: in a dry run
+
 	scope  Scope
 	way    Scope           // see ways
 	own    []fs.FileInfo   // of options.Own

@@ -3,7 +3,6 @@ package snapshot
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 )
 
 // CheckTarget returns an error if a restore could neither open nor create the folder. It does not
@@ -16,14 +15,7 @@ func CheckTarget(target string) error {
 }
 
 func checkTarget(target string) error {
-	nearest := target
-	for nearest != filepath.Dir(nearest) {
-		if _, err := os.Lstat(nearest); !os.IsNotExist(err) {
-			break
-		}
-		nearest = filepath.Dir(nearest)
-	}
-	if nearest != target {
+	if nearest := nearestExisting(target); nearest != target {
 		probe, err := os.MkdirTemp(nearest, ".holdfast-")
 		if err != nil {
 			return err

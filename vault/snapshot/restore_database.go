@@ -285,6 +285,7 @@ func (f *folder) start(name string) []byte {
 	if err != nil {
 		return nil
 	}
+	file.keepLocks = file.keepLocks || f.on == nil // a program that restores may have the database open itself
 	defer file.close()
 	p := make([]byte, 16)
 	n, _ := file.ReadAt(p, 0)

@@ -204,7 +204,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	}
 	if err == nil && info.IsDir() {
 		if r.options.Overwrite != Always {
-			return ErrInTheWay
+			return fmt.Errorf("%w: a directory", ErrInTheWay)
 		}
 		if err := d.folder.root.Remove(j.spot.name); err != nil {
 			return fmt.Errorf("%w: a directory: %w", ErrInTheWay, cause(err))

@@ -41,6 +41,12 @@ type Summary struct {
 
 	Own []string // paths in the snapshot where one of RestoreOptions.Own was left as it is
 
+	// Runtime are /dev and /run, if the target has them mounted and the restore has left them as they are.
+	Runtime []string
+
+	// Room is what a dry run would take up on each file system, by a folder that lies on it.
+	Room map[string]int64
+
 	Changed []string // the first files that had changed while the backup read them; see Node.Changed
 	Aside   []string // the first new names of old journals that lay beside restored databases
 
@@ -135,7 +141,7 @@ func (r *restoring) summary() Summary {
 	s.Unset = slices.Clone(s.Unset) // a later pass goes on with the original
 	slices.SortStableFunc(s.Unset, func(a, b Unset) int { return int(b.Count - a.Count) })
 	s.Unknown = r.owners.unknown()
-	s.Patterns = r.patterns()
+	s.Patterns, s.Room = r.patterns(), r.room.needed()
 	return s
 }
 

@@ -63,6 +63,7 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 		return onTarget(err)
 	}
 	top.disk = r.diskOf(nil, target, info)
+	r.runtime = r.runtimeIn(target)
 	r.alone = !r.options.DryRun && lockAlone(target.self)
 	switch {
 	case found != nil:

@@ -93,13 +93,13 @@ func (r *restoring) walkChild(ctx context.Context, d *place, n *Node, level int)
 // selects reports whether a path is to be restored.
 func (r *restoring) selects(rel string) bool {
 	o := &r.options
-	return (o.Include.Empty() || o.Include.Match(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel)
+	return (o.Include.Empty() || o.Include.Match(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel) && !r.sparesRuntime(rel)
 }
 
 // descends reports whether something in a directory may have to be.
 func (r *restoring) descends(rel string) bool {
 	o := &r.options
-	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel)
+	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel) && !r.sparesRuntime(rel)
 }
 
 // leaf decides on something that is not a directory, and on the files that are named as its journals.
@@ -156,6 +156,7 @@ func (r *restoring) leave(j *restoreJob, why verdict) {
 func (r *restoring) pretend(j *restoreJob) {
 	r.countNewer(j)
 	r.renamed(j.path(), j.spot)
+	r.countRoom(j)
 	r.count.Bytes.Add(j.node.Size)
 	r.done(j.path(), &j.node)
 }

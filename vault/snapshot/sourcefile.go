@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"strings"
@@ -41,7 +42,7 @@ func (f *folder) openSource(name string) (sourceFile, error) {
 
 // quick is fileSystem.quick for the file.
 func (s sourceFile) quick() *stall.Mount {
-	if s.local && s.mount.Err() == nil {
+	if s.local && !s.mount.HasHung() {
 		return nil
 	}
 	return s.mount
@@ -71,8 +72,11 @@ func (s sourceFile) readWatched(p []byte, at int64) (int, error) {
 	part := buf[:min(readAtOnce, len(p))]
 	n, err := stall.Call(s.mount, func() (int, error) { return s.file.ReadAt(part, at) })
 	copy(p, part[:n])
-	if s.mount.Err() == nil {
+	if !errors.Is(err, stall.ErrNoAnswer) {
 		readBuffers.Put(buf)
+	}
+	if n > 0 {
+		s.mount.Delivered()
 	}
 	return n, err
 }
@@ -99,7 +103,7 @@ func (s sourceFile) probe() {
 }
 
 func (s sourceFile) close() {
-	stalled, mount := s.mount.Err() != nil, s.quick()
+	stalled, mount := s.mount.HasHung(), s.quick()
 	if s.keepLocks { // release reads the file
 		mount = s.mount
 	}

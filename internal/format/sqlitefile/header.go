@@ -23,3 +23,6 @@ func HoldsData(start []byte, size int64) bool {
 	const longestHeader = 32
 	return size > longestHeader && IsJournal(start)
 }
+
+// IsDatabase reports whether the first bytes of a file are those of a database that is not encrypted.
+func IsDatabase(start []byte) bool { return bytes.HasPrefix(start, []byte("SQLite format 3\x00")) }

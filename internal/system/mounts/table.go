@@ -101,3 +101,17 @@ func (m mount) pool() string {
 	name, _, _ := strings.Cut(m.source, "/")
 	return "zfs " + name
 }
+
+// PointsBelow returns the mount points below an absolute path without links, sorted, and without those that another mount
+// hides. It touches no disk, and finds none on other systems than Linux.
+func PointsBelow(dir string) (points []string) {
+	t := readTable()
+	for _, m := range t {
+		rel, err := filepath.Rel(dir, m.point)
+		if err == nil && rel != "." && filepath.IsLocal(rel) && t.holding(m.point).id == m.id {
+			points = append(points, m.point)
+		}
+	}
+	slices.Sort(points)
+	return points
+}

@@ -24,16 +24,20 @@ func Open[T any](m *Mount, call func() (T, error), release func(T)) (none T, _ e
 		return none, err
 	}
 	p := begin(call, release)
-	return p.result(m.await(p.done))
+	return p.result(m.await(p.done, m.probe))
 }
 
-// Close makes a call that releases something. On a mount that was given up, it starts the call and does not wait.
+// Close makes a call that releases something. On a mount that has hung, it starts the call and does not wait: the release
+// may queue behind the call that was given up.
 func Close(m *Mount, release func()) {
 	if m == nil {
 		release()
 		return
 	}
-	m.await(begin(func() (struct{}, error) { release(); return struct{}{}, nil }, nil).done)
+	p := begin(func() (struct{}, error) { release(); return struct{}{}, nil }, nil)
+	if !m.HasHung() {
+		m.await(p.done, nil)
+	}
 }
 
 // Work is Open for many calls in one, which may take any time. It lasts as long as the mount answers a probe now and then,
@@ -82,6 +86,15 @@ func begin[T any](call func() (T, error), release func(T)) *pending[T] {
 		}
 	}()
 	return p
+}
+
+func (p *pending[T]) hasEnded() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
 }
 
 func (p *pending[T]) endsSoon() bool {

@@ -3,6 +3,7 @@ package stall
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,9 +15,13 @@ const (
 	hurriedLimit = time.Second
 	// steps divide a wait, so that the time in which the whole process was stopped counts for one step at most.
 	steps = 4
+	// slowRounds is how many times the limit a call may take while its mount answers probes.
+	slowRounds = 5
+	// maxMissed is how many calls in a row may take longer than that. A dead share can answer probes from its cache.
+	maxMissed = 3
 )
 
-// ErrNoAnswer is the error of a call that was given up, and of all later calls to the same mount.
+// ErrNoAnswer is the error of a call that was given up, and of all calls to a mount that was given up.
 var ErrNoAnswer = errors.New("its mount does not answer")
 
 // Watch holds what the mounts of one piece of work share.
@@ -37,27 +42,34 @@ func NewWatch(limit time.Duration) *Watch {
 // Hurry shortens the limit to a second, also for the calls that are waiting.
 func (w *Watch) Hurry() { w.hurry.Do(func() { close(w.hurried) }) }
 
-// Stalled returns the names of the mounts that were given up.
+// Stalled returns the names of the mounts that have left a call unanswered.
 func (w *Watch) Stalled() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return append([]string(nil), w.stalled...)
 }
 
-// Mount returns a new mount of the watch.
-func (w *Watch) Mount(name string) *Mount {
-	return &Mount{watch: w, name: name, stalled: make(chan struct{})}
+// Mount returns a new mount of the watch. It is given up with the first call that exceeds the limit.
+func (w *Watch) Mount(name string) *Mount { return w.Probed(name, nil) }
+
+// Probed is Mount for one that can be slow without being dead. The probe makes a small call, and reports whether it has succeeded.
+func (w *Watch) Probed(name string, probe func() bool) *Mount {
+	return &Mount{watch: w, name: name, probe: probe, stalled: make(chan struct{})}
 }
 
 // Mount is a file system whose calls fail together. It is safe for concurrent use. A nil Mount makes each call directly.
 type Mount struct {
 	watch   *Watch
 	name    string
-	stalled chan struct{} // closed when a call is given up
+	probe   func() bool   // may be nil
+	stalled chan struct{} // closed when the mount is given up
 	once    sync.Once
+
+	hung   atomic.Bool  // see HasHung
+	missed atomic.Int32 // calls in a row that were given up
 }
 
-// Err returns ErrNoAnswer if a call was given up, and otherwise nil.
+// Err returns ErrNoAnswer if the mount was given up, and otherwise nil.
 func (m *Mount) Err() error {
 	if m == nil {
 		return nil
@@ -70,33 +82,69 @@ func (m *Mount) Err() error {
 	}
 }
 
-func (m *Mount) giveUp() {
-	m.once.Do(func() {
-		m.watch.mu.Lock()
-		defer m.watch.mu.Unlock()
-		m.watch.stalled = append(m.watch.stalled, m.name)
-		close(m.stalled)
-	})
+// HasHung reports whether any call was given up. That call may still hold locks, so no further one is safe unwatched.
+func (m *Mount) HasHung() bool { return m != nil && m.hung.Load() }
+
+// Delivered ends a row of calls that were given up. It is for an answer that a cache is unlikely to have given.
+func (m *Mount) Delivered() {
+	if m != nil {
+		m.missed.Store(0)
+	}
 }
 
-// await reports whether done was closed in time. If not, the mount is given up.
-func (m *Mount) await(done <-chan struct{}) bool {
+// abandon gives up one call. The mount goes with it, unless it is alive by its probe.
+func (m *Mount) abandon(alive bool) {
+	m.watch.mu.Lock()
+	if !m.hung.Swap(true) {
+		m.watch.stalled = append(m.watch.stalled, m.name)
+	}
+	m.watch.mu.Unlock()
+	if m.missed.Add(1) >= maxMissed || !alive {
+		m.once.Do(func() { close(m.stalled) })
+	}
+}
+
+// await reports whether done was closed in time. Without a probe, that is within the limit.
+func (m *Mount) await(done <-chan struct{}, probe func() bool) bool {
+	for round := 1; ; round++ {
+		ended, alive := m.awaitOnce(done, probe)
+		switch {
+		case ended && round > 1:
+			m.Delivered()
+			return true
+		case ended:
+			return true
+		case !alive || round == slowRounds:
+			m.abandon(alive)
+			return false
+		}
+	}
+}
+
+// awaitOnce waits for the limit. Alive says that the mount has answered a probe in the second half of that time.
+func (m *Mount) awaitOnce(done <-chan struct{}, probe func() bool) (ended, alive bool) {
 	step, hurried := m.watch.limit/steps, m.watch.hurried
 	timer := time.NewTimer(step)
 	defer timer.Stop()
+	var probed *pending[bool]
 	for left := steps; left > 0; timer.Reset(step) {
 		select {
 		case <-done:
-			return true
+			return true, true
 		case <-m.stalled:
-			return false
+			return false, false
 		case <-hurried:
-			step, hurried = min(step, hurriedLimit/steps), nil
+			step, hurried, probe, probed = min(step, hurriedLimit/steps), nil, nil, nil
 			left = steps
 		case <-timer.C:
-			left--
+			if left--; left == steps/2 && probe != nil {
+				probed = startProbe(probe)
+			}
 		}
 	}
-	m.giveUp()
-	return false
+	return false, probed != nil && probed.hasEnded() && probed.value
+}
+
+func startProbe(probe func() bool) *pending[bool] {
+	return begin(func() (bool, error) { return probe(), nil }, nil)
 }

@@ -63,3 +63,62 @@ func TestWorkLastsWhileTheMountAnswers(t *testing.T) {
 		time.Sleep(10 * Limit)
 	})
 }
+
+func TestASlowCallIsAwaitedWhileItsMountAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewWatch(Limit).Probed("cloud", func() bool { return true })
+		for range 2 * maxMissed {
+			if _, err := Call(m, after(slowRounds*Limit-time.Second)); err != nil || m.HasHung() {
+				t.Fatal(err)
+			}
+		}
+		begun := time.Now()
+		if _, err := Call(m, after(time.Hour)); err == nil || time.Since(begun) != slowRounds*Limit || m.Err() != nil {
+			t.Errorf("after %v: %v; the mount: %v", time.Since(begun), err, m.Err())
+		}
+		time.Sleep(time.Hour)
+	})
+}
+
+func TestAMountThatAnswersOnlyFromItsCacheIsGivenUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := NewWatch(Limit)
+		m := w.Probed("share", func() bool { return true })
+		miss := func(calls int) {
+			for range calls {
+				Call(m, after(0))
+				Call(m, after(time.Hour))
+			}
+		}
+		miss(maxMissed - 1)
+		m.Delivered()
+		if miss(maxMissed - 1); m.Err() != nil {
+			t.Fatal("the calls were not in a row")
+		}
+		if miss(1); m.Err() == nil || !slices.Equal(w.Stalled(), []string{"share"}) {
+			t.Errorf("stalled: %q, %v", w.Stalled(), m.Err())
+		}
+		time.Sleep(time.Hour)
+	})
+}
+
+func TestAProbeExtendsNoWaitUnlessItSucceedsInTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		probe       func() bool
+		hurry, want time.Duration
+	}{
+		"it hangs":   {func() bool { time.Sleep(time.Hour); return true }, time.Hour, Limit},
+		"it fails":   {func() bool { return false }, time.Hour, Limit},
+		"in a hurry": {func() bool { return true }, 100 * time.Second, 100*time.Second + hurriedLimit},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, begun := NewWatch(Limit), time.Now()
+			time.AfterFunc(c.hurry, w.Hurry)
+			m := w.Probed("nas", c.probe)
+			if _, err := Call(m, after(time.Hour)); err == nil || m.Err() == nil || time.Since(begun) != c.want {
+				t.Errorf("%s: after %v: %v", name, time.Since(begun), err)
+			}
+			time.Sleep(2 * time.Hour)
+		})
+	}
+}

@@ -3,6 +3,7 @@ package backupcmd
 import (
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -51,16 +52,37 @@ func dryRun(ctx context.Context, a *cli.App, b vault.Backup) error {
 	return exit.WithHint(errWouldLack, exit.Unread, "make the sources readable, mount the disk or create the dump; add --allow-empty if a source is meant to be empty")
 }
 
-// previewLiveFiles takes out the snapshots that do not exist yet. A job's dry run runs no hook that would make them.
+// previewLiveFiles has each live folder stand in for a snapshot that is not there yet. A job's dry run runs no hook that
+// would make or mount it.
 func previewLiveFiles(a *cli.App, readFrom map[string]string) {
 	for _, live := range slices.Sorted(maps.Keys(readFrom)) {
-		if _, err := os.Stat(readFrom[live]); errors.Is(err, fs.ErrNotExist) {
-			if !a.CheckOnly {
-				a.Say("%s does not exist now, so this dry run looks at %s itself", readFrom[live], live)
-			}
+		state := absence(readFrom[live])
+		if state == "" {
+			continue
+		}
+		if !a.CheckOnly {
+			a.Say("%s %s now, so this dry run looks at %s itself", readFrom[live], state, live)
+		}
+		readFrom[live] = live
+		if _, err := os.Stat(live); err != nil {
 			delete(readFrom, live)
 		}
 	}
+}
+
+// absence says why a folder holds no snapshot; it is empty if the folder may hold one.
+func absence(folder string) string {
+	f, err := os.Open(folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "does not exist"
+	} else if err != nil {
+		return ""
+	}
+	defer f.Close()
+	if _, err := f.Readdirnames(1); err == io.EOF {
+		return "is empty"
+	}
+	return ""
 }
 
 // openForDryRun opens the vault without waiting for its members or for another writer.

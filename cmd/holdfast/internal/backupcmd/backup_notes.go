@@ -20,6 +20,17 @@ func tellNotes(a *cli.App, n snapshot.Notes) {
 	if len(n.Kernel) > 0 {
 		a.Say("left out the system's own file systems: %s", first(snaps.PathTexts(n.Kernel), len(n.Kernel)+n.KernelMore))
 	}
+	if len(n.ReadLive) > 0 {
+		a.Say("read live, because the snapshot does not show these mounts: %s", first(snaps.PathTexts(n.ReadLive), len(n.ReadLive)+n.ReadLiveMore))
+	}
+	if len(n.Unshown) > 0 {
+		a.Warn("not backed up, because the snapshot has no folder for these mounts: %s; add them to the paths, or exclude them",
+			first(snaps.PathTexts(n.Unshown), len(n.Unshown)+n.UnshownMore))
+	}
+	if len(n.Mixed) > 0 {
+		all := len(n.Mixed) + n.MixedMore
+		a.Say("%s changed during the backup, and may mix earlier and later files: %s", prose.Plural(all, "folder"), first(snaps.PathTexts(n.Mixed), all))
+	}
 	if len(n.Closed) > 0 {
 		a.Say("left out what only root can read: %s", first(snaps.PathTexts(n.Closed), len(n.Closed)))
 	}

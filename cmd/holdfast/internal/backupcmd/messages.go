@@ -18,17 +18,26 @@ type totals struct {
 	Duration float64  `json:"total_duration"` // in seconds
 	*snaps.Changes
 
-	Unmatched          []string `json:"unmatched,omitempty"`       // patterns that matched nothing
-	Mounts             []string `json:"mounts_left_out,omitempty"` // by --one-file-system
-	MountsBase64       []string `json:"mounts_left_out_b64,omitempty"`
-	SystemMounts       []string `json:"system_mounts_left_out,omitempty"` // such as /proc
-	SystemMountsBase64 []string `json:"system_mounts_left_out_b64,omitempty"`
+	Unmatched           []string `json:"unmatched,omitempty"`       // patterns that matched nothing
+	Mounts              []string `json:"mounts_left_out,omitempty"` // by --one-file-system
+	MountsBase64        []string `json:"mounts_left_out_b64,omitempty"`
+	SystemMounts        []string `json:"system_mounts_left_out,omitempty"` // such as /proc
+	SystemMountsBase64  []string `json:"system_mounts_left_out_b64,omitempty"`
+	LiveMounts          []string `json:"mounts_read_live,omitempty"` // with --read-from
+	LiveMountsBase64    []string `json:"mounts_read_live_b64,omitempty"`
+	UnshownMounts       []string `json:"mounts_not_in_snapshot,omitempty"` // with --read-from; they are not backed up
+	UnshownMountsBase64 []string `json:"mounts_not_in_snapshot_b64,omitempty"`
+	Mixed               []string `json:"mixed_folders,omitempty"` // they changed during the backup, and may mix earlier and later files
+	MixedBase64         []string `json:"mixed_folders_b64,omitempty"`
 }
 
 func totalsOf(s snapshot.Stats, n snapshot.Notes, changes *snapshot.Changes) totals {
 	t := totals{Files: s.Files, Bytes: s.Bytes, Changes: snaps.ChangesOf(changes), Unmatched: n.Unmatched}
 	t.Mounts, t.MountsBase64 = cli.PathsOf(n.Mounts)
 	t.SystemMounts, t.SystemMountsBase64 = cli.PathsOf(n.Kernel)
+	t.LiveMounts, t.LiveMountsBase64 = cli.PathsOf(n.ReadLive)
+	t.UnshownMounts, t.UnshownMountsBase64 = cli.PathsOf(n.Unshown)
+	t.Mixed, t.MixedBase64 = cli.PathsOf(n.Mixed)
 	return t
 }
 
