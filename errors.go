@@ -14,7 +14,7 @@ var (
 	ErrIncomplete = failure.ErrIncomplete // 3: done, but some files are missing; the result is valid and names them
 	ErrLowMargin  = failure.ErrLowMargin  // 4: stored, but on too few operators to be safe; the result is valid
 	ErrNoVault    = failure.ErrNoVault    // 10: this machine has no such vault
-	ErrBusy       = failure.ErrBusy       // 11: another process is writing to the vault; try again
+	ErrBusy       = failure.ErrBusy       // 11: another process is writing to the vault, or using a database that is to be restored
 	ErrNoRight    = failure.ErrNoRight    // 13: this device may not do that
 	ErrFull       = failure.ErrFull       // 15: a quota or a disk is full
 	ErrNetwork    = failure.ErrNetwork    // 20: too few operators answer; try again

@@ -32,6 +32,9 @@ type RestoreOptions struct {
 	// excluded or could not read, what Exclude matches, and this machine's keys.
 	Delete bool
 	DryRun bool
+	// OverwriteInUse also restores the files of a database that a program is using, which can corrupt it. Without it,
+	// such a restore writes nothing and fails with ErrBusy.
+	OverwriteInUse bool
 }
 
 // Report says what a restore has done.
@@ -58,7 +61,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 		}
 		done, err := s.Restore(ctx, snap, vault.Restore{
 			Path: o.Path, Target: target, Include: o.Include, Exclude: o.Exclude, Overwrite: snapshot.Overwrite(o.Overwrite),
-			Delete: o.Delete, DryRun: o.DryRun, Latest: typed.Ref(ref) == Latest,
+			Delete: o.Delete, DryRun: o.DryRun, OverwriteInUse: o.OverwriteInUse, Latest: typed.Ref(ref) == Latest,
 		})
 		v.warnOfRestore(done)
 		report = reportOf(ID{snap.Link.CID}, done)

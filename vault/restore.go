@@ -19,6 +19,8 @@ var (
 	// was: files have failed or have other names, metadata was refused, or Restore.Latest had an emptied source.
 	// If data is missing, the error is also object.ErrLost, object.ErrOutOfReach, or both.
 	ErrRestoreIncomplete = errors.New("not everything was restored")
+	// ErrDatabaseInUse says that a restore would change the files of a database that a program is using. Nothing was written.
+	ErrDatabaseInUse = restore.ErrInUse
 	// ErrNothingMatches says that Restore.Include has selected nothing.
 	ErrNothingMatches = errors.New("nothing matches the patterns, and nothing was restored")
 )
@@ -35,6 +37,9 @@ type Restore struct {
 	// Delete removes what the restored folders have and the snapshot has not. It spares what the backup
 	// left out or could not read, what Exclude matches, and this machine's keys.
 	Delete bool
+
+	// OverwriteInUse also restores the files of a database that is in use. Without it, that is ErrDatabaseInUse.
+	OverwriteInUse bool
 
 	DryRun, Verify, Partial, NumericIDs bool
 
@@ -59,7 +64,7 @@ func (s *Session) Restore(ctx context.Context, snap catalog.Snapshot, r Restore)
 	if err != nil {
 		return out, fmt.Errorf("restore: %w", err)
 	}
-	run := restore.New(restore.FromCatalog(s.Catalog), restore.Config{Options: o, OverwriteChosen: true, Tell: func(e restore.Event) {
+	run := restore.New(restore.FromCatalog(s.Catalog), restore.Config{Options: o, OverwriteChosen: true, OverwriteInUse: r.OverwriteInUse, Tell: func(e restore.Event) {
 		if end, ok := e.(restore.Ended); ok {
 			out.Summary = end.Summary
 		}

@@ -14,6 +14,7 @@ type Server struct {
 	Product   string
 	Dir       string // of its data
 	SetupPath string // the job's path for which setup can add a dump; empty if it cannot
+	DumpJob   string `json:",omitempty"` // would dump it, and had never succeeded; empty if there is none
 }
 
 // SetUndumped records the servers whose files a job's last backup has taken, and that no job dumps.

@@ -1,6 +1,8 @@
 package health
 
 import (
+	"slices"
+
 	"holdfast/internal/concern"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
@@ -9,7 +11,10 @@ import (
 func (f Facts) ofServers() (all []concern.Concern) {
 	for _, s := range f.Jobs {
 		for _, server := range s.Undumped {
-			all = append(all, OfServer(s.Name, server))
+			hasDumped := func(other jobs.State) bool { return other.Name == server.DumpJob && !other.Succeeded.IsZero() }
+			if !slices.ContainsFunc(f.Jobs, hasDumped) {
+				all = append(all, OfServer(s.Name, server))
+			}
 		}
 	}
 	return all
@@ -21,7 +26,12 @@ func OfServer(job string, s jobs.Server) concern.Concern {
 	if s.SetupPath != "" {
 		add = "add a dump with holdfast setup " + shell.Quote(s.SetupPath)
 	}
-	c := note(DumpMissing, s.Product+" is running in "+s.Dir+" without a dump, and a copy of its files may not start",
+	lack := s.Product + " is running in " + s.Dir + " without a dump"
+	if s.DumpJob != "" {
+		lack = s.Product + " in " + s.Dir + " has no dump yet, because job " + s.DumpJob + " has never succeeded"
+		add = "make one with holdfast run " + s.DumpJob
+	}
+	c := note(DumpMissing, lack+", and a copy of its files may not start",
 		add+", or dismiss this with holdfast config change "+job+" --without-dump "+shell.Quote(s.Dir))
 	c.Key = job + "/" + s.Dir
 	return c

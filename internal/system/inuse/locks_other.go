@@ -18,3 +18,5 @@ func CloseIdle() {}
 
 // IsLocked is false: no lock depends on another descriptor.
 func IsLocked(*os.File) bool { return false }
+
+func lockHolder(*os.File) int { return 0 }

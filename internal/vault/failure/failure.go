@@ -47,7 +47,7 @@ type Kind struct {
 func Kinds() []Kind {
 	return []Kind{
 		{ErrNoVault, []error{local.ErrNoVault}},
-		{ErrBusy, []error{local.ErrBusy}},
+		{ErrBusy, []error{local.ErrBusy, vault.ErrDatabaseInUse}},
 		{ErrNoRight, []error{replica.ErrNoRight, catalog.ErrOlderKeys, ledger.ErrRevoked, shardrpc.ErrRevoked, shardrpc.ErrUnclaimed, shardrpc.ErrRemoved}},
 		{ErrLost, []error{object.ErrLost}},
 		{ErrOutOfReach, []error{object.ErrOutOfReach, object.ErrUnknownChunk}},

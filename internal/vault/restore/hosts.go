@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,9 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	o := r.cfg.Options
 	if o.Delete {
 		return fmt.Errorf("%w: %w", snapshot.ErrDeleteUnsafe, ErrDeleteHosts)
+	}
+	if err := r.CheckHosts(ctx, hosts); err != nil {
+		return err
 	}
 	r.noteChosen(hosts.Snapshots())
 	r.noteUnrestored(hosts)
@@ -48,7 +52,7 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	if len(r.superseded) > 0 && (r.out.Lost || r.out.OutOfReach) {
 		r.tell(Superseded{r.superseded})
 	}
-	return err
+	return cmp.Or(err, r.refusal())
 }
 
 // noteUnrestored records the snapshots that a restore of all hosts leaves out.

@@ -1,11 +1,13 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
 	"time"
 
+	"holdfast/internal/system/inuse"
 	"holdfast/internal/visible"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
@@ -46,6 +48,8 @@ type Config struct {
 	Options snapshot.RestoreOptions
 	// OverwriteChosen says that Options.Overwrite is no default, so a file that it keeps is no surprise.
 	OverwriteChosen bool
+	// OverwriteInUse also restores the files of databases that are in use; see InUseError.
+	OverwriteInUse bool
 	// First has one pattern for each early pass. It cannot be used with Options.Delete.
 	First []*snapshot.Matcher
 	// Earlier are the IDs of the snapshots that earlier runs have restored into the target.
@@ -79,11 +83,13 @@ type Run struct {
 	passed     []catalog.Snapshot            // of sources that are not restored
 	overwrite  map[string]snapshot.Overwrite // by snapshot, once it is settled
 	superseded []catalog.Snapshot            // of which newer ones have supplied files
+	inUse      inUseCheck
 }
 
 // New returns a Run. The caller calls Single or Hosts, and then Outcome.
 func New(src Source, cfg Config) *Run {
-	return &Run{src: src, cfg: cfg, overwrite: map[string]snapshot.Overwrite{}}
+	inUse := inUseCheck{finder: inuse.NewFinder(), checked: map[string]bool{}}
+	return &Run{src: src, cfg: cfg, overwrite: map[string]snapshot.Overwrite{}, inUse: inUse}
 }
 
 // Outcome returns what the restore has come to.
@@ -107,6 +113,9 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 	if o.Delete && len(r.cfg.First) > 0 {
 		return &DeleteError{snap, ErrDeleteFirst}
 	}
+	if err := r.CheckSingle(ctx, snap, path); err != nil {
+		return err
+	}
 	path, err := r.spell(ctx, snap, path)
 	if err != nil {
 		return err
@@ -125,7 +134,7 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 	if !o.DryRun && r.src.Note != nil {
 		r.src.Note(ctx, snap)
 	}
-	return r.full(ctx, snap, path, o)
+	return cmp.Or(r.full(ctx, snap, path, o), r.refusal())
 }
 
 // spell returns a typed path as the snapshot has it, before any guard looks at it. If the snapshot cannot be
@@ -181,6 +190,9 @@ func (r *Run) note(snap catalog.Snapshot, target string, e snapshot.Event) {
 
 // pass opens the snapshot, and writes it.
 func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (snapshot.Summary, error) {
+	if err := cmp.Or(r.findInUse(ctx, p), r.refusalBeforeWriting()); err != nil { // if the first look has failed
+		return snapshot.Summary{}, err
+	}
 	data, err := r.src.Read(ctx, p.Snapshot, count)
 	if err != nil {
 		return snapshot.Summary{}, err

@@ -67,6 +67,8 @@ type App struct {
 	Stranded func(ids []string)
 	// Markers tells that job which files of database servers its backup has taken; nil if none runs.
 	Markers func(paths []string)
+	// Batch names the jobs that setup runs one after the other.
+	Batch []string
 
 	// Tree builds all commands for an app. A job runs its steps through it.
 	Tree func(*App) *cobra.Command

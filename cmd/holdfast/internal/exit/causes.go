@@ -158,6 +158,7 @@ func Causes() []cause {
 		{snapshot.ErrNotFound, Failed, "holdfast ls SNAP shows what is in it"},
 		{snapshot.ErrDeleteAround, Usage, "the content of PATH is restored directly into --target: to restore it in place, give the same folder for both"},
 		{snapshot.ErrTargetLink, Unread, "remove the link, or restore that host's snapshots by ID with the link as --target"},
+		{vault.ErrDatabaseInUse, Busy, "stop the program and run the same command again, or leave the database out with --exclude"},
 		{snapshot.ErrFull, Full, "free disk space and run the same command again; it continues, and begins unfinished files anew"},
 
 		{object.ErrFull, Full, "ask the operators for more space, or try again later"},

@@ -77,6 +77,7 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 	fl.IntVar(&f.version, "restore", 0, "restore the version with this `number`")
 	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", "the folder to restore into")
 	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-changed", restorecmd.OverwriteHelp)
+	fl.BoolVar(&f.restore.OverwriteInUse, "overwrite-in-use", false, restorecmd.OverwriteInUseHelp)
 	return c
 }
 
@@ -140,6 +141,7 @@ func restoreVersion(ctx context.Context, a *cli.App, at string, f historyFlags) 
 	if i < 0 {
 		return exit.WithHint(fmt.Errorf("%s has no version %d", at, f.version), exit.Failed, "leave out --restore and --target to list its versions")
 	}
+	f.restore.OneVersion = true
 	return restorecmd.Restore(ctx, a, all[i].Last.ID()+":"+all[i].Path, f.restore)
 }
 

@@ -18,7 +18,10 @@ func noteServers(a *cli.App, book jobs.Book, j jobs.Job, markers setup.Markers) 
 			all = ofFile
 		}
 	}
-	servers := markers.Undumped(j, all)
+	servers := markers.Undumped(j, all, func(job string) bool {
+		s, _ := book.State(job, a.Clock())
+		return !s.Succeeded.IsZero() || slices.Contains(a.Batch, job)
+	})
 	for _, s := range servers {
 		a.Say("%s", health.OfServer(j.Name, s))
 	}

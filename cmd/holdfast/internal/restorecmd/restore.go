@@ -27,6 +27,8 @@ type RestoreFlags struct {
 	include, exclude []string
 	Overwrite        string
 	Chosen           bool // overwrite was typed
+	OverwriteInUse   bool
+	OneVersion       bool // history restores it, which takes no patterns
 	AllHosts         bool
 	First            []string
 	passes           []*snapshot.Matcher // of first
@@ -61,6 +63,8 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
 			"excluded. Snapshots of version 0.1.0 do not record exclusions: repeat the backup's --exclude\n" +
 			"for them. --dry-run lists what would be removed.\n\n" +
+			"A restore that would change the files of a running database server, or of an open SQLite database,\n" +
+			"writes nothing and exits with 11. Stop the program, or leave the database out with --exclude.\n\n" +
 			"--from-trash changes the vault: it first undoes the whole request that deleted the snapshot.\n" +
 			"All snapshots of that request come back, and stay even if the restore then fails.\n\n" +
 			"--bucket NAME takes the place of SNAP, and restores that bucket's objects as files; an argument then\n" +
@@ -99,7 +103,6 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl, o := c.Flags(), &f.Options
 	fl.StringVarP(&o.Target, "target", "t", "", "the folder to restore into")
 	fl.StringArrayVarP(&f.include, "include", "i", nil, "restore only what matches this pattern, beginning at PATH")
-	fl.StringArrayVarP(&f.exclude, "exclude", "e", nil, "skip what matches this pattern, beginning at PATH")
 	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
 	fl.StringVar(&f.Overwrite, "overwrite", "if-changed", OverwriteHelp)
 	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
@@ -120,6 +123,8 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 func (f *RestoreFlags) WorstDayFlags(c *cobra.Command) {
 	fl := c.Flags()
 	fl.StringArrayVar(&f.First, "first", nil, "restore what matches this pattern before the rest; repeat in order of importance")
+	fl.StringArrayVarP(&f.exclude, "exclude", "e", nil, "skip what matches this pattern, beginning at PATH")
+	fl.BoolVar(&f.OverwriteInUse, "overwrite-in-use", false, OverwriteInUseHelp)
 	fl.BoolVar(&f.Options.Partial, "partial", false, "also write damaged files, with zeros where data is missing, and list the byte ranges")
 	fl.StringVar(&f.Report, "report", "", "write the state of every file to this file, as JSON lines")
 }

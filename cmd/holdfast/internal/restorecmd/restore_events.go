@@ -77,6 +77,7 @@ func (r *Restoring) tellEnded(e restore.Ended) {
 	r.progress.pass(e.Snapshot)
 	PrintFailures(r.App, e.Summary)
 	r.report.ended(e)
+	r.room.add(e.Summary.Room)
 	if r.Lacking != nil && (e.Err != nil || e.Summary.Failed > 0) {
 		r.Lacking(e.Snapshot)
 	}

@@ -43,6 +43,9 @@ func PrintFailures(a *cli.App, sum snapshot.Summary) {
 	for _, path := range sum.Own {
 		a.Warn("%s: left as it is, because it holds this machine's holdfast keys", path)
 	}
+	if len(sum.Runtime) > 0 {
+		a.Say("left the files of the running system as they are: %s", strings.Join(sum.Runtime, ", "))
+	}
 	for _, f := range sum.Renames {
 		a.Warn("%s: restored as %s: %v", f.Path, f.Name, f.Err)
 	}

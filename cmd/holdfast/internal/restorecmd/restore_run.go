@@ -35,6 +35,7 @@ type Restoring struct {
 	flags    RestoreFlags
 	report   *report
 	progress acrossHosts
+	room     neededRoom
 	asked    bool // the user was asked about newer files
 
 	// unselected are the snapshots of which --include has selected nothing. What they lack is told after
@@ -44,16 +45,18 @@ type Restoring struct {
 
 // RestoreFrom runs do, which calls Hosts or Single, and ends with the report and the exit code.
 func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restoring) error) error {
-	r := &Restoring{App: a, RestoreSource: src, flags: f, report: newReport(a, f)}
+	r := &Restoring{App: a, RestoreSource: src, flags: f, report: newReport(a, f), room: neededRoom{}}
 	if err := r.report.begin(); err != nil {
 		return err
 	}
 	cfg := restore.Config{Options: f.Options, OverwriteChosen: f.Chosen, First: f.passes, Earlier: r.report.earlier, Tell: r.tell, Watch: r.showProgress}
+	cfg.OverwriteInUse = f.OverwriteInUse
 	if !a.JSON && cli.Terminal(a.In) && cli.Terminal(a.Err) {
 		cfg.Ask = r.askNewer
 	}
 	r.Run = restore.New(src.Source, cfg)
-	err := do(r)
+	err := r.explainInUse(do(r))
+	r.room.warn(a)
 	out := r.Run.Outcome()
 	if err == nil {
 		r.tellUnmatched(out)
@@ -69,6 +72,9 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 
 // Single restores one snapshot, or what is in sub. Latest says that it was not named by its ID.
 func (r *Restoring) Single(ctx context.Context, snap catalog.Snapshot, sub string, latest bool) error {
+	if err := r.Run.CheckSingle(ctx, snap, sub); err != nil {
+		return err
+	}
 	if err := r.report.start(); err != nil {
 		return err
 	}
@@ -78,6 +84,9 @@ func (r *Restoring) Single(ctx context.Context, snap catalog.Snapshot, sub strin
 
 // Hosts restores the newest snapshot of every host and source.
 func (r *Restoring) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
+	if err := r.Run.CheckHosts(ctx, hosts); err != nil {
+		return err
+	}
 	if err := r.report.start(); err != nil {
 		return err
 	}

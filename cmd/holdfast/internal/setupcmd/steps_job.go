@@ -261,6 +261,7 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 	}
 	args := []string{"run", j.Name, "--config", j.File, "--vault", s.name}
 	a := s.Inner(strings.NewReader(""), args, false)
+	a.Batch = s.jobNames
 	root := s.Tree(a)
 	if a.JSON, a.Quiet = s.JSON, s.Quiet; !s.JSON {
 		a.DiscardResults()

@@ -22,8 +22,8 @@ func (s Server) In(all []jobs.Job) (name string, found bool) {
 // isElsewhere reports whether the words of a dump command name another machine, port or socket than the server's.
 func (s Server) isElsewhere(words []string) bool {
 	hasOther := func(long, short string) bool {
-		value := flagValue(words, long, short)
-		return value != "" && !slices.Contains(s.Command, long+"="+value)
+		value, own := flagValue(words, long, short), flagValue(s.Command, long, short)
+		return value != "" && value != own && !sameFile(value, own) // /var/run leads to /run
 	}
 	if s.Product == "PostgreSQL" {
 		return namesRemoteHost(words) || hasOther("--port", "-p")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/system/inuse"
 	"holdfast/vault/jobs"
 )
 
@@ -17,14 +18,19 @@ type product struct {
 	in               func(dir string) []Server // nil if setup cannot write its job
 }
 
-func products() []product {
-	return []product{
-		{"PostgreSQL", []string{"postgres", "postmaster"}, []string{"pg_dump", "pg_basebackup", "pgbackrest"}, "postmaster.pid", postgresIn},
-		{"MySQL", []string{"mariadbd", "mysqld"}, []string{"mysqldump", "mariadb-dump", "mariabackup", "mariadb-backup", "xtrabackup"}, "ibtmp1", mysqlIn},
-		{"MongoDB", []string{"mongod"}, []string{"mongodump"}, "mongod.lock", nil},
-		{"SQL Server", []string{"sqlservr"}, []string{"sqlcmd"}, "master.mdf", nil},
-		{"Firebird", []string{"firebird"}, []string{"gbak", "nbackup"}, ".fdb", nil},
+func products() (all []product) {
+	dumpers := map[string][]string{
+		inuse.PostgreSQL: {"pg_dump", "pg_basebackup", "pgbackrest"},
+		inuse.MySQL:      {"mysqldump", "mariadb-dump", "mariabackup", "mariadb-backup", "xtrabackup"},
+		inuse.MongoDB:    {"mongodump"},
+		inuse.SQLServer:  {"sqlcmd"},
+		inuse.Firebird:   {"gbak", "nbackup"},
 	}
+	finders := map[string]func(dir string) []Server{inuse.PostgreSQL: postgresIn, inuse.MySQL: mysqlIn}
+	for _, p := range inuse.Products() {
+		all = append(all, product{p.Name, p.Programs, dumpers[p.Name], p.Marker, finders[p.Name]})
+	}
+	return all
 }
 
 func (p product) isMarker(name string) bool {
@@ -86,12 +92,12 @@ func programOf(process string) (program, parent string) {
 	return program, parent
 }
 
-// mayBeIn is In, but also counts a dump in a hook, and any dump of this machine if the server's address is unknown.
+// mayBeIn is In, but also counts a dump in a hook or a script, and any dump of this machine if the server's address is unknown.
 func (s Server) mayBeIn(all []jobs.Job) bool {
 	_, found := s.In(all)
 	return found || slices.ContainsFunc(all, func(j jobs.Job) bool {
 		isLocalDump := s.isDumpedBy(j.Value("command")) && !namesRemoteHost(j.Values("command"))
-		return s.isDumpedBy(j.Value("before")) || s.Command == nil && isLocalDump
+		return s.isDumpedBy(j.Value("before")) || s.Command == nil && isLocalDump || s.isDumpedByScript(j)
 	})
 }
 

@@ -57,13 +57,19 @@ func FindServers(ctx context.Context, s Sources) []Server {
 	return slices.DeleteFunc(markers.Servers(), func(s Server) bool { return s.Obstacle == errNoRecipe })
 }
 
-// Undumped returns the servers in a job's folders that none of all jobs dumps, unless the job accepts that.
-func (m Markers) Undumped(j jobs.Job, all []jobs.Job) (found []jobs.Server) {
+// Undumped returns the servers in a job's folders that none of all jobs dumps, unless the job accepts that. The dump
+// of another job counts only if that job works.
+func (m Markers) Undumped(j jobs.Job, all []jobs.Job, works func(job string) bool) (found []jobs.Server) {
 	for _, s := range m.Servers() {
-		if s.mayBeIn(all) || GoesWithoutDump(j, s.Dir) {
+		dumping := slices.DeleteFunc(slices.Clone(all), func(other jobs.Job) bool { return !s.mayBeIn([]jobs.Job{other}) })
+		hasDump := slices.ContainsFunc(dumping, func(other jobs.Job) bool { return other.Name == j.Name || works(other.Name) })
+		if hasDump || GoesWithoutDump(j, s.Dir) {
 			continue
 		}
 		one := jobs.Server{Product: s.Product, Dir: s.Dir}
+		if len(dumping) > 0 {
+			one.DumpJob = dumping[0].Name
+		}
 		for _, path := range SourcesOfJob(j).Paths {
 			if _, holds := within(path, s.Dir); holds && s.Command != nil {
 				one.SetupPath = path

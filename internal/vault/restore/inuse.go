@@ -1,0 +1,199 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/system/inuse"
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the rule for databases that are in use. Their programs go on with the files that they have open, and
+// find a mix of two states at their next start. A dry run finds what the restore would change, so the rule follows
+// every option that selects files.
+//
+// SPEC: A restore that would add, replace or delete files of a database in use refuses before it writes anything.
+
+// ErrInUse says that a restore was refused for a database that is in use.
+var ErrInUse = errors.New("a database in the target is in use")
+
+// InUse is such a database.
+type InUse struct {
+	inuse.Database
+	Pattern string // excludes it; empty if the target is its folder, or lies in that
+}
+
+func (u InUse) String() string {
+	program := cmp.Or(u.Name, "a program")
+	if u.PID > 0 {
+		program += fmt.Sprintf(" (process %d)", u.PID)
+	}
+	return fmt.Sprintf("%s is using the %s database %s", program, u.Product, u.Path)
+}
+
+// InUseError names the databases that a restore would damage. It is an ErrInUse.
+type InUseError struct{ Databases []InUse }
+
+func (e *InUseError) Error() string {
+	text := e.Databases[0].String()
+	if more := len(e.Databases) - 1; more > 0 {
+		text += fmt.Sprintf(" (and %d more are in use)", more)
+	}
+	return text + ", which the restore would damage; nothing was written"
+}
+
+func (e *InUseError) Unwrap() error { return ErrInUse }
+
+// inUseCheck is what a Run has found out about databases in its target.
+type inUseCheck struct {
+	finder  *inuse.Finder
+	checked map[string]bool // by snapshot and target; false after a look that has failed
+	found   []InUse
+}
+
+// CheckSingle returns the InUseError with which Single would refuse. It is for a caller that writes something first.
+// A dry run is not refused until its end.
+func (r *Run) CheckSingle(ctx context.Context, snap catalog.Snapshot, path string) error {
+	p := Pass{Snapshot: snap, Options: r.cfg.Options}
+	if _, tried := r.inUse.checked[p.key()]; !tried {
+		var err error
+		if p.Path, err = r.spell(ctx, snap, path); err == nil {
+			_ = r.findInUse(ctx, p) // the pass tries again, and reports it
+		}
+	}
+	return r.refusalBeforeWriting()
+}
+
+// CheckHosts is CheckSingle for Hosts. A database that any source would harm stops all of them.
+func (r *Run) CheckHosts(ctx context.Context, hosts catalog.AllHosts) error {
+	silent := New(r.src, Config{})
+	_ = hosts.Restore(ctx, r.cfg.Options, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+		p := Pass{Snapshot: snap, Path: "/", Options: o}
+		if _, tried := r.inUse.checked[p.key()]; tried {
+			return nil
+		}
+		if r.mayHarm(o.Target) {
+			p.Options = silent.BesideNewer(ctx, hosts, snap, o)
+		}
+		_ = r.findInUse(ctx, p) // the pass tries again, and reports it
+		return context.Cause(ctx)
+	})
+	return r.refusalBeforeWriting()
+}
+
+func (p Pass) key() string { return p.Snapshot.ID() + p.Options.Target }
+
+// refusal returns an InUseError if any database was found.
+func (r *Run) refusal() error {
+	if len(r.inUse.found) == 0 {
+		return nil
+	}
+	return &InUseError{slices.Clone(r.inUse.found)}
+}
+
+func (r *Run) refusalBeforeWriting() error {
+	if r.cfg.Options.DryRun {
+		return nil
+	}
+	return r.refusal()
+}
+
+// mayHarm is false for a target that has no files and lies in no server's folder.
+func (r *Run) mayHarm(target string) bool {
+	if r.cfg.OverwriteInUse {
+		return false
+	}
+	if !emptyFolder(target) {
+		return true
+	}
+	_, inServer := r.inUse.finder.Around(realPath(target))
+	return inServer
+}
+
+// findInUse notes the databases that a pass would change. It looks once: a program may be started on the files of an
+// early pass while the rest is restored.
+func (r *Run) findInUse(ctx context.Context, p Pass) error {
+	if r.inUse.checked[p.key()] || !r.mayHarm(p.Options.Target) {
+		r.inUse.checked[p.key()] = true
+		return nil
+	}
+	r.inUse.checked[p.key()] = false
+	data, err := r.src.Read(ctx, p.Snapshot, &object.Counters{})
+	if err != nil {
+		return err
+	}
+	defer data.Close()
+	p.Data = data
+	if p.Options, err = r.guard(ctx, p); err != nil {
+		return err
+	}
+	o := &p.Options
+	changes := targetChanges{target: realPath(o.Target), path: p.Path, verified: o.Verify && o.Overwrite != snapshot.Never}
+	o.DryRun, o.Verify, o.Counters, o.Early, o.First, o.Shared = true, false, nil, nil, nil, nil
+	o.Progress = func(e snapshot.Event) {
+		if path, changed := changes.of(e); changed {
+			r.inUse.note(changes.target, path)
+		}
+	}
+	_, err = p.run(ctx)
+	r.inUse.checked[p.key()] = err == nil
+	return err
+}
+
+func (c *inUseCheck) note(target, path string) {
+	db, found := c.finder.Of(path)
+	if !found || slices.ContainsFunc(c.found, func(u InUse) bool { return u.Path == db.Path }) {
+		return
+	}
+	one := InUse{Database: db}
+	if rel, err := filepath.Rel(target, db.Path); err == nil && rel != "." && filepath.IsLocal(rel) {
+		one.Pattern = "/" + strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(filepath.ToSlash(rel))
+	}
+	c.found = append(c.found, one)
+}
+
+// targetChanges reads the events of a dry run.
+type targetChanges struct {
+	target   string // absolute, and without links
+	path     string // in the snapshot
+	verified bool   // a file that seems the same may still be replaced
+}
+
+// of returns the path in the file system that an event would add, replace or delete.
+func (c targetChanges) of(e snapshot.Event) (path string, changed bool) {
+	rel := strings.TrimPrefix(e.Path, strings.TrimSuffix(snapshot.PathIn(c.path), "/"))
+	if rel == "" && e.Type != snapshot.Dir { // a single file keeps its name
+		rel = filepath.Base(e.Path)
+	}
+	path = filepath.Join(c.target, rel)
+	switch {
+	case e.Action == snapshot.Done && e.Type == snapshot.Dir:
+		info, err := os.Lstat(path)
+		return path, err != nil || !info.IsDir()
+	case e.Action == snapshot.Unchanged:
+		return path, c.verified && !e.Kept && e.Type == snapshot.File
+	}
+	return path, e.Action == snapshot.Done || e.Action == snapshot.Deleted
+}
+
+// realPath follows the links in as much of a path as exists.
+func realPath(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		path = abs
+	}
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		return real
+	}
+	if dir := filepath.Dir(path); dir != path {
+		return filepath.Join(realPath(dir), filepath.Base(path))
+	}
+	return path
+}
