@@ -20,8 +20,8 @@ func runningSystem(t *testing.T, text string) string {
 func TestABackupOfTheRootSkipsRuntimeFiles(t *testing.T) {
 	dir := runningSystem(t, "data")
 	for given, want := range map[string][]string{
-		"/etc":     {"/etc/motd", "/run/media/ann/photo"},
-		"/run":     {"/etc/motd", "/run/job.lock", "/run/media/ann/photo"},
+		"/etc":      {"/etc/motd", "/run/media/ann/photo"},
+		"/run":      {"/etc/motd", "/run/job.lock", "/run/media/ann/photo"},
 		"/dev/kept": {"/dev/kept/cache", "/etc/motd", "/run/media/ann/photo"},
 	} {
 		m := newMemStore()
