@@ -16,7 +16,29 @@ func Missing(path string) string {
 	if u, err := user.Current(); err == nil {
 		usual = append(usual, "/media/"+u.Username, "/run/media/"+u.Username)
 	}
-	return missing(path, listedIn(string(table)), usual)
+	return missing(path, withoutLinks(listedIn(string(table))), withoutLinks(usual))
+}
+
+// withoutLinks follows links as mount(8) does. It does not enter the points themselves, since a share there may hang.
+func withoutLinks(points []string) (plain []string) {
+	const mostLinks = 40
+	for _, point := range points {
+		for links := 0; filepath.IsAbs(point) && links < mostLinks; links++ {
+			if parent, err := filepath.EvalSymlinks(filepath.Dir(point)); err == nil {
+				point = filepath.Join(parent, filepath.Base(point))
+			}
+			target, err := os.Readlink(point)
+			if err != nil {
+				break
+			}
+			if !filepath.IsAbs(target) {
+				target = filepath.Join(filepath.Dir(point), target)
+			}
+			point = filepath.Clean(target)
+		}
+		plain = append(plain, point)
+	}
+	return plain
 }
 
 // missing takes a folder for a mount point if it is listed, or if it is empty and lies in one of the usual folders.

@@ -34,6 +34,19 @@ func TestMountPointsWithoutTheirDisks(t *testing.T) {
 	}
 }
 
+func TestMountPointsAreNamedThroughLinks(t *testing.T) {
+	top := makeDirs(t, "var/mnt/backup", "var/disk")
+	for link, target := range map[string]string{"mnt": "var/mnt", "disk": top + "/var/disk", "chain": "disk", "loop": "loop"} {
+		if err := os.Symlink(target, filepath.Join(top, link)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got := withoutLinks([]string{top + "/mnt/backup", top + "/mnt", top + "/chain", top + "/loop", "none"})
+	if want := []string{top + "/var/mnt/backup", top + "/var/mnt", top + "/var/disk", top + "/loop", "none"}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func FuzzMountTable(f *testing.F) {
 	f.Add("UUID=1 /mnt/my\\040disk ext4 nofail 0 2\n")
 	f.Fuzz(func(t *testing.T, table string) {
