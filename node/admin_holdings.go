@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"holdfast/node/volume"
+	"holdfast/p2p"
 )
 
 const holdingsPath = "/holdings"
@@ -16,6 +17,9 @@ func (n *Node) serveHoldings(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
+	}
+	for i, u := range h.Uploads {
+		h.Uploads[i].Connected = n.host.PathTo(u.Device) != p2p.NoPath
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(h); err != nil {

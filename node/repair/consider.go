@@ -160,7 +160,7 @@ func (p *planner) ripe(s custody.Segment, f finding) bool {
 			nowhere++
 		}
 	}
-	return nowhere < len(f.lost) || p.waited(s.CID, f.there()) >= p.Grace/hurry
+	return nowhere < len(f.lost) || p.Prompt || p.waited(s.CID, f.there()) >= p.Grace/hurry
 }
 
 // task says who gets which row from where.

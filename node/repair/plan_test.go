@@ -208,6 +208,9 @@ func TestIncompleteCommits(t *testing.T) {
 		return 2 * time.Hour
 	}
 	none(t, v)
+	prompt := v
+	prompt.Prompt = true
+	only(t, prompt)
 	v.Waited = func(ident.CID, int) time.Duration { return 24 * time.Hour / hurry }
 	if task := only(t, v); !slices.Equal(task.To, []Place{{5, key('n', 5)}}) {
 		t.Errorf("task %+v", task)

@@ -50,6 +50,9 @@ type View struct {
 	// than one shard more waits a tenth of it.
 	Grace time.Duration
 
+	// Prompt says that rows which have never had a holder are not left to their writer first.
+	Prompt bool
+
 	Me       ident.PublicKey // operator for whom the plan is made; zero: for all of them
 	Stewards []Steward       // the vault's members
 	Turn     time.Duration   // how long a steward waits for each that comes before it

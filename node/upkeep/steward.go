@@ -44,6 +44,7 @@ type Steward struct {
 	segmentBackoff map[segmentOf]time.Time      // segments that were given up, until then
 	targetBackoff  map[target]time.Time         // new holders that failed, until then
 	operatorPause  map[operatorIn]operatorPause // operators of these
+	leastSpace     map[target]int64             // that seats have announced since they were last tried
 	queues         map[ident.CID]*queue         // by vault
 	settling       map[ident.CID]time.Time      // vaults that are only surveyed, until then
 	jobs           []repair.Job                 // that were found, and are not begun
@@ -158,6 +159,7 @@ func NewSteward(config StewardConfig) *Steward {
 	w.networks = members.NewScheduler(w.Volume, w.Log)
 	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]slowNetwork{}}
 	w.slowWork.crew.Report, w.slowWork.last = w.reportSlow, map[ident.CID][]repair.Job{}
+	w.leastSpace = map[target]int64{}
 	w.settling = map[ident.CID]time.Time{}
 	w.loop = bg.NewLoop("repair", w.every(), w.runOnce, bg.Jitter(w.every()/4), bg.Log(w.Log))
 	return w
@@ -291,6 +293,7 @@ func (w *Steward) forget(vaults []ident.CID) {
 		return !kept
 	}
 	maps.DeleteFunc(w.waits, func(v ident.CID, _ *waits) bool { return gone(v) })
+	maps.DeleteFunc(w.leastSpace, func(at target, _ int64) bool { return gone(at.vault) })
 	maps.DeleteFunc(w.queues, func(v ident.CID, _ *queue) bool { return gone(v) })
 	maps.DeleteFunc(w.slowWork.last, func(v ident.CID, _ []repair.Job) bool { return gone(v) })
 	maps.DeleteFunc(w.operatorPause, func(at operatorIn, p operatorPause) bool {

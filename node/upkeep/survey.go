@@ -83,6 +83,9 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	if err := s.look(ctx, charter); err != nil {
 		return nil, err
 	}
+	if v.Prompt {
+		s.endPausesWithRoom(vault, s.up())
+	}
 	s.offer(&v, in)
 	alive, err := s.elect(ctx, &v, charter)
 	if err != nil {
@@ -144,7 +147,7 @@ func (s *survey) view(in seen) repair.View {
 	holders, charter := in.custody.Holders(), in.chain.Current()
 	shut := s.Reads.shut(in.chain.ID(), s.Rules.After/copyPart)
 	return repair.View{
-		Custody: in.custody, Grace: s.Rules.After, Turn: s.Rules.turn, Me: s.Keys.Cert.Operator,
+		Custody: in.custody, Grace: s.Rules.After, Turn: s.Rules.turn, Me: s.Keys.Cert.Operator, Prompt: s.isOwnStore(charter),
 		Condition: func(h int) repair.Condition {
 			// A holder whom the charter does not admit any more serves what it has, until
 			// that is elsewhere.

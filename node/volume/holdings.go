@@ -2,9 +2,13 @@ package volume
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/book"
 	"holdfast/store"
 )
 
@@ -16,19 +20,33 @@ type Holdings struct {
 	// Leftovers are the shards that no certified entry names: those of backups that have failed or are still running.
 	Leftovers      int64     `json:"leftovers"`
 	LeftoversUntil time.Time `json:"leftovers_until,omitzero"` // when the last of them may be removed
+
+	Uploads []Upload `json:"uploads,omitempty"` // of the last hour
 }
+
+// Upload says that a device has sent shards lately.
+type Upload struct {
+	Vault     ident.CID       `json:"vault"`
+	Device    ident.PublicKey `json:"device"`
+	Open      bool            `json:"open"`      // some of them count among the leftovers
+	Connected bool            `json:"connected"` // the device still is; only the node knows that
+}
+
+// uploadLasts is how long after its last shard a backup may still be running, as while it passes unchanged files.
+const uploadLasts = time.Hour
 
 // Holdings reads the record of every shard.
 func (v *Volume) Holdings(ctx context.Context) (h Holdings, _ error) {
 	err := v.Use(ctx, func(p *Stores) error {
 		h.Logs = p.logged.Load()
-		return p.countLeftovers(ctx, &h)
+		return p.countLeftovers(ctx, &h, v.Now())
 	})
 	h.Volumes = v.Status(ctx)
 	return h, err
 }
 
-func (p *Stores) countLeftovers(ctx context.Context, h *Holdings) error {
+func (p *Stores) countLeftovers(ctx context.Context, h *Holdings, now time.Time) error {
+	uploads := map[book.Account]Upload{}
 	ofLogs := map[store.Key]bool{}
 	for _, vault := range p.Logs.Vaults() {
 		for _, c := range p.Logs.Pending(vault) {
@@ -39,7 +57,12 @@ func (p *Stores) countLeftovers(ctx context.Context, h *Holdings) error {
 		if err != nil {
 			return err
 		}
-		if e.Certified || e.Trashed || p.Certified(e.Key.Vault, e.Key.Segment) {
+		isNamed := e.Certified || e.Trashed || p.Certified(e.Key.Vault, e.Key.Segment)
+		if sent := ledger.Time(e.Until).Add(-book.Hold); now.Sub(sent) < uploadLasts && !ofLogs[e.Key] {
+			by := book.Account{Vault: e.Key.Vault, Device: e.Device}
+			uploads[by] = Upload{Vault: by.Vault, Device: by.Device, Open: uploads[by].Open || !isNamed}
+		}
+		if isNamed {
 			continue
 		}
 		if ofLogs[e.Key] {
@@ -50,5 +73,6 @@ func (p *Stores) countLeftovers(ctx context.Context, h *Holdings) error {
 			h.LeftoversUntil = ledger.Time(e.Until)
 		}
 	}
+	h.Uploads = slices.Collect(maps.Values(uploads))
 	return ctx.Err()
 }
