@@ -27,7 +27,7 @@ func (f Facts) StepText(s status.Step) string {
 		} else if s.Kind == status.StepWait {
 			return situation.AwaitRepair
 		}
-		return situation.MakeRoom
+		return f.Store.MakeRoom()
 	case status.StepAskOperators:
 		return "plug in the newest disks, and not older copies of them"
 	case status.StepRenewVotes, status.StepMove:
@@ -72,6 +72,7 @@ func (f Facts) inOwnWords(c concern.Concern) concern.Concern {
 	if !f.Store.Alone {
 		return c
 	}
+	c.Next = f.Store.WithLargerDisks(c.Next)
 	vault := "vault " + f.Name
 	switch c.Kind {
 	case NoBackups:

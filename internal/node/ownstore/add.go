@@ -1,7 +1,6 @@
 package ownstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,33 +10,45 @@ import (
 	"holdfast/internal/format/seats"
 )
 
-// Add gives the store one more folder. Seats move there until they are evenly spread; if none has to, the folder adds
-// space to a seat. Tell hears of each step. The same call finishes one that was interrupted.
-func (s Store) Add(ctx context.Context, path string, tell func(string)) error {
+// Addition says what one more folder is to hold.
+type Addition struct {
+	Path     string
+	Seats    []int // the numbers of those that move there
+	VolumeOf int   // the seat to which it adds space, if none moves; else 0
+}
+
+// Add gives the store one more folder. Tell hears of each step. The same call finishes one that was interrupted.
+func (s Store) Add(ctx context.Context, a Addition, tell func(string)) error {
 	return s.change(ctx, func(l seats.Layout) error {
-		for _, seat := range l.Active() {
-			if err := checkSeat(l, seat); err != nil {
-				return err
-			}
-		}
-		if len(l.Active()) == 0 {
-			return errors.New("all seats of the store are handed over")
+		if err := CheckExtensible(l); err != nil {
+			return err
 		}
 		e := &edit{Store: s, l: l, tell: tell}
-		f, err := e.admit(path, seats.Folder{})
+		f, err := e.admit(a.Path, seats.Folder{})
 		if err != nil || f.VolumeOf > 0 {
 			return err
 		}
-		for seat, found := nextToMove(e.l, f); found; seat, found = nextToMove(e.l, f) {
+		for _, seat := range slices.Backward(e.l.Active()) {
+			if !slices.Contains(a.Seats, seat.Number) || seat.Folder == f.ID {
+				continue
+			}
 			if err := e.move(ctx, seat, f); err != nil {
 				return err
 			}
 		}
-		if len(e.l.In(f)) > 0 {
+		if len(e.l.In(f)) > 0 || a.VolumeOf == 0 {
 			return e.removeMoved()
 		}
-		return e.addVolume(ctx, f)
+		return e.addVolume(ctx, f, e.l.Seats[a.VolumeOf-1])
 	})
+}
+
+// CheckExtensible returns nil if a store has seats, and all are there.
+func CheckExtensible(l seats.Layout) error {
+	if len(l.Active()) == 0 {
+		return errors.New("all seats of the store are handed over")
+	}
+	return CheckPresent(l)
 }
 
 // edit is a change of the folders while it is under way. Each of its steps ends with a layout that works.
@@ -57,24 +68,37 @@ func without(l seats.Layout, f seats.Folder) []seats.Folder {
 	return slices.DeleteFunc(slices.Clone(l.Folders), func(other seats.Folder) bool { return other.ID == f.ID })
 }
 
-// admit makes a path a folder of the store, unless it is one. It may be the path of a folder that is leaving.
-func (e *edit) admit(path string, leaving seats.Folder) (seats.Folder, error) {
-	staying := e.l
-	staying.Folders = without(e.l, leaving)
+// Candidate returns the folder that a path is or would become, or why it cannot. The path may be that of a folder
+// which is leaving. It leaves nothing there.
+func (s Store) Candidate(l seats.Layout, path string, leaving seats.Folder) (seats.Folder, error) {
+	staying := l
+	staying.Folders = without(l, leaving)
 	if f, found := FolderAt(staying, path); found {
-		return f, CheckFolder(e.l, f)
+		isTaken := f.VolumeOf > 0 && leaving.ID != "" || leaving.VolumeOf > 0 && len(l.In(f)) > 0
+		if isTaken {
+			return f, fmt.Errorf("%s %w: the store uses it already", f.Path, ErrUnfit)
+		}
+		return f, CheckFolder(l, f)
 	}
-	if err := e.checkFit(staying, path); err != nil {
+	if err := checkVacant(path); err != nil && !wasBegun(l, seats.Folder{Path: path}) {
 		return seats.Folder{}, err
 	}
-	f := newFolder(e.l, path)
-	if e.wasBegun(f) {
+	if err := s.checkFit(staying, path); err != nil {
+		return seats.Folder{}, err
+	}
+	return newFolder(l, path), nil
+}
+
+// admit makes a path a folder of the store, unless it is one.
+func (e *edit) admit(path string, leaving seats.Folder) (seats.Folder, error) {
+	f, err := e.Candidate(e.l, path, leaving)
+	if _, isKnown := e.l.Folder(f.ID); err != nil || isKnown {
+		return f, err
+	}
+	if wasBegun(e.l, f) {
 		if err := os.RemoveAll(f.Dir()); err != nil {
 			return f, err
 		}
-	}
-	if err := checkVacant(path); err != nil {
-		return f, err
 	}
 	if err := e.furnish(e.l, f); err != nil {
 		return f, err
@@ -84,46 +108,14 @@ func (e *edit) admit(path string, leaving seats.Folder) (seats.Folder, error) {
 }
 
 // wasBegun reports whether an interrupted admit has left its files at a folder's path. They hold no data.
-func (e *edit) wasBegun(f seats.Folder) bool {
+func wasBegun(l seats.Layout, f seats.Folder) bool {
 	found, err := seats.ReadFile(f.Dir())
 	_, wasAdmitted := found.Folder(found.Here)
 	holdsData := hasRun(f) || exists(volumePath(f))
-	return err == nil && found.Store == e.l.Store && !wasAdmitted && !holdsData
+	return err == nil && found.Store == l.Store && !wasAdmitted && !holdsData
 }
 
-// nextToMove returns a seat whose move to a folder spreads the seats more evenly: over the disks, or else over the
-// folders of one disk.
-func nextToMove(l seats.Layout, to seats.Folder) (seats.Seat, bool) {
-	crowded := slices.DeleteFunc(l.Active(), func(seat seats.Seat) bool {
-		from := l.FolderOf(seat)
-		if from.Disk == to.Disk {
-			return len(l.In(from)) <= len(l.In(to))+1
-		}
-		return len(l.OnDisk(from.Disk)) <= len(l.OnDisk(to.Disk))+1
-	})
-	if len(crowded) == 0 {
-		return seats.Seat{}, false
-	}
-	return slices.MaxFunc(crowded, func(a, b seats.Seat) int {
-		return cmp.Or(compareLoad(l, l.FolderOf(a), l.FolderOf(b)), a.Number-b.Number)
-	}), true
-}
-
-// usersOf returns the seats that have data on a disk.
-func usersOf(l seats.Layout, disk int) []seats.Seat {
-	return slices.DeleteFunc(l.Active(), func(seat seats.Seat) bool {
-		hasVolume := slices.ContainsFunc(l.Folders, func(f seats.Folder) bool { return f.Disk == disk && f.VolumeOf == seat.Number })
-		return l.FolderOf(seat).Disk != disk && !hasVolume
-	})
-}
-
-// addVolume prefers a seat that uses the disk already, so that the loss of that disk harms no further seat.
-func (e *edit) addVolume(ctx context.Context, f seats.Folder) error {
-	among := usersOf(e.l, f.Disk)
-	if len(among) == 0 {
-		among = e.l.Active()
-	}
-	seat := smallestSeat(e.l, among)
+func (e *edit) addVolume(ctx context.Context, f seats.Folder, seat seats.Seat) error {
 	e.tell(fmt.Sprintf("adding the space of %s to %s", f.Path, seat.Name()))
 	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
 		f.VolumeOf = seat.Number

@@ -10,38 +10,56 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/diskspace"
 	"holdfast/node/settings"
 )
 
 // copyTree copies a stopped node's folder or a volume, in place of an unfinished copy. All is on the disk when it returns.
-func copyTree(ctx context.Context, from, to string) (size int64, err error) {
-	if size, err = sizeOf(from); err != nil {
-		return 0, err
+func (e *edit) copyTree(ctx context.Context, from, to string) error {
+	size, err := sizeOf(from)
+	if err != nil {
+		return err
 	}
 	if err := os.RemoveAll(to); err != nil {
-		return 0, err
+		return err
 	}
 	if free := diskspace.Free(filepath.Dir(to)); free < size+leastRoom {
-		return 0, fmt.Errorf("%s has %s free, and needs %s", filepath.Dir(to), prose.FormatSize(free), prose.FormatSize(size+leastRoom))
+		return fmt.Errorf("%s has %s free, and needs %s", filepath.Dir(to), prose.FormatSize(free), prose.FormatSize(size+leastRoom))
 	}
-	if err := copyDir(ctx, from, to); err != nil {
-		return 0, errors.Join(err, os.RemoveAll(to))
+	var c copier
+	if err := c.copyDir(ctx, from, to); err != nil {
+		return errors.Join(err, os.RemoveAll(to))
 	}
-	return size, atomicfile.SyncDir(filepath.Dir(to))
+	if c.damaged > 0 {
+		e.tell(fmt.Sprintf("bad sectors have damaged %s in %s; to have that found and mended soon: holdfast check --read-data", prose.Plural(c.damaged, "file"), from))
+	}
+	return atomicfile.SyncDir(filepath.Dir(to))
 }
 
+// Sizes returns, by seat, the bytes that a move would copy; 0 for one that cannot be read.
+func Sizes(l seats.Layout) (all [seats.Count]int64) {
+	for _, seat := range Present(l) {
+		all[seat.Number-1], _ = sizeOf(l.NodeDir(seat)) // its move reports that
+	}
+	return all
+}
+
+// sizeOf leaves out what a running node deletes meanwhile.
 func sizeOf(dir string) (size int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		info, err := entry.Info()
+		var info fs.FileInfo
 		if err == nil {
+			info, err = entry.Info()
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		} else if err == nil {
 			size += info.Size()
 		}
 		return err
@@ -49,7 +67,10 @@ func sizeOf(dir string) (size int64, err error) {
 	return size, err
 }
 
-func copyDir(ctx context.Context, from, to string) error {
+// copier counts the shards that it could not read whole.
+type copier struct{ damaged int }
+
+func (c *copier) copyDir(ctx context.Context, from, to string) error {
 	entries, err := os.ReadDir(from)
 	if err != nil {
 		return err
@@ -62,9 +83,9 @@ func copyDir(ctx context.Context, from, to string) error {
 		switch {
 		case strings.HasSuffix(source, filepath.FromSlash(settings.LockName)): // Windows lets none read it while it is held
 		case entry.IsDir():
-			err = copyDir(ctx, source, target)
+			err = c.copyDir(ctx, source, target)
 		case entry.Type().IsRegular():
-			err = copyFile(source, target)
+			err = c.copyFile(source, target)
 		default:
 			err = fmt.Errorf("%s is neither a file nor a folder", source)
 		}
@@ -76,7 +97,7 @@ func copyDir(ctx context.Context, from, to string) error {
 }
 
 // copyFile keeps the file's time, by which a node may judge its age.
-func copyFile(from, to string) error {
+func (c *copier) copyFile(from, to string) error {
 	source, err := os.Open(from)
 	if err != nil {
 		return err
@@ -91,5 +112,9 @@ func copyFile(from, to string) error {
 		return err
 	}
 	_, err = io.Copy(target, source)
+	if errors.Is(err, syscall.EIO) && holdsShard(from) {
+		c.damaged++
+		err = salvage(target, source, info.Size())
+	}
 	return errors.Join(err, target.Sync(), target.Close(), os.Chtimes(to, time.Time{}, info.ModTime()))
 }

@@ -3,12 +3,14 @@ package ownstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
+	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
 
@@ -46,7 +48,7 @@ func (s Store) unfinished() seats.Layout {
 	if err != nil || f.Generation > 0 {
 		return seats.Layout{}
 	}
-	f.Folders = slices.DeleteFunc(f.Folders, func(one seats.Folder) bool { return !exists(markOf(one)) || hasRun(one) })
+	f.Folders = slices.DeleteFunc(f.Folders, func(one seats.Folder) bool { return !exists(one.Mark()) || hasRun(one) })
 	return f.Layout
 }
 
@@ -85,7 +87,7 @@ func (s Store) fetchKeys(l seats.Layout) (failed error) {
 	for _, f := range l.Folders {
 		err := CheckFolder(l, f)
 		if err == nil {
-			err = copyKeys(f.Dir(), seats.HomeDir(s.Home))
+			err = s.keysFrom(f)
 		}
 		if err == nil {
 			return nil
@@ -93,4 +95,13 @@ func (s Store) fetchKeys(l seats.Layout) (failed error) {
 		failed = errors.Join(failed, err)
 	}
 	return failed
+}
+
+func (s Store) keysFrom(f seats.Folder) error {
+	for _, k := range allKeys() {
+		if _, _, err := identity.ReadKeyFile(k.in(f.Dir()), k.kind); err != nil {
+			return ObstacleError{f.Path, fmt.Errorf("%s %w: %w", f.Path, ErrDamaged, err)}
+		}
+	}
+	return copyKeys(f.Dir(), seats.HomeDir(s.Home))
 }

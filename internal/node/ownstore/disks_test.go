@@ -41,11 +41,15 @@ func (h *history) change() {
 	l, err := h.Layout()
 	must(h.t, err)
 	r := Replacement{Old: l.Folders[h.random.IntN(len(l.Folders))], Path: h.t.TempDir()}
+	if other := l.FolderOf(l.Seats[h.random.IntN(seats.Count)]); other != r.Old {
+		r.To = map[int]seats.Folder{1 + h.random.IntN(seats.Count): other}
+	}
 	h.paths = append(h.paths, r.Path)
 	run := func(ctx context.Context, tell func(string)) error { return h.Replace(ctx, r, tell) }
 	switch h.random.IntN(3) {
 	case 0:
-		run = func(ctx context.Context, tell func(string)) error { return h.Add(ctx, r.Path, tell) }
+		a := Addition{Path: r.Path, Seats: h.random.Perm(seats.Count + 1)[:h.random.IntN(3)], VolumeOf: 1 + h.random.IntN(seats.Count)}
+		run = func(ctx context.Context, tell func(string)) error { return h.Add(ctx, a, tell) }
 	case 1:
 		r.Lost = l.In(r.Old)
 		for _, seat := range r.Lost {
@@ -148,11 +152,5 @@ func TestSeatsAreSpreadOverDisksBeforeFolders(t *testing.T) {
 	l := spread(seats.Layout{Folders: []seats.Folder{{ID: "a", Disk: 1}, {ID: "b", Disk: 1}, {ID: "c", Disk: 2}}})
 	if n := len(l.OnDisk(1)); n != 2 {
 		t.Errorf("disk 1 has %d seats", n)
-	}
-	if seat, found := nextToMove(l, seats.Folder{ID: "d", Disk: 1}); found {
-		t.Errorf("%s would become the third on one disk", seat.Name())
-	}
-	if seat, _ := nextToMove(l, seats.Folder{ID: "d", Disk: 3}); seat.Folder != "c" {
-		t.Errorf("a new disk gets %+v", seat)
 	}
 }

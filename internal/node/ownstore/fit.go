@@ -87,20 +87,14 @@ func onlyUnmappable(err error) error {
 	return nil
 }
 
-// checkVacant refuses a path at which any store has left files.
-func checkVacant(path string) error {
-	dir := seats.Folder{Path: path}.Dir()
-	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
-		return fmt.Errorf("%s %w: %s is in the way; move it aside, or delete it if you are sure", path, ErrUnfit, dir)
-	}
-	return nil
-}
-
 // CheckRoom returns nil if every seat can take so many more bytes after a replacement.
 func CheckRoom(l seats.Layout, r Replacement, perSeat int64) error {
 	successor := newFolder(l, r.Path)
 	successor.ID = r.Old.ID
 	l.Folders = append(without(l, r.Old), successor)
+	for number, f := range r.To {
+		l.Seats[number-1].Folder = f.ID
+	}
 	for _, f := range l.Folders {
 		needed := int64(0)
 		for _, seat := range l.In(f) {

@@ -16,9 +16,6 @@ import (
 	"holdfast/node/settings"
 )
 
-// markOf is an empty file whose name says which folder this is. No bad sector in a file can change that.
-func markOf(f seats.Folder) string { return filepath.Join(f.Dir(), "folder-"+f.ID) }
-
 // CheckFolder returns nil if a folder of a layout is at its path. It gives a silent disk its minute, and then
 // returns diskwait.ErrHung.
 //
@@ -35,7 +32,7 @@ func checkFolderWithin(l seats.Layout, f seats.Folder, patience time.Duration) e
 
 // findFolder is CheckFolder without a limit of time.
 func findFolder(l seats.Layout, f seats.Folder) error {
-	_, err := os.Lstat(markOf(f))
+	_, err := os.Lstat(f.Mark())
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -99,7 +96,7 @@ func (s Store) furnish(l seats.Layout, f seats.Folder) error {
 	if err := os.MkdirAll(f.Dir(), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(markOf(f), nil, 0o600); err != nil {
+	if err := os.WriteFile(f.Mark(), nil, 0o600); err != nil {
 		return err
 	}
 	if err := writeLayout(l, f); err != nil {

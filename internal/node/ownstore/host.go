@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/diskshare"
 	"holdfast/internal/ondemand"
+	"holdfast/internal/system/diskwait"
 	"holdfast/node"
 	"holdfast/node/settings"
 )
@@ -86,6 +87,7 @@ type runner struct {
 	volumes []seats.Folder
 	failed  time.Time
 	sized   time.Time // when its capacity was last compared with its disks
+	stamp   int64
 }
 
 func nodeLock(l seats.Layout, seat seats.Seat) string {
@@ -108,7 +110,7 @@ func (r *runner) follow(ctx context.Context, l seats.Layout) {
 		}
 	}
 	if r.end != nil && time.Since(r.sized) >= sizeEvery {
-		r.sized = time.Now()
+		r.sized, r.stamp = time.Now(), r.store.noteStamp(l, seat, r.stamp)
 		if err := followDisks(ctx, l, seat); err != nil {
 			r.store.log().Debug("a seat keeps its capacity for now", "seat", seat.Name(), "error", err)
 		}
@@ -157,7 +159,14 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 			log.Warn("the node has not stopped cleanly", "error", err)
 		}
 	})
-	r.end = func() { cancel(); running.Wait() }
+	r.end = func() {
+		cancel()
+		running.Wait()
+		if checkFolderWithin(l, l.FolderOf(seat), diskwait.Glance) == nil {
+			s.noteStamp(l, seat, r.stamp)
+		}
+		r.stamp = 0
+	}
 	r.lock = identify(nodeLock(l, seat))
 	r.listen = listenOf(l, seat)
 	r.volumes = volumeFolders(l, seat)

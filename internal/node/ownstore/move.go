@@ -22,7 +22,7 @@ func (e *edit) move(ctx context.Context, seat seats.Seat, to seats.Folder) error
 	next.Generation++
 	moved := next.Seats[seat.Number-1]
 	err := e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
-		if _, err := copyTree(ctx, e.l.NodeDir(seat), next.NodeDir(moved)); err != nil {
+		if err := e.copyTree(ctx, e.l.NodeDir(seat), next.NodeDir(moved)); err != nil {
 			return err
 		}
 		dir, capacity := next.NodeDir(moved), capacityOf(to)

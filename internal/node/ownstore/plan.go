@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
@@ -20,7 +19,11 @@ type Plan struct {
 	New     bool    // the store is still to be made
 	Adopted bool    // the store exists, and is new to this home
 	Unused  []error // why some of the folders are left out
+	Moved   []Move  // the folders that this home has known under other paths
 }
+
+// Move is a folder's change of path.
+type Move struct{ From, To string }
 
 // Plan looks at one or more absolute paths: new folders, or those of a store, wherever they are mounted now.
 func (s Store) Plan(paths []string) (p Plan, err error) {
@@ -33,7 +36,7 @@ func (s Store) Plan(paths []string) (p Plan, err error) {
 			hung = append(hung, err)
 		}
 		if errors.Is(err, fs.ErrPermission) {
-			return p, fmt.Errorf("%s %w: %w", path, ErrUnfit, err)
+			return p, denied(path, err)
 		}
 		if err != nil {
 			continue
@@ -43,12 +46,15 @@ func (s Store) Plan(paths []string) (p Plan, err error) {
 		}
 		l = l.Newest(f.Layout)
 	}
+	if len(hung) == 0 {
+		addByMark(l, paths, found)
+	}
 	if err := checkOneHistory(l, paths, found); err != nil {
 		return p, err
 	}
 	switch {
 	case l.Store != "":
-		p, err = planExisting(Plan{Layout: l.Watched(s.Home), Adopted: unknown != nil}, paths, found)
+		p, err = s.planExisting(Plan{Layout: l.Watched(s.Home), Adopted: unknown != nil}, paths, found)
 	case len(hung) > 0:
 		err = errors.Join(hung...)
 	case errors.Is(unknown, seats.ErrNone):
@@ -60,6 +66,15 @@ func (s Store) Plan(paths []string) (p Plan, err error) {
 		err = fmt.Errorf("%w: %s", ErrJoined, own.Name)
 	}
 	return p, err
+}
+
+// addByMark finds the folders whose own copy of the layout is damaged. Their seats write a new one when they start.
+func addByMark(l seats.Layout, paths []string, found map[string]seats.File) {
+	for _, path := range paths {
+		if f, isOurs := l.HeldBy(path); isOurs && found[path].Store == "" {
+			found[path] = seats.File{Here: f.ID, Layout: l}
+		}
+	}
 }
 
 // checkOneHistory names the two sides, if some folders do not follow the newest layout's history.
@@ -80,7 +95,7 @@ func checkOneHistory(l seats.Layout, paths []string, found map[string]seats.File
 	return fmt.Errorf("%s and %s %w", strings.Join(others, " with "), side, seats.ErrDiverged)
 }
 
-func planExisting(p Plan, paths []string, found map[string]seats.File) (Plan, error) {
+func (s Store) planExisting(p Plan, paths []string, found map[string]seats.File) (Plan, error) {
 	seen := map[string]string{}
 	for _, path := range paths {
 		f, holdsStore := found[path]
@@ -96,21 +111,21 @@ func planExisting(p Plan, paths []string, found map[string]seats.File) (Plan, er
 			return p, fmt.Errorf("%s %w", path, ErrForeign)
 		case !isCurrent:
 			p.Unused = append(p.Unused, fmt.Errorf("the folder in %s %w", path, ErrSuperseded))
-		case isCopy(known, path) && (!p.Adopted || seen[f.Here] != ""):
-			return p, fmt.Errorf("%s %w: it is a copy of %s", path, ErrUnfit, known.Path)
 		default:
+			if err := checkOnly(p.Layout, known, path, p.Adopted && seen[f.Here] == ""); err != nil {
+				return p, err
+			}
+			if !p.Adopted && placeOf(p.Layout, known) != resolved(path) {
+				if !s.AcceptsOlder && s.isOlder(p.Layout, known, path) {
+					return p, ObstacleError{path, fmt.Errorf("%s %w %s, and lacks later backups", path, ErrOlder, known.Path)}
+				}
+				p.Moved = append(p.Moved, Move{known.Path, path})
+			}
 			p.Layout = p.WithPath(f.Here, path)
 			seen[f.Here] = path
 		}
 	}
 	return p, nil
-}
-
-// isCopy reports whether a folder that was found at a path is also still at its known one.
-func isCopy(known seats.Folder, path string) bool {
-	there, gone := os.Stat(markOf(known))
-	here, err := os.Stat(markOf(seats.Folder{ID: known.ID, Path: path}))
-	return gone == nil && err == nil && !os.SameFile(here, there)
 }
 
 func (s Store) planNew(paths []string) (Plan, error) {
@@ -120,11 +135,11 @@ func (s Store) planNew(paths []string) (Plan, error) {
 	l := seats.Layout{Store: randomID(4)}
 	unfinished := s.unfinished()
 	for _, path := range paths {
-		if err := s.checkFit(l, path); err != nil {
-			return Plan{}, err
-		}
 		_, wasBegun := FolderAt(unfinished, path)
 		if err := checkVacant(path); err != nil && !wasBegun {
+			return Plan{}, err
+		}
+		if err := s.checkFit(l, path); err != nil {
 			return Plan{}, err
 		}
 		l.Folders = append(l.Folders, newFolder(l, path))

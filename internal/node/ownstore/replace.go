@@ -17,6 +17,16 @@ type Replacement struct {
 	Old  seats.Folder
 	Path string       // of the new folder; that of the old one if it is gone
 	Lost []seats.Seat // those of Old that are remade empty; the others are moved
+
+	To map[int]seats.Folder // by number, the seats that go to a folder which the store has, and not to Path
+}
+
+// targetOf returns where a seat goes, given the folder at Path.
+func (r Replacement) targetOf(seat seats.Seat, successor seats.Folder) seats.Folder {
+	if f, found := r.To[seat.Number]; found {
+		return f
+	}
+	return successor
 }
 
 // Replace takes a folder out of the store for good. It leaves what a lost seat has there untouched. A remade seat votes
@@ -31,15 +41,19 @@ func (s Store) Replace(ctx context.Context, r Replacement, tell func(string)) er
 		if err != nil {
 			return err
 		}
-		if f.VolumeOf > 0 || r.Old.VolumeOf > 0 && len(l.In(f)) > 0 {
-			return fmt.Errorf("%s %w: the store uses it already", f.Path, ErrUnfit)
-		}
 		for _, seat := range l.In(r.Old) {
 			step := e.move
 			if slices.ContainsFunc(r.Lost, func(lost seats.Seat) bool { return lost.Number == seat.Number }) {
 				step = e.remake
 			}
-			if err := step(ctx, seat, f); err != nil {
+			to := r.targetOf(seat, f)
+			if _, isCurrent := e.l.Folder(to.ID); !isCurrent {
+				return fmt.Errorf("the folder in %s %w", to.Path, ErrSuperseded)
+			}
+			if err := CheckFolder(e.l, to); err != nil {
+				return err
+			}
+			if err := step(ctx, seat, to); err != nil {
 				return err
 			}
 		}
@@ -73,6 +87,7 @@ func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) err
 				return err
 			}
 		}
+		_ = os.Remove(e.stampFile(seat)) // there may be none
 		if err := e.makeNode(e.l, seat); err != nil {
 			return err
 		}
@@ -89,7 +104,7 @@ func (e *edit) replaceVolume(ctx context.Context, old, f seats.Folder) error {
 	e.tell(fmt.Sprintf("giving %s the space of %s", seat.Name(), f.Path))
 	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
 		if CheckFolder(e.l, old) == nil && exists(volumePath(old)) {
-			if _, err := copyTree(ctx, volumePath(old), volumePath(f)); err != nil {
+			if err := e.copyTree(ctx, volumePath(old), volumePath(f)); err != nil {
 				return err
 			}
 		}

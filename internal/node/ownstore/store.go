@@ -31,6 +31,8 @@ type Store struct {
 	Home string
 	Now  func() time.Time // time.Now if nil
 	Log  *slog.Logger     // of nodes that run in this process; silent if nil
+
+	AcceptsOlder bool // Plan takes a folder under a new path even if it is an older copy
 }
 
 // Layout returns the newest layout, or seats.ErrNone.

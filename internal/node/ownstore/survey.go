@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/mounts"
@@ -145,4 +146,13 @@ func useOf(h volume.Holdings, name string) Use {
 		u.Leftovers = int64(float64(h.Leftovers) * float64(u.Stored) / float64(total))
 	}
 	return u
+}
+
+// Uploads returns the devices that have sent shards of a vault lately, and are still connected to some seat.
+func Uploads(ctx context.Context, l seats.Layout, vault ident.CID) []volume.Upload {
+	all := fan.Map(Present(l), fan.All, func(seat seats.Seat) []volume.Upload {
+		h, _ := node.AskHoldings(ctx, l.NodeDir(seat)) // a backup sends to the other seats too
+		return h.Uploads
+	})
+	return slices.DeleteFunc(slices.Concat(all...), func(u volume.Upload) bool { return u.Vault != vault || !u.Connected })
 }

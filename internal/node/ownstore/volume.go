@@ -1,7 +1,6 @@
 package ownstore
 
 import (
-	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -52,16 +51,4 @@ func attachVolumes(ctx context.Context, l seats.Layout, seat seats.Seat, c setti
 		}
 	}
 	return nil
-}
-
-// smallestSeat returns the seat that has the least space. Every seat stores the same amount, so it fills first.
-func smallestSeat(l seats.Layout, among []seats.Seat) seats.Seat {
-	room := func(seat seats.Seat) int64 {
-		free := freeIn(l.FolderOf(seat))
-		for _, f := range volumeFolders(l, seat) {
-			free += freeIn(f)
-		}
-		return free
-	}
-	return slices.MinFunc(among, func(a, b seats.Seat) int { return cmp.Compare(room(a), room(b)) })
 }

@@ -79,3 +79,48 @@ func TestFriendsKeepAVaultReadable(t *testing.T) {
 		t.Errorf("%+v: %s", s, s.Next())
 	}
 }
+
+func TestNoNewStartWhileTheDataCanBeRead(t *testing.T) {
+	// Each disk works, is gone, is gone but mounted elsewhere, is read-only, or has lost its seats' files.
+	const states = "wgmrl"
+	for code := range len(states) * len(states) {
+		home, l, ch := twoDisks(t)
+		disks := string([]byte{states[code%len(states)], states[code/len(states)]})
+		for i, seat := range l.Seats {
+			var err error
+			switch disks[i%2] {
+			case 'g', 'm':
+				err = os.RemoveAll(l.FolderOf(seat).Dir())
+			case 'r':
+				err = os.WriteFile(seats.FailureFile(home, seat), []byte("read-only file system"), 0o600)
+			case 'l':
+				err = os.Remove(l.NodeDir(seat))
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := Of(home, ch)
+		for i := range s.Folders {
+			if disks[i] == 'm' {
+				s.Folders[i].FoundAt = []string{"elsewhere"}
+			}
+		}
+		want := "--start-over"
+		switch {
+		case disks == "ww":
+			continue
+		case strings.Contains(disks, "m"):
+			want = "store add elsewhere"
+		case strings.Contains(disks, "w"):
+			want = "store replace"
+		case strings.Contains(disks, "r"):
+			want = "recover --offline"
+		}
+		for _, said := range []string{s.Next(), strings.Join(s.WayOut(), "; ")} {
+			if !strings.Contains(said, want) || strings.Contains(said, "--start-over") != (want == "--start-over") {
+				t.Errorf("%s: %q, and not %q", disks, said, want)
+			}
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -38,6 +37,10 @@ type Folder struct {
 	Free  int64  // bytes; 0 if the folder cannot be reached
 
 	Reserved int64 // the part of Free that backups leave
+
+	FoundAt []string // where a Missing one is mounted now; several are copies of each other
+
+	homes, emptied []string // the Seats that have their own folders there, and those of them whose files are gone
 }
 
 // Store is the part of this machine's store that one vault uses. The zero value is that of a vault which uses none.
@@ -47,6 +50,7 @@ type Store struct {
 	// Elsewhere says that all seats are in the store of one other machine. There are no Folders then.
 	Elsewhere bool
 
+	layout  seats.Layout
 	members int
 	home    string
 	vault   ident.CID
@@ -64,7 +68,7 @@ func Of(home string, ch ledger.Charter) Store {
 		})}
 	}
 	own := slices.DeleteFunc(l.Active(), func(seat seats.Seat) bool { return !isMember(ch, l, seat) })
-	s := Store{Alone: len(own) > 0 && len(own) == len(ch.Members), members: len(ch.Members), home: home, vault: ch.ID()}
+	s := Store{Alone: len(own) > 0 && len(own) == len(ch.Members), layout: l, members: len(ch.Members), home: home, vault: ch.ID()}
 	for _, f := range l.Folders {
 		here := slices.DeleteFunc(slices.Clone(own), func(seat seats.Seat) bool { return seat.Folder != f.ID && seat.Number != f.VolumeOf })
 		if len(here) > 0 {
@@ -73,7 +77,12 @@ func Of(home string, ch ledger.Charter) Store {
 				found = Folder{Path: f.Path, Fault: Hung}
 			}
 			for _, seat := range here {
-				found.Seats = append(found.Seats, seat.Name())
+				if found.Seats = append(found.Seats, seat.Name()); seat.Folder == f.ID {
+					found.homes = append(found.homes, seat.Name())
+				}
+			}
+			if found.Fault == Missing {
+				found.FoundAt = l.Find(f)
 			}
 			s.Folders = append(s.Folders, found)
 		}
@@ -112,8 +121,11 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 		return found
 	}
 	for _, seat := range l.In(f) {
-		if _, err := os.Lstat(l.NodeDir(seat)); err != nil {
+		if _, err := os.Lstat(l.NodeDir(seat)); errors.Is(err, fs.ErrNotExist) {
 			found.Fault, found.Why = Failing, seat.Name()+" has lost its files"
+			found.emptied = append(found.emptied, seat.Name())
+		} else if err != nil {
+			found.Fault, found.Why = Failing, err.Error()
 		} else if why := seats.Failure(home, seat); strings.Contains(why, fs.ErrPermission.Error()) {
 			found.Fault = Denied
 		} else if why != "" {
@@ -124,7 +136,7 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 }
 
 func reach(l seats.Layout, f seats.Folder) (_ Fault, why string) {
-	_, err := os.Lstat(filepath.Join(f.Dir(), "folder-"+f.ID))
+	_, err := os.Lstat(f.Mark())
 	switch {
 	case err == nil:
 		return "", ""

@@ -18,10 +18,10 @@ const (
 	// AwaitRepair is the next step for spare data that is missing from folders which work.
 	AwaitRepair = "leave the store running while it rebuilds the data, then: holdfast status"
 	// MakeRoom is the next step for a store that is full.
-	MakeRoom = "holdfast store free shows what can be deleted today; or delete other files on that disk, or add one: holdfast store add DIR"
+	MakeRoom = "holdfast store free shows what can be deleted today; or delete other files on that disk, or " + AddDisk
 	// MakeRoomForBuckets is the next step for a store that takes no more objects.
 	MakeRoomForBuckets = "delete objects, and have their space today: holdfast bucket forget --older-than AGE --now --phrase-file KIT; " +
-		"or delete other files on that disk, or add one: holdfast store add DIR"
+		"or delete other files on that disk, or " + AddDisk
 )
 
 // Cause says what is wrong with the folders. Where nothing shows, it is what remains to be said of a store that has
@@ -31,7 +31,10 @@ func (s Store) Cause() string {
 		return "the machine with the store does not answer, or lacks a disk"
 	}
 	var causes []string
-	if gone := s.with(Missing); len(gone) == 1 {
+	for _, f := range s.Moved() {
+		causes = append(causes, "the disk with "+f.Path+" seems to be in "+prose.Some(f.FoundAt)+" now")
+	}
+	if gone := slices.DeleteFunc(s.with(Missing), func(f Folder) bool { return len(f.FoundAt) > 0 }); len(gone) == 1 {
 		causes = append(causes, "the disk with "+gone[0].Path+" is missing")
 	} else if len(gone) > 1 {
 		causes = append(causes, "the disks with "+prose.Some(pathsOf(gone))+" are missing")
@@ -70,9 +73,12 @@ func (s Store) Next() string {
 	if len(faulty) == 0 {
 		return "restart it with holdfast store stop, and try again; the log is " + filepath.Join(seats.HomeDir(s.home), "log") + ", or that of its service"
 	}
+	if len(s.Moved()) > 0 {
+		return s.takeUpMoved()
+	}
 	switch f := faulty[0]; f.Fault {
 	case Denied:
-		return "run the command as the user who made the store, or give this one " + filepath.Join(f.Path, seats.Subfolder) + " and all in it"
+		return GiveAccess(f.Path)
 	case Hidden:
 		return "give the service access to that disk; or let commands run the store themselves: " + NoService
 	case Replaced:
@@ -80,22 +86,39 @@ func (s Store) Next() string {
 	case Hung:
 		return "check the cable or the server of " + f.Path + "; if the disk is broken" + s.ifDead()
 	case Failing:
+		if paths := s.Salvageable(); paths != nil && !s.Readable() {
+			return "correct that, and try again; the backups can be read as they are: " + ReadOffline(paths...)
+		}
 		return "correct that, and try again; if the disk is broken" + s.ifDead()
 	}
-	return "plug in the disk with " + prose.Some(pathsOf(s.with(Missing))) + "; if it is dead" + s.ifDead()
+	elsewhere := prose.Mark(!s.Readable(), "; if it has another path now: holdfast store add DIR")
+	return "plug in the disk with " + prose.Some(pathsOf(s.with(Missing))) + elsewhere + "; if it is dead" + s.ifDead()
 }
 
 func (s Store) ifDead() string {
 	if s.Readable() {
 		return ": " + s.WayOut()[0]
 	}
+	if paths := s.Salvageable(); paths != nil {
+		return ", read what is there: " + ReadOffline(paths...)
+	}
 	isPluggedIn := len(s.with(Missing)) < len(s.Faulty())
 	return ", " + prose.Mark(isPluggedIn, "unplug it, and ") + "start over on a new one: " + s.WayOut()[0]
 }
 
-// WayOut returns the commands that get backups going again if the faulty folders are gone for good.
+// WayOut returns the commands that get backups going again if the faulty folders are gone for good. While their data is
+// within reach, it returns those that lead to the data.
 func (s Store) WayOut() (commands []string) {
+	for _, f := range s.Moved() {
+		commands = append(commands, TakeUp(f.FoundAt[0]))
+	}
+	if len(commands) > 0 {
+		return commands
+	}
 	if !s.Readable() {
+		if paths := s.Salvageable(); paths != nil {
+			return []string{ReadOffline(paths...)}
+		}
 		if address := s.Offsite(); address != "" {
 			return []string{StartOver + " --from-offsite " + shell.Quote(address)}
 		}

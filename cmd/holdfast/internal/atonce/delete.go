@@ -28,10 +28,29 @@ type Deletion struct {
 	Staying  int       // that a strict hold or a kept retention protects
 	Until    time.Time // when the last of those can go
 	Handover time.Time // when the skipped retention would have ended; zero if none is skipped
+
+	stakes stakes
 }
 
-// Plan sorts what a person wants to delete.
+// Plan sorts what a person wants to delete, and finds what is at stake.
 func Plan(ctx context.Context, s *vault.Session, noun string, leave []catalog.Snapshot) (Deletion, error) {
+	d, err := sortByWaits(ctx, s, noun, leave)
+	if err == nil {
+		d.stakes = d.weigh(ctx, s)
+	}
+	return d, err
+}
+
+// PlanReplaced is Plan for snapshots whose verified copies have their files and their holds.
+func PlanReplaced(ctx context.Context, s *vault.Session, leave []catalog.Snapshot) (Deletion, error) {
+	d, err := sortByWaits(ctx, s, "replaced snapshot", leave)
+	if err == nil && len(d.Going) > 0 {
+		d.stakes.addFreed(ctx, s, d)
+	}
+	return d, err
+}
+
+func sortByWaits(ctx context.Context, s *vault.Session, noun string, leave []catalog.Snapshot) (Deletion, error) {
 	d := Deletion{Noun: noun}
 	links := make([]history.Link, len(leave))
 	for i, snap := range leave {
@@ -73,8 +92,9 @@ func (d Deletion) refusal() error {
 		"strict holds stand, and so does the retention of a vault that has ever allowed them; run the same command again then")
 }
 
-// Announce says what a deletion leaves, and what it costs later.
+// Announce says what a deletion ends, what it leaves, and what it costs later.
 func (d Deletion) Announce(a *cli.App) {
+	d.stakes.print(a)
 	if d.Staying > 0 && len(d.Going) > 0 {
 		a.Say("%s", d.stayingText())
 	}

@@ -1,6 +1,7 @@
 package atonce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,10 @@ type Waste struct {
 	order.Report
 	Trashed     []requests.Trashed // the deletions that can still be undone
 	Checkpoints Deletion           // of unfinished backups
+
+	sources map[ident.CID]string // of the snapshots in the trash
+	stakes  stakes
+	running []string // the other machines for whose backups the leftovers and checkpoints stay
 }
 
 // FindWaste changes nothing.
@@ -36,17 +41,36 @@ func FindWaste(ctx context.Context, a *cli.App, s *vault.Session) (w Waste, err 
 		return w, Explain(err)
 	}
 	w.Trashed = s.Requests.Trash().List(ctx)
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Also: entriesOf(w.Trashed)})
 	if err != nil {
 		return w, err
 	}
+	w.weighTrash(ctx, s, all)
 	kept := s.History.Kept()
 	checkpoints := slices.DeleteFunc(all, func(snap catalog.Snapshot) bool {
 		isHeld := kept[snap.Link.CID].Until > s.Options.Now().UnixMilli()
-		return !snap.Open || !snap.Info.Partial || isHeld
+		return !snap.Open || !snap.Info.Partial || isHeld || snap.Forgotten
 	})
+	if w.running, err = runningElsewhere(ctx, store, s, checkpoints); err != nil || len(w.running) > 0 {
+		w.Leftovers = 0
+		return w, err
+	}
 	w.Checkpoints, err = Plan(ctx, s, "checkpoint", checkpoints)
 	return w, err
+}
+
+// weighTrash takes all snapshots, with those in the trash.
+func (w *Waste) weighTrash(ctx context.Context, s *vault.Session, all []catalog.Snapshot) {
+	w.sources = map[ident.CID]string{}
+	ids := map[string]bool{}
+	for _, snap := range all {
+		if snap.Forgotten {
+			w.sources[snap.Link.CID], ids[snap.ID()] = sourceOf(snap), true
+		}
+	}
+	if len(ids) > 0 {
+		w.stakes.addLosses(ctx, s, func(l catalog.Loss) (string, bool) { return l.Before, ids[l.Before] })
+	}
 }
 
 // IsEmpty reports whether there is nothing to free.
@@ -76,18 +100,22 @@ func (w Waste) Print(a *cli.App) {
 	for _, snap := range w.Checkpoints.Going {
 		m.Checkpoints = append(m.Checkpoints, snap.ID())
 	}
+	defer w.stakes.print(a)
 	if a.JSON {
 		a.Emit(m)
 		return
 	}
 	a.Printf("trash: %s\n", prose.FormatSize(w.Trash))
 	for _, t := range w.Trashed[:min(len(w.Trashed), mostListed)] {
-		a.Printf("  %.8s  deleted %s\n", t.Entry.Hex(), typed.FormatTime(t.At))
+		source := w.sources[t.Entry]
+		a.Printf("  %.8s  deleted %s%s\n", t.Entry.Hex(), typed.FormatTime(t.At), prose.Mark(source != "", "  "+prose.Cut(source, 38)))
 	}
 	if more := len(w.Trashed) - mostListed; more > 0 {
 		a.Printf("  and %d more, which holdfast trash list shows\n", more)
 	}
-	a.Printf("leftovers of failed backups: %s\n", prose.FormatSize(w.Leftovers))
+	if len(w.running) == 0 {
+		a.Printf("leftovers of failed backups: %s\n", prose.FormatSize(w.Leftovers))
+	}
 	if len(m.Checkpoints) > 0 {
 		a.Printf("checkpoints of unfinished backups, with the files that only they have:\n")
 	}
@@ -111,6 +139,12 @@ func (o *Owner) Free(ctx context.Context, s *vault.Session, w Waste) error {
 	if err := o.Confirm(ctx, "Erase all this for good? There is no undo."); err != nil {
 		return err
 	}
+	if w.Leftovers > 0 || len(w.Checkpoints.Going) > 0 { // one may have begun while the question was open
+		running, err := runningElsewhere(ctx, o.store, s, w.Checkpoints.Going)
+		if err := cmp.Or(err, errRunning(running)); err != nil {
+			return err
+		}
+	}
 	after, err := o.emptyTrash(ctx, s, w)
 	if err == nil && w.Leftovers > 0 {
 		after, err = o.dropLeftovers(ctx, s)
@@ -119,11 +153,11 @@ func (o *Owner) Free(ctx context.Context, s *vault.Session, w Waste) error {
 		return err
 	}
 	o.printFreed(w.Checkpoints, w.Report, after)
-	if after.Leftovers > 0 {
+	if after.Leftovers > 0 && len(w.running) == 0 {
 		return exit.WithHint(fmt.Errorf("%s of leftovers stay", prose.FormatSize(after.Leftovers)), exit.Busy,
 			"a backup may be running; run the same command again when it has ended")
 	}
-	return nil
+	return w.Unfinished()
 }
 
 func (o *Owner) emptyTrash(ctx context.Context, s *vault.Session, w Waste) (order.Report, error) {
@@ -162,7 +196,7 @@ func (o *Owner) releaseShared(ctx context.Context, s *vault.Session, emptied []i
 			if !slices.ContainsFunc(s.Releases.Forgotten[l.CID], isEmptied) {
 				continue
 			}
-			if d, err := Plan(ctx, s, "", []catalog.Snapshot{{Link: l}}); err != nil || len(d.Going) > 0 {
+			if d, err := sortByWaits(ctx, s, "", []catalog.Snapshot{{Link: l}}); err != nil || len(d.Going) > 0 {
 				return errors.Join(err, o.release(ctx, s, d.Going, "data that deleted snapshots have shared"))
 			}
 		}

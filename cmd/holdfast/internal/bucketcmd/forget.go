@@ -147,12 +147,17 @@ func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase str
 }
 
 // warnOfLosses names the states that are kept for a sudden loss, and would go. What cannot be read stops Forget too.
-func warnOfLosses(ctx context.Context, a *cli.App, v *bucketvault.Vault, before time.Time) {
+func warnOfLosses(ctx context.Context, a *cli.App, v *bucketvault.Vault, before time.Time, named ...tablestore.State) {
 	newest, _ := tablestore.Inspect(ctx, v)
 	book, _ := loss.ParseBook(newest.Notice)
 	for _, l := range book.Losses {
 		if since := time.UnixMilli(l.Since); l.Kept && since.Before(before) {
 			a.Warn("this gives up the state of %s, from before the sudden loss in bucket %s; see holdfast loss list", typed.FormatTime(since), l.Bucket)
+		}
+		for _, state := range named {
+			if state.At.UnixMilli() <= l.Since {
+				a.Warn("state %.8s is from before the sudden loss in bucket %s; see holdfast loss list", state.Entry.Hex(), l.Bucket)
+			}
 		}
 	}
 }

@@ -82,7 +82,6 @@ func (f forgettingNow) choose(ctx context.Context, a *cli.App, s *vault.Session)
 		return atonce.Deletion{}, err
 	}
 	defer v.Close() // it writes caches only
-	warnOfLosses(ctx, a, v, f.Before)
 	f.DryRun = true
 	chosen, err := bucketpast.Forget(ctx, v, f.Forgetting)
 	if err == nil {
@@ -91,6 +90,7 @@ func (f forgettingNow) choose(ctx context.Context, a *cli.App, s *vault.Session)
 	if err != nil {
 		return atonce.Deletion{}, err
 	}
+	warnOfLosses(ctx, a, v, f.Before, chosen.Named...)
 	printForgotten(a, f.Forgetting, chosen)
 	named := map[ident.CID]bool{}
 	for _, commit := range chosen.Commits {

@@ -44,7 +44,7 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 		if err != nil {
 			return err
 		}
-		d, err := atonce.Plan(ctx, s, "replaced snapshot", choice.Leave)
+		d, err := atonce.PlanReplaced(ctx, s, choice.Leave)
 		if err != nil {
 			return err
 		}

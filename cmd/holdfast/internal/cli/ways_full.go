@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/vault/seating"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -25,7 +27,7 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 	e := exit.Explain(err)
 	store := ownstore.Store{Home: s.Home.Dir}
 	l, none := store.Layout()
-	if !errors.As(err, &full) || e.Hint != situation.MakeRoom || none != nil {
+	if !errors.As(err, &full) || none != nil || e.Hint != a.Situation().MakeRoom() {
 		return err
 	}
 	var use ownstore.Use
@@ -37,9 +39,10 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 		return err
 	}
 	full.text += "; leftovers of failed backups hold " + prose.FormatSize(held)
-	next := "to free that today: holdfast store free --phrase-file KIT; to add a disk: holdfast store add DIR"
+	more := cmp.Or(situation.LargerDisks(seating.Measure(l)), "to add a disk: holdfast store add DIR")
+	next := "to free that today: holdfast store free --phrase-file KIT; " + more
 	if store.CheckSole(s.Charter()) != nil {
-		next = "to add a disk: holdfast store add DIR"
+		next = more
 		if use.Leftovers > 0 {
 			next = prose.FormatSize(use.Leftovers) + " of that is freed by itself after " + use.LeftoversUntil.Local().Format(time.DateOnly) + "; " + next
 		}

@@ -91,7 +91,7 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	case !isOfNodes(err) && !situation.SpeaksOfNetwork(e.Message+" "+e.Hint):
 		return err
 	case errors.Is(err, table.ErrFull): // a quota may be the cause, so its text stays
-		return exit.WithHint(err, e.Exit, prose.Mark(store.Elsewhere, "on the store's machine, ")+situation.MakeRoom)
+		return exit.WithHint(err, e.Exit, prose.Mark(store.Elsewhere, "on the store's machine, ")+store.MakeRoom())
 	case e.Exit == exit.Full && (chosen || !isFull): // the verb has named the space, or a quota is used up
 		return err
 	case store.Elsewhere && isFull:
@@ -101,7 +101,7 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	case store.Elsewhere, store.HasFault(), silent && !isFull:
 		cause, next = store.Cause(), store.Next()
 	case isFull:
-		cause, next = store.Full(), situation.MakeRoom
+		cause, next = store.Full(), store.MakeRoom()
 	case e.Exit == exit.Below:
 		cause, next = "the store has yet to rebuild it", situation.AwaitRepair
 	default:

@@ -181,7 +181,7 @@ func (e *examination) use(u devices.DeviceUse) {
 	case !doctor.NearlyFull(u):
 		e.good("quota", "%s", text)
 	case u.Unbounded && e.alone:
-		e.note(node.Dubious, "quota", situation.MakeRoom, "%s", text)
+		e.note(node.Dubious, "quota", situation.OfProfile(e.home, e.vault).MakeRoom(), "%s", text)
 	case u.Unbounded:
 		e.note(node.Dubious, "quota", "ask the operators for more space, or delete snapshots: holdfast forget SNAP --apply", "%s", text)
 	default:

@@ -21,11 +21,15 @@ func nodeDoctor(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "doctor", Short: "check a node's clock, disk, limits, ports, certificate and reachability", Args: cli.Exactly(0),
 		Long: "Checks for common problems and suggests a fix for each. If the node is running, up to three\n" +
-			"other nodes try to connect to it. Exits with 0 if the node can work, and with 1 otherwise.",
+			"other nodes try to connect to it. Exits with 0 if the node can work, and with 1 otherwise.\n" +
+			"On a machine that has a store and no node, it checks the store's seats.",
 		Example: "  holdfast node doctor",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := thisnode.NeedDir(dir); err != nil {
 				return err
+			}
+			if l, isStore := storeInPlaceOf(dir); isStore {
+				return examineStore(c.Context(), a, l)
 			}
 			found, err := examineNode(c.Context(), dir)
 			if err != nil {

@@ -1,11 +1,13 @@
 package nodecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/app/leaving"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
@@ -57,7 +59,7 @@ func followDrain(ctx context.Context, a *cli.App, dir string, without []ident.CI
 		case <-ctx.Done():
 			return exit.WithHint(ctx.Err(), exit.Interrupted, "the drain continues; run the same command to follow it, or add --cancel to stop it")
 		case <-stuck:
-			a.Say("%s", stuckHint(unread))
+			a.Say("%s", cmp.Or(leaving.OwnObstacle(dir), stuckHint(unread)))
 		case <-tick.C:
 		}
 	}

@@ -98,7 +98,7 @@ func (r *leaveReport) over(d drain.Status) bool { return d.Left() || r.noWait }
 
 func (r *leaveReport) progress(ctx context.Context, d drain.Status) bool {
 	before := r.last
-	r.last = awaited(d, r.owners)
+	r.last = awaited(d, r.owners, leaving.OwnObstacle(r.dir))
 	changed, overdue := !slices.Equal(before, r.last), r.overdue(ctx, d)
 	switch {
 	case !changed && overdue == nil:
@@ -122,13 +122,13 @@ func (r *leaveReport) progress(ctx context.Context, d drain.Status) bool {
 func (r *leaveReport) end(ctx context.Context, d drain.Status) error {
 	switch overdue := r.overdue(ctx, d); {
 	case r.JSON:
-		r.Emit(leaveMessage{d.Left(), prose.ListOf(awaited(d, r.owners)), d, cli.Time(d.Since.Add(r.notice)), prose.ListOf(overdue)})
+		r.Emit(leaveMessage{d.Left(), prose.ListOf(awaited(d, r.owners, leaving.OwnObstacle(r.dir))), d, cli.Time(d.Since.Add(r.notice)), prose.ListOf(overdue)})
 	case d.Left():
 		r.Printf("safe to switch off: no vault needs this node any more%s; receipt %s\n", printWithout(r.App, d.Without), d.Receipt)
 		r.Say("next: holdfast node service remove, which stops the node; then its disks can be wiped")
 	default:
 		r.Printf("the node is leaving, and must keep running for now\n")
-		for _, line := range slices.Concat(awaited(d, r.owners), overdue) {
+		for _, line := range slices.Concat(awaited(d, r.owners, leaving.OwnObstacle(r.dir)), overdue) {
 			r.Printf("%s\n", line)
 		}
 		if r.sayNotice(d); overdue == nil {
@@ -197,11 +197,11 @@ func vaultName(id string, o leaving.Owners) string {
 const mostAwaited = 12
 
 // awaited says what a leaving node waits for, and from whom.
-func awaited(d drain.Status, o leaving.Owners) (lines []string) {
+func awaited(d drain.Status, o leaving.Owners, obstacle string) (lines []string) {
 	if len(d.VotesIn) == 0 && d.Voting > 0 { // an older node names none
 		lines = append(lines, "waiting for the owners of "+prose.Plural(d.Voting, "vault")+" to replace this node as a member")
 	}
-	for _, w := range leaving.Waits(d, o) {
+	for _, w := range leaving.Behind(obstacle, leaving.Waits(d, o)) {
 		shards := fmt.Sprintf("%s (%s)", prose.Plural(int(w.Shards), "shard"), prose.FormatSize(w.Bytes))
 		lines = append(lines, vaultName(w.ID, o)+": "+map[leaving.Cause]string{
 			leaving.OwnerReplaces: "waiting for its owner to replace this node as a member; the owner's next backup or status shows how",

@@ -7,6 +7,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/node/ownstore"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/local"
 )
 
@@ -19,16 +21,22 @@ func (f recoverFlags) openStore(ctx context.Context, a *cli.App, kit local.Kit) 
 	if err == nil {
 		err = thisstore.CheckKit(p, kit)
 	}
+	if err == nil {
+		err = thisstore.Explain(ownstore.CheckRunnable(p.Layout))
+	}
 	if err != nil {
 		return nil, err
 	}
 	return f.store.Apply(ctx, a)
 }
 
-// withStoreHint names --store where the vault of a store was not found without it.
+// withStoreHint names --store where the vault of a store was not found without it, and --offline where its seats do not run.
 func (f recoverFlags) withStoreHint(err error, kit local.Kit) error {
-	if len(f.store) > 0 || !seats.IsNetwork(kit.Network) || exit.Explain(err).Exit != exit.Network {
+	if !seats.IsNetwork(kit.Network) || exit.Explain(err).Exit != exit.Network {
 		return err
+	}
+	if len(f.store) > 0 {
+		return exit.WithHint(err, exit.Network, "add --store for each further disk that you have; to read damaged disks as they are: "+situation.ReadOffline(f.store...))
 	}
 	return exit.WithHint(err, exit.Network, "this vault began on your own disks: add --store DIR for each one that you have; if friends hold it now, add --bootstrap with the line of their holdfast node address")
 }

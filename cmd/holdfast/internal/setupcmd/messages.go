@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/longpast"
 )
@@ -136,7 +137,7 @@ func (s *session) planMessage() planMessage {
 		m.NewVault = s.vaultJSON()
 	}
 	if m.Store = s.storeJSON(); s.own.New {
-		m.Promise = promiseOf(s.own.Layout)
+		m.Promise = thisstore.PromiseOf(s.own.Layout)
 	}
 	return m
 }

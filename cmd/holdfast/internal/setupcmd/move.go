@@ -27,7 +27,6 @@ import (
 
 // moveFlags are the flags of vault move that setup lacks.
 type moveFlags struct {
-	leave, skip      []string
 	strict, at       string
 	noSwitch, anyway bool
 	late, again      bool
@@ -93,6 +92,7 @@ func (f *flags) defineForMove(c *cobra.Command) {
 	}
 	f.pastFlags.Define(fl, "the old vault's")
 	f.defineFromOffsite(fl)
+	f.defineLeftOut(fl, "")
 	f.store.Flag(c, "with --from-offsite: make a store for the new vault in this `folder`; repeat for up to 4 disks")
 	fl.BoolVar(&f.startOver, "start-over", false, "with --from-offsite: give up this machine's store, whose disks are dead")
 	jobcmd.ConfigFlag(c)
@@ -101,9 +101,6 @@ func (f *flags) defineForMove(c *cobra.Command) {
 func (f *moveFlags) define(c *cobra.Command) {
 	fl := c.Flags()
 	fl.StringVar(&f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
-	fl.StringArrayVar(&f.leave, "leave", nil,
-		"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
-	fl.StringArrayVar(&f.skip, "skip", nil, "do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
 	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time`, or newest (default: as in the last run, or newest)")
 	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
 	fl.BoolVar(&f.anyway, "switch-anyway", false, "switch even if items are lost, or newer data may exist")

@@ -33,6 +33,12 @@ func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
 	fl.StringVar(&f.from.CopyTo, "copy-to", "", "with --"+fromOffsiteFlag+": keep the download in this `folder` (default: the cache, until the end)")
 }
 
+// defineLeftOut adds the flags that the review of a move advises, each with a condition in front of its help.
+func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
+	fl.StringArrayVar(&f.leave, "leave", nil, condition+"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
+	fl.StringArrayVar(&f.skip, "skip", nil, condition+"do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
+}
+
 // checkFromOffsite refuses the flags that mean nothing without a copy.
 func (m *mover) checkFromOffsite() error {
 	if m.from.Address != "" && m.late {
@@ -190,6 +196,9 @@ func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool,
 	if s.from.Address == "" {
 		if s.from.CopyTo != "" {
 			return false, exit.Usagef("--copy-to needs --%s", fromOffsiteFlag)
+		}
+		if len(s.leave)+len(s.skip) > 0 {
+			return false, exit.Usagef("--leave and --skip need --%s", fromOffsiteFlag)
 		}
 		return false, s.from.Check(s.cmd.Flags())
 	}

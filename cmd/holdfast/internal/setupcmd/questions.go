@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/notify"
 	"holdfast/vault/guardian"
@@ -164,7 +165,7 @@ func (s *session) settleOperators(ctx context.Context) error {
 	l, err := seats.Load(s.home.Dir)
 	offeredLocalStore := err == nil && l.Network() == s.offer.Network && l.Listen == ""
 	if offeredLocalStore && len(s.chosen) == seats.Count {
-		s.say("It is kept in this machine's store. %s", promiseOf(l))
+		s.say("It is kept in this machine's store. %s", thisstore.PromiseOf(l))
 		return nil
 	}
 	s.showOperators()

@@ -30,7 +30,7 @@ type flags struct {
 	store                                      thisstore.Folders
 	name, kit, phrase, language, schedule      string
 	bootstrap, operators, guardians, revoke    []string
-	exclude                                    []string
+	exclude, leave, skip                       []string
 	threshold                                  int
 	times                                      [len(waitingTimes)]string
 	strictLimit                                time.Duration
@@ -110,6 +110,7 @@ func (f *flags) define(c *cobra.Command) {
 	f.defineTimes(fl)
 	f.offsite.define(fl)
 	f.defineFromOffsite(fl)
+	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+": ")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
 	fl.BoolVar(&f.noDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")

@@ -40,6 +40,10 @@ func (s *session) planStartOver() error {
 	} else if err != nil {
 		return err
 	}
+	if store := situation.OfProfile(s.home, s.VaultRef()); !store.Readable() && store.Salvageable() != nil {
+		return exit.WithHint(fmt.Errorf("nothing was given up, because the backups may still be readable: %s", store.Cause()), exit.Usage,
+			"to give up a broken disk, unplug it first; otherwise, "+store.Next())
+	}
 	if err := setup.CheckStartOver(s.home, l); err != nil {
 		return exit.WithHint(fmt.Errorf("nothing was given up: %w", err), exit.Usage,
 			"to replace a disk and keep the backups: "+situation.Replace("OLD", "NEW")+"; to give up a broken disk, unplug it first")

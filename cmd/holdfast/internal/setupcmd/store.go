@@ -84,6 +84,9 @@ func (s *session) checkStoreFits() error {
 
 // checkStoreWritable names a missing disk at once, where no other machine can make up for it.
 func (s *session) checkStoreWritable() error {
+	if err := ownstore.CheckRunnable(s.own.Layout); err != nil {
+		return thisstore.Explain(err)
+	}
 	if s.own.Listen != "" || len(ownstore.Present(s.own.Layout)) >= ledger.Quorum(seats.Count) {
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
@@ -12,7 +11,6 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/system/mounts"
 )
@@ -40,7 +38,7 @@ func (s *session) showStore(context.Context) error {
 	for _, f := range s.storeJSON() {
 		s.line("  disk %d  %-7s  %s", f.Disk, prose.Plural(f.Seats, "seat"), f.Path)
 	}
-	s.say("%s", promiseOf(s.own.Layout))
+	s.say("%s", thisstore.PromiseOf(s.own.Layout))
 	for _, f := range s.own.Folders {
 		if mounts.IsVolatile(f.Path) {
 			s.Warn("%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
@@ -53,32 +51,6 @@ func (s *session) showStore(context.Context) error {
 		s.say("A friend can take over one seat later. More seats need guardians, or a move to a new vault.")
 	}
 	return nil
-}
-
-// promiseOf counts the disks as they are mounted now.
-func promiseOf(l seats.Layout) string {
-	l, unsure := l.AsMounted()
-	if len(unsure) == 0 {
-		return promiseOfDisks(l)
-	}
-	return "The system does not say which disk holds " + prose.Some(unsure) + ", so the folders count as one disk. " + promiseOfDisks(l)
-}
-
-func promiseOfDisks(l seats.Layout) string {
-	var fullest seats.Folder
-	for _, f := range l.Folders {
-		if len(l.OnDisk(f.Disk)) > len(l.OnDisk(fullest.Disk)) {
-			fullest = f
-		}
-	}
-	switch len(l.OnDisk(fullest.Disk)) {
-	case 1:
-		return "It survives mistakes and the loss of any two disks, but not of this machine. Backups go on without one disk."
-	case 2:
-		return "It survives mistakes and the loss of one disk, but not of this machine. If a disk with 2 seats dies, backups stop until you replace it, " +
-			"which takes the kit."
-	}
-	return fmt.Sprintf("It survives mistakes and bad sectors, but not the loss of disk %d or of this machine. To add a disk later: holdfast store add DIR", fullest.Disk)
 }
 
 const threeWays = `There are three ways to start:

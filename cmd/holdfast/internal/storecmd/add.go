@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
 )
 
@@ -16,8 +17,10 @@ func addCommand(a *cli.App) *cobra.Command {
 	var words ownerFlags
 	c := &cobra.Command{
 		Use: "add DIR", Short: "add a disk to the store", Args: cli.Exactly(1),
-		Long: "Moves seats to DIR until they are evenly spread over the disks. If they are, DIR adds space to the seat\n" +
-			"that has the least. One seat is stopped at a time, so backups go on. Run it again after an interruption.\n\n" +
+		Long: "Moves seats to DIR, or adds its space to one seat. Among the layouts that survive as much as today's, it\n" +
+			"takes the one with the most room, or one that survives more and has enough. One seat is stopped at a time,\n" +
+			"so backups go on. Run it again after an interruption.\n\n" +
+			"If DIR is a disk of the store that has another path now, the store uses it there.\n\n" +
 			"Backups then need the new disk too. For disks that take turns, use holdfast offsite add.\n\n" +
 			"It needs no kit. With one, it also writes the new disk into the vault's rules.",
 		Example: "  holdfast store add /mnt/c",
@@ -29,18 +32,47 @@ func addCommand(a *cli.App) *cobra.Command {
 			if err := words.read(m); err != nil {
 				return err
 			}
-			if err := m.store.Add(ctx, path, m.tell); err != nil {
-				return err
+			known, isOurs := m.layout.HeldBy(path)
+			if there, _ := ownstore.FolderAt(m.layout, path); isOurs && there != known {
+				return m.takeUp(ctx, known, path, words)
 			}
-			if err := m.conclude(ctx, path, words); err != nil {
-				return err
-			}
-			m.sayWhatBackupsNeed()
-			return nil
+			return m.add(ctx, path, words)
 		}),
 	}
 	words.define(c)
+	c.Flags().BoolVar(&words.yes, "yes", false, "ask nothing")
+	c.Flags().BoolVar(&words.acceptsLoss, "accept-loss", false, "use DIR even if it is an older copy of a disk of the store")
 	return c
+}
+
+func (m *machine) add(ctx context.Context, path string, words ownerFlags) error {
+	if err := ownstore.CheckExtensible(m.layout); err != nil {
+		return err
+	}
+	f, err := m.store.Candidate(m.layout, path, seats.Folder{})
+	if err != nil {
+		return err
+	}
+	now := m.measure(nil, f)
+	next := now.Add(f)
+	if err := m.reviewPromise(ctx, now.Today(), next, words.yes); err != nil {
+		return err
+	}
+	f, _ = next.Folder(f.ID)
+	addition := ownstore.Addition{Path: path, VolumeOf: f.VolumeOf}
+	for _, seat := range now.Moving(next) {
+		addition.Seats = append(addition.Seats, seat.Number)
+	}
+	if err := m.store.Add(ctx, addition, m.tell); err != nil {
+		return err
+	}
+	if err := m.conclude(ctx, path, words); err != nil {
+		return err
+	}
+	m.sayOutcome(now.Today(), next)
+	m.warnOfNoGain(now, next)
+	m.sayWhatBackupsNeed()
+	return nil
 }
 
 func (m *machine) tell(text string) { m.Say("%s", text) }

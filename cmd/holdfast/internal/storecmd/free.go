@@ -58,7 +58,12 @@ func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFl
 		return err
 	}
 	waste.Print(m.App)
-	switch {
+	switch running := waste.Unfinished(); {
+	case running != nil && words.kit == nil:
+		m.Say("%v", running)
+		return nil
+	case running != nil && waste.IsEmpty():
+		return running
 	case waste.IsEmpty():
 		m.Say("nothing to free; to delete a backup today: holdfast forget SNAP --now --phrase-file KIT")
 		return nil

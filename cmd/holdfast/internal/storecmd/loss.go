@@ -28,21 +28,11 @@ func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words 
 	if err := words.need(m, v.Charter()); err != nil {
 		return err
 	}
-	size, err := checkReadable(ctx, v, words.acceptsLoss)
+	size, err := checkReadable(ctx, v, words.acceptsLoss, ownstore.CheckFolder(m.layout, r.Old) == nil)
 	if err != nil {
 		return err
 	}
-	if err := m.checkWayOn(ctx, v, r, size/int64(v.Charter().Coded().K)); err != nil {
-		return err
-	}
-	if f, isOurs := ownstore.FolderAt(m.layout, r.Path); isOurs && f.ID != r.Old.ID && len(m.layout.OnDisk(f.Disk))+len(r.Lost) > seats.Count/2 {
-		m.Say("the data will not survive the loss of %s; when you have a new disk: holdfast store add DIR", f.Path)
-	}
-	m.Say("%s in %s will be given up for good, even if the disk returns", prose.Plural(len(r.Lost), "seat"), r.Old.Path)
-	if words.yes {
-		return nil
-	}
-	return m.confirmDead(ctx)
+	return m.checkWayOn(ctx, v, r, size/int64(v.Charter().Coded().K))
 }
 
 // checkWayOn makes sure of the room, and of all else that the vault needs if the lost seats leave no quorum.
@@ -68,7 +58,7 @@ func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.R
 // checkReadable returns the size of the vault's data.
 //
 // SPEC: A dead folder is replaced only while the other members can restore everything.
-func checkReadable(ctx context.Context, v *vault.Session, acceptsLoss bool) (size int64, _ error) {
+func checkReadable(ctx context.Context, v *vault.Session, acceptsLoss, isPluggedIn bool) (size int64, _ error) {
 	const hint = "plug in every disk that still works; to read what is left on a damaged one: holdfast recover --offline --from DIR"
 	if needed, able := v.Charter().Coded().K, v.Voters().Able; able < needed {
 		return 0, exit.WithHint(fmt.Errorf("nothing was replaced: the other disks have %d of the %d seats that the data needs", able, needed), exit.OutOfReach, hint)
@@ -79,12 +69,20 @@ func checkReadable(ctx context.Context, v *vault.Session, acceptsLoss bool) (siz
 	}
 	if st.Withstands < 0 && !acceptsLoss {
 		return 0, exit.WithHint(errors.New("nothing was replaced: some data cannot be read without the missing disks"), exit.OutOfReach,
-			hint+"; to give that data up, add --accept-loss")
+			hint+prose.Mark(!isPluggedIn, "; to give that data up, add --accept-loss"))
 	}
 	return st.Report.Bytes, nil
 }
 
-func (m *machine) confirmDead(ctx context.Context) error {
+// confirmDead returns nil if no seat is given up, or the owner agrees to that.
+func (m *machine) confirmDead(ctx context.Context, r ownstore.Replacement, yes bool) error {
+	if len(r.Lost) == 0 {
+		return nil
+	}
+	m.Say("%s in %s will be given up for good, even if the disk returns", prose.Plural(len(r.Lost), "seat"), r.Old.Path)
+	if yes {
+		return nil
+	}
 	if !m.CanAsk() {
 		return exit.WithHint(errors.New("nothing was replaced: there is no terminal to ask on"), exit.Usage, "if that disk is dead, add --yes")
 	}

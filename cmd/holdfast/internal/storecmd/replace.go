@@ -23,6 +23,7 @@ func replaceCommand(a *cli.App) *cobra.Command {
 		Long: "Seats that still work are moved to NEW. Those of a dead disk are made anew, which needs the kit, and the\n" +
 			"other seats rebuild their data. The vault and the kit stay. Only if two seats are dead in a vault with\n" +
 			"guardians or other operators does everything move to a new vault.\n\n" +
+			"A seat goes to another disk of the store if that keeps what the data survives, or gives more room.\n" +
 			"NEW may be the same path as OLD, with a new disk. To go on without a new disk, name a folder that the store\n" +
 			"has already. The dead folder is never used again, and never wiped. Run the command again after an interruption.",
 		Example: "  holdfast store replace /mnt/b /mnt/c --phrase-file kit.txt\n  holdfast store replace /mnt/b /mnt/a --phrase-file kit.txt",
@@ -35,11 +36,8 @@ func replaceCommand(a *cli.App) *cobra.Command {
 			if err := atonce.RestartOld(ctx, a); err != nil && !errors.Is(err, ownstore.ErrOldProgram) { // only a rescue needs orders
 				return err
 			}
-			if err := m.replace(ctx, old, path, &words); err != nil {
-				return err
-			}
 			words.mends = true
-			return m.conclude(ctx, path, words)
+			return m.replace(ctx, old, path, words)
 		}),
 	}
 	words.define(c)
@@ -48,14 +46,17 @@ func replaceCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func (m *machine) replace(ctx context.Context, oldPath, path string, words *ownerFlags) error {
+func (m *machine) replace(ctx context.Context, oldPath, path string, words ownerFlags) error {
 	old, hasOld := ownstore.FolderAt(m.layout, oldPath)
 	successor, hasNew := ownstore.FolderAt(m.layout, path)
 	if !hasOld && hasNew {
 		m.Say("%s is not in the store any more", oldPath)
-		return nil
+		return m.conclude(ctx, path, words)
 	} else if !hasOld {
 		return fmt.Errorf("%s %w", oldPath, ownstore.ErrForeign)
+	}
+	if err := m.checkNotMoved(old); err != nil {
+		return err
 	}
 	if err := thisstore.Start(ctx); err != nil {
 		return err
@@ -65,12 +66,42 @@ func (m *machine) replace(ctx context.Context, oldPath, path string, words *owne
 	works := len(r.Lost) == 0 && ownstore.CheckFolder(m.layout, old) == nil
 	if works && old == successor {
 		m.Say("the disk in %s works, and stays", path)
-		return nil
+		return m.conclude(ctx, path, words)
+	}
+	return m.carryOut(ctx, r, words)
+}
+
+// carryOut chooses the seats' new folders, asks what has to be asked, and moves or remakes them.
+func (m *machine) carryOut(ctx context.Context, r ownstore.Replacement, words ownerFlags) error {
+	f, err := m.store.Candidate(m.layout, r.Path, r.Old)
+	if err != nil {
+		return err
+	}
+	now := m.measure(r.Lost, f)
+	next := now.Replace(r.Old, f)
+	r.To = map[int]seats.Folder{}
+	for _, seat := range now.Moving(next) {
+		if to, isKnown := m.layout.Folder(seat.Folder); isKnown && to.ID != f.ID {
+			r.To[seat.Number] = to
+		}
 	}
 	if len(r.Lost) > 0 {
-		if err := m.reviewLoss(ctx, r, words); err != nil {
+		if err := m.reviewLoss(ctx, r, &words); err != nil {
 			return err
 		}
 	}
-	return m.store.Replace(ctx, r, m.tell)
+	if err := m.reviewPromise(ctx, now.Today(), next, words.yes); err != nil {
+		return err
+	}
+	if err := m.confirmDead(ctx, r, words.yes); err != nil {
+		return err
+	}
+	if err := m.store.Replace(ctx, r, m.tell); err != nil {
+		return err
+	}
+	if err := m.conclude(ctx, r.Path, words); err != nil {
+		return err
+	}
+	m.sayOutcome(now.Today(), next)
+	return nil
 }

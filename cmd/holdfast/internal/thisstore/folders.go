@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -88,10 +89,18 @@ func (f Folders) Apply(ctx context.Context, a *cli.App) (addrs []string, _ error
 	if err != nil {
 		return nil, Explain(err)
 	}
+	WarnOf(a, p)
+	return s.Addrs(p.Layout)
+}
+
+// WarnOf names the folders that an applied plan has left out, or uses under new paths.
+func WarnOf(a *cli.App, p ownstore.Plan) {
 	for _, why := range p.Unused {
 		a.Warn("%v", why)
 	}
-	return s.Addrs(p.Layout)
+	for _, moved := range p.Moved {
+		a.Warn("the store now uses %s in the place of %s", moved.To, moved.From)
+	}
 }
 
 // CheckKit refuses folders in which a kit's vault cannot be.
@@ -112,6 +121,9 @@ func Explain(err error) error {
 	if err == nil {
 		return nil
 	}
+	if obstacle := new(ownstore.ObstacleError); errors.As(err, obstacle) && !errors.As(err, new(exit.Hinted)) {
+		return explainObstacle(err, obstacle.Path)
+	}
 	hinted := explain(err)
 	if e := exit.Explain(hinted); lacksDisks(err, e.Exit) {
 		if store := goneStore(); store.HasFault() {
@@ -127,10 +139,10 @@ func lacksDisks(err error, kind exit.Kind) bool {
 	return isAbsent || errors.Is(err, ownstore.ErrForeign) || kind == exit.OutOfReach || kind == exit.Network
 }
 
-// goneStore returns this machine's store if too little of it is left to replace a disk.
+// goneStore returns this machine's store if too little of it is left to replace a disk, or if a disk has another path.
 func goneStore() situation.Store {
 	h, _ := cli.Home() // without one there is no store
-	if store := situation.OfProfile(h, ""); store.Alone && !store.Readable() {
+	if store := situation.OfProfile(h, ""); store.Alone && !store.Readable() || len(store.Moved()) > 0 {
 		return store
 	}
 	return situation.Store{}
@@ -140,6 +152,8 @@ func explain(err error) error {
 	switch {
 	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, ownstore.ErrAbsent):
 		return exit.WithHint(err, exit.Config, "nothing was written there; mount the disk; or, if none belongs there, make a folder in it and name that")
+	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, fs.ErrPermission):
+		return exit.WithHint(err, exit.Usage, "nothing was written there; give this user access to that folder, as with chown, or run the command as its owner")
 	case errors.Is(err, ownstore.ErrUnfit):
 		return exit.WithHint(err, exit.Usage, "nothing was written there; correct that, or name another folder")
 	case errors.Is(err, seats.ErrDiverged):

@@ -49,5 +49,6 @@ func Look(ctx context.Context, dir string, now time.Time) (p Progress, leaving b
 	if waits := Unanswered(p.Waits); len(waits) > 0 && !now.Before(p.NoticeEnds) {
 		p.Losses = Losses(ctx, dir, waits)
 	}
+	p.Waits = Behind(OwnObstacle(dir), p.Waits)
 	return p, true, nil
 }

@@ -2,11 +2,14 @@ package leaving
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"time"
 
+	"holdfast/internal/system/diskspace"
 	"holdfast/node"
 	"holdfast/node/drain"
+	"holdfast/node/settings"
 )
 
 // Vault is a vault as an operator knows it.
@@ -53,6 +56,30 @@ func OwnersOf(ctx context.Context, dir string) Owners {
 		}
 	}
 	return o
+}
+
+// leastFree is what a node needs to note where its shards have gone.
+const leastFree = 1 << 20
+
+// OwnObstacle says what keeps the node in dir from leaving, whatever the other nodes do; empty if nothing does.
+func OwnObstacle(dir string) string {
+	for _, path := range []string{filepath.Join(dir, settings.VolumeName), dir} {
+		if d := diskspace.Measure(path); d.Size > 0 && d.Free < leastFree {
+			return "this node's own disk is full, so it cannot note that its shards have moved; free 100 MiB on the disk with " + path +
+				", but delete none of the node's files"
+		}
+	}
+	return ""
+}
+
+// Behind returns some waits with an obstacle, unless that is empty, in the place of the other nodes.
+func Behind(obstacle string, waits []Wait) []Wait {
+	for i, w := range waits {
+		if obstacle != "" && (w.For == Nodes || w.For == Other) {
+			waits[i].For, waits[i].Detail = Other, obstacle
+		}
+	}
+	return waits
 }
 
 // Waits lists what the vaults need a leaving node for, its votes first.

@@ -42,11 +42,13 @@ func nextForFolders(store situation.Store) phrase {
 	}
 	folders := situation.Store{Folders: faulty}.Paths()
 	switch {
+	case len(store.Moved()) > 0:
+		return say("own_moved", "folders", situation.Store{Folders: store.Moved()}.Paths(), "command", store.WayOut()[0])
 	case faulty[0].Fault == situation.Denied:
 		return say("own_denied", "folders", folders)
 	case faulty[0].Fault == situation.Hidden:
 		return say("own_hidden", "folders", folders)
-	case faulty[0].Fault == situation.Failing, faulty[0].Fault == situation.Hung:
+	case faulty[0].Fault == situation.Failing, faulty[0].Fault == situation.Hung, !store.Readable() && store.Salvageable() != nil:
 		return say("own_failing", "folders", folders)
 	case !store.Readable():
 		return say("own_start_over", "folders", folders, "command", store.WayOut()[0])
