@@ -93,6 +93,9 @@ func (m *machine) carryOut(ctx context.Context, r ownstore.Replacement, words ow
 	if err := m.reviewPromise(ctx, now.Today(), next, words.yes); err != nil {
 		return err
 	}
+	if _, isKept := m.layout.Folder(f.ID); isKept && now.Today().Promise.DisksMayFail == 0 { // otherwise that was the warning
+		m.Say("the data will not survive the loss of %s; when you have a new disk: holdfast store add DIR", f.Path)
+	}
 	if err := m.confirmDead(ctx, r, words.yes); err != nil {
 		return err
 	}
