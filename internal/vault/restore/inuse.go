@@ -45,7 +45,7 @@ type InUseError struct{ Databases []InUse }
 func (e *InUseError) Error() string {
 	text := e.Databases[0].String()
 	if more := len(e.Databases) - 1; more > 0 {
-		text += fmt.Sprintf(" (and %d more are in use)", more)
+		text += fmt.Sprintf(" (and %d more)", more)
 	}
 	return text + ", which the restore would damage; nothing was written"
 }
