@@ -13,7 +13,7 @@ import (
 func fakeTools(t *testing.T) string {
 	dir := t.TempDir()
 	for name, script := range map[string]string{
-		"systemctl": `echo "$2" >>"$HOME/calls"; test "$2" != "$FAILS"`,
+		"systemctl": `test "$2" = show-environment || echo "$2" >>"$HOME/calls"; test "$2" != "$FAILS"`,
 		"crontab":   `if [ "$1" = -l ]; then cat "$HOME/table"; else cat >"$HOME/table"; fi`,
 	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script), 0o700))
@@ -49,9 +49,9 @@ func TestSystemdForgetsTheLastStartOfOtherTimes(t *testing.T) {
 		{"0 3 * * *", "daemon-reload", "daemon-reload", false, false},
 		{"0 3 * * *", "", "daemon-reload clean enable", true, true},
 		{"0 3 * * *", "", "is-active daemon-reload enable", false, true},
-		{"0 3 * * *", "is-active", "is-active stop daemon-reload clean enable", true, true},
-		{"0 4 * * *", "clean", "is-active stop daemon-reload clean enable", true, true},
-		{"0 5 * * *", "enable", strings.TrimSpace(strings.Repeat("is-active stop daemon-reload clean enable clean start ", 2)), true, false},
+		{"0 3 * * *", "is-active", "is-active disable daemon-reload clean enable", true, true},
+		{"0 4 * * *", "clean", "is-active disable daemon-reload clean enable", true, true},
+		{"0 5 * * *", "enable", strings.TrimSpace(strings.Repeat("is-active disable daemon-reload clean enable clean enable ", 2)), true, false},
 	} {
 		t.Setenv("FAILS", c.fails)
 		must(t, write(0o700, stamp, File{Path: filepath.Join(dir, "calls")}))

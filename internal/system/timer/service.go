@@ -59,7 +59,7 @@ type serviceBackend interface {
 	startService(context.Context, Service) error
 }
 
-// UsualForService is Usual, but chooses cron for a user whose own systemd does not answer, as after su.
+// UsualForService is Usual, but chooses cron for a user whose own systemd does not run.
 func UsualForService(ctx context.Context, user bool) Scheduler {
 	s := Usual(ctx, user)
 	if s == Systemd && user && call(ctx, scoped(user, "systemctl", "show-environment")...) != nil {
@@ -77,7 +77,7 @@ func (s Scheduler) ServiceFiles(v Service) ([]File, error) {
 }
 
 // InstallService writes a service, in place of one with its name, and starts it unless it runs. It can be repeated.
-// After ErrNotLasting the service has been started all the same.
+// After ErrNotLasting the service has been started all the same, if its scheduler runs.
 func (s Scheduler) InstallService(ctx context.Context, v Service) error {
 	files, err := s.ServiceFiles(v)
 	if err != nil {

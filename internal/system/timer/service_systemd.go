@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -125,6 +124,12 @@ func (systemd) installService(ctx context.Context, s Service, files []File) erro
 	} else if err == nil {
 		err = writeUnits(files)
 	}
+	if err == nil && staysWithoutManager(ctx, s.User) {
+		if err := enableOnDisk(path, servicesTarget(s.User)); err != nil {
+			return err
+		}
+		return fmt.Errorf("%w, nor now, until an administrator runs: %s", ErrNotLasting, LingerCommand())
+	}
 	if err == nil {
 		err = systemctl(ctx, s.timer(), "daemon-reload")
 	}
@@ -144,18 +149,6 @@ func (systemd) installService(ctx context.Context, s Service, files []File) erro
 	return nil
 }
 
-// LingerCommand is how an administrator does what Linger has failed to do.
-func LingerCommand() string { return "sudo loginctl enable-linger " + strconv.Itoa(os.Getuid()) }
-
-// Linger keeps this user's systemd running without a login.
-func Linger(ctx context.Context) error {
-	uid := strconv.Itoa(os.Getuid())
-	if said, _ := tool(ctx, "", "loginctl", "show-user", uid, "--property=Linger"); strings.TrimSpace(said) == "Linger=yes" {
-		return nil
-	}
-	return call(ctx, "loginctl", "--no-ask-password", "enable-linger", uid)
-}
-
 // removeService removes the unit also if systemd does not answer.
 func (d systemd) removeService(ctx context.Context, s Service) error {
 	_, link, err := unitPaths(s)
@@ -164,7 +157,7 @@ func (d systemd) removeService(ctx context.Context, s Service) error {
 	}
 	written, _ := serviceFile(s) // it has not failed for the link
 	own := []string{link, written, written + loginsExtension}
-	if !systemdRuns(ctx, s.User) {
+	if !systemdRuns(ctx, s.User) || lacksManager(ctx, s.User) {
 		return removeFiles(own...)
 	}
 	if err := systemctl(ctx, s.timer(), "disable", "--now", s.Name+".service"); err != nil {

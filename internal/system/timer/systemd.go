@@ -15,6 +15,9 @@ import (
 
 type systemd struct{}
 
+// timersTarget starts the timers that are enabled.
+const timersTarget = "timers.target"
+
 // scoped returns the command line of one of systemd's tools.
 func scoped(user bool, program string, args ...string) []string {
 	if user {
@@ -29,7 +32,7 @@ func systemctl(ctx context.Context, t Timer, args ...string) error {
 
 // systemdRuns also finds a systemd that has not booted this machine, such as a user's in a container.
 func systemdRuns(ctx context.Context, user bool) bool {
-	if exists("/run/systemd/system") {
+	if exists(bootedFolder) {
 		return true
 	}
 	args := scoped(user, "systemctl", "show-environment")
@@ -90,8 +93,12 @@ func onCalendar(c Calendar) (lines []string) {
 }
 
 // install makes systemd forget the last start of a timer whose times are new. It would count from that start,
-// take a time that has passed since for a missed one, and run the command at once.
+// take a time that has passed since for a missed one, and run the command at once. It remembers the start
+// in a file, and in memory for as long as the timer is loaded; only one that is disabled is unloaded.
 func (systemd) install(ctx context.Context, t Timer, files []File) (err error) {
+	if staysWithoutManager(ctx, t.User) {
+		return installOnDisk(ctx, t, files)
+	}
 	unit, isNew := t.Name+".timer", !exists(files[1].Path)
 	active := !isNew && systemctl(ctx, t, "is-active", "--quiet", unit) == nil
 	anew := t.At != nil && !(active && files[1].isWritten())
@@ -100,11 +107,11 @@ func (systemd) install(ctx context.Context, t Timer, files []File) (err error) {
 			err = errors.Join(err, removeFiles(files[0].Path, files[1].Path, files[0].Path+loginsExtension))
 		} else if err != nil && active && anew { // a failed change must not end the backups
 			forgetLastStart(context.WithoutCancel(ctx), t)
-			err = errors.Join(err, systemctl(context.WithoutCancel(ctx), t, "start", unit))
+			err = errors.Join(err, systemctl(context.WithoutCancel(ctx), t, "enable", "--now", unit))
 		}
 	}()
 	if anew && !isNew {
-		if err := systemctl(ctx, t, "stop", unit); err != nil && active {
+		if err := systemctl(ctx, t, "disable", "--now", unit); err != nil && active {
 			return err
 		}
 	}
@@ -118,6 +125,17 @@ func (systemd) install(ctx context.Context, t Timer, files []File) (err error) {
 		forgetLastStart(ctx, t)
 	}
 	return systemctl(ctx, t, "enable", "--now", unit)
+}
+
+// installOnDisk installs a user's timer for a systemd that starts later.
+func installOnDisk(ctx context.Context, t Timer, files []File) error {
+	if !files[1].isWritten() {
+		forgetLastStart(ctx, t)
+	}
+	if err := writeUnits(files); err != nil {
+		return err
+	}
+	return enableOnDisk(files[1].Path, timersTarget)
 }
 
 // forgetLastStart needs a stopped timer. Before version 243 systemd has no command for it, only the file.
@@ -139,8 +157,9 @@ func (systemd) remove(ctx context.Context, t Timer) error {
 		return err
 	}
 	own := []string{unit + ".timer", unit + ".service", unit + ".service" + loginsExtension}
-	if !systemdRuns(ctx, t.User) {
-		return removeFiles(append(own, filepath.Join(dir, "timers.target.wants", t.Name+".timer"))...)
+	if !systemdRuns(ctx, t.User) || lacksManager(ctx, t.User) {
+		forgetLastStart(ctx, t)
+		return removeFiles(append(own, wantsLink(unit+".timer", timersTarget))...)
 	}
 	err = systemctl(ctx, t, "disable", "--now", t.Name+".timer")
 	forgetLastStart(ctx, t)

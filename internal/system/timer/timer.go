@@ -103,7 +103,7 @@ func namesIn(dir, extension string) (names []string) {
 func tool(ctx context.Context, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	var said strings.Builder
-	cmd.Stdin, cmd.Stderr, cmd.Env = strings.NewReader(input), &said, append(os.Environ(), "LC_ALL=C")
+	cmd.Stdin, cmd.Stderr, cmd.Env = strings.NewReader(input), &said, toolEnv()
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", strings.Join(args, " "), errors.Join(err, errors.New(strings.TrimSpace(said.String()))))
