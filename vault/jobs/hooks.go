@@ -60,13 +60,16 @@ func (b Book) Perform(ctx context.Context, j Job, w Work) error {
 
 func (b Book) afterDue(job string) string { return filepath.Join(b.dir, job, afterDueFile) }
 
+func (b Book) owesAfter(job string) bool {
+	_, err := os.Stat(b.afterDue(job))
+	return err == nil
+}
+
 // Finish runs the after hook of a job whose last run was killed between its hooks, and reports whether
-// there was such a run. Only then is load called. It is for a scheduler that kills all processes of a run.
+// there was such a run. Only then is load called. It is for a scheduler that kills all processes of a run,
+// and for a machine that has lost power. A hook that fails stays due until the next run.
 func (b Book) Finish(ctx context.Context, job string, load func() (Job, error)) (due bool, err error) {
-	if !validName.MatchString(job) {
-		return false, nil
-	}
-	if _, err := os.Stat(b.afterDue(job)); err != nil {
+	if !validName.MatchString(job) || !b.owesAfter(job) {
 		return false, nil
 	}
 	lock := b.lock(job)
@@ -81,8 +84,8 @@ func (b Book) Finish(ctx context.Context, job string, load func() (Job, error)) 
 	ctx, undo := shell.Owe(ctx, shell.Hook{Text: j.Value("after"), Env: j.afterEnv(Failed)})
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterLimit)
 	defer cancel()
-	if err = hookError(ctx, "after", undo.Run(ctx, j.afterEnv(Failed))); err != nil {
-		err = AfterError{err}
+	if err := hookError(ctx, "after", undo.Run(ctx, j.afterEnv(Failed))); err != nil {
+		return true, AfterError{err}
 	}
-	return true, errors.Join(err, os.Remove(b.afterDue(job)))
+	return true, os.Remove(b.afterDue(job))
 }

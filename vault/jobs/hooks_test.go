@@ -68,6 +68,9 @@ func TestFinishRunsOnlyTheHookOfAKilledRun(t *testing.T) {
 	b, j := jobWithHooks(t, "true")
 	finish := func(want bool) {
 		t.Helper()
+		if s, _ := b.State(j.Name, hour(1)); s.AfterDue != want {
+			t.Errorf("the state says that the hook is due: %t", s.AfterDue)
+		}
 		if due, err := b.Finish(t.Context(), j.Name, func() (Job, error) { return j, nil }); due != want || err != nil {
 			t.Fatal(due, err)
 		}

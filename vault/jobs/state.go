@@ -34,6 +34,7 @@ type State struct {
 	Unread   error
 	Stranded []string // see Book.SetStranded
 	Undumped []Server // see Book.SetUndumped
+	AfterDue bool     // the last run was killed between its hooks; see Book.Finish
 
 	blocked blocked
 }
@@ -67,6 +68,7 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 	_ = b.read(job, strandedFile, &s.Stranded) // the next run writes it again
 	_ = b.read(job, undumpedFile, &s.Undumped) // the next run writes it again
 	_ = b.read(job, blockedFile, &s.blocked)   // the next blocked start writes it again
+	s.AfterDue = !s.Open && b.owesAfter(job)
 	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()
 }
 

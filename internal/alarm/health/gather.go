@@ -36,6 +36,7 @@ func GatherEvents(ctx context.Context, s *vault.Session, standing poll.Standing)
 	f.Drills = drills
 	f.Note(PartDrills, unsure)
 	f.addLocal(s.Home, s.Options.Now())
+	f.readTimers(ctx, s.Home)
 	return f
 }
 
@@ -78,6 +79,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 // Visit finds what can be seen without a device, as on a guardian's machine: events, drills, and what runs out.
 func Visit(ctx context.Context, h local.Home, v *visit.Visit, now time.Time) Facts {
 	f := visitor(h, v.Charter().ID(), now)
+	f.readTimers(ctx, h)
 	events, doubt := v.News(ctx)
 	drills, unsure := v.Drills(ctx, h)
 	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, append(v.Ends(), v.Departures(ctx)...)
@@ -89,6 +91,7 @@ func Visit(ctx context.Context, h local.Home, v *visit.Visit, now time.Time) Fac
 // Unreached returns what this machine knows by itself of a vault that could not be reached, and why.
 func Unreached(ctx context.Context, h local.Home, id ident.CID, now time.Time, why error) Facts {
 	f := visitor(h, id, now)
+	f.readTimers(ctx, h)
 	f.Drills = drillbook.LookHere(ctx, h, id, now)
 	f.Note(PartRequests, why)
 	f.Note(PartDrills, why)

@@ -52,7 +52,11 @@ func JobNext(s jobs.State) string {
 	if s.Unread != nil {
 		return "repair that file, or start anew with holdfast schedule remove " + s.Name + " and holdfast schedule install"
 	}
-	return "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
+	run := "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
+	if s.AfterDue {
+		return run + " --finish && " + run
+	}
+	return run
 }
 
 // JobText says in one sentence how a job's last run ended, and when the next one is due.
@@ -72,6 +76,9 @@ func JobText(s jobs.State) string {
 		return text + " is running since " + at(s.Started)
 	case jobs.OK:
 		text += " succeeded at " + at(s.Ended)
+	}
+	if s.AfterDue {
+		text += "; its after hook may not have run"
 	}
 	if s.Open {
 		text += "; running since " + at(s.Started)

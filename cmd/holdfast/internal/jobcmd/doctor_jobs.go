@@ -1,8 +1,8 @@
 package jobcmd
 
 import (
-	"context"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -19,14 +19,14 @@ func (e *examination) jobs(c *cobra.Command) {
 		e.failed("configuration", err)
 		return
 	}
+	stopped := e.timers(c.Context())
 	if absent(f.Config) && !c.Flags().Changed("config") && os.Getenv(envConfig) == "" {
 		e.note(node.Skipped, "configuration", "holdfast config --help shows how to schedule backups", "there is no %s", f.Config)
 	} else {
 		e.configuration(c, f)
 	}
 	for _, s := range f.book.Look(e.a.Clock()) {
-		e.runs(s)
-		e.timer(c.Context(), s)
+		e.runs(s, slices.Contains(stopped, s.Name))
 	}
 }
 
@@ -56,21 +56,14 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 	}
 }
 
-// runs checks a job's past runs, and that its timer will find it again.
-func (e *examination) runs(s jobs.State) {
+// runs checks a job's past runs, and that its timer will find it again. Stopped says that the timer has a finding.
+func (e *examination) runs(s jobs.State, stopped bool) {
 	switch _, err := LoadJobs(s.File, []string{s.Name}); {
 	case s.Alarm() != "":
 		e.note(node.Bad, "schedule", health.JobNext(s), "%s", health.JobText(s))
 	case err != nil && !s.Schedule.IsZero():
 		e.failed("schedule", err)
-	default:
+	case !stopped:
 		e.good("schedule", "%s", health.JobText(s))
-	}
-}
-
-// timer checks that a job's scheduler will start it.
-func (e *examination) timer(ctx context.Context, s jobs.State) {
-	if idle := IdleTimer(ctx, s); idle.Cause != "" {
-		e.note(node.Dubious, "schedule", idle.Cure, "job %s will not start: %s", s.Name, idle.Cause)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/alarm/timeralarm"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -212,7 +213,7 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 
 // concerns notes what needs a person, unless another check has it. Only a loss of data is bad: the rest does not stop backups.
 func (e *examination) concerns(f health.Facts, backsUp bool) {
-	others := append(health.JobKinds(), health.RunsOut, health.OperatorLeaving)
+	others := append(health.JobKinds(), timeralarm.Stopped, health.RunsOut, health.OperatorLeaving)
 	if backsUp {
 		others = append(others, health.NoBackups, health.VotesLost)
 	}

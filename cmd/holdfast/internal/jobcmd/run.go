@@ -42,7 +42,11 @@ func RunCommand(a *cli.App) *cobra.Command {
 				return exit.Usagef("--finish and --dry-run exclude each other")
 			}
 			if finish {
-				return finishJob(a, c, args[0])
+				f, err := FindJobs(c)
+				if err != nil {
+					return err
+				}
+				return finishJob(c.Context(), a, f.book, f.Config, args[0])
 			}
 			return runNamedJob(a, c, args[0], dry, wait)
 		},
@@ -94,27 +98,6 @@ func runNamedJob(a *cli.App, c *cobra.Command, name string, dry bool, wait time.
 			}
 		},
 	})
-}
-
-func finishJob(a *cli.App, c *cobra.Command, name string) error {
-	f, err := FindJobs(c)
-	if err != nil {
-		return err
-	}
-	due, err := f.book.Finish(c.Context(), name, func() (jobs.Job, error) {
-		all, err := LoadJobs(f.Config, []string{name})
-		if err != nil {
-			return jobs.Job{}, err
-		}
-		return all[0], enterJob(f.book, all[0])
-	})
-	if errors.Is(err, jobs.ErrHook) {
-		return exit.WithHint(err, exit.Failed, hintAfterFailed+name)
-	}
-	if due && err == nil {
-		a.Warn("the last run of job %s was killed; its after hook has now run", name)
-	}
-	return err
 }
 
 const hintAfterFailed = "the after hook failed; start what the job has stopped, then: holdfast run "

@@ -94,13 +94,15 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 		Use: "check", Short: "send the alarms of failed, killed and missed runs", Args: cli.Exactly(0), Example: "  holdfast schedule check --exit-code",
 		Long: "Sends each alarm that was not delivered yet, and repeats it daily. That needs neither the network\n" +
 			"of nodes nor a readable holdfast.toml. Then sends the news of the jobs' vaults, such as requests\n" +
-			"to delete, and updates all off-site copies. holdfast schedule install makes this run every hour.",
+			"to delete, and updates all off-site copies. holdfast schedule install makes this run every hour.\n" +
+			"It first runs the after hook of a job that a power cut has stopped between its hooks.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			f, err := FindJobs(c)
 			if err != nil {
 				return err
 			}
 			a.Silent = a.Twice
+			finishKilledJobs(c.Context(), a, f.book)
 			all := f.book.Look(a.Clock())
 			listJobs(a, all)
 			for i, s := range all {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,12 +22,16 @@ const noScheduler timer.Scheduler = "none"
 
 func scheduleInstall(a *cli.App) *cobra.Command {
 	var f unattended.Flags
+	var repair bool
 	c := &cobra.Command{
 		Use: "install [JOB...]", Short: "install timers for the jobs that have a schedule",
 		Long: "Checks the jobs, then prints, writes and starts a timer for each, and one that runs holdfast\n" +
 			"schedule check every hour. No job starts before its next time. Run it again after changing a\n" +
 			"schedule; other changes of the file apply at the next run. With --scheduler none, start the jobs\n" +
-			"yourself: missed runs still raise an alarm. Each notify route gets a test message.",
+			"yourself: missed runs still raise an alarm. Each notify route gets a test message.\n\n" +
+			"After the program has moved, or a timer was turned off, use --repair. It points all installed timers\n" +
+			"and services to this program and turns them on, also those of drills, watches, gateways and nodes.\n" +
+			"Their times, flags and variables stay.",
 		Example: "  holdfast schedule install\n  holdfast schedule install shop --scheduler cron --dry-run",
 		RunE: withJobs(a, func(c *cobra.Command, book jobs.Book, all []jobs.Job) error {
 			if f.Scheduler != noScheduler && f.Choose(c.Context()) != nil {
@@ -40,6 +45,7 @@ func scheduleInstall(a *cli.App) *cobra.Command {
 				return err
 			}
 			if err = InstallJobs(c.Context(), a, book, all, f); err == nil && !f.Dry {
+				unattended.FollowProgram(c.Context(), a)
 				warnWithoutRoute(a, all)
 				testInstalledRoutes(c.Context(), a, book, all)
 			}
@@ -47,6 +53,17 @@ func scheduleInstall(a *cli.App) *cobra.Command {
 		}),
 	}
 	f.Add(c, "systemd, cron, launchd, windows or none")
+	c.Flags().BoolVar(&repair, "repair", false, "only mend the timers and services that are installed")
+	install := c.RunE
+	c.RunE = func(c *cobra.Command, names []string) error {
+		switch {
+		case !repair:
+			return install(c, names)
+		case len(names) > 0 || slices.ContainsFunc([]string{"scheduler", "user", "wait-for-network"}, c.Flags().Changed):
+			return exit.Usagef("--repair keeps all settings, so it takes no job and no flag of a timer")
+		}
+		return repairTimers(c.Context(), a, f.Dry)
+	}
 	return c
 }
 
@@ -114,7 +131,7 @@ func InstallJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job
 	if f.Dry {
 		unattended.SayDry(a)
 	} else {
-		f.WarnLogout(a, "schedule")
+		f.WarnLogout(ctx, a, "schedule")
 	}
 	return nil
 }
@@ -128,16 +145,6 @@ func HasTimer(ctx context.Context, book jobs.Book, j jobs.Job) bool {
 	}
 	t, err := unattended.Named(JobUnit(j.Name, homeSuffix()), s.User)
 	return err == nil && with.Has(ctx, t)
-}
-
-// IdleTimer returns why a job's installed timer will not start it. It is zero for a job that has none.
-func IdleTimer(ctx context.Context, s jobs.State) timer.Idle {
-	with := timer.Scheduler(s.Scheduler)
-	t, err := unattended.Named(JobUnit(s.Name, homeSuffix()), s.User)
-	if err != nil || !with.Valid() || s.Schedule.IsZero() || !with.Has(ctx, t) {
-		return timer.Idle{}
-	}
-	return with.Idle(ctx, t)
 }
 
 func installTimer(ctx context.Context, a *cli.App, t timer.Timer, f unattended.Flags) error {

@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/alarm/timeralarm"
 	"holdfast/internal/ident"
 	"holdfast/vault/jobs"
 )
 
-func JobUnit(name, suffix string) string { return "holdfast-job-" + name + "-" + suffix }
+func JobUnit(name, suffix string) string { return timeralarm.JobUnits + name + "-" + suffix }
 
-func CheckUnit(suffix string) string { return "holdfast-jobs-" + suffix }
+func CheckUnit(suffix string) string { return timeralarm.CheckUnits + suffix }
 
 // homeSuffix keeps the timers of two home folders apart. It is the same through any link.
 func homeSuffix() string { return PathSuffix(withoutLinks(os.Getenv(cli.EnvHome))) }

@@ -35,6 +35,7 @@ func nodeDoctor(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			found = append(found, examineService(c.Context(), dir)...)
 			if notify {
 				found = append(found, node.ExamineRoutes(c.Context(), dir)...)
 			}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
@@ -16,6 +18,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
@@ -241,6 +244,9 @@ func (s *session) findJobs() (err error) {
 		}
 	}
 	s.unlisted, err = setup.SourcesOf(rest, s.ownFolders())
+	for _, file := range s.kitsHere() {
+		s.unlisted = s.unlisted.WithoutKitOnOtherDisk(file)
+	}
 	return err
 }
 
@@ -250,25 +256,47 @@ func (s *session) needsJob() bool { return len(s.unlisted.Paths) > 0 }
 func (s *session) checkOutside(file string) error {
 	for _, j := range s.draft.Jobs {
 		if err := setup.SourcesOfJob(j).CheckKit(file); err != nil {
-			return err
+			return fmt.Errorf("%w (job %s)", err, j.Name)
 		}
 	}
-	return s.unlisted.CheckKit(file)
+	return setup.Sources{Paths: s.unlisted.Paths, Exclude: slices.Concat(s.unlisted.Exclude, s.exclude)}.CheckKit(file)
 }
 
+// hintKitInside does not advise to read the kit from standard input: the backup would still take the file.
+func (s *session) hintKitInside(file string) string {
+	const orMove = "move that file to another folder, and run the command again; or leave it out"
+	quoted := shell.Quote(cli.Absolute(file))
+	for _, j := range s.draft.Jobs {
+		if setup.SourcesOfJob(j).CheckKit(file) != nil {
+			return orMove + ": " + s.command("config", "change", j.Name, "--add-exclude", quoted)
+		}
+	}
+	return orMove + " with --exclude " + quoted
+}
+
+// checkNewKit takes no --exclude into account, because more papers are written beside the file.
 func (s *session) checkNewKit(file string) error {
-	return cmp.Or(s.checkOutside(file), s.checkApartFromStore(file), s.written.CheckPlace(s.home, file))
+	return cmp.Or(s.checkOutside(file), s.unlisted.CheckKit(file), s.checkApartFromStore(file), s.written.CheckPlace(s.home, file))
+}
+
+// kitsHere lists the files that are known to have the words. The page of a given kit may have been copied with it.
+func (s *session) kitsHere() []string {
+	here := s.written.Files()
+	if s.phrase == "" || s.phrase == "-" {
+		return here
+	}
+	page := strings.TrimSuffix(s.phrase, filepath.Ext(s.phrase)) + ".html"
+	if _, err := os.Stat(page); err == nil {
+		here = append(here, page)
+	}
+	return append(here, s.phrase)
 }
 
 // checkKits looks at the kit that is to be written, and at those that are here.
 func (s *session) checkKits() error {
-	here := s.written.Files()
-	if s.phrase != "" && s.phrase != "-" {
-		here = append(here, s.phrase)
-	}
-	for _, file := range here {
+	for _, file := range s.kitsHere() {
 		if err := s.checkOutside(file); err != nil {
-			return exit.WithHint(err, exit.Usage, "move that file to another folder, and run the command again")
+			return exit.WithHint(err, exit.Usage, s.hintKitInside(file))
 		}
 	}
 	if s.start != startNew || s.puts("kit") {

@@ -178,6 +178,9 @@ func (s *session) run(ctx context.Context, paths []string) error {
 		return err
 	}
 	defer unlock()
+	if !s.noSchedule {
+		unattended.FollowProgram(ctx, s.App)
+	}
 	wanted := slices.Clone(s.chosen)
 	if err := s.vaultStep(ctx); err != nil {
 		return err

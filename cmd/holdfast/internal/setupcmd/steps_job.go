@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/notify"
-	"holdfast/internal/system/timer"
 	"holdfast/internal/vault/longpast"
 	"holdfast/vault/jobs"
 )
@@ -202,26 +201,6 @@ func (s *session) scheduleStep(ctx context.Context, book jobs.Book, all []jobs.J
 		}
 	}
 	return timed
-}
-
-// scheduled ends the step for a job that has its timer. A user's systemd runs it after a logout only with lingering.
-func (s *session) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st state) {
-	t, _ := book.State(j.Name, s.Clock())
-	if t.User && timer.Scheduler(t.Scheduler) == timer.Systemd {
-		if err := timer.Linger(ctx); err != nil {
-			s.failed("schedule", "Backups stop when you log out", err, timer.LingerCommand())
-			return
-		}
-	}
-	if idle := jobcmd.IdleTimer(ctx, t); idle.Cause != "" {
-		s.step("schedule", st, "Backups are set for %s, but will NOT start: %s.", j.Schedule, idle.Cause)
-		if !s.idle {
-			s.todo("start_scheduler", "No backup starts by itself, because "+idle.Cause+". To change that:", idle.Cure)
-		}
-		s.idle = true
-		return
-	}
-	s.step("schedule", st, "Backups run %s.", j.Schedule)
 }
 
 func isSchedule(text string, want jobs.Schedule) bool {

@@ -80,6 +80,6 @@ func InstallService(ctx context.Context, a *cli.App, f unattended.Flags) (lastin
 		Ready:   func(context.Context) error { return nil },
 		Refused: func(err error) error { return err },
 	})
-	cronIsOff := f.Scheduler == timer.Cron && timer.Cron.Idle(ctx, timer.Timer{}) != timer.Idle{}
+	cronIsOff := f.Scheduler == timer.Cron && timer.CronIsOff(ctx)
 	return lasting && !cronIsOff, err
 }

@@ -1,6 +1,7 @@
 package unattended
 
 import (
+	"context"
 	"errors"
 	"strings"
 
@@ -80,9 +81,12 @@ func withoutLogin(variable string) string {
 func SayDry(a *cli.App) { a.Say("nothing was written; next: run the same command without --dry-run") }
 
 // WarnLogout says what a user's timer needs to run unattended.
-func (f Flags) WarnLogout(a *cli.App, what string) {
+func (f Flags) WarnLogout(ctx context.Context, a *cli.App, what string) {
 	switch {
-	case f.User && f.Scheduler == timer.Systemd && !f.Lingers:
+	case f.User && f.Scheduler == timer.Systemd && (f.Lingers || timer.Lingers(ctx)):
+	case f.User && f.Scheduler == timer.Systemd && timer.UserSystemdIsOff(ctx):
+		a.Warn("the %s does not start until an administrator runs: %s", what, timer.LingerCommand())
+	case f.User && f.Scheduler == timer.Systemd:
 		a.Warn("the %s stops when you log out, unless lingering is on; to turn it on: loginctl enable-linger", what)
 	case f.User && (f.Scheduler == timer.Launchd || f.Scheduler == timer.Windows):
 		a.Warn("the %s runs only while you are logged in; an administrator can install it with --user=false", what)

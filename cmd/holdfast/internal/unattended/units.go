@@ -1,11 +1,15 @@
 package unattended
 
-import "strings"
+import (
+	"strings"
+
+	"holdfast/internal/alarm/timeralarm"
+)
 
 // The names of timers begin with these, and end with a part of the vault's ID: a guardian may watch several vaults.
 const (
-	WatchUnits = "holdfast-watch-"
-	DrillUnits = "holdfast-drill-"
+	WatchUnits = timeralarm.WatchUnits
+	DrillUnits = timeralarm.DrillUnits
 )
 
 // IsTimer reports whether a name is that of a watch's or a drill's timer.

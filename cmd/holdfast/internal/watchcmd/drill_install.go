@@ -122,7 +122,7 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 		a.Emit(drillInstallMessage{t.Name, d.Every.Seconds(), entered})
 	}
 	a.Say("%s runs a drill every %s; %s", string(with.Scheduler), prose.FormatSpan(d.Every), with.Scheduler.Log(t))
-	with.WarnLogout(a, "timer")
+	with.WarnLogout(ctx, a, "timer")
 	return nil
 }
 

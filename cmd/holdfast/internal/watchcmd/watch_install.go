@@ -95,7 +95,7 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 		return err
 	}
 	a.Say("%s checks the vault every %s; %s", string(with.Scheduler), prose.FormatSpan(f.every), with.Scheduler.Log(t))
-	with.WarnLogout(a, "watch")
+	with.WarnLogout(ctx, a, "watch")
 	warnInterval(ctx, a, f)
 	if len(routes) == 0 {
 		a.Warn("the watch has no route, so it only writes to its log; give --mail, --webhook or --exec, or write a [notify] table in %s", jobs.FileName)

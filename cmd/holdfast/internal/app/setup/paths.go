@@ -9,12 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/invite"
 	"holdfast/cmd/holdfast/internal/app/site"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/stall"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
@@ -162,6 +164,18 @@ func (s Sources) CheckKit(file string) error {
 		}
 	}
 	return nil
+}
+
+// WithoutKitOnOtherDisk leaves out a kit that lies on another file system than the path that holds it, as on a stick below /.
+func (s Sources) WithoutKitOnOtherDisk(file string) Sources {
+	for _, path := range s.Paths {
+		spelled, ok := within(path, file)
+		isPattern := strings.ContainsAny(spelled, `*?[\`) // it would not match itself
+		if ok && !isPattern && !slices.Contains(s.Exclude, spelled) && mounts.MountedAt(resolved(file)) != mounts.MountedAt(resolved(path)) {
+			s.Exclude = append(slices.Clone(s.Exclude), spelled)
+		}
+	}
+	return s
 }
 
 // within reports whether a path is a folder or lies in it, through any link and in any spelling. It returns
