@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/format/seats"
@@ -29,7 +30,7 @@ var (
 // Addition is a destination as its owner asks for it.
 type Addition struct {
 	Address remote.Address
-	Key     remote.Credentials // of a bucket; a known one keeps its key if this is zero
+	Key     remote.Credentials // of a bucket; a known one keeps what this lacks
 	NoLocks bool               // no lock is tried or set
 
 	// The settings; nil keeps those of a known destination.
@@ -85,15 +86,23 @@ func (t *Trial) recognize(known []destination.Record, is func(destination.Record
 
 func (t *Trial) tryBucket(ctx context.Context, a Addition, known []destination.Record) error {
 	t.recognize(known, func(r destination.Record) bool { return r.Address == a.Address })
-	if old, err := t.c.Book().Credentials(t.Record); t.Known && err == nil && (a.Key == old || !a.Key.IsComplete()) {
+	old, _ := t.c.Book().Credentials(t.Record) // a new destination has none, and a lost one is given again
+	if t.Known && old.IsComplete() && isSameKey(a.Key.Or(old), old) {
 		return nil
 	}
-	t.key = a.Key
-	conn, err := t.c.connect(a.Address, a.Key, 0)
+	t.key = a.Key.Or(old)
+	var root atomic.Value
+	conn, err := t.c.connectWith(a.Address, t.key, remote.Options{
+		Untried: true, Locked: t.Record.Locked, Trusts: func(a remote.Authority) { root.Store(a) },
+	})
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
+	defer func() {
+		vouching, _ := root.Load().(remote.Authority) // none without TLS
+		t.key.Authority = t.key.Authority.Kept(vouching)
+	}()
 	if t.MayDelete, err = tryAccess(ctx, conn); err != nil || t.Known && !t.Record.Locked || !t.Known && a.NoLocks {
 		return err
 	}
@@ -104,6 +113,14 @@ func (t *Trial) tryBucket(ctx context.Context, a Addition, known []destination.R
 	}
 	t.Record.Locked = true
 	return err
+}
+
+// isSameKey reports whether a key that is given adds nothing to the one that is kept.
+func isSameKey(given, kept remote.Credentials) bool {
+	if kept.Authority != "" {
+		given.Authority = given.Authority.Kept(kept.Authority)
+	}
+	return given == kept
 }
 
 func (t *Trial) tryFolder(_ context.Context, a Addition, known []destination.Record) error {

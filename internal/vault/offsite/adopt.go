@@ -32,7 +32,7 @@ func (m *mirror) adopt(ctx context.Context, o layout.Object, isRight func(remote
 			until, err = m.lockAdopted(ctx, v, m.wanted[o])
 		}
 		switch {
-		case errors.Is(err, remote.ErrNotFound):
+		case errors.Is(err, remote.ErrNotFound), remote.IsWithheld(err): // one that cannot be compared is sent again
 		case err != nil:
 			return false, err
 		case right:

@@ -32,6 +32,8 @@ type CheckOptions struct {
 	Vault func(ident.CID) bool // which vaults to check; nil for all
 	Depth Depth
 	Now   time.Time
+	// NoLocks says that no locks are expected, so the provider need not answer questions about them.
+	NoLocks bool
 }
 
 // Report is what a check has found of one vault's copy. Its times are the provider's.
@@ -128,11 +130,9 @@ func (c *checker) isRecent(v remote.Version) bool {
 func (c *checker) run(ctx context.Context) error {
 	for _, all := range c.versions {
 		slices.SortStableFunc(all, func(a, b remote.Version) int { return a.Uploaded.Compare(b.Uploaded) })
-		for _, v := range all[1:] {
-			if c.isRecent(v) && versionOf(v).differs(versionOf(all[0])) {
-				c.report.Foreign++
-			}
-		}
+	}
+	if err := c.countOverwrites(ctx); err != nil {
+		return err
 	}
 	if err := c.readLedger(ctx); err != nil {
 		return err
@@ -192,7 +192,7 @@ func (c *checker) bestLock(ctx context.Context, p probe, w want) (intact bool, l
 		ok, err := c.isIntact(ctx, p, v)
 		var until time.Time
 		if ok {
-			until, err = c.store.LockedUntil(ctx, v)
+			until, err = c.lockOf(ctx, v)
 		}
 		if err != nil {
 			return false, locked, err
@@ -200,6 +200,15 @@ func (c *checker) bestLock(ctx context.Context, p probe, w want) (intact bool, l
 		intact, locked = intact || ok, later(locked, until)
 	}
 	return intact, locked, nil
+}
+
+func (c *checker) lockOf(ctx context.Context, v remote.Version) (time.Time, error) {
+	until, err := c.store.LockedUntil(ctx, v)
+	isDeclined := errors.Is(err, remote.ErrAnswer) || errors.Is(err, remote.ErrRefused)
+	if isDeclined && c.options.NoLocks {
+		return time.Time{}, nil
+	}
+	return until, err
 }
 
 func (c *checker) isIntact(ctx context.Context, p probe, v remote.Version) (bool, error) {

@@ -3,7 +3,6 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -70,7 +69,7 @@ func (m *mirror) update(ctx context.Context, depth Depth) error {
 // follow takes the steps of a run. Locks come before uploads, which may take weeks or fail. Deletions come before
 // them too, so that a full disk gets its room back.
 func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool) error {
-	unsurveyed := m.survey(ctx, p, depth)
+	withheld, unsurveyed := m.surveyUnlessWithheld(ctx, p, depth)
 	m.noteNeeds()
 	if err := cmp.Or(m.renew(ctx), unsurveyed); err != nil {
 		return err
@@ -90,7 +89,7 @@ func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool
 	if m.inv.Whole = true; lost == nil && isNewest {
 		m.record.Complete, m.record.Uncommitted = p.At, p.Uncommitted
 	}
-	return cmp.Or(lost, undeleted)
+	return cmp.Or(lost, undeleted, withheld)
 }
 
 // noteNeeds gives each item the end of its hold. One that the vault needs is not released, whatever was noted.
@@ -158,10 +157,5 @@ func forAll[T any](ctx context.Context, all []T, do func(context.Context, T) err
 
 // isGeneral reports whether an error would also meet the requests for other objects.
 func isGeneral(err error) bool {
-	for _, general := range []error{remote.ErrAway, remote.ErrRefused, remote.ErrNoBucket, remote.ErrClock, context.Canceled, context.DeadlineExceeded} {
-		if errors.Is(err, general) {
-			return true
-		}
-	}
-	return false
+	return remote.IsGeneral(err)
 }

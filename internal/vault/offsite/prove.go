@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/vault/offsite/layout"
@@ -26,8 +27,12 @@ var noLock time.Time
 
 const probeText = "holdfast has tried this storage with this object. It can be deleted.\n"
 
-// tryAccess writes, reads, lists and deletes a small object. It reports whether the deletion was allowed.
+// tryAccess lists, and then writes, reads and deletes a small object. So nothing is written to an address that turns out
+// to be no bucket. It reports whether the deletion was allowed.
 func tryAccess(ctx context.Context, s remote.Store) (mayDelete bool, _ error) {
+	if _, err := listProbes(ctx, s); err != nil {
+		return false, err
+	}
 	v, err := s.Put(ctx, layout.Probes+"holdfast-"+rand.Text(), []byte(probeText), noLock)
 	if err != nil {
 		return false, fmt.Errorf("write an object: %w", err)
@@ -35,10 +40,8 @@ func tryAccess(ctx context.Context, s remote.Store) (mayDelete bool, _ error) {
 	if err := readProbe(ctx, s, v); err != nil {
 		return false, fmt.Errorf("read an object: %w", err)
 	}
-	for _, err := range s.List(ctx, layout.Probes) {
-		if err != nil {
-			return false, fmt.Errorf("list objects: %w", err)
-		}
+	if _, err := listProbes(ctx, s); err != nil { // an empty listing says little of its form
+		return false, err
 	}
 	switch err := s.Delete(ctx, v); {
 	case errors.Is(err, remote.ErrRefused), errors.Is(err, remote.ErrLocked):
@@ -47,6 +50,16 @@ func tryAccess(ctx context.Context, s remote.Store) (mayDelete bool, _ error) {
 		return false, fmt.Errorf("delete an object: %w", err)
 	}
 	return true, nil
+}
+
+func listProbes(ctx context.Context, s remote.Store) (all []remote.Version, _ error) {
+	for v, err := range s.List(ctx, layout.Probes) {
+		if err != nil {
+			return nil, fmt.Errorf("list objects: %w", err)
+		}
+		all = append(all, v)
+	}
+	return all, nil
 }
 
 func readProbe(ctx context.Context, s remote.Store, v remote.Version) error {
@@ -80,7 +93,7 @@ func attack(ctx context.Context, s remote.Store, v remote.Version, first, renewe
 		return unproved(nil, "it keeps no versions")
 	}
 	err := s.Lock(ctx, v, renewed)
-	if errors.Is(err, remote.ErrNotFound) { // some providers need a moment to know a new version
+	if errors.Is(err, remote.ErrNotFound) || errors.Is(err, remote.ErrRefused) { // some providers need a moment to know a new version
 		select {
 		case <-time.After(settleTime):
 		case <-ctx.Done():
@@ -96,7 +109,7 @@ func attack(ctx context.Context, s remote.Store, v remote.Version, first, renewe
 		s.Delete(ctx, junk) // a default lock of the bucket may keep it
 	}
 	for _, err := range []error{shortened, overwritten, s.Delete(ctx, v), ctx.Err()} {
-		if errors.Is(err, remote.ErrAway) || ctx.Err() != nil { // only an answer is a refusal
+		if errors.Is(err, remote.ErrAway) || errors.Is(err, remote.ErrCapped) || ctx.Err() != nil { // these say nothing of the lock
 			return err
 		}
 	}
@@ -107,7 +120,16 @@ func attack(ctx context.Context, s remote.Store, v remote.Version, first, renewe
 	if err != nil || until.Before(renewed) {
 		return unproved(err, "a lock in compliance mode did not last")
 	}
-	return nil
+	return proveListed(ctx, s, v)
+}
+
+// proveListed makes sure that a recovery would find a locked version.
+func proveListed(ctx context.Context, s remote.Store, v remote.Version) error {
+	all, err := listProbes(ctx, s)
+	if err == nil && !slices.ContainsFunc(all, func(listed remote.Version) bool { return listed.Name == v.Name && listed.ID == v.ID }) {
+		err = unproved(nil, "it does not list a locked version")
+	}
+	return err
 }
 
 // unproved returns a failure that says nothing of the locks as it is.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/internal/vault/offsite/remote"
@@ -53,12 +54,16 @@ func TestLocksAreProvedByTrying(t *testing.T) {
 		"deletes what it calls locked":   {func(c *careless) { c.deletes = true }, ErrUnproved},
 		"confirms renewals and has none": {func(c *careless) { c.forgetsRenewals = true }, ErrUnproved},
 		"the key may not lock":           {failing(remotetest.Lock, remote.ErrRefused), remote.ErrRefused},
+		"cannot list its versions":       {failing(remotetest.List, remote.ErrNoVersions), remote.ErrNoVersions},
+		"a cap stops the deletion":       {failing(remotetest.Delete, remote.ErrCapped), remote.ErrCapped},
 		"the deletion never arrives":     {failing(remotetest.Delete, remote.ErrAway), remote.ErrAway},
 	} {
 		bucket := careless{Memory: remotetest.NewMemory(time.Now)}
 		c.flaw(&bucket)
-		if err := proveLocks(t.Context(), bucket, time.Now()); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v, want %v", name, err, c.want)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			if err := proveLocks(t.Context(), bucket, time.Now()); !errors.Is(err, c.want) {
+				t.Errorf("%s: %v, want %v", name, err, c.want)
+			}
+		})
 	}
 }

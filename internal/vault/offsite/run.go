@@ -32,7 +32,11 @@ func (c Config) Book() destination.Book { return destination.Open(c.Home, c.Prof
 func (c Config) now() time.Time { return c.Options.WithDefaults().Now() }
 
 func (c Config) connect(a remote.Address, key remote.Credentials, upload int64) (remote.Conn, error) {
-	o := remote.Options{Upload: upload, Now: c.now}
+	return c.connectWith(a, key, remote.Options{Upload: upload})
+}
+
+func (c Config) connectWith(a remote.Address, key remote.Credentials, o remote.Options) (remote.Conn, error) {
+	o.Now, o.Say = c.now, c.Options.Warn
 	if c.Connect != nil {
 		return c.Connect(a, key, o)
 	}
@@ -160,7 +164,7 @@ func reach(c Config, r *destination.Record, upload int64) (remote.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.connect(r.Address, key, upload)
+	return c.connectWith(r.Address, key, remote.Options{Upload: upload, Locked: r.Locked})
 }
 
 // persist writes the record first: after a kill in between, a finding is counted twice, and not forgotten.

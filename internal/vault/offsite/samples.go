@@ -51,7 +51,7 @@ func chooseProbes(all []layout.Object, bytes int64, depth Depth, random *rand.Ra
 	return chosen
 }
 
-// isIntactShard returns an error only if it would meet other objects too. A file that the disk cannot read is damaged.
+// isIntactShard returns an error only if it says nothing of the shard. A file that the disk cannot read is damaged.
 func isIntactShard(ctx context.Context, s remote.Store, key store.Key, v remote.Version, group int64) (ok bool, err error) {
 	if v.Size <= smallShard {
 		var file []byte
@@ -60,7 +60,7 @@ func isIntactShard(ctx context.Context, s remote.Store, key store.Key, v remote.
 	} else {
 		ok, err = verify.ShardPart(key, v.Size, func(offset, n int64) (io.ReadCloser, error) { return s.Get(ctx, v, offset, n) }, group)
 	}
-	if isGeneral(err) {
+	if remote.SaysNothing(err) {
 		return false, err
 	}
 	return ok && err == nil, nil
@@ -69,7 +69,7 @@ func isIntactShard(ctx context.Context, s remote.Store, key store.Key, v remote.
 // readLedgerFile returns nil for a version that is too long or cannot be read.
 func readLedgerFile(ctx context.Context, s remote.Store, kind layout.Kind, v remote.Version) ([]byte, error) {
 	content, err := remote.Read(ctx, s, v, min(v.Size, verify.Limit(kind)))
-	if isGeneral(err) {
+	if remote.SaysNothing(err) {
 		return nil, err
 	}
 	return content, nil

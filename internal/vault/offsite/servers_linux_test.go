@@ -1,6 +1,6 @@
 //go:build slow
 
-package offsite
+package offsite_test
 
 import (
 	"errors"
@@ -22,9 +22,7 @@ import (
 	"holdfast/internal/vault/offsite/remote/remotetest"
 )
 
-// This file tries the storage and the proof of its locks against servers that others have written, on loopback.
-
-var serverKey = remote.Credentials{AccessKey: "test-key", SecretKey: "secret-of-the-test"}
+// This file tries the suite of behaviour against servers that others have written, on loopback.
 
 func freePort(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -66,32 +64,24 @@ func await(t *testing.T, ready func() error) {
 	}
 }
 
-func connect(t *testing.T, address string, key remote.Credentials) remote.Conn {
-	a, err := remote.ParseAddress(address)
-	must(t, err)
-	c, err := remote.Open(a, key, remote.Options{Now: time.Now})
-	must(t, err)
-	t.Cleanup(func() { c.Close() })
-	return c
-}
-
-func tryServer(t *testing.T, host string) {
-	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4(serverKey.AccessKey, serverKey.SecretKey, ""), MaxRetries: 1})
+// tryServer makes a bucket with locks and one without, and wants both to behave.
+func tryServer(t *testing.T, host string, key remote.Credentials) {
+	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4(key.AccessKey, key.SecretKey, ""), MaxRetries: 1})
 	must(t, err)
 	await(t, func() error { return client.MakeBucket(t.Context(), "plain", minio.MakeBucketOptions{}) })
 	must(t, client.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true}))
-	for bucket, want := range map[string]error{"locked": nil, "plain": ErrUnproved} {
-		s := connect(t, "s3:http://"+host+"/"+bucket+"/folder", serverKey)
-		remotetest.Suite(t, s, want == nil)
-		if mayDelete, err := tryAccess(t.Context(), s); err != nil || !mayDelete {
-			t.Errorf("%s: %t, %v", bucket, mayDelete, err)
-		}
-		if err := proveLocks(t.Context(), s, time.Now()); !errors.Is(err, want) {
-			t.Errorf("%s: %v, want %v", bucket, err, want)
-		}
+	c := newCustomer(t)
+	for bucket, locks := range map[string]bool{"locked": true, "plain": false} {
+		storage := c.at(t, "http://"+host+"/"+bucket+"/suite", remote.Open)
+		storage.key = key
+		remotetest.Suite(t, storage.open(), locks)
+		copied := c.at(t, "http://"+host+"/"+bucket+"/my+copy", remote.Open)
+		copied.key = key
+		copied.behaves(locks)
 	}
-	wrong := remote.Credentials{AccessKey: serverKey.AccessKey, SecretKey: "another"}
-	if _, err := tryAccess(t.Context(), connect(t, "s3:http://"+host+"/locked", wrong)); !errors.Is(err, remote.ErrRefused) {
+	wrong := c.at(t, "http://"+host+"/locked", remote.Open)
+	wrong.key = remote.Credentials{AccessKey: key.AccessKey, SecretKey: "another"}
+	if _, err := wrong.try(); !errors.Is(err, remote.ErrRefused) {
 		t.Errorf("with a wrong key: %v", err)
 	}
 }
@@ -102,7 +92,7 @@ func TestMinIO(t *testing.T) {
 		"MINIO_ROOT_USER=" + serverKey.AccessKey, "MINIO_ROOT_PASSWORD=" + serverKey.SecretKey,
 		"MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off",
 	}, "minio", "server", "--quiet", "--address", host, "disk")
-	tryServer(t, host)
+	tryServer(t, host, serverKey)
 }
 
 func TestSeaweedFS(t *testing.T) {
@@ -115,5 +105,5 @@ func TestSeaweedFS(t *testing.T) {
 		args = append(args, fmt.Sprintf("-%s=%s", flag, freePort(t)))
 	}
 	serve(t, []string{remote.EnvAccessKey + "=" + serverKey.AccessKey, remote.EnvSecretKey + "=" + serverKey.SecretKey}, "weed", args...)
-	tryServer(t, "127.0.0.1:"+port)
+	tryServer(t, "127.0.0.1:"+port, serverKey)
 }

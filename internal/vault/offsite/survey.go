@@ -101,6 +101,9 @@ func (m *mirror) list(ctx context.Context, p *plan) error {
 			}
 		}
 	}
+	if err := m.noteTwins(ctx, found); err != nil {
+		return err
+	}
 	for o := range found {
 		m.inv.item(o)
 	}

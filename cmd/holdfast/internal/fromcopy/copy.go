@@ -51,7 +51,7 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.conn, err = remote.Open(c.Address, credentials, remote.Options{}); err != nil {
+	if c.conn, err = remote.Open(c.Address, credentials, remote.Options{Say: a.Options().Warn}); err != nil {
 		return nil, nil, c.explain(err)
 	}
 	ctx, err = c.open(ctx, cfg)
@@ -123,6 +123,8 @@ func (c *Copy) explain(err error) error {
 	switch {
 	case err == nil || errors.As(err, new(exit.Hinted)):
 		return err
+	case ExplainProvider(err) != nil:
+		return ExplainProvider(fmt.Errorf("%s: %w", c.Address, err))
 	case errors.Is(err, remote.ErrAway) && !c.Address.IsBucket():
 		return hinted(exit.Network, "mount the disk, and name the folder that has the folders `ledger` and `shards`")
 	case errors.Is(err, remote.ErrAway):
@@ -133,6 +135,9 @@ func (c *Copy) explain(err error) error {
 		return hinted(exit.Config, "check the address against the kit")
 	case errors.Is(err, remote.ErrClock):
 		return hinted(exit.Clock, "set this machine's clock; the provider refuses requests with a wrong time")
+	case errors.Is(err, download.ErrTooEarly) && c.Address.IsBucket():
+		return hinted(exit.Usage, "give --as-of a later time. If the copy is older, the provider shows renewed locks as uploads: "+
+			"leave --as-of out, and choose a --snapshot from --list")
 	case errors.Is(err, download.ErrTooEarly):
 		return hinted(exit.Usage, "give --as-of a later time; holdfast recover --offsite ADDRESS --list shows the uploads")
 	case errors.Is(err, offline.ErrNoVault):

@@ -1,9 +1,7 @@
 package fromcopy
 
 import (
-	"errors"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -11,7 +9,6 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/typed"
-	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -72,33 +69,13 @@ func (f Flags) credentials(address remote.Address) (remote.Credentials, error) {
 	if !address.IsBucket() {
 		return remote.Credentials{}, nil
 	}
-	if kept, ok := keptKey(address); ok && f.KeyFile == "" {
-		return kept, nil
+	if kept := keptKey(address); kept.IsComplete() && f.KeyFile == "" {
+		kept.Authority = "" // the environment may name a newer one
+		return WithAuthority(kept, address)
 	}
-	c, err := remote.FindCredentials(f.KeyFile, os.Getenv)
-	if errors.Is(err, remote.ErrNoCredentials) {
-		err = exit.WithHint(err, exit.Usage, "give --key-file a file with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...; a read-only key is enough")
-	}
-	return c, err
-}
-
-func keptKey(address remote.Address) (remote.Credentials, bool) {
-	h, err := cli.Home()
+	c, err := remote.FindCredentials(address, f.KeyFile, os.Getenv)
 	if err != nil {
-		return remote.Credentials{}, false
+		return c, exit.WithHint(err, exit.Usage, "give --key-file a file with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...; a read-only key is enough")
 	}
-	names, _ := h.Names() // an empty machine has none
-	for _, name := range names {
-		p, err := h.Load(name)
-		if err != nil {
-			continue
-		}
-		book := destination.Open(h, p)
-		records, _ := book.List() // a damaged record has no key to offer
-		if i := slices.IndexFunc(records, func(r destination.Record) bool { return r.Address == address }); i >= 0 {
-			c, err := book.Credentials(records[i])
-			return c, err == nil
-		}
-	}
-	return remote.Credentials{}, false
+	return WithAuthority(c, address)
 }

@@ -19,7 +19,7 @@ type copyMessage struct {
 	LastUpload *cli.Time `json:"last_upload,omitzero"` // by the provider's clock
 	Bytes      int64     `json:"bytes"`
 	Markers    int       `json:"delete_markers"` // they are ignored
-	Overwrites int       `json:"overwrites"`     // versions beyond the first of their names
+	Overwrites int       `json:"overwrites"`     // versions that differ from the first of their names
 	InPlace    bool      `json:"in_place"`       // nothing is downloaded
 	Folder     string    `json:"folder"`         // from which the copy is read
 }

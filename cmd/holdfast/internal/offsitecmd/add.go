@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
@@ -39,10 +40,12 @@ func addCommand(a *cli.App) *cobra.Command {
 	add := &adding{App: a}
 	c := &cobra.Command{
 		Use: "add ADDRESS", Short: "add a bucket or a disk, and make the first copy", Args: cli.Exactly(1),
-		Long: "ADDRESS is a folder, or s3:https://HOST/BUCKET[/FOLDER]. Make the bucket with\n" +
-			"object lock enabled. The command proves that a lock refuses a deletion, and\n" +
-			"says what locks cost. For a copy that is known, it changes the key or the\n" +
-			"settings that you give.",
+		Long: "ADDRESS is a folder, s3:https://HOST/BUCKET[/FOLDER] or s3:https://BUCKET.HOST.\n" +
+			"Make the bucket with object lock enabled. The command proves that a lock refuses\n" +
+			"a deletion, and says what locks cost. The key file may be a console's CSV or\n" +
+			"JSON, or rclone's configuration. A private certificate authority is taken from\n" +
+			"the file in $" + remote.EnvAuthority + ", and is kept. For a copy that is known, the command\n" +
+			"changes the key or the settings that you give.",
 		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday --no-locks",
 		RunE:    add.run,
 	}
@@ -74,6 +77,8 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 		if wanted.Key, err = a.key.read(ctx, a.App, wanted.Address); err != nil {
 			return err
 		}
+	} else if wanted.Key, err = fromcopy.WithAuthority(wanted.Key, wanted.Address); err != nil {
+		return err
 	}
 	defer afterBackground(ctx, a.App, c)()
 	trial, err := offsite.Try(ctx, c, wanted)

@@ -85,14 +85,14 @@ func (k *checking) check(ctx context.Context, now time.Time) ([]offsite.Report, 
 	if err != nil {
 		return nil, err
 	}
-	conn, err := remote.Open(at, key, remote.Options{})
+	conn, err := remote.Open(at, key, remote.Options{Say: k.Options().Warn})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}
 	defer conn.Close()
-	reports, err := offsite.Check(ctx, conn, offsite.CheckOptions{Vault: k.isMeant(), Depth: depthOf(true, k.readAll), Now: now})
+	reports, err := offsite.Check(ctx, conn, offsite.CheckOptions{Vault: k.isMeant(), Depth: depthOf(true, k.readAll), Now: now, NoLocks: !k.copy.Locked})
 	if err != nil && !errors.Is(err, offsite.ErrNoCopy) {
-		err = fmt.Errorf("%s: %w", at, err)
+		err = fmt.Errorf("the check of %s did not finish: %w", at, err)
 	}
 	return reports, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -31,18 +32,20 @@ func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key r
 	case f == "-":
 		var text []byte
 		if text, err = io.ReadAll(io.LimitReader(a.In, cli.MaxTyped)); err == nil {
-			key, err = remote.ParseCredentials(string(text))
+			key, err = remote.ParseKeyFile(text, at)
 		}
 	default:
-		key, err = remote.FindCredentials(string(f), os.Getenv)
+		key, err = remote.FindCredentials(at, string(f), os.Getenv)
 	}
 	if err != nil && f == "" && a.CanAsk() && !a.JSON {
-		return askKey(ctx, a)
+		if key, err = askKey(ctx, a); err != nil {
+			return key, err
+		}
 	}
 	if err != nil {
 		return key, exit.WithHint(err, exit.Usage, "give --key-file FILE, with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...")
 	}
-	return key, nil
+	return fromcopy.WithAuthority(key, at)
 }
 
 func askKey(ctx context.Context, a *cli.App) (key remote.Credentials, err error) {

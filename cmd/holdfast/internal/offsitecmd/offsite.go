@@ -11,6 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
@@ -82,6 +83,8 @@ func explain(err error, at remote.Address) error {
 	again := "holdfast offsite add " + shell.Quote(at.String())
 	switch {
 	case errors.Is(err, offsite.ErrVault): // its cause has its own
+	case fromcopy.ExplainProvider(err) != nil:
+		return fromcopy.ExplainProvider(err)
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithHint(err, exit.NoRight, "check the key and its rights at the provider, then give it with --key-file")
 	case errors.Is(err, remote.ErrNoCredentials):
@@ -91,7 +94,7 @@ func explain(err error, at remote.Address) error {
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, "set this machine's clock, and run the command again")
 	case errors.Is(err, remote.ErrAway) && at.IsBucket():
-		return exit.WithHint(err, exit.Network, "check the address and this machine's connection")
+		return exit.WithHint(err, exit.Network, "check the address and this machine's connection, or try again later")
 	case errors.Is(err, remote.ErrAway), errors.Is(err, offsite.ErrUnmounted):
 		return exit.WithHint(err, exit.Failed, "plug in the disk and mount it, then run the command again")
 	case errors.Is(err, offsite.ErrInVolume):

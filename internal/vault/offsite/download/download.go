@@ -126,7 +126,13 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if checks[c.Vault] == nil { // an earlier download has left it in the folder
 		return fmt.Errorf("%w %s", offline.ErrNoVault, c.Vault)
 	}
+	if err := c.markTwins(ctx); err != nil {
+		return err
+	}
 	if err := c.takeLedger(ctx, checks[c.Vault]); err != nil {
+		return err
+	}
+	if err := c.takeNamed(ctx, checks[c.Vault]); err != nil {
 		return err
 	}
 	if err := c.findOrphans(ctx); err != nil {

@@ -167,6 +167,7 @@ func TestDownload(t *testing.T) {
 	h := newHistory(t)
 	t.Run("junk changes nothing", h.junkChangesNothing)
 	t.Run("as of a time", h.asOfATime)
+	t.Run("as of a time, with times that have moved", h.movedTimes)
 	t.Run("resumes", h.resumes)
 	t.Run("one file", h.oneFile)
 	t.Run("a broken line is no loss", h.brokenLineIsNoLoss)
@@ -189,6 +190,20 @@ func (h history) junkChangesNothing(t *testing.T) {
 		attack(b, slices.Sorted(maps.Keys(h.second)))
 		h.wantDownload(t, b, t.TempDir(), time.Time{}, h.second)
 	}
+}
+
+// movedTimes lists all but the newest entry as later than it was, as Ceph 16 does after a renewal and a delete marker.
+func (h history) movedTimes(t *testing.T) {
+	b := &bucket{t: t}
+	b.Memory = remotetest.NewMemory(func() time.Time { return b.now })
+	for name, content := range h.second {
+		b.now = monday.Add(30 * day)
+		if _, o, _ := layout.Parse(name); o.Kind == layout.Entry && h.first[name] == nil {
+			b.now = monday
+		}
+		b.put(name, content)
+	}
+	h.wantDownload(t, b, t.TempDir(), monday.Add(day), h.second)
 }
 
 func (h history) asOfATime(t *testing.T) {

@@ -28,6 +28,12 @@ type version struct {
 	id       string
 	size     int64
 	uploaded int64 // in nanoseconds of Unix time
+	etag     string
+	twin     bool // it has the bytes of the first version of its name
+}
+
+func (v version) named(name string) remote.Version {
+	return remote.Version{Name: name, ID: v.id, Size: v.size, ETag: v.etag}
 }
 
 func (v version) time() time.Time { return time.Unix(0, v.uploaded) }
@@ -35,6 +41,7 @@ func (v version) time() time.Time { return time.Unix(0, v.uploaded) }
 // stored is what the copy has of one vault.
 type stored struct {
 	versions map[layout.Object][]version // oldest first
+	later    map[layout.Object]version   // see leaveOut
 	markers  []int64                     // when delete markers were added
 	first    time.Time                   // of all uploads, also those that are left out
 }
@@ -47,7 +54,7 @@ type listing struct {
 // list returns what it has found so far with an error.
 func list(ctx context.Context, store remote.Store, asOf time.Time) (*listing, error) {
 	l, count := &listing{map[ident.CID]*stored{}}, 0
-	defer l.sort()
+	defer l.finish(asOf)
 	for v, err := range store.List(ctx, "") {
 		if err != nil {
 			return l, err
@@ -60,7 +67,7 @@ func list(ctx context.Context, store remote.Store, asOf time.Time) (*listing, er
 		if isLater := !asOf.IsZero() && v.Uploaded.After(asOf); isLater && s == nil && object.Kind != layout.Charter {
 			continue
 		} else if s == nil {
-			s = &stored{versions: map[layout.Object][]version{}, first: v.Uploaded}
+			s = &stored{versions: map[layout.Object][]version{}, later: map[layout.Object]version{}, first: v.Uploaded}
 			l.vaults[vault] = s
 		}
 		if count += s.add(object, v, asOf); count > maxVersions {
@@ -75,21 +82,29 @@ func (s *stored) add(object layout.Object, v remote.Version, asOf time.Time) int
 	if v.Uploaded.Before(s.first) {
 		s.first = v.Uploaded
 	}
-	switch {
-	case !asOf.IsZero() && v.Uploaded.After(asOf):
+	listed := version{id: v.ID, size: v.Size, uploaded: v.Uploaded.UnixNano(), etag: v.ETag}
+	switch isLater := !asOf.IsZero() && v.Uploaded.After(asOf); {
+	case isLater && v.Marker:
+		return 0
+	case isLater:
+		s.leaveOut(object, listed)
 		return 0
 	case v.Marker:
-		s.markers = append(s.markers, v.Uploaded.UnixNano())
+		s.markers = append(s.markers, listed.uploaded)
 	default:
-		s.versions[object] = append(s.versions[object], version{v.ID, v.Size, v.Uploaded.UnixNano()})
+		s.versions[object] = append(s.versions[object], listed)
 	}
 	return 1
 }
 
-func (l *listing) sort() {
+// finish sorts the versions. A vault's ID is the hash of its first charter, so that counts if anything does.
+func (l *listing) finish(asOf time.Time) {
 	for _, s := range l.vaults {
 		for _, all := range s.versions {
 			slices.SortStableFunc(all, func(a, b version) int { return a.time().Compare(b.time()) })
+		}
+		if len(s.versions) > 0 {
+			s.recall(layout.Object{Kind: layout.Charter, Number: 1}, asOf)
 		}
 	}
 }

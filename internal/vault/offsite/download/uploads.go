@@ -1,10 +1,13 @@
 package download
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
 )
 
 // This file tells what has reached the copy when. The times are the provider's, so the vault's keys cannot forge them.
@@ -21,7 +24,7 @@ type Upload struct {
 	Entries     int   // snapshots, commits of buckets, holds and changes of devices
 	Deletions   int   // releases
 	Charters    int
-	// Markers and Overwrites are delete markers, and versions beyond the first of their names. A run makes an
+	// Markers and Overwrites are delete markers, and versions that differ from the first of their names. A run makes an
 	// overwrite only to replace a damaged object, and never a marker.
 	Markers, Overwrites int
 }
@@ -41,6 +44,23 @@ func (u *Upload) add(other Upload) {
 	u.Overwrites += other.Overwrites
 }
 
+// markTwins finds the versions that a repeated upload has left. They only decide a warning, so one that the provider
+// does not hand out counts as an overwrite, and ends no recovery.
+func (c *Copy) markTwins(ctx context.Context) error {
+	twins := remote.Twins{Store: c.cfg.Store}
+	for object, versions := range c.of(c.Vault).versions {
+		for i := 1; i < len(versions); i++ {
+			name := object.Name(c.Vault)
+			same, err := twins.Are(ctx, versions[0].named(name), versions[i].named(name))
+			if remote.IsGeneral(err) {
+				return fmt.Errorf("download from the copy: %w", err)
+			}
+			versions[i].twin = same
+		}
+	}
+	return nil
+}
+
 // each yields an Upload for every version and delete marker, in no order.
 func (s *stored) each(f func(Upload)) {
 	for _, at := range s.markers {
@@ -50,6 +70,8 @@ func (s *stored) each(f func(Upload)) {
 		for i, v := range versions {
 			u := Upload{First: v.time(), Last: v.time(), Bytes: v.size}
 			switch {
+			case v.twin:
+				u.Bytes = 0
 			case i > 0:
 				u.Bytes, u.Overwrites = 0, 1
 			case object.Kind == layout.Entry:

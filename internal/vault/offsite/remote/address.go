@@ -3,6 +3,7 @@ package remote
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/url"
 	"path/filepath"
 	"regexp"
@@ -24,7 +25,7 @@ const (
 	maxPrefix    = 512 // of the 1,024 bytes that S3 allows a name
 )
 
-// otherScheme matches the start of "sftp:host" and "https://host", but not a drive letter.
+// otherScheme matches the start of "sftp:host" and "ftp://host", but not a drive letter.
 var otherScheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
 
 // Address names a folder or a place in a bucket. It holds no secret. The zero value is invalid.
@@ -33,16 +34,20 @@ type Address struct {
 
 	plain                bool // HTTP without TLS
 	host, bucket, prefix string
+	inHost               bool // the host's name begins with the bucket's
 }
 
-// ParseAddress reads "s3:https://HOST/BUCKET[/PREFIX]", in which "https://" may be left out or be "http://",
-// or the path of a folder, which it makes absolute. Its errors never repeat a password.
+// ParseAddress reads "s3:https://HOST/BUCKET[/PREFIX]" or "s3:https://BUCKET.HOST", in which "https://" may be
+// "http://", and either that or "s3:" may be left out. Any other text without a scheme is the path of a folder, which
+// it makes absolute. Its errors never repeat a password.
 func ParseAddress(text string) (Address, error) {
 	switch {
 	case text == "" || len(text) > maxAddress || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
 		return Address{}, fmt.Errorf("%w: give a folder, or %s", ErrAddress, bucketForm)
 	case strings.HasPrefix(text, bucketScheme):
 		return parseBucket(strings.TrimPrefix(text, bucketScheme))
+	case strings.HasPrefix(text, "https://") || strings.HasPrefix(text, "http://"):
+		return parseBucket(text)
 	case otherScheme.MatchString(text):
 		return Address{}, fmt.Errorf("%w: %q is not known; give a folder, or %s", ErrAddress, otherScheme.FindString(text), bucketForm)
 	}
@@ -71,6 +76,10 @@ func parseBucket(text string) (Address, error) {
 		return refuse("it is not a plain URL")
 	}
 	bucket, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
+	host, inHost := strings.ToLower(u.Host), bucket == ""
+	if inHost {
+		bucket = bucketIn(host)
+	}
 	if s3utils.CheckValidBucketName(bucket) != nil {
 		return refuse("the bucket's name is missing or not valid")
 	}
@@ -81,11 +90,51 @@ func parseBucket(text string) (Address, error) {
 		}
 		prefix += "/"
 	}
-	return Address{plain: u.Scheme == "http", host: strings.ToLower(u.Host), bucket: bucket, prefix: prefix}, nil
+	return Address{plain: u.Scheme == "http", host: host, bucket: bucket, prefix: prefix, inHost: inHost}, nil
+}
+
+// serviceLabel matches the first labels of providers' own hosts.
+var serviceLabel = regexp.MustCompile(`^(s3|s3-fips|s3-[a-z]{2}-[a-z]+-[0-9]|cos|storage)$`)
+
+// bucketIn returns the first label of a host's name if it may be a bucket's name, and otherwise "".
+func bucketIn(host string) string {
+	name := (&url.URL{Host: host}).Hostname()
+	first, rest, _ := strings.Cut(name, ".")
+	hasDomain := strings.Contains(rest, ".") || rest == "localhost"
+	if !hasDomain || net.ParseIP(name) != nil || serviceLabel.MatchString(first) || s3utils.CheckValidBucketName(first) != nil {
+		return ""
+	}
+	return first
+}
+
+// outOfHost returns what was meant by an address whose host turns out to name a bucket.
+func (a Address) outOfHost() Address {
+	bucket, host, _ := strings.Cut(a.host, ".")
+	if a.bucket != bucket {
+		a.prefix = a.bucket + "/" + a.prefix
+	}
+	a.host, a.bucket = host, bucket
+	return a
+}
+
+// at returns the address at another host, whose name may begin with the bucket's.
+func (a Address) at(host string) Address {
+	a.host, a.inHost = strings.TrimPrefix(strings.ToLower(host), strings.ToLower(a.bucket)+"."), false
+	return a
+}
+
+func (a Address) scheme() string {
+	if a.plain {
+		return "http"
+	}
+	return "https"
 }
 
 // IsBucket reports whether the address is that of a bucket.
 func (a Address) IsBucket() bool { return a.bucket != "" }
+
+// UsesTLS reports whether the address is that of a bucket that is reached with HTTPS.
+func (a Address) UsesTLS() bool { return a.IsBucket() && !a.plain }
 
 // Folder returns the absolute path of a folder, and "" for a bucket.
 func (a Address) Folder() string { return a.folder }
@@ -98,11 +147,11 @@ func (a Address) String() string {
 	if !a.IsBucket() {
 		return a.folder
 	}
-	scheme := "https://"
-	if a.plain {
-		scheme = "http://"
+	root := bucketScheme + a.scheme() + "://" + a.host
+	if a.inHost {
+		return root
 	}
-	return bucketScheme + scheme + a.host + "/" + strings.TrimSuffix(a.bucket+"/"+a.prefix, "/")
+	return root + "/" + strings.TrimSuffix(a.bucket+"/"+a.prefix, "/")
 }
 
 // MarshalText returns String.

@@ -2,43 +2,43 @@ package remote
 
 import (
 	"context"
-	"crypto/md5"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
+	"net/http"
+	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
-
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// attempts is how often a request is sent before its failure counts. The next run tries again.
-const attempts = 5
+const (
+	lockModeHeader = "X-Amz-Object-Lock-Mode"
+	compliance     = "COMPLIANCE"
+)
 
-// bucket is a Store at an S3 provider.
+// bucket is a Provider that speaks S3.
 type bucket struct {
-	core     *minio.Core
-	line     *line
 	at       Address
+	key      Credentials
+	locked   bool // see Options.Locked
+	line     *line
 	throttle throttle
+
+	// What the provider's answers have shown.
+	route       atomic.Pointer[route]
+	unversioned atomic.Bool // it lists no versions, and has no locks
+	listsIDs    atomic.Pointer[bool]
 }
 
-func openBucket(a Address, c Credentials, o Options) (Conn, error) {
+func openBucket(a Address, c Credentials, o Options) (*bucket, error) {
 	if !c.IsComplete() {
 		return nil, ErrNoCredentials
 	}
-	line := newLine(o.Now)
-	core, err := minio.NewCore(a.host, &minio.Options{
-		Creds: credentials.NewStaticV4(c.AccessKey, c.SecretKey, ""), Region: c.Region,
-		Secure: !a.plain, Transport: line, MaxRetries: attempts,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrAddress, err)
-	}
-	return &bucket{core, line, a, newThrottle(o.Upload)}, nil
+	b := &bucket{at: a, key: c, locked: o.Locked, line: newLine(c.Authority.roots(), o), throttle: newThrottle(o.Upload)}
+	first := newRoute(a, c.Region)
+	b.route.Store(&first)
+	return b, nil
 }
 
 func (b *bucket) Close() error {
@@ -46,21 +46,67 @@ func (b *bucket) Close() error {
 	return nil
 }
 
+// about returns a request for one version.
+func (b *bucket) about(method string, v Version) request {
+	q := request{method: method, key: b.at.prefix + v.Name, query: url.Values{}, header: http.Header{}}
+	if v.ID != "" {
+		q.query.Set("versionId", v.ID)
+	}
+	return q
+}
+
+// change sends a request of whose answer only the header counts.
+func (b *bucket) change(ctx context.Context, q request) (http.Header, error) {
+	answer, err := b.send(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	p, err := readAnswer(answer)
+	if late := parseRefusal(answer.StatusCode, answer.Header, p); late.Code != "" { // S3 may fail after it has sent its status
+		return nil, late.explain(b.at, q)
+	}
+	return answer.Header, err
+}
+
 func (b *bucket) Put(ctx context.Context, name string, content []byte, lockUntil time.Time) (Version, error) {
-	// Providers want an MD5 with a lock. It is signed, and readers verify the content, so a second hash would only cost time.
-	o := minio.PutObjectOptions{DisableContentSha256: true}
+	q := b.about(http.MethodPut, Version{Name: name})
+	q.body = content
+	q.header.Set("Content-Type", "application/octet-stream")
 	if !lockUntil.IsZero() {
 		if err := b.checkClock(ctx); err != nil {
 			return Version{}, err
 		}
-		o.Mode, o.RetainUntilDate = minio.Compliance, lockUntil.UTC()
+		q.header.Set(lockModeHeader, compliance)
+		q.header.Set("X-Amz-Object-Lock-Retain-Until-Date", lockUntil.UTC().Format(time.RFC3339))
 	}
-	sum, size := md5.Sum(content), int64(len(content))
-	info, err := b.core.PutObject(ctx, b.at.bucket, b.at.prefix+name, b.throttle.reader(ctx, content), size, base64.StdEncoding.EncodeToString(sum[:]), "", o)
+	h, err := b.change(ctx, q)
 	if err != nil {
-		return Version{}, explain(ctx, err)
+		return Version{}, err
 	}
-	return Version{Name: name, ID: versionID(info.VersionID), Size: size, ETag: info.ETag}, nil
+	v := Version{Name: name, ID: versionID(h.Get("X-Amz-Version-Id")), Size: int64(len(content)), ETag: strings.Trim(h.Get("ETag"), `"`)}
+	if v.ID == "" || b.locked || !lockUntil.IsZero() {
+		return v, nil
+	}
+	return b.asListed(ctx, v)
+}
+
+// asListed drops the ID of an upload without a lock if listings show none. R2 and Garage give out IDs, and keep no versions.
+func (b *bucket) asListed(ctx context.Context, v Version) (Version, error) {
+	if b.listsIDs.Load() == nil {
+		page, err := b.Page(ctx, v.Name, "")
+		if err != nil {
+			return Version{}, err
+		}
+		for _, listed := range page.Versions {
+			if hasID := listed.ID != ""; listed.Name == v.Name && (hasID || b.listsIDs.Load() == nil) {
+				b.listsIDs.Store(&hasID)
+			}
+		}
+	}
+	if lists := b.listsIDs.Load(); b.unversioned.Load() || lists != nil && !*lists {
+		v.ID = ""
+	}
+	return v, nil
 }
 
 // versionID returns "" for the version that a bucket without versioning shows in its listings.
@@ -74,7 +120,10 @@ func versionID(id string) string {
 // checkClock compares the clocks before a date is fixed for good.
 func (b *bucket) checkClock(ctx context.Context) error {
 	if b.line.now != nil && !b.line.answered.Load() {
-		b.core.BucketExists(ctx, b.at.bucket) // any answer has the provider's time
+		_, err := b.change(ctx, request{method: http.MethodHead}) // any answer has the provider's time
+		if !b.line.answered.Load() {
+			return err
+		}
 	}
 	if skew := time.Duration(b.line.skew.Load()).Abs(); skew > MaxSkew {
 		return fmt.Errorf("%w by %s", ErrClock, skew.Round(time.Minute))
@@ -83,96 +132,74 @@ func (b *bucket) checkClock(ctx context.Context) error {
 }
 
 func (b *bucket) Get(ctx context.Context, v Version, offset, length int64) (io.ReadCloser, error) {
-	o := minio.GetObjectOptions{VersionID: v.ID}
+	q := b.about(http.MethodGet, v)
 	switch {
 	case length != ToEnd:
-		o.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
+		q.header.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
 	case offset > 0:
-		o.Set("Range", fmt.Sprintf("bytes=%d-", offset))
+		q.header.Set("Range", fmt.Sprintf("bytes=%d-", offset))
 	}
-	body, _, _, err := b.core.GetObject(ctx, b.at.bucket, b.at.prefix+v.Name, o)
-	if minio.ToErrorResponse(err).Code == "InvalidRange" {
-		return io.NopCloser(strings.NewReader("")), nil // as a file that is cut short
+	answer, err := b.send(ctx, q)
+	if errors.Is(err, errBadRange) {
+		return http.NoBody, nil // as a file that is cut short
 	}
 	if err != nil {
-		return nil, explain(ctx, err)
+		return nil, err
 	}
-	return download{body, func(err error) error { return explain(ctx, err) }}, nil
+	return rangeOf(answer, offset, length)
 }
 
-// download tells a line that breaks from an object that is short.
-type download struct {
-	io.ReadCloser
-	explain func(error) error
-}
-
-func (d download) Read(p []byte) (int, error) {
-	n, err := d.ReadCloser.Read(p)
-	if err != nil && err != io.EOF {
-		err = d.explain(err)
-	}
-	return n, err
-}
-
-func (b *bucket) List(ctx context.Context, folder string) iter.Seq2[Version, error] {
-	return func(yield func(Version, error) bool) {
-		yielded := false
-		each := func(v Version) bool { yielded = true; return yield(v, nil) }
-		err := b.list(ctx, folder, true, each)
-		if !yielded && isNotImplemented(err) {
-			err = b.list(ctx, folder, false, each)
-		}
-		if err != nil {
-			yield(Version{}, explain(ctx, err))
+// rangeOf also copes with a server that ignores the range.
+func rangeOf(answer *http.Response, offset, length int64) (io.ReadCloser, error) {
+	if answer.StatusCode != http.StatusPartialContent && answer.Header.Get("Content-Range") == "" {
+		if _, err := io.CopyN(io.Discard, answer.Body, offset); err != nil && err != io.EOF {
+			answer.Body.Close()
+			return nil, err
 		}
 	}
-}
-
-func (b *bucket) list(ctx context.Context, folder string, versions bool, each func(Version) bool) error {
-	o := minio.ListObjectsOptions{Prefix: b.at.prefix + folder, Recursive: true, WithVersions: versions}
-	for info := range b.core.ListObjectsIter(ctx, b.at.bucket, o) {
-		if info.Err != nil {
-			return info.Err
-		}
-		v := Version{
-			Name: strings.TrimPrefix(info.Key, b.at.prefix), ID: versionID(info.VersionID), Size: info.Size,
-			Uploaded: info.LastModified, ETag: info.ETag, Marker: info.IsDeleteMarker,
-		}
-		if !strings.HasSuffix(v.Name, "/") && !each(v) {
-			return nil
-		}
+	if length == ToEnd {
+		return answer.Body, nil
 	}
-	return ctx.Err() // the library ends a cancelled listing as it ends a complete one
+	return struct {
+		io.Reader
+		io.Closer
+	}{io.LimitReader(answer.Body, length), answer.Body}, nil
 }
 
 func (b *bucket) LockedUntil(ctx context.Context, v Version) (time.Time, error) {
-	mode, until, err := b.core.GetObjectRetention(ctx, b.at.bucket, b.at.prefix+v.Name, v.ID)
-	if err != nil {
-		unlockable := minio.ToErrorResponse(err).Code == "InvalidRequest" // some servers give no reason
-		if err = explain(ctx, err); errors.Is(err, ErrNoLocks) || unlockable {
-			err = nil
-		}
-		return time.Time{}, err
+	var retention struct {
+		Mode            string
+		RetainUntilDate time.Time
 	}
-	if mode == nil || *mode != minio.Compliance || until == nil { // a key can lift a lock in governance mode
+	q := b.about(http.MethodGet, v)
+	q.query.Set("retention", "")
+	answer, err := b.send(ctx, q)
+	if errors.Is(err, ErrNoLocks) {
 		return time.Time{}, nil
 	}
-	return *until, nil
+	if err == nil {
+		err = decode(answer, &retention, "Retention", "ObjectLockRetention")
+	}
+	if err != nil || retention.Mode != compliance { // a key can lift a lock in governance mode
+		return time.Time{}, err
+	}
+	return retention.RetainUntilDate, nil
 }
 
 func (b *bucket) Lock(ctx context.Context, v Version, until time.Time) error {
 	if err := b.checkClock(ctx); err != nil {
 		return err
 	}
-	mode, until := minio.Compliance, until.UTC()
-	o := minio.PutObjectRetentionOptions{Mode: &mode, RetainUntilDate: &until, VersionID: v.ID}
-	return explain(ctx, b.core.PutObjectRetention(ctx, b.at.bucket, b.at.prefix+v.Name, o))
+	q := b.about(http.MethodPut, v)
+	q.query.Set("retention", "")
+	q.body = fmt.Appendf(nil, "<Retention><Mode>%s</Mode><RetainUntilDate>%s</RetainUntilDate></Retention>", compliance, until.UTC().Format(time.RFC3339))
+	_, err := b.change(ctx, q)
+	return err
 }
 
 func (b *bucket) Delete(ctx context.Context, v Version) error {
-	err := explain(ctx, b.core.RemoveObject(ctx, b.at.bucket, b.at.prefix+v.Name, minio.RemoveObjectOptions{VersionID: v.ID}))
-	if errors.Is(err, ErrNotFound) {
-		return nil
+	if _, err := b.change(ctx, b.about(http.MethodDelete, v)); !errors.Is(err, ErrNotFound) {
+		return err
 	}
-	return err
+	return nil
 }

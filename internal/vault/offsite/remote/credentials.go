@@ -1,11 +1,13 @@
 package remote
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
+
+	"holdfast/internal/typed"
 )
 
 // ErrNoCredentials says that a bucket's key is missing or incomplete.
@@ -18,14 +20,15 @@ const (
 	EnvRegion    = "AWS_REGION"
 
 	envDefaultRegion = "AWS_DEFAULT_REGION"
-	maxKeyFile       = 64 << 10
+	maxKeyFile       = 64<<10 + maxAuthority
 )
 
-// Credentials are a bucket's static key. No verb of package fmt prints them.
+// Credentials are a bucket's static key, and what else is needed to reach it. No verb of package fmt prints them.
 type Credentials struct {
 	AccessKey string
 	SecretKey string `json:"-"`
 	Region    string // empty: the provider is asked
+	Authority Authority
 }
 
 // Format hides the key.
@@ -36,67 +39,49 @@ func (c Credentials) IsComplete() bool { return c.AccessKey != "" && c.SecretKey
 
 // Text returns the content of a key file.
 func (c Credentials) Text() []byte {
-	return fmt.Appendf(nil, "%s=%s\n%s=%s\n%s=%s\n", EnvAccessKey, c.AccessKey, EnvSecretKey, c.SecretKey, EnvRegion, c.Region)
+	return fmt.Appendf(nil, "%s=%s\n%s=%s\n%s=%s\n%s",
+		EnvAccessKey, quoted(c.AccessKey), EnvSecretKey, quoted(c.SecretKey), EnvRegion, quoted(c.Region), c.Authority)
 }
 
-// FindCredentials reads a key file, or the environment if the path is empty.
-func FindCredentials(path string, getenv func(string) string) (Credentials, error) {
-	if path != "" {
-		return ReadCredentials(path)
+// Or fills in the key, and the certificate authority, if they are missing.
+func (c Credentials) Or(other Credentials) Credentials {
+	authority := cmp.Or(c.Authority, other.Authority)
+	if !c.IsComplete() {
+		c = other
 	}
-	var c Credentials
-	for _, name := range []string{EnvAccessKey, EnvSecretKey, envDefaultRegion, EnvRegion} {
-		c.set(name, strings.TrimSpace(getenv(name)))
+	c.Authority = authority
+	return c
+}
+
+// FindCredentials reads a key file, or the environment if the path is empty. Of several keys in the file it takes
+// the one for the address.
+func FindCredentials(at Address, path string, getenv func(string) string) (Credentials, error) {
+	if path == "" {
+		return fromEnvironment(getenv)
 	}
+	return readKeyFile(path, at)
+}
+
+func fromEnvironment(getenv func(string) string) (Credentials, error) {
+	get := func(name string) string { return strings.TrimSpace(getenv(name)) }
+	c := Credentials{AccessKey: get(EnvAccessKey), SecretKey: get(EnvSecretKey), Region: cmp.Or(get(EnvRegion), get(envDefaultRegion))}
 	if !c.IsComplete() {
 		return Credentials{}, fmt.Errorf("%w: %s and %s are not both set", ErrNoCredentials, EnvAccessKey, EnvSecretKey)
 	}
 	return c, nil
 }
 
-// ReadCredentials reads a key file.
-func ReadCredentials(path string) (Credentials, error) {
-	f, err := os.Open(path)
+// ReadCredentials reads a file with one key.
+func ReadCredentials(path string) (Credentials, error) { return readKeyFile(path, Address{}) }
+
+func readKeyFile(path string, at Address) (Credentials, error) {
+	p, err := typed.ReadFile(path, maxKeyFile)
 	if err != nil {
 		return Credentials{}, fmt.Errorf("%w: %w", ErrNoCredentials, err)
 	}
-	defer f.Close()
-	p, err := io.ReadAll(io.LimitReader(f, maxKeyFile))
-	if err != nil {
-		return Credentials{}, fmt.Errorf("%w: %w", ErrNoCredentials, err)
-	}
-	c, err := ParseCredentials(string(p))
+	c, err := ParseKeyFile(p, at)
 	if err != nil {
 		return Credentials{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return c, nil
-}
-
-// ParseCredentials reads lines of the form NAME=VALUE, as a shell's file of variables or the credentials file
-// of aws-cli has them. It skips other lines. Its errors repeat nothing of the text.
-func ParseCredentials(text string) (c Credentials, _ error) {
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
-		name, value, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "export "), "=")
-		name = strings.ToUpper(strings.TrimSpace(name))
-		if name == EnvAccessKey && c.AccessKey != "" {
-			return Credentials{}, fmt.Errorf("%w: the file has several keys; give a file with one", ErrNoCredentials)
-		}
-		c.set(name, strings.Trim(value, " \t\"'"))
-	}
-	if !c.IsComplete() {
-		return Credentials{}, fmt.Errorf("%w: it needs the lines %s=... and %s=...", ErrNoCredentials, EnvAccessKey, EnvSecretKey)
-	}
-	return c, nil
-}
-
-func (c *Credentials) set(name, value string) {
-	switch {
-	case value == "":
-	case name == EnvAccessKey:
-		c.AccessKey = value
-	case name == EnvSecretKey:
-		c.SecretKey = value
-	case name == EnvRegion || name == envDefaultRegion || name == "REGION":
-		c.Region = value
-	}
 }

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"net"
 	"net/http"
 	"sync/atomic"
@@ -24,10 +25,28 @@ type line struct {
 	skew      atomic.Int64 // of the last answer, as a time.Duration
 }
 
-func newLine(now func() time.Time) *line {
-	return &line{now: now, transport: &http.Transport{
+func newLine(roots *x509.CertPool, o Options) *line {
+	connect := o.Dial
+	if connect == nil {
+		connect = (&net.Dialer{Timeout: dialLimit}).DialContext
+	}
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := connect(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return watched{c}, nil
+	}
+	noteRoot := func(s tls.ConnectionState) error {
+		if o.Trusts != nil && len(s.VerifiedChains) > 0 {
+			chain := s.VerifiedChains[0]
+			o.Trusts(authorityOf(chain[len(chain)-1].Raw))
+		}
+		return nil
+	}
+	return &line{now: o.Now, transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: dial, DisableCompression: true,
-		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}, TLSHandshakeTimeout: dialLimit,
+		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, VerifyConnection: noteRoot}, TLSHandshakeTimeout: dialLimit,
 		MaxIdleConnsPerHost: connections, IdleConnTimeout: silenceLimit / 2, WriteBufferSize: 64 << 10,
 	}}
 }
@@ -42,14 +61,6 @@ func (l *line) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	l.answered.Store(true)
 	return answer, nil
-}
-
-func dial(ctx context.Context, network, address string) (net.Conn, error) {
-	c, err := (&net.Dialer{Timeout: dialLimit}).DialContext(ctx, network, address)
-	if err != nil {
-		return nil, err
-	}
-	return watched{c}, nil
 }
 
 // watched moves both deadlines with each call, since the answer is awaited while the request is still sent.

@@ -81,18 +81,25 @@ func TestLimitedUploadEndsWithItsContext(t *testing.T) {
 
 func TestAddresses(t *testing.T) {
 	for text, want := range map[string]string{
-		"s3:https://S3.example.com/shop-copy/": "s3:https://s3.example.com/shop-copy",
-		"s3:s3.example.com/shop/a/b":           "s3:https://s3.example.com/shop/a/b",
-		"s3:http://127.0.0.1:9000/shop":        "s3:http://127.0.0.1:9000/shop",
-		"":                                     "",
-		"s3://shop":                            "",
-		"s3:https://host":                      "",
-		"s3:https://host/shop/../x":            "",
-		"s3:https://host/shop?x=1":             "",
-		"s3:ftp://host/shop":                   "",
-		"s3:https://id:s3cr3t@host/shop":       "",
-		"https://id:s3cr3t@host/shop":          "",
-		"sftp:host:/copy":                      "",
+		"s3:https://S3.example.com/shop-copy/":        "s3:https://s3.example.com/shop-copy",
+		"s3:s3.example.com/shop/a/b":                  "s3:https://s3.example.com/shop/a/b",
+		"s3:http://127.0.0.1:9000/shop":               "s3:http://127.0.0.1:9000/shop",
+		"https://s3.example.com/shop":                 "s3:https://s3.example.com/shop",
+		"s3:https://Shop.s3.example.com/":             "s3:https://shop.s3.example.com",
+		"https://shop-125.cos.ap-beijing.example.com": "s3:https://shop-125.cos.ap-beijing.example.com",
+		"s3:https://shop.example.com/copy":            "s3:https://shop.example.com/copy",
+		"s3:https://s3.example.com":                   "",
+		"s3:https://example.com":                      "",
+		"s3:http://127.0.0.1:9000":                    "",
+		"":                                            "",
+		"s3://shop":                                   "",
+		"s3:https://host":                             "",
+		"s3:https://host/shop/../x":                   "",
+		"s3:https://host/shop?x=1":                    "",
+		"s3:ftp://host/shop":                          "",
+		"s3:https://id:s3cr3t@host/shop":              "",
+		"https://id:s3cr3t@host/shop":                 "",
+		"sftp:host:/copy":                             "",
 	} {
 		a, err := remote.ParseAddress(text)
 		if a.String() != want || (err == nil) != (want != "") || strings.Contains(fmt.Sprint(err), "s3cr3t") {
@@ -102,38 +109,13 @@ func TestAddresses(t *testing.T) {
 }
 
 func FuzzAddress(f *testing.F) {
-	for _, seed := range []string{"s3:https://host:9000/bucket/a", "s3:[::1]/bucket", "/media/usb", "usb"} {
+	for _, seed := range []string{"s3:https://host:9000/bucket/a", "s3:[::1]/bucket", "https://shop.s3.example.com", "/media/usb", "usb"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		a, err := remote.ParseAddress(text)
 		if again, _ := remote.ParseAddress(a.String()); err == nil && again != a {
 			t.Errorf("%q is %q, and then %q", text, a, again)
-		}
-	})
-}
-
-func TestKeyFiles(t *testing.T) {
-	for text, valid := range map[string]bool{
-		string(key.Text()): true,
-		"export AWS_ACCESS_KEY_ID='test-key'\r\nexport AWS_SECRET_ACCESS_KEY=\"secret-of-the-test\"\r\nAWS_DEFAULT_REGION=us-east-1": true,
-		"[default]\naws_access_key_id = test-key\naws_secret_access_key = secret-of-the-test\nregion = us-east-1\n":                  true,
-		"AWS_SECRET_ACCESS_KEY=secret-of-the-test": false,
-		string(key.Text()) + string(key.Text()):    false,
-	} {
-		got, err := remote.ParseCredentials(text)
-		if (got == key) != valid || (err == nil) != valid || strings.Contains(fmt.Sprintf("%v %+v %#v", err, got, got), key.SecretKey) {
-			t.Errorf("%q: %v", text, err)
-		}
-	}
-}
-
-func FuzzKeyFile(f *testing.F) {
-	f.Add(string(key.Text()))
-	f.Fuzz(func(t *testing.T, text string) {
-		c, err := remote.ParseCredentials(text)
-		if err == nil && (!c.IsComplete() || strings.Contains(c.AccessKey+c.SecretKey+c.Region, "\n")) {
-			t.Errorf("%q is accepted", text)
 		}
 	})
 }
@@ -165,10 +147,24 @@ func TestRefusals(t *testing.T) {
 		{400, "InvalidRequest", "Bucket is missing Object Lock Configuration", remote.ErrNoLocks},
 		{404, "NoSuchBucket", "gone", remote.ErrNoBucket},
 		{404, "NoSuchVersion", "gone", remote.ErrNotFound},
+		{403, "AccessDenied", "Cannot upload files, storage cap exceeded.", remote.ErrCapped},
+		{403, "download_cap_exceeded", "", remote.ErrCapped},
+		{403, "QuotaExceeded", "", remote.ErrCapped},
+		{507, "XMinioStorageFull", "", remote.ErrCapped},
+		{403, "InvalidObjectState", "not valid for the storage class", remote.ErrArchived},
+		{429, "TooManyRequests", "quota of requests exceeded", remote.ErrAway},
+		{400, "RequestTimeout", "", remote.ErrAway},
+		{500, "InternalError", "", remote.ErrAway},
+		{200, "InternalError", "", remote.ErrAway},
+		{404, "", "a proxy without its server", remote.ErrAway},
+		{501, "NotImplemented", "", remote.ErrAnswer},
+		{400, "Unheard", "", remote.ErrAnswer},
 	} {
 		address, _ := provider(t, c.status, c.code, c.message)
-		if _, err := open(t, address, remote.Options{}).Put(t.Context(), "a", []byte("x"), time.Time{}); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", c.code, err)
+		_, err := open(t, address, remote.Options{Clock: new(remotetest.Clock)}).Put(t.Context(), "a", []byte("x"), time.Time{})
+		isVerdict := c.want == remote.ErrNotFound || c.want == remote.ErrLocked || c.want == remote.ErrNoLocks
+		if !errors.Is(err, c.want) || remote.SaysNothing(err) == isVerdict {
+			t.Errorf("%d %s: %v", c.status, c.code, err)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"net"
+	"slices"
 	"time"
 )
 
@@ -19,7 +21,35 @@ var (
 	ErrNoLocks  = errors.New("the storage has no object locks")                // a folder, or a bucket without them
 	ErrClock    = errors.New("this machine's clock and the provider's differ") // by more than MaxSkew
 	ErrTooLong  = errors.New("the object is longer than any of its kind")
+
+	ErrCapped      = errors.New("the account has reached a spending cap or a quota")
+	ErrArchived    = errors.New("the object is in an archive class") // so it must be restored before it is read
+	ErrCertificate = errors.New("the provider's certificate is not trusted")
+	ErrNoVersions  = errors.New("the provider does not list the versions of this locked bucket")
+	ErrAnswer      = errors.New("the provider's answer is not understood")
 )
+
+// Moved says that the bucket is served at another address. No request is sent there.
+type Moved struct{ To Address }
+
+func (m Moved) Error() string { return "the bucket's address is " + m.To.String() }
+
+// IsGeneral reports whether an error would also meet the requests for other objects.
+func IsGeneral(err error) bool {
+	return errors.As(err, new(Moved)) || isAny(err, ErrAway, ErrRefused, ErrNoBucket, ErrClock, ErrCapped, ErrCertificate, ErrNoVersions,
+		context.Canceled, context.DeadlineExceeded)
+}
+
+// SaysNothing reports whether a read has failed without a verdict on its object. Any other error is damage:
+// the object is absent or too long, or its disk cannot read it.
+func SaysNothing(err error) bool { return IsGeneral(err) || isAny(err, ErrArchived, ErrAnswer) }
+
+// IsWithheld reports whether a provider that may still take uploads does not let an object be read.
+func IsWithheld(err error) bool { return isAny(err, ErrCapped, ErrArchived) }
+
+func isAny(err error, kinds ...error) bool {
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+}
 
 // MaxSkew is how far the provider's clock may be from ours. A lock with a wrong date cannot be undone.
 const MaxSkew = time.Hour
@@ -64,14 +94,33 @@ type Conn interface {
 type Options struct {
 	Upload int64            // limit in bytes per second; 0 for none
 	Now    func() time.Time // if not nil, Put and Lock compare it with the provider's clock
+
+	// Locked says that the bucket is known to have locks, so only a listing with versions will do.
+	Locked bool
+	// Untried says that the address may be wrong, so a failure before the provider's first answer is final.
+	Untried bool
+	// Say is told, at most once a minute, that requests wait for the provider. It may be nil.
+	Say func(text string)
+
+	// Trusts is told the authority that vouches for the provider, for each connection. It may be nil.
+	Trusts func(root Authority)
+
+	Clock Clock // of the waits; nil for the system's
+	// Dial connects to a provider; nil for the system's network.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Open opens the storage at an address. It sends no request, and creates no folder. A folder needs no credentials.
+// A bucket is Patient.
 func Open(a Address, c Credentials, o Options) (Conn, error) {
-	if a.IsBucket() {
-		return openBucket(a, c, o)
+	if !a.IsBucket() {
+		return openFolder(a.Folder(), o)
 	}
-	return openFolder(a.Folder(), o)
+	b, err := openBucket(a, c, o)
+	if err != nil {
+		return nil, err
+	}
+	return Patient(b, o), nil
 }
 
 // Read returns a whole version of at most limit bytes.

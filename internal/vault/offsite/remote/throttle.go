@@ -22,8 +22,8 @@ func newThrottle(bytesPerSecond int64) throttle {
 	return throttle{rate.NewLimiter(rate.Limit(bytesPerSecond), int(min(bytesPerSecond, throttleStep)))}
 }
 
-// reader returns content at the allowed rate. It can seek, so that a request can be repeated.
-func (t throttle) reader(ctx context.Context, content []byte) io.ReadSeeker {
+// reader returns content at the allowed rate.
+func (t throttle) reader(ctx context.Context, content []byte) io.Reader {
 	if t.limiter == nil {
 		return bytes.NewReader(content)
 	}
@@ -40,13 +40,13 @@ func (t throttle) wait(ctx context.Context, n int) error {
 }
 
 type throttled struct {
-	io.ReadSeeker
+	io.Reader
 	step int
 	wait func(n int) error
 }
 
 func (t throttled) Read(p []byte) (int, error) {
-	n, err := t.ReadSeeker.Read(p[:min(len(p), t.step)])
+	n, err := t.Reader.Read(p[:min(len(p), t.step)])
 	if err != nil {
 		return n, err
 	}

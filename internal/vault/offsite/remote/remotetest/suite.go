@@ -3,6 +3,7 @@ package remotetest
 import (
 	"errors"
 	"io"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,17 +12,22 @@ import (
 
 // Suite tests an empty store. Locks says whether it has versions and locks.
 func Suite(t *testing.T, s remote.Store, locks bool) {
-	c := suite{t, s}
+	c := suite{t, s, locks}
 	c.plainObjects()
+	c.oddNames()
 	if locks {
 		c.lockedObjects()
 	}
 }
 
 type suite struct {
-	t *testing.T
-	s remote.Store
+	t     *testing.T
+	s     remote.Store
+	locks bool
 }
+
+// mayDecline reports whether an error is that of a provider without locks, which was asked about one.
+func (c suite) mayDecline(err error) bool { return !c.locks && errors.Is(err, remote.ErrAnswer) }
 
 func (c suite) must(err error) {
 	c.t.Helper()
@@ -71,13 +77,29 @@ func (c suite) plainObjects() {
 	if len(all) != 1 || all[0].Name != v.Name || all[0].ID != v.ID || all[0].Size != 10 || all[0].Uploaded.IsZero() || len(c.list("")) != 2 {
 		c.t.Errorf("stored %+v, listed %+v", v, all)
 	}
-	if until, err := c.s.LockedUntil(ctx, v); err != nil || !until.IsZero() {
+	if until, err := c.s.LockedUntil(ctx, v); err != nil && !c.mayDecline(err) || !until.IsZero() {
 		c.t.Errorf("an object without a lock: %v, %v", until, err)
 	}
 	c.must(c.s.Delete(ctx, v))
 	c.must(c.s.Delete(ctx, v))
 	if _, err := c.s.Get(ctx, v, 0, 1); !errors.Is(err, remote.ErrNotFound) || len(c.list("a/")) > 0 {
 		c.t.Errorf("after the deletion: %v, %v", err, c.list("a/"))
+	}
+}
+
+// oddNames are those that an intruder, or the owner's choice of a folder, may bring.
+func (c suite) oddNames() {
+	want := []string{"odd/a b", "odd/a%2F", "odd/a&b", "odd/a+b", "odd/ä"}
+	for _, name := range want {
+		c.put(name, name, time.Time{})
+	}
+	var got []string
+	for _, v := range c.list("odd/") {
+		got = append(got, v.Name)
+		c.reads(v, 0, remote.ToEnd, v.Name)
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		c.t.Errorf("listed %q", got)
 	}
 }
 

@@ -1,0 +1,62 @@
+package offsite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// This file holds the rule of which added versions are foreign.
+//
+// SPEC: A second version with the same bytes is no foreign change.
+
+// noteTwins makes the new versions known that a repeated upload has left beside the kept ones.
+func (m *mirror) noteTwins(ctx context.Context, found map[layout.Object]listed) error {
+	twins := remote.Twins{Store: m.store}
+	for o, l := range found {
+		it := m.inv.items[o]
+		for _, other := range l.others {
+			if l.kept == nil || it.knows(other.ID) || !versionOf(other).differs(*it.Kept) {
+				continue
+			}
+			other.Name = m.name(o)
+			same, err := twins.Are(ctx, it.Kept.named(other.Name), other)
+			if err != nil {
+				return fmt.Errorf("compare two versions: %w", err)
+			}
+			if same {
+				it.Others = append(it.Others, versionOf(other))
+			}
+		}
+	}
+	return nil
+}
+
+func (it *item) knows(id string) bool {
+	return slices.ContainsFunc(it.Others, func(known version) bool { return known.ID == id })
+}
+
+// countOverwrites counts the recent versions that differ from the first of their names.
+func (c *checker) countOverwrites(ctx context.Context) error {
+	twins := remote.Twins{Store: c.store}
+	for o, all := range c.versions {
+		for _, v := range all[1:] {
+			if !c.isRecent(v) {
+				continue
+			}
+			first := all[0]
+			first.Name, v.Name = o.Name(c.report.Vault), o.Name(c.report.Vault)
+			same, err := twins.Are(ctx, first, v)
+			if err != nil {
+				return err
+			}
+			if !same {
+				c.report.Foreign++
+			}
+		}
+	}
+	return nil
+}
