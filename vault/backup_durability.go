@@ -4,9 +4,11 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
@@ -55,7 +57,8 @@ type marginsSession interface {
 	Charter() ledger.Charter
 	weights() holders.Weights
 	minShards() int
-	safeShards(code erasure.Code, holders []ident.PublicKey) int
+	Rule() holdings.Rule
+	rowsOf(nodes []ident.PublicKey, out func(shard int) bool) (rows []holdings.Row, proved int)
 	dataRows(seg index.Segment) int
 }
 
@@ -65,16 +68,17 @@ func (m margins) durability(r *round, done object.Commit, absent map[ident.Publi
 	code := m.Charter().Coded()
 	d := Durability{K: code.K, N: code.N, Target: code.N, Safe: m.minShards(), MinShards: code.N, Missing: done.Incomplete}
 	operators, zones := map[ident.PublicKey]bool{}, map[string]bool{}
+	rule := sync.OnceValue(m.Rule) // it looks at the disks, which whole data does not need
 	for _, seg := range done.Segments {
-		have := 0
 		for _, node := range seg.Nodes {
 			if !node.IsZero() {
-				have++
 				operators[r.nodes[node].cert.Operator] = true
 				zones[custody.ZoneOf(r.nodes[node].cert.Operator, r.nodes[node].cert.Zone)] = true
 			}
 		}
-		d.MinShards = min(d.MinShards, have)
+		if rows, have := m.rowsOf(seg.Nodes, func(int) bool { return false }); have < code.N {
+			d.weigh(have, code, rule().Needed(code, rows))
+		}
 	}
 	d.Operators, d.Zones = len(operators), len(zones)
 	counted := map[ident.CID]bool{}
@@ -84,35 +88,30 @@ func (m margins) durability(r *round, done object.Commit, absent map[ident.Publi
 		}
 		counted[seg.CID] = true
 		d.Missing += len(seg.Nodes) - placed(seg.Nodes)
-		left := holdersWithout(seg, func(shard int) bool { return absent[seg.Nodes[shard]] || m.doubts.shards.has(seg, shard) })
-		if len(left) < code.N || len(seg.Nodes) != code.N {
+		rows, left := m.rowsOf(seg.Nodes, func(shard int) bool { return absent[seg.Nodes[shard]] || m.doubts.shards.has(seg, shard) })
+		if left < code.N || len(seg.Nodes) != code.N {
 			own := erasure.Code{K: m.dataRows(seg), N: len(seg.Nodes)}
-			d.weigh(len(left), own, m.safeShards(own, left))
+			d.weigh(left, own, rule().Needed(own, rows))
 		}
 	}
 	return d
 }
 
-// holdersWithout returns the holder of each placed shard that is not left out.
-func holdersWithout(seg index.Segment, out func(shard int) bool) []ident.PublicKey {
-	left := make([]ident.PublicKey, 0, len(seg.Nodes))
-	for shard, node := range seg.Nodes {
-		if !node.IsZero() && !out(shard) {
-			left = append(left, node)
+// rowsOf describes the shards of a segment by their holders. Each one that is placed and not left out counts as proved.
+func (s *Session) rowsOf(nodes []ident.PublicKey, out func(shard int) bool) (rows []holdings.Row, proved int) {
+	rows = make([]holdings.Row, len(nodes))
+	for shard, node := range nodes {
+		if node.IsZero() {
+			rows[shard].Knowledge = holdings.Gone
+			continue
+		}
+		rows[shard] = holdings.Row{Node: node, Operator: segments.OperatorOf(s.Replica, node), Knowledge: holdings.Unknown}
+		if !out(shard) {
+			rows[shard].Knowledge = holdings.Proved
+			proved++
 		}
 	}
-	return left
-}
-
-// safeShards returns how many shards a segment needs for a safe margin, given the holders of those that
-// count. An operator may have more than today's share: data is not rebalanced when others join.
-func (s *Session) safeShards(code erasure.Code, holders []ident.PublicKey) int {
-	held := map[ident.PublicKey]int{}
-	for _, node := range holders {
-		held[segments.OperatorOf(s.Replica, node)]++
-	}
-	largest := len(holders) - ledger.Left(held, s.Charter().Away())
-	return max(s.Holders.MinShardsOf(code), min(code.N, code.K+largest))
+	return rows, proved
 }
 
 // weigh takes in a segment, which may be of an earlier code: whole it is no less safe than before.

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
@@ -51,7 +52,8 @@ type surveySession interface {
 	weights() holders.Weights
 	isReleased(segment ident.CID) bool
 	dataRows(seg index.Segment) int
-	safeShards(code erasure.Code, holders []ident.PublicKey) int
+	Rule() holdings.Rule
+	rowsOf(nodes []ident.PublicKey, out func(shard int) bool) (rows []holdings.Row, proved int)
 }
 
 // doubts are what a survey has found.
@@ -114,16 +116,16 @@ func (s *survey) noteUnfound() {
 // thinWith returns the segments that one of these holders has a shard of, and that are not safe without
 // the holders that are lacking, lost, unheard or away. Released ones are left out.
 func (s *survey) thinWith(holders, lacking map[ident.PublicKey]bool) (thin []index.Segment) {
-	lost := s.weights().Lost()
+	lost, rule := s.weights().Lost(), sync.OnceValue(s.Rule)
 	for _, seg := range s.earlier {
 		if s.isReleased(seg.CID) || !slices.ContainsFunc(seg.Nodes, func(node ident.PublicKey) bool { return holders[node] }) {
 			continue
 		}
-		sure := holdersWithout(seg, func(shard int) bool {
+		rows, sure := s.rowsOf(seg.Nodes, func(shard int) bool {
 			node := seg.Nodes[shard]
 			return lacking[node] || lost[node] || s.unheard[node] || !s.isFound(node)
 		})
-		if len(sure) < s.safeShards(erasure.Code{K: s.dataRows(seg), N: len(seg.Nodes)}, sure) {
+		if sure < rule().Needed(erasure.Code{K: s.dataRows(seg), N: len(seg.Nodes)}, rows) {
 			thin = append(thin, seg)
 		}
 	}

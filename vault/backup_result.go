@@ -20,6 +20,7 @@ type Result struct {
 	Segments   int         // that this run introduced, those of its checkpoints included
 	Silent     []string    // names of the members that did not answer before it began, or were passed over
 	Refused    denial.List // those of Silent that answered and refused
+	Full       []string    // names of the operators that announced no space when its last entry began
 }
 
 // ID is the snapshot's name.

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/datakind"
+	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/holders"
@@ -218,7 +219,7 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	if c.IllCoded {
 		h.IllCoded = append(h.IllCoded, seg.CID.String())
 	}
-	may := mayLose(held, k)
+	may := ledger.Withstands(held, k)
 	if c.Searched { // readable, but no margin rests on nodes that a liar may have named
 		good, may = k, 0
 		h.reading.Searched = append(h.reading.Searched, seg.CID)
@@ -235,25 +236,4 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	if good < k && len(h.Lost) < maxListed {
 		h.Lost = append(h.Lost, seg.CID.String())
 	}
-}
-
-// mayLose returns how many operators, whichever they are, may be lost while k shards
-// stay; -1 if there are fewer than k now.
-func mayLose(held map[ident.PublicKey]int, k int) int {
-	var counts []int
-	left := 0
-	for _, n := range held {
-		counts = append(counts, n)
-		left += n
-	}
-	slices.SortFunc(counts, func(a, b int) int { return b - a })
-	may := -1
-	for i := 0; left >= k; i++ {
-		may++
-		if i == len(counts) {
-			break
-		}
-		left -= counts[i]
-	}
-	return may
 }

@@ -56,6 +56,7 @@ func newSession(rep *replica.Replica) *Session {
 	s.Forget = forget.New(rep, s.Catalog, s.Requests)
 	s.Receipts = receipt.New(rep)
 	s.Inspector = status.New(rep, s.Catalog, s.Holders, s.Requests)
+	s.Holders.NeedsAll = func() bool { return s.Rule().NeedsAll(s.Charter().Coded()) }
 	return s
 }
 

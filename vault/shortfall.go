@@ -8,6 +8,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
@@ -48,17 +49,9 @@ func (s *Session) shortfallBy(ctx context.Context, audits holders.Weights) (Shor
 	if err != nil {
 		return f, err
 	}
+	rule := s.Rule()
 	count := func(seg index.Segment, without func(ident.PublicKey) bool) (readable, safe bool) {
-		var have []ident.PublicKey
-		for _, shard := range h.reading.Shards[seg.CID] {
-			if shard.Good {
-				have = append(have, shard.Node)
-			}
-		}
-		code := erasure.Code{K: segments.DataRows(s.Replica, seg), N: len(seg.Nodes)}
-		readable = len(have) >= code.K
-		have = slices.DeleteFunc(have, without)
-		return readable, len(have) >= s.safeShards(code, have)
+		return s.weighSeen(rule, seg, h.reading.Shards[seg.CID], without)
 	}
 	lost, lacking := audits.Lost(), audits.Lacking()
 	doubted := func(node ident.PublicKey) bool { return lost[node] || lacking[node] }
@@ -79,6 +72,19 @@ func (s *Session) shortfallBy(ctx context.Context, audits holders.Weights) (Shor
 		}
 	}
 	return f, nil
+}
+
+// weighSeen judges a segment by what a check has seen of it. The margin does without some holders.
+func (s *Session) weighSeen(rule holdings.Rule, seg index.Segment, seen []status.Seen, without func(ident.PublicKey) bool) (readable, safe bool) {
+	nodes, good := make([]ident.PublicKey, len(seen)), 0
+	for shard := range seen {
+		if nodes[shard] = seen[shard].Node; seen[shard].Good {
+			good++
+		}
+	}
+	code := erasure.Code{K: segments.DataRows(s.Replica, seg), N: len(seg.Nodes)}
+	rows, proved := s.rowsOf(nodes, func(shard int) bool { return !seen[shard].Good || without(nodes[shard]) })
+	return good >= code.K, proved >= rule.Needed(code, rows)
 }
 
 // Of reports whether a snapshot needs a segment without a safe margin, and whether one of these is Lost.

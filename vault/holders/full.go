@@ -15,6 +15,9 @@ import (
 // object.ErrTooFewHolders.
 var ErrNoRoom = errors.New("nodes are full")
 
+// Full names the operators that get no shards because they announce no space.
+func (p *Placer) Full() []string { return p.full }
+
 // fullAmong names the operators whose nodes are up and would take shards, but announce no space.
 func (s *Selector) fullAmong(nodes []p2p.Node) (names []string) {
 	for _, n := range nodes {

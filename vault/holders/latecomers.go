@@ -25,10 +25,18 @@ type rollCall struct {
 	takes      func(p2p.Node) bool
 }
 
+// StragglersOfCommit returns the watch that passes over holders which hang; nil if a safe margin needs them all.
+func (s *Selector) StragglersOfCommit() *straggler.Watch {
+	if s.Stragglers == nil || s.NeedsAll != nil && s.NeedsAll() {
+		return nil
+	}
+	return s.Stragglers
+}
+
 // newRollCall returns nil if all nodes are to be waited for. A node that has moved is found only by waiting.
 func (s *Selector) newRollCall(q p2p.Search) *rollCall {
 	now, version := s.Options.Now(), s.Charter().V
-	if s.Stragglers == nil || !q.Recent || !s.Contacts.WaitedLately(now) {
+	if s.Stragglers == nil || !q.Recent || !s.Contacts.WaitedLately(now) || s.StragglersOfCommit() == nil {
 		return nil
 	}
 	return &rollCall{s.Host, s.Stragglers, q.Operators, s.leastOperators(), func(n p2p.Node) bool { return ObstacleOf(n, version, now) == "" }}

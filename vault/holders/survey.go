@@ -21,6 +21,9 @@ type Selector struct {
 
 	Weights Weights // of the nodes, by the members' audits; see LearnWeights
 	survey  *survey // nil before the first search
+
+	// NeedsAll reports whether a commit is safe only with every node, so that none may be passed over. May be nil.
+	NeedsAll func() bool
 }
 
 // New returns the Selector of an open vault.

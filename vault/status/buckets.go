@@ -30,7 +30,8 @@ func (st Status) withBuckets(f Findings) Findings {
 	if alarm == bucketview.Unusable {
 		f.Wrong++
 	}
-	if f.Lost += st.logs.Lost; alarm == bucketview.Thin || st.logs.Logs > 0 && !st.MarginSafe(st.logs.Withstands) {
+	logsAreThin := st.logs.Logs > 0 && !st.MarginSafe(st.logs.Withstands) || st.logs.Missing > 0 && st.exposed()
+	if f.Lost += st.logs.Lost; alarm == bucketview.Thin || logsAreThin {
 		missing := max(st.logs.Missing, int64(len(st.Buckets.Unheard)), 1)
 		f.Shards, f.Missing, f.Margin = f.Shards+max(st.logs.Rows, missing), f.Missing+missing, false
 	}

@@ -32,21 +32,28 @@ type ownStore struct {
 	disks  []Disk
 	layout seats.Layout // zero on another machine
 	unsure []string     // see Places.Unsure
+
+	admitted map[ident.PublicKey]ident.PublicKey // the operator of each node, as far as the charter admits it
 }
 
 // findStore reads the zones of the members and holders. Every node that claims a store's zone counts as on one
 // machine, so a false claim only lowers the margin.
-func (insp *Inspector) findStore(m *custody.Map) (s ownStore) {
+func (insp *Inspector) findStore(all []custody.Holder) (s ownStore) {
 	if !seats.IsNetwork(insp.Charter().Network) {
 		return s
 	}
 	if layout, err := seats.Load(insp.Home.Dir); err == nil && layout.Network() == insp.Charter().Network {
 		s.layout, s.unsure = layout.AsMounted()
 	}
-	for _, h := range m.Holders() {
+	s.admitted = map[ident.PublicKey]ident.PublicKey{}
+	for _, h := range all {
+		if insp.Charter().Admits(h.Operator) {
+			s.admitted[h.Node] = h.Operator
+		}
 		s.add(h.Node, holders.NodeName(insp.Replica, h.Node), insp.newestZone(h.Node, h.Zone))
 	}
 	for _, member := range insp.Charter().Members {
+		s.admitted[member.Node] = member.Operator
 		s.add(member.Node, member.Name, insp.newestZone(member.Node, member.Zone))
 	}
 	slices.SortFunc(s.disks, func(a, b Disk) int { return cmp.Compare(a.Number, b.Number) })

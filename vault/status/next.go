@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"holdfast/erasure"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
@@ -35,6 +37,10 @@ const (
 	StepAskReader    StepKind = "ask_reader"    // only a device that may read can check the buckets
 	StepListLost     StepKind = "list_lost"     // no repair brings the data back, so find out what it was
 	StepMove         StepKind = "move"          // to a new vault: this one can never take a backup again
+	StepMakeRoom     StepKind = "make_room"     // at Names, which are too full to take the missing shards
+	StepFromCopy     StepKind = "from_copy"     // the off-site copy at Names gives back what the nodes have lost
+	StepFetchCopy    StepKind = "fetch_copy"    // the same, after its disk is connected
+	StepOtherCopy    StepKind = "other_copy"    // no copy that this machine knows has the lost data, but another machine's may
 )
 
 // Step is the next step, with the operators or the code that it is about.
@@ -48,6 +54,8 @@ type Step struct {
 
 	// Folders are those of Names, if all of these are seats of this machine's store.
 	Folders []string `json:",omitzero"`
+	// Full takes the place of Folders for StepMakeRoom.
+	Full []string `json:",omitzero"`
 	// Irreplaceable says that the vault would refuse to replace these operators, so only a new vault can have others.
 	Irreplaceable bool `json:",omitzero"`
 }
@@ -161,18 +169,15 @@ func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	away, stuck := st.Away(ch)
 	switch {
 	case st.Gone > 0:
-		return Step{Kind: StepListLost}
+		return st.NextForLoss()
 	case len(st.Voters.Lost) > 0 && !st.Voters.Accept() && st.Report.LostCount == 0:
 		return st.NextForVotes(standing)
 	case standing.Answers < ch.Quorum() && len(standing.Silent) > 0:
 		return st.BringBack(standing.Silent)
 	case st.Report.LostCount > 0 && len(st.Absent()) > 0:
 		return st.BringBack(st.Absent())
-	case st.Whole() && st.Buckets.Alarm() == bucketview.Thin:
-		if st.Buckets.Running && len(standing.Silent) > 0 {
-			return st.BringBack(standing.Silent)
-		}
-		return Step{Kind: StepStartGateway}
+	case st.Whole() && (st.Buckets.Alarm() == bucketview.Thin || st.exposed()):
+		return st.nextForLogs(standing)
 	case len(away) == 0 && st.Voters.Accept() && !st.Room.Enough(): // nor for repair
 		return st.NextForBackups(standing)
 	case len(st.BringBack(away).Relays) > 0:
@@ -180,5 +185,54 @@ func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	case stuck:
 		return st.withFolders(Step{Kind: StepReplace, Names: away, Irreplaceable: st.irreplaceable})
 	}
-	return Step{Kind: StepWait}
+	return st.nextForRepair(away)
+}
+
+// nextForLogs returns what makes the newest writes to the buckets safe. No repair looks after them.
+func (st Status) nextForLogs(standing poll.Standing) Step {
+	switch running := st.Buckets != nil && st.Buckets.Running; {
+	case running && len(standing.Silent) > 0:
+		return st.BringBack(standing.Silent)
+	case running && len(st.full()) > 0:
+		return st.makeRoom(st.full())
+	}
+	return Step{Kind: StepStartGateway}
+}
+
+// nextForRepair advises waiting only if nothing stands in the way of repair.
+func (st Status) nextForRepair(away []string) Step {
+	switch r := st.repair; {
+	case r.Obstacle == holdings.NoSource && st.Report.LostCount > 0:
+		return Step{Kind: StepCheck}
+	case r.Obstacle == holdings.NoSource, r.Obstacle == holdings.NoObstacle: // a search has found the source
+		return Step{Kind: StepWait}
+	case len(away) > 0:
+		return st.BringBackOrReplace(away)
+	case r.Obstacle == holdings.NoRoom:
+		return st.makeRoom(r.Full)
+	case len(st.Room.Expired) > 0:
+		return Step{Kind: StepCertify, Names: st.Room.Expired}
+	case len(r.Barred) > 0:
+		return st.BringBackOrReplace(st.operatorNames(r.Barred))
+	}
+	return Step{Kind: StepMoreSpace, Irreplaceable: st.irreplaceable}
+}
+
+func (st Status) makeRoom(operators []ident.PublicKey) Step {
+	s := st.withFolders(Step{Kind: StepMakeRoom, Names: st.operatorNames(operators), Irreplaceable: st.irreplaceable})
+	s.Full, s.Folders = s.Folders, nil
+	return s
+}
+
+// NextForLoss returns the step for segments that are Gone. Only one that no copy can have is given up.
+func (st Status) NextForLoss() Step {
+	switch from := st.Rescue.From; {
+	case len(from) > 0 && from[0].Away:
+		return Step{Kind: StepFetchCopy, Names: []string{from[0].Address}}
+	case len(from) > 0:
+		return Step{Kind: StepFromCopy, Names: []string{from[0].Address}}
+	case st.CopiesUnseen:
+		return Step{Kind: StepOtherCopy}
+	}
+	return Step{Kind: StepListLost}
 }

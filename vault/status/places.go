@@ -1,11 +1,11 @@
 package status
 
 import (
-	"maps"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger/custody"
+	"holdfast/internal/vault/holdings"
 )
 
 // This file holds how the seats of one person's store count. They fail together, so they count as disks of one machine.
@@ -35,7 +35,12 @@ type Places struct {
 	NeedsKitCopy    bool   // the only words may be on this machine; set by the caller, who knows where the kit is
 
 	Unsure       []string // folders that count as one disk with others, because the system does not name their devices
-	CopySurvives bool     // an off-site copy survives the store's machine; set by the caller too
+	CopySurvives bool     // an off-site copy survives the store's machine; see CountCopies
+
+	CopyLacksSince time.Time `json:",omitzero"` // that copy lacks what was stored since then; zero if it has everything
+	CopiesUnseen   bool      `json:",omitzero"` // as in Status
+	// Exposed are the disks on which data depends only because shards are missing elsewhere. With one, no margin is safe.
+	Exposed []Disk `json:",omitzero"`
 }
 
 // MayFail is Withstands, with all seats of a store counted as one operator.
@@ -46,8 +51,8 @@ func (st Status) MayFail() int {
 	return min(st.Withstands, st.Places.MachinesMayFail)
 }
 
-// weighPlaces returns nil unless seats of a store must have shards. The status must be weighed with the same loss.
-func (st Status) weighPlaces(m *custody.Map, loss *custody.Loss) *Places {
+// weighPlaces returns nil unless seats of a store must have shards. The margin in operators must be known.
+func (st Status) weighPlaces() *Places {
 	p := &Places{Here: st.store.layout.Store != "", Unsure: st.store.unsure}
 	for _, d := range st.store.disks {
 		if slices.ContainsFunc(st.Holders, func(h HolderStatus) bool { return slices.Contains(d.Nodes, h.Node) }) {
@@ -64,41 +69,16 @@ func (st Status) weighPlaces(m *custody.Map, loss *custody.Loss) *Places {
 		}
 	}
 	p.Machines = 1 + len(others)
-	p.weigh(func(lost ...Disk) int { return min(st.Withstands, st.marginWithout(m, loss, nodesOn(lost...))) })
+	margin := st.held.Margin(st.Withstands)
+	p.DisksMayFail, p.MachinesMayFail, p.NeedsMachine = margin.Disks, margin.Machines, margin.NeedsMachine
+	p.Cover = p.cover()
+	exposed := st.held.Exposed(holdings.Remembered)
+	p.Exposed = slices.DeleteFunc(slices.Clone(p.Disks), func(d Disk) bool { return !slices.Contains(exposed, d.Number) })
 	return p
 }
 
-// marginWithout returns how many operators may fail besides some nodes; -1 if data would be lost with those.
-func (st Status) marginWithout(m *custody.Map, loss *custody.Loss, nodes []ident.PublicKey) int {
-	loss = loss.Clone()
-	gone := map[ident.PublicKey]bool{}
-	maps.Copy(gone, st.gone)
-	for _, node := range nodes {
-		loss.Node(node)
-		gone[node] = true
-	}
-	margin := m.Withstands(loss)
-	if logs := st.Buckets.Without(gone); logs.Logs > 0 {
-		return min(margin, logs.Withstands)
-	}
-	return margin
-}
-
-func (p *Places) weigh(marginWithout func(...Disk) int) {
-	now, withoutStore := marginWithout(), marginWithout(p.Disks...)
-	p.NeedsMachine = withoutStore < 0
-	p.MachinesMayFail = min(now, withoutStore+1)
-	p.DisksMayFail = min(now, 2)
-	for i, d := range p.Disks {
-		p.DisksMayFail = min(p.DisksMayFail, marginWithout(d)+1)
-		for _, second := range p.Disks[:i] {
-			if p.DisksMayFail == 2 && marginWithout(d, second) < 0 {
-				p.DisksMayFail = 1
-			}
-		}
-	}
-	p.Cover = p.cover()
-}
+// exposed reports whether missing shards make some data depend on one disk.
+func (st Status) exposed() bool { return st.Places != nil && len(st.Places.Exposed) > 0 }
 
 func (p *Places) cover() Cover {
 	switch {

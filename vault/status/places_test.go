@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 )
@@ -29,12 +30,12 @@ func household(disks [4]int, dead int) *Places {
 		st.store.add(key, fmt.Sprint("seat-", i+1), fmt.Sprint("own-00000000/disk-", disk))
 	}
 	m.Add(custody.Segment{CID: ident.SumDagCBOR(nil), Code: erasure.Code{K: 2, N: 4}, RowSize: 1, Held: []int{0, 1, 2, 3}})
-	loss := m.Loss()
+	st.held = st.newHoldings(m)
 	if dead >= 0 {
-		loss.Holder(dead)
+		st.held.NoteHolder(dead, holdings.Unknown)
 	}
-	st.Withstands = m.Withstands(loss)
-	return st.weighPlaces(m, loss)
+	st.Withstands = m.Withstands(st.held.Missing(holdings.Unknown))
+	return st.weighPlaces()
 }
 
 func TestCoverOfEachShape(t *testing.T) {

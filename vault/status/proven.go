@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger/custody"
+	"holdfast/internal/vault/holdings"
 )
 
 // This file tells a loss from an absence. Shards are lost if their holder answers and cannot show them. They are
@@ -33,27 +33,43 @@ func (st Status) namesOf(chosen func(HolderStatus) bool) (names []string) {
 	return names
 }
 
+// knowledge says how it is known that the holder has the shards which it was not found to lack.
+func (h HolderStatus) knowledge() holdings.Knowledge {
+	switch {
+	case h.Scant && h.Unshown > 0:
+		return h.notShown()
+	case h.Err != nil, h.Scant:
+		return holdings.Unknown
+	case h.Doubted:
+		return holdings.Remembered
+	}
+	return holdings.Proved
+}
+
+// notShown says what it means that the holder has not shown a shard.
+func (h HolderStatus) notShown() holdings.Knowledge {
+	if h.absent() {
+		return holdings.Unknown
+	}
+	return holdings.Gone
+}
+
+func (h HolderStatus) noteLacking(held *holdings.Holdings) {
+	for _, sh := range h.lacking() {
+		held.NoteShard(sh, h.notShown())
+	}
+}
+
 // weighProven says what would be left of a weighed status if every absent holder came back whole.
-func (st *Status) weighProven(m *custody.Map) {
+func (st *Status) weighProven() {
 	if st.Whole() {
 		return
 	}
-	proven := m.Loss()
-	for _, h := range st.Holders {
-		switch {
-		case h.absent():
-		case h.Scant && h.Unshown > 0:
-			proven.Holder(h.holder)
-		default:
-			for _, sh := range h.lacking() {
-				proven.Shard(sh.Segment, sh.Index)
-			}
-		}
+	m, gone := st.held.Custody(), st.held.Missing(holdings.Gone)
+	if st.Report.LostCount > 0 {
+		st.Gone = min(st.Report.LostCount, m.Judge(gone).LostCount)
 	}
-	if st.Gone = st.Report.LostCount; st.Gone > 0 && len(st.Absent()) > 0 {
-		st.Gone = min(st.Gone, m.Judge(proven).LostCount)
-	}
-	st.Depleted = len(st.Lacking()) > 0 && !st.MarginSafe(m.Withstands(proven))
+	st.Depleted = len(st.Lacking()) > 0 && (!st.MarginSafe(m.Withstands(gone)) || len(st.held.Exposed(holdings.Gone)) > 0)
 }
 
 // silentMembers returns the nodes of the members that have not answered the last Sync.

@@ -39,7 +39,7 @@ func TestGoneIsWhatNoReturnBringsBack(t *testing.T) {
 			}
 		}
 		st := b.status(StatusSamples)
-		st.weighProven(b.m)
+		st.weighProven()
 		gone, step := len(slices.DeleteFunc(left, func(n int) bool { return n >= k })), st.Next(proven)
 		steps[step.Kind]++
 		switch {

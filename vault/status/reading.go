@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/holders"
@@ -78,11 +79,7 @@ func (r *Reading) lapsed(st *Status, h *HolderStatus, c conduct) bool {
 func (insp *Inspector) weighReading(st *Status, m *custody.Map, r *Reading) {
 	conducts := r.byNode()
 	numbered, vouched := make([]*HolderStatus, len(m.Holders())), make([]bool, len(m.Holders()))
-	gone, unproved := m.Loss(), m.Loss()
-	lose := func(sh custody.Shard) {
-		gone.Shard(sh.Segment, sh.Index)
-		unproved.Shard(sh.Segment, sh.Index)
-	}
+	st.held = st.newHoldings(m)
 	searched := r.Searched
 	for i := range st.Holders {
 		h := &st.Holders[i]
@@ -91,9 +88,7 @@ func (insp *Inspector) weighReading(st *Status, m *custody.Map, r *Reading) {
 		if !vouched[h.holder] {
 			searched = nil // it may have served the search
 		}
-		for _, sh := range h.lacking() {
-			lose(sh)
-		}
+		h.noteLacking(st.held)
 	}
 	allRead := r.Full
 	for s := range m.All() {
@@ -104,10 +99,10 @@ func (insp *Inspector) weighReading(st *Status, m *custody.Map, r *Reading) {
 			h, sh := numbered[number], custody.Shard{Segment: s.CID, Index: index}
 			switch seen, asked := r.at(sh, h.Node); {
 			case seen.Good && vouched[number]:
-			case asked && !seen.Good, h.Err != nil, h.Scant:
-				lose(sh)
-			case h.Doubted:
-				unproved.Shard(s.CID, index)
+			case asked && !seen.Good:
+				st.held.NoteShard(sh, h.notShown())
+			case h.knowledge() != holdings.Proved:
+				st.held.NoteShard(sh, h.knowledge())
 			default:
 				allRead = false
 			}
@@ -116,17 +111,17 @@ func (insp *Inspector) weighReading(st *Status, m *custody.Map, r *Reading) {
 	if allRead {
 		st.Read = r.Began
 	}
-	insp.weighDoubts(st, m, gone, unproved)
-	st.found(m, gone, searched)
+	insp.weigh(st)
+	st.found(m, searched)
 }
 
 // found takes segments that a search has read off the lost ones. No margin rests on them, because a
 // liar may have named the nodes.
-func (st *Status) found(m *custody.Map, gone *custody.Loss, searched []ident.CID) {
+func (st *Status) found(m *custody.Map, searched []ident.CID) {
 	if len(searched) == 0 {
 		return
 	}
-	r, lost := &st.Report, m.Lost(gone)
+	r, lost := &st.Report, m.Lost(st.held.Missing(holdings.Unknown))
 	for _, id := range searched {
 		if s, _ := m.Find(id); lost[id] {
 			delete(lost, id)

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/relays"
 	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -67,6 +68,9 @@ type Status struct {
 	Gone     int  // lost segments that stay lost if every absent holder comes back
 	Depleted bool // holders have lost so much that the margin stays unsafe then
 
+	Rescue       holdings.Rescue // what off-site copies can do about the segments that are Gone; see CountCopies
+	CopiesUnseen bool            // another machine may keep a copy that this one does not know; likewise
+
 	Deleted []requests.Deletion // where there were snapshots and every one was deleted: what can be brought back longest is first
 
 	Guardians    []requests.Confirmed // see requests.Confirmations
@@ -75,7 +79,10 @@ type Status struct {
 
 	Buckets *bucketview.State // nil if the vault has none
 
-	logs    bucketview.Margin // of the buckets' open logs
+	held    *holdings.Holdings // all that is said of disks, repair and copies follows from it
+	repair  holdings.Repair
+	names   map[ident.PublicKey]string // of the operators that repair waits for
+	logs    bucketview.Margin          // of the buckets' open logs
 	up      []p2p.Node
 	relayed relays.Map
 	store   ownStore
@@ -209,7 +216,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	var group sync.WaitGroup
 	group.Go(func() { confirmed, guardiansErr = insp.requests.Confirmations(ctx) })
 	group.Go(func() { told = requests.WhoIsTold(ctx, charter, mailrpc.Over(insp.Host)) })
-	st, loss, err := insp.askHolders(ctx, m, samples)
+	st, err := insp.askHolders(ctx, m, samples)
 	group.Wait()
 	st.Guardians, st.GuardiansErr, st.Told = confirmed, guardiansErr, told
 	if err != nil {
@@ -218,17 +225,17 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	if r != nil {
 		insp.weighReading(&st, m, r)
 	} else {
-		insp.weigh(&st, m, loss)
+		insp.weigh(&st)
 	}
-	st.weighProven(m)
+	st.weighProven()
+	insp.weighRepair(&st)
 	st.weighLogs(nil)
 	insp.describeRelays(&st, func(p2p.Node) bool { return false })
 	return st, nil
 }
 
-// askHolders asks all holders, and the members for their audits. What is not shown is in the
-// loss; the status has yet to be weighed.
-func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, *custody.Loss, error) {
+// askHolders asks all holders, and the members for their audits. The status has yet to be weighed.
+func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, error) {
 	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Limited: insp.Limited()}
 	insp.countVoters(&st, nil)
 	st.Buckets = bucketview.Inspect(ctx, insp.Replica)
@@ -244,55 +251,45 @@ func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples i
 		err = insp.readSamples(ctx, rolls, reports)
 	}
 	if err != nil {
-		return st, nil, err
+		return st, err
 	}
 	st.Members, st.relayed = len(reports), insp.surveyRelays(ctx, m)
-	st.store = insp.findStore(m)
+	st.store = insp.findStore(m.Holders())
 	if insp.AllDeleted() {
 		st.Deleted = insp.requests.Deletions(ctx)
 	}
-	return st, insp.takeRolls(&st, m, rolls, reports), nil
+	insp.takeRolls(&st, m, rolls, reports)
+	return st, nil
 }
 
-// takeRolls lists the holders, and returns as a loss what they have not shown.
-func (insp *Inspector) takeRolls(st *Status, m *custody.Map, rolls []roll, reports []ledger.AuditReport) *custody.Loss {
-	loss := m.Loss()
+// takeRolls lists the holders, and notes what they have not shown.
+func (insp *Inspector) takeRolls(st *Status, m *custody.Map, rolls []roll, reports []ledger.AuditReport) {
+	st.held = st.newHoldings(m)
 	for _, r := range rolls {
-		st.Holders = append(st.Holders, insp.holderStatus(m, r, loss, reports))
+		h := insp.holderStatus(m, r, reports)
+		st.Holders = append(st.Holders, h)
+		st.held.NoteHolder(h.holder, h.knowledge())
+		h.noteLacking(st.held)
 	}
 	slices.SortFunc(st.Holders, func(a, b HolderStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Node.Compare(b.Node))
 	})
-	return loss
 }
 
-// weigh says what is left after a loss, and what may be lost besides. What doubted holders
+// weigh says what is left, and what may be lost besides. What doubted holders
 // have is not called lost, and no margin rests on it.
-func (insp *Inspector) weigh(st *Status, m *custody.Map, loss *custody.Loss) {
-	if !slices.ContainsFunc(st.Holders, func(h HolderStatus) bool { return h.Doubted }) {
-		insp.weighLoss(st, m, loss)
-		return
+func (insp *Inspector) weigh(st *Status) {
+	m := st.held.Custody()
+	insp.weighLoss(st, m, st.held.Missing(holdings.Remembered))
+	if r := &st.Report; r.LostCount > 0 {
+		shown := m.Judge(st.held.Missing(holdings.Unknown))
+		st.Doubtful = r.LostCount - shown.LostCount
+		r.Lost, r.LostCount, r.LostBytes = shown.Lost, shown.LostCount, shown.LostBytes
 	}
-	unproved := loss.Clone()
-	for _, h := range st.Holders {
-		if h.Doubted {
-			unproved.Holder(h.holder)
-		}
-	}
-	insp.weighDoubts(st, m, loss, unproved)
 }
 
-// weighDoubts takes lost segments from what is gone, and margins from what is unproved, which includes that.
-func (insp *Inspector) weighDoubts(st *Status, m *custody.Map, gone, unproved *custody.Loss) {
-	shown := m.Judge(gone)
-	insp.weighLoss(st, m, unproved)
-	r := &st.Report
-	st.Doubtful = r.LostCount - shown.LostCount
-	r.Lost, r.LostCount, r.LostBytes = shown.Lost, shown.LostCount, shown.LostBytes
-}
-
-// holderStatus takes one holder's answer into the loss.
-func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, reports []ledger.AuditReport) HolderStatus {
+// holderStatus judges one holder's answer.
+func (insp *Inspector) holderStatus(m *custody.Map, r roll, reports []ledger.AuditReport) HolderStatus {
 	h := HolderStatus{
 		Node: r.node, Operator: segments.OperatorOf(insp.Replica, r.node), Name: holders.NodeName(insp.Replica, r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
 		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Skipped: r.skipped, Partial: r.partial, Err: r.err, holder: r.holder,
@@ -309,14 +306,10 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, 
 	missing := distinct(r.missing)
 	h.lacks = &missing
 	if r.err != nil || h.Scant {
-		loss.Holder(r.holder)
 		h.Missing = r.shards
 		return h
 	}
 	h.Doubted = r.doubted(h.Known)
-	for _, shard := range missing {
-		loss.Shard(shard.Segment, shard.Index)
-	}
 	h.Missing = int64(len(missing))
 	return h
 }
@@ -339,7 +332,7 @@ func (insp *Inspector) weighLoss(st *Status, m *custody.Map, loss *custody.Loss)
 	st.Withstands = m.Withstands(loss)
 	group.Wait()
 	insp.weighRelays(st, m, loss)
-	st.Places = st.weighPlaces(m, loss)
+	st.Places = st.weighPlaces()
 	held := int64(0)
 	for _, h := range st.Holders {
 		held += h.Shards

@@ -43,11 +43,9 @@ func largeVerdict(t *testing.T, s *Inspector, laps *laps) {
 		t.Fatal(len(rolls), err)
 	}
 	laps.lap()
-	st, loss := Status{}, m.Loss()
-	for _, r := range rolls {
-		st.Holders = append(st.Holders, s.holderStatus(m, r, loss, nil))
-	}
-	if s.weighLoss(&st, m, loss); !st.Whole() || st.Withstands != 4 {
+	var st Status
+	s.takeRolls(&st, m, rolls, nil)
+	if s.weigh(&st); !st.Whole() || st.Withstands != 4 {
 		t.Fatalf("%+v", st.Report)
 	}
 	laps.lap()

@@ -34,8 +34,8 @@ func (v Verdict) Safe() bool {
 }
 
 // SafeMargin reports whether a vault's margin is safe if so many more operators may fail: as
-// many as members ask of every new segment. It is the one rule for status, check and whatif,
-// and for the exit code of a backup.
+// many as members ask of every new segment. A vault with a store must also have no disk in
+// Places.Exposed. Both hold for status, check and whatif, and for the exit code of a backup.
 func SafeMargin(ch ledger.Charter, mayFail int) bool { return mayFail >= ch.Away() }
 
 // Findings are what a verdict rests on.
@@ -97,7 +97,7 @@ func (st Status) Findings(standing poll.Standing) Findings {
 		mayFail = st.Durable()
 	}
 	return st.withBuckets(Findings{
-		Deleted: st.allDeleted(standing), Segments: r.Segments, Shards: r.Shards, Lost: r.LostCount, Doubtful: st.Doubtful, Missing: r.Shards - r.Live, Margin: st.MarginSafe(mayFail),
+		Deleted: st.allDeleted(standing), Segments: r.Segments, Shards: r.Shards, Lost: r.LostCount, Doubtful: st.Doubtful, Missing: r.Shards - r.Live, Margin: st.MarginSafe(mayFail) && !st.exposed(),
 		CutOff: st.Reach.Segments, Freshness: standing.Freshness, Accepts: st.AcceptsBackups(),
 	}).Doubting(standing.Enough()).Doubting(st.Buckets.Doubt())
 }

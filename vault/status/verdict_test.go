@@ -23,8 +23,8 @@ func (b *rollBed) status(samples int, reports ...ledger.AuditReport) Status {
 	s := inspect(&replica.Replica{History: history.New("")})
 	s.VoteAs(v.Charter)
 	st := Status{charter: v.Charter, Voters: replica.Voters{Members: 4, Quorum: 3, Able: 4}}
-	loss := s.takeRolls(&st, b.m, b.call(samples), reports)
-	s.weigh(&st, b.m, loss)
+	s.takeRolls(&st, b.m, b.call(samples), reports)
+	s.weigh(&st)
 	return st
 }
 

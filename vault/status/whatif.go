@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/relays"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -59,6 +60,7 @@ type Loss struct {
 	Buckets   bool // objects of the buckets, as they are now, would be lost
 	Holds     int  // holds of locked versions that would lose data
 	Kinds     datakind.Report
+	Disks     []int // the numbers of the lost disks, if nothing else is lost
 
 	// Deprecated: Use After.Report.
 	Report custody.Report
@@ -88,10 +90,11 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
 	}
-	st, loss, err := insp.askHolders(ctx, m, StatusSamples)
+	st, err := insp.askHolders(ctx, m, StatusSamples)
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
 	}
+	onlyDisks := st.store.disksOf(parties)
 	if parties, err = st.store.expand(m, parties); err != nil {
 		return Loss{}, err
 	}
@@ -101,11 +104,11 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 	}
 	st.gone = map[ident.PublicKey]bool{}
 	for i := range gone {
-		loss.Holder(i)
 		st.gone[m.Holders()[i].Node] = true
 	}
-	insp.weighWithout(ctx, &st, m, loss, parties)
+	insp.weighWithout(ctx, &st, parties)
 	out := newLoss(st, len(gone))
+	out.Disks = onlyDisks
 	all, err := insp.catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return out, fmt.Errorf("what if: %w", err)
@@ -113,7 +116,7 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 	out.Snapshots = len(all)
 	var lost map[ident.CID]bool
 	if st.Report.LostCount > 0 {
-		lost = m.Lost(loss)
+		lost = m.Lost(st.held.Missing(holdings.Unknown))
 		if out.Broken, err = insp.brokenBy(ctx, all, lost); err != nil {
 			return out, err
 		}
@@ -142,7 +145,7 @@ func (l Loss) kinds(all []catalog.Snapshot) datakind.Report {
 }
 
 // weighWithout weighs a status without some parties, and without the nodes that have no other relay.
-func (insp *Inspector) weighWithout(ctx context.Context, st *Status, m *custody.Map, loss *custody.Loss, parties []Party) {
+func (insp *Inspector) weighWithout(ctx context.Context, st *Status, parties []Party) {
 	gone := func(n p2p.Node) bool {
 		return slices.ContainsFunc(parties, func(p Party) bool { return insp.nodeBelongs(n, p) })
 	}
@@ -157,7 +160,8 @@ func (insp *Inspector) weighWithout(ctx context.Context, st *Status, m *custody.
 	for _, d := range cut {
 		st.gone[d.Certificate.Node] = true
 	}
-	insp.weigh(st, m, loss)
+	st.held = st.held.After(slices.Collect(maps.Keys(destroyed))...)
+	insp.weigh(st)
 	st.weighLogs(destroyed)
 	insp.countVoters(st, st.gone)
 	st.Room = insp.holders.Room(st.up, st.gone)

@@ -46,6 +46,21 @@ func (s ownStore) expand(m *custody.Map, parties []Party) (all []Party, err erro
 	return all, nil
 }
 
+// disksOf returns the numbers of the disks that some parties name; nil if a party is no disk.
+func (s ownStore) disksOf(parties []Party) (numbers []int) {
+	for _, p := range parties {
+		if p.Kind != diskParty {
+			return nil
+		}
+		for _, d := range s.disks {
+			if d.isCalled(p.Name) {
+				numbers = append(numbers, d.Number)
+			}
+		}
+	}
+	return numbers
+}
+
 func (d Disk) isCalled(name string) bool {
 	path, _ := filepath.Abs(name) // an empty one matches no folder
 	return name == strconv.Itoa(d.Number) || slices.Contains(d.Folders, path)

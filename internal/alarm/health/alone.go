@@ -81,10 +81,6 @@ func (f Facts) inOwnWords(c concern.Concern) concern.Concern {
 		if f.Store.HasFault() {
 			c.Subject += ": " + f.Store.Cause()
 		}
-	case DataLost:
-		if paths := f.Store.Holding(f.Status.Lacking()...).Paths(); len(paths) > 0 {
-			c.Subject = notSafe + "some data of " + vault + " is lost: it is gone from " + prose.Some(paths)
-		}
 	case HistoryMissing:
 		c.Subject = notKnown + "the store's folders show less of " + vault + " than this machine has seen before"
 	case OperatorAway:

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/situation"
@@ -45,7 +46,7 @@ type Facts struct {
 	Due      []follow.Item // what that network asks of the charter, the most urgent first
 	Handover Handover
 	KitHere  bool
-	Copies   []Copy // off-site, the best first
+	Copies   []holdings.Copy // off-site, the best first
 	LongPast longpast.Cover
 
 	Disks      []seats.Gauge // of this machine's store

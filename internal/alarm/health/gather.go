@@ -68,11 +68,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Note(PartSources, err)
 	f.Due, f.Closed = glance.Open(st)
 	f.Handover = HandoverOf(s, st)
-	f.KitHere = FindKit(s, st.Places)
-	f.Copies = CopiesOf(s.Home, s.Vault(), f.KitHere, s.Options.Now())
-	if st.Places != nil {
-		_, st.Places.CopySurvives = Survivor(f.Copies)
-	}
+	f.KitHere, f.Copies = FindKit(s, st.Places), CountCopies(s, &f.Status)
 	f.askSources(ctx, s)
 }
 

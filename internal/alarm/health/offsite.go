@@ -1,53 +1,104 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
 	"holdfast/internal/format/prose"
-	"holdfast/internal/ident"
+	"holdfast/internal/system/diskwait"
+	"holdfast/internal/system/mounts"
+	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/vault"
+	"holdfast/vault/history"
 	"holdfast/vault/local"
+	"holdfast/vault/status"
 )
 
-// This file holds what an off-site copy counts for. offsitealarms.go has its concerns.
+// This file finds the facts of the off-site copies, and words what they count for. offsitealarms.go has its concerns.
 
 // HintOffsite is the step towards a vault that survives its machine.
 const HintOffsite = "holdfast offsite add BUCKET-OR-DISK"
 
-// CopyCover says what an off-site copy is good for.
-type CopyCover int
-
-// The covers, from the best.
-const (
-	CopySurvives   CopyCover = iota // the loss of this machine
-	CopyNearby                      // it is a folder that this machine could still reach at the last run
-	CopyNeedsKit                    // the only words that open it may be on this machine
-	CopyHarmed                      // objects are missing or damaged, or its bucket or folder is gone
-	CopyIncomplete                  // the first copy has not ended
-)
-
-// Copy is an off-site copy as this machine last saw it.
-type Copy struct {
-	ID, Address string
-	Cover       CopyCover
-	Complete    time.Time // it has every commit up to then
-	LockedUntil time.Time // zero unless the provider's locks protect it now
+// CountCopies gives a status the vault's off-site copies, and returns them with the best first. The error of a record
+// that cannot be read is among the concerns.
+func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
+	kitHere, newest := FindKit(s, st.Places), newestCommit(s)
+	hasOpenWrites := st.Buckets != nil && (st.Buckets.Uncommitted > 0 || st.Buckets.Doubt() != nil)
+	eachDestination(s, func(config offsite.Config, r destination.Record) {
+		c := copyOf(r, kitHere, s.Options.Now())
+		// What an undo has brought back counts as new, since a run passes over what is deleted.
+		c.Behind = hasOpenWrites || newest.After(r.Complete) || len(s.Releases.UndoneSince(r.Complete)) > 0
+		if st.Gone > 0 {
+			recalled := offsite.Recall(config, r)
+			c.Has, c.Away = recalled.Has, recalled.Away
+		}
+		all = append(all, c)
+	})
+	holdings.SortCopies(all)
+	st.CountCopies(all, hasOtherMachines(s))
+	return all
 }
 
-// CopiesOf returns a vault's copies, the best first. The error of a record that cannot be read is among the concerns.
-func CopiesOf(h local.Home, id ident.CID, kitHere bool, now time.Time) (all []Copy) {
-	for _, name := range Profiles(h, id) {
-		records, _ := destinationsOf(h, name)
+// MayHaveCopy reports whether this machine, or another of the vault, may keep an off-site copy.
+func MayHaveCopy(s *vault.Session) bool {
+	return hasOtherMachines(s) || slices.ContainsFunc(Profiles(s.Home, s.Vault()), func(name string) bool { return destination.Any(s.Home, name) })
+}
+
+func eachDestination(s *vault.Session, do func(offsite.Config, destination.Record)) {
+	for _, name := range Profiles(s.Home, s.Vault()) {
+		p, _ := s.Home.Load(name) // Profiles has just read it
+		records, _ := destinationsOf(s.Home, name)
 		for _, r := range records {
-			all = append(all, copyOf(r, kitHere, now))
+			do(offsite.Config{Home: s.Home, Profile: p, Options: s.Options}, r)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Copy) int {
-		return cmp.Or(cmp.Compare(a.Cover, b.Cover), b.LockedUntil.Compare(a.LockedUntil), b.Complete.Compare(a.Complete))
+}
+
+// hasOtherMachines reports whether the vault has a device that is not in this home. Its copies are in no ledger.
+func hasOtherMachines(s *vault.Session) bool {
+	others := s.History.Devices()
+	for _, name := range Profiles(s.Home, s.Vault()) {
+		if p, err := s.Home.Load(name); err == nil {
+			others = slices.DeleteFunc(others, func(d history.Device) bool { return d.Grant.Device == p.Device.Public() })
+		}
+	}
+	return len(others) > 0
+}
+
+// newestCommit returns the time of the newest snapshot or commit of the buckets, by the later of the clocks that it has.
+func newestCommit(s *vault.Session) (newest time.Time) {
+	for _, lane := range s.History.Lanes {
+		for _, l := range lane {
+			if l.IsSnapshot() || l.IsBucketCommit() {
+				newest = slices.MaxFunc([]time.Time{newest, l.Time, time.UnixMilli(l.Entry.Clock)}, time.Time.Compare)
+			}
+		}
+	}
+	return newest
+}
+
+// NoteApart notes of each copy that is near this machine which disks of the store are known not to hold it.
+func NoteApart(all []holdings.Copy, disks []status.Disk) {
+	for i, c := range all {
+		for _, d := range disks {
+			mayShare := func(folder string) bool { return mayShareDisk(c.Address, folder) }
+			if !c.Remote && len(d.Folders) > 0 && !slices.ContainsFunc(d.Folders, mayShare) {
+				all[i].Apart = append(all[i].Apart, d.Number)
+			}
+		}
+	}
+}
+
+// mayShareDisk is also true if a folder is absent, or does not answer.
+func mayShareDisk(one, other string) bool {
+	apart, _ := diskwait.Within("", one, diskwait.Glance, func() (bool, error) {
+		a, hasOne := mounts.Below(one)
+		b, hasOther := mounts.Below(other)
+		return hasOne && hasOther && !a.MayShare(b), nil
 	})
-	return all
+	return !apart
 }
 
 func destinationsOf(h local.Home, name string) ([]destination.Record, error) {
@@ -61,51 +112,34 @@ func destinationsOf(h local.Home, name string) ([]destination.Record, error) {
 	return destination.Open(h, p).List()
 }
 
-// SPEC: A copy counts against the loss of this machine only if it is whole, is elsewhere, and the kit is elsewhere too.
-func copyOf(r destination.Record, kitHere bool, now time.Time) Copy {
-	c := Copy{ID: r.ID, Address: r.Address.String(), Complete: r.Complete}
+// copyOf returns what a record says. A disk counts as remote once a run has found it unplugged.
+func copyOf(r destination.Record, kitHere bool, now time.Time) holdings.Copy {
+	c := holdings.Copy{
+		ID: r.ID, Address: r.Address.String(), Complete: r.Complete, AsOf: r.AsOf(), Uncommitted: r.LacksWrites(),
+		Harmed: r.Harm.Missing+r.Harm.Damaged > 0 || r.IsGone(),
+		Remote: r.Address.IsBucket() || r.Failure.Cause == destination.Away, Keyed: !kitHere,
+	}
 	if r.IsLocked(now) && r.Harm.Unlocked == 0 {
 		c.LockedUntil = r.LockedUntil
-	}
-	hasVanished := r.SameDisk && r.Failure.Cause == destination.Away // this machine's own disk cannot be elsewhere
-	switch {
-	case !r.IsComplete():
-		c.Cover = CopyIncomplete
-	case r.Harm.Missing+r.Harm.Damaged > 0, r.Failure.Cause == destination.Gone, hasVanished:
-		c.Cover = CopyHarmed
-	case kitHere:
-		c.Cover = CopyNeedsKit
-	case !r.Address.IsBucket() && r.Failure.Cause != destination.Away:
-		c.Cover = CopyNearby
 	}
 	return c
 }
 
-// Survivor returns the newest copy that survives the loss of this machine.
-func Survivor(all []Copy) (best Copy, found bool) {
-	for _, c := range all {
-		if c.Cover == CopySurvives && c.Complete.After(best.Complete) {
-			best, found = c, true
-		}
-	}
-	return best, found
-}
-
-// Text says what the copy survives. It begins with a verb.
-func (c Copy) Text(now time.Time) string {
-	asOf := "as of " + Moment(c.Complete, now)
+// CopyText says what a copy survives. It begins with a verb.
+func CopyText(c holdings.Copy, now time.Time) string {
+	asOf := "as of " + Moment(c.AsOf, now)
 	locks := "not locked, so it is safe from fire, and not from root"
 	if !c.LockedUntil.IsZero() {
 		locks = "locked until " + Date(c.LockedUntil, now)
 	}
-	switch c.Cover {
-	case CopyIncomplete:
+	switch c.Cover() {
+	case holdings.Incomplete:
 		return "is not complete yet"
-	case CopyHarmed:
+	case holdings.Harmed:
 		return "cannot be relied on now"
-	case CopyNeedsKit:
+	case holdings.NeedsKit:
 		return "is complete " + asOf + ", and counts only once the kit is printed"
-	case CopyNearby:
+	case holdings.Nearby:
 		return "is complete " + asOf + ", and survives the loss of this machine only while its disk is elsewhere; not locked, so it is not safe from root"
 	}
 	return "survives the loss of this machine, " + asOf + "; " + locks

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 )
@@ -53,8 +54,8 @@ func TestWhatACopyCountsFor(t *testing.T) {
 		r.Complete, r.LockedUntil = time.Date(2027, 1, 15, 3, 41, 0, 0, time.Local), time.Date(2027, 3, 31, 12, 0, 0, 0, time.Local)
 		c.change(&r)
 		got := copyOf(r, c.kitHere, now)
-		if _, survives := Survivor([]Copy{got}); survives != c.survives || !strings.Contains(got.Text(now), c.text) {
-			t.Errorf("%s: survives is %v: %s", name, survives, got.Text(now))
+		if _, survives := holdings.Survivor([]holdings.Copy{got}); survives != c.survives || !strings.Contains(CopyText(got, now), c.text) {
+			t.Errorf("%s: survives is %v: %s", name, survives, CopyText(got, now))
 		}
 		var kinds []concern.Kind
 		for _, trouble := range r.Troubles(now) {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
@@ -26,6 +27,9 @@ func Margin(st status.Status) string {
 	}
 	if st.Withstands <= 0 {
 		return "no further disk or machine may be lost"
+	}
+	if len(p.Exposed) > 0 {
+		return "some data would not survive the loss of " + DiskNames(p.Exposed)
 	}
 	return survival(st) + prose.Mark(p.NeedsKitCopy && p.DisksMayFail > 0, "; "+KitCondition) +
 		prose.Mark(len(p.Unsure) > 0, "; the system does not say which disk holds "+prose.Some(p.Unsure)+", so the folders count as one disk")
@@ -52,10 +56,10 @@ func survival(st status.Status) string {
 	case status.CoverNoMachine:
 		return "no further machine may be lost"
 	case status.CoverNoDisk:
-		if p.CopySurvives {
+		if p.CopySurvives && p.CopyLacksSince.IsZero() {
 			return "it survives mistakes, and its off-site copy survives the loss of a disk or of " + machine
 		}
-		return "it survives mistakes, but not the loss of a disk or of " + machine
+		return "it survives mistakes, but not the loss of a disk or of " + machine + exceptInCopy(st)
 	}
 	disks := "any one disk"
 	if p.Cover == status.CoverEitherDisk {
@@ -63,10 +67,30 @@ func survival(st status.Status) string {
 	} else if p.Cover == status.CoverTwoDisks && st.Withstands >= 2 {
 		disks = "any two disks"
 	}
-	if p.CopySurvives {
+	if p.CopySurvives && p.CopyLacksSince.IsZero() {
 		return "it survives mistakes and the loss of " + disks + ", and its off-site copy survives that of " + machine
 	}
-	return "it survives mistakes and the loss of " + disks + ", but not of " + machine
+	return "it survives mistakes and the loss of " + disks + ", but not of " + machine + exceptInCopy(st)
+}
+
+// exceptInCopy qualifies the loss of the store's machine, if a copy has older data or may exist unseen.
+func exceptInCopy(st status.Status) string {
+	switch p := st.Places; {
+	case p.CopySurvives:
+		return "; its off-site copy lacks what was stored since " + Moment(p.CopyLacksSince, st.Asked)
+	case p.CopiesUnseen && !p.Here:
+		return ", unless another machine keeps an off-site copy"
+	}
+	return ""
+}
+
+// DiskNames names some disks of a store, of which any one is meant.
+func DiskNames(disks []status.Disk) string {
+	var names []string
+	for _, d := range disks {
+		names = append(names, prose.Mark(len(d.Folders) > 0, "the disk with ")+d.Name())
+	}
+	return strings.Join(names, " or ")
 }
 
 func storeMachine(p *status.Places) string {
@@ -104,7 +128,7 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 			"check that your paper kit has the new addresses, then: holdfast store retire "+spare[0]))
 	}
 	p := f.Status.Places
-	onOneMachine := p != nil && p.NeedsMachine && len(f.Copies) == 0
+	onOneMachine := p != nil && p.NeedsMachine && len(f.Copies) == 0 && (p.Here || !p.CopiesUnseen)
 	growing := len(f.Due)+len(f.Handover.Moving) > 0
 	hasMore := f.Charter.Operators() > len(f.Charter.Members) || slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.Arrives })
 	seatWaits := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.HandsOver && i.Waits })

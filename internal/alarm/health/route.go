@@ -53,7 +53,7 @@ func (f Facts) covered(c concern.Concern, all []concern.Concern) bool {
 	case NoBackups:
 		return c.Wait > 0 && blind || Has(all, bucketview.GatewayFull) && f.Status.Next(f.Standing).Kind == status.StepMoreSpace
 	case DiskLow:
-		return Has(all, NoBackups, bucketview.GatewayFull)
+		return Has(all, NoBackups, bucketview.GatewayFull) || Has(all, DataAtRisk) && f.lacksRoom()
 	case VotesLost:
 		return f.Status.Voters.MayLose() < 0 && Has(all, NoBackups, DataAtRisk)
 	case ChangeUrgent: // the departure and the lost votes have messages of their own

@@ -3,12 +3,17 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/vault/holders"
+	"holdfast/vault/jobs"
 	"holdfast/vault/local"
+	"holdfast/vault/object"
 )
 
 // The kinds for a disk of this machine's store. Their key is its first folder.
@@ -45,6 +50,28 @@ func (f Facts) ofDisks() (all []concern.Concern) {
 		}
 	}
 	return all
+}
+
+// FollowsFromVerdict reports whether a concern has the cause that an unsafe verdict names: a full or damaged disk.
+func (f Facts) FollowsFromVerdict(c concern.Concern) bool {
+	if f.Verdict().Safe() {
+		return false
+	}
+	switch c.Kind {
+	case OperatorTrouble:
+		return f.Store.Alone && len(f.damagedFolders()) > 0 && strings.Contains(f.Headline().Subject, prose.Some(f.damagedFolders()))
+	case DiskLow:
+		return f.lacksRoom() && slices.ContainsFunc(f.Disks, func(g seats.Gauge) bool { return g.Paths[0] == c.Key && g.IsFull() })
+	case JobFailed:
+		return f.lacksRoom() && slices.ContainsFunc(f.Jobs, func(s jobs.State) bool { return s.Name == c.Key && speaksOfRoom(s.Error) })
+	}
+	return c.Kind == bucketview.GatewayFull && f.lacksRoom()
+}
+
+// speaksOfRoom reports whether a job's error is that of a backup which found too little room. The record has only its text.
+func speaksOfRoom(text string) bool {
+	signs := []string{object.ErrFull.Error(), holders.ErrNoRoom.Error(), "the store is full", "less than a safe margin"}
+	return slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(text, sign) })
 }
 
 // Forecast says about when a disk will be full.

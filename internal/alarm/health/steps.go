@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
@@ -19,6 +20,9 @@ const (
 	hintGateway = "run holdfast serve s3 on the gateway's machine; if that is gone: holdfast serve s3 --take-over --phrase-file KIT"
 )
 
+// IfOtherCopy comes before the advice for lost data in a vault that has other machines, whose copies are unknown here.
+const IfOtherCopy = "if another machine keeps an off-site copy, run " + hintCopyNow + " there; if none does, "
+
 // StepText words a step that brings back backups or shards.
 func StepText(s status.Step) string {
 	if len(s.Folders) > 0 {
@@ -32,6 +36,14 @@ func StepText(s status.Step) string {
 	case status.StepListLost:
 		return "no repair can bring it back; holdfast check --read-data names what is lost; back that up again, " +
 			"and delete the damaged snapshots to end the alarm"
+	case status.StepFromCopy:
+		return "put it back from the off-site copy: " + hintCopyNow
+	case status.StepFetchCopy:
+		return "plug in the disk with the off-site copy " + prose.Some(s.Names) + ", then: " + hintCopyNow
+	case status.StepOtherCopy:
+		return IfOtherCopy + "holdfast check --read-data names what is lost"
+	case status.StepMakeRoom:
+		return makeRoom(s)
 	case status.StepMove:
 		return "too few operators have their votes to rescue this vault, so move to a new one: " + HintMove
 	case status.StepBackupAgain:
@@ -60,6 +72,13 @@ func StepText(s status.Step) string {
 		return "give the network time to repair, then: holdfast status"
 	}
 	return bringBack(s)
+}
+
+func makeRoom(s status.Step) string {
+	if len(s.Full) == 0 {
+		return "repair has no room, so ask " + prose.Some(s.Names) + " for more space" + orReplace(s)
+	}
+	return "delete other files on the disk with " + prose.Some(s.Full) + ", or move to a larger one: " + situation.Replace(s.Full[0], "NEW")
 }
 
 func bringBack(s status.Step) string {

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,7 +29,29 @@ func (f Facts) ofVerdict() []concern.Concern {
 
 // Headline words the verdict of facts that a device has gathered. It has no kind if the vault is safe, and no
 // next step if the vault is whole. Otherwise it is also among the concerns.
-func (f Facts) Headline() concern.Concern { return f.inOwnWords(f.headline()) }
+func (f Facts) Headline() concern.Concern {
+	c := f.inOwnWords(f.headline())
+	if c.Kind == DataAtRisk || c.Kind == DataDamaged || f.Verdict() == status.VerdictReduced {
+		c.Subject += f.disksAtFault()
+	}
+	return c
+}
+
+// disksAtFault continues a verdict with the working disks that are full, or have not proved what they hold.
+func (f Facts) disksAtFault() string {
+	if full := f.Status.Next(f.Standing).Full; len(full) > 0 {
+		return "; the disk with " + prose.Some(full) + " is full"
+	}
+	paths := f.damagedFolders()
+	return prose.Mark(len(paths) > 0, "; data is missing or damaged in "+prose.Some(paths))
+}
+
+func (f Facts) damagedFolders() []string {
+	if troubled := f.Store.Holding(f.troubled()...); !troubled.HasFault() {
+		return troubled.Paths()
+	}
+	return nil
+}
 
 func (f Facts) headline() concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
@@ -63,18 +86,44 @@ func (f Facts) awaitsAnswers() bool {
 	return len(f.Standing.Silent)+len(f.Status.Absent()) > 0 || f.Status.Buckets != nil && len(f.Status.Buckets.Unheard) > 0
 }
 
-// unreadable tells data that is lost from data that is out of reach.
+// unreadable tells data that is lost from data that is out of reach, or is only in a copy.
 func (f Facts) unreadable(next string) concern.Concern {
 	st, data := f.Status, notSafe+"some data of vault "+f.Name
-	if st.Gone == 0 && f.awaitsAnswers() {
+	from := f.goneFrom()
+	switch {
+	case st.Gone == 0 && (f.awaitsAnswers() || st.Report.LostCount > 0):
 		c := critical(DataOutOfReach, "", data+" cannot be read now", next)
-		c.Wait = concern.Patience
+		c.Wait = waitIf(f.awaitsAnswers())
 		return c
+	case st.Gone > 0 && !st.IsLost():
+		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, "the nodes")+", but "+InCopy(st), next)
+	case st.Gone > 0 && st.CopiesUnseen:
+		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, "the nodes")+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), next)
 	}
-	if names := st.Lacking(); len(names) > 0 {
-		return critical(DataLost, "", data+" is lost: it is gone from the disks of "+prose.Some(names), next)
+	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), next)
+}
+
+// goneFrom names the places that answer, and have lost shards; empty if there are none.
+func (f Facts) goneFrom() string {
+	names := f.Status.Lacking()
+	if paths := f.Store.Holding(names...).Paths(); f.Store.Alone && len(paths) > 0 {
+		return prose.Some(paths)
 	}
-	return critical(DataLost, "", data+" is lost", next)
+	return prose.Mark(len(names) > 0, "the disks of "+prose.Some(names))
+}
+
+// InCopy says what the off-site copies have of the data that the nodes have lost. It is empty if they have none of it.
+func InCopy(st status.Status) string {
+	r := st.Rescue
+	if len(r.From) == 0 {
+		return ""
+	}
+	has := " has"
+	if r.Unsure > 0 {
+		has = " may have"
+	}
+	isPart := r.Lost > 0 || !r.FirstHasAll
+	return "the off-site copy at " + r.From[0].Address + has + prose.Mark(isPart, " some of") + " it"
 }
 
 func (f Facts) atRisk(next string) concern.Concern {
@@ -84,8 +133,14 @@ func (f Facts) atRisk(next string) concern.Concern {
 		text = vault + " lacks spare data, and " + failure.Text(doubt)
 	}
 	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible"), next)
-	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups()))
+	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups() && !f.lacksRoom()))
 	return c
+}
+
+// lacksRoom reports whether full nodes are what keeps the vault from being whole, or from taking backups.
+func (f Facts) lacksRoom() bool {
+	kind := f.Status.Next(f.Standing).Kind
+	return f.hasData() && (kind == status.StepMakeRoom || kind == status.StepMoreSpace)
 }
 
 func (f Facts) whyNoBackups() string {

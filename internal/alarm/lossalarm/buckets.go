@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/bucket/roots"
 	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/loss"
@@ -34,14 +35,22 @@ func HappenedIn(l loss.InBucket) string {
 	return happened("bucket "+l.Bucket, "object", l.Change)
 }
 
+// rewindOf returns the command that undoes a loss. A whole rewind is refused once a bucket has newer locked versions.
+func rewindOf(l loss.InBucket) string {
+	command := "holdfast bucket rewind " + l.Bucket + " --to " + time.UnixMilli(l.Since).Format(time.RFC3339)
+	if l.Locks {
+		return command + " --missing; for overwritten objects, use --drop-locked in place of --missing, which also takes newer versions out"
+	}
+	return command
+}
+
 // InBucket returns the concern about one open loss.
 func InBucket(l loss.InBucket) concern.Concern {
 	since, what := time.UnixMilli(l.Since), HappenedIn(l)
 	c := concern.Concern{
 		Kind: BucketLoss, Key: l.Key(), Severity: concern.Critical,
 		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Size()),
-		Next: fmt.Sprintf(onGateway+"bring it back with: holdfast bucket rewind %s --to %s; if this was intended: holdfast loss accept %s",
-			l.Bucket, since.Format(time.RFC3339), flagsOf(l)),
+		Next:    onGateway + "bring it back with: " + rewindOf(l) + "; " + prose.Mark(l.Locks, "after that, or ") + "if this was intended: holdfast loss accept " + flagsOf(l),
 	}
 	if l.Expired {
 		c.Subject = what + "; its state of " + typed.FormatTime(since) + " has been deleted"

@@ -93,9 +93,9 @@ func atTrustee(l loss.InBucket) concern.Concern {
 		Kind: TrusteeLoss, Key: l.Key(), Severity: concern.Critical,
 		Subject: HappenedIn(l) + "; its state of " + typed.FormatTime(since) + " may expire after the retention",
 		Next: fmt.Sprintf("serve that state with: holdfast serve s3 --read-only --at %s; "+
-			"the writer brings it back with: holdfast bucket rewind %s --to %[1]s; "+
-			"to end this alarm, run on this machine: holdfast loss accept %[3]s",
-			since.Format(time.RFC3339), l.Bucket, flagsOf(l)),
+			"the writer brings it back with: %s; "+
+			"to end this alarm, run on this machine: holdfast loss accept %s",
+			since.Format(time.RFC3339), rewindOf(l), flagsOf(l)),
 	}
 }
 

@@ -45,6 +45,7 @@ type tracked struct {
 	changed map[string]bool // the keys to read at the next look; nil for all
 	touched bool            // one of its rows has changed
 	gone    bool            // it does not exist
+	locks   bool            // it had object lock when it was last read
 	resting bool            // a person changes it
 	spots   spots           // only at a trustee
 	sources sources
@@ -97,6 +98,9 @@ func (k *lookout) judge(ctx context.Context, s *tablestore.Store, now time.Time,
 		k.busy.Add(int64(time.Since(began)))
 		if err == nil {
 			f := finding{look.Finish(), name}
+			if f.Sudden != nil {
+				f.Sudden.Locks = b.locks
+			}
 			if found = append(found, f); k.afterBucket != nil {
 				k.afterBucket(f)
 			}
@@ -157,6 +161,7 @@ func (b *tracked) read(ctx context.Context, s table.Reader, name string, look *l
 		if !look.Strict { // a trustee excuses no expiry
 			schedule, _ = open.Schedule() // rules that cannot be read remove nothing
 		}
+		b.locks = open.Locking
 		return b.noteRules(open)
 	})
 	if b.gone = errors.Is(err, bucket.ErrNoBucket); err != nil && !b.gone {

@@ -27,7 +27,7 @@ type Copy struct {
 	Away   bool  // a person must connect it before it can be read
 
 	// Has says whether the copy has a segment of k data rows. Nil says Unknown of all.
-	Has func(segment ident.CID, k int) Knowledge
+	Has func(segment ident.CID, k int) Knowledge `json:"-"`
 }
 
 // Cover says what a copy is good for.
@@ -98,21 +98,26 @@ type Rescue struct {
 	Lost   int    // segments that none of the copies can have
 	Unsure int    // segments that a copy may have, and none is known to have
 	From   []Copy // those that have or may have some; the ones that need no person first
+
+	FirstHasAll bool // the first of these may have all segments that the nodes have lost
 }
 
 // Rescue looks in the copies for the segments that stay unreadable when every absent node is back.
 //
 // SPEC: Data is called lost only if no copy can have it.
 func (h *Holdings) Rescue(copies []Copy) (r Rescue) {
-	helps := make([]bool, len(copies))
+	gone, helps := 0, make([]int, len(copies))
 	for s, rows := range h.short(Gone) {
 		if count(rows, Gone) >= s.Code.K {
 			continue
 		}
+		gone++
 		best := Gone
 		for i, c := range copies {
 			known := c.has(s.CID, s.Code.K)
-			best, helps[i] = min(best, known), helps[i] || known < Gone
+			if best = min(best, known); known < Gone {
+				helps[i]++
+			}
 		}
 		if best == Gone {
 			r.Lost++
@@ -122,7 +127,8 @@ func (h *Holdings) Rescue(copies []Copy) (r Rescue) {
 	}
 	for _, away := range []bool{false, true} {
 		for i, c := range copies {
-			if helps[i] && c.Away == away {
+			if helps[i] > 0 && c.Away == away {
+				r.FirstHasAll = r.FirstHasAll || len(r.From) == 0 && helps[i] == gone
 				r.From = append(r.From, c)
 			}
 		}

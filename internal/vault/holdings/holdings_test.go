@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/format/seats"
 )
 
@@ -67,5 +68,17 @@ func TestSurvivor(t *testing.T) {
 	}
 	if got, found := Survivor(all[1:]); found {
 		t.Errorf("%q survives the machine", got.ID)
+	}
+}
+
+func TestWhichStoresNeedEverySeat(t *testing.T) {
+	for seats, want := range map[[4]int]bool{{4}: false, {3, 1}: false, {2, 2}: true, {2, 1, 1}: true, {1, 1, 1, 1}: false, {2}: true} {
+		r := Rule{Away: 1, Operators: n}
+		for _, count := range seats {
+			r.Disks = append(r.Disks, Disk{Seats: count})
+		}
+		if r.NeedsAll(erasure.Code{K: k, N: n}) != want {
+			t.Errorf("seats by disk %v: not %v", seats, want)
+		}
 	}
 }

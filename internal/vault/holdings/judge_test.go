@@ -246,7 +246,7 @@ func TestMarginAgreesWithTryingEveryLoss(t *testing.T) {
 func TestSafeAgreesWithTryingEveryDisk(t *testing.T) {
 	exposed := 0
 	eachWorld(t, func(_ *rand.Rand, w world, h *Holdings) {
-		if got, want := h.Exposed(), w.exposed(w.pieces...); !slices.Equal(got, want) {
+		if got, want := h.Exposed(Remembered), w.exposed(w.pieces...); !slices.Equal(got, want) {
 			t.Errorf("exposed to disks %v, not %v", got, want)
 		}
 		for _, p := range w.pieces {

@@ -35,10 +35,19 @@ func (r Rule) Needed(code erasure.Code, rows []Row) int {
 	mayGo := max(largest, code.Share(r.Operators)*r.Away)
 	for _, d := range r.Disks {
 		if r.mustSurvive(d, code, rows) {
-			mayGo = max(mayGo, d.proved(rows))
+			mayGo = max(mayGo, d.count(rows, Remembered))
 		}
 	}
 	return min(code.N, code.K+mayGo)
+}
+
+// NeedsAll reports whether the absence of one seat or operator can make a new segment unsafe because of a disk.
+// A backup must then wait for a slow node.
+func (r Rule) NeedsAll(code erasure.Code) bool {
+	return slices.ContainsFunc(r.Disks, func(d Disk) bool {
+		onDisk := min(d.Seats*code.Share(r.Operators), code.N-code.K)
+		return d.Seats > 1 && onDisk == code.N-code.K && r.mustSurvive(d, code, nil)
+	})
 }
 
 // mustSurvive reports whether a segment would survive the loss of a disk if all its rows were there. A row that was
@@ -58,10 +67,10 @@ func (r Rule) mustSurvive(d Disk, code erasure.Code, rows []Row) bool {
 	return max(elsewhere, couldBeElsewhere) >= code.K
 }
 
-// proved counts the proved rows that fail with the disk.
-func (d Disk) proved(rows []Row) (n int) {
+// count returns how many rows fail with the disk, of those whose knowledge is better than k.
+func (d Disk) count(rows []Row, k Knowledge) (n int) {
 	for _, row := range rows {
-		if row.Knowledge == Proved && slices.Contains(d.Nodes, row.Node) {
+		if row.Knowledge < k && slices.Contains(d.Nodes, row.Node) {
 			n++
 		}
 	}
@@ -79,21 +88,21 @@ func provedByOperator(rows []Row) map[ident.PublicKey]int {
 }
 
 // Exposed returns the numbers of the disks on which some data depends only because shards are missing elsewhere.
-// A vault with such a disk is not safe.
-func (h *Holdings) Exposed() (disks []int) {
+// A shard is missing if its knowledge is k or worse. With Remembered, a vault with such a disk is not safe.
+func (h *Holdings) Exposed(k Knowledge) (disks []int) {
 	if len(h.Rule.Disks) == 0 {
 		return nil
 	}
 	weigh := func(code erasure.Code, rows []Row) {
-		proved := count(rows, Remembered)
+		there := count(rows, k)
 		for _, d := range h.Rule.Disks {
-			depends := proved >= code.K && proved-d.proved(rows) < code.K
+			depends := there >= code.K && there-d.count(rows, k) < code.K
 			if depends && !slices.Contains(disks, d.Number) && h.Rule.mustSurvive(d, code, rows) {
 				disks = append(disks, d.Number)
 			}
 		}
 	}
-	for s, rows := range h.short(Remembered) {
+	for s, rows := range h.short(k) {
 		weigh(s.Code, rows)
 	}
 	for _, l := range h.Logs {

@@ -39,6 +39,7 @@ type InBucket struct {
 	Series uint32 `cbor:"series,omitempty"` // as Sudden.Series
 	Last   int64  `cbor:"last,omitempty"`   // takes the place of Since if that state has expired
 	First  int64  `cbor:"first,omitempty"`  // the first Since, once that has changed
+	Locks  bool   `cbor:"locks,omitempty"`  // as Sudden.Locks
 
 	Kept    bool `cbor:"kept,omitempty"`    // expiry leaves that state out
 	Expired bool `cbor:"expired,omitempty"` // that state is no longer there
@@ -135,7 +136,7 @@ func (b *Book) IsNew(bucket string, s Sudden) bool {
 func (b *Book) add(bucket string, s Sudden) {
 	own := b.of(bucket)
 	l := InBucket{Bucket: bucket, Change: s.Change, Since: SecondBefore(s.Since.Time), Last: SecondBefore(s.Last), Found: s.Found, Batch: s.Batch}
-	l.Series = s.Series
+	l.Series, l.Locks = s.Series, s.Locks
 	if n := len(own) - 1; n >= 0 && (own[n].Since == l.Since || !b.IsNew(bucket, s)) {
 		b.Losses[slices.Index(b.Losses, own[n])].grow(s)
 	} else if !s.Rest {

@@ -34,6 +34,7 @@ type Sudden struct {
 	Batch   bool   // all of it came within half a day, and is not Old
 	Series  uint32 // of the largest lost item
 	Rest    bool   // it is only the end of the last loss, and no alarm by itself
+	Locks   bool   // it is in a bucket with object lock; set by the caller
 }
 
 // Finish judges what was seen, and remembers it.

@@ -47,7 +47,7 @@ func backupEnd(a *cli.App, r vault.Result) error {
 	return nil
 }
 
-// awayText says what is still to be placed, and that nobody has to do anything for it.
+// awayText says what is still to be placed, and whether that happens by itself.
 func awayText(a *cli.App, r vault.Result) string {
 	d, why := r.Durability, ""
 	switch down := r.Refused.Others(r.Silent); len(down) {
@@ -58,7 +58,11 @@ func awayText(a *cli.App, r vault.Result) string {
 		why = " (" + prose.Some(down) + " do not answer)"
 	}
 	why += prose.Mark(len(r.Refused) > 0, " ("+r.Refused.String()+")")
-	piped := fmt.Sprintf("%s still to be placed%s; the network does it by itself, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
-		prose.Plural(d.Missing, "shard"), why, d.MinShards, d.N, d.K)
-	return a.ErrWords(piped, "some spare data is still to be placed"+why+"; the network does it by itself, and the snapshot is safe until then")
+	by := "the network does it by itself"
+	if len(r.Full) > 0 {
+		why, by = why+" (no room at "+prose.Some(r.Full)+")", "holdfast status says what that takes"
+	}
+	piped := fmt.Sprintf("%s still to be placed%s; %s, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
+		prose.Plural(d.Missing, "shard"), why, by, d.MinShards, d.N, d.K)
+	return a.ErrWords(piped, "some spare data is still to be placed"+why+"; "+by+", and the snapshot is safe until then")
 }

@@ -1,16 +1,21 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/alarm/health"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/local"
+	"holdfast/vault/status"
 )
 
 // WithAdvice gives the failures of a command, and of all below it, the hints that depend on the state
@@ -29,7 +34,7 @@ func (a *App) WithAdvice(c *cobra.Command) {
 			if err == nil || c.Context().Err() != nil {
 				return err
 			}
-			err = a.inOwnWords(c, err)
+			err = a.inOwnWords(c, a.byHoldings(c, err))
 			s := a.lastVault.Load()
 			if s == nil {
 				return err
@@ -65,4 +70,61 @@ func (a *App) UsesStore() bool {
 		_, own := seats.ParseZone(m.Zone)
 		return own
 	})
+}
+
+// byHoldings keeps a command from calling data lost that a copy may have, and from advising to wait for a repair
+// that has no room. The command itself has seen only the shards that it asked for.
+func (a *App) byHoldings(c *cobra.Command, err error) error {
+	s, e := a.lastVault.Load(), exit.Explain(err)
+	if s == nil || IsUnder(c, "offsite", "recover", "setup", "demo", "testnet") {
+		return err
+	}
+	switch {
+	case e.Exit == exit.Lost && health.MayHaveCopy(s):
+		if st, _, ok := statusAnew(c.Context(), s); ok {
+			return inCopy(st, err)
+		}
+	case e.Exit == exit.Below && !someAreSilent(s):
+		if _, step, ok := statusAnew(c.Context(), s); ok && step.Kind == status.StepMakeRoom {
+			text := e.Message + prose.Mark(len(step.Full) > 0, ": the disk with "+prose.Some(step.Full)+" is full")
+			return exit.WithHint(FolderError{text, err}, exit.Below, health.StepText(step))
+		}
+	}
+	return err
+}
+
+// inCopy rewords a loss at the nodes. While a copy may have the data, it is only out of reach.
+func inCopy(st status.Status, err error) error {
+	switch {
+	case len(st.Rescue.From) > 0:
+		text := "some data is gone from the nodes, but " + health.InCopy(st)
+		if errors.As(err, new(exit.Hinted)) { // the command has listed what failed
+			text = err.Error() + "; " + text
+		}
+		return exit.WithHint(FolderError{text, err}, exit.OutOfReach, health.StepText(st.NextForLoss())+"; then run the same command again")
+	case st.CopiesUnseen:
+		return exit.WithHint(err, exit.Lost, health.IfOtherCopy+exit.Explain(err).Hint)
+	}
+	return err
+}
+
+// statusAnew opens the vault again, since the command has closed it.
+func statusAnew(ctx context.Context, closed *vault.Session) (_ status.Status, _ status.Step, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, measureLimit)
+	defer cancel()
+	s, err := vault.Open(ctx, closed.Home, closed.Profile.Name, local.Options{Now: closed.Options.Now})
+	if err != nil {
+		return status.Status{}, status.Step{}, false
+	}
+	defer s.Close()
+	standing, err := s.Sync(ctx)
+	if err != nil {
+		return status.Status{}, status.Step{}, false
+	}
+	st, err := s.Status(ctx, status.StatusSamples)
+	if err != nil {
+		return status.Status{}, status.Step{}, false
+	}
+	health.CountCopies(s, &st)
+	return st, st.Next(standing), true
 }

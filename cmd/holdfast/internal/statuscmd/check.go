@@ -79,6 +79,7 @@ var (
 	errDoubtful  = errors.New("some shards are missing or wrong; whether everything can be read is in doubt")
 	errReach     = errors.New("some segments cannot be rebuilt from the nodes that answer now")
 	errLostItems = errors.New("some data is lost; the items are listed above")
+	errGoneItems = errors.New("the nodes have lost some data; the items are listed above")
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
@@ -105,13 +106,16 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 		PrintBad(a, h.Bad)
 		return err
 	}
+	health.CountCopies(s, &now)
 	findings := h.Findings(now, st)
 	PrintCheck(a, h, now, s.Charter(), st, time.Since(start))
 	switch {
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
 		return exit.WithHint(errBadData, exit.Integrity, "the damaged items are listed above; restore from another snapshot")
+	case len(now.Rescue.From) > 0:
+		return unreadable(now, "")
 	case slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Lost }) && findings.Lost > 0:
-		return exit.WithHint(errLostItems, exit.OutOfReach, "store them again from their source, or take them from a copy of the vault")
+		return lostItems(now)
 	case findings.Lost > 0 && o.ReadData < 1:
 		return unreadable(now, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
 	case findings.Lost > 0, len(h.Broken) > 0:
@@ -127,6 +131,14 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 		return exit.WithHint(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
 	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(findings), notSafe(findings))
+}
+
+// lostItems is the error for items that no copy of this machine has.
+func lostItems(st status.Status) error {
+	if st.CopiesUnseen {
+		return exit.WithHint(errGoneItems, exit.OutOfReach, health.IfOtherCopy+"store them again from their source, and delete the damaged snapshots to end the alarm")
+	}
+	return exit.WithHint(errLostItems, exit.OutOfReach, "store them again from their source, or take them from a copy of the vault")
 }
 
 // explainBuckets gives the failure of the buckets' check its exit code.
@@ -207,9 +219,9 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		a.PrintSentence(line)
 	}
 	PrintBad(a, h.Bad)
-	printDamage(a, h)
+	printDamage(a, h, len(now.Rescue.From) > 0)
 	if a.JSON {
-		a.Emit(checkMessageOf(a, h, findings, now.Asked, took))
+		a.Emit(checkMessageOf(a, h, findings, now, took))
 		return
 	}
 	a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))

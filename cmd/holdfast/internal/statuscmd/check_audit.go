@@ -27,6 +27,7 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
+	health.CountCopies(s, &st)
 	PrintAudit(a, st, s.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:

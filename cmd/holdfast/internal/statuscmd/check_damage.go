@@ -28,29 +28,31 @@ type damageMessage struct {
 	Snapshots int    `json:"snapshots,omitempty"`   // how many those are
 	Bucket    string `json:"bucket,omitempty"`
 	ID        string `json:"id,omitempty"` // the CID of an object from put or of an IPFS root, or a version's ID
-	Lost      bool   `json:"lost"`         // false if nodes that do not answer may still have it
+	Lost      bool   `json:"lost"`         // false if nodes that do not answer, or an off-site copy, may still have it
 }
 
 func (damageMessage) MessageType() string { return "damage" }
 
-func printDamage(a *cli.App, h vault.Health) {
+// printDamage calls no item lost while an off-site copy may give some back.
+func printDamage(a *cli.App, h vault.Health, inCopy bool) {
+	isLost := func(d datakind.Damage) bool { return d.Lost && !inCopy }
 	if a.JSON {
 		emit := a.Emit
 		if a.LikeRestic() {
 			emit = a.EmitErr
 		}
 		for _, d := range h.Damaged {
-			emit(damageMessage{d.Kind, cli.PathOf(d.Name), d.Snapshot, d.Snapshots, d.Bucket, d.ID, d.Lost})
+			emit(damageMessage{d.Kind, cli.PathOf(d.Name), d.Snapshot, d.Snapshots, d.Bucket, d.ID, isLost(d)})
 		}
 		return
 	}
 	for _, d := range h.Damaged[:min(len(h.Damaged), mostDamageLines)] {
-		a.Printf("%s: %s\n", cmp.Or(prose.Mark(d.Lost, "lost"), "out of reach"), damagedItem(d))
+		a.Printf("%s: %s\n", cmp.Or(prose.Mark(isLost(d), "lost"), "out of reach"), damagedItem(d))
 	}
 	if more := h.DamagedCount - mostDamageLines; more > 0 {
 		a.PrintHint("and %d more; to list them: holdfast check --json", more)
 	}
-	if slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Kind == datakind.IPFSRoots && d.Lost }) {
+	if slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Kind == datakind.IPFSRoots && isLost(d) }) {
 		a.Say("to mend a lost IPFS root from another copy: holdfast import car FILE --repair")
 	}
 }

@@ -43,6 +43,8 @@ type checkMessage struct {
 	BrokenPacks        []string         `json:"broken_packs"`         // lost and ill_coded together, for restic's wrappers
 	SuggestRepairIndex bool             `json:"suggest_repair_index"` // always false
 	SuggestPrune       bool             `json:"suggest_prune"`        // always false
+
+	RecoverableFrom []string `json:"recoverable_from,omitempty"` // the off-site copies that have, or may have, data that the nodes have lost
 }
 
 func (checkMessage) MessageType() string { return "summary" }
@@ -61,9 +63,9 @@ type closedSnapshot struct {
 	Reason string `json:"reason"`
 }
 
-func checkMessageOf(a *cli.App, h vault.Health, f status.Findings, asked time.Time, took time.Duration) checkMessage {
+func checkMessageOf(a *cli.App, h vault.Health, f status.Findings, st status.Status, took time.Duration) checkMessage {
 	m := checkMessage{
-		verdictFields: verdictFieldsOf(f, asked), Errors: len(h.Bad) + len(h.IllCoded), NotProved: f.Missing,
+		verdictFields: verdictFieldsOf(f, st.Asked), RecoverableFrom: recoverableFrom(st), Errors: len(h.Bad) + len(h.IllCoded), NotProved: f.Missing,
 		Segments: h.Segments, Shards: h.Shards, Present: h.Present, Worst: h.Worst, Margin: h.Margin, K: h.K, N: h.N, Operators: h.Operators,
 		BytesRead: h.Read, Entries: h.Entries, Snapshots: h.Snapshots, Buckets: h.Buckets, Chunks: h.Chunks, ChunksMissing: h.Missing,
 		Lost: h.Lost, IllCoded: h.IllCoded, FalseClaims: []falseClaim{}, Broken: h.Broken, Closed: []closedSnapshot{},

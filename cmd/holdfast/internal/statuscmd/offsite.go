@@ -6,7 +6,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/system/shell"
-	"holdfast/vault"
+	"holdfast/internal/vault/holdings"
 	"holdfast/vault/status"
 )
 
@@ -17,62 +17,55 @@ type copyJSON struct {
 	Text        string    `json:"text"`
 	Complete    *cli.Time `json:"complete,omitzero"`     // it has every commit up to then
 	LockedUntil *cli.Time `json:"locked_until,omitzero"` // root on this machine cannot destroy it before then
+	Uncommitted bool      `json:"uncommitted"`           // it lacks writes to buckets from before complete, which were in no commit
 }
 
-func copiesJSON(all []health.Copy, now time.Time) (out []copyJSON) {
+func copiesJSON(all []holdings.Copy, now time.Time) (out []copyJSON) {
 	for _, c := range all {
-		out = append(out, copyJSON{c.Address, c.Cover == health.CopySurvives, c.Text(now), cli.TimeIfSet(c.Complete), cli.TimeIfSet(c.LockedUntil)})
+		out = append(out, copyJSON{
+			c.Address, c.Cover() == holdings.Survives, health.CopyText(c, now), cli.TimeIfSet(c.Complete), cli.TimeIfSet(c.LockedUntil), c.Uncommitted,
+		})
 	}
 	return out
 }
 
-func printCopies(a *cli.App, all []health.Copy, now time.Time) {
+func printCopies(a *cli.App, all []holdings.Copy, now time.Time) {
 	for _, c := range all {
-		a.PrintSentence("off-site: the copy at " + c.Address + " " + c.Text(now))
+		a.PrintSentence("off-site: the copy at " + c.Address + " " + health.CopyText(c, now))
 	}
+}
+
+// recoverableFrom lists the addresses of the copies that have, or may have, data that the nodes have lost.
+func recoverableFrom(st status.Status) (addresses []string) {
+	for _, c := range st.Rescue.From {
+		addresses = append(addresses, c.Address)
+	}
+	return addresses
 }
 
 // rescue is what the off-site copies would change about a loss.
 type rescue struct {
-	copies []health.Copy
-	best   health.Copy
+	copies []holdings.Copy
+	best   holdings.Copy
 	helps  bool // data would be lost at the nodes, and the best copy would survive
-	whole  bool // it has all that the vault has now
 	now    time.Time
 }
 
-func rescueFrom(s *vault.Session, loss status.Loss, kitHere bool) rescue {
-	r := rescue{now: s.Options.Now()}
-	r.copies = health.CopiesOf(s.Home, s.Vault(), kitHere, r.now)
-	r.best, r.helps = health.Survivor(r.copies)
-	r.helps = r.helps && (loss.Buckets || loss.After.Report.LostCount > 0)
-	b := loss.After.Buckets
-	hasOpenWrites := b != nil && (b.Uncommitted > 0 || b.Doubt() != nil)
-	r.whole = r.helps && !hasOpenWrites && !storedSince(s, r.best.Complete)
-	return r
+func rescueOf(copies []holdings.Copy, loss status.Loss) rescue {
+	if len(loss.Disks) > 0 && loss.After.Places != nil {
+		health.NoteApart(copies, loss.After.Places.Disks)
+	}
+	best, survives := holdings.Survivor(copies, loss.Disks...)
+	return rescue{copies, best, survives && (loss.Buckets || loss.After.Report.LostCount > 0), loss.After.Asked}
 }
 
-// storedSince reports whether a snapshot or a commit of the buckets may be newer than a time, by either clock that it has.
-// One that an undo has brought back counts as new, since a run passes over what is deleted.
-func storedSince(s *vault.Session, t time.Time) bool {
-	if len(s.Releases.UndoneSince(t)) > 0 {
-		return true
-	}
-	for _, lane := range s.History.Lanes {
-		for _, l := range lane {
-			isNewer := l.Time.After(t) || l.Entry.Clock > t.UnixMilli()
-			if isNewer && (l.IsSnapshot() || l.IsBucketCommit()) {
-				return true
-			}
-		}
-	}
-	return false
-}
+// whole reports whether a copy helps that has all that the vault has now.
+func (r rescue) whole() bool { return r.helps && !r.best.Behind }
 
 // verdict takes the place of the nodes' own, if a copy helps.
 func (r rescue) verdict() string {
-	asOf := "as of " + health.Moment(r.best.Complete, r.now)
-	if r.whole {
+	asOf := "as of " + health.Moment(r.best.AsOf, r.now)
+	if r.whole() {
 		return "every byte would survive, but only in the off-site copy, " + asOf + "; " + r.next()
 	}
 	return "not safe: the off-site copy would survive, " + asOf + ", and what was stored since then would be lost; next: holdfast offsite run"

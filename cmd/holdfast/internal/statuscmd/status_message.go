@@ -50,6 +50,8 @@ type statusMessage struct {
 	Space      []space.DiskJSON        `json:"space,omitempty"`     // of this machine's store
 	LongPast   *longPastState          `json:"long_past,omitempty"` // if it is on, and this device may read
 	Kinds      datakind.Report         `json:"kinds"`
+
+	RecoverableFrom []string `json:"recoverable_from,omitempty"` // the off-site copies that have, or may have, data that the nodes have lost
 }
 
 func (statusMessage) MessageType() string { return "vault_status" }
@@ -67,7 +69,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way)
 		Drills:         listOf(v.Drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.Drills.Now) }),
 		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
 		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(), Concerns: v.concernsFor(a), Space: space.JSON(v.space), Offsite: copiesJSON(v.Copies, v.Now),
-		LongPast: longPastStateOf(v.LongPast),
+		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st),
 	}
 }
 

@@ -38,8 +38,11 @@ func printShort(a *cli.App, v statusView) {
 	if calm = lay("", verdict); !v.Verdict().Safe() {
 		alarms, calm = calm, nil
 	}
+	for _, line := range v.consequences() {
+		alarms = append(alarms, fold("  "+line, "    ")...)
+	}
 	if len(v.Copies) > 0 {
-		calm = append(calm, fold("off-site: "+v.Copies[0].Text(v.Now), "  ")...)
+		calm = append(calm, fold("off-site: "+health.CopyText(v.Copies[0], v.Now), "  ")...)
 	}
 	refused := v.Refused()
 	if len(refused) > 0 {
@@ -52,7 +55,7 @@ func printShort(a *cli.App, v statusView) {
 	}
 	for _, c := range v.concerns {
 		switch {
-		case c == verdict, c.Kind == health.OperatorAway: // both are above
+		case c == verdict, c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
 		case c.NeedsPerson():
 			alarms = append(alarms, lay("ATTENTION: ", plain(c))...)
 		default:
@@ -76,6 +79,23 @@ func printShort(a *cli.App, v statusView) {
 		a.Printf("%s\n", line)
 	}
 	a.PrintHint("more: " + health.HintVerbose)
+}
+
+// consequences words the concerns that follow from the verdict's cause, as lines below it.
+func (v statusView) consequences() (lines []string) {
+	for _, c := range v.concerns {
+		if !v.FollowsFromVerdict(c) {
+			continue
+		}
+		switch c.Kind {
+		case health.DiskLow, health.OperatorTrouble: // the verdict and the rows of space name the disks
+		case health.JobFailed:
+			lines = append(lines, "job "+c.Key+" has failed for this reason; once there is room: "+c.Next)
+		default:
+			lines = append(lines, c.String())
+		}
+	}
+	return lines
 }
 
 // plain puts a concern about a request into a beginner's words.

@@ -29,12 +29,15 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictWrong:
 		return "not safe: some stored data is damaged, or cannot be opened; next: check the items listed below"
 	case status.VerdictLost:
-		return fmt.Sprintf("not safe: %d of %s cannot be read now; next: %s", f.Lost, prose.Plural(f.Segments, "segment"), nextForShards(st, ch, standing))
+		return fmt.Sprintf("not safe: %d of %s cannot be read now%s; next: %s", f.Lost, prose.Plural(f.Segments, "segment"),
+			prose.Mark(len(st.Rescue.From) > 0, "; "+health.InCopy(st)), nextForShards(st, ch, standing))
 	case status.VerdictDoubtful:
 		return fmt.Sprintf("not safe: whether %s can be read is in doubt; next: holdfast check --read-data", prose.Plural(f.Doubtful, "segment"))
 	}
 	read := everyByte(st) + " can be read"
-	if !f.Accepts {
+	if st.Places != nil && len(st.Places.Exposed) > 0 {
+		read += ", but not without " + health.DiskNames(st.Places.Exposed) + prose.Mark(!f.Accepts, ", and no backup is possible")
+	} else if !f.Accepts {
 		read += ", but no backup is possible"
 	}
 	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, prose.Plural(int(f.Shards), "shard"), read, nextForShards(st, ch, standing))

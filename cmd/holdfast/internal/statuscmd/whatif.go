@@ -80,13 +80,14 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 	if err != nil {
 		return err
 	}
-	offsite := rescueFrom(s, loss, health.FindKit(s, loss.After.Places))
+	copies := health.CountCopies(s, &loss.After)
+	offsite := rescueOf(copies, loss)
 	printLoss(a, parties, standing, loss, offsite)
 	f := loss.After.Findings(standing)
 	switch {
 	case f.Deleted, f.Verdict() == status.VerdictWrong:
 		return notSafe(f)
-	case offsite.whole:
+	case offsite.whole():
 	case offsite.helps:
 		return exit.WithHint(errWouldBeLost, exit.OutOfReach, "holdfast offsite run copies what is new; writes to buckets follow their next commit")
 	case f.Verdict() == status.VerdictCutOff:
@@ -133,7 +134,7 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	r, f := st.Report, st.Findings(standing)
 	if a.JSON {
 		a.Emit(whatifMessage{
-			Lose: names, Nodes: loss.Nodes, Survives: (loss.Survives() || offsite.whole) && f.Doubt == nil,
+			Lose: names, Nodes: loss.Nodes, Survives: (loss.Survives() || offsite.whole()) && f.Doubt == nil,
 			verdictFields: verdictFieldsOf(f, st.Asked), marginFields: marginFieldsOf(st),
 			Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
 			Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,
@@ -149,6 +150,9 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	}
 	a.PrintSentence(afterwards(loss, standing))
 	printCopies(a, offsite.copies, offsite.now)
+	if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
+		a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
+	}
 	if f.Verdict() == status.VerdictMissing && !f.Margin {
 		a.Printf("the margin would not be safe\n")
 	}

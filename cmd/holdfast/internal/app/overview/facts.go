@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 	"holdfast/vault/visit"
@@ -25,7 +26,7 @@ type Facts struct {
 	Places     *status.Places // nil without a store
 	Space      []space.Disk   // of this machine's store
 	Handover   health.Handover
-	Copies     []health.Copy // off-site
+	Copies     []holdings.Copy // off-site
 
 	Snapshots int
 	Stored    int64 // bytes, before redundancy

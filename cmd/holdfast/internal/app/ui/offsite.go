@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -17,16 +18,16 @@ func copyRows(f overview.Facts) (rows []concern) {
 		if !c.LockedUntil.IsZero() {
 			row.Next = say("offsite_locked", "date", dayOf(c.LockedUntil))
 		}
-		switch c.Cover {
-		case health.CopySurvives:
-			row.Tone, row.Text = good, say("offsite_survives", "address", c.Address, "time", c.Complete)
-		case health.CopyNearby:
-			row.Text, row.Next = say("offsite_nearby", "address", c.Address, "time", c.Complete), say("offsite_nearby_next")
-		case health.CopyNeedsKit:
-			row.Text, row.Next = say("offsite_needs_kit", "address", c.Address, "time", c.Complete), phrase{}
-		case health.CopyIncomplete:
+		switch c.Cover() {
+		case holdings.Survives:
+			row.Tone, row.Text = good, say("offsite_survives", "address", c.Address, "time", c.AsOf)
+		case holdings.Nearby:
+			row.Text, row.Next = say("offsite_nearby", "address", c.Address, "time", c.AsOf), say("offsite_nearby_next")
+		case holdings.NeedsKit:
+			row.Text, row.Next = say("offsite_needs_kit", "address", c.Address, "time", c.AsOf), phrase{}
+		case holdings.Incomplete:
 			row.Text, row.Next = say("offsite_incomplete", "address", c.Address), phrase{}
-		case health.CopyHarmed: // it has an alarm, at the latest when it is overdue
+		case holdings.Harmed: // it has an alarm, at the latest when it is overdue
 			continue
 		}
 		rows = append(rows, row)
@@ -36,7 +37,7 @@ func copyRows(f overview.Facts) (rows []concern) {
 
 // offsiteRowsOf words the alarm of a copy; nil for any other concern.
 func offsiteRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
-	i := slices.IndexFunc(f.Copies, func(known health.Copy) bool { return known.ID == c.Key })
+	i := slices.IndexFunc(f.Copies, func(known holdings.Copy) bool { return known.ID == c.Key })
 	if i < 0 {
 		return nil
 	}

@@ -10,8 +10,14 @@ import (
 // coverText says what a vault with a store survives, in disks and machines.
 func coverText(p *status.Places) phrase {
 	cover := say("cover_"+string(p.Cover), "machine", storeMachine(p), "n", p.MachinesMayFail)
-	if p.CopySurvives && p.NeedsMachine {
+	switch {
+	case !p.NeedsMachine:
+	case p.CopySurvives && p.CopyLacksSince.IsZero():
 		return say("cover_copied", "cover", cover)
+	case p.CopySurvives:
+		return say("cover_copy_lacks", "cover", cover, "time", p.CopyLacksSince)
+	case p.CopiesUnseen && !p.Here:
+		cover = say("cover_copies_unseen", "cover", cover)
 	}
 	if len(p.Unsure) > 0 {
 		cover = say("cover_unsure", "cover", cover, "names", p.Unsure)

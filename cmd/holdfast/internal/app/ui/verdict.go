@@ -92,7 +92,7 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	if f.Next.Kind == status.StepReplace && health.Has(f.Concerns, health.ChangeUrgent) && !f.Next.Irreplaceable {
 		c.Next = say("next_bring_back", "names", f.Next.Names) // the row of the change has the button
 	}
-	if health.Has(f.Concerns, health.DataLost) {
+	if health.Has(f.Concerns, health.DataLost) && f.Next.Kind != status.StepOtherCopy {
 		c.Text = say("verdict_gone")
 	}
 	switch f.Verdict {
@@ -120,6 +120,10 @@ func withStep(v *vaultState, c concern, s status.Step) concern {
 	switch {
 	case len(s.Folders) > 0:
 		c.Next = say("next_plug_in", "folders", s.Folders)
+	case len(s.Full) > 0:
+		c.Next = say("next_make_room_on_disk", "folders", s.Full)
+	case s.Kind == status.StepFromCopy, s.Kind == status.StepFetchCopy:
+		c.Buttons = []link{v.button("offsite-run")}
 	case s.Kind == status.StepReplace && s.Irreplaceable:
 		c.Next, c.Buttons = say("next_bring_back_or_move", "names", s.Names), []link{v.button("move")}
 	case s.Kind == status.StepMove:

@@ -1,0 +1,56 @@
+package offsite
+
+import (
+	"errors"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/vault/local"
+)
+
+// Recollection is what this machine remembers of the segments in a copy.
+type Recollection struct {
+	Away bool // the copy is on a disk that is not connected now
+
+	record destination.Record
+	inv    *inventory // nil if the copy is gone
+}
+
+// Recall reads a copy's inventory, and looks for its disk. It asks no provider.
+func Recall(c Config, r destination.Record) Recollection {
+	isGone, found := r.IsGone(), Recollection{record: r}
+	if !r.Address.IsBucket() {
+		disk, err := findDisk(c, r.Settings, 0)
+		if err == nil {
+			disk.Close()
+		}
+		isThere := err == nil || errors.Is(err, errUnmarked)
+		isGone, found.Away = isGone && !isThere, !isThere
+	}
+	if !isGone {
+		file, _ := local.ReadLimited(c.Book().InventoryFile(r.ID), inventoryLimit) // without it, the copy may have anything
+		found.inv = decodeInventory(file, c.Profile.Vault)
+	}
+	return found
+}
+
+// Has says whether the copy has the k data rows of a segment.
+func (r Recollection) Has(segment ident.CID, k int) holdings.Knowledge {
+	if r.inv == nil || slices.Contains(r.record.Healing.BeyondIDs, segment) {
+		return holdings.Gone
+	}
+	worst := holdings.Remembered
+	for row := range k {
+		switch it := r.inv.items[layout.Object{Kind: layout.Shard, ID: segment, Number: row}]; {
+		case it != nil && it.Kept != nil:
+		case !r.inv.Listed, it != nil && slices.ContainsFunc(it.Others, func(v version) bool { return !v.Marker && !v.Bad }):
+			worst = holdings.Unknown
+		default:
+			return holdings.Gone
+		}
+	}
+	return worst
+}
