@@ -5,7 +5,6 @@ import (
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
-	"holdfast/internal/vault/situation"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
@@ -78,7 +77,7 @@ func makeRoom(s status.Step) string {
 	if len(s.Full) == 0 {
 		return "repair has no room, so ask " + prose.Some(s.Names) + " for more space" + orReplace(s)
 	}
-	return "delete other files on the disk with " + prose.Some(s.Full) + ", or move to a larger one: " + situation.Replace(s.Full[0], "NEW")
+	return "delete other files on the disk with " + prose.Some(s.Full) + ", or move to a larger one: holdfast store replace " + shell.Quote(s.Full[0]) + " NEW"
 }
 
 func bringBack(s status.Step) string {

@@ -23,12 +23,12 @@ type Recollection struct {
 func Recall(c Config, r destination.Record) Recollection {
 	isGone, found := r.IsGone(), Recollection{record: r}
 	if !r.Address.IsBucket() {
-		disk, err := findDisk(c, r.Settings, 0)
+		disk, err := findDisk(c, r, 0)
 		if err == nil {
 			disk.Close()
 		}
 		isThere := err == nil || errors.Is(err, errUnmarked)
-		isGone, found.Away = isGone && !isThere, !isThere
+		isGone, found.Away = isGone && !isThere || errors.Is(err, ErrWiped), !isThere
 	}
 	if !isGone {
 		file, _ := local.ReadLimited(c.Book().InventoryFile(r.ID), inventoryLimit) // without it, the copy may have anything

@@ -1,7 +1,6 @@
 package destination
 
 import (
-	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -45,11 +44,4 @@ type Healing struct {
 
 	Blocked  int    `json:"blocked,omitzero"`  // the copy may have them, but they could not be put back
 	Obstacle string `json:"obstacle,omitzero"` // why not
-}
-
-// MayHave reports whether the copy may have a segment that an entry of some time has introduced.
-func (r Record) MayHave(segment ident.CID, introduced time.Time) bool {
-	brokeOff := r.Failure.Cause == VaultAway || r.Failure.Cause == OtherCause // such a run may have stored newer segments
-	isNewer := r.IsComplete() && !brokeOff && introduced.After(r.Complete)
-	return !r.IsGone() && !isNewer && !slices.Contains(r.Healing.BeyondIDs, segment)
 }
