@@ -4,6 +4,7 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +12,7 @@ import (
 	"holdfast/internal/vault/datakind"
 )
 
-// recoverFromCopy takes every kind from an off-site copy: as files, through the Python reader, and into a new vault.
+// recoverFromCopy takes every kind from an off-site copy with bad blocks: as files, through the Python reader, and into a new vault.
 func (v *everyKind) recoverFromCopy() {
 	disk, download := v.Path("usb", "copy"), v.Path("download")
 	v.Must(os.MkdirAll(v.Path("usb"), 0o700))
@@ -19,6 +20,8 @@ func (v *everyKind) recoverFromCopy() {
 	v.wantEveryKind("drill", "--offsite", disk)
 	states := v.heldStates()
 	v.Run(0, "offsite", "remove", disk)
+
+	v.spoilEveryOriginal(disk)
 
 	v.On("after the fire")
 	fromCopy := func(args ...string) []string {
@@ -36,6 +39,7 @@ func (v *everyKind) recoverFromCopy() {
 		w := *v
 		w.Shop = v.In(t)
 		w.rescueWithPython("python from copy", download)
+		w.rescueWithPython("python from the spoiled disk", disk)
 	})
 
 	out, _ := v.Run(0, "vault", "move", "--from-offsite", disk, "--phrase-file", v.Kit, "--bootstrap", v.Net.Bootstrap()[0], "--yes", "--json")
@@ -54,6 +58,23 @@ func (v *everyKind) recoverFromCopy() {
 	v.Run(0, "restore", "--bucket", "tax", "--versions", "locked", "--target", v.Path("new", "tax"))
 	v.wantIn(v.Path("new", "tax"), v.content[datakind.LockedVersions])
 	v.wantIn(v.Path("new", "tax"), []byte("the dropped invoice"))
+}
+
+// spoilEveryOriginal wipes the middle block of each shard and each file of the ledger, so all depends on the spares.
+func (v *everyKind) spoilEveryOriginal(disk string) {
+	const block = 4 << 10
+	for _, pattern := range []string{"shards/*/*/*/*", "ledger/*/*/*"} {
+		paths, err := filepath.Glob(filepath.Join(disk, pattern))
+		if v.Must(err); len(paths) == 0 {
+			v.Fatalf("the copy has no %s", pattern)
+		}
+		for _, path := range paths {
+			content := []byte(v.Read(path))
+			at := len(content) / 2 / block * block
+			clear(content[at:min(at+block, len(content))])
+			v.Must(os.WriteFile(path, content, 0o600))
+		}
+	}
 }
 
 func (v *everyKind) heldStates() int {

@@ -26,6 +26,9 @@ func TestSixthReleaseOpensWhole(t *testing.T) {
 			r.wantStoreWithoutMistake()
 
 			r.Run(0, "offsite", "run", r.Path("usb", "copy"), "--read-all")
+			if parity, _ := filepath.Glob(r.Path("usb", "copy", "spare", "parity", "*", "*", "*")); len(parity) == 0 {
+				t.Error("the copy has gained no parity")
+			}
 			r.wantStoreWithoutMistake()
 			r.wantWholeCopy()
 		})

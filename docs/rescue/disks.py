@@ -16,8 +16,10 @@ import cbor2
 from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, integer, item, load, verify, warn
 from groups import GROUP, ROOT, chaining_value, expected_value, flip_bit, to_words
 from packs import Pack
+from parity import mend
 
 HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
+SHARD_PATH = re.compile(r"(.*)/shards/../([0-9a-f]{64}/../[0-9a-f]{64})\.([0-9]+)$")  # volume, vault to segment, index
 RECORD_MAGIC = b"hfrec1\0\0"  # a log of the buckets begins with it
 
 
@@ -293,6 +295,13 @@ class Disks:
                     payload = read(path, start, length)
                     if blake3(payload) != digests[index]:
                         raise Failure("the shard is damaged")
+                    rows[index] = payload
+        for index, path in files:
+            if index not in rows and len(rows) < k and (match := SHARD_PATH.match(path)):
+                parity = read_or_less("{}/spare/parity/{}-{}".format(*match.groups()), 0, 256 << 20)
+                payload = mend(lambda offset, count: read_or_less(path, offset, count), parity)[start:start + length]
+                if payload and blake3(payload) == digests[index]:
+                    warn(f"{path} was mended from its parity")
                     rows[index] = payload
         if len(rows) == k:
             return memoryview(b"".join(rows.get(i) or rebuild_row(i, rows) for i in range(k)))[:size]

@@ -14,7 +14,8 @@ import (
 // payload is and what it must be.
 type shardFile struct {
 	Copy
-	seg *segment
+	seg    *segment
+	repair *repair // nil without parity
 
 	wrong atomic.Bool // the payload as a whole is not the row
 
@@ -29,14 +30,14 @@ func (f *shardFile) with(use func(*Careful) bool) bool {
 	set := f.seg.shelf.set
 	file, err := set.Open(f.Path)
 	if err != nil {
-		return false
+		return f.withParity(use)
 	}
 	defer file.Close()
 	hollow := file.hollow(f.seg.start + f.seg.RowSize())
 	if hollow {
 		set.trouble(f.Path, errSparse)
 	}
-	ok := !hollow && use(file)
+	ok := !hollow && (use(file) || f.withParity(use))
 	if !ok {
 		set.cfg.Map.note(file.id, wrongBytes)
 	}
@@ -90,15 +91,22 @@ type reading struct {
 
 // readGroup returns a group, which may be damaged, and what the file proves about it.
 func (f *shardFile) readGroup(group int64) (r reading) {
-	f.with(func(file *Careful) bool {
+	read := func(file *Careful) bool {
 		if off := f.seg.start + group*store.GroupSize; off < file.Size() { // else the outboard is cut off too
 			f.once.Do(func() { f.proofs = store.ProveGroups(f.payload(file), f.seg.RowSize(), f.outboard(file), f.root()) })
 			r.proof, r.data = f.proofs[group], make([]byte, f.seg.groupLength(group))
 			file.ReadAt(r.data, off) // a part may still help
 		}
 		return true
-	})
+	}
+	if !f.withParity(read) {
+		f.with(read)
+	}
 	return r
+}
+
+func (seg *segment) fileSize() int64 {
+	return seg.start + seg.RowSize() + store.OutboardSize(seg.RowSize())
 }
 
 func (seg *segment) groupLength(group int64) int64 {

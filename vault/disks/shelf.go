@@ -10,7 +10,6 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/vault/object"
 )
@@ -113,6 +112,7 @@ func (sh *Shelf) find(cid ident.CID) (*segment, error) {
 			seg.rows[row] = append(seg.rows[row], &shardFile{Copy: c, seg: seg})
 		}
 	}
+	seg.addParity(cid)
 	return seg, nil
 }
 
@@ -198,7 +198,7 @@ func (sh *Shelf) Stock(cid ident.CID) (Stock, error) {
 	if err != nil {
 		return Stock{}, err
 	}
-	s, size := Stock{int(seg.K), make([]bool, seg.N)}, seg.start+seg.RowSize()+store.OutboardSize(seg.RowSize())
+	s, size := Stock{int(seg.K), make([]bool, seg.N)}, seg.fileSize()
 	for row, files := range seg.rows {
 		for _, f := range files {
 			info, err := os.Stat(f.Path)

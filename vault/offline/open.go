@@ -28,6 +28,8 @@ type Config struct {
 
 	// Offsite says that the disks are an off-site copy, which ends at a commit and never has open logs.
 	Offsite bool
+	// Awaited, if set, reports whether a segment is not on the disks yet, and seems whole where they fetch it from.
+	Awaited func(segment ident.CID) bool
 
 	Scratch string // folder for the index of chunks, which is removed at the end
 

@@ -13,7 +13,7 @@ import (
 // readReleases returns the entries that a quorum has released and not brought back, and notes their segments.
 // An undo that cannot be verified brings nothing back, since any disk can invent one. It leaves the entries out of v.unneeded.
 func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
-	targets, undos := map[ident.CID]bool{}, v.undoNames()
+	targets, expired, undos := map[ident.CID]bool{}, map[ident.CID]bool{}, v.undoNames()
 	v.disputed = map[segmentTag]bool{}
 	for _, id := range v.digests("release", "") {
 		if ctx.Err() != nil {
@@ -36,9 +36,12 @@ func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 			v.unreadDeletions++
 		}
 		for _, entry := range request.Targets {
-			targets[entry] = true
+			targets[entry], expired[entry] = true, request.Kind == ledger.RequestExpiry
 			v.unneeded[entry] = v.unneeded[entry] || !undos[id.Hex()]
 		}
+	}
+	if v.cfg.Offsite {
+		v.reviveLastExpired(targets, expired)
 	}
 	return targets
 }

@@ -61,8 +61,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 	subject, address := "the off-site copy at "+r.Address.String(), shell.Quote(r.Address.String())
 	switch t {
 	case destination.Harmed:
-		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm),
-			"if no one you know has changed it, replace its key and check the vault; to mend the copy and end this alarm: "+hintCopyNow+" --verify")
+		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), HarmHint(r))
 	case destination.KeyRefused:
 		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text,
 			"make a new key at the provider, then: holdfast offsite add "+address+" --key-file FILE")
@@ -75,6 +74,9 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 	case destination.Failing:
 		if r.Failure.Cause == destination.Gone && !r.Address.IsBucket() {
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
+		}
+		if r.Full && r.Failure.Cause == destination.OtherCause {
+			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, FullHint(r.Address))
 		}
 		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
 	}

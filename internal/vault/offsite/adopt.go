@@ -54,6 +54,10 @@ func (m *mirror) isRight(ctx context.Context, o layout.Object, v remote.Version,
 			return true, nil
 		}
 	}
+	if o.IsParity() {
+		stored, err := readFile(ctx, m.store, v, int64(len(content)))
+		return bytes.Equal(stored, content), err
+	}
 	if o.Kind == layout.Shard {
 		if !sameSize {
 			return false, nil
@@ -61,7 +65,7 @@ func (m *mirror) isRight(ctx context.Context, o layout.Object, v remote.Version,
 		return isIntactShard(ctx, m.store, o.Key(m.inv.vault), v, verify.All)
 	}
 	stored, err := readLedgerFile(ctx, m.store, o.Kind, v)
-	return err == nil && (bytes.Equal(stored, content) || m.source.Fits(o, stored)), err
+	return err == nil && (bytes.Equal(stored, content) || m.source.Fits(o.Original(), stored)), err
 }
 
 func (m *mirror) lockAdopted(ctx context.Context, v remote.Version, held time.Time) (time.Time, error) {
@@ -83,7 +87,7 @@ func (m *mirror) adoptTrash(ctx context.Context, freed map[layout.Object]ident.C
 		}
 	}
 	return forAll(ctx, trash, func(ctx context.Context, o layout.Object) error {
-		_, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return isIntactShard(ctx, m.store, o.Key(m.inv.vault), v, 0) })
+		_, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return m.isIntact(ctx, probe{Object: o}, v) })
 		return err
 	})
 }

@@ -146,6 +146,12 @@ func (c *checker) run(ctx context.Context) error {
 		}
 		present, c.report.Objects, c.report.Bytes = append(present, o), c.report.Objects+1, c.report.Bytes+w.size
 	}
+	for _, o := range present { // the copy of an earlier release has no spares, and is whole without them
+		if spares := c.versions[o.AsSpare()]; len(spares) > 0 {
+			wanted[o.AsSpare()], present = want{anySize, wanted[o].held}, append(present, o.AsSpare())
+			c.report.Objects, c.report.Bytes = c.report.Objects+1, c.report.Bytes+spares[0].Size
+		}
+	}
 	probes := chooseProbes(present, c.report.Bytes, c.options.Depth, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	return forAll(ctx, probes, func(ctx context.Context, p probe) error { return c.sample(ctx, p, wanted[p.Object]) })
 }
@@ -156,7 +162,9 @@ type want struct {
 	held time.Time
 }
 
-func (w want) fits(v remote.Version) bool { return v.Size == w.size }
+const anySize = -1
+
+func (w want) fits(v remote.Version) bool { return v.Size == w.size || w.size == anySize }
 
 func (c *checker) sample(ctx context.Context, p probe, w want) error {
 	intact, locked, err := c.bestLock(ctx, p, w)
@@ -212,10 +220,13 @@ func (c *checker) lockOf(ctx context.Context, v remote.Version) (time.Time, erro
 }
 
 func (c *checker) isIntact(ctx context.Context, p probe, v remote.Version) (bool, error) {
+	if p.IsParity() {
+		return isIntactParity(ctx, c.store, v)
+	}
 	if p.Kind == layout.Shard {
 		return isIntactShard(ctx, c.store, p.Key(c.report.Vault), v, p.group)
 	}
-	if c.copied.files[p.Object].ID == v.ID { // it has just been verified
+	if !p.Spare && c.copied.files[p.Object].ID == v.ID { // it has just been verified
 		return true, nil
 	}
 	content, err := readLedgerFile(ctx, c.store, p.Kind, v)

@@ -50,7 +50,7 @@ func (c *checker) readLedger(ctx context.Context) error {
 	}
 	files := slices.DeleteFunc(slices.Collect(maps.Keys(c.versions)), func(o layout.Object) bool {
 		_, known := c.copied.files[o]
-		return known || o.Kind == layout.Shard
+		return known || o.Kind == layout.Shard || o.Spare
 	})
 	return forAll(ctx, files, func(ctx context.Context, o layout.Object) error {
 		_, err := c.take(ctx, o, func(content []byte) bool { return c.admit(o, content) })

@@ -14,8 +14,8 @@ import (
 
 // This file holds the rule of what a run deletes. It never deletes a file of the ledger.
 //
-// SPEC: A run deletes a shard only if the members vouch that its release is permanent, and the destination has had
-// that release, with all entries up to it, for 60 days.
+// SPEC: A run deletes a shard only if the members vouch that its release is permanent, and a run has brought
+// that release to the destination at least 60 days before.
 
 // freed returns the shards at the destination whose release is permanent now, each with that release.
 func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID {
@@ -45,21 +45,25 @@ func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID
 	return freed
 }
 
-// noteReleased starts the 60 days. It is called when the ledger has been copied.
-func (m *mirror) noteReleased(freed map[layout.Object]ident.CID) {
+func (m *mirror) hasRelease(id ident.CID) bool {
+	return m.inv.items[layout.Object{Kind: layout.Release, ID: id}].isKept()
+}
+
+// letGo deletes what has waited for 60 days. If they may begin, they do for the releases that the destination has learnt.
+func (m *mirror) letGo(ctx context.Context, freed map[layout.Object]ident.CID, learnt func(ident.CID) bool, mayBegin bool) error {
 	for o, release := range freed {
-		learnt := m.inv.items[layout.Object{Kind: layout.Release, ID: release}].isKept()
-		if it := m.inv.items[o]; it != nil && it.Released.IsZero() && learnt {
+		if it := m.inv.items[o]; it != nil && it.Released.IsZero() && mayBegin && learnt(release) {
 			it.Released = m.now()
 		}
 	}
+	return m.deleteDue(ctx, freed)
 }
 
 func (m *mirror) deleteDue(ctx context.Context, freed map[layout.Object]ident.CID) error {
 	due, now := []layout.Object{}, m.now()
 	for o := range freed {
 		it := m.inv.items[o]
-		if waited := !it.Released.IsZero() && now.Sub(it.Released) >= destination.Promise; waited && now.After(it.Locked) {
+		if waited := it != nil && !it.Released.IsZero() && now.Sub(it.Released) >= destination.Promise; waited && now.After(it.Locked) {
 			due = append(due, o)
 		}
 	}

@@ -4,5 +4,6 @@
 //
 // The invariant, which TestYearsOfRuns checks: after a run, every object of the copy that the vault has not finally
 // released is locked for the promised time. A run deletes an object only if the members vouch for its release now,
-// and a run that had copied all later entries has noted that release at least 60 days before.
+// and a run has brought that release to the destination at least 60 days before; on a full disk, the parity of released
+// shards goes sooner. A copy that is behind keeps a whole snapshot of each source, which TestYearsOnASmallDisk checks.
 package offsite

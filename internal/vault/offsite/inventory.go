@@ -30,6 +30,8 @@ type inventoryHead struct {
 	Whole bool
 	// Witness names the ledger file that was stored last. Each run looks for it.
 	Witness string
+	// Spares says that a listing has covered them. A release that knows none drops this field, and their items.
+	Spares bool
 }
 
 // item is one name at the destination.
@@ -73,6 +75,17 @@ func (it *item) reject() {
 // isKept reports whether a version counts, and needs its lock. The item may be nil.
 func (it *item) isKept() bool { return it != nil && it.Kept != nil && it.Released.IsZero() }
 
+// size returns the bytes of all versions.
+func (it *item) size() (bytes int64) {
+	if it.Kept != nil {
+		bytes = it.Kept.Size
+	}
+	for _, v := range it.Others {
+		bytes += v.Size
+	}
+	return bytes
+}
+
 const (
 	inventoryVersion = 1
 	inventoryLimit   = 4 << 30
@@ -95,6 +108,7 @@ type inventoryRow struct {
 	Digest []byte // empty for a charter
 	Number int
 	Item   item
+	Spare  *item // has no row of its own, which a release that knows no spares would take for the object's
 }
 
 // encode returns a gob stream of the head and the rows, followed by its SHA-256.
@@ -103,7 +117,13 @@ func (inv *inventory) encode() ([]byte, error) {
 	e := gob.NewEncoder(&file)
 	err := e.Encode(inv.inventoryHead)
 	for o, it := range inv.items {
-		row := inventoryRow{Kind: o.Kind, Number: o.Number, Item: *it}
+		if o.Spare && inv.items[o.Original()] != nil {
+			continue
+		}
+		row := inventoryRow{Kind: o.Kind, Number: o.Number, Spare: inv.items[o.AsSpare()]}
+		if !o.Spare {
+			row.Item = *it
+		}
 		if digest := o.ID.Hash(); o.ID.Defined() {
 			row.Digest = digest[:]
 		}
@@ -138,6 +158,11 @@ func decodeInventory(file []byte, vault ident.CID) *inventory {
 		if len(row.Digest) == ident.HashSize {
 			o.ID = ident.NewCID(ident.DagCBOR, [ident.HashSize]byte(row.Digest))
 		}
-		inv.items[o] = &row.Item
+		if row.Spare != nil {
+			inv.items[o.AsSpare()] = row.Spare
+		}
+		if row.Item.Kept != nil || len(row.Item.Others) > 0 {
+			inv.items[o] = &row.Item
+		}
 	}
 }

@@ -3,6 +3,7 @@ package offsite
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -10,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -34,6 +36,8 @@ type mirror struct {
 
 	wanted map[layout.Object]time.Time // see plan.wanted; nil while the vault is away
 
+	earlierDamage int // the part of Harm.Damaged that earlier runs have found
+
 	mu     sync.Mutex // guards the rest while requests run side by side
 	inv    *inventory
 	record destination.Record
@@ -49,6 +53,7 @@ type Tally struct {
 	Sampled         int64 // objects
 	Unserved        int64 // releases and requests that no member has
 	Healed          int64 // segments that were put back into the vault
+	OnlySampled     bool  // it has verified the copy without reading every byte
 }
 
 // update does a run, and saves what it has learnt also when it fails.
@@ -66,8 +71,8 @@ func (m *mirror) update(ctx context.Context, depth Depth) error {
 	return cmp.Or(err, m.save(), unread)
 }
 
-// follow takes the steps of a run. Locks come before uploads, which may take weeks or fail. Deletions come before
-// them too, so that a full disk gets its room back.
+// follow takes the steps of a run. Locks come before uploads, which may take weeks or fail. Deletions come after
+// them, since it matters whether the copy has caught up.
 func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool) error {
 	withheld, unsurveyed := m.surveyUnlessWithheld(ctx, p, depth)
 	m.noteNeeds()
@@ -78,18 +83,44 @@ func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool
 	if err := m.adoptTrash(ctx, freed); err != nil {
 		return err
 	}
-	undeleted := m.deleteDue(ctx, freed)
-	lost, err := m.upload(ctx, p)
-	if err != nil {
+	if err := m.catchUp(ctx, p, freed, isNewest); err != nil {
 		return err
 	}
-	if isNewest {
-		m.noteReleased(freed)
+	return cmp.Or(m.readRest(ctx, p, isNewest), withheld)
+}
+
+// catchUp stores what is missing and deletes what is due. If that has made room, it stores again.
+func (m *mirror) catchUp(ctx context.Context, p *plan, freed map[layout.Object]ident.CID, isNewest bool) error {
+	lost, err := m.storeMissing(ctx, p, isNewest)
+	if ctx.Err() != nil || errors.Is(err, context.Canceled) || errors.Is(err, remote.ErrAway) {
+		return err
+	}
+	var undeleted error
+	deleted := m.tally.Deleted
+	if err == nil && lost == nil && isNewest {
+		undeleted = m.letGo(ctx, freed, m.hasRelease, true)
+	} else {
+		undeleted = m.letGoBehind(ctx, p, freed, err, isNewest)
+	}
+	if err != nil && m.tally.Deleted > deleted {
+		lost, err = m.storeMissing(ctx, p, isNewest)
+	}
+	if err == nil || IsFull(err) {
+		err = cmp.Or(err, m.addSpares(ctx, p))
+	}
+	m.record.Full = IsFull(err)
+	return cmp.Or(err, lost, undeleted)
+}
+
+// storeMissing is upload for all that the destination lacks but spares, and notes when the copy is complete.
+func (m *mirror) storeMissing(ctx context.Context, p *plan, isNewest bool) (lost, err error) {
+	if lost, err = m.upload(ctx, p.only(m.lacks)); err != nil {
+		return lost, err
 	}
 	if m.inv.Whole = true; lost == nil && isNewest {
 		m.record.Complete, m.record.Uncommitted = p.At, p.Uncommitted
 	}
-	return cmp.Or(lost, undeleted, withheld)
+	return lost, nil
 }
 
 // noteNeeds gives each item the end of its hold. One that the vault needs is not released, whatever was noted.

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"holdfast/internal/format/parity"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -54,15 +54,15 @@ func TestRequestsFollowWhatIsNew(t *testing.T) {
 	}
 	w.backup()
 	w.after(day).mustRun(Weekly)
-	if got := w.bucket.Requests(); !maps.Equal(got, map[remotetest.Request]int{remotetest.Get: 1, remotetest.Put: 3}) {
-		t.Errorf("with one segment and its entry: %v", got)
+	if got := w.bucket.Requests(); !maps.Equal(got, map[remotetest.Request]int{remotetest.Get: 1, remotetest.Put: 6}) {
+		t.Errorf("with one segment, its entry and their spares: %v", got)
 	}
 	var renewed int64
 	for range 60 {
 		renewed += w.after(day).mustRun(Weekly).Renewed
 	}
-	if lists := w.bucket.Requests()[remotetest.List]; renewed != 2*w.record.Objects || lists != 2*8 {
-		t.Errorf("in 60 days, %d renewals of %d objects, and %d listings of two folders", renewed, w.record.Objects, lists)
+	if lists := w.bucket.Requests()[remotetest.List]; renewed != 2*w.record.Objects || lists != 4*8 {
+		t.Errorf("in 60 days, %d renewals of %d objects, and %d listings of four folders", renewed, w.record.Objects, lists)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestEntriesFollowTheirDataInOrder(t *testing.T) {
 	var kinds []layout.Kind
 	var entries []layout.Object
 	w.bucket.Before = func(r remotetest.Request, name string) error {
-		if _, o, _ := layout.Parse(name); r == remotetest.Put {
+		if _, o, _ := layout.Parse(name); r == remotetest.Put && !o.Spare {
 			if kinds = append(kinds, o.Kind); o.Kind == layout.Entry {
 				entries = append(entries, o)
 			}
@@ -120,6 +120,8 @@ func TestHarmIsFoundAndMended(t *testing.T) {
 		"a rotten shard":          {true, func(w *world) { w.bucket.Rot(shard(w)) }, destination.Harm{Damaged: 1}},
 		"a rotten file":           {false, func(w *world) { w.bucket.Rot(shard(w)) }, destination.Harm{Damaged: 1}},
 		"a rotten entry":          {true, func(w *world) { w.bucket.Rot(w.versions(layout.Ledgers)[1]) }, destination.Harm{Damaged: 1}},
+		"a rotten parity file":    {false, func(w *world) { w.bucket.Rot(w.versions(parity.Folder)[0]) }, destination.Harm{Damaged: 1}},
+		"a lost spare":            {true, func(w *world) { w.bucket.Lose(w.versions("spare/ledger/")[0]) }, destination.Harm{Missing: 1}},
 		"a file that is cut":      {false, func(w *world) { put(w, shard(w).Name, []byte("hf")) }, destination.Harm{Damaged: 1}},
 		"a junk version":          {true, func(w *world) { put(w, shard(w).Name, []byte("junk")) }, destination.Harm{Foreign: 1}},
 		"a delete marker":         {true, func(w *world) { w.bucket.Delete(t.Context(), remote.Version{Name: shard(w).Name}) }, destination.Harm{Foreign: 1}},
@@ -238,31 +240,6 @@ func TestReleasedDataWaitsFromWhenTheDestinationLearnt(t *testing.T) {
 	w.doubts = false
 	if w.mustRun(Weekly); w.hasSegmentOf(s) {
 		t.Fatal("not deleted")
-	}
-}
-
-// Otherwise a full disk would give up its old snapshots without having the new ones.
-func TestCopyThatFallsBehindDeletesNothingNew(t *testing.T) {
-	w := copied(t, false)
-	early, late := w.lone(), w.lone()
-	w.mustRun(Weekly)
-	w.forget(early)
-	w.after(trashTime).mustRun(Weekly)
-	w.forget(late)
-	w.backup()
-	w.bucket.Before = func(r remotetest.Request, name string) error {
-		if r == remotetest.Put && strings.HasPrefix(name, layout.ShardsOf(w.vault)) {
-			return syscall.ENOSPC
-		}
-		return nil
-	}
-	for range 4 {
-		if _, err := w.after(50 * day).run(Weekly); !errors.Is(err, syscall.ENOSPC) {
-			t.Fatal(err)
-		}
-	}
-	if w.hasSegmentOf(early) || !w.hasSegmentOf(late) {
-		t.Errorf("released before the disk was full: %t; afterwards: %t", w.hasSegmentOf(early), w.hasSegmentOf(late))
 	}
 }
 

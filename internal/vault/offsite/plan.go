@@ -3,6 +3,7 @@ package offsite
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -30,6 +31,8 @@ type source interface {
 	File(ctx context.Context, o layout.Object) ([]byte, error)
 	// Fits reports whether content can stand for a ledger file. Members have different certificates of one entry.
 	Fits(o layout.Object, content []byte) bool
+	// SegmentsOf returns the IDs and rows of those that a snapshot needs; none for a checkpoint.
+	SegmentsOf(ctx context.Context, s snapshot) ([]segment, error)
 }
 
 // plan is what a copy must have.
@@ -39,6 +42,7 @@ type plan struct {
 	Releases []release // that stand, final or not
 
 	Uncommitted destination.Uncommitted // writes from before At that it lacks
+	Snapshots   []snapshot              // deleted or not; those of a lane in their order
 
 	// The ledger's files. Each chain is stored in its order, so that the copy is a whole state at any upload time.
 	Founding  []layout.Object   // the charters, and then the owner's lane
@@ -52,6 +56,23 @@ type segment struct {
 	Rows    int
 	RowSize int64
 	Held    time.Time // the end of the longest hold on a snapshot that needs it; zero for none
+
+	IsMetadata bool
+}
+
+// snapshot is a backup or a commit of buckets.
+type snapshot struct {
+	Entry   ident.CID
+	Source  sourceID
+	Height  int64
+	Time    time.Time
+	Deleted bool
+}
+
+// sourceID is what snapshots share that replace each other.
+type sourceID struct {
+	lane ident.PublicKey
+	id   [16]byte
 }
 
 // release names the segments that one release frees.
@@ -70,7 +91,27 @@ func (s segment) shards() []layout.Object {
 
 func (s segment) size() int64 { return int64(s.Rows) * s.RowSize }
 
-// wanted returns every object of the plan, with the end of its hold.
+func (p *plan) chains() [][]layout.Object {
+	return slices.Concat([][]layout.Object{p.Founding}, p.Lanes, p.Deletions)
+}
+
+// only returns the ledger files that pass a test, and the segments of which a shard does.
+func (p *plan) only(test func(layout.Object) bool) *plan {
+	files := func(chain []layout.Object) []layout.Object {
+		return slices.DeleteFunc(slices.Clone(chain), func(o layout.Object) bool { return !test(o) })
+	}
+	some := &plan{Founding: files(p.Founding)}
+	some.Segments = slices.DeleteFunc(slices.Clone(p.Segments), func(s segment) bool { return !slices.ContainsFunc(s.shards(), test) })
+	for _, chain := range p.Lanes {
+		some.Lanes = append(some.Lanes, files(chain))
+	}
+	for _, chain := range p.Deletions {
+		some.Deletions = append(some.Deletions, files(chain))
+	}
+	return some
+}
+
+// wanted returns every object of the plan and its spare, with the end of its hold.
 //
 // SPEC: The ledger's files are locked as long as the longest held segment.
 func (p *plan) wanted() map[layout.Object]time.Time {
@@ -79,15 +120,12 @@ func (p *plan) wanted() map[layout.Object]time.Time {
 	for _, s := range p.Segments {
 		for _, o := range s.shards() {
 			all[o] = s.Held
+			all[o.AsSpare()] = s.Held
 		}
 		longest = later(longest, s.Held)
 	}
-	for _, chains := range [][][]layout.Object{{p.Founding}, p.Lanes, p.Deletions} {
-		for _, chain := range chains {
-			for _, o := range chain {
-				all[o] = longest
-			}
-		}
+	for _, o := range slices.Concat(p.chains()...) {
+		all[o], all[o.AsSpare()] = longest, longest
 	}
 	return all
 }

@@ -124,7 +124,6 @@ func run(ctx context.Context, c Config, id string, o RunOptions) (result Result,
 }
 
 func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
-	book := c.Book()
 	conn, err := reach(c, &r.Record, cmp.Or(o.Upload, r.Upload))
 	if err != nil {
 		return err
@@ -132,12 +131,8 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 	defer conn.Close()
 	source := &vaultSource{config: c}
 	defer source.close()
-	file, _ := local.ReadLimited(book.InventoryFile(r.ID), inventoryLimit) // a run rebuilds it
-	m := &mirror{
-		store: conn, now: source.now, random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), progress: o.Progress,
-		inv: decodeInventory(file, c.Profile.Vault), record: r.Record, tally: r.Tally,
-		persist: func(r destination.Record, inv *inventory) error { return persist(book, r, inv) },
-	}
+	m := c.mirrorOf(r.Record, conn, source)
+	m.progress, m.tally = o.Progress, r.Tally
 	healing := &healingSource{vaultSource: source, mirror: m, depth: o.Depth}
 	m.source = healing
 	if err = m.update(ctx, o.Depth); errors.Is(err, object.ErrLost) { // they may have been released meanwhile
@@ -149,6 +144,17 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally
 	return err
+}
+
+// mirrorOf returns the mirror of a destination whose turn the caller has.
+func (c Config) mirrorOf(r destination.Record, store remote.Store, source *vaultSource) *mirror {
+	book := c.Book()
+	file, _ := local.ReadLimited(book.InventoryFile(r.ID), inventoryLimit) // a run rebuilds it
+	return &mirror{
+		store: store, source: source, now: source.now, random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), progress: new(Progress),
+		inv: decodeInventory(file, c.Profile.Vault), record: r,
+		persist: func(r destination.Record, inv *inventory) error { return persist(book, r, inv) },
+	}
 }
 
 // reach opens a destination, and notes where a disk was found.

@@ -18,6 +18,8 @@ import (
 const (
 	// sampled is how many shards are verified, and how many ledger files. It finds a loss of 1% 19 times in 20.
 	sampled = 300
+	// sampledSpares is how many spares of each are verified besides.
+	sampledSpares = 30
 	// smallCopy is the size up to which the sampled shards are read whole.
 	smallCopy = 64 << 20
 	// smallShard is the size up to which one request for all of a shard costs less than three for its parts.
@@ -33,13 +35,18 @@ type probe struct {
 // chooseProbes draws from the objects of a copy of some size. It reorders them.
 func chooseProbes(all []layout.Object, bytes int64, depth Depth, random *rand.Rand) (chosen []probe) {
 	slices.SortFunc(all, func(a, b layout.Object) int { // so that the seed decides
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), a.ID.Compare(b.ID), cmp.Compare(a.Number, b.Number))
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), a.ID.Compare(b.ID), cmp.Compare(a.Number, b.Number), compareSpare(a, b))
 	})
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	taken := map[bool]int{}
+	type class struct{ isShard, isSpare bool }
+	taken := map[class]int{}
 	for _, o := range all {
 		isVital := o.Kind == layout.Charter || o.Kind == layout.Succession
-		if taken[o.Kind == layout.Shard]++; taken[o.Kind == layout.Shard] > sampled && depth != Wholly && !isVital {
+		of, most := class{o.Kind == layout.Shard, o.Spare}, sampled
+		if o.Spare {
+			most = sampledSpares
+		}
+		if taken[of]++; taken[of] > most && depth != Wholly && !isVital {
 			continue
 		}
 		p := probe{o, random.Int64()}
@@ -49,6 +56,16 @@ func chooseProbes(all []layout.Object, bytes int64, depth Depth, random *rand.Ra
 		chosen = append(chosen, p)
 	}
 	return chosen
+}
+
+func compareSpare(a, b layout.Object) int {
+	switch {
+	case a.Spare == b.Spare:
+		return 0
+	case a.Spare:
+		return 1
+	}
+	return -1
 }
 
 // isIntactShard returns an error only if it says nothing of the shard. A file that the disk cannot read is damaged.
@@ -68,7 +85,11 @@ func isIntactShard(ctx context.Context, s remote.Store, key store.Key, v remote.
 
 // readLedgerFile returns nil for a version that is too long or cannot be read.
 func readLedgerFile(ctx context.Context, s remote.Store, kind layout.Kind, v remote.Version) ([]byte, error) {
-	content, err := remote.Read(ctx, s, v, min(v.Size, verify.Limit(kind)))
+	return readFile(ctx, s, v, verify.Limit(kind))
+}
+
+func readFile(ctx context.Context, s remote.Store, v remote.Version, limit int64) ([]byte, error) {
+	content, err := remote.Read(ctx, s, v, min(v.Size, limit))
 	if remote.SaysNothing(err) {
 		return nil, err
 	}
@@ -85,7 +106,8 @@ func (m *mirror) sample(ctx context.Context, depth Depth) error {
 		}
 	}
 	unlocked := m.record.Harm.Unlocked
-	err := forAll(ctx, chooseProbes(all, bytes, depth, m.random), m.sampleOne)
+	probes := chooseProbes(all, bytes, depth, m.random)
+	err := forAll(ctx, probes, m.sampleOne)
 	if m.record.Harm.Unlocked > unlocked { // others are likely to be short too, so all are renewed
 		for _, it := range m.inv.items {
 			if now := m.now(); it.isKept() && it.Locked.After(now) {
@@ -96,6 +118,7 @@ func (m *mirror) sample(ctx context.Context, depth Depth) error {
 	if err != nil {
 		return fmt.Errorf("verify the copy: %w", err)
 	}
+	m.noteRead(len(probes) == len(all) && (depth == Wholly || bytes <= smallCopy))
 	return nil
 }
 
@@ -122,9 +145,12 @@ func (m *mirror) sampleOne(ctx context.Context, p probe) error {
 }
 
 func (m *mirror) isIntact(ctx context.Context, p probe, v remote.Version) (bool, error) {
+	if p.IsParity() {
+		return isIntactParity(ctx, m.store, v)
+	}
 	if p.Kind == layout.Shard {
 		return isIntactShard(ctx, m.store, p.Key(m.inv.vault), v, p.group)
 	}
 	content, err := readLedgerFile(ctx, m.store, p.Kind, v)
-	return err == nil && m.source.Fits(p.Object, content), err
+	return err == nil && m.source.Fits(p.Original(), content), err
 }

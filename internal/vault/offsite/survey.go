@@ -36,14 +36,15 @@ func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) error {
 	due := depth > Weekly || m.now().Sub(m.record.Verified).Abs() >= verifyEvery
 	if !due {
 		present, err := m.hasWitness(ctx)
-		if err != nil || present && m.inv.Listed {
+		if err != nil || present && m.inv.Listed && m.inv.Spares {
 			return err
 		}
 		due = !present
 	}
 	earlier := m.record.Harm
+	lasting := destination.Harm{Damaged: earlier.Damaged} // see noteRead
 	if due {
-		m.record.Harm = destination.Harm{}
+		m.record.Harm, m.earlierDamage = lasting, earlier.Damaged
 	}
 	err := m.list(ctx, p)
 	if err == nil && due {
@@ -52,7 +53,7 @@ func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) error {
 	switch {
 	case err == nil && due:
 		m.record.Verified = m.now()
-	case m.record.Harm == destination.Harm{}: // only a verification that has ended can end an alarm
+	case m.record.Harm == lasting: // only a verification that has ended can end an alarm
 		m.record.Harm = earlier
 	}
 	return err
@@ -89,7 +90,7 @@ func (m *mirror) list(ctx context.Context, p *plan) error {
 			freed[id] = true
 		}
 	}
-	for _, folder := range []string{layout.LedgerOf(m.inv.vault), layout.ShardsOf(m.inv.vault)} {
+	for _, folder := range layout.FoldersOf(m.inv.vault) {
 		for v, err := range m.store.List(ctx, folder) {
 			if err != nil {
 				return fmt.Errorf("list the copy: %w", err)
@@ -112,7 +113,7 @@ func (m *mirror) list(ctx context.Context, p *plan) error {
 			delete(m.inv.items, o)
 		}
 	}
-	m.inv.Listed = true
+	m.inv.Listed, m.inv.Spares = true, true
 	return nil
 }
 
@@ -154,8 +155,9 @@ func (m *mirror) reconcile(o layout.Object, it *item, l listed) {
 // noteLoss counts an object that is gone or damaged, unless the vault is known not to need it.
 func (m *mirror) noteLoss(o layout.Object, count *int) {
 	if _, needed := m.wanted[o]; needed || m.wanted == nil {
-		*count++
-		m.record.Complete = time.Time{}
+		if *count++; !o.Spare {
+			m.record.Complete = time.Time{}
+		}
 	}
 }
 

@@ -26,15 +26,13 @@ type Progress struct {
 	Begins      func() // is called when there are some; may be nil
 }
 
-// upload stores what the destination lacks. Lost says that the vault itself has lost some segments; all else is stored then.
+// upload stores a part of the plan that the destination lacks. Lost says that the vault itself has lost some segments; all else is stored then.
 //
 // SPEC: A run stores the charters and the owner's lane, then the segments, then each lane's entries in order, and then the releases.
 func (m *mirror) upload(ctx context.Context, p *plan) (lost, err error) {
-	var missing []layout.Object
-	for o := range m.wanted {
-		if m.lacks(o) {
-			missing = append(missing, o)
-		}
+	missing := slices.Concat(p.chains()...)
+	for _, s := range p.Segments {
+		missing = append(missing, s.shards()...)
 	}
 	if len(missing) == 0 {
 		return nil, nil
@@ -42,6 +40,7 @@ func (m *mirror) upload(ctx context.Context, p *plan) (lost, err error) {
 	if err := m.source.Prepare(ctx, missing); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVault, err)
 	}
+	listed := m.inv.Listed
 	m.inv.Listed = false // until every upload has had its answer
 	err = m.save()
 	if err == nil {
@@ -55,7 +54,7 @@ func (m *mirror) upload(ctx context.Context, p *plan) (lost, err error) {
 			err = forAll(ctx, chains, m.storeChain)
 		}
 	}
-	m.inv.Listed = err == nil
+	m.inv.Listed = listed && err == nil
 	return lost, err
 }
 
@@ -67,14 +66,13 @@ func (m *mirror) lacks(o layout.Object) bool {
 
 func (m *mirror) storeChain(ctx context.Context, chain []layout.Object) error {
 	for _, o := range chain {
-		if !m.lacks(o) {
-			continue
-		}
-		content, err := m.source.File(ctx, o)
-		if errors.Is(err, errUnserved) {
+		content, err := m.source.File(ctx, o.Original())
+		switch {
+		case errors.Is(err, errUnserved) && o.Spare:
+			return nil
+		case errors.Is(err, errUnserved):
 			return m.change(func() { m.tally.Unserved++ })
-		}
-		if err != nil {
+		case err != nil:
 			return fmt.Errorf("%w: %w", ErrVault, err)
 		}
 		if err := m.storeOne(ctx, o, content); err != nil {
@@ -86,7 +84,6 @@ func (m *mirror) storeChain(ctx context.Context, chain []layout.Object) error {
 
 // storeSegments goes on past a segment that the vault cannot give. If that may pass, the entries wait for it.
 func (m *mirror) storeSegments(ctx context.Context, all []segment) (lost, err error) {
-	all = slices.DeleteFunc(slices.Clone(all), func(s segment) bool { return !slices.ContainsFunc(s.shards(), m.lacks) })
 	for _, s := range all {
 		m.progress.Total.Add(s.size())
 	}
@@ -127,6 +124,9 @@ func (m *mirror) storeShards(ctx context.Context, s segment, files [][]byte) err
 		if m.lacks(o) {
 			err = m.storeOne(ctx, o, files[o.Number])
 		}
+		if err == nil && m.lacks(o.AsSpare()) {
+			err = m.storeOne(ctx, o.AsSpare(), s.parityOf(files[o.Number]))
+		}
 		if err == nil {
 			m.progress.Done.Add(s.RowSize)
 		}
@@ -154,7 +154,7 @@ func (m *mirror) storeOne(ctx context.Context, o layout.Object, content []byte) 
 func (m *mirror) keep(o layout.Object, v version, locked time.Time) {
 	it := m.inv.item(o)
 	it.keep(v, locked)
-	if it.Held = m.wanted[o]; o.Kind != layout.Shard {
+	if it.Held = m.wanted[o]; o.Kind != layout.Shard && !o.Spare {
 		m.inv.Witness = m.name(o)
 	}
 }

@@ -24,7 +24,7 @@ func planOf(ctx context.Context, s *vault.Session, at time.Time) (*plan, error) 
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{At: at, Segments: needed}
+	p := &plan{At: at, Segments: needed, Snapshots: snapshotsOf(s)}
 	for number := 1; number <= s.Chain().Len(); number++ {
 		if number > 1 {
 			p.Founding = append(p.Founding, layout.Object{Kind: layout.Succession, Number: number})
@@ -60,7 +60,8 @@ func neededSegments(ctx context.Context, s *vault.Session, at time.Time) (all []
 				var row history.PlacedRow
 				row, rows = history.NextRow(rows)
 				if until, needed := held[place{lane, number}]; needed {
-					all = append(all, segment{row.Segment, row.K, erasure.Code{K: row.K, N: row.Shards()}.RowSize(row.Size), until})
+					rowSize := erasure.Code{K: row.K, N: row.Shards()}.RowSize(row.Size)
+					all = append(all, segment{ID: row.Segment, Rows: row.K, RowSize: rowSize, Held: until, IsMetadata: len(rows) == 0})
 					delete(held, place{lane, number})
 				}
 			}

@@ -4,9 +4,11 @@ package offsite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -42,6 +44,7 @@ type world struct {
 	now    time.Time
 	vault  ident.CID
 	bucket *remotetest.Memory
+	disk   remote.Store // stands before the bucket; may be nil
 
 	shards    map[ident.CID][][]byte
 	snapshots []*modelSnapshot
@@ -59,6 +62,7 @@ type world struct {
 
 type modelSnapshot struct {
 	height   int
+	source   sourceID
 	made     time.Time
 	segments []ident.CID
 	held     time.Time
@@ -177,7 +181,12 @@ func (w *world) Plan(context.Context) (*plan, error) {
 	}
 	p := &plan{At: w.now, Founding: []layout.Object{{Kind: layout.Charter, Number: 1}}, Lanes: [][]layout.Object{w.entries[:len(w.entries)-w.hidden]}}
 	for id, held := range w.needed() {
-		p.Segments = append(p.Segments, segment{id, 2, 32, held})
+		p.Segments = append(p.Segments, segment{ID: id, Rows: 2, RowSize: 32, Held: held})
+	}
+	for _, s := range w.snapshots {
+		if s.height <= len(w.entries)-w.hidden {
+			p.Snapshots = append(p.Snapshots, snapshot{Entry: w.entries[s.height-1].ID, Source: s.source, Height: int64(s.height), Deleted: s.deleted})
+		}
 	}
 	for _, r := range w.releases {
 		files := []layout.Object{{Kind: layout.Release, ID: r.ID}}
@@ -199,6 +208,17 @@ func (w *world) Permanent(context.Context, []ident.CID) map[ident.CID]bool {
 	return all
 }
 
+func (w *world) SegmentsOf(_ context.Context, of snapshot) (all []segment, _ error) {
+	for _, s := range w.snapshots {
+		for _, id := range s.segments {
+			if int64(s.height) == of.Height {
+				all = append(all, segment{ID: id, Rows: 2})
+			}
+		}
+	}
+	return all, nil
+}
+
 func (w *world) Prepare(context.Context, []layout.Object) error { return nil }
 
 func (w *world) Shards(_ context.Context, id ident.CID) ([][]byte, error) {
@@ -210,17 +230,26 @@ func (w *world) File(_ context.Context, o layout.Object) ([]byte, error) { retur
 func (w *world) Fits(o layout.Object, content []byte) bool { return bytes.Equal(content, w.content(o)) }
 
 func (w *world) content(o layout.Object) []byte {
-	if o.Kind == layout.Shard {
+	switch {
+	case o.IsParity():
+		return segment{}.parityOf(w.shards[o.ID][o.Number])
+	case o.Kind == layout.Shard:
 		return w.shards[o.ID][o.Number]
 	}
-	return []byte(o.Name(w.vault))
+	return []byte(o.Original().Name(w.vault))
 }
 
 // run is a process of its own: it knows only what the last one has saved.
 func (w *world) run(depth Depth) (Tally, error) {
+	m := w.mirror()
+	err := m.update(context.Background(), depth)
+	return m.tally, err
+}
+
+func (w *world) mirror() *mirror {
 	w.killed.Store(false)
 	m := &mirror{
-		store: w.bucket, source: w, now: func() time.Time { return w.now }, random: rand.New(rand.NewPCG(w.random.Uint64(), 2)),
+		store: cmp.Or[remote.Store](w.disk, w.bucket), source: w, now: func() time.Time { return w.now }, random: rand.New(rand.NewPCG(w.random.Uint64(), 2)),
 		progress: new(Progress), inv: decodeInventory(w.inventory, w.vault), record: w.record,
 	}
 	m.persist = func(r destination.Record, inv *inventory) (err error) {
@@ -230,8 +259,7 @@ func (w *world) run(depth Depth) (Tally, error) {
 		}
 		return err
 	}
-	err := m.update(context.Background(), depth)
-	return m.tally, err
+	return m
 }
 
 func (w *world) mustRun(depth Depth) Tally {
@@ -304,6 +332,9 @@ func (w *world) promised() map[layout.Object]time.Time {
 	}
 	for _, r := range w.releases {
 		all[layout.Object{Kind: layout.Release, ID: r.ID}] = longest
+	}
+	for o, until := range maps.Clone(all) {
+		all[o.AsSpare()] = until
 	}
 	return all
 }

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
@@ -101,8 +101,8 @@ func explain(err error, at remote.Address) error {
 		return exit.WithHint(err, exit.Usage, "give a folder on another disk")
 	case errors.Is(err, destination.ErrBusy):
 		return exit.WithHint(err, exit.Busy, "try again when it has ended")
-	case errors.Is(err, syscall.ENOSPC):
-		return exit.WithHint(err, exit.Full, "make room there, or add a larger disk; then: holdfast offsite run")
+	case offsite.IsFull(err):
+		return exit.WithHint(err, exit.Full, health.FullHint(at))
 	}
 	return err
 }

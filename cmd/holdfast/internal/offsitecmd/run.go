@@ -34,6 +34,7 @@ type running struct {
 	upload          cli.LineRate
 	verify, readAll bool
 	background      bool
+	free            freeFlags
 
 	unhealed error // see noteHealing
 }
@@ -55,10 +56,14 @@ func runCommand(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&r.readAll, "read-all", false, "verify every byte and every lock; a provider may bill the download")
 	c.Flags().BoolVar(&r.background, unattended.BackgroundFlag, false, "follow a command that has stored data")
 	c.Flag(unattended.BackgroundFlag).Hidden = true
+	r.free.add(c)
 	return c
 }
 
 func (r *running) all(ctx context.Context, args []string) (err error) {
+	if err := r.free.check(args); err != nil {
+		return err
+	}
 	if r.config, err = configOf(r.App); err != nil {
 		return err
 	}
@@ -77,6 +82,11 @@ func (r *running) all(ctx context.Context, args []string) (err error) {
 	} else {
 		failed = cmp.Or(failed, notAdded)
 		r.Stored.Followed(r.config.Profile.Vault)
+	}
+	if r.free.now {
+		if err := r.freeNow(ctx, records); err != nil {
+			return err
+		}
 	}
 	if len(records) == 0 && failed == nil {
 		r.Say("this vault has no off-site copy; to add one: %s", health.HintOffsite)
@@ -172,9 +182,15 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 		return nil
 	}
 	found := fmt.Errorf("%s was found with %s, and is whole again", result.Address, health.HarmText(result.Harm))
+	if result.Harm.Damaged > 0 && result.OnlySampled {
+		found = fmt.Errorf("%s was found with %s; that is mended, but only samples were read", result.Address, health.HarmText(result.Harm))
+	}
 	if r.depth() == offsite.Weekly {
 		r.Warn("%v", found)
 		return nil
+	}
+	if result.Harm.Damaged > 0 {
+		return exit.WithHint(found, exit.Attention, health.HarmHint(result.Record))
 	}
 	return exit.WithHint(found, exit.Attention, "find the cause; then end the alarm with: holdfast offsite run --verify")
 }

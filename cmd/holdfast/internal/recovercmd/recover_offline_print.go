@@ -132,9 +132,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 // lost says which disks would help and which earlier snapshots are whole, and returns the end of the command.
 func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err error) error {
 	if d.offsite != nil && !d.denied() {
-		if d.offsite.IsInPlace() { // else the search would download them
-			d.printEarlier(ctx, incomplete)
-		}
+		d.printEarlier(ctx, incomplete)
 		return lostInCopy(err)
 	}
 	help := d.Help()
@@ -149,7 +147,7 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 	return exit.WithHint(err, exit.Lost, fmt.Sprintf("run the same command with more disks%s; recover --offline --partial writes what is left of damaged files", bestOf(help)))
 }
 
-// printEarlier names the incomplete snapshots, and an earlier one for each that seems whole.
+// printEarlier names the incomplete snapshots, and for each an earlier one that seems whole, with the command that takes it.
 func (d *deadDisks) printEarlier(ctx context.Context, incomplete []catalog.Snapshot) {
 	for _, snap := range incomplete {
 		if !d.JSON {
@@ -161,6 +159,9 @@ func (d *deadDisks) printEarlier(ctx context.Context, incomplete []catalog.Snaps
 			d.Emit(earlierMessage{SnapshotID: s.ID(), InsteadOf: snap.ID(), Time: cli.Time(s.When())})
 		case ok:
 			d.Printf("  the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", s.ID(), typed.FormatTime(s.When()), s.ID())
+			if command := commandFor(d.Args, s.ID()[:8]); command != "" {
+				d.Printf("  run: %s\n", command)
+			}
 		}
 	}
 }

@@ -72,7 +72,7 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 	}
 	defer c.Close()
 	d := &deadDisks{App: a, set: c.Disks, damage: &disks.Map{}, offsite: c, dry: f.dry}
-	key.Vault, key.Offsite = c.Vault, true
+	key.Vault, key.Offsite, key.Awaited = c.Vault, true, c.Awaits
 	if err = d.recoverCopy(ctx, key, f); errors.Is(err, errPlanned) {
 		a.Say("nothing was restored; next: run the same command without --dry-run")
 		return nil

@@ -66,6 +66,9 @@ type Copy struct {
 	Objects int64 `json:"objects,omitzero"`
 	Bytes   int64 `json:"bytes,omitzero"`
 
+	// Full says that the last run which reached the destination has found no room there.
+	Full bool `json:"full,omitzero"`
+
 	Verified time.Time `json:"verified,omitzero"` // of the last listing with samples
 	Harm     Harm      `json:"harm,omitzero"`     // found by it, or since
 }
@@ -73,7 +76,7 @@ type Copy struct {
 // Harm counts objects that were not as a run had left them. A run stores them again.
 type Harm struct {
 	Missing  int `json:"missing,omitzero"`
-	Damaged  int `json:"damaged,omitzero"`
+	Damaged  int `json:"damaged,omitzero"`  // since the last read of every byte that found none
 	Unlocked int `json:"unlocked,omitzero"` // their locks were shorter than the provider had confirmed
 	Foreign  int `json:"foreign,omitzero"`  // new delete markers and junk versions: another program has used the key
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -88,6 +89,12 @@ func filesIn(t *testing.T, dir string) files {
 	return all
 }
 
+func (all files) withoutSpares() files {
+	all = maps.Clone(all)
+	maps.DeleteFunc(all, func(name string, _ []byte) bool { return strings.HasPrefix(name, "spare/") })
+	return all
+}
+
 // bucket is a provider with a clock that the test sets.
 type bucket struct {
 	*remotetest.Memory
@@ -126,6 +133,7 @@ func (h history) open(t *testing.T, b *bucket, dir string, asOf time.Time) (*dow
 // wantDownload downloads everything, and returns how many bytes that took.
 func (h history) wantDownload(t *testing.T, b *bucket, dir string, asOf time.Time, want files) int64 {
 	t.Helper()
+	want = want.withoutSpares()
 	c, ctx, err := h.open(t, b, dir, asOf)
 	must(t, err)
 	defer c.Close()
@@ -171,6 +179,7 @@ func TestDownload(t *testing.T) {
 	t.Run("resumes", h.resumes)
 	t.Run("one file", h.oneFile)
 	t.Run("a broken line is no loss", h.brokenLineIsNoLoss)
+	t.Run("one bad block in each file", h.badBlockInEachFile)
 	t.Run("a flipped bit", h.flippedBit)
 	t.Run("a damaged entry", h.damagedEntry)
 	t.Run("a later damaged shard", h.laterDamagedShard)
@@ -306,10 +315,10 @@ func (h history) brokenLineIsNoLoss(t *testing.T) {
 	}
 }
 
-// A copy has no parity, so a shard with one wrong bit must reach the reader that can mend it.
+// The copy of an earlier release has no parity, so a shard with one wrong bit must reach the reader that can mend it.
 func (h history) flippedBit(t *testing.T) {
 	damaged := h
-	damaged.first = maps.Clone(h.first)
+	damaged.first, damaged.second = h.first.withoutSpares(), h.second.withoutSpares()
 	largest := slices.MaxFunc(slices.Sorted(maps.Keys(h.first)), func(a, b string) int { return len(h.first[a]) - len(h.first[b]) })
 	damaged.first[largest] = bytes.Clone(h.first[largest])
 	damaged.first[largest][len(h.first[largest])/2] ^= 4

@@ -76,7 +76,7 @@ func (c *Copy) belongs(o layout.Object) bool {
 	if o.Kind == layout.Shard {
 		return c.segments[o.ID] != nil
 	}
-	return len(c.of(c.Vault).versions[o]) > 0
+	return c.of(c.Vault).lists(o.Original())
 }
 
 func rename(from, to string) error {

@@ -48,7 +48,8 @@ func (c *Copy) takeLedger(ctx context.Context, k *check) error {
 	var all []layout.Object
 	var cost Cost
 	for o, versions := range c.of(c.Vault).versions {
-		if slices.Contains([]layout.Kind{layout.Shard, layout.Charter, layout.Succession}, o.Kind) {
+		hasOriginal := o.Spare && len(c.of(c.Vault).versions[o.Original()]) > 0
+		if o = o.Original(); hasOriginal || slices.Contains([]layout.Kind{layout.Shard, layout.Charter, layout.Succession}, o.Kind) {
 			continue
 		}
 		if all = append(all, o); versions[0].size <= verify.Limit(o.Kind) && !c.has(c.Vault, o) {
@@ -87,29 +88,31 @@ func (c *Copy) admit(k *check, o layout.Object, content []byte) bool {
 	return ok
 }
 
-// take puts a ledger file of the listing into the folder, and reports whether a version of it verifies.
+// take puts a ledger file of the listing into the folder, and reports whether a version of it or of its spare verifies.
 // One that an earlier run has downloaded is verified again.
 //
 // SPEC: Of each name, a recovery takes the oldest version that verifies.
 func (c *Copy) take(ctx context.Context, vault ident.CID, o layout.Object, accepts func([]byte) bool) (taken bool, _ error) {
-	name, versions := o.Name(vault), c.of(vault).versions[o]
-	if len(versions) > 0 && c.has(vault, o) {
+	name := o.Name(vault)
+	if c.of(vault).lists(o) && c.has(vault, o) {
 		if content, err := local.ReadLimited(c.path(name), verify.Limit(o.Kind)); err == nil && accepts(content) {
 			return true, nil
 		}
 	}
-	for _, v := range versions {
-		if v.size <= 0 || v.size > verify.Limit(o.Kind) {
-			continue
-		}
-		err := c.line.with(ctx, name, v, func(content []byte) error {
-			if taken = accepts(content); !taken {
-				return nil
+	for _, from := range []layout.Object{o, o.AsSpare()} {
+		for _, v := range c.of(vault).versions[from] {
+			if v.size <= 0 || v.size > verify.Limit(o.Kind) {
+				continue
 			}
-			return write(c.path(name), content)
-		})
-		if err != nil || taken {
-			return taken, err
+			err := c.line.with(ctx, from.Name(vault), v, func(content []byte) error {
+				if taken = accepts(content); !taken {
+					return nil
+				}
+				return write(c.path(name), content)
+			})
+			if err != nil || taken {
+				return taken, err
+			}
 		}
 	}
 	return false, nil

@@ -118,7 +118,12 @@ func (l *listing) of(vault ident.CID) *stored {
 }
 
 func (s *stored) hasCharter() bool {
-	return len(s.versions[layout.Object{Kind: layout.Charter, Number: 1}]) > 0
+	return s.lists(layout.Object{Kind: layout.Charter, Number: 1})
+}
+
+// lists reports whether there is a version of an object, or of its spare.
+func (s *stored) lists(o layout.Object) bool {
+	return len(s.versions[o])+len(s.versions[o.AsSpare()]) > 0
 }
 
 // candidates returns the vault that is named, or else the oldest vaults of the copy.
@@ -142,7 +147,7 @@ func (l *listing) candidates(named ident.CID) ([]ident.CID, error) {
 func (c *Copy) Successor() (began time.Time) {
 	var last time.Time
 	for object, versions := range c.of(c.Vault).versions {
-		if at := versions[0].time(); object.Kind == layout.Entry && at.After(last) {
+		if at := versions[0].time(); object.Kind == layout.Entry && !object.Spare && at.After(last) {
 			last = at
 		}
 	}

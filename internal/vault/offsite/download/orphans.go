@@ -25,7 +25,7 @@ func (c *Copy) Orphans() []ident.CID { return c.orphans }
 func (c *Copy) findOrphans(ctx context.Context) error {
 	unnamed := map[ident.CID][]layout.Object{}
 	for o := range c.of(c.Vault).versions {
-		if o.Kind == layout.Shard && c.segments[o.ID] == nil {
+		if o.Kind == layout.Shard && !o.Spare && c.segments[o.ID] == nil {
 			unnamed[o.ID] = append(unnamed[o.ID], o)
 		}
 	}

@@ -7,10 +7,12 @@ import (
 	"strings"
 	"sync"
 
+	"holdfast/internal/format/parity"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/verify"
 	"holdfast/ledger"
+	"holdfast/vault/local"
 )
 
 // segment is one that a verified entry introduces, or an orphan.
@@ -36,12 +38,29 @@ func (c *Copy) Lists(segment ident.CID) bool {
 	return len(c.of(c.Vault).versions[layout.Object{Kind: layout.Shard, ID: segment}]) > 0
 }
 
+// Awaits reports whether a segment is still to be fetched, and the copy lists all of its rows with their right lengths.
+func (c *Copy) Awaits(id ident.CID) bool {
+	s := c.segments[id]
+	if s == nil {
+		return false
+	}
+	for row := range s.rows {
+		versions := c.of(c.Vault).versions[layout.Object{Kind: layout.Shard, ID: id, Number: row}]
+		if !slices.ContainsFunc(versions, func(v version) bool { return v.size == s.fileSize }) {
+			return false
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.fetched
+}
+
 // lacking returns the rows of a segment that the copy has, and the folder does not.
 func (c *Copy) lacking(id ident.CID) (rows []layout.Object) {
 	s := c.segments[id]
 	for row := 0; s != nil && row < s.rows; row++ {
 		o := layout.Object{Kind: layout.Shard, ID: id, Number: row}
-		if len(c.of(c.Vault).versions[o]) > 0 && !c.has(c.Vault, o) {
+		if c.of(c.Vault).lists(o) && !c.has(c.Vault, o) {
 			rows = append(rows, o)
 		}
 	}
@@ -94,6 +113,28 @@ func (c *Copy) takeShard(ctx context.Context, o layout.Object, size int64) error
 				return write(c.inTrash(o), content)
 			}
 			return nil
+		})
+		if err != nil || taken {
+			return err
+		}
+	}
+	return c.mendShard(ctx, o, size)
+}
+
+// mendShard tries each version of a shard's parity on what is in the trash, which may be nothing.
+func (c *Copy) mendShard(ctx context.Context, o layout.Object, size int64) error {
+	taken := false
+	for _, v := range c.of(c.Vault).versions[o.AsSpare()] {
+		if v.size > parity.Limit(size) {
+			continue
+		}
+		err := c.line.with(ctx, o.AsSpare().Name(c.Vault), v, func(content []byte) error {
+			damaged, _ := local.ReadLimited(c.inTrash(o), size)
+			mended := parity.Mend(damaged, content)
+			if taken = verify.Shard(o.Key(c.Vault), mended); !taken {
+				return nil
+			}
+			return write(c.path(o.Name(c.Vault)), mended)
 		})
 		if err != nil || taken {
 			return err

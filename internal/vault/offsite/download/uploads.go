@@ -74,6 +74,7 @@ func (s *stored) each(f func(Upload)) {
 				u.Bytes = 0
 			case i > 0:
 				u.Bytes, u.Overwrites = 0, 1
+			case object.Spare:
 			case object.Kind == layout.Entry:
 				u.Entries = 1
 			case object.Kind == layout.Release:

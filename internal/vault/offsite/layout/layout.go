@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"holdfast/internal/format/parity"
 	"holdfast/internal/ident"
 	"holdfast/store"
 	"holdfast/store/disk"
@@ -20,6 +21,8 @@ const (
 	Ledgers = "ledger/"
 
 	shards = "shards/"
+	// spares is a volume of its own that has only ledger files, so every reader of volumes finds them.
+	spares = "spare/"
 )
 
 // Kind is what an object holds.
@@ -41,6 +44,27 @@ type Object struct {
 	Kind   Kind
 	ID     ident.CID // of the entry, request, release or segment; zero for a charter and its succession
 	Number int       // of the charter, or the shard's index; otherwise 0
+	Spare  bool      // it is the second copy of that ledger file, or the parity of that shard
+}
+
+// AsSpare returns the spare of an object.
+func (o Object) AsSpare() Object {
+	o.Spare = true
+	return o
+}
+
+// Original returns the object that a spare stands for, and any other as it is.
+func (o Object) Original() Object {
+	o.Spare = false
+	return o
+}
+
+// IsParity reports whether the object is the spare of a shard.
+func (o Object) IsParity() bool { return o.Spare && o.Kind == Shard }
+
+// FoldersOf returns the folders that hold a vault's objects.
+func FoldersOf(vault ident.CID) []string {
+	return []string{LedgerOf(vault), ShardsOf(vault), spares + LedgerOf(vault), parity.Folder + vault.Hex() + "/"}
 }
 
 // LedgerOf returns the folder of a vault's ledger files.
@@ -51,6 +75,12 @@ func ShardsOf(vault ident.CID) string { return shards + vault.Hex()[:2] + "/" + 
 
 // Name returns the object's name below the copy's address.
 func (o Object) Name(vault ident.CID) string {
+	switch {
+	case o.IsParity():
+		return parity.Name(vault, o.ID, o.Number)
+	case o.Spare:
+		return spares + o.Original().Name(vault)
+	}
 	switch o.Kind {
 	case Charter:
 		return LedgerOf(vault) + "charter/" + strconv.Itoa(o.Number)
@@ -75,22 +105,29 @@ func (o Object) Key(vault ident.CID) store.Key {
 
 // Parse reads what Name returns, and nothing else. So a name that it accepts is safe as a relative path.
 func Parse(name string) (vault ident.CID, o Object, ok bool) {
-	switch parts := strings.Split(name, "/"); {
+	below, isSpare := strings.CutPrefix(name, spares)
+	switch parts := strings.Split(below, "/"); {
 	case len(parts) == 5 && parts[0]+"/" == shards:
-		if vault, ok = disk.ParseDigest(parts[2]); ok {
-			var k store.Key
-			k, ok = disk.ParseName(vault, parts[4])
-			o = Object{Shard, k.Segment, k.Index}
-		}
+		vault, o, ok = parseShard(parts[2], parts[4])
+	case len(parts) == 4 && strings.HasPrefix(name, parity.Folder):
+		vault, o, ok = parseShard(parts[1], strings.Replace(parts[3], "-", ".", 1))
 	case len(parts) == 4 && parts[0]+"/" == Ledgers:
 		if vault, ok = disk.ParseDigest(parts[1]); ok {
 			o, ok = parseLedgerFile(parts[2], parts[3])
 		}
 	}
-	if !ok || o.Name(vault) != name {
+	if o.Spare = isSpare; !ok || o.Name(vault) != name {
 		return ident.CID{}, Object{}, false
 	}
 	return vault, o, true
+}
+
+func parseShard(folder, file string) (vault ident.CID, o Object, ok bool) {
+	if vault, ok = disk.ParseDigest(folder); !ok {
+		return vault, o, false
+	}
+	k, ok := disk.ParseName(vault, file)
+	return vault, Object{Kind: Shard, ID: k.Segment, Number: k.Index}, ok
 }
 
 func parseLedgerFile(folder, file string) (o Object, ok bool) {

@@ -10,9 +10,13 @@ import (
 
 func objects() (vault ident.CID, all []Object) {
 	id := ident.SumDagCBOR([]byte("id"))
-	return ident.SumDagCBOR([]byte("vault")), []Object{
-		{Shard, id, 3}, {Kind: Charter, Number: 1}, {Kind: Succession, Number: 12}, {Entry, id, 0}, {Request, id, 0}, {Release, id, 0}, {Undo, id, 0},
+	for _, o := range []Object{
+		{Kind: Shard, ID: id, Number: 3}, {Kind: Charter, Number: 1}, {Kind: Succession, Number: 12},
+		{Kind: Entry, ID: id}, {Kind: Request, ID: id}, {Kind: Release, ID: id}, {Kind: Undo, ID: id},
+	} {
+		all = append(all, o, o.AsSpare())
 	}
+	return ident.SumDagCBOR([]byte("vault")), all
 }
 
 func TestNamesAreThoseOfAVolume(t *testing.T) {

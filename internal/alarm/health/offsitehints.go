@@ -1,0 +1,31 @@
+package health
+
+import (
+	"fmt"
+
+	"holdfast/internal/format/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// HarmHint says how the alarm about a harmed copy ends. For a bucket with damage it says what that costs.
+func HarmHint(r destination.Record) string {
+	const intruder = "if no one you know has changed it, replace its key and check the vault; "
+	if r.Harm.Damaged == 0 {
+		return intruder + "to mend the copy and end this alarm: " + hintCopyNow + " --verify"
+	}
+	cause := prose.Mark(r.Harm != destination.Harm{Damaged: r.Harm.Damaged}, intruder)
+	readAll := hintCopyNow + " --read-all " + shell.Quote(r.Address.String())
+	if !r.Address.IsBucket() {
+		return cause + "its disk may be failing; a full read that finds no more damage ends this alarm: " + readAll
+	}
+	return fmt.Sprintf("%sonly a full read ends this alarm; it downloads %s in %s, which the provider may bill: %s",
+		cause, prose.FormatSize(r.Bytes), prose.Plural(int(r.Objects), "object"), readAll)
+}
+
+// FullHint is the next step for a copy that has no room.
+func FullHint(at remote.Address) string {
+	return "make room there, or add a larger disk; to see what the copy can give up: " +
+		hintCopyNow + " " + shell.Quote(at.String()) + " --free-now --phrase-file KIT"
+}

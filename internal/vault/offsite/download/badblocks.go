@@ -1,0 +1,74 @@
+package download
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"runtime"
+	"syscall"
+
+	"holdfast/internal/format/parity"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// rescuing reads zeros for the blocks that a disk cannot read, so that one of them does not end a download.
+// Only a folder fails with a *fs.PathError. All that is read is verified afterwards.
+type rescuing struct{ remote.Store }
+
+func (s rescuing) Get(ctx context.Context, v remote.Version, offset, length int64) (io.ReadCloser, error) {
+	r, err := s.Store.Get(ctx, v, offset, length)
+	if isBadBlock(err) {
+		return nil, fmt.Errorf("%w: %w", remote.ErrNotFound, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	end := offset + length
+	if length == remote.ToEnd {
+		end = v.Size
+	}
+	reopen := func(at int64) (io.ReadCloser, error) { return s.Store.Get(ctx, v, at, end-at) }
+	return &rescued{ReadCloser: r, reopen: reopen, at: offset, end: end}, nil
+}
+
+// isBadBlock is false for a disk that has gone away, or a share that does not answer.
+func isBadBlock(err error) bool {
+	const badMessage, windowsCRC = syscall.EBADMSG, syscall.Errno(23) // what file systems with checksums report
+	var failed *fs.PathError
+	return errors.As(err, &failed) && (errors.Is(err, syscall.EIO) || errors.Is(err, badMessage) || runtime.GOOS == "windows" && errors.Is(err, windowsCRC))
+}
+
+// rescued is a range of a file. After its first error it is read block by block, so that an error names its block.
+type rescued struct {
+	io.ReadCloser
+	reopen    func(at int64) (io.ReadCloser, error)
+	at, end   int64
+	hasFailed bool
+}
+
+func (r *rescued) Read(p []byte) (n int, err error) {
+	if !r.hasFailed {
+		n, err = r.ReadCloser.Read(p)
+		if r.at, r.hasFailed = r.at+int64(n), isBadBlock(err); r.hasFailed {
+			err = nil
+		}
+		return n, err
+	}
+	if r.at >= r.end {
+		return 0, io.EOF
+	}
+	p = p[:min(int64(len(p)), parity.BlockSize-r.at%parity.BlockSize, r.end-r.at)]
+	block, err := r.reopen(r.at)
+	if err == nil {
+		defer block.Close()
+		n, err = io.ReadFull(block, p)
+	}
+	if isBadBlock(err) {
+		clear(p[n:])
+		n, err = len(p), nil
+	}
+	r.at += int64(n)
+	return n, err
+}
