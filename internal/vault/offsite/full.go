@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
 )
 
 // This file holds the rules of a copy that falls behind, as on a full disk.
@@ -51,7 +52,7 @@ type condition int
 const (
 	absent  condition = iota
 	damaged           // parity may mend it
-	present           // but its 60 days have begun, or no run has compared it
+	waiting           // its 60 days have begun, or no run has compared it
 	kept
 )
 
@@ -62,7 +63,7 @@ func (it *item) condition() condition {
 	case it.isKept():
 		return kept
 	case it.Kept != nil || slices.ContainsFunc(it.Others, func(v version) bool { return !v.Marker && !v.Bad }):
-		return present
+		return waiting
 	case slices.ContainsFunc(it.Others, func(v version) bool { return v.Bad }):
 		return damaged
 	}
@@ -161,7 +162,7 @@ func (m *mirror) letGoBehind(ctx context.Context, p *plan, freed map[layout.Obje
 	}
 	// A disk without a byte to spare would otherwise stay full for ever. It gets its releases once something is deleted.
 	learnt, before := m.hasRelease, m.tally.Deleted
-	if IsFull(m.storeReleases(ctx, p, spared)) {
+	if err := m.storeReleases(ctx, p, spared); IsFull(err) || errors.Is(err, remote.ErrCapped) {
 		learnt = func(ident.CID) bool { return true }
 	}
 	if err := m.letGo(ctx, freed, learnt, isNewest); err != nil || m.tally.Deleted == before {

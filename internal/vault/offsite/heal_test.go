@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/parity"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/layout"
@@ -154,6 +155,9 @@ func (s *shop) spoil(random *rand.Rand, segments map[string][]string, original m
 			must(s.t, err)
 		}
 	}
+	for _, v := range s.versions(parity.Folder) { // so that the rows alone decide
+		s.bucket.Lose(v)
+	}
 	if random.IntN(3) == 0 {
 		must(s.t, os.Remove(s.config.Book().InventoryFile(s.id)))
 	}
@@ -185,6 +189,20 @@ func TestPlainRunHealsAVaultWithoutAnyShard(t *testing.T) {
 	if r := s.run(s.id); !r.Healing.At.IsZero() {
 		t.Errorf("%+v", r.Healing)
 	}
+}
+
+func TestHealingReadsRottenShardsThroughTheirParity(t *testing.T) {
+	s, dir := newShop(t), t.TempDir()
+	snapshot := s.backup(s.Merchant, dir, 100_000)
+	s.run(s.id)
+	s.loseAllShards()
+	for _, v := range s.versions(layout.ShardsOf(s.config.Profile.Vault)) {
+		s.bucket.Rot(v)
+	}
+	if r, err := offsite.Run(t.Context(), s.config, s.id, offsite.RunOptions{}); err != nil || r.Healed == 0 || r.Harm.Damaged == 0 {
+		t.Fatalf("%v: %+v", err, r)
+	}
+	s.Restore(snapshot.Hex(), dir)
 }
 
 // The members have sent the snapshot to the trash after the plan was made, and its shards are gone.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"holdfast/internal/format/parity"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -25,12 +26,13 @@ type copiedRows struct {
 	failed []layout.Object // rows of which no version is right
 }
 
-// list finds the versions of the rows of some described segments. Those of another length cannot be right.
+// list finds the versions of the rows of some described segments, and of their parity. Those of another length cannot be right.
 func (c *copiedRows) list(ctx context.Context, some []placedSegment) error {
 	sizes, folders := map[ident.CID]int64{}, map[string]bool{}
 	for _, s := range some {
 		sizes[s.CID] = verify.ShardSize(s.encoded, s.descriptor)
-		folders[path.Dir(layout.Object{Kind: layout.Shard, ID: s.CID}.Name(c.vault))+"/"] = true
+		first := layout.Object{Kind: layout.Shard, ID: s.CID}
+		folders[path.Dir(first.Name(c.vault))+"/"], folders[path.Dir(first.AsSpare().Name(c.vault))+"/"] = true, true
 	}
 	c.versions = map[layout.Object][]remote.Version{}
 	for folder := range folders {
@@ -38,7 +40,9 @@ func (c *copiedRows) list(ctx context.Context, some []placedSegment) error {
 			if err != nil {
 				return fmt.Errorf("list the copy: %w", err)
 			}
-			if _, o, ok := layout.Parse(v.Name); ok && !v.Marker && v.Size > 0 && v.Size == sizes[o.ID] {
+			_, o, ok := layout.Parse(v.Name)
+			fits := v.Size == sizes[o.ID] || o.Spare && v.Size <= parity.Limit(sizes[o.ID])
+			if ok && !v.Marker && v.Size > 0 && fits {
 				all := append(c.versions[o], v)
 				slices.SortStableFunc(all, func(a, b remote.Version) int { return a.Uploaded.Compare(b.Uploaded) })
 				c.versions[o] = all[:min(len(all), maxOthers)]
@@ -72,18 +76,34 @@ func (c *copiedRows) fill(ctx context.Context, s placedSegment, rows [][]byte) (
 
 // read returns nil if the copy lacks a row. Only the payload counts, so damage elsewhere in the file costs nothing.
 func (c *copiedRows) read(ctx context.Context, s placedSegment, row int) ([]byte, error) {
-	o, start := layout.Object{Kind: layout.Shard, ID: s.CID, Number: row}, disk.PayloadOffset(s.encoded)
-	for _, v := range c.versions[o] {
-		file, err := remote.Read(ctx, c.store, v, v.Size)
-		if isGeneral(err) {
-			return nil, err
+	o := layout.Object{Kind: layout.Shard, ID: s.CID, Number: row}
+	var oldest []byte
+	for i, v := range c.versions[o] {
+		file, err := readFile(ctx, remote.PastBadBlocks(c.store), v, v.Size)
+		if payload := s.rowIn(file, row); err != nil || payload != nil {
+			return payload, err
 		}
-		if int64(len(file)) == v.Size && s.isRow(row, file[start:start+s.RowSize]) {
-			return file[start : start+s.RowSize], nil
+		if i == 0 {
+			oldest = file
 		}
 	}
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.failed = append(c.failed, o)
+	c.mu.Unlock()
+	for _, v := range c.versions[o.AsSpare()] {
+		spare, err := readFile(ctx, c.store, v, v.Size)
+		if payload := s.rowIn(parity.Mend(oldest, spare), row); err != nil || payload != nil {
+			return payload, err
+		}
+	}
 	return nil, nil
+}
+
+// rowIn returns the payload of a shard file; nil if it is not the row.
+func (s placedSegment) rowIn(file []byte, row int) []byte {
+	start := disk.PayloadOffset(s.encoded)
+	if end := start + s.RowSize; int64(len(file)) >= end && s.isRow(row, file[start:end]) {
+		return file[start:end]
+	}
+	return nil
 }

@@ -121,7 +121,7 @@ func (s *shop) versions(folder string) (all []remote.Version) {
 }
 
 func TestCopyFollowsHoldsAndReleases(t *testing.T) {
-	const overhead = 200_000 // the ledger, metadata and padding; far below a second copy of the data
+	const overhead = 500_000 // the ledger, metadata, padding and spares; far below a second copy of the data
 	s, dir := newShop(t), t.TempDir()
 	held, doomed := s.backup(s.Merchant, dir, 300_000), s.backup(s.Merchant, dir, 1_000_000)
 	s.backup(s.Merchant, dir, 1000)

@@ -1,4 +1,4 @@
-package download
+package remote
 
 import (
 	"context"
@@ -8,32 +8,34 @@ import (
 	"io/fs"
 	"runtime"
 	"syscall"
-
-	"holdfast/internal/format/parity"
-	"holdfast/internal/vault/offsite/remote"
 )
 
-// rescuing reads zeros for the blocks that a disk cannot read, so that one of them does not end a download.
-// Only a folder fails with a *fs.PathError. All that is read is verified afterwards.
-type rescuing struct{ remote.Store }
+// blockSize is how much is given up for one read error.
+const blockSize = 4 << 10
 
-func (s rescuing) Get(ctx context.Context, v remote.Version, offset, length int64) (io.ReadCloser, error) {
+// PastBadBlocks returns a Store that reads zeros for the blocks that a disk cannot read, so that parity can rebuild them.
+// Its Get also needs a version's Size. The caller verifies all that it reads.
+func PastBadBlocks(s Store) Store { return rescuing{s} }
+
+type rescuing struct{ Store }
+
+func (s rescuing) Get(ctx context.Context, v Version, offset, length int64) (io.ReadCloser, error) {
 	r, err := s.Store.Get(ctx, v, offset, length)
 	if isBadBlock(err) {
-		return nil, fmt.Errorf("%w: %w", remote.ErrNotFound, err)
+		return nil, fmt.Errorf("%w: %w", ErrNotFound, err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	end := offset + length
-	if length == remote.ToEnd {
+	if length == ToEnd {
 		end = v.Size
 	}
 	reopen := func(at int64) (io.ReadCloser, error) { return s.Store.Get(ctx, v, at, end-at) }
 	return &rescued{ReadCloser: r, reopen: reopen, at: offset, end: end}, nil
 }
 
-// isBadBlock is false for a disk that has gone away, or a share that does not answer.
+// isBadBlock is false for a bucket, and for a share that does not answer.
 func isBadBlock(err error) bool {
 	const badMessage, windowsCRC = syscall.EBADMSG, syscall.Errno(23) // what file systems with checksums report
 	var failed *fs.PathError
@@ -59,7 +61,7 @@ func (r *rescued) Read(p []byte) (n int, err error) {
 	if r.at >= r.end {
 		return 0, io.EOF
 	}
-	p = p[:min(int64(len(p)), parity.BlockSize-r.at%parity.BlockSize, r.end-r.at)]
+	p = p[:min(int64(len(p)), blockSize-r.at%blockSize, r.end-r.at)]
 	block, err := r.reopen(r.at)
 	if err == nil {
 		defer block.Close()
