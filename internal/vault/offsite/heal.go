@@ -53,11 +53,11 @@ func (h *healer) heal(ctx context.Context, p *plan, readAll bool) (synced bool, 
 		return false, err
 	}
 	for some := range slices.Chunk(short, healedAtOnce) {
-		if synced, err = true, h.healSome(ctx, some); err != nil {
-			break
+		if err := h.healSome(ctx, some); err != nil {
+			return true, err
 		}
 	}
-	return synced, cmp.Or(err, ctx.Err())
+	return len(short) > 0, ctx.Err()
 }
 
 // healSome syncs first: a release looks like a loss at the holders, and a put would take a shard out of their trash.

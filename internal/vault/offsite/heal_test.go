@@ -93,7 +93,8 @@ func TestHealingUnderRandomLosses(t *testing.T) {
 		s.spoil(random, segments, original)
 		before, copied := s.shardFiles(), s.intactInCopy(right)
 		r, err := offsite.Run(t.Context(), s.config, s.id, offsite.RunOptions{Depth: offsite.Samples})
-		if healed += r.Healed; err != nil && !errors.Is(err, object.ErrLost) {
+		healed += r.Healed
+		if err != nil && !errors.Is(err, object.ErrLost) {
 			t.Fatalf("round %d: %v", round, err)
 		}
 		after, stillCopied := s.shardFiles(), s.intactInCopy(right)

@@ -150,7 +150,8 @@ func (v *shelves) askHolder(ctx context.Context, number int, refs []shardrpc.Ref
 	switch half := len(refs) / 2; {
 	case err == nil:
 		for i, state := range states {
-			if *state = missing; has[i] {
+			*state = missing
+			if has[i] {
 				*state = present
 			}
 		}

@@ -46,10 +46,13 @@ func (v *healingSource) heal(ctx context.Context, p *plan) bool {
 	if err != nil && ctx.Err() == nil {
 		v.session.Warn("the vault could not be compared with its off-site copy: %v", err)
 	}
-	if v.looked, m.tally.Healed = true, m.tally.Healed+int64(h.found.Healed); err != nil {
+	v.looked = true
+	m.tally.Healed += int64(h.found.Healed)
+	if err != nil {
 		return synced
 	}
-	if m.record.Healing = h.found; h.found.Healed+h.found.Beyond+h.found.Blocked > 0 {
+	m.record.Healing = h.found
+	if h.found.Healed+h.found.Beyond+h.found.Blocked > 0 {
 		m.record.Healing.At = v.now()
 	}
 	for _, o := range h.copy.failed {

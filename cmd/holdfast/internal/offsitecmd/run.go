@@ -139,7 +139,8 @@ func (r *running) noteHealing(result offsite.Result) {
 		r.Warn("the vault had lost %s; put back from %s", prose.Plural(int(result.Healed), "segment"), result.Address)
 	}
 	h := result.Healing
-	if r.unhealed = nil; h.Blocked == 0 {
+	r.unhealed = nil
+	if h.Blocked == 0 {
 		return
 	}
 	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", prose.Plural(h.Blocked, "segment"), result.Address, h.Obstacle)

@@ -43,7 +43,8 @@ func (b Book) Background(ctx context.Context, queued func()) (end func(), _ erro
 	if err != nil {
 		return nil, err
 	}
-	if queued(); !taken {
+	queued()
+	if !taken {
 		return nil, ErrBusy
 	}
 	defer waiting.Unlock()
