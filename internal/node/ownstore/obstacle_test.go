@@ -92,7 +92,8 @@ func TestOnlyShardsAreCopiedPastBadSectors(t *testing.T) {
 	if err := salvage(file, badSector{data, 70_000, os.ErrClosed}, int64(len(data))); err == nil {
 		t.Error("another failure is passed over")
 	}
-	if clear(data[70_000 : 128<<10]); !bytes.Equal(got, data) {
+	clear(data[70_000 : 128<<10])
+	if !bytes.Equal(got, data) {
 		t.Error("more than the bad block is lost")
 	}
 	for path, want := range map[string]bool{

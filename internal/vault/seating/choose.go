@@ -147,7 +147,8 @@ func (s Store) costs(c Choice, named seats.Folder) []int64 {
 		inFolders += int64(len(c.In(own)))
 	}
 	for _, seat := range s.Moving(c) {
-		if numbers -= int64(seat.Number); seat.Folder != named.ID {
+		numbers -= int64(seat.Number)
+		if seat.Folder != named.ID {
 			strays++
 		}
 	}

@@ -79,7 +79,8 @@ func (s Store) free(next seats.Layout) map[Space]int64 {
 	}
 	for _, seat := range s.Active() {
 		size := s.Sizes[seat.Number-1]
-		if all[s.Spaces[next.Seats[seat.Number-1].Folder]] -= size; !s.isLost(seat) {
+		all[s.Spaces[next.Seats[seat.Number-1].Folder]] -= size
+		if !s.isLost(seat) {
 			all[s.Spaces[seat.Folder]] += size
 		}
 	}

@@ -77,7 +77,8 @@ func Of(home string, ch ledger.Charter) Store {
 				found = Folder{Path: f.Path, Fault: Hung}
 			}
 			for _, seat := range here {
-				if found.Seats = append(found.Seats, seat.Name()); seat.Folder == f.ID {
+				found.Seats = append(found.Seats, seat.Name())
+				if seat.Folder == f.ID {
 					found.homes = append(found.homes, seat.Name())
 				}
 			}
