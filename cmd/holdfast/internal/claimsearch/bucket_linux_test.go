@@ -21,23 +21,25 @@ import (
 	"holdfast/internal/vault/offsite/remote/remotetest"
 )
 
-// bucket is a provider's bucket with object lock, under the world's clock. It takes any key.
+// bucket is a provider's bucket with object lock, under the world's clock. It takes any key. While it is away it refuses
+// every request, since the program would wait minutes for a provider that is silent.
 type bucket struct {
 	w       *world
 	id      string
 	objects *remotetest.Memory
 	server  *httptest.Server
-	keyFile string
 	isAway  atomic.Bool
 }
 
 func newBucket(w *world) *bucket {
-	b := &bucket{w: w, id: w.fresh("bucket"), objects: remotetest.NewMemory(w.now), keyFile: w.path(w.fresh("key"))}
-	w.must(os.WriteFile(b.keyFile, []byte("AWS_ACCESS_KEY_ID=owner\nAWS_SECRET_ACCESS_KEY=only-for-this-test\nAWS_REGION=us-east-1\n"), 0o600))
+	b := &bucket{w: w, id: w.fresh("bucket"), objects: remotetest.NewMemory(w.now)}
+	w.must(os.WriteFile(w.keyFile(), []byte("AWS_ACCESS_KEY_ID=owner\nAWS_SECRET_ACCESS_KEY=only-for-this-test\nAWS_REGION=us-east-1\n"), 0o600))
 	b.server = httptest.NewServer(b)
 	w.t.Cleanup(b.server.Close)
 	return b
 }
+
+func (w *world) keyFile() string { return w.path("key") }
 
 func (b *bucket) address() string { return "s3:" + b.server.URL + "/" + b.id }
 func (b *bucket) name() string    { return b.id }
@@ -79,7 +81,7 @@ func (b *bucket) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(out, "<Error><Code>%s</Code><Message>%s</Message></Error>", code, message)
 	}
 	if b.isAway.Load() {
-		refuse(http.StatusServiceUnavailable, "ServiceUnavailable", "Try again later")
+		refuse(http.StatusForbidden, "AccountProblem", "The account is suspended")
 		return
 	}
 	switch err := b.serve(out, r); {

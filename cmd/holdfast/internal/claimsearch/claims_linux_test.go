@@ -148,7 +148,7 @@ func (w *world) ofText(r result) (all []promise) {
 	if says(`and the loss of any two disks`) {
 		all = append(all, w.ofAnyDisks(words, 2)...)
 	}
-	if says(`^safe:`) || says(`off-site copy survives`) && !says(`as of`) {
+	if says(`^safe:`) || says(`off-site copy survives`) {
 		all = append(all, promise{words, w.owed, w.afterMachine()})
 	}
 	return all

@@ -35,7 +35,7 @@ func newFolderCopy(w *world) *offsite {
 
 func newBucketCopy(w *world) *offsite {
 	b := newBucket(w)
-	key := []string{"--key-file", b.keyFile}
+	key := []string{"--key-file", w.keyFile()}
 	return &offsite{
 		place: b, address: b.address, addFlags: key,
 		open: func() ([]string, func()) {

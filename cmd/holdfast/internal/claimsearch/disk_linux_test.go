@@ -3,6 +3,7 @@
 package claimsearch
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"io/fs"
@@ -42,7 +43,7 @@ type disk struct {
 	w                    *world
 	root                 *os.File
 	at                   string // where it is mounted, or was last
-	former               string // the path that it had before it came up under another one
+	former               string // the path by which the store knows it, if that is another
 	state                state
 	isFriend, isReadOnly bool
 }
@@ -116,7 +117,7 @@ func (d *disk) discard() {
 func (d *disk) comeUpElsewhere() {
 	d.leave()
 	d.w.must(os.Remove(d.at))
-	d.former, d.at = d.at, filepath.Join(filepath.Dir(d.at), d.w.fresh("other"))
+	d.former, d.at = cmp.Or(d.former, d.at), filepath.Join(filepath.Dir(d.at), d.w.fresh("other"))
 	d.comeBack()
 }
 

@@ -3,8 +3,8 @@
 package claimsearch
 
 import (
+	"cmp"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -32,22 +32,35 @@ type advice struct {
 // allAdvice is in the order in which the owner tries it: what is harmless comes first.
 func allAdvice() []advice {
 	return []advice{
-		{`plug in|mount the disk|bring back|this machine's connection|when more (nodes|operators)|mend that`, (*world).bringBack},
+		{`plug in|mount the disk|bring back|at the provider|when more (nodes|operators)`, (*world).bringBack},
 		{`read-only`, (*world).remount},
 		{`delete other files|make room there|free space there|for more space`, (*world).deleteFilms},
 		{`while it rebuilds|time to repair`, (*world).wait},
 		{`run holdfast serve s3`, (*world).commitWrites},
 		{`delete the damaged snapshots`, (*world).deleteDamaged},
 		{`(\S+) is in the way; move it aside, or delete it`, (*world).deleteFolder},
-		{`holdfast (offsite run|check|backup)` + arguments, typed()},
-		{`holdfast (store add)` + arguments, typed()},
-		{`holdfast (store replace|vault change|vault move|offsite add)` + arguments, typed("--yes")},
-		{`holdfast (setup)` + arguments, typed("--yes", "--no-schedule", "--no-notify")},
+		{`another path now: (holdfast store add DIR)`, (*world).typeIfMoved},
+		{`(holdfast (?:offsite (?:run|add|remove)|check|backup).*)`, (*world).typeIn},
+		{`use it (?:t?here): (holdfast store add.*)`, (*world).typeIn},
+		{`(holdfast (?:store replace|setup|vault change|vault move).*)`, (*world).typeIn},
+		{`(holdfast store add.*)`, (*world).typeIn},
 	}
 }
 
-// arguments matches flags, placeholders, paths and addresses.
-const arguments = `((?: (?:--[a-z-]+|[A-Z]{3,}\b|'?(?:/|s3:)[^\s;,']*[^\s;,'.:]'?))*)`
+// printedCommand matches a command with its flags, placeholders, IDs and addresses, and the words that join it to another one.
+var printedCommand = regexp.MustCompile(`^holdfast ((?:offsite|store|vault) [a-z]+|[a-z]+)` +
+	`((?: (?:--vault [\w-]+|--[a-z-]+|[A-Z]{3,}\b|[0-9a-f]{8}\b|'?(?:/|s3:)[^\s;,']*[^\s;,'.:]'?))*)( && |; then: )?`)
+
+// answers returns the flags that stand for the owner's answers on a terminal.
+func answers(verb string) []string {
+	switch verb {
+	case "setup":
+		return []string{"--yes", "--no-schedule", "--no-notify"}
+	case "store add", "store replace", "vault change", "vault move", "offsite add":
+		return []string{"--yes"}
+	}
+	return nil
+}
 
 // followHints plays an owner who does as he is told until all is well. It reports whether the story can go on.
 func (w *world) followHints(readable []*item) bool {
@@ -212,29 +225,47 @@ func (w *world) deleteDamaged(trouble, []string) (result, bool) {
 }
 
 func (w *world) deleteFolder(_ trouble, match []string) (result, bool) {
-	w.found("the hints end in the advice to delete %s", match[1])
-	w.must(os.RemoveAll(match[1]))
+	w.found("the hints end in the advice to delete %s, which the store needs", match[1])
+	w.isOver = true
 	return result{}, true
 }
 
-// typed runs a command as it is printed, with the flags that answer its questions.
-func typed(answers ...string) func(*world, trouble, []string) (result, bool) {
-	return func(w *world, t trouble, match []string) (result, bool) {
-		w.switchOn()
-		args := strings.Fields(strings.ReplaceAll(match[1]+match[2], "'", ""))
+// typeIn runs a command as it is printed, and those that are joined to it.
+func (w *world) typeIn(t trouble, match []string) (r result, followed bool) {
+	for text := match[1]; r.code == 0; {
+		m := printedCommand.FindStringSubmatch(text)
+		if m == nil {
+			break
+		}
+		args := strings.Fields(strings.ReplaceAll(m[1]+m[2], "'", ""))
 		for i, word := range args {
 			args[i] = w.fillIn(word, t)
 		}
-		if args[0] == "backup" {
-			_, saved := w.backUp()
-			return saved, true
+		if w.switchOn(); m[1] == "backup" {
+			_, r = w.backUp()
+		} else {
+			r = w.run(append(args, answers(m[1])...)...)
 		}
-		r := w.run(append(args, answers...)...)
-		if r.code == 0 {
-			w.discardUnused()
+		if followed, text = true, text[len(m[0]):]; m[3] == "" {
+			break
 		}
-		return r, true
 	}
+	if r.code == 0 {
+		w.discardUnused()
+	}
+	return r, followed
+}
+
+// movedIn returns the disks that a trouble names by a path which they no longer have.
+func (w *world) movedIn(t trouble) []*disk {
+	return those(w.after().holders, func(d *disk) bool { return d.former != "" && strings.Contains(t.String(), d.former) })
+}
+
+func (w *world) typeIfMoved(t trouble, match []string) (result, bool) {
+	if len(w.movedIn(t)) == 0 {
+		return result{}, false
+	}
+	return w.typeIn(t, match)
 }
 
 // fillIn replaces a placeholder. For a folder, the owner names a disk that has come up elsewhere, and otherwise buys one.
@@ -242,13 +273,13 @@ func (w *world) fillIn(word string, t trouble) string {
 	switch word {
 	case "KIT":
 		return w.kit()
+	case "FILE":
+		return w.keyFile()
 	case "PATH":
 		return w.shop()
 	case "NEW", "DIR", "LARGER":
-		for _, d := range w.after().holders {
-			if d.former != "" && strings.Contains(t.String(), d.former) {
-				return d.at
-			}
+		if moved := w.movedIn(t); len(moved) > 0 {
+			return moved[0].at
 		}
 		return w.newStoreDisk().at
 	}
@@ -259,7 +290,10 @@ func (w *world) fillIn(word string, t trouble) string {
 func (w *world) discardUnused() {
 	list := w.run("store", "list", "--json").out
 	for _, d := range those(w.holders, ofStore) {
-		isListed := strings.Contains(list, d.at) || d.former != "" && strings.Contains(list, d.former)
+		if strings.Contains(list, d.at) {
+			d.former = ""
+		}
+		isListed := strings.Contains(list, cmp.Or(d.former, d.at))
 		if !isListed && d.state != gone {
 			w.logf("%s is thrown away", d)
 			w.switchOff()
