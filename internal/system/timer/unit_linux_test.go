@@ -1,6 +1,7 @@
 package timer
 
 import (
+	"context"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -94,6 +95,35 @@ func TestAMovedProgramIsFoundAndRepaired(t *testing.T) {
 		if got, err := s.backend().installed(t.Context(), timerOf("new")); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s has %q: %v", s, got, err)
 		}
+	}
+}
+
+// The script that restarts a service has the program's path in its memory.
+func TestRepairRestartsAServiceOfCron(t *testing.T) {
+	dir := fakeTools(t)
+	must(t, write(0o700, File{Path: filepath.Join(dir, "table")}))
+	for _, name := range []string{"old", "new"} {
+		fakeTool(t, dir, name, `echo $$ >"$0.pid"; exec sleep 600`)
+	}
+	services := filepath.Join(dir, "services")
+	s := Service{Name: "holdfast-store", Dir: filepath.Join(services, "holdfast-store"), Args: []string{filepath.Join(dir, "old"), "run"}}
+	t.Cleanup(func() { must(t, Cron.RemoveService(context.WithoutCancel(t.Context()), s)) })
+	runs := func(program string) Unit {
+		t.Helper()
+		all := Cron.Units(Timer{Name: "holdfast-", Dir: dir}, services)
+		hasStarted := func() bool {
+			pid, _ := os.ReadFile(filepath.Join(dir, program+".pid"))
+			return string(pid) == strconv.Itoa(all[0].PID(t.Context()))+"\n"
+		}
+		if len(all) != 1 || !all[0].Service || !waitUntil(t.Context(), time.Minute, hasStarted) {
+			t.Fatalf("%s does not run: %+v", program, all)
+		}
+		return all[0]
+	}
+	must(t, Cron.InstallService(t.Context(), s))
+	must(t, runs("old").Repair(t.Context(), filepath.Join(dir, "new")))
+	if faults := runs("new").Faults(t.Context()); len(faults) > 0 {
+		t.Error(faults)
 	}
 }
 

@@ -48,6 +48,19 @@ func TestSetupByAnAdministrator(t *testing.T) {
 	h.Run(root, asDan+"'holdfast status --exit-code'")
 }
 
+// The program is there again, but systemd's last attempt has failed.
+func TestAFailedStartIsNotOK(t *testing.T) {
+	h := packagedHost(t, "anna")
+	h.Run("anna", setUp)
+	const start = "systemctl --user start $(basename .config/systemd/user/holdfast-job-shop-*.service)"
+	h.Run(root, "chmod go-x /usr/bin/holdfast")
+	fails(t, h, 1, "anna", start)
+	h.Run(root, "chmod go+x /usr/bin/holdfast")
+	screen := fails(t, h, 1, "anna", "holdfast doctor")
+	lacks(t, screen, "^ok +schedule")
+	h.Run("anna", printed(t, screen, `systemd has failed to start .*\s+(holdfast .*)$`)+"; holdfast status --exit-code; "+start)
+}
+
 func TestANewTimeStartsNothing(t *testing.T) {
 	h := packagedHost(t, "anna")
 	h.Run("anna", setUp+` --schedule "daily $(date -d '+12 hours' +%R)"`)

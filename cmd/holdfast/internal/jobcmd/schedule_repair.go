@@ -3,6 +3,7 @@ package jobcmd
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -34,6 +35,9 @@ func repairTimers(ctx context.Context, a *cli.App, dry bool) error {
 		}
 		printRepair(a, r, dry)
 	}
+	if slices.ContainsFunc(all, func(r unattended.Repair) bool { return r.Next != r.Program && nodehost.IsTemporary(r.Next) }) {
+		a.Warn("this program is in a temporary folder; install it, and repeat this command")
+	}
 	switch {
 	case failed != nil:
 		return exit.WithHint(failed, exit.Failed, "fix the cause and run the same command again")
@@ -60,11 +64,8 @@ func printRepair(a *cli.App, r unattended.Repair, dry bool) {
 	} else {
 		a.Printf("%s %s %s\n", label, verb, cli.FileName(r.Next))
 	}
-	if r.Next != r.Program && nodehost.IsTemporary(r.Next) {
-		a.Warn("that is a temporary folder; install the program, and repeat this command")
-	}
 	if r.Scheduler == timer.Systemd && !r.Service && r.Next == r.Program {
-		a.Say("a run that it has missed starts now")
+		a.Say("if it has missed a run, that is made up for now")
 	}
 }
 
