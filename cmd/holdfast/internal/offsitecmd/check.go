@@ -59,6 +59,9 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 	if errors.Is(err, offsite.ErrNoCopy) {
 		return exit.WithHint(fmt.Errorf("%s: %w", at, err), exit.Attention, "check the address and --vault; if they are right, the copy is gone")
 	}
+	if errors.Is(err, remote.ErrNoCredentials) { // the usual hint is for the vault's own machine
+		return exit.WithHint(err, exit.Config, "give --key-file a file with the bucket's read-only key")
+	}
 	if err != nil {
 		return explain(err, at)
 	}

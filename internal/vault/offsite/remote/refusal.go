@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -60,7 +61,7 @@ func isSuccess(answer *http.Response) bool {
 	return answer.StatusCode/100 == 2 && !isPage
 }
 
-// refusal is an answer that is no success. The exported fields are those of its XML, and empty if it has none.
+// refusal is an answer that is no success. The exported fields are those of its XML. A plain text is the Message.
 type refusal struct {
 	Code, Message    string
 	Region, Endpoint string
@@ -78,6 +79,9 @@ func readRefusal(answer *http.Response) (refusal, error) {
 func parseRefusal(status int, header http.Header, body []byte) (r refusal) {
 	if xml.Unmarshal(body, &r) != nil {
 		r = refusal{}
+	}
+	if !bytes.ContainsRune(body, '<') {
+		r.Message = string(bytes.TrimSpace(body))
 	}
 	r.status, r.header, r.bare = status, header, len(body) == 0
 	r.Region = cmp.Or(r.Region, header.Get("X-Amz-Bucket-Region"))
