@@ -79,8 +79,17 @@ func newestCommit(s *vault.Session) (newest time.Time) {
 	return newest
 }
 
-// NoteApart notes of each copy that is near this machine which disks of the store are known not to hold it.
-func NoteApart(all []holdings.Copy, disks []status.Disk) {
+// Fallback returns the copy that would be left of a vault if the nodes lost data in an imagined loss.
+func Fallback(all []holdings.Copy, loss status.Loss) (best holdings.Copy, helps bool) {
+	if len(loss.Disks) > 0 && loss.After.Places != nil {
+		noteApart(all, loss.After.Places.Disks)
+	}
+	best, survives := holdings.Survivor(all, loss.Disks...)
+	return best, survives && (loss.Buckets || loss.After.Report.LostCount > 0)
+}
+
+// noteApart notes of each copy that is near this machine which disks of the store are known not to hold it.
+func noteApart(all []holdings.Copy, disks []status.Disk) {
 	for i, c := range all {
 		for _, d := range disks {
 			mayShare := func(folder string) bool { return mayShareDisk(c.Address, folder) }

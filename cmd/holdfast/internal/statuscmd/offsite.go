@@ -52,11 +52,8 @@ type rescue struct {
 }
 
 func rescueOf(copies []holdings.Copy, loss status.Loss) rescue {
-	if len(loss.Disks) > 0 && loss.After.Places != nil {
-		health.NoteApart(copies, loss.After.Places.Disks)
-	}
-	best, survives := holdings.Survivor(copies, loss.Disks...)
-	return rescue{copies, best, survives && (loss.Buckets || loss.After.Report.LostCount > 0), loss.After.Asked}
+	best, helps := health.Fallback(copies, loss)
+	return rescue{copies, best, helps, loss.After.Asked}
 }
 
 // whole reports whether a copy helps that has all that the vault has now.

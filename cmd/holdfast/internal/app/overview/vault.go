@@ -10,8 +10,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/guardians"
 	"holdfast/cmd/holdfast/internal/app/invite"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -52,6 +54,7 @@ type Loss struct {
 	Withstands        int
 	Places            *status.Places // nil without a store
 	Backups           bool           // would still be possible
+	Copy              *holdings.Copy // the off-site copy that would be left if the nodes lost data; may be nil
 }
 
 // WhatIf weighs the loss of the operators with these keys.
@@ -66,11 +69,19 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 		parties = append(parties, partyWith(key))
 	}
 	l, err := s.WhatIf(ctx, parties)
+	if err != nil {
+		return Loss{}, err
+	}
+	best, helps := health.Fallback(health.CountCopies(s, &l.After), l)
 	f := l.After.Findings(standing)
-	return Loss{
+	out := Loss{
 		Verdict: f.Verdict(), Unsure: f.Doubt != nil, Places: l.After.Places,
 		Snapshots: l.Snapshots, Broken: len(l.Broken), Buckets: l.Buckets, Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
-	}, err
+	}
+	if helps {
+		out.Copy = &best
+	}
+	return out, nil
 }
 
 // InviteGuardian invites a new guardian, who may be meant to replace some. An empty name is that of the first of

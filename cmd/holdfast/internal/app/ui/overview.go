@@ -147,6 +147,10 @@ func lossConcern(l overview.Loss, names []string) concern {
 		c.Tone, c.Next = watch, say("loss_no_backups")
 	}
 	switch {
+	case l.Copy != nil && l.Copy.Behind:
+		return concern{Tone: bad, Text: say("loss_copy_lacks", "names", names, "address", l.Copy.Address, "time", l.Copy.AsOf)}
+	case l.Copy != nil:
+		return concern{Tone: watch, Text: say("loss_only_copy", "names", names, "address", l.Copy.Address)}
 	case l.Buckets && l.Broken == 0:
 		return concern{Tone: bad, Text: say("loss_buckets", "names", names), Next: say("loss_spread")}
 	case l.Verdict == status.VerdictWrong:

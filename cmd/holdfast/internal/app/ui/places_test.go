@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault/status"
 )
@@ -55,5 +56,13 @@ func TestALoneOwnerReadsOfHisFolders(t *testing.T) {
 	}
 	if store.Alone = false; inOwnWords(c, store).Next.Key != "next_unreachable" {
 		t.Error("a vault with friends is not told of its connection")
+	}
+}
+
+func TestAnImaginedLossCountsTheCopy(t *testing.T) {
+	for want, left := range map[string]*holdings.Copy{"loss_lost": nil, "loss_only_copy": {}, "loss_copy_lacks": {Behind: true}} {
+		if got := lossConcern(overview.Loss{Verdict: status.VerdictLost, Broken: 1, Copy: left}, []string{"a"}); got.Text.Key != want {
+			t.Errorf("with the copy %+v: %s, not %s", left, got.Text.Key, want)
+		}
 	}
 }

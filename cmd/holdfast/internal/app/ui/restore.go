@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 	"holdfast/vault/tree"
@@ -85,6 +86,9 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 		})
 		if err != nil {
 			t.log(err.Error())
+		}
+		if verdict == restore.Lost && destination.Any(s.cfg.Home, v.name) {
+			return concern{Tone: bad, Text: say("restore_gone"), Next: say("restore_gone_next"), Buttons: []link{v.button("offsite-run")}}
 		}
 		return restoreResult(verdict, overview.Lacks(*e.Snapshot))
 	})
