@@ -116,7 +116,7 @@ func TestHealingUnderRandomLosses(t *testing.T) {
 				}
 			}
 			isNamed := slices.ContainsFunc(r.Healing.BeyondIDs, func(beyond ident.CID) bool { return beyond.Hex() == id })
-			if released[id] == nil && (had >= k && has < k || had < k && !isNamed) {
+			if released[id] == nil && has < k && (had >= k || !isNamed) { // parity may heal more
 				t.Errorf("round %d: segment %.8s had %d rows, and the vault has %d: %+v", round, id, had, has, r.Healing)
 			}
 			if released[id] == nil && has < k { // so that the next round has something to lose
