@@ -204,6 +204,11 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err := c.checkpoints.checkFinal(); err != nil {
 		return Result{}, err
 	}
+	var due snapshot.Settings
+	if c.subject.job.Carry == nil { // a carried snapshot keeps those of its original
+		due = c.session.dueSettings(c.subject.job.Settings)
+		snap.Settings = due
+	}
 	p, err := c.entries.prepare(ctx, c.entries.open, c.writer, snap, introduced+1)
 	if err != nil {
 		return Result{}, err
@@ -214,6 +219,7 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
+	c.session.noteSettings(final.Link.CID, due)
 	r := Result{
 		Final:      final,
 		Snapshot:   p.snap,

@@ -30,6 +30,7 @@ type Backup struct {
 	// AllowEmpty takes a stream without a byte, which is an ErrEmptyStream otherwise, and
 	// paths that hold no files any more, which are listed in Snapshot.Emptied otherwise.
 	AllowEmpty bool
+	Settings   snapshot.Settings // of this machine; the snapshot carries them unless a recent one has the same
 	Archive    snapshot.ArchiveOptions
 	Count      *object.Counters // for progress bars; may be nil
 

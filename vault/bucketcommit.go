@@ -39,6 +39,7 @@ type BucketCommit struct {
 	Manifest []byte
 	Aside    bool // it lets no other commit expire
 	Program  string
+	Settings snapshot.Settings // of this machine; the commit carries them unless a recent entry has the same
 }
 
 // metaPatience is how long a bucket commit waits for a holder that is far behind the others.
@@ -90,6 +91,7 @@ func (s *Session) commitBucketsOnce(ctx context.Context, c BucketCommit) (histor
 		return history.Link{}, err
 	}
 	c = c.withoutIntroduced(known)
+	c.Settings = s.dueSettings(c.Settings)
 	refs, first, err := s.bucketRefs(ctx, c, known)
 	if err != nil {
 		return history.Link{}, err
@@ -106,6 +108,7 @@ func (s *Session) commitBucketsOnce(ctx context.Context, c BucketCommit) (histor
 	if err != nil {
 		return history.Link{}, err
 	}
+	s.noteSettings(final.Link.CID, c.Settings)
 	if segs, err := s.History.SegmentsOf(final.Link, body, first); err == nil { // else its body is read again
 		s.History.Introduce(final.Link.CID, segs)
 	}
@@ -178,7 +181,7 @@ func (s *Session) placeBucketMeta(ctx context.Context, r *round, c BucketCommit,
 	now := snapshot.TimeOf(s.Options.Now())
 	snap := snapshot.Snapshot{
 		Vault: s.Vault(), Lane: s.Device(), Paths: [][]byte{}, Time: now, End: now, Parent: head.CID,
-		Refs: ident.SumDagCBOR(refs), Partial: c.Aside, Program: c.Program, Manifest: c.Manifest,
+		Refs: ident.SumDagCBOR(refs), Partial: c.Aside, Program: c.Program, Manifest: c.Manifest, Settings: c.Settings,
 	}
 	snap.Host, _ = os.Hostname()
 	if snap.Root, err = snapshot.StoreDirectory(ctx, sink{w}, nil); err != nil {

@@ -37,7 +37,7 @@ func (cat *Catalog) openAfter(ctx context.Context, l history.Link, kept int, bef
 // bulk returns about how many bytes of memory a description takes.
 func (s Snapshot) bulk() int {
 	i := s.Info
-	n := len(i.Host) + len(i.User) + len(i.Program) + len(i.Manifest) + len(i.Objects)*itemBulk + bulkOf(i.Paths) + bulkOf(i.Emptied) + bulkOf(i.Tags)
+	n := len(i.Host) + len(i.User) + len(i.Program) + len(i.Manifest) + len(i.Settings) + len(i.Objects)*itemBulk + bulkOf(i.Paths) + bulkOf(i.Emptied) + bulkOf(i.Tags)
 	for _, u := range i.Unread {
 		n += len(u.Path) + len(u.Error) + itemBulk
 	}

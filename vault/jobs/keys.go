@@ -91,6 +91,8 @@ func keys() []key {
 		{name: "before"},
 		// Shell commands that run after it, also if it has failed.
 		{name: "after"},
+		// Whether handwritten commands are stored in the vault whole, with any password in them; see docs/guides/new-machine.md.
+		{name: "commands-in-vault", form: boolean, shared: true},
 		// Keep this many of the newest snapshots; see docs/guides/retention.md.
 		{name: "keep.last"},
 		// Keep all that were made within this duration before the newest.

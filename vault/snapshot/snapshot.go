@@ -98,6 +98,8 @@ type Snapshot struct {
 	Manifest []byte `cbor:"manifest,omitempty"`
 	// Private says that a link was followed into a folder that keeps users out, and that the tree lacks.
 	Private bool `cbor:"private,omitempty"`
+	// Settings are absent from most snapshots, since they are carried only when they are due.
+	Settings Settings `cbor:"settings,omitzero"`
 }
 
 // Span returns from when to when files were read for this snapshot, on the device's clock:
