@@ -138,10 +138,9 @@ func sourceOf(s catalog.Snapshot) Source {
 	if o := info.Omitted; o != nil {
 		source.Exclude, source.IExclude = catalog.Texts(o.Exclude), catalog.Texts(o.IExclude)
 	}
-	name := strings.TrimPrefix(source.Paths[0], "/")
-	isStream := len(source.Paths) == 1 && info.Omitted == nil && info.Stats.Files == 1 && !strings.Contains(name, "/")
+	isStream := len(source.Paths) == 1 && info.Omitted == nil && info.Stats.Files == 1
 	if isStream {
-		source.Paths, source.Stream = nil, name
+		source.Paths, source.Stream = nil, strings.TrimPrefix(source.Paths[0], "/")
 	}
 	return source
 }
