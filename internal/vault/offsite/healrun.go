@@ -3,6 +3,7 @@ package offsite
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/offsite/destination"
@@ -84,23 +85,26 @@ func uncommittedOf(s *bucketview.State) destination.Uncommitted {
 	return destination.Uncommitted{Bytes: s.Uncommitted, Since: cmp.Or(s.Commit.Time, s.Asked)}
 }
 
-// keepUnserved locks those rows of a segment that the copy has and the vault cannot give: they may be the last ones.
-// They are verified by their names. It reports whether the copy then has all of the segment.
+// keepUnserved locks those rows of a segment, and their parity, that the copy has and the vault cannot give: they may be
+// the last ones. It reports whether the copy then has all rows.
 func (m *mirror) keepUnserved(ctx context.Context, s segment) (whole bool, _ error) {
-	whole = true
-	for _, o := range s.shards() {
-		if !m.lacks(o) {
-			continue
+	for _, row := range s.shards() {
+		for _, o := range []layout.Object{row, row.AsSpare()} {
+			if !m.lacks(o) {
+				continue
+			}
+			if _, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return m.isIntactAlone(ctx, o, v) }); err != nil {
+				return false, err
+			}
 		}
-		found, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return m.isWholeShard(ctx, o, v) })
-		if err != nil {
-			return false, err
-		}
-		whole = whole && found
 	}
-	return whole, nil
+	return !slices.ContainsFunc(s.shards(), m.lacks), nil
 }
 
-func (m *mirror) isWholeShard(ctx context.Context, o layout.Object, v remote.Version) (bool, error) {
+// isIntactAlone verifies a shard by its name, and a parity file by its checksum.
+func (m *mirror) isIntactAlone(ctx context.Context, o layout.Object, v remote.Version) (bool, error) {
+	if o.Spare {
+		return isIntactParity(ctx, m.store, v)
+	}
 	return isIntactShard(ctx, m.store, o.Key(m.inv.vault), v, verify.All)
 }
