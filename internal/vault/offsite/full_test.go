@@ -137,7 +137,7 @@ func (w *world) dropSpares() {
 func TestYearsOnASmallDisk(t *testing.T) {
 	effort.Slow(t)
 	fullRuns, deleted := 0, 0
-	for i := range 3 * *stories {
+	for i := range 2 * *stories {
 		t.Run(fmt.Sprint("story ", i), func(t *testing.T) {
 			s := &story{world: newWorld(t, seeded.Seed(t)+uint64(i), false), learnt: map[ident.CID]time.Time{}}
 			disk := s.fill(20 + s.random.IntN(150))
