@@ -154,7 +154,7 @@ func (a *account) recoversCalmly() {
 	}
 	compared := 0
 	must(a.t, fs.WalkDir(os.DirFS(a.disk), ".", func(name string, _ fs.DirEntry, err error) error {
-		if _, o, ok := layout.Parse(name); ok && (o.Kind == layout.Shard || o.Kind == layout.Entry) {
+		if _, o, ok := layout.Parse(name); ok && !o.Spare && (o.Kind == layout.Shard || o.Kind == layout.Entry) {
 			want, _ := os.ReadFile(filepath.Join(a.disk, name))
 			if got, err := os.ReadFile(filepath.Join(c.Dir, name)); err != nil || !bytes.Equal(got, want) {
 				a.t.Errorf("%s did not come back: %v", name, err)
