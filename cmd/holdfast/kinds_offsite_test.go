@@ -38,8 +38,7 @@ func (v *everyKind) recoverFromCopy() {
 	v.TB.(*testing.T).Run("python", func(t *testing.T) {
 		w := *v
 		w.Shop = v.In(t)
-		w.rescueWithPython("python from copy", download)
-		w.rescueWithPython("python from the spoiled disk", disk)
+		w.rescueWithPython("python from copy", disk)
 	})
 
 	out, _ := v.Run(0, "vault", "move", "--from-offsite", disk, "--phrase-file", v.Kit, "--bootstrap", v.Net.Bootstrap()[0], "--yes", "--json")

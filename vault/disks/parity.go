@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"holdfast/internal/format/parity"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/store"
 	"holdfast/store/disk"
@@ -44,27 +45,58 @@ func (seg *segment) addParity(cid ident.CID) {
 	}
 }
 
+// descriptorByParity returns the descriptor from the mended header of a segment's first row; nil if that fails.
+func (sh *Shelf) descriptorByParity(cid ident.CID) []byte {
+	for _, v := range sh.set.Volumes {
+		content, _ := sh.set.ReadFile(filepath.Join(v.Dir, filepath.FromSlash(parity.Name(sh.vault, cid, 0))), parity.MaxLength) // Parse refuses nil
+		p, err := parity.Parse(content)
+		if err != nil {
+			continue
+		}
+		head := make([]byte, min(p.Size, disk.MaxHeader))
+		sh.set.orEmpty(disk.Raw(v.Dir).Shard(store.Key{Vault: sh.vault, Segment: cid}), func(damaged io.ReaderAt) {
+			_, _ = patched{damaged, p.Rebuild(damaged)}.ReadAt(head, 0) // it never fails
+		})
+		if encoded, err := disk.HeaderDescriptor(head); err == nil && ident.SumDagCBOR(encoded) == cid {
+			return encoded
+		}
+	}
+	return nil
+}
+
+// orEmpty calls use with a file, or with an empty one if that cannot be opened.
+func (s *Set) orEmpty(path string, use func(io.ReaderAt)) {
+	file, err := s.Open(path)
+	if err != nil {
+		use(bytes.NewReader(nil))
+		return
+	}
+	defer file.Close()
+	use(file)
+}
+
 // withParity is with for the file as its parity mends it. It reports false if that has rebuilt nothing.
-func (f *shardFile) withParity(use func(*Careful) bool) bool {
+func (f *shardFile) withParity(use func(*Careful) bool) (ok bool) {
 	if f.repair == nil {
 		return false
 	}
-	set, size := f.seg.shelf.set, f.seg.fileSize()
-	var damaged io.ReaderAt = bytes.NewReader(nil)
-	if file, err := set.Open(f.Path); err == nil {
-		defer file.Close()
-		damaged = file
-	}
-	f.repair.once.Do(func() {
-		content, _ := set.ReadFile(f.repair.path, parity.Limit(size)) // Parse refuses nil
-		if p, err := parity.Parse(content); err == nil && p.Size == size {
-			f.repair.blocks = p.Rebuild(damaged)
-		}
-		if len(f.repair.blocks) > 0 {
-			set.name(f.Path, "%s is damaged; %d of its blocks were rebuilt from its parity", f.Path, len(f.repair.blocks))
-		}
+	set, r := f.seg.shelf.set, f.repair
+	set.orEmpty(f.Path, func(damaged io.ReaderAt) {
+		r.once.Do(func() { f.rebuild(damaged) })
+		ok = len(r.blocks) > 0 && use(&Careful{set, patched{damaged, r.blocks}, fileID{Path: r.path, Size: f.seg.fileSize()}})
 	})
-	return len(f.repair.blocks) > 0 && use(&Careful{set, patched{damaged, f.repair.blocks}, fileID{Path: f.repair.path, Size: size}})
+	return ok
+}
+
+func (f *shardFile) rebuild(damaged io.ReaderAt) {
+	set, size := f.seg.shelf.set, f.seg.fileSize()
+	content, _ := set.ReadFile(f.repair.path, parity.Limit(size)) // Parse refuses nil
+	if p, err := parity.Parse(content); err == nil && p.Size == size {
+		f.repair.blocks = p.Rebuild(damaged)
+	}
+	if len(f.repair.blocks) > 0 {
+		set.name(f.Path, "%s is damaged; its parity has rebuilt %s", f.Path, prose.Plural(len(f.repair.blocks), "block"))
+	}
 }
 
 // patched is a file with some blocks replaced, and with zeros for the others that cannot be read.

@@ -130,6 +130,9 @@ func (sh *Shelf) descriptorIn(cid ident.CID, copies []Copy) []byte {
 		}
 		damaged = append(damaged, p)
 	}
+	if p := sh.descriptorByParity(cid); p != nil {
+		return p
+	}
 	sh.budget.count(1)
 	defer sh.budget.count(-1)
 	for p := range readings(damaged) {

@@ -17,6 +17,8 @@ import (
 const (
 	// BlockSize is the unit in which damage is found and rebuilt.
 	BlockSize = 4 << 10
+	// MaxLength bounds what is read of a parity file where the size of its shard is unknown.
+	MaxLength = 256 << 20
 	// Folder holds the parity files of a copy, in a folder for each vault.
 	Folder = "spare/parity/"
 

@@ -20,17 +20,14 @@ const parityWidth = 16
 
 // parityOf gives a metadata segment a parity that stands for the whole file, since all of its snapshot depends on it.
 func (s segment) parityOf(file []byte) []byte {
-	if s.IsMetadata && parity.Limit(int64(len(file))) <= maxParity {
+	if s.IsMetadata && parity.Limit(int64(len(file))) <= parity.MaxLength {
 		return parity.Make(file, parity.Blocks(int64(len(file))))
 	}
 	return parity.Make(file, parityWidth)
 }
 
-// maxParity bounds what is read of a parity file.
-const maxParity = 256 << 20
-
 func isIntactParity(ctx context.Context, s remote.Store, v remote.Version) (bool, error) {
-	content, err := readFile(ctx, s, v, maxParity)
+	content, err := readFile(ctx, s, v, parity.MaxLength)
 	return parity.IsIntact(content), err
 }
 
