@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/loss"
+	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -52,6 +53,7 @@ type Facts struct {
 	Disks      []seats.Gauge // of this machine's store
 	Jobs       []jobs.State  // of this machine
 	CatchingUp []string      // the jobs that are late, and may still make up for that
+	NotResumed []resume.Pending
 
 	Reported []concern.Concern // by other packages; see sources.go
 	Asked    []concern.Kind    // the kinds for which Reported is complete

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
 	"holdfast/vault/drillbook"
@@ -110,6 +111,7 @@ func (f *Facts) addLocal(h local.Home, now time.Time) {
 			f.CatchingUp = append(f.CatchingUp, s.Name)
 		}
 	}
+	f.NotResumed, _ = resume.Book{Home: h, Vault: f.Name}.Pending() // the next setup mends a damaged record
 	f.readDisks(h, now)
 	f.readSources(h, now)
 }

@@ -51,6 +51,7 @@ const (
 	ChangeDue       concern.Kind = "change_due"
 	UnreadEvents    concern.Kind = "unread_events"
 	DumpMissing     concern.Kind = "dump_missing" // a job stores the files of a running database server
+	NotResumed      concern.Kind = "not_resumed"  // a lost machine did something that this one has neither resumed nor declined
 
 	KitHere     concern.Kind = "kit_here"     // the kit is still where setup has put it
 	OneMachine  concern.Kind = "one_machine"  // the data would be lost with the store's machine

@@ -57,6 +57,7 @@ const matrix = `
 	disk_low           -    x    x      once
 	disk_filling       x    x    x      now
 	dump_missing       -    x    -      once
+	not_resumed        -    x    -      -
 	kit_here           -    x    -      -
 	one_machine        -    x    -      -
 	growth_waits       -    x    -      -

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/resume"
 	"holdfast/vault"
 	"holdfast/vault/history"
 	"holdfast/vault/object"
@@ -54,6 +55,7 @@ func (v *Vault) Commit(ctx context.Context, d tablestore.Draft) (c tablestore.Co
 		wanted.Closed = append(wanted.Closed, object.CommitSegment{CID: ident.SumDagCBOR(closed.Descriptor), Descriptor: closed.Descriptor, Nodes: closed.Nodes})
 	}
 	err = v.adding(ctx, func(s *vault.Session) error {
+		wanted.Settings, _, _ = resume.Book{Home: v.cfg.Home, Vault: v.cfg.Name}.Travelling() // doctor names what cannot be read
 		l, err := s.CommitBuckets(ctx, wanted)
 		if err != nil {
 			return err

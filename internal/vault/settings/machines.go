@@ -15,7 +15,7 @@ import (
 // Machine is what a vault knows of the work of one device. Whoever had the device's key may have written all of it.
 type Machine struct {
 	// Device made the snapshots. After a move, it is a device of the earlier vault.
-	Device  ident.PublicKey
+	Device  ident.PublicKey `json:",omitzero"`
 	Host    string
 	Last    time.Time // of its newest snapshot or bucket commit
 	Changed time.Time // since when its settings have been these; zero if it is Drafted

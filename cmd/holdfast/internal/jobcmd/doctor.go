@@ -37,6 +37,9 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			e := &examination{a: a, home: h}
+			if files, err := FindJobs(c); err == nil { // the check of the jobs reports that
+				e.config = files.Config
+			}
 			e.vaults(c.Context())
 			e.kits(c.Context())
 			e.fuse()
@@ -53,11 +56,12 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 
 // examination prints findings as they are made.
 type examination struct {
-	a     *cli.App
-	home  local.Home
-	vault string // that is being checked
-	alone bool   // it has only this machine's store
-	found []vaultFinding
+	a      *cli.App
+	home   local.Home
+	config string // holdfast.toml
+	vault  string // that is being checked
+	alone  bool   // it has only this machine's store
+	found  []vaultFinding
 }
 
 type vaultFinding struct {

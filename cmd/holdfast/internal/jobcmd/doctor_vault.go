@@ -48,6 +48,7 @@ func (e *examination) vaults(ctx context.Context) {
 		}
 		access.HintsAbout(e.a, p)
 		e.keys()
+		e.travelling(e.config)
 		e.cache(e.home.CacheDir(p.Vault))
 		err = e.network(ctx)
 		store := situation.OfProfile(e.home, e.vault)

@@ -50,6 +50,9 @@ func (s *session) changeStep(ctx context.Context, name string) error {
 		return err
 	}
 	flags, effects := s.changesFor(found[0])
+	if len(flags) == 0 && slices.Contains(s.resumed, name) {
+		return nil
+	}
 	if len(flags) == 0 {
 		s.step("job", statePresent, "Job %s stays as it is in %s.", name, s.draft.File)
 		return nil

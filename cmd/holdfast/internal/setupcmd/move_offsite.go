@@ -181,7 +181,10 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 		add("join_device", "Each other machine that used the old vault must join the new one:", "holdfast vault join --phrase-file NEW-KIT")
 	}
 	if r.Behind.Past && !m.move.HasOld() {
-		add("new_keys", "The access keys of the buckets were not in the copy. Make new ones:", "holdfast s3 key add NAME")
+		add("new_keys", "The secrets of the buckets' access keys were not in the copy. Make new keys:", "holdfast s3 key add NAME")
+	}
+	if pending, _ := m.lostBook().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
+		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")
 	}
 	if !m.ofSetup && !destination.Any(m.home, m.name) { // setup offers one itself
 		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))

@@ -68,17 +68,21 @@ func (f offsiteFlags) isAmong(known []destination.Record) bool {
 
 // addOffsite runs holdfast offsite add, which asks its own questions.
 func (s *session) addOffsite(ctx context.Context, more ...string) error {
+	return s.addCopy(ctx, s.offsite, more...)
+}
+
+func (s *session) addCopy(ctx context.Context, wanted offsiteFlags, more ...string) error {
 	args := append([]string{"offsite", "add", "--vault", s.name}, more...)
-	if s.offsite.keyFile != "" {
-		args = append(args, "--key-file", s.offsite.keyFile)
+	if wanted.keyFile != "" {
+		args = append(args, "--key-file", wanted.keyFile)
 	}
-	if s.offsite.noLocks {
+	if wanted.noLocks {
 		args = append(args, "--no-locks")
 	}
 	if s.yes {
 		args = append(args, "--yes")
 	}
-	args = append(args, "--", s.offsite.address)
+	args = append(args, "--", wanted.address)
 	a := s.Inner(s.In, args, false)
 	root := s.Tree(a)
 	a.JSON, a.Quiet = s.JSON, s.Quiet

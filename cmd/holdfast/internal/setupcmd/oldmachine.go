@@ -87,6 +87,9 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 	if err == nil {
 		err = vaultcmd.Revoke(ctx, s.App, v, s.words.Entropy, d.Grant.Device.String(), s.yes)
 	}
+	if err == nil || d.Revoked {
+		s.revoked = append(s.revoked, d.Grant.Device)
+	}
 	switch {
 	case err == nil:
 		s.step("old_machine", stateDone, "The machine %s is revoked. Its backups stay, and it cannot read new ones.", machineText(d))

@@ -20,6 +20,7 @@ import (
 	"holdfast/internal/node/ownstore"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/resume"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 	"holdfast/vault/history"
@@ -51,15 +52,16 @@ type plan struct {
 	people   []guardian.Public
 	pages    paper.Language
 
-	start   start
-	carried bool          // this run has filled the vault from an off-site copy
-	own     ownstore.Plan // zero unless the vault is in a store on this machine
-	dead    seats.Layout  // the store that --start-over gives up
-	written setup.Written
-	words   *local.Kit   // nil if the kit is not at hand
-	first   ident.Signed // the charter of an unfinished vault
-	offer   setup.Offer
-	chosen  []setup.Operator
+	start     start
+	carried   bool          // this run has filled the vault from an off-site copy
+	wasReader bool          // a recovery has let this machine read the vault
+	own       ownstore.Plan // zero unless the vault is in a store on this machine
+	dead      seats.Layout  // the store that --start-over gives up
+	written   setup.Written
+	words     *local.Kit   // nil if the kit is not at hand
+	first     ident.Signed // the charter of an unfinished vault
+	offer     setup.Offer
+	chosen    []setup.Operator
 }
 
 // read checks the paths, the flags and the files that they name. It asks no node.
@@ -204,7 +206,7 @@ func (s *session) useProfile(names []string) error {
 	if s.start, s.name = startExisting, name; err != nil || g.Rights.CanAppend() {
 		return err
 	}
-	if s.start = startKit; s.words == nil {
+	if s.start, s.wasReader = startKit, true; s.words == nil {
 		return exit.WithHint(fmt.Errorf("this machine may only read vault %s, as after a recovery", name), exit.Usage, "add --phrase-file KIT to go on backing up into it; if the kit is lost, holdfast vault move carries everything into a new vault")
 	}
 	return nil
@@ -237,12 +239,13 @@ func (s *session) jobsOfVault() []jobs.Job {
 func (s *session) findJobs() (err error) {
 	var rest []string
 	s.jobNames, rest = setup.Split(s.jobsOfVault(), s.sources.Paths)
-	if s.startOver {
+	if s.startOver || s.recalls && len(s.sources.Paths) == 0 {
 		s.jobNames = nil
 		for _, j := range s.jobsOfVault() {
 			s.jobNames = append(s.jobNames, j.Name)
 		}
 	}
+	s.jobNames = resume.Union(s.jobNames, s.resumed)
 	s.unlisted, err = setup.SourcesOf(rest, s.ownFolders())
 	for _, file := range s.kitsHere() {
 		s.unlisted = s.unlisted.WithoutKitOnOtherDisk(file)

@@ -86,7 +86,11 @@ func (s *session) decide(ctx context.Context) error {
 	if s.start == startNew && s.onStore() {
 		steps = []func(context.Context) error{s.showStore, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
 	}
-	for _, settle := range append(steps, s.settleDumps) {
+	steps = append(steps, s.settleDumps)
+	if s.mayResume() { // the lost machine's settings may answer these
+		steps, s.deferred = steps[:1], steps[1:]
+	}
+	for _, settle := range steps {
 		if err := settle(ctx); err != nil {
 			return err
 		}
@@ -100,7 +104,7 @@ func (s *session) checkAnswerable() error {
 	for _, q := range s.openQuestions() {
 		missing = append(missing, q.Flags)
 	}
-	takesDefaults := s.yes || s.timers.Dry
+	takesDefaults := s.yes || s.timers.Dry || s.reviewedFile != ""
 	if len(missing) == 0 || takesDefaults || s.asks(true) {
 		return nil
 	}

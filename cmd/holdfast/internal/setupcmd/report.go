@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/exit"
@@ -83,7 +84,7 @@ func (s *session) conclude(err error) error {
 		})
 		return err
 	}
-	if err == nil {
+	if err == nil && !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == todoNotResumed }) {
 		s.say("\nSetup is complete. To check on your backups: holdfast status")
 	} else {
 		s.say("\nSetup is NOT complete.")

@@ -20,6 +20,7 @@ import (
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/notify"
 	"holdfast/internal/vault/longpast"
+	"holdfast/internal/vault/resume"
 	"holdfast/vault/local"
 )
 
@@ -27,20 +28,21 @@ const defaultSchedule = "daily 03:30"
 
 // flags are the flags of setup. An answer to a question replaces its flag's default.
 type flags struct {
-	store                                      thisstore.Folders
-	name, kit, phrase, language, schedule      string
-	bootstrap, operators, guardians, revoke    []string
-	exclude, leave, skip                       []string
-	threshold                                  int
-	times                                      [len(waitingTimes)]string
-	strictLimit                                time.Duration
-	churn                                      bool // only for a gateway
-	pastFlags                                  vaultcmd.LongPastFlags
-	offsite                                    offsiteFlags
-	from                                       fromcopy.Flags
-	pastPreset                                 longpast.Rule // applies where pastFlags say nothing
-	tell                                       notify.Config
-	timers                                     unattended.Flags // with --dry-run
+	store                                   thisstore.Folders
+	name, kit, phrase, language, schedule   string
+	bootstrap, operators, guardians, revoke []string
+	exclude, leave, skip                    []string
+	threshold                               int
+	times                                   [len(waitingTimes)]string
+	strictLimit                             time.Duration
+	churn                                   bool // only for a gateway
+	pastFlags                               vaultcmd.LongPastFlags
+	offsite                                 offsiteFlags
+	from                                    fromcopy.Flags
+	pastPreset                              longpast.Rule // applies where pastFlags say nothing
+	tell                                    notify.Config
+	timers                                  unattended.Flags // with --dry-run
+	resumeFlags
 	yes, few, startOver                        bool
 	noGuardians, noSchedule, noNotify, noDumps bool
 }
@@ -65,7 +67,8 @@ func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
 		Args: func(c *cobra.Command, paths []string) error {
-			if f.startOver { // the jobs name the paths
+			h, homeless := cli.Home()
+			if f.startOver || f.phrase != "" || f.from.Address != "" || f.isAnswering() || homeless == nil && resume.Any(h) { // the jobs name the paths
 				return nil
 			}
 			return needsPaths(c, paths)
@@ -78,6 +81,9 @@ func Command(a *cli.App) *cobra.Command {
 			"With --phrase-file, a recovered or new machine goes on backing up into the kit's vault, and\n" +
 			"setup offers to revoke the old one. With --from-offsite it first makes a new vault with a new kit\n" +
 			"from an off-site copy, as holdfast vault move does.\n\n" +
+			"After a recovery it needs no PATH. It shows the lost machine's jobs, alarm routes, off-site copies and\n" +
+			"access keys, and asks about each. --yes accepts none of them: it writes a file that you review,\n" +
+			"and then pass with --resume.\n\n" +
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
@@ -113,6 +119,8 @@ func (f *flags) define(c *cobra.Command) {
 	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+": ")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
+	f.defineResume(fl)
+	fl.Lookup("as-of").Usage = "offer the lost machine's settings of this `time`, such as 3d; with --" + fromOffsiteFlag + ", leave out all later uploads"
 	fl.BoolVar(&f.noDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
 	f.schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
@@ -143,6 +151,7 @@ type session struct {
 	cmd *cobra.Command
 	plan
 	report
+	resumption
 }
 
 func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }
@@ -157,6 +166,10 @@ func (s *session) lock(ctx context.Context) (unlock func(), err error) {
 }
 
 func (s *session) run(ctx context.Context, paths []string) error {
+	s.recalls = true
+	if err := s.readResumeFlags(); err != nil {
+		return err
+	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {
 		return err
 	}
@@ -165,6 +178,9 @@ func (s *session) run(ctx context.Context, paths []string) error {
 	}
 	if err := s.findVault(ctx); err != nil {
 		return err
+	}
+	if s.start == startNew && !s.startOver && len(paths) == 0 {
+		return needsPaths(s.cmd, paths)
 	}
 	if err := s.decide(ctx); err != nil {
 		return err
@@ -188,6 +204,7 @@ func (s *session) run(ctx context.Context, paths []string) error {
 	s.noteMissed(wanted)
 	s.tellGuardians(ctx)
 	err = s.laterSteps(ctx)
+	s.nameNotResumed()
 	if ctx.Err() != nil {
 		err = exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "the vault exists; run the same command again, and it does what is missing")}
 	}

@@ -30,6 +30,9 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if err := s.findJobs(); err != nil {
 		return err
 	}
+	if err := s.resumeAndAsk(ctx); err != nil {
+		return err
+	}
 	if err := s.asScheduled(func() error { return s.notifyStep(ctx) }); err != nil {
 		return err
 	}
@@ -43,12 +46,18 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if len(s.jobNames) == 0 { // Select has returned the jobs of other vaults
+		all = nil
+	}
 	book := jobs.OpenBook(s.home.Dir)
 	timed := s.scheduleStep(ctx, book, all)
 	err = s.backupStep(ctx, book, all)
 	s.succeedStep(ctx)
-	if s.saved {
+	err = errors.Join(err, s.resumeCopies(ctx))
+	if s.saved && len(all) > 0 {
 		s.drillStep(ctx, timed)
+	}
+	if s.saved {
 		s.offsiteStep(ctx)
 	}
 	s.nameOtherServers()
@@ -163,7 +172,15 @@ func (s *session) jobStep(ctx context.Context) error {
 	if !s.needsJob() {
 		return nil
 	}
-	j := s.newJob()
+	for _, j := range s.groupAsBefore(s.newJob()) {
+		if err := s.addJob(j); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *session) addJob(j jobs.NewJob) error {
 	if err := s.save(s.draft.WithJob(j)); err != nil {
 		return err
 	}
@@ -213,7 +230,8 @@ func (s *session) backupStep(ctx context.Context, book jobs.Book, all []jobs.Job
 	s.saved = true
 	for _, j := range all {
 		state, _ := book.State(j.Name, s.Clock())
-		if !state.Succeeded.IsZero() && state.Error == "" && state.Vault == s.id.String() && s.start == startExisting && !s.carried {
+		hasSucceeded := !state.Succeeded.IsZero() && state.Error == "" && state.Vault == s.id.String()
+		if hasSucceeded && s.start == startExisting && !s.carried && !slices.Contains(s.resumed, j.Name) {
 			s.step("backup", statePresent, "Job %s has made its first backup.", j.Name)
 			continue
 		}

@@ -118,6 +118,7 @@ func (s *session) openSteps(ctx context.Context) error {
 		s.warnOfLateTimes(v.Charter())
 	}
 	s.oldMachineStep(ctx, v)
+	s.recallStep(ctx, v)
 	s.guardStep(ctx, v)
 	s.charter = v.Charter()
 	return nil

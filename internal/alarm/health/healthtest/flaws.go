@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/resume"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/holders"
@@ -154,6 +155,9 @@ func Notes() []Flaw {
 		{health.WeakRelays, "relay = true", func(f *health.Facts) { f.Status.Reach.Cost = 1 }},
 		{health.DumpMissing, "running in /srv/db without a dump", func(f *health.Facts) {
 			f.Jobs[0].Undumped = []jobs.Server{{Product: "MySQL", Dir: "/srv/db", SetupPath: "/srv"}}
+		}},
+		{health.NotResumed, "not resumed from web1: job orders", func(f *health.Facts) {
+			f.NotResumed = []resume.Pending{{Machine: "web1", Items: []resume.Item{{ID: "job:orders", Title: "job orders"}}}}
 		}},
 		{health.NarrowSpread, "spread too narrowly", func(f *health.Facts) { f.Status.LawCount = 1 }},
 		{health.ChangeDue, health.HintFollow, func(f *health.Facts) {

@@ -67,6 +67,9 @@ func (m *Move) Pass(ctx context.Context) error {
 	if err := errors.Join(err, m.save(), m.Home.SetAside(m.Target(), m.Stage != Moved)); err != nil {
 		return err
 	}
+	if err := m.noteSettings(ctx, from); err != nil {
+		return err
+	}
 	p := pass{Move: m, from: from, result: m.newResult(from)}
 	for _, step := range []func(context.Context) error{p.carrySnapshots, p.carryBuckets, p.readBack} {
 		if err := step(ctx); err != nil {

@@ -98,6 +98,9 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		job, folder, _ := strings.Cut(c.Key, "/")
 		dismiss := "holdfast config change " + job + " --without-dump " + shell.Quote(folder)
 		return []concern{{still, say("dump_missing", "folder", folder), say("next_dump", "command", dismiss), "", nil}}
+	case health.NotResumed:
+		machine, items, _ := strings.Cut(c.Key, "/")
+		return []concern{{still, say("not_resumed", "machine", machine, "items", items), say("next_resume", "command", c.Next), "", nil}}
 	case health.NarrowSpread:
 		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/network/invitation"
 	"holdfast/ledger"
 )
@@ -124,5 +125,8 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 		return report{concern: result}, nil
 	}
 	o.forgetVault(o.Vault)
+	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(health.NotResumed) }) {
+		return report{concern: concern{Tone: watch, Text: say("setup_not_resumed")}, Body: todoView{Todo: end.Todo}}, nil
+	}
 	return report{concern: concern{Tone: good, Text: say("setup_done")}, Body: todoView{Todo: end.Todo}}, nil
 }
