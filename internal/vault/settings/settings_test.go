@@ -120,8 +120,7 @@ func FuzzDecode(f *testing.F) {
 	for _, item := range []string{"\x05", "\x40", "\x61x", "\x80", "\xa0"} {
 		f.Add([]byte(item))
 	}
-	key, err := ident.GenerateKey()
-	must(f, err)
+	key := ident.NewPrivateKey([ident.SeedSize]byte{1})
 	vault := ident.SumDagCBOR(nil)
 	f.Fuzz(func(t *testing.T, p []byte) {
 		for _, item := range [][]byte{p, wire.MustEncode(envelope{V: version, Deflate: deflate(p)})} {
@@ -147,9 +146,7 @@ func FuzzDecode(f *testing.F) {
 func TestMachines(t *testing.T) {
 	var keys [3]ident.PublicKey
 	for i := range keys {
-		key, err := ident.GenerateKey()
-		must(t, err)
-		keys[i] = key.Public()
+		keys[i] = ident.NewPrivateKey([ident.SeedSize]byte{byte(i + 1)}).Public()
 	}
 	var all []catalog.Snapshot
 	add := func(device int, item snapshot.Settings) *snapshot.Snapshot {
