@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"holdfast/internal/accesskeys"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -59,7 +60,7 @@ func TestNoSecretTravelsUnasked(t *testing.T) {
 		`"pg_dumpall", "--dbname=postgres://u:%s@db"`, `"pg_dumpall", "--host=/run password=%s"`, `"mysqldump", "--all-databases", "-p%s"`,
 		`"env", "PW=%s", "pg_dumpall"`, `"runuser", "-u", "pg", "--", "pg_dumpall", "%s"`, `"sh", "-c", "%s"`,
 	}
-	r := rand.New(rand.NewPCG(82, 1))
+	r := rand.New(rand.NewPCG(seeded.Seed(t), 1))
 	one := func(of []string) string { return fmt.Sprintf(of[r.IntN(len(of))], secret) }
 	for range 60 {
 		text := fmt.Sprintf("[notify]\nexec = %q\nwebhook = %q\n", one(lines), one(urls))
@@ -89,7 +90,7 @@ func TestGeneratedDumpsTravelWhole(t *testing.T) {
 }
 
 func TestWhatDoesNotFitIsCounted(t *testing.T) {
-	s, r := Settings{Jobs: []Job{{Name: "shop", Keys: Keys{}.With("paths", "/srv")}}}, rand.New(rand.NewPCG(82, 2))
+	s, r := Settings{Jobs: []Job{{Name: "shop", Keys: Keys{}.With("paths", "/srv")}}}, rand.New(rand.NewPCG(seeded.Seed(t), 2))
 	for range 5000 {
 		s.AccessKeys = append(s.AccessKeys, AccessKey{Name: fmt.Sprint(r.Uint64())})
 	}
