@@ -22,6 +22,9 @@ import (
 
 // copyTree copies a stopped node's folder or a volume, in place of an unfinished copy. All is on the disk when it returns.
 func (e *edit) copyTree(ctx context.Context, from, to string) error {
+	if _, err := os.Stat(from); err != nil { // its disk has gone, so an earlier copy may have the last of some shards
+		return err
+	}
 	size, err := sizeOf(from)
 	if err != nil {
 		return err

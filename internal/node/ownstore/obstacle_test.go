@@ -105,3 +105,13 @@ func TestOnlyShardsAreCopiedPastBadSectors(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierCopyStaysIfItsSourceHasGone(t *testing.T) {
+	earlier := t.TempDir()
+	shard := filepath.Join(earlier, "shard")
+	must(t, os.WriteFile(shard, []byte("the last one"), 0o600))
+	err := new(edit).copyTree(t.Context(), filepath.Join(t.TempDir(), "unplugged"), earlier)
+	if !errors.Is(err, os.ErrNotExist) || !exists(shard) {
+		t.Errorf("the earlier copy stays: %v; the error: %v", exists(shard), err)
+	}
+}
