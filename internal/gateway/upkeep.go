@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"holdfast/internal/bucket/table"
@@ -71,6 +72,14 @@ func (g *Gateway) inOwnStore() bool {
 		return true
 	}
 	return situation.OfProfile(g.cfg.Home, g.cfg.Name).Alone
+}
+
+// withLargerDisks is situation.Store.WithLargerDisks. It looks at the disks only for advice to add one.
+func (g *Gateway) withLargerDisks(advice string) string {
+	if !strings.Contains(advice, situation.AddDisk) {
+		return advice
+	}
+	return situation.OfProfile(g.cfg.Home, g.cfg.Name).WithLargerDisks(advice)
 }
 
 const (

@@ -10,10 +10,15 @@ import (
 
 // This file holds what a lone owner reads in place of operators and their shards. Kinds, keys and waits stay.
 
+const hintNewestDisks = "plug in the newest disks, and not older copies of them"
+
 // StepText words a step for this vault.
 func (f Facts) StepText(s status.Step) string {
 	if len(s.Folders) > 0 && f.Store.HasFault() {
 		return f.Store.Next()
+	}
+	if f.Store.Elsewhere {
+		return stepElsewhere(s)
 	}
 	if !f.Store.Alone {
 		return StepText(s)
@@ -29,11 +34,22 @@ func (f Facts) StepText(s status.Step) string {
 		}
 		return f.Store.MakeRoom()
 	case status.StepAskOperators:
-		return "plug in the newest disks, and not older copies of them"
+		return hintNewestDisks
 	case status.StepRenewVotes, status.StepMove:
 		if remade := f.Store.Holding(f.lostVoters()...).Paths(); len(remade) > 0 {
 			return situation.Replace(remade[0], remade[0])
 		}
+	}
+	return StepText(s)
+}
+
+// stepElsewhere words a step for a second machine of a lone owner. He has no operators to ask.
+func stepElsewhere(s status.Step) string {
+	switch s.Kind {
+	case status.StepMakeRoom, status.StepMoreSpace:
+		return "make room on the store's machine; holdfast status there says how"
+	case status.StepAskOperators:
+		return "on the store's machine, " + hintNewestDisks
 	}
 	return StepText(s)
 }

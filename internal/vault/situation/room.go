@@ -24,6 +24,14 @@ func (s Store) WithLargerDisks(advice string) string {
 	return advice
 }
 
+// Cramped returns the folders that need larger disks; nil if one more disk would give room.
+func (s Store) Cramped() (paths []string) {
+	for _, f := range seating.Measure(s.layout).Cramped() {
+		paths = append(paths, f.Path)
+	}
+	return paths
+}
+
 // LargerDisks names the replacements that a store needs for more room; empty if one more disk would do.
 func LargerDisks(s seating.Store) string {
 	var commands []string

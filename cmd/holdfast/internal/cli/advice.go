@@ -87,7 +87,7 @@ func (a *App) byHoldings(c *cobra.Command, err error) error {
 	case e.Exit == exit.Below && !someAreSilent(s):
 		if _, step, ok := statusAnew(c.Context(), s); ok && step.Kind == status.StepMakeRoom {
 			text := e.Message + prose.Mark(len(step.Full) > 0, ": the disk with "+prose.Some(step.Full)+" is full")
-			return exit.WithHint(FolderError{text, err}, exit.Below, health.StepText(step))
+			return exit.WithHint(FolderError{text, err}, exit.Below, health.Facts{Store: a.Situation()}.StepText(step))
 		}
 	}
 	return err

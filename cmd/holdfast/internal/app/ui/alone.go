@@ -6,6 +6,9 @@ import (
 
 // inOwnWords gives a lone owner the sentences about his folders, in place of those about operators and his connection.
 func inOwnWords(c concern, store situation.Store) concern {
+	if store.Elsewhere {
+		return onSecondMachine(c)
+	}
 	if !store.Alone {
 		return c
 	}
@@ -21,7 +24,9 @@ func inOwnWords(c concern, store situation.Store) concern {
 	case "next_unreachable", "next_refused", "next_bring_back", "next_replace", "next_retry", "next_unseen", "next_plug_in", "next_ask_operators":
 		c.Next, c.Buttons = nextForFolders(store), nil
 	case "next_more_space":
-		c.Next = say("own_more_space")
+		c.Next = orLargerDisks(say("own_more_space"), store.Cramped())
+	case "space_next":
+		c.Next = orLargerDisks(c.Next, store.Cramped())
 	case "next_wait":
 		if c.Next = say("own_wait"); store.HasFault() {
 			c.Next = nextForFolders(store)
@@ -32,6 +37,23 @@ func inOwnWords(c concern, store situation.Store) concern {
 		c.Next.Key = "own_next_checking"
 	}
 	return c
+}
+
+// onSecondMachine sends a lone owner to the machine that has his store, since he has no operators to ask.
+func onSecondMachine(c concern) concern {
+	switch c.Next.Key {
+	case "next_more_space", "next_make_room", "next_ask_operators":
+		c.Next, c.Buttons = say("own_elsewhere"), nil
+	}
+	return c
+}
+
+// orLargerDisks replaces the advice to add a disk, if that would give no room.
+func orLargerDisks(addDisk phrase, cramped []string) phrase {
+	if len(cramped) == 0 {
+		return addDisk
+	}
+	return say("own_larger_disks", "folders", cramped)
 }
 
 // nextForFolders is situation.Store.Next in the page's languages.

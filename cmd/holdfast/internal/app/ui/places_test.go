@@ -59,6 +59,19 @@ func TestALoneOwnerReadsOfHisFolders(t *testing.T) {
 	}
 }
 
+func TestAFullStoreGetsAStepThatHelps(t *testing.T) {
+	full := concern{Next: say("next_more_space")}
+	for want, got := range map[string]phrase{
+		"own_elsewhere":    inOwnWords(full, situation.Store{Elsewhere: true}).Next,
+		"own_more_space":   inOwnWords(full, situation.Store{Alone: true}).Next,
+		"own_larger_disks": orLargerDisks(say("space_next"), []string{"/mnt/a", "/mnt/b"}),
+	} {
+		if got.Key != want {
+			t.Errorf("%s in the place of %s", got.Key, want)
+		}
+	}
+}
+
 func TestAnImaginedLossCountsTheCopy(t *testing.T) {
 	for want, left := range map[string]*holdings.Copy{"loss_lost": nil, "loss_only_copy": {}, "loss_copy_lacks": {Behind: true}} {
 		if got := lossConcern(overview.Loss{Verdict: status.VerdictLost, Broken: 1, Copy: left}, []string{"a"}); got.Text.Key != want {
