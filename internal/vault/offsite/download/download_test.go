@@ -174,6 +174,7 @@ func TestDownload(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	h := newHistory(t)
 	t.Run("junk changes nothing", h.junkChangesNothing)
+	t.Run("junk that cannot be read", h.unreadableJunk)
 	t.Run("as of a time", h.asOfATime)
 	t.Run("as of a time, with times that have moved", h.movedTimes)
 	t.Run("resumes", h.resumes)
@@ -199,6 +200,21 @@ func (h history) junkChangesNothing(t *testing.T) {
 		attack(b, slices.Sorted(maps.Keys(h.second)))
 		h.wantDownload(t, b, t.TempDir(), time.Time{}, h.second)
 	}
+}
+
+// unreadableJunk has versions that an intruder has encrypted with a key of his own.
+func (h history) unreadableJunk(t *testing.T) {
+	b := h.bucket(t, nil)
+	junk := layout.Object{Kind: layout.Shard, ID: ident.SumDagCBOR([]byte("junk")), Spare: true}.Name(h.kit.Vault)
+	b.put(junk, []byte("one"))
+	b.put(junk, []byte("two"))
+	b.Before = func(r remotetest.Request, name string) error {
+		if r == remotetest.Get && name == junk {
+			return remote.ErrRefused
+		}
+		return nil
+	}
+	h.wantDownload(t, b, t.TempDir(), time.Time{}, h.second)
 }
 
 // movedTimes lists all but the newest entry as later than it was, as Ceph 16 does after a renewal and a delete marker.

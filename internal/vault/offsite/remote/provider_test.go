@@ -297,3 +297,22 @@ func TestTwins(t *testing.T) {
 		t.Errorf("during an outage: %v", err)
 	}
 }
+
+func TestUnreadableOverwriteIsNoTwin(t *testing.T) {
+	m := remotetest.NewMemory(time.Now)
+	kept, err := m.Put(t.Context(), "kept", []byte("one"), time.Time{})
+	must(t, err)
+	added := remote.Version{Name: "added", Size: kept.Size, ETag: "other"}
+	for refusal, want := range map[error]error{remote.ErrRefused: nil, remote.ErrAnswer: nil, remote.ErrAway: remote.ErrAway} {
+		m.Before = func(_ remotetest.Request, name string) error {
+			if name == added.Name {
+				return refusal
+			}
+			return nil
+		}
+		twins := remote.Twins{Store: m}
+		if same, err := twins.Are(t.Context(), kept, added); same || !errors.Is(err, want) {
+			t.Errorf("%v: %t, %v", refusal, same, err)
+		}
+	}
+}

@@ -47,6 +47,9 @@ func (t *Twins) compare(ctx context.Context, a, b Version) (bool, error) {
 	}
 	defer first.Close()
 	second, err := t.Store.Get(ctx, b, 0, ToEnd)
+	if isAny(err, ErrRefused, ErrAnswer) { // a repeated upload is as readable as the first; an intruder may encrypt with his own key
+		return false, nil
+	}
 	if err != nil {
 		return false, err
 	}
