@@ -16,7 +16,12 @@ import (
 // This file holds the rules of a copy that falls behind, as on a full disk.
 
 // IsFull reports whether a run has failed for lack of room at the destination.
-func IsFull(err error) bool { return diskspace.IsFull(err) && !errors.Is(err, ErrVault) }
+func IsFull(err error) bool {
+	return diskspace.IsFull(err) && !errors.Is(err, ErrVault) && !errors.Is(err, errUnsaved)
+}
+
+// errUnsaved marks a failure of this machine's own disk, which says nothing of the room on another one.
+var errUnsaved = errors.New("note the state of the copy on this machine")
 
 // storeReleases stores them ahead of the entries that do not fit. Where not even they fit, it deletes the parity of
 // released shards until they do. Spared are the segments whose parity stays.

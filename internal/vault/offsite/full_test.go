@@ -118,6 +118,24 @@ func TestFullDiskGetsItsRoomBack(t *testing.T) {
 	}
 }
 
+func TestFullHomeIsNoFullCopy(t *testing.T) {
+	w := newWorld(t, 1, false)
+	old := w.backupOf(0)
+	w.backupOf(0)
+	w.mustRun(Weekly)
+	w.forget(old)
+	w.backupOf(0)
+	before, m := len(w.versions("")), w.after(trashTime).mirror()
+	m.persist = func(destination.Record, *inventory) error { return syscall.ENOSPC }
+	err := m.update(t.Context(), Weekly)
+	if !errors.Is(err, syscall.ENOSPC) || IsFull(err) || m.record.Full {
+		t.Errorf("%v, %+v", err, m.record.Copy)
+	}
+	if left := len(w.versions("")); left != before {
+		t.Errorf("%d of %d objects are left", left, before)
+	}
+}
+
 // dropSpares leaves the copy and its inventory as a release without spares does.
 func (w *world) dropSpares() {
 	for _, v := range w.versions("spare/") {

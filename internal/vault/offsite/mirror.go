@@ -145,8 +145,11 @@ func (m *mirror) change(do func()) error {
 
 func (m *mirror) save() error {
 	m.summarize()
-	if err := m.persist(m.record, m.inv); err != nil {
-		return fmt.Errorf("note the state of the copy on this machine: %w", err)
+	switch err := m.persist(m.record, m.inv); {
+	case err != nil && m.record.SameDisk: // a lack of room is then the copy's too
+		return fmt.Errorf("%s: %w", errUnsaved.Error(), err)
+	case err != nil:
+		return fmt.Errorf("%w: %w", errUnsaved, err)
 	}
 	m.saved = m.now()
 	return nil
