@@ -37,16 +37,19 @@ func Recall(c Config, r destination.Record) Recollection {
 	return found
 }
 
-// Has says whether the copy has the k data rows of a segment.
+// Has says whether the copy has the k data rows of a segment. A row that its spare may mend is unknown, until a run has tried.
 func (r Recollection) Has(segment ident.CID, k int) holdings.Knowledge {
 	if r.inv == nil || slices.Contains(r.record.Healing.BeyondIDs, segment) {
 		return holdings.Gone
 	}
 	worst := holdings.Remembered
 	for row := range k {
-		switch it := r.inv.items[layout.Object{Kind: layout.Shard, ID: segment, Number: row}]; {
+		shard := layout.Object{Kind: layout.Shard, ID: segment, Number: row}
+		it := r.inv.items[shard]
+		mayBeMended := r.inv.items[shard.AsSpare()].condition() > damaged
+		switch {
 		case it != nil && it.Kept != nil:
-		case !r.inv.Listed, it != nil && slices.ContainsFunc(it.Others, func(v version) bool { return !v.Marker && !v.Bad }):
+		case !r.inv.Listed, it.condition() == waiting, mayBeMended:
 			worst = holdings.Unknown
 		default:
 			return holdings.Gone

@@ -1,0 +1,33 @@
+//go:build slow
+
+package offsite
+
+import (
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite/layout"
+)
+
+func TestARowThatItsSpareMayMendIsNotGone(t *testing.T) {
+	var segment ident.CID
+	row := layout.Object{Kind: layout.Shard, ID: segment}
+	sound, bad := &item{Kept: &version{}}, &item{Others: []version{{Bad: true}}}
+	for name, c := range map[string]struct {
+		row, spare *item
+		want       holdings.Knowledge
+	}{
+		"sound":                 {sound, nil, holdings.Remembered},
+		"damaged, with a spare": {bad, sound, holdings.Unknown},
+		"absent, with a spare":  {nil, sound, holdings.Unknown},
+		"damaged, without one":  {bad, nil, holdings.Gone},
+		"both damaged":          {bad, bad, holdings.Gone},
+	} {
+		r := Recollection{inv: &inventory{items: map[layout.Object]*item{row: c.row, row.AsSpare(): c.spare}}}
+		r.inv.Listed = true
+		if got := r.Has(segment, 1); got != c.want {
+			t.Errorf("%s: %v, and not %v", name, got, c.want)
+		}
+	}
+}
