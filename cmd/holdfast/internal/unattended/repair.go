@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,10 +48,29 @@ func repairOf(u timer.Unit, faults []timer.Fault, program string) Repair {
 	}
 	cannotStart := has(timer.ProgramGone, timer.ProgramBarred, timer.StartFailed)
 	r := Repair{Unit: u, Next: u.Program, Broken: cannotStart || has(timer.TurnedOff) || u.Service && has(timer.Unlisted)}
-	if cannotStart || supersedes(program, u.Program) {
+	mayHaveAccount := !u.User && strings.HasPrefix(u.Name, timeralarm.NodeUnits)
+	mayBeBarred := mayHaveAccount && !isPublic(program)
+	if cannotStart || !mayBeBarred && supersedes(program, u.Program) {
 		r.Next = program
 	}
 	return r
+}
+
+// isPublic reports whether every account can start a program, even in a service that may not see the home folders.
+func isPublic(program string) bool {
+	file, err := filepath.EvalSymlinks(program)
+	if err != nil {
+		return false
+	}
+	for _, path := range []string{program, file} {
+		for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+			info, err := os.Stat(path)
+			if err != nil || info.Mode()&0o005 == 0 || path == "/home" || path == "/root" {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // Apply carries a repair out.
