@@ -32,7 +32,7 @@ type advice struct {
 // allAdvice is in the order in which the owner tries it: what is harmless comes first.
 func allAdvice() []advice {
 	return []advice{
-		{`plug in|mount the disk|bring back|at the provider|when more (nodes|operators)`, (*world).bringBack},
+		{`plug in|mount the disk|bring back|at the provider|gone for good|when more (nodes|operators)`, (*world).bringBack},
 		{`read-only`, (*world).remount},
 		{`delete other files|make room there|free space there|for more space`, (*world).deleteFilms},
 		{`while it rebuilds|time to repair`, (*world).wait},
@@ -41,6 +41,7 @@ func allAdvice() []advice {
 		{`(\S+) is in the way; move it aside, or delete it`, (*world).deleteFolder},
 		{`another path now: (holdfast store add DIR)`, (*world).typeIfMoved},
 		{`(holdfast (?:offsite (?:run|add|remove)|check|backup).*)`, (*world).typeIn},
+		{`gone for good: (holdfast vault move.*)`, (*world).typeIn},
 		{`use it (?:t?here): (holdfast store add.*)`, (*world).typeIn},
 		{`(holdfast (?:store replace|setup|vault change|vault move).*)`, (*world).typeIn},
 		{`(holdfast store add.*)`, (*world).typeIn},

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -137,8 +139,15 @@ func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) 
 	inner.Wait = m.Wait
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
-	if err != nil {
-		m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
+	if err == nil {
+		return nil
+	}
+	m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
+	if e := exit.Explain(err); strings.Contains(e.Hint, switchAnyway) { // the command that was typed has no such flag
+		again := "holdfast vault move --again --vault " + shell.Quote(name)
+		return exit.WithHint(err, e.Exit, "remove the cause that is named above, then: "+again+"; if nodes are gone for good: "+again+" "+switchAnyway)
 	}
 	return err
 }
+
+const switchAnyway = "--switch-anyway"
