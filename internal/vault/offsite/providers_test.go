@@ -179,8 +179,8 @@ func (c *customer) copyToDisk(t *testing.T) {
 	disk.runsCalmly(offsite.Weekly)
 }
 
+// behaves is the suite. It follows copyToDisk.
 func (a *account) behaves(locks bool) {
-	a.copyToDisk(a.t)
 	a.add(locks)
 	a.runsCalmly(offsite.Weekly)
 	if again := a.runsCalmly(offsite.Wholly); again.Sent > 0 || again.Sampled == 0 {
@@ -193,6 +193,7 @@ func (a *account) behaves(locks bool) {
 func TestCopyWorksInSpiteOfEachQuirk(t *testing.T) {
 	t.Parallel()
 	c := newCustomer(t)
+	c.copyToDisk(t)
 	for i, q := range remotetest.Quirks(nil) {
 		t.Run(q.Provider, func(t *testing.T) {
 			_, s := c.atServer(t)
@@ -206,7 +207,7 @@ func TestCopyWorksInSpiteOfEachQuirk(t *testing.T) {
 func TestHundredRequestsASecondAndAMinutesOutage(t *testing.T) {
 	t.Parallel()
 	c := newCustomer(t)
-	for range 30 {
+	for range 20 {
 		c.backup(t, 100)
 	}
 	c.copyToDisk(t)

@@ -71,6 +71,7 @@ func tryServer(t *testing.T, host string, key remote.Credentials) {
 	await(t, func() error { return client.MakeBucket(t.Context(), "plain", minio.MakeBucketOptions{}) })
 	must(t, client.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true}))
 	c := newCustomer(t)
+	c.copyToDisk(t)
 	for bucket, locks := range map[string]bool{"locked": true, "plain": false} {
 		storage := c.at(t, "http://"+host+"/"+bucket+"/suite", remote.Open)
 		storage.key = key

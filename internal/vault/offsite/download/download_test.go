@@ -26,6 +26,7 @@ import (
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/remote/remotetest"
+	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/offline"
 	"holdfast/vault/snapshot"
@@ -217,13 +218,21 @@ func (h history) unreadableJunk(t *testing.T) {
 	h.wantDownload(t, b, t.TempDir(), time.Time{}, h.second)
 }
 
-// movedTimes lists all but the newest entry as later than it was, as Ceph 16 does after a renewal and a delete marker.
+func isSnapshot(t *testing.T, entryFile []byte) bool {
+	l, err := ledger.ParseLink(entryFile)
+	must(t, err)
+	e, err := ledger.VerifyEntry(l.Entry)
+	must(t, err)
+	return e.Kind == ledger.KindSnapshot
+}
+
+// movedTimes lists all but the last entry of each lane as later than it was, as Ceph 16 does after a renewal and a delete marker.
 func (h history) movedTimes(t *testing.T) {
 	b := &bucket{t: t}
 	b.Memory = remotetest.NewMemory(func() time.Time { return b.now })
 	for name, content := range h.second {
 		b.now = monday.Add(30 * day)
-		if _, o, _ := layout.Parse(name); o.Kind == layout.Entry && h.first[name] == nil {
+		if _, o, _ := layout.Parse(name); o.Kind == layout.Entry && !o.Spare && (h.first[name] == nil || !isSnapshot(t, content)) {
 			b.now = monday
 		}
 		b.put(name, content)
