@@ -60,7 +60,8 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 			"is given. Without --target, run holdfast snapshots and holdfast restore next.\n\n" +
 			"It counts the vault's objects, buckets, locked versions and IPFS roots, and names the commands that\n" +
 			"restore them.",
-		Example: "  holdfast recover --phrase-file kit.txt --target /srv/restore --first '*.sql'\n  holdfast recover --pointer holdfast.example.com\n  holdfast recover --phrase-file words.txt --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n" +
+		Example: "  holdfast recover --phrase-file kit.txt --target /srv/restore --first '*.sql'\n  holdfast recover --phrase-file kit.txt --store /mnt/a --target /srv/restore\n" +
+			"  holdfast recover --pointer holdfast.example.com\n  holdfast recover --phrase-file words.txt --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n" +
 			"  holdfast recover --guardian hfinv1... --guardian hfinv1...\n  holdfast recover --share anna.txt --share ben.txt\n  holdfast recover VAULT --share anna.key --share ben.txt --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.read(); err != nil {

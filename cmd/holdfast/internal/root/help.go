@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
@@ -74,8 +75,42 @@ func firstUsage(root *cobra.Command) string {
 }
 
 // helpLines fits a command's description and usage to a width. Examples stay whole, to be copied.
+// A command with usual flags begins with its examples and those flags, and the details follow.
 func helpLines(c *cobra.Command, usage string, width int) []string {
-	lines := append(describe(cmp.Or(c.Long, c.Short), width), "")
+	description := append(describe(cmp.Or(c.Long, c.Short), width), "")
+	usual := usualFlagRows(c)
+	head, rest, found := strings.Cut(usage, c.Example+"\n\n")
+	if usual == "" || !found {
+		return append(description, usageLines(usage, width)...)
+	}
+	first := c.CommandPath() + ": " + c.Short + "\n\n" + head + c.Example + "\n\nUsual flags:\n" + usual
+	return slices.Concat(usageLines(first, width), []string{""}, description, usageLines(rest, width))
+}
+
+// usualFlags are the few flags that most people need, for the commands that have many. The first matters most.
+func usualFlags() map[string][]string {
+	return map[string][]string{
+		"holdfast setup":   {"store", "schedule", "exclude", "mail", "phrase-file", "yes"},
+		"holdfast backup":  {"exclude", "tag", "stdin-name", "dry-run"},
+		"holdfast restore": {"target", "include", "at", "verify", "dry-run"},
+		"holdfast recover": {"phrase-file", "target", "store", "offsite", "key-file", "guardian"},
+	}
+}
+
+// usualFlagRows lists a command's usual flags. It is empty for a command that has none.
+func usualFlagRows(c *cobra.Command) string {
+	usual := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
+	usual.SortFlags = false
+	for _, name := range usualFlags()[c.CommandPath()] {
+		if f := c.Flag(name); f != nil {
+			usual.AddFlag(f)
+		}
+	}
+	return usual.FlagUsages()
+}
+
+// usageLines fits all rows but the examples to a width.
+func usageLines(usage string, width int) (lines []string) {
 	inExamples := false
 	for line := range strings.SplitSeq(strings.TrimRight(usage, "\n"), "\n") {
 		if line != "" && line[0] != ' ' {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
+
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/internal/format/prose"
 )
@@ -41,6 +43,36 @@ func TestBeginnersHelp(t *testing.T) {
 		if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
 			t.Errorf("the whole help lacks %s", c.Name())
 		}
+	}
+}
+
+func TestUsualFlagsComeFirst(t *testing.T) {
+	for path, names := range usualFlags() {
+		help := helpOf(t, append(strings.Fields(path)[1:], "--help")...)
+		examples, rest, _ := strings.Cut(help, "\nUsual flags:\n")
+		usual, rest, _ := strings.Cut(rest, "\n\n")
+		description, all, _ := strings.Cut(rest, "\nFlags:\n")
+		if !strings.Contains(examples, "\nExamples:\n  "+path) || strings.Count(examples, "\n") > 23 || description == "" {
+			t.Errorf("%s does not begin with examples, before its description:\n%s", path, help)
+		}
+		row := regexp.MustCompile(`(?m)^  (?:-\w,|   ) --([\w-]+)`)
+		var shown []string
+		for _, m := range row.FindAllStringSubmatch(usual, -1) {
+			shown = append(shown, m[1])
+		}
+		if !slices.Equal(shown, names) {
+			t.Errorf("%s shows %q first, want %q", path, shown, names)
+		}
+		a, _, _ := clitest.New()
+		c, _, err := newRoot(a).Find(strings.Fields(path)[1:])
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !regexp.MustCompile(`--`+f.Name+`\b`).MatchString(all) {
+				t.Errorf("%s does not list --%s", path, f.Name)
+			}
+		})
 	}
 }
 
