@@ -30,7 +30,7 @@ import (
 	"holdfast/internal/bucket/tablestore/memvault"
 )
 
-// The benchmarks of "Many keys" in docs/reference/benchmarks.md.
+// The benchmarks of "Many keys" in docs/contributing/benchmarks.md.
 
 var mostKeys = flag.Int("many-keys", 10_000_000, "the larger table of BenchmarkManyKeys, a multiple of 100,000")
 
