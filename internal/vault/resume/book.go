@@ -87,10 +87,12 @@ func (b Book) Update(change func(*Record)) error {
 }
 
 // Remember replaces the machines of the record. What the owner has said about one stays, unless its settings differ.
+// A dump that has been stored or accepted does not wait again.
 func (b Book) Remember(found []settings.Machine) error {
 	return b.Update(func(r *Record) {
-		before := r.Machines
+		before, accepted := r.Machines, r.acceptedDumps()
 		*r = Record{Dumps: map[string]int64{}}
+		var sources []settings.Source
 		for _, m := range found {
 			l := Lost{Machine: withPatterns(m)}
 			if i := slices.IndexFunc(before, func(old Lost) bool { return old.Device == m.Device && old.Host == m.Host }); i >= 0 {
@@ -99,9 +101,25 @@ func (b Book) Remember(found []settings.Machine) error {
 				}
 			}
 			r.Machines = append(r.Machines, l)
-			r.addDumps(m.Sources)
+			sources = append(sources, m.Sources...)
+		}
+		r.addDumps(sources)
+		for _, name := range accepted {
+			delete(r.Dumps, name)
 		}
 	})
+}
+
+// acceptedDumps returns the names of the lost machines' streams that are no longer guarded.
+func (r *Record) acceptedDumps() (names []string) {
+	for _, l := range r.Machines {
+		for _, s := range l.Sources {
+			if _, waits := r.Dumps[dumpName(s.Stream)]; s.Stream != "" && !waits {
+				names = append(names, dumpName(s.Stream))
+			}
+		}
+	}
+	return names
 }
 
 // addDumps keeps the size of the newest stream of each name.

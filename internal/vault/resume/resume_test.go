@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -75,5 +76,29 @@ func TestTheFirstDumpMustNotShrink(t *testing.T) {
 		if waited, err := b.AcceptDump("db.sql"); !waited || errors.Join(err, store()) != nil {
 			t.Errorf("%+v: still guarded: %v", c, err)
 		}
+	}
+}
+
+func TestADumpIsComparedWithTheNewestAndOnlyOnce(t *testing.T) {
+	b := Book{Home: local.Home{Dir: t.TempDir()}, Vault: "shop"}
+	found := []settings.Machine{ // the last active one comes first
+		{Host: "second", Sources: []settings.Source{{Stream: "db.sql", Bytes: 9000, Time: time.Unix(200, 0)}}},
+		{Host: "first", Sources: []settings.Source{{Stream: "db.sql", Bytes: 10, Time: time.Unix(100, 0)}}},
+	}
+	store := func() error {
+		if err := b.Remember(found); err != nil {
+			t.Fatal(err)
+		}
+		r, err := b.GuardDump("db.sql", strings.NewReader(strings.Repeat("x", 100)))
+		_, failed := io.Copy(io.Discard, r)
+		return errors.Join(err, failed)
+	}
+	for range 2 {
+		if err := store(); !errors.As(err, new(SmallDumpError)) {
+			t.Fatalf("a dump of 100 bytes follows one of 9000: %v", err)
+		}
+	}
+	if _, err := b.AcceptDump("db.sql"); errors.Join(err, store()) != nil {
+		t.Errorf("an accepted dump waits again: %v", err)
 	}
 }

@@ -183,7 +183,7 @@ func (p *person) resumes(folder, invitation string, kit form) {
 	p.follow("Back up from this computer", "Lock out the old computer")
 	old := pagetest.Eval[string](p.b, `document.querySelector("[name=device]").value`)
 	p.press("#go", form{"paths": folder, "device": old, "line": invitation}, "will never again read or add a backup")
-	p.press("#confirm", kit, "Your files are backed up.")
+	p.press("#confirm", kit, "has not been resumed.") // the till's folder is not back
 	p.shoot("resume-done")
 	p.opens("vault/Shop/people", "Machines")
 	p.press("#check", nil, "locked out")
