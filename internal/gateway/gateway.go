@@ -48,6 +48,8 @@ type Config struct {
 	Buckets []string // are made at the start if they are missing
 	// Churn is for a vault without retention: no sudden loss keeps a state, and upkeep follows short times closely.
 	Churn bool
+	// EndsUploads aborts the unfinished uploads that have got no part for a day.
+	EndsUploads bool
 
 	Admin string // the loopback address of health, metrics and the control channel; any port if empty
 	// Monitor is a second address of health and metrics, which other machines may reach. It may be empty.

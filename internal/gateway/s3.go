@@ -36,6 +36,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	g.accessKeys = c.Keys
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	fullPrefixes := &throttle{warn: g.cfg.Options.Warn}
+	advice := &hints{warn: g.cfg.Options.Warn}
 	config := s3.Config{
 		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
 		IgnoreACLs:      g.cfg.OnReadDevice() && !c.Anonymous,
@@ -44,6 +45,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		Finished: func(r s3.Record) {
 			g.meters.count(r)
 			g.noteLoss(r.Err)
+			advice.explain(r)
 			if r.PrefixFull {
 				fullPrefixes.tell(fmt.Sprintf("an upload did not fit the quota of %q", r.Bucket+"/"+bucket.TopPrefix(r.Key)))
 			} else if r.Code == s3.QuotaExceeded {

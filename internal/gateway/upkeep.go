@@ -169,13 +169,14 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	return nil
 }
 
-// expire applies the buckets' lifecycle rules as soon as the store is writable, and then hourly.
+// expire applies the buckets' lifecycle rules, and looks for abandoned uploads, as soon as the store is writable and then hourly.
 // It goes by the members' time, so that a wrong clock here expires nothing early.
 func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
 	rules := &chore{kind: bucketview.GatewayLifecycle, severity: concern.Warning, undone: "the buckets' lifecycle rules are not applied"}
 	return g.whenDue(ctx, s, "apply lifecycle rules", 0, func() time.Duration {
 		removed, err := s.Losses.Expire(ctx, s.Vault.Now())
 		g.meters.expired.Add(float64(removed))
+		err = errors.Join(err, g.tendUploads(ctx, s, s.Vault.Now()))
 		if ctx.Err() == nil {
 			g.attempted(rules, err)
 		}

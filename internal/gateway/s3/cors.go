@@ -84,7 +84,11 @@ func (c *call) share(origin, method, headers string) (bool, error) {
 		text, err = b.Document(bucket.CORS)
 		return err
 	})
-	if errors.Is(err, bucket.ErrNoBucket) || err == nil && text == nil {
+	if errors.Is(err, bucket.ErrNoBucket) {
+		return false, nil
+	}
+	if err == nil && text == nil {
+		c.noteRefused(origin)
 		return false, nil
 	}
 	var config corsConfiguration
@@ -94,6 +98,7 @@ func (c *call) share(origin, method, headers string) (bool, error) {
 	c.set("Vary", "Origin")
 	i := slices.IndexFunc(config.CORSRule, func(r corsRule) bool { return r.allows(origin, method, headers) })
 	if i < 0 {
+		c.noteRefused(origin)
 		return false, nil
 	}
 	r := config.CORSRule[i]
@@ -114,6 +119,15 @@ func (c *call) share(origin, method, headers string) (bool, error) {
 		c.set("Access-Control-Max-Age", strconv.FormatUint(uint64(*r.MaxAgeSeconds), 10))
 	}
 	return true, nil
+}
+
+// noteRefused passes over the requests that name an origin and need no rule: a plain form, and a page of this host.
+func (c *call) noteRefused(origin string) {
+	mode := c.request.Header.Get("Sec-Fetch-Mode")
+	_, host, _ := strings.Cut(origin, "://")
+	if (mode == "" || mode == "cors") && host != c.verifier.Host(&c.request) {
+		c.record.RefusedOrigin = origin
+	}
 }
 
 // shareWithOrigin comes before the signature is checked, so that a page can read that refusal too.

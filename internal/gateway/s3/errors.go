@@ -110,6 +110,11 @@ func (c *call) fail(err error) {
 	if errors.Is(err, table.ErrFull) && state.Needs > 0 {
 		e.Message += " " + sentence(errors.New(state.Shortage()))
 	}
+	isRead := c.request.Method == http.MethodGet || c.request.Method == http.MethodHead
+	if isRead && errors.Is(err, bucket.ErrNoKey) && strings.HasPrefix(c.key, "/") {
+		c.record.LeadingSlash = true
+		e.Message += " The key begins with a slash, which MinIO drops and this server keeps. Try it without."
+	}
 	c.record.Code = e.Code
 	c.record.PrefixFull = errors.Is(err, prefixquota.ErrExceeded)
 	if e.Status >= http.StatusInternalServerError {

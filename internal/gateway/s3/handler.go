@@ -65,7 +65,9 @@ type Record struct {
 	Aborted   bool  // the response was cut off after it had begun
 	Err       error // the cause of a status from 500 on, or of an abort
 
-	PrefixFull bool // the quota that has refused it is that of a prefix
+	PrefixFull    bool   // the quota that has refused it is that of a prefix
+	LeadingSlash  bool   // it has read a missing key that begins with a slash
+	RefusedOrigin string // foreign text: the web page that no CORS rule of an existing bucket allows
 }
 
 // Handler answers S3 requests. It needs paths as clients sent them, so no http.ServeMux may stand before it.

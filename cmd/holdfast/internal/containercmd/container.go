@@ -46,6 +46,7 @@ func Command(a *cli.App, execute Execute) *cobra.Command {
 			"port 9000 from a store in the volume, if an access key is given or that store exists. Otherwise it runs a\n" +
 			"node, which first joins with HOLDFAST_INVITATION and HOLDFAST_OFFER.\n\n" +
 			"MINIO_ROOT_USER and MINIO_ROOT_PASSWORD count as HOLDFAST_ACCESS_KEY and HOLDFAST_SECRET_KEY.\n" +
+			"The log names MinIO's other variables, which are ignored.\n" +
 			"holdfast container ready is the health check: it exits with 0 if the gateway is ready, and else with 1.",
 		Example: "  holdfast container\n  holdfast container serve s3 --store /data/store --listen :9000 --plain-http\n  holdfast container ready",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -58,6 +59,7 @@ func Command(a *cli.App, execute Execute) *cobra.Command {
 }
 
 func (e entry) start(ctx context.Context, args []string) error {
+	e.warnOfIgnored(args)
 	invitation := os.Getenv(envInvitation) // a secret, which no other program may find in its environment
 	if err := errors.Join(os.Unsetenv(envInvitation), adoptMinIOKey()); err != nil {
 		return err

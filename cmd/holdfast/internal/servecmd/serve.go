@@ -117,7 +117,7 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 		return c, err
 	}
 	c.Admin, c.Monitor, c.ReadOnly, c.Standby, c.Without = p.admin, p.monitor, p.readOnly, p.standby, p.without
-	c.Buckets, c.Churn = p.buckets, p.churns
+	c.Buckets, c.Churn, c.EndsUploads = p.buckets, p.churns, p.churns && thisstore.EndsUploads(c.Home)
 	if c.CacheSize, err = cacheSize(p.cacheSize); err != nil {
 		return c, err
 	}

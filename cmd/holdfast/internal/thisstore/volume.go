@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/keyfile"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/offsite/destination"
@@ -76,7 +77,7 @@ func tightenKeys(h local.Home, folders []string) (public []string) {
 	return public
 }
 
-// ApplyForChurn makes the store, with seats that erase as fast as data is deleted.
+// ApplyForChurn makes the store, with seats that erase as fast as data is deleted, and marks it for EndsUploads.
 func (f Folders) ApplyForChurn(ctx context.Context, a *cli.App) error {
 	if _, err := f.Apply(ctx, a); err != nil {
 		return err
@@ -85,5 +86,16 @@ func (f Folders) ApplyForChurn(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
-	return s.LiftDeletionBudget()
+	if err := s.LiftDeletionBudget(); err != nil {
+		return err
+	}
+	return atomicfile.WriteOwned(uploadsMark(s.Home), nil, 0o600)
 }
+
+// EndsUploads reports whether the store of a home was made with the promise to end abandoned uploads. Those of 1.1.0 were not.
+func EndsUploads(h local.Home) bool {
+	_, err := os.Lstat(uploadsMark(h.Dir))
+	return err == nil
+}
+
+func uploadsMark(home string) string { return filepath.Join(seats.HomeDir(home), "ends-uploads") }

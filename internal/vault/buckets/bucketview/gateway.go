@@ -30,6 +30,7 @@ const (
 	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
 	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
+	GatewayUploads     concern.Kind = "gateway_uploads"     // old unfinished uploads take space
 
 	// GatewayLost says that the nodes have lost data. It lapses, and a route is never told that it has recovered.
 	GatewayLost concern.Kind = "gateway_lost"
@@ -41,7 +42,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast,
+		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast, GatewayUploads,
 	}
 }
 

@@ -1,0 +1,44 @@
+package gateway
+
+import (
+	"fmt"
+	"sync"
+
+	"holdfast/internal/gateway/s3"
+)
+
+// mostHints limits the hints of one start, so that clients cannot fill the log.
+const mostHints = 32
+
+// hints explains the failures that MinIO would have served, once for each bucket. It is safe for concurrent use.
+type hints struct {
+	warn func(string)
+
+	mu    sync.Mutex
+	given map[[2]string]bool // by topic and bucket
+}
+
+func (h *hints) explain(r s3.Record) {
+	if r.RefusedOrigin != "" && h.isFirst("cors", r.Bucket) {
+		h.warn(fmt.Sprintf("no CORS rule of bucket %s allows a request of the web page at %.100q, so browsers block it; "+
+			"if that page is yours, add a rule with mc cors set, or aws s3api put-bucket-cors", r.Bucket, r.RefusedOrigin))
+	}
+	if r.LeadingSlash && h.isFirst("slash", r.Bucket) {
+		h.warn(fmt.Sprintf("bucket %s has no key %.100q; MinIO drops a leading slash, and here it is part of the key; "+
+			"if the objects came from MinIO, remove that slash in the application", r.Bucket, r.Key))
+	}
+}
+
+func (h *hints) isFirst(topic, bucket string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	key := [2]string{topic, bucket}
+	if h.given[key] || len(h.given) >= mostHints {
+		return false
+	}
+	if h.given == nil {
+		h.given = map[[2]string]bool{}
+	}
+	h.given[key] = true
+	return true
+}
