@@ -20,13 +20,14 @@ const (
 	OffsiteLockEnds concern.Kind = "offsite_lock_ends"
 	OffsiteFailing  concern.Kind = "offsite_failing"
 	OffsiteStale    concern.Kind = "offsite_stale"
+	OffsiteEarlier  concern.Kind = "offsite_earlier_vault"
 )
 
 const hintCopyNow = "holdfast offsite run"
 
 // OffsiteKinds lists them.
 func OffsiteKinds() []concern.Kind {
-	return []concern.Kind{OffsiteHarmed, OffsiteRefused, OffsiteLockEnds, OffsiteFailing, OffsiteStale}
+	return []concern.Kind{OffsiteHarmed, OffsiteRefused, OffsiteLockEnds, OffsiteFailing, OffsiteStale, OffsiteEarlier}
 }
 
 // OfOffsite returns the concerns about the copies of a profile's vault. It uses no network.
@@ -40,6 +41,10 @@ func OfOffsite(h local.Home, name string, now time.Time) (all []concern.Concern,
 	asked, found, unread := destination.AskedOf(h, name)
 	if found {
 		all = append(all, ofAsked(asked))
+	}
+	if found && asked.Earlier {
+		subject := "the off-site copy holds an earlier vault, whose objects the gateway does not serve"
+		all = append(all, critical(OffsiteEarlier, AskedKey, subject, asked.HintEarlier()))
 	}
 	return all, errors.Join(err, unread)
 }

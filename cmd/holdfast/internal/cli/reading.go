@@ -229,6 +229,9 @@ func (a *App) ReadKit(path string) (local.Kit, error) {
 		return local.ReadKit(a.In)
 	}
 	f, err := os.Open(path)
+	if errors.Is(err, os.ErrPermission) { // as in a container, whose user does not own a mounted file
+		return local.Kit{}, exit.WithHint(err, exit.Usage, "let this user read the file, or give it on standard input: --phrase-file - < KIT")
+	}
 	if err != nil {
 		return local.Kit{}, exit.WithHint(err, exit.Usage, hintKitLost)
 	}

@@ -2,8 +2,10 @@ package offsitecmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/vault/offsite/destination"
 )
@@ -15,7 +17,13 @@ func (r *running) addAsked(ctx context.Context) error {
 	if !found {
 		return err
 	}
-	if err := unattended.AddAsked(ctx, r.App, r.config.Profile.Name, book, asked); err != nil {
+	at := fromcopy.Destination{Address: asked.Address, KeyFile: asked.KeyFile}
+	if err = at.VetAsked(ctx, r.App, r.config.Home, r.config.Profile); err != nil {
+		err = errors.Join(err, unattended.NoteNotAdded(book, err))
+	} else {
+		err = unattended.AddAsked(ctx, r.App, r.config.Profile.Name, book, asked)
+	}
+	if err != nil {
 		return fmt.Errorf("the off-site copy %s is still not added: %w", asked.Address, err)
 	}
 	return nil

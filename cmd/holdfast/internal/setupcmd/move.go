@@ -30,6 +30,7 @@ type moveFlags struct {
 	strict, at       string
 	noSwitch, anyway bool
 	late, again      bool
+	older            bool
 	oldKit           string
 	shares           []string
 }
@@ -107,6 +108,7 @@ func (f *moveFlags) define(c *cobra.Command) {
 	fl.BoolVar(&f.late, "late", false, "after the switch: carry what has reached the old vault since")
 	fl.StringVar(&f.oldKit, "phrase-file", "", "with --from-offsite: file with the old vault's kit or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.shares, "share", nil, "with --from-offsite: a guardian's share or key file; repeat for each guardian")
+	fl.BoolVar(&f.older, olderFlag, false, "with --from-offsite: take the kit's vault although the copy also holds a newer one")
 	fl.BoolVar(&f.again, "again", false, "move a vault that an earlier move has made")
 }
 

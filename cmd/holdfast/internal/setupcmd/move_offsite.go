@@ -24,7 +24,10 @@ import (
 
 // This file holds vault move --from-offsite: a new vault, and with --store a new store, from an off-site copy.
 
-const fromOffsiteFlag = "from-offsite"
+const (
+	fromOffsiteFlag = "from-offsite"
+	olderFlag       = "older-vault"
+)
 
 // defineFromOffsite adds the flags that name the copy, for setup and vault move.
 func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
@@ -43,6 +46,9 @@ func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
 func (m *mover) checkFromOffsite() error {
 	if m.from.Address != "" && m.late {
 		return exit.Usagef("--late cannot be used with --%s", fromOffsiteFlag)
+	}
+	if m.from.Address == "" && m.older {
+		return exit.Usagef("--%s needs --%s", olderFlag, fromOffsiteFlag)
 	}
 	needsCopy := len(m.store)+len(m.shares) > 0 || m.oldKit+m.from.CopyTo != "" || m.startOver
 	if m.from.Address == "" && needsCopy {
@@ -66,6 +72,9 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	}
 	config.Copy = m.copy.Copy
 	if m.move, err = move.FindOfCopy(config, name, again); err == nil {
+		err = m.checkKitIsNewest()
+	}
+	if err == nil {
 		err = m.copy.Explain(m.proceed(ctx))
 	}
 	if m.move != nil && m.move.Stage == move.Moved && m.from.CopyTo == "" {
@@ -73,6 +82,35 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	}
 	m.copy.Close()
 	return err
+}
+
+// checkKitIsNewest comes before anything is made. Setup and a repeated move only warn: their owner has seen the data.
+//
+// SPEC: The command refuses a kit if the copy also holds a newer vault.
+func (m *mover) checkKitIsNewest() error {
+	isChosen := m.older || m.again || m.ofSetup || m.move.Created() || m.move.HasOld()
+	if isChosen || m.copy.Successor().IsZero() {
+		return nil
+	}
+	return exit.WithHint(errors.New("nothing was made, because this kit may be outdated and bring old data back"), exit.WrongPhrase,
+		"give the newer vault's kit; if that vault is a mistake, an intruder's or another machine's, add --"+olderFlag)
+}
+
+// setInterimAside lets the filled vault take the place of one that a gateway has begun while the copy could not be asked.
+func (m *mover) setInterimAside() (todo []todoJSON) {
+	names, _ := m.home.Names() // the move has listed them
+	for _, name := range names {
+		asked, found, _ := destination.AskedOf(m.home, name) // a damaged note proves nothing
+		if name == m.name || !found || !asked.Earlier || asked.Address != m.copy.Address {
+			continue
+		}
+		if err := m.home.SetAside(name, true); err != nil {
+			m.Warn("the gateway needs --vault %s from now on: %v", m.name, err)
+		}
+		todo = append(todo, todoJSON{"restart", "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
+			[]string{"holdfast bucket list --vault " + name}})
+	}
+	return todo
 }
 
 // keyOfCopy names the vault by this machine's profile, if that may read and no kit is given.
@@ -167,7 +205,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 		m.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
 	}
 	m.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
-	var todo []todoJSON
+	todo := m.setInterimAside()
 	add := func(kind, text string, items ...string) {
 		todo = append(todo, todoJSON{kind, text, prose.ListOf(items)})
 	}
@@ -181,7 +219,8 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 		add("join_device", "Each other machine that used the old vault must join the new one:", "holdfast vault join --phrase-file NEW-KIT")
 	}
 	if r.Behind.Past && !m.move.HasOld() {
-		add("new_keys", "The secrets of the buckets' access keys were not in the copy. Make new keys:", "holdfast s3 key add NAME")
+		add("new_keys", "The secrets of the buckets' access keys were not in the copy. A gateway that gets its keys from variables or a file "+
+			"needs only its start, but an old secret without its key file lets revoked keys work again. Otherwise make new keys:", "holdfast s3 key add NAME")
 	}
 	if pending, _ := m.lostBook().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
 		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")

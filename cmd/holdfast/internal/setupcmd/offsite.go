@@ -27,6 +27,7 @@ type offsiteFlags struct {
 	address, keyFile string
 	noLocks          bool
 	locks            bool // the consent that data which churns needs
+	further          bool // a gateway's vault is meant to lie beside others
 }
 
 func (f *offsiteFlags) define(fl *pflag.FlagSet) {

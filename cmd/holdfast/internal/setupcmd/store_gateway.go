@@ -4,14 +4,19 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/app/move"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/ident"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/offsite/destination"
@@ -38,12 +43,13 @@ func NewGatewayVault() GatewayVault {
 	s.define(s.cmd)
 	s.cmd.Flags().BoolVar(&s.churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, the long past and the alarm for losses")
 	s.cmd.Flags().BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
+	s.cmd.Flags().BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
 	return GatewayVault{s}
 }
 
 // Flags lends setup's flags for a new vault to another command, and returns their names.
 func (g GatewayVault) Flags(c *cobra.Command) []string {
-	names := []string{"long-past", "keep-monthly", "keep-yearly", "strict-holds", "churn", offsiteFlag, offsiteKeyFlag, offsiteLocksFlag, offsiteNoLocksFlag}
+	names := []string{"long-past", "keep-monthly", "keep-yearly", "strict-holds", "churn", offsiteFlag, offsiteKeyFlag, offsiteLocksFlag, offsiteNoLocksFlag, destination.FurtherFlag}
 	for _, t := range waitingTimes {
 		names = append(names, t.flag)
 	}
@@ -69,11 +75,15 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 	if err := s.read(ctx, nil); err != nil {
 		return false, err
 	}
+	if move.IsFilling(s.home) {
+		return false, exit.WithHint(errors.New("the store is not yet filled from the off-site copy, so nothing is served"), exit.Usage,
+			"let holdfast vault move --from-offsite finish; if it was interrupted, run it again")
+	}
 	if err := s.findVault(ctx); err != nil {
 		return false, err
 	}
 	if s.start == startExisting {
-		err = s.recallGatewayVault()
+		err = s.recallGatewayVault(ctx)
 	} else {
 		err = s.makeGatewayVault(ctx)
 	}
@@ -114,28 +124,75 @@ func (s *session) addGatewayCopy(ctx context.Context) error {
 		return err
 	}
 	book := destination.Open(s.home, p)
-	if err := s.offsite.ask(book, s.Clock()); err != nil {
+	if err := s.askForCopy(book); err != nil {
 		s.Warn("the request for an off-site copy cannot be saved: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, offsiteTime)
 	defer cancel()
-	if err := s.addOffsite(ctx, "--no-copy"); err != nil {
+	if err = s.offsite.destination().VetAsked(ctx, s.App, s.home, p); err == nil {
+		err = s.addOffsite(ctx, "--no-copy")
+	}
+	if err != nil {
 		s.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, unattended.NoteNotAdded(book, err)))
+	} else if s.offsite.further {
+		s.Warn("remove --%s now: with it, a start on a lost volume would serve empty buckets", destination.FurtherFlag)
 	}
 	return nil
 }
 
-// ask notes the copy before it is tried, so that no crash and no start without the flag forgets it.
-func (f offsiteFlags) ask(book destination.Book, now time.Time) error {
-	address, err := remote.ParseAddress(f.address)
-	if known, _ := book.List(); err != nil || f.isAmong(known) {
-		return err
+func (f offsiteFlags) destination() fromcopy.Destination {
+	address, _ := remote.ParseAddress(f.address) // check has accepted it
+	return fromcopy.Destination{Address: address, KeyFile: f.keyFile}
+}
+
+// askForCopy notes the copy before it is tried, so that no crash and no start without the flag forgets it.
+// A restart does not end the alarm about an earlier vault.
+func (s *session) askForCopy(book destination.Book) error {
+	if known, _ := book.List(); s.offsite.isAmong(known) {
+		return nil
 	}
-	asked := destination.Asked{Address: address, NoLocks: f.noLocks, Since: now}
-	if f.keyFile != "-" {
-		asked.KeyFile = f.keyFile
+	asked := s.askedCopy()
+	if before, found, _ := book.Asked(); found && before.Address == asked.Address { // a damaged note is replaced
+		asked.Further = asked.Further || before.Further
+		asked.Earlier = before.Earlier && !asked.Further
 	}
 	return book.Ask(asked)
+}
+
+func (s *session) askedCopy() destination.Asked {
+	f := s.offsite
+	asked := destination.Asked{Address: f.destination().Address, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
+	asked.WayBack = "holdfast vault move --" + fromOffsiteFlag + " " + shell.Quote(f.address)
+	if f.keyFile != "" && f.keyFile != "-" {
+		asked.KeyFile = f.keyFile
+		asked.WayBack += " --key-file " + shell.Quote(f.keyFile)
+	}
+	for _, folder := range s.store {
+		asked.WayBack += " --store " + shell.Quote(cli.Absolute(folder))
+	}
+	asked.WayBack += " --yes --phrase-file - < KIT"
+	return asked
+}
+
+// checkFirstStart comes before anything is made. A destination that cannot be asked is asked again before its copy is added.
+//
+// SPEC: A first start refuses if its destination holds a vault already.
+func (s *session) checkFirstStart(ctx context.Context) error {
+	if s.offsite.address == "" {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, offsiteTime/2)
+	defer cancel()
+	switch err := s.offsite.destination().CheckEarlier(limited, s.App, s.home, ident.CID{}); {
+	case err == nil || ctx.Err() != nil:
+	case !errors.Is(err, fromcopy.ErrEarlier):
+		s.Warn("the buckets begin empty, and it is not known yet whether the off-site copy holds an earlier vault: %v", err)
+	case s.offsite.further:
+		s.Warn("%v; a further one begins empty, as --%s says", err, destination.FurtherFlag)
+	default:
+		return exit.WithHint(fmt.Errorf("this store is empty, but %w, so nothing was made", err), exit.Usage, s.askedCopy().HintEarlier())
+	}
+	return ctx.Err()
 }
 
 // presetChurn changes the defaults. A flag for the trash or the expiry still decides.
@@ -155,6 +212,9 @@ func (s *session) makeGatewayVault(ctx context.Context) error {
 	if s.start == startNew {
 		if s.churn && s.span(retention) > 0 { // the vault would lose the long past, and not be one that churns
 			return exit.Usagef("--churn and --retention exclude each other")
+		}
+		if err := s.checkFirstStart(ctx); err != nil {
+			return err
 		}
 		if err := cmp.Or(s.checkNewKit(s.kit), s.showStore(ctx), s.settleTimes(ctx)); err != nil {
 			return err
@@ -178,7 +238,7 @@ func (s *session) makeGatewayVault(ctx context.Context) error {
 }
 
 // recallGatewayVault is all that a later start does. It asks no node, so that the gateway starts also without them.
-func (s *session) recallGatewayVault() error {
+func (s *session) recallGatewayVault(ctx context.Context) error {
 	p, err := s.home.Load(s.name)
 	if err != nil {
 		return err
@@ -190,7 +250,16 @@ func (s *session) recallGatewayVault() error {
 		s.charter = known.Chain().Current()
 	}
 	s.warnOfLateTimes(s.charter)
+	_, isMoved := move.SourceOf(s.home, p.Vault)
+	if isMoved && s.churn && s.charter.Retention == 0 && !thisstore.EndsUploads(s.home) { // the move has made a plain store
+		if err := s.store.ApplyForChurn(ctx, s.App); err != nil {
+			s.Warn("the store frees space more slowly than --churn promises: %v", err)
+		}
+	}
 	if kit := keptkit.Find(s.home, p.Vault); len(kit.Files) > 0 {
+		if isMoved {
+			s.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data")
+		}
 		s.Warn("the kit is still in %s, and is lost with this machine; print it, then: holdfast vault paper --printed", kit.Page())
 	}
 	return nil

@@ -16,6 +16,9 @@ import (
 
 const askedFile = "asked"
 
+// FurtherFlag is the gateway's flag that sets Asked.Further.
+const FurtherFlag = "offsite-further-vault"
+
 // Asked is a copy that a gateway was started with, and that could not be added yet. A vault has at most one.
 type Asked struct {
 	Address remote.Address `json:"address"`
@@ -23,6 +26,15 @@ type Asked struct {
 	NoLocks bool           `json:"no_locks,omitzero"`
 	Failure string         `json:"failure,omitzero"` // of the last attempt
 	Since   time.Time      `json:"since"`
+
+	Further bool   `json:"further,omitzero"`  // the owner means this vault to lie beside others there
+	Earlier bool   `json:"earlier,omitzero"`  // another vault was found there, so the copy waits for the owner
+	WayBack string `json:"way_back,omitzero"` // the command that fills the store from that vault
+}
+
+// HintEarlier is the next step where an earlier vault was found.
+func (a Asked) HintEarlier() string {
+	return "if a further vault is meant, start with --" + FurtherFlag + "; to bring the data back, stop the gateway and run: " + a.WayBack
 }
 
 // AskedOf returns the copy that is still to be added to the vault of a name.

@@ -143,20 +143,28 @@ func (l *listing) candidates(named ident.CID) ([]ident.CID, error) {
 	return all[:min(len(all), maxVaults)], nil
 }
 
-// Successor returns when another vault began in the copy after this one's last entry, as after a move. It is zero if none did.
+// Successor returns when a younger vault began in the copy that has gone on after this one's last entry, as after a move.
+// It is zero if none did. The two may overlap, since a replaced machine may have run for a while.
 func (c *Copy) Successor() (began time.Time) {
-	var last time.Time
-	for object, versions := range c.of(c.Vault).versions {
-		if at := versions[0].time(); object.Kind == layout.Entry && !object.Spare && at.After(last) {
-			last = at
-		}
-	}
+	own := c.of(c.Vault)
+	last := own.lastEntry()
 	for id, s := range c.vaults {
-		if id != c.Vault && s.hasCharter() && s.first.After(last) && s.first.After(began) {
+		goesOn := s.first.After(last) || s.first.After(own.first) && s.lastEntry().After(last)
+		if id != c.Vault && s.hasCharter() && goesOn && s.first.After(began) {
 			began = s.first
 		}
 	}
 	return began
+}
+
+// lastEntry returns when the newest entry arrived; zero without any.
+func (s *stored) lastEntry() (last time.Time) {
+	for object, versions := range s.versions {
+		if at := versions[0].time(); object.Kind == layout.Entry && !object.Spare && at.After(last) {
+			last = at
+		}
+	}
+	return last
 }
 
 // Uploaded returns when the first version of an entry arrived; zero if the copy has none.

@@ -19,6 +19,8 @@ const (
 	Probes = "probe/"
 	// Ledgers is the folder that has a folder for each vault of a copy.
 	Ledgers = "ledger/"
+	// SpareLedgers has the same folders, with the second copies.
+	SpareLedgers = spares + Ledgers
 
 	shards = "shards/"
 	// spares is a volume of its own that has only ledger files, so every reader of volumes finds them.

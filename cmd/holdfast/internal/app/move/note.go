@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -113,4 +114,24 @@ func freeName(h local.Home, name, suffix string) string {
 func has(h local.Home, name string, vault ident.CID) bool {
 	p, err := h.Load(name)
 	return err == nil && p.Vault == vault
+}
+
+// SourceOf returns the vault from which a finished move on this machine has filled another.
+func SourceOf(h local.Home, vault ident.CID) (_ ident.CID, found bool) {
+	all, _ := notes(h) // a move reports a damaged note
+	for _, n := range all {
+		if n.Stage == Moved && n.New == vault {
+			return n.Old, true
+		}
+	}
+	return ident.CID{}, false
+}
+
+// IsFilling reports whether this machine has no vault but the one that an unfinished move from a copy is filling.
+func IsFilling(h local.Home) bool {
+	all, _ := notes(h)    // a move reports a damaged note
+	names, _ := h.Names() // and a folder that cannot be listed
+	return slices.ContainsFunc(all, func(n Note) bool {
+		return n.Stage != Moved && !slices.ContainsFunc(names, func(name string) bool { return !has(h, name, n.New) })
+	})
 }
