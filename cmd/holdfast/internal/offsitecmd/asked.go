@@ -19,7 +19,7 @@ func (r *running) addAsked(ctx context.Context) error {
 	}
 	at := fromcopy.Destination{Address: asked.Address, KeyFile: asked.KeyFile}
 	if err = at.VetAsked(ctx, r.App, r.config.Home, r.config.Profile); err != nil {
-		err = errors.Join(err, unattended.NoteNotAdded(book, err))
+		err = errors.Join(explain(err, asked.Address), unattended.NoteNotAdded(book, err))
 	} else {
 		err = unattended.AddAsked(ctx, r.App, r.config.Profile.Name, book, asked)
 	}
