@@ -272,15 +272,21 @@ func (s *session) answeredKeys() []string {
 }
 
 func (s *session) todoResume(l *resume.Lost, open []resume.Item) {
+	again := func(flags ...string) string {
+		if s.noSchedule {
+			flags = append(flags, "--no-schedule")
+		}
+		return s.command(append([]string{"setup"}, flags...)...)
+	}
 	s.todo(todoNotResumed, "NOT resumed from "+l.Name()+": "+resume.Titles(open)+". To be asked about each, run the first command at a terminal. "+
-		"To do without them, run the second:", s.command("setup"), s.command("setup", "--decline", declineAll))
+		"To do without them, run the second:", again(), again("--decline", declineAll))
 	if _, err := setup.Stat(l.File); err != nil {
 		if l.File, err = s.lostBook().WriteReview(l.Host, open); err != nil {
 			s.Warn("the file for a review cannot be written: %v", err)
 			return
 		}
 	}
-	s.todo("review", "A script resumes them from a file. Review it and fill it in first:", s.command("setup", "--take-over", "--resume", shell.Quote(l.File)))
+	s.todo("review", "A script resumes them from a file. Review it and fill it in first:", again("--take-over", "--resume", shell.Quote(l.File)))
 }
 
 // groupAsBefore splits a new job into one for each of the lost machine's jobs that had some of its paths, and one for the rest.
@@ -291,7 +297,7 @@ func (s *session) groupAsBefore(j jobs.NewJob) (all []jobs.NewJob) {
 		return s.nameTaken(name) || slices.ContainsFunc(all, func(other jobs.NewJob) bool { return other.Name == name })
 	}
 	for _, l := range record.Machines {
-		for _, old := range l.Jobs {
+		for _, old := range namesakesFirst(l.Jobs, j.Name) {
 			isOld := func(path string) bool { return slices.Contains(old.Paths(), path) }
 			part := j
 			if part.Paths = slices.DeleteFunc(slices.Clone(j.Paths), func(path string) bool { return !isOld(path) }); len(part.Paths) > 0 {
@@ -303,6 +309,14 @@ func (s *session) groupAsBefore(j jobs.NewJob) (all []jobs.NewJob) {
 	if len(j.Paths) > 0 {
 		j.Name = setup.NameAfter(j.Paths[0], isTaken)
 		all = append(all, j)
+	}
+	return all
+}
+
+// namesakesFirst decides between old jobs that share a path.
+func namesakesFirst(all []settings.Job, name string) []settings.Job {
+	if i := slices.IndexFunc(all, func(j settings.Job) bool { return j.Name == name }); i > 0 {
+		return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
 	return all
 }
