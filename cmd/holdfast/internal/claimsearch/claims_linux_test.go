@@ -112,8 +112,15 @@ func (w *world) ofAny(words string, n int, groups [][]*disk, lost ...*disk) (all
 	return all
 }
 
+// ofAnyDisks has every pair of four disks. Where friends add more, it draws as many pairs.
 func (w *world) ofAnyDisks(words string, n int) []promise {
-	return w.ofAny(words, n, slices.Collect(slices.Chunk(w.after().holders, 1)))
+	const mostPairs = 6
+	all := w.ofAny(words, n, slices.Collect(slices.Chunk(w.after().holders, 1)))
+	if n < 2 || len(all) <= mostPairs {
+		return all
+	}
+	w.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all[:mostPairs]
 }
 
 func (w *world) ofAnyMachines(words string, n int) []promise {
