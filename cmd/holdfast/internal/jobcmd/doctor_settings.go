@@ -4,10 +4,23 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/settings"
 	"holdfast/node"
 )
+
+// notResumed names what a lost machine did, and this one does not.
+func (e *examination) notResumed() {
+	all, err := resume.Book{Home: e.home, Vault: e.vault}.Pending()
+	if err != nil {
+		e.note(node.Dubious, "settings", health.HintResume, "%v", err)
+	}
+	for _, p := range all {
+		e.note(node.Dubious, "settings", health.HintResume, "not resumed from %s: %s", p.Machine, resume.Titles(p.Items))
+	}
+}
 
 // travelling names what a new machine would not get back from the vault.
 func (e *examination) travelling(files ...string) {

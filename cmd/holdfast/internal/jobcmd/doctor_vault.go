@@ -49,6 +49,7 @@ func (e *examination) vaults(ctx context.Context) {
 		access.HintsAbout(e.a, p)
 		e.keys()
 		e.travelling(e.config)
+		e.notResumed()
 		e.cache(e.home.CacheDir(p.Vault))
 		err = e.network(ctx)
 		store := situation.OfProfile(e.home, e.vault)

@@ -84,7 +84,7 @@ func (s *session) conclude(err error) error {
 		})
 		return err
 	}
-	if err == nil && !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == todoNotResumed }) {
+	if err == nil && !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == todoNotResumed || t.Kind == todoNoJob }) {
 		s.say("\nSetup is complete. To check on your backups: holdfast status")
 	} else {
 		s.say("\nSetup is NOT complete.")

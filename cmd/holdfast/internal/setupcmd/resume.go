@@ -25,6 +25,7 @@ import (
 const (
 	resumeStepName = "resume"
 	todoNotResumed = "not_resumed"
+	todoNoJob      = "no_job"
 	declineAll     = "all"
 )
 

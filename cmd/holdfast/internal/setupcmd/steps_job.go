@@ -60,6 +60,9 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if s.saved {
 		s.offsiteStep(ctx)
 	}
+	if len(all) == 0 && len(s.settingsHere().AccessKeys) == 0 {
+		s.todo(todoNoJob, "No job backs up anything on this machine yet. To add one:", s.command("setup", "PATH"))
+	}
 	s.nameOtherServers()
 	return err
 }
@@ -115,7 +118,7 @@ func (s *session) notifyStep(ctx context.Context) error {
 
 // jobsNotify reports whether each path has a job with routes of its own.
 func (s *session) jobsNotify() bool {
-	return !s.needsJob() && !slices.ContainsFunc(s.draft.Jobs, func(j jobs.Job) bool {
+	return len(s.jobNames) > 0 && !s.needsJob() && !slices.ContainsFunc(s.draft.Jobs, func(j jobs.Job) bool {
 		return slices.Contains(s.jobNames, j.Name) && !j.NotifyConfig().HasRoute()
 	})
 }
