@@ -48,6 +48,8 @@ func (m crowded) Run() int {
 //	gateway FILE                 waits until the output of serve --json says ready; sets S3_URL, ADMIN_URL and a first key
 //	s3 STATUS METHOD PATH ...    sends a signed request with [BODY [HEADER=VALUE...]]; the response's headers go to stderr
 //	moment VARIABLE              names a second between what came before and what follows
+//	provider                     serves a bucket with locks; sets BUCKET
+//	webhook FILE                 appends each message to a file; sets WEBHOOK
 func TestScripts(t *testing.T) {
 	race.Skip(t, "starts the program hundreds of times")
 	testscript.Run(t, testscript.Params{
@@ -61,6 +63,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"defer": runAtEnd, "code": expectCode, "fields": expectFields, "example": runExample, "exampleconfig": writeExampleConfig,
 			"await": awaitFile, "gateway": awaitGateway, "s3": requestS3, "moment": noteMoment,
+			"provider": startProvider(t), "webhook": startWebhook,
 			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
 			},

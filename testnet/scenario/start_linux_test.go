@@ -22,6 +22,11 @@ var onlyParsed = map[string]string{
 	"holdfast ui":         "it opens a browser; its pages have their own tests",
 	"holdfast vault move": "it ends the story's vault; the script move runs it",
 	"holdfast vault change --replace-guardian Anna": "it needs a cooling-off; the script guardian_replace runs it",
+
+	"holdfast recover --phrase-file kit.txt --target restored --store /mnt/a --store /mnt/b":                 "the script worst_day_disks types it",
+	"holdfast recover --phrase-file kit.txt --target restored --offsite s3:https://s3.example.com/shop-copy": "the script worst_day_copy types it",
+	"holdfast setup --resume reviewed.toml --take-over":                                                      "the scripts worst_day_* type it",
+	"holdfast setup --phrase-file kit.txt":                                                                   "the story's machines have other paths; the scripts worst_day_* run it as recover prints it",
 }
 
 // TestStartPages fails if a page has a command that the story does not run, or shows output that does not appear.

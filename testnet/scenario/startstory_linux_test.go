@@ -291,7 +291,7 @@ func (w *town) bakeryBurns(lost *till) {
 	w.aside(m, 0, "network join --offer 500MB --no-service "+line)
 	must(w.t, os.MkdirAll(filepath.Dir(m.files()), 0o755))
 	must(w.t, os.Rename(files, m.files()))
-	w.pick(oneLine(w.enter(m, "setup --phrase-file")), `Setup is NOT complete.*NOT resumed from .*(access key)`) // the gateway's
+	w.pick(oneLine(w.enter(m, "setup /srv/shop --phrase-file")), `Setup is NOT complete.*NOT resumed from .*(access key)`) // the gateway's
 	w.pick(w.aside(m, 0, "setup --yes --decline all"), `(Setup is complete)`)
 	list := w.enter(m, "vault device list")
 	own := w.pick(list, `this machine is (\w+)`)

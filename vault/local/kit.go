@@ -23,6 +23,9 @@ type Kit struct {
 	Bootstrap []string
 	Name      string // what its owner calls the vault
 	Pointer   string // the DNS name or URL of the owner's pointer, as written; may be empty
+
+	Disks  []string // the folders of the owner's store, as they were mounted
+	Copies []string // the addresses of the off-site copies
 }
 
 // ErrKit says that a file is neither a kit nor words.
@@ -48,7 +51,7 @@ name: %s
 // reader skips.
 func (k Kit) Text() string {
 	var b strings.Builder
-	b.WriteString(kitHead)
+	b.WriteString(kitHead + k.placeLines())
 	if k.Pointer != "" { // above all fields: a reader that does not know the key cannot take it for a part of one
 		fmt.Fprintf(&b, "pointer: %s\n\n", k.Pointer)
 	}
@@ -56,8 +59,7 @@ func (k Kit) Text() string {
 	for _, a := range k.Bootstrap[:min(len(k.Bootstrap), guardian.MaxAddrs)] {
 		fmt.Fprintf(&b, "bootstrap: %s\n", a)
 	}
-	b.WriteString("\nOn any machine, with this text in a file:\n\n" +
-		"  holdfast recover --phrase-file FILE\n  holdfast restore latest --target DIR\n")
+	b.WriteString(k.instructions())
 	return b.String()
 }
 
@@ -118,6 +120,7 @@ func readKit(r io.Reader) (k Kit, err error) {
 		}
 	}
 	k.Vault, k.Network, k.Bootstrap = place.Vault, place.Network, place.Bootstrap
+	k.readPlaces(plain)
 	if found {
 		return k, nil
 	}

@@ -79,3 +79,27 @@ func TestKitKeepsPointer(t *testing.T) {
 		}
 	}
 }
+
+func TestKitNamesDisksAndCopies(t *testing.T) {
+	k := testKit(t)
+	k.Entropy, k.Pointer, k.Bootstrap = seal.Entropy{1}, "holdfast.example.com", k.Bootstrap[:1]
+	k.Disks, k.Copies = []string{"/mnt/Anna's disk", `D:\store`}, []string{"s3:https://s3.example.com/shop"}
+	want := k
+	k.Copies = append(k.Copies, "/mnt/a\nphrase: x", "/mnt/vault: x") // they would spoil the kit
+	for _, lineEnd := range []string{"\n", "\r\n> "} {
+		got, err := ReadKit(strings.NewReader(strings.ReplaceAll(k.Text(), "\n", lineEnd)))
+		if err != nil || !slices.Equal(got.Disks, want.Disks) || !slices.Equal(got.Copies, want.Copies) {
+			t.Errorf("line end %q: %q, %q, %v", lineEnd, got.Disks, got.Copies, err)
+		}
+	}
+	for _, lineEnd := range []string{" ", "", `\n`} {
+		if got, err := ReadKit(strings.NewReader(strings.ReplaceAll(k.Text(), "\n", lineEnd))); err != nil || got.Entropy != k.Entropy || got.Pointer != k.Pointer {
+			t.Errorf("scanned with %q: %v", lineEnd, err)
+		}
+	}
+	const begin = "holdfast recover --phrase-file kit --target back "
+	commands := []string{begin + `--store '/mnt/Anna'\''s disk' --store 'D:\store'`, begin + "--offsite " + want.Copies[0]}
+	if got := k.Commands("kit", "back"); !slices.Equal(got, commands) {
+		t.Errorf("the commands are %q", got)
+	}
+}

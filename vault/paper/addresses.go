@@ -9,7 +9,8 @@ import (
 const (
 	printedAddrs, printedBytes = 8, 800
 	codedAddrs, codedBytes     = 4, 400
-	pointerLines               = 3 // addresses that give way to the place of a pointer
+	codedPlaceBytes            = 160 // of the disks and copies
+	pointerLines               = 3   // addresses that give way to the place of a pointer
 )
 
 // chooseAddrs returns the first addresses, at most so many, and of so many bytes together. See lookup.KitAddrs for their order.

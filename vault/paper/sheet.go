@@ -5,6 +5,7 @@ import (
 	"embed"
 	"fmt"
 	"html/template"
+	"slices"
 	"strings"
 
 	"holdfast/internal/format/language"
@@ -27,6 +28,7 @@ type sheet struct {
 	Embedded template.HTML // the text that commands read out of the saved page
 	Codes    []code
 	Words    []string // of the phrase, or the groups of a share
+	Commands []string // that recover from the disks and the copies; none if the kit names neither
 	Guardian Guardian
 
 	Operators, Guardians names
@@ -49,6 +51,13 @@ func (l Language) KitPage(k local.Kit, p People) ([]byte, error) {
 		s.Addrs = chooseAddrs(k.Bootstrap, printedAddrs-pointerLines, printedBytes/printedAddrs*(printedAddrs-pointerLines))
 	}
 	whole := k.Text()
+	places := strings.Join(slices.Concat(k.Disks, k.Copies), "")
+	if places != "" {
+		s.Commands = k.Commands("kit.txt", "restored")
+	}
+	if len(places) > codedPlaceBytes {
+		k.Disks, k.Copies = nil, nil
+	}
 	k.Bootstrap = chooseAddrs(k.Bootstrap, codedAddrs, codedBytes-len(k.Pointer))
 	return s.render("kit", whole, k.Text(), k.Entropy.Phrase())
 }
@@ -118,6 +127,17 @@ func (s *sheet) List(key string) (steps []template.HTML) {
 		steps = append(steps, language.HTML(text, s.values))
 	}
 	return steps
+}
+
+// recoverStep is the index of the kit's step that has the command for a network.
+const recoverStep = 2
+
+// KitSteps returns the steps of a kit. They refer to its Commands, if it has any.
+func (s *sheet) KitSteps() (steps []template.HTML, err error) {
+	if steps = s.List("kit"); len(s.Commands) > 0 {
+		steps[recoverStep], err = s.Say("places_step")
+	}
+	return steps, err
 }
 
 // MoreAddrs is the number of addresses that are not printed.

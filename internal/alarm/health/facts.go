@@ -39,16 +39,17 @@ type Facts struct {
 	Ends   []holders.End
 
 	// Visitor says that the facts were found without a device, which the next group of fields needs.
-	Visitor  bool
-	Status   status.Status
-	Sources  []catalog.Source
-	Evidence []status.Accusation
-	Closed   bool          // the vault is in a closed network
-	Due      []follow.Item // what that network asks of the charter, the most urgent first
-	Handover Handover
-	KitHere  bool
-	Copies   []holdings.Copy // off-site, the best first
-	LongPast longpast.Cover
+	Visitor    bool
+	Status     status.Status
+	Sources    []catalog.Source
+	Evidence   []status.Accusation
+	Closed     bool          // the vault is in a closed network
+	Due        []follow.Item // what that network asks of the charter, the most urgent first
+	Handover   Handover
+	KitHere    bool
+	NotOnPaper []string        // the disks and copies that the kit lacks
+	Copies     []holdings.Copy // off-site, the best first
+	LongPast   longpast.Cover
 
 	Disks      []seats.Gauge // of this machine's store
 	Jobs       []jobs.State  // of this machine

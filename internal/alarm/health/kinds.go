@@ -53,11 +53,12 @@ const (
 	DumpMissing     concern.Kind = "dump_missing" // a job stores the files of a running database server
 	NotResumed      concern.Kind = "not_resumed"  // a lost machine did something that this one has neither resumed nor declined
 
-	KitHere     concern.Kind = "kit_here"     // the kit is still where setup has put it
-	OneMachine  concern.Kind = "one_machine"  // the data would be lost with the store's machine
-	GrowthWaits concern.Kind = "growth_waits" // more seats for others need guardians and time
-	SeatMoving  concern.Kind = "seat_moving"
-	SeatSpare   concern.Kind = "seat_spare"
+	KitHere       concern.Kind = "kit_here"        // the kit is still where setup has put it
+	KitLacksPlace concern.Kind = "kit_lacks_place" // the paper does not name a disk of the store, or an off-site copy
+	OneMachine    concern.Kind = "one_machine"     // the data would be lost with the store's machine
+	GrowthWaits   concern.Kind = "growth_waits"    // more seats for others need guardians and time
+	SeatMoving    concern.Kind = "seat_moving"
+	SeatSpare     concern.Kind = "seat_spare"
 )
 
 // VerdictKinds lists the kinds that word the verdict.

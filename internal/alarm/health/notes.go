@@ -19,6 +19,9 @@ func (f Facts) notes() (all []concern.Concern) {
 	if f.KitHere {
 		all = append(all, note(KitHere, "the kit may be only on this machine", "print it: holdfast vault paper"))
 	}
+	if len(f.NotOnPaper) > 0 {
+		all = append(all, f.kitLacksPlace())
+	}
 	if outdated := f.guardians(func(g requests.Confirmed) bool { return g.Outdated }); len(outdated) > 0 {
 		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update holdfast", "holdfast guardian confirm"))
 	} else if names := f.guardians(func(g requests.Confirmed) bool { return !g.Counts() || g.Old(st.Asked) }); len(names) > 0 {

@@ -59,6 +59,7 @@ const matrix = `
 	dump_missing       -    x    -      once
 	not_resumed        -    x    -      -
 	kit_here           -    x    -      -
+	kit_lacks_place    -    x    -      -
 	one_machine        -    x    -      -
 	growth_waits       -    x    -      -
 	seat_moving        -    x    -      -

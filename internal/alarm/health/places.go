@@ -47,6 +47,18 @@ func FindKit(s *vault.Session, p *status.Places) (here bool) {
 	return here
 }
 
+func notOnPaper(s *vault.Session) []string {
+	lacking := keptkit.NotOnPaper(s.Home, s.Profile)
+	return slices.Concat(lacking.Disks, lacking.Copies)
+}
+
+func (f Facts) kitLacksPlace() concern.Concern {
+	places := strings.Join(f.NotOnPaper, ", ")
+	c := note(KitLacksPlace, "the paper kit lacks "+places, "write it there, then: holdfast vault paper --noted")
+	c.Key = places
+	return c
+}
+
 func survival(st status.Status) string {
 	p := st.Places
 	machine := storeMachine(p)

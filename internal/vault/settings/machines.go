@@ -118,7 +118,7 @@ func sourcesOf(snaps []catalog.Snapshot) (all []Source) {
 		if s.Info.Partial || s.Forgotten || len(s.Info.Paths) == 0 {
 			continue
 		}
-		source := sourceOf(s)
+		source := SourceIn(s)
 		newest[cmp.Or(source.Job, "/"+source.Stream+"\x00"+strings.Join(source.Paths, "\x00"))] = source
 	}
 	for _, name := range slices.Sorted(maps.Keys(newest)) {
@@ -127,7 +127,8 @@ func sourcesOf(snaps []catalog.Snapshot) (all []Source) {
 	return all
 }
 
-func sourceOf(s catalog.Snapshot) Source {
+// SourceIn says what a snapshot has stored.
+func SourceIn(s catalog.Snapshot) Source {
 	info := s.Info
 	source := Source{Paths: catalog.Texts(info.Paths), Bytes: info.Stats.Bytes, Time: s.When()}
 	for _, tag := range info.Tags {

@@ -47,7 +47,7 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 		}
 		cfg.Dir = h.Cache
 	}
-	credentials, err := f.credentials(c.Address)
+	credentials, err := f.credentials(ctx, a, c.Address)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,6 +1,7 @@
 package fromcopy
 
 import (
+	"context"
 	"os"
 	"time"
 
@@ -18,6 +19,8 @@ type Flags struct {
 	KeyFile string
 	AsOf    string
 	CopyTo  string // the folder for the download; empty for the cache
+
+	NoRoomCheck bool // see CheckRoom
 
 	name string // of the flag that sets Address
 }
@@ -64,8 +67,8 @@ func (f Flags) read(a *cli.App) (address remote.Address, asOf time.Time, err err
 }
 
 // credentials takes the key of --key-file, or else the one that this machine keeps for the address, or else that of
-// the environment.
-func (f Flags) credentials(address remote.Address) (remote.Credentials, error) {
+// the environment. Without any, it asks at a terminal.
+func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Address) (remote.Credentials, error) {
 	if !address.IsBucket() {
 		return remote.Credentials{}, nil
 	}
@@ -74,6 +77,12 @@ func (f Flags) credentials(address remote.Address) (remote.Credentials, error) {
 		return WithAuthority(kept, address)
 	}
 	c, err := remote.FindCredentials(address, f.KeyFile, os.Getenv)
+	if err != nil && f.KeyFile == "" && a.CanAsk() && !a.JSON {
+		a.Say("the bucket needs a key that may read it; your login at the provider can make one")
+		if c, err = AskKey(ctx, a); err != nil {
+			return c, err
+		}
+	}
 	if err != nil {
 		return c, exit.WithHint(err, exit.Usage, "give --key-file a file with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...; a read-only key is enough")
 	}

@@ -2,8 +2,10 @@ package fromcopy
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"os"
+	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -29,6 +31,23 @@ func WithAuthority(key remote.Credentials, at remote.Address) (remote.Credential
 	}
 	key.Authority = cmp.Or(named, key.Authority, keptKey(at).Authority).And(remote.SystemAuthority(os.Getenv))
 	return key, nil
+}
+
+// AskKey asks the person at the terminal for a bucket's key.
+func AskKey(ctx context.Context, a *cli.App) (key remote.Credentials, err error) {
+	if key.AccessKey, err = a.AskLine(ctx, "the bucket's access key ID:"); err != nil {
+		return key, err
+	}
+	if key.AccessKey = strings.TrimSpace(key.AccessKey); key.AccessKey == "" {
+		return key, exit.UsageError(remote.ErrNoCredentials)
+	}
+	err = a.AskHidden(ctx, "its secret key", func(text string) error {
+		if key.SecretKey = strings.TrimSpace(text); key.SecretKey == "" {
+			return errors.New("the secret key is empty")
+		}
+		return nil
+	})
+	return key, err
 }
 
 func keptKey(at remote.Address) remote.Credentials {

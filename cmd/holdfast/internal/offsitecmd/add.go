@@ -20,6 +20,7 @@ import (
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -219,6 +220,10 @@ func (addedMessage) MessageType() string { return "offsite_added" }
 
 func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	r, lines := t.Record, kitLines(t.Record)
+	renewed, err := keptkit.Find(c.Home, c.Profile.Vault).AddPlaces()
+	if err != nil {
+		a.Warn("the kit's files on this machine do not name the copy: %v", err)
+	}
 	if a.JSON {
 		a.Emit(addedMessage{r.ID, r.Address.String(), r.Locked, t.Known, lines})
 		return
@@ -231,21 +236,20 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	for _, line := range lines {
 		a.Printf("  %s\n", line)
 	}
-	if a.Printf("\n"); r.Locked {
+	a.Printf("\n")
+	if len(renewed) > 0 {
+		a.paragraph("The kit's files on this machine name the copy now. To print them again: holdfast vault paper")
+	} else if slices.Contains(keptkit.NotOnPaper(c.Home, c.Profile).Copies, r.Address.String()) {
+		a.paragraph("When the paper has them, run: holdfast vault paper --noted")
+	}
+	if r.Locked {
 		a.paragraph("Keep the provider's login off this machine. An intruder can stop the renewals and fake the status, so run this each week on another machine:")
 		a.Printf("\n  holdfast offsite check %s --vault %.16s\n\n", shell.Quote(r.Address.String()), c.Profile.Vault.Hex())
 	}
 }
 
-// kitLines have no secret. The kit gets a key that can only read, which the owner makes at the provider.
+// kitLines have no key. Anyone who finds the paper could otherwise reach the data too.
 func kitLines(r destination.Record) []string {
 	address := r.Address.String()
-	if !r.Address.IsBucket() {
-		return []string{"An off-site copy is on the disk that was at " + address, "holdfast recover --phrase-file KIT --offsite FOLDER"}
-	}
-	return []string{
-		"An off-site copy is at " + address,
-		"Its read-only key (make one at the provider): ____________________",
-		"holdfast recover --phrase-file KIT --offsite " + shell.Quote(address),
-	}
+	return []string{"copy: " + address, "holdfast recover --phrase-file KIT --target DIR --offsite " + shell.Quote(address)}
 }

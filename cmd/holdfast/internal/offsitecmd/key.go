@@ -2,10 +2,8 @@ package offsitecmd
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,7 +36,7 @@ func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key r
 		key, err = remote.FindCredentials(at, string(f), os.Getenv)
 	}
 	if err != nil && f == "" && a.CanAsk() && !a.JSON {
-		if key, err = askKey(ctx, a); err != nil {
+		if key, err = fromcopy.AskKey(ctx, a); err != nil {
 			return key, err
 		}
 	}
@@ -46,20 +44,4 @@ func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key r
 		return key, exit.WithHint(err, exit.Usage, "give --key-file FILE, with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...")
 	}
 	return fromcopy.WithAuthority(key, at)
-}
-
-func askKey(ctx context.Context, a *cli.App) (key remote.Credentials, err error) {
-	if key.AccessKey, err = a.AskLine(ctx, "the bucket's access key ID:"); err != nil {
-		return key, err
-	}
-	if key.AccessKey = strings.TrimSpace(key.AccessKey); key.AccessKey == "" {
-		return key, exit.UsageError(remote.ErrNoCredentials)
-	}
-	err = a.AskHidden(ctx, "its secret key", func(text string) error {
-		if key.SecretKey = strings.TrimSpace(text); key.SecretKey == "" {
-			return errors.New("the secret key is empty")
-		}
-		return nil
-	})
-	return key, err
 }

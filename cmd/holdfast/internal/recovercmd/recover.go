@@ -19,13 +19,17 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/keptkit"
+	"holdfast/internal/vault/settings"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/pointer"
+	"holdfast/vault/poll"
 )
 
 // recoverLife is how long a recovered machine may read before it has to show the
@@ -42,10 +46,11 @@ type recoverFlags struct {
 	pointer           string
 	published         access.Published        // what pointer names
 	restore           restorecmd.RestoreFlags // of all hosts; restore.options.Target is --target, and may be empty
+	plan              *plan
 }
 
 func RecoverCommand(a *cli.App) *cobra.Command {
-	f := recoverFlags{restore: restorecmd.RestoreFlags{AllHosts: true, ReportAll: true}}
+	f := recoverFlags{restore: restorecmd.RestoreFlags{AllHosts: true, ReportAll: true}, plan: &plan{App: a}}
 	c := &cobra.Command{
 		Use: "recover [VAULT] [--phrase-file FILE | --guardian LINE --guardian LINE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", GroupID: cli.GroupRecovery, Args: cli.Between(0, 1),
 		Long: "Finds the vault, verifies its history from its beginning, reports whether newer snapshots\n" +
@@ -58,6 +63,8 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 			"With --target it also restores the newest snapshots of all hosts, and the same command continues\n" +
 			"after an interruption. It keeps files that were changed since, and exits with 3 unless --overwrite\n" +
 			"is given. Without --target, run holdfast snapshots and holdfast restore next.\n\n" +
+			"At a terminal it offers to put each source back at its old path, if that is absent or empty. A script\n" +
+			"names each with --put-back. It ends with the commands that load the dumps and resume the backups.\n\n" +
 			"It counts the vault's objects, buckets, locked versions and IPFS roots, and names the commands that\n" +
 			"restore them.",
 		Example: "  holdfast recover --phrase-file kit.txt --target /srv/restore --first '*.sql'\n  holdfast recover --phrase-file kit.txt --store /mnt/a --target /srv/restore\n" +
@@ -90,6 +97,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-newer", restorecmd.OverwriteHelp+"; without it, files that differ are kept")
 	fl.Lookup("overwrite").DefValue = "" // or help shows it
 	f.store.Flag(c, "a `folder` of your own store, wherever it is mounted now; repeat for each that you have")
+	fl.StringArrayVar(&f.plan.accepted, "put-back", nil, "move this source to its old `path`, which must be absent or empty; can be repeated")
 	f.restore.WorstDayFlags(c)
 	a.LineFlags(c)
 	run := withOffline(a, c, &f).RunE
@@ -99,6 +107,10 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 		}
 		f.restore.Chosen = fl.Changed("overwrite")
 		f.restore.Options.KeepOlder = !f.restore.Chosen
+		if len(f.plan.accepted) > 0 && f.restore.Options.Target == "" {
+			return exit.Usagef("--put-back needs --target DIR, where the files are restored first")
+		}
+		f.plan.flags, f.restore.Before = &f, f.plan.before
 		return run(c, args)
 	}
 	return c
@@ -119,7 +131,7 @@ func (f *recoverFlags) read() error {
 func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlags) (err error) {
 	claim, err := claimFrom(ctx, a, args, f)
 	if err != nil {
-		return err
+		return f.withOtherWays(err)
 	}
 	restores := f.restore.Options.Target != ""
 	claim.Life, claim.Resume = recoverLife, restores
@@ -129,8 +141,9 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	}
 	got, err := access.KitPointer(a).Claim(ctx, h, claim)
 	if err != nil {
-		return f.withStoreHint(err, claim.Kit)
+		return f.withOtherWays(f.withStoreHint(err, claim.Kit))
 	}
+	_ = keptkit.NotePaper(h, claim.Kit)                    // otherwise status asks for the places again
 	defer thisstore.WarnOfNewerVault(a, got.Profile.Vault) // last, where it is read
 	defer func() {
 		if err == nil {
@@ -153,7 +166,18 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	got.Standing = st
 	has.OnlySnapshots()
 	vaulttext.PrintClaimed(a, got, has, ledger.Read, "recover")
-	return restorecmd.RestoreIn(ctx, a, s, st, catalog.Latest, f.restore)
+	return f.restoreOnline(ctx, s, st)
+}
+
+// restoreOnline restores all hosts from the nodes, and names the next steps.
+func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st poll.Standing) error {
+	err := restorecmd.RestoreIn(ctx, f.plan.App, s, st, catalog.Latest, f.restore)
+	err = f.plan.finish(ctx, err, func() []settings.Machine {
+		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that
+		return machines
+	})
+	f.plan.printNext(f.setupSteps(s))
+	return err
 }
 
 // claimFrom gathers what recover works with: the words, from the owner or from guardians, and where
@@ -173,6 +197,7 @@ func claimFrom(ctx context.Context, a *cli.App, args []string, f recoverFlags) (
 	if err != nil {
 		return c, err
 	}
+	f.plan.secrets = s
 	own, err := f.openStore(ctx, a, s.Kit)
 	if err != nil {
 		return c, err

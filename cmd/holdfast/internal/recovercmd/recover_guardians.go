@@ -11,11 +11,9 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
-	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/visible"
-	"holdfast/vault/catalog"
 	"holdfast/vault/guardian"
 )
 
@@ -155,7 +153,7 @@ func restoreRecovered(ctx context.Context, a *cli.App, name string, f recoverFla
 		return err
 	}
 	defer s.Close()
-	return restorecmd.RestoreIn(ctx, a, s, st, catalog.Latest, f.restore)
+	return f.restoreOnline(ctx, s, st)
 }
 
 // forgetLines destroys the keys that open the guardians' shares, once they are not needed for a repetition.

@@ -23,7 +23,7 @@ import (
 var errMissing = errors.New("not everything can be restored from these disks; what is missing is listed above")
 
 func recoverMissing(a *cli.App) *cobra.Command {
-	f, readData := offlineFlags{recoverFlags: &recoverFlags{}}, false
+	f, readData := offlineFlags{recoverFlags: &recoverFlags{plan: &plan{App: a}}}, false
 	c := &cobra.Command{
 		Use: "missing [VAULT] --from DIR... --phrase-file FILE | --share FILE --share FILE", Short: "list what some disks lack, and which operators' disks would help", Args: cli.Between(0, 1),
 		Long: "Lists the paths that recover --offline cannot restore from these disks, and the operators who were\n" +

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/bucket/roots"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/buckettree"
+	"holdfast/internal/vault/settings"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
@@ -55,6 +56,7 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 	c.Flags().BoolVar(&f.objects, "objects", false, "with --offline or --offsite: restore the objects from put, as files that are named by their CIDs")
 	c.Flags().StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: locked)")
 	f.offsiteFlags(c)
+	f.plan.source = &f.offsite
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := f.offsite.Check(c.Flags()); err != nil {
 			return err
@@ -154,6 +156,9 @@ func (f *offlineFlags) checkRestore() error {
 	if f.objects && (f.list || f.snapshot+f.bucket != "") {
 		return exit.Usagef("--objects cannot be used with --list, --snapshot or --bucket")
 	}
+	if len(f.plan.accepted) > 0 && (f.objects || f.snapshot+f.bucket != "") {
+		return exit.Usagef("--put-back cannot be used with --snapshot, --bucket or --objects")
+	}
 	if f.list {
 		return nil
 	}
@@ -170,7 +175,9 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer d.close()
-	return d.recover(ctx, f)
+	err = d.recover(ctx, f)
+	f.plan.printNext(f.plan.newVaultSteps())
+	return err
 }
 
 // recover does what the flags ask for.
@@ -192,9 +199,6 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 	}
 	src := d.restoreSource()
 	src.Opened = d.tellProof
-	src.Read = func(_ context.Context, _ catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
-		return d.Read(count), nil
-	}
 	var incomplete []catalog.Snapshot
 	src.Lacking = func(snap catalog.Snapshot) { incomplete = append(incomplete, snap) }
 	err := restorecmd.RestoreFrom(d.App, src, f.restore, func(r *restorecmd.Restoring) error {
@@ -204,7 +208,7 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 		return d.restoreNewest(ctx, r)
 	})
 	if err == nil || ctx.Err() != nil || exit.Explain(err).Exit != exit.Lost {
-		return err
+		return f.plan.finish(ctx, err, func() []settings.Machine { return settings.OfDisks(d.Vault) })
 	}
 	return d.lost(ctx, incomplete, errMissing)
 }
@@ -214,6 +218,9 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		src.Home = h
 	}
 	src.Check = d.CheckChunk
+	src.Read = func(_ context.Context, _ catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
+		return d.Read(count), nil
+	}
 	return src
 }
 

@@ -20,6 +20,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/shell"
+	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
 )
@@ -39,8 +40,10 @@ type deadDisks struct {
 
 	apart offline.Apart
 
-	offsite *fromcopy.Copy // nil for the disks of nodes
-	dry     bool           // only say what it would download
+	plan    *plan
+	offsite *fromcopy.Copy    // nil for the disks of nodes
+	hosts   *catalog.AllHosts // what a download is for; nil unless that is all hosts
+	dry     bool              // only say what it would download
 }
 
 // mapName is the file in the cache that says which blocks could not be read.
@@ -52,7 +55,7 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 		return nil, err
 	}
 	a.Offline = true
-	d := &deadDisks{App: a, copying: f.copyTo != "", damage: &disks.Map{}}
+	d := &deadDisks{App: a, plan: f.plan, copying: f.copyTo != "", damage: &disks.Map{}}
 	if err := d.find(ctx, f.from); err != nil {
 		return nil, err
 	}
@@ -108,6 +111,7 @@ func offlineKey(ctx context.Context, a *cli.App, args []string, f offlineFlags) 
 	if len(args) == 0 {
 		access.WarnOfUnnamed(a, s.Shares)
 	}
+	f.plan.secrets = s
 	cfg.Shares, cfg.Entropy, cfg.Vault = s.Shares, s.Kit.Entropy, cmp.Or(cfg.Vault, s.Kit.Vault)
 	return cfg, err
 }

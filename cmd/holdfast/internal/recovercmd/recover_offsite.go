@@ -12,8 +12,10 @@ import (
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/room"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/buckettree"
+	"holdfast/internal/vault/offsite/download"
 	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
@@ -33,6 +35,7 @@ func (f *offlineFlags) offsiteFlags(c *cobra.Command) {
 		"\n  holdfast recover --offsite /media/usb-monday --phrase-file kit.txt --target /srv/restore"
 	f.offsite.Add(c.Flags(), "offsite", "read the off-site copy at this `address`: a folder, or s3:https://HOST/BUCKET")
 	f.offsite.AddAsOf(c.Flags())
+	f.offsite.AddNoRoomCheck(c.Flags())
 	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "with --offsite: download only the ledger and the metadata, and say how much the rest takes")
 }
 
@@ -71,7 +74,7 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer c.Close()
-	d := &deadDisks{App: a, set: c.Disks, damage: &disks.Map{}, offsite: c, dry: f.dry}
+	d := &deadDisks{App: a, plan: f.plan, set: c.Disks, damage: &disks.Map{}, offsite: c, dry: f.dry}
 	key.Vault, key.Offsite, key.Awaited = c.Vault, true, c.Awaits
 	if err = d.recoverCopy(ctx, key, f); errors.Is(err, errPlanned) {
 		a.Say("nothing was restored; next: run the same command without --dry-run")
@@ -80,6 +83,7 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 	if err == nil && !c.IsInPlace() && !f.list && !f.onlyDownloads() {
 		a.Say("the download stays in %s for further restores; delete it afterwards", cli.FileName(c.Dir))
 	}
+	f.plan.printNext(f.copySteps(c))
 	return c.Explain(err)
 }
 
@@ -137,10 +141,25 @@ func (d *deadDisks) download(ctx context.Context, segments []ident.CID, restored
 	if err := d.offsite.Announce(fromcopy.Data, d.offsite.CostOf(segments), restored); err != nil {
 		return err
 	}
+	if err := d.checkRoom(ctx, d.offsite.CostOf(segments), restored); err != nil {
+		return err
+	}
 	if d.dry {
 		return errPlanned
 	}
 	return d.offsite.Download(ctx, segments)
+}
+
+// checkRoom counts the download together with the files that are made of it.
+func (d *deadDisks) checkRoom(ctx context.Context, cost download.Cost, restored int64) error {
+	needs := []room.Need{d.offsite.RoomFor(cost)}
+	if d.hosts != nil {
+		return d.plan.prepare(ctx, d.restoreSource().Source, *d.hosts, needs, d.dry)
+	}
+	if target := d.plan.flags.restore.Options.Target; restored > 0 {
+		needs = append(needs, room.Need{For: restoredFiles, Path: target, Bytes: max(0, restored-room.Taken(target))})
+	}
+	return d.plan.checkRoom(needs)
 }
 
 // fetchSnapshots downloads what is at sub in some snapshots. It does nothing for the disks of nodes.
@@ -188,6 +207,7 @@ func (d *deadDisks) fetchChosen(ctx context.Context, f offlineFlags) error {
 	if err != nil {
 		return err
 	}
+	d.hosts = &choice.AllHosts
 	return d.fetchSnapshots(ctx, choice.Snapshots(), "/")
 }
 

@@ -41,6 +41,9 @@ type RestoreFlags struct {
 
 	moreInclude, moreExclude morePatterns
 	byName                   bool
+
+	// Before may refuse a restore of all hosts before it has read any file's data. It may be nil.
+	Before func(context.Context, restore.Source, catalog.AllHosts) error
 }
 
 const OverwriteHelp = "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never"

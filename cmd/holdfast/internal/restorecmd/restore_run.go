@@ -87,6 +87,11 @@ func (r *Restoring) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	if err := r.Run.CheckHosts(ctx, hosts); err != nil {
 		return err
 	}
+	if before := r.flags.Before; before != nil {
+		if err := before(ctx, r.Source, hosts); err != nil {
+			return err
+		}
+	}
 	if err := r.report.start(); err != nil {
 		return err
 	}

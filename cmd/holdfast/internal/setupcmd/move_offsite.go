@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/room"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault/offline"
@@ -33,6 +34,7 @@ const (
 func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
 	f.from.Add(fl, fromOffsiteFlag, "the vault's disks or nodes are gone: fill a new vault from the off-site copy at this `address`")
 	f.from.AddAsOf(fl)
+	f.from.AddNoRoomCheck(fl)
 	fl.StringVar(&f.from.CopyTo, "copy-to", "", "with --"+fromOffsiteFlag+": keep the download in this `folder` (default: the cache, until the end)")
 }
 
@@ -193,9 +195,26 @@ func (m *mover) announceCopy(s move.Survey) error {
 	if err := m.copy.Announce(fromcopy.Data, m.copy.CostOf(m.needed), 0); err != nil {
 		return err
 	}
-	all, _ := m.copy.Total()
-	m.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(2*all.Bytes))
-	return nil
+	stored := m.copy.SizeOf(m.needed) * seats.Count / seats.Readable
+	m.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
+	if m.move.Created() || len(m.skip) > 0 { // it needs an unknown part of that
+		return nil
+	}
+	return m.from.CheckRoom(append(m.roomInStore(stored), m.copy.RoomFor(m.copy.CostOf(m.needed))))
+}
+
+// roomInStore divides the bytes of a vault among the seats of the store that --store makes.
+func (m *mover) roomInStore(stored int64) (needs []room.Need) {
+	if len(m.store) == 0 { // other machines may share the load
+
+		return nil
+	}
+	for _, seat := range m.own.Seats {
+		if path := m.own.FolderOf(seat).Path; path != "" {
+			needs = append(needs, room.Need{For: "the new store", Path: path, Bytes: stored / seats.Count, Usable: seats.RoomForBackups})
+		}
+	}
+	return needs
 }
 
 // concludeCopy is the end of a move from a copy.

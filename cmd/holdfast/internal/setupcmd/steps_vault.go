@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -55,7 +56,11 @@ func (s *session) create(ctx context.Context) error {
 	if aside != "" {
 		s.Warn("an earlier run wrote a kit for a vault that no operator knows; that kit is now %s", aside)
 	}
-	if _, err := setup.Create(ctx, s.home, s.createOptions(), s.kit); err != nil {
+	var copies []string
+	if s.offsite.address != "" {
+		copies = append(copies, s.offsite.address)
+	}
+	if _, err := setup.Create(ctx, s.home, s.createOptions(), s.kit, copies...); err != nil {
 		if s.written = setup.LastKit(s.home); s.written.Kit != nil {
 			return s.unfinished(err)
 		}
@@ -90,6 +95,9 @@ func (s *session) enrol(ctx context.Context) error {
 	_, err := access.KitPointer(s.App).Claim(ctx, s.home, devices.ClaimOptions{
 		Kit: *s.words, Name: s.name, Bootstrap: s.addrs, Device: cli.Hostname(), Rights: ledger.Full, Enrol: true, Resume: true, Options: s.Options(),
 	})
+	if err == nil {
+		_ = keptkit.NotePaper(s.home, *s.words) // otherwise status asks for the places again
+	}
 	return err
 }
 

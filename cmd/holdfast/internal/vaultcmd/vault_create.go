@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -192,8 +193,9 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	var kit local.Kit
 	c.KeepKit = func(k local.Kit) error {
 		k.Pointer = f.pointer
-		kit = k
-		return files.Write(k)
+		kit = keptkit.WithPlaces(h, k)
+		_ = keptkit.NotePaper(h, kit) // otherwise status asks for the places again
+		return files.Write(kit)
 	}
 	p, plan, err := vault.Create(ctx, h, c)
 	if err != nil {

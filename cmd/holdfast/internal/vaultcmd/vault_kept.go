@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/access"
@@ -35,6 +36,9 @@ func keptKit(a *cli.App) (keptkit.Kept, error) {
 }
 
 func showKept(a *cli.App, k keptkit.Kept) {
+	if err := k.ForPrinting(); err != nil {
+		a.Warn("the page may lack a disk or an off-site copy: %v", err)
+	}
 	printed := papers{page: k.Page()}
 	if a.JSON {
 		a.Emit(paperMessage{k.Kit.Vault.String(), printed.files()})
@@ -43,6 +47,31 @@ func showKept(a *cli.App, k keptkit.Kept) {
 	showPapers(a, printed)
 	a.Say("open it in a browser, print it, and keep it in another building")
 	a.Say("then take it off this machine: holdfast vault paper --printed")
+}
+
+// notePlaces takes the owner's word that the paper names all disks and copies.
+func notePlaces(a *cli.App) error {
+	h, err := cli.Home()
+	if err != nil {
+		return err
+	}
+	name, err := h.Find(a.VaultRef())
+	if err != nil {
+		return err
+	}
+	p, err := h.Load(name)
+	if err != nil {
+		return err
+	}
+	added := keptkit.NotOnPaper(h, p)
+	if err := keptkit.NotePaper(h, added); err != nil {
+		return err
+	}
+	for _, place := range slices.Concat(added.Disks, added.Copies) {
+		a.Say("noted: your paper names %s", place)
+	}
+	a.Say("the paper lacks no disk and no copy that this machine knows")
+	return nil
 }
 
 // removeKept removes the kit's files once the owner has typed words from a copy.

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -22,15 +23,16 @@ import (
 type paperFlags struct {
 	phrase, page, language, pointer string
 	bootstrap                       []string
-	printed                         bool
+	printed, noted                  bool
 }
 
 func vaultPaper(a *cli.App) *cobra.Command {
 	var f paperFlags
 	c := &cobra.Command{
 		Use: "paper [--phrase-file FILE]", Short: "write the recovery kit as a page for printing, and the guardians' cards", Args: cli.Exactly(0),
-		Long: "Writes the kit as an HTML page with the members' current addresses, and beside it a card for each\n" +
-			"guardian. The page is as secret as the kit; the cards hold no secret. No file is replaced.\n" +
+		Long: "Writes the kit as an HTML page with the members' current addresses, the store's disks and the\n" +
+			"off-site copies, and beside it a card for each guardian.\n" +
+			"The page is as secret as the kit; the cards hold no secret. No file is replaced.\n" +
 			"If the vault cannot be reached, the page is made from the kit alone, without cards.\n\n" +
 			"Without --phrase-file it names the page that setup has left on this machine. Once you have a copy,\n" +
 			"--printed asks for three of its words, and then removes the kit from this machine.",
@@ -44,12 +46,17 @@ func vaultPaper(a *cli.App) *cobra.Command {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
 	fl.BoolVar(&f.printed, "printed", false, "ask for three words of your copy, then remove the kit that setup has left here")
+	fl.BoolVar(&f.noted, "noted", false, "confirm that you have written the missing disks and copies on your paper")
 	guarding.LanguageFlag(c, &f.language)
 	return c
 }
 
 func runPaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	switch {
+	case f.noted && (f.printed || f.phrase+f.page != ""):
+		return exit.Usagef("--noted cannot be used with --printed, --phrase-file or --page")
+	case f.noted:
+		return notePlaces(a)
 	case f.printed && f.phrase+f.page != "":
 		return exit.Usagef("--printed asks for words from your copy, and goes with neither --phrase-file nor --page")
 	case f.printed:
@@ -91,7 +98,7 @@ func writePaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := language.WriteKit(page, kit, people); err != nil {
+	if err := writePage(language, page, kit, people); err != nil {
 		return err
 	}
 	printed := papers{page, writeCards(a, language, page, kit, people)}
@@ -101,6 +108,20 @@ func writePaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	}
 	showPapers(a, printed)
 	a.Say("print %s and keep it in a safe place, away from this machine; then delete the file: it holds the words", page)
+	return nil
+}
+
+// writePage adds the disks and copies that this machine knows.
+func writePage(l paper.Language, page string, kit local.Kit, people paper.People) error {
+	h, homeless := cli.Home()
+	if homeless != nil {
+		return l.WriteKit(page, kit, people)
+	}
+	kit = keptkit.WithPlaces(h, kit)
+	if err := l.WriteKit(page, kit, people); err != nil {
+		return err
+	}
+	_ = keptkit.NotePaper(h, kit) // otherwise status asks for the places again
 	return nil
 }
 

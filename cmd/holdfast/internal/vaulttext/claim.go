@@ -41,6 +41,8 @@ func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed,
 		next = "holdfast backup PATH"
 	case s.Catalog.OnlyBuckets():
 		next = snaps.HintRestoreBucket
+	case !rights.CanAppend(): // it has no snapshots of its own
+		next = "holdfast snapshots, holdfast restore latest --all-hosts --target DIR"
 	}
 	a.Say("this machine has rights %q; next: %s", rights, next)
 	return nil

@@ -12,6 +12,7 @@ import (
 func ofStore() []Flaw {
 	return []Flaw{
 		{health.KitHere, "holdfast vault paper", func(f *health.Facts) { f.KitHere = true }},
+		{health.KitLacksPlace, "lacks /mnt/b", func(f *health.Facts) { f.NotOnPaper = []string{"/mnt/b"} }},
 		{health.SeatMoving, "moving away from seat-4", func(f *health.Facts) { f.Handover.Moving = []string{"seat-4"} }},
 		{health.SeatSpare, "no longer needs seat-3", func(f *health.Facts) { f.Handover.Spare = []string{"seat-3"} }},
 		{health.DiskLow, "/mnt/a is nearly full", func(f *health.Facts) {

@@ -77,6 +77,16 @@ func (c *Copy) CostOf(segments []ident.CID) (cost Cost) {
 	return cost
 }
 
+// SizeOf returns the bytes of some segments without redundancy, whether or not they are downloaded.
+func (c *Copy) SizeOf(segments []ident.CID) (bytes int64) {
+	for _, id := range segments {
+		if s := c.segments[id]; s != nil {
+			bytes += int64(s.rows) * s.fileSize
+		}
+	}
+	return bytes
+}
+
 // Fetch downloads some segments. What the copy lacks is no error here: a reader finds it lost.
 func (c *Copy) Fetch(ctx context.Context, segments []ident.CID) error {
 	return forAll(ctx, segments, c.fetch)

@@ -118,14 +118,18 @@ func removeBlank(file string) error {
 }
 
 // Create makes this machine's first vault, under Lock. The kit stays after an error: nodes may know its vault.
-func Create(ctx context.Context, h local.Home, c vault.CreateOptions, kitFile string) (local.Profile, error) {
+// The kit names the copies that are about to be added.
+func Create(ctx context.Context, h local.Home, c vault.CreateOptions, kitFile string, copies ...string) (local.Profile, error) {
 	if names, err := h.Names(); err != nil || len(names) > 0 {
 		return local.Profile{}, errors.Join(ErrSecondVault, err)
 	}
 	if w := LastKit(h); w.Kit != nil {
 		return local.Profile{}, fmt.Errorf("%w: another run has begun one, with the kit %s", ErrSecondVault, w.File)
 	}
-	c.KeepKit = func(k local.Kit) error { return KeepKit(h, k, kitFile) }
+	c.KeepKit = func(k local.Kit) error {
+		k.Copies = copies
+		return KeepKit(h, k, kitFile)
+	}
 	p, _, err := vault.Create(ctx, h, c)
 	return p, err
 }
@@ -138,6 +142,8 @@ func KeepKit(h local.Home, k local.Kit, file string) error {
 	if err := atomicfile.SyncDir(h.Dir); err != nil {
 		return err
 	}
+	k = keptkit.WithPlaces(h, k)
+	_ = keptkit.NotePaper(h, k) // otherwise status asks for the places again
 	return local.WriteNew(file, []byte(k.Text()))
 }
 

@@ -20,7 +20,9 @@ func (s *Server) keptKit(v *vaultState) keptkit.Kept {
 }
 
 func (s *Server) showKeptKit(w http.ResponseWriter, r *http.Request, v *vaultState) {
-	s.serveKit(w, r, s.keptKit(v).Files)
+	kept := s.keptKit(v)
+	_ = kept.ForPrinting() // otherwise the note about the missing places stays
+	s.serveKit(w, r, kept.Files)
 }
 
 func kitRow(v *vaultState) concern {

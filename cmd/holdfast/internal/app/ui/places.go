@@ -41,6 +41,8 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 	switch {
 	case c.Kind == health.KitHere:
 		row = kitRow(v)
+	case c.Kind == health.KitLacksPlace:
+		row.Text, row.Next = say("kit_lacks_place", "places", c.Key), say("kit_lacks_place_next")
 	case c.Kind == health.OneMachine && f.Places != nil:
 		row.Text, row.Next = say("one_machine", "machine", storeMachine(f.Places)), say("next_invite")
 		if f.Places.Here && len(f.Places.Disks) == 1 {

@@ -1,0 +1,195 @@
+package recovercmd
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/putback"
+	"holdfast/internal/vault/settings"
+	"holdfast/vault"
+)
+
+// This file holds the commands with which a recovery ends.
+
+// The kinds of steps.
+const (
+	stepPutBack = "put_back"
+	stepLoad    = "load_dump"
+	stepMove    = "move"
+	stepSetup   = "setup"
+)
+
+// nextStepMessage is printed by recover, after a restore of all hosts, for each thing to do next, in order.
+type nextStepMessage struct {
+	Kind    string `json:"kind"` // put_back, load_dump, move or setup
+	Text    string `json:"text"`
+	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it
+}
+
+func (nextStepMessage) MessageType() string { return "next_step" }
+
+// printNext prints the plan's own steps and then the last ones, if the files are restored.
+func (p *plan) printNext(last []nextStepMessage) {
+	if !p.restored {
+		return
+	}
+	for _, step := range slices.Concat(p.steps, last) {
+		switch {
+		case p.JSON:
+			p.Emit(step)
+		case !p.Quiet:
+			p.Tell(step.Text)
+			if step.Command != "" {
+				cli.Writef(p.Err, "  %s\n", step.Command) // in one line, to be copied
+			}
+		}
+	}
+}
+
+// findLoads adds a step for each stream that was restored.
+func (p *plan) findLoads(machines []settings.Machine) {
+	for i, d := range p.dumps {
+		if info, err := os.Lstat(d.restored); err != nil || !info.Mode().IsRegular() || !putback.IsPlain(d.restored) {
+			continue
+		}
+		dump, generated := dumpOf(d, machines)
+		if !generated {
+			p.steps = append(p.steps, nextStepMessage{Kind: stepLoad, Text: "If " + d.restored + " is a dump, load it before you resume its job."})
+			continue
+		}
+		p.dumps[i].product = dump.Product
+		p.steps = append(p.steps, nextStepMessage{stepLoad, "Start a new, empty " + dump.Product + " server, and load its dump:", loadCommand(dump, d.restored)})
+	}
+}
+
+// dumpOf recognizes a dump that setup has generated. If the vault lacks the command, it goes by the names that setup gives.
+func dumpOf(d source, machines []settings.Machine) (_ settings.Dump, generated bool) {
+	for _, m := range machines {
+		i := slices.IndexFunc(m.Jobs, func(j settings.Job) bool { return j.Name == d.job })
+		if m.Host == d.host && i >= 0 && !m.Drafted {
+			return m.Jobs[i].Dump()
+		}
+	}
+	name, _, _ := strings.Cut(d.job, "-")
+	switch {
+	case d.old != d.job+".sql":
+	case name == "postgresql":
+		return settings.Dump{Product: settings.PostgreSQL, User: prose.Mark(os.Geteuid() == 0, "postgres")}, true
+	case name == "mysql":
+		return settings.Dump{Product: settings.MySQL}, true
+	}
+	return settings.Dump{}, false
+}
+
+// loadCommand reaches the server as the dump did.
+func loadCommand(d settings.Dump, file string) string {
+	var as []string
+	switch {
+	case d.User != "" && os.Geteuid() == 0:
+		as = []string{"runuser", "-u", d.User, "--"}
+	case d.User != "":
+		as = []string{"sudo", "-u", d.User, "--"}
+	}
+	client := func(program string, args ...string) string {
+		return shell.Words(slices.Concat(as, []string{program}, d.Server, args)...)
+	}
+	input := " < " + shell.Quote(file)
+	if d.Product == settings.PostgreSQL {
+		return client("psql", "--quiet", "postgres") + input
+	}
+	program := "mysql"
+	if d.Program == "mariadb-dump" {
+		program = "mariadb"
+	}
+	return client(program, "-e", "SET GLOBAL max_allowed_packet=1073741824") + " && " +
+		client(program, "--max-allowed-packet=1G") + input + " && " + client(program, "-e", "FLUSH PRIVILEGES")
+}
+
+const resumeText = "To resume the backups and all else that the lost machine did, run:"
+
+// repeated returns a flag before each of its values that is not empty.
+func repeated(flag string, values ...string) (args []string) {
+	for _, v := range values {
+		if v != "" {
+			args = append(args, flag, v)
+		}
+	}
+	return args
+}
+
+func commandOf(args ...[]string) string {
+	return shell.Words(append([]string{"holdfast"}, slices.Concat(args...)...)...)
+}
+
+// kitFlag asks for the words again if they were typed.
+func (f recoverFlags) kitFlag() []string { return repeated("--phrase-file", cmp.Or(f.phrase, "-")) }
+
+func (f recoverFlags) hasKit() bool {
+	return len(f.plan.secrets.Shares)+len(f.shares)+len(f.guardians) == 0
+}
+
+// setupSteps follow a recovery from the nodes of a network or of a store.
+func (f recoverFlags) setupSteps(s *vault.Session) []nextStepMessage {
+	var which []string
+	if names, _ := s.Home.Names(); len(names) > 1 {
+		which = repeated("--vault", s.Profile.Name)
+	}
+	if !f.hasKit() {
+		return []nextStepMessage{
+			{stepMove, "Without the kit, backups need a new vault. This carries everything into one:", commandOf([]string{"vault", "move"}, which)},
+			{stepSetup, resumeText, commandOf([]string{"setup"}, which)},
+		}
+	}
+	where := repeated("--store", f.store...)
+	if len(where) == 0 {
+		where = repeated("--bootstrap", f.bootstrap...)
+	}
+	return []nextStepMessage{{stepSetup, resumeText, commandOf([]string{"setup"}, f.kitFlag(), where, which)}}
+}
+
+// copySteps follow a recovery from an off-site copy. They propose the kit's disks for the new store.
+func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
+	holdsStore := func(dir string) bool { _, err := os.Stat(seats.Folder{Path: dir}.Dir()); return err == nil }
+	disks, which := f.plan.secrets.Kit.Disks, "Mount empty disks at the folders of --store, or name others."
+	if len(disks) == 0 || slices.ContainsFunc(disks, holdsStore) {
+		disks, which = []string{"DIR"}, "For DIR, name an empty folder; in a network that this machine has joined, leave --store out."
+	}
+	asOf := f.offsite.AsOf
+	if asOf != "" && !strings.Contains(asOf, "-") { // an age would mean a later time by then
+		asOf = typed.FormatTime(c.AsOf)
+	}
+	from := slices.Concat(repeated("--from-offsite", c.Address.String()), repeated("--key-file", f.offsite.KeyFile),
+		repeated("--as-of", asOf), repeated("--copy-to", f.copyTo), repeated("--store", disks...))
+	size := prose.FormatSize(c.SizeOf(c.Segments())*seats.Count/seats.Readable + seats.LedgersReserve)
+	text := "The backups need a new store of about " + size + ". " + which + " "
+	if f.hasKit() {
+		return []nextStepMessage{{stepSetup, text + resumeText, commandOf([]string{"setup"}, f.kitFlag(), from)}}
+	}
+	return []nextStepMessage{
+		{stepMove, text + "This fills it:", commandOf([]string{"vault", "move"}, repeated("--share", f.shares...), from)},
+		{stepSetup, resumeText, commandOf([]string{"setup"})},
+	}
+}
+
+// newVaultSteps follow a recovery from the disks of dead nodes, whose vault takes no more backups.
+func (p *plan) newVaultSteps() []nextStepMessage {
+	var paths []string
+	for _, s := range p.sources {
+		if s.chosen {
+			paths = append(paths, s.old)
+		}
+	}
+	if len(paths) == 0 {
+		paths = []string{"PATH"}
+	}
+	text := "If these disks will not run again, the backups need a new vault. For DIR, name an empty folder:"
+	return []nextStepMessage{{stepSetup, text, commandOf([]string{"setup"}, paths, []string{"--store", "DIR"})}}
+}
