@@ -24,6 +24,7 @@ const (
 	answerYes   = "yes"
 	answerLater = "later"
 	answerNever = "never"
+	answerNone  = "none" // for a value
 )
 
 // offerMachine shows what is open of the record's machine at an index. Only a person can accept any of it.
@@ -132,19 +133,13 @@ func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool)
 
 // askSecrets asks for the values of accepted keys that have not travelled, and for files with secrets that are gone.
 func (s *session) askSecrets(ctx context.Context, keys settings.Keys) (_ settings.Keys, err error) {
-	const none = "none"
 	for _, k := range keys {
 		var answer string
 		switch {
 		case k.Withheld:
 			s.say("The value of %s was not stored, because it may hold a secret.%s", k.Name,
 				prose.Mark(len(k.Values) > 0, " It began with "+visible.Text(strings.Join(k.Values, " "))))
-			err = s.ask(ctx, "Type it, "+none+" to do without, or Enter for later", &answer, func(text string) error {
-				if isURL := k.Name == "notify.webhook" || strings.HasPrefix(k.Name, "notify.ping-"); isURL && text != "" && text != none {
-					return notify.CheckURL(text)
-				}
-				return nil
-			})
+			answer, err = s.askWithheld(ctx, k.Name)
 		case k.IsRoute() && strings.HasSuffix(k.Name, "-file") && checkSecretFile(strings.Join(k.Values, "")) != nil:
 			err = s.ask(ctx, "A file with the secret for "+k.Name+", or Enter for later", &answer, checkSecretFile)
 			answer = prose.Mark(answer != "", typedPath(answer))
@@ -152,7 +147,7 @@ func (s *session) askSecrets(ctx context.Context, keys settings.Keys) (_ setting
 		switch {
 		case err != nil:
 			return nil, err
-		case answer == none:
+		case answer == answerNone:
 			keys = keys.Without(k.Name)
 		case answer != "" && k.Name == "command":
 			keys = keys.With(k.Name, commandWords(answer)...)
@@ -161,6 +156,24 @@ func (s *session) askSecrets(ctx context.Context, keys settings.Keys) (_ setting
 		}
 	}
 	return keys, nil
+}
+
+// askWithheld reads a value without echo. It is empty if the owner leaves it for later.
+func (s *session) askWithheld(ctx context.Context, key string) (answer string, err error) {
+	isURL := key == "notify.webhook" || strings.HasPrefix(key, "notify.ping-")
+	for {
+		err = s.AskHidden(ctx, "Type it, "+answerNone+" to do without, or Enter for later", func(text string) error {
+			answer = strings.TrimSpace(text)
+			return nil
+		})
+		if err != nil || !isURL || answer == "" || answer == answerNone {
+			return answer, err
+		}
+		if notify.CheckURL(answer) == nil {
+			return answer, nil
+		}
+		s.say("That is no URL. It begins with https://.")
+	}
 }
 
 func checkSecretFile(file string) error {
