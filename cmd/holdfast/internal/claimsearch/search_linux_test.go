@@ -29,7 +29,7 @@ var (
 )
 
 const (
-	usualSeed     = 156 // one disk under another path, a file that only the copies have, and a rotten copy
+	usualSeed     = 66 // three disks, of which one fills and one comes up under another path
 	faultsPerSeed = 3
 
 	envDir   = "HOLDFAST_SEARCH_DIR"   // makes this process play one seed in that folder
