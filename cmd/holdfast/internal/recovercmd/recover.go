@@ -102,18 +102,26 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	a.LineFlags(c)
 	run := withOffline(a, c, &f).RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if fl.Changed("target") && f.restore.Options.Target == "" {
-			return exit.Usagef("--target: %w", cli.ErrEmptyValue)
+		if err := f.settleRestore(c); err != nil {
+			return err
 		}
-		f.restore.Chosen = fl.Changed("overwrite")
-		f.restore.Options.KeepOlder = !f.restore.Chosen
-		if len(f.plan.accepted) > 0 && f.restore.Options.Target == "" {
-			return exit.Usagef("--put-back needs --target DIR, where the files are restored first")
-		}
-		f.plan.flags, f.restore.Before = &f, f.plan.before
 		return run(c, args)
 	}
 	return c
+}
+
+// settleRestore checks and completes the flags of the restore, for every kind of recovery.
+func (f *recoverFlags) settleRestore(c *cobra.Command) error {
+	if c.Flags().Changed("target") && f.restore.Options.Target == "" {
+		return exit.Usagef("--target: %w", cli.ErrEmptyValue)
+	}
+	f.restore.Chosen = c.Flags().Changed("overwrite")
+	f.restore.Options.KeepOlder = !f.restore.Chosen
+	if len(f.plan.accepted) > 0 && f.restore.Options.Target == "" {
+		return exit.Usagef("--put-back needs --target DIR, where the files are restored first")
+	}
+	f.plan.flags, f.restore.Before = f, f.plan.before
+	return nil
 }
 
 // read checks the flags, and completes f.restore.options.

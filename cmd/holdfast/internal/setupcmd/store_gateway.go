@@ -162,7 +162,7 @@ func (s *session) askForCopy(book destination.Book) error {
 func (s *session) askedCopy() destination.Asked {
 	f := s.offsite
 	asked := destination.Asked{Address: f.destination().Address, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
-	asked.WayBack = "holdfast vault move --" + fromOffsiteFlag + " " + shell.Quote(f.address)
+	asked.WayBack = "holdfast vault move --from-offsite " + shell.Quote(f.address)
 	if f.keyFile != "" && f.keyFile != "-" {
 		asked.KeyFile = f.keyFile
 		asked.WayBack += " --key-file " + shell.Quote(f.keyFile)
