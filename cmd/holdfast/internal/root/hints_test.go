@@ -149,6 +149,9 @@ func whyRefused(c *cobra.Command, args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
+	mark := func(changed bool) { flags.Visit(func(f *pflag.Flag) { c.Flag(f.Name).Changed = changed }) }
+	mark(true) // a flag can make an argument optional
+	defer mark(false)
 	if err := c.ValidateArgs(flags.Args()); err != nil {
 		return err
 	}

@@ -68,7 +68,8 @@ func Command(a *cli.App) *cobra.Command {
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
 		Args: func(c *cobra.Command, paths []string) error {
 			h, homeless := cli.Home()
-			if f.startOver || f.phrase != "" || f.from.Address != "" || f.isAnswering() || homeless == nil && resume.Any(h) { // the jobs name the paths
+			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller"}, c.Flags().Changed)
+			if continuesJobs || homeless == nil && resume.Any(h) { // the jobs name the paths
 				return nil
 			}
 			return needsPaths(c, paths)
