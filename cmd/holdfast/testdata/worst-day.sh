@@ -25,7 +25,7 @@ trap 'stop_server || true; rm -rf "$dir"' EXIT
 
 # on_page prints the page's first command that matches a pattern, with this shop's disks and bucket.
 on_page() {
-	sed -nE "s/^    (\\\$ )?(holdfast .*)/\2/p" "$RECIPES/../start/worst-day.md" | grep -E -- "$1" |
+	sed -nE "s/^ {4,}(\\\$ )?(holdfast .*)/\2/p" "$RECIPES/../start/worst-day.md" | grep -E -- "$1" |
 		sed -n "1{s|/mnt/|$WORK/|g; s|s3:https://[^ ]*|$BUCKET|; p}"
 }
 

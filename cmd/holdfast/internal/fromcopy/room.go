@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/room"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/system/room"
 	"holdfast/internal/vault/offsite/download"
 )
 

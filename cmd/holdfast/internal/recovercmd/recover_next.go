@@ -8,11 +8,11 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/cmd/holdfast/internal/putback"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
-	"holdfast/internal/vault/putback"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault"
 )

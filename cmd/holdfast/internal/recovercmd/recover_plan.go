@@ -7,7 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
-	"holdfast/internal/system/room"
+	"holdfast/cmd/holdfast/internal/room"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault/catalog"
