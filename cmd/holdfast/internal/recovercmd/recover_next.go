@@ -168,7 +168,8 @@ func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
 	}
 	from := slices.Concat(repeated("--from-offsite", c.Address.String()), repeated("--key-file", f.offsite.KeyFile),
 		repeated("--as-of", asOf), repeated("--copy-to", f.copyTo), repeated("--store", disks...))
-	size := prose.FormatSize(c.SizeOf(c.Segments())*seats.Count/seats.Readable + seats.LedgersReserve)
+	const reserve = 2 * seats.LedgersReserve // no store is made on a disk with less
+	size := prose.FormatSize(c.SizeOf(c.Segments())*seats.Count/seats.Readable + reserve)
 	text := "The backups need a new store of about " + size + ". " + which + " "
 	if f.hasKit() {
 		return []nextStepMessage{{stepSetup, text + resumeText, commandOf([]string{"setup"}, f.kitFlag(), from)}}
