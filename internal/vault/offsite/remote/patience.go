@@ -73,11 +73,12 @@ type patience struct {
 	say     func(string)
 	window  *window
 
-	mu      sync.Mutex
-	contact Contact   // the best so far
-	resume  time.Time // no request is sent before it
-	said    time.Time
-	away    error // why a request has given up, if none has had an answer since; the others then try only once
+	mu       sync.Mutex
+	contact  Contact   // the best so far
+	answered time.Time // when a request last had an answer
+	resume   time.Time // no request is sent before it
+	said     time.Time
+	away     error // why a request has given up, if none has had an answer since; the others then try only once
 }
 
 func newPatience(o Options) *patience {
@@ -135,7 +136,8 @@ func (p *patience) noteAnswer() {
 	p.window.widen()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.contact = Answered; !p.resume.After(p.clock.Now()) {
+	p.contact, p.answered = Answered, p.clock.Now()
+	if !p.resume.After(p.answered) {
 		p.away = nil
 	}
 }
@@ -171,7 +173,8 @@ func (p *patience) weigh(s streak, setback Setback) (notice string, _ error) {
 		p.resume = asked
 	}
 	p.contact = max(p.contact, setback.Contact)
-	waited, limit := now.Sub(s.since), p.limit()
+	// A provider that throttles may refuse one request each time, while it answers the others. It is not away.
+	waited, limit := min(now.Sub(s.since), now.Sub(p.answered)), p.limit()
 	switch {
 	case p.away != nil:
 	case limit == 0:
