@@ -94,7 +94,7 @@ func (d Deletion) refusal() error {
 
 // Announce says what a deletion ends, what it leaves, and what it costs later.
 func (d Deletion) Announce(a *cli.App) {
-	d.stakes.print(a)
+	d.stakes.show(a)
 	if d.Staying > 0 && len(d.Going) > 0 {
 		a.Say("%s", d.stayingText())
 	}

@@ -100,7 +100,7 @@ func (w Waste) Print(a *cli.App) {
 	for _, snap := range w.Checkpoints.Going {
 		m.Checkpoints = append(m.Checkpoints, snap.ID())
 	}
-	defer w.stakes.print(a)
+	defer w.stakes.show(a)
 	if a.JSON {
 		a.Emit(m)
 		return

@@ -30,7 +30,7 @@ func (k *stakes) warn(format string, args ...any) {
 	k.warnings = append(k.warnings, fmt.Sprintf(format, args...))
 }
 
-func (k stakes) print(a *cli.App) {
+func (k stakes) show(a *cli.App) {
 	for _, text := range k.facts {
 		a.Say("%s", text)
 	}
