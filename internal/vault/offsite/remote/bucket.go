@@ -178,7 +178,8 @@ func (b *bucket) LockedUntil(ctx context.Context, v Version) (time.Time, error) 
 		return time.Time{}, nil
 	}
 	if err == nil {
-		err = decode(answer, &retention, "Retention", "ObjectLockRetention")
+		defer answer.Body.Close()
+		err = decode(answer.Body, &retention, "Retention", "ObjectLockRetention")
 	}
 	if err != nil || retention.Mode != compliance { // a key can lift a lock in governance mode
 		return time.Time{}, err

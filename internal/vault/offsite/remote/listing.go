@@ -69,7 +69,8 @@ func (b *bucket) checkLockingIsOff(ctx context.Context) error {
 	var locking struct{ ObjectLockEnabled string }
 	answer, err := b.send(ctx, request{method: http.MethodGet, query: url.Values{"object-lock": {""}}})
 	if err == nil {
-		err = decode(answer, &locking, "ObjectLockConfiguration")
+		defer answer.Body.Close()
+		err = decode(answer.Body, &locking, "ObjectLockConfiguration")
 	}
 	if locking.ObjectLockEnabled == "Enabled" {
 		return ErrNoVersions

@@ -50,7 +50,8 @@ func (b *bucket) askRegion(ctx context.Context) error {
 	var region string
 	answer, err := b.exchange(ctx, request{method: http.MethodGet, query: url.Values{"location": {""}}})
 	if err == nil {
-		err = decode(answer, &region, "LocationConstraint")
+		defer answer.Body.Close()
+		err = decode(answer.Body, &region, "LocationConstraint")
 	}
 	if isAny(err, ErrAway, ErrCertificate, context.Canceled, context.DeadlineExceeded) || errors.As(err, new(Moved)) {
 		return err
@@ -145,8 +146,8 @@ func readAnswer(answer *http.Response) ([]byte, error) {
 }
 
 // decode reads an answer's XML, whose outer element must have one of some names. It ignores the elements that it does not know.
-func decode[T any](answer *http.Response, into *T, names ...string) error {
-	p, err := readAnswer(answer)
+func decode[T any](body io.Reader, into *T, names ...string) error {
+	p, err := io.ReadAll(io.LimitReader(body, maxAnswer))
 	if err != nil {
 		return err
 	}
