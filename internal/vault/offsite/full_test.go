@@ -142,8 +142,9 @@ func (w *world) dropSpares() {
 		w.bucket.Lose(v)
 	}
 	inv := decodeInventory(w.inventory, w.vault)
+	inv.Spares = false
 	for o := range inv.items {
-		if inv.Spares = false; o.Spare {
+		if o.Spare {
 			delete(inv.items, o)
 		}
 	}

@@ -49,7 +49,8 @@ func FindWaste(ctx context.Context, a *cli.App, s *vault.Session) (w Waste, err 
 	kept := s.History.Kept()
 	checkpoints := slices.DeleteFunc(all, func(snap catalog.Snapshot) bool {
 		isHeld := kept[snap.Link.CID].Until > s.Options.Now().UnixMilli()
-		return !snap.Open || !snap.Info.Partial || isHeld || snap.Forgotten
+		isCheckpoint := snap.Open && snap.Info.Partial
+		return !isCheckpoint || isHeld || snap.Forgotten
 	})
 	if w.running, err = runningElsewhere(ctx, store, s, checkpoints); err != nil || len(w.running) > 0 {
 		w.Leftovers = 0

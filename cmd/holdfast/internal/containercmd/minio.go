@@ -19,7 +19,8 @@ func ignoredVariables() (lines []string) {
 		name, value, _ := strings.Cut(setting, "=")
 		rest, isMinIO := strings.CutPrefix(name, minioPrefix)
 		isKey := slices.Contains([]string{"ROOT_USER", "ROOT_PASSWORD"}, strings.TrimSuffix(rest, gateways.FileSuffix))
-		if isMinIO && value != "" && (!isKey || hasGivenKey()) {
+		isSet := isMinIO && value != ""
+		if isSet && (!isKey || hasGivenKey()) {
 			lines = append(lines, name+" is ignored; "+remedyFor(rest))
 		}
 	}

@@ -77,7 +77,8 @@ func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Addre
 		return WithAuthority(kept, address)
 	}
 	c, err := remote.FindCredentials(address, f.KeyFile, os.Getenv)
-	if err != nil && f.KeyFile == "" && a.CanAsk() && !a.JSON {
+	lacksKey := err != nil && f.KeyFile == ""
+	if lacksKey && a.CanAsk() && !a.JSON {
 		a.Say("the bucket needs a key that may read it; your login at the provider can make one")
 		if c, err = AskKey(ctx, a); err != nil {
 			return c, err

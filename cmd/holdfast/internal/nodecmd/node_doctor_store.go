@@ -64,5 +64,6 @@ func examineStore(ctx context.Context, a *cli.App, l seats.Layout) error {
 // listen on loopback until the first invitation.
 func isByDesign(l seats.Layout, f node.Finding) bool {
 	sharesDisk := f.Check == "disk" && strings.Contains(f.Text, "capacity")
-	return f.Result == node.Dubious && (sharesDisk || f.Check == "ports" && l.Listen == "")
+	isOnLoopback := f.Check == "ports" && l.Listen == ""
+	return f.Result == node.Dubious && (sharesDisk || isOnLoopback)
 }

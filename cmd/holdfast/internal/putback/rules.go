@@ -175,5 +175,7 @@ func (r Rules) isDumpedServer(entries []fs.DirEntry) bool {
 	has := func(name string) bool {
 		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name })
 	}
-	return r.PostgreSQL && has("PG_VERSION") && has("global") || r.MySQL && has("ibdata1")
+	ofPostgreSQL := r.PostgreSQL && has("PG_VERSION") && has("global")
+	ofMySQL := r.MySQL && has("ibdata1")
+	return ofPostgreSQL || ofMySQL
 }

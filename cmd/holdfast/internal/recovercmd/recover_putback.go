@@ -91,7 +91,8 @@ func (p *plan) choose(ctx context.Context, dry bool) error {
 			return exit.WithHint(fmt.Errorf("--put-back %s: %w", typed, err), exit.Usage, "nothing was restored; correct that flag, or leave it out")
 		}
 	}
-	if len(p.accepted) > 0 || dry || !p.CanAsk() || p.JSON {
+	canAsk := p.CanAsk() && !p.JSON
+	if len(p.accepted) > 0 || dry || !canAsk {
 		return nil
 	}
 	rules := p.rules()

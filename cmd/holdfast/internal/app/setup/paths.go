@@ -171,7 +171,8 @@ func (s Sources) WithoutKitOnOtherDisk(file string) Sources {
 	for _, path := range s.Paths {
 		spelled, ok := within(path, file)
 		isPattern := strings.ContainsAny(spelled, `*?[\`) // it would not match itself
-		if ok && !isPattern && !slices.Contains(s.Exclude, spelled) && mounts.MountedAt(resolved(file)) != mounts.MountedAt(resolved(path)) {
+		canBeAdded := ok && !isPattern && !slices.Contains(s.Exclude, spelled)
+		if canBeAdded && mounts.MountedAt(resolved(file)) != mounts.MountedAt(resolved(path)) {
 			s.Exclude = append(slices.Clone(s.Exclude), spelled)
 		}
 	}

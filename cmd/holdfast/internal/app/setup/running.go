@@ -97,7 +97,8 @@ func (s Server) mayBeIn(all []jobs.Job) bool {
 	_, found := s.In(all)
 	return found || slices.ContainsFunc(all, func(j jobs.Job) bool {
 		isLocalDump := s.isDumpedBy(j.Value("command")) && !namesRemoteHost(j.Values("command"))
-		return s.isDumpedBy(j.Value("before")) || s.Command == nil && isLocalDump || s.isDumpedByScript(j)
+		isHandwrittenDump := s.Command == nil && isLocalDump
+		return s.isDumpedBy(j.Value("before")) || isHandwrittenDump || s.isDumpedByScript(j)
 	})
 }
 
