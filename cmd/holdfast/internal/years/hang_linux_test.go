@@ -5,6 +5,7 @@ package years
 import (
 	"fmt"
 	"sync"
+	"testing"
 
 	"golang.org/x/sys/unix"
 
@@ -15,8 +16,13 @@ import (
 func (h *household) diskHangs() {
 	saved := h.backUp()
 	resume, err := silence(h.path("b"))
+	// Without FUSE only this subtest skips, and the year goes on.
+	h.t.Run("FUSE", func(t *testing.T) {
+		if err != nil {
+			t.Skipf("cannot mount FUSE: %v", err)
+		}
+	})
 	if err != nil {
-		h.t.Logf("no disk hangs, since FUSE cannot be mounted: %v", err)
 		return
 	}
 	defer resume()
