@@ -11,6 +11,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/releases"
 )
 
 // This file holds the rule of when a store's owner can give a seat away. A member takes a release of an earlier charter
@@ -36,28 +38,39 @@ func (chg *Changer) checkEarlyReleases(ctx context.Context, next ledger.Charter)
 // skippedRetentionEnd returns when the retention of all released snapshots ends, by the terms of their releases.
 func (chg *Changer) skippedRetentionEnd(ctx context.Context) (end time.Time, _ error) {
 	chg.SyncReleases(ctx)
-	releasedUnder := map[ident.CID]ident.CID{} // request -> charter
+	releaseOf := map[ident.CID]*releases.Release{} // by request
 	for _, r := range chg.Releases.Certs {
-		releasedUnder[r.Content.Request] = r.Content.Charter
+		releaseOf[r.Content.Request] = r
 	}
 	for _, links := range chg.History.Lanes {
 		for _, l := range links {
 			for _, request := range chg.Releases.Forgotten[l.CID] {
-				since := chg.Chain().Since(l.Entry.Charter)
-				last := slices.IndexFunc(since, func(c ledger.Charter) bool { return c.CID() == releasedUnder[request] })
-				if last < 0 { // a routine expiry that is finished
-					continue
-				}
-				retention := ledger.Strictest(since[:last+1]...).Retention
-				if !chg.Options.Now().Before(l.Time.Add(retention)) {
-					continue
-				}
-				if err := chg.ProveTime(ctx, &l); err != nil {
+				until, err := chg.retainedUntil(ctx, l, releaseOf[request])
+				if err != nil {
 					return end, err
 				}
-				end = slices.MaxFunc([]time.Time{end, l.Time.Add(retention)}, time.Time.Compare)
+				end = slices.MaxFunc([]time.Time{end, until}, time.Time.Compare)
 			}
 		}
 	}
 	return end, nil
+}
+
+// retainedUntil returns when the retention of a released entry ends; it may return zero if that is past. The release is
+// nil for a routine expiry that is finished.
+func (chg *Changer) retainedUntil(ctx context.Context, l history.Link, r *releases.Release) (time.Time, error) {
+	if r == nil {
+		return time.Time{}, nil
+	}
+	since := chg.Chain().Since(l.Entry.Charter)
+	last := slices.IndexFunc(since, func(c ledger.Charter) bool { return c.CID() == r.Content.Charter })
+	if last < 0 {
+		return time.Time{}, nil
+	}
+	retention := ledger.Strictest(since[:last+1]...).Retention
+	if chg.Options.Now().After(r.Certified.Add(retention + ledger.ClockSkew)) { // an entry is older than its release
+		return time.Time{}, nil
+	}
+	err := chg.ProveTime(ctx, &l) // until then the link may have no time
+	return l.Time.Add(retention), err
 }
