@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"holdfast/internal/format/seats"
@@ -52,6 +53,7 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", NoService},
 		{fails("open lock: permission denied"), "no permission", "the user who made the store"},
 		{fails("open lock: read-only file system"), "read-only file system", "correct that"},
+		{fails("open lock: " + syscall.ENOSPC.Error()), "cannot be used", "free space there"},
 	} {
 		home, l, ch := twoDisks(t)
 		if s := Of(home, ch); !s.Alone || s.HasFault() {

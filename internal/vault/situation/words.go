@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
@@ -86,6 +87,9 @@ func (s Store) Next() string {
 	case Hung:
 		return "check the cable or the server of " + f.Path + "; if the disk is broken" + s.ifDead()
 	case Failing:
+		if strings.Contains(f.Why, syscall.ENOSPC.Error()) {
+			return "free space there by deleting other files, but none of the store's, and try again"
+		}
 		if paths := s.Salvageable(); paths != nil && !s.Readable() {
 			return "correct that, and try again; the backups can be read as they are: " + ReadOffline(paths...)
 		}
