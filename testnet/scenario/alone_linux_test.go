@@ -91,7 +91,7 @@ func TestAlonePage(t *testing.T) {
 		friends[i].run("cp " + laptop.home + "/" + name + ".txt invitation.txt")
 	}
 	page.typeNext(t, "holdfast network join", friends...)
-	page.typeNext(t, "--follow-network", laptop)
+	laptop.run(`set +x; until holdfast status | grep -q "holdfast vault move"; do sleep 1; done`)
 	page.typeNext(t, "holdfast vault move", laptop)
 	work()
 	page.typeNext(t, "NEW-KIT", laptop)

@@ -45,7 +45,9 @@ type Facts struct {
 	Evidence   []status.Accusation
 	Closed     bool          // the vault is in a closed network
 	Due        []follow.Item // what that network asks of the charter, the most urgent first
+	Growth     follow.Growth
 	Handover   Handover
+	Moves      Moves
 	KitHere    bool
 	NotOnPaper []string        // the disks and copies that the kit lacks
 	Copies     []holdings.Copy // off-site, the best first

@@ -67,10 +67,11 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Status, f.Evidence = st, status.Evidence(ctx, s.Replica)
 	f.Sources, err = s.Catalog.Sources(ctx)
 	f.Note(PartSources, err)
-	f.Due, f.Closed = glance.Open(st)
+	f.Due, f.Growth, f.Closed = glance.Open(st)
 	f.Handover = HandoverOf(s, st)
 	f.KitHere, f.Copies = FindKit(s, st.Places), CountCopies(s, &f.Status)
 	f.NotOnPaper = notOnPaper(s)
+	f.Moves = movesOf(s)
 	f.askSources(ctx, s)
 }
 

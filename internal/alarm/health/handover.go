@@ -19,10 +19,12 @@ type Handover struct {
 // HandoverOf judges the former seats by a status of now.
 func HandoverOf(s *vault.Session, st status.Status) (h Handover) {
 	for _, m := range follow.HandedOver(s.Chain(), s.Chain().First()) {
-		holds := slices.ContainsFunc(st.Holders, func(holder status.HolderStatus) bool { return holder.Node == m.Node })
+		at := slices.IndexFunc(st.Holders, func(holder status.HolderStatus) bool { return holder.Node == m.Node })
+		holds := at >= 0
 		hasLogs := st.Buckets.Without(map[ident.PublicKey]bool{m.Node: true}).Missing > st.Buckets.Without(nil).Missing
 		switch {
 		case s.Charter().Admits(m.Operator): // it stays a holder
+		case holds && st.Holders[at].Err != nil && !runsHere(s, m.Name): // it may be dead, and the verdict says what is missing
 		case holds || hasLogs:
 			h.Moving = append(h.Moving, m.Name)
 		case st.Whole() && runsHere(s, m.Name):
@@ -42,7 +44,5 @@ func runsHere(s *vault.Session, name string) bool {
 	return slices.ContainsFunc(layout.Active(), func(seat seats.Seat) bool { return seat.Name() == name })
 }
 
-// handoverNeedsGuardians reports whether even the first seat that is due cannot go without guardians.
-func (f Facts) handoverNeedsGuardians() bool {
-	return len(f.Due) > 0 && f.Due[0].Kind == follow.HandsOver && f.Due[0].Waits && len(f.Charter.Guardians) == 0
-}
+// holdsBackHandover reports whether seats could be handed over, and that is not the step to advise.
+func (f Facts) holdsBackHandover() bool { return f.Growth.Others > 0 && !f.Growth.Advised }

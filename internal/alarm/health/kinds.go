@@ -59,6 +59,8 @@ const (
 	GrowthWaits   concern.Kind = "growth_waits"    // more seats for others need guardians and time
 	SeatMoving    concern.Kind = "seat_moving"
 	SeatSpare     concern.Kind = "seat_spare"
+	OldVault      concern.Kind = "old_vault" // a move has left one, which takes space until it is ended
+	MovedOut      concern.Kind = "moved_out" // this is such a vault
 )
 
 // VerdictKinds lists the kinds that word the verdict.

@@ -21,7 +21,7 @@ func (f Facts) ofNetwork() []concern.Concern {
 		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), next)}
 	case len(f.Due) > 0 && requests.PendingFor(f.Cases, f.Charter).Appoints != nil: // it would void that request
 		return nil
-	case f.handoverNeedsGuardians(): // the command would be refused; GrowthWaits names the ways
+	case f.holdsBackHandover(): // ofPlaces names a copy, or a move
 		return nil
 	case len(f.Due) > 0:
 		return []concern.Concern{note(ChangeDue, "a change is due", HintFollow)}

@@ -64,6 +64,8 @@ const matrix = `
 	growth_waits       -    x    -      -
 	seat_moving        -    x    -      -
 	seat_spare         -    x    -      -
+	old_vault          -    x    -      -
+	moved_out          -    x    -      -
 	sole_entrance      -    x    -      -
 	narrow_spread      -    x    -      -
 	change_due         -    x    -      -

@@ -14,10 +14,8 @@ import (
 	"holdfast/vault/status"
 )
 
-// Commands for a person's own store.
-const (
-	HintInvite = "invite a NAS, a server or a friend: holdfast network invite NAME"
-)
+// HintCopy is the step from one's own disks towards a vault that survives its machine.
+const HintCopy = "ask a friend to keep a copy with holdfast offsite keep DIR --offer SIZE, or use a bucket or a disk: " + HintOffsite
 
 // Margin says what a vault survives: in disks and machines if it has a store, and else in operators.
 func Margin(st status.Status) string {
@@ -141,15 +139,15 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 	}
 	p := f.Status.Places
 	onOneMachine := p != nil && p.NeedsMachine && len(f.Copies) == 0 && (p.Here || !p.CopiesUnseen)
-	growing := len(f.Due)+len(f.Handover.Moving) > 0
+	growing := len(f.Due) > 0 && !f.holdsBackHandover() || len(f.Handover.Moving) > 0
 	hasMore := f.Charter.Operators() > len(f.Charter.Members) || slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.Arrives })
 	seatWaits := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.HandsOver && i.Waits })
 	switch {
 	case len(f.Due) > 0 && slices.ContainsFunc(f.OpenCases(), changesRules): // the request says what is next
-	case seatWaits, IsSmall(f.Charter) && hasMore:
+	case seatWaits && f.Growth.Others >= follow.EnoughOthers, IsSmall(f.Charter) && hasMore:
 		all = append(all, note(GrowthWaits, "other operators could take seats", GrowthText(f.Charter)))
 	case onOneMachine && !growing && f.Verdict().Safe():
-		all = append(all, note(OneMachine, "the data depends on "+storeMachine(p), HintOffsite))
+		all = append(all, note(OneMachine, "the data depends on "+storeMachine(p), HintCopy))
 	}
 	return all
 }

@@ -17,6 +17,8 @@ type Facts struct {
 	Chain        ledger.Chain
 	Participants []network.Participant
 	Nodes        []p2p.Node        // that have answered
+	Self         ident.PublicKey   // this machine's participant; zero if it is none
+	Silent       []ident.PublicKey // members' nodes that do not answer
 	Gone         []ident.PublicKey // nodes that do not answer, and that the members' audits have given up
 	Lost         []ident.PublicKey // operators of members that have lost their votes
 	Declined     []ident.PublicKey // operators for which the owner wants no change
@@ -108,7 +110,7 @@ func (f Facts) rank(i Item) int {
 		return 4
 	case !seat:
 		return 3
-	case slices.Contains(f.Gone, m.Node):
+	case i.Kind == Gone || slices.Contains(f.Gone, m.Node):
 		return 0
 	case i.Kind == Removed:
 		return 2
@@ -117,7 +119,7 @@ func (f Facts) rank(i Item) int {
 }
 
 func (f Facts) ofMember(p network.Participant, m ledger.Member) Kind {
-	gone := slices.Contains(f.Gone, m.Node)
+	gone := slices.Contains(f.Gone, m.Node) || f.isDeadSeat(p, m)
 	drains := slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Node == m.Node && n.State == p2p.Draining })
 	other, usable := f.nodeOf(p.Key)
 	switch {

@@ -26,15 +26,16 @@ const (
 // Gather asks for the list, the newcomers' nodes and the members' audits. The session must have synced. It
 // needs no pass, and fails with pass.ErrUnclaimed in an open network.
 func Gather(ctx context.Context, s *vault.Session) (Facts, *network.List, error) {
-	list, round, err := refresh(ctx, s)
+	n, round, err := refresh(ctx, s)
 	if err != nil {
 		return Facts{}, nil, err
 	}
+	list := n.List
 	limited, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	up := slices.DeleteFunc(list.Nodes(), func(node ident.PublicKey) bool { return !round[node] })
 	fan.Each(up, networkrpc.AtOnce, func(node ident.PublicKey) { _, _ = s.Host.Greet(limited, node) }) // one that fails is unusable
-	f, err := factsOf(s, list)
+	f, err := factsOf(s, n)
 	if err != nil {
 		return f, nil, err
 	}
@@ -49,14 +50,21 @@ func Gather(ctx context.Context, s *vault.Session) (Facts, *network.List, error)
 		h, _ := holders.Audited(reports, m.Node, s.Holders.MinAuditors())
 		// A node that has lost its disk still greets, so only an answer about the vault counts, as in a status.
 		answers := func(a poll.Answer[ledger.Heads]) bool { return a.Err == nil && a.Member.Node == m.Node }
-		if h.State == ledger.HolderGone && !slices.ContainsFunc(s.Heard(), answers) {
-			f.Gone = append(f.Gone, m.Node)
+		if !slices.ContainsFunc(s.Heard(), answers) {
+			f.addSilent(m.Node, h.State == ledger.HolderGone)
 		}
 	}
 	return f, list, nil
 }
 
-func refresh(ctx context.Context, s *vault.Session) (*network.List, network.Round, error) {
+func (f *Facts) addSilent(node ident.PublicKey, givenUp bool) {
+	f.Silent = append(f.Silent, node)
+	if givenUp {
+		f.Gone = append(f.Gone, node)
+	}
+}
+
+func refresh(ctx context.Context, s *vault.Session) (*pass.Network, network.Round, error) {
 	first, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	n, round, err := pass.OfVault(first, s.Home.Dir, s.Host, s.Charter())
@@ -70,7 +78,7 @@ func refresh(ctx context.Context, s *vault.Session) (*network.List, network.Roun
 			return nil, nil, err
 		}
 	}
-	return n.List, round, ctx.Err() // a list that cannot be saved is still current
+	return n, round, ctx.Err() // a list that cannot be saved is still current
 }
 
 func answered(round network.Round) bool {
@@ -83,8 +91,9 @@ func answered(round network.Round) bool {
 }
 
 // factsOf returns what a session knows without asking. Only the declined operators can fail, and the rest holds even then.
-func factsOf(s *vault.Session, list *network.List) (Facts, error) {
-	f := Facts{Participants: list.Participants(), Nodes: slices.DeleteFunc(s.Host.Known(), func(n p2p.Node) bool { return n.Seen.IsZero() })}
+func factsOf(s *vault.Session, n *pass.Network) (Facts, error) {
+	f := Facts{Participants: n.List.Participants(), Self: n.Self}
+	f.Nodes = slices.DeleteFunc(s.Host.Known(), func(n p2p.Node) bool { return n.Seen.IsZero() })
 	f.Update(s)
 	f.Missed = missed(s.Home.Dir, s.Vault())
 	var err error
@@ -106,7 +115,7 @@ type Glance struct {
 	begun   time.Time
 	stop    context.CancelFunc
 	done    chan struct{}
-	list    *network.List // valid once done is closed; nil in an open network
+	network *pass.Network // valid once done is closed; nil in an open network
 }
 
 // Begin starts a Glance for a session that has synced. The caller must Stop it.
@@ -116,9 +125,7 @@ func Begin(ctx context.Context, s *vault.Session) *Glance {
 	home, host, charter := s.Home.Dir, s.Host, s.Charter()
 	go func() {
 		defer close(g.done)
-		if n, _, _ := pass.OfVault(ctx, home, host, charter); n != nil { // a round that is cut short keeps what it has merged
-			g.list = n.List
-		}
+		g.network, _, _ = pass.OfVault(ctx, home, host, charter) // a round that is cut short keeps what it has merged
 	}()
 	return g
 }
@@ -130,26 +137,27 @@ func (g *Glance) Stop() {
 }
 
 // Open returns what is due and not declined, by the answers so far. It reports false if no list was found.
-func (g *Glance) Open(st status.Status) (items []Item, closed bool) {
+func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed bool) {
 	select {
 	case <-g.done:
 	case <-time.After(time.Until(g.begun.Add(glanceLimit))):
 	}
-	if g.Stop(); g.list == nil {
-		return nil, false
+	if g.Stop(); g.network == nil {
+		return nil, growth, false
 	}
-	f, _ := factsOf(g.session, g.list) // declined operators are then shown again
+	f, _ := factsOf(g.session, g.network) // declined operators are then shown again
 	for _, h := range st.Holders {
-		if h.Err != nil && h.State == ledger.HolderGone {
-			f.Gone = append(f.Gone, h.Node)
+		if h.Err != nil {
+			f.addSilent(h.Node, h.State == ledger.HolderGone)
 		}
 	}
 	items = f.Open()
-	for _, s := range f.Plan().Steps {
+	plan := f.Plan()
+	for _, s := range plan.Steps {
 		guarded := len(f.Chain.Current().Guardians) > 0
 		if i := slices.Index(items, s.Item); i >= 0 {
 			items[i].Waits = s.Outcome == NeedsGuardians || guarded && s.Taken() && len(s.Why) > 0
 		}
 	}
-	return items, true
+	return items, plan.Growth, true
 }

@@ -68,6 +68,7 @@ type Plan struct {
 	Steps  []Step
 	Change charters.Change // of the included steps
 	Waits  bool            // Change is a request that has to pass first
+	Growth Growth
 }
 
 // Has reports whether a step has one of some outcomes.
@@ -114,6 +115,7 @@ func (f Facts) Plan(skip ...ident.PublicKey) Plan {
 		}
 	}
 	p.include(&plan)
+	plan.Growth = p.growth(plan.Steps)
 	return plan
 }
 
@@ -169,7 +171,7 @@ func (p *planner) options(item Item) (all []Step) {
 		return []Step{{Item: item, Action: Admit}}
 	}
 	var staying []Step
-	for _, with := range p.free {
+	for _, with := range p.successorsOf(item) {
 		if with.Kind == Arrives || seat {
 			all = append(all, Step{Item: item, Action: Replace, With: with})
 		}

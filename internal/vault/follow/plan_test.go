@@ -62,6 +62,13 @@ func (s *street) happen(events string) {
 			p.State = network.Removed
 		case "gone":
 			s.Gone, n.Space = append(s.Gone, n.Certificate.Node), 0
+		case "silent":
+			s.Silent, n.Space = append(s.Silent, n.Certificate.Node), 0
+		case "self":
+			s.Self = p.Key
+		case "votes": // for the removal of seat-1
+			seat := &s.Participants[slices.IndexFunc(s.Participants, func(p network.Participant) bool { return p.Name == "seat-1" })]
+			seat.Against = append(seat.Against, p.Key)
 		case "full":
 			n.Space = 0
 		case "early":

@@ -116,4 +116,7 @@ func printInvitation(a *cli.App, s site.Site, t keeper.Terms, inv site.Invitatio
 	}
 	a.Say("send this line to %s alone; it works once, until %s, while this node runs", t.Name, typed.FormatTime(inv.Expires))
 	a.Say("they run: holdfast network join CODE%s", prose.Mark(!t.Merchant, " --offer 500GB"))
+	if !t.Merchant && isLoneStore(s) {
+		a.Say("a network needs three others; one friend can keep a whole copy instead, with holdfast offsite keep DIR --offer SIZE")
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/network"
+	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/ownstore"
 	"holdfast/node/settings"
@@ -103,4 +106,13 @@ func warnOfStoreScope(a *cli.App, s site.Site, scope site.Scope) bool {
 		a.Warn("the invitation works only in this local network or VPN; for others, invite again with --router auto")
 	}
 	return scope != site.Internet
+}
+
+// isLoneStore reports whether this machine has a store that no other operator has joined yet.
+func isLoneStore(s site.Site) bool {
+	if _, none := seats.Load(s.Home); none != nil {
+		return false
+	}
+	n, err := pass.Open(s.Home)
+	return err != nil || n.List == nil || !slices.ContainsFunc(n.List.Operators(), func(p network.Participant) bool { return !seats.IsName(p.Name) })
 }

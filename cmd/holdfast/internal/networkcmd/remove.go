@@ -1,11 +1,15 @@
 package networkcmd
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/network"
 	"holdfast/node"
 )
@@ -17,7 +21,8 @@ type voteMessage struct {
 	Cancelled   bool   `json:"cancelled"`
 	Removed     bool   `json:"removed"` // the removal is final
 	Votes       int    `json:"votes"`
-	Needed      int    `json:"votes_needed,omitempty"` // until it is final
+	Needed      int    `json:"votes_needed,omitempty"`     // until it is final
+	Lacking     int    `json:"operators_needed,omitempty"` // that must join and vote, if those that do not answer are gone
 }
 
 func (voteMessage) MessageType() string { return "network_vote" }
@@ -36,11 +41,15 @@ func networkRemove(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			v, p, err := node.VoteRemoval(c.Context(), dir, args[0], !cancel)
+			v, p, err := node.VoteRemoval(c.Context(), s.Dir, args[0], !cancel)
 			if err != nil {
 				return orderRefused(s, err)
 			}
-			printVote(a, v.List, p, cancel)
+			if !cancel && p.State != network.Removed {
+				asked, _ := node.ViewNetwork(c.Context(), s.Dir, true) // the vote is cast; without reports, no operator counts as silent
+				v.Reports = asked.Reports
+			}
+			printVote(a, v, p, cancel)
 			return nil
 		},
 	}
@@ -49,10 +58,11 @@ func networkRemove(a *cli.App) *cobra.Command {
 	return c
 }
 
-func printVote(a *cli.App, l *network.List, p network.Participant, cancelled bool) {
+func printVote(a *cli.App, v node.NetworkView, p network.Participant, cancelled bool) {
+	l, short := v.List, shortfallOf(v.List.Operators(), p, v.Reports)
 	m := voteMessage{Name: p.Name, Fingerprint: p.Fingerprint(), Cancelled: cancelled, Removed: p.State == network.Removed, Votes: len(p.Against)}
 	if !m.Removed {
-		m.Needed = l.Majority()
+		m.Needed, m.Lacking = l.Majority(), short.newcomers
 	}
 	switch {
 	case a.JSON:
@@ -70,8 +80,15 @@ func printVote(a *cli.App, l *network.List, p network.Participant, cancelled boo
 	case p.Votes() && len(l.Operators()) == 2:
 		a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
 		a.Say("of two operators, neither can remove the other alone; invite a third first: holdfast network invite NAME")
+	case short.newcomers > 0:
+		a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
+		short.explain(a, p)
 	default:
 		a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
 		a.Say("ask %s to run: holdfast network remove %s", prose.Plural(m.Needed-m.Votes, "more operator"), p.Fingerprint())
+	}
+	votesInStore := !m.Removed && !cancelled && seats.IsNetwork(l.Name())
+	if votesInStore && seats.IsName(p.Name) && slices.Contains(short.silent, p.Label) {
+		a.Say("a vault whose other members are up need not wait; once its owner has voted too, this replaces %s: %s", p.Name, health.HintFollow)
 	}
 }

@@ -200,5 +200,9 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
 		"holdfast status --vault "+m.name)
+	if r.Behind.Quorum {
+		add("end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:",
+			"holdfast status --vault "+m.move.OldName)
+	}
 	return all
 }

@@ -160,6 +160,8 @@ func (s *session) survivalText() string {
 	}
 	if n := setup.SeatsAmong(s.chosen); n > 1 {
 		text += fmt.Sprintf(" But %d of them are on one machine, and are lost together with it.", n)
+		text += prose.Mark(n > m.Lost && n < len(s.chosen), " The others cannot restore the data without it. "+
+			"A copy at a friend can; the friend runs holdfast offsite keep DIR --offer SIZE.")
 	}
 	if relay.Carries > 0 {
 		text += fmt.Sprintf(" %s is the only relay for %d of them, so while it is down, backups and restores may stop. "+

@@ -71,7 +71,7 @@ func againstLoss(st status.Status, usual string) string {
 	if st.Places == nil {
 		return usual
 	}
-	return "add an off-site copy with " + health.HintOffsite + ", or " + health.HintInvite
+	return health.HintCopy
 }
 
 func spaceText(d space.Disk, now time.Time) string {

@@ -227,7 +227,8 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 		}
 		c.Request = k.Request.CID()
 	}
-	defer afterHandover(a, s, s.Charter(), kit, f.phrase)
+	reviewReplacements(a, s, c)
+	defer afterHandover(a, s, s.Charter(), silentMembers(s), kit, f.phrase)
 	if len(edit.All)+len(edit.Add)+len(edit.Replace) > 0 {
 		return changeGuardians(ctx, a, s, kit.Entropy, edit, c, f.yes)
 	}

@@ -26,7 +26,8 @@ import (
 
 const followHelp = "In a closed network, --follow-network gathers the arrivals, departures and renewals that are due into\n" +
 	"one change. You confirm each new operator: on a terminal, or with --accept or --yes. A new operator takes\n" +
-	"a seat of your own store, if you have one, and the kit's file then gets the new addresses."
+	"a seat of your own store, if you have one, and the kit's file then gets the new addresses. One such seat\n" +
+	"does not protect against the loss of your machine; with one friend, see holdfast offsite keep."
 
 // followFlags are the flags of `vault change --follow-network`.
 type followFlags struct {
@@ -96,6 +97,7 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 		return err
 	}
 	r.adviseOnGrowth(r.plan())
+	r.adviseOnSilentSeat(r.plan())
 	if plan := r.plan(); r.dryRun || !plan.Has(follow.Included) {
 		return r.preview(ctx, plan)
 	}
@@ -106,7 +108,7 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if err != nil {
 		return err
 	}
-	defer afterHandover(a, s, s.Charter(), kit, change.phrase)
+	defer afterHandover(a, s, s.Charter(), facts.Silent, kit, change.phrase)
 	return r.apply(ctx, kit.Entropy)
 }
 
@@ -227,17 +229,17 @@ func (r *following) apply(ctx context.Context, words seal.Entropy) error {
 			return errNotAgreed
 		}
 		plan.Change.Reason, plan.Change.RequestOnly = r.change.reason, r.change.requestOnly
-		before := r.session.Charter().CID()
+		before := r.session.Charter()
 		err = applyChange(ctx, r.App, r.session, words, plan.Change, r.change.yes)
-		renewsKit := slices.ContainsFunc(plan.Steps, func(s follow.Step) bool { return s.Kind == follow.HandsOver && s.Outcome == follow.Included })
-		changed := err == nil && r.session.Charter().CID() != before
+		renewsKit := len(follow.HandedOver(r.session.Chain(), before)) > 0
+		changed := err == nil && r.session.Charter().CID() != before.CID()
 		if changed && removesOperators && !renewsKit {
 			r.Say("the kit has the addresses of the old operators; print a new one: holdfast vault paper --phrase-file KIT")
 		}
 		if err == nil && plan.Has(follow.NeedsGuardians) {
 			r.Say("next: %s", r.nextWithoutGuardians(ctx))
 		}
-		if err != nil || !plan.Has(follow.Later) || r.session.Charter().CID() == before {
+		if err != nil || !plan.Has(follow.Later) || r.session.Charter().CID() == before.CID() {
 			return err
 		}
 		r.facts.Update(r.session)

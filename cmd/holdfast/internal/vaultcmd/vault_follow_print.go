@@ -13,6 +13,8 @@ type followMessage struct {
 	Changes bool         `json:"changes"` // a step is included
 	Waits   bool         `json:"waits"`   // the change is a request that has to pass first
 	Steps   []followStep `json:"steps"`   // empty if nothing is due
+
+	Idle bool `json:"protects_nothing,omitempty"` // a seat is handed over, and the data would still be lost with the store's machine
 }
 
 func (followMessage) MessageType() string { return "network_plan" }
@@ -28,7 +30,7 @@ type followStep struct {
 }
 
 func followMessageOf(plan follow.Plan) followMessage {
-	m := followMessage{Changes: plan.Has(follow.Included), Waits: plan.Waits, Steps: []followStep{}}
+	m := followMessage{Changes: plan.Has(follow.Included), Waits: plan.Waits, Steps: []followStep{}, Idle: plan.Growth.Idle}
 	for _, s := range plan.Steps {
 		step := followStep{Due: cli.DueOf(s.Item), Outcome: s.Outcome, Action: s.Action, Stays: s.Stays, Why: prose.ListOf(s.Why)}
 		if s.Action == follow.Replace {

@@ -15,6 +15,8 @@ func ofStore() []Flaw {
 		{health.KitLacksPlace, "lacks /mnt/b", func(f *health.Facts) { f.NotOnPaper = []string{"/mnt/b"} }},
 		{health.SeatMoving, "moving away from seat-4", func(f *health.Facts) { f.Handover.Moving = []string{"seat-4"} }},
 		{health.SeatSpare, "no longer needs seat-3", func(f *health.Facts) { f.Handover.Spare = []string{"seat-3"} }},
+		{health.OldVault, "status --vault shop-old", func(f *health.Facts) { f.Moves.Old = []string{"shop-old"} }},
+		{health.MovedOut, "a move has replaced this vault", func(f *health.Facts) { f.Moves.Folder = "/home/vaults/shop-old" }},
 		{health.DiskLow, "/mnt/a is nearly full", func(f *health.Facts) {
 			f.Disks = append(f.Disks, seats.Gauge{Disk: diskspace.Disk{Size: 500 << 30, Free: 40 << 30}, Paths: []string{"/mnt/a"}})
 		}},

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault/local"
 )
 
@@ -101,8 +102,7 @@ func (m *Move) save() error {
 
 // freeName returns a name that no vault has: one with a suffix, and if need be with a number.
 func freeName(h local.Home, name, suffix string) string {
-	const room = 54 // of 64 bytes
-	stem := name[:min(len(name), room)] + suffix
+	stem := oldvault.Stem(name) + suffix
 	name = stem
 	for n := 2; h.Taken(name); n++ {
 		name = fmt.Sprintf("%s-%d", stem, n)

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
@@ -26,7 +27,7 @@ import (
 // SPEC: Jobs, services and scripts name a vault by its name on this machine, so the switch exchanges the names.
 func (m *Move) switchOver(ctx context.Context, p *pause) (undone []string, err error) {
 	if m.Stage == Copying {
-		m.Stage, m.OldName = Switching, freeName(m.Home, m.Name, "-old")
+		m.Stage, m.OldName = Switching, freeName(m.Home, m.Name, oldvault.Suffix)
 		if err := m.save(); err != nil {
 			return nil, err
 		}

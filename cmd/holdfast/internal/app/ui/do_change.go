@@ -94,6 +94,7 @@ func revoke(_ context.Context, o *order) (report, error) {
 type networkPlan struct {
 	Changes bool `json:"changes"`
 	Waits   bool `json:"waits"`
+	Idle    bool `json:"protects_nothing"`
 	Steps   []struct {
 		dueItem
 		Outcome  follow.Outcome `json:"outcome"`
@@ -141,6 +142,10 @@ func previewFollowing(_ context.Context, o *order) (report, error) {
 	}
 	if plan.Changes {
 		r.Text, r.Points = say("follow_at_once"), append(r.Points, voided(o.know(o.Vault).Facts)...)
+	}
+	if plan.Idle {
+		r.Points = append([]phrase{say("handover_idle"), say("next_copy")}, r.Points...)
+		r.Buttons = append(r.Buttons, o.Vault.button("offsite"))
 	}
 	if plan.Waits {
 		r.Text = say("follow_waits")

@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"path/filepath"
+
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/seats"
@@ -44,7 +46,7 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 	case c.Kind == health.KitLacksPlace:
 		row.Text, row.Next = say("kit_lacks_place", "places", c.Key), say("kit_lacks_place_next")
 	case c.Kind == health.OneMachine && f.Places != nil:
-		row.Text, row.Next = say("one_machine", "machine", storeMachine(f.Places)), say("next_invite")
+		row.Text, row.Next = say("one_machine", "machine", storeMachine(f.Places)), say("next_copy")
 		if f.Places.Here && len(f.Places.Disks) == 1 {
 			row.Next = say("next_add_disk")
 		}
@@ -58,6 +60,10 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 		row.Text, row.Next = say("seat_moving", "names", f.Handover.Moving), say("seat_moving_next")
 	case c.Kind == health.SeatSpare && len(f.Handover.Spare) > 0:
 		row.Text, row.Next = say("seat_spare", "names", f.Handover.Spare), say("seat_spare_next", "name", f.Handover.Spare[0])
+	case c.Kind == health.OldVault:
+		row.Text, row.Next = say("old_vault", "name", c.Key), say("old_vault_next", "name", c.Key)
+	case c.Kind == health.MovedOut:
+		row.Text, row.Next = say("moved_out"), say("moved_out_next", "name", filepath.Base(c.Key))
 	default:
 		return nil
 	}

@@ -19,7 +19,7 @@ func TestAStoreIsNotCalledSafe(t *testing.T) {
 	f.facts.Places = &status.Places{Cover: status.CoverEitherDisk, Here: true, NeedsMachine: true}
 	f.facts.Concerns = []overview.Concern{{Kind: health.OneMachine, Severity: "note"}, {Kind: health.KitHere, Severity: "note"}}
 	page := newMachine(t, []string{"shop"}, f).serve().until("vault/shop/", "loss of either disk, but not of")
-	for text, wanted := range map[string]bool{safeWords: false, "nothing to do": false, "do/invite": true, "do/printed": true} {
+	for text, wanted := range map[string]bool{safeWords: false, "nothing to do": false, "offsite keep": true, "do/invite": true, "do/printed": true} {
 		if strings.Contains(page, text) != wanted {
 			t.Errorf("%q is wanted: %t", text, wanted)
 		}
