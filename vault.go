@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/system/memory"
 	"holdfast/internal/vault/failure"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -71,6 +72,9 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	}
 	if err != nil {
 		return nil, failure.Mark(fmt.Errorf("open a vault in %s: %w", home.Dir, err))
+	}
+	if err := memory.Check(); err != nil {
+		return nil, failure.Mark(err)
 	}
 	grace, err := local.Grace()
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"holdfast/internal/ident"
+	machine "holdfast/internal/system/memory"
 	"holdfast/p2p/internal/admit"
 	"holdfast/p2p/internal/conn"
 	"holdfast/p2p/rpc"
@@ -111,7 +112,7 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		nodes: nodes, dials: dials, news: newSignal(), lost: make(chan struct{}, 1), publisher: newPublisher(), memory: newMemory(),
 		handlers: make(map[string]network.StreamHandler), protected: make(map[peer.ID]ident.PublicKey),
 	}
-	h.shelf = newShelf(maxStored, maxStoredBytes, placeOf(transport.ID()), h.ownerOf)
+	h.shelf = newShelf(maxStored, machine.Pick(8<<20, 16<<20, maxStoredBytes), placeOf(transport.ID()), h.ownerOf)
 	h.alive, h.die = context.WithCancel(context.Background())
 	transport.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConnect, DisconnectedF: h.onDisconnect})
 	if err := h.open(transport); err != nil {

@@ -11,6 +11,7 @@ import (
 	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
 	ma "github.com/multiformats/go-multiaddr"
 
+	machine "holdfast/internal/system/memory"
 	"holdfast/p2p/internal/admit"
 	"holdfast/p2p/internal/conn"
 )
@@ -43,7 +44,7 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 		return nil, fmt.Errorf("read key: %w", err)
 	}
 	mux := *yamux.DefaultTransport
-	mux.InitialStreamWindowSize, mux.MaxStreamWindowSize = yamuxWindow, yamuxMaxWindow
+	mux.InitialStreamWindowSize, mux.MaxStreamWindowSize = yamuxWindow, uint32(machine.Pick(yamuxWindow, 2*yamuxWindow, yamuxMaxWindow))
 	mux.MaxMessageSize = conn.MuxFrame - muxHeader
 	mux.ConnectionWriteTimeout = muxPatience
 	mux.MeasureRTTInterval = measureEvery

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sync/semaphore"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -20,12 +19,12 @@ const builderMemory = 100 << 20
 // Builder makes single rows of segments that no entry names yet. Unlike a Crew it asks exactly the sources that
 // it is given, once each, and reports to no one: the writer still has the row. It is safe for concurrent use.
 type Builder struct {
-	memory *semaphore.Weighted
+	memory rowRoom
 	rows   buffers
 }
 
 // NewBuilder makes a builder.
-func NewBuilder() *Builder { return &Builder{memory: semaphore.NewWeighted(builderMemory)} }
+func NewBuilder() *Builder { return &Builder{memory: newRowRoom(builderMemory)} }
 
 // Build waits for memory, fetches the sources' rows, and calls keep with a row that matches the descriptor.
 // The row is valid until keep returns.
@@ -38,7 +37,7 @@ func (b *Builder) Build(ctx context.Context, order shardrpc.Build, holder func(i
 	if err != nil {
 		return err
 	}
-	size := int64(len(order.Sources)+1) * d.RowSize()
+	size := min(int64(len(order.Sources)+1)*d.RowSize(), b.memory.size)
 	if err := b.memory.Acquire(ctx, size); err != nil {
 		return fmt.Errorf("wait for memory: %w", err)
 	}

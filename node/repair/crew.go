@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -83,7 +81,7 @@ const patientFactor = 36
 type Crew struct {
 	Config
 	budget *budget
-	memory *semaphore.Weighted
+	memory rowRoom
 	slots  chan struct{}
 	rows   buffers
 
@@ -98,8 +96,10 @@ func NewCrew(c Config) *Crew {
 	if c.Memory == 0 {
 		c.Memory = DefaultMemory
 	}
+	room := newRowRoom(c.Memory)
+	c.Memory = min(c.Memory, room.size)
 	return &Crew{
-		Config: c, budget: newBudget(c.Rate), memory: semaphore.NewWeighted(c.Memory), slots: make(chan struct{}, atOnce),
+		Config: c, budget: newBudget(c.Rate), memory: room, slots: make(chan struct{}, atOnce),
 		coders: map[erasure.Code]*erasure.Coder{},
 	}
 }

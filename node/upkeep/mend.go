@@ -14,6 +14,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/memory"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
@@ -39,6 +40,8 @@ const (
 	// no slow one holds up all others.
 	mendMemory = 256 << 20
 )
+
+func mendRoom() int64 { return memory.Pick[int64](8<<20, 16<<20, mendMemory) }
 
 // Mender mends the shards of each vault one after another.
 type Mender struct {
@@ -69,7 +72,7 @@ type mending struct {
 // NewMender returns a Mender that is idle until Run is called.
 func NewMender(config MenderConfig) *Mender {
 	m := &Mender{MenderConfig: config}
-	m.waits, m.memory = map[store.Key]mending{}, semaphore.NewWeighted(mendMemory)
+	m.waits, m.memory = map[store.Key]mending{}, semaphore.NewWeighted(mendRoom())
 	m.networks = members.NewScheduler(m.Volume, m.Log)
 	m.loop = bg.NewLoop("repair damaged shards", mendEvery, m.runOnce, bg.Log(m.Log))
 	return m
@@ -152,7 +155,7 @@ func (m *Mender) mend(ctx context.Context, key store.Key) error {
 	if err != nil {
 		return err
 	}
-	weight := min(seg.Descriptor.RowSize(), mendMemory/2)
+	weight := min(seg.Descriptor.RowSize(), mendRoom()/2)
 	if err := m.memory.Acquire(ctx, weight); err != nil {
 		return err
 	}

@@ -3,6 +3,8 @@ package rpc
 import (
 	"cmp"
 	"time"
+
+	"holdfast/internal/system/memory"
 )
 
 // MaxFrame is the longest frame of either direction. What is longer travels as raw
@@ -22,7 +24,7 @@ type Limits struct {
 	Linger   time.Duration // 5 s: how long a server that has refused a request waits for the client to see that
 	Drain    int64         // 16 MiB: how much it reads and forgets meanwhile
 
-	// Of one server, over all its streams. What is above gets ErrBusy.
+	// Of one server, over all its streams. What is above gets ErrBusy. The defaults are lower where memory is tight.
 	PeerRequests int   // 32 requests at once of one peer
 	Requests     int   // 512 of all
 	PeerBytes    int64 // 96 MiB of buffers for one peer
@@ -55,9 +57,9 @@ func (l Limits) withDefaults() Limits {
 	l.Linger = cmp.Or(l.Linger, 5*time.Second)
 	l.Drain = cmp.Or(l.Drain, 16<<20)
 	l.PeerRequests = cmp.Or(l.PeerRequests, 32)
-	l.Requests = cmp.Or(l.Requests, 512)
-	l.PeerBytes = cmp.Or(l.PeerBytes, 96<<20)
-	l.Bytes = cmp.Or(l.Bytes, 256<<20)
+	l.Requests = cmp.Or(l.Requests, memory.Pick(128, 256, 512))
+	l.PeerBytes = cmp.Or(l.PeerBytes, memory.Pick[int64](48<<20, 72<<20, 96<<20))
+	l.Bytes = cmp.Or(l.Bytes, memory.Pick[int64](64<<20, 96<<20, 256<<20))
 	l.Streams = cmp.Or(l.Streams, 16)
 	l.Spare = cmp.Or(l.Spare, 4)
 	if l.Background {

@@ -9,6 +9,20 @@ import (
 // EncodeShard returns the bytes of a shard file, for a copy that is made outside a volume. The error is
 // store.ErrMismatch unless the descriptor and the payload belong to the key.
 func EncodeShard(key store.Key, descriptor, payload []byte) ([]byte, error) {
+	return EncodeShardIn(nil, key, descriptor, payload)
+}
+
+// ShardFileSize returns the length of what EncodeShard returns.
+func ShardFileSize(key store.Key, descriptor []byte) (int64, error) {
+	h, err := newHeader(key, descriptor)
+	if err != nil {
+		return 0, err
+	}
+	return h.fileSize(), nil
+}
+
+// EncodeShardIn is EncodeShard in dst's memory, if its capacity suffices. The payload may lie anywhere in that memory.
+func EncodeShardIn(dst []byte, key store.Key, descriptor, payload []byte) ([]byte, error) {
 	h, err := newHeader(key, descriptor)
 	if err != nil {
 		return nil, err
@@ -16,7 +30,14 @@ func EncodeShard(key store.Key, descriptor, payload []byte) ([]byte, error) {
 	if int64(len(payload)) != h.payload() {
 		return nil, fmt.Errorf("%w: payload of another length", store.ErrMismatch)
 	}
-	file := append(append(make([]byte, 0, h.fileSize()), h.encode()...), payload...)
+	if int64(cap(dst)) < h.fileSize() {
+		dst = make([]byte, h.fileSize())
+	}
+	head := h.encode()
+	file := dst[:len(head)+len(payload)]
+	copy(file[len(head):], payload)
+	copy(file, head)
+	payload = file[len(head):]
 	var group [store.GroupSize]byte
 	hash, _ := store.MakeOutboard(file[len(file):h.fileSize()], h.payload(), func(n int) (*[store.GroupSize]byte, error) {
 		payload = payload[copy(group[:n], payload):]

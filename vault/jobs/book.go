@@ -13,6 +13,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/memory"
 )
 
 // Refusals of a Book.
@@ -29,6 +30,7 @@ const (
 	toldFile     = "told.json"
 	blockedFile  = "blocked.json"
 	strandedFile = "stranded.json"
+	markFile     = "memory.json"
 	lockFile     = "lock"
 )
 
@@ -134,7 +136,7 @@ func (b Book) SetStranded(job string, ids []string) error {
 
 // Remove drops a job's records, and so its alarms. The locks stay: a run may hold them.
 func (b Book) Remove(job string) (failed error) {
-	for _, file := range []string{timerFile, runsFile, toldFile, blockedFile, strandedFile, undumpedFile, lateFile, afterDueFile, logFile, setupFile} {
+	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, lateFile, afterDueFile, logFile, setupFile} {
 		if err := os.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}
@@ -168,9 +170,10 @@ func (b Book) Begin(job string, now time.Time) (*Run, error) {
 	_ = os.Remove(b.afterDue(job)) // an earlier run may have left it
 	unread := b.read(job, runsFile, &r.runs)
 	if r.runs.Open {
-		r.runs.closeKilled()
+		b.closeKilled(job, &r.runs)
 		b.log(job, r.runs)
 	}
+	_ = b.write(job, markFile, memory.NewMark()) // it only adds to the words for a kill
 	r.before = r.runs
 	r.runs.Started, r.runs.Open = now, true
 	return r, errors.Join(noFolder, noLock, unread, b.write(job, runsFile, r.runs))
@@ -211,8 +214,14 @@ func (r *Run) Withdraw() (Runs, error) {
 }
 
 // closeKilled is for a caller that holds the lock.
-func (r *Runs) closeKilled() {
-	if r.Open {
-		r.Open, r.Ended, r.Error = false, r.Started, "the run was killed, or the machine stopped, before it ended"
+func (b Book) closeKilled(job string, r *Runs) {
+	if !r.Open {
+		return
+	}
+	r.Open, r.Ended, r.Error = false, r.Started, "the run was killed, or the machine stopped, before it ended"
+	var mark memory.Mark
+	_ = b.read(job, markFile, &mark) // an earlier release has left none
+	if cause := mark.Cause(); cause != "" {
+		r.Error = "the run was killed " + cause
 	}
 }

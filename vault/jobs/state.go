@@ -81,7 +81,7 @@ func (b Book) readRuns(job string, r *Runs) error {
 		return err
 	}
 	err := b.read(job, runsFile, r) // the run may have ended meanwhile
-	r.closeKilled()
+	b.closeKilled(job, r)
 	return errors.Join(err, lock.Close())
 }
 

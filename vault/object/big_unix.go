@@ -2,12 +2,19 @@
 
 package object
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+
+	"holdfast/internal/system/memory"
+)
 
 // allocBig returns zeroed memory that the collector does not count: a heap that
 // holds a few segments for long would be allowed to grow to twice their size. It
 // takes no room before it is touched.
 func allocBig(size int) []byte {
+	if size >= hugeFrom {
+		memory.Reclaim() // the collector will not notice this memory
+	}
 	p, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		return make([]byte, size)

@@ -36,22 +36,29 @@ func (r *Reader) Verify(ctx context.Context, segment ident.CID, sealed int64) (m
 	return r.checkSection(s, index.Place{Segment: segment, Header: uint32(s.HeaderLen()), Sealed: uint64(sealed)})
 }
 
-// checkParity codes a segment again. Whole has the capacity of k rows.
+// checkParity codes a segment again, one row at a time. Whole has the capacity of k rows.
 func (r *Reader) checkParity(t *target, whole []byte) error {
 	coder, err := r.coders.get(t.Descriptor.Code())
 	if err != nil {
 		return err
 	}
-	parity := make([][]byte, t.n()-t.k())
-	for i := range parity {
-		parity[i] = make([]byte, t.row)
+	rows, parity := make([][]byte, t.n()), make([]byte, t.row)
+	for row := range t.k() {
+		rows[row] = slotOf(whole[:t.padded()], row, t.row)
 	}
-	rows, err := coder.Encode(whole[:t.padded()], parity)
-	if err != nil {
-		return err
-	}
-	if d, err := coder.Describe(rows, t.size()); err != nil || !slices.Equal(d.Shards, t.Descriptor.Shards) {
-		return fmt.Errorf("segment %v: %w", t.segment, ErrIllCoded)
+	for row := range t.n() {
+		if row >= t.k() {
+			rows[row] = parity[:0]
+			if err := coder.Rebuild(rows, []int{row}); err != nil {
+				return err
+			}
+		}
+		if ident.SumRaw(rows[row]) != t.cid(row) {
+			return fmt.Errorf("segment %v: %w", t.segment, ErrIllCoded)
+		}
+		if row >= t.k() {
+			rows[row] = nil
+		}
 	}
 	return nil
 }

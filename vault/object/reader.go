@@ -2,7 +2,6 @@ package object
 
 import (
 	"context"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,7 +47,7 @@ type ReaderConfig struct {
 	Related []ident.CID
 
 	// CacheSegments is for how many full segments there is room in memory, besides the short
-	// ones; 0 is 4.
+	// ones; 0 is 4, or fewer where memory is tight.
 	CacheSegments int
 	// Hedge is the least time that a holder gets before another one is asked for the
 	// same bytes; three times what answers of that length usually take, if that is
@@ -136,8 +135,9 @@ func NewReader(cfg ReaderConfig) *Reader {
 	if cfg.Counters == nil {
 		cfg.Counters = &Counters{}
 	}
+	sizes := sizesOfReader()
 	if cfg.CacheSegments <= 0 {
-		cfg.CacheSegments = defaultCache
+		cfg.CacheSegments = sizes.segments
 	}
 	hedgeRows := cfg.Hedge
 	if cfg.Hedge <= 0 {
@@ -157,13 +157,13 @@ func NewReader(cfg ReaderConfig) *Reader {
 		cfg: cfg, health: newHealth(),
 		rowPace:   pace{least: hedgeRows, first: firstHedge, extra: extra, arrivals: coming},
 		rangePace: pace{least: cfg.Hedge, first: firstHedge, extra: extra, arrivals: coming},
-		chunks:    newPool(plainSize, max(plainBuffers, 2*runtime.GOMAXPROCS(0))),
+		chunks:    newPool(plainSize, sizes.chunks),
 		done:      ctx.Done(),
 		stop:      stop,
 		after:     func(f func()) func() bool { return context.AfterFunc(ctx, f) },
 	}
 	r.cache = newCache(int64(cfg.CacheSegments)*fullBuffer, cfg.CacheSegments, r.spawn, r.evicted)
-	r.short = newCache(shortRoom, shortSegments, r.spawn, r.evicted)
+	r.short = newCache(sizes.short, shortSegments, r.spawn, r.evicted)
 	if measured {
 		r.flow.sent = cfg.Line.Received
 	}

@@ -10,6 +10,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/memory"
 )
 
 // fetchWhole fills buf, which has the length of the k data rows, with the sealed segment.
@@ -234,6 +235,11 @@ func (c *coders) get(code erasure.Code) (*erasure.Coder, error) {
 // The result is the caller's; its capacity is that of k whole rows, zeros behind
 // its end, so that it can be coded again.
 func (r *Reader) Whole(ctx context.Context, segment ident.CID) ([]byte, error) {
+	return r.WholeWithRoom(ctx, segment, 0)
+}
+
+// WholeWithRoom is Whole with a capacity of at least so many bytes, for a caller that goes on working in the result.
+func (r *Reader) WholeWithRoom(ctx context.Context, segment ident.CID, capacity int64) ([]byte, error) {
 	ctx, leave, err := r.enter(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("fetch segment: %w", err)
@@ -243,7 +249,10 @@ func (r *Reader) Whole(ctx context.Context, segment ident.CID) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("fetch segment: %w", err)
 	}
-	buf := make([]byte, t.padded())
+	if t.padded() > wholeLimit/2 {
+		memory.Reclaim() // of the segment before
+	}
+	buf := make([]byte, t.padded(), max(t.padded(), capacity))
 	if err := r.fetchWhole(ctx, t, buf); err != nil {
 		return nil, fmt.Errorf("fetch segment: %w", orCause(ctx, err))
 	}

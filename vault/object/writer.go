@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 	"time"
 
@@ -52,7 +51,7 @@ type WriterConfig struct {
 	// Enough is the least number of shards of each segment that have to be placed;
 	// 0 is k+1.
 	Enough int
-	// InFlight is how many segments are on their way at once; 0 is 2.
+	// InFlight is how many segments are on their way at once; 0 is 2, or 1 where memory is tight.
 	InFlight int
 	// Patience is how long the last holders of a segment may take beyond twice the
 	// time that the faster half took, before they are replaced; 0 is 15 seconds.
@@ -125,17 +124,17 @@ func NewWriter(ctx context.Context, cfg WriterConfig) (*Writer, error) {
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	size := int(seal.SealedSize(seal.TargetSize(cfg.Code.K), 1))
-	cores := runtime.GOMAXPROCS(0)
+	sizes := sizesOfWriter()
 	w := &Writer{
 		cfg: cfg, coder: coder, uplink: newUplink(cfg.Builders),
 		done:    ctx.Done(),
 		cause:   func() error { return context.Cause(ctx) },
 		fail:    fail,
 		after:   func(f func()) func() bool { return context.AfterFunc(ctx, f) },
-		cutters: newCutters(cfg.Keys.Chunker, maxCutters),
-		chunks:  newPool(seal.MaxChunk, cores+4),
-		scratch: newPool(scratchSize, cores+2),
-		sealed:  newPool(size, cfg.InFlight+1),
+		cutters: newCutters(cfg.Keys.Chunker, sizes.cutters),
+		chunks:  newPool(seal.MaxChunk, sizes.chunks),
+		scratch: newPool(scratchSize, sizes.scratch),
+		sealed:  newPool(size, cfg.InFlight+sizes.filling),
 		parity:  newPool(parityRows(cfg.Code)*size/cfg.Code.K, cfg.InFlight),
 		data:    packer{lock: make(chan struct{}, 1)},
 		full:    make(chan *segment),
@@ -170,7 +169,7 @@ func (c WriterConfig) withDefaults() WriterConfig {
 		c.Enough = min(c.Code.K+1, c.Code.N)
 	}
 	if c.InFlight <= 0 {
-		c.InFlight = defaultInFlight
+		c.InFlight = sizesOfWriter().inFlight
 	}
 	if c.Patience <= 0 {
 		c.Patience = defaultPatience

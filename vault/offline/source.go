@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/internal/system/memory"
 	"holdfast/seal"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -24,7 +25,7 @@ const cachedSegments = 3
 func (v *Vault) Read(count *object.Counters) *Source {
 	cfg := v.readerConfig(v.content, count)
 	cfg.Places, cfg.Rest = v.chunks.places, v.chunks.more
-	cfg.CacheSegments = cachedSegments
+	cfg.CacheSegments = memory.Pick(1, 2, cachedSegments)
 	return &Source{object.NewReader(cfg), v}
 }
 

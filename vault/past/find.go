@@ -43,7 +43,7 @@ type Match struct {
 // Find reports matches snapshot by snapshot, parents first and in the order of names.
 func (r Reader) Find(ctx context.Context, snaps []catalog.Snapshot, q Query, found func(*catalog.Snapshot, Match)) {
 	s := newSearch(q.Names, q.accepts)
-	reported := memo[Match, struct{}]{limit: memoSize}
+	reported := memo[Match, struct{}]{limit: memoRoom()}
 	repeats := func(m Match) bool {
 		m.Node = nil
 		_, ok := reported.get(m)

@@ -28,7 +28,7 @@ type Version struct {
 // metadata alone, also inside a folder, makes a version only if metadata is set. If no snapshot has the
 // path, the versions are those of a path that looks the same: see snapshot.Snapshot.Spell.
 func (r Reader) History(ctx context.Context, snaps []catalog.Snapshot, path string, metadata bool) []*Version {
-	h := historian{Reader: r, metadata: metadata, lookups: lookups{memo[lookup, *snapshot.Node]{limit: memoSize}}}
+	h := historian{Reader: r, metadata: metadata, lookups: lookups{memo[lookup, *snapshot.Node]{limit: memoRoom()}}}
 	all := h.versions(ctx, snaps, path)
 	if h.lookAlikes = true; len(all) == 0 && !visible.Unmistakable(path) {
 		return h.versions(ctx, snaps, path)

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"holdfast/internal/system/memory"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
@@ -26,10 +27,12 @@ type search struct {
 
 const memoSize = 128 << 20
 
+func memoRoom() int { return memory.Pick(8<<20, 16<<20, memoSize) }
+
 // newSearch matches all names if names is empty.
 func newSearch(names *snapshot.Matcher, accepts func(*snapshot.Node) bool) *search {
 	s := &search{names: cmp.Or(names, &snapshot.Matcher{}), accepts: accepts}
-	s.summaries.limit, s.listings.limit = memoSize, memoSize
+	s.summaries.limit, s.listings.limit = memoRoom(), memoRoom()
 	return s
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/system/memory"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
@@ -78,8 +79,8 @@ func New(ctx context.Context, cfg Config) (*Tree, error) {
 		t.warnIncomplete(s)
 		return v.Read(life, s)
 	}
-	t.objects = newCache(&t.work, objectRoom, func(o *treeObject) int { return o.bulk })
-	t.chunks = newCache(&t.work, chunkRoom, func(p []byte) int { return len(p) })
+	t.objects = newCache(&t.work, memory.Pick(4<<20, 8<<20, objectRoom), func(o *treeObject) int { return o.bulk })
+	t.chunks = newCache(&t.work, memory.Pick(8<<20, 16<<20, chunkRoom), func(p []byte) int { return len(p) })
 	t.sources.buckets.loads = newCache(&t.work, 2*slotBulk, func(Buckets) int { return 0 })
 	if err := t.Refresh(ctx); err != nil {
 		t.Close()

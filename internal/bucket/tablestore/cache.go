@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/memory"
 	"holdfast/seal"
 )
 
@@ -91,7 +92,7 @@ func (c *chunkCache) add(key chunkKey, plain []byte) {
 		return
 	}
 	c.chunks.Add(key, plain)
-	for c.size += cap(plain) + cacheOverhead; c.size > cacheSize; {
+	for c.size += cap(plain) + cacheOverhead; c.size > memory.Pick(8<<20, 12<<20, cacheSize); {
 		_, old, _ := c.chunks.RemoveOldest()
 		c.size -= cap(old) + cacheOverhead
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/memory"
 	"holdfast/internal/system/ringfile"
 	"holdfast/seal"
 )
@@ -62,7 +63,7 @@ func headSize() int64 { return seal.SealedSize(0, 1) - 16 }
 func ageHeader() int  { return int(headSize()) - 16 }
 
 func newContent(terms func() *Terms, locate func(uint64) (located, error)) *content {
-	c := &content{terms: terms, locate: locate, cache: newChunkCache(), turns: make(chan struct{}, allGroupsAhead)}
+	c := &content{terms: terms, locate: locate, cache: newChunkCache(), turns: make(chan struct{}, memory.Pick(1, 2, allGroupsAhead))}
 	c.keys, _ = lru.New[recordID, seal.PayloadKey](keptKeys) // only a size below 1 is refused
 	c.unprovable, _ = lru.New[recordID, struct{}](keptKeys)
 	return c

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/fan"
+	"holdfast/internal/system/memory"
 )
 
 const (
@@ -36,7 +37,7 @@ func (s *Store) PlanErasure(ctx context.Context) (Erasure, error) {
 	if err != nil {
 		return plan, err
 	}
-	passes := 1 + int(s.local.saved.Load().Rows/surveyWeight)
+	passes := 1 + int(s.local.saved.Load().Rows/memory.Pick[int64](surveyWeight/8, surveyWeight/4, surveyWeight))
 	for some := range slices.Chunk(costs, 1+len(costs)/passes) {
 		live, err := s.liveChunks(ctx, numbersOf(some))
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bucket/prefixquota"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/logs"
+	"holdfast/internal/system/memory"
 )
 
 // smallStepBack is how far the clock may go back without the times of transactions doing so.
@@ -66,7 +67,7 @@ func (e *epoch) nextTime() (int64, error) {
 func (e *epoch) lastTime() (int64, error) { return e.pending.Time, nil }
 
 func (e *epoch) transact(ctx context.Context, kind journal.Room, date dating, change func(table.Tx) error) error {
-	if l := e.store.local; l.unsaved() >= saveNow {
+	if l := e.store.local; l.unsaved() >= memory.Pick[int64](2*saveSoon, 2*saveSoon, saveNow) {
 		if err := l.save(); err != nil {
 			if err = fmt.Errorf("%w: %w", ErrUnsaved, err); e.store.cfg.Standby {
 				e.end(err)

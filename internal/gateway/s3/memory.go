@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/spool"
+	machine "holdfast/internal/system/memory"
 )
 
 const (
@@ -45,14 +46,18 @@ func newMemory() memory {
 	pool := func(size int) *sync.Pool {
 		return &sync.Pool{New: func() any { b := make([]byte, size); return &b }}
 	}
-	mib := func(n int64) *semaphore.Weighted { return semaphore.NewWeighted(n << 20) }
+	// A budget that is waited for must hold the largest share, however little memory there is.
+	mib := func(small, roomy int64) *semaphore.Weighted {
+		return semaphore.NewWeighted(machine.Pick(small, small, roomy) << 20)
+	}
+	const xml, download = xmlCost * maxListXML >> 20, downloadCost >> 20
 	m := memory{
-		receive:   budget{direct: mib(48), short: mib(xmlCost * maxListXML >> 20), long: mib(16), transfers: newTransfers()},
-		send:      budget{direct: mib(96), single: mib(16), short: mib(16), long: mib(32), starts: mib(128), transfers: newTransfers()},
-		anonymous: budget{direct: mib(32), short: mib(8), long: mib(24), starts: mib(64)},
+		receive:   budget{direct: mib(xml, 48), short: mib(xml, xml), long: mib(xml, 16), transfers: newTransfers()},
+		send:      budget{direct: mib(3*download, 96), single: mib(8, 16), short: mib(download, 16), long: mib(download, 32), starts: mib(128, 128), transfers: newTransfers()},
+		anonymous: budget{direct: mib(xml, 32), short: mib(download, 8), long: mib(xml, 24), starts: mib(64, 64)},
 		small:     pool(smallBody), large: pool(table.ChunkSize),
 	}
-	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(32), transfers: m.send.transfers}
+	m.copies = budget{direct: m.send.direct, short: m.send.short, long: mib(download, 32), transfers: m.send.transfers}
 	return m
 }
 

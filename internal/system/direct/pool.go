@@ -3,6 +3,8 @@ package direct
 import (
 	"runtime"
 	"sync"
+
+	"holdfast/internal/system/memory"
 )
 
 // LongSize is the length of a Pool's buffers: one huge page, which a disk takes in one request.
@@ -30,7 +32,7 @@ func (pool *Pool) Borrow() (p []byte, giveBack func()) {
 	switch n := len(pool.idle); {
 	case n > 0:
 		b, pool.idle = pool.idle[n-1], pool.idle[:n-1]
-	case pool.made < mostLent:
+	case pool.made < memory.Pick(1, 1, mostLent):
 		p, free := hugeBuffer(LongSize)
 		b, pool.made = &longBuffer{p}, pool.made+1
 		runtime.AddCleanup(b, func(free func()) { free() }, free)

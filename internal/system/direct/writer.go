@@ -3,6 +3,8 @@ package direct
 import (
 	"cmp"
 	"os"
+
+	"holdfast/internal/system/memory"
 )
 
 // bufferSize is the length of a Writer's writes: long enough for a rotating disk.
@@ -13,6 +15,7 @@ const bufferSize = 4 << 20
 // Nothing is written after a failure: the file always holds a prefix of the data.
 type Writer struct {
 	file    File
+	size    int // of each buffer
 	filling []byte
 	unused  []byte // memory for more buffers, touched only if the disk falls behind
 	full    chan []byte
@@ -27,10 +30,12 @@ type emptied struct {
 	err error
 }
 
-// NewWriter takes over f until Finish, which must be called. It uses up to so many buffers of 4 MiB.
+// NewWriter takes over f until Finish, which must be called. It uses up to so many buffers of 4 MiB,
+// or of less where memory is tight.
 func NewWriter(f *os.File, buffers int) *Writer {
 	w := &Writer{file: File{File: f}, full: make(chan []byte, buffers), emptied: make(chan emptied, buffers)}
-	w.unused, w.free = hugeBuffer(buffers * bufferSize)
+	w.size = memory.Pick(1, 1, bufferSize>>20) << 20
+	w.unused, w.free = hugeBuffer(buffers * w.size)
 	w.nextBuffer()
 	go w.drain()
 	return w
@@ -39,10 +44,10 @@ func NewWriter(f *os.File, buffers int) *Writer {
 func (w *Writer) Write(p []byte) (int, error) {
 	n := 0
 	for n < len(p) && w.err == nil {
-		take := min(len(p)-n, bufferSize-len(w.filling))
+		take := min(len(p)-n, w.size-len(w.filling))
 		w.filling = append(w.filling, p[n:n+take]...)
 		n += take
-		if len(w.filling) == bufferSize {
+		if len(w.filling) == w.size {
 			w.full <- w.filling
 			w.nextBuffer()
 		}
@@ -66,7 +71,7 @@ func (w *Writer) Finish() error {
 
 func (w *Writer) nextBuffer() {
 	if len(w.emptied) == 0 && len(w.unused) > 0 {
-		w.filling, w.unused = w.unused[:0:bufferSize], w.unused[bufferSize:]
+		w.filling, w.unused = w.unused[:0:w.size], w.unused[w.size:]
 		return
 	}
 	back := <-w.emptied

@@ -71,9 +71,9 @@ func (h *healer) healSome(ctx context.Context, some []placedSegment) error {
 		return err
 	}
 	unlisted := h.copy.list(ctx, slices.DeleteFunc(slices.Clone(some), func(s placedSegment) bool { return h.obstacle(s) != nil }))
-	room := semaphore.NewWeighted(segmentRoom)
+	room := semaphore.NewWeighted(segmentRoom())
 	return forAll(ctx, some, func(ctx context.Context, s placedSegment) error {
-		size := min(int64(s.Code.N)*s.RowSize, segmentRoom)
+		size := min(int64(s.Code.N)*s.RowSize, segmentRoom())
 		if err := room.Acquire(ctx, size); err != nil {
 			return err
 		}

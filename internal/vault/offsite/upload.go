@@ -12,13 +12,14 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/memory"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/object"
 )
 
-// segmentRoom is how many bytes of segments are on their way. Each is in memory twice for a moment.
-const segmentRoom = 72 << 20
+// segmentRoom returns how many bytes of segments are on their way: two full ones, or one where memory is tight.
+func segmentRoom() int64 { return min(memory.Pick[int64](33<<20, 33<<20, 160<<20), 72<<20) }
 
 // Progress counts the bytes of the segments that a run has to copy. Read it at any time.
 type Progress struct {
@@ -91,12 +92,12 @@ func (m *mirror) storeSegments(ctx context.Context, all []segment) (lost, err er
 		m.progress.Begins()
 	}
 	var away error
-	gone, room := 0, semaphore.NewWeighted(segmentRoom)
+	gone, room := 0, semaphore.NewWeighted(segmentRoom())
 	err = forAll(ctx, all, func(ctx context.Context, s segment) error {
-		if err := room.Acquire(ctx, min(s.size(), segmentRoom)); err != nil {
+		if err := room.Acquire(ctx, min(s.size(), segmentRoom())); err != nil {
 			return err
 		}
-		defer room.Release(min(s.size(), segmentRoom))
+		defer room.Release(min(s.size(), segmentRoom()))
 		files, err := m.source.Shards(ctx, s.ID)
 		if err != nil {
 			if whole, err := m.keepUnserved(ctx, s); whole || err != nil {

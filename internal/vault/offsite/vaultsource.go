@@ -135,22 +135,22 @@ func (v *vaultSource) prepareCertificates(ctx context.Context, wanted map[ident.
 }
 
 func (v *vaultSource) Shards(ctx context.Context, id ident.CID) ([][]byte, error) {
-	whole, err := v.reader.Whole(ctx, id)
-	if err != nil {
-		return nil, err
-	}
 	known, _, err := v.session.Index.Segment(id)
 	if err != nil {
 		return nil, err
 	}
-	d, err := erasure.ParseDescriptor(known.Descriptor)
-	if err != nil {
+	key := store.Key{Vault: v.session.Vault(), Segment: id}
+	fileSize, _ := disk.ShardFileSize(key, known.Descriptor) // the reader words what is wrong with a descriptor
+	d, unparsed := erasure.ParseDescriptor(known.Descriptor)
+	whole, err := v.reader.WholeWithRoom(ctx, id, int64(d.K)*fileSize)
+	if err = cmp.Or(err, unparsed); err != nil {
 		return nil, err
 	}
-	files, size := make([][]byte, d.K), int(d.RowSize())
-	for row := range files { // whole has room for the last row's padding
-		key := store.Key{Vault: v.session.Vault(), Segment: id, Index: row}
-		if files[row], err = disk.EncodeShard(key, known.Descriptor, whole[row*size:(row+1)*size]); err != nil {
+	files, size := make([][]byte, d.K), d.RowSize()
+	for row := int64(d.K) - 1; row >= 0; row-- { // each row moves back to make its file, so the last goes first
+		key.Index = int(row)
+		room := whole[row*fileSize : (row+1)*fileSize : (row+1)*fileSize]
+		if files[row], err = disk.EncodeShardIn(room, key, known.Descriptor, whole[row*size:(row+1)*size]); err != nil {
 			return nil, fmt.Errorf("segment %.8s: %w", id.Hex(), err)
 		}
 	}

@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/footprint"
 	"holdfast/internal/bg"
+	"holdfast/internal/system/memory"
 )
 
 // What a node asks of the garbage collector, unless the environment says otherwise:
@@ -24,8 +26,17 @@ const (
 // SaveMemory gives a node a soft limit that follows what it keeps, until stop is called. Under a fixed
 // limit, a node with many vaults would spend its time collecting.
 func SaveMemory(ctx context.Context) (stop func()) {
-	LimitMemory(nodeMemory)
-	if os.Getenv("GOMEMLIMIT") != "" {
+	return saveMemory(ctx, memory.Pick[int64](56<<20, 96<<20, nodeMemory))
+}
+
+// ShareMemory is SaveMemory for a store, which leaves most of a tight budget to its clients.
+func ShareMemory(ctx context.Context) (stop func()) {
+	return saveMemory(ctx, memory.Pick[int64](24<<20, 32<<20, nodeMemory))
+}
+
+func saveMemory(ctx context.Context, floor int64) (stop func()) {
+	LimitMemory(floor)
+	if os.Getenv("GOMEMLIMIT") != "" || memory.Current().IsTight() {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -52,9 +63,11 @@ func keptBytes() int64 {
 	return int64(samples[0].Value.Uint64() + samples[1].Value.Uint64())
 }
 
-// LimitMemory sets a fixed soft limit in bytes, for a server that bounds what it keeps.
+// LimitMemory sets a fixed soft limit in bytes, for a server that bounds what it keeps. Under a tight budget it is the floor.
 func LimitMemory(limit int64) {
-	if os.Getenv("GOMEMLIMIT") == "" {
+	if memory.Current().IsTight() {
+		footprint.SetFloor(limit)
+	} else if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)
 	}
 	if os.Getenv("GOGC") == "" {

@@ -1,10 +1,14 @@
 package gateways
 
-import "time"
+import (
+	"time"
 
-const (
-	// SoftMemory leaves room below 500 MB for the program, the table's mapped pages and buffers outside the heap.
-	SoftMemory = 352 << 20
-	// StopTime is a little less than a service gets before it is killed.
-	StopTime = 25 * time.Second
+	"holdfast/internal/system/memory"
 )
+
+// StopTime is a little less than a service gets before it is killed.
+const StopTime = 25 * time.Second
+
+// SoftMemory returns the heap's limit. It leaves room in the budget, or below 500 MB, for the program, the table's
+// mapped pages and buffers outside the heap.
+func SoftMemory() int64 { return memory.Pick[int64](64<<20, 128<<20, 352<<20) }

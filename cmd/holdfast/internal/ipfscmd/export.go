@@ -57,7 +57,7 @@ func exportCAR(ctx context.Context, to destination, root cid.Cid) error {
 	if err := to.check(); err != nil {
 		return err
 	}
-	cli.LimitMemory(gateways.SoftMemory)
+	cli.LimitMemory(gateways.SoftMemory())
 	return gateways.With(ctx, to.a, false, func(client *gateway.Client) error {
 		size, err := gateway.MeasureDAG().Do(ctx, client, root, gateway.Streams{})
 		if err != nil {

@@ -69,7 +69,7 @@ func importCAR(ctx context.Context, a *cli.App, path, name string, repair bool) 
 	if repair {
 		task = gateway.RepairCAR()
 	}
-	cli.LimitMemory(gateways.SoftMemory)
+	cli.LimitMemory(gateways.SoftMemory())
 	return gateways.With(ctx, a, true, func(client *gateway.Client) error {
 		var read counter
 		bars := progress.Start(ctx, a, []progress.Stage{{Name: "read", Done: read.Load, Total: func() int64 { return size }}}, nil)

@@ -9,7 +9,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/footprint"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/system/memory"
 	"holdfast/internal/visible"
 	"holdfast/node"
 )
@@ -39,7 +41,9 @@ func nodeRun(a *cli.App) *cobra.Command {
 			}
 			defer cli.SaveMemory(ctx)()
 			h, _ := cli.Home() // a service may have none
-			return runOnDisk(ctx, dir, node.Options{Log: log, Home: h.Dir})
+			watch := footprint.Watch{Dir: dir, Warn: a.Warn}
+			watch.Need(memory.Least)
+			return watch.Run(ctx, "node run", func() error { return runOnDisk(ctx, dir, node.Options{Log: log, Home: h.Dir}) })
 		},
 	}
 	thisnode.DirFlag(c, &dir)

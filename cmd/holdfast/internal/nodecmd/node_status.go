@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/footprint"
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/format/prose"
 	"holdfast/node"
@@ -22,6 +23,7 @@ func nodeStatus(a *cli.App) *cobra.Command {
 			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
+			footprint.Watch{Dir: dir, Warn: a.Warn}.TellKills()
 			s, err := node.Ask(c.Context(), dir)
 			if err != nil {
 				return err

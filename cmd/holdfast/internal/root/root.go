@@ -12,6 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/footprint"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/uicmd"
 	"holdfast/cmd/holdfast/internal/unattended"
@@ -25,6 +26,7 @@ func Main() int {
 	ctx, stop := signal.NotifyContext(context.Background(), shell.AndHangup(os.Interrupt, syscall.SIGTERM)...)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
+	footprint.FitRuntime()
 	a := cli.Stdio()
 	a.Grace = local.Grace
 	a.Program, _ = os.Executable() // without it, a store's nodes run in this process
@@ -35,6 +37,7 @@ func Main() int {
 func Execute(ctx context.Context, args []string, a *cli.App) int {
 	a.Args, a.Hints, a.Stored, a.Tree = args, &cli.HintFlags{}, &cli.Stored{}, newRoot
 	root := newRoot(a)
+	withMemoryWatch(a, root) // not in newRoot: a command that runs another is watched once
 	if err := a.CompatFromEnvironment(); err != nil {
 		return a.Fail(err)
 	}

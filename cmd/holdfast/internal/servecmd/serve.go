@@ -176,7 +176,7 @@ func (p *process) runOnce(ctx context.Context, a *cli.App, doors []door) error {
 	if err := p.keys.apply(ctx, a, c); err != nil {
 		return err
 	}
-	cli.LimitMemory(gateways.SoftMemory)
+	cli.LimitMemory(gateways.SoftMemory())
 	defer shell.OutliveOutput()()
 	t := &teller{a: a, takesOver: p.takeOver, at: c.At}
 	c.Options.Stored = nil // the follower copies each commit, and a gateway leaves no process behind

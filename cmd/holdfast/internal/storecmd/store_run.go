@@ -22,7 +22,7 @@ func runCommand(a *cli.App) *cobra.Command {
 			"installs runs this command. Without one, any command that needs the nodes starts it in the background.",
 		Example: "  holdfast store run",
 		RunE: onStore(a, func(ctx context.Context, m *machine, _ []string) error {
-			defer cli.SaveMemory(ctx)()
+			defer cli.ShareMemory(ctx)()
 			m.store.Log = visible.NewLog(a.Err, !cli.Terminal(a.Err), slog.LevelInfo)
 			if onDemand {
 				return m.store.ServeOnDemand(ctx)

@@ -14,7 +14,7 @@ import (
 const keptVariables = `HTTPS_PROXY https_proxy HTTP_PROXY http_proxy ALL_PROXY all_proxy NO_PROXY no_proxy
 	SSL_CERT_FILE SSL_CERT_DIR CURL_CA_BUNDLE
 	PGHOST PGPORT PGUSER PGDATABASE PGSERVICE PGPASSFILE MYSQL_HOST MYSQL_TCP_PORT MYSQL_UNIX_PORT DOCKER_HOST DOCKER_CONTEXT
-	HOLDFAST_GRACE HOLDFAST_SEND_ONCE GOMEMLIMIT GOGC`
+	HOLDFAST_GRACE HOLDFAST_MEMORY HOLDFAST_SEND_ONCE GOMEMLIMIT GOGC`
 
 // ShellEnv returns the variables of this shell that a timer or a service gets, so that it behaves as its test has done.
 // Only one that runs users' commands needs the PATH.

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/ipfs/go-cid"
+
+	"holdfast/internal/system/memory"
 )
 
 const (
@@ -137,7 +139,7 @@ func (w Walker) load(ctx context.Context, stack []step, held int) (size int, err
 		return len(b.Data), err
 	}
 	steps, cids := []*step{top}, []cid.Cid{top.cid}
-	for i := len(stack) - 2; i >= max(0, len(stack)-lookAhead) && held < maxHeld; i-- {
+	for i := len(stack) - 2; i >= max(0, len(stack)-lookAhead) && held < memory.Pick(4<<20, 8<<20, maxHeld); i-- {
 		if stack[i].depth < top.depth && held >= maxEarly {
 			break
 		}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
+	"holdfast/internal/system/memory"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -21,6 +22,8 @@ const (
 	attempts = 3        // for a version whose transfer breaks off
 )
 
+func lineRoom() int64 { return memory.Pick[int64](17<<20, 51<<20, inMemory) }
+
 // line reads versions within the limits of memory and bandwidth.
 type line struct {
 	store    remote.Store
@@ -30,7 +33,7 @@ type line struct {
 }
 
 func (l *line) open(store remote.Store, bytesPerSecond int64) {
-	l.store, l.memory, l.limiter = store, semaphore.NewWeighted(inMemory), rate.NewLimiter(rate.Inf, step)
+	l.store, l.memory, l.limiter = store, semaphore.NewWeighted(lineRoom()), rate.NewLimiter(rate.Inf, step)
 	if bytesPerSecond > 0 {
 		l.limiter.SetLimit(rate.Limit(bytesPerSecond))
 	}
@@ -38,7 +41,7 @@ func (l *line) open(store remote.Store, bytesPerSecond int64) {
 
 // with calls use with the content of a version, unless that is gone or shorter than the listing said.
 func (l *line) with(ctx context.Context, name string, v version, use func([]byte) error) (err error) {
-	weight := min(v.size, inMemory)
+	weight := min(v.size, lineRoom())
 	if err := l.memory.Acquire(ctx, weight); err != nil {
 		return err
 	}

@@ -1,0 +1,40 @@
+package object
+
+import "holdfast/internal/system/memory"
+
+// This file holds the rule of how the buffers of writers and readers follow the memory budget.
+
+// writerSizes counts a Writer's buffers.
+type writerSizes struct {
+	inFlight int // segments on their way, each with its parity
+	filling  int // further segments; without one, reading waits until a segment is placed
+	cutters  int
+	chunks   int
+	scratch  int
+}
+
+func sizesOfWriter() writerSizes {
+	cores := memory.Cores()
+	return writerSizes{
+		inFlight: memory.Pick(1, 1, defaultInFlight),
+		filling:  memory.Pick(0, 1, 1),
+		cutters:  memory.Pick(1, 2, maxCutters),
+		chunks:   cores + memory.Pick(0, 2, 4),
+		scratch:  cores + memory.Pick(0, 0, 2),
+	}
+}
+
+// readerSizes has the room of a Reader's caches.
+type readerSizes struct {
+	segments int // full ones
+	short    int64
+	chunks   int
+}
+
+func sizesOfReader() readerSizes {
+	return readerSizes{
+		segments: memory.Pick(1, 2, defaultCache),
+		short:    memory.Pick[int64](4<<20, 8<<20, shortRoom),
+		chunks:   max(memory.Pick(4, 6, plainBuffers), memory.Pick(1, 1, 2)*memory.Cores()),
+	}
+}
