@@ -18,10 +18,17 @@ type visit struct {
 
 	marked   bool // its folder has a marker file
 	excluded bool // a marker or a pattern leaves it out; never true of what was given
+
+	plainPath string // its path if src is nil, which spares making that for each rule
 }
 
 // path is the path in the snapshot.
-func (v *visit) path() string { return v.parent.path + "/" + v.nodeName() }
+func (v *visit) path() string {
+	if v.plainPath != "" {
+		return v.plainPath
+	}
+	return v.parent.path + "/" + v.nodeName()
+}
 
 // named reports whether the path itself was given: no rule leaves it out.
 func (v *visit) named() bool { return v.src != nil && v.src.given }
@@ -44,6 +51,9 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		defer live.release()
 	} else {
 		v.followRedirect()
+	}
+	if v.src == nil {
+		v.plainPath = v.path()
 	}
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))
 	v.parent.wanted = v.parent.wanted || !v.excluded

@@ -72,11 +72,10 @@ func (d *pendingDir) recall(ctx context.Context, s *slot, path string) {
 	if d.run.options.Compare == nil {
 		return
 	}
-	if n := d.run.options.Compare.find(ctx, split(path)); n != nil {
-		old := *n
+	if n := d.run.options.Compare.findPath(ctx, path); n != nil {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		s.old = &old
+		s.old = n
 	}
 }
 

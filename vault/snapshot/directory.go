@@ -57,6 +57,14 @@ func parseTree(p []byte) (Tree, error) {
 	if len(p) > MaxTree {
 		return Tree{}, fmt.Errorf("%w: %d bytes", ErrTree, len(p))
 	}
+	if nodes, ok := decodeOwnNodes(p); ok && checkNodes(nodes) == nil {
+		return Tree{Kind: Nodes, Nodes: nodes}, nil
+	}
+	return parseAnyTree(p)
+}
+
+// parseAnyTree decides what is a tree object, and why something is none.
+func parseAnyTree(p []byte) (Tree, error) {
 	var o treeObject
 	if err := wire.DecodeVersion(p, treeVersion, &o); err != nil {
 		return Tree{}, err

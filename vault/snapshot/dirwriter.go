@@ -3,11 +3,10 @@ package snapshot
 import (
 	"context"
 	"fmt"
+	"unicode/utf8"
 
-	"github.com/fxamacker/cbor/v2"
 	"github.com/zeebo/blake3"
 
-	"holdfast/internal/wire"
 	"holdfast/seal"
 )
 
@@ -23,8 +22,8 @@ const (
 // objects of one directory. It holds at most one part.
 type dirWriter struct {
 	sink  Sink
-	nodes []cbor.RawMessage
-	size  int
+	nodes []byte // encoded, one after another
+	count int
 	parts []seal.ChunkID
 	last  string // the name added last
 
@@ -38,18 +37,19 @@ func (w *dirWriter) add(ctx context.Context, n *Node) error {
 		return fmt.Errorf("node %q: %w: names out of order or twice", clip(n.Name), ErrTree)
 	}
 	w.last = string(n.Name)
-	p, err := wire.Encode(n)
-	if err != nil {
-		return err
+	if !utf8.ValidString(string(n.Type)) || !utf8.ValidString(n.User) || !utf8.ValidString(n.Group) {
+		return fmt.Errorf("node %q: %w: text that is not UTF-8", clip(n.Name), ErrTree)
 	}
-	if len(w.nodes) > 0 && w.size+len(p) > partBytes {
+	var room [512]byte // for nearly every node
+	p := appendNode(room[:0], n)
+	if w.count > 0 && len(w.nodes)+len(p) > partBytes {
 		if err := w.flush(ctx); err != nil {
 			return err
 		}
 	}
-	w.nodes = append(w.nodes, p)
-	w.size += len(p)
-	if len(w.nodes) == maxNodes || len(w.nodes) >= partNodes && cutsAfter(n.Name) {
+	w.nodes = append(w.nodes, p...)
+	w.count++
+	if w.count == maxNodes || w.count >= partNodes && cutsAfter(n.Name) {
 		return w.flush(ctx)
 	}
 	return nil
@@ -66,18 +66,12 @@ func (w *dirWriter) flush(ctx context.Context) error {
 		return err
 	}
 	w.parts = append(w.parts, id)
-	w.nodes, w.size = w.nodes[:0], 0
+	w.nodes, w.count = w.nodes[:0], 0
 	return nil
 }
 
 func (w *dirWriter) store(ctx context.Context) (seal.ChunkID, error) {
-	p, err := wire.Encode(struct {
-		V     uint64            `cbor:"v"`
-		Nodes []cbor.RawMessage `cbor:"nodes"`
-	}{treeVersion, w.nodes})
-	if err != nil {
-		return seal.ChunkID{}, err
-	}
+	p := append(appendHead([]byte(nodesStart), cborArray, uint64(w.count)), w.nodes...)
 	if w.stored != nil {
 		w.stored(p)
 	}
@@ -89,7 +83,7 @@ func (w *dirWriter) close(ctx context.Context) (seal.ChunkID, error) {
 	if len(w.parts) == 0 {
 		return w.store(ctx)
 	}
-	if len(w.nodes) > 0 {
+	if w.count > 0 {
 		if err := w.flush(ctx); err != nil {
 			return seal.ChunkID{}, err
 		}

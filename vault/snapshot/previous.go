@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"path"
 	"strings"
 	"sync"
 
@@ -27,6 +28,8 @@ type Previous struct {
 	read  Span
 	stack []previousDir // from the root to the last question's directory
 	err   error
+
+	entered string // the path of the innermost directory, with a slash at its end; empty if findPath has not entered it
 
 	beside *sync.WaitGroup // see ReadBeside
 	next   *nextDir        // may be nil
@@ -58,7 +61,7 @@ func (p *Previous) Err() error { return p.err }
 // Unchanged is an ArchiveOptions.Unchanged: a file of the same path, inode, size, mtime
 // and ctime has the same content, if it had these times for long enough when it was read.
 func (p *Previous) Unchanged(ctx context.Context, path string, n *Node) (*Node, bool) {
-	old := p.find(ctx, split(path))
+	old := p.findPath(ctx, path)
 	if old == nil || !n.sameSince(old, p.read) {
 		return nil, false
 	}
@@ -68,6 +71,20 @@ func (p *Previous) Unchanged(ctx context.Context, path string, n *Node) (*Node, 
 		return &again, true
 	}
 	return old, true
+}
+
+// findPath is find. Nearly every question is about the same directory as the one before.
+func (p *Previous) findPath(ctx context.Context, at string) *Node {
+	dir, name := path.Split(at)
+	if name == "" {
+		return p.find(ctx, split(at))
+	}
+	if dir == "" || dir != p.entered {
+		elements := split(at)
+		p.enter(ctx, elements[:len(elements)-1])
+		p.entered = dir
+	}
+	return p.seek(ctx, name)
 }
 
 // find returns the node at a path, or nil.
@@ -95,6 +112,7 @@ func (p *Previous) entries(ctx context.Context, path string) int {
 
 // enter makes a directory the innermost one.
 func (p *Previous) enter(ctx context.Context, dirs []string) {
+	p.entered = ""
 	if len(p.stack) == 0 {
 		p.stack = []previousDir{p.open(ctx, "", p.root)}
 	}

@@ -29,12 +29,16 @@ var (
 // homeOf returns the deepest home of a name. Every number and hash in a folder's name counts, since it may stand for a merchant.
 //
 // SPEC: Folders count as the same if they differ only in a date, or are named after the start of their files' hashes, as restic's are.
-func homeOf(name string) (h home) {
+func homeOf(name string) home { return homeAfter(new(lastResult), name) }
+
+func sameDate(dir string) string { return date.ReplaceAllString(dir, "${1}DATE${4}") }
+
+func homeAfter(last *lastResult, name string) (h home) {
 	dir, file := path.Split(name)
-	folders := strings.Split(date.ReplaceAllString(dir, "${1}DATE${4}"), "/")
+	folders := strings.Split(last.of(dir, sameDate), "/")
 	folders = folders[:len(folders)-1]
-	if last := len(folders) - 1; last >= 0 && hashed.MatchString(file) && strings.HasPrefix(file, folders[last]) {
-		folders = folders[:last]
+	if inner := len(folders) - 1; inner >= 0 && strings.HasPrefix(file, folders[inner]) && hashed.MatchString(file) {
+		folders = folders[:inner]
 	}
 	for depth := range min(homeLevels, len(folders)+1) {
 		h[depth] = ownFiles

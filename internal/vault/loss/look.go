@@ -36,6 +36,8 @@ type Look struct {
 	unseen  map[uint64]bool     // of an earlier release's census
 	thinAt  int
 	folders folderLook
+
+	lastHome, lastSeries lastResult
 }
 
 // Look begins a look at the state of some time.
@@ -140,7 +142,7 @@ func (l *Look) See(it Item) (settled bool) {
 // describe notes what a member lacks, and when it is due now.
 func (l *Look) describe(m *member, it Item) {
 	if m.Home == (home{}) {
-		m.Home = homeOf(it.Name)
+		m.Home = homeAfter(&l.lastHome, it.Name)
 	}
 	if !l.Live && len(it.Name) <= longestName {
 		m.path = it.Name
@@ -188,7 +190,7 @@ func (l *Look) draw(name uint64, it Item, quiet bool) *member {
 		return nil
 	}
 	m := &member{history: history{Name: name, Lot: lot, Chance: chance, Copy: isCopy, Born: l.dateOf(it)}}
-	m.Series, m.Area = seriesOf(it)
+	m.Series, m.Area = seriesAfter(&l.lastSeries, it)
 	m.Old = l.Scanned == 0 && !it.Modified.IsZero() && span(it.Modified.UnixMilli(), l.now) >= Old
 	return l.enter(m, it)
 }

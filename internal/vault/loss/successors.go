@@ -128,21 +128,50 @@ const (
 	endingShift = 22 // the bits of a series above this are a hash of the name's ending, and 0 without one
 )
 
-var (
-	number     = regexp.MustCompile(`[[:xdigit:]]{6,}|[[:xdigit:]]*\d[[:xdigit:]]*`)
-	longNumber = regexp.MustCompile(`[[:xdigit:]][[:xdigit:]/:T._-]{6,}[[:xdigit:]]`)
-)
+var longNumber = regexp.MustCompile(`[[:xdigit:]][[:xdigit:]/:T._-]{6,}[[:xdigit:]]`)
+
+// unnumbered puts a zero for each run of hexadecimal digits that has a decimal one, or is as long as a short hash.
+func unnumbered(name string) []byte {
+	const shortHash, digits = 6, "0123456789"
+	out := make([]byte, 0, len(name))
+	for name != "" {
+		rest := strings.TrimLeft(name, digits+"abcdefABCDEF")
+		switch run := name[:len(name)-len(rest)]; {
+		case run == "":
+			out, rest = append(out, name[0]), name[1:]
+		case len(run) >= shortHash || strings.ContainsAny(run, digits):
+			out = append(out, '0')
+		default:
+			out = append(out, run...)
+		}
+		name = rest
+	}
+	return out
+}
+
+// lastResult spares a backup a regular expression for each file: the names of a folder come one after another.
+type lastResult struct{ folder, result string }
+
+// of returns f(folder). It is always given the same f, whose result for an empty text is empty.
+func (r *lastResult) of(folder string, f func(string) string) string {
+	if folder != r.folder {
+		r.folder, r.result = folder, f(folder)
+	}
+	return r.result
+}
 
 // undated takes dates and hashes out of a folder's path. A short number stays, since it may stand for a merchant.
 func undated(folder string) string { return longNumber.ReplaceAllString(folder, "0") }
 
-func seriesOf(it Item) (series, area uint32) {
+func seriesOf(it Item) (series, area uint32) { return seriesAfter(new(lastResult), it) }
+
+func seriesAfter(last *lastResult, it Item) (series, area uint32) {
 	if it.Pin {
 		return pinSeries, 0
 	}
 	folder, file := path.Split(it.Name)
 	top, _, _ := strings.Cut(folder, "/")
-	series = crc32.ChecksumIEEE([]byte("/" + undated(folder) + number.ReplaceAllString(file, "0")))
-	series = series%(1<<endingShift) | crc32.ChecksumIEEE([]byte(number.ReplaceAllString(path.Ext(file), "0")))<<endingShift
-	return series, crc32.ChecksumIEEE([]byte(number.ReplaceAllString(top, "0")))
+	series = crc32.ChecksumIEEE(append([]byte("/"+last.of(folder, undated)), unnumbered(file)...))
+	series = series%(1<<endingShift) | crc32.ChecksumIEEE(unnumbered(path.Ext(file)))<<endingShift
+	return series, crc32.ChecksumIEEE(unnumbered(top))
 }

@@ -1,0 +1,65 @@
+package snapshot
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A backup that builds on the last one stores the same tree as one that reads every file, whatever has changed.
+// All folders have the same names and all files the same size and mtime, so that no file may be taken for another.
+func TestIncrementalBackupMissesNoChange(t *testing.T) {
+	rng, dir, m := newRandom(t), t.TempDir(), newMemStore()
+	same := time.Unix(1_700_000_000, 1)
+	write := func(path string) error {
+		putFile(t, path, fmt.Sprintf("%08x", rng.Uint32()))
+		return os.Chtimes(path, same, same)
+	}
+	folders := []string{"", "a", "a/a", "a/b", "ab", "b", "b/a"}
+	pick := func() string {
+		return filepath.Join(dir, folders[rng.IntN(len(folders))], []string{"0", "a0", "z"}[rng.IntN(3)])
+	}
+	changes := []func(string) error{
+		write, os.Remove,
+		func(path string) error { return os.Chmod(path, 0o600|os.FileMode(rng.IntN(0o100))) },
+		func(path string) error { return os.Rename(path, pick()) },
+		func(path string) error { return os.Link(path, pick()) },
+		func(path string) error { return unix.Setxattr(path, "user.a", drawBytes(rng, 3), 0) },
+		func(string) error { return unix.Renameat2(0, dir+"/a", 0, dir+"/b", unix.RENAME_EXCHANGE) },
+	}
+	for range 60 {
+		must(t, write(pick()))
+	}
+	last, _ := archive(t, m, ArchiveOptions{}, dir)
+	count := new(Counters)
+	for round := range 40 {
+		awaitNextStamp(t)
+		for range rng.IntN(4) {
+			_ = changes[rng.IntN(len(changes))](pick()) // the file may be gone
+		}
+		var beside sync.WaitGroup
+		p := NewPrevious(m.source(), last, muchLater())
+		p.ReadBeside(&beside)
+		last, _ = archive(t, m, ArchiveOptions{Unchanged: p.Unchanged, Compare: p, Counters: count}, dir)
+		beside.Wait()
+		if full, _ := archive(t, m, ArchiveOptions{}, dir); find(t, m, last, dir).Tree != find(t, m, full, dir).Tree {
+			t.Fatalf("round %d gives another tree than a full backup", round)
+		}
+	}
+	if count.Skipped.Load() < count.Files.Load()/2 {
+		t.Errorf("only %d of %d files were skipped", count.Skipped.Load(), count.Files.Load())
+	}
+}
+
+// awaitNextStamp returns when the clock that stamps files has passed the present.
+func awaitNextStamp(t *testing.T) {
+	var coarse unix.Timespec
+	for now := time.Now().UnixNano(); coarse.Nano() <= now; time.Sleep(time.Millisecond) {
+		must(t, unix.ClockGettime(unix.CLOCK_REALTIME_COARSE, &coarse))
+	}
+}
