@@ -40,6 +40,7 @@ type summary struct {
 	Packed        int64  `json:"data_added_packed"`
 	Segments      int64  `json:"segments"`
 	BytesRestored int64  `json:"bytes_restored"`
+	BytesFetched  int64  `json:"bytes_fetched"`
 }
 
 // ran is what one command was: what it said, what it cost, and whether it ended
@@ -55,6 +56,7 @@ type cost struct {
 	seconds float64
 	cpu     float64
 	memory  int64 // peak, bytes; 0 if not known
+	fetched int64 // bytes, by a restore of holdfast; otherwise 0
 }
 
 // command prepares one command. When the context ends it is interrupted, and
@@ -79,7 +81,8 @@ func (c client) run(ctx context.Context, args ...string) (ran, error) {
 	peak := watchPeak(cmd.Process.Pid)
 	err := cmd.Wait()
 	took := time.Since(begun)
-	r := ran{summary: readSummary(&out), cost: cost{took.Seconds(), cpuOf(cmd.ProcessState), peak(cmd.ProcessState)}}
+	r := ran{summary: readSummary(&out), cost: cost{seconds: took.Seconds(), cpu: cpuOf(cmd.ProcessState), memory: peak(cmd.ProcessState)}}
+	r.fetched = r.BytesFetched
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && exit.ExitCode() == exitBelow {
 		r.below, err = true, nil

@@ -113,5 +113,5 @@ func peerCost(ctx context.Context, program string, env []string, args ...string)
 	if err != nil {
 		return cost{}, fmt.Errorf("run %s %s: %w: %s", filepath.Base(program), args[0], errors.Join(err, ctx.Err()), strings.TrimSpace(said.String()))
 	}
-	return cost{took.Seconds(), cpuOf(cmd.ProcessState), peak(cmd.ProcessState)}, nil
+	return cost{seconds: took.Seconds(), cpu: cpuOf(cmd.ProcessState), memory: peak(cmd.ProcessState)}, nil
 }

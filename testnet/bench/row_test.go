@@ -42,7 +42,7 @@ func TestLatency(t *testing.T) {
 
 func TestSummarize(t *testing.T) {
 	put := func(seconds, cpu float64, memory int64) sample {
-		return sample{part: Put, source: SourceFile, op: "put", bytes: 2e9, files: 1, client: cost{seconds, cpu, memory},
+		return sample{part: Put, source: SourceFile, op: "put", bytes: 2e9, files: 1, client: cost{seconds: seconds, cpu: cpu, memory: memory},
 			nodesCPU: 2 * cpu, nodesPeak: 3 * memory, restCPU: cpu / 2, floor: Floor{Terms: []Term{{CPU: cpu}}, Cores: 2}}
 	}
 	commit := sample{source: SourceSmall, op: "commit", bytes: 1, times: []float64{3, 1, 2}, client: cost{seconds: 6}, segments: 2}

@@ -65,6 +65,9 @@ func (b *bench) contend(ctx context.Context, c contender, restored string) error
 	if err := b.restoreWith(ctx, c, "restore of the file", b.file.path, restored+"-file"); err != nil {
 		return err
 	}
+	if err := b.restoreOverChanged(ctx, c, restored+"-changed"); err != nil {
+		return err
+	}
 	for _, op := range []string{"first backup of the tree", "unchanged backup of the tree"} {
 		if err := backup(op, b.tree.dir); err != nil {
 			return err

@@ -42,6 +42,10 @@ func TestStore(t *testing.T) {
 			t.Errorf("%s: %q", peer, ops[peer])
 		}
 	}
+	want = slices.Insert(want, 2, opChangedImage)
+	if !slices.ContainsFunc(report.Store, func(r StoreRow) bool { return r.Op == opChangedImage && r.Fetched > 0 }) {
+		t.Errorf("the restore over a changed file has fetched nothing: %+v", report.Store)
+	}
 	want = append(want, "setup --store", "snapshots, which starts the nodes", "first serve s3 --store", "idle nodes", "idle serve s3 --store")
 	if !slices.Equal(ops[Holdfast], want) {
 		t.Errorf("%q", ops[Holdfast])

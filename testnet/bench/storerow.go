@@ -17,6 +17,7 @@ type StoreRow struct {
 	Seconds             Spread  // until everything is flushed
 	ClientCPU, NodesCPU float64 // seconds
 	ClientMem, NodesMem int64   // peak, bytes; 0 if not known
+	Fetched             int64   // bytes that a restore of holdfast has read from the nodes; otherwise 0
 }
 
 // CPU is the seconds of the client and the nodes together.
@@ -55,6 +56,7 @@ func (t storeTable) rows() (rows []StoreRow) {
 			NodesCPU:  median(func(s sample) float64 { return s.nodesCPU }),
 			ClientMem: int64(median(func(s sample) float64 { return float64(s.client.memory) })),
 			NodesMem:  int64(median(func(s sample) float64 { return float64(s.nodesPeak) })),
+			Fetched:   int64(median(func(s sample) float64 { return float64(s.client.fetched) })),
 		})
 	}
 	return rows

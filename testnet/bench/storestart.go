@@ -25,7 +25,7 @@ func (b *bench) storeStart(ctx context.Context, dir string) error {
 		return err
 	}
 	server := nodes{[]int{g.pid}}
-	b.keepStore("first serve s3 --store", Holdfast, sample{client: cost{time.Since(begun).Seconds(), server.cpu(), server.peak()}})
+	b.keepStore("first serve s3 --store", Holdfast, sample{client: cost{seconds: time.Since(begun).Seconds(), cpu: server.cpu(), memory: server.peak()}})
 	return errors.Join(m.serve(ctx, func(store nodes) error { return b.idle(ctx, store, server) }), g.stop())
 }
 
@@ -47,6 +47,6 @@ func (b *bench) idle(ctx context.Context, store, server nodes) error {
 		return err
 	}
 	b.keepStore("idle nodes", Holdfast, sample{client: cost{seconds: watched.Seconds()}, nodesCPU: store.cpu() - storeCPU, nodesPeak: store.peak()})
-	b.keepStore("idle serve s3 --store", Holdfast, sample{client: cost{watched.Seconds(), server.cpu() - serverCPU, server.peak()}})
+	b.keepStore("idle serve s3 --store", Holdfast, sample{client: cost{seconds: watched.Seconds(), cpu: server.cpu() - serverCPU, memory: server.peak()}})
 	return nil
 }

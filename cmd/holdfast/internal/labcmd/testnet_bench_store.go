@@ -19,6 +19,7 @@ type benchStoreMessage struct {
 	NodesCPU   float64 `json:"cpu_nodes_s"`
 	ClientMB   float64 `json:"rss_client_mb"`
 	NodesMB    float64 `json:"rss_nodes_mb"`
+	FetchedMB  float64 `json:"fetched_mb,omitempty"` // by a restore of holdfast
 }
 
 // MessageType implements cli.Message.
@@ -28,6 +29,7 @@ func benchStore(r bench.StoreRow) benchStoreMessage {
 	return benchStoreMessage{
 		Op: r.Op, Program: r.Program, Runs: r.Runs, Seconds: r.Seconds.Median, SecondsMin: r.Seconds.Min, SecondsMax: r.Seconds.Max,
 		ClientCPU: r.ClientCPU, NodesCPU: r.NodesCPU, ClientMB: float64(r.ClientMem) / 1e6, NodesMB: float64(r.NodesMem) / 1e6,
+		FetchedMB: float64(r.Fetched) / 1e6,
 	}
 }
 
@@ -48,6 +50,9 @@ func writeStore(out io.Writer, rows []bench.StoreRow) {
 			own, op = r, r.Op
 		} else if share = fmt.Sprintf("%.2f of this time", own.Seconds.Median/r.Seconds.Median); bench.Accounted {
 			share += fmt.Sprintf(", %.2f of this CPU", own.CPU()/r.CPU())
+		}
+		if r.Fetched > 0 {
+			share = fmt.Sprintf("%.1f MB from its nodes", float64(r.Fetched)/1e6)
 		}
 		fmt.Fprintf(w, "%s\t%s\t%4d\t%7.2f\t%.2f..%.2f\t%6.2f\t%6.2f\t%5s\t%5s\t%s\n", op, r.Program, r.Runs, r.Seconds.Median, r.Seconds.Min, r.Seconds.Max,
 			r.ClientCPU, r.NodesCPU, megabytes(r.ClientMem), megabytes(r.NodesMem), share)
