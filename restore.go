@@ -32,6 +32,7 @@ type RestoreOptions struct {
 	// excluded or could not read, what Exclude matches, and this machine's keys.
 	Delete bool
 	DryRun bool
+	Sparse bool // make holes of long runs of zeros
 	// OverwriteInUse also restores the files of a database that a program is using, which can corrupt it. Without it,
 	// such a restore writes nothing and fails with ErrBusy.
 	OverwriteInUse bool
@@ -42,6 +43,8 @@ type Report struct {
 	Snapshot  ID
 	Files     int64       // restored
 	Bytes     int64       // written
+	Reused    int64       // of Bytes, what was taken from the files that were replaced
+	Fetched   int64       // bytes that were read from the nodes, compressed and encrypted
 	Skipped   int64       // files that were there already
 	Deleted   int64       // by RestoreOptions.Delete
 	Failed    int64       // files that are missing or not whole
@@ -61,7 +64,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 		}
 		done, err := s.Restore(ctx, snap, vault.Restore{
 			Path: o.Path, Target: target, Include: o.Include, Exclude: o.Exclude, Overwrite: snapshot.Overwrite(o.Overwrite),
-			Delete: o.Delete, DryRun: o.DryRun, OverwriteInUse: o.OverwriteInUse, Latest: typed.Ref(ref) == Latest,
+			Delete: o.Delete, DryRun: o.DryRun, Sparse: o.Sparse, OverwriteInUse: o.OverwriteInUse, Latest: typed.Ref(ref) == Latest,
 		})
 		v.warnOfRestore(done)
 		report = reportOf(ID{snap.Link.CID}, done)
@@ -73,7 +76,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 func reportOf(id ID, done vault.Restored) Report {
 	r := Report{
 		Snapshot: id, Files: done.Files, Bytes: done.Bytes, Skipped: done.Skipped, Deleted: done.Deleted, Failed: done.Failed,
-		Unmatched: done.Unmatched, MayLack: done.MayLack,
+		Reused: done.Reused, Fetched: done.Fetched, Unmatched: done.Unmatched, MayLack: done.MayLack,
 	}
 	for _, f := range done.Failures {
 		r.Failures = append(r.Failures, FileError{f.Path, failure.Mark(f.Err)})

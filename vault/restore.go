@@ -41,7 +41,7 @@ type Restore struct {
 	// OverwriteInUse also restores the files of a database that is in use. Without it, that is ErrDatabaseInUse.
 	OverwriteInUse bool
 
-	DryRun, Verify, Partial, NumericIDs bool
+	DryRun, Verify, Partial, NumericIDs, Sparse bool
 
 	// Latest says that the snapshot was chosen as the newest one, and not by its ID.
 	Latest   bool
@@ -51,6 +51,7 @@ type Restore struct {
 // Restored says what a restore did.
 type Restored struct {
 	snapshot.Summary
+	Fetched   int64    // bytes of shards that were read from the nodes
 	Unmatched []string // patterns that matched nothing
 	MayLack   bool     // the backup itself has missed files that may be wanted
 }
@@ -66,7 +67,7 @@ func (s *Session) Restore(ctx context.Context, snap catalog.Snapshot, r Restore)
 	}
 	run := restore.New(restore.FromCatalog(s.Catalog), restore.Config{Options: o, OverwriteChosen: true, OverwriteInUse: r.OverwriteInUse, Tell: func(e restore.Event) {
 		if end, ok := e.(restore.Ended); ok {
-			out.Summary = end.Summary
+			out.Summary, out.Fetched = end.Summary, end.Fetched
 		}
 	}})
 	at := path.Clean("/" + r.Path)
@@ -88,7 +89,7 @@ func (r Restore) options() (o snapshot.RestoreOptions, err error) {
 	}
 	o = snapshot.RestoreOptions{
 		Target: r.Target, Overwrite: r.Overwrite, Delete: r.Delete, DryRun: r.DryRun, Verify: r.Verify,
-		Partial: r.Partial, NumericIDs: r.NumericIDs, Progress: r.Progress,
+		Partial: r.Partial, NumericIDs: r.NumericIDs, Sparse: r.Sparse, Progress: r.Progress,
 	}
 	if o.Include, err = restore.Patterns(r.Include); err == nil {
 		o.Exclude, err = restore.Patterns(r.Exclude)

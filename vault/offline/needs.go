@@ -55,7 +55,7 @@ func (v *Vault) AddNeeds(ctx context.Context, needs *Needs, snap catalog.Snapsho
 		needs.Bytes += n.Size
 		_ = snapshot.Rows(ctx, src, n, func(rows []byte) error {
 			for row := range slices.Chunk(rows, snapshot.RowSize) {
-				v.addChunk(needs, snapshot.RowAt(row, 0).ID)
+				v.AddChunk(needs, snapshot.RowAt(row, 0).ID)
 			}
 			return nil
 		})
@@ -63,8 +63,8 @@ func (v *Vault) AddNeeds(ctx context.Context, needs *Needs, snap catalog.Snapsho
 	})
 }
 
-// addChunk takes the place that a reader tries first, unless that is released.
-func (v *Vault) addChunk(needs *Needs, id seal.ChunkID) {
+// AddChunk adds the place that a reader tries first, unless that is released.
+func (v *Vault) AddChunk(needs *Needs, id seal.ChunkID) {
 	places, _ := v.chunks.places(seal.KindData, id)
 	if len(places) > 0 {
 		kept := slices.IndexFunc(places, func(p index.Place) bool { return !v.released[tagOf(p.Segment)] })

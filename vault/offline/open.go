@@ -168,6 +168,9 @@ func (v *Vault) CheckChunk(kind seal.Kind, id seal.ChunkID, plain []byte) error 
 	return v.keys.Check(kind, id, plain)
 }
 
+// ChunkKeys is for snapshot.RestoreOptions.Reuse.
+func (v *Vault) ChunkKeys() *seal.Keys { return &v.keys }
+
 func (v *Vault) readerConfig(shelf *disks.Shelf, count *object.Counters) object.ReaderConfig {
 	return shelf.Attach(object.ReaderConfig{Keys: v.keys, Identities: v.ids, Counters: count})
 }

@@ -117,6 +117,13 @@ type RestoreOptions struct {
 	// not; Never reports it as kept.
 	Verify bool
 	Check  func(kind seal.Kind, id seal.ChunkID, plain []byte) error
+	// Reuse, if set, are the keys with which the source's files were cut and their chunks named. The chunks
+	// that a replaced file has are then taken from it, and not from the source.
+	Reuse *seal.Keys
+	// WouldFetch, if set, is told in a dry run of each data chunk that would come from the source, one call at a time.
+	WouldFetch func(seal.ChunkID)
+	// Sparse makes holes of long runs of zeros, besides the holes that the backup has recorded.
+	Sparse bool
 	// Sync makes the return of Restore mean that everything is on the disk, and a file
 	// that is left for seeming the same one that is there. Without it a power failure may
 	// leave files that have their size and time and not all of their data.
@@ -193,7 +200,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 		os.Remove(r.Options.Target) // it was made for nothing; what is in it keeps it
 	}
 	run.endEarly()
-	run.src, run.copies.files = nil, nil // Early may keep the run
+	run.src, run.copies.files, run.search = nil, nil, olderSearch{} // Early may keep the run
 	sum := run.summary()
 	sum.Link = string(n.Target)
 	return sum, err
@@ -211,6 +218,7 @@ type restoring struct {
 	base    string // path in the snapshot of what the target stands for
 	links   restoredLinks
 	copies  restoredCopies
+	search  olderSearch
 	temp    string
 	temps   atomic.Int64
 	cancel  context.CancelCauseFunc

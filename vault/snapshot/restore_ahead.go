@@ -15,7 +15,7 @@ func (r *restoring) weigh(j *restoreJob) int64 {
 		r.lastDir = j.dir
 		return heaviestJob
 	}
-	size := len(j.rel) + len(j.node.Content) + len(j.node.Target) + 16*len(j.node.Extents)
+	size := len(j.rel) + len(j.node.Content) + len(j.node.Target) + 16*len(j.node.Extents) + j.older.size()
 	for _, x := range j.node.Xattrs {
 		size += weightBytes/8 + len(x.Name) + len(x.Value)
 	}

@@ -223,7 +223,7 @@ func (r *restoring) follow(ctx context.Context, j *restoreJob, buf *[]byte) {
 			}
 			r.leave(&journal, left)
 		case r.options.DryRun:
-			r.pretend(&journal)
+			r.pretend(ctx, &journal)
 		default:
 			journal.keep = false
 			err = r.settle(ctx, &journal, buf)

@@ -251,11 +251,13 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 	if err != nil {
 		return err
 	}
-	if with := (filling{buf: buf, found: found}); r.options.Partial {
+	src, done := r.sourceOf(ctx, j)
+	if with := (filling{src: src, buf: buf, found: found}); r.options.Partial {
 		err = r.fillPartial(ctx, f, j, with)
 	} else {
 		err = r.fill(ctx, f, &j.node, with)
 	}
+	r.countReused(done())
 	if err == nil && r.back != nil && !j.dir.disk.flushed {
 		err = onTarget(syncFile(f))
 	}
@@ -281,6 +283,7 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 
 // filling is what fill needs besides the file.
 type filling struct {
+	src   Source
 	buf   *[]byte
 	found bool // the file is a part from an earlier run
 
@@ -289,28 +292,34 @@ type filling struct {
 
 // fill writes a file's data where it belongs; what is left out is a hole.
 func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling) error {
-	if n.Size >= partSize && !with.found && with.salvage == nil && len(n.Extents) == 0 && !n.Hole() {
-		return r.fillLarge(ctx, f, n)
+	mayHaveHoles := r.options.Sparse || len(n.Extents) > 0 || n.Hole()
+	inOneGo := !with.found && with.salvage == nil
+	if n.Size >= partSize && inOneGo && !mayHaveHoles {
+		return r.fillLarge(ctx, f, n, with.src)
 	}
-	src := &continued{Source: r.src, check: r.options.Check}
+	out := fileWriter{file: f, sparse: r.options.Sparse, used: with.found}
+	src := &continued{Source: with.src, check: r.options.Check}
 	if with.found {
 		src.data, src.buf = dataReader(f, n), make([]byte, maxChunk)
 	}
-	var end, data int64
+	var data int64
 	holes := newHoleProgress(r.count, n.Size, n.pieces())
 	put := func(off int64, p []byte) error {
-		end = off + int64(len(p))
+		data += int64(len(p))
 		holes.advance(len(p))
 		if src.there {
-			data += int64(len(p))
+			out.end = off + int64(len(p))
 			r.count.Spared.Add(int64(len(p)))
 			return nil
 		}
-		k, err := f.WriteAt(p, off)
-		data += int64(k)
-		r.count.Bytes.Add(int64(k))
-		r.back.Wrote(int64(k))
-		return onTarget(err)
+		written, err := out.write(off, p)
+		r.back.Wrote(written)
+		if err != nil {
+			data -= int64(len(p))
+			return onTarget(err)
+		}
+		r.count.Bytes.Add(int64(len(p)))
+		return nil
 	}
 	copied, err := r.copyContent(ctx, n, with.buf, put)
 	switch {
@@ -320,8 +329,8 @@ func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling)
 	default:
 		err = placeContent(ctx, src, n, put)
 	}
-	if err == nil && end < n.Size {
-		if r.back == nil && end > 0 { // the size must not outlive a power failure that the data does not
+	if err == nil && out.end < n.Size {
+		if r.back == nil && out.end > 0 { // the size must not outlive a power failure that the data does not
 			err = onTarget(syncFile(f))
 		}
 		if err == nil {

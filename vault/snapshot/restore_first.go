@@ -152,6 +152,7 @@ func (r *restoring) followEarly() {
 	if last := e.runs[r.options.Turn]; last != nil {
 		r.unset, r.sum.Unset = last.unset, last.sum.Unset
 		r.sum.Newer, r.sum.NewerPath = last.sum.Newer, last.sum.NewerPath
+		r.sum.Reused = last.sum.Reused
 		r.owners.users, r.owners.groups, r.owners.missing = last.owners.users, last.owners.groups, last.owners.missing
 		r.links.files = last.links.files
 		maps.DeleteFunc(r.links.files, func(_ [32]byte, l *restoredLink) bool {

@@ -13,7 +13,7 @@ const fewBuffers, manyBuffers = 2, 6
 
 // fillLarge writes a large file without holes into an empty f, past the page cache. If the
 // source fails, f holds all that has arrived, so that the next run can continue.
-func (r *restoring) fillLarge(ctx context.Context, f *os.File, n *Node) error {
+func (r *restoring) fillLarge(ctx context.Context, f *os.File, n *Node, src Source) error {
 	buffers := fewBuffers
 	if r.deep.TryLock() {
 		defer r.deep.Unlock()
@@ -21,7 +21,7 @@ func (r *restoring) fillLarge(ctx context.Context, f *os.File, n *Node) error {
 	}
 	w := direct.NewWriter(f, buffers)
 	var written int64
-	err := placeContent(ctx, r.src, n, func(_ int64, p []byte) error {
+	err := placeContent(ctx, src, n, func(_ int64, p []byte) error {
 		k, err := w.Write(p)
 		written += int64(k)
 		r.back.Wrote(int64(k)) // the disk has a cache of its own

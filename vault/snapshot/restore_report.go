@@ -20,6 +20,7 @@ const MaxFailures = 1000
 type Summary struct {
 	Files, Dirs, Others   int64     // restored
 	Bytes                 int64     // written
+	Reused                int64     // of Bytes, what was taken from the files that were replaced
 	Skipped, SkippedBytes int64     // files that were there already
 	Failed                int64     // their data is missing, or not all in its place
 	Failures              []Failure // by path

@@ -22,7 +22,8 @@ type restoreJob struct {
 	keep bool          // what is there seems the same: set metadata only
 	link *restoredLink // of a file with several names; nil otherwise
 
-	weight int64 // see weigh
+	weight int64        // see weigh
+	older  *olderChunks // of the file that it replaces; nil unless that was searched
 
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
@@ -131,7 +132,7 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node, journals []Node
 		}
 		r.leave(&j, verdict)
 	case r.options.DryRun:
-		r.pretend(&j)
+		r.pretend(ctx, &j)
 	default:
 		r.handOut(ctx, &j, verdict)
 		return
@@ -153,7 +154,8 @@ func (r *restoring) leave(j *restoreJob, why verdict) {
 }
 
 // pretend counts what a dry run would write.
-func (r *restoring) pretend(j *restoreJob) {
+func (r *restoring) pretend(ctx context.Context, j *restoreJob) {
+	r.tellLacking(ctx, j)
 	r.countNewer(j)
 	r.renamed(j.path(), j.spot)
 	r.countRoom(j)
@@ -172,7 +174,7 @@ func (r *restoring) handOut(ctx context.Context, j *restoreJob, verdict verdict)
 		return // its first name is being restored
 	}
 	if !j.keep && !r.planCopy(n) {
-		expect(r.src, n)
+		r.expectLacking(ctx, j)
 	}
 	if j.weight = r.weigh(j); r.ahead.Acquire(ctx, j.weight) != nil {
 		d.done()

@@ -27,6 +27,7 @@ type Ended struct {
 
 	Took      time.Duration
 	Decoded   int64 // see object.Counters
+	Fetched   int64 // the same, with the early passes
 	KeptNewer bool  // files that are newer than the snapshot's have stayed
 	Nothing   bool  // Include has selected nothing in it
 }

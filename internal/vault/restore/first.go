@@ -40,7 +40,9 @@ func (r *Run) earlyIn(ctx context.Context, snap catalog.Snapshot, path string, o
 			next(e)
 		}
 	}
-	sum, err := r.pass(ctx, Pass{Snapshot: snap, Path: path, Options: o}, &object.Counters{})
+	count := &object.Counters{}
+	sum, err := r.pass(ctx, Pass{Snapshot: snap, Path: path, Options: o}, count)
+	r.fetchedEarly[snap.ID()] += count.Fetched.Load()
 	r.first.Files += sum.Files + sum.Others + sum.Skipped
 	r.first.Bytes += sum.Bytes + sum.SkippedBytes
 	r.first.Lacking = r.first.Lacking || snap.Doubt != nil || snap.Info.MayLack(path, snapshot.RestoreOptions{Include: o.First, Exclude: o.Exclude})

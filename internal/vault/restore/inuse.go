@@ -111,7 +111,7 @@ func (r *Run) mayHarm(target string) bool {
 	if r.cfg.OverwriteInUse {
 		return false
 	}
-	if !emptyFolder(target) {
+	if !EmptyFolder(target) {
 		return true
 	}
 	_, inServer := r.inUse.finder.Around(realPath(target))

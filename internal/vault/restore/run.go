@@ -20,6 +20,7 @@ import (
 type Source struct {
 	Read  func(context.Context, catalog.Snapshot, *object.Counters) (catalog.Data, error)
 	Check func(kind seal.Kind, id seal.ChunkID, plain []byte) error
+	Keys  *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
 	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
 	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
 }
@@ -32,7 +33,7 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	return Source{Read: read, Check: check, Home: cat.Home, Note: cat.NoteRestore}
+	return Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore}
 }
 
 // FromData reads a bucket that is open, and leaves it open.
@@ -84,12 +85,14 @@ type Run struct {
 	overwrite  map[string]snapshot.Overwrite // by snapshot, once it is settled
 	superseded []catalog.Snapshot            // of which newer ones have supplied files
 	inUse      inUseCheck
+
+	fetchedEarly map[string]int64 // by snapshot: what its early passes have fetched
 }
 
 // New returns a Run. The caller calls Single or Hosts, and then Outcome.
 func New(src Source, cfg Config) *Run {
 	inUse := inUseCheck{finder: inuse.NewFinder(), checked: map[string]bool{}}
-	return &Run{src: src, cfg: cfg, overwrite: map[string]snapshot.Overwrite{}, inUse: inUse}
+	return &Run{src: src, cfg: cfg, overwrite: map[string]snapshot.Overwrite{}, inUse: inUse, fetchedEarly: map[string]int64{}}
 }
 
 // Outcome returns what the restore has come to.
@@ -165,11 +168,12 @@ func (r *Run) full(ctx context.Context, snap catalog.Snapshot, path string, o sn
 		}
 	}
 	count := &object.Counters{}
+	count.Fetched.Store(r.fetchedEarly[snap.ID()])
 	sum, err := r.pass(ctx, Pass{Snapshot: snap, Path: path, Options: o}, count)
 	r.out.add(sum)
 	r.tell(Ended{
 		Snapshot: snap, Path: path, Options: o, Summary: sum, Err: err, Took: time.Since(start), Decoded: count.Decoded.Load(),
-		KeptNewer: r.overwrite[snap.ID()] == snapshot.IfNewer, Nothing: len(o.Include.Unmatched()) > 0 && !touched(sum),
+		Fetched: count.Fetched.Load(), KeptNewer: r.overwrite[snap.ID()] == snapshot.IfNewer, Nothing: len(o.Include.Unmatched()) > 0 && !touched(sum),
 	})
 	if err != nil {
 		o.Progress(snapshot.Event{Path: path, Type: snapshot.Dir, Action: snapshot.Failed, Err: err})
@@ -198,12 +202,12 @@ func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (snapsho
 		return snapshot.Summary{}, err
 	}
 	defer data.Close()
-	p.Data = data
+	p.Data, p.Options.Reuse = data, r.src.Keys
 	return r.Write(ctx, p)
 }
 
 // Write makes one pass under all guards. It emits no event and leaves the Outcome as it is: a drill,
-// which judges the files itself, calls it directly.
+// which judges the files itself, calls it directly. It reuses no chunks of older files unless the pass says so.
 func (r *Run) Write(ctx context.Context, p Pass) (sum snapshot.Summary, err error) {
 	if p.Options, err = r.guard(ctx, p); err != nil {
 		return sum, err
@@ -232,7 +236,7 @@ func (p Pass) run(ctx context.Context) (snapshot.Summary, error) {
 // ask returns what a pass may replace.
 func (r *Run) ask(ctx context.Context, look Pass) (snapshot.Overwrite, error) {
 	o := &look.Options
-	if r.cfg.Ask == nil || r.cfg.OverwriteChosen || o.Overwrite == snapshot.IfNewer || o.DryRun || emptyFolder(o.Target) {
+	if r.cfg.Ask == nil || r.cfg.OverwriteChosen || o.Overwrite == snapshot.IfNewer || o.DryRun || EmptyFolder(o.Target) {
 		return o.Overwrite, nil
 	}
 	o.DryRun, o.Verify, o.Delete = true, false, false
@@ -244,8 +248,8 @@ func (r *Run) ask(ctx context.Context, look Pass) (snapshot.Overwrite, error) {
 	return snapshot.IfNewer, context.Cause(ctx)
 }
 
-// emptyFolder reports whether there is nothing that could be replaced.
-func emptyFolder(dir string) bool {
+// EmptyFolder reports whether there is nothing that could be replaced.
+func EmptyFolder(dir string) bool {
 	f, err := os.Open(dir)
 	if err != nil {
 		return true

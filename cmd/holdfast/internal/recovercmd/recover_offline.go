@@ -217,7 +217,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 	if h, err := cli.Home(); err == nil { // a rescue system may have none
 		src.Home = h
 	}
-	src.Check = d.CheckChunk
+	src.Check, src.Keys = d.CheckChunk, d.ChunkKeys()
 	src.Read = func(_ context.Context, _ catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		return d.Read(count), nil
 	}

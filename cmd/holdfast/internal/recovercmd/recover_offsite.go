@@ -186,7 +186,7 @@ func (d *deadDisks) fetchSnapshots(ctx context.Context, all []catalog.Snapshot, 
 	for _, snap := range all {
 		d.AddNeeds(ctx, &needs, snap, sub)
 	}
-	return d.download(ctx, needs.Segments(), needs.Bytes)
+	return d.download(ctx, d.lackingSegments(ctx, &needs, all, sub), needs.Bytes)
 }
 
 // fetchChosen downloads the snapshots or objects that the flags choose. The restore reports a choice that fails.

@@ -54,7 +54,8 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", GroupID: cli.GroupRecovery, Args: cli.Between(0, 1),
 		Long: "Restores the files of SNAP under DIR, with their full paths; with SNAP:PATH, only the content of\n" +
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
-			"files that are already restored are not fetched again.\n\n" +
+			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
+			"that differ are fetched.\n\n" +
 			"\"latest\" is the newest complete snapshot of this machine. If it has none that matches\n" +
 			"and exactly one other machine has, that machine's is used; if several have, choose one with\n" +
 			"--device. latest:PATH is the newest snapshot that can contain PATH. The first line of the output\n" +
@@ -117,6 +118,7 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.Add(c)
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
+	fl.BoolVar(&o.Sparse, "sparse", false, "make holes of long runs of zeros, so that they take no room")
 	fl.BoolVar(&f.byName, "ownership-by-name", false, "restore owners by their names (the default, except with --compat restic)")
 	f.moreInclude.add(fl, "include")
 	f.moreExclude.add(fl, "exclude")

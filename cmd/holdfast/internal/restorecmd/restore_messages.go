@@ -28,6 +28,8 @@ type summaryMessage struct {
 	BytesRestored int64 `json:"bytes_restored"`
 	BytesSkipped  int64 `json:"bytes_skipped"`
 	TotalBytes    int64 `json:"total_bytes"`
+	BytesReused   int64 `json:"bytes_reused"`  // of bytes_restored, what was taken from the files that were replaced
+	BytesFetched  int64 `json:"bytes_fetched"` // read from the nodes or the copy, compressed and encrypted
 
 	SecondsElapsed float64 `json:"seconds_elapsed"` // whole seconds with --compat restic
 	DryRun         bool    `json:"dry_run"`

@@ -104,6 +104,9 @@ func (r *Restoring) printRestore(e restore.Ended) {
 		newer = fmt.Sprintf("; %d replaced a newer one", sum.Newer)
 	}
 	r.Printf("%s %s, %s from %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.Title(), prose.FormatSpan(e.Took), sum.Skipped, newer)
+	if sum.Reused > 0 {
+		r.Printf("reused %s of the replaced files, and fetched %s\n", prose.FormatSize(sum.Reused), prose.FormatSize(e.Fetched))
+	}
 	if sum.Deleted > 0 {
 		r.Printf("%s %s that the snapshot does not have\n", gone, prose.Plural(int(sum.Deleted), "item"))
 	}
@@ -115,7 +118,7 @@ func (r *Restoring) summaryOf(e restore.Ended) summaryMessage {
 		SnapshotID: snapshotID(snap), Bucket: snap.Bucket, Stale: snap.Doubt != nil, Device: snap.Device, Lane: snap.Link.Entry.Lane.String(), Hostname: snap.Info.Host, Time: cli.Time(snap.When()),
 		FilesRestored: sum.Files, DirsRestored: sum.Dirs, FilesSkipped: sum.Skipped, FilesFailed: sum.Failed,
 		FilesRenamed: sum.Renamed, FilesNewer: sum.Newer, FilesDeleted: sum.Deleted, TotalFiles: sum.Files + sum.Skipped + sum.Failed,
-		BytesRestored: sum.Bytes, BytesSkipped: sum.SkippedBytes, TotalBytes: sum.Bytes + sum.SkippedBytes,
+		BytesRestored: sum.Bytes, BytesSkipped: sum.SkippedBytes, TotalBytes: sum.Bytes + sum.SkippedBytes, BytesReused: sum.Reused, BytesFetched: e.Fetched,
 		SecondsElapsed: e.Took.Seconds(), DryRun: e.Options.DryRun, Decoded: e.Decoded, Freshness: r.standing.Freshness.String(),
 	}
 	if r.LikeRestic() { // it counts whole seconds, folders as files, and nothing skipped in the totals

@@ -49,7 +49,6 @@ func allForeignFlags() []foreignFlags {
 		{verb: "backup", names: "time=", why: "the members certify a snapshot's time; holdfast import restic keeps earlier times", refused: true},
 		{verb: "backup", names: "with-atime", why: "access times are not stored", refused: true},
 		{verb: "backup", names: "use-fs-snapshot", why: "make the shadow copy first, and back up its path", refused: true},
-		{verb: "restore", names: "sparse", why: "files get the holes that holdfast's backup found, and no others"},
 		{verb: "restore", names: "include-xattr= exclude-xattr=", why: "all extended attributes are restored", refused: true},
 		{verb: "find", names: "blob tree pack show-pack-id", why: "a vault has none of restic's blob, tree or pack IDs; search by name, or run holdfast check to find damage", refused: true},
 		{verb: "forget", names: "compact,c"},
