@@ -22,6 +22,11 @@ const (
 	Guardian Kind = 3 // from an owner to a future guardian
 	Recovery Kind = 4 // from a guardian to a person who recovers a vault
 	Address  Kind = 5 // from a node that has moved to all who use it
+
+	Keep        Kind = 6 // from a friend who keeps a copy to its owner, who may then write
+	KeepRead    Kind = 7 // from that friend to a person who may only read
+	KeepAddress Kind = 8 // from that friend after a change of address
+	KeepCall    Kind = 9 // from an owner to a friend who cannot be dialled
 )
 
 // ErrKind says that a line is meant for another command.
@@ -42,6 +47,12 @@ func (e KindError) Error() string {
 		return ErrKind.Error() + ": it is a guardian's offer to help with a recovery"
 	case Address:
 		return ErrKind.Error() + ": it is a node's address, for holdfast network mend"
+	case Keep, KeepAddress:
+		return ErrKind.Error() + ": it is from a friend who keeps a copy, for holdfast offsite add"
+	case KeepRead:
+		return ErrKind.Error() + ": it lets you read a copy at a friend's, for holdfast recover"
+	case KeepCall:
+		return ErrKind.Error() + ": it asks the friend who keeps a copy to call its owner, with holdfast offsite keep"
 	}
 	return ErrKind.Error() + ", or for a newer holdfast"
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -15,7 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
-// ErrAddress says that a text names neither a folder nor a bucket.
+// ErrAddress says that a text names no folder, bucket or friend.
 var ErrAddress = errors.New("not the address of an off-site copy")
 
 const (
@@ -28,20 +29,26 @@ const (
 // otherScheme matches the start of "sftp:host" and "ftp://host", but not a drive letter.
 var otherScheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
 
-// Address names a folder or a place in a bucket. It holds no secret. The zero value is invalid.
+// Address names a folder, a place in a bucket, or a space at a friend's. It holds no secret. The zero value is invalid.
 type Address struct {
 	folder string
 
 	plain                bool // HTTP without TLS
 	host, bucket, prefix string
 	inHost               bool // the host's name begins with the bucket's
+
+	friend friendAddress
 }
 
 // ParseAddress reads "s3:https://HOST/BUCKET[/PREFIX]" or "s3:https://BUCKET.HOST", in which "https://" may be
-// "http://", and either that or "s3:" may be left out. Any other text without a scheme is the path of a folder, which
-// it makes absolute. Its errors never repeat a password.
+// "http://", and either that or "s3:" may be left out. It also reads a friend's address, as String writes it. Any other text
+// without a scheme is the path of a folder, which it makes absolute. Its errors never repeat a password or a line.
 func ParseAddress(text string) (Address, error) {
 	switch {
+	case IsLine(text):
+		return Address{}, ErrIsLine
+	case isFriendAddress(text):
+		return parseFriend(text)
 	case text == "" || len(text) > maxAddress || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
 		return Address{}, fmt.Errorf("%w: give a folder, or %s", ErrAddress, bucketForm)
 	case strings.HasPrefix(text, bucketScheme):
@@ -139,11 +146,17 @@ func (a Address) UsesTLS() bool { return a.IsBucket() && !a.plain }
 // Folder returns the absolute path of a folder, and "" for a bucket.
 func (a Address) Folder() string { return a.folder }
 
-// Host returns the provider's host with its port, and "" for a folder.
-func (a Address) Host() string { return a.host }
+// Host returns the provider's host with its port, a friend's first one, and "" for a folder.
+func (a Address) Host() string {
+	first, _, _ := strings.Cut(a.friend.endpoints, ",")
+	return cmp.Or(a.host, first)
+}
 
 // String returns what ParseAddress reads.
 func (a Address) String() string {
+	if a.IsFriend() {
+		return a.friend.String()
+	}
 	if !a.IsBucket() {
 		return a.folder
 	}

@@ -23,22 +23,29 @@ const (
 	maxKeyFile       = 64<<10 + maxAuthority
 )
 
-// Credentials are a bucket's static key, and what else is needed to reach it. No verb of package fmt prints them.
+// Credentials are a bucket's static key and what else is needed to reach it, or the key for a friend. No verb of package fmt prints them.
 type Credentials struct {
 	AccessKey string
 	SecretKey string `json:"-"`
 	Region    string // empty: the provider is asked
 	Authority Authority
+
+	friend string // the seed of the key; see FriendCredentials
 }
 
 // Format hides the key.
 func (Credentials) Format(f fmt.State, _ rune) { io.WriteString(f, "(a bucket's key)") }
 
-// IsComplete reports whether both halves of the key are there.
-func (c Credentials) IsComplete() bool { return c.AccessKey != "" && c.SecretKey != "" }
+// IsComplete reports whether both halves of a bucket's key are there, or a key for a friend.
+func (c Credentials) IsComplete() bool {
+	return c.friend != "" || c.AccessKey != "" && c.SecretKey != ""
+}
 
 // Text returns the content of a key file.
 func (c Credentials) Text() []byte {
+	if c.friend != "" {
+		return fmt.Appendf(nil, "%s%x\n", friendKeyName, c.friend)
+	}
 	return fmt.Appendf(nil, "%s=%s\n%s=%s\n%s=%s\n%s",
 		EnvAccessKey, quoted(c.AccessKey), EnvSecretKey, quoted(c.SecretKey), EnvRegion, quoted(c.Region), c.Authority)
 }

@@ -98,6 +98,9 @@ func (r record) serves(at Address) bool {
 // several keys it takes the one whose endpoint is the address's host. Its errors repeat nothing of the file.
 func ParseKeyFile(p []byte, at Address) (Credentials, error) {
 	text := typed.Text(p)
+	if digits, isFriends := strings.CutPrefix(text, friendKeyName); isFriends {
+		return parseFriendKey(digits)
+	}
 	all := preferStandard(recordsOf(text))
 	keys := slices.DeleteFunc(slices.Clone(all), func(r record) bool { return !r.hasKey() })
 	switch {

@@ -42,11 +42,16 @@ type Setback struct {
 	Reason  string
 	Contact Contact
 	Pause   time.Duration // that the provider has asked for; 0 for none
+
+	otherMachine bool // it is ErrOtherMachine too
 }
 
 func (s Setback) Error() string { return ErrAway.Error() + ": " + s.Reason }
 
 func (s Setback) Unwrap() error { return ErrAway }
+
+// Is matches ErrOtherMachine.
+func (s Setback) Is(target error) bool { return s.otherMachine && target == ErrOtherMachine }
 
 // Clock measures the waits for a provider.
 type Clock interface {
@@ -71,6 +76,7 @@ type patience struct {
 	clock   Clock
 	untried bool
 	say     func(string)
+	whom    string // is waited for
 	window  *window
 
 	mu       sync.Mutex
@@ -82,7 +88,7 @@ type patience struct {
 }
 
 func newPatience(o Options) *patience {
-	p := &patience{clock: o.Clock, untried: o.Untried, say: o.Say, window: newWindow()}
+	p := &patience{clock: o.Clock, untried: o.Untried, say: o.Say, whom: "the provider", window: newWindow()}
 	if p.clock == nil {
 		p.clock = systemClock{}
 	}
@@ -185,7 +191,7 @@ func (p *patience) weigh(s streak, setback Setback) (notice string, _ error) {
 		p.away = fmt.Errorf("%w; tried for %s", setback, prose.FormatSpan(limit))
 	case waited+max(s.delay, setback.Pause) >= noticeable && now.Sub(p.said) >= sayEvery:
 		p.said = now
-		notice = fmt.Sprintf("waiting up to %s for the provider: %s", prose.FormatSpan((limit - waited).Round(time.Second)), setback.Reason)
+		notice = fmt.Sprintf("waiting up to %s for %s: %s", prose.FormatSpan((limit - waited).Round(time.Second)), p.whom, setback.Reason)
 	}
 	return notice, p.away
 }

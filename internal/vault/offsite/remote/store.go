@@ -36,7 +36,7 @@ func (m Moved) Error() string { return "the bucket's address is " + m.To.String(
 
 // IsGeneral reports whether an error would also meet the requests for other objects.
 func IsGeneral(err error) bool {
-	return errors.As(err, new(Moved)) || isAny(err, ErrAway, ErrRefused, ErrNoBucket, ErrClock, ErrCapped, ErrCertificate, ErrNoVersions,
+	return errors.As(err, new(Moved)) || isAny(err, ErrAway, ErrRefused, ErrNoBucket, ErrClock, ErrCapped, ErrCertificate, ErrNoVersions, ErrNotice,
 		context.Canceled, context.DeadlineExceeded)
 }
 
@@ -67,7 +67,7 @@ type Version struct {
 // ToEnd is the length that makes Get read the rest of a version.
 const ToEnd = -1
 
-// Store is a folder or a bucket. It is safe for concurrent use. Locks are always in compliance mode.
+// Store is a folder, a bucket or a space at a friend's. It is safe for concurrent use. Locks are always in compliance mode.
 type Store interface {
 	// Put stores content durably, and locks it in the same request unless lockUntil is zero.
 	Put(ctx context.Context, name string, content []byte, lockUntil time.Time) (Version, error)
@@ -105,14 +105,20 @@ type Options struct {
 	// Trusts is told the authority that vouches for the provider, for each connection. It may be nil.
 	Trusts func(root Authority)
 
+	// CallWait is how long a friend's call is awaited; 0 for 15 seconds.
+	CallWait time.Duration
+
 	Clock Clock // of the waits; nil for the system's
 	// Dial connects to a provider; nil for the system's network.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Open opens the storage at an address. It sends no request, and creates no folder. A folder needs no credentials.
-// A bucket is Patient.
+// A bucket and a friend are Patient.
 func Open(a Address, c Credentials, o Options) (Conn, error) {
+	if a.IsFriend() {
+		return openFriend(a, c, o)
+	}
 	if !a.IsBucket() {
 		return openFolder(a.Folder(), o)
 	}

@@ -1,0 +1,43 @@
+package keeprpc
+
+import "time"
+
+// The limits on what either side may send. The Backend enforces MaxVersions, and a client relies on it.
+const (
+	MaxObject   = 2 << 30   // bytes of a version
+	MaxName     = 255       // bytes of a name
+	MaxID       = 64        // bytes of a version's ID
+	MaxCursor   = 512       // bytes of a place in a listing
+	MaxVersions = 2_000_000 // in a space
+	PageSize    = 1000      // versions in every page of a listing but the last
+)
+
+const (
+	maxMessage = 2 << 10   // bytes of any message but a page
+	maxPage    = 512 << 10 // bytes
+	pieceSize  = 16 << 10  // bytes of content that count as progress
+	maxTime    = 1 << 37   // seconds; about the year 6300
+)
+
+// The server's limits. A stream holds at most 256 KiB, and a connection 1 MiB more.
+const (
+	maxRequests    = 32 // at once on a connection
+	maxPages       = 2  // of them that are listings
+	maxConnections = 8
+	maxPerSpace    = 4
+
+	maxStrangers  = 64       // connections that have not shown a right yet
+	strangerBytes = 16 << 10 // that each may send
+)
+
+const (
+	helloLimit   = 15 * time.Second // for the handshake and the hello
+	dialLimit    = 5 * time.Second
+	callEvery    = 3 * time.Second
+	callWait     = 15 * time.Second
+	recheckEvery = 2 * time.Second // the right of an open connection
+
+	clientSilence = 2 * time.Minute  // without progress while a request waits
+	serverSilence = 10 * time.Minute // without progress
+	idleAfter     = time.Minute      // then a connection yields to a new one
+)
