@@ -131,11 +131,20 @@ func TestInterrupted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
-	for _, at := range []string{"make a tree", "zstd text", "channel", "start", "file put", "tree backup"} {
+	// Each run has only the parts that lead to its step, and some work after it.
+	for at, parts := range map[string][]Part{
+		"make a tree": {Tree},
+		"zstd text":   {Primitives, Commit},
+		"channel":     {Primitives, Commit},
+		"start":       {Put, Get},
+		"file put":    {Put, Get},
+		"tree backup": {Tree, Commit},
+	} {
 		t.Run(at, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			c := tiny(t)
+			c.Parts = parts
 			c.Progress = func(text string) {
 				if strings.HasPrefix(text, at) {
 					cancel()
