@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"holdfast/internal/dev/race"
 )
 
 // written are ways in which people write words down.
@@ -87,6 +89,7 @@ func columns(w []string, n int) string {
 
 // However it is written, it is the same phrase or none; and never another.
 func TestWrittenWords(t *testing.T) {
+	race.Skip(t, "reads many phrases, by one goroutine")
 	for how, write := range written {
 		refused := 0
 		for i := range 40 {
@@ -132,6 +135,7 @@ func TestWrongWordsAreNamed(t *testing.T) {
 
 // What is taken is always there: 24 words of the text, and a checksum that fits.
 func TestNoWordIsInvented(t *testing.T) {
+	race.Skip(t, "reads many phrases, by one goroutine")
 	list := strings.Fields(english)
 	rapid.Check(t, func(t *rapid.T) {
 		w := strings.Fields(Entropy(rapid.SliceOfN(rapid.Byte(), 32, 32).Draw(t, "entropy")).Phrase())

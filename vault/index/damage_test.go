@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/seal"
 )
@@ -56,6 +57,7 @@ func TestOtherVaultsFileIsBegunAnew(t *testing.T) {
 // Whatever bit of the file is flipped, and in whatever way that is found out: what
 // the index says of a chunk stays true, or it says nothing.
 func TestFlippedBitsNeverLie(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	c := config(t)
 	x := reopen(t, c)
 	p := part("data", 0, 300)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/diskspace"
 )
@@ -154,6 +155,7 @@ func rivals(s Store, leaving string) (all []string) {
 }
 
 func TestNoLayoutThatKeepsThePromiseHasMoreRoom(t *testing.T) {
+	race.Skip(t, "compares many layouts, one after another")
 	for seed := range uint64(600) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		on := []string{"aaaa", "abab", "aaab", "abca", "abcd"}[r.IntN(5)]
