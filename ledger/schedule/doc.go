@@ -6,6 +6,8 @@
 // here: what is signed is a fact that everybody believes. The package has no code of
 // its own besides its tests. Some of them play against real stores instead, where the rule
 // is a member's own: which entry has brought a segment, or what becomes of a replaced head.
+// The file lane.pml is an independent model of one lane for spin; docs/contributing/ledger-model.md
+// gives the bounds of both searches.
 //
 // Why a certificate at height h+1 does not prove what stands at h, with members A, B, C
 // and one liar: X is certified at attempt 0 and shown to A alone. Reports of the others

@@ -245,7 +245,8 @@ func (x *explorer) explore(honest int) (states int, breach string) {
 	return len(seen), ""
 }
 
-// TestEveryOrder: one liar among four members, in every order.
+// TestEveryOrder: one liar among four members, at one height and two attempts, in every order.
+// lane.pml covers two heights and four attempts, but does not run the Go code.
 func TestEveryOrder(t *testing.T) {
 	effort.Slow(t)
 	x := newExplorer(2, 1, ledger.Quorum(4))

@@ -122,27 +122,3 @@ func (g forger) pick(w *world, p place) (subject, bool) {
 	}
 	return subject{p, chosen}, n > 0
 }
-
-// allowed says whether reports of a quorum exist that let an entry be proposed at a
-// place, and to what they bind it. The liars report what suits, as far as there is a
-// certificate that they can put in.
-func (f *facts) allowed(s subject) (bound int, ok bool) {
-	if s.attempt == 0 {
-		return 0, true
-	}
-	mine := f.highest(s.place, s.entry)
-	var free, fit set
-	shown := f.liars > 0
-	for _, r := range f.reports[s.place] {
-		switch h := r.highest; {
-		case h.entry == 0:
-			free, fit = free.with(r.member), fit.with(r.member)
-		case mine.entry != 0 && (h == mine || h.attempt < mine.attempt):
-			fit, shown = fit.with(r.member), shown || h == mine
-		}
-	}
-	if f.enough(free) {
-		return 0, true
-	}
-	return s.entry, mine.entry != 0 && shown && f.enough(fit)
-}

@@ -53,8 +53,11 @@ func (m *memory) report(member int, p place) (report, error) {
 // take is the rule for a certificate, which is acknowledged or adopted.
 func (m *memory) take(f *facts, s subject, ack bool) error {
 	rule := m.state.Adopt
-	if ack {
+	switch {
+	case ack:
 		rule = m.state.Certify
+	case f.weak == yielding, f.weak != stubborn && f.isFollowed(s):
+		rule = m.state.AdoptFinal
 	}
 	next, err := rule(f.ballot(s))
 	if err != nil {

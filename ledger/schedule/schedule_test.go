@@ -165,20 +165,24 @@ func TestWeakRulesAreFound(t *testing.T) {
 		vault
 		schedule func(vault, *rand.Rand) *world
 	}{
-		"a plain majority of 5":      {vault{5, 1, 3, none}, forgeLane},
-		"a plain majority of 7":      {vault{7, 2, 4, none}, forgeLane},
-		"one phase of 4":             {vault{4, 1, 3, onePhase}, forgeLane},
-		"one phase of 6":             {vault{6, 1, 4, onePhase}, forgeLane},
-		"votes on top of any head":   {vault{4, 1, 3, credulous}, forgeLane},
-		"votes for what closes":      {vault{4, 1, 3, heedless}, forgeRelease},
-		"consents to what is locked": {vault{4, 1, 3, forgetful}, forgeRelease},
-		"past the next charter":      {vault{4, 1, 3, overrun}, forgeVault},
-		"frozen and going on":        {vault{4, 1, 3, unfrozen}, forgeVault},
-		"a replaced start is lost":   {vault{4, 1, 3, unkept}, forgeStart},
-		"released and open again":    {vault{4, 1, 3, reopened}, forgeVault},
-		"words that hold nothing":    {vault{4, 1, 3, wordless}, forgeUndo},
-		"counted on and taken back":  {vault{4, 1, 3, uncounted}, forgeUndo},
-		"settled too early":          {vault{4, 1, 3, hasty}, forgeUndo},
+		"a plain majority of 5":       {vault{5, 1, 3, none}, forgeLane},
+		"a plain majority of 7":       {vault{7, 2, 4, none}, forgeLane},
+		"one phase of 4":              {vault{4, 1, 3, onePhase}, forgeLane},
+		"one phase of 6":              {vault{6, 1, 4, onePhase}, forgeLane},
+		"votes on top of any head":    {vault{4, 1, 3, credulous}, forgeLane},
+		"votes on top of its own ack": {vault{4, 1, 3, selfAssured}, forgeRivals},
+		"the lowest one binds":        {vault{4, 1, 3, lowestBinds}, forgeRivals},
+		"any lower one replaces":      {vault{4, 1, 3, yielding}, forgeRivals},
+		"no lower one replaces":       {vault{4, 1, 3, stubborn}, forgeRivals},
+		"votes for what closes":       {vault{4, 1, 3, heedless}, forgeRelease},
+		"consents to what is locked":  {vault{4, 1, 3, forgetful}, forgeRelease},
+		"past the next charter":       {vault{4, 1, 3, overrun}, forgeVault},
+		"frozen and going on":         {vault{4, 1, 3, unfrozen}, forgeVault},
+		"a replaced start is lost":    {vault{4, 1, 3, unkept}, forgeStart},
+		"released and open again":     {vault{4, 1, 3, reopened}, forgeVault},
+		"words that hold nothing":     {vault{4, 1, 3, wordless}, forgeUndo},
+		"counted on and taken back":   {vault{4, 1, 3, uncounted}, forgeUndo},
+		"settled too early":           {vault{4, 1, 3, hasty}, forgeUndo},
 	} {
 		// The rarest is found once in some thousands: so many are enough for any seed.
 		_, played, found := play(max(*schedules, 500_000), s, func(*rand.Rand) vault { return c.vault }, c.schedule)

@@ -41,19 +41,23 @@ func sound(members, liars int) vault {
 type weakness int
 
 const (
-	none      weakness = iota
-	onePhase           // what is certified counts as final
-	credulous          // a vote is given on top of any head
-	heedless           // who consented to a release votes for what refers to it
-	forgetful          // who voted for an entry consents to a release of what it refers to
-	unfrozen           // who has frozen a charter goes on under it
-	overrun            // what a charter governs goes on above the entry of its successor
-	wordless           // who has said that a release is taken back counts on it all the same
-	uncounted          // who has counted on a release takes it back when its clock is set back
-	hasty              // a word is dropped, and a shard erased, when one member too few is past the time
-	reopened           // what was released is open again under the next charter
-	timeless           // members go to any attempt that a writer names
-	unkept             // a frozen member forgets a head that is replaced
+	none        weakness = iota
+	onePhase             // what is certified counts as final
+	credulous            // a vote is given on top of any head
+	heedless             // who consented to a release votes for what refers to it
+	forgetful            // who voted for an entry consents to a release of what it refers to
+	unfrozen             // who has frozen a charter goes on under it
+	overrun              // what a charter governs goes on above the entry of its successor
+	wordless             // who has said that a release is taken back counts on it all the same
+	uncounted            // who has counted on a release takes it back when its clock is set back
+	hasty                // a word is dropped, and a shard erased, when one member too few is past the time
+	reopened             // what was released is open again under the next charter
+	timeless             // members go to any attempt that a writer names
+	unkept               // a frozen member forgets a head that is replaced
+	selfAssured          // a member votes on top of any head that it has acked itself
+	lowestBinds          // the lowest certificate in the reports binds
+	yielding             // any adopted certificate replaces a higher one, though no certified entry follows it
+	stubborn             // no certificate replaces a higher one, though a certified entry follows it
 )
 
 func newWorld(v vault, random *rand.Rand) *world {
@@ -80,7 +84,11 @@ func (w *world) ask(member int, s subject) {
 		return
 	}
 	prev := w.entries[s.entry].prev
-	err := w.voters[member].vote(w.facts, s, bound, prev != 0 && w.decided(prev))
+	final := prev != 0 && w.decided(prev)
+	if w.weak == selfAssured {
+		final = final || w.hasAcked(member, prev)
+	}
+	err := w.voters[member].vote(w.facts, s, bound, final)
 	if err == nil && !w.crash() {
 		w.facts.vote(member, s)
 	}
