@@ -13,8 +13,8 @@ import (
 // Limits of the disks, and of the copies, that a kit names.
 const maxPlaces, maxPlaceBytes = 16, 400
 
-// placeLine is a line that names a disk or a copy: a path of any system, or the address of a bucket.
-var placeLine = regexp.MustCompile(`(?m)^[ \t]*(disk|copy): +((?:/|\\\\|[A-Za-z]:\\|s3:).*?)[ \t\r]*$`)
+// placeLine is a line that names a disk or a copy: a path of any system, or the address of a bucket or of a friend.
+var placeLine = regexp.MustCompile(`(?m)^[ \t]*(disk|copy): +((?:/|\\\\|[A-Za-z]:\\|s3:|friend:).*?)[ \t\r]*$`)
 
 // fitting leaves out the places that a reader could take for another field, or that would not print as they are.
 func fitting(places []string) (fit []string) {

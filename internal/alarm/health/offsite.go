@@ -125,11 +125,11 @@ func destinationsOf(h local.Home, name string) ([]destination.Record, error) {
 func copyOf(r destination.Record, kitHere bool, now time.Time) holdings.Copy {
 	c := holdings.Copy{
 		ID: r.ID, Address: r.Address.String(), Complete: r.Complete, AsOf: r.AsOf(), Uncommitted: r.LacksWrites(),
-		Harmed: r.Harm.Missing+r.Harm.Damaged > 0 || r.IsGone(),
-		Remote: r.Address.IsBucket() || r.Failure.Cause == destination.Away, Keyed: !kitHere,
+		Harmed: r.Harm.Missing+r.Harm.Damaged > 0 || r.IsGone() || r.HasEnded(now),
+		Remote: !r.Address.IsFolder() || r.Failure.Cause == destination.Away, Keyed: !kitHere,
 	}
 	if r.IsLocked(now) && r.Harm.Unlocked == 0 {
-		c.LockedUntil = r.LockedUntil
+		c.LockedUntil = r.SafeUntil()
 	}
 	return c
 }

@@ -64,6 +64,9 @@ func HintCopyAnew(r destination.Record) string {
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
 	subject, address := "the off-site copy at "+r.Address.String(), shell.Quote(r.Address.String())
+	if c, differs := ofFriend(r, t, now); differs {
+		return c
+	}
 	switch t {
 	case destination.Harmed:
 		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), HarmHint(r))
@@ -77,7 +80,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 		}
 		return absence(critical(OffsiteLockEnds, r.ID, "the locks of "+subject+" "+ends, hintCopyNow))
 	case destination.Failing:
-		if r.Failure.Cause == destination.Gone && !r.Address.IsBucket() {
+		if r.Failure.Cause == destination.Gone && r.Address.IsFolder() {
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
 		}
 		if r.Full && r.Failure.Cause == destination.OtherCause {
@@ -85,11 +88,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 		}
 		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
 	}
-	state := " is still not complete"
-	if r.IsComplete() {
-		state = " is " + prose.Age(r.Complete, now) + " old"
-	}
-	return absence(warning(OffsiteStale, r.ID, subject+state, prose.Mark(!r.Address.IsBucket(), "plug in its disk, then: ")+hintCopyNow))
+	return absence(warning(OffsiteStale, r.ID, subject+staleText(r, now), prose.Mark(r.Address.IsFolder(), "plug in its disk, then: ")+hintCopyNow))
 }
 
 // absence marks a concern that the next run ends, as on a machine that has been off.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
@@ -23,7 +24,7 @@ func WithPlaces(h local.Home, k local.Kit) local.Kit {
 		k.Disks = disksOf(l)
 	}
 	if p, err := profileOf(h, k.Vault); err == nil {
-		k.Copies = union(copiesOf(h, p), k.Copies)
+		k.Copies = withoutOutdated(union(copiesOf(h, p), k.Copies))
 	}
 	return k
 }
@@ -52,6 +53,18 @@ func copiesOf(h local.Home, p local.Profile) (addresses []string) {
 		addresses = append(addresses, r.Address.String())
 	}
 	return addresses
+}
+
+// withoutOutdated keeps the first address of each friend.
+func withoutOutdated(copies []string) (current []string) {
+	var seen []remote.Address
+	for _, text := range copies {
+		at, err := remote.ParseAddress(text)
+		if err != nil || !at.IsFriend() || !slices.ContainsFunc(seen, at.SameSpace) {
+			current, seen = append(current, text), append(seen, at)
+		}
+	}
+	return current
 }
 
 func union(lists ...[]string) (all []string) {

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/offsite/destination"
@@ -33,6 +34,10 @@ type Addition struct {
 	Key     remote.Credentials // of a bucket; a known one keeps what this lacks
 	NoLocks bool               // no lock is tried or set
 
+	Line   Line      // of a friend; without one that Pairs, this machine must have a key already
+	Called bool      // the Address is one at which he is to call, so it counts only once he has
+	Former ident.CID // the vault that this one was moved from, whose copy he may still keep
+
 	// The settings; nil keeps those of a known destination.
 	Upload       *int64
 	OverdueAfter *time.Duration
@@ -43,6 +48,7 @@ type Trial struct {
 	Record    destination.Record // as it would be
 	Known     bool               // the vault has this destination already
 	Unproved  error              // why a bucket's locks do not count, if they were tried
+	Space remote.SpaceState // of a friend, if he was asked
 	MayDelete bool               // the key deletes objects without a lock
 
 	c      Config
@@ -52,13 +58,17 @@ type Trial struct {
 }
 
 // Try finds out what a destination is good for. It writes a few small objects to a bucket, and nothing to a folder.
+// It redeems a friend's line.
 func Try(ctx context.Context, c Config, a Addition) (*Trial, error) {
 	known, _ := c.Book().List() // one that cannot be read is added anew
 	t := &Trial{c: c, MayDelete: true}
 	t.Record.Settings = destination.Settings{ID: newID(), Address: a.Address, Added: c.now()}
 	try := t.tryFolder
-	if a.Address.IsBucket() {
+	switch {
+	case a.Address.IsBucket():
 		try = t.tryBucket
+	case a.Address.IsFriend():
+		try = t.tryFriend
 	}
 	if err := try(ctx, a, known); err != nil {
 		return nil, fmt.Errorf("%s: %w", a.Address, err)
@@ -184,7 +194,7 @@ func isInVolume(dir string) bool {
 // Accept adds the destination, or changes a known one. The next run makes the copy.
 func (t *Trial) Accept(ctx context.Context) error {
 	book := t.c.Book()
-	if !t.Record.Address.IsBucket() && !t.marked {
+	if t.Record.Address.IsFolder() && !t.marked {
 		if err := t.markFolder(ctx); err != nil {
 			return fmt.Errorf("%s: %w", t.Record.Address, err)
 		}
@@ -195,7 +205,7 @@ func (t *Trial) Accept(ctx context.Context) error {
 		}
 	}
 	if t.Known && t.Record.Settings == t.before {
-		return book.Settle(t.Record.Address)
+		return errors.Join(t.endPairing(), book.Settle(t.Record.Address))
 	}
 	end, err := book.Turn(t.Record.ID)
 	if err != nil {
@@ -204,9 +214,15 @@ func (t *Trial) Accept(ctx context.Context) error {
 	defer end()
 	if newest, err := book.Load(t.Record.ID); err == nil { // a run may have ended since the trial
 		newest.Settings = t.Record.Settings
+		if newest.Line != t.before.Line && newest.Failure.Cause == destination.Refused { // the friend has just taken the new key
+			newest.Failure = destination.Failure{}
+		}
 		t.Record = newest
 	}
 	if err := book.Save(t.Record); err != nil {
+		return err
+	}
+	if err := t.endPairing(); err != nil {
 		return err
 	}
 	return book.Settle(t.Record.Address)

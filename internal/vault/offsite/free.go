@@ -64,7 +64,8 @@ func (s Surplus) IsEmpty() bool {
 // Free shows a destination's Surplus to confirm, and deletes it unless that returns an error. Owner is the key of a kit.
 //
 // The vault's own kit frees its released data, and on a full disk also the copy of the vault that it has moved from.
-// Another vault's kit frees that vault's copy. A destination with locks keeps all other vaults.
+// Another vault's kit frees that vault's copy. A bucket with locks keeps all other vaults, and a friend keeps
+// each until its last lock has ended.
 func Free(ctx context.Context, c Config, id string, owner ident.PrivateKey, confirm func(Surplus) error) error {
 	chain, err := ledger.NewChain(c.Profile.Charter)
 	if err != nil {
@@ -206,7 +207,7 @@ func (m *mirror) otherVaults(ctx context.Context, kit claim) (all []OtherVault, 
 		v := found[id]
 		isOwned := m.isOwnedBy(ctx, v, kit.owner)
 		isFormer := kit.isOwn && m.record.Full && id == m.record.Former.Vault
-		v.Goes = (isOwned || isFormer) && !m.record.Locked
+		v.Goes = (isOwned || isFormer) && m.mayGo(ctx, v)
 		all, isKnown = append(all, v), isKnown || isOwned
 	}
 	return all, isKnown, nil

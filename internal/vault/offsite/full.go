@@ -17,7 +17,8 @@ import (
 
 // IsFull reports whether a run has failed for lack of room at the destination.
 func IsFull(err error) bool {
-	return diskspace.IsFull(err) && !errors.Is(err, ErrVault) && !errors.Is(err, errUnsaved)
+	isFull := diskspace.IsFull(err) || errors.Is(err, remote.ErrFull)
+	return isFull && !errors.Is(err, ErrVault) && !errors.Is(err, errUnsaved)
 }
 
 // errUnsaved marks a failure of this machine's own disk, which says nothing of the room on another one.

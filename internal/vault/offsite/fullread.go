@@ -18,9 +18,9 @@ func (m *mirror) noteRead(isAll bool) {
 }
 
 // readRest reads all of a damaged folder, and replaces what it finds. It comes last in a run, since it may take longer
-// than the time between two backups. A provider may bill the download, so that of a bucket is left to the owner.
+// than the time between two backups. A provider may bill the download, and it fills a friend's line, so those are left to the owner.
 func (m *mirror) readRest(ctx context.Context, p *plan, isNewest bool) error {
-	if !m.tally.OnlySampled || m.record.Harm.Damaged == 0 || m.record.Address.IsBucket() {
+	if !m.tally.OnlySampled || m.record.Harm.Damaged == 0 || !m.record.Address.IsFolder() {
 		return nil
 	}
 	if err := m.sample(ctx, Wholly); err != nil {

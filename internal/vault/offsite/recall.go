@@ -13,7 +13,7 @@ import (
 
 // Recollection is what this machine remembers of the segments in a copy.
 type Recollection struct {
-	Away bool // the copy is on a disk that is not connected now
+	Away bool // the copy is on a disk that is not connected now, or the last run found the friend's machine off
 
 	record destination.Record
 	inv    *inventory // nil if the copy is gone
@@ -21,8 +21,9 @@ type Recollection struct {
 
 // Recall reads a copy's inventory, and looks for its disk. It asks no provider.
 func Recall(c Config, r destination.Record) Recollection {
-	isGone, found := r.IsGone(), Recollection{record: r}
-	if !r.Address.IsBucket() {
+	isGone, found := r.IsGone() || r.HasEnded(c.now()), Recollection{record: r}
+	found.Away = r.Address.IsFriend() && r.Failure.Cause == destination.Away
+	if r.Address.IsFolder() {
 		disk, err := findDisk(c, r, 0)
 		if err == nil {
 			disk.Close()

@@ -72,7 +72,7 @@ type Result struct {
 // unless ctx has ended.
 //
 // The error is destination.ErrBusy if another process is at work there, which then does this run too. It is
-// remote.ErrAway for a disk that is not connected.
+// remote.ErrAway for a disk that is not connected, and for a friend's machine that is off.
 func Run(ctx context.Context, c Config, id string, o RunOptions) (Result, error) {
 	type ending struct {
 		Result
@@ -117,7 +117,9 @@ func run(ctx context.Context, c Config, id string, o RunOptions) (result Result,
 			return ctx.Err()
 		}
 		o.Depth = Weekly // a second verification would end the alarm that the first has raised
-		result.Failure = failureOf(err, result.Failure, result.Attempt)
+		if !leavesVerdict(result.Record, err) {
+			result.Failure = failureOf(err, result.Failure, result.Attempt)
+		}
 		return cmp.Or(err, book.Save(result.Record))
 	})
 	return result, err
@@ -129,6 +131,13 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 		return err
 	}
 	defer conn.Close()
+	if r.Address.IsFriend() {
+		return updateFriend(ctx, c, r, conn, o)
+	}
+	return updateAt(ctx, c, r, conn, o)
+}
+
+func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunOptions) error {
 	source := &vaultSource{config: c}
 	defer source.close()
 	m := c.mirrorOf(r.Record, conn, source)
@@ -140,6 +149,9 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 	}
 	if err == nil && healing.isIdle && m.tally.Sent == 0 {
 		err = noteIdle(ctx, conn, c.Profile.Vault, source.now())
+	}
+	if err == nil && m.record.Verified != r.Verified {
+		err = m.dropFormer(ctx)
 	}
 	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally
@@ -159,7 +171,7 @@ func (c Config) mirrorOf(r destination.Record, store remote.Store, source *vault
 
 // reach opens a destination, and notes where a disk was found.
 func reach(c Config, r *destination.Record, upload int64) (remote.Conn, error) {
-	if !r.Address.IsBucket() {
+	if r.Address.IsFolder() {
 		found, err := findDisk(c, *r, upload)
 		if err == nil {
 			r.Address, r.FileSystem = found.at, found.fileSystem

@@ -109,6 +109,9 @@ func Text(items []Item) string {
 		if len(item.Copies) > 0 && strings.HasPrefix(item.Copies[0].Address, "s3:") {
 			b.WriteString("key-file = \"\" # the file with the bucket's key\n")
 		}
+		if len(item.Copies) > 0 && strings.HasPrefix(item.Copies[0].Address, "friend:") {
+			b.WriteString("key-file = \"\" # the file with your friend's line from: holdfast offsite keep --new-line\n")
+		}
 	}
 	return b.String()
 }

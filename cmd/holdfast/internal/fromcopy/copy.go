@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"time"
 
+	"holdfast/internal/vault/offsite"
+	"holdfast/seal"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
@@ -28,13 +30,14 @@ type Copy struct {
 
 	app  *cli.App
 	conn remote.Conn
+	line offsite.Line // in the place of a friend's address
 }
 
 // Open says what the copy has, and downloads its ledger. The copy is read under the context that it returns.
 // A folder is read where it is, unless the flags name a time or a place for the download.
 func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy, _ context.Context, err error) {
 	c := &Copy{app: a}
-	if c.Address, c.AsOf, err = f.read(a); err != nil {
+	if err := c.read(f, key.Vault); err != nil {
 		return nil, nil, err
 	}
 	cfg := download.Config{Dir: cli.Absolute(f.CopyTo), AsOf: c.AsOf, Key: key, Limit: int64(a.Down), Warn: a.Warn}
@@ -47,11 +50,11 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 		}
 		cfg.Dir = h.Cache
 	}
-	credentials, err := f.credentials(ctx, a, c.Address)
+	credentials, err := c.credentials(ctx, f, key.Entropy)
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.conn, err = remote.Open(c.Address, credentials, remote.Options{Say: a.Options().Warn}); err != nil {
+	if c.conn, err = remote.OpenToRead(c.Address, credentials, remote.Options{Say: a.Options().Warn}); err != nil {
 		return nil, nil, c.explain(err)
 	}
 	ctx, err = c.open(ctx, cfg)
@@ -60,6 +63,21 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 	}
 	c.warnOfUnusable()
 	return c, ctx, nil
+}
+
+func (c *Copy) credentials(ctx context.Context, f Flags, words seal.Entropy) (remote.Credentials, error) {
+	if c.Address.IsFriend() {
+		return FriendKey{c.line, f.KeyFile, words}.Read(c.app, c.Address)
+	}
+	return f.credentials(ctx, c.app, c.Address)
+}
+
+// Named returns what names the copy in a further command, which may need the read-only line again.
+func (c *Copy) Named(f Flags) string {
+	if c.line.Reads() {
+		return f.Address
+	}
+	return c.Address.String()
 }
 
 func (c *Copy) open(ctx context.Context, cfg download.Config) (reading context.Context, err error) {
@@ -123,9 +141,11 @@ func (c *Copy) explain(err error) error {
 	switch {
 	case err == nil || errors.As(err, new(exit.Hinted)):
 		return err
+	case ExplainReading(err, c.Address) != nil:
+		return ExplainReading(fmt.Errorf("%s: %w", c.Address, err), c.Address)
 	case ExplainProvider(err) != nil:
 		return ExplainProvider(fmt.Errorf("%s: %w", c.Address, err))
-	case errors.Is(err, remote.ErrAway) && !c.Address.IsBucket():
+	case errors.Is(err, remote.ErrAway) && c.Address.IsFolder():
 		return hinted(exit.Network, "mount the disk, and name the folder that has the folders `ledger` and `shards`")
 	case errors.Is(err, remote.ErrAway):
 		return hinted(exit.Network, "check the address and this machine's network; the same command continues the download")

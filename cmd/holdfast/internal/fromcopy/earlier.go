@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/internal/vault/offsite"
 	"holdfast/cmd/holdfast/internal/app/move"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/ident"
@@ -29,6 +30,7 @@ var ErrEarlier = errors.New("holds an earlier vault")
 type Destination struct {
 	Address remote.Address
 	KeyFile string // empty for the environment, and - for standard input
+	Line string // of a friend
 }
 
 // VetAsked returns nil if a gateway's copy may be added, and keeps the alarm about an earlier vault up to date.
@@ -38,7 +40,7 @@ type Destination struct {
 func (d Destination) VetAsked(ctx context.Context, a *cli.App, h local.Home, p local.Profile) error {
 	book := destination.Open(h, p)
 	asked, found, _ := book.Asked() // a damaged note is an alarm of its own
-	if !found || asked.Address != d.Address || asked.Further {
+	if !found || !asked.Address.SameSpace(d.Address) || asked.Further {
 		return nil
 	}
 	err := d.CheckEarlier(ctx, a, h, p.Vault)
@@ -50,10 +52,13 @@ func (d Destination) VetAsked(ctx context.Context, a *cli.App, h local.Home, p l
 	return errors.Join(err, book.Ask(asked))
 }
 
-// CheckEarlier returns ErrEarlier, or why it cannot tell. It writes nothing. Own is zero before a first start. Others do
+// CheckEarlier returns ErrEarlier, or why it cannot tell. It writes nothing, but redeems a friend's line. Own is zero before a first start. Others do
 // not count where that vault, or the one from which it was moved, has a copy.
 func (d Destination) CheckEarlier(ctx context.Context, a *cli.App, h local.Home, own ident.CID) error {
-	conn, err := d.open(a)
+	conn, err := d.open(ctx, a, h)
+	if errors.Is(err, remote.ErrLineUsed) && !own.Defined() {
+		return fmt.Errorf("another machine has used the line for %s, which likely %w", d.Address, ErrEarlier)
+	}
 	if errors.Is(err, fs.ErrNotExist) && d.isNewFolder() {
 		return nil
 	}
@@ -89,7 +94,7 @@ func (d Destination) CheckEarlier(ctx context.Context, a *cli.App, h local.Home,
 // isNewFolder reports whether a missing folder is only still to be made. Without its parent, its disk is likely away.
 func (d Destination) isNewFolder() bool {
 	_, err := os.Stat(filepath.Dir(d.Address.Folder()))
-	return !d.Address.IsBucket() && err == nil
+	return d.Address.IsFolder() && err == nil
 }
 
 func vaultsOf(h local.Home) (all []ident.CID) {
@@ -102,8 +107,8 @@ func vaultsOf(h local.Home) (all []ident.CID) {
 	return all
 }
 
-func (d Destination) open(a *cli.App) (remote.Conn, error) {
-	key, err := d.key(a)
+func (d Destination) open(ctx context.Context, a *cli.App, h local.Home) (remote.Conn, error) {
+	key, err := d.key(ctx, a, h)
 	if err == nil {
 		key, err = WithAuthority(key, d.Address)
 	}
@@ -114,8 +119,15 @@ func (d Destination) open(a *cli.App) (remote.Conn, error) {
 }
 
 // key leaves what it has read from standard input there, for the command that adds the copy.
-func (d Destination) key(a *cli.App) (remote.Credentials, error) {
-	if !d.Address.IsBucket() {
+func (d Destination) key(ctx context.Context, a *cli.App, h local.Home) (remote.Credentials, error) {
+	if d.Address.IsFriend() {
+		line, _ := ParseLine(d.Line) // there may be none
+		if !line.Pairs() {
+			return remote.Credentials{}, offsite.ErrNoLine
+		}
+		return offsite.Redeem(ctx, h, line, remote.Credentials{})
+	}
+	if d.Address.IsFolder() {
 		return remote.Credentials{}, nil
 	}
 	if d.KeyFile != "-" {

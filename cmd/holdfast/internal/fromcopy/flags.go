@@ -3,10 +3,10 @@ package fromcopy
 import (
 	"context"
 	"os"
-	"time"
 
 	"github.com/spf13/pflag"
 
+	"holdfast/internal/ident"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/typed"
@@ -29,7 +29,7 @@ type Flags struct {
 func (f *Flags) Add(fl *pflag.FlagSet, name, usage string) {
 	f.name = name
 	fl.StringVar(&f.Address, name, "", usage)
-	fl.StringVar(&f.KeyFile, "key-file", "", "with --"+name+": `file` with the bucket's key, which need only read "+
+	fl.StringVar(&f.KeyFile, "key-file", "", "with --"+name+": `file` with a friend's read-only line, or the bucket's key, which need only read "+
 		"(default: $"+remote.EnvAccessKey+" and $"+remote.EnvSecretKey+")")
 }
 
@@ -53,23 +53,33 @@ func (f Flags) Check(fl *pflag.FlagSet) error {
 	return nil
 }
 
-func (f Flags) read(a *cli.App) (address remote.Address, asOf time.Time, err error) {
-	if address, err = remote.ParseAddress(f.Address); err != nil {
-		return address, asOf, exit.Usagef("--%s: %w", f.name, err)
+// read finds the copy of a vault, which may be undefined.
+func (c *Copy) read(f Flags, vault ident.CID) (err error) {
+	if c.Address, c.line, err = ReadAddress(f.Address, c.app.In); err != nil {
+		return exit.Usagef("--%s: %w", f.name, err)
 	}
-	if f.AsOf == "" {
-		return address, asOf, nil
+	if c.Address, err = SpaceIn(c.Address, vault); err != nil || f.AsOf == "" {
+		return err
 	}
-	if asOf, err = typed.ParsePast(f.AsOf, a.Clock()); err != nil {
-		return address, asOf, exit.Usagef("--as-of: %w", err)
+	if c.AsOf, err = typed.ParsePast(f.AsOf, c.app.Clock()); err != nil {
+		return exit.Usagef("--as-of: %w", err)
 	}
-	return address, asOf, nil
+	return nil
+}
+
+// IsFolder reports whether the flags name a folder, and not another machine.
+func (f Flags) IsFolder() bool {
+	if f.Address == "-" {
+		return false
+	}
+	at, _, _ := ReadAddress(f.Address, nil) // Open reports a bad one
+	return at.IsFolder()
 }
 
 // credentials takes the key of --key-file, or else the one that this machine keeps for the address, or else that of
 // the environment. Without any, it asks at a terminal.
 func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Address) (remote.Credentials, error) {
-	if !address.IsBucket() {
+	if address.IsFolder() {
 		return remote.Credentials{}, nil
 	}
 	if kept := keptKey(address); kept.IsComplete() && f.KeyFile == "" {

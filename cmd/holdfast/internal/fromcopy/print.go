@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
@@ -110,7 +111,7 @@ const Data = "the data"
 func (c *Copy) PrintUploads() {
 	a := c.app
 	if !a.JSON {
-		a.Printf("uploads, by the %s; --as-of takes such a time:\n", clockOf(c.Address.IsBucket()))
+		a.Printf("uploads, by the %s; --as-of takes such a time:\n", clockOf(c.Address))
 	}
 	for _, u := range c.Uploads() {
 		if a.JSON {
@@ -121,9 +122,12 @@ func (c *Copy) PrintUploads() {
 	}
 }
 
-func clockOf(isBucket bool) string {
-	if isBucket {
+func clockOf(at remote.Address) string {
+	switch {
+	case at.IsBucket():
 		return "provider's clock"
+	case at.IsFriend():
+		return "friend's clock"
 	}
 	return "files' dates"
 }

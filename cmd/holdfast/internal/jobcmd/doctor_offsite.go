@@ -15,7 +15,7 @@ import (
 	"holdfast/vault/local"
 )
 
-// offsiteKeys returns the files with the keys of a vault's off-site buckets.
+// offsiteKeys returns the files with the keys of a vault's off-site copies.
 func offsiteKeys(h local.Home, name string) (files []string) {
 	p, err := h.Load(name)
 	if err != nil {
@@ -24,7 +24,7 @@ func offsiteKeys(h local.Home, name string) (files []string) {
 	book := destination.Open(h, p)
 	records, _ := book.List() // one that cannot be read is an alarm
 	for _, r := range records {
-		if r.Address.IsBucket() {
+		if !r.Address.IsFolder() {
 			files = append(files, book.KeyFile(r.ID))
 		}
 	}
@@ -41,7 +41,7 @@ func exposed(files []string) (found []doctor.Exposure) {
 	return found
 }
 
-// backedUpKeys names the jobs that would store the key of an off-site bucket, of any vault.
+// backedUpKeys names the jobs that would store the key of an off-site copy, of any vault.
 func (e *examination) backedUpKeys(all []jobs.Job) {
 	var files []string
 	names, _ := e.home.Names() // the check of the vaults reports it

@@ -35,29 +35,34 @@ type adding struct {
 	yes, noLocks, noCopy, dryRun bool
 	upload                       cli.LineRate
 	overdue                      time.Duration
+	calls callFlags
 }
 
 func addCommand(a *cli.App) *cobra.Command {
 	add := &adding{App: a}
 	c := &cobra.Command{
-		Use: "add ADDRESS", Short: "add a bucket or a disk, and make the first copy", Args: cli.Exactly(1),
-		Long: "ADDRESS is a folder, s3:https://HOST/BUCKET[/FOLDER] or s3:https://BUCKET.HOST.\n" +
+		Use: "add LINE|ADDRESS", Short: "add a friend, a bucket or a disk, and make the first copy", Args: cli.Exactly(1),
+		Long: "LINE is what a friend's holdfast offsite keep has printed, a file that has it,\n" +
+			"or - for standard input. This machine must not be able to log in to his, or to\n" +
+			"write to that disk. A later line gives the same copy a new key or address.\n\n" +
+			"ADDRESS is a folder, s3:https://HOST/BUCKET[/FOLDER] or s3:https://BUCKET.HOST.\n" +
 			"Make the bucket with object lock enabled. The command proves that a lock refuses\n" +
 			"a deletion, and says what locks cost. The key file may be a console's CSV or\n" +
 			"JSON, or rclone's configuration. A private certificate authority is taken from\n" +
 			"the file in $" + remote.EnvAuthority + ", and is kept. For a copy that is known, the command\n" +
 			"changes the key or the settings that you give.",
-		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday --no-locks",
+		Example: "  holdfast offsite add line.txt\n  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday --no-locks",
 		RunE:    add.run,
 	}
 	add.key.define(c)
+	add.calls.define(c)
 	f := c.Flags()
 	f.BoolVarP(&add.yes, "yes", "y", false, "agree to the cost of locks")
 	f.BoolVar(&add.noLocks, "no-locks", false, "accept a copy without locks, which is safe from fire, and not from root")
 	f.BoolVar(&add.noCopy, "no-copy", false, "leave the first copy to the next run")
 	f.BoolVarP(&add.dryRun, "dry-run", "n", false, "only try the storage and say the cost; a bucket keeps one small object")
 	f.Var(&add.upload, "limit-upload", "upload limit per second for all runs, such as 2MB or 10Mbit (default: no limit)")
-	cli.SpanFlag(c, &add.overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk)")
+	cli.SpanFlag(c, &add.overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend)")
 	return c
 }
 
@@ -71,22 +76,11 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if !a.keepsKey(c, wanted.Address) {
-		if err := checkLeftOut(c.Home, wanted.Address); err != nil && wanted.Address.IsBucket() {
-			return exit.WithHint(err, exit.Usage, "then run this command again")
-		}
-		if wanted.Key, err = a.key.read(ctx, a.App, wanted.Address); err != nil {
-			return err
-		}
-	} else if wanted.Key, err = fromcopy.WithAuthority(wanted.Key, wanted.Address); err != nil {
+	if err := a.findKey(ctx, c, &wanted); err != nil {
 		return err
 	}
 	defer afterBackground(ctx, a.App, c)()
-	trial, err := offsite.Try(ctx, c, wanted)
-	if err == nil && !trial.Known {
-		a.describe(ctx, c, trial)
-		err = a.consent(ctx, trial)
-	}
+	trial, err := a.try(ctx, c, wanted)
 	if err == nil && !a.dryRun {
 		err = trial.Accept(ctx)
 	}
@@ -104,6 +98,43 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 	return first.each(ctx, []destination.Record{trial.Record}, nil)
 }
 
+// findKey comes before anything is tried, and refuses to keep a new key where a job would back it up.
+func (a *adding) findKey(ctx context.Context, c offsite.Config, wanted *offsite.Addition) (err error) {
+	if a.keepsKey(c, wanted.Address) {
+		wanted.Key, err = fromcopy.WithAuthority(wanted.Key, wanted.Address)
+		return err
+	}
+	if err := checkLeftOut(c.Home, wanted.Address); err != nil && !wanted.Address.IsFolder() {
+		return exit.WithHint(err, exit.Usage, "then run this command again")
+	}
+	if wanted.Address.IsFriend() {
+		return a.completeFriend(ctx, c, wanted)
+	}
+	wanted.Key, err = a.key.read(ctx, a.App, wanted.Address)
+	return err
+}
+
+// try describes a new destination, and gets the consent that it needs. A friend's line is his consent, and costs nothing.
+func (a *adding) try(ctx context.Context, c offsite.Config, wanted offsite.Addition) (*offsite.Trial, error) {
+	switch {
+	case wanted.Address.IsFriend() && a.dryRun: // a trial would use the line up
+		a.describeFriend(ctx, c, remote.SpaceState{})
+		return new(offsite.Trial), nil
+	case wanted.Address.IsFriend():
+		trial, err := a.pair(ctx, c, wanted)
+		if err == nil && !trial.Known {
+			a.describeFriend(ctx, c, trial.Space)
+		}
+		return trial, err
+	}
+	trial, err := offsite.Try(ctx, c, wanted)
+	if err == nil && !trial.Known {
+		a.describe(ctx, c, trial)
+		err = a.consent(ctx, trial)
+	}
+	return trial, err
+}
+
 func (a *adding) addition(c *cobra.Command, address string) (wanted offsite.Addition, err error) {
 	wanted.NoLocks = a.noLocks
 	if c.Flags().Changed("limit-upload") {
@@ -112,8 +143,16 @@ func (a *adding) addition(c *cobra.Command, address string) (wanted offsite.Addi
 	if c.Flags().Changed("overdue-after") {
 		wanted.OverdueAfter = &a.overdue
 	}
-	wanted.Address, err = parseAddress(address)
-	return wanted, err
+	if wanted.Address, wanted.Line, err = fromcopy.ReadAddress(address, a.In); err != nil {
+		return wanted, exit.UsageError(err)
+	}
+	switch isFriend := wanted.Address.IsFriend(); {
+	case isFriend && a.noLocks:
+		return wanted, exit.Usagef("--no-locks cannot be used with a friend, whose machine locks every copy")
+	case !isFriend && a.calls != callFlags{}:
+		return wanted, exit.Usagef("--listen, --announce, --host-name and --router are for a copy at a friend")
+	}
+	return wanted, nil
 }
 
 // keepsKey reports whether a known bucket has a key, and no other is given.
@@ -121,7 +160,8 @@ func (a *adding) keepsKey(c offsite.Config, at remote.Address) bool {
 	known, _ := c.Book().List() // Try does without those that cannot be read
 	return a.key == "" && os.Getenv(remote.EnvAccessKey) == "" && slices.ContainsFunc(known, func(r destination.Record) bool {
 		_, err := c.Book().Credentials(r)
-		return r.Address == at && err == nil && r.Failure.Cause != destination.Refused
+		isUsable := err == nil && r.Failure.Cause != destination.Refused
+		return r.Address == at && !at.IsFriend() && isUsable
 	})
 }
 
@@ -173,8 +213,8 @@ func (a *adding) describe(ctx context.Context, c offsite.Config, t *offsite.Tria
 // which would then double each night.
 func checkLeftOut(h local.Home, at remote.Address) error {
 	what, dir := "the copy itself", at.Folder()
-	if at.IsBucket() {
-		what, dir = "the bucket's key", cli.Absolute(destination.Dir(h))
+	if !at.IsFolder() {
+		what, dir = "the "+prose.Mark(at.IsBucket(), "bucket's")+prose.Mark(at.IsFriend(), "copy's")+" key", cli.Absolute(destination.Dir(h))
 	}
 	config, _ := jobs.Load(cmp.Or(os.Getenv(notifying.EnvConfig), filepath.Join(h.Dir, jobs.FileName))) // many machines have no jobs
 	for _, j := range config.Jobs {
@@ -224,11 +264,21 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	if err != nil {
 		a.Warn("the kit's files on this machine do not name the copy: %v", err)
 	}
+	newKey, newAddress := t.Changed()
+	if !t.Known || newAddress {
+		a.tellCalls(r.Address)
+	}
 	if a.JSON {
 		a.Emit(addedMessage{r.ID, r.Address.String(), r.Locked, t.Known, lines})
 		return
 	}
-	if t.Known {
+	switch isFriend := r.Address.IsFriend(); {
+	case isFriend && newAddress:
+		a.paragraph("The copy at your friend has a new address" + prose.Mark(newKey, " and a new key") + ". What is there stays.")
+	case isFriend && newKey:
+		a.paragraph("The copy at your friend has a new key. What is there stays.")
+		return
+	case t.Known:
 		a.Printf("%s is a copy of this vault already.\n", r.Address)
 		return
 	}
@@ -242,7 +292,7 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	} else if slices.Contains(keptkit.NotOnPaper(c.Home, c.Profile).Copies, r.Address.String()) {
 		a.paragraph("When the paper has them, run: holdfast vault paper --noted")
 	}
-	if r.Locked {
+	if r.Locked && r.Address.IsBucket() {
 		a.paragraph("Keep the provider's login off this machine. An intruder can stop the renewals and fake the status, so run this each week on another machine:")
 		a.Printf("\n  holdfast offsite check %s --vault %.16s\n\n", shell.Quote(r.Address.String()), c.Profile.Vault.Hex())
 	}

@@ -17,7 +17,7 @@ func (r *running) addAsked(ctx context.Context) error {
 	if !found {
 		return err
 	}
-	at := fromcopy.Destination{Address: asked.Address, KeyFile: asked.KeyFile}
+	at := fromcopy.Destination{Address: asked.Address, KeyFile: asked.KeyFile, Line: asked.Line}
 	if err = at.VetAsked(ctx, r.App, r.config.Home, r.config.Profile); err != nil {
 		err = errors.Join(explain(err, asked.Address), unattended.NoteNotAdded(book, err))
 	} else {
@@ -32,7 +32,7 @@ func (r *running) addAsked(ctx context.Context) error {
 // removeAsked reports whether an address is that of a copy which is still to be added, and then gives it up.
 func removeAsked(book destination.Book, which string) (destination.Asked, bool, error) {
 	asked, found, _ := book.Asked() // a damaged note names no address
-	if address, err := parseAddress(which); !found || err != nil || address != asked.Address {
+	if address, err := parseAddress(which); !found || err != nil || !address.SameSpace(asked.Address) {
 		return asked, false, nil
 	}
 	return asked, true, book.Settle(asked.Address)

@@ -1,6 +1,7 @@
 package offsitecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
@@ -23,6 +25,9 @@ import (
 type checking struct {
 	*cli.App
 	key              keyFile
+	phrase string
+	space remote.SpaceState // of a friend
+	line offsite.Line // in the place of a friend's address
 	noLocks, readAll bool
 	copy             destination.Settings // as far as the flags tell
 }
@@ -35,26 +40,31 @@ func checkCommand(a *cli.App) *cobra.Command {
 			"samples their bytes and locks. It exits with 8 if the copy is stale, incomplete,\n" +
 			"damaged or tampered with, or if a lock ends within 30 days. Run it each week on\n" +
 			"another machine, since an intruder can fake the status on yours. Give --vault\n" +
-			"the start of the vault's ID; without it, every vault there is checked.",
+			"the start of the vault's ID; without it, every vault there is checked.\n\n" +
+			"At a friend, give his address and the kit, or only his read-only line.",
 		Example: "  holdfast offsite check s3:https://s3.example.com/shop-copy --key-file read.txt",
 		RunE:    func(c *cobra.Command, args []string) error { return k.run(c.Context(), args[0]) },
 	}
 	k.key.define(c)
+	c.Flags().StringVar(&k.phrase, "phrase-file", "", "at a friend: `file` with the kit or the 24 words; - for standard input")
 	c.Flags().BoolVar(&k.noLocks, "no-locks", false, "expect no locks in this bucket")
 	c.Flags().BoolVar(&k.readAll, "read-all", false, "verify every byte and every lock; a provider may bill the download")
-	cli.SpanFlag(c, &k.copy.OverdueAfter, "overdue-after", 0, "fail if the newest backup is this old (default: 10d for a bucket, 17d for a disk)")
+	cli.SpanFlag(c, &k.copy.OverdueAfter, "overdue-after", 0, "fail if the newest backup is this old (default: 10d for a bucket, 17d for a disk or a friend)")
 	return c
 }
 
 func (k *checking) run(ctx context.Context, address string) (err error) {
-	if k.copy.Address, err = parseAddress(address); err != nil {
-		return err
+	if k.copy.Address, k.line, err = fromcopy.ReadAddress(address, k.In); err != nil {
+		return exit.UsageError(err)
+	}
+	if k.phrase != "" && !k.copy.Address.IsFriend() {
+		return exit.Usagef("--phrase-file is for a copy at a friend; any other is checked without the words")
 	}
 	if k.CheckOnly {
 		return cli.ErrChecked
 	}
 	at, now := k.copy.Address, k.Clock()
-	k.copy.Locked = at.IsBucket() && !k.noLocks
+	k.copy.Locked = !at.IsFolder() && !k.noLocks
 	reports, err := k.check(ctx, now)
 	if errors.Is(err, offsite.ErrNoCopy) {
 		return exit.WithHint(fmt.Errorf("%s: %w", at, err), exit.Attention, "check the address and --vault; if they are right, the copy is gone")
@@ -63,7 +73,7 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 		return exit.WithHint(err, exit.Config, "give --key-file a file with the bucket's read-only key")
 	}
 	if err != nil {
-		return explain(err, at)
+		return cmp.Or(fromcopy.ExplainReading(err, at), explain(err, at))
 	}
 	var failed []string
 	for _, r := range reports {
@@ -83,21 +93,42 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 }
 
 func (k *checking) check(ctx context.Context, now time.Time) ([]offsite.Report, error) {
-	at := k.copy.Address
-	key, err := k.key.read(ctx, k.App, at)
+	at, err := fromcopy.SpaceIn(k.copy.Address, ident.CID{})
 	if err != nil {
 		return nil, err
 	}
-	conn, err := remote.Open(at, key, remote.Options{Say: k.Options().Warn})
+	key, err := k.readKey(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := remote.OpenToRead(at, key, remote.Options{Say: k.Options().Warn})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}
 	defer conn.Close()
 	reports, err := offsite.Check(ctx, conn, offsite.CheckOptions{Vault: k.isMeant(), Depth: depthOf(true, k.readAll), Now: now, NoLocks: !k.copy.Locked})
+	if err == nil {
+		k.space, err = remote.StateOf(ctx, conn)
+	}
 	if err != nil && !errors.Is(err, offsite.ErrNoCopy) {
 		err = fmt.Errorf("the check of %s did not finish: %w", at, err)
 	}
 	return reports, err
+}
+
+func (k *checking) readKey(ctx context.Context, at remote.Address) (remote.Credentials, error) {
+	if !at.IsFriend() {
+		return k.key.read(ctx, k.App, at)
+	}
+	given := fromcopy.FriendKey{Line: k.line, File: string(k.key)}
+	if k.phrase != "" {
+		kit, err := k.ReadKit(k.phrase)
+		if err != nil {
+			return remote.Credentials{}, err
+		}
+		given.Words = kit.Entropy
+	}
+	return given.Read(k.App, at)
 }
 
 // isMeant reads --vault as the start of an ID, or as the name of a vault on this machine.
@@ -126,6 +157,7 @@ func (k *checking) troubles(r offsite.Report, now time.Time) (all []string) {
 	isOld := func(t time.Time) bool { return now.Sub(t) > k.copy.Patience() }
 	note(!r.Newest.IsZero() && isOld(r.Newest) && isOld(r.Idle), "its newest backup is "+prose.Age(r.Newest, now)+" old")
 	note(r.Foreign > 0, fmt.Sprintf("objects were overwritten or marked as deleted in the last 30 days: %d", r.Foreign))
+	note(!k.space.Ends.IsZero(), "the friend has given notice, and deletes it on "+health.Date(k.space.Ends, now))
 	if k.copy.Locked {
 		endsSoon := r.Unlocked == 0 && !r.LockedUntil.IsZero() && r.LockedUntil.Before(now.Add(destination.LockWarning))
 		note(r.Unlocked > 0, fmt.Sprintf("%d of %d sampled objects are not locked", r.Unlocked, r.Sampled))

@@ -17,15 +17,15 @@ import (
 type keyFile string
 
 func (f *keyFile) define(c *cobra.Command) {
-	c.Flags().StringVar((*string)(f), "key-file", "", "`file` with the bucket's key, or - for standard input (default: $"+remote.EnvAccessKey+" and $"+remote.EnvSecretKey+")")
+	c.Flags().StringVar((*string)(f), "key-file", "", "`file` with the bucket's key or a friend's line, or - for standard input (default: $"+remote.EnvAccessKey+" and $"+remote.EnvSecretKey+")")
 }
 
 // read takes the key from the file, the environment, or the person at the terminal. A folder has none.
 func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key remote.Credentials, err error) {
 	switch {
-	case !at.IsBucket() && f != "":
+	case at.IsFolder() && f != "":
 		return key, exit.Usagef("--key-file is for a bucket, and %s is a folder; a bucket's address begins with s3:", at)
-	case !at.IsBucket():
+	case at.IsFolder():
 		return key, nil
 	case f == "-":
 		var text []byte

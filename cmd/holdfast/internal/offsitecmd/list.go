@@ -42,13 +42,13 @@ func (copyMessage) MessageType() string { return "offsite_copy" }
 
 func messageOf(r destination.Record, now time.Time) copyMessage {
 	m := copyMessage{
-		ID: r.ID, Address: r.Address.String(), Locked: r.Locked, Complete: cli.TimeIfSet(r.Complete), LockedUntil: cli.TimeIfSet(r.LockedUntil),
+		ID: r.ID, Address: r.Address.String(), Locked: r.Locked, Complete: cli.TimeIfSet(r.Complete), LockedUntil: cli.TimeIfSet(r.SafeUntil()),
 		Verified: cli.TimeIfSet(r.Verified), Due: cli.Time(r.Due()), Objects: r.Objects, Bytes: r.Bytes, Failure: r.Failure.Text,
 	}
 	if r.LacksWrites() {
 		m.Uncommitted, m.UncommittedBytes, m.UncommittedSince = true, r.Uncommitted.Bytes, cli.TimeIfSet(r.Uncommitted.Since)
 	}
-	if r.Failure.Cause == destination.Gone {
+	if r.Failure.Cause == destination.Gone || r.HasEnded(now) {
 		m.Complete = nil
 	}
 	for _, t := range r.Troubles(now) {
@@ -108,12 +108,18 @@ func details(r destination.Record, now time.Time) []string {
 		lines = append(lines, lacksText(r))
 	}
 	switch {
-	case r.Failure.Cause == destination.Away && !r.Address.IsBucket():
-		lines = append(lines, "the disk is away; "+dueText(r, now))
+	case r.Failure.Cause == destination.Away && r.Address.IsFolder():
+		lines = append(lines, awayText(r, now))
+	case r.Failure.Cause == destination.Away && r.Address.IsFriend():
+		lines = append(lines, awayText(r, now), "the last run says: "+r.Failure.Text)
 	case r.Failure.Cause != "":
 		lines = append(lines, "the last run failed: "+r.Failure.Text)
 	}
-	if f := r.Former; f.Vault.Defined() {
+	switch f := r.Former; {
+	case !f.Vault.Defined():
+	case r.Address.IsFriend():
+		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) is deleted as its locks end", f.Vault.Hex(), prose.FormatSize(f.Bytes)))
+	default:
 		locks := prose.Mark(f.LockedUntil.After(now), ", and is locked only until "+health.Date(f.LockedUntil, now))
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s", f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))
 	}
@@ -123,14 +129,14 @@ func details(r destination.Record, now time.Time) []string {
 // stateText says how far a copy is. What it survives depends on the kit too, which status knows.
 func stateText(r destination.Record, now time.Time) string {
 	switch {
-	case r.Failure.Cause == destination.Gone:
+	case r.Failure.Cause == destination.Gone || r.HasEnded(now):
 		return "cannot be relied on now"
 	case !r.IsComplete():
 		return "not complete yet"
 	}
 	locks := "not locked, so not safe from root"
 	if r.IsLocked(now) {
-		locks = "locked until " + health.Date(r.LockedUntil, now)
+		locks = "locked until " + health.Date(r.SafeUntil(), now)
 	}
 	return "complete as of " + health.Moment(r.AsOf(), now) + "; " + locks
 }
@@ -142,11 +148,16 @@ func lacksText(r destination.Record) string {
 	return "it lacks " + prose.FormatSize(r.Uncommitted.Bytes) + " of later writes to buckets, which were not committed yet"
 }
 
-func dueText(r destination.Record, now time.Time) string {
-	if now.After(r.Due()) {
-		return "it is overdue since " + health.Date(r.Due(), now)
+// awayText describes a disk or a friend that a run has not reached.
+func awayText(r destination.Record, now time.Time) string {
+	what, next := "the disk is away; ", "plug it in by "
+	if r.Address.IsFriend() {
+		what, next = "your friend's machine does not answer; ", "a later run catches up, and the copy is overdue from "
 	}
-	return "plug it in by " + health.Date(r.Due(), now)
+	if now.After(r.Due()) {
+		next = "it is overdue since "
+	}
+	return what + next + health.Date(r.Due(), now)
 }
 
 // removedMessage is printed by offsite remove.
@@ -199,6 +210,10 @@ func remove(ctx context.Context, a *cli.App, which string) error {
 func tellRemoved(a *cli.App, r destination.Record) {
 	if a.JSON {
 		a.Emit(removedMessage{r.ID, r.Address.String(), cli.TimeIfSet(r.LongestLock)})
+		return
+	}
+	if r.Address.IsFriend() {
+		a.PrintFolded("", r.Address.String()+" is no longer updated. Your friend gets his space back with: holdfast offsite keep --end --now")
 		return
 	}
 	a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")

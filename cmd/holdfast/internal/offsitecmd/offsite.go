@@ -22,10 +22,10 @@ import (
 // Command returns holdfast offsite.
 func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "offsite", Short: "keep a copy in a locked bucket, or on disks that take turns", GroupID: cli.GroupMerchant,
+		Use: "offsite", Short: "keep a copy at a friend, in a locked bucket, or on disks", GroupID: cli.GroupMerchant,
 		Long: "An off-site copy has all of a vault, encrypted, and follows each backup.\n" +
-			"In a bucket with object lock, even root on this machine cannot destroy it for\n" +
-			"60 days. To restore from it, see holdfast recover --offsite.",
+			"At a friend, or in a bucket with object lock, even root on this machine cannot\n" +
+			"destroy it for 60 days. To restore from it, see holdfast recover --offsite.",
 		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday\n  holdfast offsite list",
 	}
 	c.AddCommand(addCommand(a), runCommand(a), listCommand(a), removeCommand(a), checkCommand(a))
@@ -70,7 +70,7 @@ func named(all []destination.Record, text string) ([]destination.Record, error) 
 		return nil, err
 	}
 	found := slices.DeleteFunc(slices.Clone(all), func(r destination.Record) bool {
-		return r.Address != address && (len(text) < shortID || !strings.HasPrefix(r.ID, text))
+		return !r.Address.SameSpace(address) && (len(text) < shortID || !strings.HasPrefix(r.ID, text))
 	})
 	if len(found) == 0 {
 		return nil, exit.WithHint(fmt.Errorf("%w: %s", destination.ErrUnknown, address), exit.Usage, "to see the copies: holdfast offsite list")
@@ -82,7 +82,9 @@ func named(all []destination.Record, text string) ([]destination.Record, error) 
 func explain(err error, at remote.Address) error {
 	again := "holdfast offsite add " + shell.Quote(at.String())
 	switch {
-	case errors.Is(err, offsite.ErrVault): // its cause has its own
+	case errors.Is(err, offsite.ErrVault), errors.As(err, new(exit.Hinted)): // its cause has its own
+	case explainFriend(err, at) != nil:
+		return explainFriend(err, at)
 	case fromcopy.ExplainProvider(err) != nil:
 		return fromcopy.ExplainProvider(err)
 	case errors.Is(err, remote.ErrRefused):
@@ -93,7 +95,7 @@ func explain(err error, at remote.Address) error {
 		return exit.WithHint(err, exit.Config, "check the address, or make the bucket at the provider, with object lock enabled")
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, "set this machine's clock, and run the command again")
-	case errors.Is(err, remote.ErrAway) && at.IsBucket():
+	case errors.Is(err, remote.ErrAway) && !at.IsFolder():
 		return exit.WithHint(err, exit.Network, "check the address and this machine's connection, or try again later")
 	case errors.Is(err, remote.ErrAway), errors.Is(err, offsite.ErrUnmounted):
 		return exit.WithHint(err, exit.Failed, "plug in the disk and mount it, then run the command again")

@@ -45,9 +45,9 @@ func runCommand(a *cli.App) *cobra.Command {
 		Use: "run [ADDRESS|ID]", Short: "bring the copies up to date, and renew their locks", Args: cli.Between(0, 1),
 		Long: "Commands that store data, jobs and gateways do this by themselves. A run first\n" +
 			"has this machine's gateway commit, and gives the vault back what it has lost.\n" +
-			"It continues where the last one stopped, passes over disks that are away, and\n" +
-			"never delays a backup. Once a week it lists each copy, verifies samples, and\n" +
-			"replaces what is missing.",
+			"It continues where the last one stopped, passes over disks and friends that are\n" +
+			"away, and never delays a backup. Once a week it lists each copy, verifies\n" +
+			"samples, and replaces what is missing.",
 		Example: "  holdfast offsite run\n  holdfast offsite run /media/usb-monday --read-all",
 		RunE:    func(c *cobra.Command, args []string) error { return r.all(c.Context(), args) },
 	}
@@ -166,7 +166,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	case errors.Is(err, destination.ErrBusy) && r.depth() == offsite.Weekly: // the other run need not verify
 		r.Say("%s: another holdfast is updating this copy, and will include what is new", at)
 		return nil
-	case errors.Is(err, remote.ErrAway) && !errors.Is(err, offsite.ErrVault) && !at.IsBucket() && !r.asked:
+	case offsite.IsAway(err) && !at.IsBucket() && !r.asked:
 		r.tell(result, "away")
 		return nil
 	case errors.Is(err, offsite.ErrWiped):
@@ -231,7 +231,7 @@ func collectOften() (undo func()) {
 	return func() { debug.SetGCPercent(before) }
 }
 
-// runMessage is printed by offsite run and offsite add for each copy that is up to date, or whose disk is away.
+// runMessage is printed by offsite run and offsite add for each copy that is up to date, or whose disk or friend is away.
 type runMessage struct {
 	copyMessage
 	Result      string `json:"result"` // complete or away
@@ -251,7 +251,7 @@ func (r *running) tell(result offsite.Result, outcome string) {
 	case r.JSON:
 		r.Emit(runMessage{messageOf(result.Record, now), outcome, result.Sent, result.SentBytes, result.Renewed, result.Deleted, result.Sampled, result.Healed})
 	case outcome == "away":
-		r.PrintFolded("  ", fmt.Sprintf("%s: the disk is away; %s", result.Address, dueText(result.Record, now)))
+		r.PrintFolded("  ", fmt.Sprintf("%s: %s", result.Address, awayText(result.Record, now)))
 	default:
 		r.PrintFolded("  ", fmt.Sprintf("%s: %s", result.Address, stateText(result.Record, now)))
 		r.PrintFolded("  ", "  "+workText(result.Tally))

@@ -166,7 +166,7 @@ func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
 	if asOf != "" && !strings.Contains(asOf, "-") { // an age would mean a later time by then
 		asOf = typed.FormatTime(c.AsOf)
 	}
-	from := slices.Concat(repeated("--from-offsite", c.Address.String()), repeated("--key-file", f.offsite.KeyFile),
+	from := slices.Concat(repeated("--from-offsite", c.Named(f.offsite)), repeated("--key-file", f.offsite.KeyFile),
 		repeated("--as-of", asOf), repeated("--copy-to", f.copyTo), repeated("--store", disks...))
 	const reserve = 2 * seats.LedgersReserve // no store is made on a disk with less
 	size := prose.FormatSize(c.SizeOf(c.Segments())*seats.Count/seats.Readable + reserve)

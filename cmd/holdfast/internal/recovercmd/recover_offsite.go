@@ -27,13 +27,13 @@ import (
 var errPlanned = errors.New("the download is planned")
 
 func (f *offlineFlags) offsiteFlags(c *cobra.Command) {
-	c.Long += "\n\nWith --offsite it reads an off-site copy, and takes the flags of --offline. From a bucket it downloads\n" +
+	c.Long += "\n\nWith --offsite it reads an off-site copy, and takes the flags of --offline. From a friend or a bucket it downloads\n" +
 		"only what is needed, says first how much that is, and continues after an interruption. Delete markers\n" +
 		"and junk versions are ignored. --list shows when the provider received what, and --as-of leaves out an\n" +
 		"intruder's uploads. With --copy-to and no --target it downloads the whole copy."
 	c.Example += "\n  holdfast recover --offsite s3:https://s3.example.com/shop-copy --key-file read.key --phrase-file kit.txt --list" +
 		"\n  holdfast recover --offsite /media/usb-monday --phrase-file kit.txt --target /srv/restore"
-	f.offsite.Add(c.Flags(), "offsite", "read the off-site copy at this `address`: a folder, or s3:https://HOST/BUCKET")
+	f.offsite.Add(c.Flags(), "offsite", "read the off-site copy at this `address`: a friend's, his read-only line, a folder, or s3:https://HOST/BUCKET")
 	f.offsite.AddAsOf(c.Flags())
 	f.offsite.AddNoRoomCheck(c.Flags())
 	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "with --offsite: download only the ledger and the metadata, and say how much the rest takes")

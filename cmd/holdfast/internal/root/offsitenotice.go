@@ -50,6 +50,6 @@ func sayWhatCopiesKeep(a *cli.App) {
 		until := r.KeepsUntil(now, time.Time{})
 		a.Say("the off-site copy at %s keeps what is erased here today until about %s, and what is erased later for as long%s%s", r.Address, health.Date(until, now),
 			prose.Mark(r.LongestLock.After(until), "; a held state can stay until "+health.Date(r.LongestLock, now)),
-			prose.Mark(!r.Address.IsBucket(), "; a disk that is away counts from its return"))
+			prose.Mark(r.Address.IsFolder(), "; a disk that is away counts from its return"))
 	}
 }

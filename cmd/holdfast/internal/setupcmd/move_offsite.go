@@ -103,7 +103,7 @@ func (m *mover) setInterimAside() (todo []todoJSON) {
 	names, _ := m.home.Names() // the move has listed them
 	for _, name := range names {
 		asked, found, _ := destination.AskedOf(m.home, name) // a damaged note proves nothing
-		if name == m.name || !found || !asked.Earlier || asked.Address != m.copy.Address {
+		if name == m.name || !found || !asked.Earlier || !asked.Address.SameSpace(m.copy.Address) {
 			continue
 		}
 		if err := m.home.SetAside(name, true); err != nil {
@@ -244,7 +244,11 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	if pending, _ := m.lostBook().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
 		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")
 	}
-	if !m.ofSetup && !destination.Any(m.home, m.name) { // setup offers one itself
+	switch {
+	case m.ofSetup || destination.Any(m.home, m.name): // setup offers one itself
+	case m.copy.Address.IsFriend():
+		add("offsite", "Give the new vault its copy. Ask your friend for the line of holdfast offsite keep --new-line, then:", "holdfast offsite add LINE")
+	default:
 		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))
 	}
 	add("keep_old", "Keep the old kit and the old copy until the new vault has an off-site copy of its own.")

@@ -1,12 +1,14 @@
 package setupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"github.com/spf13/pflag"
 
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
@@ -25,13 +27,14 @@ const (
 // offsiteFlags are passed on to holdfast offsite add.
 type offsiteFlags struct {
 	address, keyFile string
+	line string // of a friend; check takes it out of address
 	noLocks          bool
 	locks            bool // the consent that data which churns needs
 	further          bool // a gateway's vault is meant to lie beside others
 }
 
 func (f *offsiteFlags) define(fl *pflag.FlagSet) {
-	fl.StringVar(&f.address, offsiteFlag, "", "keep an off-site copy at this `address`: a folder, or s3:https://HOST/BUCKET")
+	fl.StringVar(&f.address, offsiteFlag, "", "keep an off-site copy at this `address`: a friend's line or a file with it, a folder, or s3:https://HOST/BUCKET")
 	fl.StringVar(&f.keyFile, offsiteKeyFlag, "", "`file` with that bucket's key (default: $"+remote.EnvAccessKey+" and $"+remote.EnvSecretKey+")")
 	fl.BoolVar(&f.noLocks, offsiteNoLocksFlag, false, "accept an off-site copy without locks, which is safe from fire, and not from root")
 }
@@ -44,10 +47,14 @@ func (f *offsiteFlags) check(churns bool) error {
 		}
 		return nil
 	}
-	address, err := remote.ParseAddress(f.address)
+	if f.address == "-" {
+		return exit.Usagef("--%s: give the friend's line itself, or a file that has it", offsiteFlag)
+	}
+	address, line, err := fromcopy.ReadAddress(f.address, nil)
 	if err != nil {
 		return exit.Usagef("--%s: %w", offsiteFlag, err)
 	}
+	f.line = cmp.Or(line.Text, f.line)
 	if f.address = address.String(); f.keyFile != "-" {
 		f.keyFile = cli.Absolute(f.keyFile)
 	}
@@ -64,7 +71,7 @@ func (f *offsiteFlags) check(churns bool) error {
 // isAmong reports whether the copy was added before, and so has had its consent.
 func (f offsiteFlags) isAmong(known []destination.Record) bool {
 	address, err := remote.ParseAddress(f.address)
-	return err == nil && slices.ContainsFunc(known, func(r destination.Record) bool { return r.Address == address })
+	return err == nil && slices.ContainsFunc(known, func(r destination.Record) bool { return r.Address.SameSpace(address) })
 }
 
 // addOffsite runs holdfast offsite add, which asks its own questions.
@@ -83,7 +90,7 @@ func (s *session) addCopy(ctx context.Context, wanted offsiteFlags, more ...stri
 	if s.yes {
 		args = append(args, "--yes")
 	}
-	args = append(args, "--", wanted.address)
+	args = append(args, "--", cmp.Or(wanted.line, wanted.address))
 	a := s.Inner(s.In, args, false)
 	root := s.Tree(a)
 	a.JSON, a.Quiet = s.JSON, s.Quiet

@@ -249,7 +249,9 @@ func (s *session) resumeCopy(ctx context.Context, old settings.Copy) error {
 		return err
 	}
 	wanted := offsiteFlags{address: address.String(), noLocks: !old.Locked}
-	if address.IsBucket() {
+	if address.IsFriend() && address.SameSpace(s.offsite.destination().Address) {
+		wanted.line = s.offsite.line
+	} else if !address.IsFolder() {
 		wanted.keyFile = s.reviewed.KeyFiles[old.Address]
 	} else if _, err := setup.Stat(address.Folder()); err != nil { // it would be made on this machine's own disk
 		return fmt.Errorf("%w; connect its disk", err)

@@ -142,7 +142,7 @@ func (s *session) addGatewayCopy(ctx context.Context) error {
 
 func (f offsiteFlags) destination() fromcopy.Destination {
 	address, _ := remote.ParseAddress(f.address) // check has accepted it
-	return fromcopy.Destination{Address: address, KeyFile: f.keyFile}
+	return fromcopy.Destination{Address: address, KeyFile: f.keyFile, Line: f.line}
 }
 
 // askForCopy notes the copy before it is tried, so that no crash and no start without the flag forgets it.
@@ -152,7 +152,7 @@ func (s *session) askForCopy(book destination.Book) error {
 		return nil
 	}
 	asked := s.askedCopy()
-	if before, found, _ := book.Asked(); found && before.Address == asked.Address { // a damaged note is replaced
+	if before, found, _ := book.Asked(); found && before.Address.SameSpace(asked.Address) { // a damaged note is replaced
 		asked.Further = asked.Further || before.Further
 		asked.Earlier = before.Earlier && !asked.Further
 	}
@@ -161,7 +161,7 @@ func (s *session) askForCopy(book destination.Book) error {
 
 func (s *session) askedCopy() destination.Asked {
 	f := s.offsite
-	asked := destination.Asked{Address: f.destination().Address, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
+	asked := destination.Asked{Address: f.destination().Address, Line: f.line, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
 	asked.WayBack = "holdfast vault move --from-offsite " + shell.Quote(f.address)
 	if f.keyFile != "" && f.keyFile != "-" {
 		asked.KeyFile = f.keyFile

@@ -96,10 +96,12 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 	}
 	for _, r := range slices.Backward(records) {
 		isStuck := r.Complete.Before(stored) && now.Sub(stored) > usualRun
-		switch isDisk := !r.Address.IsBucket(); {
+		switch isDisk := r.Address.IsFolder(); {
 		case isDisk && isAway(r.Address.Folder()):
 			why = fmt.Errorf("%s is not there", r.Address)
 		case isDisk && r.Failure.Cause == destination.Away: // it has come back
+			return nil
+		case r.Address.IsFriend() && r.Failure.Cause == destination.Away && now.Before(r.Due()): // he may be off for days
 			return nil
 		case r.Failure.Cause != "":
 			why = fmt.Errorf("the last update of %s has failed", r.Address)

@@ -1,6 +1,7 @@
 package unattended
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -49,7 +50,7 @@ func AddAsked(ctx context.Context, a *cli.App, name string, book destination.Boo
 	if asked.NoLocks {
 		args = append(args, "--no-locks")
 	}
-	err := runAutomatic(ctx, a, append(args, "--", asked.Address.String())...)
+	err := runAutomatic(ctx, a, append(args, "--", cmp.Or(asked.Line, asked.Address.String()))...)
 	if err == nil {
 		return book.Settle(asked.Address)
 	}

@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/drill"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -39,7 +38,7 @@ func drillFromCopy(ctx context.Context, a *cli.App, plan drill.Plan, f fromcopy.
 	if len(d.Profile.Identities) == 0 {
 		return snaps.ErrMayNotRead()
 	}
-	if address, _ := remote.ParseAddress(f.Address); address.IsBucket() { // Open reports a bad one
+	if !f.IsFolder() {
 		f.CopyTo = filepath.Join(d.Home.CacheDir(d.Profile.Vault), "drill-offsite")
 		remove, err := emptyFolder(ctx, f.CopyTo, d)
 		if err != nil {

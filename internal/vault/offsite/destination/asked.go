@@ -23,6 +23,7 @@ const FurtherFlag = "offsite-further-vault"
 type Asked struct {
 	Address remote.Address `json:"address"`
 	KeyFile string         `json:"key_file,omitzero"` // empty if the key comes from the environment
+	Line    string         `json:"line,omitzero"`     // of a friend; it is secret until it is redeemed
 	NoLocks bool           `json:"no_locks,omitzero"`
 	Failure string         `json:"failure,omitzero"` // of the last attempt
 	Since   time.Time      `json:"since"`
@@ -56,7 +57,7 @@ func (b Book) Asked() (a Asked, found bool, _ error) {
 		return a, false, fmt.Errorf("%s is damaged; remove it, and start the gateway with --offsite again", path)
 	}
 	known, _ := b.List() // one that cannot be read is added anew
-	return a, !slices.ContainsFunc(known, func(r Record) bool { return r.Address == a.Address }), nil
+	return a, !slices.ContainsFunc(known, func(r Record) bool { return r.Address.SameSpace(a.Address) }), nil
 }
 
 // Ask notes a copy that is to be added, in place of any other. It survives a crash.
@@ -70,7 +71,7 @@ func (b Book) Ask(a Asked) error {
 
 // Settle forgets that the copy at an address was asked for, if it was.
 func (b Book) Settle(at remote.Address) error {
-	if a, _, _ := b.Asked(); a.Address != at { // a damaged note stays, and is an alarm
+	if a, _, _ := b.Asked(); !a.Address.SameSpace(at) { // a damaged note stays, and is an alarm
 		return nil
 	}
 	return os.Remove(b.path(askedFile, ""))

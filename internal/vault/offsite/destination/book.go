@@ -133,7 +133,7 @@ func (b Book) write(id, suffix string, content []byte) error {
 	return atomicfile.WriteOwned(b.path(id, suffix), content, 0o600)
 }
 
-// KeyFile returns the private file with a bucket's key.
+// KeyFile returns the private file with the key of a bucket or of a friend's space.
 func (b Book) KeyFile(id string) string { return b.path(id, keySuffix) }
 
 // InventoryFile returns the file that lists the copy's objects. A run can rebuild it.
@@ -141,13 +141,13 @@ func (b Book) InventoryFile(id string) string { return b.path(id, inventorySuffi
 
 // Credentials returns a destination's key, which is zero for a folder.
 func (b Book) Credentials(r Record) (remote.Credentials, error) {
-	if !r.Address.IsBucket() {
+	if r.Address.IsFolder() {
 		return remote.Credentials{}, nil
 	}
 	return remote.ReadCredentials(b.KeyFile(r.ID))
 }
 
-// SaveCredentials writes a bucket's key, for its owner only.
+// SaveCredentials writes a destination's key, for its owner only.
 func (b Book) SaveCredentials(id string, c remote.Credentials) error {
 	return b.write(id, keySuffix, c.Text())
 }

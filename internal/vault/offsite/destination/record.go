@@ -35,6 +35,9 @@ type Record struct {
 
 	// Former is the copy of the vault that had this name before a move. Its locks are no longer renewed.
 	Former Copy `json:"former,omitzero"`
+
+	// Ends is when a friend who has given notice deletes the copy, whatever its locks say.
+	Ends time.Time `json:"ends,omitzero"`
 }
 
 // Settings are what `offsite add` fixes.
@@ -43,6 +46,8 @@ type Settings struct {
 	Address remote.Address `json:"address"` // for a disk, where it was last seen
 	Locked  bool           `json:"locked"`  // the provider's locks were proved; otherwise root can destroy the copy
 	Added   time.Time      `json:"added"`
+	// Line is the hash of the friend's line that has given the key.
+	Line string `json:"line,omitzero"`
 	// SameDisk says that the folder was on the disk of this machine's keys when it was added.
 	SameDisk bool `json:"same_disk,omitzero"`
 
@@ -93,9 +98,9 @@ type Cause string
 
 // The causes.
 const (
-	Away       Cause = "away"        // the disk is not connected, or the provider does not answer
+	Away       Cause = "away"        // the disk is not connected, or the provider or the friend does not answer
 	Refused    Cause = "refused"     // the provider refuses the key, or the key's file is lost
-	Gone       Cause = "gone"        // the bucket no longer exists, the folder has lost its marker, or its disk was wiped
+	Gone       Cause = "gone"        // the bucket or the friend's space no longer exists, the folder has lost its marker, or its disk was wiped
 	VaultAway  Cause = "vault-away"  // the vault could not be read
 	OtherCause Cause = "other-cause" // such as a full disk or a wrong clock
 )
@@ -105,8 +110,19 @@ func (r Record) IsComplete() bool { return !r.Complete.IsZero() }
 
 // IsLocked reports whether locks protect a whole copy at a time.
 func (r Record) IsLocked(now time.Time) bool {
-	return r.Locked && r.IsComplete() && r.LockedUntil.After(now)
+	return r.Locked && r.IsComplete() && r.SafeUntil().After(now)
 }
+
+// SafeUntil returns the earliest end of a lock, or that of a friend's notice if it is sooner.
+func (r Record) SafeUntil() time.Time {
+	if !r.Ends.IsZero() && r.Ends.Before(r.LockedUntil) {
+		return r.Ends
+	}
+	return r.LockedUntil
+}
+
+// HasEnded reports whether a friend's notice has run out. The copy is then gone, also if he no longer answers.
+func (r Record) HasEnded(now time.Time) bool { return !r.Ends.IsZero() && !now.Before(r.Ends) }
 
 // KeepsUntil returns until when the copy keeps data whose release becomes final at a time, if a run follows
 // soon. A disk that is away keeps it longer. Held is the end of the data's longest hold, or zero.

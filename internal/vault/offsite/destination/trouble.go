@@ -3,7 +3,8 @@ package destination
 import "time"
 
 const (
-	// A weekly job must not make a bucket overdue, nor must two disks that change places each week.
+	// A weekly job must not make a bucket overdue, nor must two disks that change places each week,
+	// or a friend who is away for a fortnight.
 	bucketPatience = 10 * Day
 	folderPatience = 17 * Day
 
@@ -26,7 +27,8 @@ const (
 	Overdue     Trouble = "overdue"       // the copy is stale: see Record.Complete
 )
 
-// Troubles returns what needs a person, the most urgent first. A disk that is away is normal until it is overdue.
+// Troubles returns what needs a person, the most urgent first. A disk or a friend that is away is normal
+// until the copy is overdue.
 func (r Record) Troubles(now time.Time) (all []Trouble) {
 	note := func(t Trouble, holds bool) {
 		if holds {
@@ -43,6 +45,9 @@ func (r Record) Troubles(now time.Time) (all []Trouble) {
 
 func (r Record) isFailing(now time.Time) bool {
 	lasting := now.Sub(r.Failure.Since) > failingPatience
+	if !r.Ends.IsZero() {
+		return true
+	}
 	switch r.Failure.Cause {
 	case Gone, OtherCause:
 		return true

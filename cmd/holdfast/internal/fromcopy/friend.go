@@ -1,0 +1,172 @@
+package fromcopy
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/alarm/health"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+	"holdfast/seal"
+	"holdfast/vault/local"
+)
+
+// This file has what all commands that reach a friend, or read his disk, have in common.
+
+// ReadAddress reads a destination as a person gives it: its address, a friend's line, a file that has a line, or -
+// for a line on standard input. The Line is zero for an address.
+func ReadAddress(given string, stdin io.Reader) (remote.Address, offsite.Line, error) {
+	info, err := os.Stat(given)
+	isFile := err == nil && !info.IsDir()
+	if given != "-" && !isFile && !remote.IsLine(given) {
+		at, err := remote.ParseAddress(given)
+		return at, offsite.Line{}, err
+	}
+	text, err := readGiven(given, stdin)
+	if err == nil && isFile && !remote.IsLine(text) {
+		err = fmt.Errorf("%s is not a folder, and has no line of a friend", given)
+	}
+	if err != nil {
+		return remote.Address{}, offsite.Line{}, err
+	}
+	line, err := ParseLine(text)
+	return line.Address, line, err
+}
+
+// readGiven returns a line as it is, and otherwise the text of a file or of standard input.
+func readGiven(given string, stdin io.Reader) (string, error) {
+	var text []byte
+	var err error
+	switch _, absent := os.Stat(given); {
+	case given == "-":
+		text, err = typed.Read(stdin, cli.MaxTyped)
+	case absent != nil && remote.IsLine(given):
+		return given, nil
+	default:
+		text, err = typed.ReadFile(given, cli.MaxTyped)
+	}
+	return typed.Text(text), err
+}
+
+// ParseLine finds a friend's line in a text.
+func ParseLine(text string) (offsite.Line, error) {
+	line, err := remote.ReadLine([]string{"-"}, strings.NewReader(text))
+	if err != nil {
+		return offsite.Line{}, err
+	}
+	return offsite.Line{Line: line, Text: strings.TrimSpace(text)}, nil
+}
+
+// LineFor reads the value of --key-file as a line for a friend's space.
+func LineFor(at remote.Address, given string, stdin io.Reader) (offsite.Line, error) {
+	text, err := readGiven(given, stdin)
+	if err != nil {
+		return offsite.Line{}, err
+	}
+	return lineFor(at, text)
+}
+
+func lineFor(at remote.Address, text string) (offsite.Line, error) {
+	line, err := ParseLine(text)
+	if err == nil && !line.Address.SameSpace(at) {
+		err = errors.New("that line is for another space than the address")
+	}
+	return line, err
+}
+
+// FriendKey is what a command has been given to read at a friend.
+type FriendKey struct {
+	Line  offsite.Line // in the place of the address
+	File  string       // with a read-only line or a kit; - for standard input
+	Words seal.Entropy
+}
+
+const hintReadLine = "give the vault's kit; or ask the friend for the line of holdfast offsite keep --read-line, and give that in place of the address"
+
+// Read takes a read-only line, or else the kit, or else the write key that this machine keeps.
+func (k FriendKey) Read(a *cli.App, at remote.Address) (key remote.Credentials, err error) {
+	if k.File != "" {
+		if err := k.readFile(a, at); err != nil {
+			return key, exit.WithHint(err, exit.Usage, hintReadLine)
+		}
+	}
+	switch {
+	case k.Line.Reads():
+		return k.Line.Credentials(), nil
+	case k.Words != seal.Entropy{}:
+		return remote.Credentials{Friend: k.Words.OwnerKey()}, nil
+	}
+	if key = keptKey(at); !key.IsComplete() {
+		return key, exit.WithHint(errors.New("nothing that was given may read at the friend"), exit.Usage, hintReadLine)
+	}
+	return key, nil
+}
+
+func (k *FriendKey) readFile(a *cli.App, at remote.Address) error {
+	text, err := readGiven(k.File, a.In)
+	if err != nil {
+		return err
+	}
+	if remote.IsLine(text) {
+		k.Line, err = lineFor(at, text)
+		return err
+	}
+	kit, err := local.ReadKit(strings.NewReader(text))
+	k.Words = kit.Entropy
+	return err
+}
+
+// ExplainReading gives the failure of a read at a friend its exit code and hint. It returns nil for any other.
+func ExplainReading(err error, at remote.Address) error {
+	_, isCalled := at.Calls()
+	switch {
+	case !at.IsFriend():
+	case errors.Is(err, remote.ErrAway):
+		return exit.WithHint(err, exit.Network, "ask the friend to switch the machine on, and run the same command again; "+
+			prose.Mark(isCalled, "his machine calls this one, which needs the owner's earlier address and port; ")+
+			"if its address has changed, give the line of his holdfast offsite keep --address-line; or give the folder on his disk, carried over")
+	case errors.Is(err, remote.ErrRefused):
+		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him")
+	case errors.Is(err, remote.ErrNoBucket):
+		return exit.WithHint(err, exit.Config, "ask the friend what holdfast offsite keep shows; if the copy is gone, use another one")
+	case errors.Is(err, remote.ErrClock):
+		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
+	}
+	return nil
+}
+
+// SpaceIn returns the space in a friend's folder that has a vault, which may be undefined. Any other address stays.
+func SpaceIn(at remote.Address, vault ident.CID) (remote.Address, error) {
+	if !at.IsFolder() || has(at.Folder(), layout.Ledgers) {
+		return at, nil
+	}
+	spaces := remote.KeptIn(at.Folder())
+	if len(spaces) > 1 && vault.Defined() {
+		spaces = slices.DeleteFunc(spaces, func(space string) bool {
+			return !has(space, layout.LedgerOf(vault)) && !has(space, layout.ShardsOf(vault))
+		})
+	}
+	switch len(spaces) {
+	case 0:
+		return at, nil
+	case 1:
+		return remote.ParseAddress(spaces[0])
+	}
+	return at, exit.WithHint(fmt.Errorf("%s has several spaces", at), exit.Usage, "name one of them: "+strings.Join(spaces, ", "))
+}
+
+func has(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
+}

@@ -1,0 +1,200 @@
+package offsitecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/app/move"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/internal/alarm/health"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/network/reach"
+	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// This file holds the part of offsite add that pairs with a friend.
+
+// callFlags say where a friend who cannot be dialled calls this machine.
+type callFlags struct{ listen, announce, hostName, router string }
+
+func (f *callFlags) define(c *cobra.Command) {
+	const when = "for a friend who must call: "
+	c.Flags().StringVar(&f.listen, "listen", "", when+"the `port`, or IP:PORT, on which a run waits")
+	c.Flags().StringVar(&f.announce, "announce", "", when+"the `HOST:PORT` that you have forwarded to that port")
+	c.Flags().StringVar(&f.hostName, "host-name", "", when+"a `name` that follows this machine's public address")
+	c.Flags().StringVar(&f.router, "router", "", when+"auto, off, or the `address` of the router that opens the port (default: auto)")
+}
+
+func (f callFlags) config(friend remote.Address) (c reach.Config, err error) {
+	c.HostName, c.Router = f.hostName, f.router
+	if at, _ := netip.ParseAddrPort(friend.Host()); f.listen == "" && at.Addr().IsLoopback() { // he is on this machine
+		f.listen = at.Addr().String()
+	}
+	if c.Listen, err = reach.ParseListen(f.listen); err != nil {
+		return c, exit.Usagef("--listen: %w", err)
+	}
+	if f.announce == "" {
+		return c, nil
+	}
+	announced, err := reach.ParseEndpoint(f.announce)
+	if err != nil {
+		return c, exit.Usagef("--announce: %w", err)
+	}
+	c.Announce = []reach.Endpoint{announced}
+	return c, nil
+}
+
+// completeFriend finds the line for a friend's address, and what this machine knows of him.
+func (a *adding) completeFriend(ctx context.Context, c offsite.Config, wanted *offsite.Addition) (err error) {
+	known, _ := c.Book().List() // Try does without those that cannot be read
+	i := slices.IndexFunc(known, func(r destination.Record) bool { return r.Address.SameSpace(wanted.Address) })
+	switch {
+	case a.key != "":
+		wanted.Line, err = fromcopy.LineFor(wanted.Address, string(a.key), a.In)
+	case wanted.Line.Text == "" && i < 0 && a.CanAsk():
+		wanted.Line, err = a.askLine(ctx, wanted.Address)
+	}
+	if err != nil {
+		return exit.WithHint(err, exit.Usage, health.HintFriendLine)
+	}
+	if wanted.Line.Reads() {
+		return exit.WithHint(errors.New("that line only lets a copy be read"), exit.Usage, health.HintFriendLine)
+	}
+	if wanted.Line.Text != "" { // it has his newest address
+		wanted.Address = wanted.Line.Address
+	}
+	if i >= 0 && wanted.Line.Text != "" {
+		if calls, isCalled := known[i].Address.Calls(); isCalled {
+			wanted.Address = wanted.Address.WithCalls(calls)
+		}
+	}
+	wanted.Former, _ = move.SourceOf(c.Home, c.Profile.Vault)
+	return nil
+}
+
+func (a *adding) askLine(ctx context.Context, at remote.Address) (offsite.Line, error) {
+	text, err := a.AskLine(ctx, "your friend's line, from holdfast offsite keep --new-line:")
+	if err != nil {
+		return offsite.Line{}, err
+	}
+	return fromcopy.LineFor(at, text, a.In)
+}
+
+// pair dials the friend, and otherwise waits a moment for his call.
+func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addition) (*offsite.Trial, error) {
+	if a.calls == (callFlags{}) {
+		if trial, err := offsite.Try(ctx, c, wanted); !errors.Is(err, remote.ErrAway) {
+			return trial, err
+		}
+	}
+	config, err := a.calls.config(wanted.Address)
+	if err != nil {
+		return nil, err
+	}
+	offer, err := remote.OfferCalls(ctx, wanted.Address, config, othersThan(c, wanted.Address))
+	if err != nil {
+		return nil, exit.WithHint(fmt.Errorf("your friend's machine was not reached, and this one cannot wait for its call: %w", err), exit.Network, hintNeither)
+	}
+	a.Say("waiting a moment for a call from your friend's machine")
+	wanted.Address, wanted.Called = offer.Address, true
+	trial, err := offsite.Try(ctx, c, wanted)
+	if errors.Is(err, remote.ErrAway) {
+		return nil, a.offerCalls(offer, err)
+	}
+	return trial, err
+}
+
+// othersThan returns the addresses whose ports a further friend must not get.
+func othersThan(c offsite.Config, at remote.Address) (others []remote.Address) {
+	names, _ := c.Home.Names() // configOf has listed them
+	for _, name := range names {
+		p, err := c.Home.Load(name)
+		if err != nil {
+			continue
+		}
+		records, _ := destination.Open(c.Home, p).List() // one that cannot be read has no runs
+		for _, r := range records {
+			if !r.Address.SameSpace(at) {
+				others = append(others, r.Address)
+			}
+		}
+	}
+	return others
+}
+
+const hintNeither = "one of you must forward a TCP port at the router, and name it with --announce HOST:PORT; or both join one VPN, such as WireGuard or Tailscale"
+
+// callLineMessage is printed by offsite add if a friend's machine has neither answered nor called.
+type callLineMessage struct {
+	Line   string `json:"line"`   // for his holdfast offsite keep --call
+	Public bool   `json:"public"` // this machine seems to be reachable from the internet
+}
+
+func (callLineMessage) MessageType() string { return "offsite_call_line" }
+
+// offerCalls prints the line alone on standard output, and returns the failure of the command.
+func (a *adding) offerCalls(offer remote.CallOffer, failure error) error {
+	isPublic := offer.Found.Scope == reach.Public
+	if a.JSON {
+		a.Emit(callLineMessage{offer.Line, isPublic})
+	} else {
+		a.Printf("%s\n", offer.Line)
+	}
+	hint := "if it is off, run this command again when it is on. If it cannot be dialled, it can call this machine: " +
+		"send your friend the line above for holdfast offsite keep --call LINE, and then run this command again"
+	if !isPublic {
+		hint += ". But this machine has no open port on the internet either. Unless you share a network, " + hintNeither
+	}
+	return exit.WithHint(fmt.Errorf("nothing was changed: %w", failure), exit.Network, hint)
+}
+
+// describeFriend says what the copy depends on. Space is zero in a dry run.
+func (a *adding) describeFriend(ctx context.Context, c offsite.Config, space remote.SpaceState) {
+	a.paragraph("Your friend cannot read the copy. His machine locks it, so root on this one cannot destroy it for 60 days. " +
+		"That holds only if this machine can neither log in there nor write to that disk.")
+	need, err := offsite.Estimate(ctx, c)
+	if err != nil {
+		return
+	}
+	free := max(0, space.Offer-space.Used)
+	a.paragraph(fmt.Sprintf("It takes about %s now%s.", prose.FormatSize(need.Bytes), prose.Mark(space.Offer > 0, ", and the space has "+prose.FormatSize(free)+" free")))
+}
+
+// tellCalls says what a recovery needs where only this machine can be dialled.
+func (a *adding) tellCalls(at remote.Address) {
+	if calls, isCalled := at.Calls(); isCalled {
+		a.paragraph(fmt.Sprintf("His machine calls this one, on TCP port %d. So a recovery needs a machine at this address with that port open, "+
+			"or his disk carried over. If this address changes, run this command again, and send him the new line.", calls.Listen.Port()))
+	}
+}
+
+// explainFriend is explain for a friend. It returns nil for a failure that has no words of its own there.
+func explainFriend(err error, at remote.Address) error {
+	gone := health.HintFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at)}})
+	switch {
+	case !at.IsFriend():
+	case errors.Is(err, remote.ErrRefused):
+		return exit.WithHint(err, exit.NoRight, health.HintFriendLine)
+	case errors.Is(err, remote.ErrNoCredentials), errors.Is(err, offsite.ErrNoLine):
+		return exit.WithHint(err, exit.Config, health.HintFriendLine)
+	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrNotice):
+		return exit.WithHint(err, exit.Config, gone)
+	case errors.Is(err, remote.ErrClock):
+		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
+	case errors.Is(err, remote.ErrAway):
+		return exit.WithHint(err, exit.Network, health.HintFriendAway)
+	case offsite.IsFull(err):
+		return exit.WithHint(err, exit.Full, health.FullHint(at))
+	case errors.Is(err, remote.ErrAnswer):
+		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
+	}
+	return nil
+}

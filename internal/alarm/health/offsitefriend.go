@@ -1,0 +1,58 @@
+package health
+
+import (
+	"fmt"
+	"time"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/offsite/destination"
+)
+
+// This file words the concerns about a copy at a friend, where they differ from a bucket's. Most steps are his.
+
+// The next steps for a copy at a friend.
+const (
+	HintFriendLine = "ask your friend for the line of holdfast offsite keep --new-line; then: holdfast offsite add LINE"
+	HintFriendAway = "ask your friend to switch the machine on; if its address has changed, ask for the line of " +
+		"holdfast offsite keep --address-line, and run: holdfast offsite add LINE"
+	HintFriendClock = "find out whose clock is wrong, and set it; then: " + hintCopyNow
+
+	hintFriendFull = "ask your friend for more room: holdfast offsite keep DIR --offer SIZE; after a break-in he can drop " +
+		"the junk: holdfast offsite keep --drop-after TIME; then: " + hintCopyNow
+)
+
+// HintFriendGone is the step for a copy that a friend no longer keeps, or soon will not.
+func HintFriendGone(r destination.Record) string {
+	return fmt.Sprintf("ask your friend about it; if he keeps this space after all: %s; otherwise add another copy, "+
+		"and then: holdfast offsite remove %.8s", hintCopyNow, r.ID)
+}
+
+// ofFriend reports whether a trouble has words of its own at a friend.
+func ofFriend(r destination.Record, t destination.Trouble, now time.Time) (_ concern.Concern, differs bool) {
+	subject, isAway := "the off-site copy at "+r.Address.String(), r.Failure.Cause == destination.Away
+	switch {
+	case !r.Address.IsFriend():
+	case t == destination.KeyRefused:
+		return critical(OffsiteRefused, r.ID, subject+" gets no new data and no new locks: "+r.Failure.Text, HintFriendLine), true
+	case t == destination.Failing && (r.IsGone() || r.HasEnded(now)):
+		why := r.Failure.Text
+		if !r.IsGone() {
+			why = "your friend's notice has run out"
+		}
+		return critical(OffsiteFailing, r.ID, subject+" cannot be relied on: "+why, HintFriendGone(r)), true
+	case t == destination.Failing && !r.Ends.IsZero():
+		return warning(OffsiteFailing, r.ID, "your friend has given notice: "+subject+" gets no new data, and is deleted on "+Date(r.Ends, now),
+			HintFriendGone(r)), true
+	case t == destination.Overdue && isAway:
+		return absence(warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer", HintFriendAway)), true
+	}
+	return concern.Concern{}, false
+}
+
+func staleText(r destination.Record, now time.Time) string {
+	if r.IsComplete() {
+		return " is " + prose.Age(r.Complete, now) + " old"
+	}
+	return " is still not complete"
+}
