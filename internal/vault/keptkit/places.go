@@ -60,7 +60,7 @@ func withoutOutdated(copies []string) (current []string) {
 	var seen []remote.Address
 	for _, text := range copies {
 		at, err := remote.ParseAddress(text)
-		if err != nil || !at.IsFriend() || !slices.ContainsFunc(seen, at.SameSpace) {
+		if err != nil || !at.IsFriend() || !slices.ContainsFunc(seen, at.SamePlace) {
 			current, seen = append(current, text), append(seen, at)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -24,6 +23,15 @@ import (
 
 // ErrNoLine says that this machine has no write key for a friend's space, and was given no line that makes one.
 var ErrNoLine = errors.New("this machine has no key for that space, and only a new line gives one")
+
+// clockError is remote.ErrClock in words that fit a friend.
+type clockError time.Duration
+
+func (e clockError) Error() string {
+	return "the friend's clock and this machine's differ by " + prose.FormatSpan(time.Duration(e).Abs().Round(time.Minute))
+}
+
+func (clockError) Unwrap() error { return remote.ErrClock }
 
 // Line is a friend's line. The zero value is none.
 type Line struct {
@@ -56,16 +64,13 @@ func pendingKey(h local.Home, space remote.Address) string {
 
 // Redeem returns the write key of a line that Pairs. It can be repeated, also by Try and after a crash.
 func Redeem(ctx context.Context, h local.Home, l Line, kept remote.Credentials) (remote.Credentials, error) {
-	if err := os.MkdirAll(destination.Dir(h), 0o700); err != nil {
-		return remote.Credentials{}, err
-	}
 	return remote.Redeem(ctx, l.Line, pendingKey(h, l.Address), kept, remote.Options{Untried: true})
 }
 
 // tryFriend redeems a line, and takes a new address only if the friend answers there.
 func (t *Trial) tryFriend(ctx context.Context, a Addition, known []destination.Record) (err error) {
 	t.Record.ID, t.Record.Locked, t.Record.Former.Vault = IDOf(a.Address), true, a.Former
-	t.recognize(known, func(r destination.Record) bool { return r.Address.SameSpace(a.Address) })
+	t.recognize(known, func(r destination.Record) bool { return r.Address.SamePlace(a.Address) })
 	key, _ := t.c.Book().Credentials(t.Record) // a new destination has none, and a line replaces a lost one
 	isUsed := a.Line.Pairs() && key.IsComplete() && t.Record.Line == digestOf(a.Line.Text)
 	if isUsed && !a.Called { // a container gives its line at each start, with an address that may be outdated
@@ -110,9 +115,6 @@ func (t *Trial) Changed() (key, address bool) {
 // Under a notice it still heals the vault.
 func updateFriend(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunOptions) error {
 	space, err := remote.StateOf(ctx, conn)
-	if err == nil && !space.MayWrite {
-		err = remote.ErrRefused
-	}
 	if err != nil {
 		return err
 	}
@@ -120,6 +122,8 @@ func updateFriend(ctx context.Context, c Config, r *Result, conn remote.Conn, o 
 	switch err = updateAt(ctx, c, r, conn, o); {
 	case !r.Ends.IsZero() && !errors.Is(err, ErrVault):
 		return fmt.Errorf("%w; the copy is deleted on %s", remote.ErrNotice, r.Ends.Local().Format(time.DateOnly))
+	case err == nil && space.Skew.Abs() > remote.MaxSkew: // no lock was due
+		return clockError(space.Skew)
 	case IsFull(err):
 		now, _ := remote.StateOf(ctx, conn) // without it, the numbers are those of the run's start
 		space = cmp.Or(now, space)
@@ -130,12 +134,15 @@ func updateFriend(ctx context.Context, c Config, r *Result, conn remote.Conn, o 
 }
 
 // IsAway reports whether a run has failed because the destination, and not the vault, does not answer.
-func IsAway(err error) bool { return errors.Is(err, remote.ErrAway) && !errors.Is(err, ErrVault) }
+func IsAway(err error) bool {
+	return errors.Is(err, remote.ErrAway) && !errors.Is(err, ErrVault) && !remote.IsAnswered(err)
+}
 
 // leavesVerdict reports whether a run's failure says less than the one that is noted. A friend who switches his
 // machine off has mended nothing by that, and a copy that he has deleted must not count again.
 //
 // SPEC: Such an alarm lasts while the friend is off.
 func leavesVerdict(r destination.Record, err error) bool {
-	return r.Address.IsFriend() && IsAway(err) && slices.Contains([]destination.Cause{destination.Gone, destination.Refused, destination.OtherCause}, r.Failure.Cause)
+	verdicts := []destination.Cause{destination.Gone, destination.Refused, destination.OtherCause}
+	return r.Address.IsFriend() && IsAway(err) && slices.Contains(verdicts, r.Failure.Cause)
 }

@@ -18,7 +18,7 @@ func KeptKey(h local.Home, at remote.Address) remote.Credentials {
 		}
 		book := destination.Open(h, p)
 		records, _ := book.List() // a damaged record has no key to offer
-		if i := slices.IndexFunc(records, func(r destination.Record) bool { return r.Address.SameSpace(at) }); i >= 0 {
+		if i := slices.IndexFunc(records, func(r destination.Record) bool { return r.Address.SamePlace(at) }); i >= 0 {
 			key, _ := book.Credentials(records[i]) // a key that is lost is none
 			return key
 		}

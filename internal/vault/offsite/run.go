@@ -209,11 +209,11 @@ func failureOf(err error, before destination.Failure, now time.Time) destination
 		return destination.Failure{}
 	case errors.Is(err, ErrVault):
 		f.Cause = destination.VaultAway
-	case errors.Is(err, remote.ErrAway):
+	case IsAway(err):
 		f.Cause = destination.Away
 	case errors.Is(err, remote.ErrRefused), errors.Is(err, remote.ErrNoCredentials):
 		f.Cause = destination.Refused
-	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, errUnmarked), errors.Is(err, ErrWiped):
+	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, errUnmarked), errors.Is(err, ErrWiped), remote.IsDiskless(err):
 		f.Cause = destination.Gone
 	}
 	wasUnplugged := before.Cause == destination.Away && f.Cause == destination.VaultAway

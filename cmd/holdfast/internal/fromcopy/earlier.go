@@ -40,7 +40,7 @@ type Destination struct {
 func (d Destination) VetAsked(ctx context.Context, a *cli.App, h local.Home, p local.Profile) error {
 	book := destination.Open(h, p)
 	asked, found, _ := book.Asked() // a damaged note is an alarm of its own
-	if !found || !asked.Address.SameSpace(d.Address) || asked.Further {
+	if !found || !asked.Address.SamePlace(d.Address) || asked.Further {
 		return nil
 	}
 	err := d.CheckEarlier(ctx, a, h, p.Vault)

@@ -79,7 +79,7 @@ func LineFor(at remote.Address, given string, stdin io.Reader) (offsite.Line, er
 
 func lineFor(at remote.Address, text string) (offsite.Line, error) {
 	line, err := ParseLine(text)
-	if err == nil && !line.Address.SameSpace(at) {
+	if err == nil && !line.Address.SamePlace(at) {
 		err = errors.New("that line is for another space than the address")
 	}
 	return line, err
@@ -105,7 +105,7 @@ func (k FriendKey) Read(a *cli.App, at remote.Address) (key remote.Credentials, 
 	case k.Line.Reads():
 		return k.Line.Credentials(), nil
 	case k.Words != seal.Entropy{}:
-		return remote.Credentials{Friend: k.Words.OwnerKey()}, nil
+		return remote.FriendCredentials(k.Words.OwnerKey()), nil
 	}
 	if key = keptKey(at); !key.IsComplete() {
 		return key, exit.WithHint(errors.New("nothing that was given may read at the friend"), exit.Usage, hintReadLine)
@@ -132,13 +132,13 @@ func ExplainReading(err error, at remote.Address) error {
 	_, isCalled := at.Calls()
 	switch {
 	case !at.IsFriend():
-	case errors.Is(err, remote.ErrAway):
+	case offsite.IsAway(err):
 		return exit.WithHint(err, exit.Network, "ask the friend to switch the machine on, and run the same command again; "+
 			prose.Mark(isCalled, "his machine calls this one, which needs the owner's earlier address and port; ")+
 			"if its address has changed, give the line of his holdfast offsite keep --address-line; or give the folder on his disk, carried over")
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him")
-	case errors.Is(err, remote.ErrNoBucket):
+	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Config, "ask the friend what holdfast offsite keep shows; if the copy is gone, use another one")
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, health.HintFriendClock)

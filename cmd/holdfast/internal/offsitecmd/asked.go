@@ -32,7 +32,7 @@ func (r *running) addAsked(ctx context.Context) error {
 // removeAsked reports whether an address is that of a copy which is still to be added, and then gives it up.
 func removeAsked(book destination.Book, which string) (destination.Asked, bool, error) {
 	asked, found, _ := book.Asked() // a damaged note names no address
-	if address, err := parseAddress(which); !found || err != nil || !address.SameSpace(asked.Address) {
+	if address, err := parseAddress(which); !found || err != nil || !address.SamePlace(asked.Address) {
 		return asked, false, nil
 	}
 	return asked, true, book.Settle(asked.Address)

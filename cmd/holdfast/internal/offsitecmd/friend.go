@@ -55,7 +55,7 @@ func (f callFlags) config(friend remote.Address) (c reach.Config, err error) {
 // completeFriend finds the line for a friend's address, and what this machine knows of him.
 func (a *adding) completeFriend(ctx context.Context, c offsite.Config, wanted *offsite.Addition) (err error) {
 	known, _ := c.Book().List() // Try does without those that cannot be read
-	i := slices.IndexFunc(known, func(r destination.Record) bool { return r.Address.SameSpace(wanted.Address) })
+	i := slices.IndexFunc(known, func(r destination.Record) bool { return r.Address.SamePlace(wanted.Address) })
 	switch {
 	case a.key != "":
 		wanted.Line, err = fromcopy.LineFor(wanted.Address, string(a.key), a.In)
@@ -91,7 +91,7 @@ func (a *adding) askLine(ctx context.Context, at remote.Address) (offsite.Line, 
 // pair dials the friend, and otherwise waits a moment for his call.
 func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addition) (*offsite.Trial, error) {
 	if a.calls == (callFlags{}) {
-		if trial, err := offsite.Try(ctx, c, wanted); !errors.Is(err, remote.ErrAway) {
+		if trial, err := offsite.Try(ctx, c, wanted); !offsite.IsAway(err) {
 			return trial, err
 		}
 	}
@@ -99,21 +99,21 @@ func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addi
 	if err != nil {
 		return nil, err
 	}
-	offer, err := remote.OfferCalls(ctx, wanted.Address, config, othersThan(c, wanted.Address))
+	offer, err := remote.OfferCalls(ctx, wanted.Address, config, allAddresses(c))
 	if err != nil {
 		return nil, exit.WithHint(fmt.Errorf("your friend's machine was not reached, and this one cannot wait for its call: %w", err), exit.Network, hintNeither)
 	}
 	a.Say("waiting a moment for a call from your friend's machine")
 	wanted.Address, wanted.Called = offer.Address, true
 	trial, err := offsite.Try(ctx, c, wanted)
-	if errors.Is(err, remote.ErrAway) {
+	if offsite.IsAway(err) {
 		return nil, a.offerCalls(offer, err)
 	}
 	return trial, err
 }
 
-// othersThan returns the addresses whose ports a further friend must not get.
-func othersThan(c offsite.Config, at remote.Address) (others []remote.Address) {
+// allAddresses returns those of all vaults, since each friend who calls needs a port of his own.
+func allAddresses(c offsite.Config) (all []remote.Address) {
 	names, _ := c.Home.Names() // configOf has listed them
 	for _, name := range names {
 		p, err := c.Home.Load(name)
@@ -122,12 +122,10 @@ func othersThan(c offsite.Config, at remote.Address) (others []remote.Address) {
 		}
 		records, _ := destination.Open(c.Home, p).List() // one that cannot be read has no runs
 		for _, r := range records {
-			if !r.Address.SameSpace(at) {
-				others = append(others, r.Address)
-			}
+			all = append(all, r.Address)
 		}
 	}
-	return others
+	return all
 }
 
 const hintNeither = "one of you must forward a TCP port at the router, and name it with --announce HOST:PORT; or both join one VPN, such as WireGuard or Tailscale"
@@ -185,15 +183,15 @@ func explainFriend(err error, at remote.Address) error {
 		return exit.WithHint(err, exit.NoRight, health.HintFriendLine)
 	case errors.Is(err, remote.ErrNoCredentials), errors.Is(err, offsite.ErrNoLine):
 		return exit.WithHint(err, exit.Config, health.HintFriendLine)
-	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrNotice):
+	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrNotice), remote.IsDiskless(err):
 		return exit.WithHint(err, exit.Config, gone)
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
-	case errors.Is(err, remote.ErrAway):
+	case offsite.IsAway(err):
 		return exit.WithHint(err, exit.Network, health.HintFriendAway)
 	case offsite.IsFull(err):
 		return exit.WithHint(err, exit.Full, health.FullHint(at))
-	case errors.Is(err, remote.ErrAnswer):
+	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
 	}
 	return nil

@@ -70,7 +70,7 @@ func named(all []destination.Record, text string) ([]destination.Record, error) 
 		return nil, err
 	}
 	found := slices.DeleteFunc(slices.Clone(all), func(r destination.Record) bool {
-		return !r.Address.SameSpace(address) && (len(text) < shortID || !strings.HasPrefix(r.ID, text))
+		return !r.Address.SamePlace(address) && (len(text) < shortID || !strings.HasPrefix(r.ID, text))
 	})
 	if len(found) == 0 {
 		return nil, exit.WithHint(fmt.Errorf("%w: %s", destination.ErrUnknown, address), exit.Usage, "to see the copies: holdfast offsite list")

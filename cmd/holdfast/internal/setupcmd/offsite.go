@@ -71,7 +71,7 @@ func (f *offsiteFlags) check(churns bool) error {
 // isAmong reports whether the copy was added before, and so has had its consent.
 func (f offsiteFlags) isAmong(known []destination.Record) bool {
 	address, err := remote.ParseAddress(f.address)
-	return err == nil && slices.ContainsFunc(known, func(r destination.Record) bool { return r.Address.SameSpace(address) })
+	return err == nil && slices.ContainsFunc(known, func(r destination.Record) bool { return r.Address.SamePlace(address) })
 }
 
 // addOffsite runs holdfast offsite add, which asks its own questions.

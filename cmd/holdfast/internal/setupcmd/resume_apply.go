@@ -249,7 +249,7 @@ func (s *session) resumeCopy(ctx context.Context, old settings.Copy) error {
 		return err
 	}
 	wanted := offsiteFlags{address: address.String(), noLocks: !old.Locked}
-	if address.IsFriend() && address.SameSpace(s.offsite.destination().Address) {
+	if address.IsFriend() && address.SamePlace(s.offsite.destination().Address) {
 		wanted.line = s.offsite.line
 	} else if !address.IsFolder() {
 		wanted.keyFile = s.reviewed.KeyFiles[old.Address]

@@ -152,7 +152,7 @@ func (s *session) askForCopy(book destination.Book) error {
 		return nil
 	}
 	asked := s.askedCopy()
-	if before, found, _ := book.Asked(); found && before.Address.SameSpace(asked.Address) { // a damaged note is replaced
+	if before, found, _ := book.Asked(); found && before.Address.SamePlace(asked.Address) { // a damaged note is replaced
 		asked.Further = asked.Further || before.Further
 		asked.Earlier = before.Earlier && !asked.Further
 	}

@@ -57,7 +57,7 @@ func (b Book) Asked() (a Asked, found bool, _ error) {
 		return a, false, fmt.Errorf("%s is damaged; remove it, and start the gateway with --offsite again", path)
 	}
 	known, _ := b.List() // one that cannot be read is added anew
-	return a, !slices.ContainsFunc(known, func(r Record) bool { return r.Address.SameSpace(a.Address) }), nil
+	return a, !slices.ContainsFunc(known, func(r Record) bool { return r.Address.SamePlace(a.Address) }), nil
 }
 
 // Ask notes a copy that is to be added, in place of any other. It survives a crash.
@@ -71,7 +71,7 @@ func (b Book) Ask(a Asked) error {
 
 // Settle forgets that the copy at an address was asked for, if it was.
 func (b Book) Settle(at remote.Address) error {
-	if a, _, _ := b.Asked(); !a.Address.SameSpace(at) { // a damaged note stays, and is an alarm
+	if a, _, _ := b.Asked(); !a.Address.SamePlace(at) { // a damaged note stays, and is an alarm
 		return nil
 	}
 	return os.Remove(b.path(askedFile, ""))

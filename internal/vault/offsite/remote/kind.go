@@ -1,5 +1,13 @@
 package remote
 
+import "holdfast/internal/network/keeprpc"
+
 // IsFolder reports whether the address is that of a folder. Any other storage is another machine's: it needs a key,
 // has a clock of its own, and does not fail with this machine.
 func (a Address) IsFolder() bool { return a.folder != "" }
+
+// IsAnswered reports whether an ErrAway is a failure of which a friend's machine has told, so it is not merely off.
+func IsAnswered(err error) bool { return IsDiskless(err) || isAny(err, keeprpc.ErrFailed, keeprpc.ErrVersion) }
+
+// IsDiskless reports whether a friend's machine has said that it lacks the disk with the space.
+func IsDiskless(err error) bool { return isAny(err, keeprpc.ErrNoDisk) }
