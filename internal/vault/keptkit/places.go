@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 )

@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/ident"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/offsite/destination"
@@ -34,9 +33,8 @@ type Addition struct {
 	Key     remote.Credentials // of a bucket; a known one keeps what this lacks
 	NoLocks bool               // no lock is tried or set
 
-	Line   Line      // of a friend; without one that Pairs, this machine must have a key already
-	Called bool      // the Address is one at which he is to call, so it counts only once he has
-	Former ident.CID // the vault that this one was moved from, whose copy he may still keep
+	Line   Line // of a friend; without one that Pairs, this machine must have a key already
+	Called bool // the Address is one at which he is to call, so it counts only once he has
 
 	// The settings; nil keeps those of a known destination.
 	Upload       *int64
@@ -48,7 +46,7 @@ type Trial struct {
 	Record    destination.Record // as it would be
 	Known     bool               // the vault has this destination already
 	Unproved  error              // why a bucket's locks do not count, if they were tried
-	Space remote.SpaceState // of a friend, if he was asked
+	Space     remote.SpaceState  // of a friend, if he was asked
 	MayDelete bool               // the key deletes objects without a lock
 
 	c      Config

@@ -15,24 +15,29 @@ import (
 // This file holds the rule of how a friend gets back the space of a former vault. The owner has no login there.
 //
 // SPEC: At a friend, a run deletes the copy of the vault that this one was moved from, as its locks end, once the
-// present copy is complete.
+// present copy is complete and its vault is 60 days old.
 
-// dropFormer is called at the end of a run that has succeeded, and has verified the copy.
-func (m *mirror) dropFormer(ctx context.Context) error {
-	former := &m.record.Former
-	isDue := former.Vault.Defined() && m.record.IsComplete() && m.now().After(former.LockedUntil)
-	if !isDue || !m.record.Address.IsFriend() {
+// dropFormer also notes what is left of that copy. A vault that has merely had the same name stays: nothing of it was carried.
+func (m *mirror) dropFormer(ctx context.Context, movedFrom ident.CID) error {
+	if !movedFrom.Defined() || !m.record.Address.IsFriend() {
 		return nil
 	}
-	all, err := m.versionsOf(ctx, former.Vault)
-	if err == nil {
+	all, err := m.versionsOf(ctx, movedFrom)
+	if isDue := m.record.IsComplete() && m.now().Sub(m.record.Begun) >= destination.Promise; err == nil && isDue {
 		all, err = m.deleteUnlocked(ctx, all)
 	}
 	if err != nil {
 		return fmt.Errorf("delete the copy of the former vault: %w", err)
 	}
-	if former.Objects, former.Bytes = int64(len(all)), 0; len(all) == 0 {
+	former := &m.record.Former
+	switch {
+	case len(all) > 0 && former.Vault != movedFrom:
+		*former = destination.Copy{Vault: movedFrom}
+	case len(all) == 0 && former.Vault == movedFrom:
 		*former = destination.Copy{}
+	}
+	if len(all) > 0 {
+		former.Objects, former.Bytes = int64(len(all)), 0
 	}
 	for _, v := range all {
 		former.Bytes += v.Size

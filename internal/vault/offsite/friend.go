@@ -1,7 +1,6 @@
 package offsite
 
 import (
-	"slices"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -9,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -69,7 +69,7 @@ func Redeem(ctx context.Context, h local.Home, l Line, kept remote.Credentials) 
 
 // tryFriend redeems a line, and takes a new address only if the friend answers there.
 func (t *Trial) tryFriend(ctx context.Context, a Addition, known []destination.Record) (err error) {
-	t.Record.ID, t.Record.Locked, t.Record.Former.Vault = IDOf(a.Address), true, a.Former
+	t.Record.ID, t.Record.Locked = IDOf(a.Address), true
 	t.recognize(known, func(r destination.Record) bool { return r.Address.SamePlace(a.Address) })
 	key, _ := t.c.Book().Credentials(t.Record) // a new destination has none, and a line replaces a lost one
 	isUsed := a.Line.Pairs() && key.IsComplete() && t.Record.Line == digestOf(a.Line.Text)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -21,6 +22,9 @@ type Config struct {
 	Home    local.Home
 	Profile local.Profile
 	Options local.Options // of the vault's session
+
+	// MovedFrom is the vault whose data a finished move has carried into this one; undefined for none.
+	MovedFrom ident.CID
 
 	// Connect opens a destination's storage; nil is remote.Open.
 	Connect func(remote.Address, remote.Credentials, remote.Options) (remote.Conn, error)
@@ -137,7 +141,7 @@ func update(ctx context.Context, c Config, r *Result, o RunOptions) error {
 	return updateAt(ctx, c, r, conn, o)
 }
 
-func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunOptions) error {
+func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunOptions) (err error) {
 	source := &vaultSource{config: c}
 	defer source.close()
 	m := c.mirrorOf(r.Record, conn, source)
@@ -150,8 +154,8 @@ func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunO
 	if err == nil && healing.isIdle && m.tally.Sent == 0 {
 		err = noteIdle(ctx, conn, c.Profile.Vault, source.now())
 	}
-	if err == nil && m.record.Verified != r.Verified {
-		err = m.dropFormer(ctx)
+	if isWeekly := m.record.Verified != r.Verified; isWeekly && (err == nil || IsFull(err)) {
+		err = cmp.Or(err, m.dropFormer(ctx, c.MovedFrom))
 	}
 	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally

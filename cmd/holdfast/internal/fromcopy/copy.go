@@ -8,16 +8,16 @@ import (
 	"syscall"
 	"time"
 
-	"holdfast/internal/vault/offsite"
-	"holdfast/seal"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/download"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/seal"
 	"holdfast/vault/local"
 	"holdfast/vault/offline"
 )

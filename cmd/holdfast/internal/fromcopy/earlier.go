@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/internal/vault/offsite"
 	"holdfast/cmd/holdfast/internal/app/move"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -30,7 +30,7 @@ var ErrEarlier = errors.New("holds an earlier vault")
 type Destination struct {
 	Address remote.Address
 	KeyFile string // empty for the environment, and - for standard input
-	Line string // of a friend
+	Line    string // of a friend
 }
 
 // VetAsked returns nil if a gateway's copy may be added, and keeps the alarm about an earlier vault up to date.

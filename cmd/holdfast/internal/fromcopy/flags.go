@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"holdfast/internal/ident"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/remote"
 )

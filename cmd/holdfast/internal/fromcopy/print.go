@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/vault/offsite/remote"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/download"
+	"holdfast/internal/vault/offsite/remote"
 )
 
 // copyMessage is printed by recover --offsite, drill --offsite and vault move --from-offsite when the copy is listed.

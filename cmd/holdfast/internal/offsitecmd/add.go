@@ -35,7 +35,7 @@ type adding struct {
 	yes, noLocks, noCopy, dryRun bool
 	upload                       cli.LineRate
 	overdue                      time.Duration
-	calls callFlags
+	calls                        callFlags
 }
 
 func addCommand(a *cli.App) *cobra.Command {

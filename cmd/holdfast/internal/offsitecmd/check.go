@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
@@ -25,9 +25,9 @@ import (
 type checking struct {
 	*cli.App
 	key              keyFile
-	phrase string
-	space remote.SpaceState // of a friend
-	line offsite.Line // in the place of a friend's address
+	phrase           string
+	space            remote.SpaceState // of a friend
+	line             offsite.Line      // in the place of a friend's address
 	noLocks, readAll bool
 	copy             destination.Settings // as far as the flags tell
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/app/move"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/alarm/health"
@@ -76,7 +75,6 @@ func (a *adding) completeFriend(ctx context.Context, c offsite.Config, wanted *o
 			wanted.Address = wanted.Address.WithCalls(calls)
 		}
 	}
-	wanted.Former, _ = move.SourceOf(c.Home, c.Profile.Vault)
 	return nil
 }
 

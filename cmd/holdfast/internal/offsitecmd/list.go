@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault/local"
@@ -85,7 +86,7 @@ func list(a *cli.App) error {
 			continue
 		}
 		a.Printf("%.*s  %s\n", shortID, r.ID, r.Address)
-		for _, line := range details(r, now) {
+		for _, line := range details(r, c.MovedFrom, now) {
 			a.PrintFolded("    ", "  "+line)
 		}
 		for _, one := range concerns {
@@ -98,7 +99,7 @@ func list(a *cli.App) error {
 	return err
 }
 
-func details(r destination.Record, now time.Time) []string {
+func details(r destination.Record, movedFrom ident.CID, now time.Time) []string {
 	size := prose.FormatSize(r.Bytes) + " in " + prose.Plural(int(r.Objects), "object")
 	if !r.Verified.IsZero() {
 		size += "; verified " + health.Moment(r.Verified, now)
@@ -117,7 +118,7 @@ func details(r destination.Record, now time.Time) []string {
 	}
 	switch f := r.Former; {
 	case !f.Vault.Defined():
-	case r.Address.IsFriend():
+	case r.Address.IsFriend() && f.Vault == movedFrom:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) is deleted as its locks end", f.Vault.Hex(), prose.FormatSize(f.Bytes)))
 	default:
 		locks := prose.Mark(f.LockedUntil.After(now), ", and is locked only until "+health.Date(f.LockedUntil, now))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/app/move"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
@@ -49,6 +50,7 @@ func configOf(a *cli.App) (c offsite.Config, err error) {
 	}
 	if err == nil {
 		c.Profile, err = c.Home.Load(name)
+		c.MovedFrom, _ = move.SourceOf(c.Home, c.Profile.Vault)
 	}
 	return c, err
 }

@@ -22,7 +22,6 @@ import (
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
-	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/local"
 )
 

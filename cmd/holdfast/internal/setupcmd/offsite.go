@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -27,7 +27,7 @@ const (
 // offsiteFlags are passed on to holdfast offsite add.
 type offsiteFlags struct {
 	address, keyFile string
-	line string // of a friend; check takes it out of address
+	line             string // of a friend; check takes it out of address
 	noLocks          bool
 	locks            bool // the consent that data which churns needs
 	further          bool // a gateway's vault is meant to lie beside others

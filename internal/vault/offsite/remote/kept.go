@@ -7,24 +7,21 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
+
+	"holdfast/internal/format/kept"
 )
 
 // This file reads the disk of a friend who has kept a copy, without his service and its database.
-
-const (
-	keptMarker = "holdfast-kept"
-	// keptVersions has a folder for each version but the first, which has the plain name.
-	keptVersions = "versions/"
-)
 
 var errOnlyRead = errors.New("a folder that is kept for a friend is only read")
 
 // IsKept reports whether a folder is a space that a friend's machine has kept.
 func IsKept(dir string) bool {
-	info, err := os.Lstat(filepath.Join(dir, keptMarker))
-	return err == nil && info.Mode().IsRegular() || strings.HasPrefix(filepath.Base(dir), keptMarker+"-")
+	info, err := os.Lstat(filepath.Join(dir, kept.Marker))
+	return err == nil && info.Mode().IsRegular() || strings.HasPrefix(filepath.Base(dir), kept.FolderPrefix)
 }
 
 // KeptIn returns the spaces directly in a folder.
@@ -47,18 +44,18 @@ func OpenToRead(a Address, c Credentials, o Options) (Conn, error) {
 	return conn, err
 }
 
-// keptFolder gives a version the name of its folder as its ID, and the first version none.
+// keptFolder gives each version its number as its ID.
 type keptFolder struct{ Conn }
 
 func (k keptFolder) Get(ctx context.Context, v Version, offset, length int64) (io.ReadCloser, error) {
-	if v.ID != "" {
-		v.Name = keptVersions + v.ID + "/" + v.Name
+	if number, err := strconv.Atoi(v.ID); err == nil {
+		v.Name = kept.PathOf(v.Name, number)
 	}
 	return k.Conn.Get(ctx, v, offset, length)
 }
 
 func (k keptFolder) List(ctx context.Context, below string) iter.Seq2[Version, error] {
-	tops := []string{below, keptVersions}
+	tops := []string{below, kept.Versions}
 	if below == "" {
 		tops = tops[:1]
 	}
@@ -69,9 +66,8 @@ func (k keptFolder) List(ctx context.Context, below string) iter.Seq2[Version, e
 					yield(v, err)
 					return
 				}
-				if rest, isLater := strings.CutPrefix(v.Name, keptVersions); isLater {
-					v.ID, v.Name, _ = strings.Cut(rest, "/")
-				}
+				name, number := kept.Split(v.Name)
+				v.Name, v.ID = name, strconv.Itoa(number)
 				if strings.HasPrefix(v.Name, below) && !yield(v, nil) {
 					return
 				}

@@ -7,7 +7,9 @@ import "holdfast/internal/network/keeprpc"
 func (a Address) IsFolder() bool { return a.folder != "" }
 
 // IsAnswered reports whether an ErrAway is a failure of which a friend's machine has told, so it is not merely off.
-func IsAnswered(err error) bool { return IsDiskless(err) || isAny(err, keeprpc.ErrFailed, keeprpc.ErrVersion) }
+func IsAnswered(err error) bool {
+	return IsDiskless(err) || isAny(err, keeprpc.ErrFailed, keeprpc.ErrVersion)
+}
 
 // IsDiskless reports whether a friend's machine has said that it lacks the disk with the space.
 func IsDiskless(err error) bool { return isAny(err, keeprpc.ErrNoDisk) }

@@ -1,0 +1,124 @@
+//go:build slow
+
+package offsite
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/keeprpc"
+	endpoints "holdfast/internal/network/reach"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+func friendAt(t *testing.T, host string) remote.Address {
+	at, err := endpoints.ParseEndpoint(host)
+	must(t, err)
+	key := ident.NewPrivateKey([ident.SeedSize]byte{1}).Public()
+	text, err := invitation.Friend{Kind: invitation.KeepAddress, Key: key, Space: keeprpc.SpaceID{1}, Endpoints: []endpoints.Endpoint{at}}.Line()
+	must(t, err)
+	line, err := remote.ReadLine(nil, strings.NewReader(text))
+	must(t, err)
+	return line.Address
+}
+
+func TestAFriendKeepsHisIDAtANewAddress(t *testing.T) {
+	if a, b := friendAt(t, "127.0.0.1:1"), friendAt(t, "127.0.0.2:2"); a == b || IDOf(a) != IDOf(b) {
+		t.Fatalf("%s has the ID %s, and %s has %s", a, IDOf(a), b, IDOf(b))
+	}
+}
+
+// An absent friend raises his alarm after a bucket's, and long before a lock can end.
+func TestWhenAnAbsentFriendIsAnAlarm(t *testing.T) {
+	w := newWorld(t, 1, true)
+	w.record.Address = friendAt(t, "127.0.0.1:1")
+	w.backup()
+	w.mustRun(Weekly)
+	r := w.record
+	r.Failure = failureOf(remote.ErrAway, r.Failure, w.now)
+	if found := r.Troubles(w.now.Add(16 * day)); len(found) > 0 {
+		t.Errorf("after 16 days: %v", found)
+	}
+	if found := r.Troubles(w.now.Add(18 * day)); !slices.Equal(found, []destination.Trouble{destination.Overdue}) {
+		t.Errorf("after 18 days: %v", found)
+	}
+}
+
+func TestANoticeShortensWhatACopyCountsFor(t *testing.T) {
+	w := newWorld(t, 1, true)
+	w.backup()
+	w.mustRun(Weekly)
+	r := w.record
+	r.Ends = w.now.Add(30 * day)
+	if !slices.Contains(r.Troubles(w.now), destination.Failing) || !r.IsLocked(w.now) || r.SafeUntil() != r.Ends {
+		t.Errorf("under notice: %v, safe until %s", r.Troubles(w.now), r.SafeUntil())
+	}
+	if after := r.Ends.Add(time.Second); r.IsLocked(after) || !r.HasEnded(after) {
+		t.Error("the copy still counts after the notice")
+	}
+}
+
+func TestSwitchingOffEndsNoAlarm(t *testing.T) {
+	for _, found := range []error{remote.ErrNoBucket, remote.ErrRefused, remote.ErrFull, remote.ErrClock, keeprpc.ErrNoDisk} {
+		r := destination.Record{Settings: destination.Settings{Address: friendAt(t, "127.0.0.1:1")}}
+		r.Failure = failureOf(found, r.Failure, time.Now())
+		if !leavesVerdict(r, remote.Setback{Reason: "off"}) || leavesVerdict(r, nil) {
+			t.Errorf("the alarm for %q does not last until a run reaches the friend", found)
+		}
+	}
+	if diskless := fmt.Errorf("%w: %w", remote.ErrAway, keeprpc.ErrNoDisk); failureOf(diskless, destination.Failure{}, time.Now()).Cause != destination.Gone {
+		t.Error("a dead disk passes for a friend who is off")
+	}
+}
+
+// movedWorld returns a friend's space that has the copy of a former vault, with a state that is held for 200 days.
+func movedWorld(t *testing.T) (w *world, former ident.CID) {
+	w = newWorld(t, 2, true)
+	w.hold(w.backup(), 200*day)
+	w.backup()
+	w.mustRun(Weekly)
+	former, w.vault = w.vault, ident.SumDagCBOR([]byte("next"))
+	w.inventory, w.snapshots, w.entries = nil, nil, nil
+	w.record = destination.Record{Settings: destination.Settings{Address: friendAt(t, "127.0.0.1:1"), Locked: true}, Copy: destination.Copy{Begun: w.now}}
+	w.backup()
+	return w, former
+}
+
+func TestAFormerCopyGivesItsSpaceBack(t *testing.T) {
+	w, former := movedWorld(t)
+	shards, files := len(w.versions(layout.ShardsOf(former))), len(w.versions(layout.LedgerOf(former)))
+	for _, step := range []struct{ days, shards, files int }{{0, shards, files}, {59, shards, files}, {40, shards / 2, files}, {140, 0, 0}} {
+		w.now = w.now.AddDate(0, 0, step.days)
+		w.mustRun(Weekly)
+		must(t, w.mirror().dropFormer(t.Context(), former))
+		gotShards, gotFiles := len(w.versions(layout.ShardsOf(former))), len(w.versions(layout.LedgerOf(former)))
+		if gotShards != step.shards || gotFiles != step.files || w.record.Former.Vault.Defined() != (step.files > 0) {
+			t.Fatalf("on %s, %d shards and %d files are left, and the record says %+v", w.now, gotShards, gotFiles, w.record.Former)
+		}
+		w.checkKept(w.promised())
+	}
+}
+
+func TestAFormerCopyStaysUntilItIsReplaced(t *testing.T) {
+	w, former := movedWorld(t)
+	all := len(w.versions(layout.ShardsOf(former)))
+	w.now = w.now.AddDate(1, 0, 0)
+	stays := func(why string, movedFrom ident.CID) {
+		must(t, w.mirror().dropFormer(t.Context(), movedFrom))
+		if left := len(w.versions(layout.ShardsOf(former))); left != all {
+			t.Fatalf("%d of %d shards are left although %s", left, all, why)
+		}
+	}
+	stays("the present copy is not complete", former)
+	w.mustRun(Weekly)
+	stays("nothing was carried from that vault", ident.CID{})
+	w.record.Begun = w.now
+	stays("the present vault is new", former)
+}
