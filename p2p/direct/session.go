@@ -20,7 +20,10 @@ const (
 )
 
 // Session carries streams from the client of a channel to its server.
-type Session struct{ mux *yamux.Session }
+type Session struct {
+	mux   *yamux.Session
+	guard *frameGuard
+}
 
 // Stream is one exchange. Close ends the writing, and Reset both directions at once.
 type Stream interface {
@@ -40,18 +43,19 @@ func (c *Channel) Multiplex(streams int) (*Session, error) {
 	if c.isClient {
 		start, config.MaxIncomingStreams, config.MaxStreamWindowSize = yamux.Client, 0, clientWindow
 	}
-	mux, err := start(c, config, nil)
+	guard := &frameGuard{Conn: c}
+	mux, err := start(guard, config, nil)
 	if err != nil {
 		return nil, err
 	}
-	return &Session{mux}, nil
+	return &Session{mux, guard}, nil
 }
 
 // Open starts a stream, without a round trip.
-func (s *Session) Open(ctx context.Context) (Stream, error) { return wrap(s.mux.OpenStream(ctx)) }
+func (s *Session) Open(ctx context.Context) (Stream, error) { return s.begin(s.mux.OpenStream(ctx)) }
 
 // Accept waits for a stream, until the session ends.
-func (s *Session) Accept() (Stream, error) { return wrap(s.mux.AcceptStream()) }
+func (s *Session) Accept() (Stream, error) { return s.begin(s.mux.AcceptStream()) }
 
 // Done is closed when the session has ended.
 func (s *Session) Done() <-chan struct{} { return s.mux.CloseChan() }
@@ -63,9 +67,10 @@ type stream struct{ *yamux.Stream }
 
 func (s stream) Close() error { return s.CloseWrite() }
 
-func wrap(s *yamux.Stream, err error) (Stream, error) {
+func (s *Session) begin(opened *yamux.Stream, err error) (Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return stream{s}, nil
+	s.guard.spend(-streamCredit)
+	return stream{opened}, nil
 }

@@ -24,7 +24,7 @@ const (
 	maxRequests    = 32 // at once on a connection
 	maxPages       = 2  // of them that are listings
 	maxConnections = 8
-	maxPerSpace    = 4
+	maxPerShare    = 4 // and all that a machine of 128 MiB has room for
 
 	maxStrangers  = 64       // connections that have not shown a right yet
 	strangerBytes = 16 << 10 // that each may send

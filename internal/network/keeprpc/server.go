@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/memory"
 	"holdfast/internal/wire"
 	"holdfast/p2p/direct"
 )
@@ -41,7 +42,7 @@ func NewServer(c ServerConfig) (*Server, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Server{config: c, identity: identity}, nil
+	return &Server{config: c, identity: identity, visits: visits{limit: memory.Pick(maxPerShare, maxConnections, maxConnections)}}, nil
 }
 
 // acceptPause follows a failure that may pass, such as a lack of file descriptors.

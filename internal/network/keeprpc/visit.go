@@ -10,9 +10,9 @@ import (
 
 // visit is one connection at the server. It reaches one space.
 type visit struct {
-	server   *Server
-	channel  *direct.Channel
-	space    SpaceID
+	server  *Server
+	channel *direct.Channel
+	share
 	progress *progress
 	pages    chan struct{} // a slot for each listing that is being answered
 }
@@ -29,11 +29,11 @@ func (v *visit) greet() (answer, error) {
 			return answer{}, err
 		}
 	}
-	_, right, err := v.open(MayRead)
+	_, v.right, err = v.open(MayRead)
 	if err != nil {
 		return answer{}, err
 	}
-	return answer{Right: right, Clock: seconds(v.server.config.Now())}, v.server.visits.add(v)
+	return answer{Right: v.right, Clock: seconds(v.server.config.Now())}, v.server.visits.add(v)
 }
 
 // redeem tries the secret on a copy first, so that a stranger causes no write.

@@ -9,28 +9,36 @@ import (
 // This file holds the rule of how the spaces share the server's connections. After a crash or a new address, a client's
 // old connections look open for minutes, so a new one must be able to replace them.
 
+// share is the writer of a space, or its readers. They count apart, so that a stolen kit cannot push the new writer out.
+type share struct {
+	space SpaceID
+	right Right
+}
+
 type visits struct {
+	limit int
+
 	mu  sync.Mutex
 	all []*visit
 }
 
 // add returns ErrBusy if there is no room, and no connection must yield.
 //
-// SPEC: At a limit, a new connection ends the quietest one of its own space, of a space that has at least two more, or of those that are idle.
+// SPEC: At a limit, a new connection replaces the quietest one that must yield.
 func (s *visits) add(v *visit) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	counts := map[SpaceID]int{}
+	counts := map[share]int{}
 	for _, other := range s.all {
-		counts[other.space]++
+		counts[other.share]++
 	}
-	own := counts[v.space]
-	if own >= maxPerSpace || len(s.all) >= maxConnections {
+	own := counts[v.share]
+	if own >= maxPerShare || len(s.all) >= s.limit {
 		yielding := slices.DeleteFunc(slices.Clone(s.all), func(other *visit) bool {
-			if own >= maxPerSpace {
-				return other.space != v.space
+			if own >= maxPerShare {
+				return other.share != v.share
 			}
-			return counts[other.space] < own+2 && other.progress.silence() < idleAfter
+			return counts[other.share] < own+2 && other.progress.silence() < idleAfter
 		})
 		if len(yielding) == 0 {
 			return ErrBusy

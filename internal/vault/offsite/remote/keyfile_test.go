@@ -82,6 +82,7 @@ func FuzzKeyFile(f *testing.F) {
 	for text := range maps.Values(keyFiles) {
 		f.Add(text)
 	}
+	f.Add("HOLDFAST_FRIEND_KEY=" + strings.Repeat("0a", 32) + "\r\n")
 	f.Add(`{"accessKey":"#a 'b","secretKey":"c #d"}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		c, err := remote.ParseKeyFile([]byte(text), remote.Address{})

@@ -111,7 +111,7 @@ func TestAddresses(t *testing.T) {
 }
 
 func FuzzAddress(f *testing.F) {
-	for _, seed := range []string{"s3:https://host:9000/bucket/a", "s3:[::1]/bucket", "https://shop.s3.example.com", "/media/usb", "usb"} {
+	for _, seed := range []string{"s3:https://host:9000/bucket/a", "s3:[::1]/bucket", "https://shop.s3.example.com", "/media/usb", "usb", friendText, friendText + ",calls=4840,router=auto"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

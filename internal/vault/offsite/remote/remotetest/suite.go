@@ -16,8 +16,16 @@ func Suite(t *testing.T, s remote.Store, locks bool) {
 	c.plainObjects()
 	c.oddNames()
 	if locks {
-		c.lockedObjects()
+		c.lockedObjects(1)
 	}
+}
+
+// SuiteWithoutMarkers tests an empty store that has versions and locks, and deletes only by a version's ID.
+func SuiteWithoutMarkers(t *testing.T, s remote.Store) {
+	c := suite{t, s, true}
+	c.plainObjects()
+	c.oddNames()
+	c.lockedObjects(0)
 }
 
 type suite struct {
@@ -103,11 +111,13 @@ func (c suite) oddNames() {
 	}
 }
 
-func (c suite) lockedObjects() {
+func (c suite) lockedObjects(wantedMarkers int) {
 	ctx, until := c.t.Context(), time.Now().Add(time.Hour).Truncate(time.Second)
 	v := c.put("locked/a", "honest", until)
 	c.put(v.Name, "junk", time.Time{})
-	c.must(c.s.Delete(ctx, remote.Version{Name: v.Name}))
+	if err := c.s.Delete(ctx, remote.Version{Name: v.Name}); (err == nil) != (wantedMarkers > 0) {
+		c.t.Errorf("a deletion without an ID: %v", err)
+	}
 	c.must(c.s.Lock(ctx, v, until.Add(time.Hour)))
 	if c.s.Lock(ctx, v, until) == nil || c.s.Delete(ctx, v) == nil {
 		c.t.Error("a lock does not hold")
@@ -125,7 +135,7 @@ func (c suite) lockedObjects() {
 			c.must(c.s.Delete(ctx, other))
 		}
 	}
-	if len(all) != 3 || markers != 1 || len(c.list("locked/")) != 1 {
+	if len(all) != 2+wantedMarkers || markers != wantedMarkers || len(c.list("locked/")) != 1 {
 		c.t.Errorf("listed %+v, and then %+v", all, c.list("locked/"))
 	}
 }
