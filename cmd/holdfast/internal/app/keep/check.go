@@ -1,0 +1,139 @@
+package keep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+const checkEvery = 7 * day
+
+// Check is the result of the last check of a copy. It takes no key of the owner's.
+type Check struct {
+	Began       time.Time `json:"began,omitzero"`
+	Ended       time.Time `json:"ended,omitzero"` // of the last one that came to a result
+	Snapshots   int       `json:"snapshots,omitempty"`
+	LockedUntil time.Time `json:"locked_until,omitzero"` // the earliest end of a sampled lock of the newest vault
+	Damaged     bool      `json:"damaged,omitempty"`
+	Troubles    []string  `json:"troubles,omitempty"`
+}
+
+// Check checks a space's copy now, and records the result.
+func (h Home) Check(ctx context.Context, s Space) error {
+	store, err := h.storeOf(s)
+	if err != nil {
+		return err
+	}
+	return h.check(ctx, s, store)
+}
+
+// check notes its beginning first, so that one which kills the service is not tried at each start. After damage it reads
+// every byte, since samples could miss that damage and call the copy sound.
+func (h Home) check(ctx context.Context, s Space, store *keptstore.Store) error {
+	result := Check{Began: h.now().Round(0)}
+	if err := h.ChangeSpace(s.ID, func(stored *Space) error {
+		stored.Check.Began = result.Began
+		return nil
+	}); err != nil {
+		return err
+	}
+	options := offsite.CheckOptions{Depth: offsite.Samples, Now: result.Began}
+	if s.Check.Damaged {
+		options.Depth = offsite.Wholly
+	}
+	var reports []offsite.Report
+	err := store.Recount(ctx)
+	if err == nil {
+		reports, err = offsite.Check(ctx, view{store, isNoParity}, options)
+	}
+	switch {
+	case ctx.Err() != nil, errors.Is(err, keptstore.ErrAbsent):
+		return errors.Join(ctx.Err(), err)
+	case errors.Is(err, offsite.ErrNoCopy):
+		if u, _ := store.Usage(); !u.Arrived.IsZero() { // an error has come up above
+			result.Troubles = []string{"its files are gone"}
+		}
+	case err != nil:
+		result.Troubles, result.Damaged = []string{"it cannot be checked: " + err.Error()}, s.Check.Damaged
+	default:
+		result.judge(reports, s.Ends.IsZero())
+	}
+	result.Ended = h.now().Round(0)
+	return h.ChangeSpace(s.ID, func(stored *Space) error {
+		stored.Check = result
+		return nil
+	})
+}
+
+// isNoParity halves the memory of a check. The owner's own samples cover the parity.
+func isNoParity(v remote.Version) bool {
+	_, o, _ := layout.Parse(v.Name)
+	return !o.IsParity()
+}
+
+// judge expects renewals only of the newest vault: after a recovery or a move, the others are no longer written.
+func (c *Check) judge(reports []offsite.Report, renews bool) {
+	var sum offsite.Report
+	for _, r := range reports {
+		c.Snapshots += r.Snapshots
+		sum.Missing, sum.Damaged, sum.Foreign = sum.Missing+r.Missing, sum.Damaged+r.Damaged, sum.Foreign+r.Foreign
+	}
+	newest := slices.MaxFunc(reports, func(a, b offsite.Report) int { return a.Newest.Compare(b.Newest) })
+	c.Damaged = sum.Damaged > 0
+	if newest.Unlocked == 0 {
+		c.LockedUntil = newest.LockedUntil
+	}
+	note := func(holds bool, text string) {
+		if holds {
+			c.Troubles = append(c.Troubles, text)
+		}
+	}
+	note(sum.Missing > 0, "it lacks "+prose.Plural(sum.Missing, "object"))
+	note(sum.Damaged > 0, "it has "+prose.Plural(sum.Damaged, "damaged object"))
+	note(sum.Foreign > 0, fmt.Sprintf("other content was sent for %s in the last 30 days", prose.Plural(sum.Foreign, "object")))
+	note(newest.Snapshots == 0 && newest.Deleted > 0, "the owner's machine has deleted all its backups")
+	endsSoon := c.LockedUntil.Before(c.Began.Add(destination.LockWarning))
+	note(renews && newest.Sampled > newest.Damaged && endsSoon, "its locks are not being renewed")
+}
+
+// view is some of a store's versions, for a reader of copies.
+type view struct {
+	*keptstore.Store
+	shows func(remote.Version) bool
+}
+
+func (view) Put(context.Context, string, []byte, time.Time) (remote.Version, error) {
+	return remote.Version{}, errors.ErrUnsupported
+}
+
+func (w view) Get(_ context.Context, v remote.Version, offset, length int64) (io.ReadCloser, error) {
+	content, err := w.Read(v, offset, length)
+	if errors.Is(err, keptstore.ErrAbsent) {
+		err = fmt.Errorf("%w: %w", remote.ErrAway, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return content, nil
+}
+
+func (w view) List(ctx context.Context, folder string) iter.Seq2[remote.Version, error] {
+	return func(yield func(remote.Version, error) bool) {
+		for v, err := range w.Store.List(ctx, folder) {
+			if (err != nil || w.shows(v)) && !yield(v, err) {
+				return
+			}
+		}
+	}
+}

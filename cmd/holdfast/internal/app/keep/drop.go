@@ -1,0 +1,104 @@
+package keep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// This file holds the rule of what a friend drops after a theft.
+//
+// SPEC: A drop takes only what arrived after the time and before the next new line, and only if a backup from before stays.
+
+// ErrNothingStays says that a drop would take all backups that the space had at its time.
+var ErrNothingStays = errors.New("no backup had arrived by then")
+
+// Drop is what would go.
+type Drop struct {
+	After, Until time.Time
+	KeyEnded     bool      // Until is when a new line ended the key that wrote all of it
+	Days         []DropDay // in order
+
+	Stays   int       // snapshots that had arrived by After
+	Newest  time.Time // the arrival of the last of them
+	Missing int       // objects that they lack
+}
+
+// DropDay is what has arrived on one day, in this machine's time zone.
+type DropDay struct {
+	Date    string `json:"date"`
+	Objects int    `json:"objects"`
+	Bytes   int64  `json:"bytes"`
+	Entries int    `json:"entries"` // objects that claim to be backups or other changes of a vault
+}
+
+func (d Drop) takes(v remote.Version) bool {
+	return v.Uploaded.After(d.After) && !v.Uploaded.After(d.Until)
+}
+
+// PlanDrop changes nothing. With ErrNothingStays, the plan has its days all the same.
+func (h Home) PlanDrop(ctx context.Context, s Space, after time.Time) (Drop, error) {
+	d := Drop{After: after, Until: h.now().Round(0)}
+	if i := slices.IndexFunc(s.KeyEnds, after.Before); i >= 0 {
+		d.Until, d.KeyEnded = s.KeyEnds[i], true
+	}
+	store, err := h.storeOf(s)
+	if err != nil {
+		return d, err
+	}
+	if d.Days, err = tallyDays(view{store, d.takes}.List(ctx, "")); err != nil || len(d.Days) == 0 {
+		return d, err
+	}
+	earlier := view{store, func(v remote.Version) bool { return !v.Uploaded.After(after) && isNoParity(v) }}
+	reports, err := offsite.Check(ctx, earlier, offsite.CheckOptions{Depth: offsite.Samples, Now: h.now()})
+	if err != nil && !errors.Is(err, offsite.ErrNoCopy) {
+		return d, err
+	}
+	for _, r := range reports {
+		d.Stays, d.Missing, d.Newest = d.Stays+r.Snapshots, d.Missing+r.Missing, later(d.Newest, r.Newest)
+	}
+	if d.Stays == 0 {
+		return d, ErrNothingStays
+	}
+	return d, nil
+}
+
+func tallyDays(versions iter.Seq2[remote.Version, error]) ([]DropDay, error) {
+	days := map[string]DropDay{}
+	for v, err := range versions {
+		if err != nil {
+			return nil, err
+		}
+		date := v.Uploaded.Local().Format(time.DateOnly)
+		sum := days[date]
+		sum.Date, sum.Objects, sum.Bytes = date, sum.Objects+1, sum.Bytes+v.Size
+		if _, o, _ := layout.Parse(v.Name); o.Kind == layout.Entry && !o.Spare {
+			sum.Entries++
+		}
+		days[date] = sum
+	}
+	return slices.SortedFunc(maps.Values(days), func(a, b DropDay) int { return cmp.Compare(a.Date, b.Date) }), nil
+}
+
+// Drop deletes what a plan has shown, whatever its locks. What has arrived since stays.
+func (h Home) Drop(ctx context.Context, s Space, d Drop) error {
+	store, err := h.storeOf(s)
+	if err != nil {
+		return err
+	}
+	if err := store.Drop(ctx, d.takes); err != nil {
+		return err
+	}
+	return h.ChangeSpace(s.ID, func(stored *Space) error {
+		stored.Refused, stored.Check = time.Time{}, Check{Damaged: stored.Check.Damaged}
+		return nil
+	})
+}

@@ -1,0 +1,40 @@
+package keptstore
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"holdfast/internal/format/kept"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// This file holds the rule of which names a store has. Each is safe as a relative path, and no two differ only in case.
+
+const idleNotes = layout.Probes + "idle-"
+
+var probeName = regexp.MustCompile(`^` + layout.Probes + `(holdfast-[A-Z2-7]{26}|idle-[0-9a-f]{64})$`)
+
+func isName(name string) bool {
+	_, _, ok := layout.Parse(name)
+	return ok || probeName.MatchString(name)
+}
+
+func isProbe(name string) bool { return strings.HasPrefix(name, layout.Probes) }
+
+// isSignOfBackups reports whether the arrival of a name shows that the owner's backups go on.
+func isSignOfBackups(name string) bool { return !isProbe(name) || strings.HasPrefix(name, idleNotes) }
+
+// fileOf returns the path of a version's file below the folder.
+func fileOf(v remote.Version) (string, error) {
+	if !isName(v.Name) || v.ID == "" {
+		return "", ErrName
+	}
+	number, _ := strconv.Atoi(v.ID) // 0 for no number
+	if number < 1 || number > kept.MaxVersions || strconv.Itoa(number) != v.ID {
+		return "", fmt.Errorf("%s: %w", v.Name, ErrNotFound)
+	}
+	return kept.PathOf(v.Name, number), nil
+}

@@ -1,0 +1,159 @@
+package keptstore
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/format/kept"
+	"holdfast/internal/vault/offsite/layout"
+)
+
+const (
+	// batchSize is how many files are in one transaction.
+	batchSize = 500
+	// namesAtOnce bounds the memory for one folder. A larger one is read several times.
+	namesAtOnce = 4096
+)
+
+// found is the file of a version.
+type found struct {
+	file     string
+	size     int64
+	modified time.Time
+}
+
+// topFolders hold all names. They are sorted.
+func topFolders() []string { return []string{layout.Ledgers, layout.Probes, "shards/", "spare/"} }
+
+// walk yields the files of the versions below a folder of names, in batches, and passes over all other files. They come by
+// the number of the version, and then by the parts of the name. If after is a file, the walk begins behind it.
+func walk(root *os.Root, folder, after string) iter.Seq2[[]found, error] {
+	return func(yield func([]found, error) bool) {
+		w := walker{root: root, yield: yield}
+		err := w.volumes(foldersFor(folder), after)
+		if err == nil && len(w.batch) > 0 {
+			err = w.flush()
+		}
+		if err != nil && !errors.Is(err, fs.SkipAll) {
+			yield(nil, err)
+		}
+	}
+}
+
+// foldersFor returns none for a folder that no name can be in.
+func foldersFor(folder string) []string {
+	if folder == "" {
+		return topFolders()
+	}
+	isAbove := func(top string) bool { return strings.HasPrefix(folder+"/", top) }
+	isPlain := fs.ValidPath(strings.TrimSuffix(folder, "/")) && !strings.ContainsAny(folder, "\\:\x00")
+	if !isPlain || !slices.ContainsFunc(topFolders(), isAbove) {
+		return nil
+	}
+	return []string{folder}
+}
+
+type walker struct {
+	root  *os.Root
+	yield func([]found, error) bool
+	after []string // the parts of the path behind which the walk begins
+	batch []found
+}
+
+func (w *walker) volumes(folders []string, after string) error {
+	w.after = strings.Split(after, "/")
+	for _, number := kept.Split(after); number <= kept.MaxVersions; number++ {
+		for _, dir := range folders {
+			if err := w.folder(path.Clean(kept.PathOf(dir, number))); err != nil {
+				return err
+			}
+		}
+		w.after = nil
+	}
+	return nil
+}
+
+func (w *walker) folder(dir string) error {
+	parts, from := strings.Split(dir, "/"), ""
+	switch order := slices.Compare(parts, w.after[:min(len(parts), len(w.after))]); {
+	case order < 0:
+		return nil
+	case order == 0 && len(w.after) > len(parts):
+		from = w.after[len(parts)]
+	}
+	for {
+		entries, err := firstEntries(w.root, dir, from)
+		if err != nil {
+			return unlessAbsent(err)
+		}
+		for _, e := range entries {
+			if err := w.entry(dir+"/"+e.Name(), e); err != nil {
+				return err
+			}
+		}
+		if len(entries) < namesAtOnce {
+			return nil
+		}
+		from = entries[len(entries)-1].Name() + "\x00"
+	}
+}
+
+// firstEntries returns at most namesAtOnce entries of a folder, in order, from a name on.
+func firstEntries(root *os.Root, dir, from string) (first []fs.DirEntry, _ error) {
+	d, err := root.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer d.Close()
+	for {
+		more, err := d.ReadDir(namesAtOnce)
+		first = append(first, slices.DeleteFunc(more, func(e fs.DirEntry) bool { return e.Name() < from })...)
+		slices.SortFunc(first, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+		if first = first[:min(len(first), namesAtOnce)]; errors.Is(err, io.EOF) {
+			return first, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (w *walker) entry(file string, e fs.DirEntry) error {
+	if e.IsDir() {
+		return w.folder(file)
+	}
+	name, _ := kept.Split(file)
+	if !e.Type().IsRegular() || !isName(name) || file == strings.Join(w.after, "/") {
+		return nil
+	}
+	info, err := e.Info()
+	if err != nil {
+		return unlessAbsent(err)
+	}
+	if w.batch = append(w.batch, found{file, info.Size(), info.ModTime()}); len(w.batch) < batchSize {
+		return nil
+	}
+	return w.flush()
+}
+
+func (w *walker) flush() error {
+	batch := w.batch
+	if w.batch = nil; !w.yield(batch, nil) {
+		return fs.SkipAll
+	}
+	return nil
+}
+
+func unlessAbsent(err error) error {
+	if isAbsent(err) {
+		return nil
+	}
+	return err
+}

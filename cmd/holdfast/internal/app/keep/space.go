@@ -1,0 +1,102 @@
+package keep
+
+import (
+	"path/filepath"
+	"slices"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
+	"holdfast/internal/format/kept"
+	"holdfast/internal/network/keeprpc"
+	"holdfast/internal/network/reach"
+)
+
+// Space is the room that is offered to one owner.
+type Space struct {
+	ID    keeprpc.SpaceID `json:"id"`
+	Name  string          `json:"name"`
+	Dir   string          `json:"dir"` // absolute; it holds the space's folder
+	Offer int64           `json:"offer"`
+	Made  time.Time       `json:"made"`
+
+	Rights  keeprpc.Rights   `json:"rights"`
+	KeyEnds []time.Time      `json:"key_ends,omitempty"` // when new lines have ended write keys
+	Told    []reach.Endpoint `json:"told,omitempty"`     // this machine's addresses in the owner's last line
+	Calls   []reach.Endpoint `json:"calls,omitempty"`    // where the owner is called
+
+	Ends  time.Time `json:"ends,omitzero"`   // of a notice; the copy is deleted then
+	Ended bool      `json:"ended,omitempty"` // the space is taken back
+
+	Refused time.Time `json:"refused,omitzero"` // when an upload last did not fit
+	Check   Check     `json:"check,omitzero"`
+}
+
+// Folder returns the folder that has the copy.
+func (s Space) Folder() string { return filepath.Join(s.Dir, kept.FolderPrefix+s.Name) }
+
+// IsPaired reports whether an owner has used the newest line.
+func (s Space) IsPaired() bool { return !s.Rights.Writer.IsZero() }
+
+// writable returns the offer, or why the space takes nothing more.
+func (s Space) writable() (offer int64, _ error) {
+	if !s.Ends.IsZero() {
+		return 0, keeprpc.ErrNotice
+	}
+	return s.Offer, nil
+}
+
+// Kept returns the spaces that are not taken back.
+func (s Settings) Kept() []Space {
+	return slices.DeleteFunc(slices.Clone(s.Spaces), func(one Space) bool { return one.Ended })
+}
+
+// find returns keeprpc.ErrGone for a space that is unknown or taken back.
+func (s *Settings) find(id keeprpc.SpaceID) (*Space, error) {
+	i := slices.IndexFunc(s.Spaces, func(one Space) bool { return one.ID == id && !one.Ended })
+	if i < 0 {
+		return nil, keeprpc.ErrGone
+	}
+	return &s.Spaces[i], nil
+}
+
+func (h Home) space(id keeprpc.SpaceID) (Space, error) {
+	s, err := h.Load()
+	if err != nil {
+		return Space{}, err
+	}
+	found, err := s.find(id)
+	if err != nil {
+		return Space{}, err
+	}
+	return *found, nil
+}
+
+// ChangeSpace is Change for one space.
+func (h Home) ChangeSpace(id keeprpc.SpaceID, change func(*Space) error) error {
+	return h.Change(func(s *Settings) error {
+		found, err := s.find(id)
+		if err != nil {
+			return err
+		}
+		return change(found)
+	})
+}
+
+// offerOf asks the settings anew at each call.
+func (h Home) offerOf(id keeprpc.SpaceID) func() (int64, error) {
+	return func() (int64, error) {
+		s, err := h.space(id)
+		if err != nil {
+			return 0, err
+		}
+		return s.writable()
+	}
+}
+
+func (s Space) store(c *Clock) *keptstore.Store { return keptstore.New(s.Folder(), s.ID.String(), c) }
+
+// storeOf returns a space's store for a command.
+func (h Home) storeOf(s Space) (*keptstore.Store, error) {
+	c, err := h.NewClock()
+	return s.store(c), err
+}
