@@ -20,6 +20,7 @@ const (
 	S3Units    = "holdfast-s3-"
 	IPFSUnits  = "holdfast-ipfs-"
 	NodeUnits  = "holdfast-node-"
+	KeepUnits  = "holdfast-keep-"
 )
 
 // role is what the units with one prefix are for.
@@ -35,6 +36,7 @@ func roleOf(name string) (role, bool) {
 		{S3Units, "the S3 gateway", RepairCommand},
 		{IPFSUnits, "the IPFS gateway", RepairCommand},
 		{NodeUnits, "the node", RepairCommand},
+		{KeepUnits, "the service for kept copies", "holdfast offsite keep --start"},
 	}
 	i := slices.IndexFunc(all, func(r role) bool { return strings.HasPrefix(name, r.prefix) })
 	if i < 0 {

@@ -44,7 +44,8 @@ func Command(a *cli.App, execute Execute) *cobra.Command {
 		Use: "container [COMMAND]", Short: "start what a container's variables ask for", GroupID: cli.GroupStore, DisableFlagParsing: true,
 		Long: "This is the entry point of the image. With a command of holdfast, it runs that. Without one, it serves S3 on\n" +
 			"port 9000 from a store in the volume, if an access key is given or that store exists. Otherwise it runs a\n" +
-			"node, which first joins with HOLDFAST_INVITATION and HOLDFAST_OFFER.\n\n" +
+			"node, which first joins with HOLDFAST_INVITATION and HOLDFAST_OFFER. With HOLDFAST_KEEP, such as 500GB,\n" +
+			"it keeps a friend's off-site copy instead, and its log has the line for that friend.\n\n" +
 			"MINIO_ROOT_USER and MINIO_ROOT_PASSWORD count as HOLDFAST_ACCESS_KEY and HOLDFAST_SECRET_KEY.\n" +
 			"The log names MinIO's other variables, which are ignored.\n" +
 			"holdfast container ready is the health check: it exits with 0 if the gateway is ready, and else with 1.",
@@ -71,12 +72,16 @@ func (e entry) start(ctx context.Context, args []string) error {
 	store := filepath.Join(h.Dir, "store")
 	serve := []string{"serve", "s3", "--store", store, "--listen", ":9000", "--plain-http"}
 	switch {
+	case slices.Equal(args, []string{"ready"}) && isKeeper(h.Dir, invitation):
+		return checkKeeper(e.App, h.Dir)
 	case slices.Equal(args, []string{"ready"}):
 		return checkReady(ctx, e.App)
 	case len(args) > 0 && slices.Contains([]string{"server", "minio"}, args[0]):
 		return exit.WithHint(errors.New("that is MinIO's command"), exit.Usage, "leave out the command, or use: "+strings.Join(serve, " "))
 	case len(args) > 0:
 		return e.run(ctx, e.In, args...)
+	case isKeeper(h.Dir, invitation):
+		return e.run(ctx, e.In, keepCommand(h.Dir)...)
 	case exists(filepath.Join(nodehost.DefaultDir(), settings.ConfigName)):
 		return e.run(ctx, e.In, "node", "run")
 	case invitation == "" && (hasGivenKey() || exists(seats.Folder{Path: store}.Dir())):

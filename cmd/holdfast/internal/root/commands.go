@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/inspectcmd"
 	"holdfast/cmd/holdfast/internal/ipfscmd"
 	"holdfast/cmd/holdfast/internal/jobcmd"
+	"holdfast/cmd/holdfast/internal/keepcmd"
 	"holdfast/cmd/holdfast/internal/labcmd"
 	"holdfast/cmd/holdfast/internal/losscmd"
 	"holdfast/cmd/holdfast/internal/networkcmd"
@@ -46,7 +47,7 @@ func commands(a *cli.App) []*cobra.Command {
 	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), uicmd.UICommand(a))
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
-	merchant = append(merchant, carrycmd.CompactCommand(a), losscmd.Command(a), offsitecmd.Command(a), setupcmd.Command(a))
+	merchant = append(merchant, carrycmd.CompactCommand(a), losscmd.Command(a), offsiteCommand(a), setupcmd.Command(a))
 	merchant = append(merchant, storecmd.Command(a), servecmd.ServeCommand(a, setupcmd.NewGatewayVault()), servecmd.S3Command(a, vaultcmd.PairCommand(a)), bucketcmd.Command(a),
 		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)
@@ -61,5 +62,12 @@ func commands(a *cli.App) []*cobra.Command {
 func vaultCommand(a *cli.App) *cobra.Command {
 	c := vaultcmd.VaultCommand(a)
 	c.AddCommand(setupcmd.MoveCommand(a))
+	return c
+}
+
+// offsiteCommand adds the one verb of offsite that is typed on the friend's machine.
+func offsiteCommand(a *cli.App) *cobra.Command {
+	c := offsitecmd.Command(a)
+	c.AddCommand(keepcmd.Command(a))
 	return c
 }

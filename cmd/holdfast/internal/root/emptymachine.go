@@ -35,7 +35,7 @@ func withSetupHint(err error, ran *cobra.Command) error {
 func worksWithoutSetup(c *cobra.Command) bool {
 	bringsItsOwn := slices.ContainsFunc([]string{"dir", "bootstrap", "key", "phrase-file", "share", "store"}, c.Flags().Changed)
 	return bringsItsOwn || cli.IsUnder(c, "setup", "recover", "demo", "testnet", "operator", "verify-receipt", "man", "container",
-		"network create", "network join", "node init", "guardian init", "guardian accept", "incident verify", "offsite check")
+		"network create", "network join", "node init", "guardian init", "guardian accept", "incident verify", "offsite check", "offsite keep")
 }
 
 // isEmptyMachine reports whether this user has no vault, network or node, and guards no vault.

@@ -67,13 +67,16 @@ func (s served) ChangeRights(change func(*keeprpc.Rights) error) error {
 	return s.home.ChangeSpace(s.space.ID, func(stored *Space) error { return change(&stored.Rights) })
 }
 
-func (s served) IsOwner(key ident.PublicKey) (bool, error) { return s.owners.have(s.store, key) }
+func (s served) IsOwner(key ident.PublicKey) (bool, error) {
+	isOwner, err := s.owners.have(s.store, key)
+	return isOwner, refusalOf(err)
+}
 
 // State leaves out the use of a disk that can only be read, since a recovery needs none.
 func (s served) State() (keeprpc.State, error) {
 	u, err := s.store.Usage()
 	if errors.Is(err, keptstore.ErrAbsent) {
-		return keeprpc.State{}, err
+		return keeprpc.State{}, refusalOf(err)
 	}
 	return keeprpc.State{Offer: s.space.Offer, Used: u.Counted(), Ends: s.space.Ends}, nil
 }
@@ -119,7 +122,7 @@ func (s served) Get(_ context.Context, name, id string, offset int64) (io.ReadCl
 func (s served) List(ctx context.Context, folder, after string, limit int) (page []keeprpc.Version, next string, _ error) {
 	for v, err := range s.store.ListAfter(ctx, folder, after) {
 		if err != nil {
-			return nil, "", err
+			return nil, "", refusalOf(err)
 		}
 		if page = append(page, versionOf(v)); len(page) >= limit {
 			return page, keptstore.Cursor(v), nil
@@ -157,6 +160,7 @@ func refusalOf(err error) error {
 		{keptstore.ErrName, keeprpc.ErrName}, {keptstore.ErrFull, keeprpc.ErrFull}, {keptstore.ErrCrowded, keeprpc.ErrFull},
 		{keptstore.ErrDiskFull, keeprpc.ErrDiskFull}, {keptstore.ErrTooFar, keeprpc.ErrLockTooLong},
 		{keptstore.ErrNotFound, keeprpc.ErrNotFound}, {keptstore.ErrLocked, keeprpc.ErrLocked},
+		{keptstore.ErrAbsent, keeprpc.ErrNoDisk}, {keptstore.ErrDoubt, keeprpc.ErrDoubt},
 	} {
 		if errors.Is(err, pair[0]) {
 			return fmt.Errorf("%w: %w", pair[1], err)

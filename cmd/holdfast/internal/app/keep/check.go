@@ -19,6 +19,9 @@ import (
 
 const checkEvery = 7 * day
 
+// ErrArriving says that a check has no result, since what it missed may have been on its way.
+var ErrArriving = errors.New("a backup was arriving during the check")
+
 // Check is the result of the last check of a copy. It takes no key of the owner's.
 type Check struct {
 	Began       time.Time `json:"began,omitzero"`
@@ -53,15 +56,20 @@ func (h Home) check(ctx context.Context, s Space, store *keptstore.Store) error 
 		options.Depth = offsite.Wholly
 	}
 	var reports []offsite.Report
+	before, _ := store.Usage() // an error comes up in the check
 	err := store.Recount(ctx)
 	if err == nil {
 		reports, err = offsite.Check(ctx, view{store, isNoParity}, options)
 	}
+	after, _ := store.Usage()
+	lacks := slices.ContainsFunc(reports, func(r offsite.Report) bool { return r.Missing > 0 })
 	switch {
+	case lacks && !after.Arrived.Equal(before.Arrived):
+		return ErrArriving
 	case ctx.Err() != nil, errors.Is(err, keptstore.ErrAbsent):
 		return errors.Join(ctx.Err(), err)
 	case errors.Is(err, offsite.ErrNoCopy):
-		if u, _ := store.Usage(); !u.Arrived.IsZero() { // an error has come up above
+		if !after.Arrived.IsZero() {
 			result.Troubles = []string{"its files are gone"}
 		}
 	case err != nil:

@@ -36,8 +36,6 @@ const (
 	// A disk or an address may come some time after the machine's start, and a router may be restarted.
 	bootWait   = 10 * time.Minute
 	routerWait = 6 * time.Hour
-
-	command = "holdfast offsite keep"
 )
 
 // Holding is a space with what its folder has.
@@ -100,16 +98,16 @@ func (s Survey) ofService() (all []concern.Concern) {
 	switch {
 	case !s.Runs:
 		return []concern.Concern{{Kind: KindService, Severity: concern.Critical,
-			Subject: "the service does not run, so no backup can arrive", Next: command + " --start"}}
+			Subject: "the service does not run, so no backup can arrive", Next: "holdfast offsite keep --start"}}
 	case s.Report.Failure != "":
 		all = append(all, concern.Concern{Kind: KindService, Severity: concern.Critical, Wait: bootWait,
-			Subject: "the service for kept copies cannot listen: " + s.Report.Failure, Next: "free that port, or choose another: " + command + " --listen PORT"})
+			Subject: "the service for kept copies cannot listen: " + s.Report.Failure, Next: "free that port, or choose another: holdfast offsite keep --listen PORT"})
 	}
 	switch {
 	case s.Report.ClockJumped:
 		all = append(all, concern.Concern{Kind: KindClock, Severity: concern.Warning,
 			Subject: "this machine's clock has jumped, so no lock of a kept copy counts as ended",
-			Next:    "set the clock; if it is right now: " + command + " --start"})
+			Next:    "set the clock; if it is right now: holdfast offsite keep --start"})
 	case s.Report.ClockLead > 7*day:
 		all = append(all, concern.Concern{Kind: KindClock, Severity: concern.Note,
 			Subject: "this machine's clock is over a week later than when the service for kept copies last ran",
@@ -119,7 +117,9 @@ func (s Survey) ofService() (all []concern.Concern) {
 }
 
 // Command returns the command line that is about the space.
-func (s Space) Command(flags string) string { return command + " --name " + shell.Quote(s.Name) + " " + flags }
+func (s Space) Command(flags string) string {
+	return "holdfast offsite keep --name " + shell.Quote(s.Name) + " " + flags
+}
 
 // DiskStep is the way on for a folder that cannot be used.
 func (s Space) DiskStep() string {

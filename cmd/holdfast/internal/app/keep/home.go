@@ -38,12 +38,13 @@ type Home struct {
 
 // Settings are all that the commands tell the service. It sees a change at its next request.
 type Settings struct {
-	V      int          `json:"v"`
-	Seed   string       `json:"key"` // of this machine's key, in hexadecimal
-	Reach  reach.Config `json:"reach"`
-	Starts int          `json:"starts"` // a higher number makes a running service begin anew
-	Stops  int          `json:"stops"`  // and makes it end
-	Spaces []Space      `json:"spaces"`
+	V       int          `json:"v"`
+	Seed    string       `json:"key"` // of this machine's key, in hexadecimal
+	Reach   reach.Config `json:"reach"`
+	Starts  int          `json:"starts"` // a higher number makes a running service begin anew
+	Stops   int          `json:"stops"`  // and makes it end
+	Spaces  []Space      `json:"spaces"`
+	Offered int          `json:"offered"` // how many spaces were ever made
 }
 
 func (h Home) now() time.Time {

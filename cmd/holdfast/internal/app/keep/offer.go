@@ -32,6 +32,7 @@ func (h Home) Offer(dir, name string, offer int64) (Space, error) {
 			return fmt.Errorf("%s: %w", made.Folder(), ErrTaken)
 		}
 		s.Spaces = append(slices.DeleteFunc(s.Spaces, func(ended Space) bool { return ended.ID == made.ID }), made)
+		s.Offered++
 		return h.create(made)
 	})
 	return made, err

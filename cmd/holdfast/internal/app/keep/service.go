@@ -41,7 +41,7 @@ func (s Service) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if first.V == 0 {
+	if first.Offered == 0 {
 		return ErrUnused
 	}
 	release, err := s.Home.becomeService(ctx)
@@ -121,8 +121,13 @@ func (r *run) awaitChange(ctx context.Context) Settings {
 func (r *run) listen(ctx context.Context) error {
 	l, err := reach.Listen(r.settings.Reach, r.Log)
 	if err != nil {
-		r.report(func(told *Report) { told.Listens, told.Failure = false, err.Error() })
-		return err
+		r.report(func(told *Report) {
+			if told.Failure != err.Error() {
+				r.Log.Warn("cannot listen; trying again", "error", err)
+			}
+			told.Listens, told.Failure = false, err.Error()
+		})
+		return nil
 	}
 	r.report(func(told *Report) { told.Listens, told.Failure = true, "" })
 	r.Log.Info("keeping copies", "address", l.Addr().String())

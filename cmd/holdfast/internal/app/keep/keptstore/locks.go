@@ -48,10 +48,10 @@ func (s *Store) Delete(_ context.Context, v remote.Version) error {
 		}
 		passed, doubt := s.clock.Passed()
 		switch {
-		case doubt != nil:
-			return fmt.Errorf("%w: %w", lockedError(v, r), doubt)
-		case !passed.After(timeOf(r.Locked)):
+		case !s.clock.Now().After(timeOf(r.Locked)):
 			return lockedError(v, r)
+		case doubt != nil, !passed.After(timeOf(r.Locked)):
+			return errors.Join(ErrDoubt, doubt)
 		}
 		return t.remove(file)
 	})

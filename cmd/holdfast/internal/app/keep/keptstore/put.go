@@ -111,9 +111,8 @@ func (t *txn) admit(up Upload) (file string, _ error) {
 		return "", err
 	}
 	for number := 1; number <= kept.MaxVersions; number++ {
-		file = kept.PathOf(up.Name, number)
-		if taken, err := t.isTaken(file); !taken || err != nil {
-			return file, cmp.Or(err, t.admitVault(file))
+		if file = kept.PathOf(up.Name, number); !t.isTaken(file) {
+			return file, t.admitVault(file)
 		}
 	}
 	return "", fmt.Errorf("%s: %w", up.Name, ErrCrowded)

@@ -19,6 +19,7 @@ var (
 	ErrDiskFull = errors.New("the disk is nearly full")
 	ErrCrowded  = errors.New("the space has too many vaults, or versions of that name")
 	ErrTooFar   = errors.New("the lock would end over 400 days from now")
+	ErrDoubt    = errors.New("the lock has ended only by a clock that is not trusted yet")
 	ErrNotFound = remote.ErrNotFound
 	ErrLocked   = remote.ErrLocked
 )

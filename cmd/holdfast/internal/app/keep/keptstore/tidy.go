@@ -58,11 +58,10 @@ func (t *txn) forgetAbsent(from []byte) (next []byte, _ error) {
 		if _, found, err := t.get(file); !found {
 			return nil, t.noteDamage(errors.Join(err, errors.New("a row cannot be read")))
 		}
-		taken, err := t.isTaken(file)
-		if err == nil && !taken {
-			err = t.forget(file)
+		if t.isTaken(file) {
+			continue
 		}
-		if err != nil {
+		if err := t.forget(file); err != nil {
 			return nil, err
 		}
 	}

@@ -138,13 +138,10 @@ func (t *txn) rowOfFound(f found) (row, error) {
 // longestClockError tells a clock that has fallen back to 1970 from a file's date that is nonsense.
 const longestClockError = 100 * 365 * 24 * time.Hour
 
-// isTaken reports whether a path has a file, or will have one after this transaction.
-func (t *txn) isTaken(file string) (bool, error) {
+// isTaken reports whether a path may have a file, or will have one after this transaction.
+func (t *txn) isTaken(file string) bool {
 	_, err := t.root.Lstat(file)
-	if isAbsent(err) {
-		return t.arrivals[file] != "", nil
-	}
-	return true, err
+	return !isAbsent(err) || t.arrivals[file] != ""
 }
 
 // remove deletes a version, whatever its lock, and the folders that it leaves empty.

@@ -88,34 +88,41 @@ func (w *walker) folder(dir string) error {
 	case order == 0 && len(w.after) > len(parts):
 		from = w.after[len(parts)]
 	}
+	opened, err := w.root.OpenRoot(dir)
+	if err != nil {
+		return unlessAbsent(err)
+	}
+	defer opened.Close()
 	for {
-		entries, err := firstEntries(w.root, dir, from)
+		names, err := firstNames(opened, from)
 		if err != nil {
 			return unlessAbsent(err)
 		}
-		for _, e := range entries {
-			if err := w.entry(dir+"/"+e.Name(), e); err != nil {
+		for _, name := range names {
+			if err := w.entry(opened, dir+"/"+name); err != nil {
 				return err
 			}
 		}
-		if len(entries) < namesAtOnce {
+		if len(names) < namesAtOnce {
 			return nil
 		}
-		from = entries[len(entries)-1].Name() + "\x00"
+		from = names[len(names)-1] + "\x00"
 	}
 }
 
-// firstEntries returns at most namesAtOnce entries of a folder, in order, from a name on.
-func firstEntries(root *os.Root, dir, from string) (first []fs.DirEntry, _ error) {
-	d, err := root.Open(dir)
+// firstNames returns at most namesAtOnce names of a folder, in order, from one on.
+func firstNames(dir *os.Root, from string) (first []string, _ error) {
+	d, err := dir.Open(".")
 	if err != nil {
 		return nil, err
 	}
 	defer d.Close()
 	for {
-		more, err := d.ReadDir(namesAtOnce)
-		first = append(first, slices.DeleteFunc(more, func(e fs.DirEntry) bool { return e.Name() < from })...)
-		slices.SortFunc(first, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+		more, err := d.Readdirnames(namesAtOnce)
+		first = append(first, slices.DeleteFunc(more, func(name string) bool {
+			return name < from || len(first) == namesAtOnce && name > first[namesAtOnce-1]
+		})...)
+		slices.Sort(first)
 		if first = first[:min(len(first), namesAtOnce)]; errors.Is(err, io.EOF) {
 			return first, nil
 		}
@@ -125,17 +132,19 @@ func firstEntries(root *os.Root, dir, from string) (first []fs.DirEntry, _ error
 	}
 }
 
-func (w *walker) entry(file string, e fs.DirEntry) error {
-	if e.IsDir() {
-		return w.folder(file)
-	}
+// entry takes a version that the disk cannot show for a lost one, so that one bad block does not end a recovery.
+func (w *walker) entry(dir *os.Root, file string) error {
 	name, _ := kept.Split(file)
-	if !e.Type().IsRegular() || !isName(name) || file == strings.Join(w.after, "/") {
+	info, err := dir.Lstat(path.Base(file))
+	switch {
+	case err != nil && isName(name):
 		return nil
-	}
-	info, err := e.Info()
-	if err != nil {
+	case err != nil:
 		return unlessAbsent(err)
+	case info.IsDir():
+		return w.folder(file)
+	case !info.Mode().IsRegular(), !isName(name), file == strings.Join(w.after, "/"):
+		return nil
 	}
 	if w.batch = append(w.batch, found{file, info.Size(), info.ModTime()}); len(w.batch) < batchSize {
 		return nil

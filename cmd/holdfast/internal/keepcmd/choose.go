@@ -1,0 +1,106 @@
+package keepcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/app/keep"
+	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/network/keeprpc"
+)
+
+const hintOffer = "to keep a friend's copy: holdfast offsite keep DIR --offer 500GB"
+
+// isMeant reports whether a space has the name and the folder that were given, as far as they were.
+func (k *keeping) isMeant(s keep.Space) bool {
+	return (k.name == "" || s.Name == k.name) && (k.dir == "" || isSameFolder(s.Dir, k.dir))
+}
+
+func isSameFolder(a, b string) bool {
+	if a == b { // it may be absent, or hang
+		return true
+	}
+	first, absent := os.Stat(a)
+	second, err := os.Stat(b)
+	return absent == nil && err == nil && os.SameFile(first, second)
+}
+
+// spaces returns all that this machine keeps, and those of them that are meant.
+func (k *keeping) spaces() (all, meant []keep.Space, _ error) {
+	settings, err := k.home.Load()
+	all = settings.Kept()
+	return all, slices.DeleteFunc(slices.Clone(all), func(s keep.Space) bool { return !k.isMeant(s) }), err
+}
+
+// space returns the one space that is meant.
+func (k *keeping) space() (keep.Space, error) {
+	all, meant, err := k.spaces()
+	switch {
+	case err != nil:
+		return keep.Space{}, err
+	case len(meant) == 0:
+		return keep.Space{}, noneMeant(all)
+	case len(meant) > 1:
+		return keep.Space{}, exit.WithHint(errors.New("this machine keeps several copies"), exit.Usage, "add --name with one of: "+namesOf(meant))
+	}
+	return meant[0], nil
+}
+
+func noneMeant(all []keep.Space) error {
+	if len(all) == 0 {
+		return keep.ErrUnused
+	}
+	return exit.WithHint(fmt.Errorf("no such copy is kept here, only: %s", namesOf(all)), exit.Usage, "to see their folders: holdfast offsite keep")
+}
+
+func namesOf(all []keep.Space) string {
+	var names []string
+	for _, s := range all {
+		names = append(names, s.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// onSpace makes an action of one that is about a space.
+func (k *keeping) onSpace(do func(context.Context, keep.Space) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		s, err := k.space()
+		if err != nil {
+			return err
+		}
+		return explainFor(s, do(ctx, s))
+	}
+}
+
+func explainFor(s keep.Space, err error) error {
+	switch {
+	case errors.As(err, new(exit.Hinted)):
+	case errors.Is(err, keptstore.ErrAbsent):
+		return exit.WithHint(fmt.Errorf("%s: %w", s.Folder(), err), exit.Config, s.DiskStep())
+	case errors.Is(err, keptstore.ErrFull):
+		return exit.WithHint(err, exit.Full, "offer more, and run the command again: "+s.Command("--offer SIZE"))
+	case errors.Is(err, keeprpc.ErrNotice):
+		return exit.WithHint(errors.New("you have given notice for this space"), exit.Usage, "to withdraw it: "+s.Command("--offer SIZE"))
+	}
+	return err
+}
+
+// confirm returns nil if the person agrees, or has given --yes.
+func (k *keeping) confirm(ctx context.Context, question string) error {
+	if k.yes {
+		return nil
+	}
+	if !k.CanAsk() {
+		return exit.WithHint(errors.New("nothing was changed: there is no terminal to ask on"), exit.Usage, "if you mean it, add --yes")
+	}
+	answer, err := k.AskLine(ctx, question+" [y/N]")
+	if err == nil && !slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer))) {
+		return exit.WithHint(errors.New("declined; nothing was changed"), exit.Failed, "to go ahead, run the same command again and answer yes")
+	}
+	return err
+}

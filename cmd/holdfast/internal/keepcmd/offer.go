@@ -1,0 +1,170 @@
+package keepcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+
+	"holdfast/cmd/holdfast/internal/app/keep"
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/system/mounts"
+	"holdfast/internal/system/shell"
+)
+
+const (
+	defaultName = "friend"
+	leastOffer  = 1_000_000
+)
+
+// spaceName is safe in the name of a folder on every system.
+var spaceName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN_-]{0,31}$`)
+
+// makeOffer can be repeated. The line comes last, when the service listens.
+func (k *keeping) makeOffer(ctx context.Context) error {
+	offer, err := cli.ParseSize(k.offer)
+	if err != nil {
+		return exit.Usagef("--offer: %w", err)
+	}
+	if offer < leastOffer {
+		return exit.Usagef("--offer: %s is less than 1MB; write a size with its unit, such as 500GB", k.offer)
+	}
+	s, err := k.offerSpace(offer)
+	if err != nil {
+		return explainFor(s, err)
+	}
+	finish := func(ctx context.Context) error {
+		if k.home.NeedsLine(s) {
+			return k.printLine(ctx, s, invitation.Keep)
+		}
+		k.Say("the line of %s was printed earlier; for another: %s", s.Name, s.Command("--new-line"))
+		k.Say("for another friend, add --name with a new name")
+		return nil
+	}
+	if k.serve {
+		return k.runService(ctx, finish)
+	}
+	if err := k.ensureService(ctx); err != nil {
+		return err
+	}
+	return finish(ctx)
+}
+
+// offerSpace makes the space that is meant, or changes its size.
+func (k *keeping) offerSpace(offer int64) (s keep.Space, err error) {
+	all, meant, err := k.spaces()
+	if err != nil {
+		return s, err
+	}
+	isNew := len(meant) == 0
+	if isNew {
+		err = k.checkNew(all)
+	} else {
+		s, err = k.space()
+	}
+	if err == nil {
+		err = k.saveReach()
+	}
+	if err != nil {
+		return s, err
+	}
+	if isNew {
+		s, err = k.home.Offer(k.dir, cmp.Or(k.name, defaultName), offer)
+	} else {
+		err = k.changeOffer(s, offer)
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return s, exit.WithHint(err, exit.Usage, "give this user access to that folder, as with chown, or name another")
+	}
+	if err != nil {
+		return s, err
+	}
+	s.Offer = offer
+	return s, k.sayOffered(s)
+}
+
+func (k *keeping) checkNew(others []keep.Space) error {
+	name := cmp.Or(k.name, defaultName)
+	if i := slices.IndexFunc(others, func(s keep.Space) bool { return s.Name == name }); i >= 0 {
+		return exit.WithHint(fmt.Errorf("a copy is already kept as %s, in %s", name, others[i].Dir), exit.Usage,
+			"for another friend, add --name with a new name; to have that space here: "+others[i].Command("--move-here "+shell.Quote(k.dir)))
+	}
+	if k.dir == "" {
+		return exit.WithHint(errors.New("a new space needs a folder"), exit.Usage, hintOffer)
+	}
+	if !spaceName.MatchString(name) {
+		return exit.Usagef("--name: %.40q is not a word of up to 32 letters, digits and dashes, such as anna", name)
+	}
+	return nil
+}
+
+// changeOffer leaves a notice alone under --serve, which may be the unchanging command line of a container.
+func (k *keeping) changeOffer(s keep.Space, offer int64) error {
+	if err := k.home.SetOffer(s.ID, offer); err != nil || s.Ends.IsZero() || k.serve {
+		return err
+	}
+	if err := k.home.WithdrawNotice(s.ID); err != nil {
+		return err
+	}
+	k.Say("the notice is withdrawn")
+	return nil
+}
+
+// sayOffered fails for a folder that cannot be used, unless a service is to run here: that must tell the owner.
+func (k *keeping) sayOffered(s keep.Space) error {
+	held := k.home.HoldingOf(s)
+	if held.Fault != nil && k.serve {
+		return nil
+	}
+	if held.Fault != nil {
+		return held.Fault
+	}
+	k.emitSpace(held)
+	k.Say("%s has %s in %s", s.Name, prose.FormatSize(s.Offer), s.Folder())
+	switch rest := s.Offer - held.Counted(); {
+	case rest < 0:
+		k.Warn("the copy already takes %s; it stays, but no more backups fit", prose.FormatSize(held.Counted()))
+	case rest > held.Room:
+		k.Warn("that disk has room for only %s more", prose.FormatSize(held.Room))
+	}
+	if mounts.IsVolatile(s.Dir) {
+		k.Warn("%s is in memory, so the copy is lost at each reboot", s.Dir)
+	}
+	return nil
+}
+
+// move takes DIR for the new place, so only the name chooses the space.
+func (k *keeping) move(ctx context.Context) error {
+	dir := k.dir
+	if k.dir = ""; dir == "" {
+		return exit.Usagef("--move-here needs the folder: holdfast offsite keep DIR --move-here")
+	}
+	s, err := k.space()
+	if err != nil {
+		return err
+	}
+	beginsEmpty := false
+	err = k.home.Move(s, dir, func() error {
+		beginsEmpty = true
+		k.Warn("the copy of %s is not in %s; if its disk is only unplugged, plug it in instead", s.Name, dir)
+		return k.confirm(ctx, "begin empty there?")
+	})
+	if errors.Is(err, keep.ErrNotMoved) {
+		return exit.WithHint(err, exit.Usage, "copy that folder into "+dir+" with its dates, as cp -a does, and run the command again")
+	}
+	if err != nil {
+		return err
+	}
+	s.Dir = dir
+	k.emitSpace(k.home.HoldingOf(s))
+	if k.Say("%s is now kept in %s", s.Name, s.Folder()); beginsEmpty {
+		k.Say("tell its owner that the copy was lost; that machine's next run sends it again, or at once: holdfast offsite run")
+	}
+	return nil
+}
