@@ -6,8 +6,10 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"time"
 
 	"holdfast/internal/wire"
+	"holdfast/p2p/direct"
 )
 
 // question is one request at the client, on a stream of its own.
@@ -65,17 +67,27 @@ func (c *Client) open(ctx context.Context) (*question, error) {
 	}
 	q := &question{stream: &metered{Stream: stream, progress: conn.progress}, explain: explain}
 	q.in = bufio.NewReader(q.stream)
-	reset := sync.OnceFunc(func() {
+	ended := make(chan struct{})
+	stop := context.AfterFunc(ctx, func() { conn.abandon(stream, ended) })
+	q.end = sync.OnceFunc(func() {
+		defer conn.progress.await()() // a reset waits while the friend does not read
 		stream.Reset()
+		stop()
+		close(ended)
 		<-c.slots
 	})
-	stop := context.AfterFunc(ctx, reset)
-	q.end = func() {
-		stop()
-		defer conn.progress.await()() // a reset waits while the friend does not read
-		reset()
-	}
 	return q, nil
+}
+
+// abandon ends a stream whose caller has given up. If a dead line holds that up, it ends the connection.
+func (c *connection) abandon(stream direct.Stream, ended <-chan struct{}) {
+	impatient := time.AfterFunc(abandonLimit, func() { c.session.Close() })
+	defer impatient.Stop()
+	stream.Reset()
+	select {
+	case <-ended:
+	case <-c.session.Done():
+	}
 }
 
 func (q *question) answer(limit int) (answer, error) {

@@ -35,6 +35,7 @@ const (
 	dialLimit    = 5 * time.Second
 	callEvery    = 3 * time.Second
 	callWait     = 15 * time.Second
+	abandonLimit = 2 * time.Second // for a request to end after its context
 	recheckEvery = 2 * time.Second // the right of an open connection
 
 	clientSilence = 2 * time.Minute  // without progress while a request waits

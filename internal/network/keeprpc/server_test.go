@@ -243,3 +243,49 @@ func TestFriendCalls(t *testing.T) {
 		t.Errorf("%d versions", space.Len())
 	}
 }
+
+// deadLine takes no more bytes once it is dead.
+type deadLine struct {
+	net.Conn
+	dead   *atomic.Bool
+	closed chan struct{}
+	once   sync.Once
+}
+
+func (d *deadLine) Write(p []byte) (int, error) {
+	if d.dead.Load() {
+		<-d.closed
+	}
+	return d.Conn.Write(p)
+}
+
+func (d *deadLine) Close() error {
+	d.once.Do(func() { close(d.closed) })
+	return d.Conn.Close()
+}
+
+func TestUploadsCanBeInterruptedOnADeadLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, dead := keeptest.Start(t), new(atomic.Bool)
+		space := f.Add(1 << 30)
+		c, _ := NewClient(ClientConfig{
+			Key: keeptest.NewKey(), Friend: f.Key, Space: space.ID, Secret: space.Invite(), Endpoints: f.Endpoints(),
+			Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+				conn, err := f.Dial(ctx, network, address)
+				return &deadLine{Conn: conn, dead: dead, closed: make(chan struct{})}, err
+			},
+		})
+		defer c.Close()
+		want(t, "state", state(t, c), nil)
+		dead.Store(true)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		start, content := time.Now(), make([]byte, 1<<20)
+		fan.Each(make([]int, 40), fan.All, func(int) {
+			_, err := c.Put(ctx, "a", 1<<20, bytes.NewReader(content), time.Time{})
+			if !errors.Is(err, context.DeadlineExceeded) || time.Since(start) > 5*time.Second {
+				t.Errorf("after %v: %v", time.Since(start), err)
+			}
+		})
+	})
+}
