@@ -41,6 +41,7 @@ type summary struct {
 	Segments      int64  `json:"segments"`
 	BytesRestored int64  `json:"bytes_restored"`
 	BytesFetched  int64  `json:"bytes_fetched"`
+	Line          string `json:"line"`
 }
 
 // ran is what one command was: what it said, what it cost, and whether it ended

@@ -61,6 +61,9 @@ func (b *bench) lines(ctx context.Context, dir string) error {
 			}
 		}
 	}
+	if b.choice.parts[Friend] {
+		return b.friend(ctx, dir)
+	}
 	return nil
 }
 

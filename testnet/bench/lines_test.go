@@ -35,7 +35,7 @@ func TestPartsOverLines(t *testing.T) {
 		t.Skip("starts processes")
 	}
 	var got []string
-	for _, r := range slices.Concat(tinyRows(t, 1, Upload, Uplinks), tinyRows(t, 4, Hang), tinyRows(t, 1, Grown)) {
+	for _, r := range slices.Concat(tinyRows(t, 1, Upload, Uplinks), tinyRows(t, 4, Hang), tinyRows(t, 1, Grown, Friend)) {
 		got = append(got, r.Op)
 		if strings.HasPrefix(r.Op, "mount") && r.Missing != "" {
 			continue
@@ -57,6 +57,7 @@ func TestPartsOverLines(t *testing.T) {
 		"tiny restore", "tiny restore", "tiny restore, one node hangs", "tiny restore, one node hangs midway",
 		"unchanged backup after 2 backups, cold", "unchanged backup after 2 backups, warm", "restore after 2 backups, cold", "restore after 2 backups, warm",
 		"mount and ls -R after 2 backups, cold", "mount and ls -R after 2 backups, warm", "snapshots at 3 commits, warm", "get at 3 commits, warm",
+		"first copy at a friend", "recovery from a friend",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q", got)

@@ -28,6 +28,7 @@ const (
 	Uplinks Part = "uplinks" // a restore from nodes with slow lines
 	Hang    Part = "hang"    // small commands, also while a node hangs
 	Grown   Part = "grown"   // a tree that grew over many backups, and a vault with many commits
+	Friend  Part = "friend"  // a first copy at a friend, and a recovery from there
 
 	S3 Part = "s3" // the gateway: all of the parts below
 
@@ -48,7 +49,7 @@ const (
 
 // Parts lists them all.
 func Parts() []Part {
-	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, S3}
+	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, Friend, S3}
 	return slices.Concat(parts, s3Parts(), []Part{Store, StoreS3, StoreStart})
 }
 

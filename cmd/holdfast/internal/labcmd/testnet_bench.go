@@ -48,7 +48,7 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"in the page cache, and all restored data is compared with them. The part 'many' measures large\n" +
 	"numbers of files and snapshots. If restic is installed, it runs put, get, tree and many on a\n" +
 	"local folder for comparison.\n\n" +
-	"The parts upload, uplinks, hang and grown run over an emulated line with 20 Mbit/s up, 100 down,\n" +
+	"The parts upload, uplinks, hang, grown and friend run over an emulated line with 20 Mbit/s up, 100 down,\n" +
 	"and round trips of 50 and 100 ms. They count bytes and round trips, and need no root. If restic\n" +
 	"and rclone are installed, restic uses a REST server over the same line for comparison.\n\n" +
 	"The part s3 measures 'serve s3' with 4 nodes, and stands for all parts whose names begin with\n" +
