@@ -30,8 +30,8 @@ func TestMain(m *testing.M) {
 }
 
 // newHost has the package's file, which is not installed yet.
-func newHost(t *testing.T, line *street.Host, mountPoints ...string) *hosts.Host {
-	h := hosts.Build(t, *images).Boot(t, "shop", line, append(mountPoints, "/home")...)
+func newHost(t *testing.T, name string, line *street.Host, mountPoints ...string) *hosts.Host {
+	h := hosts.Build(t, *images).Boot(t, name, line, append(mountPoints, "/home")...)
 	h.Put(*deb, packageFile)
 	h.Run(root, `printf '%s\n' HOLDFAST_GRACE=off AWS_EC2_METADATA_DISABLED=true >/etc/environment`)
 	return h

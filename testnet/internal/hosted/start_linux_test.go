@@ -5,8 +5,6 @@ package hosted
 import (
 	"os"
 	"os/exec"
-	"regexp"
-	"strings"
 	"testing"
 
 	"holdfast/testnet/internal/hosts"
@@ -35,21 +33,10 @@ func startProvider(t *testing.T, line *street.Host) (keyFile string) {
 	return "AWS_ACCESS_KEY_ID=login\nAWS_SECRET_ACCESS_KEY=secret-of-the-test\n"
 }
 
-// typeFrom types the first block of a start page that has some words, and compares the output that the page shows.
-func typeFrom(t *testing.T, h *hosts.Host, page, words string) {
+// typeFrom has anna type the first block of a start page that has some words.
+func typeFrom(t *testing.T, h *hosts.Host, name, words string) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/start/" + page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := regexp.MustCompile("```sh\n([^`]*)\n```(?:\\s*```text\n([^`]*)\n```)?")
-	for _, m := range blocks.FindAllStringSubmatch(strings.ReplaceAll(string(text), "https://s3.example.com", providerURL), -1) {
-		if strings.Contains(m[1], words) {
-			shows(t, h.Run("anna", m[1]), strings.Split(m[2], "\n")...)
-			return
-		}
-	}
-	t.Fatalf("%s has no block with %q", page, words)
+	readPage(t, name, "https://s3.example.com", providerURL).typeAt(h, "anna", words)
 }
 
 // backsUpAlone changes the shop while anna is logged out, and then wants all of it from the off-site copy.
@@ -68,7 +55,7 @@ func backsUpAlone(h *hosts.Host) {
 func TestStartPageOutlastsRebootAndPackage(t *testing.T) {
 	line := street.New(t).Behind(street.KeepsPorts)
 	key := startProvider(t, line)
-	h := newHost(t, line, "/mnt/a", "/mnt/b", "/media/stick")
+	h := newHost(t, "shop", line, "/mnt/a", "/mnt/b", "/media/stick")
 	h.AddUser("anna", "/mnt/a", "/mnt/b", "/media/stick")
 	h.Run(root, "dpkg-deb --extract "+packageFile+" /root/unpacked; install -D -o anna /root/unpacked/usr/bin/holdfast ~anna/go/bin/holdfast; chown -R anna: ~anna")
 	h.Run("anna", `echo 'PATH=~/go/bin:$PATH' >>.profile; mkdir shop; head -c 2M /dev/urandom >shop/first; umask 077; printf '`+key+`' >shop.key`)

@@ -14,7 +14,7 @@ const setUp = "cd; mkdir -p shop; echo hello >shop/a; holdfast setup ~/shop --st
 
 // packagedHost has the package, and some users.
 func packagedHost(t *testing.T, users ...string) *hosts.Host {
-	h := newHost(t, street.New(t).Public(), "/media/stick")
+	h := newHost(t, "shop", street.New(t).Public(), "/media/stick")
 	h.Run(root, "dpkg --install "+packageFile)
 	for _, user := range users {
 		h.AddUser(user)

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// place is something that keeps shards: a disk or a bucket. Each fault of a place is one of these methods.
+// place is something that keeps shards: a disk, a bucket or a friend's space. Each fault of a place is one of these methods.
 type place interface {
 	name() string
 	whereabouts() state

@@ -33,6 +33,12 @@ type advice struct {
 func allAdvice() []advice {
 	return []advice{
 		{`plug in|mount the disk|bring back|at the provider|gone for good|when more (nodes|operators)`, (*world).bringBack},
+		{`ask your friend to switch the machine on`, ofKeeper((*keeper).switchOn)},
+		{`line of holdfast offsite keep (--address-line|--new-line).* holdfast offsite add LINE`, ofKeeper((*keeper).sendLine)},
+		{`keep DIR --offer SIZE.*; then: (holdfast offsite run)`, ofKeeper((*keeper).offerMore)},
+		{`whose clock is wrong, and set it; then: (holdfast offsite run)`, ofKeeper((*keeper).setClock)},
+		{`if he keeps this space after all: (holdfast offsite run)`, ofKeeper((*keeper).replaceDisk)},
+		{`add another copy, and then: (holdfast offsite remove.*)`, ofKeeper((*keeper).giveUp)},
 		{`read-only`, (*world).remount},
 		{`delete other files|make room there|free space there|for more space`, (*world).deleteFilms},
 		{`while it rebuilds|time to repair`, (*world).wait},
@@ -50,7 +56,7 @@ func allAdvice() []advice {
 
 // printedCommand matches a command with its flags, placeholders, IDs and addresses, and the words that join it to another one.
 var printedCommand = regexp.MustCompile(`^holdfast ((?:offsite|store|vault) [a-z]+|[a-z]+)` +
-	`((?: (?:--vault [\w-]+|--[a-z-]+|[A-Z]{3,}\b|[0-9a-f]{8}\b|'?(?:/|s3:)[^\s;,']*[^\s;,'.:]'?))*)( && |; then: )?`)
+	`((?: (?:--vault [\w-]+|--[a-z-]+|[A-Z]{3,}\b|[0-9a-f]{8}\b|'?(?:/|s3:|friend:)[^\s;,']*[^\s;,'.:]'?))*)( && |; then: )?`)
 
 // answers returns the flags that stand for the owner's answers on a terminal.
 func answers(verb string) []string {
@@ -112,7 +118,11 @@ func (w *world) trouble() trouble {
 	if len(w.offsite) == 0 {
 		return trouble{}
 	}
-	return troubleOf(w, w.run("offsite", "run"))
+	r := w.run("offsite", "run")
+	if k := w.keeper(); k != nil && r.code == 0 && !strings.Contains(r.text(), k.known+": complete as of") {
+		r = w.run("offsite", "run", k.known) // a friend who is away fails only a run that names him
+	}
+	return troubleOf(w, r)
 }
 
 func (w *world) troubleOfStatus() trouble {

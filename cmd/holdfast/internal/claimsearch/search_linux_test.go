@@ -119,10 +119,17 @@ func draw(seed uint64) story {
 	for range pick(r, []int{0, 1, 1, 1, 2}) {
 		s.copies = append(s.copies, pick(r, copyKinds()))
 	}
+	hasKeeper := seed%5 > 2
+	if hasKeeper {
+		s.copies = append([]copyKind{{"at-friend", newKeeperCopy}}, s.copies[min(1, len(s.copies)):]...)
+	}
 	for len(s.episodes) < faultsPerSeed {
 		if f := pick(r, faults()); !f.needsCopy || len(s.copies) > 0 {
 			s.episodes = append(s.episodes, episode{f, r.IntN(3) == 0 && len(s.episodes) < faultsPerSeed-1})
 		}
+	}
+	if all := faultsOfKeeper(); hasKeeper { // they take turns too, so that twenty seeds have them all
+		s.episodes[1].fault = all[int(seed/5*2+seed%5)%len(all)]
 	}
 	return s
 }
@@ -161,7 +168,7 @@ func TestTwentySeedsDrawEveryKind(t *testing.T) {
 	}
 	t.Log(all)
 	var names []string
-	for _, f := range faults() {
+	for _, f := range append(faults(), faultsOfKeeper()...) {
 		names = append(names, f.name)
 	}
 	for _, c := range copyKinds() {

@@ -315,9 +315,7 @@ func (w *world) begin() {
 	_, saved := w.backUp()
 	w.succeed(saved)
 	for _, kind := range w.copies {
-		c := kind.make(w)
-		w.offsite = append(w.offsite, c)
-		w.succeed(w.run(slices.Concat([]string{"offsite", "add", c.address(), "--yes"}, c.addFlags)...))
+		w.succeed(w.addCopy(kind.make(w)))
 	}
 }
 
