@@ -47,6 +47,10 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 // endingText lists the steps that end an old vault. Its owner may have no way to replace a member, so that one
 // leaves without the vault.
 func (f Facts) endingText() string {
+	folder := shell.Quote(f.Moves.Folder)
+	if !f.Status.Voters.Accept() {
+		return "nothing can be deleted from it without a quorum; if that is lost for good, and the new vault is safe, remove the folder " + folder
+	}
 	when := "--apply"
 	if f.Store.Alone && len(f.Charter.Guardians) == 0 {
 		when = "--now"
@@ -59,5 +63,5 @@ func (f Facts) endingText() string {
 	if !f.Store.Alone {
 		steps = append(steps, "a friend who leaves need not wait for it: holdfast node leave --without "+f.Vault.String())
 	}
-	return strings.Join(append(steps, "keep the old kit until all is deleted, and then remove the folder "+shell.Quote(f.Moves.Folder)), "; ")
+	return strings.Join(append(steps, "keep the old kit until all is deleted, and then remove the folder "+folder), "; ")
 }

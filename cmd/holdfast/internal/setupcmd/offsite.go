@@ -108,6 +108,7 @@ func (s *session) offsiteStep(ctx context.Context) {
 			s.step("offsite", stateDone, "The off-site copy follows each backup.")
 		}
 	case s.onStore() && s.own.Listen == "" && !destination.Any(s.home, s.name):
-		s.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy:", health.HintOffsite)
+		s.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy. "+
+			"One friend can keep it, with holdfast offsite keep DIR --offer SIZE. For a bucket or a disk:", health.HintOffsite)
 	}
 }
