@@ -152,13 +152,13 @@ func (b *bench) run(ctx context.Context, i int) error {
 
 // sources makes what is stored, once for all runs.
 func (b *bench) sources(ctx context.Context) (err error) {
-	if (b.choice.file || b.choice.parts[Store]) && b.file.path == "" {
+	if (b.choice.file || b.choice.storeBackups()) && b.file.path == "" {
 		b.Progress(fmt.Sprintf("make a file of %d bytes", b.Size))
 		if b.file, err = writeRandom(filepath.Join(b.Dir, "source.bin"), b.Size, b.Seed); err != nil {
 			return err
 		}
 	}
-	if (b.choice.tree || b.choice.parts[Store]) && b.tree.dir == "" {
+	if (b.choice.tree || b.choice.storeBackups()) && b.tree.dir == "" {
 		b.Progress(fmt.Sprintf("make a tree of %d files", b.Files))
 		if b.tree, err = writeTree(ctx, filepath.Join(b.Dir, "source"), b.Files, b.Seed); err != nil {
 			return err

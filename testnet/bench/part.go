@@ -43,6 +43,7 @@ const (
 
 	// These have a store of their own on one disk, in place of node processes.
 	Store      Part = "store"       // backups and restores of both sources, beside restic and kopia
+	StoreSmall Part = "store-small" // the same within 256 MiB
 	StoreS3    Part = "store-s3"    // small and large objects, beside MinIO on four drives
 	StoreStart Part = "store-start" // the time to start, and the cost of being idle
 )
@@ -50,7 +51,7 @@ const (
 // Parts lists them all.
 func Parts() []Part {
 	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, Friend, S3}
-	return slices.Concat(parts, s3Parts(), []Part{Store, StoreS3, StoreStart})
+	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreS3, StoreStart})
 }
 
 func s3Parts() []Part { return []Part{S3Puts, S3Ranges, S3Uplinks, S3Small, S3Large, S3Keys} }
@@ -107,6 +108,9 @@ func choose(parts []Part) choice {
 func (c choice) varying() choice {
 	return choose(slices.DeleteFunc([]Part{S3Puts, S3Ranges, S3Small, S3Large}, func(p Part) bool { return !c.parts[p] }))
 }
+
+// storeBackups reports whether a store needs both sources.
+func (c choice) storeBackups() bool { return c.parts[Store] || c.parts[StoreSmall] }
 
 // network reports whether anything needs one.
 func (c choice) network() bool {

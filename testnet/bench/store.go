@@ -16,7 +16,8 @@ import (
 // contender is a backup program with a store or a repository of its own.
 type contender struct {
 	name   string
-	nodes  nodes // that work for it
+	limit  string // follows the name of each operation
+	nodes  nodes  // that work for it
 	backup func(ctx context.Context, path string) (cost, error)
 	// restore puts the newest backup of an absolute path at that path below target.
 	restore func(ctx context.Context, path, target string) (cost, error)
@@ -27,7 +28,7 @@ type entrant func(ctx context.Context, dir string, f func(contender) error) erro
 
 // stores does the chosen parts with a store of one's own. They leave only empty files.
 func (b *bench) stores(ctx context.Context, run int) error {
-	steps := map[Part]func(context.Context, string) error{Store: b.storeBackups, StoreS3: b.storeS3, StoreStart: b.storeStart}
+	steps := map[Part]func(context.Context, string) error{Store: b.storeBackups, StoreSmall: b.storeSmall, StoreS3: b.storeS3, StoreStart: b.storeStart}
 	for _, part := range Parts() {
 		if !b.choice.parts[part] || steps[part] == nil {
 			continue
@@ -53,6 +54,18 @@ func (b *bench) storeBackups(ctx context.Context, dir string) error {
 		}
 	}
 	return nil
+}
+
+// storeSmall is storeBackups for holdfast alone, with the least budget that is stated for a client and its store.
+func (b *bench) storeSmall(ctx context.Context, dir string) error {
+	own := filepath.Join(dir, "program")
+	m := b.loneMachine(own)
+	m.env = append(m.env, "HOLDFAST_MEMORY=256MiB")
+	err := m.contend(ctx, func(c contender) error {
+		c.limit = ", 256 MiB"
+		return b.contend(ctx, c, filepath.Join(dir, c.name))
+	})
+	return errors.Join(err, removeTree(own))
 }
 
 func (b *bench) contend(ctx context.Context, c contender, restored string) error {
@@ -104,7 +117,7 @@ func (b *bench) untilFlushed(op string, c contender, run func() (cost, error)) e
 	ended := time.Now()
 	settle()
 	took.seconds += time.Since(ended).Seconds()
-	b.keepStore(op, c.name, sample{client: took, nodesCPU: c.nodes.cpu() - before, nodesPeak: c.nodes.peak()})
+	b.keepStore(op+c.limit, c.name, sample{client: took, nodesCPU: c.nodes.cpu() - before, nodesPeak: c.nodes.peak()})
 	return nil
 }
 

@@ -23,7 +23,7 @@ func TestStore(t *testing.T) {
 	c := tiny(t)
 	t.Setenv("PATH", path)
 	t.Setenv("HOLDFAST_CONFIG", usersConfig)
-	c.Parts, c.Size = []Part{Store, StoreS3, StoreStart}, minSize
+	c.Parts, c.Size = []Part{Store, StoreSmall, StoreS3, StoreStart}, minSize
 	report, err := Run(t.Context(), c)
 	must(t, err)
 	ops := map[string][]string{}
@@ -45,6 +45,9 @@ func TestStore(t *testing.T) {
 	want = slices.Insert(want, 2, opChangedImage)
 	if !slices.ContainsFunc(report.Store, func(r StoreRow) bool { return r.Op == opChangedImage && r.Fetched > 0 }) {
 		t.Errorf("the restore over a changed file has fetched nothing: %+v", report.Store)
+	}
+	for _, op := range want {
+		want = append(want, op+", 256 MiB")
 	}
 	want = append(want, "setup --store", "snapshots, which starts the nodes", "first serve s3 --store", "idle nodes", "idle serve s3 --store")
 	if !slices.Equal(ops[Holdfast], want) {

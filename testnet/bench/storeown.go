@@ -84,7 +84,10 @@ func (m loneMachine) serve(ctx context.Context, f func(nodes) error) error {
 
 // withStore is the entrant of holdfast.
 func (b *bench) withStore(ctx context.Context, dir string, f func(contender) error) error {
-	m := b.loneMachine(dir)
+	return b.loneMachine(dir).contend(ctx, f)
+}
+
+func (m loneMachine) contend(ctx context.Context, f func(contender) error) error {
 	if _, err := m.setUp(ctx); err != nil {
 		return err
 	}

@@ -57,9 +57,10 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"--size bytes together. If minio is installed, it gets the same requests for comparison, on one\n" +
 	"drive and on four. Without --runs or --quick, these parts run three times, apart from s3-uplinks\n" +
 	"and s3-keys. MinIO and the gateway take turns, and each figure is a median.\n\n" +
-	"The parts store, store-s3 and store-start measure a store on one disk, as 'setup --store' and\n" +
+	"The parts whose names begin with store measure a store on one disk, as 'setup --store' and\n" +
 	"'serve s3 --store' make it. restic, kopia and MinIO on four drives take turns with it, if they\n" +
-	"are installed. In store-s3 the gateway's figures include the nodes, which run inside it.\n\n" +
+	"are installed. In store-s3 the gateway's figures include the nodes, which run inside it.\n" +
+	"store-small repeats store with a memory budget of 256 MiB.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"math/rand/v2"
@@ -23,6 +24,10 @@ func shardOf(t testing.TB, size int) (key store.Key, file []byte, start int64) {
 	file, err := disk.EncodeShard(key, d.Encode(), payload)
 	if err != nil {
 		t.Fatal(err)
+	}
+	shared := append(make([]byte, 0, len(file)), payload...)
+	if again, err := disk.EncodeShardIn(shared, key, d.Encode(), shared); err != nil || !bytes.Equal(again, file) || &again[0] != &shared[0] {
+		t.Fatalf("the file differs when it is made in the payload's memory: %v", err)
 	}
 	payload[0] ^= 1
 	if _, err := disk.EncodeShard(key, d.Encode(), payload); !errors.Is(err, store.ErrMismatch) {
