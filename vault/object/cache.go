@@ -14,10 +14,11 @@ import (
 // of one segment share one fetch. A fetch that finds no room takes that of the idle segment that was
 // used longest ago, or waits.
 type cache struct {
-	room    int64             // bytes
-	keep    int               // segments that stay once they have been used
-	spawn   func(func()) bool // starts a fetch, unless the reader is closed
-	evicted func(*entry)      // told of entries that had to go
+	room    int64                // bytes
+	keep    int                  // segments that stay once they have been used
+	spawn   func(func()) bool    // starts a fetch, unless the reader is closed
+	evicted func(*entry)         // told of entries that had to go
+	wanted  func(ident.CID) bool // see isInUse; may be nil
 
 	mu      sync.Mutex
 	entries map[entryName]*entry
@@ -235,7 +236,7 @@ func (c *cache) take(size int64, force bool) []byte {
 // oldest returns the entry that was used longest ago among those that are not read now, or nil.
 func (c *cache) oldest(alsoAhead bool) (oldest *entry) {
 	for _, e := range c.entries {
-		if e.refs > 0 || e.sealed == nil || e.ahead && !alsoAhead {
+		if e.refs > 0 || e.sealed == nil || !alsoAhead && (e.ahead || c.isInUse(e)) {
 			continue
 		}
 		if oldest == nil || e.used < oldest.used {

@@ -29,7 +29,7 @@ func (w *Writer) placeAll(ctx context.Context) {
 				return
 			}
 			err := w.placeData(ctx, s)
-			w.sealed.put(s.memory)
+			w.giveBack(s.memory)
 			if err != nil {
 				w.fail(fmt.Errorf("store the data: %w", err))
 				return

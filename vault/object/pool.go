@@ -62,6 +62,9 @@ func (p *pool) put(b []byte) {
 	p.free <- b[:p.size]
 }
 
+// retire is put for a buffer that the pool does without from now on.
+func (p *pool) retire(b []byte) { p.freed(b[:p.size]) }
+
 // live returns how many buffers exist, and how many of them are in use.
 func (p *pool) live() (made, used int) {
 	p.mu.Lock()

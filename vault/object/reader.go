@@ -163,6 +163,9 @@ func NewReader(cfg ReaderConfig) *Reader {
 		after:     func(f func()) func() bool { return context.AfterFunc(ctx, f) },
 	}
 	r.cache = newCache(int64(cfg.CacheSegments)*fullBuffer, cfg.CacheSegments, r.spawn, r.evicted)
+	if sizes.segments < defaultCache {
+		r.cache.wanted = r.plan.expects
+	}
 	r.short = newCache(sizes.short, shortSegments, r.spawn, r.evicted)
 	if measured {
 		r.flow.sent = cfg.Line.Received

@@ -24,6 +24,16 @@ func sizesOfWriter() writerSizes {
 	}
 }
 
+// giveBack returns a placed segment's buffer. The heap grows with the number of files, and gets the room of the filling
+// segment once it needs that.
+func (w *Writer) giveBack(buffer []byte) {
+	if memory.HeapExceeds(memory.Pick[int64](48<<20, 48<<20, 384<<20)) && w.filling.CompareAndSwap(1, 0) {
+		w.sealed.retire(buffer)
+		return
+	}
+	w.sealed.put(buffer)
+}
+
 // readerSizes has the room of a Reader's caches.
 type readerSizes struct {
 	segments int // full ones

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"holdfast/erasure"
@@ -85,6 +86,7 @@ type Writer struct {
 	scratch *pool // compressed chunks
 	sealed  *pool // segments
 	parity  *pool
+	filling atomic.Int32 // see giveBack
 
 	flow   flow    // of rows to their holders
 	uplink *uplink // nil without Builders
@@ -140,6 +142,7 @@ func NewWriter(ctx context.Context, cfg WriterConfig) (*Writer, error) {
 		full:    make(chan *segment),
 		ended:   make(chan struct{}, cfg.InFlight),
 	}
+	w.filling.Store(int32(sizes.filling))
 	if cfg.Line != nil {
 		w.flow.sent = cfg.Line.Sent
 	} else {

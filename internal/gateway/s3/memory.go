@@ -53,7 +53,7 @@ func newMemory() memory {
 	const xml, download = xmlCost * maxListXML >> 20, downloadCost >> 20
 	m := memory{
 		receive:   budget{direct: mib(xml, 48), short: mib(xml, xml), long: mib(xml, 16), transfers: newTransfers()},
-		send:      budget{direct: mib(3*download, 96), single: mib(8, 16), short: mib(download, 16), long: mib(download, 32), starts: mib(128, 128), transfers: newTransfers()},
+		send:      budget{direct: mib(2*download, 96), single: mib(4, 16), short: mib(download, 16), long: mib(download, 32), starts: mib(128, 128), transfers: newTransfers()},
 		anonymous: budget{direct: mib(xml, 32), short: mib(download, 8), long: mib(xml, 24), starts: mib(64, 64)},
 		small:     pool(smallBody), large: pool(table.ChunkSize),
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -27,7 +28,7 @@ const (
 	// nearlySmall counts as Small. A limit of 256 MB is a little less, and so is half of what a machine with 512 MiB reports.
 	nearlySmall  = 228 << 20
 	leastSetting = 16 << 20 // a smaller one lacks its unit
-	perCore      = 64 << 20 // of a tight budget; each busy core holds a compressor and some chunks
+	perCore      = 96 << 20 // of a tight budget; each busy core holds a compressor and some chunks
 )
 
 // Budget is the memory that all of holdfast's processes may take together. The zero value is unknown, and roomy.
@@ -108,6 +109,16 @@ func (b Budget) cores(all int) int {
 		return all
 	}
 	return min(all, max(2, int(b.Bytes/perCore)))
+}
+
+// HeapExceeds reports whether the budget is tight, and the last collection has found more than so many bytes in use.
+func HeapExceeds(bytes int64) bool {
+	if !Current().IsTight() {
+		return false
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	return int64(live[0].Value.Uint64()) > bytes
 }
 
 // Reclaim gives the heap's garbage back to the system if the budget is tight. It takes some milliseconds, so it is for

@@ -106,7 +106,7 @@ func TestSizesGrowWithTheBudget(t *testing.T) {
 			}
 		}
 	}
-	for bytes, want := range map[int64]int{0: 64, mib: 2, Small: 4, Roomy: 64} {
+	for bytes, want := range map[int64]int{0: 64, mib: 2, Small: 2, 2 * Small: 5, Roomy: 64} {
 		if got := (Budget{Bytes: bytes}).cores(64); got != want {
 			t.Errorf("%d cores within %d bytes, want %d", got, bytes, want)
 		}

@@ -1,0 +1,60 @@
+package object
+
+import "holdfast/internal/ident"
+
+// This file holds the rule for a cache that has room for fewer segments than a restore reads at once. Segments that
+// are in use stay, and the others are read in ranges meanwhile. Otherwise each would be fetched again and again.
+
+// recentTicks is for how many uses of a cache an entry counts as being read.
+const recentTicks = 64
+
+// isInUse reports whether an entry was used lately or fetched ahead, and more of it is expected. The lock is held.
+func (c *cache) isInUse(e *entry) bool {
+	isFresh := e.ahead || c.tick-e.used < recentTicks
+	return c.wanted != nil && isFresh && c.wanted(e.segment)
+}
+
+// isCrowded reports whether only entries that are in use could make room for so many bytes.
+func (c *cache) isCrowded(size int64) bool {
+	if c.wanted == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.tick++ // so that entries grow old while only ranges are read
+	needed := bufferFor(size)
+	for _, e := range c.entries {
+		if c.isInUse(e) {
+			needed += int64(len(e.buffer))
+		}
+	}
+	return needed > c.room
+}
+
+// mayFetchWhole decides on a segment that is not in the cache. The caller itself wants local bytes of it.
+func (r *Reader) mayFetchWhole(t *target, local int64) bool {
+	if !r.plan.wholly(t.segment, t.size(), local) {
+		return false
+	}
+	if !r.cacheOf(t).isCrowded(t.padded()) {
+		return true
+	}
+	r.plan.crowdedOut(t.segment, t.size())
+	return false
+}
+
+// expects reports whether chunks of a segment are still going to be read.
+func (p *plan) expects(segment ident.CID) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w := p.wants[segment]
+	return w != nil && w.bytes > 0
+}
+
+// crowdedOut keeps to ranges for a segment of which they have brought a good part.
+func (p *plan) crowdedOut(segment ident.CID, size int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w := p.want(segment)
+	w.ranges = w.ranges || w.rent >= size/wholeShare
+}
