@@ -20,5 +20,5 @@ RUN chmod 0755 /usr/local/bin/entrypoint.sh
 ENV HOLDFAST_HOME=/data HOLDFAST_NODE=/data/node HOLDFAST_CACHE=/data/cache
 USER 4710:4710
 VOLUME /data
-EXPOSE 4710 9000 9002
+EXPOSE 4710 4820 9000 9002
 ENTRYPOINT ["/usr/local/bin/entrypoint.sh"]

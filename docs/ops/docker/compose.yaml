@@ -13,6 +13,7 @@ services:
     environment:
       HOLDFAST_INVITATION: ${HOLDFAST_INVITATION:-}
       HOLDFAST_OFFER: ${HOLDFAST_OFFER:-}
+      HOLDFAST_KEEP: ${HOLDFAST_KEEP:-} # in place of those two: keep a friend's copy of this size
       HOLDFAST_LISTEN: ${HOLDFAST_LISTEN:-}
       HOLDFAST_ANNOUNCE: ${HOLDFAST_ANNOUNCE:-}
     # The node must see the machine's own addresses to ask the router for a port.

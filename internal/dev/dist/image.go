@@ -32,7 +32,7 @@ func imageConfig() oci.ImageConfig {
 			"HOLDFAST_HOME=/data", "HOLDFAST_NODE=/data/node", "HOLDFAST_CACHE=/data/cache",
 		},
 		Volumes:      map[string]struct{}{"/data": {}},
-		ExposedPorts: map[string]struct{}{"4710/tcp": {}, "9000/tcp": {}, "9002/tcp": {}},
+		ExposedPorts: map[string]struct{}{"4710/tcp": {}, "4820/tcp": {}, "9000/tcp": {}, "9002/tcp": {}},
 	}
 }
 

@@ -48,12 +48,12 @@ func (s *Store) Delete(_ context.Context, v remote.Version) error {
 		}
 		passed, doubt := s.clock.Passed()
 		switch {
-		case !s.clock.Now().After(timeOf(r.Locked)):
-			return lockedError(v, r)
-		case doubt != nil, !passed.After(timeOf(r.Locked)):
+		case doubt == nil && passed.After(timeOf(r.Locked)):
+			return t.remove(file)
+		case s.clock.Now().After(timeOf(r.Locked)):
 			return errors.Join(ErrDoubt, doubt)
 		}
-		return t.remove(file)
+		return lockedError(v, r)
 	})
 	if errors.Is(err, ErrNotFound) {
 		return nil
