@@ -16,7 +16,10 @@ func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 		return true
 	}
 	for _, f := range r.options.Excludes {
-		if f(path, n) {
+		own := *n // so that a walk without such rules keeps its nodes off the heap
+		excluded := f(path, &own)
+		*n = own
+		if excluded {
 			return true
 		}
 	}

@@ -40,19 +40,31 @@ func (w *dirWriter) add(ctx context.Context, n *Node) error {
 	if !utf8.ValidString(string(n.Type)) || !utf8.ValidString(n.User) || !utf8.ValidString(n.Group) {
 		return fmt.Errorf("node %q: %w: text that is not UTF-8", clip(n.Name), ErrTree)
 	}
-	var room [512]byte // for nearly every node
-	p := appendNode(room[:0], n)
-	if w.count > 0 && len(w.nodes)+len(p) > partBytes {
+	before := len(w.nodes)
+	all := appendNode(withRoom(w.nodes, usualNode), n)
+	if w.count > 0 && len(all) > partBytes {
 		if err := w.flush(ctx); err != nil {
 			return err
 		}
+		all = all[:copy(all, all[before:])]
 	}
-	w.nodes = append(w.nodes, p...)
+	w.nodes = all
 	w.count++
 	if w.count == maxNodes || w.count >= partNodes && cutsAfter(n.Name) {
 		return w.flush(ctx)
 	}
 	return nil
+}
+
+// usualNode is more than nearly every encoded node takes.
+const usualNode = 512
+
+// withRoom returns p with room for n more bytes. It leaves far less garbage than append, which grows large slices by a quarter.
+func withRoom(p []byte, n int) []byte {
+	if cap(p)-len(p) >= n {
+		return p
+	}
+	return append(make([]byte, 0, 2*len(p)+max(n, 4<<10)), p...)
 }
 
 func cutsAfter(name []byte) bool {

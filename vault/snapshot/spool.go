@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"holdfast/internal/system/diskspace"
@@ -46,6 +47,9 @@ func (s *spool) add(p []byte) spooled {
 		return spooled{}
 	}
 	at := s.written + int64(len(s.newest))
+	if needed := len(s.newest) + len(p); needed > cap(s.newest) && needed > spoolMemory/16 { // append would copy it a dozen times more
+		s.newest = slices.Grow(s.newest, max(spoolMemory, needed)-len(s.newest))
+	}
 	s.newest = append(s.newest, p...)
 	return spooled{At: at, Size: int64(len(p))}
 }

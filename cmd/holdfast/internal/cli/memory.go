@@ -79,10 +79,17 @@ func LimitMemory(limit int64) {
 // without pointers, so a collection costs little.
 const backupGCPercent = 60
 
+// heapBallast counts as live memory, and takes none, since it is never touched. Without it the small heap of an unchanged
+// backup is collected so often that this takes a sixth of the CPU time. It lets garbage grow by 60 % of its size.
+var heapBallast = sync.OnceValue(func() []byte { return make([]byte, 32<<20) })
+
 // CollectSooner applies backupGCPercent until undo is called, unless the environment says otherwise.
 func CollectSooner() (undo func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
+	}
+	if !memory.Current().IsTight() && os.Getenv("GOMEMLIMIT") == "" { // a limit would count the ballast
+		heapBallast()
 	}
 	before := debug.SetGCPercent(backupGCPercent)
 	return func() { debug.SetGCPercent(before) }
