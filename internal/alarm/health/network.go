@@ -21,6 +21,8 @@ func (f Facts) ofNetwork() []concern.Concern {
 		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), next)}
 	case len(f.Due) > 0 && requests.PendingFor(f.Cases, f.Charter).Appoints != nil: // it would void that request
 		return nil
+	case f.Moves.Folder != "": // an old vault needs no newcomers
+		return nil
 	case f.holdsBackHandover(): // ofPlaces names a copy, or a move
 		return nil
 	case len(f.Due) > 0:

@@ -143,6 +143,7 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 	hasMore := f.Charter.Operators() > len(f.Charter.Members) || slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.Arrives })
 	seatWaits := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Kind == follow.HandsOver && i.Waits })
 	switch {
+	case f.Moves.Folder != "": // an old vault is ended, and does not grow
 	case len(f.Due) > 0 && slices.ContainsFunc(f.OpenCases(), changesRules): // the request says what is next
 	case seatWaits && f.Growth.Others >= follow.EnoughOthers, IsSmall(f.Charter) && hasMore:
 		all = append(all, note(GrowthWaits, "other operators could take seats", GrowthText(f.Charter)))
