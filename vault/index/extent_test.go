@@ -3,11 +3,13 @@ package index
 import (
 	"testing"
 
+	budget "holdfast/internal/system/memory"
 	"holdfast/seal"
 )
 
 func TestALongRunIsReadPastTheMapping(t *testing.T) {
 	x := reopen(t, config(t))
+	x.longBlocks.Store(mostLongBlocks)
 	chunks := make([]int, (shortRun+1)*rowsInBlock)
 	for i := range chunks {
 		chunks[i] = i
@@ -32,5 +34,14 @@ func TestALongRunIsReadPastTheMapping(t *testing.T) {
 	must(t, x.AddCommit(cid("later"), lane(1), cid("later meta"), partOf("later data", []int{-1}))) // a write moves no block
 	if found, mapped := look(); found != want || mapped > 1 {
 		t.Errorf("the second time, found %d of %d chunks, with %d looks through the mapping", found, want, mapped)
+	}
+}
+
+func TestLongRunsAreKeptWithinALimit(t *testing.T) {
+	x := reopen(t, config(t))
+	const long = mostLongBlocks/2 + 1
+	first, second := x.keeps(long), x.keeps(long)
+	if first == budget.Current().IsTight() || second || !x.keeps(shortRun) {
+		t.Errorf("the first long run is kept: %v, and the second: %v", first, second)
 	}
 }

@@ -43,6 +43,8 @@ type Index struct {
 	made     *sync.Map                          // entries of AddOwn
 	adding   sync.Mutex                         // held by who writes chunks
 	heads    *sync.Map                          // of runs, by their numbers: *runHead
+
+	longBlocks atomic.Int64 // see keeps
 }
 
 func newIndex(db database, lane ident.PublicKey) *Index {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync"
 
+	budget "holdfast/internal/system/memory"
 	"holdfast/seal"
 )
 
@@ -66,13 +67,28 @@ type runHead struct {
 	fences []byte // the first key of each block
 	filter filter
 
-	verified sync.Map // number -> block, of a short run
-	extents  []extent // of the blocks of a long run
+	verified sync.Map // number -> block, of a run that is kept
+	extents  []extent // of the blocks of any other run
 }
 
 // shortRun is the most blocks, about 2 MiB, of a run whose blocks stay in memory once their tags are verified.
 // A walk over all chunks looks into each block once for each of its rows.
 const shortRun = 512
+
+// keeps reports whether the blocks of a run stay in memory. On a roomy machine those of longer runs do too, up to 16 MiB in
+// all. That is enough for the unchanged backup of a quarter of a million files.
+func (x *Index) keeps(blocks int) bool {
+	if blocks <= shortRun {
+		return true
+	}
+	if x.longBlocks.Add(int64(blocks)) <= budget.Pick[int64](0, 0, mostLongBlocks) {
+		return true
+	}
+	x.longBlocks.Add(-int64(blocks))
+	return false
+}
+
+const mostLongBlocks = 4096
 
 // block returns a run's i-th block, or nil if it is damaged. It is valid until the next call.
 func (h *runHead) block(t tx, r run, i int) []byte {
@@ -106,7 +122,7 @@ func (x *Index) head(t tx, r run) *runHead {
 	if bits, whole := get(t, r.table(), keyFilter); ok && whole && len(fences)%keySize == 0 && len(bits) > 0 {
 		h.fences, h.filter = bytes.Clone(fences), bytes.Clone(bits)
 	}
-	if h.blocks() > shortRun {
+	if !x.keeps(h.blocks()) {
 		h.extents = make([]extent, h.blocks())
 	}
 	x.heads.Store(r.number, h)
