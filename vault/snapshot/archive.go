@@ -272,7 +272,8 @@ type archiving struct {
 	root   *pendingDir
 	cancel context.CancelCauseFunc // ends the run; the context is handed down
 	jobs   chan fileJob
-	window chan struct{} // nodes that wait for an earlier one
+	window chan struct{}    // nodes that wait for an earlier one
+	beside chan *pendingDir // the walk's: see writeBeside; may be nil
 }
 
 func newArchiving(sink Sink, o ArchiveOptions) *archiving {
@@ -337,7 +338,9 @@ func (r *archiving) withReaders(ctx context.Context, walk func()) {
 			return nil
 		})
 	}
+	written := r.writeBeside(ctx)
 	walk()
+	written()
 	close(r.jobs)
 	readers.Wait() // they return no error: failures go through r.fail
 }

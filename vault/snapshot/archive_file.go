@@ -63,6 +63,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 		r.finish(ctx, j, Unchanged)
 		return
 	}
+	v.parent.handOver()
 	if j.node.Linked() && !r.links.claim(ctx, &j, id, r) {
 		return // another name of it is being read, or was
 	}
@@ -145,7 +146,11 @@ func (r *archiving) finish(ctx context.Context, j fileJob, a Action) {
 	defer j.in.release()
 	r.count.Files.Add(1)
 	r.report.tell(Event{Path: j.path, Type: File, Action: a, Size: j.node.Size})
-	j.dir.fill(ctx, j.slot, j.node)
+	if a == Unchanged {
+		j.dir.fillLater(ctx, j.slot, j.node)
+	} else {
+		j.dir.fill(ctx, j.slot, j.node)
+	}
 }
 
 // read is the work of a reader: one file, and other names of it that turn out to

@@ -13,7 +13,7 @@
 // # Files
 //
 //   - Format: snapshot, node*, content, directory, dirreader, dirwriter.
-//   - Backup: archive*, sources, previous, settled, pending, partial, stream*, exclude*.
+//   - Backup: archive*, sources, previous, settled, pending*, partial, stream*, exclude*.
 //   - Restore: restore*, place, disk, copies, verify.
 //   - Reading without restoring: walk, dump, tar, measure.
 //   - File system layer: folder, stat*, mode*, mount_*, extent*, xattr_*, system_*.

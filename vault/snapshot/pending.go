@@ -28,6 +28,8 @@ type pendingDir struct {
 	filled  bool     // the walk's: it holds a file that is not empty and not left out, there or below
 	obscure bool     // the walk's: something in it could not be examined, there or below
 
+	unwritten int // the walk's: see fillLater
+
 	journaled map[string]*journaled // the walk's: by name; nil in a folder without journals
 
 	listed *listedFolder // set by the walk before it visits a name; nil if it is not to be listed again
@@ -63,6 +65,7 @@ func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
 		d.level = parent.level + 1
 		d.source, d.origin = parent.source, parent.origin
 		d.slot = parent.reserveDir(&slot{node: n, dir: d})
+		parent.handOver()
 	}
 	return d
 }
@@ -96,10 +99,14 @@ func (d *pendingDir) reserveDir(s *slot) *slot {
 // fill makes a node known. A file counts for its source at once: a checkpoint has it even while an
 // earlier one is still read.
 func (d *pendingDir) fill(ctx context.Context, s *slot, n Node) {
+	d.hold(s, &n)
+	d.settle(ctx, s, n, true)
+}
+
+func (d *pendingDir) hold(s *slot, n *Node) {
 	if n.Type == File {
 		cmp.Or(s.given, d.source).holds(n.Size)
 	}
-	d.settle(ctx, s, n, true)
 }
 
 // drop says that there is no node.
@@ -116,7 +123,9 @@ func (d *pendingDir) leave(ctx context.Context) {
 	d.mu.Lock()
 	d.left = true
 	d.mu.Unlock()
-	d.advance(ctx)
+	if !d.handOver() {
+		d.advance(ctx)
+	}
 }
 
 func (d *pendingDir) settle(ctx context.Context, s *slot, n Node, keep bool) {

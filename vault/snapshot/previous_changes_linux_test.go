@@ -63,3 +63,22 @@ func awaitNextStamp(t *testing.T) {
 		must(t, unix.ClockGettime(unix.CLOCK_REALTIME_COARSE, &coarse))
 	}
 }
+
+// More unchanged files than may wait, in one folder and before each of many nested ones, do not stop the walk.
+func TestManyUnchangedFilesAreAllWritten(t *testing.T) {
+	dir, m := t.TempDir(), newMemStore()
+	at := dir
+	for _, files := range []int{250, 250, 250, 250, 250, waiting + 100} {
+		putFile(t, at+"/0", "")
+		for i := 1; i < files; i++ {
+			must(t, os.Link(at+"/0", fmt.Sprint(at, "/", i)))
+		}
+		at += "/z"
+	}
+	first, want := archive(t, m, ArchiveOptions{}, dir)
+	m.files = 0
+	second, got := archive(t, m, ArchiveOptions{Unchanged: NewPrevious(m.source(), first, muchLater()).Unchanged}, dir)
+	if find(t, m, first, dir).Tree != find(t, m, second, dir).Tree || got != want || m.files != 0 {
+		t.Errorf("another tree, or %d files were read: %+v", m.files, got)
+	}
+}
