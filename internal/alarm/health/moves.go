@@ -48,8 +48,13 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 // leaves without the vault.
 func (f Facts) endingText() string {
 	folder := shell.Quote(f.Moves.Folder)
+	var leaving []string
+	if !f.Store.Alone {
+		leaving = []string{"a friend who leaves need not wait for it: holdfast node leave --without " + f.Vault.String()}
+	}
 	if !f.Status.Voters.Accept() {
-		return "nothing can be deleted from it without a quorum; if that is lost for good, and the new vault is safe, remove the folder " + folder
+		return strings.Join(slices.Concat([]string{"nothing can be deleted from it without a quorum"}, leaving,
+			[]string{"if the quorum is lost for good, and the new vault is safe, remove the folder " + folder}), "; ")
 	}
 	when := "--apply"
 	if f.Store.Alone && len(f.Charter.Guardians) == 0 {
@@ -60,8 +65,6 @@ func (f Facts) endingText() string {
 	if f.Status.Buckets != nil {
 		steps = append(steps, "empty its buckets, and then delete their past: holdfast bucket forget --erase "+flags)
 	}
-	if !f.Store.Alone {
-		steps = append(steps, "a friend who leaves need not wait for it: holdfast node leave --without "+f.Vault.String())
-	}
+	steps = append(steps, leaving...)
 	return strings.Join(append(steps, "keep the old kit until all is deleted, and then remove the folder "+folder), "; ")
 }
