@@ -154,7 +154,8 @@ func (k *keeping) read(args []string, chosen []action) error {
 	case k.has("name") && typed.Name(k.name) == "":
 		return exit.Usagef("--name: %w", cli.ErrEmptyValue)
 	}
-	if k.name = strings.ToLower(typed.Name(k.name)); len(args) > 0 {
+	k.name = strings.ToLower(typed.Name(k.name))
+	if len(args) > 0 {
 		k.dir = cli.Absolute(args[0])
 	}
 	name, isOwnFolder := strings.CutPrefix(filepath.Base(k.dir), kept.FolderPrefix)

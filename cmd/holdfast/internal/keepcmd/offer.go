@@ -142,7 +142,8 @@ func (k *keeping) sayOffered(s keep.Space) error {
 // move takes DIR for the new place, so only the name chooses the space.
 func (k *keeping) move(ctx context.Context) error {
 	dir := k.dir
-	if k.dir = ""; dir == "" {
+	k.dir = ""
+	if dir == "" {
 		return exit.Usagef("--move-here needs the folder: holdfast offsite keep DIR --move-here")
 	}
 	s, err := k.space()
@@ -163,7 +164,8 @@ func (k *keeping) move(ctx context.Context) error {
 	}
 	s.Dir = dir
 	k.emitSpace(k.home.HoldingOf(s))
-	if k.Say("%s is now kept in %s", s.Name, s.Folder()); beginsEmpty {
+	k.Say("%s is now kept in %s", s.Name, s.Folder())
+	if beginsEmpty {
 		k.Say("tell its owner that the copy was lost; that machine's next run sends it again, or at once: holdfast offsite run")
 	}
 	return nil

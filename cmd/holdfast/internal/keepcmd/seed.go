@@ -28,7 +28,8 @@ func (k *keeping) addSeed(ctx context.Context, s keep.Space) error {
 	var count keep.Seeding
 	stop := k.showSeeding(ctx, &count)
 	err := k.home.Seed(ctx, s, cli.Absolute(k.seed), &count)
-	if stop(); errors.Is(err, offsite.ErrNoCopy) {
+	stop()
+	if errors.Is(err, offsite.ErrNoCopy) {
 		return exit.WithHint(err, exit.Usage, "give the folder that has ledger and shards in it; the owner makes it with holdfast offsite add FOLDER")
 	}
 	if err != nil {

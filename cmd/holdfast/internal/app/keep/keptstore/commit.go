@@ -163,7 +163,8 @@ func (db database) rebuild() error {
 		}
 	}
 	return db.transact(func(t *txn) error {
-		if t.complete, t.changed = true, true; t.usage.Versions > 0 {
+		t.complete, t.changed = true, true
+		if t.usage.Versions > 0 {
 			t.usage.Rebuilt = t.clock.Now()
 		}
 		return nil
@@ -185,7 +186,8 @@ func (db database) checkHeads() error {
 			return err
 		}
 		sum := fnv.New64a()
-		if sum.Write(head[:summed]); sum.Sum64() != binary.NativeEndian.Uint64(head[summed:]) {
+		sum.Write(head[:summed])
+		if sum.Sum64() != binary.NativeEndian.Uint64(head[summed:]) {
 			return fmt.Errorf("%w: page %d fails its checksum", mapped.ErrDamaged, page)
 		}
 	}

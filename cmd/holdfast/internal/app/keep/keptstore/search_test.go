@@ -84,7 +84,8 @@ func (w *world) put() {
 	p := promise{strconv.Itoa(w.rand.Int()), w.until()}
 	up := upload(w.name(), p.content, p.until)
 	isCut := w.rand.IntN(8) == 0
-	if up.Offer = offerOf(searchOffer); isCut {
+	up.Offer = offerOf(searchOffer)
+	if isCut {
 		up.Size++
 	}
 	v, err := w.store.Put(up)
@@ -119,7 +120,8 @@ func (w *world) delete() {
 	if !w.clock.truth.After(p.until) {
 		w.t.Fatalf("deleted %+v at %v, before %v", v, w.clock.truth, p.until)
 	}
-	if delete(w.model, v); !p.until.IsZero() {
+	delete(w.model, v)
+	if !p.until.IsZero() {
 		w.deletedAfterLock++
 	}
 }

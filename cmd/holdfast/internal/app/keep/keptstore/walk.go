@@ -123,7 +123,8 @@ func firstNames(dir *os.Root, from string) (first []string, _ error) {
 			return name < from || len(first) == namesAtOnce && name > first[namesAtOnce-1]
 		})...)
 		slices.Sort(first)
-		if first = first[:min(len(first), namesAtOnce)]; errors.Is(err, io.EOF) {
+		first = first[:min(len(first), namesAtOnce)]
+		if errors.Is(err, io.EOF) {
 			return first, nil
 		}
 		if err != nil {
@@ -154,7 +155,8 @@ func (w *walker) entry(dir *os.Root, file string) error {
 
 func (w *walker) flush() error {
 	batch := w.batch
-	if w.batch = nil; !w.yield(batch, nil) {
+	w.batch = nil
+	if !w.yield(batch, nil) {
 		return fs.SkipAll
 	}
 	return nil
