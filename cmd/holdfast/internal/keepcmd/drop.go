@@ -46,6 +46,13 @@ func (k *keeping) drop(ctx context.Context, s keep.Space) error {
 	if len(d.Days) == 0 || k.dry {
 		return nil
 	}
+	if d.Missing > 0 {
+		k.yes = false
+		if !k.CanAsk() {
+			return exit.WithHint(errors.New("nothing was deleted: what came later may mend the older backups"), exit.Usage,
+				"once the owner needs nothing more from this copy, run the command on a terminal, and answer yes")
+		}
+	}
 	if err := k.confirm(ctx, "has the owner recovered, and named this time? Delete for good?"); err != nil {
 		return err
 	}

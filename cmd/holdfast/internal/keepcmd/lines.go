@@ -58,7 +58,7 @@ func (k *keeping) sayUse(s keep.Space, kind invitation.Kind) {
 		if s.IsPaired() {
 			k.Say("the machine that used the last line has lost its access")
 		}
-		k.Say("send this line privately; it works once, within %s", prose.FormatSpan(keeprpc.LineLife))
+		k.Say("send this line privately; it works once, within %s", prose.Plural(int(keeprpc.LineLife.Hours()/24), "day"))
 		k.Say("your friend then runs: holdfast offsite add LINE")
 		k.Say("that machine must not be able to log in here or write to this disk, or a thief there could destroy the copy")
 		k.adviseRoute()

@@ -88,6 +88,11 @@ func (k *keeping) install(ctx context.Context) error {
 		return err
 	}
 	f := unattended.Flags{User: own.User, Scheduler: timer.UsualForService(ctx, own.User)}
+	if f.Scheduler == timer.Cron && len(unattended.SchedulersWith(ctx, own)) == 0 { // without cron, its script runs all the same
+		if err := f.Scheduler.StopService(ctx, own); err != nil {
+			return err
+		}
+	}
 	lasting, err := f.InstallService(ctx, k.App, planned, unattended.Steps{
 		Stop:     func(ctx context.Context, from timer.Scheduler) error { return k.halt(ctx, from.StopService(ctx, own)) },
 		Rehearse: func(context.Context) error { return nil }, // with it, a service that runs is started again

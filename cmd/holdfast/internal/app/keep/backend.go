@@ -83,7 +83,9 @@ func (s served) State() (keeprpc.State, error) {
 
 func (s served) Put(_ context.Context, name string, size int64, content io.Reader, lockUntil time.Time) (keeprpc.Version, error) {
 	v, err := s.store.Put(keptstore.Upload{Name: name, Size: size, Content: content, LockUntil: lockUntil, Offer: s.home.offerOf(s.space.ID)})
-	s.owners.noteArrival(name)
+	if err == nil {
+		s.owners.noteArrival(name)
+	}
 	err = refusalOf(err)
 	s.noteRoom(err)
 	return versionOf(v), err

@@ -29,7 +29,7 @@ type Drop struct {
 
 	Stays   int       // snapshots that had arrived by After
 	Newest  time.Time // the arrival of the last of them
-	Missing int       // objects that they lack
+	Missing int       // objects that they lack, or that were found damaged
 }
 
 // DropDay is what has arrived on one day, in this machine's time zone.
@@ -63,7 +63,7 @@ func (h Home) PlanDrop(ctx context.Context, s Space, after time.Time) (Drop, err
 		return d, err
 	}
 	for _, r := range reports {
-		d.Stays, d.Missing, d.Newest = d.Stays+r.Snapshots, d.Missing+r.Missing, later(d.Newest, r.Newest)
+		d.Stays, d.Missing, d.Newest = d.Stays+r.Snapshots, d.Missing+r.Missing+r.Damaged, later(d.Newest, r.Newest)
 	}
 	if d.Stays == 0 {
 		return d, ErrNothingStays

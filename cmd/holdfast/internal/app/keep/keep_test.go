@@ -167,3 +167,26 @@ func TestANewInstallationTakesOverTheCopyWithItsLocks(t *testing.T) {
 		t.Errorf("the deletion: %v", err)
 	}
 }
+
+func TestJunkChartersAdmitNoKeyAndAreReadOnce(t *testing.T) {
+	m := newMachine(t)
+	b := m.boot()
+	name := layout.Object{Kind: layout.Charter, Number: 1}.Name(ident.NewCID(ident.DagCBOR, [32]byte{1}))
+	_, err := m.open(b).Put(t.Context(), name, 4, strings.NewReader("junk"), time.Time{})
+	m.must(err)
+	if isOwner, err := m.open(b).IsOwner(ident.PublicKey{}); isOwner || err != nil {
+		t.Fatalf("the zero key: %v, %v", isOwner, err)
+	}
+	o, key := &b.folderOf(m.space).owners, ident.PublicKey{7}
+	for v := range o.judged {
+		o.judged[v] = key // a second reading would undo this
+	}
+	o.noteArrival(name)
+	if isOwner, err := m.open(b).IsOwner(key); !isOwner || err != nil {
+		t.Errorf("the file was read again: %v", err)
+	}
+	m.must(m.open(b).Delete(t.Context(), name, "1"))
+	if isOwner, err := m.open(b).IsOwner(key); isOwner || err != nil {
+		t.Errorf("after the charter has gone: %v, %v", isOwner, err)
+	}
+}

@@ -1,9 +1,13 @@
 package keep
 
 import (
+	"errors"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
@@ -15,62 +19,92 @@ import (
 	"holdfast/ledger"
 )
 
-// A stranger can make the service read the charters again only so often. A key that was found is believed for longer.
-const (
-	searchEvery = 2 * time.Second
-	believeFor  = time.Minute
-)
+// searchEvery is how often a stranger can make the service look for new charters.
+const searchEvery = 2 * time.Second
 
-// owners are the keys that own the first charters in a space.
+// owners are the keys that own the first charters in a space. A thief can store gigabytes of false ones, so each file is
+// read only once, and a key that was found waits for no search.
 type owners struct {
-	mu   sync.Mutex
-	keys map[ident.PublicKey]bool
-	read time.Time // by the system's clock, for its monotonic reading
+	found   sync.Map    // the charter's remote.Version, by ident.PublicKey
+	arrived atomic.Bool // a charter, since the last search
+
+	mu       sync.Mutex
+	judged   map[remote.Version]ident.PublicKey // zero for junk
+	searched time.Time                          // by the system's clock, for its monotonic reading
 }
 
 func (o *owners) have(store *keptstore.Store, key ident.PublicKey) (bool, error) {
+	if charter, isFound := o.found.Load(key); isFound {
+		content, err := store.Read(charter.(remote.Version), 0, 0)
+		if err == nil {
+			return true, content.Close()
+		}
+		if errors.Is(err, keptstore.ErrAbsent) {
+			return false, err
+		}
+		o.found.Delete(key)
+		o.arrived.Store(true) // its spare may be left
+	}
+	return o.search(store, key)
+}
+
+func (o *owners) search(store *keptstore.Store, key ident.PublicKey) (bool, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if age := time.Since(o.read); age < searchEvery || o.keys[key] && age < believeFor {
-		return o.keys[key], nil
+	if !o.arrived.Swap(false) && time.Since(o.searched) < searchEvery {
+		_, isFound := o.found.Load(key)
+		return isFound, nil
 	}
 	charters, err := store.FirstCharters()
 	if err != nil {
 		return false, err
 	}
-	o.keys = map[ident.PublicKey]bool{}
+	if o.judged == nil {
+		o.judged = map[remote.Version]ident.PublicKey{}
+	}
+	maps.DeleteFunc(o.judged, func(v remote.Version, _ ident.PublicKey) bool { return !slices.Contains(charters, v) })
 	for _, v := range charters {
-		if owner, ok := ownerOf(store, v); ok {
-			o.keys[owner] = true
+		owner, isJudged := o.judged[v]
+		if !isJudged {
+			if owner, err = ownerOf(store, v); err != nil {
+				continue // its spare may be readable
+			}
+		}
+		o.judged[v] = owner
+		if owner == (ident.PublicKey{}) {
+			continue
+		}
+		o.found.Store(owner, v)
+		if owner == key {
+			o.searched = time.Time{} // the rest is still to be read
+			return true, nil
 		}
 	}
-	o.read = time.Now()
-	return o.keys[key], nil
+	o.searched = time.Now()
+	return false, nil
 }
 
 func (o *owners) noteArrival(name string) {
 	if strings.HasSuffix(name, "/charter/1") {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		o.read = time.Time{}
+		o.arrived.Store(true)
 	}
 }
 
-// ownerOf accepts only the charter whose hash is the vault in its name.
-func ownerOf(store *keptstore.Store, v remote.Version) (owner ident.PublicKey, ok bool) {
+// ownerOf returns the zero key unless a file has the charter whose hash is the vault in its name.
+func ownerOf(store *keptstore.Store, v remote.Version) (none ident.PublicKey, _ error) {
 	content, err := store.Read(v, 0, verify.Limit(layout.Charter))
 	if err != nil {
-		return owner, false
+		return none, err
 	}
 	defer content.Close()
 	p, err := io.ReadAll(content)
 	var signed ident.Signed
 	if err != nil || wire.Decode(p, &signed) != nil {
-		return owner, false
+		return none, err
 	}
-	chain, err := ledger.NewChain(signed)
-	if vault, _, _ := layout.Parse(v.Name); err != nil || chain.ID() != vault {
-		return owner, false
+	chain, invalid := ledger.NewChain(signed)
+	if vault, _, _ := layout.Parse(v.Name); invalid != nil || chain.ID() != vault {
+		return none, nil
 	}
-	return chain.First().Owner, true
+	return chain.First().Owner, nil
 }

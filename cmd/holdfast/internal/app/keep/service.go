@@ -22,6 +22,8 @@ const (
 	clockEvery    = 30 * time.Second
 	// roundEvery lets a disk go to sleep in between.
 	roundEvery = time.Hour
+	// checkGCPercent is low because a check holds the whole listing, which is most of the service's memory.
+	checkGCPercent = 25
 )
 
 // ErrUnused says that no space was ever offered in a home.
@@ -185,6 +187,7 @@ func (r *run) tend(ctx context.Context, s Space) error {
 		return err
 	}
 	defer debug.FreeOSMemory()
+	defer debug.SetGCPercent(debug.SetGCPercent(checkGCPercent))
 	return r.Home.check(ctx, s, store)
 }
 

@@ -147,7 +147,7 @@ func (db database) place(arrivals map[string]string) error {
 
 // rebuild can be interrupted: the next commit goes on with it.
 func (db database) rebuild() error {
-	for batch, err := range walk(db.root, "", "") {
+	for batch, err := range walkAll(db.root) {
 		if err == nil {
 			err = db.transact(func(t *txn) error {
 				for _, f := range batch {

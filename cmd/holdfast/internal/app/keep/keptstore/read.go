@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"strings"
 
 	"holdfast/internal/vault/offsite/remote"
 )
@@ -72,7 +73,7 @@ func (s *Store) ListAfter(ctx context.Context, folder, cursor string) iter.Seq2[
 			return
 		}
 		defer root.Close()
-		for batch, err := range walk(root, folder, cursor) {
+		for batch, err := range walk(root, folder, cursor, s.namesIn) {
 			if err = errors.Join(err, ctx.Err()); err != nil {
 				yield(remote.Version{}, err)
 				return
@@ -105,4 +106,31 @@ func (s *Store) describe(batch []found) []remote.Version {
 		return nil
 	})
 	return all
+}
+
+// namesIn is an index. It lacks the files that were added by hand since the last Recount.
+func (s *Store) namesIn(dir, from string) (names []string, err error) {
+	const behindSlash = "0"
+	err = s.update(func(t *txn) error {
+		names = nil
+		c := t.rows.Cursor()
+		for key, value := c.Seek([]byte(dir + "/" + from)); key != nil && len(names) < namesAtOnce; {
+			if _, err := decode[row](key, value); err != nil {
+				return t.noteDamage(err)
+			}
+			rest, isBelow := strings.CutPrefix(string(key), dir+"/")
+			name, _, isFolder := strings.Cut(rest, "/")
+			if !isBelow {
+				break
+			}
+			if name >= from {
+				names = append(names, name)
+			}
+			if key, value = c.Next(); isFolder && strings.HasPrefix(string(key), dir+"/"+name+"/") {
+				key, value = c.Seek([]byte(dir + "/" + name + behindSlash))
+			}
+		}
+		return nil
+	})
+	return names, err
 }

@@ -172,6 +172,7 @@ func TestAListingGoesOnAfterAnyCursor(t *testing.T) {
 		}
 		return all
 	}
+	must(t, s.Recount(t.Context()))
 	all := after("")
 	if !slices.Equal(slices.Sorted(slices.Values(all)), slices.Sorted(slices.Values(files))) {
 		t.Fatalf("%d of %d are listed", len(all), len(files))
@@ -180,6 +181,15 @@ func TestAListingGoesOnAfterAnyCursor(t *testing.T) {
 		if rest := after(all[i]); !slices.Equal(rest, all[i+1:]) {
 			t.Errorf("after %s come %d, and not %d", all[i], len(rest), len(all[i+1:]))
 		}
+	}
+	plant(t, s, ledgerName(1, 99_999))
+	if len(after("")) != len(all) {
+		t.Error("a page has read the whole of a large folder")
+	}
+	must(t, os.Remove(filepath.Join(s.dir, databaseName)))
+	must(t, os.Mkdir(filepath.Join(s.dir, databaseName), 0o700))
+	if rest := after(all[700]); len(rest) != len(all[701:])+1 {
+		t.Errorf("without a database, %d of %d follow", len(rest), len(all[701:])+1)
 	}
 }
 

@@ -75,7 +75,7 @@ func (s *Store) each(ctx context.Context, do func(t *txn, file string, r row) er
 		return err
 	}
 	defer root.Close()
-	for batch, err := range walk(root, "", "") {
+	for batch, err := range walkAll(root) {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}

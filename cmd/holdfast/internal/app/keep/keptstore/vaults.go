@@ -30,7 +30,7 @@ func (t *txn) admitVault(file string) error {
 	return unlessAbsent(err)
 }
 
-// FirstCharters returns the name and ID of each version that claims to be a vault's first charter, or its spare.
+// FirstCharters returns each version that claims to be a vault's first charter or its spare, as its file shows it. Low numbers come first.
 func (s *Store) FirstCharters() (all []remote.Version, _ error) {
 	root, err := s.open()
 	if err != nil {
@@ -42,8 +42,8 @@ func (s *Store) FirstCharters() (all []remote.Version, _ error) {
 			vaults, _ := fs.ReadDir(root.FS(), path.Clean(kept.PathOf(folder, number))) // most are absent, and each has a spare
 			for _, vault := range vaults {
 				name := folder + vault.Name() + "/charter/1"
-				if _, err := root.Lstat(kept.PathOf(name, number)); err == nil && isName(name) {
-					all = append(all, remote.Version{Name: name, ID: strconv.Itoa(number)})
+				if info, err := root.Lstat(kept.PathOf(name, number)); err == nil && isName(name) {
+					all = append(all, remote.Version{Name: name, ID: strconv.Itoa(number), Size: info.Size(), Uploaded: info.ModTime()})
 				}
 			}
 		}

@@ -18,7 +18,7 @@ import (
 const (
 	// batchSize is how many files are in one transaction.
 	batchSize = 500
-	// namesAtOnce bounds the memory for one folder. A larger one is read several times.
+	// namesAtOnce bounds the memory for one folder. The names of a larger one come from the database, if their order counts.
 	namesAtOnce = 4096
 )
 
@@ -32,11 +32,17 @@ type found struct {
 // topFolders hold all names. They are sorted.
 func topFolders() []string { return []string{layout.Ledgers, layout.Probes, "shards/", "spare/"} }
 
+// index returns at most namesAtOnce names of a folder, in order, from one on, without reading the folder.
+type index func(dir, from string) ([]string, error)
+
+// walkAll is walk for all files, in no defined order.
+func walkAll(root *os.Root) iter.Seq2[[]found, error] { return walk(root, "", "", nil) }
+
 // walk yields the files of the versions below a folder of names, in batches, and passes over all other files. They come by
 // the number of the version, and then by the parts of the name. If after is a file, the walk begins behind it.
-func walk(root *os.Root, folder, after string) iter.Seq2[[]found, error] {
+func walk(root *os.Root, folder, after string, known index) iter.Seq2[[]found, error] {
 	return func(yield func([]found, error) bool) {
-		w := walker{root: root, yield: yield}
+		w := walker{root: root, yield: yield, known: known}
 		err := w.volumes(foldersFor(folder), after)
 		if err == nil && len(w.batch) > 0 {
 			err = w.flush()
@@ -64,6 +70,7 @@ type walker struct {
 	root  *os.Root
 	yield func([]found, error) bool
 	after []string // the parts of the path behind which the walk begins
+	known index    // nil if the order does not count
 	batch []found
 }
 
@@ -93,21 +100,53 @@ func (w *walker) folder(dir string) error {
 		return unlessAbsent(err)
 	}
 	defer opened.Close()
+	d, err := opened.Open(".")
+	if err != nil {
+		return unlessAbsent(err)
+	}
+	defer d.Close()
+	for isFirst := true; ; isFirst = false {
+		names, err := d.Readdirnames(namesAtOnce)
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return unlessAbsent(err)
+		case isFirst && len(names) == namesAtOnce && w.known != nil:
+			return w.largeFolder(opened, dir, from)
+		}
+		slices.Sort(names)
+		if err := w.entries(opened, dir, slices.DeleteFunc(names, func(name string) bool { return name < from })); err != nil {
+			return err
+		}
+	}
+}
+
+// largeFolder reads the folder only if the database cannot be used. Each page of a listing would have to read all of it,
+// so a thief who floods one folder could hold up a recovery for hours.
+func (w *walker) largeFolder(opened *os.Root, dir, from string) error {
 	for {
-		names, err := firstNames(opened, from)
+		names, err := w.known(dir, from)
+		if err != nil {
+			names, err = firstNames(opened, from)
+		}
 		if err != nil {
 			return unlessAbsent(err)
 		}
-		for _, name := range names {
-			if err := w.entry(opened, dir+"/"+name); err != nil {
-				return err
-			}
-		}
-		if len(names) < namesAtOnce {
-			return nil
+		if err := w.entries(opened, dir, names); err != nil || len(names) < namesAtOnce {
+			return err
 		}
 		from = names[len(names)-1] + "\x00"
 	}
+}
+
+func (w *walker) entries(opened *os.Root, dir string, names []string) error {
+	for _, name := range names {
+		if err := w.entry(opened, dir+"/"+name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // firstNames returns at most namesAtOnce names of a folder, in order, from one on.
