@@ -86,7 +86,7 @@ func (h Home) Load() (Settings, error) {
 
 func (s Settings) check() error {
 	if s.V != settingsVersion {
-		return fmt.Errorf("it has version %d, and this holdfast knows only %d", s.V, settingsVersion)
+		return fmt.Errorf("it has version %d, and this program knows only %d", s.V, settingsVersion)
 	}
 	if seed, err := hex.DecodeString(s.Seed); err != nil || len(seed) != ident.SeedSize {
 		return errors.New("its key is damaged")

@@ -20,7 +20,7 @@ import (
 // so nothing is ever written in the place of a disk that is not mounted.
 
 const (
-	markerLabel = "holdfast kept copy "
+	markerLabel = "a copy kept in space "
 	markerHelp  = "\n\nThis folder holds a friend's encrypted backups. Reading them takes that friend's recovery kit:\n\n" +
 		"    holdfast recover --phrase-file KIT --offsite THIS-FOLDER\n"
 	maxMarker = 4 << 10
