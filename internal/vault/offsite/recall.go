@@ -13,7 +13,7 @@ import (
 
 // Recollection is what this machine remembers of the segments in a copy.
 type Recollection struct {
-	Away bool // the copy is on a disk that is not connected now, or the last run found the friend's machine off
+	Away bool // the copy is on a disk that is not connected now
 
 	record destination.Record
 	inv    *inventory // nil if the copy is gone
@@ -22,7 +22,6 @@ type Recollection struct {
 // Recall reads a copy's inventory, and looks for its disk. It asks no provider.
 func Recall(c Config, r destination.Record) Recollection {
 	isGone, found := r.IsGone() || r.HasEnded(c.now()), Recollection{record: r}
-	found.Away = r.Address.IsFriend() && r.Failure.Cause == destination.Away
 	if r.Address.IsFolder() {
 		disk, err := findDisk(c, r, 0)
 		if err == nil {

@@ -54,6 +54,11 @@ func (f *offsiteFlags) check(churns bool) error {
 	if err != nil {
 		return exit.Usagef("--%s: %w", offsiteFlag, err)
 	}
+	if address.IsFriend() && f.keyFile != "" && f.keyFile != "-" {
+		if line, err = fromcopy.LineFor(address, f.keyFile, nil); err != nil {
+			return exit.Usagef("--%s: %w", offsiteKeyFlag, err)
+		}
+	}
 	f.line = cmp.Or(line.Text, f.line)
 	if f.address = address.String(); f.keyFile != "-" {
 		f.keyFile = cli.Absolute(f.keyFile)
