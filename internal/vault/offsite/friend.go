@@ -127,7 +127,7 @@ func updateFriend(ctx context.Context, c Config, r *Result, conn remote.Conn, o 
 	case IsFull(err):
 		now, _ := remote.StateOf(ctx, conn) // without it, the numbers are those of the run's start
 		space = cmp.Or(now, space)
-		return fmt.Errorf("%w; %s of %s are used, and this vault's copy takes %s",
+		return fmt.Errorf("%w, so the next object does not fit; %s of %s are used, and this vault's copy takes %s",
 			err, prose.FormatSize(space.Used), prose.FormatSize(space.Offer), prose.FormatSize(r.Bytes))
 	}
 	return err
