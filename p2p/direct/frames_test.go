@@ -91,3 +91,17 @@ func FuzzFrames(f *testing.F) {
 		}
 	})
 }
+
+func TestWindowsShareTheirGrowth(t *testing.T) {
+	open := newGrowth()
+	first, _ := open()
+	second, _ := open()
+	if err := errors.Join(first.ReserveMemory(firstWindow, 0), first.ReserveMemory(maxGrowth, 0), second.ReserveMemory(firstWindow, 0)); err != nil {
+		t.Fatal(err)
+	}
+	refused := second.ReserveMemory(1, 0)
+	first.Done()
+	if err := second.ReserveMemory(maxGrowth, 0); refused == nil || err != nil {
+		t.Errorf("beside the first: %v; after it: %v", refused, err)
+	}
+}

@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	// A window is what a stream may send ahead, and so what its reader may have to hold. The server's is yamux's least.
-	// The client's grows on a long line.
-	serverWindow = 256 << 10
-	clientWindow = 1 << 20
+	// A window is what a stream may send ahead, and so what its reader may have to hold. It begins at yamux's least,
+	// and grows on a long line.
+	firstWindow = 256 << 10
+	maxWindow   = 2 << 20
+	maxGrowth   = 4 << 20 // of all windows of a session
 
 	// frameSize fills one record of TLS. A session queues 64 frames, which a slow line must send within patience.
 	frameSize = 16 << 10
@@ -38,13 +39,13 @@ func (c *Channel) Multiplex(streams int) (*Session, error) {
 	config.LogOutput, config.ReadBufSize = io.Discard, 0 // TLS has a buffer
 	config.MaxMessageSize, config.ConnectionWriteTimeout = frameSize, patience
 	config.AcceptBacklog, config.MaxIncomingStreams = streams, uint32(streams)
-	config.InitialStreamWindowSize, config.MaxStreamWindowSize = serverWindow, serverWindow
+	config.InitialStreamWindowSize, config.MaxStreamWindowSize = firstWindow, maxWindow
 	start := yamux.Server
 	if c.isClient {
-		start, config.MaxIncomingStreams, config.MaxStreamWindowSize = yamux.Client, 0, clientWindow
+		start, config.MaxIncomingStreams = yamux.Client, 0
 	}
 	guard := &frameGuard{Conn: c}
-	mux, err := start(guard, config, nil)
+	mux, err := start(guard, config, newGrowth())
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ type Client struct {
 	config   ClientConfig
 	identity *direct.Identity
 	slots    chan struct{} // one for each request
+	large    chan struct{} // one for each large upload
 
 	close   context.CancelFunc
 	start   func(work func(ctx context.Context)) // in the background, until Close
@@ -76,7 +77,7 @@ func NewClient(config ClientConfig) (*Client, error) {
 		config.Dial = reach.Dial
 	}
 	open, cancel := context.WithCancel(context.Background())
-	c := &Client{config: config, identity: identity, slots: make(chan struct{}, maxRequests), close: cancel}
+	c := &Client{config: config, identity: identity, slots: make(chan struct{}, maxRequests), large: make(chan struct{}, maxLarge), close: cancel}
 	c.start = func(work func(context.Context)) { c.running.Go(func() { work(open) }) }
 	return c, nil
 }

@@ -19,7 +19,14 @@ const (
 	maxTime    = 1 << 37   // seconds; about the year 6300
 )
 
-// The server's limits. A stream holds at most 256 KiB, and a connection 1 MiB more.
+// Large uploads that share a line all end together. The line would then idle while the next ones are prepared, and a
+// crash would lose them all. So a client sends a few at a time, in their order.
+const (
+	largeUpload = 1 << 20 // bytes
+	maxLarge    = 2
+)
+
+// The server's limits. A connection holds at most 256 KiB for each stream, and 5 MiB more.
 const (
 	maxRequests    = 32 // at once on a connection
 	maxPages       = 2  // of them that are listings

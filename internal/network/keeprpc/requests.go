@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -16,6 +17,11 @@ func (c *Client) State(ctx context.Context) (State, Right, error) {
 
 // Put stores size bytes as a new version. A refusal ends the upload at once. Content must not fail unless ctx has ended.
 func (c *Client) Put(ctx context.Context, name string, size int64, content io.Reader, lockUntil time.Time) (Version, error) {
+	endTurn, err := c.takeTurn(ctx, size)
+	if err != nil {
+		return Version{}, err
+	}
+	defer endTurn()
 	q, err := c.begin(ctx, request{Op: opPut, Name: name, Size: size, Until: seconds(lockUntil)})
 	if err != nil {
 		return Version{}, err
@@ -23,6 +29,7 @@ func (c *Client) Put(ctx context.Context, name string, size int64, content io.Re
 	sent := make(chan int64, 1)
 	go func() {
 		n, _ := io.CopyN(q.stream, content, size) // the answer, or its absence, says what went wrong
+		endTurn()                                 // the line need not wait for the friend's disk
 		sent <- n
 	}()
 	a, err := q.answer(maxMessage)
@@ -38,6 +45,19 @@ func (c *Client) Put(ctx context.Context, name string, size int64, content io.Re
 		return Version{}, fmt.Errorf("%w: it confirms another upload", ErrAnswer)
 	}
 	return v, nil
+}
+
+// takeTurn waits until an upload may be sent. Its end may be called more than once.
+func (c *Client) takeTurn(ctx context.Context, size int64) (end func(), _ error) {
+	if size <= largeUpload {
+		return func() {}, nil
+	}
+	select {
+	case c.large <- struct{}{}:
+		return sync.OnceFunc(func() { <-c.large }), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // Get reads at most length bytes of a version, from an offset on. The caller closes the reader.

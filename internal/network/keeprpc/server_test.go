@@ -280,12 +280,38 @@ func TestUploadsCanBeInterruptedOnADeadLine(t *testing.T) {
 		dead.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		start, content := time.Now(), make([]byte, 1<<20)
+		start, content := time.Now(), make([]byte, 200<<10)
 		fan.Each(make([]int, 40), fan.All, func(int) {
-			_, err := c.Put(ctx, "a", 1<<20, bytes.NewReader(content), time.Time{})
+			_, err := c.Put(ctx, "a", 200<<10, bytes.NewReader(content), time.Time{})
 			if !errors.Is(err, context.DeadlineExceeded) || time.Since(start) > 5*time.Second {
 				t.Errorf("after %v: %v", time.Since(start), err)
 			}
 		})
+	})
+}
+
+func TestLargeUploadsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		space, c := paired(t, keeptest.Start(t))
+		var begun atomic.Int64
+		var uploads sync.WaitGroup
+		proceed := make(chan struct{})
+		held := readerFunc(func([]byte) (int, error) {
+			begun.Add(1)
+			<-proceed
+			return 0, io.EOF
+		})
+		for range 10 {
+			uploads.Go(func() {
+				c.Put(t.Context(), "a", 2<<20, io.MultiReader(held, bytes.NewReader(make([]byte, 2<<20))), time.Time{})
+			})
+		}
+		synctest.Wait()
+		atOnce := begun.Load()
+		_, err := put(t, c, "small", "x")
+		close(proceed)
+		if uploads.Wait(); err != nil || atOnce != 2 || space.Len() != 11 {
+			t.Errorf("%d at once, %d in all; the small one: %v", atOnce, space.Len(), err)
+		}
 	})
 }

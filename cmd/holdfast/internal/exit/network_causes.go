@@ -20,7 +20,7 @@ const (
 // networkCauses are the refusals of a closed network. They go before the general causes that they come wrapped in.
 func networkCauses() []cause {
 	return []cause{
-		{invitation.ErrNone, Usage, "give the line that an operator has sent you, or a file that holds it: holdfast network join CODE"},
+		{invitation.ErrNone, Usage, "give the line that was sent to you, or a file that holds it"},
 		{invitation.ErrMistyped, Usage, "if the line was wrapped, put all of it in quotes, or save the message as a file and name that file"},
 		{invitation.ErrSeveral, Usage, "copy only the line that is meant for you"},
 		{invitation.ErrVersion, Config, "install the version of holdfast that the inviter runs, and use the same line"},
