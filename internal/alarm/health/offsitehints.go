@@ -30,7 +30,7 @@ func HarmHint(r destination.Record) string {
 // FullHint is the next step for a copy that has no room.
 func FullHint(at remote.Address) string {
 	if at.IsFriend() {
-		return hintFriendFull
+		return hintFriendFull(at)
 	}
 	return "make room there, or add a larger disk; to see what the copy can give up: " +
 		hintCopyNow + " " + shell.Quote(at.String()) + " --free-now --phrase-file KIT"

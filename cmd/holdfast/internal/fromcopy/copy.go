@@ -30,7 +30,9 @@ type Copy struct {
 
 	app  *cli.App
 	conn remote.Conn
-	line offsite.Line // in the place of a friend's address
+
+	hasShownUploads bool
+	line            offsite.Line // in the place of a friend's address
 }
 
 // Open says what the copy has, and downloads its ledger. The copy is read under the context that it returns.
@@ -87,6 +89,7 @@ func (c *Copy) open(ctx context.Context, cfg download.Config) (reading context.C
 	cfg.Listed = func(listed *download.Copy, ledger download.Cost) error {
 		c.Copy = listed
 		c.printListed()
+		c.offerAsOf(ledger)
 		if err := c.Announce("the ledger", ledger, 0); err != nil {
 			return err
 		}

@@ -107,9 +107,23 @@ func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 // Data is the last part of a download.
 const Data = "the data"
 
-// PrintUploads shows when the copy has received what.
+// offerAsOf shows the uploads before a large ledger is downloaded. An intruder's junk could otherwise keep them
+// from view for hours, and with them the time that leaves it out.
+func (c *Copy) offerAsOf(ledger download.Cost) {
+	const large = 64 << 20
+	if ledger.Bytes > large && c.AsOf.IsZero() {
+		c.PrintUploads()
+		c.app.Warn("the ledger takes %s; after a break-in much of that may be junk, which --as-of TIME leaves out", prose.FormatSize(ledger.Bytes))
+	}
+}
+
+// PrintUploads shows when the copy has received what, unless it has done so.
 func (c *Copy) PrintUploads() {
+	if c.hasShownUploads {
+		return
+	}
 	a := c.app
+	c.hasShownUploads = true
 	if !a.JSON {
 		a.Printf("uploads, by the %s; --as-of takes such a time:\n", clockOf(c.Address))
 	}

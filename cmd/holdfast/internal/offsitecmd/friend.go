@@ -168,7 +168,7 @@ func (a *adding) describeFriend(ctx context.Context, c offsite.Config, space rem
 func (a *adding) tellCalls(at remote.Address) {
 	if calls, isCalled := at.Calls(); isCalled {
 		a.paragraph(fmt.Sprintf("His machine calls this one, on TCP port %d. So a recovery needs a machine at this address with that port open, "+
-			"or his disk carried over. If this address changes, run this command again, and send him the new line.", calls.Listen.Port()))
+			"or his disk carried over. If this address can change, run this command again with --host-name NAME.", calls.Listen.Port()))
 	}
 }
 
@@ -186,7 +186,7 @@ func explainFriend(err error, at remote.Address) error {
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
 	case offsite.IsAway(err):
-		return exit.WithHint(err, exit.Network, health.HintFriendAway)
+		return exit.WithHint(err, exit.Network, health.HintFriendAway(at))
 	case offsite.IsFull(err):
 		return exit.WithHint(err, exit.Full, health.FullHint(at))
 	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):

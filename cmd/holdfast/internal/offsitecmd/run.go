@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -117,8 +118,12 @@ func (r *running) commitFirst(ctx context.Context) {
 	}
 }
 
-// each goes on after a copy has failed, and returns the first failure.
+// each goes on after a copy has failed, and returns the first failure. Where time is limited, the copy that has waited
+// longest goes first, so a slow one cannot keep the others from their runs.
 func (r *running) each(ctx context.Context, records []destination.Record, failed error) error {
+	if _, isLimited := ctx.Deadline(); isLimited {
+		slices.SortStableFunc(records, func(a, b destination.Record) int { return a.Attempt.Compare(b.Attempt) })
+	}
 	for _, record := range records {
 		err := r.one(ctx, record)
 		if ctx.Err() != nil {
