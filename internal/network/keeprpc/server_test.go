@@ -173,16 +173,20 @@ func TestConnectionsAreShared(t *testing.T) {
 		want(t, "put", err, nil)
 		r, err := writer.Get(t.Context(), v.Name, v.ID, 0, v.Size)
 		want(t, "get", err, nil)
+		recovery, err := clientOf(t, f, space.ID, space.InviteReader().ReadKey(), Secret{}).Get(t.Context(), v.Name, v.ID, 0, v.Size)
+		want(t, "get", err, nil)
 		for range 20 {
 			time.Sleep(time.Second)
 			want(t, "a reader", state(t, clientOf(t, f, space.ID, kit, Secret{})), nil)
 		}
-		for range 6 {
+		for range 5 {
 			_, c := paired(t, f)
 			want(t, "another space", state(t, c), nil)
 		}
 		_, err = io.Copy(io.Discard, r)
 		want(t, "the writer's connection", err, nil)
+		_, err = io.Copy(io.Discard, recovery)
+		want(t, "the reading line's connection", err, nil)
 		_, ninth := paired(t, f)
 		want(t, "one too many", state(t, ninth), ErrBusy)
 		time.Sleep(time.Minute)

@@ -29,10 +29,15 @@ func (v *visit) greet() (answer, error) {
 			return answer{}, err
 		}
 	}
-	_, v.right, err = v.open(MayRead)
+	space, right, err := v.open(MayRead)
 	if err != nil {
 		return answer{}, err
 	}
+	rights, err := space.Rights()
+	if err != nil {
+		return answer{}, err
+	}
+	v.right, v.hasReadingLine = right, rights.Reader == Holder(v.channel.Peer)
 	return answer{Right: v.right, Clock: seconds(v.server.config.Now())}, v.server.visits.add(v)
 }
 

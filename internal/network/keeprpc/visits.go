@@ -9,10 +9,12 @@ import (
 // This file holds the rule of how the spaces share the server's connections. After a crash or a new address, a client's
 // old connections look open for minutes, so a new one must be able to replace them.
 
-// share is the writer of a space, or its readers. They count apart, so that a stolen kit cannot push the new writer out.
+// share is the writer of a space, its reading line, or its owner keys. They count apart, so that a stolen kit cannot
+// push out the new writer, or a recovery with a new reading line.
 type share struct {
-	space SpaceID
-	right Right
+	space          SpaceID
+	right          Right
+	hasReadingLine bool
 }
 
 type visits struct {
