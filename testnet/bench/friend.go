@@ -3,7 +3,9 @@ package bench
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"net"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -115,7 +117,11 @@ func (r *friendRound) recover(ctx context.Context, f file) error {
 	if err := r.transfer(ctx, op, f, "recover", "--phrase-file", kit, "--offsite", reading.Line, "--target", target); err != nil {
 		return err
 	}
-	if _, err := testnet.Compare(ctx, f.path, filepath.Join(target, f.path)); err != nil {
+	devices, _ := fs.Glob(os.DirFS(target), "[^.]*") // a recovery makes a folder for each
+	if len(devices) != 1 {
+		return fmt.Errorf("%s: %w: it has made the folders %q", op, ErrDiffers, devices)
+	}
+	if _, err := testnet.Compare(ctx, f.path, filepath.Join(target, devices[0], f.path)); err != nil {
 		return fmt.Errorf("%s: %w: %w", op, ErrDiffers, err)
 	}
 	return nil

@@ -135,7 +135,8 @@ func ExplainReading(err error, at remote.Address) error {
 	case offsite.IsAway(err):
 		return exit.WithHint(err, exit.Network, "ask the friend to switch the machine on, and run the same command again; "+
 			prose.Mark(isCalled, "his machine calls this one, which needs the owner's earlier address and port; ")+
-			"if its address has changed, give the line of his holdfast offsite keep --address-line; or give the folder on his disk, carried over")
+			"if its address has changed, give the line of his holdfast offsite keep --address-line; "+
+			"if the connection keeps breaking after a theft of the kit, give that of his holdfast offsite keep --read-line; or give the folder on his disk, carried over")
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him")
 	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
