@@ -56,14 +56,14 @@ func (f Facts) endingText() string {
 		return strings.Join(slices.Concat([]string{"nothing can be deleted from it without a quorum"}, leaving,
 			[]string{"if the quorum is lost for good, and the new vault is safe, remove the folder " + folder}), "; ")
 	}
-	when := "--apply"
+	when, erase := "--apply", "holdfast bucket forget --erase --apply"
 	if f.Store.Alone && len(f.Charter.Guardians) == 0 {
-		when = "--now"
+		when, erase = "--now", "holdfast bucket forget --erase --now"
 	}
-	flags := when + " --phrase-file OLD-KIT --vault " + f.Name
-	steps := []string{"once the new vault is safe, delete all snapshots of this one: holdfast forget SNAP " + flags}
+	flags := " --phrase-file OLD-KIT --vault " + f.Name
+	steps := []string{"once the new vault is safe, delete all snapshots of this one: holdfast forget SNAP " + when + flags}
 	if f.Status.Buckets != nil {
-		steps = append(steps, "empty its buckets, and then delete their past: holdfast bucket forget --erase "+flags)
+		steps = append(steps, "empty its buckets, and then delete their past: "+erase+flags)
 	}
 	steps = append(steps, leaving...)
 	return strings.Join(append(steps, "keep the old kit until all is deleted, and then remove the folder "+folder), "; ")
