@@ -41,6 +41,8 @@ func restartHint(u timer.Unit) string {
 		return "holdfast store stop"
 	case strings.HasPrefix(u.Name, timeralarm.NodeUnits):
 		return "holdfast node restart, with --dir for a node that is not in its usual folder"
+	case strings.HasPrefix(u.Name, timeralarm.KeepUnits):
+		return "holdfast offsite keep --start"
 	case u.RestartCommand() != "":
 		return u.RestartCommand()
 	case strings.HasPrefix(u.Name, timeralarm.IPFSUnits):
