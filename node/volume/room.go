@@ -65,7 +65,7 @@ func (r *room) forBoard(sharing func(ident.CID) ([]ident.CID, error)) audit.Room
 // forLedgers returns c with the fields that are about room.
 func (r *room) forLedgers(c member.Config) member.Config {
 	c.Allowed, c.Barred, c.Free, c.ByInodes, c.Capacity = r.allowed, r.barred, r.free, r.byInodes, r.capacity
-	c.Reserve, c.Memory = ReservedBytes, min(memory.Current().Limit, math.MaxInt, math.MaxInt64/4)
+	c.Reserve, c.Memory = ReservedBytes, min(memory.Current().Found, math.MaxInt, math.MaxInt64/4)
 	return c
 }
 

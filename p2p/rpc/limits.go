@@ -58,8 +58,9 @@ func (l Limits) withDefaults() Limits {
 	l.Drain = cmp.Or(l.Drain, 16<<20)
 	l.PeerRequests = cmp.Or(l.PeerRequests, 32)
 	l.Requests = cmp.Or(l.Requests, memory.Pick(128, 256, 512))
-	l.PeerBytes = cmp.Or(l.PeerBytes, memory.Pick[int64](48<<20, 72<<20, 96<<20))
-	l.Bytes = cmp.Or(l.Bytes, memory.Pick[int64](64<<20, 96<<20, 256<<20))
+	// The least values let the longest request pass an idle server.
+	l.PeerBytes = cmp.Or(l.PeerBytes, memory.Pick[int64](72<<20, 72<<20, 96<<20))
+	l.Bytes = cmp.Or(l.Bytes, memory.Pick[int64](96<<20, 96<<20, 256<<20))
 	l.Streams = cmp.Or(l.Streams, 16)
 	l.Spare = cmp.Or(l.Spare, 4)
 	if l.Background {

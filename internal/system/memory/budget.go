@@ -33,7 +33,8 @@ const (
 
 // Budget is the memory that all of holdfast's processes may take together. The zero value is unknown, and roomy.
 type Budget struct {
-	Limit int64 // bytes that can be had at most
+	Found int64 // the limit of the machine or the cgroup, whatever Env says
+	Limit int64 // that, or what Env says
 	Bytes int64 // those that buffers are sized from
 	IsSet bool  // by Env
 }
@@ -60,6 +61,7 @@ func Check() error {
 // SPEC: The budget is the limit of the container or service, or half of the machine's memory if that is less.
 func budgetOf(setting string, machine, group int64) (Budget, error) {
 	found := Budget{Limit: tightest(machine, group), Bytes: tightest(machine/2, group)}
+	found.Found = found.Limit
 	if setting == "" || setting == "auto" {
 		return found, nil
 	}
@@ -67,7 +69,7 @@ func budgetOf(setting string, machine, group int64) (Budget, error) {
 	if err != nil || size < leastSetting {
 		return found, fmt.Errorf("%s is %.40q: give auto, or a size such as 256MiB", Env, setting)
 	}
-	return Budget{Limit: int64(size), Bytes: int64(size), IsSet: true}, nil
+	return Budget{Found: found.Found, Limit: int64(size), Bytes: int64(size), IsSet: true}, nil
 }
 
 func tightest(a, b int64) int64 {

@@ -76,11 +76,11 @@ func TestBudget(t *testing.T) {
 		refused        bool
 	}{
 		{want: Budget{}},
-		{machine: 1024 * mib, want: Budget{Limit: 1024 * mib, Bytes: 512 * mib}},
-		{setting: "auto", machine: 8192 * mib, group: Small, want: Budget{Limit: Small, Bytes: Small}},
-		{machine: Small, group: 1024 * mib, want: Budget{Limit: Small, Bytes: Least}},
-		{setting: "1 GiB", group: Small, want: Budget{Limit: 1024 * mib, Bytes: 1024 * mib, IsSet: true}},
-		{setting: "256", group: Small, want: Budget{Limit: Small, Bytes: Small}, refused: true},
+		{machine: 1024 * mib, want: Budget{Found: 1024 * mib, Limit: 1024 * mib, Bytes: 512 * mib}},
+		{setting: "auto", machine: 8192 * mib, group: Small, want: Budget{Found: Small, Limit: Small, Bytes: Small}},
+		{machine: Small, group: 1024 * mib, want: Budget{Found: Small, Limit: Small, Bytes: Least}},
+		{setting: "1 GiB", group: Small, want: Budget{Found: Small, Limit: 1024 * mib, Bytes: 1024 * mib, IsSet: true}},
+		{setting: "256", group: Small, want: Budget{Found: Small, Limit: Small, Bytes: Small}, refused: true},
 		{setting: "little", refused: true},
 	} {
 		if got, err := budgetOf(c.setting, c.machine, c.group); got != c.want || (err != nil) != c.refused {
