@@ -30,6 +30,8 @@ type Drop struct {
 	Stays   int       // snapshots that had arrived by After
 	Newest  time.Time // the arrival of the last of them
 	Missing int       // objects that they lack, or that were found damaged
+
+	rotten map[string]bool // names whose later versions stay
 }
 
 // DropDay is what has arrived on one day, in this machine's time zone.
@@ -41,7 +43,36 @@ type DropDay struct {
 }
 
 func (d Drop) takes(v remote.Version) bool {
-	return v.Uploaded.After(d.After) && !v.Uploaded.After(d.Until)
+	return v.Uploaded.After(d.After) && !v.Uploaded.After(d.Until) && !d.rotten[v.Name]
+}
+
+// findRotten returns the names that were sent again in the drop's period, and whose earlier versions have all rotted.
+//
+// SPEC: A version stays if all earlier versions of its name have rotted, since it may be their repair.
+func (d Drop) findRotten(ctx context.Context, all view) (map[string]bool, error) {
+	earlier, rotten := map[string][]remote.Version{}, map[string]bool{}
+	for v, err := range all.Store.List(ctx, "") {
+		if err != nil {
+			return nil, err
+		}
+		if !v.Uploaded.After(d.After) {
+			earlier[v.Name] = append(earlier[v.Name], v)
+		}
+	}
+	isIntact := func(v remote.Version) bool {
+		sum, err := sumOf(ctx, all, v)
+		return err == nil && sum == cmp.Or(v.ETag, sum) // a rebuilt database has no sums
+	}
+	for v, err := range all.Store.List(ctx, "") {
+		if err != nil {
+			return nil, err
+		}
+		if before := earlier[v.Name]; len(before) > 0 && d.takes(v) {
+			rotten[v.Name] = !slices.ContainsFunc(before, isIntact)
+			delete(earlier, v.Name)
+		}
+	}
+	return rotten, nil
 }
 
 // PlanDrop changes nothing. With ErrNothingStays, the plan has its days all the same.
@@ -52,6 +83,9 @@ func (h Home) PlanDrop(ctx context.Context, s Space, after time.Time) (Drop, err
 	}
 	store, err := h.storeOf(s)
 	if err != nil {
+		return d, err
+	}
+	if d.rotten, err = d.findRotten(ctx, view{Store: store}); err != nil {
 		return d, err
 	}
 	if d.Days, err = tallyDays(view{store, d.takes}.List(ctx, "")); err != nil || len(d.Days) == 0 {

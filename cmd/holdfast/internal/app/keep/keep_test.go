@@ -5,6 +5,7 @@ package keep
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -188,5 +189,21 @@ func TestJunkChartersAdmitNoKeyAndAreReadOnce(t *testing.T) {
 	m.must(m.open(b).Delete(t.Context(), name, "1"))
 	if isOwner, err := m.open(b).IsOwner(key); isOwner || err != nil {
 		t.Errorf("after the charter has gone: %v, %v", isOwner, err)
+	}
+}
+
+func TestADropLeavesTheRepairOfRot(t *testing.T) {
+	for first, stays := range map[string]bool{"x": false, "y": true, "": true} {
+		m := newMachine(t)
+		b, theft := m.boot(), m.time.Add(time.Hour)
+		m.must(m.put(b))
+		m.wait(2 * time.Hour)
+		m.must(m.put(b))
+		m.must(os.WriteFile(filepath.Join(m.space.Folder(), entryName()), []byte(first), 0o600))
+		d, _ := m.PlanDrop(t.Context(), m.space, theft) // the entry is no backup, but the plan has its period
+		m.must(m.Drop(t.Context(), m.space, d))
+		if _, err := m.open(b).LockedUntil(t.Context(), entryName(), "2"); (err == nil) != stays {
+			t.Errorf("the first version has %q, and the second: %v", first, err)
+		}
 	}
 }
