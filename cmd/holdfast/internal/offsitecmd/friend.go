@@ -107,6 +107,10 @@ func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addi
 	if offsite.IsAway(err) {
 		return nil, a.offerCalls(offer, err)
 	}
+	if err == nil && config.HostName != "" { // he may still be calling the address of an earlier line
+		a.Say("unless he has it, send your friend this line with the host name, for holdfast offsite keep --call LINE:")
+		a.Say("%s", offer.Line)
+	}
 	return trial, err
 }
 
