@@ -211,7 +211,7 @@ func (s *commandStream) stop() {
 // backup makes the snapshot.
 func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.BackupFlags) error {
 	metrics := f.Metrics
-	defer cli.CollectSooner()()
+	defer cli.CollectForBackup()()
 	s, err := a.OpenToAdd(ctx)
 	if err != nil {
 		return err

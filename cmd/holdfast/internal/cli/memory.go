@@ -88,9 +88,15 @@ func CollectSooner() (undo func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
-	if !memory.Current().IsTight() && os.Getenv("GOMEMLIMIT") == "" { // a limit would count the ballast
-		heapBallast()
-	}
 	before := debug.SetGCPercent(backupGCPercent)
 	return func() { debug.SetGCPercent(before) }
+}
+
+// CollectForBackup is CollectSooner with heapBallast, where memory is not limited. A limit would count the ballast.
+func CollectForBackup() (undo func()) {
+	isLimited := memory.Current().IsTight() || os.Getenv("GOMEMLIMIT") != ""
+	if !isLimited && os.Getenv("GOGC") == "" {
+		heapBallast()
+	}
+	return CollectSooner()
 }
