@@ -63,7 +63,7 @@ func HintCopyAnew(r destination.Record) string {
 }
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
-	subject, address := "the off-site copy at "+r.Address.String(), shell.Quote(r.Address.String())
+	subject, address := "the off-site copy at "+PlaceOf(r.Address.String()), shell.Quote(r.Address.String())
 	if c, differs := ofFriend(r, t, now); differs {
 		return c
 	}

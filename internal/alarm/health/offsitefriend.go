@@ -47,9 +47,18 @@ func HintFriendGone(r destination.Record) string {
 		"and then: holdfast offsite remove %.8s", hintCopyNow, r.ID)
 }
 
+// PlaceOf names a copy's address in a sentence. A friend's key is left out, since only commands need it.
+func PlaceOf(address string) string {
+	at, err := remote.ParseAddress(address)
+	if err != nil || !at.IsFriend() {
+		return address
+	}
+	return "your friend" + prose.Mark(at.Host() != "", " ("+at.Host()+")")
+}
+
 // ofFriend reports whether a trouble has words of its own at a friend.
 func ofFriend(r destination.Record, t destination.Trouble, now time.Time) (_ concern.Concern, differs bool) {
-	subject, isAway := "the off-site copy at "+r.Address.String(), r.Failure.Cause == destination.Away
+	subject, isAway := "the off-site copy at "+PlaceOf(r.Address.String()), r.Failure.Cause == destination.Away
 	switch {
 	case !r.Address.IsFriend():
 	case t == destination.KeyRefused:

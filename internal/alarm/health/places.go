@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -16,6 +17,20 @@ import (
 
 // HintCopy is the step from one's own disks towards a vault that survives its machine.
 const HintCopy = "ask a friend to keep a copy with holdfast offsite keep DIR --offer SIZE, or use a bucket or a disk: " + HintOffsite
+
+// HintToSurvive is HintCopy, unless the best of the copies lacks only a step to count.
+func HintToSurvive(copies []holdings.Copy) string {
+	if len(copies) == 0 {
+		return HintCopy
+	}
+	switch copies[0].Cover() {
+	case holdings.NeedsKit:
+		return "print the kit, which opens the off-site copy: holdfast vault paper"
+	case holdings.Incomplete, holdings.Harmed:
+		return "see what the off-site copy needs: holdfast offsite list"
+	}
+	return HintCopy
+}
 
 // Margin says what a vault survives: in disks and machines if it has a store, and else in operators.
 func Margin(st status.Status) string {

@@ -31,7 +31,7 @@ func copiesJSON(all []holdings.Copy, now time.Time) (out []copyJSON) {
 
 func printCopies(a *cli.App, all []holdings.Copy, now time.Time) {
 	for _, c := range all {
-		a.PrintSentence("off-site: the copy at " + c.Address + " " + health.CopyText(c, now))
+		a.PrintSentence("off-site: the copy at " + health.PlaceOf(c.Address) + " " + health.CopyText(c, now))
 	}
 }
 

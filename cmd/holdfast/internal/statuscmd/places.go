@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/holdings"
 	"holdfast/vault/status"
 )
 
@@ -67,11 +68,11 @@ func printSpread(a *cli.App, st status.Status) {
 }
 
 // againstLoss returns the advice for a vault with a store, or else the usual one.
-func againstLoss(st status.Status, usual string) string {
+func againstLoss(st status.Status, copies []holdings.Copy, usual string) string {
 	if st.Places == nil {
 		return usual
 	}
-	return health.HintCopy
+	return health.HintToSurvive(copies)
 }
 
 func spaceText(d space.Disk, now time.Time) string {

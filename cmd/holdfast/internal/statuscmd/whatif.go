@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
@@ -94,7 +95,7 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 		return exit.WithHint(errWouldBeCutOff, exit.OutOfReach, hintAnotherRelay)
 	case loss.Harms():
 		return exit.WithHint(errWouldBeLost, exit.OutOfReach,
-			againstLoss(loss.After, "spread new backups over more operators or sites")+"; the losses above occur only if all of these fail at once")
+			againstLoss(loss.After, copies, "spread new backups over more operators or sites")+"; the losses above occur only if all of these fail at once")
 	}
 	return incomplete(f)
 }
@@ -148,7 +149,7 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		a.Printf("without %s, the nodes would lose %s\n", strings.Join(names, ", "), whatIsLost(loss))
 		return
 	}
-	a.PrintSentence(afterwards(loss, standing))
+	a.PrintSentence(afterwards(loss, standing, offsite.copies))
 	printCopies(a, offsite.copies, offsite.now)
 	if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
 		a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
@@ -222,7 +223,7 @@ func whatIsLost(loss status.Loss) string {
 }
 
 // afterwards answers in one sentence what a loss would do, and what is next.
-func afterwards(loss status.Loss, standing poll.Standing) string {
+func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy) string {
 	st := loss.After
 	backups := "backups would go on"
 	if st.Voters.Accept() && !st.Room.Enough() {
@@ -237,7 +238,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	f := st.Findings(standing)
 	switch f.Verdict() {
 	case status.VerdictLost:
-		return "not safe: " + whatIsLost(loss) + " would be lost; next: " + againstLoss(st, "spread new backups over more operators")
+		return "not safe: " + whatIsLost(loss) + " would be lost; next: " + againstLoss(st, copies, "spread new backups over more operators")
 	case status.VerdictWrong:
 		c, _ := health.OfBuckets(st.Buckets)
 		return "not safe: " + c.String()
