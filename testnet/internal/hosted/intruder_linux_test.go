@@ -21,7 +21,7 @@ import (
 	"holdfast/vault/local"
 )
 
-// ransom has the copy learn that all honest snapshots are deleted, and asks it to free their space.
+// ransom has the copy learn that all honest snapshots are deleted, asks it to free their space, and sends it another vault.
 const ransom = `
 honest=$(holdfast snapshots | grep -Eo '^[0-9a-f]{8}')
 for file in shop/*; do echo 'pay us' >"$file"; done
@@ -29,8 +29,8 @@ holdfast backup shop
 holdfast forget $honest --now --yes --phrase-file KIT
 holdfast store free --yes --phrase-file KIT
 holdfast offsite run
-holdfast offsite run ADDRESS --free-now --yes --phrase-file KIT || true
-holdfast vault move --yes --phrase-file KIT
+holdfast offsite run ADDRESS --free-now --yes --phrase-file KIT
+holdfast vault move --yes
 holdfast offsite run`
 
 // scorch destroys the copy that the machine keeps for its friend, and what it knows of its own.
@@ -157,7 +157,9 @@ func (in intruder) attackLocks(honest []keeprpc.Version) {
 		}
 		in.wants(keeprpc.ErrLocked, c.Delete(ctx, v.Name, v.ID))
 		in.wants(keeprpc.ErrLockTooLong, c.Lock(ctx, v.Name, v.ID, time.Now().AddDate(2, 0, 0)))
-		in.wants(nil, c.Lock(ctx, v.Name, v.ID, longest()))
+		if later := longest(); later.After(until) {
+			in.wants(nil, c.Lock(ctx, v.Name, v.ID, later))
+		}
 	}
 }
 
