@@ -171,7 +171,7 @@ func TestFriendPage(t *testing.T) {
 
 // startAgain ends when the next night's backup is at ben's, where the new kit reads it over the line and from his disk.
 func startAgain(friendPage page, anna, ben person) {
-	const newKit = "~anna/.config/holdfast/kit/shop-kit.txt"
+	const newKit = "~anna/.config/holdfast/kit/shop-new-kit.txt"
 	ben.types(friendPage, "--new-line")
 	ben.types(friendPage, "--drop-after")
 	anna.write("line.txt", ben.read("line.txt"))
