@@ -75,8 +75,11 @@ func (k *keeper) whereabouts() state {
 	return present
 }
 
-// comeBack runs the service under his own clock.
+// comeBack runs the service under his own clock, unless it runs.
 func (k *keeper) comeBack() {
+	if k.stop != nil {
+		return
+	}
 	ahead := k.ahead
 	home := keep.Home{Dir: k.w.path(k.machine, "home"), Now: func() time.Time { return k.w.now().Add(ahead) }}
 	service := keep.Service{Home: home, Log: slog.New(slog.DiscardHandler), Routes: func() []concern.Route { return nil }}
@@ -135,9 +138,7 @@ func (w *world) keeper() *keeper {
 func atKeeper(harm func(*keeper)) func(*world) {
 	return func(w *world) {
 		if k := w.keeper(); k != nil {
-			if k.whereabouts() == away {
-				k.comeBack()
-			}
+			k.comeBack()
 			harm(k)
 		}
 		w.switchOn()
@@ -183,12 +184,14 @@ func (k *keeper) switchOn(trouble, []string) (result, bool) {
 
 // sendLine gives the owner the line of a flag, which she adds.
 func (k *keeper) sendLine(_ trouble, match []string) (result, bool) {
+	k.comeBack()
 	line := k.run(match[1])
 	k.learn(line)
 	return k.w.run("offsite", "add", line), true
 }
 
 func (k *keeper) offerMore(t trouble, match []string) (result, bool) {
+	k.comeBack()
 	k.run(k.disk.at, "--offer", roomyOffer)
 	return k.w.typeIn(t, match)
 }
@@ -203,9 +206,7 @@ func (k *keeper) replaceDisk(t trouble, match []string) (result, bool) {
 	if k.isEnding {
 		return result{}, false
 	}
-	if k.whereabouts() == away {
-		k.comeBack()
-	}
+	k.comeBack()
 	if shown := k.w.runOn(k.machine, "offsite", "keep"); shown.code == 0 || !strings.Contains(shown.text(), "--move-here DIR") {
 		return result{}, false
 	}

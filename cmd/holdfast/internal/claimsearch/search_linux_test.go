@@ -29,7 +29,7 @@ var (
 )
 
 const (
-	usualSeed     = 66 // three disks, of which one fills and one comes up under another path
+	usualSeed     = 74 // three disks, of which one fills, and a friend whose space fills and whose disk is wiped
 	faultsPerSeed = 3
 
 	envDir   = "HOLDFAST_SEARCH_DIR"   // makes this process play one seed in that folder
