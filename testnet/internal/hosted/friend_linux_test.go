@@ -85,7 +85,7 @@ func (p person) night() string {
 func (p person) recovers(kit, from, sums string) {
 	p.t.Helper()
 	dir := strings.TrimSpace(p.run("mktemp -d"))
-	p.run("cd " + dir + "; HOME=$PWD holdfast recover --phrase-file " + kit + " --offsite " + from + " --target back")
+	p.run("cd " + dir + "; HOME=$PWD holdfast recover --phrase-file " + kit + " --offsite " + from + " --snapshot latest --target back")
 	p.has(dir+"/back", sums)
 }
 

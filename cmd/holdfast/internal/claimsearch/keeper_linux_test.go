@@ -190,10 +190,11 @@ func (k *keeper) sendLine(_ trouble, match []string) (result, bool) {
 	return k.w.run("offsite", "add", line), true
 }
 
-func (k *keeper) offerMore(t trouble, match []string) (result, bool) {
+// offerMore ends with the copy's next run.
+func (k *keeper) offerMore(trouble, []string) (result, bool) {
 	k.comeBack()
 	k.run(k.disk.at, "--offer", roomyOffer)
-	return k.w.typeIn(t, match)
+	return k.w.run("offsite", "run"), true
 }
 
 func (k *keeper) setClock(t trouble, match []string) (result, bool) {
