@@ -25,8 +25,8 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"holdfast/p2p/internal/admit"
-	"holdfast/p2p/internal/conn"
+	"holdfast/internal/p2p/admit"
+	"holdfast/internal/p2p/conn"
 )
 
 // parts are what a libp2p host is made of.

@@ -16,7 +16,7 @@
 //
 // Greeting, dialling and the DHT depend on each other through one Host: the DHT admits
 // peers by their hello, and peers are found through the DHT. Parts that need only streams
-// are subpackages, and what lies below streams is in internal/conn and internal/admit.
+// are subpackages, and what lies below streams is in internal/p2p.
 //
 // # Files
 //

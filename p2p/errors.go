@@ -3,7 +3,7 @@ package p2p
 import (
 	"errors"
 
-	"holdfast/p2p/internal/admit"
+	"holdfast/internal/p2p/admit"
 )
 
 // Refusals and failures that callers tell apart.

@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/multiformats/go-multistream"
 
-	"holdfast/p2p/internal/admit"
-	"holdfast/p2p/internal/local"
+	"holdfast/internal/p2p/admit"
+	"holdfast/internal/p2p/local"
 )
 
 // Handle serves a protocol such as "shard/1" (/holdfast/<network>/shard/1 on the

@@ -13,9 +13,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/p2p/admit"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
-	"holdfast/p2p/internal/admit"
 )
 
 // helloProtocol has no network in its name: it is how a client learns the name.

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/p2p/admit"
+	"holdfast/internal/p2p/conn"
 	machine "holdfast/internal/system/memory"
-	"holdfast/p2p/internal/admit"
-	"holdfast/p2p/internal/conn"
 	"holdfast/p2p/rpc"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 
-	"holdfast/p2p/internal/admit"
-	"holdfast/p2p/internal/local"
+	"holdfast/internal/p2p/admit"
+	"holdfast/internal/p2p/local"
 	"holdfast/p2p/rpc"
 )
 

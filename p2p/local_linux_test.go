@@ -11,7 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"holdfast/p2p/internal/local"
+	"holdfast/internal/p2p/local"
 	"holdfast/p2p/rpc"
 )
 

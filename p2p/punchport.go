@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-reuseport"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/p2p/internal/admit"
+	"holdfast/internal/p2p/admit"
 )
 
 // This file holds the local port of a host's outgoing connections. A hole can be punched only from a port

@@ -13,8 +13,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"holdfast/internal/ident"
-	"holdfast/p2p/internal/admit"
-	"holdfast/p2p/internal/conn"
+	"holdfast/internal/p2p/admit"
+	"holdfast/internal/p2p/conn"
 	"holdfast/p2p/rpc"
 )
 

@@ -92,12 +92,12 @@ func (t Table) stale(names []string) []string {
 	return wrong
 }
 
-// Importers lists the packages outside home, a path of the graph, that directly
+// Importers lists the packages outside the homes, which are paths of the graph, that directly
 // import a package whose path begins with prefix.
-func (g Graph) Importers(prefix, home string) []string {
+func (g Graph) Importers(prefix string, homes ...string) []string {
 	var found []string
 	for pkg, imports := range g {
-		outside := pkg != home && !strings.HasPrefix(pkg, home+"/")
+		outside := !slices.ContainsFunc(homes, func(home string) bool { return pkg == home || strings.HasPrefix(pkg, home+"/") })
 		if outside && slices.ContainsFunc(imports, func(i string) bool { return strings.HasPrefix(i, prefix) }) {
 			found = append(found, pkg)
 		}

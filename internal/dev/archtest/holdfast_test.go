@@ -76,7 +76,7 @@ func TestArchitecture(t *testing.T) {
 // libp2p is known below p2p alone.
 func TestLibp2pStaysBelowP2P(t *testing.T) {
 	eachSystem(t, func(t *testing.T, goos string) {
-		for _, pkg := range graph(t, goos).Importers("github.com/libp2p/", module+"/p2p") {
+		for _, pkg := range graph(t, goos).Importers("github.com/libp2p/", module+"/p2p", module+"/internal/p2p") {
 			t.Errorf("%s imports libp2p", pkg)
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/p2p/direct"
 	"holdfast/internal/wire"
-	"holdfast/p2p/direct"
 )
 
 // question is one request at the client, on a stream of its own.

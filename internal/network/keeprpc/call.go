@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/network/reach"
-	"holdfast/p2p/direct"
+	"holdfast/internal/p2p/direct"
 )
 
 // This file holds both ends of a call, by which a friend who cannot be dialled connects to the owner.

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network/reach"
-	"holdfast/p2p/direct"
+	"holdfast/internal/p2p/direct"
 )
 
 // ClientConfig says who asks which friend for which space.

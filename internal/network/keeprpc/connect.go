@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"holdfast/internal/network/reach"
+	"holdfast/internal/p2p/direct"
 	"holdfast/internal/wire"
-	"holdfast/p2p/direct"
 )
 
 // ErrOtherMachine says that a machine with another key answers at the friend's address.

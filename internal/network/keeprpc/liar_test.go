@@ -15,8 +15,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network/reach"
+	"holdfast/internal/p2p/direct"
 	"holdfast/internal/wire"
-	"holdfast/p2p/direct"
 )
 
 // lying returns a client whose friend admits it, and then answers each request by lie.

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/p2p/direct"
+	"holdfast/internal/p2p/direct"
 )
 
 // This file holds the rule of when a connection counts as stalled. Pings and a trickle of bytes do not keep it alive,

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/p2p/direct"
 	"holdfast/internal/system/memory"
 	"holdfast/internal/wire"
-	"holdfast/p2p/direct"
 )
 
 // ServerConfig is what a Server needs.

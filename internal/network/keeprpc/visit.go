@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"holdfast/p2p/direct"
+	"holdfast/internal/p2p/direct"
 )
 
 // visit is one connection at the server. It reaches one space.

@@ -15,7 +15,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 	"golang.org/x/time/rate"
 
-	"holdfast/p2p/internal/admit"
+	"holdfast/internal/p2p/admit"
 )
 
 // Traffic counts the bytes of a host's connections, and keeps them within the limits.

@@ -12,7 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/sec"
 
 	"holdfast/internal/ident"
-	"holdfast/p2p/internal/conn"
+	"holdfast/internal/p2p/conn"
 )
 
 // ErrOtherKey says that the peer is not the one that was expected.

@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	manet "github.com/multiformats/go-multiaddr/net"
 
-	"holdfast/p2p/internal/admit"
+	"holdfast/internal/p2p/admit"
 )
 
 // meterCircuit puts counting around c if it is a circuit. The count is the circuit's own: the host's
