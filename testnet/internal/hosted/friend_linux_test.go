@@ -85,7 +85,9 @@ func (p person) night() string {
 func (p person) recovers(kit, from, sums string) {
 	p.t.Helper()
 	dir := strings.TrimSpace(p.run("mktemp -d"))
-	p.run("cd " + dir + "; HOME=$PWD holdfast recover --phrase-file " + kit + " --offsite " + from + " --snapshot latest --target back")
+	command := "cd " + dir + "; HOME=$PWD holdfast recover --phrase-file " + kit + " --offsite " + from
+	newest := p.run(command + " --list 2>/dev/null | grep -E '^[0-9a-f]{8} ' | sort -k 2,3 | tail -n 1 | head -c 8")
+	p.run(command + " --snapshot " + newest + " --target back")
 	p.has(dir+"/back", sums)
 }
 
