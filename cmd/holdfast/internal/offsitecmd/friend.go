@@ -149,7 +149,7 @@ func (a *adding) offerCalls(offer remote.CallOffer, failure error) error {
 		a.Printf("%s\n", offer.Line)
 	}
 	hint := "if it is off, run this command again when it is on. If it cannot be dialled, it can call this machine: " +
-		"send your friend the line above for holdfast offsite keep --call LINE, and then run this command again"
+		"send your friend the printed line for holdfast offsite keep --call LINE, and then run this command again"
 	if !isPublic {
 		hint += ". But this machine has no open port on the internet either. Unless you share a network, " + hintNeither
 	}

@@ -251,7 +251,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	default:
 		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))
 	}
-	add("keep_old", "Keep the old kit and the old copy until the new vault has an off-site copy of its own.")
+	add("keep_old", "Keep the old copy at least until the new vault's copy is complete. Only the old kit opens it.")
 	return todo
 }
 
