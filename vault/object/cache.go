@@ -236,7 +236,10 @@ func (c *cache) take(size int64, force bool) []byte {
 // oldest returns the entry that was used longest ago among those that are not read now, or nil.
 func (c *cache) oldest(alsoAhead bool) (oldest *entry) {
 	for _, e := range c.entries {
-		if e.refs > 0 || e.sealed == nil || !alsoAhead && (e.ahead || c.isInUse(e)) {
+		if e.refs > 0 || e.sealed == nil {
+			continue
+		}
+		if !alsoAhead && (e.ahead || c.isInUse(e)) {
 			continue
 		}
 		if oldest == nil || e.used < oldest.used {

@@ -11,7 +11,8 @@ import (
 // leavesOut applies the rules to something that was not given by name.
 func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 	path := v.path()
-	holdsBackups := n.Type == Dir && !v.excluded && (r.isOwnStore(v) || isKeptCopy(v))
+	isIncludedDir := n.Type == Dir && !v.excluded
+	holdsBackups := isIncludedDir && (r.isOwnStore(v) || isKeptCopy(v))
 	if v.excluded || holdsBackups || r.live.reentersSnapshot(path, id) {
 		return true
 	}

@@ -23,7 +23,8 @@ func fillRandomly(t testing.TB, rng *rand.Rand, v reflect.Value) {
 	case reflect.String:
 		v.SetString([]string{"file", "dir", "jürgen", "a name of more than 23 bytes"}[rng.IntN(4)])
 	case reflect.Slice, reflect.Array:
-		if n := []int{1, 2, 24, 40}[rng.IntN(4)]; v.Kind() == reflect.Slice {
+		n := []int{1, 2, 24, 40}[rng.IntN(4)]
+		if v.Kind() == reflect.Slice {
 			v.Set(reflect.MakeSlice(v.Type(), n, n))
 		}
 		for i := range v.Len() {
@@ -72,7 +73,9 @@ func decodesAsWireDoes(t *testing.T, p []byte) bool {
 	}
 	var o treeObject
 	err := wire.DecodeVersion(p, treeVersion, &o)
-	if err != nil && checkNodes(nodes) == nil || err == nil && !reflect.DeepEqual(*o.Nodes, nodes) {
+	onlyOneAccepts := err != nil && checkNodes(nodes) == nil
+	differs := err == nil && !reflect.DeepEqual(*o.Nodes, nodes)
+	if onlyOneAccepts || differs {
 		t.Fatalf("%x is read as %+v: %v", p, nodes, err)
 	}
 	return true

@@ -252,7 +252,8 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 		return err
 	}
 	src, done := r.sourceOf(ctx, j)
-	if with := (filling{src: src, buf: buf, found: found}); r.options.Partial {
+	with := filling{src: src, buf: buf, found: found}
+	if r.options.Partial {
 		err = r.fillPartial(ctx, f, j, with)
 	} else {
 		err = r.fill(ctx, f, &j.node, with)

@@ -200,7 +200,8 @@ func (d pieceData) ReadAt(p []byte, at int64) (n int, _ error) {
 		}
 		take := int(min(int64(len(p)-n), d.pairs[i+1]-at))
 		k, err := d.file.ReadAt(p[n:n+take], d.pairs[i]+at)
-		if n, at = n+k, 0; err != nil {
+		n, at = n+k, 0
+		if err != nil {
 			return n, err
 		}
 	}

@@ -73,7 +73,8 @@ func (b *bench) interval() time.Duration {
 // SPEC: A record is sent when a transaction waits for it and no other is on its way, or when it has 4 MiB and fewer than four are.
 func (w *Writer) due() bool {
 	b := w.batch
-	if b.wanted && len(w.flight) == 0 || b.full() && len(w.flight) < memory.Pick(1, 2, fullInFlight) {
+	isAwaited := b.wanted && len(w.flight) == 0
+	if isAwaited || b.full() && len(w.flight) < memory.Pick(1, 2, fullInFlight) {
 		return true
 	}
 	size := b.need()

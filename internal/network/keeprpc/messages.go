@@ -84,7 +84,8 @@ func (l listed) version() Version {
 func (l listed) isValid() bool {
 	isNamed := isName(l.Name) && l.ID != "" && isID(l.ID)
 	hasSum := len(l.MD5) == 0 || len(l.MD5) == md5.Size
-	return isNamed && hasSum && areWithin(MaxObject, l.Size) && areWithin(maxTime*1000, l.Arrived)
+	isInRange := areWithin(MaxObject, l.Size) && areWithin(maxTime*1000, l.Arrived)
+	return isNamed && hasSum && isInRange
 }
 
 func (r request) needs() Right {

@@ -73,7 +73,9 @@ func FuzzHello(f *testing.F) {
 
 func isHarmless(name, id string) bool {
 	staysBelow := name == "" || filepath.IsLocal(name) && !strings.Contains(name, `\`)
-	return staysBelow && !strings.ContainsAny(id, "/\x00") && id != ".." && !strings.ContainsAny(name, "\x00\n\x1b") && visible.Plain(id)
+	isOneElement := !strings.ContainsAny(id, "/\x00") && id != ".."
+	isPrintable := !strings.ContainsAny(name, "\x00\n\x1b") && visible.Plain(id)
+	return staysBelow && isOneElement && isPrintable
 }
 
 func FuzzRequest(f *testing.F) {
@@ -89,7 +91,8 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		again, err := readRequest(from(framed(r)))
-		if err != nil || !reflect.DeepEqual(r, again) || !isHarmless(r.Name, r.ID) || min(r.Offset, r.Size, r.Until) < 0 {
+		comesBack := err == nil && reflect.DeepEqual(r, again)
+		if !comesBack || !isHarmless(r.Name, r.ID) || min(r.Offset, r.Size, r.Until) < 0 {
 			t.Errorf("%+v is accepted, and comes back as %+v: %v", r, again, err)
 		}
 	})

@@ -51,7 +51,8 @@ func TestCompleteAsksTheRouterOnlyWhereItCanHelp(t *testing.T) {
 		at, _ := ParseListen(listen)
 		c, err := Config{Listen: at}.Complete(KeepPort, nil)
 		announced, _ := Config{Listen: at, Announce: []Endpoint{named}}.Complete(KeepPort, nil)
-		if err != nil || c.Router != want || c.Listen.Port() != 7 || announced.AsksRouter() {
+		isComplete := err == nil && c.Router == want && c.Listen.Port() == 7
+		if !isComplete || announced.AsksRouter() {
 			t.Errorf("%s: %+v, %v", listen, c, err)
 		}
 	}

@@ -236,7 +236,8 @@ func (p Pass) run(ctx context.Context) (snapshot.Summary, error) {
 // ask returns what a pass may replace.
 func (r *Run) ask(ctx context.Context, look Pass) (snapshot.Overwrite, error) {
 	o := &look.Options
-	if r.cfg.Ask == nil || r.cfg.OverwriteChosen || o.Overwrite == snapshot.IfNewer || o.DryRun || EmptyFolder(o.Target) {
+	isDecided := r.cfg.Ask == nil || r.cfg.OverwriteChosen || o.Overwrite == snapshot.IfNewer
+	if isDecided || o.DryRun || EmptyFolder(o.Target) {
 		return o.Overwrite, nil
 	}
 	o.DryRun, o.Verify, o.Delete = true, false, false

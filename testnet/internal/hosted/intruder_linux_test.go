@@ -107,7 +107,8 @@ func (in intruder) list() (all []keeprpc.Version) {
 	for after := ""; ; {
 		versions, next, err := c.List(in.t.Context(), "", after)
 		in.wants(nil, err)
-		if all, after = append(all, versions...), next; next == "" {
+		all, after = append(all, versions...), next
+		if next == "" {
 			return slices.DeleteFunc(all, func(v keeprpc.Version) bool { return strings.HasPrefix(v.Name, "probe/") })
 		}
 	}

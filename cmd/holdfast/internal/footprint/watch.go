@@ -41,7 +41,7 @@ func (w Watch) tellKill(k memory.Kill) {
 // Run runs a command with a note, from which a later one learns if it is killed for memory. It tells of
 // the same command's last kill, and of the kills that happen meanwhile, such as that of the store.
 //
-// SPEC: The next run of that command and `holdfast status` then say so, until the command has ended well or a week has passed.
+// SPEC: The next run of that command and `holdfast status` then say so, until the command has succeeded or a week has passed.
 func (w Watch) Run(ctx context.Context, command string, run func() error) error {
 	notes := memory.Notes{Dir: w.Dir}
 	before := notes.Kills(time.Now())

@@ -16,9 +16,10 @@ import (
 
 const hintOffer = "to keep a friend's copy: holdfast offsite keep DIR --offer 500GB"
 
-// isMeant reports whether a space has the name and the folder that were given, as far as they were.
+// isMeant reports whether a space matches the name and the folder on the command line. An absent one matches every space.
 func (k *keeping) isMeant(s keep.Space) bool {
-	return (k.name == "" || s.Name == k.name) && (k.dir == "" || isSameFolder(s.Dir, k.dir))
+	hasName := k.name == "" || s.Name == k.name
+	return hasName && (k.dir == "" || isSameFolder(s.Dir, k.dir))
 }
 
 func isSameFolder(a, b string) bool {

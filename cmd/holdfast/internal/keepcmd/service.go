@@ -202,7 +202,8 @@ func (k *keeping) stop(ctx context.Context) error {
 }
 
 func (k *keeping) emitService() {
-	if r, runs := k.home.Service(); k.JSON {
+	r, runs := k.home.Service()
+	if k.JSON {
 		k.Emit(serviceMessage{Runs: runs, Addresses: textsOf(r.Endpoints)})
 	}
 }

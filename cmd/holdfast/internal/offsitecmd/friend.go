@@ -114,7 +114,7 @@ func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addi
 	return trial, err
 }
 
-// allAddresses returns those of all vaults, since each friend who calls needs a port of his own.
+// allAddresses returns the addresses of every vault's copies, since each friend who calls needs a separate port.
 func allAddresses(c offsite.Config) (all []remote.Address) {
 	names, _ := c.Home.Names() // configOf has listed them
 	for _, name := range names {

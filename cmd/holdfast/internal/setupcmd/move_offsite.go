@@ -103,7 +103,8 @@ func (m *mover) setInterimAside() (todo []todoJSON) {
 	names, _ := m.home.Names() // the move has listed them
 	for _, name := range names {
 		asked, found, _ := destination.AskedOf(m.home, name) // a damaged note proves nothing
-		if name == m.name || !found || !asked.Earlier || !asked.Address.SamePlace(m.copy.Address) {
+		isInterim := found && asked.Earlier && asked.Address.SamePlace(m.copy.Address)
+		if name == m.name || !isInterim {
 			continue
 		}
 		if err := m.home.SetAside(name, true); err != nil {

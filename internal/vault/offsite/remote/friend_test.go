@@ -189,7 +189,8 @@ func TestReadFromAFriendResumesOnlyWhileItAdvances(t *testing.T) {
 
 func TestFriendsAddressSurvivesPaper(t *testing.T) {
 	want, err := remote.ParseAddress(friendText)
-	if err != nil || want.String() != friendText || want.Host() != "nas.example:4820" || want.IsBucket() {
+	comesBack := err == nil && want.String() == friendText
+	if !comesBack || want.Host() != "nas.example:4820" || want.IsBucket() {
 		t.Fatalf("%s: %v", want, err)
 	}
 	letters := friendText[len("friend:"):strings.Index(friendText, "@")]
@@ -230,7 +231,8 @@ func TestCallsAreInTheAddress(t *testing.T) {
 	other := pair(t).line.Address.WithCalls(reach.Config{Listen: netip.AddrPortFrom(netip.IPv4Unspecified(), reach.CallPort)})
 	offer, err := remote.OfferCalls(t.Context(), at, reach.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0")}, []remote.Address{other})
 	calls, has := offer.Address.Calls()
-	if err != nil || !has || calls.Listen.Port() <= reach.CallPort || !offer.Address.SamePlace(at) {
+	hasOwnPort := has && calls.Listen.Port() > reach.CallPort
+	if err != nil || !hasOwnPort || !offer.Address.SamePlace(at) {
 		t.Fatalf("%+v, %v", offer, err)
 	}
 	e, _ := invitation.Open([]byte(offer.Line))

@@ -16,7 +16,7 @@ import (
 
 // This file holds the rule of what a friend drops after a theft.
 //
-// SPEC: A drop takes only what arrived after the time and before the next new line, and only if a backup from before stays.
+// SPEC: `--drop-after TIME` deletes only what arrived between that time and the next new line, and only if an earlier backup stays.
 
 // ErrNothingStays says that a drop would take all backups that the space had at its time.
 var ErrNothingStays = errors.New("no backup had arrived by then")

@@ -116,7 +116,8 @@ func TestALostDatabaseLocksEverythingAndKeepsTheIDs(t *testing.T) {
 	c.truth = c.truth.Add(399 * day)
 	wantError(t, "delete", s.Delete(t.Context(), v), ErrLocked)
 	u, err := s.Usage()
-	if content, _ := contentOf(s, v); err != nil || content != "second" || u.Bytes != 11 || u.Rebuilt.IsZero() {
+	isRecounted := err == nil && u.Bytes == 11 && !u.Rebuilt.IsZero()
+	if content, _ := contentOf(s, v); content != "second" || !isRecounted {
 		t.Errorf("%q, %+v, %v", content, u, err)
 	}
 	c.truth = c.truth.Add(MaxLock + day)
