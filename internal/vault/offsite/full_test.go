@@ -283,7 +283,9 @@ func TestOnlyAFullReadEndsTheAlarmAboutDamage(t *testing.T) {
 	effort.Slow(t)
 	bucket, err := remote.ParseAddress("s3:https://provider.invalid/copy")
 	must(t, err)
-	for _, address := range []remote.Address{bucket, {}} {
+	folder, err := remote.ParseAddress(t.TempDir())
+	must(t, err)
+	for _, address := range []remote.Address{bucket, folder} {
 		w := newWorld(t, 1, false)
 		w.record.Address = address
 		for range sampled {
