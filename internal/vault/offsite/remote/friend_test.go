@@ -93,8 +93,10 @@ func TestRedeemingCanBeRepeated(t *testing.T) {
 		if errors.Join(err, again) != nil || first != afterCrash || first == p.key {
 			t.Errorf("a new line: %v, and then %v", err, again)
 		}
-		if shown := fmt.Sprintf("%+v %x %#v", p.line, p.line, first); strings.Contains(shown, fmt.Sprintf("%x", secret[:])) {
-			t.Error(shown)
+		for _, verb := range []string{"%+v", "%x", "%#v"} {
+			if shown := fmt.Sprintf(verb, p.line) + fmt.Sprintf(verb, first); strings.Contains(shown, fmt.Sprintf("%x", secret[:])) {
+				t.Error(shown)
+			}
 		}
 	})
 }
