@@ -46,7 +46,11 @@ func (c *cache) enqueue(q request) {
 // advance begins as many of the queued fetches as there is room for.
 func (c *cache) advance() {
 	for ; len(c.queue.order) > 0; c.queue.order = c.queue.order[1:] {
-		if q, queued := c.queue.requests[c.queue.order[0]]; queued && !c.beginAhead(q) {
+		switch q, queued := c.queue.requests[c.queue.order[0]]; {
+		case !queued:
+		case q.lapsed != nil && q.lapsed():
+			delete(c.queue.requests, q.entryName)
+		case !c.beginAhead(q):
 			return
 		}
 	}
@@ -101,7 +105,9 @@ func (r *Reader) Expect(id seal.ChunkID) {
 	}
 	if t, err := r.locate(segment); err == nil && r.plan.wholly(segment, t.size(), 0) {
 		r.plan.announce(segment)
-		r.cacheOf(t).enqueue(r.fromHolders(t.early()))
+		q := r.fromHolders(t.early())
+		q.lapsed = func() bool { return !r.plan.expects(segment) || !r.plan.wholly(segment, t.size(), 0) }
+		r.cacheOf(t).enqueue(q)
 	}
 }
 

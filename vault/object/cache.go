@@ -41,7 +41,8 @@ type request struct {
 	size  int64                                                    // of its k rows
 	fetch func(ctx context.Context, buffer []byte) ([]byte, error) // returns the part that it has filled
 
-	saves bool // fetch also saves it on the disk, so it need not wait in memory for a reader
+	saves  bool        // fetch also saves it on the disk, so it need not wait in memory for a reader
+	lapsed func() bool // whether it has become needless while it was queued; may be nil
 }
 
 // entry is a segment in the cache, or on its way there.
@@ -233,7 +234,7 @@ func (c *cache) take(size int64, force bool) []byte {
 	return allocBig(int(size))
 }
 
-// oldest returns the entry that was used longest ago among those that are not read now, or nil.
+// oldest returns the first entry to go among those that are not read now, or nil.
 func (c *cache) oldest(alsoAhead bool) (oldest *entry) {
 	for _, e := range c.entries {
 		if e.refs > 0 || e.sealed == nil {
@@ -242,7 +243,7 @@ func (c *cache) oldest(alsoAhead bool) (oldest *entry) {
 		if !alsoAhead && (e.ahead || c.isInUse(e)) {
 			continue
 		}
-		if oldest == nil || e.used < oldest.used {
+		if oldest == nil || c.goesBefore(e, oldest) {
 			oldest = e
 		}
 	}

@@ -129,7 +129,7 @@ func (r *Reader) readPlace(ctx context.Context, w wanted, p index.Place, dst []b
 		}
 		r.missed(t)
 	}
-	if !r.cacheOf(t).has(entryName{segment: p.Segment}) && !r.mayFetchWhole(t, w.local) {
+	if !r.cacheOf(t).has(entryName{segment: p.Segment}) && !r.mayFetchWhole(t, int64(p.Row.Stored), w.local) {
 		plain, err := r.readByRange(ctx, t, p, dst)
 		if err == nil || ctx.Err() != nil || !isFalse(err) || t.size() > wholeLimit {
 			return plain, err

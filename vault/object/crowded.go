@@ -31,15 +31,24 @@ func (c *cache) isCrowded(size int64) bool {
 	return needed > c.room
 }
 
-// mayFetchWhole decides on a segment that is not in the cache. The caller itself wants local bytes of it.
-func (r *Reader) mayFetchWhole(t *target, local int64) bool {
+// goesBefore reports whether an entry gives up its room sooner than another. The lock is held.
+func (c *cache) goesBefore(e, other *entry) bool {
+	if inUse := c.isInUse(e); inUse != c.isInUse(other) {
+		return !inUse
+	}
+	return e.used < other.used
+}
+
+// mayFetchWhole decides on a segment that is not in the cache, for a chunk of that stored length. The caller itself
+// wants local bytes of the segment.
+func (r *Reader) mayFetchWhole(t *target, stored, local int64) bool {
 	if !r.plan.wholly(t.segment, t.size(), local) {
 		return false
 	}
 	if !r.cacheOf(t).isCrowded(t.padded()) {
 		return true
 	}
-	r.plan.crowdedOut(t.segment, t.size())
+	r.plan.crowdedOut(t.segment, t.size(), stored)
 	return false
 }
 
@@ -51,10 +60,12 @@ func (p *plan) expects(segment ident.CID) bool {
 	return w != nil && w.bytes > 0
 }
 
-// crowdedOut keeps to ranges for a segment of which they have brought a good part.
-func (p *plan) crowdedOut(segment ident.CID, size int64) {
+// crowdedOut counts a chunk that is read as a range for lack of room. Once such chunks are a good part of their
+// segment, the rest is read in ranges too.
+func (p *plan) crowdedOut(segment ident.CID, size, stored int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w := p.want(segment)
-	w.ranges = w.ranges || w.rent >= size/wholeShare
+	w.crowded += stored
+	w.ranges = w.ranges || w.crowded >= size/wholeShare
 }

@@ -10,6 +10,27 @@ import (
 	"holdfast/seal"
 )
 
+// crowdedReader has room for so many segments, and expects the rows of all files.
+func (b *bed) crowdedReader(segments int, files [][]byte) *Reader {
+	r := b.reader(func(c *ReaderConfig) { c.CacheSegments = segments })
+	r.cache.wanted = r.plan.expects
+	for _, rows := range files {
+		for ; len(rows) > 0; rows = rows[rowSize:] {
+			r.Expect(seal.ChunkID(rows[:32]))
+		}
+	}
+	return r
+}
+
+func checkLittleIsFetchedTwice(t *testing.T, r *Reader, stored int64) {
+	t.Helper()
+	got := r.cfg.Counters.Fetched.Load()
+	t.Logf("%d MiB were fetched for %d", got>>20, stored>>20)
+	if got > stored*14/10 {
+		t.Error("that is too much")
+	}
+}
+
 // Four files are read in turns through room for two segments.
 func TestCrowdedCacheFetchesLittleTwice(t *testing.T) {
 	effort.Slow(t)
@@ -23,14 +44,7 @@ func TestCrowdedCacheFetchesLittleTwice(t *testing.T) {
 		rests[i] = b.store(w, plains[i]).Rows
 	}
 	b.finish(w)
-	var count Counters
-	r := b.reader(func(c *ReaderConfig) { c.CacheSegments, c.Counters = 2, &count })
-	r.cache.wanted = r.plan.expects
-	for _, rows := range rests {
-		for ; len(rows) > 0; rows = rows[rowSize:] {
-			r.Expect(seal.ChunkID(rows[:32]))
-		}
-	}
+	r := b.crowdedReader(2, rests)
 	for turn, left := 0, files*size; left > 0; turn++ {
 		i := turn % files
 		if len(rests[i]) == 0 {
@@ -47,8 +61,27 @@ func TestCrowdedCacheFetchesLittleTwice(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got := count.Fetched.Load()
-	if t.Logf("%d MiB fetched", got>>20); got > files*size*14/10 {
-		t.Errorf("%d MiB were fetched for %d", got>>20, files*size>>20)
+	checkLittleIsFetchedTwice(t, r, files*size)
+}
+
+// The last file repeats the first, so the first segment stays in use for a while after the second has begun.
+func TestSmallFilesReturnToWholeSegments(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, "moves 70 MiB or more")
+	const count, size = 2000, 32 << 10
+	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
+	w := b.writer()
+	var files [][]byte
+	for i := range count {
+		files = append(files, b.store(w, noise(size, uint64(i))).Rows)
 	}
+	b.finish(w)
+	files = append(files, files[0])
+	r := b.crowdedReader(1, files)
+	for _, rows := range files {
+		if err := r.Chunks(t.Context(), rows, func(int, []byte) error { return nil }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	checkLittleIsFetchedTwice(t, r, count*size)
 }

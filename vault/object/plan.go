@@ -28,6 +28,7 @@ type plan struct {
 type want struct {
 	bytes     int64 // stored bytes of chunks that are expected and were not read yet
 	rent      int64 // what was read in ranges, and rangeCost for each
+	crowded   int64 // stored bytes of chunks that were read in ranges for lack of room
 	ranges    bool  // never again whole
 	announced bool  // its fetch was queued for these bytes
 }
