@@ -50,6 +50,7 @@ type Trial struct {
 	MayDelete bool               // the key deletes objects without a lock
 
 	c      Config
+	asked  Addition
 	key    remote.Credentials // zero: it stays
 	marked bool               // the folder has its marker
 	before destination.Settings
@@ -59,7 +60,7 @@ type Trial struct {
 // It redeems a friend's line.
 func Try(ctx context.Context, c Config, a Addition) (*Trial, error) {
 	known, _ := c.Book().List() // one that cannot be read is added anew
-	t := &Trial{c: c, MayDelete: true}
+	t := &Trial{c: c, asked: a, MayDelete: true}
 	t.Record.Settings = destination.Settings{ID: newID(), Address: a.Address, Added: c.now()}
 	try := t.tryFolder
 	switch {
@@ -71,13 +72,17 @@ func Try(ctx context.Context, c Config, a Addition) (*Trial, error) {
 	if err := try(ctx, a, known); err != nil {
 		return nil, fmt.Errorf("%s: %w", a.Address, err)
 	}
-	if a.Upload != nil {
-		t.Record.Upload = *a.Upload
-	}
-	if a.OverdueAfter != nil {
-		t.Record.OverdueAfter = *a.OverdueAfter
-	}
+	t.applySettings()
 	return t, nil
+}
+
+func (t *Trial) applySettings() {
+	if t.asked.Upload != nil {
+		t.Record.Upload = *t.asked.Upload
+	}
+	if t.asked.OverdueAfter != nil {
+		t.Record.OverdueAfter = *t.asked.OverdueAfter
+	}
 }
 
 func newID() string {
@@ -131,14 +136,19 @@ func isSameKey(given, kept remote.Credentials) bool {
 	return given == kept
 }
 
-func (t *Trial) tryFolder(_ context.Context, a Addition, known []destination.Record) error {
-	dir := a.Address.Folder()
-	if conn, err := t.c.connect(a.Address, remote.Credentials{}, 0); err == nil {
+// recognizeFolder knows a disk by its marker, since several may take turns at one address.
+func (t *Trial) recognizeFolder(known []destination.Record) {
+	if conn, err := t.c.connect(t.asked.Address, remote.Credentials{}, 0); err == nil {
 		id := markerOf(conn)
 		t.Record.ID, t.marked = cmp.Or(id, t.Record.ID), id != ""
 		conn.Close()
 	}
 	t.recognize(known, func(r destination.Record) bool { return r.ID == t.Record.ID })
+}
+
+func (t *Trial) tryFolder(_ context.Context, a Addition, known []destination.Record) error {
+	dir := a.Address.Folder()
+	t.recognizeFolder(known)
 	existing, err := nearestFolder(dir)
 	if err != nil {
 		return err
@@ -189,9 +199,30 @@ func isInVolume(dir string) bool {
 	return false
 }
 
+// recognizeAgain finds the destination if another process, such as a gateway, has added it since the trial.
+// A copy at a friend has the same ID in both.
+func (t *Trial) recognizeAgain() {
+	known, _ := t.c.Book().List() // one that cannot be read is added anew
+	switch at := t.Record.Address; {
+	case at.IsFolder():
+		t.recognizeFolder(known)
+	case at.IsBucket():
+		t.recognize(known, func(r destination.Record) bool { return r.Address == at })
+	}
+	t.applySettings()
+}
+
 // Accept adds the destination, or changes a known one. The next run makes the copy.
 func (t *Trial) Accept(ctx context.Context) error {
 	book := t.c.Book()
+	if !t.Known {
+		end, err := book.TurnToAdd(ctx)
+		if err != nil {
+			return err
+		}
+		defer end()
+		t.recognizeAgain()
+	}
 	if t.Record.Address.IsFolder() && !t.marked {
 		if err := t.markFolder(ctx); err != nil {
 			return fmt.Errorf("%s: %w", t.Record.Address, err)
@@ -205,7 +236,7 @@ func (t *Trial) Accept(ctx context.Context) error {
 	if t.Known && t.Record.Settings == t.before {
 		return errors.Join(t.endPairing(), book.Settle(t.Record.Address))
 	}
-	end, err := book.Turn(t.Record.ID)
+	end, err := book.Turn(ctx, t.Record.ID)
 	if err != nil {
 		return err
 	}
@@ -239,8 +270,8 @@ func (t *Trial) markFolder(ctx context.Context) error {
 }
 
 // Remove forgets a destination and destroys its key on this machine. The copy stays, and its locks run out.
-func Remove(c Config, id string) error {
-	end, err := c.Book().Turn(id)
+func Remove(ctx context.Context, c Config, id string) error {
+	end, err := c.Book().Turn(ctx, id)
 	if err != nil {
 		return err
 	}

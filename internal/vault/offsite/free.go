@@ -71,7 +71,7 @@ func Free(ctx context.Context, c Config, id string, owner ident.PrivateKey, conf
 	if err != nil {
 		return err
 	}
-	end, err := c.Book().Turn(id)
+	end, err := c.Book().Turn(ctx, id)
 	if err != nil {
 		return err
 	}

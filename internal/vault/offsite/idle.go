@@ -41,11 +41,17 @@ func sortedByUpload(all []remote.Version) []remote.Version {
 	return all
 }
 
+// freshNote is the age up to which a note stays. A check that ran while it was being replaced would find none.
+const freshNote = 10 * time.Minute
+
 // noteIdle replaces the note. Where the old one cannot be deleted, it adds one a day.
 func noteIdle(ctx context.Context, s remote.Store, vault ident.CID, now time.Time) error {
 	old, err := idleNotes(ctx, s, vault)
 	if err != nil {
 		return err
+	}
+	if len(old) > 0 && now.Sub(old[len(old)-1].Uploaded).Abs() < freshNote {
+		return nil
 	}
 	stays := slices.ContainsFunc(old, func(v remote.Version) bool { return s.Delete(ctx, v) != nil })
 	if stays && now.Sub(old[len(old)-1].Uploaded) < destination.Day {

@@ -4,6 +4,7 @@ package offsite_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/pem"
 	"errors"
 	"io/fs"
@@ -104,7 +105,7 @@ func (a *account) add(locks bool) {
 	}
 	must(a.t, trial.Accept(a.t.Context()))
 	a.id = trial.Record.ID
-	a.t.Cleanup(func() { must(a.t, offsite.Remove(a.config, a.id)) })
+	a.t.Cleanup(func() { must(a.t, offsite.Remove(context.Background(), a.config, a.id)) })
 }
 
 func (a *account) run(depth offsite.Depth) (offsite.Result, error) {

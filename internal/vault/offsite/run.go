@@ -75,7 +75,7 @@ type Result struct {
 // and deletes what is due. It can be stopped or killed at any time. It notes its failure in the record,
 // unless ctx has ended.
 //
-// The error is destination.ErrBusy if another process is at work there, which then does this run too. It is
+// The error is destination.ErrBusy if another process stays at work there, which then does this run too. It is
 // remote.ErrAway for a disk that is not connected, and for a friend's machine that is off.
 func Run(ctx context.Context, c Config, id string, o RunOptions) (Result, error) {
 	type ending struct {
@@ -109,7 +109,7 @@ func run(ctx context.Context, c Config, id string, o RunOptions) (result Result,
 		o.Progress = new(Progress)
 	}
 	book := c.Book()
-	err := book.Request(id, func() (err error) {
+	err := book.Request(ctx, id, func() (err error) {
 		if err := c.Home.CheckCurrent(c.Profile); err != nil { // the record may be the new vault's by now
 			return err
 		}

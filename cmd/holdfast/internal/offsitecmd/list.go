@@ -201,7 +201,7 @@ func remove(ctx context.Context, a *cli.App, which string) error {
 		return exit.WithHint(fmt.Errorf("%d disks were last seen at %s", len(records), which), exit.Usage, "give the ID that holdfast offsite list shows")
 	}
 	r := records[0]
-	if err := offsite.Remove(c, r.ID); err != nil {
+	if err := offsite.Remove(limited, c, r.ID); err != nil {
 		return explain(err, r.Address)
 	}
 	tellRemoved(a, r)

@@ -23,7 +23,6 @@ import (
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
-	"holdfast/vault/local"
 )
 
 // running is one run of offsite run, or the first copy of offsite add.
@@ -157,11 +156,6 @@ func (r *running) noteHealing(result offsite.Result) {
 }
 
 func (r *running) one(ctx context.Context, record destination.Record) error {
-	if !r.Automatic { // a gateway's run usually ends within seconds, and a script wants to know that the copy is complete
-		limited, cancel := context.WithTimeout(ctx, local.DefaultWait)
-		r.config.Book().AwaitTurn(limited, record.ID)
-		cancel()
-	}
 	result, err := r.withProgress(ctx, record.ID)
 	if result.Healing.At.After(record.Healing.At) || err == nil {
 		r.noteHealing(result)

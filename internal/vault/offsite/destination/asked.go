@@ -74,5 +74,8 @@ func (b Book) Settle(at remote.Address) error {
 	if a, _, _ := b.Asked(); !a.Address.SamePlace(at) { // a damaged note stays, and is an alarm
 		return nil
 	}
-	return os.Remove(b.path(askedFile, ""))
+	if err := os.Remove(b.path(askedFile, "")); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }

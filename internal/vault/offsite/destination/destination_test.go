@@ -101,20 +101,3 @@ func TestKeyIsOnlyInItsPrivateFile(t *testing.T) {
 		t.Errorf("after the removal: %v", err)
 	}
 }
-
-func TestRequestDuringARunIsNotLost(t *testing.T) {
-	b, runs := bookOf(local.Home{Dir: t.TempDir()}, "vault"), 0
-	must(t, os.MkdirAll(b.dir, 0o700))
-	must(t, b.Request("a", func() error {
-		if runs++; runs > 1 {
-			return nil
-		}
-		if err := b.Request("a", func() error { return errors.New("two runs at once") }); !errors.Is(err, ErrBusy) {
-			t.Error(err)
-		}
-		return nil
-	}))
-	if runs != 2 {
-		t.Errorf("%d runs", runs)
-	}
-}

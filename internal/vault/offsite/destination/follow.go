@@ -79,9 +79,6 @@ func AwaitBackground(ctx context.Context, h local.Home) {
 	}
 }
 
-// AwaitTurn returns when no process is at work on a destination, or when ctx ends.
-func (b Book) AwaitTurn(ctx context.Context, id string) { awaitFree(ctx, b.path(id, lockSuffix)) }
-
 func awaitFree(ctx context.Context, path string) {
 	if _, absent := os.Stat(path); absent != nil {
 		return
