@@ -67,6 +67,9 @@ func (c *cache) beginAhead(q request) bool {
 	if c.queue.fetching >= mostFetchesAhead || c.queue.bytes+bufferFor(q.size) > c.room/2 {
 		return false
 	}
+	if !c.fitsBesideThoseInUse(q.size) { // take would drop the others in vain
+		return false
+	}
 	buffer := c.take(q.size, false)
 	if buffer == nil {
 		return false

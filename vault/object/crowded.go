@@ -8,6 +8,15 @@ import "holdfast/internal/ident"
 // recentTicks is for how many uses of a cache an entry counts as being read.
 const recentTicks = 64
 
+// guardSmallCache puts that rule in force. The local copy of a segment with directories cannot be read in ranges,
+// so it gets room beside the full segments.
+func (r *Reader) guardSmallCache() {
+	r.cache.wanted = r.plan.expects
+	if r.cfg.Kept != nil {
+		r.cache.room += bufferFor(keptLimit)
+	}
+}
+
 // isInUse reports whether an entry was used lately or fetched ahead, and more of it is expected. The lock is held.
 func (c *cache) isInUse(e *entry) bool {
 	isFresh := e.ahead || c.tick-e.used < recentTicks
@@ -22,13 +31,18 @@ func (c *cache) isCrowded(size int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.tick++ // so that entries grow old while only ranges are read
+	return !c.fitsBesideThoseInUse(size)
+}
+
+// fitsBesideThoseInUse needs the lock.
+func (c *cache) fitsBesideThoseInUse(size int64) bool {
 	needed := bufferFor(size)
 	for _, e := range c.entries {
 		if c.isInUse(e) {
 			needed += int64(len(e.buffer))
 		}
 	}
-	return needed > c.room
+	return needed <= c.room
 }
 
 // goesBefore reports whether an entry gives up its room sooner than another. The lock is held.

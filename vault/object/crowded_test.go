@@ -12,8 +12,8 @@ import (
 
 // crowdedReader has room for so many segments, and expects the rows of all files.
 func (b *bed) crowdedReader(segments int, files [][]byte) *Reader {
-	r := b.reader(func(c *ReaderConfig) { c.CacheSegments = segments })
-	r.cache.wanted = r.plan.expects
+	r := b.reader(func(c *ReaderConfig) { c.CacheSegments, c.Kept = segments, new(keptInMemory) })
+	r.guardSmallCache()
 	for _, rows := range files {
 		for ; len(rows) > 0; rows = rows[rowSize:] {
 			r.Expect(seal.ChunkID(rows[:32]))
@@ -65,20 +65,32 @@ func TestCrowdedCacheFetchesLittleTwice(t *testing.T) {
 }
 
 // The last file repeats the first, so the first segment stays in use for a while after the second has begun.
+// The directories are read in between, and their segment is not a short one.
 func TestSmallFilesReturnToWholeSegments(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, "moves 70 MiB or more")
-	const count, size = 2000, 32 << 10
+	const count, size, perFolder = 2000, 32 << 10, 50
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
 	w := b.writer()
 	var files [][]byte
 	for i := range count {
 		files = append(files, b.store(w, noise(size, uint64(i))).Rows)
 	}
+	var folders []seal.ChunkID
+	for i := range count/perFolder + 1 {
+		id, err := w.Tree(t.Context(), noise(size, uint64(count+i)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		folders = append(folders, id)
+	}
 	b.finish(w)
 	files = append(files, files[0])
 	r := b.crowdedReader(1, files)
-	for _, rows := range files {
+	for i, rows := range files {
+		if _, err := r.Tree(t.Context(), folders[i/perFolder]); err != nil {
+			t.Fatal(err)
+		}
 		if err := r.Chunks(t.Context(), rows, func(int, []byte) error { return nil }); err != nil {
 			t.Fatal(err)
 		}

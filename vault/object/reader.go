@@ -164,7 +164,7 @@ func NewReader(cfg ReaderConfig) *Reader {
 	}
 	r.cache = newCache(int64(cfg.CacheSegments)*fullBuffer, cfg.CacheSegments, r.spawn, r.evicted)
 	if sizes.segments < defaultCache {
-		r.cache.wanted = r.plan.expects
+		r.guardSmallCache()
 	}
 	r.short = newCache(sizes.short, shortSegments, r.spawn, r.evicted)
 	if measured {
