@@ -212,7 +212,10 @@ func TestFriendCalls(t *testing.T) {
 	f, key := keeptest.Start(t), keeptest.NewKey()
 	space := f.Add(100)
 	secret := space.Invite()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", "127.83.4.1:0") // so that no other test can take the port
+	if err != nil {
+		l, err = net.Listen("tcp", "127.0.0.1:0") // macOS has no other loopback address
+	}
 	want(t, "listen", err, nil)
 	at, err := reach.ParseEndpoint(l.Addr().String())
 	want(t, "endpoint", errors.Join(err, l.Close()), nil)
@@ -234,7 +237,7 @@ func TestFriendCalls(t *testing.T) {
 			}
 		})
 	}
-	for {
+	for !t.Failed() {
 		if stranger, err := net.Dial("tcp", at.String()); err == nil {
 			defer stranger.Close()
 			break

@@ -200,16 +200,21 @@ func isInVolume(dir string) bool {
 }
 
 // recognizeAgain finds the destination if another process, such as a gateway, has added it since the trial.
-// A copy at a friend has the same ID in both.
-func (t *Trial) recognizeAgain() {
+// The error is destination.ErrBusy if the trial does not hold for what was added.
+func (t *Trial) recognizeAgain() error {
+	tried := t.Record.Settings
 	known, _ := t.c.Book().List() // one that cannot be read is added anew
-	switch at := t.Record.Address; {
-	case at.IsFolder():
+	if tried.Address.IsFolder() {
 		t.recognizeFolder(known)
-	case at.IsBucket():
-		t.recognize(known, func(r destination.Record) bool { return r.Address == at })
+	} else {
+		t.recognize(known, func(r destination.Record) bool { return r.Address.SamePlace(tried.Address) })
+	}
+	isReachedAlike := t.Record.Address == tried.Address && t.Record.Line == tried.Line
+	if !isReachedAlike || t.Record.Locked != tried.Locked {
+		return fmt.Errorf("%w, and has added it with other settings", destination.ErrBusy)
 	}
 	t.applySettings()
+	return nil
 }
 
 // Accept adds the destination, or changes a known one. The next run makes the copy.
@@ -221,7 +226,9 @@ func (t *Trial) Accept(ctx context.Context) error {
 			return err
 		}
 		defer end()
-		t.recognizeAgain()
+		if err := t.recognizeAgain(); err != nil {
+			return err
+		}
 	}
 	if t.Record.Address.IsFolder() && !t.marked {
 		if err := t.markFolder(ctx); err != nil {

@@ -3,10 +3,12 @@
 package offsite_test
 
 import (
+	"errors"
 	"path/filepath"
 	"testing"
 
 	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -32,5 +34,20 @@ func TestOverlappingAdditionsMakeOneDestination(t *testing.T) {
 		}
 		s.run(id)
 		must(t, offsite.Remove(t.Context(), s.config, id))
+	}
+}
+
+func TestOverlappingAdditionsMustAgreeOnLocks(t *testing.T) {
+	s := newShop(t)
+	const address = "s3:https://provider.invalid/second"
+	at, err := remote.ParseAddress(address)
+	must(t, err)
+	unlocked, err := offsite.Try(t.Context(), s.config, offsite.Addition{
+		Address: at, Key: remote.Credentials{AccessKey: "c", SecretKey: "d"}, NoLocks: true,
+	})
+	must(t, err)
+	s.add(address)
+	if err := unlocked.Accept(t.Context()); !errors.Is(err, destination.ErrBusy) {
+		t.Errorf("a key whose locks were not tried: %v", err)
 	}
 }

@@ -28,7 +28,7 @@ const BackgroundFlag = "background"
 
 const (
 	// startTime is how long a command waits for that line. It usually takes a few milliseconds.
-	startTime = 2 * time.Second
+	startTime = 10 * time.Second
 	// glance is how long it waits for a disk.
 	glance = 200 * time.Millisecond
 	// usualRun is how long a copy may lack the last command's data without a warning.

@@ -55,12 +55,10 @@ func (b Book) tryTurn(id string) (end func(), err error) {
 // once more when it is done, so no commit is left behind. The error is then ErrBusy.
 func (b Book) Request(ctx context.Context, id string, update func() error) error {
 	wanted := b.path(id, wantedSuffix)
-	end, err := b.Turn(ctx, id)
-	if errors.Is(err, ErrBusy) {
-		if err = os.WriteFile(wanted, nil, 0o600); err == nil {
-			end, err = b.tryTurn(id) // the other process may have ended without seeing the file
-		}
+	if err := os.WriteFile(wanted, nil, 0o600); err != nil {
+		return err
 	}
+	end, err := b.Turn(ctx, id)
 	for err == nil {
 		if err = os.Remove(wanted); err == nil || errors.Is(err, os.ErrNotExist) {
 			err = update()
