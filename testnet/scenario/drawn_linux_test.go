@@ -135,6 +135,7 @@ func (p plan) run(t *testing.T) {
 	d := p.build(t)
 	d.join()
 	d.awaitReach("after the start")
+	d.awaitRelays()
 	for _, g := range d.guardians {
 		d.inviteGuardian(g)
 	}
@@ -238,6 +239,16 @@ func (d *drawn) awaitReach(when string) {
 		}
 	}
 	d.t.Logf("%s, all machines reach all nodes within %v", when, time.Since(began).Round(time.Second))
+}
+
+// awaitRelays waits until each closed node has a relay. Until then it offers no space, and a new vault leaves it out.
+func (d *drawn) awaitRelays() {
+	d.t.Helper()
+	for i, n := range d.nodes {
+		if !n.open {
+			d.until(d.shops[i], "other nodes connect through", "node status")
+		}
+	}
 }
 
 func (d *drawn) inviteGuardian(g *till) {

@@ -88,7 +88,7 @@ func newHousehold(t *testing.T) *household {
 	t.Cleanup(func() {
 		h.switchOff()
 		for _, at := range []string{"a", "b", "drawer/a", "drawer/b", "drawer/c"} {
-			_ = exec.Command("umount", "--lazy", h.path(at)).Run() // it may be unplugged
+			_ = exec.Command("umount", "--lazy", h.path(at), h.path(at)).Run() // it may be unplugged, and may have a cover
 		}
 	})
 	h.store("orders", 1<<10)
@@ -106,10 +106,14 @@ func (h *household) must(err error) {
 	}
 }
 
-// plugIn mounts a disk, which is new unless its name has been used. Each is a tmpfs that stays mounted out of sight:
-// images in one folder would count as one disk.
+// plugIn mounts a disk, which is new unless its name has been used. Each is a tmpfs that stays mounted, since images
+// in one folder would count as one disk. An empty one covers it there, or the store would find it.
 func (h *household) plugIn(disk, at string) {
-	const script = `{ test -e "$1" || { mkdir -p "$1" && mount -t tmpfs -o size="$3" tmpfs "$1"; }; } && mkdir -p "$2" && mount --bind "$1" "$2"`
+	const script = `set -e
+		if test -e "$1"; then umount "$1"; else mkdir -p "$1"; mount --make-private -t tmpfs -o size="$3" tmpfs "$1"; fi
+		mkdir -p "$2"
+		mount --bind "$1" "$2"
+		mount -t tmpfs cover "$1"`
 	if out, err := exec.Command("sh", "-c", script, "sh", h.path("drawer", disk), h.path(at), fmt.Sprint(diskSize)).CombinedOutput(); err != nil {
 		h.t.Skipf("cannot mount a file system: %v: %s", err, out)
 	}
