@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/loss"
@@ -22,6 +23,7 @@ type Watch struct {
 	ledger tablestore.Ledger
 
 	interrupting atomic.Int64 // calls for which a look pauses
+	flushes      *bg.Loop
 
 	mu      sync.Mutex
 	changed sync.Cond // of mu; a pause or its reason has ended
@@ -46,12 +48,16 @@ func (w *Watch) Ignore() {
 func New(s *tablestore.Store, l tablestore.Ledger) *Watch {
 	w := &Watch{store: s, ledger: l}
 	w.changed.L, w.beforePage, w.afterBucket = &w.mu, w.giveWay, w.enter
+	w.flushes = bg.NewLoop("look before a commit", 0, w.flush)
 	return w
 }
 
 // Run looks about once a second, and less often at a large table. After each look it tells the book. A new entry is
 // committed first, if that can be done within a minute. A look that keeps failing shows in Kept. Run returns when ctx ends.
 func (w *Watch) Run(ctx context.Context, tell func(loss.Book)) {
+	var flushing sync.WaitGroup
+	defer flushing.Wait()
+	flushing.Go(func() { _ = w.flushes.Run(ctx) }) // it ends only with ctx
 	var tried time.Time
 	w.keepLooking(ctx, w.ledger.Now, func(ctx context.Context) {
 		if w.store.State().Stale {

@@ -1,0 +1,34 @@
+package bucketloss
+
+import (
+	"context"
+	"time"
+)
+
+// This file keeps the watch's own rows from trailing a commit. Readers would take them for a client's uncommitted writes.
+
+// flushTime is how long a commit waits for a look, which may have to list a large bucket.
+const flushTime = 10 * time.Second
+
+// Flush has Run look and save now, so that the writes so far cause no later transaction. If that takes
+// longer than flushTime, Flush returns and the look goes on.
+//
+// SPEC: Before the commit that `offsite run` asks for, the writer looks and saves its rows.
+func (w *Watch) Flush(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, flushTime)
+	defer cancel()
+	_ = w.flushes.TriggerWait(ctx) // the commit has the clients' writes either way
+}
+
+// flush returns no error, since the next look repeats what has failed.
+func (w *Watch) flush(ctx context.Context) error {
+	if w.store.State().Stale {
+		return nil
+	}
+	w.lock()
+	defer w.mu.Unlock()
+	if w.look(ctx, w.store.AwaitEarlier(ctx)) == nil {
+		_ = w.save(ctx, true)
+	}
+	return nil
+}
