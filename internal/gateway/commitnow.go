@@ -9,12 +9,15 @@ import (
 // commitWrites commits what is uncommitted. A gateway that stands by has nothing.
 func commitWrites() Task[struct{}, struct{}] {
 	return Task[struct{}, struct{}]{Name: "commit", Run: func(ctx context.Context, s *bucketvault.Store, none struct{}, _ Streams) (struct{}, error) {
-		s.Losses.Flush(ctx)
-		if now := s.Stats(); now.Standby || now.Writable && now.Uncommitted == 0 {
+		if s.Stats().Standby {
 			return none, nil
 		}
 		if err := awaitWritable(ctx, s); err != nil {
 			return none, err
+		}
+		s.Losses.Flush(ctx)
+		if now := s.Stats(); now.Writable && now.Uncommitted == 0 {
+			return none, nil
 		}
 		_, err := s.Commit(ctx)
 		return none, err

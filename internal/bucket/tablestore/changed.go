@@ -5,6 +5,10 @@ import "bytes"
 // mostListed is how many saved changes Changed lists before it gives up. The file cannot grow meanwhile.
 const mostListed = 1 << 20
 
+// stayListed is how many of a new base's last transactions the writer keeps in the index of changes. The commit has made
+// some of them itself. Without them, a caller of Changed who was up to date before it would have to read all rows.
+const stayListed = 16
+
 // SavedWeight returns about how many bytes the rows have. It may lack the last 16 MiB of changes.
 func (s *Store) SavedWeight() int64 { return s.local.saved.Load().Rows }
 

@@ -46,8 +46,8 @@ func (e *epoch) commit(ctx context.Context, last bool) (err error) {
 		}
 		again = e.seating.Load() != before && len(s.current().Seatings) > 1 && ctx.Err() == nil // to drop the old seats
 	}
-	if runs := s.current().Runs; len(runs) > 0 {
-		if err := e.offLane(func() error { return s.local.dropChanged(runs[0].Upto) }); err != nil {
+	if runs := s.current().Runs; len(runs) > 0 && runs[0].Upto > stayListed {
+		if err := e.offLane(func() error { return s.local.dropChanged(runs[0].Upto - stayListed) }); err != nil {
 			return err
 		}
 	}

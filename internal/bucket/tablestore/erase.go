@@ -95,5 +95,10 @@ func (e *epoch) finishErasure(ctx context.Context, plan Erasure) error {
 			return fmt.Errorf("%w: log %d cannot be read, or a running upload or rewind uses it", ErrNotErased, l.Number)
 		}
 	}
+	if runs := e.store.current().Runs; len(runs) > 0 { // the changes that stay listed may have erased keys
+		if err := e.store.local.dropChanged(runs[0].Upto); err != nil {
+			return err
+		}
+	}
 	return e.store.local.forgetOutline()
 }

@@ -222,7 +222,7 @@ func (l *local) dropChanged(base uint64) error {
 					return err
 				}
 			}
-			s.Base, more = base, len(keys) == 1<<15
+			s.Base, more = max(s.Base, base), len(keys) == 1<<15
 			return nil
 		})
 		if err != nil {

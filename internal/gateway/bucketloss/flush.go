@@ -22,13 +22,27 @@ func (w *Watch) Flush(ctx context.Context) {
 
 // flush returns no error, since the next look repeats what has failed.
 func (w *Watch) flush(ctx context.Context) error {
+	if inEvent := w.lookAndSaveAll(ctx); inEvent {
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second): // an earlier look could end a loss that still goes on
+			w.lookAndSaveAll(ctx)
+		}
+	}
+	return nil
+}
+
+func (w *Watch) lookAndSaveAll(ctx context.Context) (inEvent bool) {
 	if w.store.State().Stale {
-		return nil
+		return false
 	}
 	w.lock()
 	defer w.mu.Unlock()
-	if w.look(ctx, w.store.AwaitEarlier(ctx)) == nil {
-		_ = w.save(ctx, true)
+	if w.look(ctx, w.store.AwaitEarlier(ctx)) != nil || w.save(ctx, true) != nil {
+		return false
 	}
-	return nil
+	for _, b := range w.buckets {
+		inEvent = inEvent || b.Tracker.InEvent()
+	}
+	return inEvent
 }

@@ -22,17 +22,29 @@ func (p *platform) watch(w *Watch) {
 }
 
 func TestNoRowFollowsAFlush(t *testing.T) {
-	for _, pause := range []time.Duration{0, 300 * time.Millisecond, 2 * time.Second} {
-		t.Run(pause.String(), func(t *testing.T) {
+	for name, write := range map[string]func(*platform){
+		"one object": func(p *platform) { p.fill("new/", "good", 1) },
+		"a series, for which the saves become rare": func(p *platform) {
+			for i := range 10 {
+				p.fill(fmt.Sprint("new/", i), "good", 1)
+				p.pass(2 * time.Second)
+			}
+		},
+		"so many that the commit writes a base": func(p *platform) { p.fill("new/", "good", 3*objects) },
+		"a sudden loss":                         func(p *platform) { p.remove("m/") },
+	} {
+		t.Run(name, func(t *testing.T) {
 			onPlatform(t, func(p *platform) {
 				w := New(p.writer, p)
 				p.watch(w)
-				for i := range 10 { // the saves become rarer
-					p.fill(fmt.Sprint("new/", i), "good", 1)
-					p.pass(pause)
-				}
-				w.Flush(p.t.Context())
+				p.pass(time.Minute)
 				_, err := p.writer.Commit(p.t.Context())
+				p.check(err)
+				p.pass(time.Minute + 300*time.Millisecond)
+
+				write(p)
+				w.Flush(p.t.Context())
+				_, err = p.writer.Commit(p.t.Context())
 				p.check(err)
 				p.pass(time.Minute)
 				if n := p.writer.Stats().Uncommitted; n > 0 {

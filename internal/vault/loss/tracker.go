@@ -77,9 +77,12 @@ func (t *Tracker) unpack() {
 	}
 }
 
+// InEvent reports whether the last look has seen data go, and has left it to a later one to find the end of that.
+func (t *Tracker) InEvent() bool { return t.losing || t.news.Count > 0 }
+
 // Unchanged takes the place of a look that would find no change, unless it returns false.
 func (t *Tracker) Unchanged(now time.Time) bool {
-	if t.losing || t.news.Count > 0 || span(now.UnixMilli(), t.Time) >= 2*time.Second {
+	if t.InEvent() || span(now.UnixMilli(), t.Time) >= 2*time.Second {
 		return false
 	}
 	t.Time = max(t.Time, now.UnixMilli())
