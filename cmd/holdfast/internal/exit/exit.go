@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 )
 
@@ -61,6 +62,7 @@ type Hinted struct {
 	err  error
 	exit Kind
 	hint string
+	plan *remedy.Plan // what the hint words; nil for a static hint. The pointer keeps the error comparable.
 }
 
 func (h Hinted) Error() string { return h.err.Error() }
@@ -68,10 +70,25 @@ func (h Hinted) Error() string { return h.err.Error() }
 func (h Hinted) Unwrap() error { return h.err }
 
 // WithHint lets a verb say what to do about an error that only it understands.
-func WithHint(err error, e Kind, hint string) error { return Hinted{err, e, hint} }
+func WithHint(err error, e Kind, hint string) error { return Hinted{err: err, exit: e, hint: hint} }
+
+// WithRemedy is WithHint for a failure of disks, copies, room or quorum.
+func WithRemedy(err error, e Kind, remedies ...remedy.Remedy) error {
+	plan := remedy.Plan(remedies)
+	return Hinted{err, e, plan.String(), &plan}
+}
+
+// PlanOf returns the remedies that an error's hint words. It returns nil for a static hint.
+func PlanOf(err error) remedy.Plan {
+	var h Hinted
+	if errors.As(err, &h) && h.plan != nil {
+		return *h.plan
+	}
+	return nil
+}
 
 // UsageError marks an error as a mistake in the command line.
-func UsageError(err error) error { return Hinted{err, Usage, hintUsage} }
+func UsageError(err error) error { return WithHint(err, Usage, hintUsage) }
 
 const hintUsage = "run the command with --help to see an example"
 
