@@ -29,7 +29,7 @@ const maxCircuitMessage = 4096
 
 // addCircuits lets the host dial through relays. A node also accepts circuits from its own relays, once it
 // listens at circuitSuffix.
-func (h *Host) addCircuits(a *assembled) error {
+func addCircuits(h *Host, a *assembled) error {
 	listener, err := client.New(stopHost{a, h}, a.upgrader)
 	if err != nil {
 		return err

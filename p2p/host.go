@@ -115,21 +115,21 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 	h.shelf = newShelf(maxStored, machine.Pick(8<<20, 16<<20, maxStoredBytes), placeOf(transport.ID()), h.ownerOf)
 	h.alive, h.die = context.WithCancel(context.Background())
 	transport.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConnect, DisconnectedF: h.onDisconnect})
-	if err := h.open(transport); err != nil {
+	if err := openHost(h, transport); err != nil {
 		return nil, errors.Join(err, h.Close())
 	}
 	return h, nil
 }
 
-// open sets up what a new host serves and whom it knows, and then listens.
-func (h *Host) open(transport *assembled) error {
+// openHost sets up what a new host serves and whom it knows, and then listens.
+func openHost(h *Host, transport *assembled) error {
 	if t := h.timing; h.isNode() {
 		gate := admit.NewGate(hellosInAll, hellosPerPeer)
 		transport.SetStreamHandler(helloProtocol, h.limited(gate, t.hello, h.serveHello))
 		h.handlers[dialBackProtocol] = h.limited(admit.NewGate(dialBacksInAll, dialBacksPerPeer), t.hello+t.reach, h.serveDialBack)
 		h.handlers[peersProtocol] = h.limited(admit.NewGate(hellosInAll, hellosPerPeer), t.hello, h.servePeers)
 	}
-	if err := errors.Join(h.addCircuits(transport), h.addPunching(transport), h.addRelay()); err != nil {
+	if err := errors.Join(addCircuits(h, transport), addPunching(h, transport), h.addRelay()); err != nil {
 		return fmt.Errorf("start network: %w", err)
 	}
 	if h.Config.Network != "" {

@@ -28,7 +28,7 @@ type punchHost struct {
 	h *Host
 }
 
-func (h *Host) addPunching(a *assembled) error {
+func addPunching(h *Host, a *assembled) error {
 	p := punchHost{a, h}
 	// DCUtR polls for a first address before it starts. FilterLocal supplies the true ones.
 	placeholder := func() []ma.Multiaddr { return []ma.Multiaddr{ma.StringCast("/ip4/0.0.0.0/tcp/0")} }

@@ -37,7 +37,7 @@ func (s *Session) checkBuckets(ctx context.Context, o CheckOptions, h *Health) e
 	if err != nil {
 		return err
 	}
-	if err := h.countBuckets(ctx, t); err != nil {
+	if err := countBuckets(ctx, h, t); err != nil {
 		return err
 	}
 	if len(found.Unread) > 0 {
@@ -47,7 +47,7 @@ func (s *Session) checkBuckets(ctx context.Context, o CheckOptions, h *Health) e
 }
 
 // countBuckets returns an error if the table or its holds may have more than was counted.
-func (h *Health) countBuckets(ctx context.Context, t *bucketview.Table) error {
+func countBuckets(ctx context.Context, h *Health, t *bucketview.Table) error {
 	set, err := t.Locked(ctx)
 	if err != nil {
 		return err

@@ -66,14 +66,14 @@ func (c Config) sendMail(ctx context.Context, to string, l Letter) error {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })() // the library heeds a context only while it dials
-	if err = c.converse(ctx, s, conn, to, l); err != nil {
+	if err = converse(ctx, c, s, conn, to, l); err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
 	return nil
 }
 
 // converse sends one mail over an open connection.
-func (c Config) converse(ctx context.Context, s server, conn net.Conn, to string, l Letter) error {
+func converse(ctx context.Context, c Config, s server, conn net.Conn, to string, l Letter) error {
 	hostname, _ := os.Hostname() // there are substitutes for an empty one
 	letter := mail.NewMsg(mail.WithNoDefaultUserAgent())
 	password, err := readSecret(c.PasswordFile)

@@ -123,7 +123,7 @@ func TestNoPasswordInTheClear(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := Config{SMTPUser: "shop", PasswordFile: secretFile(t, "open sesame")}
-		err = c.converse(t.Context(), server{host: "mail.example.org", tlsFirst: p.tlsFirst}, conn, "anna@example.org", alarm("full").letter())
+		err = converse(t.Context(), c, server{host: "mail.example.org", tlsFirst: p.tlsFirst}, conn, "anna@example.org", alarm("full").letter())
 		conn.Close()
 		if s := <-got; err == nil || s.login != "" || s.letter != "" {
 			t.Errorf("%+v: %+v, %v", p, s, err)

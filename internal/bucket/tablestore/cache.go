@@ -53,7 +53,7 @@ type chunkCache struct {
 	hits, diskHits, misses atomic.Uint64
 
 	mu     sync.Mutex
-	chunks *simplelru.LRU[chunkKey, []byte]
+	chunks recent[chunkKey, []byte]
 	size   int
 	coming map[chunkKey]chan struct{} // closed when the chunk's fetch has ended
 }

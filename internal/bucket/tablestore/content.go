@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"holdfast/erasure"
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
@@ -48,9 +46,9 @@ type content struct {
 	turns  chan struct{}   // one for each group that is read ahead
 	trail  trail
 
-	keys       *lru.Cache[recordID, seal.PayloadKey] // that this process has unwrapped, and that have given a good chunk
-	keyFile    *keyFile                              // nil except in a gateway
-	unprovable *lru.Cache[recordID, struct{}]        // records that the current identity does not open
+	keys       recent[recordID, seal.PayloadKey] // that this process has unwrapped, and that have given a good chunk
+	keyFile    *keyFile                          // nil except in a gateway
+	unprovable recent[recordID, struct{}]        // records that the current identity does not open
 }
 
 type recordID struct {
@@ -64,8 +62,8 @@ func ageHeader() int  { return int(headSize()) - 16 }
 
 func newContent(terms func() *Terms, locate func(uint64) (located, error)) *content {
 	c := &content{terms: terms, locate: locate, cache: newChunkCache(), turns: make(chan struct{}, memory.Pick(1, 2, allGroupsAhead))}
-	c.keys, _ = lru.New[recordID, seal.PayloadKey](keptKeys) // only a size below 1 is refused
-	c.unprovable, _ = lru.New[recordID, struct{}](keptKeys)
+	c.keys = newRecent[recordID, seal.PayloadKey](keptKeys)
+	c.unprovable = newRecent[recordID, struct{}](keptKeys)
 	return c
 }
 

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -56,12 +54,11 @@ type election struct {
 // manifests reads commits, and remembers the last ones. It is safe for concurrent use.
 type manifests struct {
 	commits Commits
-	kept    *lru.Cache[ident.CID, manifest]
+	kept    recent[ident.CID, manifest]
 }
 
 func newManifests(c Commits) manifests {
-	kept, _ := lru.New[ident.CID, manifest](64) // only a size below 1 is refused
-	return manifests{c, kept}
+	return manifests{c, newRecent[ident.CID, manifest](64)}
 }
 
 // read returns a commit's manifest. If the commit itself is at fault, the error is ErrMalformed.

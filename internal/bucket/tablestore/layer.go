@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"iter"
 
-	"github.com/google/btree"
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/bucket/journal"
@@ -23,20 +22,16 @@ type mark struct {
 // layer has the changes above the local file. It is not modified once it is shared.
 type layer struct {
 	mark
-	tree   *btree.BTreeG[*change]
+	tree   changeTree
 	floor  uint64 // it lacks the changes up to this number
 	weight int64  // of all changes since the file was opened
-}
-
-func newTree() *btree.BTreeG[*change] {
-	return btree.NewG(16, func(a, b *change) bool { return bytes.Compare(a.Key, b.Key) < 0 })
 }
 
 // fork returns a copy that may be modified, without the changes up to saved. One layer is forked by one goroutine at a time.
 func (l *layer) fork(saved uint64) *layer {
 	next := *l
 	if saved <= l.floor {
-		next.tree = l.tree.Clone()
+		next.tree = cloneTree(l.tree)
 		return &next
 	}
 	next.tree, next.floor = newTree(), saved
@@ -49,7 +44,7 @@ func (l *layer) fork(saved uint64) *layer {
 // after yields the changes of later transactions, by key.
 func (l *layer) after(number uint64) iter.Seq[*change] {
 	return func(yield func(*change) bool) {
-		l.tree.Ascend(func(c *change) bool { return c.number <= number || yield(c) })
+		walkTree(l.tree, nil, func(c *change) bool { return c.number <= number || yield(c) })
 	}
 }
 
@@ -110,7 +105,7 @@ func (v *view) scan(l *layer, from []byte) iter.Seq2[table.Row, error] {
 		s := scanner{local: v.local, cursor: v.rows.Cursor()}
 		s.move(func() ([]byte, []byte) { return s.cursor.Seek(from) })
 		more := true
-		l.tree.AscendGreaterOrEqual(&change{Row: table.Row{Key: from}}, func(c *change) bool {
+		walkTree(l.tree, from, func(c *change) bool {
 			more = s.yieldBefore(c.Key, yield) && (c.gone || yield(c.Row, nil))
 			return more
 		})

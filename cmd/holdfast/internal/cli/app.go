@@ -58,8 +58,8 @@ type App struct {
 	Automatic bool    // holdfast has started the command by itself, and no person or script
 	Stored    *Stored // shared with the commands that this one runs
 
-	Hints     *HintFlags                    // shared with the commands that a job runs
-	lastVault atomic.Pointer[vault.Session] // that was opened; see WithAdvice
+	Hints     *HintFlags    // shared with the commands that a job runs
+	lastVault sharedSession // that was opened; see WithAdvice
 
 	// Forward sends news of a vault on the notify routes of the job that runs; nil if none does.
 	Forward func(context.Context, ident.CID, []news.News)
@@ -74,6 +74,17 @@ type App struct {
 	Tree func(*App) *cobra.Command
 
 	reading chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
+}
+
+// sharedSession stands for atomic.Pointer[vault.Session]. With that type, every importer would compile a wrapper for
+// each method that a session embeds.
+type sharedSession struct{ value atomic.Value }
+
+func (p *sharedSession) Store(s *vault.Session) { p.value.Store(s) }
+
+func (p *sharedSession) Load() *vault.Session {
+	s, _ := p.value.Load().(*vault.Session)
+	return s
 }
 
 // Stdio returns the app for this process's own streams.

@@ -24,7 +24,7 @@ type accepted struct {
 	Paused  int64       `cbor:"paused,omitempty"` // when a pause of lookAgain began
 }
 
-func (m Machine) accepted() shelf[accepted] { return shelf[accepted]{m.folder(), ".accepted"} }
+func acceptedShelf(m Machine) shelf[accepted] { return shelf[accepted]{m.folder(), ".accepted"} }
 
 // Accepted is an invitation as the guardian sees it.
 type Accepted struct {
@@ -46,7 +46,7 @@ func (m Machine) Accept(ctx context.Context, e invitation.Envelope, keyFile stri
 	if err != nil {
 		return Accepted{}, err
 	}
-	r, _, _ := m.accepted().get(idOf(line).String()) // a damaged record is replaced
+	r, _, _ := acceptedShelf(m).get(idOf(line).String()) // a damaged record is replaced
 	if m.now().After(line.Expires) {
 		return Accepted{}, invitation.ErrExpired
 	}
@@ -78,7 +78,7 @@ func (m Machine) Accept(ctx context.Context, e invitation.Envelope, keyFile stri
 	r.V, r.Name, r.Vault, r.Words, r.KeyFile = version, open.Guardian, vaultName(open.Name), a.words(line), []byte(keyFile)
 	r.Paused = 0
 	if r.Line, err = e.Line(); err == nil {
-		err = m.accepted().put(idOf(line).String(), r)
+		err = acceptedShelf(m).put(idOf(line).String(), r)
 	}
 	if err == nil {
 		err = t.answer(ctx, a)
@@ -127,7 +127,7 @@ func answerOf(line invitation.Meeting, key guardian.Key) answer {
 
 // Pending returns the accepted invitations that have led to no vault yet. It asks no node.
 func (m Machine) Pending() (all []Accepted) {
-	records, _ := m.accepted().all() // Learn reports damage
+	records, _ := acceptedShelf(m).all() // Learn reports damage
 	for _, r := range records {
 		if len(r.Learned) == 0 {
 			all = append(all, r.public())

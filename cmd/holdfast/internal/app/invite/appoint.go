@@ -29,7 +29,7 @@ type known struct {
 	Recipient string          `cbor:"recipient"`
 }
 
-func (m Machine) known() shelf[known] { return shelf[known]{m.folder(), ".known"} }
+func knownShelf(m Machine) shelf[known] { return shelf[known]{m.folder(), ".known"} }
 
 // notice tells a guardian of a vault. It is noted before it is posted.
 type notice struct {
@@ -39,7 +39,7 @@ type notice struct {
 
 // Public returns what this machine has noted of a key, under a name. The error is ErrUnnoted if it has nothing.
 func (m Machine) Public(name string, key ident.PublicKey) (guardian.Public, error) {
-	k, ok, err := m.known().get(key.String())
+	k, ok, err := knownShelf(m).get(key.String())
 	if err != nil {
 		return guardian.Public{}, err
 	}
@@ -66,10 +66,10 @@ func (m Machine) Guardian(name string) (guardian.Public, error) {
 // parts, where it is given them, and announces the vault to those who were invited. It returns the names of the
 // others, who must be told by hand.
 func (m Machine) Appointed(ctx context.Context, p local.Profile, people []guardian.Public) (others []string, failed error) {
-	all, failed := m.sent().all()
+	all, failed := sentShelf(m).all()
 	errs := fan.Map(people, 8, func(g guardian.Public) error {
 		if !g.Recipient.IsZero() {
-			if err := m.known().put(g.Key.String(), known{version, g.Name, g.Key, g.Recipient.String()}); err != nil {
+			if err := knownShelf(m).put(g.Key.String(), known{version, g.Name, g.Key, g.Recipient.String()}); err != nil {
 				return err
 			}
 		}
@@ -114,14 +114,14 @@ func (m Machine) announce(ctx context.Context, s sent, vaults ...local.Profile) 
 		if n.Posted {
 			continue
 		}
-		if err := m.sent().put(typed.Place(s.Name), s); err != nil {
+		if err := sentShelf(m).put(typed.Place(s.Name), s); err != nil {
 			return err
 		}
 		if err := m.say(ctx, s.Offer, n.Statement, noticeLife); err != nil {
 			return fmt.Errorf("announce vault %s to %s: %w", n.Statement.Name, s.Name, err)
 		}
 		s.Notices[i].Posted = true
-		if err := m.sent().put(typed.Place(s.Name), s); err != nil {
+		if err := sentShelf(m).put(typed.Place(s.Name), s); err != nil {
 			return err
 		}
 	}

@@ -31,7 +31,7 @@ type assisting struct {
 	Share   []byte `cbor:"share,omitempty"` // sealed to their recipient; Offer.Verified is set once it is posted
 }
 
-func (m Machine) assisting() shelf[assisting] { return shelf[assisting]{m.folder(), ".assisting"} }
+func assistingShelf(m Machine) shelf[assisting] { return shelf[assisting]{m.folder(), ".assisting"} }
 
 // Assistance is a recovery as the guardian sees it.
 type Assistance struct {
@@ -42,13 +42,13 @@ type Assistance struct {
 
 // Assisting reports whether this machine has a line for a vault that has not expired. It asks no node.
 func (m Machine) Assisting(vault ident.CID) bool {
-	r, ok, _ := m.assisting().get(vault.String())
+	r, ok, _ := assistingShelf(m).get(vault.String())
 	return ok && m.now().Before(r.Offer.expires())
 }
 
 // Assist returns the state of her line for a vault. It makes one if there is none, or with again. It gives no share away.
 func (m Machine) Assist(ctx context.Context, g guardian.Guarded, keyFile string, again bool) (Assistance, error) {
-	r, _, _ := m.assisting().get(g.Vault.String()) // a damaged record is replaced
+	r, _, _ := assistingShelf(m).get(g.Vault.String()) // a damaged record is replaced
 	if !again && m.Assisting(g.Vault) && string(r.KeyFile) == keyFile {
 		p, err := m.look(ctx, r.Offer)
 		return Assistance{p, r.Name, int(r.Needed)}, err
@@ -60,7 +60,7 @@ func (m Machine) Assist(ctx context.Context, g guardian.Guarded, keyFile string,
 	needed := int64(share.Share.Threshold)
 	o, old, err := m.begin(ctx, invitation.Recovery, AssistanceLife, share.Bootstrap, statement{Guardian: key.Name, Name: g.Name, Needed: needed})
 	if err == nil {
-		err = m.assisting().put(g.Vault.String(), assisting{V: version, Name: g.Name, Needed: needed, KeyFile: []byte(keyFile), Offer: o})
+		err = assistingShelf(m).put(g.Vault.String(), assisting{V: version, Name: g.Name, Needed: needed, KeyFile: []byte(keyFile), Offer: o})
 	}
 	if err != nil {
 		return Assistance{}, err
@@ -84,7 +84,7 @@ func (m Machine) shareOf(ctx context.Context, p guardian.Place, keyFile string) 
 //
 // SPEC: Her key never leaves her machine, and her share leaves it only sealed to the recipient whose words she has confirmed.
 func (m Machine) Give(ctx context.Context, vault ident.CID, words Words) (Assistance, error) {
-	r, ok, err := m.assisting().get(vault.String())
+	r, ok, err := assistingShelf(m).get(vault.String())
 	switch {
 	case err != nil:
 		return Assistance{}, err
@@ -97,7 +97,7 @@ func (m Machine) Give(ctx context.Context, vault ident.CID, words Words) (Assist
 			return Assistance{}, err
 		}
 		r.Words = words.plain()
-		if err := m.assisting().put(vault.String(), r); err != nil {
+		if err := assistingShelf(m).put(vault.String(), r); err != nil {
 			return Assistance{}, err
 		}
 	case r.Words != words.plain():
@@ -107,7 +107,7 @@ func (m Machine) Give(ctx context.Context, vault ident.CID, words Words) (Assist
 		return Assistance{}, err
 	}
 	r.Offer.Verified = r.Words
-	return Assistance{m.progress(r.Offer, r.Words), r.Name, int(r.Needed)}, m.assisting().put(vault.String(), r)
+	return Assistance{m.progress(r.Offer, r.Words), r.Name, int(r.Needed)}, assistingShelf(m).put(vault.String(), r)
 }
 
 func (m Machine) sealShare(ctx context.Context, r assisting, vault ident.CID, words Words) ([]byte, error) {

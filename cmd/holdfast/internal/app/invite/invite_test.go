@@ -188,7 +188,7 @@ func (s *street) recovery(t *testing.T) {
 		want(t, "forget", empty.Forget(g.Vault, envelope(line)), nil)
 		want(t, "forgotten", second(empty.Request(ctx, envelope(line))), ErrRecovered)
 		want(t, "elsewhere", second(newMachine(t).Request(ctx, envelope(line))), invitation.ErrUsed)
-		if r, _, _ := empty.requesting().get(idOf(thief.line).String()); r.Seed != [32]byte{} {
+		if r, _, _ := requestingShelf(empty).get(idOf(thief.line).String()); r.Seed != [32]byte{} {
 			t.Error("the key of the share is kept")
 		}
 	}

@@ -59,7 +59,7 @@ func (m Machine) Learn(ctx context.Context, insist bool) (learned []Learned, fai
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	records, failed := m.accepted().all()
+	records, failed := acceptedShelf(m).all()
 	records = slices.DeleteFunc(records, func(r accepted) bool {
 		return len(r.Learned) > 0 || brief && m.now().Sub(time.Unix(r.Paused, 0)).Abs() < lookAgain
 	})
@@ -86,7 +86,7 @@ func (m Machine) follow(ctx context.Context, r accepted) (_ Learned, failed erro
 	}
 	all, withdrawn, failed := m.announced(ctx, r)
 	if withdrawn && len(all) == 0 {
-		return Learned{}, m.accepted().destroy(idOf(line).String())
+		return Learned{}, acceptedShelf(m).destroy(idOf(line).String())
 	}
 	for _, v := range all {
 		l, err := m.Take(ctx, v)
@@ -106,12 +106,12 @@ func (m Machine) follow(ctx context.Context, r accepted) (_ Learned, failed erro
 
 // amend changes the record of a line as it is now, since another command may have changed it during a look.
 func (m Machine) amend(line invitation.Meeting, change func(*accepted)) error {
-	r, ok, err := m.accepted().get(idOf(line).String())
+	r, ok, err := acceptedShelf(m).get(idOf(line).String())
 	if !ok {
 		return err
 	}
 	change(&r)
-	return m.accepted().put(idOf(line).String(), r)
+	return acceptedShelf(m).put(idOf(line).String(), r)
 }
 
 // Further returns the vaults that were announced on lines which have led to one before. Each needs her consent.
@@ -119,7 +119,7 @@ func (m Machine) amend(line invitation.Meeting, change func(*accepted)) error {
 func (m Machine) Further(ctx context.Context) []Announced {
 	ctx, cancel := context.WithTimeout(ctx, longLook)
 	defer cancel()
-	records, _ := m.accepted().all() // Learn reports damage
+	records, _ := acceptedShelf(m).all() // Learn reports damage
 	records = slices.DeleteFunc(records, func(r accepted) bool { return len(r.Learned) == 0 })
 	return slices.Concat(fan.Map(records, fan.All, func(r accepted) []Announced {
 		all, _, _ := m.announced(ctx, r)

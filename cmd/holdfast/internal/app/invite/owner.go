@@ -28,7 +28,7 @@ type sent struct {
 	Notices []notice        `cbor:"notices,omitempty"`
 }
 
-func (m Machine) sent() shelf[sent] { return shelf[sent]{m.folder(), ".sent"} }
+func sentShelf(m Machine) shelf[sent] { return shelf[sent]{m.folder(), ".sent"} }
 
 // Terms say whom an owner invites.
 type Terms struct {
@@ -52,7 +52,7 @@ func (m Machine) Invite(ctx context.Context, t Terms) (Invitation, error) {
 	if err := guardian.CheckName(t.Name); err != nil {
 		return Invitation{}, err
 	}
-	earlier, ok, err := m.sent().get(typed.Place(t.Name))
+	earlier, ok, err := sentShelf(m).get(typed.Place(t.Name))
 	if !t.Again && (ok || err != nil) {
 		if i, err := m.Invitation(ctx, t.Name); err != nil || i.State != Expired {
 			return i, err
@@ -63,7 +63,7 @@ func (m Machine) Invite(ctx context.Context, t Terms) (Invitation, error) {
 	}
 	o, old, err := m.begin(ctx, invitation.Guardian, InvitationLife, t.Bootstrap, statement{Guardian: t.Name, Name: t.Vault})
 	if err == nil {
-		err = m.sent().put(typed.Place(t.Name), sent{V: version, Name: t.Name, Offer: o})
+		err = sentShelf(m).put(typed.Place(t.Name), sent{V: version, Name: t.Name, Offer: o})
 	}
 	if err != nil {
 		return Invitation{}, err
@@ -100,7 +100,7 @@ func (m Machine) complete(t *Terms) error {
 }
 
 func (m Machine) invited(name string) (sent, error) {
-	s, ok, err := m.sent().get(typed.Place(name))
+	s, ok, err := sentShelf(m).get(typed.Place(name))
 	if err == nil && !ok {
 		err = fmt.Errorf("%w: %s", ErrNotInvited, name)
 	}
@@ -120,7 +120,7 @@ func (m Machine) Invitation(ctx context.Context, name string) (Invitation, error
 // Invitations asks about all of them, and returns them by name. It also announces the vaults whose
 // announcement failed or was cut off. The error is about records that cannot be read.
 func (m Machine) Invitations(ctx context.Context) ([]Invitation, error) {
-	all, damaged := m.sent().all()
+	all, damaged := sentShelf(m).all()
 	slices.SortFunc(all, func(a, b sent) int { return cmp.Compare(a.Name, b.Name) })
 	names, _ := m.Home.Names() // without them, only what is noted is announced
 	return fan.Map(all, 8, func(s sent) Invitation {
@@ -134,7 +134,7 @@ func (m Machine) Invitations(ctx context.Context) ([]Invitation, error) {
 
 // Invited returns the names of the invited, and asks no node.
 func (m Machine) Invited() (names []string) {
-	all, _ := m.sent().all() // Invitations reports damage
+	all, _ := sentShelf(m).all() // Invitations reports damage
 	for _, s := range all {
 		names = append(names, s.Name)
 	}
@@ -153,10 +153,10 @@ func (m Machine) Verify(ctx context.Context, name string, words Words) (Invitati
 			return Invitation{}, err
 		}
 		s.Offer.Verified, s.Key = words.plain(), a.Key
-		if err := m.known().put(a.Key.String(), known{version, s.Name, a.Key, a.Recipient}); err != nil {
+		if err := knownShelf(m).put(a.Key.String(), known{version, s.Name, a.Key, a.Recipient}); err != nil {
 			return Invitation{}, err
 		}
-		if err := m.sent().put(typed.Place(name), s); err != nil {
+		if err := sentShelf(m).put(typed.Place(name), s); err != nil {
 			return Invitation{}, err
 		}
 	}
@@ -173,5 +173,5 @@ func (m Machine) Withdraw(ctx context.Context, name string) error {
 		return err
 	}
 	m.withdraw(ctx, s.Offer)
-	return m.sent().destroy(typed.Place(name))
+	return sentShelf(m).destroy(typed.Place(name))
 }

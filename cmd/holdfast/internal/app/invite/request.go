@@ -32,7 +32,9 @@ type requesting struct {
 // ErrRecovered refuses a line that has served this machine.
 var ErrRecovered = errors.New("this machine has recovered the vault with this line already")
 
-func (m Machine) requesting() shelf[requesting] { return shelf[requesting]{m.folder(), ".requesting"} }
+func requestingShelf(m Machine) shelf[requesting] {
+	return shelf[requesting]{m.folder(), ".requesting"}
+}
 
 // Requested is a guardian's line as the person who recovers sees it. Names and Needed are her claims.
 type Requested struct {
@@ -51,7 +53,7 @@ func (m Machine) Request(ctx context.Context, e invitation.Envelope) (Requested,
 		return Requested{}, err
 	}
 	m.sweep()
-	r, begun, err := m.requesting().get(idOf(line).String())
+	r, begun, err := requestingShelf(m).get(idOf(line).String())
 	if err != nil {
 		return Requested{}, err
 	}
@@ -101,7 +103,7 @@ func (m Machine) request(ctx context.Context, t *meeting, r requesting, begun bo
 	if err == nil && !begun {
 		r.Guardian, r.Vault, r.Needed = cmp.Or(shownName(open.Guardian), "a guardian"), shownName(open.Name), min(max(open.Needed, 2), ledger.MaxGuardians)
 		if err = t.checkUnused(ctx, a); err == nil {
-			err = m.requesting().put(r.ID, r)
+			err = requestingShelf(m).put(r.ID, r)
 		}
 	}
 	if err == nil {
@@ -122,8 +124,8 @@ func (m Machine) Forget(vault ident.CID, lines ...invitation.Envelope) (failed e
 			continue
 		}
 		done := requesting{V: version, ID: idOf(line).String(), Until: line.Expires.Add(shareLife).Unix(), Recovered: []ident.CID{vault}}
-		if err = m.requesting().destroy(done.ID); err == nil {
-			err = m.requesting().put(done.ID, done)
+		if err = requestingShelf(m).destroy(done.ID); err == nil {
+			err = requestingShelf(m).put(done.ID, done)
 		}
 		failed = errors.Join(failed, err)
 	}
@@ -137,7 +139,7 @@ func (m Machine) Recovered(lines ...invitation.Envelope) (vault ident.CID, ok bo
 		if err != nil {
 			return ident.CID{}, false
 		}
-		r, _, _ := m.requesting().get(idOf(line).String()) // Request reports damage
+		r, _, _ := requestingShelf(m).get(idOf(line).String()) // Request reports damage
 		if len(r.Recovered) == 0 || vault.Defined() && vault != r.Recovered[0] {
 			return ident.CID{}, false
 		}
@@ -148,10 +150,10 @@ func (m Machine) Recovered(lines ...invitation.Envelope) (vault ident.CID, ok bo
 
 // sweep destroys the keys of recoveries that were given up. What stays is tried again.
 func (m Machine) sweep() {
-	all, _ := m.requesting().all()
+	all, _ := requestingShelf(m).all()
 	for _, r := range all {
 		if m.now().After(time.Unix(r.Until, 0)) {
-			_ = m.requesting().destroy(r.ID)
+			_ = requestingShelf(m).destroy(r.ID)
 		}
 	}
 }
