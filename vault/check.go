@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/datakind"
-	"holdfast/ledger"
+	"holdfast/internal/vault/holdings"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/holders"
@@ -198,7 +198,8 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 		return
 	}
 	k, good := int(l.Descriptor.K), 0
-	held, seen := map[ident.PublicKey]int{}, make([]status.Seen, len(c.Shards))
+	var proved []holdings.Row
+	seen := make([]status.Seen, len(c.Shards))
 	h.reading.Shards[seg.CID] = seen
 	for _, sh := range c.Shards {
 		h.Shards++
@@ -207,7 +208,7 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 		switch {
 		case sh.Err == nil:
 			good++
-			held[segments.OperatorOf(s.Replica, sh.Node)]++
+			proved = append(proved, holdings.Row{Node: sh.Node, Operator: segments.OperatorOf(s.Replica, sh.Node)})
 		case sh.Node.IsZero():
 			h.Unplaced++
 		case len(h.Bad) < maxListed:
@@ -219,7 +220,7 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	if c.IllCoded {
 		h.IllCoded = append(h.IllCoded, seg.CID.String())
 	}
-	may := ledger.Withstands(held, k)
+	may := holdings.Withstands(proved, k)
 	if c.Searched { // readable, but no margin rests on nodes that a liar may have named
 		good, may = k, 0
 		h.reading.Searched = append(h.reading.Searched, seg.CID)

@@ -31,6 +31,8 @@ type Concern struct {
 	Subject  string   `json:"subject"`        // what has happened, in the owner's words
 	Next     string   `json:"next,omitempty"` // a step that works in this state
 
+	// Brief is a shorter Subject, for a summary. Most concerns have none.
+	Brief string `json:"-"`
 	// Wait is how long it must last before a route is told. It is zero for what is proven, and Patience for an
 	// absence, which may end by itself. A person who asks is told at once.
 	Wait time.Duration `json:"-"`

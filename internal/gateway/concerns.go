@@ -75,10 +75,6 @@ func (b *board) look(now time.Time) concern.Look {
 // report gives all concerns of a kind that stand now. Without any it says that the kind was checked, and has
 // ended. It does not wait for a route.
 func (g *Gateway) report(kind concern.Kind, all ...concern.Concern) {
-	all = slices.Clone(all)
-	for i, c := range all {
-		all[i].Next = g.withLargerDisks(c.Next)
-	}
 	fresh, changed := g.board.set(kind, all)
 	for _, c := range fresh {
 		g.warn("%s", c)

@@ -41,7 +41,14 @@ type condition struct {
 	Status
 	now time.Time
 	spells
-	expires bool // the charter has routine expiry
+	expires bool            // the charter has routine expiry
+	store   situation.Store // zero while there is no trouble
+}
+
+// next is nextFor the condition's trouble.
+func (c condition) next() string {
+	c.store.Alone = c.OwnStore
+	return nextFor(c.store, c.Trouble)
 }
 
 // faults returns the concerns of each kind that can be judged in this condition. One cause gives one concern: while
@@ -83,10 +90,10 @@ func (c condition) unwritable() concern.Concern {
 	}
 	switch {
 	case errors.Is(c.Trouble, tablestore.ErrWaits), errors.Is(failure.Mark(c.Trouble), failure.ErrNoRight):
-		one.Next = nextFor(c.Trouble)
+		one.Next = c.next()
 	case errors.Is(c.Trouble, table.ErrLost), errors.Is(c.Trouble, tablestore.ErrUnusable):
-		one.Next = "waiting does not help; stop the gateway, and go on from an earlier state with " +
-			"holdfast serve s3 --take-over --at TIME --phrase-file KIT"
+		one.Next = "waiting does not help; " +
+			afterLoss(c.store, "stop the gateway, and go on from an earlier state with holdfast serve s3 --take-over --at TIME --phrase-file KIT")
 	case errors.Is(c.Trouble, tablestore.ErrUnsaved):
 		one.Next = "free space on this machine's disk, or repair it"
 	case errors.As(c.Trouble, new(*tablestore.UnheardError)):
@@ -95,7 +102,7 @@ func (c condition) unwritable() concern.Concern {
 			one.Next = mendDisks + "; only if one is gone for good, stop the gateway and run holdfast serve s3 --without NAME, with the names above"
 		}
 	case denial.In(c.Trouble), c.OwnStore && isFull(c.Trouble):
-		one.Next = nextIn(c.OwnStore, c.Trouble)
+		one.Next = c.next()
 	}
 	return one
 }
@@ -113,12 +120,12 @@ func (c condition) full() concern.Concern {
 		one.Next = "ask the operators for more space; even deletions need some"
 	}
 	if c.Needs > 0 {
-		one.Next = "delete objects; " + c.Shortage()
+		one.Next = c.Shortage() + "; or delete objects"
 	}
 	if c.OwnStore {
-		one.Subject, one.Next = "the gateway refuses uploads, because the store has no space left for this vault", situation.MakeRoomForBuckets
+		one.Subject, one.Next = "the gateway refuses uploads, because the store has no space left for this vault", c.store.MakeRoomForBuckets().String()
 		if !c.Writable || c.Needs > 0 { // the space of objects returns only through deletions and compaction
-			one.Next = situation.MakeRoom
+			one.Next = c.store.MakeRoom().String()
 		}
 	}
 	return one
@@ -126,7 +133,7 @@ func (c condition) full() concern.Concern {
 
 func (c condition) uncommitted() concern.Concern {
 	one := concern.Concern{
-		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning, Next: nextIn(c.OwnStore, c.Trouble),
+		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning, Next: c.next(),
 		Wait: time.Minute, // a machine that has slept commits as soon as it wakes
 		Subject: fmt.Sprintf("the gateway has not committed its writes since %s, so they are neither audited nor repaired",
 			typed.FormatTime(c.Since)),
@@ -149,8 +156,13 @@ func (g *Gateway) checkFaults(s Status, past *spells) {
 		past.lastFull = now
 	}
 	c := condition{Status: s, spells: *past, now: now, expires: g.expires.Load()}
-	if !past.refusing.IsZero() && now.Sub(past.refusing) >= unwritableAfter {
-		c.OwnStore = c.OwnStore || g.inOwnStore()
+	isUnwritable := !past.refusing.IsZero() && now.Sub(past.refusing) >= unwritableAfter
+	isLate := s.Uncommitted > 0 && now.Sub(s.Since) >= uncommittedAfter
+	if isUnwritable || isLate || s.Full {
+		c.store = g.situation()
+	}
+	if isUnwritable {
+		c.OwnStore = c.OwnStore || c.store.Alone
 	}
 	g.checkLost(s.Losses)
 	g.checkChanges(s.Changes)

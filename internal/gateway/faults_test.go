@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/internal/vault/buckets/commits"
 	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
@@ -162,7 +163,7 @@ func TestTheOwnerOfAFullStoreReadsOfHisDisks(t *testing.T) {
 	for _, state := range []table.State{{}, {Writable: true}, {Writable: true, Needs: 1}} {
 		state.OwnStore = true
 		c := condition{Status: Status{Stats: tablestore.Stats{State: state, Trouble: table.ErrFull}}}
-		chores, _ := (&chore{ownStore: true}).judge(table.ErrFull)
+		chores, _ := (&chore{store: situation.Store{Alone: true}}).judge(table.ErrFull)
 		for _, one := range []concern.Concern{c.full(), c.uncommitted(), chores[0]} {
 			text := strings.Join([]string{one.Subject, one.Next, state.Fullness(), state.Shortage()}, "; ")
 			if situation.SpeaksOfNetwork(text) || !strings.Contains(one.Next, "holdfast store add") {
@@ -176,11 +177,48 @@ func TestTheOwnerOfASilentStoreReadsOfHisDisks(t *testing.T) {
 	for _, trouble := range []error{nil, table.ErrUnavailable} {
 		state := table.State{OwnStore: true, Why: table.ErrUnavailable.Error()}
 		c := condition{Status: Status{Stats: tablestore.Stats{State: state, Trouble: trouble}}}
-		chores, _ := (&chore{ownStore: true, failed: true}).judge(table.ErrUnavailable)
+		chores, _ := (&chore{store: situation.Store{Alone: true}, failed: true}).judge(table.ErrUnavailable)
 		for _, one := range []concern.Concern{c.unwritable(), chores[0]} {
 			if situation.SpeaksOfNetwork(one.Subject+"; "+one.Next) || !strings.Contains(one.Next, "disks") {
 				t.Errorf("with %v: %+v", trouble, one)
 			}
 		}
+	}
+}
+
+// healedSegments serves the segments that it has.
+type healedSegments map[ident.CID]bool
+
+func (h healedSegments) ReadRow(_ context.Context, segment ident.CID, _ int, _ int64, _ []byte) error {
+	if !h[segment] {
+		return table.ErrLost
+	}
+	return nil
+}
+
+func TestALossEndsWhenAllOfItIsReadBack(t *testing.T) {
+	one, two := ident.SumDagCBOR([]byte{1}), ident.SumDagCBOR([]byte{2})
+	for second, left := range map[commits.Read]int{{Segment: two, Length: 1}: 0, {}: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			home := t.TempDir()
+			r := newRig(t, home)
+			r.noteLoss(commits.LostError{Read: commits.Read{Segment: one, Length: 1}})
+			r.spend(t, time.Minute, well(), "gateway_lost")
+			r.noteLoss(commits.LostError{Read: second})
+			r.spend(t, time.Minute, well())
+			r.stop()
+			r = newRig(t, home)
+			defer r.stop()
+			wantAfter := func(healed healedSegments, want int) {
+				r.readBack(t.Context(), healed)
+				r.spend(t, time.Minute, well())
+				if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name, time.Now()); len(all) != want || err != nil {
+					t.Errorf("with %d healed, status has %+v, %v", len(healed), all, err)
+				}
+			}
+			wantAfter(nil, 1)
+			wantAfter(healedSegments{one: true}, 1)
+			wantAfter(healedSegments{one: true, two: true}, left)
+		})
 	}
 }

@@ -90,8 +90,8 @@ type Gateway struct {
 	saving       sync.Mutex // of the report, and guards the three fields below
 	unheld       time.Time  // since when locked versions wait for their holds
 	lost         []bucketview.Lost
-	lostRestarts uint64      // that lost has counted
-	metLoss      atomic.Bool // a request has failed with table.ErrLost
+	lostRestarts uint64 // that lost has counted
+	met          metLosses
 	refusals     refusals
 
 	requests sync.RWMutex // shared by each request that may use the store
@@ -211,6 +211,9 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	}
 	g.store.Store(s)
 	g.work.Go("charter", func(ctx context.Context) error { return g.followCharter(ctx, s) })
+	g.work.Go("read back", func(ctx context.Context) error {
+		return every(ctx, "read lost data again", readBackEvery, func() { g.readBack(ctx, s.Vault) }, bg.AtOnce())
+	})
 	if g.cfg.trustee {
 		g.work.Go("long past", func(ctx context.Context) error { return g.checkLongPast(ctx, s) })
 	}

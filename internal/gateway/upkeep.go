@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"holdfast/internal/bucket/table"
@@ -30,9 +29,9 @@ const (
 type chore struct {
 	kind     concern.Kind
 	severity concern.Severity
-	undone   string // what follows while it fails
-	failed   bool   // the last attempt has
-	ownStore bool   // see table.State
+	undone   string          // what follows while it fails
+	failed   bool            // the last attempt has
+	store    situation.Store // as of the last failure
 }
 
 // judge returns the concerns after an attempt, if it decides anything. The network may fail one attempt, but not two in a row.
@@ -44,8 +43,8 @@ func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
 	if !again && mayPass(err) {
 		return nil, false
 	}
-	cause := causeIn(c.ownStore, failure.Text(err), err)
-	return []concern.Concern{{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + cause, Next: nextIn(c.ownStore, err)}}, true
+	cause := causeIn(c.store.Alone, failure.Text(err), err)
+	return []concern.Concern{{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + cause, Next: nextFor(c.store, err)}}, true
 }
 
 // attempted reports how an attempt at a chore has ended.
@@ -58,7 +57,9 @@ func (g *Gateway) attempted(c *chore, err error) {
 	// The alarm of a full gateway already says that space is short.
 	holds := c.kind == bucketview.GatewayHolds || c.kind == bucketview.GatewayLongPast
 	covered := !holds && errors.Is(err, table.ErrFull) && g.Status().Full
-	c.ownStore = err != nil && g.inOwnStore()
+	if err != nil {
+		c.store = g.situation()
+	}
 	if all, decided := c.judge(err); decided && !covered {
 		g.report(c.kind, all...)
 	} else {
@@ -66,20 +67,13 @@ func (g *Gateway) attempted(c *chore, err error) {
 	}
 }
 
-// inOwnStore is table.State.OwnStore, which a gateway knows only while its journal is open. It may look at the disks.
-func (g *Gateway) inOwnStore() bool {
+// situation looks at the disks. The table knows better whether the owner is alone, but only while its journal is open.
+func (g *Gateway) situation() situation.Store {
+	store := situation.OfProfile(g.cfg.Home, g.cfg.Name)
 	if s := g.Store(); s != nil && s.State().OwnStore {
-		return true
+		store.Alone = true
 	}
-	return situation.OfProfile(g.cfg.Home, g.cfg.Name).Alone
-}
-
-// withLargerDisks is situation.Store.WithLargerDisks. It looks at the disks only for advice to add one.
-func (g *Gateway) withLargerDisks(advice string) string {
-	if !strings.Contains(advice, situation.AddDisk) {
-		return advice
-	}
-	return situation.OfProfile(g.cfg.Home, g.cfg.Name).WithLargerDisks(advice)
+	return store
 }
 
 const (
@@ -100,20 +94,8 @@ func causeIn(ownStore bool, cause string, err error) string {
 	return brief(cause)
 }
 
-// nextIn is nextFor, but knows that the owner of a store has disks, and no operator to ask.
-func nextIn(ownStore bool, err error) string {
-	next := nextFor(err)
-	switch {
-	case !ownStore || !situation.SpeaksOfNetwork(next) || errors.As(err, new(*failure.LapseError)):
-		return next
-	case isFull(err):
-		return situation.MakeRoom + retried
-	}
-	return mendDisks + retried
-}
-
 // nextFor says what ends a failure of the gateway's own work. Err may be nil.
-func nextFor(err error) string {
+func nextFor(store situation.Store, err error) string {
 	var lapse *failure.LapseError
 	switch marked := failure.Mark(err); {
 	case errors.As(err, &lapse) && errors.Is(err, ledger.ErrRevoked):
@@ -122,13 +104,17 @@ func nextFor(err error) string {
 		return lapse.Next + retried
 	case errors.Is(err, tablestore.ErrWaits):
 		return "end the other holdfast command that writes to this vault, or let it finish"
+	case isFull(err) && store.Alone:
+		return store.MakeRoom().String() + retried
 	case isFull(err):
 		return "ask the operators for more space" + retried
 	case errors.Is(err, table.ErrLost), errors.Is(marked, failure.ErrLost):
-		return "run holdfast check, and delete or upload again the objects that are lost" + retried
+		return afterLoss(store, "run holdfast check, and delete or upload again the objects that are lost") + retried
 	case errors.Is(marked, failure.ErrNoRight):
 		return "enrol the gateway anew with holdfast vault join --name NEW --rights gateway --phrase-file KIT, " +
 			"and start it with --vault NEW --take-over"
+	case err != nil && mayPass(err) && store.Alone:
+		return mendDisks + retried
 	case denial.In(err) && mayPass(err):
 		return "follow what holdfast status advises about the nodes that refuse" + retried
 	case err != nil && mayPass(err):

@@ -13,7 +13,7 @@ type Kind string
 // Remedy is one thing that a person can do.
 type Remedy struct {
 	Kind    Kind
-	Text    string   // the English words before the command; only people read them
+	Text    string   // the English words, which only people read; the command follows them, or stands at Here
 	Command Command  // nil for something that is done by hand
 	Names   []string // the folders, operators or copies that it is about
 
@@ -21,8 +21,14 @@ type Remedy struct {
 	Destroys bool
 }
 
+// Here marks the place of the command in a Text.
+const Here = "{command}"
+
 // String returns the text and the command.
 func (r Remedy) String() string {
+	if before, after, found := strings.Cut(r.Text, Here); found {
+		return before + r.Command.String() + after
+	}
 	if r.Text == "" || r.Command == nil {
 		return r.Text + r.Command.String()
 	}
@@ -51,6 +57,8 @@ func (c Command) String() string {
 type Plan []Remedy
 
 // Ordered returns the remedies in the order in which they are shown: those that destroy come after all that save.
+//
+// SPEC: A remedy that destroys comes only after every remedy that saves.
 func (p Plan) Ordered() Plan {
 	var saving, destroying Plan
 	for _, r := range p {

@@ -10,7 +10,6 @@ import (
 	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
-	"holdfast/vault/replica"
 )
 
 // StepKind is what the owner should do next. The command line and the web page each have words for it.
@@ -58,6 +57,10 @@ type Step struct {
 	Full []string `json:",omitzero"`
 	// Irreplaceable says that the vault would refuse to replace these operators, so only a new vault can have others.
 	Irreplaceable bool `json:",omitzero"`
+	// Voteless are the members that have lost their votes, for StepRenewVotes and StepMove.
+	Voteless []string `json:",omitzero"`
+	// Leads are the copies to name before data is called lost.
+	Leads []holdings.Lead `json:",omitzero"`
 }
 
 // BringBack returns the step for silent operators. One that is cut off with its relays can do nothing about it.
@@ -152,16 +155,18 @@ func (st Status) NextForBackups(standing poll.Standing) Step {
 func (st Status) NextForVotes(standing poll.Standing) Step {
 	v := st.Voters
 	rescuers := ledger.RescueQuorum(v.Members)
-	silent := slices.DeleteFunc(slices.Clone(standing.Silent), func(name string) bool {
-		return slices.ContainsFunc(v.Lost, func(m replica.LostMember) bool { return m.Name == name })
-	})
+	var voteless []string
+	for _, m := range v.Lost {
+		voteless = append(voteless, m.Name)
+	}
+	silent := slices.DeleteFunc(slices.Clone(standing.Silent), func(name string) bool { return slices.Contains(voteless, name) })
 	switch {
 	case v.MayLose() < 0 && v.Members-len(v.Lost) < rescuers:
-		return Step{Kind: StepMove}
+		return Step{Kind: StepMove, Voteless: voteless}
 	case len(silent) > 0 && !v.Accept() && (v.MayLose() >= 0 || v.Able < rescuers):
 		return st.BringBack(silent)
 	}
-	return Step{Kind: StepRenewVotes}
+	return Step{Kind: StepRenewVotes, Voteless: voteless}
 }
 
 // NextForShards returns what brings missing shards back.
@@ -226,13 +231,31 @@ func (st Status) makeRoom(operators []ident.PublicKey) Step {
 
 // NextForLoss returns the step for segments that are Gone. Only one that no copy can have is given up.
 func (st Status) NextForLoss() Step {
-	switch from := st.Rescue.From; {
-	case len(from) > 0 && from[0].Away:
-		return Step{Kind: StepFetchCopy, Names: []string{from[0].Address}}
-	case len(from) > 0:
-		return Step{Kind: StepFromCopy, Names: []string{from[0].Address}}
-	case st.CopiesUnseen:
-		return Step{Kind: StepOtherCopy}
+	s := fromCopy(st.Rescue)
+	if s.Kind == StepListLost && st.CopiesUnseen {
+		s.Kind = StepOtherCopy
 	}
-	return Step{Kind: StepListLost}
+	if st.IsLost() {
+		s.Leads = st.Rescue.Leads
+	}
+	return s
+}
+
+// NextWithoutAbsent returns the step that puts back what cannot be read without the absent nodes, if a copy may have it.
+func (st Status) NextWithoutAbsent(copies []holdings.Copy) (s Step, helps bool) {
+	if st.held == nil {
+		return s, false
+	}
+	s = fromCopy(st.held.RescueWithoutAbsent(copies))
+	return s, s.Kind != StepListLost
+}
+
+func fromCopy(r holdings.Rescue) Step {
+	switch {
+	case len(r.From) == 0:
+		return Step{Kind: StepListLost}
+	case r.From[0].Away:
+		return Step{Kind: StepFetchCopy, Names: []string{r.From[0].Address}}
+	}
+	return Step{Kind: StepFromCopy, Names: []string{r.From[0].Address}}
 }

@@ -4,55 +4,9 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/internal/vault/situation"
-	"holdfast/vault/status"
 )
 
 // This file holds what a lone owner reads in place of operators and their shards. Kinds, keys and waits stay.
-
-const hintNewestDisks = "plug in the newest disks, and not older copies of them"
-
-// StepText words a step for this vault.
-func (f Facts) StepText(s status.Step) string {
-	if len(s.Folders) > 0 && f.Store.HasFault() {
-		return f.Store.Next()
-	}
-	if f.Store.Elsewhere {
-		return stepElsewhere(s)
-	}
-	if !f.Store.Alone {
-		return StepText(s)
-	}
-	switch s.Kind {
-	case status.StepBringBack, status.StepReplace, status.StepRetry, status.StepCertify:
-		return f.Store.Next()
-	case status.StepMoreSpace, status.StepWait:
-		if f.Store.HasFault() {
-			return f.Store.Next()
-		} else if s.Kind == status.StepWait {
-			return situation.AwaitRepair
-		}
-		return f.Store.MakeRoom()
-	case status.StepAskOperators:
-		return hintNewestDisks
-	case status.StepRenewVotes, status.StepMove:
-		if remade := f.Store.Holding(f.lostVoters()...).Paths(); len(remade) > 0 {
-			return situation.Replace(remade[0], remade[0])
-		}
-	}
-	return StepText(s)
-}
-
-// stepElsewhere words a step for a second machine of a lone owner. He has no operators to ask.
-func stepElsewhere(s status.Step) string {
-	switch s.Kind {
-	case status.StepMakeRoom, status.StepMoreSpace:
-		return "make room on the store's machine; holdfast status there says how"
-	case status.StepAskOperators:
-		return "on the store's machine, " + hintNewestDisks
-	}
-	return StepText(s)
-}
 
 func (f Facts) lostVoters() (names []string) {
 	for _, m := range f.Status.Voters.Lost {
@@ -88,7 +42,6 @@ func (f Facts) inOwnWords(c concern.Concern) concern.Concern {
 	if !f.Store.Alone {
 		return c
 	}
-	c.Next = f.Store.WithLargerDisks(c.Next)
 	vault := "vault " + f.Name
 	switch c.Kind {
 	case NoBackups:
@@ -105,7 +58,7 @@ func (f Facts) inOwnWords(c concern.Concern) concern.Concern {
 		c.Subject = "some spare data is missing or damaged in " + prose.Some(f.Store.Holding(f.troubled()...).Paths())
 	case BucketsAlarm:
 		if alarm := f.Status.Buckets.Alarm(); f.Store.HasFault() && (alarm == bucketview.Thin || alarm == bucketview.Unchecked) {
-			c.Subject, c.Next = "the newest writes to the buckets are at risk: "+f.Store.Cause(), f.Store.Next()
+			c.Subject, c.Next = "the newest writes to the buckets are at risk: "+f.Store.Cause(), f.Store.Next().String()
 		}
 	case VotesLost:
 		c.Subject = f.unfinishedDisks()

@@ -5,6 +5,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/failure"
+	"holdfast/vault/status"
 )
 
 func (f Facts) ofBuckets() []concern.Concern {
@@ -19,7 +20,7 @@ func (f Facts) ofBuckets() []concern.Concern {
 
 // OfBuckets words the alarm of the buckets, if they have one.
 func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
-	c = critical(BucketsAlarm, "", "", hintGateway)
+	c = critical(BucketsAlarm, "", "", StepText(status.Step{Kind: status.StepStartGateway}))
 	switch b.Alarm() {
 	case bucketview.Unusable:
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"

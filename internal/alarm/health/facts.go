@@ -29,8 +29,10 @@ type Facts struct {
 	Vault    ident.CID
 	Charter  ledger.Charter
 	Standing poll.Standing
-	Store    situation.Store // zero unless this machine's store has seats in the vault
+	Store    situation.Store // has folders if this machine's store has seats in the vault
 	Now      time.Time       // by the members' clocks, where they were asked
+
+	WatchFlags string // with which holdfast watch reaches the vault, each after a space
 
 	Cases  []requests.Case
 	Events []news.News // all that has happened

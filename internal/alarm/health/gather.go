@@ -70,6 +70,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Due, f.Growth, f.Closed = glance.Open(st)
 	f.Handover = HandoverOf(s, st)
 	f.KitHere, f.Copies = FindKit(s, st.Places), CountCopies(s, &f.Status)
+	FindLeads(ctx, s, &f.Status)
 	f.NotOnPaper = notOnPaper(s)
 	f.Moves = movesOf(s)
 	f.askSources(ctx, s)

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -10,6 +11,8 @@ import (
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/settings"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
@@ -29,21 +32,29 @@ func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
 	eachDestination(s, func(config offsite.Config, r destination.Record) {
 		c := copyOf(r, kitHere, s.Options.Now())
 		// What an undo has brought back counts as new, since a run passes over what is deleted.
-		c.Behind = hasOpenWrites || newest.After(r.Complete) || len(s.Releases.UndoneSince(r.Complete)) > 0
-		if st.Gone > 0 {
+		c.Behind = hasOpenWrites || c.Lacks(newest) || len(s.Releases.UndoneSince(r.Complete)) > 0
+		if st.Gone > 0 || st.Report.LostCount > 0 {
 			recalled := offsite.Recall(config, r)
 			c.Has, c.Away = recalled.Has, recalled.Away
 		}
 		all = append(all, c)
 	})
 	holdings.SortCopies(all)
-	st.CountCopies(all, hasOtherMachines(s))
+	st.CountCopies(all, HasOtherMachines(s))
 	return all
+}
+
+// FindLeads gives a status that has lost data every copy that is known in any way. It follows CountCopies.
+func FindLeads(ctx context.Context, s *vault.Session, st *status.Status) {
+	if st.IsLost() {
+		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // they may be among what is lost
+		st.Rescue.Leads = situation.Of(s.Home.Dir, s.Charter()).LeadsWith(situation.Told{Machines: machines})
+	}
 }
 
 // MayHaveCopy reports whether this machine, or another of the vault, may keep an off-site copy.
 func MayHaveCopy(s *vault.Session) bool {
-	return hasOtherMachines(s) || slices.ContainsFunc(Profiles(s.Home, s.Vault()), func(name string) bool { return destination.Any(s.Home, name) })
+	return HasOtherMachines(s) || slices.ContainsFunc(Profiles(s.Home, s.Vault()), func(name string) bool { return destination.Any(s.Home, name) })
 }
 
 func eachDestination(s *vault.Session, do func(offsite.Config, destination.Record)) {
@@ -56,8 +67,8 @@ func eachDestination(s *vault.Session, do func(offsite.Config, destination.Recor
 	}
 }
 
-// hasOtherMachines reports whether the vault has a device that is not in this home. Its copies are in no ledger.
-func hasOtherMachines(s *vault.Session) bool {
+// HasOtherMachines reports whether the vault has a device that is not in this home. Its copies are in no ledger.
+func HasOtherMachines(s *vault.Session) bool {
 	others := s.History.Devices()
 	for _, name := range Profiles(s.Home, s.Vault()) {
 		if p, err := s.Home.Load(name); err == nil {

@@ -16,7 +16,7 @@ import (
 
 // The next steps for a copy at a friend.
 const (
-	HintFriendLine  = "ask your friend for the line of holdfast offsite keep --new-line; then: holdfast offsite add LINE"
+	HintFriendLine  = "ask your friend for the line of holdfast offsite keep --new-line, which cuts off any machine that used his last line; then: holdfast offsite add LINE"
 	HintFriendClock = "find out whose clock is wrong, and set it; then: " + hintCopyNow
 )
 

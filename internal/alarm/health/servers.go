@@ -33,6 +33,6 @@ func OfServer(job string, s jobs.Server) concern.Concern {
 	}
 	c := note(DumpMissing, lack+", and a copy of its files may not start",
 		add+", or dismiss this with holdfast config change "+job+" --without-dump "+shell.Quote(s.Dir))
-	c.Key = job + "/" + s.Dir
+	c.Key, c.Brief = job+"/"+s.Dir, lack
 	return c
 }

@@ -7,8 +7,10 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/failure"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
@@ -60,8 +62,13 @@ func (f Facts) ofUnchecked() []concern.Concern {
 	return []concern.Concern{c}
 }
 
-// HintNetwork is the step when no operator may have answered.
-const HintNetwork = "check this machine's network, and ask the operators whether their nodes run; then: holdfast watch --once"
+// hintNetwork is the step when no operator may have answered.
+const hintNetwork = "check this machine's network, and ask the operators whether their nodes run; then: holdfast watch --once"
+
+// orCopies words the remedies for a vault that cannot be read.
+func (f Facts) orCopies(plan ...remedy.Remedy) string {
+	return situation.WithCopies(plan, f.Store.Leads()).String()
+}
 
 // explain says in the owner's words why a check has failed, and what to do.
 func (f Facts) explain(cause error) (why, next string) {
@@ -70,13 +77,17 @@ func (f Facts) explain(cause error) (why, next string) {
 		return "this machine was revoked, or its grant has ended",
 			"holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
 	case f.Store.Alone && f.Store.HasFault(), (f.Store.Alone || f.Store.Elsewhere) && errors.Is(cause, poll.ErrNetwork):
-		return f.Store.Cause(), f.Store.Next()
+		why, plan := f.Store.Unreachable(cause)
+		if f.Standing.Answers == 0 {
+			return why, f.orCopies(plan...)
+		}
+		return why, plan.String()
 	case !errors.Is(cause, poll.ErrNetwork):
 		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), "fix that cause, then: holdfast watch --once"
 	case denial.In(cause):
-		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), denial.Next(cause)
+		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(remedy.Remedy{Text: denial.Next(cause)})
 	case f.Standing.Answers == 0:
-		return "too few of its operators answer", HintNetwork
+		return "too few of its operators answer", f.orCopies(remedy.Remedy{Text: hintNetwork + f.WatchFlags})
 	case len(f.Standing.Silent) > 0:
 		return "too few of its operators answer", f.StepText(f.Status.BringBack(f.Standing.Silent))
 	}

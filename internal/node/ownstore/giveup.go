@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/vault/holdings"
 )
 
 // ErrWorks refuses to give up a store whose data can still be read.
@@ -38,9 +39,9 @@ func (s Store) FormerHomes() (homes []string) {
 func CheckGone(l seats.Layout) error {
 	present := Present(l)
 	switch handedOver := seats.Count - len(l.Active()); {
-	case len(present) >= seats.Readable:
+	case holdings.Seats{Stopped: len(present)}.CanBeRead():
 		return fmt.Errorf("%w from %s", ErrWorks, l.FolderOf(present[0]).Path)
-	case len(present)+handedOver >= seats.Readable:
+	case holdings.Seats{Stopped: len(present), Elsewhere: handedOver}.CanBeRead():
 		return fmt.Errorf("%w from the machines that have taken over its seats", ErrWorks)
 	}
 	return nil

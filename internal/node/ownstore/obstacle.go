@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/vault/holdings"
 )
 
 // This file holds the refusals of a path that has a store's files. None of them means that the data is gone.
@@ -53,19 +54,19 @@ func denied(path string, cause error) error {
 
 // CheckRunnable returns nil unless folders that cannot be written keep too many seats from running to read anything.
 func CheckRunnable(l seats.Layout) (obstacle error) {
-	able := seats.Count - len(l.Active()) // those that were handed over
+	found := holdings.Seats{Elsewhere: seats.Count - len(l.Active())}
 	for _, seat := range Present(l) {
 		f := l.FolderOf(seat)
 		switch err := checkWritable(l, f); {
 		case err == nil:
-			able++
+			found.Working++
 		case errors.Is(err, fs.ErrPermission):
 			obstacle = denied(f.Path, err)
 		default:
 			obstacle = ObstacleError{f.Path, fmt.Errorf("%s %w: %w", f.Path, ErrReadOnly, errors.Unwrap(err))}
 		}
 	}
-	if able >= seats.Readable || l.Listen != "" { // other machines may have the data
+	if found.CanServe() || l.Listen != "" { // other machines may have the data
 		return nil
 	}
 	return obstacle

@@ -30,6 +30,16 @@ type Copy struct {
 	Has func(segment ident.CID, k int) Knowledge `json:"-"`
 }
 
+// Lacks reports whether the copy is older than a commit.
+func (c Copy) Lacks(commit time.Time) bool { return c.Complete.Before(commit) }
+
+// Lead is the address of a copy in which a person can look for data. It counts for nothing in a verdict.
+type Lead struct {
+	Address string
+	// Travelled says that only the vault's settings name it. Any device of the vault may have written those.
+	Travelled bool `json:",omitzero"`
+}
+
 // Cover says what a copy is good for.
 type Cover int
 
@@ -100,15 +110,23 @@ type Rescue struct {
 	From   []Copy // those that have or may have some; the ones that need no person first
 
 	FirstHasAll bool // the first of these may have all segments that the nodes have lost
+
+	Leads []Lead // every copy that is known in any way; the caller adds them
 }
 
 // Rescue looks in the copies for the segments that stay unreadable when every absent node is back.
 //
 // SPEC: Data is called lost only if no copy can have it.
-func (h *Holdings) Rescue(copies []Copy) (r Rescue) {
+func (h *Holdings) Rescue(copies []Copy) Rescue { return h.rescue(copies, Gone) }
+
+// RescueWithoutAbsent is Rescue for the case that no absent node comes back.
+func (h *Holdings) RescueWithoutAbsent(copies []Copy) Rescue { return h.rescue(copies, Unknown) }
+
+// rescue takes a shard for missing if its knowledge is that of missing, or worse.
+func (h *Holdings) rescue(copies []Copy, missing Knowledge) (r Rescue) {
 	gone, helps := 0, make([]int, len(copies))
-	for s, rows := range h.short(Gone) {
-		if count(rows, Gone) >= s.Code.K {
+	for s, rows := range h.short(missing) {
+		if count(rows, missing) >= s.Code.K {
 			continue
 		}
 		gone++

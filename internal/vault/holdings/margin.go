@@ -45,10 +45,16 @@ func (h *Holdings) withstands(unproved *custody.Loss, nodes []ident.PublicKey) i
 	}
 	margin := h.custody.Withstands(loss)
 	for _, l := range h.Logs {
-		margin = min(margin, ledger.Withstands(provedByOperator(without(l.Rows, nodes)), l.K))
+		margin = min(margin, Withstands(without(l.Rows, nodes), l.K))
 	}
 	return margin
 }
+
+// Withstands returns how many operators may fail while k proved rows of one segment or log are left; -1 if fewer are proved.
+func Withstands(rows []Row, k int) int { return ledger.Withstands(provedByOperator(rows), k) }
+
+// Operators is Withstands for the weakest segment.
+func (h *Holdings) Operators() int { return h.custody.Withstands(h.Missing(Remembered)) }
 
 func nodesOn(disks []Disk) (nodes []ident.PublicKey) {
 	for _, d := range disks {

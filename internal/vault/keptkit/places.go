@@ -89,7 +89,25 @@ func NotePaper(h local.Home, k local.Kit) error {
 		return nil
 	}
 	places := union(onPaper(h, k.Vault), k.Disks, k.Copies)
+	for _, address := range k.Copies {
+		places = union(places, []string{copyLabel + address})
+	}
 	return atomicfile.WriteOwned(paperNote(h, k.Vault), []byte(strings.Join(places, "\n")), 0o600)
+}
+
+// copyLabel begins a second line for each copy in the note, since a path alone may be a disk of the store.
+const copyLabel = "copy: "
+
+// KnownCopies returns the addresses of a vault's copies: those of first, and then those of the kits that this machine
+// keeps or has seen. A friend is named once.
+func KnownCopies(h local.Home, id ident.CID, first []string) []string {
+	var noted []string
+	for _, line := range slices.Backward(onPaper(h, id)) {
+		if address, isCopy := strings.CutPrefix(line, copyLabel); isCopy {
+			noted = append(noted, address)
+		}
+	}
+	return withoutOutdated(union(first, Find(h, id).Kit.Copies, noted))
 }
 
 // NotOnPaper returns a kit without words that has the places which no paper is known to name.

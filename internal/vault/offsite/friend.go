@@ -139,10 +139,12 @@ func IsAway(err error) bool {
 }
 
 // leavesVerdict reports whether a run's failure says less than the one that is noted. A friend who switches his
-// machine off has mended nothing by that, and a copy that he has deleted must not count again.
+// machine off has mended nothing by that, and a copy that he has deleted must not count again. The same holds
+// for a failing disk that is unplugged. A disk that is only full still counts while it is away.
 //
 // SPEC: Such an alarm lasts while the friend is off.
 func leavesVerdict(r destination.Record, err error) bool {
 	verdicts := []destination.Cause{destination.Gone, destination.Refused, destination.OtherCause}
-	return r.Address.IsFriend() && IsAway(err) && slices.Contains(verdicts, r.Failure.Cause)
+	isSoundDisk := r.Address.IsFolder() && r.Full
+	return !r.Address.IsBucket() && !isSoundDisk && IsAway(err) && slices.Contains(verdicts, r.Failure.Cause)
 }

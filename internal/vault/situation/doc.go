@@ -1,3 +1,4 @@
-// Package situation tells what state the folders of a vault's own store are in, and words the cause of a failure and
-// the next step for their owner. It asks no node, and changes nothing. It stands on the store's layout and its notes.
+// Package situation chooses the remedies for a vault's trouble with disks, copies, room and quorum. The terminal, the
+// web page and the alarms only word them. It asks no node, contacts no copy, and changes nothing. It stands on the step
+// that a status derives from the holdings, on the folders of this machine's store, and on the copies that are known here.
 package situation

@@ -1,45 +1,43 @@
 package situation
 
 import (
-	"strings"
-
-	"holdfast/internal/system/shell"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/seating"
 )
 
-// AddDisk ends the advice for a full store, as long as one more disk would help.
-const AddDisk = "add one: holdfast store add DIR"
+// This file holds the remedies for a store that is full.
 
-// MakeRoom returns the next step for this store when it is full.
-func (s Store) MakeRoom() string { return s.WithLargerDisks(MakeRoom) }
-
-// WithLargerDisks returns some advice with the disks to replace in the place of AddDisk, if one more disk would give no room.
-func (s Store) WithLargerDisks(advice string) string {
-	if !strings.Contains(advice, AddDisk) {
-		return advice
-	}
-	if larger := LargerDisks(seating.Measure(s.layout)); larger != "" {
-		return strings.Replace(advice, AddDisk, larger, 1)
-	}
-	return advice
+// MakeRoom returns them for backups. The first command only shows what could be deleted.
+func (s Store) MakeRoom() remedy.Plan {
+	look := only(SeeDeletable, prose.Mark(s.Elsewhere, "on the store's machine, ")+"{command} shows what can be deleted today", remedy.Command{"store", "free"})
+	return append(look, s.Enlarge("or delete other files on that disk, or ", "add one")...)
 }
 
-// Cramped returns the folders that need larger disks; nil if one more disk would give room.
-func (s Store) Cramped() (paths []string) {
-	for _, f := range seating.Measure(s.layout).Cramped() {
-		paths = append(paths, f.Path)
-	}
-	return paths
+// MakeRoomForBuckets returns them for a store that takes no more objects.
+func (s Store) MakeRoomForBuckets() remedy.Plan {
+	return append(s.Enlarge("delete other files on that disk, or ", "add one"), remedy.Remedy{
+		Kind: Delete, Text: "or delete objects, and have their space today", Destroys: true,
+		Command: remedy.Command{"bucket", "forget", "--older-than", "AGE", "--now", "--phrase-file", "KIT"},
+	})
 }
 
-// LargerDisks names the replacements that a store needs for more room; empty if one more disk would do.
-func LargerDisks(s seating.Store) string {
-	var commands []string
+// Enlarge advises one more disk with the words of add, or larger disks if that would give no room. Either text follows before.
+func (s Store) Enlarge(before, add string) remedy.Plan {
+	plan := LargerDisks(seating.Measure(s.layout))
+	if plan == nil {
+		plan = only(AddDisk, add, remedy.Command{"store", "add", "DIR"})
+	}
+	plan[0].Text = before + plan[0].Text
+	return plan
+}
+
+// LargerDisks returns the replacements that a store needs for more room; nil if one more disk would do.
+func LargerDisks(s seating.Store) (plan remedy.Plan) {
+	text := "move to larger disks, since one more would not help"
 	for _, f := range s.Cramped() {
-		commands = append(commands, "holdfast store replace "+shell.Quote(f.Path)+" NEW")
+		plan = append(plan, only(LargerDisk, text, remedy.Command{"store", "replace", f.Path, "NEW"}, f.Path)...)
+		text = "then"
 	}
-	if len(commands) == 0 {
-		return ""
-	}
-	return "move to larger disks, since one more would not help: " + strings.Join(commands, "; then: ")
+	return plan
 }

@@ -4,12 +4,13 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/holdings"
 )
 
 // This file holds the ways to data that the store cannot serve, although its disks are there.
@@ -17,19 +18,21 @@ import (
 // SPEC: No hint offers a new start while enough of the store is plugged in to read it.
 
 // TakeUp returns the command that uses a folder under its new path.
-func TakeUp(path string) string { return "holdfast store add " + shell.Quote(path) }
+func TakeUp(path string) remedy.Command { return remedy.Command{"store", "add", path} }
 
-// ReadOffline returns the command that restores from some folders without running them.
-func ReadOffline(paths ...string) string {
-	command := "holdfast recover --offline"
+// ReadOffline returns the remedy that restores from some folders without running them.
+func ReadOffline(text string, paths ...string) remedy.Remedy {
+	command := remedy.Command{"recover", "--offline"}
 	for _, path := range paths {
-		command += " --store " + shell.Quote(path)
+		command = command.With("--store", path)
 	}
-	return command + " --phrase-file KIT --target DIR"
+	return remedy.Remedy{Kind: ReadDisks, Text: text, Command: command.With("--phrase-file", "KIT", "--target", "DIR"), Names: paths}
 }
 
 // GiveAccess returns the step for a folder that this user may not use.
-func GiveAccess(path string) string {
+func GiveAccess(path string) remedy.Plan { return only(AllowUser, accessText(path), nil, path) }
+
+func accessText(path string) string {
 	dir := seats.Folder{Path: path}.Dir()
 	const asOwner = "run the command as the user who made the store, or "
 	switch uid, known := owner.Of(dir); {
@@ -47,15 +50,16 @@ func (s Store) Moved() []Folder {
 }
 
 // takeUpMoved is the next step for those. Only the owner knows which of several copies is the disk itself.
-func (s Store) takeUpMoved() string {
-	var commands []string
+func (s Store) takeUpMoved() (plan remedy.Plan) {
+	text := "if that is the same disk, and not an older copy, use it there"
 	for _, f := range s.Moved() {
 		if len(f.FoundAt) > 1 {
-			return prose.Some(f.FoundAt) + " are copies of one folder; name the one that had the newest backups: holdfast store add DIR"
+			return only(UseNewPath, prose.Some(f.FoundAt)+" are copies of one folder; name the one that had the newest backups", TakeUp("DIR"), f.Path)
 		}
-		commands = append(commands, TakeUp(f.FoundAt[0]))
+		plan = append(plan, only(UseNewPath, text, TakeUp(f.FoundAt[0]), f.Path)...)
+		text = "then"
 	}
-	return "if that is the same disk, and not an older copy, use it there: " + strings.Join(commands, "; then: ")
+	return plan
 }
 
 // Salvageable returns the paths from which a store that cannot run may still be read; nil if too few seats are there.
@@ -71,7 +75,7 @@ func (s Store) Salvageable() (paths []string) {
 			paths, gone = append(paths, f.Path), append(gone, f.emptied...)
 		}
 	}
-	if s.members-len(gone) < seats.Readable {
+	if !(holdings.Seats{Stopped: s.members - len(gone)}).CanBeRead() {
 		return nil
 	}
 	return paths

@@ -7,12 +7,19 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/remedy"
+	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/keptkit"
+	"holdfast/internal/vault/settings"
 	"holdfast/ledger"
+	"holdfast/vault/local"
+	"holdfast/vault/status"
 )
 
 // twoDisks makes the files of a store that has two seats in each of two folders.
@@ -50,7 +57,7 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 			return errors.Join(os.RemoveAll(l.Folders[0].Dir()), os.RemoveAll(l.Folders[1].Dir()))
 		}, "are missing", "--start-over"},
 		{func(_ string, l seats.Layout) error { return os.Remove(l.NodeDir(l.Seats[1])) }, "lost its files", "store replace"},
-		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", NoService},
+		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", "store stop --remove-service"},
 		{fails("open lock: permission denied"), "no permission", "the user who made the store"},
 		{fails("open lock: read-only file system"), "read-only file system", "correct that"},
 		{fails("open lock: " + syscall.ENOSPC.Error()), "cannot be used", "free space there"},
@@ -64,7 +71,7 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		}
 		s := Of(home, ch)
 		said := fmt.Sprint(s.Cause(), "; ", s.Next())
-		namesAll := strings.Contains(s.Cause(), c.cause) && strings.Contains(s.Cause(), l.Folders[1].Path) && strings.Contains(s.Next(), c.next)
+		namesAll := strings.Contains(s.Cause(), c.cause) && strings.Contains(s.Cause(), l.Folders[1].Path) && strings.Contains(s.Next().String(), c.next)
 		if !namesAll || SpeaksOfNetwork(said) {
 			t.Errorf("%q, and not %q with %q", said, c.cause, c.next)
 		}
@@ -77,7 +84,7 @@ func TestFriendsKeepAVaultReadable(t *testing.T) {
 	if err := errors.Join(os.RemoveAll(l.Folders[0].Dir()), os.RemoveAll(l.Folders[1].Dir())); err != nil {
 		t.Fatal(err)
 	}
-	if s := Of(home, ch); s.Alone || !s.Readable() || strings.Contains(s.Next(), "--start-over") {
+	if s := Of(home, ch); s.Alone || !s.Readable() || strings.Contains(s.Next().String(), "--start-over") {
 		t.Errorf("%+v: %s", s, s.Next())
 	}
 }
@@ -119,10 +126,52 @@ func TestNoNewStartWhileTheDataCanBeRead(t *testing.T) {
 		case strings.Contains(disks, "r"):
 			want = "recover --offline"
 		}
-		for _, said := range []string{s.Next(), strings.Join(s.WayOut(), "; ")} {
+		for _, said := range []string{s.Next().String(), strings.Join(s.WayOut(), "; ")} {
 			if !strings.Contains(said, want) || strings.Contains(said, "--start-over") != (want == "--start-over") {
 				t.Errorf("%s: %q, and not %q", disks, said, want)
 			}
 		}
+	}
+}
+
+// Every state of two disks is tried with every step that can end in a loss.
+func TestNoLossIsAcceptedBeforeEachCopyIsNamed(t *testing.T) {
+	home, _, ch := twoDisks(t)
+	kit := local.Kit{Vault: ch.ID(), Disks: []string{"/a"}, Copies: []string{"/usb", "s3:https://s3.example.com/shop"}}
+	if err := keptkit.NotePaper(local.Home{Dir: home}, kit); err != nil {
+		t.Fatal(err)
+	}
+	faults, destroying := []Fault{"", Missing, Replaced, Denied, Hidden, Hung, Failing}, 0
+	for code := range len(faults) * len(faults) {
+		s := Of(home, ch)
+		s.Folders[0].Fault, s.Folders[1].Fault = faults[code%len(faults)], faults[code/len(faults)]
+		for _, step := range []status.Step{{Kind: status.StepBringBack}, {Kind: status.StepWait}, {Kind: status.StepListLost, Leads: s.Leads()}} {
+			plan := s.Plan(step).Ordered()
+			last := plan[len(plan)-1]
+			if last.Destroys {
+				destroying++
+			} else if s.Readable() {
+				continue
+			}
+			before := slices.DeleteFunc(plan, func(r remedy.Remedy) bool { return r.Destroys }).String()
+			if strings.Count(before, " --offsite ") != len(kit.Copies) || strings.Contains(before, "--start-over") {
+				t.Errorf("%+v: %s", s.Folders, s.Plan(step))
+			}
+		}
+	}
+	if destroying == 0 {
+		t.Error("no plan accepts a loss")
+	}
+}
+
+func TestTravelledAddressesAreMarkedAndLimited(t *testing.T) {
+	var m settings.Machine
+	m.Copies = []settings.Copy{{Address: "/usb"}, {Address: "/evil\x1b[2J"}}
+	for i := range 100 {
+		m.Copies = append(m.Copies, settings.Copy{Address: fmt.Sprint("/copy", i)})
+	}
+	leads := Store{}.LeadsWith(Told{Kit: local.Kit{Copies: []string{"/usb"}}, Machines: []settings.Machine{m}})
+	if len(leads) != mostTravelled-1 || leads[0].Travelled || leads[1] != (holdings.Lead{Address: "/copy0", Travelled: true}) {
+		t.Errorf("%+v", leads)
 	}
 }

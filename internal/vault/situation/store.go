@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/diskwait"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -43,7 +44,7 @@ type Folder struct {
 	homes, emptied []string // the Seats that have their own folders there, and those of them whose files are gone
 }
 
-// Store is the part of this machine's store that one vault uses. The zero value is that of a vault which uses none.
+// Store is the part of this machine's store that one vault uses. It has no Folders if the vault uses none.
 type Store struct {
 	Folders []Folder
 	Alone   bool // no other machine has a seat
@@ -58,17 +59,22 @@ type Store struct {
 
 // Of looks at the folders that hold the members of a charter.
 func Of(home string, ch ledger.Charter) Store {
-	if !seats.IsNetwork(ch.Network) {
+	if len(ch.Members) == 0 {
 		return Store{}
+	}
+	s := Store{home: home, vault: ch.ID()}
+	if !seats.IsNetwork(ch.Network) {
+		return s
 	}
 	l, err := seats.Load(home)
 	if err != nil || l.Network() != ch.Network {
-		return Store{Elsewhere: len(ch.Members) > 0 && !slices.ContainsFunc(ch.Members, func(m ledger.Member) bool {
+		s.Elsewhere = !slices.ContainsFunc(ch.Members, func(m ledger.Member) bool {
 			return !strings.HasPrefix(m.Zone, ch.Network+"/")
-		})}
+		})
+		return s
 	}
 	own := slices.DeleteFunc(l.Active(), func(seat seats.Seat) bool { return !isMember(ch, l, seat) })
-	s := Store{Alone: len(own) > 0 && len(own) == len(ch.Members), layout: l, members: len(ch.Members), home: home, vault: ch.ID()}
+	s.Alone, s.layout, s.members = len(own) == len(ch.Members), l, len(ch.Members)
 	for _, f := range l.Folders {
 		here := slices.DeleteFunc(slices.Clone(own), func(seat seats.Seat) bool { return seat.Folder != f.ID && seat.Number != f.VolumeOf })
 		if len(here) > 0 {
@@ -187,5 +193,5 @@ func (s Store) Readable() bool {
 		out = append(out, f.Seats...)
 	}
 	slices.Sort(out)
-	return s.members-len(slices.Compact(out)) >= seats.Readable
+	return holdings.Seats{Working: s.members - len(slices.Compact(out))}.CanServe()
 }

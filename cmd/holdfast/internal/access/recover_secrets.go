@@ -68,6 +68,7 @@ func typedShare(text string, number int) (guardian.Contribution, error) {
 
 // askSecrets asks for the words, or for shares until there are enough.
 func askSecrets(ctx context.Context, a *cli.App) (s Secrets, err error) {
+	defer func() { a.Hints.NoteKit(s.Kit) }()
 	s.Typed = true
 	prompt := "type, paste or scan the 24 words, the kit, or a guardian's share"
 	for {

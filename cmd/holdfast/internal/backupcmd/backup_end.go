@@ -40,7 +40,7 @@ func backupEnd(a *cli.App, r vault.Result) error {
 	case vault.OutcomeEmptied:
 		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
 	case vault.OutcomeThin:
-		return exit.WithHint(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
+		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
 	case vault.OutcomeAway:
 		a.Warn("%s", awayText(a, r))
 	}

@@ -127,7 +127,7 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 // partlyKnown returns an error if a vault may have snapshots, deletions or revocations that the run has not seen.
 func partlyKnown(s *vault.Session, st poll.Standing) error {
 	if err := st.Enough(); err != nil {
-		return exit.WithHint(fmt.Errorf("only the known snapshots of vault %s were considered: %w", s.Profile.Name, err), exit.Network,
+		return exit.AwaitNodes(fmt.Errorf("only the known snapshots of vault %s were considered: %w", s.Profile.Name, err), exit.Network,
 			"run the same command when more members answer; holdfast status names the silent ones")
 	}
 	return nil
@@ -148,7 +148,7 @@ func endCopy(a *cli.App, plan *carry.Copy, err, stale error) error {
 	case len(plan.Skipped) > 0:
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(len(plan.Skipped), "snapshot")), exit.Unread, "the warnings say why; the same command tries only these again")
 	case plan.Thin:
-		return exit.WithHint(snaps.ErrBelow, exit.Below, "the network completes the copies when more operators are up; holdfast status shows the margin")
+		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "the network completes the copies when more operators are up; holdfast status shows the margin")
 	case stale != nil:
 		return stale
 	case plan.Unsaved != nil:

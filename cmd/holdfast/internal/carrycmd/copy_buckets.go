@@ -138,7 +138,7 @@ func (c bucketCopy) end(r bucketcopy.Result, from *vault.Session, st poll.Standi
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(int(n), "item")), exit.Unread,
 			"the warnings say why; the same command tries only these again")
 	case c.from.Doubt != nil:
-		return exit.WithHint(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Name(), c.from.Doubt),
+		return exit.AwaitNodes(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Name(), c.from.Doubt),
 			exit.Network, "run the same command when more nodes answer; holdfast status names the silent ones")
 	}
 	return c.Written(partlyKnown(from, st), "free disk space and run the same command again")

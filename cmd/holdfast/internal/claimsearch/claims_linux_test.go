@@ -71,6 +71,7 @@ func (w *world) examine() (readable []*item) {
 	}
 	readable = without(w.owed, t.lacking(w.owed, w.everything(), w.kits...))
 	w.tryLosses(readable)
+	t.askHeir()
 	return readable
 }
 

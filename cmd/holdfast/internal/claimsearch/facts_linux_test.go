@@ -107,7 +107,14 @@ func (t trial) withoutNodes(command []string) []*item {
 // throughNodes is the ordinary recovery: it runs the seats and the friends that are left.
 func (t trial) throughNodes(holders []*disk) []*item {
 	defer t.switchOff()
-	heir, args := t.newMachine(), []string{"recover", "--phrase-file", t.kit()}
+	heir := t.newMachine()
+	t.runOn(heir, append([]string{"recover", "--phrase-file", t.kit()}, t.revive(holders)...)...)
+	t.serve(heir)
+	return t.fromVault(heir)
+}
+
+// revive starts clones of the friends' nodes, and returns the flags for clones of the store's disks.
+func (t trial) revive(holders []*disk) (args []string) {
 	for _, d := range holders {
 		folder := "holdfast-store"
 		if d.isFriend {
@@ -124,9 +131,7 @@ func (t trial) throughNodes(holders []*disk) []*item {
 			args = append(args, "--store", clone)
 		}
 	}
-	t.runOn(heir, args...)
-	t.serve(heir)
-	return t.fromVault(heir)
+	return args
 }
 
 // fromVault returns what a machine restores in the everyday way.

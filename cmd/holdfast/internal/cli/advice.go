@@ -11,7 +11,9 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/failure"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -35,21 +37,26 @@ func (a *App) WithAdvice(c *cobra.Command) {
 				return err
 			}
 			err = a.inOwnWords(c, a.byHoldings(c, err))
-			s := a.lastVault.Load()
-			if s == nil {
-				return err
+			if s := a.lastVault.Load(); s != nil {
+				err = withNowHint(c, s, a.advise(s, err))
 			}
-			if !errors.As(err, new(exit.Hinted)) {
-				err = a.advise(s, err)
-			}
-			return withNowHint(c, s, withinRules(s, err))
+			return a.withCopies(c, err)
 		}
 	}
 }
 
 func (a *App) advise(s *vault.Session, err error) error {
+	if exit.PlanOf(err).Has(situation.KindOf(status.StepReplace)) {
+		return withinRules(s, err)
+	}
+	if errors.As(err, new(exit.Hinted)) {
+		return err
+	}
 	if lapse := failure.Lapse(s, err); lapse != nil {
 		return exit.WithHint(err, exit.Explain(err).Exit, lapse.Next)
+	}
+	if advisesReplacement(err) {
+		return withinRules(s, a.withWaysOn(s, err))
 	}
 	return a.withWaysOn(s, err)
 }
@@ -87,7 +94,7 @@ func (a *App) byHoldings(c *cobra.Command, err error) error {
 	case e.Exit == exit.Below && !someAreSilent(s):
 		if _, step, ok := statusAnew(c.Context(), s); ok && step.Kind == status.StepMakeRoom {
 			text := e.Message + prose.Mark(len(step.Full) > 0, ": the disk with "+prose.Some(step.Full)+" is full")
-			return exit.WithHint(FolderError{text, err}, exit.Below, health.Facts{Store: a.Situation()}.StepText(step))
+			return exit.WithRemedy(FolderError{text, err}, exit.Below, a.Situation().Plan(step)...)
 		}
 	}
 	return err
@@ -101,9 +108,10 @@ func inCopy(st status.Status, err error) error {
 		if errors.As(err, new(exit.Hinted)) { // the command has listed what failed
 			text = err.Error() + "; " + text
 		}
-		return exit.WithHint(FolderError{text, err}, exit.OutOfReach, health.StepText(st.NextForLoss())+"; then run the same command again")
+		plan := append(situation.Store{}.Plan(st.NextForLoss()), remedy.Remedy{Text: "then run the same command again"})
+		return exit.WithRemedy(FolderError{text, err}, exit.OutOfReach, plan...)
 	case st.CopiesUnseen:
-		return exit.WithHint(err, exit.Lost, health.IfOtherCopy+exit.Explain(err).Hint)
+		return exit.WithRemedy(err, exit.Lost, situation.UnlessElsewhere(exit.PlanOf(err))...)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/local"
 )
 
@@ -20,6 +21,7 @@ type HintFlags struct {
 	mu      sync.Mutex
 	Running *cobra.Command // as typed; not a command that a job runs
 	Reach   VaultReach
+	told    situation.Told // without the kit's words
 }
 
 // VaultReach is how this machine gets at the vault that a run is about. Its fields are the

@@ -1,22 +1,26 @@
 package cli
 
 import (
+	"errors"
 	"slices"
-	"strings"
+
+	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/advice"
+	"holdfast/internal/vault/situation"
+	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/holders"
+	"holdfast/vault/status"
 )
 
 // withinRules adds what must come first to a failure whose advice is a replacement that the vault would refuse.
 // The tables of hints know no vault.
 func withinRules(s *vault.Session, err error) error {
-	e := exit.Explain(err)
-	if !strings.Contains(e.Message+e.Hint, "vault change --replace OLD=NEW") {
-		return err
-	}
 	var failing []ident.PublicKey
 	for _, answer := range s.Heard() {
 		if answer.Err != nil {
@@ -26,7 +30,17 @@ func withinRules(s *vault.Session, err error) error {
 	if !advice.RefusesReplacement(s.Chain(), failing, s.Options.Now()) {
 		return err
 	}
-	return exit.WithHint(err, e.Exit, e.Hint+"; but such a replacement "+advice.NeedsGuardians)
+	return exit.WithRemedy(err, exit.Explain(err).Exit, append(exit.PlanOf(err), remedy.Remedy{Text: "but such a replacement " + advice.NeedsGuardians})...)
+}
+
+// advisesReplacement reports whether the remedy for a cause is to replace an operator.
+func advisesReplacement(err error) bool {
+	return isAny(err, charters.ErrNoneRenewed, charters.ErrNotRenewed, charters.ErrTaken, holders.ErrNoRoom)
+}
+
+// OrReplace is exit.WithHint for a hint that ends with the command that replaces an operator.
+func OrReplace(err error, kind exit.Kind, text string) error {
+	return exit.WithRemedy(err, kind, remedy.Remedy{Kind: situation.KindOf(status.StepReplace), Text: text, Command: situation.ChangeVault("--replace", "OLD=NEW")})
 }
 
 // ownersFlags returns the flag without which a vault that has no guardians refuses a request to delete.
@@ -36,4 +50,19 @@ func (h *HintFlags) ownersFlags(c NamedCommand) []flagValue {
 		return []flagValue{{"phrase-file", "KIT"}}
 	}
 	return nil
+}
+
+// needsNoWait reports whether a vault is its owner's alone, as far as its charter shows. The seats decide by their keys.
+func needsNoWait(store situation.Store, ch ledger.Charter) bool {
+	return store.Alone && len(ch.Guardians) == 0 && ch.Operators() == len(ch.Members)
+}
+
+// withNowHint names --now to such an owner, if a command that has the flag ends with a request that waits.
+func withNowHint(c *cobra.Command, s *vault.Session, err error) error {
+	flags := c.Flags()
+	excludesNow := slices.ContainsFunc([]string{"now", "follow-network", "guardian", "add-guardian", "replace-guardian"}, flags.Changed)
+	if flags.Lookup("now") == nil || excludesNow || !errors.As(err, new(Waiting)) || !needsNoWait(situation.Of(s.Home.Dir, s.Charter()), s.Charter()) {
+		return err
+	}
+	return MoreHint{err, "the disks are your own, so --now does it today"}
 }

@@ -218,7 +218,8 @@ var errNoKit = errors.New("--phrase-file is needed: a file with the kit or the 2
 const hintKitLost = "give the file of the kit; if the kit is lost, holdfast vault move carries everything into a new vault with a new kit"
 
 // ReadKit reads a kit or words from a file; - is standard input.
-func (a *App) ReadKit(path string) (local.Kit, error) {
+func (a *App) ReadKit(path string) (kit local.Kit, _ error) {
+	defer func() { a.Hints.NoteKit(kit) }()
 	if path == "" {
 		return local.Kit{}, exit.WithHint(errNoKit, exit.Usage, hintKitLost)
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -10,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/node/ownstore"
-	"holdfast/internal/vault/seating"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -27,7 +26,7 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 	e := exit.Explain(err)
 	store := ownstore.Store{Home: s.Home.Dir}
 	l, none := store.Layout()
-	if !errors.As(err, &full) || none != nil || e.Hint != a.Situation().MakeRoom() {
+	if !errors.As(err, &full) || none != nil || !exit.PlanOf(err).Has(situation.SeeDeletable) {
 		return err
 	}
 	var use ownstore.Use
@@ -39,15 +38,16 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 		return err
 	}
 	full.text += "; leftovers of failed backups hold " + prose.FormatSize(held)
-	more := cmp.Or(situation.LargerDisks(seating.Measure(l)), "to add a disk: holdfast store add DIR")
-	next := "to free that today: holdfast store free --phrase-file KIT; " + more
-	if store.CheckSole(s.Charter()) != nil {
-		next = more
-		if use.Leftovers > 0 {
-			next = prose.FormatSize(use.Leftovers) + " of that is freed by itself after " + use.LeftoversUntil.Local().Format(time.DateOnly) + "; " + next
-		}
+	plan := a.Situation().Enlarge("exclude what is too large; ", "to add a disk")
+	if store.CheckSole(s.Charter()) == nil {
+		plan = append(plan, remedy.Remedy{
+			Kind: situation.Delete, Text: "to free the leftovers today", Command: remedy.Command{"store", "free", "--phrase-file", "KIT"}, Destroys: true,
+		})
+	} else if use.Leftovers > 0 {
+		until := use.LeftoversUntil.Local().Format(time.DateOnly)
+		plan = append(plan, remedy.Remedy{Text: prose.FormatSize(use.Leftovers) + " of the leftovers is freed by itself after " + until})
 	}
-	return exit.WithHint(full, e.Exit, "exclude what is too large; "+next)
+	return exit.WithRemedy(full, e.Exit, plan...)
 }
 
 // heldByCheckpoints opens the vault anew, since the command has closed it. It returns 0 if that fails.

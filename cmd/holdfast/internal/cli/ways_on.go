@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
@@ -16,6 +17,7 @@ import (
 	"holdfast/vault/charters"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // waysOn is what can be done about a vault in which too few members vote. Whether the silent ones are
@@ -25,7 +27,7 @@ type waysOn struct {
 	store  situation.Store
 	Ways   []Way
 
-	ordered bool // the one way is a rescue that need not wait
+	ordered remedy.Command // set if the one way is a rescue that need not wait
 }
 
 // Way is one way to get backups going again in a vault without a quorum.
@@ -62,8 +64,9 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, true
 	}
 	canRescue := len(w.silent) == 0 && v.Able >= ledger.RescueQuorum(v.Members)
-	if w.ordered = canRescue && needsNoWait(w.store, s.Charter()); w.ordered {
-		w.Ways = []Way{wayByOrder(s)}
+	if canRescue && needsNoWait(w.store, s.Charter()) {
+		w.ordered = situation.ChangeVault("--renew", "--now").With("--vault", s.Name())
+		w.Ways = []Way{{Name: "rescue", Text: "The seats on a new disk need their votes.", Steps: []step{{Command: w.ordered.String()}}}}
 		return w, true
 	}
 	w.Ways = []Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
@@ -134,20 +137,20 @@ func exactSpan(d time.Duration) string {
 	return fmt.Sprintf("%ds", d/time.Second)
 }
 
-// Summary names the ways in a sentence, for a hint or an alarm.
-func (w waysOn) Summary() string {
-	const newVault = "carry everything into a new vault with holdfast vault move"
+// Plan sums the ways up, for a hint or an alarm.
+func (w waysOn) Plan() remedy.Plan {
+	hasNoOperators := w.store.Alone || w.store.Elsewhere
 	switch {
-	case w.store.HasFault(), (w.store.Alone || w.store.Elsewhere) && len(w.silent) > 0:
+	case w.store.HasFault(), hasNoOperators && len(w.silent) > 0:
 		return w.store.Next()
-	case w.ordered:
-		return "finish replacing the disk: " + w.Ways[0].Steps[0].Command
-	case len(w.silent) == 0:
-		return newVault + "; holdfast status prints the commands"
-	case len(w.Ways[1].Steps) == 0:
-		return "if " + w.gone() + ", " + newVault + "; holdfast status prints the commands"
+	case w.ordered != nil:
+		return remedy.Plan{{Kind: situation.FinishReplace, Text: "finish replacing the disk", Command: w.ordered}}
 	}
-	return "if " + w.gone() + ", " + newVault + ", or rescue this vault with the saved node keys; holdfast status prints the commands"
+	text := "carry everything into a new vault with {command}"
+	if len(w.silent) > 0 {
+		text = "if " + w.gone() + ", " + text + prose.Mark(len(w.Ways[1].Steps) > 0, ", or rescue this vault with the saved node keys")
+	}
+	return remedy.Plan{{Kind: situation.KindOf(status.StepMove), Text: text + "; holdfast status prints the commands", Command: remedy.Command{"vault", "move"}}}
 }
 
 func (w waysOn) gone() string {
@@ -203,10 +206,10 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 	}
 	e := exit.Explain(err)
 	if w.store.HasFault() {
-		return exit.WithHint(StuckError{fmt.Errorf("%s: %w", w.store.Cause(), err), w}, e.Exit, w.Summary())
+		return exit.WithRemedy(StuckError{fmt.Errorf("%s: %w", w.store.Cause(), err), w}, e.Exit, w.Plan()...)
 	}
-	if w.ordered {
-		return exit.WithHint(StuckError{err, w}, e.Exit, w.Summary())
+	if w.ordered != nil {
+		return exit.WithRemedy(StuckError{err, w}, e.Exit, w.Plan()...)
 	}
 	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
 		return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint)
@@ -214,5 +217,5 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
 		e.Hint = "stored data can be restored" // the vault would refuse new vote keys
 	}
-	return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint+"; "+w.Summary())
+	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Plan{{Text: e.Hint}}, w.Plan()...)...)
 }

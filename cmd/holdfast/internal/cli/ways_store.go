@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -10,12 +11,15 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/situation"
 	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/holders"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 // Situation looks at the folders of the vault that was opened last, or else of the one that the command names.
@@ -54,8 +58,8 @@ func (a *App) inOwnWords(c *cobra.Command, err error) error {
 	}
 	s := a.lastVault.Load()
 	if s != nil {
-		if w, _ := a.WaysOnFor(s); w.ordered {
-			return exit.WithHint(StuckError{FolderError{"the seats on a new disk have no votes yet", err}, w}, exit.Explain(err).Exit, w.Summary())
+		if w, _ := a.WaysOnFor(s); w.ordered != nil {
+			return exit.WithRemedy(StuckError{FolderError{"the seats on a new disk have no votes yet", err}, w}, exit.Explain(err).Exit, w.Plan()...)
 		}
 	}
 	err = inFolders(a.Situation(), s != nil && someAreSilent(s), err)
@@ -86,38 +90,43 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	}
 	e, chosen := exit.Explain(err), errors.As(err, new(exit.Hinted))
 	isFull := errors.Is(err, object.ErrFull) || errors.Is(err, holders.ErrNoRoom)
-	var cause, next string
+	own := exit.PlanOf(err)
+	isOfVault := !chosen || own.Has(exit.NodesReturn) || isAny(err, ofNodes()...) || situation.SpeaksOfNetwork(e.Message)
+	var cause string
+	var next remedy.Plan
 	switch {
-	case !isOfNodes(err) && !situation.SpeaksOfNetwork(e.Message+" "+e.Hint):
-		return err
 	case errors.Is(err, table.ErrFull): // a quota may be the cause, so its text stays
-		return exit.WithHint(err, e.Exit, prose.Mark(store.Elsewhere, "on the store's machine, ")+store.MakeRoom())
+		return exit.WithRemedy(err, e.Exit, store.MakeRoom()...)
+	case !isOfVault:
+		return err
 	case e.Exit == exit.Full && (chosen || !isFull): // the verb has named the space, or a quota is used up
 		return err
 	case store.Elsewhere && isFull:
-		cause, next = store.Full(), "on the store's machine, "+situation.MakeRoom
+		cause, next = store.Full(), store.MakeRoom()
 	case store.Elsewhere && !silent && !errors.Is(err, poll.ErrNetwork):
 		return err
-	case store.Elsewhere, store.HasFault(), silent && !isFull:
-		cause, next = store.Cause(), store.Next()
+	case store.Elsewhere, store.HasFault(), silent && !isFull, errors.As(err, new(*denial.Error)) && !isFull:
+		cause, next = store.Unreachable(err)
 	case isFull:
 		cause, next = store.Full(), store.MakeRoom()
 	case e.Exit == exit.Below:
-		cause, next = "the store has yet to rebuild it", situation.AwaitRepair
+		cause, next = "the store has yet to rebuild it", store.Plan(status.Step{Kind: status.StepWait})
 	default:
 		return err
 	}
-	if chosen && !situation.SpeaksOfNetwork(e.Hint) {
-		next += "; then: " + e.Hint
+	if chosen && len(own) > 0 && !own.Has(exit.NodesReturn) {
+		own = own.Ordered()
+		own[0].Text = "then: " + cmp.Or(own[0].Text, remedy.Here)
+		next = append(next, own...)
 	}
 	if e.Exit == exit.Below {
-		return exit.WithHint(FolderError{"everything can be read, but spare data is missing: " + cause, err}, e.Exit, next)
+		return exit.WithRemedy(FolderError{"everything can be read, but spare data is missing: " + cause, err}, e.Exit, next...)
 	}
-	return exit.WithHint(FolderError{withCause(err, cause), err}, e.Exit, next)
+	return exit.WithRemedy(FolderError{withCause(err, cause), err}, e.Exit, next...)
 }
 
-func isOfNodes(err error) bool {
-	return slices.ContainsFunc(ofNodes(), func(kind error) bool { return errors.Is(err, kind) })
+func isAny(err error, kinds ...error) bool {
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // withCause keeps what an error says of the command's own work, and puts a cause in the place of what it says of nodes.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"holdfast/internal/remedy"
 	"holdfast/vault"
@@ -78,13 +79,24 @@ func WithRemedy(err error, e Kind, remedies ...remedy.Remedy) error {
 	return Hinted{err, e, plan.String(), &plan}
 }
 
-// PlanOf returns the remedies that an error's hint words. It returns nil for a static hint.
+// NodesReturn is the kind of the remedy of AwaitNodes.
+const NodesReturn remedy.Kind = "nodes_return"
+
+// AwaitNodes is WithHint for a failure that ends when the vault's nodes work again. The owner of a store has no nodes
+// to wait for, and gets the remedies for his disks in the place of the hint.
+func AwaitNodes(err error, e Kind, hint string) error {
+	return WithRemedy(err, e, remedy.Remedy{Kind: NodesReturn, Text: hint})
+}
+
+// PlanOf returns the remedies that an error's hint words. A static hint is one remedy without a kind.
+// That of lost data gives the data up.
 func PlanOf(err error) remedy.Plan {
 	var h Hinted
 	if errors.As(err, &h) && h.plan != nil {
-		return *h.plan
+		return slices.Clone(*h.plan)
 	}
-	return nil
+	e := explainCause(err)
+	return remedy.Plan{{Text: e.Hint, Destroys: e.Exit == Lost}}
 }
 
 // UsageError marks an error as a mistake in the command line.

@@ -125,7 +125,7 @@ func (c *Copy) showProgress(ctx context.Context, cost download.Cost) (end func()
 	}
 	listed, before := c.Copy, c.Received()
 	done := func() int64 { return listed.Received() - before }
-	return progress.Start(ctx, c.app, []progress.Stage{{Name: "fetch", Done: done, Total: func() int64 { return cost.Bytes }}}, nil).Close
+	return progress.Start(ctx, c.app, []progress.Stage{{Name: "fetch", OfCopy: true, Done: done, Total: func() int64 { return cost.Bytes }}}, nil).Close
 }
 
 // Explain returns the failure of the download in the place of an error that it has caused. It is called before Close.

@@ -94,6 +94,10 @@ func explain(err error, otherWriter string) error {
 		return exit.WithHint(err, exit.Busy, "use that gateway, or stop it first; one process serves S3 and IPFS if it has --ipfs-listen; to read beside it: holdfast serve s3 --read-only --listen 127.0.0.1:9010")
 	}
 	for _, c := range causes(otherWriter) {
+		awaitsNodes := c.exit == exit.Network && !errors.Is(c.err, gateway.ErrBrokenOff)
+		if errors.Is(err, c.err) && awaitsNodes {
+			return exit.AwaitNodes(err, c.exit, c.hint)
+		}
 		if errors.Is(err, c.err) {
 			return exit.WithHint(err, c.exit, c.hint)
 		}

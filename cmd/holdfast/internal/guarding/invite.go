@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/invite"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
@@ -36,8 +37,18 @@ func Invite(ctx context.Context, a *cli.App, m invite.Machine, t invite.Terms) (
 	i, err := m.Invite(ctx, t)
 	if err == nil {
 		WarnOfNodes(a, i.Progress)
+		warnOfClosedStore(a, t.Name)
 	}
 	return i, Explain(err, InviteAgain(t.Name))
+}
+
+// warnOfClosedStore says that a line has only loopback addresses.
+func warnOfClosedStore(a *cli.App, name string) {
+	h, _ := cli.Home() // without one there is no store
+	if l, err := seats.Load(h.Dir); err == nil && l.Listen == "" {
+		a.Warn("the store listens only on this machine, so this line works nowhere else; open the store with holdfast network invite NAME --merchant, and %s",
+			InviteAgain(name))
+	}
 }
 
 // Standing says in one line what has become of an invitation, and what is next.

@@ -184,7 +184,7 @@ func (e *examination) use(u devices.DeviceUse) {
 	case !doctor.NearlyFull(u):
 		e.good("quota", "%s", text)
 	case u.Unbounded && e.alone:
-		e.note(node.Dubious, "quota", situation.OfProfile(e.home, e.vault).MakeRoom(), "%s", text)
+		e.note(node.Dubious, "quota", situation.OfProfile(e.home, e.vault).MakeRoom().String(), "%s", text)
 	case u.Unbounded:
 		e.note(node.Dubious, "quota", "ask the operators for more space, or delete snapshots: holdfast forget SNAP --apply", "%s", text)
 	default:
@@ -201,7 +201,7 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 	case !st.AcceptsBackups():
 		hint := f.StepText(st.NextForBackups(standing))
 		if ways, stuck := e.a.WaysOnFor(s); stuck && !f.Store.Alone {
-			hint += "; " + ways.Summary()
+			hint += "; " + ways.Plan().String()
 		}
 		e.note(node.Bad, "backup", hint, "%s", f.RefusesBackups())
 	case f.Store.Alone && len(st.Voters.Lost) == 0:

@@ -86,7 +86,7 @@ func failureText(failed error) string {
 		}
 	}
 	if stuck := (cli.StuckError{}); errors.As(failed, &stuck) {
-		text += "; " + stuck.Summary()
+		text += "; " + stuck.Plan().String()
 	} else if subject != "" { // running the job again does not help before this
 		text += "; first: " + e.Hint
 	}

@@ -210,7 +210,7 @@ func depthOf(samples, all bool) offsite.Depth {
 func (r *running) withProgress(ctx context.Context, id string) (offsite.Result, error) {
 	p, end := &offsite.Progress{}, func() {}
 	p.Begins = sync.OnceFunc(func() {
-		bar := progress.Start(ctx, r.App, []progress.Stage{{Name: "copy", Done: p.Done.Load, Total: p.Total.Load}}, nil)
+		bar := progress.Start(ctx, r.App, []progress.Stage{{Name: "copy", OfCopy: true, Done: p.Done.Load, Total: p.Total.Load}}, nil)
 		undo := collectOften()
 		end = func() { bar.Close(); undo() }
 	})

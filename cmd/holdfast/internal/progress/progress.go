@@ -20,6 +20,8 @@ type Stage struct {
 	Name  string // read, place, fetch, verify
 	Done  func() int64
 	Total func() int64 // 0: not known
+
+	OfCopy bool // it waits for an off-site copy, and not for nodes
 }
 
 // Bar redraws bars on a terminal, writes a line now and then into a pipe, and
@@ -141,12 +143,17 @@ func (p *Bar) silence(all []figures) string {
 	if text := p.away(); text != "" {
 		return text
 	}
-	if p.App.Offline || p.heard() {
+	if p.heard() {
 		return ""
 	}
 	for i, s := range p.stages {
-		if f := all[i]; s.Name != "read" && f.done < f.total && f.still >= silentAfter {
-			return fmt.Sprintf("no node has answered for %s; waiting", prose.FormatSpan(f.still.Truncate(time.Second)))
+		f := all[i]
+		switch span := prose.FormatSpan(f.still.Truncate(time.Second)); {
+		case s.Name == "read" || f.done >= f.total || f.still < silentAfter:
+		case s.OfCopy:
+			return "the off-site copy has made no progress for " + span + "; waiting"
+		case !p.App.Offline:
+			return "no node has answered for " + span + "; waiting"
 		}
 	}
 	return ""

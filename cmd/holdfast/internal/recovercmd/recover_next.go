@@ -169,7 +169,7 @@ func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
 	from := slices.Concat(repeated("--from-offsite", c.Named(f.offsite)), repeated("--key-file", f.offsite.KeyFile),
 		repeated("--as-of", asOf), repeated("--copy-to", f.copyTo), repeated("--store", disks...))
 	const reserve = 2 * seats.LedgersReserve // no store is made on a disk with less
-	size := prose.FormatSize(c.SizeOf(c.Segments())*seats.Count/seats.Readable + reserve)
+	size := prose.FormatSize(c.SizeWithout(nil)*seats.Count/seats.Readable + reserve)
 	text := "The backups need a new store of about " + size + ". " + which + " "
 	if f.hasKit() {
 		return []nextStepMessage{{stepSetup, text + resumeText, commandOf([]string{"setup"}, f.kitFlag(), from)}}

@@ -10,7 +10,10 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/settings"
+	"holdfast/internal/vault/situation"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
@@ -131,6 +134,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 
 // lost says which disks would help and which earlier snapshots are whole, and returns the end of the command.
 func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err error) error {
+	d.Hints.NoteSettings(settings.OfDisks(d.Vault))
 	if d.offsite != nil && !d.denied() {
 		d.printEarlier(ctx, incomplete)
 		return lostInCopy(err)
@@ -144,7 +148,8 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 	if d.denied() {
 		return exit.WithHint(err, exit.Failed, hintDenied)
 	}
-	return exit.WithHint(err, exit.Lost, fmt.Sprintf("run the same command with more disks%s; recover --offline --partial writes what is left of damaged files", bestOf(help)))
+	return exit.WithRemedy(err, exit.Lost, remedy.Remedy{Kind: situation.PlugIn, Text: "run the same command with more disks" + bestOf(help)},
+		situation.GivingUp("recover --offline --partial writes what is left of damaged files", nil))
 }
 
 // printEarlier names the incomplete snapshots, and for each an earlier one that seems whole, with the command that takes it.

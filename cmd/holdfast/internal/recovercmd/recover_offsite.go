@@ -13,9 +13,11 @@ import (
 	"holdfast/cmd/holdfast/internal/room"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/buckettree"
 	"holdfast/internal/vault/offsite/download"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
@@ -242,6 +244,6 @@ func lostInCopy(err error) error {
 	if errors.Is(err, errMissing) {
 		err = errors.New("not everything can be restored from this copy; what is missing is listed above")
 	}
-	return exit.WithHint(err, exit.Lost, "try another copy; or choose from --list with --snapshot, or with --as-of before an intruder's uploads; "+
-		"--partial writes what is left of damaged files")
+	return exit.WithRemedy(err, exit.Lost, remedy.Remedy{Text: "try another copy; or choose from --list with --snapshot, or with --as-of before an intruder's uploads"},
+		situation.GivingUp("--partial writes what is left of damaged files", nil))
 }

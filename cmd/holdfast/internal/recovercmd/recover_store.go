@@ -1,9 +1,7 @@
 package recovercmd
 
 import (
-	"cmp"
 	"context"
-	"errors"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -11,7 +9,6 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
-	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault/local"
 )
@@ -40,23 +37,9 @@ func (f recoverFlags) withStoreHint(err error, kit local.Kit) error {
 		return err
 	}
 	if len(f.store) > 0 {
-		return exit.WithHint(err, exit.Network, "add --store for each further disk that you have; to read damaged disks as they are: "+situation.ReadOffline(f.store...))
+		return exit.WithRemedy(err, exit.Network, situation.ReadOffline("add --store for each further disk that you have; to read damaged disks as they are", f.store...))
 	}
 	named := prose.Mark(len(kit.Disks) > 0, " (the kit names "+prose.Some(kit.Disks)+")")
 	return exit.WithHint(err, exit.Network, "this vault began on your own disks: add --store DIR for each one that you have"+named+
 		"; if friends hold it now, add --bootstrap with the line of their holdfast node address")
-}
-
-// withOtherWays names the off-site copy where the nodes or the disks are not found.
-func (f recoverFlags) withOtherWays(err error) error {
-	if exit.Explain(err).Exit != exit.Network && !errors.Is(err, ownstore.ErrAbsent) {
-		return err
-	}
-	address := "ADDRESS"
-	if copies := f.plan.secrets.Kit.Copies; len(copies) > 0 {
-		address = shell.Quote(copies[0])
-	}
-	target := cmp.Or(f.restore.Options.Target, "DIR")
-	return cli.MoreHint{Err: err, Text: "if only an off-site copy is left: holdfast recover --phrase-file " +
-		shell.Quote(cmp.Or(f.phrase, "KIT")) + " --target " + shell.Quote(target) + " --offsite " + address}
 }

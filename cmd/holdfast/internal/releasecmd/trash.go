@@ -42,7 +42,7 @@ func (t openTrash) incomplete() error {
 	if t.Doubt == nil {
 		return nil
 	}
-	return exit.WithHint(fmt.Errorf("there may be more in the trash: %w", t.Doubt), exit.Network, "run the same command again when more operators answer")
+	return exit.AwaitNodes(fmt.Errorf("there may be more in the trash: %w", t.Doubt), exit.Network, "run the same command again when more operators answer")
 }
 
 // inTrash opens the trash for do: through this machine's device, or as a visitor.

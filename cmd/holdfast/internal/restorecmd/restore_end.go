@@ -37,7 +37,7 @@ func (f *RestoreFlags) exitOf(out restore.Outcome) error {
 	case restore.Lost:
 		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out))
 	case restore.OutOfReach:
-		return exit.WithHint(errNotRestored, exit.OutOfReach, "run the same command again when more nodes are up; it continues")
+		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, "run the same command again when more nodes are up; it continues")
 	case restore.Failed:
 		return exit.WithHint(errNotRestored, exit.Unread, "see the reasons above; the same command continues")
 	case restore.Kept:

@@ -3,12 +3,12 @@ package root
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/vault/guardian"
@@ -20,11 +20,11 @@ const hintSetup = "nothing is set up on this machine yet; to begin: holdfast set
 // withSetupHint makes an error on an empty machine name setup.
 func withSetupHint(err error, ran *cobra.Command) error {
 	e := exit.Explain(err)
-	needsNoHint := e.Exit == exit.Interrupted || strings.Contains(e.Hint, "holdfast setup")
+	needsNoHint := e.Exit == exit.Interrupted || errors.Is(err, seats.ErrNone)
 	if needsNoHint || worksWithoutSetup(ran) || !isEmptyMachine() {
 		return err
 	}
-	if e.Hint == exit.Explain(local.ErrNoVault).Hint {
+	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(exit.Hinted)) {
 		return exit.WithHint(err, e.Exit, hintSetup+"; for a vault that exists: holdfast recover, or holdfast vault join")
 	}
 	return cli.MoreHint{Err: err, Text: hintSetup}

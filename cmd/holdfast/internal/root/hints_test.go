@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"path/filepath"
 	"regexp"
@@ -23,23 +24,22 @@ import (
 // exist. If it is given with an argument or a flag, the line must be one that the command accepts.
 func TestHintsNameRealCommands(t *testing.T) {
 	root, named := newRoot(&cli.App{}), 0
-	for _, top := range []string{"cmd", "ledger", "node", "store", "vault", "internal/alarm/health", "internal/alarm/newstext"} {
-		err := filepath.WalkDir(filepath.Join("../../../..", top), func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "ledgertest") {
-				return err
-			}
-			for at, text := range textsOf(t, path) {
-				for _, c := range cli.CommandsIn(root, text) {
-					if named++; whyNotRunnable(c) != nil {
-						t.Errorf("%s: %q: %v", at, text[c.Start:c.End]+" "+c.Next, whyNotRunnable(c))
-					}
+	err := filepath.WalkDir("../../../..", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "ledgertest") {
+			return err
+		}
+		for at, text := range textsOf(t, path) {
+			for _, c := range cli.CommandsIn(root, text) {
+				named++
+				if err := whyNotRunnable(c); err != nil {
+					t.Errorf("%s: %q: %v", at, text[c.Start:c.End]+" "+c.Next, err)
 				}
 			}
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
 		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 	if named < 300 {
 		t.Errorf("only %d commands were found", named)
@@ -80,6 +80,11 @@ func textsOf(t *testing.T, path string) map[string]string {
 		case *ast.KeyValueExpr:
 			key, ok := n.Key.(*ast.Ident)
 			return !ok || !slices.Contains([]string{"Use", "Short", "Long", "Example"}, key.Name)
+		case *ast.CompositeLit, *ast.CallExpr:
+			if line := typedCommand(n.(ast.Expr)); line != "" {
+				texts[files.Position(n.Pos()).String()] = line
+				return false
+			}
 		case *ast.BinaryExpr, *ast.BasicLit:
 			text := joined(n.(ast.Expr))
 			if strings.Contains(text, "holdfast ") {
@@ -90,6 +95,35 @@ func textsOf(t *testing.T, path string) map[string]string {
 		return true
 	})
 	return texts
+}
+
+// typedCommand returns the line of an expression that makes a remedy.Command; empty for any other.
+func typedCommand(e ast.Expr) string {
+	words := func(args []ast.Expr) (line string) {
+		for _, arg := range args {
+			line += " " + joined(arg)
+		}
+		return line
+	}
+	switch e := e.(type) {
+	case *ast.CompositeLit:
+		if e.Type != nil && types.ExprString(e.Type) == "remedy.Command" {
+			return "holdfast" + words(e.Elts)
+		}
+	case *ast.CallExpr:
+		if strings.HasSuffix(types.ExprString(e.Fun), "ChangeVault") {
+			return "holdfast vault change --phrase-file KIT" + words(e.Args)
+		}
+		method, isMethod := e.Fun.(*ast.SelectorExpr)
+		if !isMethod || method.Sel.Name != "With" || typedCommand(method.X) == "" {
+			return ""
+		}
+		if e.Ellipsis.IsValid() {
+			return typedCommand(method.X)
+		}
+		return typedCommand(method.X) + words(e.Args)
+	}
+	return ""
 }
 
 func joined(e ast.Expr) string {

@@ -13,8 +13,10 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/situation"
 )
 
 func (m *mover) showLost(i move.Item) {
@@ -44,22 +46,25 @@ func (m *mover) accept(ctx context.Context, r move.Result) error {
 	m.showResult(r)
 	m.emitEnd(nil)
 	if m.copy != nil {
-		return exit.WithHint(unproven(r), exit.Explain(unproven(r)).Exit, hintUnprovenCopy)
+		return exit.WithRemedy(unproven(r), exit.Explain(unproven(r)).Exit,
+			remedy.Remedy{Text: "run the same command with another copy, which adds what this one lacks"},
+			situation.GivingUp("to go on without that: {command} with the same --from-offsite and kit, and then holdfast setup PATH",
+				remedy.Command{"vault", "move", "--switch-anyway"}))
 	}
 	return unproven(r)
 }
 
-const hintUnprovenCopy = "run the same command with another copy, which adds what this one lacks; to go on without that: " +
-	"holdfast vault move --switch-anyway with the same --from-offsite and kit, and then holdfast setup PATH"
-
 // unproven is the end of a run that does not switch, because the copy may lack something.
 func unproven(r move.Result) error {
-	const hint = "remove the cause that is named above, and run the same command again; if nodes are gone for good, add --switch-anyway"
+	plan := remedy.Plan{
+		{Text: "remove the cause that is named above, and run the same command again"},
+		situation.GivingUp("if nodes are gone for good, add --switch-anyway", nil),
+	}
 	if r.Lost > 0 {
 		lost := prose.Plural(int(r.Lost), "item")
-		return exit.WithHint(fmt.Errorf("this machine was not switched: %s could not be carried", lost), exit.Unread, hint)
+		return exit.WithRemedy(fmt.Errorf("this machine was not switched: %s could not be carried", lost), exit.Unread, plan...)
 	}
-	return exit.WithHint(errors.New("this machine was not switched: the old vault may have data that the new one lacks"), exit.Network, hint)
+	return exit.WithRemedy(errors.New("this machine was not switched: the old vault may have data that the new one lacks"), exit.Network, plan...)
 }
 
 func (m *mover) showResult(r move.Result) {

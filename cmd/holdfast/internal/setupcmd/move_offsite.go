@@ -196,7 +196,7 @@ func (m *mover) announceCopy(s move.Survey) error {
 	if err := m.copy.Announce(fromcopy.Data, m.copy.CostOf(m.needed), 0); err != nil {
 		return err
 	}
-	stored := m.copy.SizeOf(m.needed) * seats.Count / seats.Readable
+	stored := m.copy.SizeWithout(s.IsReleased) * seats.Count / seats.Readable
 	m.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
 	if m.move.Created() || len(m.skip) > 0 { // it needs an unknown part of that
 		return nil

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/situation"
 )
@@ -40,13 +41,14 @@ func (s *session) planStartOver() error {
 	} else if err != nil {
 		return err
 	}
+	unplug := remedy.Remedy{Kind: situation.StartOver, Text: "to give up a broken disk, unplug it first", Destroys: true}
 	if store := situation.OfProfile(s.home, s.VaultRef()); !store.Readable() && store.Salvageable() != nil {
-		return exit.WithHint(fmt.Errorf("nothing was given up, because the backups may still be readable: %s", store.Cause()), exit.Usage,
-			"to give up a broken disk, unplug it first; otherwise, "+store.Next())
+		return exit.WithRemedy(fmt.Errorf("nothing was given up, because the backups may still be readable: %s", store.Cause()), exit.Usage,
+			append(store.Next(), unplug)...)
 	}
 	if err := setup.CheckStartOver(s.home, l); err != nil {
-		return exit.WithHint(fmt.Errorf("nothing was given up: %w", err), exit.Usage,
-			"to replace a disk and keep the backups: "+situation.Replace("OLD", "NEW")+"; to give up a broken disk, unplug it first")
+		return exit.WithRemedy(fmt.Errorf("nothing was given up: %w", err), exit.Usage,
+			situation.Replace("to replace a disk and keep the backups", "OLD", "NEW"), unplug)
 	}
 	s.dead = l
 	s.own, err = s.store.PlanAnew(s.App)
@@ -77,8 +79,8 @@ func (s *session) showStartOver() {
 		paths = append(paths, f.Path)
 	}
 	s.say("The store in %s will be given up. The new vault begins empty, with a new kit. The jobs stay, and so do the old vault's keys and kit.\n", prose.Some(paths))
-	if address := situation.OfProfile(s.home, s.VaultRef()).Offsite(); address != "" {
-		s.Warn("the old backups are in an off-site copy, where no run will renew their locks; to begin with them, add --from-offsite %s", shell.Quote(address))
+	for _, l := range situation.OfProfile(s.home, s.VaultRef()).Leads() {
+		s.Warn("the old backups may be in an off-site copy, where no run will renew their locks; to begin with them, add --from-offsite %s", shell.Quote(l.Address))
 	}
 }
 

@@ -18,9 +18,11 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -107,6 +109,7 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 		return err
 	}
 	health.CountCopies(s, &now)
+	health.FindLeads(ctx, s, &now)
 	findings := h.Findings(now, st)
 	PrintCheck(a, h, now, s.Charter(), st, time.Since(start))
 	switch {
@@ -115,11 +118,11 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 	case len(now.Rescue.From) > 0:
 		return unreadable(now, "")
 	case slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Lost }) && findings.Lost > 0:
-		return lostItems(now)
+		return lostItems(a.Situation(), now)
 	case findings.Lost > 0 && o.ReadData < 1:
 		return unreadable(now, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
 	case findings.Lost > 0, len(h.Broken) > 0:
-		return exit.WithHint(errReach, exit.OutOfReach, "try again when more nodes are up")
+		return exit.AwaitNodes(errReach, exit.OutOfReach, "try again when more nodes are up")
 	case findings.Doubtful > 0:
 		return inDoubt()
 	case h.BucketErr != nil:
@@ -128,17 +131,19 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 		c, _ := health.OfBuckets(now.Buckets)
 		return statustext.Attention(c)
 	case findings.Missing > 0:
-		return exit.WithHint(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
+		return exit.AwaitNodes(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
 	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(findings), notSafe(findings))
 }
 
 // lostItems is the error for items that no copy of this machine has.
-func lostItems(st status.Status) error {
+func lostItems(store situation.Store, st status.Status) error {
 	if st.CopiesUnseen {
-		return exit.WithHint(errGoneItems, exit.OutOfReach, health.IfOtherCopy+"store them again from their source, and delete the damaged snapshots to end the alarm")
+		plan := remedy.Plan{situation.GivingUp("store them again from their source, and delete the damaged snapshots to end the alarm", nil)}
+		return exit.WithRemedy(errGoneItems, exit.OutOfReach, store.WithDisks(situation.UnlessElsewhere(plan))...)
 	}
-	return exit.WithHint(errLostItems, exit.OutOfReach, "store them again from their source, or take them from a copy of the vault")
+	plan := remedy.Plan{situation.GivingUp("store them again from their source, or take them from a copy of the vault", nil)}
+	return exit.WithRemedy(errLostItems, exit.OutOfReach, store.WithDisks(plan)...)
 }
 
 // explainBuckets gives the failure of the buckets' check its exit code.
@@ -146,7 +151,7 @@ func explainBuckets(err error) error {
 	if err = fmt.Errorf("the buckets could not be checked completely: %w", err); errors.Is(err, object.ErrUnreadable) {
 		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether a deleted commit can be brought back")
 	}
-	return exit.WithHint(err, exit.OutOfReach, "try again when more nodes are up")
+	return exit.AwaitNodes(err, exit.OutOfReach, "try again when more nodes are up")
 }
 
 // requireSnapshots fails for an ID that the vault lacks: a clean check would seem to vouch for it.
@@ -184,9 +189,9 @@ func incomplete(f status.Findings) error {
 	case errors.Is(f.Doubt, bucketview.ErrBlind):
 		return exit.WithHint(f.Doubt, exit.NoRight, "run the same command on a device that may read")
 	case health.DoubtsBuckets(f):
-		return exit.WithHint(f.Doubt, exit.Network, "try again when more operators answer; holdfast status gives the reason")
+		return exit.AwaitNodes(f.Doubt, exit.Network, "try again when more operators answer; holdfast status gives the reason")
 	case f.Doubt != nil:
-		return exit.WithHint(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more operators answer; holdfast status names the silent ones")
+		return exit.AwaitNodes(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more operators answer; holdfast status names the silent ones")
 	}
 	return nil
 }
@@ -214,7 +219,7 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		line := Headline(findings, now, ch, st)
 		if store := a.Situation(); store.Alone && store.HasFault() {
 			verdict, _, _ := strings.Cut(line, ":")
-			line = verdict + ": " + store.Cause() + "; next: " + store.Next()
+			line = verdict + ": " + store.Cause() + "; next: " + store.Next().String()
 		}
 		a.PrintSentence(line)
 	}

@@ -28,6 +28,7 @@ func runAudit(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	health.CountCopies(s, &st)
+	health.FindLeads(ctx, s, &st)
 	PrintAudit(a, st, s.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:

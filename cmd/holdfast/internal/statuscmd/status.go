@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/concern"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault"
 	"holdfast/vault/jobs"
 	"holdfast/vault/requests"
@@ -140,9 +141,9 @@ func (v statusView) end(exitCode bool) error {
 // unreadable is the error for segments that cannot be rebuilt. Waiting is advised only if that can help.
 func unreadable(st status.Status, wait string) error {
 	if st.Gone > 0 {
-		wait = health.StepText(st.NextForLoss())
+		return exit.WithRemedy(errReach, exit.OutOfReach, situation.Store{}.Plan(st.NextForLoss())...)
 	}
-	return exit.WithHint(errReach, exit.OutOfReach, wait)
+	return exit.AwaitNodes(errReach, exit.OutOfReach, wait)
 }
 
 // request returns the open request that a concern is about, if it is about one.

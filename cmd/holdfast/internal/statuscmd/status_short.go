@@ -112,8 +112,7 @@ func noteLine(c concern.Concern) string {
 		c.Subject = health.RelaysAreWeak
 	}
 	if c.Kind == health.DumpMissing {
-		c.Subject, _, _ = strings.Cut(c.Subject, ", and ")
-		c.Next = health.HintVerbose
+		c.Subject, c.Next = c.Brief, health.HintVerbose
 	}
 	if c.Kind == health.SoleEntrance {
 		c.Subject, c.Next = "the only open node may change its address", "holdfast node hostname NAME"

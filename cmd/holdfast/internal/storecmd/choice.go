@@ -86,7 +86,7 @@ func (m *machine) warnOfNoGain(before seating.Store, next seating.Choice) {
 	if next.Room > today.Room+today.Room/20 || next.Promise.DisksMayFail > today.Promise.DisksMayFail {
 		return
 	}
-	if larger := situation.LargerDisks(m.measure(nil)); larger != "" {
+	if larger := situation.LargerDisks(m.measure(nil)); larger != nil {
 		m.Warn("this has given no more room; for that, %s", larger)
 	}
 }

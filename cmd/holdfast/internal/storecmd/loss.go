@@ -9,10 +9,13 @@ import (
 
 	"holdfast/cmd/holdfast/internal/atonce"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/status"
@@ -28,7 +31,7 @@ func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words 
 	if err := words.need(m, v.Charter()); err != nil {
 		return err
 	}
-	size, err := checkReadable(ctx, v, words.acceptsLoss, ownstore.CheckFolder(m.layout, r.Old) == nil)
+	size, err := m.checkReadable(ctx, v, words.acceptsLoss, ownstore.CheckFolder(m.layout, r.Old) == nil)
 	if err != nil {
 		return err
 	}
@@ -58,20 +61,36 @@ func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.R
 // checkReadable returns the size of the vault's data.
 //
 // SPEC: A dead folder is replaced only while the other members can restore everything.
-func checkReadable(ctx context.Context, v *vault.Session, acceptsLoss, isPluggedIn bool) (size int64, _ error) {
-	const hint = "plug in every disk that still works; to read what is left on a damaged one: holdfast recover --offline --from DIR"
+func (m *machine) checkReadable(ctx context.Context, v *vault.Session, acceptsLoss, isPluggedIn bool) (size int64, _ error) {
+	store := m.Situation()
+	plan := remedy.Plan{{Kind: situation.PlugIn, Text: "plug in every disk that still works"}}
+	read := situation.ReadOffline("to read what is left on damaged disks", "DISK")
+	if paths := store.Salvageable(); paths != nil {
+		read = situation.ReadOffline(read.Text, paths...)
+	}
 	if needed, able := v.Charter().Coded().K, v.Voters().Able; able < needed {
-		return 0, exit.WithHint(fmt.Errorf("nothing was replaced: the other disks have %d of the %d seats that the data needs", able, needed), exit.OutOfReach, hint)
+		err := fmt.Errorf("nothing was replaced: the other disks have %d of the %d seats that the data needs", able, needed)
+		return 0, exit.WithRemedy(err, exit.OutOfReach, append(plan, read)...)
 	}
 	st, err := v.Status(ctx, status.StatusSamples)
-	if err != nil {
-		return 0, err
+	if err != nil || st.Withstands >= 0 {
+		return st.Report.Bytes, err
 	}
-	if st.Withstands < 0 && !acceptsLoss {
-		return 0, exit.WithHint(errors.New("nothing was replaced: some data cannot be read without the missing disks"), exit.OutOfReach,
-			hint+prose.Mark(!isPluggedIn, "; to give that data up, add --accept-loss"))
+	var healing remedy.Plan
+	if step, helps := st.NextWithoutAbsent(health.CountCopies(v, &st)); helps {
+		healing = store.Plan(step)
 	}
-	return st.Report.Bytes, nil
+	if acceptsLoss {
+		for _, r := range situation.WithCopies(healing, store.Leads()) {
+			m.Warn("some data cannot be read without the missing disks; %s", r)
+		}
+		return st.Report.Bytes, nil
+	}
+	plan = append(append(plan, healing...), read)
+	if !isPluggedIn {
+		plan = append(plan, situation.GivingUp("only if nothing else helps, give that data up: add --accept-loss", nil))
+	}
+	return 0, exit.WithRemedy(errors.New("nothing was replaced: some data cannot be read without the missing disks"), exit.OutOfReach, plan...)
 }
 
 // confirmDead returns nil if no seat is given up, or the owner agrees to that.

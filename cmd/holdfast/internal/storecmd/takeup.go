@@ -45,5 +45,5 @@ func (m *machine) checkNotMoved(old seats.Folder) error {
 		return nil
 	}
 	return exit.WithHint(fmt.Errorf("nothing was replaced: the folder from %s is in %s now", old.Path, found[0]), exit.Usage,
-		"if that is an older copy, unmount it, and run the command again; if it is the disk itself, use it there: "+situation.TakeUp(found[0]))
+		"if that is an older copy, unmount it, and run the command again; if it is the disk itself, use it there: "+situation.TakeUp(found[0]).String())
 }

@@ -5,14 +5,14 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/seats"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -143,11 +143,10 @@ func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) 
 		return nil
 	}
 	m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
-	if e := exit.Explain(err); strings.Contains(e.Hint, switchAnyway) { // the command that was typed has no such flag
-		again := "holdfast vault move --again --vault " + shell.Quote(name)
-		return exit.WithHint(err, e.Exit, "remove the cause that is named above, then: "+again+"; if nodes are gone for good: "+again+" "+switchAnyway)
+	if exit.PlanOf(err).Has(situation.GiveUp) { // the command that was typed has no flag for that
+		again := remedy.Command{"vault", "move", "--again", "--vault", name}
+		return exit.WithRemedy(err, exit.Explain(err).Exit, remedy.Remedy{Text: "remove the cause that is named above, then", Command: again},
+			situation.GivingUp("if nodes are gone for good", again.With("--switch-anyway")))
 	}
 	return err
 }
-
-const switchAnyway = "--switch-anyway"

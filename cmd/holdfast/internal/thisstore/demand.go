@@ -68,7 +68,7 @@ func CheckSight(ctx context.Context, a *cli.App) error {
 	if !hidden.HasFault() {
 		return nil
 	}
-	return exit.WithHint(errors.New(hidden.Cause()), exit.Network, hidden.Next()+", and give setup --no-schedule")
+	return exit.WithHint(errors.New(hidden.Cause()), exit.Network, hidden.Next().String()+", and give setup --no-schedule")
 }
 
 func (n *nodes) start(ctx context.Context, name string) error {

@@ -127,7 +127,7 @@ func Explain(err error) error {
 	hinted := explain(err)
 	if e := exit.Explain(hinted); lacksDisks(err, e.Exit) {
 		if store := goneStore(); store.HasFault() {
-			return exit.WithHint(err, e.Exit, store.Next())
+			return exit.WithRemedy(err, e.Exit, store.Next()...)
 		}
 	}
 	return hinted

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/vault/local"
@@ -95,7 +96,7 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 		why = fmt.Errorf("%s could not be added yet", asked.Address)
 	}
 	for _, r := range slices.Backward(records) {
-		isStuck := r.Complete.Before(stored) && now.Sub(stored) > usualRun
+		isStuck := holdings.Copy{Complete: r.Complete}.Lacks(stored) && now.Sub(stored) > usualRun
 		switch isDisk := r.Address.IsFolder(); {
 		case isDisk && isAway(r.Address.Folder()):
 			why = fmt.Errorf("%s is not there", r.Address)

@@ -39,7 +39,7 @@ func inClosedNetwork(ctx context.Context, h local.Home, c *vault.CreateOptions) 
 	case err != nil:
 		return err
 	case len(c.Bootstrap)+len(v.Bootstrap) == 0:
-		return exit.WithHint(fmt.Errorf("no node of network %s answers", v.List.Name()), exit.Network, "holdfast network status lists the operators; try again when their nodes run")
+		return exit.AwaitNodes(fmt.Errorf("no node of network %s answers", v.List.Name()), exit.Network, "holdfast network status lists the operators; try again when their nodes run")
 	case len(c.Bootstrap) == 0:
 		c.Bootstrap = v.Bootstrap[:min(len(v.Bootstrap), maxFirstAddrs)]
 	}

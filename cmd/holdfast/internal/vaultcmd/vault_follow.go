@@ -84,7 +84,7 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	defer s.Close()
 	facts, list, err := follow.Gather(ctx, s)
 	if errors.Is(err, pass.ErrUnclaimed) {
-		return exit.WithHint(err, exit.Usage, "name the operators yourself: holdfast vault change --replace OLD=NEW --phrase-file KIT")
+		return cli.OrReplace(err, exit.Usage, "name the operators yourself")
 	}
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ func versionHint(err error, create bool) error {
 	case errors.Is(err, charters.ErrOldProgram) && create:
 		return exit.WithHint(err, exit.Forbidden, "ask their operators to update holdfast, or choose other operators with --operators FILE")
 	case errors.Is(err, charters.ErrOldProgram):
-		return exit.WithHint(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; holdfast vault change --replace OLD=NEW --phrase-file KIT, or --remove-operator, takes an operator out of the vault")
+		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; {command}, or --remove-operator, takes an operator out of the vault")
 	}
 	return err
 }

@@ -33,7 +33,13 @@ func (w *watcher) tellOwn(ctx context.Context, routes []notify.Route, began time
 		}
 		return nil
 	}}
-	return w.tellConcerns(ctx, w.passed, append(routesFor(routes, own), screen), f.Look(began))
+	return w.tellConcerns(ctx, w.passed, append(routesFor(routes, own), screen), w.concernsOf(f, began))
+}
+
+// concernsOf words the next steps with this watcher's flags.
+func (w *watcher) concernsOf(f health.Facts, began time.Time) concern.Look {
+	f.WatchFlags = w.where
+	return f.Look(began)
 }
 
 // tellShared sends the concerns that are due on routes of holdfast.toml. A job's alarm takes that job's routes instead.
@@ -84,9 +90,6 @@ func (w *watcher) adoptBlind(ctx context.Context, marker string, routes []concer
 
 // noticeMessage words a notice; false if it needs no message.
 func (w *watcher) noticeMessage(f health.Facts, n concern.Notice) (forwardedMessage, bool) {
-	if n.Next == health.HintNetwork {
-		n.Next += w.where
-	}
 	kind, text := f.Message(n)
 	who := f.Who(n.Concern)
 	if slices.Contains(health.JobKinds(), n.Kind) {

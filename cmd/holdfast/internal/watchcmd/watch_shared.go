@@ -57,7 +57,7 @@ func (w *watcher) share(ctx context.Context, routes []notify.Route, began time.T
 	}
 	return errors.Join(
 		w.noteLook(w.passed+sharedNews, unseen), send(sharedNews, f.Events), send(sharedEnds, endNews(f)),
-		w.tellShared(ctx, routes, f, f.Look(began)),
+		w.tellShared(ctx, routes, f, w.concernsOf(f, began)),
 	)
 }
 

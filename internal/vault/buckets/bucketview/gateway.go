@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/buckets/commits"
 	"holdfast/vault/local"
 )
 
@@ -32,7 +33,7 @@ const (
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
 	GatewayUploads     concern.Kind = "gateway_uploads"     // old unfinished uploads take space
 
-	// GatewayLost says that the nodes have lost data. It lapses, and a route is never told that it has recovered.
+	// GatewayLost says that the nodes have lost data. It ends without a message to the routes.
 	GatewayLost concern.Kind = "gateway_lost"
 	// GatewayIdle says that no gateway has tried to make holds. Only other commands can find that.
 	GatewayIdle concern.Kind = "gateway_idle"
@@ -65,6 +66,8 @@ type Lost struct {
 	concern.Concern
 	What  string    `json:"what"` // writes or objects
 	Until time.Time `json:"until"`
+	// Reads has one failed read of each lost segment. Without any, or with a zero one, only time ends the alarm.
+	Reads []commits.Read `json:"reads,omitempty"`
 }
 
 // ReadGatewayReport returns an empty report if there is none.

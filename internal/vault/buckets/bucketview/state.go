@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/commits"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
@@ -159,15 +160,15 @@ func (s *State) Without(gone map[ident.PublicKey]bool) (m Margin) {
 		return m
 	}
 	for _, l := range s.Open {
-		held := map[ident.PublicKey]int{}
+		var proved []holdings.Row
 		for row, seat := range l.Seats {
 			if m.Rows++; l.Has[row] && !gone[seat.Node] {
-				held[seat.Operator]++
+				proved = append(proved, holdings.Row{Node: seat.Node, Operator: seat.Operator})
 			} else {
 				m.Missing++
 			}
 		}
-		may := ledger.Withstands(held, l.K)
+		may := holdings.Withstands(proved, l.K)
 		if may < 0 {
 			m.Lost++
 		}

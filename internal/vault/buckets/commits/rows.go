@@ -25,7 +25,7 @@ func (l *Ledger) ReadRow(ctx context.Context, segment ident.CID, row int, offset
 		err = l.rows.ReadRow(ctx, segment, row, offset, dst)
 	}
 	if errors.Is(err, object.ErrLost) && !errors.Is(err, object.ErrOutOfReach) {
-		err = lostError{err}
+		err = LostError{err, Read{segment, row, offset, len(dst)}}
 	}
 	if err != nil {
 		return fmt.Errorf("read segment %.8s: %w", segment.Hex(), err)
@@ -46,10 +46,21 @@ func (l *Ledger) Confirm(ctx context.Context, segment ident.CID, row int, offset
 	l.rows.Confirm(ctx, segment, row, offset, got)
 }
 
-// lostError is also table.ErrLost, which the doors of a gateway know.
-type lostError struct{ error }
+// Read is what one call of ReadRow has asked for.
+type Read struct {
+	Segment ident.CID `json:"segment,omitzero"`
+	Row     int       `json:"row"`
+	Offset  int64     `json:"offset"`
+	Length  int       `json:"length"`
+}
 
-func (e lostError) Unwrap() []error { return []error{e.error, table.ErrLost} }
+// LostError is also table.ErrLost, which the doors of a gateway know.
+type LostError struct {
+	error
+	Read Read
+}
+
+func (e LostError) Unwrap() []error { return []error{e.error, table.ErrLost} }
 
 // describe makes sure that a segment's place and descriptor are known. It waits for the replica only
 // if the segment was not looked for yet, or the cache has lost its entry's body.

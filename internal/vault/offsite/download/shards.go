@@ -77,11 +77,21 @@ func (c *Copy) CostOf(segments []ident.CID) (cost Cost) {
 	return cost
 }
 
-// SizeOf returns the bytes of some segments without redundancy, whether or not they are downloaded.
-func (c *Copy) SizeOf(segments []ident.CID) (bytes int64) {
-	for _, id := range segments {
-		if s := c.segments[id]; s != nil {
+// SizeWithout returns the bytes of the copy's segments without redundancy, whether or not they are downloaded.
+// LeaveOut may be nil. A copy that is read in place has no verified segments, so its files count.
+func (c *Copy) SizeWithout(leaveOut func(segment ident.CID) bool) (bytes int64) {
+	counts := func(id ident.CID) bool { return leaveOut == nil || !leaveOut(id) }
+	for id, s := range c.segments {
+		if counts(id) {
 			bytes += int64(s.rows) * s.fileSize
+		}
+	}
+	if !c.IsInPlace() {
+		return bytes
+	}
+	for o, versions := range c.of(c.Vault).versions {
+		if o.Kind == layout.Shard && !o.Spare && len(versions) > 0 && counts(o.ID) {
+			bytes += versions[0].size
 		}
 	}
 	return bytes

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 	"holdfast/vault/visit"
@@ -21,7 +22,8 @@ type Facts struct {
 
 	Verdict    status.Verdict
 	Next       status.Step
-	Withstands int // further operators that may be lost
+	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step
+	Withstands int             // further operators that may be lost
 	Operators  []Operator
 	Places     *status.Places // nil without a store
 	Space      []space.Disk   // of this machine's store

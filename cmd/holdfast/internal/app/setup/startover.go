@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -33,7 +34,7 @@ func CheckStartOver(h local.Home, l seats.Layout) error {
 			zone, _ := seats.ParseZone(m.Zone) // another node's names no machine
 			return zone.Machine == l.Store
 		})
-		if len(elsewhere) >= seats.Readable {
+		if (holdings.Seats{Elsewhere: len(elsewhere)}).CanBeRead() {
 			return fmt.Errorf("vault %s %w", name, ErrVaultLives)
 		}
 	}

@@ -8,6 +8,7 @@ func actions() []action {
 		{Name: "alone", Template: "alone", Form: aloneForm, Preview: previewAlone, Do: startAlone},
 		{Name: "printed", Tab: "overview", Form: printedForm, Do: removeKit},
 		{Name: "offsite", Tab: "overview", Form: offsiteForm, Do: addOffsite},
+		{Name: "heal", Tab: "overview", Do: healFromCopy},
 		{Name: "offsite-run", Tab: "overview", Do: updateOffsite},
 		{Name: "create", Form: createForm, Do: createNetwork},
 		{Name: "invite", Form: inviteForm, Do: inviteShop},

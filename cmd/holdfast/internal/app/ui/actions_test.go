@@ -96,6 +96,7 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 		{"do/stay?", "", "", "node stays", "node leave --cancel --dir=DIR"},
 		{"do/stop?", "", "", "is stopped", "node service remove --dir=DIR"},
 		{v + "offsite?", "address=--yes&access-key=id&secret-key=secret&sure=yes", "", "copy is complete", "offsite add --yes --key-file=- -- --yes"},
+		{v + "heal?", "", "", "has put back", "offsite run"},
 		{v + "offsite-run?", "", "", "is up to date", "offsite run"},
 		{v + "revoke?", "device=key2", "will never again", "till</bdi> is locked out", "vault device revoke --phrase-file=- -- key2"},
 		{v + "renew?", "", "This ends an open request", "in force", "vault change --renew --phrase-file=-"},

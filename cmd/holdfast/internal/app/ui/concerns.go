@@ -64,7 +64,7 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return sourceRowsOf(v, f, c)
 	case health.Blind:
 		for _, part := range f.Unseen {
-			rows = append(rows, concern{watch, say("unseen_" + string(part)), say("next_unseen"), "", nil})
+			rows = append(rows, concern{watch, say("unseen_" + string(part)), nextForUnseen(f.Store), "", nil})
 		}
 	case health.DrillFailed, health.DrillOverdue:
 		if i := slices.IndexFunc(f.Drills, func(d overview.Drill) bool { return d.Key == c.Key }); i >= 0 {
@@ -78,7 +78,7 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{still, say("past_off"), say("past_off_next", "command", c.Next), "", nil}}
 	case health.BucketsAlarm:
 		if f.Buckets != nil {
-			return []concern{bucketRow(v, f.Buckets)}
+			return []concern{bucketRow(v, f)}
 		}
 	case lossalarm.SuddenLoss, lossalarm.BucketLoss:
 		return lossRowsOf(v, f, c)
@@ -127,7 +127,7 @@ func operatorRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []conce
 	case c.Kind == health.OperatorLeaving:
 		return []concern{{Tone: watch, Text: say("due_leaves", "names", f.Leaving), Next: say("next_status")}}
 	case c.Kind == health.VotesLost:
-		return []concern{withStep(v, concern{Tone: watch, Text: say("lost_votes", "n", f.LostVotes)}, f.NextForVotes)}
+		return []concern{withPlan(v, concern{Tone: watch, Text: say("lost_votes", "n", f.LostVotes)}, f.Store.Plan(f.NextForVotes))}
 	case len(f.Due) == 0:
 		return nil
 	}
@@ -170,13 +170,14 @@ func sourceRowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []c
 	return rows
 }
 
-func bucketRow(v *vaultState, b *overview.Buckets) concern {
+func bucketRow(v *vaultState, f overview.Facts) concern {
+	b := f.Buckets
 	c := concern{Tone: watch, Text: say("buckets_" + string(b.Alarm)), Next: say("next_start_gateway")}
 	switch {
 	case b.Alarm == bucketview.Unusable:
 		c.Tone, c.Next, c.Buttons = bad, say("next_undo"), []link{v.button("undo")}
 	case b.Alarm == bucketview.Unchecked:
-		c.Next = say("next_unseen")
+		c.Next = nextForUnseen(f.Store)
 	case b.Running:
 		c.Next = say("next_status")
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/guardian"
 	"holdfast/vault/visit"
 )
@@ -95,7 +96,7 @@ func (k knownDocket) verdict(vault string) (v verdictView) {
 	d := k.Value
 	switch {
 	case k.Err != nil:
-		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: nextForUnchecked(k.Err)}, mark{watch, say("mark_unknown")}
+		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: nextForUnchecked(situation.Store{}, k.Err)}, mark{watch, say("mark_unknown")}
 	case !k.Current:
 		v.concern, v.Mark = concern{Tone: still, Text: say("guard_checking")}, mark{still, say("mark_checking")}
 	case len(d.Open) > 0:

@@ -101,3 +101,11 @@ func updateOffsite(_ context.Context, o *order) (report, error) {
 	}
 	return succeed(say("offsite_updated"), phrase{})
 }
+
+// healFromCopy is the same run as updateOffsite, for an owner who fears for his good copy.
+func healFromCopy(_ context.Context, o *order) (report, error) {
+	if heard, err := o.run("offsite", "run"); err != nil {
+		return o.failed(heard, err)
+	}
+	return succeed(say("healed"), phrase{})
+}

@@ -5,10 +5,12 @@ package ui
 import (
 	"net/url"
 	"strings"
+	"syscall"
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault/status"
@@ -48,26 +50,24 @@ func TestStartAloneTakesTicksHomesAndExclusions(t *testing.T) {
 		"--no-schedule -- /till /home/anna/shop")
 }
 
-func TestALoneOwnerReadsOfHisFolders(t *testing.T) {
-	store := situation.Store{Alone: true, Folders: []situation.Folder{{Path: "/mnt/a", Fault: situation.Hidden}}}
-	c := concern{Text: say("verdict_unreachable"), Next: say("next_unreachable")}
-	if got := inOwnWords(c, store).Next.Key; got != "own_hidden" {
-		t.Errorf("alone: %s", got)
+func TestThePageWordsEachRemedy(t *testing.T) {
+	english := newMachine(t, nil).voices["en"]
+	with := func(f situation.Folder) situation.Store {
+		return situation.Store{Alone: true, Folders: []situation.Folder{f}}
 	}
-	if store.Alone = false; inOwnWords(c, store).Next.Key != "next_unreachable" {
-		t.Error("a vault with friends is not told of its connection")
-	}
-}
-
-func TestAFullStoreGetsAStepThatHelps(t *testing.T) {
-	full := concern{Next: say("next_more_space")}
+	full := status.Step{Kind: status.StepMoreSpace}
+	lost := status.Step{Kind: status.StepListLost, Leads: []holdings.Lead{{Address: "/usb"}}}
 	for want, got := range map[string]phrase{
-		"own_elsewhere":    inOwnWords(full, situation.Store{Elsewhere: true}).Next,
-		"own_more_space":   inOwnWords(full, situation.Store{Alone: true}).Next,
-		"own_larger_disks": orLargerDisks(say("space_next"), []string{"/mnt/a", "/mnt/b"}),
+		"service cannot reach /a":       nextForUnchecked(with(situation.Folder{Path: "/a", Fault: situation.Hidden}), errDead),
+		"/a is full. Delete other":      nextForUnseen(with(situation.Folder{Path: "/a", Fault: situation.Failing, Why: syscall.ENOSPC.Error()})),
+		"network connection":            nextForUnchecked(situation.Store{}, errDead),
+		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
+		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
+		"--offsite /usb`. No repair":    sayPlan(situation.Store{}.Plan(lost)),
+		"look: holdfast status":         sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
 	} {
-		if got.Key != want {
-			t.Errorf("%s in the place of %s", got.Key, want)
+		if text := english.text(got); !strings.Contains(text, want) {
+			t.Errorf("%q lacks %q", text, want)
 		}
 	}
 }

@@ -172,7 +172,8 @@ func (s *Server) recoverInto(t *task, target, input string, args []string) conce
 	case code == "E_SOURCE_UNREAD":
 		return concern{Tone: watch, Text: say("recover_partly", "target", target), Next: say("recover_partly_next")}
 	case code == "E_DATA_LOST":
-		return concern{Tone: bad, Text: say("restore_lost"), Next: say("recover_rest", "target", target)}
+		t.change(func(v *taskView) { v.Unfolded = true }) // the hint names the copies
+		return concern{Tone: bad, Text: say("restore_gone"), Next: say("recover_rest", "target", target)}
 	case code == "E_DATA_OUT_OF_REACH":
 		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("recover_repeat")}
 	case err != nil:

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
-	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/restore"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/snapshot"
 	"holdfast/vault/tree"
 )
@@ -87,8 +87,11 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 		if err != nil {
 			t.log(err.Error())
 		}
-		if verdict == restore.Lost && destination.Any(s.cfg.Home, v.name) {
-			return concern{Tone: bad, Text: say("restore_gone"), Next: say("restore_gone_next"), Buttons: []link{v.button("offsite-run")}}
+		if verdict == restore.Lost {
+			store := situation.OfProfile(s.cfg.Home, v.name)
+			if plan := store.WithDisks(situation.WithCopies(store.Healing(), store.Leads())); len(plan) > 0 {
+				return withPlan(v, concern{Tone: bad, Text: say("restore_gone")}, plan)
+			}
 		}
 		return restoreResult(verdict, overview.Lacks(*e.Snapshot))
 	})

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/space"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/webpage"
 )
 
@@ -68,7 +69,8 @@ func (o *operatorView) drawAsDisk(f overview.Facts) {
 		if d.Name() != o.Name {
 			continue
 		}
-		if o.Holds = say("disk_needs_another"); len(d.Seats) >= seats.Readable {
+		o.Holds = say("disk_needs_another")
+		if (holdings.Seats{Working: len(d.Seats)}).CanBeRead() {
 			o.Holds = say("disk_has_all")
 		}
 		if o.Missing > 0 {
@@ -94,7 +96,7 @@ func spaceRowsOf(f overview.Facts, c overview.Concern) []concern {
 		return nil
 	}
 	d := f.Space[at]
-	row := concern{Tone: watch, Text: say("space_low", "names", d.Paths, "room", webpage.Size(d.Room())), Next: say("space_next")}
+	row := concern{Tone: watch, Text: say("space_low", "names", d.Paths, "room", webpage.Size(d.Room())), Next: sayPlan(f.Store.MakeRoom())}
 	if c.Kind == health.DiskFilling {
 		row.Text = say("space_filling", "names", d.Paths, "when", forecastText(d.Gauge, f.At))
 	}

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
@@ -34,12 +35,17 @@ type verdictView struct {
 
 // verdictOf puts the worst first. Only current facts without any alarm are called safe.
 func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
+	k.Store = situation.OfProfile(s.cfg.Home, v.name)
+	if k.Places != nil && k.Places.Machines != 1 { // a seat has been handed over since the first charter
+		k.Store.Alone, k.Store.Elsewhere = false, false
+	}
 	all, notes := s.concernsOf(v, k.Facts)
 	data := dataConcern(v, k.Facts)
 	var view verdictView
 	switch {
 	case !k.Current:
-		if view = unchecked(k); k.Err != nil {
+		view = unchecked(k)
+		if k.Err != nil && !k.Store.Alone {
 			view.Buttons = []link{s.button("mend")}
 		}
 		if k.Have && !k.Verdict.Safe() {
@@ -58,10 +64,10 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_safe")}}
 	}
 	all = slices.Concat([]concern{view.concern}, all, notes)
-	store := situation.OfProfile(s.cfg.Home, v.name)
-	store.Alone = store.Alone && (k.Places == nil || k.Places.Machines == 1) // a seat may have been handed over since
 	for i, c := range all {
-		all[i] = inOwnWords(c, store)
+		if k.Store.Alone {
+			all[i].Text, all[i].Next = inOwnWords(c.Text), inOwnWords(c.Next)
+		}
 	}
 	all = once(all)
 	view.concern, all = all[0], all[1:]
@@ -73,26 +79,30 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 func unchecked(k knowledge) verdictView {
 	view := verdictView{concern: concern{Tone: still, Text: say("verdict_checking")}, Mark: mark{still, say("mark_checking")}}
 	if k.Err != nil {
-		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Err)}, mark{bad, say("mark_unknown")}, causeOf(k.Err), nil, 0}
+		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Store, k.Err)}, mark{bad, say("mark_unknown")}, causeOf(k.Err), nil, 0}
 	} else if k.Have {
 		view.Next = say("next_checking", "time", k.At)
 	}
 	return view
 }
 
-func nextForUnchecked(err error) phrase {
-	if denial.In(err) {
-		return say("next_refused")
+func nextForUnchecked(store situation.Store, err error) phrase {
+	plan := remedy.Plan{{Kind: "unreachable"}}
+	if store.Alone {
+		_, plan = store.Unreachable(err)
+	} else if denial.In(err) {
+		plan = remedy.Plan{{Kind: "refused"}}
 	}
-	return say("next_unreachable")
+	return sayPlan(situation.WithCopies(plan, store.Leads()))
 }
 
 func dataConcern(v *vaultState, f overview.Facts) concern {
-	c := withStep(v, concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0))}, f.Next)
-	if f.Next.Kind == status.StepReplace && health.Has(f.Concerns, health.ChangeUrgent) && !f.Next.Irreplaceable {
+	plan := f.Store.Plan(f.Next)
+	c := withPlan(v, concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0))}, plan)
+	if plan.Has(situation.KindOf(status.StepReplace)) && health.Has(f.Concerns, health.ChangeUrgent) {
 		c.Next = say("next_bring_back", "names", f.Next.Names) // the row of the change has the button
 	}
-	if health.Has(f.Concerns, health.DataLost) && f.Next.Kind != status.StepOtherCopy {
+	if health.Has(f.Concerns, health.DataLost) && f.Next.Kind != status.StepOtherCopy && len(f.Next.Leads) <= len(f.Copies) {
 		c.Text = say("verdict_gone")
 	}
 	switch f.Verdict {
@@ -114,25 +124,19 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	return c
 }
 
-// withStep gives a concern its next step, as a button if the page can take it.
-func withStep(v *vaultState, c concern, s status.Step) concern {
-	c.Next = say("next_"+string(s.Kind), "names", s.Names, "code", s.Code)
-	switch {
-	case len(s.Folders) > 0:
-		c.Next = say("next_plug_in", "folders", s.Folders)
-	case len(s.Full) > 0:
-		c.Next = say("next_make_room_on_disk", "folders", s.Full)
-	case s.Kind == status.StepFromCopy, s.Kind == status.StepFetchCopy:
-		c.Buttons = []link{v.button("offsite-run")}
-	case s.Kind == status.StepReplace && s.Irreplaceable:
-		c.Next, c.Buttons = say("next_bring_back_or_move", "names", s.Names), []link{v.button("move")}
-	case s.Kind == status.StepMove:
+// withPlan gives a concern its next steps, with a button if the page can take the first.
+func withPlan(v *vaultState, c concern, plan remedy.Plan) concern {
+	c.Next = sayPlan(plan)
+	switch status.StepKind(plan[0].Kind) {
+	case status.StepFromCopy, status.StepFetchCopy:
+		c.Buttons = []link{v.button("heal")}
+	case status.StepMove, status.StepKind(situation.BringBackOrMove):
 		c.Buttons = []link{v.button("move")}
-	case s.Kind == status.StepRenewVotes, s.Kind == status.StepFinishChange:
+	case status.StepRenewVotes, status.StepFinishChange:
 		c.Buttons = []link{v.button("renew")}
-	case s.Kind == status.StepUndo:
+	case status.StepUndo:
 		c.Buttons = []link{v.button("undo")}
-	case s.Kind == status.StepBackup, s.Kind == status.StepBackupAgain:
+	case status.StepBackup, status.StepBackupAgain:
 		c.Buttons = []link{{URL: v.tabURL("jobs"), Text: say("tab_jobs")}}
 	}
 	return c

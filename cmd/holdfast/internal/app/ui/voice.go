@@ -13,6 +13,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/invite"
 	"holdfast/internal/format/language"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/internal/webpage"
 )
@@ -27,17 +28,38 @@ const missingMark = "⁇"
 type phrase struct {
 	Key    string
 	Values language.Values
+
+	english string   // is shown if no language file has the key
+	then    []phrase // the sentences that follow
 }
 
 // say makes a phrase of a key, and of names that alternate with values. The int "n" chooses the plural form.
 // Times, durations, lists of strings and other phrases are written in the reader's language.
 func say(key string, pairs ...any) phrase {
-	p := phrase{key, language.Values{}}
+	p := phrase{Key: key, Values: language.Values{}}
 	for i := 0; i+1 < len(pairs); i += 2 {
 		p.Values[fmt.Sprint(pairs[i])] = pairs[i+1]
 	}
 	return p
 }
+
+// sayPlan words each remedy with the key of its kind.
+func sayPlan(plan remedy.Plan) phrase {
+	var all []phrase
+	for _, r := range plan.Ordered() {
+		p := say("next_"+string(r.Kind), "names", r.Names, "command", wholeText(r.Command.String()))
+		p.english = r.String()
+		all = append(all, p)
+	}
+	if len(all) == 0 {
+		return phrase{}
+	}
+	all[0].then = all[1:]
+	return all[0]
+}
+
+// wholeText is a foreign text that is useless if it is cut.
+type wholeText string
 
 // voice is one language, with the templates that speak it.
 type voice struct {
@@ -87,11 +109,27 @@ func foreign(text string) string {
 	return visible.Text(text)
 }
 
-func (v *voice) html(p phrase) template.HTML { return language.HTML(v.resolve(p)) }
-func (v *voice) text(p phrase) string        { return language.Plain(v.resolve(p)) }
+func (v *voice) html(p phrase) template.HTML {
+	all := language.HTML(v.resolve(p))
+	for _, next := range p.then {
+		all += " " + v.html(next)
+	}
+	return all
+}
+
+func (v *voice) text(p phrase) string {
+	all := []string{language.Plain(v.resolve(p))}
+	for _, next := range p.then {
+		all = append(all, v.text(next))
+	}
+	return strings.Join(all, " ")
+}
 
 func (v *voice) resolve(p phrase) (string, language.Values) {
 	text, ok := v.Lookup(p.Key, p.Values)
+	if !ok && p.english != "" {
+		return v.resolve(say("as_is", "text", wholeText(p.english)))
+	}
 	if !ok && p.Key != "" {
 		text = missingMark + p.Key + missingMark
 	}
@@ -100,6 +138,8 @@ func (v *voice) resolve(p phrase) (string, language.Values) {
 		switch x := value.(type) {
 		case string:
 			values[name] = foreign(x)
+		case wholeText:
+			values[name] = visible.Text(string(x))
 		case []string:
 			values[name] = v.list(x)
 		case time.Time:

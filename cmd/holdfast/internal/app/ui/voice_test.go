@@ -45,7 +45,7 @@ func TestEveryKeyExists(t *testing.T) {
 		{"verdict_", "vault/status", "Verdict"}, {"next_", "vault/status", "StepKind"}, {"state_", "ledger", "CaseState"}, {"request_", "ledger", "RequestKind"},
 		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "internal/alarm/health", "Part"},
 		{"buckets_", "internal/vault/buckets/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "cmd/holdfast/internal/app/invite", "State"}, {"reach_", "internal/network/overview", "Reach"}, {"step_", "cmd/holdfast/internal/app/ui", "setupStep"},
-		{"cover_", "vault/status", "Cover"}, {"due_", "internal/vault/follow", "Kind"}, {"follow_", "internal/vault/follow", "Action"},
+		{"next_", "internal/vault/situation", "Kind"}, {"cover_", "vault/status", "Cover"}, {"due_", "internal/vault/follow", "Kind"}, {"follow_", "internal/vault/follow", "Action"},
 	} {
 		for _, value := range constantsOf(t, c[1], c[2]) {
 			keys = append(keys, c[0]+value)
@@ -92,6 +92,9 @@ func constantsOf(t *testing.T, dir, kind string) (values []string) {
 		for n := range ast.Preorder(f) {
 			if spec, ok := n.(*ast.ValueSpec); ok && len(spec.Values) == 1 {
 				of, _ := spec.Type.(*ast.Ident)
+				if imported, ok := spec.Type.(*ast.SelectorExpr); ok {
+					of = imported.Sel
+				}
 				if lit, ok := spec.Values[0].(*ast.BasicLit); ok && of != nil && of.Name == kind {
 					value, _ := strconv.Unquote(lit.Value)
 					values = append(values, value)

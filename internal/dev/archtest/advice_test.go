@@ -1,0 +1,25 @@
+package archtest
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestOnlyHoldingsDecidesWhatCanBeRead(t *testing.T) {
+	counts := regexp.MustCompile(`[<>]=? seats\.Readable|seats\.Readable [<>]|ledger\.Withstands\(`)
+	for name, source := range programSources(t) {
+		if found := counts.FindString(source); found != "" && !strings.HasPrefix(name, "internal/vault/holdings/") {
+			t.Errorf("%s has %q; ask package holdings", name, found)
+		}
+	}
+}
+
+func TestNoDecisionSearchesAHint(t *testing.T) {
+	searches := regexp.MustCompile(`(strings\.(Contains|Cut|Index)|MatchString|SpeaksOfNetwork)\([^,()]*\.(Hint|Next)\b`)
+	for name, source := range programSources(t) {
+		if found := searches.FindString(source); found != "" {
+			t.Errorf("%s has %q; decide by the kind of the remedy", name, found)
+		}
+	}
+}

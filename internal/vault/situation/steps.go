@@ -1,0 +1,104 @@
+package situation
+
+import (
+	"fmt"
+
+	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
+	"holdfast/vault/status"
+)
+
+// This file holds the remedies that follow from a step alone.
+
+// ChangeVault returns the command that changes the vault's rules.
+func ChangeVault(flags ...string) remedy.Command {
+	return remedy.Command{"vault", "change"}.With(flags...).With("--phrase-file", "KIT")
+}
+
+func inNetwork(s status.Step) remedy.Plan {
+	switch {
+	case len(s.Folders) > 0:
+		return append(plugIn(s.Folders), Replace("if it is dead", s.Folders[0], "NEW"))
+	case len(s.Full) > 0:
+		return only(MakeRoomOnDisk, "delete other files on the disk with "+prose.Some(s.Full)+", or move to a larger one",
+			remedy.Command{"store", "replace", s.Full[0], "NEW"}, s.Full...)
+	}
+	r := remedy.Remedy{Kind: KindOf(s.Kind), Names: s.Names, Destroys: s.Kind == status.StepListLost}
+	r.Text, r.Command = wordsOf(s)
+	if s.Kind == status.StepReplace && s.Irreplaceable {
+		r.Kind = BringBackOrMove
+	}
+	return remedy.Plan{r}
+}
+
+// UnlessElsewhere adds to a plan for lost data that the vault's other machines may have copies which are unknown here.
+func UnlessElsewhere(plan remedy.Plan) remedy.Plan {
+	return withSearch(plan, remedy.Remedy{Kind: KindOf(status.StepOtherCopy), Text: ifElsewhere, Command: remedy.Command{"offsite", "run"}})
+}
+
+const ifElsewhere = "if another machine keeps an off-site copy, run {command} there"
+
+func wordsOf(s status.Step) (text string, _ remedy.Command) {
+	names := prose.Some(s.Names)
+	switch s.Kind {
+	case status.StepBackup:
+		return "", remedy.Command{"backup", "PATH"}
+	case status.StepCheck:
+		return "", remedy.Command{"check", "--read-data"}
+	case status.StepListLost:
+		return "no repair can bring it back; {command} names what is lost; back that up again, and delete the damaged snapshots to end the alarm",
+			remedy.Command{"check", "--read-data"}
+	case status.StepFromCopy:
+		return "put it back from the off-site copy", remedy.Command{"offsite", "run"}
+	case status.StepFetchCopy:
+		return "plug in the disk with the off-site copy " + names + ", then", remedy.Command{"offsite", "run"}
+	case status.StepOtherCopy:
+		return ifElsewhere + "; if none does, holdfast check --read-data names what is lost", remedy.Command{"offsite", "run"}
+	case status.StepMakeRoom:
+		return orReplace(s, "repair has no room, so ask "+names+" for more space")
+	case status.StepMove:
+		return "too few operators have their votes to rescue this vault, so move to a new one", remedy.Command{"vault", "move"}
+	case status.StepBackupAgain:
+		return "run {command} again; if it fails, its error names the limit", remedy.Command{"backup"}
+	case status.StepChangeCode:
+		return "", ChangeVault("--code", s.Code.String())
+	case status.StepCertify:
+		return "have " + names + " renew their nodes' certificates", remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"}
+	case status.StepMoreSpace:
+		text, command := orReplace(s, "ask the operators for more space")
+		return text + "; holdfast vault device list shows whether this device's quota is used up", command
+	case status.StepFinishChange:
+		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
+	case status.StepRenewVotes:
+		return "", ChangeVault("--renew")
+	case status.StepReplace:
+		return orReplace(s, bringBack(s))
+	case status.StepStartGateway:
+		return "run holdfast serve s3 on the gateway's machine; if that is gone", remedy.Command{"serve", "s3", "--take-over", "--phrase-file", "KIT"}
+	case status.StepAskOperators:
+		return "ask the operators whether nodes are away or were restored from old images", nil
+	case status.StepRetry:
+		return "try again when more operators answer", nil
+	case status.StepAskReader:
+		return "run {command} on a device that may read", remedy.Command{"status"}
+	case status.StepWait:
+		return "give the network time to repair, then", remedy.Command{"status"}
+	}
+	return bringBack(s), nil
+}
+
+func bringBack(s status.Step) string {
+	if len(s.Relays) == 0 {
+		return "bring back " + prose.Some(s.Names)
+	}
+	return fmt.Sprintf("bring back %s (%s can be reached only through the relay of %s)", prose.Some(s.Names), prose.Some(s.Behind),
+		prose.Some(s.Relays))
+}
+
+// orReplace continues a text with the way to other operators that this vault allows.
+func orReplace(s status.Step, text string) (string, remedy.Command) {
+	if s.Irreplaceable {
+		return text + "; only if that cannot be done, move to other operators, since this vault refuses to replace them: {command}", remedy.Command{"vault", "move"}
+	}
+	return text + ", or {command}", ChangeVault("--replace", "OLD=NEW")
+}
