@@ -28,6 +28,7 @@ type Result struct {
 	Added     int64       // those bytes that the vault did not have yet
 	Unread    []FileError // the first of the files that could not be read
 	Unmatched []string    // patterns that excluded nothing
+	Mixed     []string    // the first of the folders that kept changing, and may mix earlier and later files
 }
 
 // FileError says what went wrong with one file.
@@ -77,6 +78,9 @@ func (v *Vault) store(ctx context.Context, b vault.Backup) (stored vault.Result,
 func resultOf(stored vault.Result) Result {
 	stats := stored.Snapshot.Stats
 	r := Result{Snapshot: ID{stored.Final.Link.CID}, Files: stats.Files, Bytes: stats.Bytes, Added: stats.Added, Unmatched: stored.Notes.Unmatched}
+	for _, path := range stored.Notes.Mixed {
+		r.Mixed = append(r.Mixed, string(path))
+	}
 	for _, u := range stored.Unread {
 		r.Unread = append(r.Unread, FileError{string(u.Path), errors.New(u.Error)})
 	}

@@ -37,6 +37,7 @@ type census struct {
 
 	mu     sync.Mutex
 	looks  []*loss.Look // for each of note.Parts
+	looked time.Time    // when they began
 	within []string     // the parts' paths in the snapshot
 }
 
@@ -79,7 +80,7 @@ func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *path
 
 // beginLooks works on copies, so that a part whose look is not kept stays as it was.
 func (n *census) beginLooks(now time.Time) {
-	n.looks = nil
+	n.looks, n.looked = nil, now
 	for _, p := range n.note.Parts {
 		look := p.Tracker.Clone().Look(now, loss.Policy{Lessons: p.Lessons})
 		look.Snapshot = p.Before
@@ -134,6 +135,9 @@ func (n *census) add(path string, node *snapshot.Node) {
 		n.looks[i].See(loss.Item{Name: n.nameIn(i, path), Content: sum.Sum64(), Size: node.Size, Modified: node.MTime.Time()})
 	}
 }
+
+// reset is an ArchiveOptions.ResetStored.
+func (n *census) reset() { n.beginLooks(n.looked) }
 
 func (n *census) addStream(size int64) { n.looks[0].See(loss.Item{Size: size}) }
 

@@ -14,16 +14,16 @@ import (
 // mostDatabases is how many databases of a source a sample has in any case, and how many changed files are named.
 const mostDatabases = 10
 
-// nameChanged warns of the files of a snapshot that changed while the backup read them.
+// nameChanged warns of the files, repositories, databases and maildirs that changed while the backup read them.
 func (r *reading) nameChanged(ctx context.Context, v view) {
-	all, named := v.Snapshot.Info.Stats.Changed, int64(0)
+	all, named := v.Snapshot.Info.Stats.Changed+v.Snapshot.Info.Stats.Torn, int64(0)
 	if all == 0 {
 		return
 	}
-	_ = everyFile(v)(ctx, func(f file) error { // reading the files reports a folder that is lost
-		if f.node.Changed && named < mostDatabases {
+	_ = snapshot.Walk(ctx, v, v.Snapshot.Info.Root, "/", func(path string, n *snapshot.Node) error { // reading the files reports a folder that is lost
+		if n.Changed && named < mostDatabases {
 			named++
-			r.catalog.Warn("%q was in use during backup %.8s, and may be inconsistent", f.path, v.Snapshot.ID())
+			r.catalog.Warn("%q was in use during backup %.8s, and may be inconsistent", path, v.Snapshot.ID())
 		}
 		return nil
 	})

@@ -123,10 +123,13 @@ type ArchiveOptions struct {
 	Workers int
 	// Counters, if set, count on while the work goes on.
 	Counters *Counters
-	// Progress, if set, is told of every item, one call at a time.
+	// Progress, if set, is told of every item, one call at a time. Later passes tell only of the files that they read.
 	Progress func(Event)
 	// Stored, if set, is told of every file that Paths has put into the tree, by several goroutines. The node is valid during the call.
 	Stored func(path string, n *Node)
+	// ResetStored, if set, is called when a later pass has replaced the tree. Stored is then told of all files of the
+	// new tree. Without it, Stored hears only of the first pass.
+	ResetStored func()
 	// Now is the clock for what has no time of its own; nil is time.Now.
 	Now func() time.Time
 }
@@ -176,18 +179,18 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 	ctx, run.cancel = context.WithCancelCause(ctx)
 	defer run.cancel(nil)
 	defer context.AfterFunc(ctx, run.systems.watch.Hurry)()
-	run.given = newSources(abs)
-	run.given.list(a.Options.Listed)
+	run.setSources(abs)
 	if err := run.redirect(); err != nil {
 		return seal.ChunkID{}, Stats{}, nil, err
 	}
-	run.root.source = run.given
 	run.options.Exclude, run.options.AsTyped = a.Options.Exclude.onDisk(run.given), a.Options.AsTyped.onDisk(run.given)
-	run.omitted.rules(run.options.Exclude, run.tags)
-	run.recorded = run.options.Exclude.asRecorded()
-	run.mounts.unseen = pathSet(a.Options.MountPoints)
+	run.prepare()
 	a.run.Store(run)
-	root, err := run.paths(ctx, run.given)
+	run, err = a.passes(ctx, run, abs)
+	var root seal.ChunkID
+	if err == nil {
+		root = run.root.id
+	}
 	run.missUnseen(abs)
 	run.noteUnshown(abs)
 	run.tellStalled()
@@ -238,15 +241,17 @@ func (a *Archiver) Answers(path string) bool {
 	return !on.mount.HasHung()
 }
 
-// archiving is one call of Paths.
+// archiving is one pass of a call of Paths.
 type archiving struct {
+	pass
+
 	given   *sources
 	targets realPaths
 	mounts  mounts
 	notes   notes
 	omitted omissions
 	private atomic.Bool
-	clock   clock
+	clock   *clock
 	sink    Sink
 	options ArchiveOptions
 	tags    []tagRule
@@ -260,10 +265,9 @@ type archiving struct {
 	recorded *Matcher // options.Exclude as a reader of the snapshot will understand it
 	systems  *fileSystems
 	maps     func() inuse.Maps
-	log      *walkLog // nil for a dry run and for streams
+	progress *Counters // the count of the first pass, which takes the bytes that any pass reads
 	gone     goneNames
 	live     liveMounts
-	births   birthClock
 
 	files, dirs, others, bytes, added atomic.Int64 // for Stats
 	changed, vanished                 atomic.Int64
@@ -286,11 +290,12 @@ func newArchiving(sink Sink, o ArchiveOptions) *archiving {
 		systems: newFileSystems(o.KeepLocks),
 		maps:    sync.OnceValue(inuse.ReadMaps),
 		window:  make(chan struct{}, waiting),
-		births:  newBirthClock(),
+		clock:   new(clock),
 	}
 	if r.count == nil {
 		r.count = new(Counters)
 	}
+	r.number, r.progress = 1, r.count
 	if r.options.Now == nil {
 		r.options.Now = time.Now
 	}
@@ -300,30 +305,40 @@ func newArchiving(sink Sink, o ArchiveOptions) *archiving {
 	return r
 }
 
-// paths walks the sources, and then lists the folders again that have changed meanwhile.
-func (r *archiving) paths(ctx context.Context, src *sources) (seal.ChunkID, error) {
+func (r *archiving) setSources(abs []string) {
+	r.given = newSources(abs)
+	r.given.list(r.options.Listed)
+	r.root.source = r.given
+}
+
+// prepare begins the records of a pass whose rules are set.
+func (r *archiving) prepare() {
+	r.omitted.rules(r.options.Exclude, r.tags)
+	r.recorded = r.options.Exclude.asRecorded()
+	r.mounts.unseen = pathSet(r.options.MountPoints)
 	if r.sink != nil {
 		r.log = newWalkLog(r.options.Scratch)
-		defer r.log.close()
-		r.root.mu.Lock() // a checkpoint may look at it already
 		r.root.logParts()
-		r.root.mu.Unlock()
+	}
+}
+
+// paths walks the sources once.
+func (r *archiving) paths(ctx context.Context, src *sources) (seal.ChunkID, error) {
+	if r.sink != nil {
+		r.start = newMoment()
 	}
 	if r.options.KeepLocks {
 		defer inuse.CloseIdle()
 	}
 	r.withReaders(ctx, func() { r.walkSources(ctx, src, r.root) })
-	root := r.root.id
-	if r.log != nil && ctx.Err() == nil {
-		var err error
-		if root, err = r.listAgain(ctx, root); err != nil {
-			r.fail(err)
-		}
-	}
+	r.links.files = nil // the next pass needs the memory
 	if ctx.Err() != nil {
 		return seal.ChunkID{}, fmt.Errorf("archive: %w", context.Cause(ctx))
 	}
-	return root, nil
+	if r.sink != nil {
+		r.checkClock()
+	}
+	return r.root.id, nil
 }
 
 // withReaders walks in this goroutine, and reads files in a few others. It returns when all are read.
@@ -390,5 +405,6 @@ func (r *archiving) stats() Stats {
 		Bytes:  r.bytes.Load(),
 		Added:  r.added.Load(),
 		Unread: unread, Attributes: attributes, Changed: r.changed.Load(), Vanished: r.vanished.Load(),
+		Torn: r.notes.torn.count(),
 	}
 }

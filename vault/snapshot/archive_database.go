@@ -85,7 +85,7 @@ func (r *archiving) storeAtRest(ctx context.Context, j *fileJob, f sourceFile, i
 	readWhole := err == nil && !in.short
 	undisturbed := headerOf(f) == header && slices.EqualFunc(journals, j.in.journalStates(j.name), sameState)
 	if !readWhole || !undisturbed || !r.isAtRest(ctx, j, f, info) {
-		r.count.Bytes.Add(-in.read)
+		r.progress.Bytes.Add(-in.read)
 		return false, nil
 	}
 	in.holes.finish()
@@ -153,10 +153,14 @@ func (r *archiving) noteChanged(j *fileJob, why error) {
 		return
 	}
 	j.node.Changed = true
+	r.countChanged(j.path, why)
+}
+
+func (r *archiving) countChanged(path string, why error) {
 	r.changed.Add(1)
 	r.notes.mu.Lock()
 	defer r.notes.mu.Unlock()
 	if len(r.notes.changed) < MaxFailures {
-		r.notes.changed = append(r.notes.changed, Failure{j.path, why})
+		r.notes.changed = append(r.notes.changed, Failure{path, why})
 	}
 }

@@ -29,11 +29,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 		return
 	}
 	if err != nil && !left {
-		if !r.leavesOutClosed(&v, err) {
-			r.lost(&v, path, Dir, err)
-		}
-		r.miss(path, v.src)
-		v.parent.obscure = v.parent.obscure || v.name != lostAndFound
+		r.failDir(ctx, &v, err)
 		return
 	}
 	if err == nil {
@@ -53,6 +49,9 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	}
 	if v.named() && !v.src.inFolder() || mount && !transientMount.MatchString(path) {
 		d.origin = &origin{filepath.Join(v.in.path, v.name), info}
+		if !left {
+			r.origins = append(r.origins, d.origin)
+		}
 	}
 	if left {
 		r.leaveOutMount(path, foreign)
@@ -68,6 +67,18 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	d.leave(ctx)
 	r.count.Dirs.Add(1)
 	r.report.tell(Event{Path: path, Type: Dir, Action: Done})
+}
+
+// failDir deals with a folder that cannot be opened.
+func (r *archiving) failDir(ctx context.Context, v *visit, err error) {
+	if r.keepLost(ctx, v) {
+		return
+	}
+	if !r.leavesOutClosed(v, err) {
+		r.lost(v, v.path(), Dir, err)
+	}
+	r.miss(v.path(), v.src)
+	v.parent.obscure = v.parent.obscure || v.name != lostAndFound
 }
 
 // leaveOutMount records another file system, or one of the kernel's own, whose mount point stays empty.
@@ -99,17 +110,42 @@ func (on *fileSystem) isStandIn(id identity) bool {
 	return on != nil && on.btrfs && id.ino == standInInode
 }
 
-// listFolder returns the names in a directory, and keeps the listing for the second one. If the listing got no answer,
-// the folder is to get no further call.
-func (r *archiving) listFolder(f *folder, v visit, d *pendingDir) (names []string, answered bool) {
+// listedFolder is what the walk knows of a folder that it has listed.
+type listedFolder struct {
+	entries  entryList
+	opened   Time
+	stamps   stamps // zero if the listing has failed
+	changing bool   // entries may have left it since the pass began
+}
+
+// observeListing marks a folder that has changed during the pass, up to the end of its listing.
+func (r *archiving) observeListing(f *folder, d *pendingDir) {
+	if r.sink == nil {
+		return
+	}
+	if f.listed == (stamps{}) {
+		d.listed.changing = true
+		return
+	}
+	var earlier *Node
+	if d.earlier != nil {
+		earlier = d.earlier.node
+	}
+	d.recognise(f, d.listed.entries)
+	d.listed.changing = d.observe(f.on, f.listed, earlier) != beforePass
+	r.noteWitness(f)
+}
+
+// listFolder returns the names in a directory, and sets d.listed. If the listing got no answer, the folder is to get
+// no further call.
+func (r *archiving) listFolder(f *folder, d *pendingDir) (names []string, answered bool) {
 	entries, err := f.steadyList()
 	if isGone(err) && f.removed() {
 		r.vanish(d, d.path, Dir)
 	} else if err != nil {
 		r.skip(d.path, Dir, err)
-	} else if f.on != nil {
-		d.listed = &listedFolder{f.path, entries, f.opened, f.stamp, walkContext{v.src, d.source, d.origin, f.on}}
 	}
+	d.listed = &listedFolder{entries: entries, opened: f.opened, stamps: f.listed}
 	if errors.Is(err, stall.ErrNoAnswer) {
 		return nil, false
 	}
@@ -118,17 +154,22 @@ func (r *archiving) listFolder(f *folder, v visit, d *pendingDir) (names []strin
 
 // walkFolder visits what is in a directory.
 func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendingDir) {
-	names, answered := r.listFolder(f, v, d)
+	names, answered := r.listFolder(f, d)
 	r.noteJournals(d, names)
 	only, tagged := "", false
 	if answered {
 		only, tagged = r.tagIn(f)
 	}
+	all := names
 	if tagged {
 		r.options.Exclude.leftOut(d.path)
-		d.listed = nil
+	} else {
+		r.observeListing(f, d)
+		all = d.withLostNames(names)
 	}
-	for _, name := range v.src.merge(names) {
+	hasLost := len(all) > len(names)
+	d.noteDatabases(all)
+	for _, name := range v.src.merge(all) {
 		if ctx.Err() != nil {
 			return
 		}
@@ -139,6 +180,10 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 		under := v.src.under(name)
 		if tagged && name != only && under == nil {
 			r.report.tell(Event{Path: d.path + "/" + name, Action: Excluded})
+			continue
+		}
+		if hasLost && under == nil && !d.listed.entries.has(name) {
+			r.visitLost(ctx, visit{in: f, name: name, parent: d})
 			continue
 		}
 		r.visit(ctx, visit{in: f, name: name, src: under, dev: v.dev, parent: d, marked: tagged && name != only})

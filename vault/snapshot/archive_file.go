@@ -33,6 +33,9 @@ type fileJob struct {
 	journaled *journaled // nil unless it has a journal beside it
 	unused    bool       // it is a journal, and held no data when its database was stored
 
+	earlier     *Node // its reading in the pass before; nil if there is none that could be kept
+	hasJournals bool  // in this pass or the one before
+
 	again   bool // another file had taken its place
 	layered bool // it is on an overlay
 }
@@ -56,8 +59,16 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 		r.preview(ctx, j)
 		return
 	}
+	if r.takeEarlier(ctx, &v, &j) {
+		return
+	}
 	j.unused = v.isJournalOf(ctx, storedAtRest)
-	if j.journaled = r.withJournal(&v); j.journaled != nil {
+	if !j.unused { // SQLite touches unused journals when the backup looks at their database
+		j.dir.observe(j.in.on, j.node.stamps(), j.earlier)
+	}
+	j.journaled = r.withJournal(&v)
+	j.hasJournals = j.journaled != nil || j.dir.hasJournals(v.nodeName())
+	if j.journaled != nil {
 		j.node.Link = [2]int64{} // its other names do not have this journal
 	} else if r.unchanged(ctx, &j) {
 		r.finish(ctx, j, Unchanged)
@@ -176,6 +187,9 @@ func (r *archiving) readOne(ctx context.Context, j fileJob) (next fileJob, again
 	case errors.As(err, &source) && j.unused:
 		r.dropJournal(ctx, j)
 		next, again = r.links.another(&j)
+	case errors.As(err, &source) && j.hasFallback():
+		r.fallBack(ctx, j)
+		next, again = r.links.another(&j)
 	case errors.As(err, &source) && !j.again && r.replaced(&j, err):
 		j.again = true
 		return j, true
@@ -235,18 +249,9 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	if !modeOf(before).IsRegular() {
 		return &sourceError{errReplaced}
 	}
-	link, changed, numbered, mapped := j.node.Link, j.node.CTime, j.node.Inode != 0, j.node.Mapped
-	if !os.SameFile(j.info, before) {
-		link = [2]int64{} // who shares it is not known
-	}
-	var id identity
-	j.node, id, _ = r.owners.meta(string(j.node.Name), before) // it may have changed since it was found
-	j.node.Link, j.node.Mapped = link, mapped
-	if numbered {
-		j.node.Inode = int64(id.ino)
-	}
-	if j.node.CTime == (Time{}) {
-		j.node.CTime = changed // an earlier one at most: then the next backup reads it again
+	r.describeOpened(j, before)
+	if j.observeOpened() == duringPass && j.hasFallback() {
+		return &sourceError{errChanging}
 	}
 	j.node.Xattrs = r.xattrs(j.path, f.xattrs)
 	r.exposeMappedWrites(j, f)
@@ -269,9 +274,37 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	case in.endless && err == nil && after.Size() == before.Size():
 		r.skip(j.path, File, errEndless)
 	case changing:
+		j.dir.disturb()
 		r.noteChanged(j, nil) // and kept as it was read
 	}
 	return nil
+}
+
+// describeOpened renews the node of a file, which may have changed since the walk found it.
+func (r *archiving) describeOpened(j *fileJob, info fs.FileInfo) {
+	link, changed, numbered, mapped := j.node.Link, j.node.CTime, j.node.Inode != 0, j.node.Mapped
+	if !os.SameFile(j.info, info) {
+		link = [2]int64{} // who shares it is not known
+	}
+	var id identity
+	j.node, id, _ = r.owners.meta(string(j.node.Name), info)
+	j.node.Link, j.node.Mapped = link, mapped
+	if numbered {
+		j.node.Inode = int64(id.ino)
+	}
+	if j.node.CTime == (Time{}) {
+		j.node.CTime = changed // an earlier one at most: then the next backup reads it again
+	}
+}
+
+// observeOpened marks the folder of a file that has changed during the pass, up to its opening.
+func (j *fileJob) observeOpened() timing {
+	if j.unused {
+		return beforePass
+	}
+	when := j.dir.observe(j.in.on, j.node.stamps(), j.earlier)
+	j.slot.recent = when != beforePass && !j.node.stamps().settledAt(TimeOf(systemTime()))
+	return when
 }
 
 // touched reports whether a file's size, mtime or ctime differs between two looks.
@@ -322,7 +355,7 @@ type pieceReader struct {
 }
 
 func newPieceReader(r *archiving, f sourceFile, info fs.FileInfo) *pieceReader {
-	p := &pieceReader{file: f, count: r.count, size: info.Size(), whole: true}
+	p := &pieceReader{file: f, count: r.progress, size: info.Size(), whole: true}
 	switch {
 	case p.size <= 0:
 		p.pairs = []int64{0, pseudoSize}

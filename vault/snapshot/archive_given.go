@@ -17,6 +17,9 @@ func (r *archiving) walkSources(ctx context.Context, s *sources, d *pendingDir) 
 }
 
 func (r *archiving) walkChildren(ctx context.Context, s *sources, d *pendingDir) {
+	if d.earlier != nil {
+		d.noteDatabases(s.merge(nil))
+	}
 	var journals []visit // of the given files so far
 	for _, c := range s.sorted() {
 		if ctx.Err() != nil {
@@ -57,7 +60,6 @@ func (r *archiving) walkRoot(ctx context.Context, s *sources, d *pendingDir) {
 	f.on = r.systems.folder(s.path).on
 	var dev identity
 	if info, err := f.stat(); err == nil {
-		f.stamp = stampOf(info)
 		_, dev, _ = r.owners.meta("root", info)
 	}
 	d.dev = dev

@@ -100,7 +100,7 @@ func (f *folder) isTop() bool {
 		return false
 	}
 	above, err := stall.Call(f.mount(), func() (fs.FileInfo, error) { return os.Stat(f.path + "/..") })
-	return err == nil && (os.SameFile(own, above) || f.mountedAt("..", stampOf(own).Device != stampOf(above).Device))
+	return err == nil && (os.SameFile(own, above) || f.mountedAt("..", fillSystem(new(Node), own).dev != fillSystem(new(Node), above).dev))
 }
 
 // leaveOut reports what a rule leaves out, and records it unless the recorded rules explain it.

@@ -39,6 +39,8 @@ type linkedContent struct {
 	xattrs     []Xattr
 
 	database, verbatim, changed, mapped bool
+
+	stamps stamps // when it was opened
 }
 
 // claim reports whether the caller has to read the file. If not, the job is taken
@@ -91,7 +93,7 @@ func (l *archivedLinks) done(ctx context.Context, j *fileJob, r *archiving) (fil
 		return l.another(j)
 	}
 	l.mu.Lock()
-	f.content = linkedContent{j.node.Size, j.node.Content, j.node.List, j.node.Extents, j.node.Xattrs, j.node.Database, j.node.Verbatim, j.node.Changed, j.node.Mapped}
+	f.content = linkedContent{j.node.Size, j.node.Content, j.node.List, j.node.Extents, j.node.Xattrs, j.node.Database, j.node.Verbatim, j.node.Changed, j.node.Mapped, j.node.stamps()}
 	f.known = true
 	waiting := f.waiting
 	f.waiting = nil
@@ -107,6 +109,9 @@ func (r *archiving) finishLink(ctx context.Context, f *archivedLink, j fileJob) 
 	j.node.Size, j.node.Content, j.node.List, j.node.Extents, j.node.Xattrs = c.size, c.rows, c.list, c.extents, c.xattrs
 	j.node.Database, j.node.Verbatim, j.node.Changed = c.database, c.verbatim, c.changed
 	j.node.Mapped = j.node.Mapped || c.mapped
+	if isLater := !c.database && c.stamps != j.node.stamps(); isLater || c.changed {
+		j.dir.disturb()
+	}
 	r.count.Spared.Add(j.node.Size)
 	r.finish(ctx, j, Done)
 }

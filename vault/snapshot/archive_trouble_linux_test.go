@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -140,7 +141,17 @@ func TestSourceGoesUnderTheWalk(t *testing.T) {
 	}
 }
 
-// What changes while it is read is kept as it was read, and counted.
+// onePass archives a folder without the further passes that a change calls for.
+func onePass(t *testing.T, m *memStore, dir string) (seal.ChunkID, Stats, []Unread) {
+	run := newArchiving(m, ArchiveOptions{})
+	ctx, cancel := context.WithCancelCause(t.Context())
+	run.cancel = cancel
+	root, err := run.paths(ctx, newSources([]string{dir}))
+	must(t, err)
+	return root, run.stats(), run.unread.list()
+}
+
+// A pass keeps what changes while it is read as it was read, and counts it.
 func TestArchiveChanging(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(t *testing.T, path string)
@@ -187,9 +198,9 @@ func TestArchiveChanging(t *testing.T) {
 				c.change(t, path)
 			}
 		}
-		root, stats, listed := troubled(t, m, ArchiveOptions{}, dir)
+		root, stats, listed := onePass(t, m, dir)
 		if len(listed) != 0 || stats.Changed != 1 {
-			t.Errorf("%s: listed %q, %+v", name, listed, stats)
+			t.Errorf("%s: listed %v, %+v", name, listed, stats)
 		}
 		if n := find(t, m, root, path); n.Size != c.size {
 			t.Errorf("%s: %d bytes, want %d", name, n.Size, c.size)
@@ -367,15 +378,10 @@ func TestArchiveHardLinkVanishing(t *testing.T) {
 		m := newMemStore()
 		o := ArchiveOptions{Workers: 2}
 		walked := make(chan struct{})
-		o.Excludes = []func(string, *Node) bool{func(path string, n *Node) bool {
-			if strings.HasSuffix(path, "/4") {
-				close(walked)
-			}
-			return false
-		}}
-		o.Progress = before(first, func() { <-walked; trouble(first) })
+		o.Excludes = when(dir+"/4", func() { close(walked) })
+		o.Progress = before(first, sync.OnceFunc(func() { <-walked; trouble(first) }))
 		root, stats, listed := troubled(t, m, o, dir)
-		if len(listed) != 0 || name == "removed" && stats.Vanished != 1 {
+		if len(listed) != 0 || name == "removed" && !missing(t, m, root, first) {
 			t.Errorf("%s: %q %+v", name, listed, stats)
 		}
 		for i := 1; i < 5; i++ {

@@ -2,8 +2,8 @@ package snapshot
 
 import (
 	"bytes"
-	"context"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -29,6 +29,7 @@ func (r *archiving) vanish(d *pendingDir, path string, t Type) {
 		r.skip(path, t, errOrigin)
 		return
 	}
+	d.disturb()
 	r.vanished.Add(1)
 	if name, inside := strings.CutPrefix(path, d.path+"/"); inside {
 		r.gone.add(d, name)
@@ -39,132 +40,67 @@ func (r *archiving) vanish(d *pendingDir, path string, t Type) {
 // maxGone is how many vanished names are remembered. Further ones are only counted, even if their files are stored.
 const maxGone = 1 << 18
 
+// fileNumber names a file whatever it is called, as listings do.
+type fileNumber struct{ device, inode uint64 }
+
 // goneNames are the names that were listed, and had vanished at their turn. It is safe for concurrent use.
 type goneNames struct {
 	mu       sync.Mutex
-	byFolder map[string]map[string]goneFile // by path in the snapshot, and by name
+	byNumber map[fileNumber][]goneFile // the inode is 0 where the listing has not told it
 	count    int
 }
 
-// goneFile is what the listing has told of a vanished name.
 type goneFile struct {
-	number fileNumber
+	path   string // in the snapshot
 	listed Time
 }
 
 func (g *goneNames) add(d *pendingDir, name string) {
-	var file goneFile
+	file, number := goneFile{path: d.path + "/" + name}, fileNumber{device: d.dev.dev}
 	if l := d.listed; l != nil {
 		e, _ := l.entries.find(name)
-		file = goneFile{fileNumber{l.stamp.Device, e.inode}, l.opened}
+		file.listed, number.inode = l.opened, e.inode
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.count++; g.count > maxGone {
 		return
 	}
-	if g.byFolder == nil {
-		g.byFolder = map[string]map[string]goneFile{}
+	if g.byNumber == nil {
+		g.byNumber = map[fileNumber][]goneFile{}
 	}
-	if g.byFolder[d.path] == nil {
-		g.byFolder[d.path] = map[string]goneFile{}
-	}
-	g.byFolder[d.path][strings.Clone(name)] = file
+	g.byNumber[number] = append(g.byNumber[number], file)
 }
 
-func (g *goneNames) anyIn(folder string) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return len(g.byFolder[folder]) > 0
+// copyFrom begins with the names of a pass that has ended.
+func (g *goneNames) copyFrom(earlier *goneNames) {
+	g.byNumber, g.count = maps.Clone(earlier.byNumber), earlier.count
 }
 
-func (g *goneNames) has(folder, name string) bool {
+// forgetMoved takes back the vanished names of a file that the walk has found again, and returns their number.
+func (g *goneNames) forgetMoved(number fileNumber, mtime Time) int64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	_, found := g.byFolder[folder][name]
-	return found
-}
-
-// areAllIn reports whether a later listing of a folder has all that had vanished in it: under the same name, or under
-// another that is no new file with its number.
-func (g *goneNames) areAllIn(folder string, now entryList, isNew func(entry) bool) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if len(g.byFolder[folder]) == 0 {
-		return g.count <= maxGone
+	names := g.byNumber[number]
+	if len(names) == 0 || number.inode == 0 {
+		return 0
 	}
-	byInode := map[uint64]entry{}
-	for _, e := range now {
-		byInode[e.inode] = e
+	if listed := names[0].listed; !mtime.settled(Span{listed, listed}) { // a new file may have got the number
+		return 0
 	}
-	for name, file := range g.byFolder[folder] {
-		renamed := byInode[file.number.inode]
-		if !now.has(name) && (renamed.inode == 0 || isNew(renamed)) {
-			return false
-		}
-	}
-	return true
-}
-
-// listedAt returns when the vanished files were listed.
-func (g *goneNames) listedAt() map[fileNumber]Time {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	all := map[fileNumber]Time{}
-	for _, names := range g.byFolder {
-		for _, file := range names {
-			all[file.number] = latest(all[file.number], file.listed)
-		}
-	}
-	return all
+	delete(g.byNumber, number)
+	return int64(len(names))
 }
 
 // paths returns the first of the vanished paths.
 func (g *goneNames) paths() (all [][]byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for folder, names := range g.byFolder {
-		for name := range names {
-			all = append(all, []byte(folder+"/"+name))
+	for _, names := range g.byNumber {
+		for _, file := range names {
+			all = append(all, []byte(file.path))
 		}
 	}
 	slices.SortFunc(all, bytes.Compare)
 	return all[:min(len(all), MaxFailures)]
-}
-
-// forgetMoved takes back the vanished names whose files the snapshot has under any name. It is for when all reading has ended.
-func (r *archiving) forgetMoved(ctx context.Context) error {
-	type goneName struct {
-		folder, name string
-		listed       Time
-	}
-	byNumber := map[fileNumber][]goneName{}
-	for folder, names := range r.gone.byFolder {
-		for name, file := range names {
-			if file.number.inode != 0 {
-				byNumber[file.number] = append(byNumber[file.number], goneName{folder, name, file.listed})
-			}
-		}
-	}
-	if len(byNumber) == 0 {
-		return nil
-	}
-	return r.log.each(ctx, func(f loggedFolder) error {
-		entries, err := r.log.listing(f)
-		namesOf := func(e entry) []goneName { return byNumber[fileNumber{f.Stamp.Device, e.inode}] }
-		if err != nil || !slices.ContainsFunc(entries, func(e entry) bool { return namesOf(e) != nil }) {
-			return err
-		}
-		return r.log.nodes(f, func(n *Node) error {
-			e, _ := entries.find(string(n.Name))
-			for _, g := range namesOf(e) {
-				isOld := n.MTime.settled(Span{g.listed, g.listed}) // a new file may have got the number
-				if isOld && r.gone.has(g.folder, g.name) {
-					delete(r.gone.byFolder[g.folder], g.name)
-					r.vanished.Add(-1)
-				}
-			}
-			return nil
-		})
-	})
 }

@@ -44,7 +44,7 @@ func (v *visit) nodeName() string {
 
 // visit stores one name, or lists it.
 func (r *archiving) visit(ctx context.Context, v visit) {
-	if ctx.Err() != nil || v.isJournalOf(ctx, storedCopy) {
+	if ctx.Err() != nil || v.isJournalOf(ctx, storedCopy) || r.keepJournal(ctx, &v) {
 		return
 	}
 	if live := r.openLive(&v); live != nil {
@@ -73,7 +73,9 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		case v.src == nil && r.leavesOutUnseen(&v, err):
 			r.options.Exclude.leftOut(v.path())
 			r.leaveOut(&v, "")
+		case r.keepLost(ctx, &v):
 		case isGone(err) && (v.src == nil || v.src.inFolder() && v.in.self != nil):
+			v.parent.disturb()
 			v.parent.ghosts = append(v.parent.ghosts, v.name)
 		default:
 			r.skip(v.path(), "", err)
@@ -106,7 +108,6 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 		r.skip(v.path(), "", fs.ErrInvalid)
 		return
 	}
-	r.births.observe(v.in.on, n.CTime)
 	if v.named() {
 		v.dev = id
 	} else if r.leavesOut(&v, &n, id) {
@@ -124,6 +125,9 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 			r.walkAncestor(ctx, v.src, v.parent)
 			return
 		}
+	}
+	if r.earlier != nil {
+		r.vanished.Add(-r.gone.forgetMoved(numberOf(id), n.MTime))
 	}
 	switch n.Type {
 	case Dir:
@@ -152,7 +156,9 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 	if n.Type == Symlink {
 		target, err := v.in.readlink(v.name)
 		if err != nil {
-			r.lost(&v, path, n.Type, err)
+			if !r.keepLost(ctx, &v) {
+				r.lost(&v, path, n.Type, err)
+			}
 			return
 		}
 		if isVolume(target) && r.options.OneFileSystem {
@@ -166,6 +172,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 			return
 		}
 		n.Target = []byte(target)
+		r.observeLink(&v, &n)
 	}
 	n.Xattrs = r.xattrs(path, func() ([]Xattr, error) { return v.in.xattrsOf(v.name) })
 	s := v.parent.reserve(ctx)
@@ -174,6 +181,17 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 	v.parent.fill(ctx, s, n)
 	r.count.Others.Add(1)
 	r.report.tell(Event{Path: path, Type: n.Type, Action: Done})
+}
+
+// observeLink marks the folder of a symbolic link that has changed during the pass, up to the reading of its target.
+func (r *archiving) observeLink(v *visit, n *Node) {
+	if r.sink == nil {
+		return
+	}
+	v.parent.observe(v.in.on, n.stamps(), v.parent.earlier.find(v.nodeName()))
+	if info, err := v.in.lstat(v.name); err != nil || stampsOf(info) != n.stamps() {
+		v.parent.disturb()
+	}
 }
 
 // xattrs reads extended attributes; a failure is listed, and what was read kept.

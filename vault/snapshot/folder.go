@@ -27,7 +27,7 @@ type folder struct {
 	refs atomic.Int32
 
 	opened Time        // just before self was
-	stamp  folderStamp // just after; zero unless sub has opened it
+	listed stamps      // just after steadyList; zero if they are unknown
 	on     *fileSystem // nil unless a backup reads it; then its calls are given up if its mount does not answer
 }
 
@@ -102,7 +102,6 @@ func (f *folder) openSub(name string, info fs.FileInfo) (*folder, error) {
 		d.release()
 		return nil, err
 	}
-	d.stamp = stampOf(now)
 	return d, nil
 }
 
@@ -235,10 +234,11 @@ func (f *folder) allNew(in *folder, name string, depth int) bool {
 	return err == nil && !slices.ContainsFunc(names, func(child string) bool { return !f.allNew(sub, child, depth-1) })
 }
 
-// settledAtOpening reports whether the times in info rule out a change since the folder was opened.
-func (f *folder) settledAtOpening(info fs.FileInfo) bool {
-	var n Node
-	fillSystem(&n, info)
-	since := Span{f.opened, f.opened}
-	return TimeOf(info.ModTime()).settled(since) && n.CTime.settled(since)
+// mayPredate reports whether a name in an opened folder may have been created before a moment.
+func (f *folder) mayPredate(name string, moment Time) bool {
+	born, known := f.birth(name)
+	return !known || born.settled(Span{moment, moment})
 }
+
+// settledAtOpening reports whether the times in info rule out a change since the folder was opened.
+func (f *folder) settledAtOpening(info fs.FileInfo) bool { return stampsOf(info).settledAt(f.opened) }

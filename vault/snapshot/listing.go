@@ -78,12 +78,23 @@ func (f *folder) again() (entryList, error) {
 	return f.list()
 }
 
+// noteStamps sets f.listed, and reports whether the folder is known to be as it was opened.
+func (f *folder) noteStamps() (unchanged bool) {
+	info, err := f.stat()
+	if err != nil {
+		f.listed = stamps{}
+		return false
+	}
+	f.listed = stampsOf(info)
+	return f.listed.settledAt(f.opened)
+}
+
 // steadyList returns what is in a folder. btrfs leaves out a file that is replaced between the opening
 // of its folder and the end of the listing. So a folder that may have changed is listed a second time,
 // and the names of both listings count, as do those that arrive during the second.
 func (f *folder) steadyList() (entryList, error) {
 	all, err := f.list()
-	if err != nil || f.unchanged() {
+	if err != nil || f.noteStamps() {
 		return all, err
 	}
 	arrived := func() []string { return nil }
@@ -93,6 +104,7 @@ func (f *folder) steadyList() (entryList, error) {
 	more, err := f.again()
 	all = append(all, more...).sorted()
 	known := all
+	defer f.noteStamps()
 	for _, name := range arrived() {
 		if !known.has(name) {
 			all = append(all, entry{name: name})

@@ -87,9 +87,12 @@ type Node struct {
 	// Verbatim says that a database was at rest, and that its content is that of the file itself.
 	Verbatim bool `cbor:"verbatim,omitempty"`
 	// Changed says that the file changed while it was read, or is a database that could not be copied.
+	// On a folder, it says that this repository, database or maildir may be stored in a state that it never had.
 	Changed bool `cbor:"changed,omitempty"`
 	// Mapped says that a program could write to the file without changing its times.
 	Mapped bool `cbor:"mapped,omitempty"`
+	// Mixed says that the entries of a folder may be of another moment than the rest of the snapshot.
+	Mixed bool `cbor:"mixed,omitempty"`
 }
 
 // Linked reports whether the node has more than one name.

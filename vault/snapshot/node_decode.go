@@ -72,6 +72,8 @@ func (r *nodeReader) field(n *Node, key []byte) {
 		n.Group = r.text(&r.group)
 	case "inode":
 		n.Inode = r.number()
+	case "mixed":
+		n.Mixed = r.flag()
 	case "mtime":
 		n.MTime = r.pair()
 	case "mapped":

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"holdfast/seal"
 )
@@ -45,6 +46,7 @@ func appendNode(p []byte, n *Node) []byte {
 	w.pair("ctime", n.CTime)
 	w.text("group", n.Group)
 	w.number("inode", n.Inode)
+	w.flag("mixed", n.Mixed)
 	w.p = appendInts(w.key("mtime"), n.MTime[:])
 	w.flag("mapped", n.Mapped)
 	w.bytes("target", n.Target)
@@ -56,10 +58,10 @@ func appendNode(p []byte, n *Node) []byte {
 	}
 	w.flag("database", n.Database)
 	w.flag("verbatim", n.Verbatim)
-	return w.p
+	return w.close()
 }
 
-// fieldWriter appends the fields of a map that has fewer than cborSmall, and leaves out the empty ones.
+// fieldWriter appends the fields of a map that has at most 31, and leaves out the empty ones.
 type fieldWriter struct {
 	p    []byte
 	head int // where in p the map begins
@@ -69,6 +71,14 @@ type fieldWriter struct {
 func (w *fieldWriter) key(name string) []byte {
 	w.p[w.head]++
 	return appendString(w.p, cborText, name)
+}
+
+// close returns the bytes. A count from cborSmall on needs a byte of its own.
+func (w *fieldWriter) close() []byte {
+	if count := w.p[w.head] - cborMap; count >= cborSmall {
+		return slices.Replace(w.p, w.head, w.head+1, cborMap|cborSmall, count)
+	}
+	return w.p
 }
 
 func (w *fieldWriter) number(name string, v int64) {

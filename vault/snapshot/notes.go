@@ -26,11 +26,13 @@ type Notes struct {
 	// Mixed are the first folders that have changed during the backup, and may be stored in a state that they never had.
 	Mixed     [][]byte
 	MixedMore int
+	// Torn are the first of the repositories, databases and maildirs that Stats.Torn counts.
+	Torn [][]byte
 
 	Vanished [][]byte // the first paths of those that Stats.Vanished counts
 	Closed   [][]byte // the first lost+found folders that were left out, because only root can read them
 	Stalled  []string // mounts that have left a call unanswered, by their paths in the file system
-	// NotListedAgain says why folders that changed during the backup were not listed a second time; nil if they were.
+	// NotListedAgain says why sources that changed during the backup could not be walked again; nil otherwise.
 	NotListedAgain error
 }
 
@@ -51,6 +53,7 @@ func (a *Archiver) Notes() Notes {
 	n.ReadLive, n.ReadLiveMore = run.notes.live.list()
 	n.Unshown, n.UnshownMore = run.notes.unshown.list()
 	n.Mixed, n.MixedMore = run.notes.mixed.list()
+	n.Torn, _ = run.notes.torn.list()
 	n.Closed, _ = run.notes.closed.list()
 	n.Vanished, n.Stalled, n.NotListedAgain = run.gone.paths(), run.systems.watch.Stalled(), run.notes.notListedAgain
 	n.Changed = slices.SortedFunc(slices.Values(run.notes.changed), func(a, b Failure) int { return strings.Compare(a.Path, b.Path) })
@@ -62,10 +65,21 @@ func (a *Archiver) Notes() Notes {
 type notes struct {
 	others, kernel, closed leftMounts
 	live, unshown, mixed   leftMounts
+	torn                   leftMounts
 	notListedAgain         error
 
 	mu      sync.Mutex
 	changed []Failure
+}
+
+// whyChanged returns Failure.Err of a changed file. It is for a pass that has ended.
+func (n *notes) whyChanged(path string) error {
+	for _, f := range n.changed {
+		if f.Path == path {
+			return f.Err
+		}
+	}
+	return nil
 }
 
 // maxMounts is how many mounts are named.
@@ -93,6 +107,11 @@ func (l *leftMounts) addOnce(path string) {
 	if paths, _ := l.list(); !slices.ContainsFunc(paths, func(p []byte) bool { return string(p) == path }) {
 		l.add(path)
 	}
+}
+
+func (l *leftMounts) count() int64 {
+	paths, more := l.list()
+	return int64(len(paths) + more)
 }
 
 func (l *leftMounts) list() (paths [][]byte, more int) {

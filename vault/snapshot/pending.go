@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"holdfast/seal"
 )
@@ -32,11 +33,16 @@ type pendingDir struct {
 
 	journaled map[string]*journaled // the walk's: by name; nil in a folder without journals
 
-	listed *listedFolder // set by the walk before it visits a name; nil if it is not to be listed again
-	late   bool          // it holds only what the second listing adds to a folder
+	earlier        *logCursor      // the walk's: the folder in the pass before; nil if there is none
+	databaseIsKept map[string]bool // the walk's: see noteDatabases
+
+	listed *listedFolder // set by the walk before it visits a name; nil if the folder is not listed
+	set    *fileSet      // that it is part of, set at the same time; may be nil
+	mixed  atomic.Bool   // see Node.Mixed
 
 	mu     sync.Mutex
-	parts  []spooled // what writer has stored, in the run's log
+	record loggedFolder // of what writer has stored
+	logged spooled      // where the log has record, once the folder is complete
 	writer dirWriter
 	queue  []*slot // in the order of names
 	left   bool    // the walk has left it
@@ -54,6 +60,8 @@ type slot struct {
 	way   bool        // it does not count as found: a directory on the way to what was given
 	dir   *pendingDir // of a directory; nil for others
 	given *sources    // of a file that was given; nil for others
+
+	recent bool // see loggedFolder.Recent
 }
 
 // newPendingDir begins the root, or with a node the directory of that node.
@@ -64,6 +72,7 @@ func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
 		d.path = parent.path + "/" + string(n.Name)
 		d.level = parent.level + 1
 		d.source, d.origin = parent.source, parent.origin
+		d.set, d.earlier = parent.set, parent.earlier.enter(string(n.Name))
 		d.slot = parent.reserveDir(&slot{node: n, dir: d})
 		parent.handOver()
 	}
@@ -73,7 +82,7 @@ func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
 // logParts has the directory's tree objects kept in the run's log, if it has one.
 func (d *pendingDir) logParts() {
 	if log := d.run.log; log != nil {
-		d.writer.stored = func(object []byte) { d.parts = append(d.parts, log.content.add(object)) }
+		d.writer.stored = func(object []byte) { d.record.Parts = append(d.record.Parts, log.spool.add(object)) }
 	}
 }
 
@@ -114,6 +123,7 @@ func (d *pendingDir) drop(ctx context.Context, s *slot) { d.settle(ctx, s, Node{
 
 // leave says that the walk has seen the whole directory.
 func (d *pendingDir) leave(ctx context.Context) {
+	d.earlier = nil
 	if d.slot != nil {
 		select {
 		case d.run.window <- struct{}{}:
@@ -150,6 +160,7 @@ func (d *pendingDir) advance(ctx context.Context) {
 		p := d.parent
 		p.mu.Lock()
 		d.slot.node.Tree = d.id
+		d.slot.node.Mixed, d.slot.node.Changed = d.mixed.Load(), d.isTopOfTornSet()
 		d.slot.keep, d.slot.known = true, true
 		p.mu.Unlock()
 		d = p
@@ -181,8 +192,9 @@ func (d *pendingDir) drain(ctx context.Context) (done bool, err error) {
 		d.id, err = d.writer.close(ctx)
 	}
 	if d.run.log != nil {
-		d.run.log.add(d)
+		d.logged = d.run.log.add(d.record)
 	}
+	d.noteMarks()
 	return err == nil, err
 }
 
@@ -201,6 +213,12 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 		if err := d.writer.add(ctx, n); err != nil {
 			return err
 		}
+	}
+	if s.dir != nil {
+		d.record.Folders = append(d.record.Folders, s.dir.logged)
+	}
+	if s.recent {
+		d.record.Recent = append(d.record.Recent, string(n.Name))
 	}
 	d.run.stored(s)
 	if tell := d.run.options.Stored; tell != nil && n.Type == File {

@@ -19,7 +19,8 @@ const (
 // writeBeside starts the goroutine that writes directories, in a backup that can have unchanged files. Wait returns
 // when all that it was given is written.
 func (r *archiving) writeBeside(ctx context.Context) (wait func()) {
-	if r.sink == nil || r.options.Unchanged == nil {
+	hasUnchanged := r.options.Unchanged != nil || r.earlier != nil
+	if r.sink == nil || !hasUnchanged {
 		return func() {}
 	}
 	dirs := make(chan *pendingDir, dirsBeside)

@@ -61,9 +61,16 @@ func (r *archiving) redirect() error {
 		return err
 	}
 	r.live = findLiveMounts(m, r.systems)
-	r.live.places.apply(r.given, false)
-	r.noteGivenLive(r.given)
+	r.followSnapshots()
 	return nil
+}
+
+// followSnapshots points the given paths at the places that redirect has found.
+func (r *archiving) followSnapshots() {
+	if len(r.live.places) > 0 {
+		r.live.places.apply(r.given, false)
+		r.noteGivenLive(r.given)
+	}
 }
 
 func (m readFrom) apply(s *sources, inSnapshot bool) {

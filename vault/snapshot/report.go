@@ -13,15 +13,25 @@ import (
 type reporter struct {
 	mu sync.Mutex
 	f  func(Event)
+
+	onlyReading bool // drop the events that the first pass has told already
 }
 
 func (r *reporter) tell(e Event) {
 	if r.f == nil {
 		return
 	}
+	if r.onlyReading && !e.isOfReading() {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.f(e)
+}
+
+// isOfReading reports whether an event begins or ends the reading of a file.
+func (e Event) isOfReading() bool {
+	return e.Type == File && e.Action != Unchanged && e.Action != Compared && e.Action != Excluded
 }
 
 // unreadList collects what could not be read: it counts all and names the first. What is

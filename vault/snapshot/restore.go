@@ -195,6 +195,9 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 		target.release()
 		return Summary{}, fmt.Errorf("restore: open target: %w", err)
 	}
+	if n.Type == Dir { // the target stands for it
+		run.noteChanged(run.base, n)
+	}
 	err = run.all(ctx, n, journals)
 	if found == nil && target != nil && (!r.Options.Include.Empty() || r.Options.First != nil) && run.count.untouched() {
 		os.Remove(r.Options.Target) // it was made for nothing; what is in it keeps it

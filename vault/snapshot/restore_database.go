@@ -331,10 +331,13 @@ func (w withJournals) ModTime() time.Time {
 	return w.written
 }
 
-// noteChanged lists a file that is in place, if it had changed while the backup read it.
+// noteChanged lists a file or folder that is in place, if it had changed while the backup read it.
 func (r *restoring) noteChanged(path string, n *Node) {
 	if n.Changed {
 		r.list(&r.sum.Changed, path)
+	}
+	if n.Mixed {
+		r.list(&r.sum.Mixed, path)
 	}
 }
 

@@ -48,7 +48,8 @@ type Summary struct {
 	// Room is what a dry run would take up on each file system, by a folder that lies on it.
 	Room map[string]int64
 
-	Changed []string // the first files that had changed while the backup read them; see Node.Changed
+	Changed []string // the first files and folders that had changed while the backup read them; see Node.Changed
+	Mixed   []string // the first folders that have Node.Mixed
 	Aside   []string // the first new names of old journals that lay beside restored databases
 
 	Link string // where subpath leads to, if it is a link itself: nothing else was restored

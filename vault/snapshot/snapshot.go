@@ -49,6 +49,8 @@ type Stats struct {
 	// read; Vanished what was removed before it could be. Neither is in Unread.
 	Changed  int64 `cbor:"changed,omitempty"`
 	Vanished int64 `cbor:"vanished,omitempty"`
+	// Torn counts the folders that have Node.Changed.
+	Torn int64 `cbor:"torn,omitempty"`
 }
 
 // Unread is one source that could not be read, or not as it was.
@@ -235,7 +237,7 @@ func (s *Snapshot) validate() error {
 }
 
 func (s Stats) valid() bool {
-	return min(s.Files, s.Dirs, s.Others, s.Bytes, s.Added, s.Stored, s.Unread, s.Attributes, s.Changed, s.Vanished) >= 0
+	return min(s.Files, s.Dirs, s.Others, s.Bytes, s.Added, s.Stored, s.Unread, s.Attributes, s.Changed, s.Vanished, s.Torn) >= 0
 }
 
 // AbsolutePaths makes the paths of a command line absolute and clean, in the

@@ -1,13 +1,10 @@
 package snapshot
 
 import (
-	"bytes"
-	"cmp"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
 	"encoding/binary"
-	"io"
 	"os"
 	"slices"
 	"sync"
@@ -99,25 +96,6 @@ func (s *spool) get(at spooled) ([]byte, error) {
 	_, err := s.file.ReadAt(p, at.At)
 	s.streamAt(at.At).XORKeyStream(p, p)
 	return p, err
-}
-
-// all reads everything that the spool holds now.
-func (s *spool) all() io.Reader {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.written == 0 {
-		return bytes.NewReader(s.newest)
-	}
-	older := cipher.StreamReader{S: s.streamAt(0), R: io.NewSectionReader(s.file, 0, s.written)}
-	return io.MultiReader(older, bytes.NewReader(s.newest))
-}
-
-// abandon gives the spool's room back, and has it keep nothing more. It must not be read after that.
-func (s *spool) abandon(why error) {
-	s.mu.Lock()
-	s.err = cmp.Or(s.err, why)
-	s.mu.Unlock()
-	s.close()
 }
 
 func (s *spool) close() {

@@ -1,172 +1,146 @@
 package snapshot
 
 import (
-	"bufio"
-	"cmp"
-	"context"
-	"encoding/binary"
 	"fmt"
-	"io"
-	"strings"
-	"sync"
+	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 )
 
-// walkLog remembers each folder that a backup has stored, so that it can list and store the folder again. A folder
-// comes after all that are in it. It is safe for concurrent use.
+// walkLog keeps the tree of one pass for the next, because a Sink cannot be read. Folders refer to their subfolders
+// by their places in the spool, so the memory does not grow with the tree. Several goroutines may add to it, and one
+// reads it afterwards.
 type walkLog struct {
-	folders spool // of loggedFolder
-	content spool // of their listings and tree objects
-	isRead  bool  // the second listing has begun; set while nothing is added
-
-	mu       sync.Mutex
-	contexts []walkContext
-	numbers  map[walkContext]int
+	spool     spool
+	decoder   cbor.DecMode
+	readError error // what could not be read looks absent
 }
 
 // loggedFolder is one folder in the log.
 type loggedFolder struct {
-	_     struct{}  `cbor:",toarray"`
-	Path  []byte    // in the snapshot
-	Parts []spooled // its tree objects with nodes, in order
-	Late  bool      // Parts has only what the second listing has added
-
-	// The rest is zero for a folder that was not listed.
-	Place   []byte // its path in the file system
-	Listing spooled
-	Opened  Time
-	Stamp   folderStamp
-	Context int
-}
-
-// folderStamp is what the system said of a folder before it was listed.
-type folderStamp struct {
-	_             struct{} `cbor:",toarray"`
-	Device, Inode uint64
-	MTime, CTime  Time
-}
-
-// walkContext is what a folder has inherited on the way down. Nearly all folders share a few.
-type walkContext struct {
-	given  *sources // visit.src
-	source *sources
-	origin *origin
-	on     *fileSystem
-}
-
-// listedFolder is what the walk knows of a folder that it has listed, until the folder is logged.
-type listedFolder struct {
-	place   string
-	entries entryList
-	opened  Time
-	stamp   folderStamp
-	context walkContext
+	_       struct{}  `cbor:",toarray"`
+	Parts   []spooled // its tree objects with nodes, in order
+	Folders []spooled // the loggedFolder of each node that is a folder, in order
+	Recent  []string  // the files that were read so soon after a change that the next one may not show; sorted
 }
 
 func newWalkLog(scratch string) *walkLog {
-	return &walkLog{folders: spool{dir: scratch}, content: spool{dir: scratch}, numbers: map[walkContext]int{}}
+	decoder, _ := cbor.DecOptions{MaxArrayElements: 1<<31 - 1, UTF8: cbor.UTF8DecodeInvalid}.DecMode() // these options are valid
+	return &walkLog{spool: spool{dir: scratch}, decoder: decoder}
 }
 
 // add logs a folder that is complete.
-func (l *walkLog) add(d *pendingDir) {
-	f := loggedFolder{Path: []byte(d.path), Parts: d.parts, Late: d.late}
-	if listed := d.listed; listed != nil {
-		f.Place, f.Opened, f.Stamp = []byte(listed.place), listed.opened, listed.stamp
-		f.Listing, f.Context = l.content.add(listed.entries.encode()), l.numberOf(listed.context)
+func (l *walkLog) add(f loggedFolder) spooled {
+	p, _ := cbor.Marshal(f) // it has only numbers and strings
+	at := l.spool.add(p)
+	if l.failure() != nil { // it is of no use now, and copies of databases need the room
+		l.close()
 	}
-	p, _ := cbor.Marshal(f) // it has only numbers and bytes
-	l.folders.add(p)
-	if err := l.failure(); err != nil && !l.isRead { // it is of no use now, and copies of databases need the room
-		l.folders.abandon(err)
-		l.content.abandon(err)
-	}
-}
-
-func (l *walkLog) numberOf(c walkContext) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	n, known := l.numbers[c]
-	if !known {
-		n = len(l.contexts)
-		l.contexts, l.numbers[c] = append(l.contexts, c), n
-	}
-	return n
-}
-
-func (l *walkLog) contextOf(f loggedFolder) walkContext {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.contexts[f.Context]
+	return at
 }
 
 // failure returns why the log is not complete; nil if it is.
-func (l *walkLog) failure() error { return cmp.Or(l.folders.failure(), l.content.failure()) }
+func (l *walkLog) failure() error { return l.spool.failure() }
 
+// close may be called on nil.
 func (l *walkLog) close() {
-	l.folders.close()
-	l.content.close()
-}
-
-// each calls a function for the folders that are logged now, until it fails.
-func (l *walkLog) each(ctx context.Context, do func(loggedFolder) error) error {
-	records := cbor.NewDecoder(bufio.NewReaderSize(l.folders.all(), 64<<10))
-	for ctx.Err() == nil {
-		var f loggedFolder
-		if err := records.Decode(&f); err == io.EOF {
-			return nil
-		} else if err != nil {
-			return fmt.Errorf("read the list of folders: %w", err)
-		}
-		if err := do(f); err != nil {
-			return err
-		}
+	if l != nil {
+		l.spool.close()
 	}
-	return context.Cause(ctx)
 }
 
-// nodes calls a function for each node of a folder, in order, until it fails.
-func (l *walkLog) nodes(f loggedFolder, do func(*Node) error) error {
-	for _, part := range f.Parts {
-		p, err := l.content.get(part)
-		if err != nil {
-			return err
-		}
-		if err := eachNode(p, do); err != nil {
-			return err
-		}
+// read passes some bytes of the log to a parser.
+func (l *walkLog) read(at spooled, parse func([]byte) error) {
+	p, err := l.spool.get(at)
+	if err == nil {
+		err = parse(p)
 	}
-	return nil
-}
-
-func eachNode(object []byte, do func(*Node) error) error {
-	t, err := ParseTree(object)
-	for i := 0; err == nil && i < len(t.Nodes); i++ {
-		err = do(&t.Nodes[i])
-	}
-	return err
-}
-
-// listing returns what a folder held when the walk listed it.
-func (l *walkLog) listing(f loggedFolder) (all entryList, _ error) {
-	p, err := l.content.get(f.Listing)
 	if err != nil {
-		return nil, err
+		l.readError = fmt.Errorf("read the scratch file: %w", err)
 	}
-	for rest := string(p); len(rest) > inodeSize; {
-		e := entry{inode: binary.LittleEndian.Uint64(p[len(p)-len(rest):])}
-		e.name, rest, _ = strings.Cut(rest[inodeSize:], "\x00")
-		all = append(all, e)
-	}
-	return all, nil
 }
 
-const inodeSize = 8
+// logCursor reads a logged folder in the order of names. It holds one part at a time. Its nodes must not be changed.
+type logCursor struct {
+	log    *walkLog
+	node   *Node // of the folder itself; nil for the root
+	folder loggedFolder
 
-// encode writes each entry as its inode, its name and a zero.
-func (l entryList) encode() (p []byte) {
-	for _, e := range l {
-		p = append(append(binary.LittleEndian.AppendUint64(p, e.inode), e.name...), 0)
+	current        *Node
+	rest           []Node // of the part in hand
+	parts, folders int    // how many it has come to
+}
+
+func (l *walkLog) open(at spooled, node *Node) *logCursor {
+	c := &logCursor{log: l, node: node}
+	l.read(at, func(p []byte) error { return l.decoder.Unmarshal(p, &c.folder) })
+	return c
+}
+
+// fromStart returns another cursor for the same folder.
+func (c *logCursor) fromStart() *logCursor {
+	return &logCursor{log: c.log, node: c.node, folder: c.folder}
+}
+
+// next returns the next node, or nil at the end.
+func (c *logCursor) next() *Node {
+	for ; len(c.rest) == 0 && c.parts < len(c.folder.Parts); c.parts++ {
+		c.log.read(c.folder.Parts[c.parts], func(p []byte) error {
+			part, err := ParseTree(p)
+			c.rest = part.Nodes
+			return err
+		})
 	}
-	return p
+	if len(c.rest) == 0 || c.log.readError != nil {
+		return nil
+	}
+	c.current, c.rest = &c.rest[0], c.rest[1:]
+	if c.current.Type == Dir {
+		c.folders++
+	}
+	return c.current
+}
+
+// find reads on to a name, and returns its node or nil. A nil cursor has no names.
+func (c *logCursor) find(name string) *Node {
+	if c == nil {
+		return nil
+	}
+	for c.current == nil || string(c.current.Name) < name {
+		if c.next() == nil {
+			return nil
+		}
+	}
+	if string(c.current.Name) != name {
+		return nil
+	}
+	return c.current
+}
+
+// enter is find for a subfolder.
+func (c *logCursor) enter(name string) *logCursor {
+	n := c.find(name)
+	if n == nil || n.Type != Dir {
+		return nil
+	}
+	return c.log.open(c.folder.Folders[c.folders-1], n)
+}
+
+func (c *logCursor) wasRecent(name string) bool { return isAmong(c.folder.Recent, name) }
+
+func isAmong(sorted []string, name string) bool {
+	_, found := slices.BinarySearch(sorted, name)
+	return found
+}
+
+// eachFile calls a function for each file in and below the folder, which has that path.
+func (c *logCursor) eachFile(path string, do func(path string, n *Node)) {
+	for n := c.next(); n != nil; n = c.next() {
+		switch name := string(n.Name); n.Type {
+		case File:
+			do(path+"/"+name, n)
+		case Dir:
+			c.enter(name).eachFile(path+"/"+name, do)
+		}
+	}
 }

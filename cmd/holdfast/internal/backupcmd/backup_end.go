@@ -23,6 +23,7 @@ func tellSources(a *cli.App, r vault.Result, ifEmpty string) error {
 	}
 	tellNotes(a, r.Notes)
 	tellChanged(a, r.Snapshot.Stats, r.Notes.Changed)
+	tellTorn(a, r.Snapshot.Stats, r.Notes)
 	tellVanished(a, r.Snapshot.Stats, r.Notes)
 	tellLateStalls(a, r)
 	return tellUnreadFile(a, r.Snapshot.Stats, r.Unread)

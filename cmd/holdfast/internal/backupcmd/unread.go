@@ -94,6 +94,14 @@ func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
 	}
 }
 
+// tellTorn warns of the repositories, databases and maildirs that never rested. That is no failure.
+func tellTorn(a *cli.App, s snapshot.Stats, n snapshot.Notes) {
+	if len(n.Torn) > 0 {
+		a.Warn("%s kept changing during the backup, and may be inconsistent; to save one moment, give --read-from a file system snapshot",
+			first(snaps.PathTexts(n.Torn), int(s.Torn)))
+	}
+}
+
 // tellVanished names what was removed during a backup. That is no failure.
 func tellVanished(a *cli.App, s snapshot.Stats, n snapshot.Notes) {
 	if s.Vanished > 0 {

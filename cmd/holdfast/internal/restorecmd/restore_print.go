@@ -58,11 +58,22 @@ func PrintFailures(a *cli.App, sum snapshot.Summary) {
 	for _, path := range sum.Changed {
 		a.Warn("%s: it was in use during the backup, and may be inconsistent", cli.FileName(path))
 	}
+	tellMixed(a, sum.Mixed)
 	for _, u := range sum.Unset {
 		a.Warn("%s of %s could not be set, for example of %s: %v; the data is there", u.What, prose.Plural(int(u.Count), "item"), u.Path, u.Err)
 	}
 	if len(sum.Unknown) > 0 {
 		a.Warn("not known by name on this machine, and restored by number: %s", strings.Join(sum.Unknown, ", "))
+	}
+}
+
+// tellMixed names the first of the restored folders that kept changing during their backup.
+func tellMixed(a *cli.App, folders []string) {
+	const most = 10
+	names := folders[:min(most, len(folders))]
+	if len(names) > 0 {
+		a.Say("these folders changed during the backup, and may mix earlier and later files: %s%s",
+			strings.Join(names, ", "), prose.Mark(len(folders) > most, " and more"))
 	}
 }
 

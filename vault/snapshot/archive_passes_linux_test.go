@@ -34,11 +34,22 @@ func storedFiles(t *testing.T, m *memStore, root seal.ChunkID) map[string][]stri
 	return all
 }
 
-// when has the walk do something as it comes to a path.
+// when has the first pass do something as it comes to a path.
 func when(path string, do func()) []func(string, *Node) bool {
+	return inEachPass(path, func(pass int) {
+		if pass == 1 {
+			do()
+		}
+	})
+}
+
+// inEachPass has the walk do something whenever it comes to a path.
+func inEachPass(path string, do func(pass int)) []func(string, *Node) bool {
+	pass := 0
 	return []func(string, *Node) bool{func(at string, _ *Node) bool {
 		if at == path {
-			do()
+			pass++
+			do(pass)
 		}
 		return false
 	}}
@@ -101,16 +112,16 @@ func TestAFileThatIsMovedOnceIsInTheSnapshot(t *testing.T) {
 	}
 }
 
-func TestWhatTheSecondListingTakes(t *testing.T) {
+func TestWhatTheSecondPassTakes(t *testing.T) {
 	for name, c := range map[string]struct {
 		renames  []string // pairs, once the folder a is stored
 		rewrite  string
 		want     string
 		vanished int64
 	}{
-		"a stored file is not taken twice":    {renames: []string{"a/db", "a/db2"}, want: "a/db m/x z/y"},
-		"nor is a stored folder":              {renames: []string{"a", "b"}, want: "a/db m/x z/y"},
-		"unless it has changed":               {renames: []string{"a/db", "a/db2"}, rewrite: "a/db2", want: "a/db a/db2 m/x z/y"},
+		"a stored file is not taken twice":    {renames: []string{"a/db", "a/db2"}, want: "a/db2 m/x z/y"},
+		"nor is a stored folder":              {renames: []string{"a", "b"}, want: "b/db m/x z/y"},
+		"nor one that has changed":            {renames: []string{"a/db", "a/db2"}, rewrite: "a/db2", want: "a/db2 m/x z/y"},
 		"a folder that the walk would miss":   {renames: []string{"z", "a/z"}, want: "a/db a/z/y m/x"},
 		"a file that loses its excluded name": {renames: []string{"a/load.part", "a/load"}, want: "a/db a/load m/x z/y"},
 		"no excluded name":                    {renames: []string{"z/y", "a/y.part"}, want: "a/db m/x"},
@@ -130,6 +141,7 @@ func TestWhatTheSecondListingTakes(t *testing.T) {
 			}}
 			o.Excludes = when(dir+"/m", func() {
 				<-read
+				putFile(t, dir+"/m/x", "a change that the first pass meets")
 				for pair := range slices.Chunk(c.renames, 2) {
 					must(t, os.Rename(filepath.Join(dir, pair[0]), filepath.Join(dir, pair[1])))
 				}
@@ -157,6 +169,7 @@ func TestNewNamesJoinALargeFolder(t *testing.T) {
 		for _, name := range []string{"!first", "0777", "last"} {
 			putOld(t, dir+"/cur/"+name)
 		}
+		must(t, os.Remove(dir+"/new/mail"))
 	})}, dir)
 	later, _ := archive(t, m, ArchiveOptions{}, dir)
 	if find(t, m, root, dir+"/cur").Tree != find(t, m, later, dir+"/cur").Tree {
@@ -177,10 +190,8 @@ func TestSpoolReturnsWhatItWasGivenOrSaysWhyNot(t *testing.T) {
 			t.Fatalf("%s: %v", dir, s.failure())
 		}
 		if works {
-			var streamed bytes.Buffer
-			_, err := streamed.ReadFrom(s.all())
-			if err != nil || !bytes.Equal(streamed.Bytes(), all) || len(listDir(t, dir)) > 0 {
-				t.Errorf("%d bytes, %v; the folder has %q", streamed.Len(), err, listDir(t, dir))
+			if left := listDir(t, dir); len(left) > 0 {
+				t.Errorf("the folder has %q", left)
 			}
 			for i, at := range places {
 				if p, err := s.get(at); err != nil || !bytes.Equal(p, all[at.At:][:at.Size]) || p[0] != byte(i) {
@@ -205,18 +216,13 @@ func TestSpoolWritesNoNameInTheClear(t *testing.T) {
 }
 
 func TestALogThatHasFailedGivesItsRoomBack(t *testing.T) {
-	for _, isRead := range []bool{false, true} {
-		l, piece := newWalkLog(t.TempDir()), make([]byte, spoolMemory)
-		l.isRead, l.folders.dir = isRead, t.TempDir()+"/missing"
-		for range 2 {
-			l.content.add(piece)
-			l.folders.add(piece)
-		}
-		l.add(&pendingDir{})
-		if hasFile := l.content.file != nil; l.failure() == nil || hasFile != isRead {
-			t.Errorf("read: %v; has its file: %v; %v", isRead, hasFile, l.failure())
-		}
-		l.close()
+	l, piece := newWalkLog(t.TempDir()), make([]byte, spoolMemory)
+	l.spool.add(piece)
+	l.spool.add(piece)
+	must(t, l.spool.file.Close())
+	l.add(loggedFolder{})
+	if l.failure() == nil || l.spool.file != nil {
+		t.Errorf("it has its file still: %v", l.failure())
 	}
 }
 

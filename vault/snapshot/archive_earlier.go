@@ -1,0 +1,204 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// This file holds what a pass takes from the pass before: what has not changed, and what is changing right now.
+// An old pointer beside surplus data is usually sound, while a new pointer to missed data is not.
+//
+// SPEC: A file that changes during the last pass keeps its earlier reading, and a folder keeps the entries that it has lost.
+
+// maxReread is the size up to which a file that was written during the backup is read again.
+const maxReread = 8 << 20
+
+// rereadAllowance is how many bytes of such files all later passes may read, after a first pass that has read so many.
+func rereadAllowance(read int64) int64 { return 64<<20 + read/10 }
+
+// errChanging ends the reading of a file whose earlier reading is to be kept.
+var errChanging = errors.New("it has changed since the pass began")
+
+// takeEarlier reports whether a file keeps the reading of the pass before. If so, it has ended the job.
+func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool {
+	old := j.dir.earlier.find(v.nodeName())
+	if old == nil || old.Type != File || v.needsFreshJournals(old) {
+		return false
+	}
+	j.earlier = old
+	switch {
+	case j.node.isStill(old):
+		if j.dir.earlier.wasRecent(v.nodeName()) && !old.Database && r.mayReread(j) {
+			return false
+		}
+	case j.dir.observe(j.in.on, j.node.stamps(), old) == duringPass:
+	case r.wasMovedHere(&j.node, old) || r.mayReread(j):
+		return false
+	default:
+		j.dir.mark()
+	}
+	j.dir.noteKept(v.nodeName())
+	j.node = *old
+	r.countKept(j.path, old)
+	r.finish(ctx, *j, Unchanged)
+	return true
+}
+
+// isStill reports whether a file looks as it did when the pass before read it.
+func (n *Node) isStill(old *Node) bool {
+	if isCopy := old.Database && !old.Verbatim; isCopy && n.CTime != (Time{}) { // it has another size and mtime
+		return n.CTime == old.CTime && n.Inode == old.Inode
+	}
+	return n.stamps() == old.stamps() && n.Size == old.Size && n.Inode == old.Inode
+}
+
+// wasMovedHere reports whether a name now has another file, whose content is older than the backup.
+func (r *archiving) wasMovedHere(n, old *Node) bool {
+	isOther := n.Inode != old.Inode
+	if n.Inode == 0 {
+		isOther = n.MTime != old.MTime
+	}
+	return isOther && !n.MTime.Time().After(r.first.wall)
+}
+
+// mayReread takes a file's size from the allowance, if it fits. A large file fits only in a fileSet, which would break
+// without it, and only if it has rested during its last reading.
+func (r *archiving) mayReread(j *fileJob) bool {
+	limit := r.allowance
+	if j.dir.set == nil || j.earlier.Changed {
+		limit = min(limit, maxReread)
+	}
+	if j.node.Size > limit {
+		return false
+	}
+	r.allowance -= j.node.Size
+	return true
+}
+
+// countKept repeats what the pass before has reported of a file.
+func (r *archiving) countKept(path string, old *Node) {
+	r.count.Skipped.Add(1)
+	if old.Changed {
+		r.countChanged(path, r.earlier.notes.whyChanged(path))
+	}
+	r.repeatUnread(path)
+}
+
+// repeatUnread lists again what the pass before could not read of a path.
+func (r *archiving) repeatUnread(path string) {
+	for _, u := range r.earlier.unreadAt[path] {
+		r.unread.add(string(u.Path), errors.New(u.Error), u.Attributes)
+		r.count.Failed.Add(1)
+	}
+}
+
+// hasFallback reports whether a reader may give up on a file, and keep its earlier reading.
+func (j *fileJob) hasFallback() bool { return j.earlier != nil && !j.hasJournals }
+
+// fallBack ends such a job.
+func (r *archiving) fallBack(ctx context.Context, j fileJob) {
+	j.dir.disturb()
+	j.node = *j.earlier
+	r.countKept(j.path, j.earlier)
+	r.finish(ctx, j, Done)
+}
+
+// keepLost stores a name that has gone, or cannot be read, as the pass before has it. It reports false if that has none.
+func (r *archiving) keepLost(ctx context.Context, v *visit) bool {
+	old := v.parent.earlier.find(v.nodeName())
+	if old == nil || v.needsFreshJournals(old) {
+		return false
+	}
+	v.parent.disturb()
+	v.parent.noteKept(v.nodeName())
+	r.keep(ctx, v.parent, old, v.src)
+	if old.Type == Dir {
+		r.repeatGapsIn(v.path())
+	}
+	return true
+}
+
+// keep stores the node that d.earlier has found last, with all that is below it.
+func (r *archiving) keep(ctx context.Context, d *pendingDir, old *Node, src *sources) {
+	path := d.path + "/" + string(old.Name)
+	if old.Type == Dir {
+		r.keepFolder(ctx, newPendingDir(r, d, *old), src)
+		return
+	}
+	s := d.reserve(ctx)
+	s.given = src
+	d.recall(ctx, s, path)
+	if old.Type == File {
+		d.filled = d.filled || old.Size > 0
+		r.countKept(path, old)
+		r.count.Files.Add(1)
+	} else {
+		r.count.Others.Add(1)
+	}
+	d.fill(ctx, s, *old)
+}
+
+func (r *archiving) keepFolder(ctx context.Context, d *pendingDir, src *sources) {
+	d.parent.recall(ctx, d.slot, d.path)
+	if src != nil {
+		d.source = src
+	}
+	if d.earlier.node.Changed && d.set == nil {
+		d.set = &fileSet{top: d}
+	}
+	if d.earlier.node.Mixed {
+		d.mark()
+	}
+	for n := d.earlier.next(); n != nil && ctx.Err() == nil; n = d.earlier.next() {
+		r.keep(ctx, d, n, src.under(string(n.Name)))
+	}
+	d.parent.filled = d.parent.filled || d.filled
+	d.leave(ctx)
+	r.count.Dirs.Add(1)
+}
+
+// repeatGapsIn records again what a kept folder lacks, so that a restore deletes none of it.
+func (r *archiving) repeatGapsIn(folder string) {
+	isInside := func(path string) bool { return strings.HasPrefix(path+"/", folder+"/") }
+	for _, path := range r.earlier.omitted.Paths {
+		if isInside(string(path)) {
+			r.omit(string(path))
+		}
+	}
+	for path, all := range r.earlier.unreadAt {
+		if isInside(path) && !all[0].Attributes {
+			r.repeatUnread(path)
+		}
+	}
+}
+
+// withLostNames adds to a listing the names that only the pass before has, if they may be needed.
+func (d *pendingDir) withLostNames(names []string) []string {
+	if d.earlier == nil {
+		return names
+	}
+	was := d.earlier.node
+	if isSame := was != nil && !was.Mixed && was.stamps() == d.listed.stamps; isSame && !d.listed.changing {
+		return names
+	}
+	all := slices.Clone(names)
+	earlier := d.earlier.fromStart()
+	for n := earlier.next(); n != nil; n = earlier.next() {
+		name := string(n.Name)
+		_, isJournal := databaseOf(name)
+		if isNeeded := d.listed.changing || isJournal; isNeeded && !d.listed.entries.has(name) {
+			all = append(all, name)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// visitLost deals with such a name.
+func (r *archiving) visitLost(ctx context.Context, v visit) {
+	if !r.keepJournal(ctx, &v) && v.parent.listed.changing {
+		r.keepLost(ctx, &v)
+	}
+}

@@ -1,0 +1,138 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync/atomic"
+)
+
+// This file decides how often a backup walks its sources. A pass that meets nothing newer than its own start has read
+// the sources as they were at that start. Otherwise it marks the folders concerned, and another pass walks all sources
+// again. Walking only the marked folders would pair their new state with an old state of the rest.
+//
+// SPEC: A snapshot is the source at one moment, and every exception is named.
+
+const (
+	maxPasses = 4
+	// smallSource is the number of files and folders up to which a further pass costs next to nothing.
+	smallSource = 10_000
+)
+
+// pass is what one walk over the sources knows of its place among the others.
+type pass struct {
+	number  int // from 1
+	start   moment
+	first   moment     // the start of pass 1
+	earlier *archiving // the pass before, while this one runs; nil in pass 1
+	log     *walkLog   // nil in a dry run, and for streams
+
+	unreadAt map[string][]Unread // its unread sources by path, for the next pass
+
+	origins    []*origin   // the walk's: the given folders and the disks that it has entered
+	witnesses  []witness   // the walk's: see checkClock
+	wrongClock bool        // time stamps cannot be compared with this machine's clock
+	allowance  int64       // the walk's: how many bytes may still be read a second time
+	disturbed  atomic.Bool // it has made a mark that another pass may avoid
+	setIsTorn  atomic.Bool // such a mark concerns a fileSet
+}
+
+// passes runs the first pass and those that it calls for. It returns the one that makes the snapshot.
+func (a *Archiver) passes(ctx context.Context, first *archiving, given []string) (*archiving, error) {
+	last := first
+	defer func() { last.log.close() }()
+	if _, err := first.paths(ctx, first.given); err != nil {
+		return first, err
+	}
+	first.first, first.allowance = first.start, rereadAllowance(first.count.Bytes.Load())
+	for last.needsAnotherPass() {
+		next, err := last.walkAgain(ctx, given)
+		if err != nil {
+			return last, err
+		}
+		if next == nil {
+			break
+		}
+		last.log.close()
+		last = next
+		a.run.Store(last) // until here, a checkpoint has the whole pass before
+	}
+	if last == first {
+		return first, nil
+	}
+	return last, last.correctReports(a.Options)
+}
+
+// needsAnotherPass gives a large source with a busy log two passes. The second finds the files that the first has
+// missed because they were moved.
+func (r *archiving) needsAnotherPass() bool {
+	if r.sink == nil || r.number == maxPasses || !r.disturbed.Load() {
+		return false
+	}
+	isSmall := r.files.Load()+r.dirs.Load() <= smallSource
+	return r.number == 1 || isSmall || r.setIsTorn.Load()
+}
+
+// walkAgain runs the next pass. It returns nil if this pass has to stand: a source or a disk that it has read has gone
+// since, or there is no room for the logs.
+func (r *archiving) walkAgain(ctx context.Context, given []string) (*archiving, error) {
+	r.notes.notListedAgain = r.log.failure()
+	if r.notes.notListedAgain != nil || !r.hasAllOrigins() {
+		return nil, nil
+	}
+	stalled := len(r.systems.watch.Stalled())
+	next := r.nextPass(given)
+	_, err := next.paths(ctx, next.given)
+	next.earlier = nil
+	r.notes.notListedAgain = cmp.Or(r.log.readError, next.log.failure())
+	isComplete := err == nil && r.notes.notListedAgain == nil && next.found.Load() > 0
+	if isComplete && len(r.systems.watch.Stalled()) == stalled && r.hasAllOrigins() {
+		return next, nil
+	}
+	next.log.close()
+	return nil, err
+}
+
+func (r *archiving) hasAllOrigins() bool {
+	return !slices.ContainsFunc(r.origins, func(o *origin) bool { return !r.isThere(o) })
+}
+
+// nextPass has the rules and the mounts of this pass, and its own tree, counts and notes.
+func (r *archiving) nextPass(given []string) *archiving {
+	r.unreadAt = map[string][]Unread{}
+	for _, u := range r.unread.list() {
+		r.unreadAt[string(u.Path)] = append(r.unreadAt[string(u.Path)], u)
+	}
+	options := r.options
+	options.Counters, options.Unchanged, options.Seen, options.Stored = nil, nil, nil, nil
+	next := newArchiving(r.sink, options)
+	next.number, next.first, next.earlier = r.number+1, r.first, r
+	next.wrongClock, next.allowance = r.wrongClock, r.allowance
+	next.report.onlyReading = true
+	next.cancel, next.clock, next.progress, next.owners, next.maps = r.cancel, r.clock, r.progress, r.owners, r.maps
+	next.systems, next.targets.systems, next.tags, next.live = r.systems, r.systems, r.tags, r.live
+	next.private.Store(r.private.Load())
+	next.added.Store(r.added.Load())
+	next.vanished.Store(r.vanished.Load())
+	next.gone.copyFrom(&r.gone)
+	next.setSources(given)
+	next.followSnapshots()
+	next.prepare()
+	next.root.earlier = r.log.open(r.root.logged, nil)
+	return next
+}
+
+// correctReports replaces what the first pass has told the caller.
+func (r *archiving) correctReports(o ArchiveOptions) error {
+	r.progress.Files.Store(r.count.Files.Load())
+	r.progress.Dirs.Store(r.count.Dirs.Load())
+	r.progress.Others.Store(r.count.Others.Load())
+	r.progress.Failed.Store(r.count.Failed.Load())
+	r.progress.Skipped.Store(min(r.progress.Skipped.Load(), r.count.Skipped.Load()))
+	if o.Stored == nil || o.ResetStored == nil {
+		return nil
+	}
+	o.ResetStored()
+	r.log.open(r.root.logged, nil).eachFile("", o.Stored)
+	return r.log.readError
+}

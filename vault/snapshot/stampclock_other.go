@@ -1,0 +1,13 @@
+//go:build !linux
+
+package snapshot
+
+import "time"
+
+// systemTime is a time that no stamp of an earlier change on a local disk exceeds.
+func systemTime() time.Time {
+	return time.Now().Round(0) //nolint:forbidigo // compared with stamps from the system's clock
+}
+
+// awaitStampsAfter need not wait: on these systems no stamp counts as exact.
+func awaitStampsAfter(time.Time) {}
