@@ -27,7 +27,7 @@ const hintCopyNow = "holdfast offsite run"
 
 // OffsiteKinds lists them.
 func OffsiteKinds() []concern.Kind {
-	return []concern.Kind{OffsiteHarmed, OffsiteRefused, OffsiteLockEnds, OffsiteFailing, OffsiteStale, OffsiteEarlier}
+	return []concern.Kind{OffsiteHarmed, OffsiteRefused, OffsiteLockEnds, OffsiteFailing, OffsiteStale, OffsiteEarlier, OffsiteNearlyFull, OffsitePastHalf, OffsiteMoved}
 }
 
 // OfOffsite returns the concerns about the copies of a profile's vault. It uses no network.
@@ -37,6 +37,7 @@ func OfOffsite(h local.Home, name string, now time.Time) (all []concern.Concern,
 		for _, t := range r.Troubles(now) {
 			all = append(all, ofTrouble(r, t, now))
 		}
+		all = append(all, OfSpace(r)...)
 	}
 	asked, found, unread := destination.AskedOf(h, name)
 	if found {
@@ -84,7 +85,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
 		}
 		if r.Full && r.Failure.Cause == destination.OtherCause {
-			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, FullHint(r.Address))
+			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, NoRoomHint(r))
 		}
 		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
 	}

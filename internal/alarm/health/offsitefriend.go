@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -35,10 +36,46 @@ func routerOf(at remote.Address) string {
 	return shell.Quote(cmp.Or(calls.Router, "off"))
 }
 
-func hintFriendFull(at remote.Address) string {
-	return "ask your friend for more room: holdfast offsite keep DIR --offer SIZE; after a break-in he can drop the junk: " +
-		"holdfast offsite keep --drop-after TIME; to see what the copy can give up, such as a former vault whose locks have ended: " +
-		hintCopyNow + " " + shell.Quote(at.String()) + " --free-now --phrase-file KIT"
+// HintFriendHostName is the step that keeps a friend's address valid.
+const HintFriendHostName = "a dynamic DNS name lasts: ask your friend for the line of holdfast offsite keep --host-name NAME, and add that"
+
+// OffsiteMoved is the note about a friend who is no longer at the address that the kit has. Its key is the copy's ID.
+const OffsiteMoved concern.Kind = "offsite_moved"
+
+// TakeAddress is the remedy that makes an announced address the typed one.
+const TakeAddress remedy.Kind = "take_address"
+
+// OfSpace returns the concerns about a friend's space that stop no run yet.
+func OfSpace(r destination.Record) []concern.Concern {
+	if r.IsGone() || !r.Ends.IsZero() {
+		return nil
+	}
+	all := ofRoom(r)
+	if found := r.Space.FoundAt; found.IsFriend() {
+		take := remedy.Remedy{Kind: TakeAddress, Text: "get the new lines for the kit", Command: remedy.Command{"offsite", "add", found.String()}}
+		c := note(OffsiteMoved, "the kit's address of "+PlaceOf(r.Address.String())+" no longer works; backups reach him at "+found.Host(),
+			take.String()+"; "+HintFriendHostName)
+		c.Key = r.ID
+		all = append(all, c)
+	}
+	return all
+}
+
+// ofUnreached tells the routes at once if runs have tried for a day, and after the copy became overdue.
+func ofUnreached(r destination.Record, subject string, now time.Time) concern.Concern {
+	whose := "its"
+	if _, isCalled := r.Address.Calls(); isCalled {
+		whose = "this machine's"
+	}
+	c := warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer: it is off, or "+whose+" address has changed",
+		HintFriendAway(r.Address))
+	if r.AwayPatience() == destination.FriendPatience {
+		c.Next += "; if it is often off: holdfast offsite add " + shell.Quote(r.Address.String()) + " --overdue-after 17d --no-copy"
+	}
+	if r.Attempt.Before(r.Due()) || now.Sub(r.Failure.Since) < concern.Patience {
+		return absence(c)
+	}
+	return c
 }
 
 // HintFriendGone is the step for a copy that a friend no longer keeps, or soon will not.
@@ -73,7 +110,7 @@ func ofFriend(r destination.Record, t destination.Trouble, now time.Time) (_ con
 		return warning(OffsiteFailing, r.ID, "your friend has given notice: "+subject+" gets no new data, and is deleted on "+Date(r.Ends, now),
 			HintFriendGone(r)), true
 	case t == destination.Overdue && isAway:
-		return absence(warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer", HintFriendAway(r.Address))), true
+		return ofUnreached(r, subject, now), true
 	}
 	return concern.Concern{}, false
 }

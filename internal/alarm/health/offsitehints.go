@@ -27,11 +27,8 @@ func HarmHint(r destination.Record) string {
 		prose.Plural(int(r.Objects), "object"), prose.Mark(r.Address.IsBucket(), ", which the provider may bill"), readAll)
 }
 
-// FullHint is the next step for a copy that has no room.
+// FullHint is the next step for a disk that has no room.
 func FullHint(at remote.Address) string {
-	if at.IsFriend() {
-		return hintFriendFull(at)
-	}
 	return "make room there, or add a larger disk; to see what the copy can give up: " +
 		hintCopyNow + " " + shell.Quote(at.String()) + " --free-now --phrase-file KIT"
 }

@@ -40,9 +40,10 @@ func Name(vault, segment ident.CID, index int) string {
 func Blocks(size int64) int64 { return (size + BlockSize - 1) / BlockSize }
 
 // Limit returns the length of the longest parity file for a file of some size.
-func Limit(size int64) int64 { return lengthOf(size, Blocks(size)) }
+func Limit(size int64) int64 { return Length(size, Blocks(size)) }
 
-func lengthOf(size, width int64) int64 {
+// Length returns the length of the parity file that Make returns for a file of some size.
+func Length(size, width int64) int64 {
 	return int64(headSize) + sumSize*Blocks(size) + min(size, width*BlockSize) + sumSize
 }
 
@@ -51,7 +52,7 @@ func lengthOf(size, width int64) int64 {
 func Make(file []byte, width int64) []byte {
 	size := int64(len(file))
 	width = min(width, Blocks(size))
-	p := append(make([]byte, 0, lengthOf(size, width)), magic...)
+	p := append(make([]byte, 0, Length(size, width)), magic...)
 	p = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(p, uint64(size)), uint32(width))
 	for at := 0; at < len(file); at += BlockSize {
 		p = binary.LittleEndian.AppendUint32(p, crc32.ChecksumIEEE(file[at:min(at+BlockSize, len(file))]))
@@ -78,7 +79,7 @@ func Parse(p []byte) (File, error) {
 		return File{}, ErrFormat
 	}
 	size, width := int64(binary.LittleEndian.Uint64(p[len(magic):])), int64(binary.LittleEndian.Uint32(p[len(magic)+8:]))
-	if size < 1 || size > maxFile || width < 1 || width > Blocks(size) || int64(len(p)) != lengthOf(size, width) {
+	if size < 1 || size > maxFile || width < 1 || width > Blocks(size) || int64(len(p)) != Length(size, width) {
 		return File{}, ErrFormat
 	}
 	columnsAt := int64(headSize) + sumSize*Blocks(size)

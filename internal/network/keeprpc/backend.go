@@ -55,6 +55,7 @@ type Version struct {
 // State is what a space says of itself.
 type State struct {
 	Offer, Used int64     // bytes
+	Limit       int64     // what Used can grow to, by the offer and the disk; 0 if that is not known
 	Ends        time.Time // when the friend takes the space back; zero without notice
 }
 

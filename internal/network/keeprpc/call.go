@@ -31,7 +31,7 @@ func (s *Server) Call(ctx context.Context, owners func() []reach.Endpoint) {
 
 func (s *Server) call(ctx context.Context, owner reach.Endpoint) {
 	dialling, cancel := context.WithTimeout(ctx, dialLimit)
-	c, err := reach.Dial(dialling, "tcp", owner.String())
+	c, err := owner.Dial(dialling)
 	cancel()
 	if err == nil {
 		s.serve(ctx, s.strangers.add(c))

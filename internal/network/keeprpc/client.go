@@ -22,11 +22,12 @@ type ClientConfig struct {
 	Secret Secret // of a pairing line that is to be redeemed; otherwise zero
 
 	Endpoints []reach.Endpoint
-	Calls     reach.Config  // where the friend's call is awaited; zero for nowhere
-	CallWait  time.Duration // 0 for 15 seconds
+	Announced []reach.Endpoint // are dialled once all Endpoints have failed
+	Calls     reach.Config     // where the friend's call is awaited; zero for nowhere
+	CallWait  time.Duration    // 0 for 15 seconds
 
 	Now  func() time.Time                                                     // nil for the system's
-	Dial func(ctx context.Context, network, address string) (net.Conn, error) // nil for reach.Dial
+	Dial func(ctx context.Context, network, address string) (net.Conn, error) // nil for the endpoint's own
 }
 
 // Client is the owner's end. It connects when it must, and tries each request once. An error is a refusal, ErrAnswer, a
@@ -45,6 +46,7 @@ type Client struct {
 	closed     bool
 	current    *attempt
 	forwarding *reach.Forwarding
+	announced  reach.Endpoint // see Announced
 }
 
 // attempt is one try to connect, whose result all waiting requests share.
@@ -72,9 +74,6 @@ func NewClient(config ClientConfig) (*Client, error) {
 	config.CallWait = cmp.Or(config.CallWait, callWait)
 	if config.Now == nil {
 		config.Now = time.Now
-	}
-	if config.Dial == nil {
-		config.Dial = reach.Dial
 	}
 	open, cancel := context.WithCancel(context.Background())
 	c := &Client{config: config, identity: identity, slots: make(chan struct{}, maxRequests), large: make(chan struct{}, maxLarge), close: cancel}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -63,19 +64,52 @@ func (f *firstChannel) offer(channel *direct.Channel, err error) {
 	}
 }
 
-// reachFriend tries all endpoints at once, and waits for a call meanwhile.
-func (c *Client) reachFriend(ctx context.Context) (*direct.Channel, error) {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
+// dialAll tries some endpoints at once, and returns the result of each.
+func (c *Client) dialAll(ctx context.Context, endpoints []reach.Endpoint, first *firstChannel) []error {
 	var running sync.WaitGroup
-	first, failures := firstChannel{found: stop}, make([]error, len(c.config.Endpoints))
-	for i, at := range c.config.Endpoints {
+	failures := make([]error, len(endpoints))
+	for i, at := range endpoints {
 		running.Go(func() {
 			channel, err := c.dial(ctx, at)
 			failures[i] = err
 			first.offer(channel, err)
 		})
 	}
+	running.Wait()
+	return failures
+}
+
+// dialAnnounced notes which announced endpoint answers. It dials none if the friend has been reached.
+func (c *Client) dialAnnounced(ctx context.Context, first *firstChannel) {
+	var found reach.Endpoint
+	if ctx.Err() == nil {
+		if i := slices.Index(c.dialAll(ctx, c.config.Announced, first), nil); i >= 0 {
+			found = c.config.Announced[i]
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.announced = found
+}
+
+// Announced returns the announced endpoint at which the last connection was made. It is zero if none was needed.
+func (c *Client) Announced() reach.Endpoint {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.announced
+}
+
+// reachFriend tries the typed endpoints and then the announced ones, and waits for a call meanwhile.
+func (c *Client) reachFriend(ctx context.Context) (*direct.Channel, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var running sync.WaitGroup
+	var failures []error
+	first := firstChannel{found: stop}
+	running.Go(func() {
+		failures = c.dialAll(ctx, c.config.Endpoints, &first)
+		c.dialAnnounced(ctx, &first)
+	})
 	var uncalled error
 	if c.config.Calls.Listen.IsValid() {
 		channel, err := c.awaitCall(ctx)
@@ -113,7 +147,11 @@ func unreached(endpoints []reach.Endpoint, failures []error) error {
 func (c *Client) dial(ctx context.Context, at reach.Endpoint) (*direct.Channel, error) {
 	dialling, cancel := context.WithTimeout(ctx, dialLimit)
 	defer cancel()
-	conn, err := c.config.Dial(dialling, "tcp", at.String())
+	dial := at.Dial
+	if c.config.Dial != nil {
+		dial = func(ctx context.Context) (net.Conn, error) { return c.config.Dial(ctx, "tcp", at.String()) }
+	}
+	conn, err := dial(dialling)
 	if err != nil {
 		return nil, err
 	}

@@ -86,6 +86,8 @@ func (x exchange) answer(ctx context.Context) error {
 	case opLockedUntil:
 		until, unread := space.LockedUntil(ctx, x.Name, x.ID)
 		a.Until, err = seconds(until), unread
+	case opReport:
+		a, err = x.hear()
 	case opLock:
 		err = space.Lock(ctx, x.Name, x.ID, timeOf(x.Until))
 	case opDelete:
@@ -99,7 +101,7 @@ func (x exchange) answer(ctx context.Context) error {
 
 func stateOf(space Keys, right Right) (answer, error) {
 	s, err := space.State()
-	return answer{Right: right, Offer: s.Offer, Used: s.Used, Until: seconds(s.Ends)}, err
+	return answer{Right: right, Offer: s.Offer, Used: s.Used, Limit: s.Limit, Until: seconds(s.Ends)}, err
 }
 
 func (x exchange) put(ctx context.Context, space Objects) (answer, error) {

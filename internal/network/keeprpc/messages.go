@@ -44,6 +44,10 @@ type request struct {
 	Size   int64     `cbor:"size,omitempty"` // of the content that follows; for opGet the most to return
 	Until  int64     `cbor:"until,omitempty"`
 	After  []byte    `cbor:"after,omitempty"`
+
+	Cards    [][]byte `cbor:"cards,omitempty"` // this and the next two are those of a Report
+	Wants    int64    `cbor:"wants,omitempty"`
+	Patience int64    `cbor:"patience,omitempty"`
 }
 
 // answer has the fields that its request asks for, or only Refusal.
@@ -53,6 +57,8 @@ type answer struct {
 	Clock    int64    `cbor:"clock,omitempty"`
 	Offer    int64    `cbor:"offer,omitempty"`
 	Used     int64    `cbor:"used,omitempty"`
+	Limit    int64    `cbor:"limit,omitempty"`
+	Cards    [][]byte `cbor:"cards,omitempty"`
 	Until    int64    `cbor:"until,omitempty"` // the end of a lock, or of the notice
 	Size     int64    `cbor:"size,omitempty"`  // of the content that follows
 	Versions []listed `cbor:"versions,omitempty"`
@@ -89,7 +95,7 @@ func (l listed) isValid() bool {
 }
 
 func (r request) needs() Right {
-	if r.Op == opPut || r.Op == opLock || r.Op == opDelete {
+	if r.Op == opPut || r.Op == opLock || r.Op == opDelete || r.Op == opReport {
 		return MayWrite
 	}
 	return MayRead
@@ -107,6 +113,8 @@ func (r request) check() error {
 	case opList:
 		folder, isFolder := strings.CutSuffix(r.Name, "/")
 		named = r.Name == "" || isFolder && isName(folder)
+	case opReport:
+		return r.checkReport()
 	case opPut, opGet:
 	case opLockedUntil, opLock, opDelete:
 		if r.ID == "" {
@@ -127,7 +135,7 @@ func (a answer) isValid() bool {
 			return false
 		}
 	}
-	numbersFit := areWithin(maxTime, a.Clock, a.Until) && areWithin(MaxObject, a.Size) && min(a.Offer, a.Used) >= 0
+	numbersFit := areWithin(maxTime, a.Clock, a.Until) && areWithin(MaxObject, a.Size) && min(a.Offer, a.Used, a.Limit) >= 0
 	return numbersFit && len(a.Versions) <= PageSize && len(a.Next) <= MaxCursor
 }
 

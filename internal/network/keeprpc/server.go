@@ -20,6 +20,9 @@ type ServerConfig struct {
 	Backend Backend
 	Now     func() time.Time // the friend's clock; nil for the system's
 	Log     *slog.Logger     // may be nil
+
+	// Hear takes the report of a space's write key, and returns this machine's cards. Nil refuses reports.
+	Hear func(SpaceID, Report) (cards [][]byte, err error)
 }
 
 // Server is the friend's end. Its limits hold for all listeners and calls together.

@@ -322,3 +322,12 @@ func TestLargeUploadsTakeTurns(t *testing.T) {
 		}
 	})
 }
+
+func TestAFriendMayNotKnowReports(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, c := paired(t, keeptest.Start(t))
+		_, err := c.Report(t.Context(), Report{Wants: 1})
+		want(t, "the report", err, nil)
+		want(t, "the next request", state(t, c), nil)
+	})
+}

@@ -1,7 +1,6 @@
 package reach
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 )
 
 // ErrEndpoint says that a text names no host and port that may be dialled.
@@ -31,6 +29,8 @@ var (
 type Endpoint struct {
 	host string
 	port uint16
+
+	least Scope // to which a name may resolve; see Beside
 }
 
 // ParseEndpoint reads "HOST:PORT", or a multiaddr such as "/ip4/192.168.1.5/tcp/4820".
@@ -56,17 +56,28 @@ func endpointAt(host string, port uint16) (Endpoint, error) {
 		if !mayDial(ip) {
 			return Endpoint{}, fmt.Errorf("%w: %.80q is not the address of another machine", ErrEndpoint, host)
 		}
-		return Endpoint{ip.Unmap().String(), port}, nil
+		return Endpoint{host: ip.Unmap().String(), port: port}, nil
 	}
 	name := strings.TrimSuffix(strings.ToLower(host), ".")
 	if len(name) > maxHostName || !hostName.MatchString(name) {
 		return Endpoint{}, fmt.Errorf("%w: %.80q is not a host name, such as shop.example.net", ErrEndpoint, host)
 	}
-	return Endpoint{name, port}, nil
+	return Endpoint{host: name, port: port}, nil
 }
 
 // String returns what ParseEndpoint reads.
 func (e Endpoint) String() string { return net.JoinHostPort(e.host, strconv.Itoa(int(e.port))) }
+
+// IsZero reports whether there is no endpoint.
+func (e Endpoint) IsZero() bool { return e == Endpoint{} }
+
+// Listen returns where a machine listens whose router forwards the endpoint to the same port.
+func (e Endpoint) Listen() netip.AddrPort {
+	if ip, _ := netip.ParseAddr(e.host); ip.IsLoopback() {
+		return netip.AddrPortFrom(ip, e.port)
+	}
+	return netip.AddrPortFrom(netip.IPv4Unspecified(), e.port)
+}
 
 // MarshalText returns String.
 func (e Endpoint) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
@@ -108,12 +119,6 @@ func mayDial(ip netip.Addr) bool {
 
 func within(ip netip.Addr, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return netip.MustParsePrefix(p).Contains(ip) })
-}
-
-// Dial connects to "HOST:PORT". It judges a name by the addresses that it resolves to.
-func Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return checkResolved(resolved) }}
-	return d.DialContext(ctx, network, address)
 }
 
 func checkResolved(address string) error {

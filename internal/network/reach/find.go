@@ -63,7 +63,7 @@ func ownEndpoints(listen netip.AddrPort) (all []Endpoint) {
 		}
 	}
 	if len(all) == 0 {
-		return []Endpoint{{"127.0.0.1", listen.Port()}}
+		return []Endpoint{{host: "127.0.0.1", port: listen.Port()}}
 	}
 	return farthestFirst(all)[:min(len(all), maxOwn)]
 }

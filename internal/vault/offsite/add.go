@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/network/announce"
+	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -249,6 +251,9 @@ func (t *Trial) Accept(ctx context.Context) error {
 	}
 	defer end()
 	if newest, err := book.Load(t.Record.ID); err == nil { // a run may have ended since the trial
+		if newest.Address != t.Record.Address {
+			newest.Space.FoundAt = remote.Address{}
+		}
 		newest.Settings = t.Record.Settings
 		if newest.Line != t.before.Line && newest.Failure.Cause == destination.Refused { // the friend has just taken the new key
 			newest.Failure = destination.Failure{}
@@ -283,13 +288,14 @@ func Remove(ctx context.Context, c Config, id string) error {
 		return err
 	}
 	defer end()
-	return c.Book().Remove(id)
+	return errors.Join(c.Book().Remove(id), announce.Open(c.Home.Dir).Forget(announce.OwnerOf(id)))
 }
 
 // Need is what a first copy takes.
 type Need struct {
 	Objects, Bytes int64
 	HeldBytes      int64 // of Bytes: locked beyond the usual time
+	AtFriend       int64 // the bytes that count against a friend's offer
 }
 
 // Estimate reads the ledger, and returns what a copy of the vault takes now.
@@ -305,6 +311,7 @@ func Estimate(ctx context.Context, c Config) (n Need, _ error) {
 			n.HeldBytes += s.size()
 		}
 	}
+	n.AtFriend = newInventory(c.Profile.Vault).costOf(p.Segments, slices.Concat(p.chains()...), keeprpc.Overhead)
 	n.Objects = int64(len(p.wanted()))
 	return n, nil
 }

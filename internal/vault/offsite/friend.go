@@ -1,7 +1,6 @@
 package offsite
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"holdfast/internal/format/prose"
@@ -70,6 +70,7 @@ func Redeem(ctx context.Context, h local.Home, l Line, kept remote.Credentials) 
 // tryFriend redeems a line, and takes a new address only if the friend answers there.
 func (t *Trial) tryFriend(ctx context.Context, a Addition, known []destination.Record) (err error) {
 	t.Record.ID, t.Record.Locked = IDOf(a.Address), true
+	t.Record.AwayAfter = destination.FriendPatience // a known copy keeps its own
 	t.recognize(known, func(r destination.Record) bool { return r.Address.SamePlace(a.Address) })
 	key, _ := t.c.Book().Credentials(t.Record) // a new destination has none, and a line replaces a lost one
 	isUsed := a.Line.Pairs() && key.IsComplete() && t.Record.Line == digestOf(a.Line.Text)
@@ -114,21 +115,33 @@ func (t *Trial) Changed() (key, address bool) {
 // updateFriend asks for the state of the space first, so that a run with nothing to send learns of a notice too.
 // Under a notice it still heals the vault.
 func updateFriend(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunOptions) error {
+	var publishing sync.WaitGroup
+	publishing.Go(func() { c.publishCalls(ctx, r.Record) })
 	space, err := remote.StateOf(ctx, conn)
+	publishing.Wait()
 	if err != nil {
 		return err
 	}
-	r.Ends = space.Ends
-	switch err = updateAt(ctx, c, r, conn, o); {
+	noteAnswer(&r.Record, space)
+	c.report(ctx, conn, r.Record)
+	reported := r.Space.Wants
+	err = updateAt(ctx, c, r, conn, o)
+	if err == nil || IsFull(err) {
+		if now, unanswered := remote.StateOf(ctx, conn); unanswered == nil {
+			noteSpace(&r.Record, now)
+		}
+		if r.Space.Wants != reported {
+			c.report(ctx, conn, r.Record)
+		}
+	}
+	switch {
 	case !r.Ends.IsZero() && !errors.Is(err, ErrVault):
 		return fmt.Errorf("%w; the copy is deleted on %s", remote.ErrNotice, r.Ends.Local().Format(time.DateOnly))
 	case err == nil && space.Skew.Abs() > remote.MaxSkew: // no lock was due
 		return clockError(space.Skew)
 	case IsFull(err):
-		now, _ := remote.StateOf(ctx, conn) // without it, the numbers are those of the run's start
-		space = cmp.Or(now, space)
-		return fmt.Errorf("%w, so the next object does not fit; %s of %s are used, and this vault's copy takes %s",
-			err, prose.FormatSize(space.Used), prose.FormatSize(space.Offer), prose.FormatSize(r.Bytes))
+		return fmt.Errorf("%w; %s of %s are used, and this vault's copy takes %s",
+			err, prose.FormatSize(r.Space.Used), prose.FormatSize(r.Space.Offer), prose.FormatSize(r.Counted()))
 	}
 	return err
 }

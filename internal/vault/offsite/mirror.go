@@ -112,9 +112,9 @@ func (m *mirror) catchUp(ctx context.Context, p *plan, freed map[layout.Object]i
 	return cmp.Or(err, lost, undeleted)
 }
 
-// storeMissing is upload for all that the destination lacks but spares, and notes when the copy is complete.
+// storeMissing stores all that the destination lacks but spares, and notes when the copy is complete.
 func (m *mirror) storeMissing(ctx context.Context, p *plan, isNewest bool) (lost, err error) {
-	if lost, err = m.upload(ctx, p.only(m.lacks)); err != nil {
+	if lost, err = m.uploadWhatFits(ctx, p); err != nil {
 		return lost, err
 	}
 	if m.inv.Whole = true; lost == nil && isNewest {

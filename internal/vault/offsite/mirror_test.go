@@ -83,7 +83,8 @@ func TestEntriesFollowTheirDataInOrder(t *testing.T) {
 		return nil
 	}
 	w.mustRun(Weekly)
-	if want := []layout.Kind{layout.Charter, layout.Shard, layout.Entry, layout.Release}; !slices.Equal(slices.Compact(kinds), want) || !slices.Equal(entries, w.entries) {
+	first := []layout.Kind{layout.Charter, layout.Shard, layout.Entry, layout.Release}
+	if want := append(first, slices.Repeat([]layout.Kind{layout.Shard, layout.Entry}, 20)...); !slices.Equal(slices.Compact(kinds), want) || !slices.Equal(entries, w.entries) {
 		t.Errorf("the kinds came as %v, and the entries as %v", kinds, entries)
 	}
 }

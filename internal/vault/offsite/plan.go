@@ -43,6 +43,7 @@ type plan struct {
 
 	Uncommitted destination.Uncommitted // writes from before At that it lacks
 	Snapshots   []snapshot              // deleted or not; those of a lane in their order
+	Demands     map[ident.CID]demand    // by the entry of each snapshot, object or commit that is not deleted
 
 	// The ledger's files. Each chain is stored in its order, so that the copy is a whole state at any upload time.
 	Founding  []layout.Object   // the charters, and then the owner's lane
@@ -67,6 +68,14 @@ type snapshot struct {
 	Height  int64
 	Time    time.Time
 	Deleted bool
+}
+
+// demand is what must be in a copy before an entry, beyond what the earlier entries of its lane demand.
+type demand struct {
+	Segments     []ident.CID
+	Lenders      []ident.CID // the entries of other lanes up to which those introduce some of the segments
+	Clock        int64       // the entry's; it orders the lanes among each other
+	IsCheckpoint bool
 }
 
 // sourceID is what snapshots share that replace each other.

@@ -186,7 +186,7 @@ func reach(c Config, r *destination.Record, upload int64) (remote.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.connectWith(r.Address, key, remote.Options{Upload: upload, Locked: r.Locked})
+	return c.connectWith(r.Address, key, remote.Options{Upload: upload, Locked: r.Locked, Home: c.Home.Dir})
 }
 
 // persist writes the record first: after a kill in between, a finding is counted twice, and not forgotten.

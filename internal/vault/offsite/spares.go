@@ -18,12 +18,16 @@ import (
 // parityWidth is how many blocks in a row can be rebuilt: 64 KiB, which is 0.4% of a shard of 16 MiB.
 const parityWidth = 16
 
-// parityOf gives a metadata segment a parity that stands for the whole file, since all of its snapshot depends on it.
-func (s segment) parityOf(file []byte) []byte {
-	if s.IsMetadata && parity.Limit(int64(len(file))) <= parity.MaxLength {
-		return parity.Make(file, parity.Blocks(int64(len(file))))
+// parityWidth gives a metadata segment a parity that stands for the whole file, since all of its snapshot depends on it.
+func (s segment) parityWidth(fileSize int64) int64 {
+	if s.IsMetadata && parity.Limit(fileSize) <= parity.MaxLength {
+		return parity.Blocks(fileSize)
 	}
-	return parity.Make(file, parityWidth)
+	return parityWidth
+}
+
+func (s segment) parityOf(file []byte) []byte {
+	return parity.Make(file, s.parityWidth(int64(len(file))))
 }
 
 func isIntactParity(ctx context.Context, s remote.Store, v remote.Version) (bool, error) {

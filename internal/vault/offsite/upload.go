@@ -1,17 +1,14 @@
 package offsite
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
-	"holdfast/internal/format/prose"
 	"holdfast/internal/system/memory"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -25,38 +22,18 @@ func segmentRoom() int64 { return min(memory.Pick[int64](33<<20, 33<<20, 160<<20
 type Progress struct {
 	Done, Total atomic.Int64
 	Begins      func() // is called when there are some; may be nil
+
+	// FallsShort is called before a run sends older snapshots to a copy that has no room for the newest. It may be nil.
+	FallsShort func(*Shortfall)
 }
 
-// upload stores a part of the plan that the destination lacks. Lost says that the vault itself has lost some segments; all else is stored then.
-//
-// SPEC: A run stores the charters and the owner's lane, then the segments, then each lane's entries in order, and then the releases.
-func (m *mirror) upload(ctx context.Context, p *plan) (lost, err error) {
-	missing := slices.Concat(p.chains()...)
-	for _, s := range p.Segments {
-		missing = append(missing, s.shards()...)
+func (p *Progress) expect(ctx context.Context, all []segment) {
+	for _, s := range all {
+		p.Total.Add(s.size())
 	}
-	if len(missing) == 0 {
-		return nil, nil
+	if len(all) > 0 && p.Begins != nil && ctx.Err() == nil {
+		p.Begins()
 	}
-	if err := m.source.Prepare(ctx, missing); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrVault, err)
-	}
-	listed := m.inv.Listed
-	m.inv.Listed = false // until every upload has had its answer
-	err = m.save()
-	if err == nil {
-		err = m.storeChain(ctx, p.Founding)
-	}
-	if err == nil {
-		lost, err = m.storeSegments(ctx, p.Segments)
-	}
-	for _, chains := range [][][]layout.Object{p.Lanes, p.Deletions} {
-		if err == nil {
-			err = forAll(ctx, chains, m.storeChain)
-		}
-	}
-	m.inv.Listed = listed && err == nil
-	return lost, err
 }
 
 func (m *mirror) lacks(o layout.Object) bool {
@@ -83,17 +60,16 @@ func (m *mirror) storeChain(ctx context.Context, chain []layout.Object) error {
 	return nil
 }
 
-// storeSegments goes on past a segment that the vault cannot give. If that may pass, the entries wait for it.
-func (m *mirror) storeSegments(ctx context.Context, all []segment) (lost, err error) {
-	for _, s := range all {
-		m.progress.Total.Add(s.size())
-	}
-	if len(all) > 0 && m.progress.Begins != nil && ctx.Err() == nil {
-		m.progress.Begins()
-	}
-	var away error
-	gone, room := 0, semaphore.NewWeighted(segmentRoom())
-	err = forAll(ctx, all, func(ctx context.Context, s segment) error {
+// unread describes the segments that the vault could not give.
+type unread struct {
+	lost         int
+	isOutOfReach bool // some may be readable later
+}
+
+// storeSegments goes on past a segment that the vault cannot give, and notes it in missed.
+func (m *mirror) storeSegments(ctx context.Context, all []segment, missed *unread) error {
+	room := semaphore.NewWeighted(segmentRoom())
+	return forAll(ctx, all, func(ctx context.Context, s segment) error {
 		if err := room.Acquire(ctx, min(s.size(), segmentRoom())); err != nil {
 			return err
 		}
@@ -106,18 +82,14 @@ func (m *mirror) storeSegments(ctx context.Context, all []segment) (lost, err er
 		}
 		switch {
 		case errors.Is(err, object.ErrLost) || errors.Is(err, object.ErrIllCoded):
-			return m.change(func() { gone++ })
+			return m.change(func() { missed.lost++ })
 		case errors.Is(err, object.ErrOutOfReach):
-			return m.change(func() { away = fmt.Errorf("%w: %w", ErrVault, object.ErrOutOfReach) })
+			return m.change(func() { missed.isOutOfReach = true })
 		case err != nil:
 			return fmt.Errorf("%w: %w", ErrVault, err)
 		}
 		return m.storeShards(ctx, s, files)
 	})
-	if gone > 0 {
-		lost = fmt.Errorf("%w: %s: %w", ErrVault, prose.Plural(gone, "segment"), object.ErrLost)
-	}
-	return lost, cmp.Or(err, away)
 }
 
 func (m *mirror) storeShards(ctx context.Context, s segment, files [][]byte) error {

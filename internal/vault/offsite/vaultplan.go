@@ -20,11 +20,19 @@ import (
 
 // planOf takes a session that was synced after a time.
 func planOf(ctx context.Context, s *vault.Session, at time.Time) (*plan, error) {
-	needed, err := neededSegments(ctx, s, at)
+	needs, grown, err := needsOf(ctx, s, at)
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{At: at, Segments: needed, Snapshots: snapshotsOf(s)}
+	needed, origins, err := neededSegments(s, needs)
+	if err != nil {
+		return nil, err
+	}
+	demands, err := demandsOf(ctx, s, grown, origins)
+	if err != nil {
+		return nil, err
+	}
+	p := &plan{At: at, Segments: needed, Snapshots: snapshotsOf(s), Demands: demands}
 	for number := 1; number <= s.Chain().Len(); number++ {
 		if number > 1 {
 			p.Founding = append(p.Founding, layout.Object{Kind: layout.Succession, Number: number})
@@ -47,11 +55,8 @@ func entriesOf(lane []history.Link) []layout.Object {
 	return all
 }
 
-func neededSegments(ctx context.Context, s *vault.Session, at time.Time) (all []segment, _ error) {
-	needs, err := needsOf(ctx, s, at)
-	if err != nil {
-		return nil, err
-	}
+func neededSegments(s *vault.Session, needs needs) (all []segment, origins map[place]origin, _ error) {
+	origins = map[place]origin{}
 	held := maps.Collect(needs.each)
 	for _, lane := range s.DeviceLanes() {
 		for _, l := range s.History.Lanes[lane] {
@@ -62,26 +67,27 @@ func neededSegments(ctx context.Context, s *vault.Session, at time.Time) (all []
 				if until, needed := held[place{lane, number}]; needed {
 					rowSize := erasure.Code{K: row.K, N: row.Shards()}.RowSize(row.Size)
 					all = append(all, segment{ID: row.Segment, Rows: row.K, RowSize: rowSize, Held: until, IsMetadata: len(rows) == 0})
+					origins[place{lane, number}] = origin{row.Segment, l.CID}
 					delete(held, place{lane, number})
 				}
 			}
 		}
 	}
 	if len(held) > 0 {
-		return nil, fmt.Errorf("snapshots need %d segments of entries that have not arrived", len(held))
+		return nil, nil, fmt.Errorf("snapshots need %d segments of entries that have not arrived", len(held))
 	}
 	// A release whose request no member shows leaves its snapshots listed, and still takes its segments.
 	all = slices.DeleteFunc(all, func(needed segment) bool { return s.Releases.Segments[needed.ID] })
 	slices.Reverse(all)
-	return all, nil
+	return all, origins, nil
 }
 
 // needsOf also has the history read the entries that introduce the needed segments.
-func needsOf(ctx context.Context, s *vault.Session, at time.Time) (needs, error) {
+func needsOf(ctx context.Context, s *vault.Session, at time.Time) (_ needs, grown []growth, _ error) {
 	n, kept := newNeeds(at), s.History.Kept()
 	for _, lane := range s.DeviceLanes() {
 		if _, err := segments.Needed(ctx, s.Replica, lane, s.History.Height(lane)); err != nil {
-			return n, err
+			return n, nil, err
 		}
 		var live []history.Link
 		for _, l := range s.History.Lanes[lane] {
@@ -90,14 +96,17 @@ func needsOf(ctx context.Context, s *vault.Session, at time.Time) (needs, error)
 			}
 		}
 		s.FetchBodies(ctx, live)
+		sofar, next := ledger.Numbers{}, 0
 		for set, err := range segments.ReferenceSets(ctx, s.Replica, live) {
 			if err != nil {
-				return n, err
+				return n, nil, err
 			}
 			n.add(set, kept[set.Entry])
+			grown = append(grown, growth{live[next], grow(sofar, set)})
+			next++
 		}
 	}
-	return n, nil
+	return n, grown, nil
 }
 
 // addReleases leaves out the releases that this machine does not believe.

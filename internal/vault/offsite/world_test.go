@@ -180,6 +180,10 @@ func (w *world) Plan(context.Context) (*plan, error) {
 		return nil, errors.New("no member answers")
 	}
 	p := &plan{At: w.now, Founding: []layout.Object{{Kind: layout.Charter, Number: 1}}, Lanes: [][]layout.Object{w.entries[:len(w.entries)-w.hidden]}}
+	p.Demands = map[ident.CID]demand{}
+	for _, s := range w.live() {
+		p.Demands[w.entries[s.height-1].ID] = demand{Segments: s.segments}
+	}
 	for id, held := range w.needed() {
 		p.Segments = append(p.Segments, segment{ID: id, Rows: 2, RowSize: 32, Held: held})
 	}

@@ -35,7 +35,7 @@ func allAdvice() []advice {
 		{`plug in|mount the disk|bring back|at the provider|gone for good|when more (nodes|operators)`, (*world).bringBack},
 		{`ask your friend to switch the machine on`, ofKeeper((*keeper).switchOn)},
 		{`line of holdfast offsite keep (--address-line|--new-line).* holdfast offsite add LINE`, ofKeeper((*keeper).sendLine)},
-		{`more room: holdfast offsite keep DIR --offer SIZE`, ofKeeper((*keeper).offerMore)},
+		{`more room: holdfast offsite keep --offer`, ofKeeper((*keeper).offerMore)},
 		{`whose clock is wrong, and set it; then: (holdfast offsite run)`, ofKeeper((*keeper).setClock)},
 		{`if he keeps this space after all: (holdfast offsite run)`, ofKeeper((*keeper).replaceDisk)},
 		{`add another copy, and then: (holdfast offsite remove.*)`, ofKeeper((*keeper).giveUp)},

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/network/reach"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/download"
@@ -32,7 +33,8 @@ type Copy struct {
 	conn remote.Conn
 
 	hasShownUploads bool
-	line            offsite.Line // in the place of a friend's address
+	line            offsite.Line     // in the place of a friend's address
+	callAt          []reach.Endpoint // where he is to call; empty for this machine's own addresses
 }
 
 // Open says what the copy has, and downloads its ledger. The copy is read under the context that it returns.
@@ -56,15 +58,15 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.conn, err = remote.OpenToRead(c.Address, credentials, remote.Options{Say: a.Options().Warn}); err != nil {
+	if c.conn, err = remote.OpenToRead(c.Address, credentials, ReadingOptions(a)); err != nil {
 		return nil, nil, c.explain(err)
 	}
-	ctx, err = c.open(ctx, cfg)
+	reading, err := c.open(ctx, cfg)
 	if err != nil {
-		return nil, nil, errors.Join(c.explain(err), c.conn.Close())
+		return nil, nil, errors.Join(c.explain(c.offerCalls(ctx, err)), c.conn.Close())
 	}
 	c.warnOfUnusable()
-	return c, ctx, nil
+	return c, reading, nil
 }
 
 func (c *Copy) credentials(ctx context.Context, f Flags, words seal.Entropy) (remote.Credentials, error) {

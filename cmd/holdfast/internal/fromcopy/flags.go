@@ -18,6 +18,7 @@ type Flags struct {
 	Address string // empty if none is
 	KeyFile string
 	AsOf    string
+	CallAt  string
 	CopyTo  string // the folder for the download; empty for the cache
 
 	NoRoomCheck bool // see CheckRoom
@@ -25,12 +26,13 @@ type Flags struct {
 	name string // of the flag that sets Address
 }
 
-// Add defines the flag with the address, and --key-file.
+// Add defines the flag with the address, --key-file and --call-at.
 func (f *Flags) Add(fl *pflag.FlagSet, name, usage string) {
 	f.name = name
 	fl.StringVar(&f.Address, name, "", usage)
 	fl.StringVar(&f.KeyFile, "key-file", "", "with --"+name+": `file` with a friend's read-only line, or the bucket's key, which need only read "+
 		"(default: $"+remote.EnvAccessKey+" and $"+remote.EnvSecretKey+")")
+	fl.StringVar(&f.CallAt, "call-at", "", "with --"+name+", for a friend who must call: the `HOST:PORT` that you have forwarded to this machine")
 }
 
 // AddAsOf defines --as-of.
@@ -47,6 +49,8 @@ func (f Flags) Check(fl *pflag.FlagSet) error {
 		return exit.Usagef("--%s: %w", f.name, cli.ErrEmptyValue)
 	case f.KeyFile != "":
 		return exit.Usagef("--key-file needs --%s", f.name)
+	case f.CallAt != "":
+		return exit.Usagef("--call-at needs --%s", f.name)
 	case f.AsOf != "":
 		return exit.Usagef("--as-of needs --%s", f.name)
 	}
@@ -57,6 +61,9 @@ func (f Flags) Check(fl *pflag.FlagSet) error {
 func (c *Copy) read(f Flags, vault ident.CID) (err error) {
 	if c.Address, c.line, err = ReadAddress(f.Address, c.app.In); err != nil {
 		return exit.Usagef("--%s: %w", f.name, err)
+	}
+	if err := c.readCallAt(f.CallAt); err != nil {
+		return err
 	}
 	if c.Address, err = SpaceIn(c.Address, vault); err != nil || f.AsOf == "" {
 		return err

@@ -134,7 +134,7 @@ func ExplainReading(err error, at remote.Address) error {
 	case !at.IsFriend():
 	case offsite.IsAway(err):
 		return exit.WithHint(err, exit.Network, "ask the friend to switch the machine on, and run the same command again; "+
-			prose.Mark(isCalled, "his machine calls this one, which needs the owner's earlier address and port; ")+
+			"if his machine "+prose.Mark(isCalled, "calls another address")+prose.Mark(!isCalled, "cannot be dialled")+", a recovery with --call-at HOST:PORT prints a line for him; "+
 			"if its address has changed, give the line of his holdfast offsite keep --address-line; "+
 			"if the connection keeps breaking after a theft of the kit, give that of his holdfast offsite keep --read-line; or give the folder on his disk, carried over")
 	case errors.Is(err, remote.ErrRefused):

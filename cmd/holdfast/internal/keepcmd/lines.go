@@ -61,6 +61,7 @@ func (k *keeping) sayUse(s keep.Space, kind invitation.Kind) {
 		k.Say("send this line privately; it works once, within %s", prose.Plural(int(keeprpc.LineLife.Hours()/24), "day"))
 		k.Say("your friend then runs: holdfast offsite add LINE")
 		k.Say("that machine must not be able to log in here or write to this disk, or a thief there could destroy the copy")
+		k.Say("offer at least twice the size of the copy: a new start after a fire needs room for a second one")
 		k.adviseRoute()
 	}
 }
@@ -73,8 +74,8 @@ func (k *keeping) sayReach(s keep.Space, found reach.Found, c reach.Config) {
 	case found.Scope == reach.Local:
 		k.Say("%s can be dialled only from this network or its VPN%s", at, prose.Mark(found.Router != nil, ", and no router has forwarded the port"))
 		k.Say("for a friend elsewhere, forward TCP port %d and give --announce HOST:PORT; or holdfast offsite add will offer to be called", c.Listen.Port())
-	case c.HostName == "" && len(c.Announce) == 0:
-		k.Say("the line has the address %s; if that can change, give --host-name a DNS name that follows it", at)
+	case reach.MayChange(found.Endpoints):
+		k.Say("the line has the address %s, which can change at home; get a dynamic DNS name, as most routers offer, and then: %s", at, s.Command("--host-name NAME"))
 	}
 }
 
@@ -103,7 +104,7 @@ func (k *keeping) callOwner(context.Context) error {
 	}
 	k.emitSpace(k.home.HoldingOf(s))
 	k.Say("this machine now calls the owner of %s at %s, every few seconds", s.Name, s.Calls[0])
-	k.Say("the owner now runs the same holdfast offsite add LINE again")
+	k.Say("the owner now runs the command again that has printed the line")
 	k.warnIfStopped()
 	return nil
 }

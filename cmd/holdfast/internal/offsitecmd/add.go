@@ -36,6 +36,8 @@ type adding struct {
 	upload                       cli.LineRate
 	overdue                      time.Duration
 	calls                        callFlags
+
+	toldOfHalf bool // the pairing has warned that the offer has no room for two copies
 }
 
 func addCommand(a *cli.App) *cobra.Command {
@@ -62,7 +64,7 @@ func addCommand(a *cli.App) *cobra.Command {
 	f.BoolVar(&add.noCopy, "no-copy", false, "leave the first copy to the next run")
 	f.BoolVarP(&add.dryRun, "dry-run", "n", false, "only try the storage and say the cost; a bucket keeps one small object")
 	f.Var(&add.upload, "limit-upload", "upload limit per second for all runs, such as 2MB or 10Mbit (default: no limit)")
-	cli.SpanFlag(c, &add.overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend)")
+	cli.SpanFlag(c, &add.overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend, 3d while a friend cannot be reached)")
 	return c
 }
 
@@ -90,7 +92,7 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 	if a.tellAdded(c, trial); a.noCopy {
 		return nil
 	}
-	first := &running{App: a.App, config: c, asked: true}
+	first := &running{App: a.App, config: c, asked: true, toldOfHalf: a.toldOfHalf}
 	if known, _ := c.Book().List(); len(known) == 1 { // other copies still have to follow
 		a.Stored.Followed(c.Profile.Vault)
 	}

@@ -101,7 +101,7 @@ func (k *checking) check(ctx context.Context, now time.Time) ([]offsite.Report, 
 	if err != nil {
 		return nil, err
 	}
-	conn, err := remote.OpenToRead(at, key, remote.Options{Say: k.Options().Warn})
+	conn, err := remote.OpenToRead(at, key, fromcopy.ReadingOptions(k.App))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at, err)
 	}

@@ -12,7 +12,6 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/alarm/health"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
@@ -132,22 +131,10 @@ func allAddresses(c offsite.Config) (all []remote.Address) {
 
 const hintNeither = "one of you must forward a TCP port at the router, and name it with --announce HOST:PORT; or both join one VPN, such as WireGuard or Tailscale"
 
-// callLineMessage is printed by offsite add if a friend's machine has neither answered nor called.
-type callLineMessage struct {
-	Line   string `json:"line"`   // for his holdfast offsite keep --call
-	Public bool   `json:"public"` // this machine seems to be reachable from the internet
-}
-
-func (callLineMessage) MessageType() string { return "offsite_call_line" }
-
 // offerCalls prints the line alone on standard output, and returns the failure of the command.
 func (a *adding) offerCalls(offer remote.CallOffer, failure error) error {
 	isPublic := offer.Found.Scope == reach.Public
-	if a.JSON {
-		a.Emit(callLineMessage{offer.Line, isPublic})
-	} else {
-		a.Printf("%s\n", offer.Line)
-	}
+	fromcopy.PrintCallLine(a.App, offer)
 	hint := "if it is off, run this command again when it is on. If it cannot be dialled, it can call this machine: " +
 		"send your friend the printed line for holdfast offsite keep --call LINE, and then run this command again"
 	if !isPublic {
@@ -164,14 +151,16 @@ func (a *adding) describeFriend(ctx context.Context, c offsite.Config, space rem
 	if err != nil {
 		return
 	}
-	free := max(0, space.Offer-space.Used)
-	a.paragraph(fmt.Sprintf("It takes about %s now%s.", prose.FormatSize(need.Bytes), prose.Mark(space.Offer > 0, ", and the space has "+prose.FormatSize(free)+" free")))
+	a.describeRoom(need, space)
 }
 
-// tellCalls says what a recovery needs where only this machine can be dialled.
+// tellCalls says what a recovery needs where only this machine can be dialled, and leads to a host name.
 func (a *adding) tellCalls(at remote.Address) {
+	if at.MayChange() {
+		a.paragraph("His address is " + at.Host() + ", which can change at home; " + health.HintFriendHostName + ".")
+	}
 	if calls, isCalled := at.Calls(); isCalled {
-		a.paragraph(fmt.Sprintf("His machine calls this one, on TCP port %d. So a recovery needs a machine at this address with that port open, "+
+		a.paragraph(fmt.Sprintf("His machine calls this one, on TCP port %d. So a recovery needs a machine with that port open, "+
 			"or his disk carried over. If this address can change, run this command again with --host-name NAME.", calls.Listen.Port()))
 	}
 }
@@ -191,8 +180,6 @@ func explainFriend(err error, at remote.Address) error {
 		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
 	case offsite.IsAway(err):
 		return exit.WithHint(err, exit.Network, health.HintFriendAway(at))
-	case offsite.IsFull(err):
-		return exit.WithHint(err, exit.Full, health.FullHint(at))
 	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
 	}

@@ -91,7 +91,7 @@ func list(a *cli.App) error {
 		}
 		for _, one := range concerns {
 			if one.Key == r.ID {
-				a.PrintFolded("    ", "  ALARM: "+one.Subject)
+				a.PrintFolded("    ", "  "+cmp.Or(prose.Mark(one.NeedsPerson(), "ALARM"), "note")+": "+one.Subject)
 				a.PrintFolded("    ", "  next: "+one.Next)
 			}
 		}
@@ -153,7 +153,7 @@ func lacksText(r destination.Record) string {
 func awayText(r destination.Record, now time.Time) string {
 	what, next := "the disk is away; ", "plug it in by "
 	if r.Address.IsFriend() {
-		what, next = "your friend's machine does not answer; ", "a later run catches up, and the copy is overdue from "
+		what, next = "your friend's machine does not answer: it is off, or an address has changed; ", "a later run catches up, and the copy is overdue from "
 	}
 	if now.After(r.Due()) {
 		next = "it is overdue since "

@@ -35,7 +35,8 @@ type running struct {
 	background      bool
 	free            freeFlags
 
-	unhealed error // see noteHealing
+	unhealed   error // see noteHealing
+	toldOfHalf bool  // see adding
 }
 
 func runCommand(a *cli.App) *cobra.Command {
@@ -169,10 +170,13 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 		return nil
 	case errors.Is(err, offsite.ErrWiped):
 		return exit.WithHint(fmt.Errorf("off-site copy %s: %w", at, err), exit.Failed, health.HintCopyAnew(record))
+	case offsite.IsFull(err):
+		return exit.WithHint(fmt.Errorf("off-site copy %s: %w", at, err), exit.Full, health.NoRoomHint(result.Record))
 	case err != nil:
 		return explain(fmt.Errorf("off-site copy %s: %w", at, err), at)
 	}
 	r.tell(result, "complete")
+	r.warnOfSpace(record, result.Record)
 	if result.Unserved > 0 {
 		r.Warn("no member has the proof of %s, so the copy keeps their data", prose.Plural(int(result.Unserved), "deletion"))
 	}
@@ -208,7 +212,7 @@ func depthOf(samples, all bool) offsite.Depth {
 
 // withProgress shows a bar only once there are segments to copy: most runs have none.
 func (r *running) withProgress(ctx context.Context, id string) (offsite.Result, error) {
-	p, end := &offsite.Progress{}, func() {}
+	p, end := &offsite.Progress{FallsShort: r.warnOfShortfall()}, func() {}
 	p.Begins = sync.OnceFunc(func() {
 		bar := progress.Start(ctx, r.App, []progress.Stage{{Name: "copy", OfCopy: true, Done: p.Done.Load, Total: p.Total.Load}}, nil)
 		undo := collectOften()

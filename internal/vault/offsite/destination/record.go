@@ -38,6 +38,8 @@ type Record struct {
 
 	// Ends is when a friend who has given notice deletes the copy, whatever its locks say.
 	Ends time.Time `json:"ends,omitzero"`
+
+	Space Space `json:"space,omitzero"` // of a friend
 }
 
 // Settings are what `offsite add` fixes.
@@ -53,6 +55,7 @@ type Settings struct {
 
 	Upload       int64         `json:"upload,omitzero"`        // limit in bytes per second
 	OverdueAfter time.Duration `json:"overdue_after,omitzero"` // 0 for the default: see Patience
+	AwayAfter    time.Duration `json:"away_after,omitzero"`    // of a friend: see AwayPatience
 }
 
 // Copy is the state of one vault's copy at a destination.

@@ -70,7 +70,7 @@ func (s Settings) Patience() time.Duration {
 	return folderPatience
 }
 
-// Due returns when the copy becomes overdue.
+// Due returns when the copy becomes overdue: by its age, or sooner if a friend stays out of reach.
 func (r Record) Due() time.Time {
 	since := r.Complete
 	if !r.IsComplete() {
@@ -78,5 +78,9 @@ func (r Record) Due() time.Time {
 			since = r.Begun
 		}
 	}
-	return since.Add(r.Patience())
+	due := since.Add(r.Patience())
+	if unreached := r.Failure.Since.Add(r.AwayPatience()); r.AwayAfter > 0 && r.Failure.Cause == Away && unreached.Before(due) {
+		return unreached
+	}
+	return due
 }

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/network/keeprpc"
+	"holdfast/internal/network/reach"
 )
 
 // friend is the Provider of a space at a friend's.
@@ -44,6 +45,7 @@ func openSpace(a Address, c Credentials, secret keeprpc.Secret, o Options) (*fri
 	client, err := keeprpc.NewClient(keeprpc.ClientConfig{
 		Key: key, Friend: a.friend.key, Space: a.friend.space, Secret: secret,
 		Endpoints: a.friend.dialled(), Calls: calls, CallWait: o.CallWait, Now: o.Now, Dial: o.Dial,
+		Announced: announced(o.Home, a.friend.dialled(), a.friend.key),
 	})
 	if err != nil {
 		return nil, err
@@ -60,6 +62,9 @@ type SpaceState struct {
 	Ends        time.Time // when the friend takes the space back; zero without notice
 	MayWrite    bool
 	Skew        time.Duration // how far the friend's clock is ahead of this machine's
+
+	Limit     int64          // see keeprpc.State
+	Announced reach.Endpoint // at which he has answered; zero if the address itself has led to him
 }
 
 // StateOf asks a friend for the state of the space. It returns the zero value for any other storage.
@@ -80,7 +85,10 @@ func (f *friendConn) State(ctx context.Context) (SpaceState, error) {
 			return SpaceState{}, fromFriend(err)
 		}
 		skew, err := f.client.Skew(ctx)
-		return SpaceState{Offer: state.Offer, Used: state.Used, Ends: state.Ends, MayWrite: right == keeprpc.MayWrite, Skew: skew}, fromFriend(err)
+		return SpaceState{
+			Offer: state.Offer, Used: state.Used, Ends: state.Ends, MayWrite: right == keeprpc.MayWrite, Skew: skew,
+			Limit: state.Limit, Announced: f.client.Announced(),
+		}, fromFriend(err)
 	})
 }
 

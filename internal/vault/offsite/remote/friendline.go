@@ -115,7 +115,7 @@ type CallOffer struct {
 // has, or a free one that none of the others has. It may ask the router, which takes some seconds.
 func OfferCalls(ctx context.Context, a Address, given reach.Config, others []Address) (CallOffer, error) {
 	if calls, has := a.Calls(); has && given.Listen.Port() == 0 {
-		given = given.Continuing(calls)
+		given = given.Continuing(calls.Here())
 	}
 	var taken []uint16
 	for _, other := range others {

@@ -107,6 +107,8 @@ type Options struct {
 
 	// CallWait is how long a friend's call is awaited; 0 for 15 seconds.
 	CallWait time.Duration
+	// Home is holdfast's, if the addresses that a friend has announced are to be tried too.
+	Home string
 
 	Clock Clock // of the waits; nil for the system's
 	// Dial connects to a provider; nil for the system's network.

@@ -78,13 +78,15 @@ func (s served) State() (keeprpc.State, error) {
 	if errors.Is(err, keptstore.ErrAbsent) {
 		return keeprpc.State{}, refusalOf(err)
 	}
-	return keeprpc.State{Offer: s.space.Offer, Used: u.Counted(), Ends: s.space.Ends}, nil
+	limit := limitOf(s.space.Offer, u.Counted(), s.store.Room())
+	return keeprpc.State{Offer: s.space.Offer, Used: u.Counted(), Limit: limit, Ends: s.space.Ends}, nil
 }
 
 func (s served) Put(_ context.Context, name string, size int64, content io.Reader, lockUntil time.Time) (keeprpc.Version, error) {
 	v, err := s.store.Put(keptstore.Upload{Name: name, Size: size, Content: content, LockUntil: lockUntil, Offer: s.home.offerOf(s.space.ID)})
 	if err == nil {
 		s.owners.noteArrival(name)
+		s.noteHeard()
 	}
 	err = refusalOf(err)
 	s.noteRoom(err)

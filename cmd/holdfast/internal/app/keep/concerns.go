@@ -9,7 +9,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/concern"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/shell"
@@ -28,6 +27,9 @@ const (
 	KindAddress concern.Kind = "keep_address"
 	KindClock   concern.Kind = "keep_clock"
 	KindService concern.Kind = "keep_service"
+
+	KindNearlyFull concern.Kind = "keep_nearly_full"
+	KindUnanswered concern.Kind = "keep_unanswered"
 )
 
 const (
@@ -152,25 +154,17 @@ func (h Holding) obstacles(its string, now time.Time, at []reach.Endpoint) (all 
 	if now.Sub(later(h.Arrived, h.Made)) > silence {
 		c := concern.Concern{Kind: KindSilence, Severity: concern.Warning,
 			Subject: fmt.Sprintf("no backup has arrived for %s since %s", its, typed.FormatTime(later(h.Arrived, h.Made))),
-			Next:    "ring its owner: that machine may be off, broken, or in a thief's hands"}
+			Next:    "ring its owner: that machine may be off, broken, or in a thief's hands, or an address may have changed"}
 		if !h.IsPaired() {
 			c.Next = "its line was not used; send the owner another: " + h.Command("--new-line")
 		}
 		all = append(all, c)
 	}
-	if !h.Refused.IsZero() {
-		c := concern.Concern{Kind: KindFull, Severity: concern.Warning,
-			Subject: fmt.Sprintf("a backup did not fit into %s: %s of %s are used", its, prose.FormatSize(h.Counted()), prose.FormatSize(h.Offer)),
-			Next:    "offer more: " + h.Command("--offer SIZE") + "; or, after a theft: " + h.Command("--drop-after TIME")}
-		if h.Room < h.Offer-h.Counted() {
-			c.Subject, c.Next = "a backup did not fit into "+its+": its disk is nearly full", "free some space on the disk of "+h.Dir
-		}
-		all = append(all, c)
-	}
+	all = slices.Concat(all, h.ofRoom(its), h.unanswered(its, now))
 	if h.hasLostAddress(at) {
 		all = append(all, concern.Concern{Kind: KindAddress, Severity: concern.Warning, Wait: routerWait,
 			Subject: fmt.Sprintf("this machine is no longer at %s, where the owner of %s looks for it", h.Told[0], its),
-			Next:    "send the owner the line of " + h.Command("--address-line")})
+			Next:    "send the owner the line of " + h.Command("--address-line") + "; a dynamic DNS name lasts: " + h.Command("--host-name NAME")})
 	}
 	return all
 }

@@ -132,6 +132,7 @@ func (h Home) Drop(ctx context.Context, s Space, d Drop) error {
 		return err
 	}
 	return h.ChangeSpace(s.ID, func(stored *Space) error {
+		stored.Wants = 0
 		stored.Refused, stored.Check = time.Time{}, Check{Damaged: stored.Check.Damaged}
 		return nil
 	})

@@ -80,14 +80,14 @@ func (s Service) runWith(ctx context.Context, settings Settings) (next Settings,
 		return next, err
 	}
 	r.backend = newBackend(s.Home, r.clock)
-	if r.server, err = keeprpc.NewServer(keeprpc.ServerConfig{Key: settings.key(), Backend: r.backend, Now: r.clock.Now, Log: s.Log}); err != nil {
+	if r.server, err = keeprpc.NewServer(keeprpc.ServerConfig{Key: settings.key(), Backend: r.backend, Now: r.clock.Now, Log: s.Log, Hear: r.hear}); err != nil {
 		return next, err
 	}
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	running.Go(func() { r.server.Call(ctx, r.calls) })
+	running.Go(func() { r.server.Call(ctx, r.Home.calls) })
 	alarms := bg.NewLoop("tell the alarms", roundEvery, r.tell, bg.AtOnce(), bg.Log(s.Log))
 	upkeep := func(ctx context.Context) error {
 		defer alarms.Trigger()
@@ -95,6 +95,7 @@ func (s Service) runWith(ctx context.Context, settings Settings) (next Settings,
 	}
 	for _, loop := range []*bg.Loop{
 		bg.NewLoop("listen", listenEvery, r.listen, bg.AtOnce(), bg.Log(s.Log)),
+		bg.NewLoop("announce the addresses", findEvery(settings.Reach), r.publish, bg.Log(s.Log)),
 		bg.NewLoop("watch the clock", clockEvery, r.watchClock, bg.AtOnce(), bg.Log(s.Log)),
 		bg.NewLoop("look after the copies", roundEvery, upkeep, bg.AtOnce(), bg.Log(s.Log)),
 		alarms,
@@ -136,18 +137,6 @@ func (r *run) listen(ctx context.Context) error {
 	return r.server.Serve(ctx, l)
 }
 
-func (r *run) calls() (all []reach.Endpoint) {
-	settings, _ := r.Home.Load() // requests report the failure
-	for _, s := range settings.Spaces {
-		for _, at := range s.Calls {
-			if !slices.Contains(all, at) {
-				all = append(all, at)
-			}
-		}
-	}
-	return all
-}
-
 // watchClock records the time only now and then: what is lost with a kill is caught up within a minute.
 func (r *run) watchClock(context.Context) error {
 	passed, doubt := r.clock.Passed()
@@ -163,9 +152,7 @@ func (r *run) watchClock(context.Context) error {
 }
 
 func (r *run) upkeep(ctx context.Context) error {
-	found := reach.Find(ctx, r.settings.Reach)
-	r.report(func(told *Report) { told.Endpoints = found.Endpoints })
-	failed := r.Home.endDue(r.clock)
+	failed := errors.Join(r.publish(ctx), r.Home.endDue(r.clock)) // the alarms that follow need the addresses
 	settings, err := r.Home.Load()
 	for _, s := range settings.Kept() {
 		if err := r.tend(ctx, s); !errors.Is(err, keptstore.ErrAbsent) { // that is an alarm

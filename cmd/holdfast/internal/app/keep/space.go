@@ -21,8 +21,13 @@ type Space struct {
 
 	Rights  keeprpc.Rights   `json:"rights"`
 	KeyEnds []time.Time      `json:"key_ends,omitempty"` // when new lines have ended write keys
-	Told    []reach.Endpoint `json:"told,omitempty"`     // this machine's addresses in the owner's last line
+	Told    []reach.Endpoint `json:"told,omitempty"`     // this machine's addresses as the owner knows them
 	Calls   []reach.Endpoint `json:"calls,omitempty"`    // where the owner is called
+
+	// The owner's last report: see keeprpc.Report. Heard also follows its uploads.
+	Heard    time.Time     `json:"heard,omitzero"`
+	Wants    int64         `json:"wants,omitempty"`
+	Patience time.Duration `json:"patience,omitempty"`
 
 	Ends  time.Time `json:"ends,omitzero"`   // of a notice; the copy is deleted then
 	Ended bool      `json:"ended,omitempty"` // the space is taken back

@@ -24,9 +24,6 @@ func isName(name string) bool {
 
 func isProbe(name string) bool { return strings.HasPrefix(name, layout.Probes) }
 
-// isSignOfBackups reports whether the arrival of a name shows that the owner's backups go on.
-func isSignOfBackups(name string) bool { return !isProbe(name) || strings.HasPrefix(name, idleNotes) }
-
 // fileOf returns the path of a version's file below the folder.
 func fileOf(v remote.Version) (string, error) {
 	if !isName(v.Name) || v.ID == "" {

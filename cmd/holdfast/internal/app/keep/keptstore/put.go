@@ -71,7 +71,7 @@ func (s *Store) store(up Upload) (v remote.Version, _ error) {
 			return err
 		}
 		t.arrivals[file], v = part, r.version(file)
-		if err := t.set(file, r); err != nil || !isSignOfBackups(up.Name) {
+		if err := t.set(file, r); err != nil || !t.isSignOfBackups(file) {
 			return err
 		}
 		t.usage.Arrived = v.Uploaded // also after a clock that was ahead

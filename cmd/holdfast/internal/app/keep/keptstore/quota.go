@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/system/diskspace"
 )
 
@@ -13,7 +14,7 @@ import (
 
 const (
 	// Overhead covers the last block of a version's file, the folders that it may need, and its row.
-	Overhead = 16 << 10
+	Overhead = keeprpc.Overhead
 	// maxVersions keeps a listing far below the size at which a recovery gives up. A TiB has about 140,000.
 	maxVersions = 2_000_000
 

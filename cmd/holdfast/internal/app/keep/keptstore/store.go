@@ -59,7 +59,7 @@ func New(dir, id string, clock Clock) *Store {
 type Usage struct {
 	Bytes, Versions int64
 	Probes          int64     // those of the versions that belong to no vault
-	Arrived         time.Time // when the last backup's object, or note of an idle gateway, was stored
+	Arrived         time.Time // when the last whole backup, or note of an idle gateway, was stored
 	Rebuilt         time.Time // when the database was last found lost or damaged
 }
 

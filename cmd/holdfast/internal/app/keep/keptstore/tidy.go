@@ -107,8 +107,8 @@ func (s *Store) Drop(ctx context.Context, chosen func(remote.Version) bool) erro
 		if chosen(v) {
 			return t.remove(file)
 		}
-		if isSignOfBackups(v.Name) {
-			arrived = max(arrived, r.Arrived)
+		if r.Arrived > arrived && t.isSignOfBackups(file) {
+			arrived = r.Arrived
 		}
 		return nil
 	})

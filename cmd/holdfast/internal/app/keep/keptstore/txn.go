@@ -77,7 +77,7 @@ func (t *txn) set(file string, r row) error {
 		return err
 	}
 	t.count(file, r, 1)
-	if name, _ := kept.Split(file); isSignOfBackups(name) && r.Arrived > nanosOf(t.usage.Arrived) {
+	if r.Arrived > nanosOf(t.usage.Arrived) && t.isSignOfBackups(file) {
 		t.usage.Arrived = timeOf(r.Arrived)
 	}
 	return t.noteDamage(t.rows.Put([]byte(file), encode([]byte(file), r)))
