@@ -87,7 +87,6 @@ func New(config Config) *Handler {
 		config.Now = time.Now
 	}
 	h := &Handler{config: config, operations: operations(), headers: knownHeaders(), memory: newMemory(), ranges: newRecentRanges()}
-	h.verifier = sigv4.New(sigv4.Config{External: config.External, TrustForwarded: config.TrustForwarded, Now: config.Now})
 	for _, domain := range config.Domains {
 		h.domains = append(h.domains, hostName(domain))
 	}
@@ -95,6 +94,7 @@ func New(config Config) *Handler {
 		h.domains = append(h.domains, hostName(config.External.Host))
 	}
 	slices.SortFunc(h.domains, func(a, b string) int { return len(b) - len(a) })
+	h.verifier = sigv4.New(sigv4.Config{External: config.External, Domains: h.domains, TrustForwarded: config.TrustForwarded, Now: config.Now})
 	return h
 }
 

@@ -35,6 +35,12 @@ func wrongSignature(of string) error {
 	return forbidden("SignatureDoesNotMatch", "The signature of the %s does not match. Check the secret key, and that no proxy changes the request.", of)
 }
 
+func unknownHost(host string) error {
+	name, _ := cutPort(host)
+	return forbidden("SignatureDoesNotMatch", "The request is signed for the host %.253s, which this server does not know as its own. "+
+		"Use the address of --external-url, or list the endpoint's host name with --domain.", name)
+}
+
 func incompleteBody() error {
 	return badRequest("IncompleteBody", "The body does not have the length that the request announced.")
 }

@@ -21,6 +21,9 @@ func (v *Verifier) Host(r *http.Request) string {
 	if strings.HasSuffix("."+strings.ToLower(name), "."+strings.ToLower(external)) {
 		return name + port
 	}
+	if v.isBelowDomain(name) && !v.isDomain(name) {
+		return r.Host
+	}
 	return v.config.External.Host
 }
 
@@ -52,16 +55,26 @@ func (v *Verifier) otherHosts(r *http.Request, host string) []string {
 	name, _ := cutPort(host)
 	hosts := []string{name, name + ":443", name + ":80"}
 	received, _ := cutPort(r.Host)
-	bypassed := v.config.External != nil && host == v.config.External.Host && !mayNameBucket(received)
+	bypassed := v.config.External != nil && host == v.config.External.Host && !v.mayNameBucket(received)
 	if received == name || bypassed {
 		hosts = append(hosts, r.Host)
 	}
 	return slices.DeleteFunc(hosts, func(h string) bool { return h == host })
 }
 
-func mayNameBucket(name string) bool {
+// mayNameBucket reports whether a client may have meant a host name as BUCKET.ENDPOINT. Serving that by its path would
+// take the first part of the key for the bucket.
+func (v *Verifier) mayNameBucket(name string) bool {
 	_, notAddress := netip.ParseAddr(name)
-	return notAddress != nil && strings.Contains(name, ".")
+	return notAddress != nil && strings.Contains(name, ".") && !v.isDomain(name)
+}
+
+func (v *Verifier) isDomain(name string) bool {
+	return slices.Contains(v.config.Domains, strings.ToLower(name))
+}
+
+func (v *Verifier) isBelowDomain(name string) bool {
+	return slices.ContainsFunc(v.config.Domains, func(domain string) bool { return strings.HasSuffix(strings.ToLower(name), "."+domain) })
 }
 
 // cutPort returns the port with its colon. An IPv6 address keeps its brackets.

@@ -20,6 +20,8 @@ type Config struct {
 	// External is the scheme, host and port of a proxy in front. Names below its host work too,
 	// if the proxy passes them on.
 	External *url.URL
+	// Domains are the server's own host names, in lower case. With External, clients may still use these and the names below them.
+	Domains []string
 	// TrustForwarded accepts X-Forwarded-Host and X-Forwarded-Proto.
 	TrustForwarded bool
 	// Now is time.Now if nil.
@@ -149,10 +151,16 @@ func (v *Verifier) authenticate(c claim, canonical canonicalRequest, secrets Sec
 	signedFor := func(host string) bool {
 		return signedAs(path, host) || sentPath != path && signedAs(sentPath, host)
 	}
+	onlyHostIsWrong := false
 	err := v.keys.authenticate(c.credential, secrets, func(key digest) bool {
 		chain.key = key
 		host := v.Host(r)
-		return signedFor(host) || slices.ContainsFunc(v.otherHosts(r, host), signedFor)
+		valid := signedFor(host) || slices.ContainsFunc(v.otherHosts(r, host), signedFor)
+		onlyHostIsWrong = !valid && v.config.External != nil && signedFor(r.Host)
+		return valid
 	})
+	if onlyHostIsWrong {
+		err = unknownHost(r.Host)
+	}
 	return chain, err
 }

@@ -149,6 +149,7 @@ func TestChangedSecretIsNotCached(t *testing.T) {
 
 func TestProxies(t *testing.T) {
 	external, trusting := Config{External: &url.URL{Scheme: "https", Host: "s3.test:8443"}}, Config{TrustForwarded: true}
+	inner := Config{External: external.External, Domains: []string{"gw.lan.test", "lan.test"}}
 	for _, c := range []struct {
 		config                      Config
 		signed, received, forwarded string
@@ -165,6 +166,13 @@ func TestProxies(t *testing.T) {
 		{external, "127.0.0.1:9000", "127.0.0.1:9000", "", "s3.test:8443"},
 		{external, "s3.test:8443", "b.s3.test:8443", "", ""},
 		{external, "b.localhost", "b.localhost", "", ""},
+		{inner, "gw.lan.test:9000", "gw.lan.test:9000", "", "s3.test:8443"},
+		{inner, "s3.test:8443", "gw.lan.test:9000", "", "s3.test:8443"},
+		{inner, "b.gw.lan.test:9000", "b.gw.lan.test:9000", "", "b.gw.lan.test:9000"},
+		{inner, "b.gw.lan.test", "gw.lan.test", "", ""},
+		{inner, "gw.lan.test", "b.gw.lan.test", "", ""},
+		{inner, "s3.test:8443", "b.gw.lan.test", "", ""},
+		{inner, "b.other.test", "b.other.test", "", ""},
 		{trusting, "b.s3.test", "127.0.0.1:9000", "b.s3.test, inner", "b.s3.test"},
 		{trusting, "s3.test", "s3.test", "b.s3.test", ""},
 		{trusting, "127.0.0.1:9000", "127.0.0.1:9000", "b.s3.test", ""},
@@ -176,6 +184,10 @@ func TestProxies(t *testing.T) {
 		c.config.Now = func() time.Time { return exampleTime }
 		v := New(c.config)
 		_, err := v.Verify(r, secrets)
+		onlyHostIsWrong := c.config.External != nil && c.host == "" && c.signed == c.received
+		if err != nil && strings.Contains(err.Error(), "--domain") != onlyHostIsWrong {
+			t.Errorf("%+v: %v", c, err)
+		}
 		proxied := c.config.External != nil || c.config.TrustForwarded
 		if (err == nil) != (c.host != "") || err == nil && v.Host(r) != c.host || (v.Scheme(r) == "https") != proxied {
 			t.Errorf("%+v: %s://%s, %v", c, v.Scheme(r), v.Host(r), err)
