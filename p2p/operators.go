@@ -95,6 +95,8 @@ type Search struct {
 	// Recent says that the known nodes were all there were a while ago: only an operator of
 	// whom none answers that has room is looked for by his key.
 	Recent bool
+	// Anew looks for all operators by their keys, even if that was done a moment ago.
+	Anew bool
 }
 
 // NodesOf returns the live nodes of some operators, as Nodes does those of the network. It

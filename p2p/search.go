@@ -80,7 +80,8 @@ func (h *Host) search(ctx context.Context, q Search) (found []Node, few, unheard
 // gather notes who is looked for, and which nodes are known.
 func (s *search) gather() {
 	for operator, known := range s.Operators {
-		w := &wanted{operator: operator, known: known, recent: s.Recent || s.h.lookedUp.recently(operator, s.h.Now())}
+		recent := s.Recent || s.h.lookedUp.recently(operator, s.h.Now())
+		w := &wanted{operator: operator, known: known, recent: recent && !s.Anew}
 		s.wanted[operator] = w
 		for _, key := range known {
 			s.enqueue(w, key)

@@ -43,6 +43,7 @@ func (a draw) before(b draw) bool {
 const (
 	lotOperator = 'o'
 	lotNode     = 'n'
+	lotRow      = 'r' // that is exchanged
 	lotTakeover = 't' // of a row that was lost
 	lotPass     = 'p' // whether a light operator lets others go first there
 )

@@ -34,6 +34,8 @@ type PeerError struct {
 	Peer ident.PublicKey
 	Verb string // what was asked of it
 	Err  error
+
+	Operator string // its operator's name, for messages; may be empty
 }
 
 func (e *PeerError) Error() string { return fmt.Sprintf("ask %s to %s: %v", e.Peer, e.Verb, e.Err) }

@@ -2,6 +2,7 @@ package holders
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 
 	"holdfast/erasure"
@@ -26,13 +27,12 @@ func (s *Selector) NodesUpPromptly(ctx context.Context) []p2p.Node {
 // its row if it takes shards, is not lost, and leaves its operator within its share. The zero key stands for
 // a row that no node can take.
 func (s *Selector) Seats(code erasure.Code, before []ident.PublicKey, up []p2p.Node) ([]ident.PublicKey, error) {
-	p, lost := s.NewPlacer([16]byte{}, up), s.Weights.Lost()
-	p.code, p.least = code, s.MinShardsOf(code)
-	for i, c := range p.Candidates {
-		if lost[c.Node] {
-			p.Candidates[i].Space = 0
-		}
+	var nonce [16]byte
+	if len(before) == 0 && len(up) > code.N { // or else each start would go back to the same nodes
+		binary.LittleEndian.PutUint64(nonce[:], uint64(len(s.History.Lanes[s.Device()])))
 	}
+	p := s.seatPlacer(nonce, up)
+	p.code, p.least = code, s.MinShardsOf(code)
 	if len(before) != code.N {
 		return p.place(0)
 	}
@@ -43,6 +43,22 @@ func (s *Selector) Seats(code erasure.Code, before []ident.PublicKey, up []p2p.N
 		}
 	}
 	return seats, nil
+}
+
+// SeatCandidates weighs nodes as Seats does.
+func (s *Selector) SeatCandidates(nodes []p2p.Node) []placement.Candidate {
+	return s.seatPlacer([16]byte{}, nodes).Candidates
+}
+
+// seatPlacer gives nothing to the nodes that the members have given up.
+func (s *Selector) seatPlacer(nonce [16]byte, nodes []p2p.Node) *Placer {
+	p, lost := s.NewPlacer(nonce, nodes), s.Weights.Lost()
+	for i, c := range p.Candidates {
+		if lost[c.Node] {
+			p.Candidates[i].Space = 0
+		}
+	}
+	return p
 }
 
 // keep begins segment 0 with those of some holders that may stay.

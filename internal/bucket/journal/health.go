@@ -22,7 +22,7 @@ const (
 
 // ping asks a holder for its fence and its room.
 func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
-	query := logs.Query{From: logs.Name{Lane: w.cfg.Key.Public(), Epoch: logs.MaxNumber, Number: 1}}
+	query := w.pingQuery()
 	for wait := time.Duration(0); pause(ctx, wait); {
 		w.mu.Lock()
 		taken := q.taken

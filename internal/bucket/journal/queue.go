@@ -82,7 +82,7 @@ func newOpenLog(number uint64, b *bench, now time.Time) *openLog {
 	return &openLog{Log: NewLog(b.Code(), b.Seats), number: number, bench: b, since: now, acked: make([]int64, n), out: make([]bool, n)}
 }
 
-// Reseat chooses the seats of all logs that begin later.
+// Reseat chooses the seats of all logs that begin later. The present log ends, since its seats may be full.
 func (w *Writer) Reseat(s Seating) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -94,10 +94,41 @@ func (w *Writer) Reseat(s Seating) {
 		q := &queue{row: row, limit: mostRoom, speed: speed{never, never, never}, wake: make(chan struct{}, 1)}
 		if b.queues = append(b.queues, q); !seat.Node.IsZero() {
 			q.holder = w.cfg.Holders(seat.Node)
+			w.inherit(q, seat)
 			b.stops = append(b.stops, w.spawn(func(ctx context.Context) { w.feed(ctx, b, q) }), w.spawn(func(ctx context.Context) { w.ping(ctx, b, q) }))
 		}
 	}
 	w.bench, w.benches = b, append(w.benches, b)
+	switch batch := w.batch; {
+	case batch.Offset == 0:
+	case batch.empty():
+		w.begin(batch.Log+1, 0)
+	default:
+		batch.endsLog = true
+	}
+}
+
+// inherit carries over what is known of a seat that stays. It would otherwise count as silent, and as without a limit,
+// until its first answer. The lock is held.
+func (w *Writer) inherit(q *queue, seat Seat) {
+	if w.bench == nil {
+		return
+	}
+	if row := slices.Index(w.bench.Seats, seat); row >= 0 {
+		old := w.bench.queues[row]
+		q.speed, q.heard, q.limit = old.speed, old.heard, w.roomAt(w.bench, row)
+	}
+}
+
+// AwaitSeats waits until each seat has answered once, but no longer than a Ping.
+func (w *Writer) AwaitSeats(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, Ping)
+	defer cancel()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_ = w.await(ctx, func() bool { // a seat that is late counts as silent
+		return !slices.ContainsFunc(w.bench.queues, func(q *queue) bool { return q.holder != nil && q.heard.IsZero() })
+	})
 }
 
 // send queues a record's rows. A holder that is two logs behind loses the older one, so memory is bounded.

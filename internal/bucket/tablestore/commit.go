@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
@@ -196,7 +197,9 @@ func (r *replica) mappedLogs() (all []closedLog, err error) {
 // finish closes the logs of the planned commit and offers it, with new seats if there are better ones.
 func (e *epoch) finish(ctx context.Context, el election, last bool) error {
 	s, m, present := e.store, *e.planned, *e.seating.Load()
-	next, err := s.seating(ctx, present.Seats)
+	proposed := e.takeMove()
+	defer e.endMove(proposed)
+	next, moved, err := s.seatingAfter(ctx, present.Seats, proposed)
 	if err != nil {
 		next = present
 	}
@@ -204,6 +207,8 @@ func (e *epoch) finish(ctx context.Context, el election, last bool) error {
 	seatings := e.journal.Seatings(m.End)
 	if len(seatings) > 1 {
 		next = present
+	} else if moved {
+		e.moved = proposed
 	}
 	switch {
 	case last:
@@ -223,7 +228,12 @@ func (e *epoch) finish(ctx context.Context, el election, last bool) error {
 	if !last {
 		swept, m.Former = e.sweeper.sweep(ctx, s, el, m.Former, closer, next)
 	}
-	h, err := s.offer(ctx, m, closer, ended, next, swept)
+	h, err := s.offer(ctx, m, closer, ended, func(l *journal.Log) []Seat {
+		if e.staysPut(l, next.Seats) {
+			return l.Seats
+		}
+		return wantedFor(l, next)
+	}, swept)
 	if err != nil {
 		return err
 	}
@@ -237,11 +247,14 @@ func (e *epoch) finish(ctx context.Context, el election, last bool) error {
 	e.journal.Reseat(next)
 	e.seating.Store(&next)
 	e.reseat.Store(false)
+	e.shortage.inVain.Store(nil)
+	e.journal.AwaitSeats(ctx)
 	return nil
 }
 
 func (e *epoch) adopt(h head) {
 	e.store.adopt(h)
+	e.shortage.closed.Store(new(time.Now()))
 	e.journal.Forget(h.End)
 	e.scales.adopt(h.manifest, e.covers)
 	e.measureLogs(h)
@@ -252,10 +265,18 @@ func (s *Store) closer(c journal.Chain, after ident.CID) *journal.Closer {
 	return &journal.Closer{Chain: c, Key: s.cfg.Device, After: after, Nonce: logs.NewCommitNonce(), Holders: s.ledger.Logs}
 }
 
+// wantedFor returns the holders that an ended log gets with a seating.
+func wantedFor(l *journal.Log, seating journal.Seating) []Seat {
+	if l.Code != seating.Code() {
+		return l.Seats
+	}
+	return seating.Seats
+}
+
 // offer closes logs, adds them to a manifest, and commits it. Extra are further new segments.
 //
 // SPEC: A commit refers to the segment of every log that the manifest or a row of the table maps.
-func (s *Store) offer(ctx context.Context, m manifest, closer *journal.Closer, ended []*journal.Log, seating journal.Seating, extra []Closed) (head, error) {
+func (s *Store) offer(ctx context.Context, m manifest, closer *journal.Closer, ended []*journal.Log, wanted func(*journal.Log) []Seat, extra []Closed) (head, error) {
 	mapped, err := s.mappedLogs()
 	if err != nil {
 		return head{}, err
@@ -267,11 +288,7 @@ func (s *Store) offer(ctx context.Context, m manifest, closer *journal.Closer, e
 	slices.SortFunc(d.Needs, ident.CID.Compare)
 	d.Needs, m.Logs = slices.Compact(d.Needs), slices.Clone(m.Logs)
 	for _, l := range ended {
-		wanted := seating.Seats
-		if l.Code != seating.Code() {
-			wanted = l.Seats
-		}
-		segment := closer.Close(ctx, l, wanted)
+		segment := closer.Close(ctx, l, wanted(l))
 		d.Closed = append(d.Closed, Closed(segment))
 		m.Logs = append(m.Logs, closedLog{l.Start.Log, ident.SumDagCBOR(segment.Descriptor), uint8(l.Code.K), uint8(l.Code.N), uint32(l.Size)})
 	}

@@ -45,6 +45,8 @@ type epoch struct {
 	life    context.Context // ends with the epoch, and has the reason
 	end     context.CancelCauseFunc
 
+	shortage shortage
+
 	// The journal's lock guards these.
 	pending  *layer    // with all transactions
 	gathered []*change // since the last cut
@@ -59,6 +61,7 @@ type epoch struct {
 	lane      token
 	after     ident.CID // the lane's newest commit
 	planned   *manifest // of a commit that is not known to be final
+	moved     *move     // the last that a commit has taken; may be nil
 	covers    int64     // what its runs have of scales.put
 	committed time.Time
 	owed      bool // the runs lack what a restart has recovered, or what CommitLogs has committed
@@ -67,6 +70,7 @@ type epoch struct {
 	turn    token
 	hurried bool     // the commit writes no run
 	walk    *runWalk // of the run that the next commit continues; may be nil
+	undrawn int64    // bytes since drawSeat last drew
 	lull    lull
 	sweeper sweeper
 
@@ -112,6 +116,7 @@ func (e *epoch) serve(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { e.end(ctx.Err()) })()
 	var watching sync.WaitGroup
 	watching.Go(func() { e.watch(e.life) })
+	watching.Go(func() { e.seekRoom(e.life) })
 	watching.Go(func() { e.openMonths(e.life) })
 	stuck, retry, notBefore := 0, firstRetry, time.Time{}
 	_ = bg.NewLoop("commit the buckets", time.Second, func(context.Context) error { // it ends only with the epoch
@@ -161,7 +166,7 @@ func (e *epoch) fault(st journal.Status, stuck int) error {
 // restartHelps is true if a restart is possible, and would not merely repeat the last one. It drops the records in
 // flight, takes new seats, and closes the logs, which frees the space that holders keep for that.
 func (e *epoch) restartHelps(st journal.Status) bool {
-	differs := st.Records > 0 || e.reseat.Load() || e.store.now().Sub(e.began) > defaultCommitEvery
+	differs := st.Records > 0 || e.reseat.Load() || e.isMoving() || e.store.now().Sub(e.began) > defaultCommitEvery
 	return st.Stuck && differs
 }
 
@@ -170,7 +175,7 @@ func (e *epoch) commitIsDue(st journal.Status) bool {
 	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), e.store.now().Sub(e.committed)
 	calmed := e.lull.tick(e.store.now(), st.Uncommitted, e.store.current().replayed())
 	switch {
-	case calmed, e.planned != nil, e.reseat.Load():
+	case calmed, e.planned != nil, e.reseat.Load(), e.isMoving():
 	case age >= commitAtLeast:
 	case e.owed && age >= every:
 	case st.Gaps && age >= mendAfter:
@@ -193,6 +198,9 @@ func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 	if e.planned == nil && (e.journal.Refusal() != nil || e.journal.Status().Since != st.Since) {
 		return nil
 	}
+	if e.planned == nil {
+		e.drawSeat(ctx, st)
+	}
 	return e.commit(ctx, false)
 }
 
@@ -208,8 +216,9 @@ func (e *epoch) watch(ctx context.Context) {
 		case <-e.leaving:
 		}
 		if _, err := e.sync(ctx); err == nil {
-			next, err := e.store.seating(ctx, e.seating.Load().Seats)
-			e.reseat.Store(err == nil && !next.Equal(*e.seating.Load()))
+			present := e.seating.Load()
+			next, err := e.store.seating(ctx, present.Seats)
+			e.reseat.Store(err == nil && !next.Equal(*present) && present == e.seating.Load())
 		}
 		pause(ctx, followSync)
 	}

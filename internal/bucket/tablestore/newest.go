@@ -138,6 +138,8 @@ type Report struct {
 	Unheard     []Seat
 	Open        []journal.OpenLog
 	Restartable bool // enough seats answer for a restart or a takeover
+
+	peak peak
 }
 
 // Inspect reports on the newest commit and its open logs, without reading the table. The error may be ErrNoTable.
@@ -158,7 +160,7 @@ func Inspect(ctx context.Context, l Ledger) (Report, error) {
 	}
 	return Report{
 		Commit: h.Commit, Generation: h.Generation, Notice: h.Notice, Stopped: len(h.Seatings) == 0, Running: poll.Heard(journal.Lease),
-		Uncommitted: backlog.Bytes, Since: backlog.Written, Behind: backlog.Behind,
+		Uncommitted: backlog.Bytes, Since: backlog.Written, Behind: backlog.Behind, peak: h.Peak,
 		Open: open, Unheard: poll.Unheard(), Restartable: poll.Verdict(journal.Position{}) != journal.Undecided,
 	}, ctx.Err()
 }

@@ -67,6 +67,13 @@ func (s *scales) reserve(logs journal.Extent) (r journal.Reserve) {
 	return r
 }
 
+// FreeAtRefusal estimates how much a holder still has free when the writer refuses content, if the logs have so many bytes.
+func (r Report) FreeAtRefusal(k int, logs int64) int64 {
+	var s scales
+	s.adopt(manifest{Peak: r.peak}, 0)
+	return max(0, journal.FreeAtRefusal(k, logs, s.reserve))
+}
+
 // compactionRoom is enough to empty any log.
 //
 // SPEC: The room for compaction is one 32nd of the table's logs, and at least the largest of them.

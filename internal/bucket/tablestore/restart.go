@@ -274,7 +274,7 @@ func (s *Store) commitRecovered(ctx context.Context, el election, h head, r *rec
 	if len(h.Seatings) > 0 {
 		before = h.Seatings[len(h.Seatings)-1].Seats
 	}
-	seating, err := s.seating(ctx, before)
+	seating, _, err := s.seatingAfter(ctx, before, s.move.Swap(nil))
 	if err != nil {
 		return head{}, err
 	}
@@ -293,7 +293,7 @@ func (s *Store) commitRecovered(ctx context.Context, el election, h head, r *rec
 	for _, seat := range r.poll.Unheard() {
 		closer.Skip(seat.Node)
 	}
-	next, err := s.offer(ctx, m, closer, r.logs, seating, nil)
+	next, err := s.offer(ctx, m, closer, r.logs, func(l *journal.Log) []Seat { return wantedFor(l, seating) }, nil)
 	if err == nil {
 		s.adopt(next)
 	}

@@ -115,7 +115,9 @@ func (s *Store) Stats() Stats {
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()
 		st.Records, st.Uncommitted, st.Since, st.Behind = st.Records+j.Records, j.Uncommitted, j.Since, j.Behind
-		if st.Full = j.Tight || errors.Is(e.journal.Refusal(), logs.ErrFull); st.Needs > 0 {
+		j.Tight = j.Tight && !e.mayFindSeats()
+		st.Full = j.Tight || errors.Is(e.journal.Refusal(), logs.ErrFull)
+		if st.Needs > 0 {
 			st.Warning = st.Fullness() + ", and " + st.Shortage()
 		} else if j.Tight {
 			st.Warning = st.Fullness() + ": " + tight

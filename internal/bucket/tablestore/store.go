@@ -81,10 +81,11 @@ type Store struct {
 
 	id       [16]byte // of this process, in manifests
 	epoch    atomic.Pointer[epoch]
-	reads    atomic.Bool  // it will never write
-	follows  atomic.Bool  // it reads, and enough nodes have answered its last look
-	followed atomic.Int64 // when the last such look began, in milliseconds
-	awaited  atomic.Int64 // the last result of AwaitEarlier, in milliseconds
+	move     atomic.Pointer[move] // for the next commit or restart; may be nil
+	reads    atomic.Bool          // it will never write
+	follows  atomic.Bool          // it reads, and enough nodes have answered its last look
+	followed atomic.Int64         // when the last such look began, in milliseconds
+	awaited  atomic.Int64         // the last result of AwaitEarlier, in milliseconds
 	counters counters
 	pins     pins
 

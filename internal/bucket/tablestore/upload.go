@@ -26,19 +26,21 @@ type upload struct {
 	pinned  []uint64
 	room    journal.Room // that it may use
 	closed  bool
+
+	ofClient bool
 }
 
 // NewUpload implements table.Store.
-func (s *Store) NewUpload() table.Upload { return &upload{store: s} }
+func (s *Store) NewUpload() table.Upload { return &upload{store: s, ofClient: true} }
 
 // Add implements table.Upload.
 func (u *upload) Add(ctx context.Context, plain []byte) error {
 	deadline, n := table.LastingUntil(ctx), len(u.chunks)
 	if deadline.IsZero() {
-		return u.add(ctx, plain)
+		return u.addOrWait(ctx, plain)
 	}
 	for {
-		err := u.add(ctx, plain)
+		err := u.addOrWait(ctx, plain)
 		if err == nil {
 			if err = refused(u.epoch.journal.Flush(ctx)); err == nil {
 				u.durable = len(u.placed())
