@@ -160,7 +160,7 @@ func (c *commit) startWriter(ctx context.Context, first *round, grown *growth) (
 		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(),
 		Nonce: first.nonce, Placer: first.next.Placer, Holder: s.Holder, Known: c.dedup.known,
 		CheckReceipt: first.checkReceipt, Counters: c.subject.job.Count, Enough: s.Holders.MinShards(), Stored: grown.add,
-		Line: s.Line, Refusals: s.refusers(), Stragglers: s.Holders.StragglersOfCommit(), Builders: s.Builders(),
+		Line: s.Line, Refusals: s.refusers(), Stragglers: s.Holders.StragglersOfCommit(), Builders: s.Builders(), Operator: s.claimedOperator,
 		Borrow: func(id seal.ChunkID) (index.Place, bool) { return c.borrower.borrow(work, id) },
 	})
 	if err != nil {

@@ -64,3 +64,13 @@ func (r *refusers) Note(node ident.PublicKey, size int, refuses bool) {
 	}
 	_ = atomicfile.WriteFile(r.path, text, 0o600) // a full cache stops nothing
 }
+
+// claimedOperator returns the name in a node's certificate, or "". It may run beside the session.
+func (s *Session) claimedOperator(node ident.PublicKey) string {
+	for _, n := range s.Host.Known() {
+		if n.Certificate.Node == node {
+			return n.Certificate.Name
+		}
+	}
+	return ""
+}

@@ -340,7 +340,7 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 	err = s.use(ctx, func(p *volume.Stores) error {
 		u, err := p.Shelf.Usage(ctx)
 		info = shardrpc.Info{
-			Capacity: u.Capacity, Free: s.free(ctx, p), Quota: s.grant().Quota,
+			Capacity: u.Capacity, Free: max(0, min(s.free(ctx, p), s.Policy.Left(p, s.charter))), Quota: s.grant().Quota,
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
 			Until: s.Policy.Until(s.vault),
 		}

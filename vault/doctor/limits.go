@@ -21,4 +21,6 @@ func EndsSoon(g ledger.Grant, now time.Time) bool {
 }
 
 // NearlyFull reports whether less than a tenth is left of the space that a device can use.
+//
+// Deprecated: free space at some nodes is of no use while others are full. Use status.Capacity.
 func NearlyFull(u devices.DeviceUse) bool { return u.Bound < u.Used/9 }

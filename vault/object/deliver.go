@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/straggler"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -261,12 +262,21 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 		if excused.wasAway(ctx, d.w.cfg.Line, err) {
 			continue
 		}
+		d.nameOperator(err)
 		if refuses(err) {
 			d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), true)
 		}
 		node, ok = d.s.batch.targets.after(d.s.number, shard, node, strikes, err)
 	}
 	return outcome{shard: shard, err: fmt.Errorf("shard %d: %w", shard, err)}
+}
+
+// nameOperator notes in a refusal for lack of room whom to ask for more.
+func (d *delivery) nameOperator(err error) {
+	var refusal *rpc.PeerError
+	if d.w.cfg.Operator != nil && noRoom(err) && errors.As(err, &refusal) {
+		refusal.Operator = d.w.cfg.Operator(refusal.Peer)
+	}
 }
 
 // send is one attempt, or a few while the holder is busy. It says how long the last one took.

@@ -49,6 +49,9 @@ type WriterConfig struct {
 	// Refusals knows which holders have refused earlier commits. Nil knows of none.
 	Refusals Refusals
 
+	// Operator names a node's operator in errors, or returns "". It is called by many goroutines at once. May be nil.
+	Operator func(node ident.PublicKey) string
+
 	// Enough is the least number of shards of each segment that have to be placed;
 	// 0 is k+1.
 	Enough int

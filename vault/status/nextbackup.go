@@ -28,9 +28,9 @@ func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
 	st.irreplaceable = advice.RefusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
 }
 
-// withinQuotas returns the nodes, with no space at those that have none left for this vault or device.
+// withinQuotas returns the nodes, each with the space that it has left for this vault and device.
 // A node that does not answer keeps the space that it has announced.
-func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) []p2p.Node {
+func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) ([]p2p.Node, spaceReports) {
 	var asked []ledger.Member
 	for _, n := range up {
 		if n.Space > 0 && insp.Charter().Admits(n.Certificate.Operator) {
@@ -38,25 +38,31 @@ func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) []p2p.No
 		}
 	}
 	wait := poll.Wait{Enough: len(asked), Limit: poll.AskLimit}
-	full := map[ident.PublicKey]bool{}
+	reports := spaceReports{}
 	for _, a := range poll.Gather(ctx, asked, wait, func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
 		return insp.Holder(m.Node).Info(ctx)
 	}) {
-		info := a.Value
-		full[a.Member.Node] = a.Err == nil && (info.Free < minRoom || info.Quota > 0 && info.Quota-info.Used < minRoom)
+		if a.Err == nil {
+			reports[a.Member.Node] = a.Value
+		}
 	}
 	up = slices.Clone(up)
 	for i, n := range up {
-		if full[n.Certificate.Node] {
+		switch info, answered := reports[n.Certificate.Node]; {
+		case !answered:
+		case leftOf(info) < minRoom:
 			up[i].Space = 0
+		default:
+			up[i].Space = leftOf(info)
 		}
 	}
-	return up
+	return up, reports
 }
 
 // NextBackup returns only the part of a status that AcceptsBackups needs. It asks for no proof of stored data.
 func (insp *Inspector) NextBackup(ctx context.Context) Status {
-	st := Status{Limited: insp.Limited(), Room: insp.holders.Room(insp.withinQuotas(ctx, insp.holders.NodesUp(ctx)), nil)}
+	up, _ := insp.withinQuotas(ctx, insp.holders.NodesUp(ctx))
+	st := Status{Limited: insp.Limited(), Room: insp.holders.Room(up, nil)}
 	insp.countVoters(&st, nil)
 	return st
 }

@@ -62,6 +62,7 @@ type Status struct {
 	Believable int            // that have to speak of a holder before its State, Proof and Why are said
 	Voters     replica.Voters // who can vote for the next backup
 	Room       holders.Room   // where it could be placed
+	Capacity   Capacity       // how much could be
 	Frozen     int            // members that vote for none until a change of the charter is completed
 	Limited    bool           // members had no room in their ledgers for this device's last backup
 
@@ -84,6 +85,7 @@ type Status struct {
 	names   map[ident.PublicKey]string // of the operators that repair waits for
 	logs    bucketview.Margin          // of the buckets' open logs
 	up      []p2p.Node
+	spaces  spaceReports
 	relayed relays.Map
 	store   ownStore
 	gone    map[ident.PublicKey]bool // nodes whose loss is imagined
@@ -227,6 +229,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	} else {
 		insp.weigh(&st)
 	}
+	st.Capacity = insp.measureCapacity(&st, m)
 	st.weighProven()
 	insp.weighRepair(&st)
 	st.weighLogs(nil)
@@ -241,11 +244,11 @@ func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples i
 	st.Buckets = bucketview.Inspect(ctx, insp.Replica)
 	audits := make(chan []ledger.AuditReport, 1)
 	go func() { audits <- insp.holders.AskAudits(ctx) }()
-	up := make(chan []p2p.Node, 1)
-	go func() { up <- insp.withinQuotas(ctx, insp.holders.NodesUp(ctx)) }()
+	var search sync.WaitGroup
+	search.Go(func() { st.up, st.spaces = insp.withinQuotas(ctx, insp.holders.NodesUp(ctx)) })
 	rolls, err := insp.rollCall(samples).call(ctx, m)
 	reports := <-audits
-	st.up = <-up
+	search.Wait()
 	st.Room = insp.holders.Room(st.up, nil)
 	if err == nil {
 		err = insp.readSamples(ctx, rolls, reports)

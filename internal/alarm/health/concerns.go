@@ -10,7 +10,7 @@ import (
 // Concerns lists all that needs a person, the most severe first, and then the notes.
 func (f Facts) Concerns() []concern.Concern {
 	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofUnchecked(), f.Reported, f.ofDrills(), f.ofJobs(), f.ofKeepRules(),
-		f.ofSources(), f.ofEnds(), f.ofDisks(), f.ofServers(), f.ofLostMachines())
+		f.ofSources(), f.ofEnds(), f.ofDisks(), f.ofRoom(), f.ofServers(), f.ofLostMachines())
 	if f.hasData() {
 		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.notes())
 	}

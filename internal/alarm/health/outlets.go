@@ -30,7 +30,7 @@ type omission struct {
 func omissions() []omission {
 	return []omission{
 		{ExitCode, "backups go on, and the data is safe", []concern.Kind{
-			VotesLost, RunsOut, OperatorAway, OperatorTrouble, HistoryWithheld, VotedTwice, SignedTwice, KeepRulesStuck,
+			VotesLost, RunsOut, OperatorAway, OperatorTrouble, HistoryWithheld, VotedTwice, SignedTwice, KeepRulesStuck, RoomLow,
 		}},
 		{ExitCode, "a large disk can stay so for years, and one that fills has a kind of its own", []concern.Kind{DiskLow}},
 		{ExitCode, "that backup has ended with a code of its own", []concern.Kind{SourceEmpty}},

@@ -54,6 +54,7 @@ const matrix = `
 	keys_unconfirmed   -    -    -      -
 	guardians_untold   -    -    -      -
 	weak_relays        -    x    -      once
+	room_low           -    x    x      now
 	disk_low           -    x    x      once
 	disk_filling       x    x    x      now
 	dump_missing       -    x    -      once

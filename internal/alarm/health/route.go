@@ -52,7 +52,7 @@ func (f Facts) covered(c concern.Concern, all []concern.Concern) bool {
 		return c.Wait > 0 && blind || f.Status.Whole() && Has(all, BucketsAlarm)
 	case NoBackups:
 		return c.Wait > 0 && blind || Has(all, bucketview.GatewayFull) && f.Status.Next(f.Standing).Kind == status.StepMoreSpace
-	case DiskLow:
+	case DiskLow, RoomLow:
 		return Has(all, NoBackups, bucketview.GatewayFull) || Has(all, DataAtRisk) && f.lacksRoom()
 	case VotesLost:
 		return f.Status.Voters.MayLose() < 0 && Has(all, NoBackups, DataAtRisk)
@@ -83,6 +83,8 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 		return fresh && len(f.Silent()) == 0
 	case DiskLow, DiskFilling: // a disk that is away is no emptier, and one kind may give way to the other
 		return len(f.Disks) > 0 && !f.Store.HasFault() && !Has(all, DiskLow, DiskFilling)
+	case RoomLow: // a full node that is silent limits nothing
+		return fresh && f.Status.Room.Enough() && len(f.Silent()) == 0
 	case ChangeUrgent:
 		return fresh && f.Closed
 	case BucketsAlarm, OperatorAway, VotedTwice, WeakRelays:

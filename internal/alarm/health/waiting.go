@@ -21,7 +21,7 @@ func NextWhileWaiting(ch ledger.Charter, p holders.Pending, command string) stri
 	cooling := ch.Terms().Cooling
 	switch {
 	case p.Request == "" && len(ch.Guardians) == 0:
-		return fmt.Sprintf("replacing it needs guardians, which takes three steps with the kit and at least %s; step 1: the owner invites two or more "+
+		return fmt.Sprintf("the change needs guardians, which takes three steps with the kit and at least %s; step 1: the owner invites two or more "+
 			"with holdfast guardian invite NAME, and then runs: %s; a new vault needs no wait: %s", prose.FormatSpan(cooling), HintAppoint, HintMove)
 	case p.Appoints != nil:
 		return fmt.Sprintf("step 1 of 3 is done: %s are requested as guardians; step 2 is due %s: %s, which then names step 3",

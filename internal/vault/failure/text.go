@@ -43,7 +43,7 @@ func Shorten(text string, most int) string {
 func sentenceOf(err error) string {
 	if peer, ok := err.(*rpc.PeerError); ok {
 		if reason := denial.Reason(peer); reason != "" {
-			return atNodes([]string{peer.Peer.Short()}, reason)
+			return atNodes([]string{nodeName(peer)}, reason)
 		}
 	}
 	if parts := partsOf(err); len(parts) < 2 || !isVerdict(parts[0]) {
@@ -71,7 +71,7 @@ func (s *shortage) add(err error) {
 	case isVerdict(err):
 		s.verdict = err
 	case ofPeer:
-		s.nodes = append(s.nodes, denial.Operator{Name: peer.Peer.Short(), Reason: reasonOf(peer)})
+		s.nodes = append(s.nodes, denial.Operator{Name: nodeName(peer), Reason: reasonOf(peer)})
 	case leadsToKnown(err):
 		for _, part := range partsOf(err) {
 			s.add(part)
@@ -109,6 +109,10 @@ func reasonOf(peer *rpc.PeerError) string {
 		return "the node does not answer"
 	}
 	return peer.Err.Error()
+}
+
+func nodeName(peer *rpc.PeerError) string {
+	return peer.Peer.Short() + prose.Mark(peer.Operator != "", " of "+peer.Operator)
 }
 
 func atNodes(nodes []string, reason string) string { return reason + " (" + prose.Some(nodes) + ")" }

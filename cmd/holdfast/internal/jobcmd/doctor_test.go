@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/internal/alarm/health"
 	"holdfast/ledger"
 	"holdfast/node"
-	"holdfast/vault/devices"
 	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 func TestDoctorGivesEachProblemANextStep(t *testing.T) {
@@ -21,8 +22,10 @@ func TestDoctorGivesEachProblemANextStep(t *testing.T) {
 		{node.Dubious, func(e *examination) { e.clock(time.Hour) }},
 		{node.Dubious, func(e *examination) { e.clock(-time.Hour) }},
 		{node.Dubious, func(e *examination) { e.grant(ledger.Grant{Expires: 1000}, time.Unix(0, 0)) }},
-		{node.Dubious, func(e *examination) { e.use(devices.DeviceUse{Nodes: 4, Used: 99, Bound: 1}) }},
-		{node.Bad, func(e *examination) { e.use(devices.DeviceUse{Nodes: 4, Silent: 4}) }},
+		{node.Dubious, func(e *examination) {
+			e.room(health.Facts{Status: status.Status{Capacity: status.Capacity{Known: true, Used: 99, Bytes: 1}}})
+		}},
+		{node.Skipped, func(e *examination) { e.room(health.Facts{}) }},
 		{node.Dubious, func(e *examination) { e.members(poll.Standing{Members: 4, Answers: 3}, 3) }},
 		{node.Bad, func(e *examination) { e.members(poll.Standing{Members: 4, Answers: 2}, 3) }},
 		{node.Bad, func(e *examination) { e.members(poll.Standing{Members: 4, Answers: 4, Older: []string{"lane"}}, 3) }},

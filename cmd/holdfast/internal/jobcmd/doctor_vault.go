@@ -20,8 +20,6 @@ import (
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/vault"
-	"holdfast/vault/devices"
-	"holdfast/vault/doctor"
 	"holdfast/vault/holders"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
@@ -101,7 +99,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 	e.grant(g, s.Options.Now())
 	f := health.Gather(ctx, s, st)
 	if g.Rights.CanAppend() {
-		e.quota(ctx, s)
+		e.room(f)
 		e.nextBackup(s, f)
 	}
 	if only := f.Status.Reach.Entrance; only != "" {
@@ -163,32 +161,21 @@ func (e *examination) ends(f health.Facts, own ident.PublicKey) {
 	}
 }
 
-func (e *examination) quota(ctx context.Context, s *vault.Session) {
-	uses, err := s.Registry.DeviceUses(ctx)
-	if err != nil {
-		e.failed("quota", err)
+// room leaves a vault with too few nodes to nextBackup.
+func (e *examination) room(f health.Facts) {
+	room := f.Status.Capacity
+	if e.alone { // its operators are only seats
+		room.LimitedBy = nil
 	}
-	for _, u := range uses {
-		if u.Grant.Device == s.Device() {
-			e.use(u)
-		}
-	}
-}
-
-func (e *examination) use(u devices.DeviceUse) {
-	text := fmt.Sprintf("%s used and %s left, with redundancy", prose.FormatSize(u.Used), prose.FormatSize(u.Bound))
-	text += prose.Mark(!e.alone, fmt.Sprintf("; %d of %d nodes report it", u.Nodes-u.Silent, u.Nodes))
-	switch {
-	case u.Silent == u.Nodes:
-		e.note(node.Bad, "quota", "holdfast status", "no node says how much space is left")
-	case !doctor.NearlyFull(u):
+	switch text := health.RoomText(room); {
+	case !room.Known:
+		e.note(node.Skipped, "quota", "holdfast status", "the room cannot be measured while too few nodes take data")
+	case !room.Low():
 		e.good("quota", "%s", text)
-	case u.Unbounded && e.alone:
-		e.note(node.Dubious, "quota", situation.OfProfile(e.home, e.vault).MakeRoom().String(), "%s", text)
-	case u.Unbounded:
-		e.note(node.Dubious, "quota", "ask the operators for more space, or delete snapshots: holdfast forget SNAP --apply", "%s", text)
+	case e.alone && !room.Quota:
+		e.note(node.Dubious, "quota", f.Store.MakeRoom().String(), "%s", text)
 	default:
-		e.note(node.Dubious, "quota", "delete snapshots with holdfast forget SNAP --apply, or ask the owner for more: holdfast vault device renew DEVICE --quota SIZE --phrase-file KIT", "%s", text)
+		e.note(node.Dubious, "quota", health.NextForRoom(room).String(), "%s", text)
 	}
 }
 
@@ -217,7 +204,7 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 func (e *examination) concerns(f health.Facts, backsUp bool) {
 	others := append(health.JobKinds(), timeralarm.Stopped, health.RunsOut, health.OperatorLeaving)
 	if backsUp {
-		others = append(others, health.NoBackups, health.VotesLost)
+		others = append(others, health.NoBackups, health.VotesLost, health.RoomLow)
 	}
 	for _, c := range health.Doctor.Select(f.Concerns()) {
 		switch {

@@ -81,6 +81,9 @@ func spaceText(d space.Disk, now time.Time) string {
 
 // printSpace says of each disk what is free, and what takes the rest.
 func printSpace(a *cli.App, v statusView) {
+	if room := v.roomSummary(); room != "" {
+		a.Printf("room: %s\n", room)
+	}
 	for _, d := range v.space {
 		a.Printf("space: %s\n  used by %s\n", spaceText(d, v.Now), d.TakersText())
 	}
@@ -93,6 +96,9 @@ func (v statusView) spaceRows() (rows [][2]string) {
 	}
 	if len(rows) > 0 {
 		rows = append(rows, [2]string{"used by", space.Sum(v.space).TakersText()})
+	}
+	if room := v.roomSummary(); room != "" {
+		rows = append(rows, [2]string{"room", room})
 	}
 	return rows
 }

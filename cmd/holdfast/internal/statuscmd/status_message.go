@@ -48,6 +48,7 @@ type statusMessage struct {
 	Buckets    *bucketState            `json:"buckets,omitempty"`   // if the vault has some
 	Offsite    []copyJSON              `json:"offsite,omitempty"`   // the copies, the best first
 	Space      []space.DiskJSON        `json:"space,omitempty"`     // of this machine's store
+	Room       *roomState              `json:"room,omitempty"`      // if enough nodes are up for a backup
 	LongPast   *longPastState          `json:"long_past,omitempty"` // if it is on, and this device may read
 	Kinds      datakind.Report         `json:"kinds"`
 
@@ -69,7 +70,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way)
 		Drills:         listOf(v.Drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.Drills.Now) }),
 		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
 		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(), Concerns: v.concernsFor(a), Space: space.JSON(v.space), Offsite: copiesJSON(v.Copies, v.Now),
-		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st),
+		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st), Room: roomStateOf(st.Capacity),
 	}
 }
 

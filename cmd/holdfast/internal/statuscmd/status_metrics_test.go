@@ -23,7 +23,7 @@ func TestMetricReference(t *testing.T) {
 	path, later := filepath.Join(t.TempDir(), "status.prom"), time.Unix(2e9, 0)
 	everything := health.Facts{
 		Name: "shop", Unread: []news.News{},
-		Status:  status.Status{Buckets: &bucketview.State{}},
+		Status:  status.Status{Buckets: &bucketview.State{}, Capacity: status.Capacity{Known: true}},
 		Sources: []catalog.Source{{Due: later, Ended: later}},
 		Drills:  drillbook.Standing{Entries: []drillbook.Entry{{Drill: ledger.Drill{Estimate: 1}}}},
 		Jobs:    []jobs.State{{}},

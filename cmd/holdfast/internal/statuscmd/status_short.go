@@ -19,7 +19,7 @@ import (
 )
 
 // shortLines is how many lines a status without an alarm takes on a terminal, unless it has more notes than fit.
-// The space of a store's disks comes on top.
+// The room, or the space of a store's disks, comes on top.
 const shortLines = 8
 
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/erasure"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
@@ -253,7 +254,11 @@ func changeNow(ctx context.Context, a *cli.App, s *vault.Session, words seal.Ent
 
 // applyChange makes a change, and says what has become of it. With yes it voids requests without asking.
 func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, yes bool) error {
-	return ReportOn(ctx, a, s, yes, func() (charters.Changed, error) { return s.Charters.Change(ctx, words, c) })
+	err := ReportOn(ctx, a, s, yes, func() (charters.Changed, error) { return s.Charters.Change(ctx, words, c) })
+	if errors.Is(err, charters.ErrUnguarded) && len(c.Admit)+len(c.Add) > 0 {
+		return exit.WithHint(err, exit.Forbidden, exit.Explain(err).Hint+"; "+health.NextForOwnServer().String())
+	}
+	return err
 }
 
 // ReportOn is applyChange for any way to make the change.

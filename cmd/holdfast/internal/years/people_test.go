@@ -226,7 +226,7 @@ func allAdvice() []step {
 		{`--new-volume`, (*world).replaceDisk},
 		{`raise the capacity`, func(w *world, m message, _ []string) { w.startNode(w.addressed(m)[0]) }},
 		{`have another operator invited`, func(w *world, _ message, _ []string) { w.invite(); w.followNetwork() }},
-		{`replacing it needs guardians`, func(w *world, _ message, _ []string) { w.changeGuardians() }},
+		{`the change needs guardians, which`, func(w *world, _ message, _ []string) { w.changeGuardians() }},
 		{`step 2 is due|holdfast guardian approve`, nil}, // the owner repeats the command that has had to wait
 		{`holdfast vault change --follow-network`, func(w *world, _ message, _ []string) { w.followNetwork() }},
 		{`bring back (op-\d+)(.*)`, (*world).bringBack},

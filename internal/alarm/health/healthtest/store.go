@@ -17,6 +17,9 @@ func ofStore() []Flaw {
 		{health.SeatSpare, "no longer needs seat-3", func(f *health.Facts) { f.Handover.Spare = []string{"seat-3"} }},
 		{health.OldVault, "status --vault shop-old", func(f *health.Facts) { f.Moves.Old = []string{"shop-old"} }},
 		{health.MovedOut, "a move has replaced this vault", func(f *health.Facts) { f.Moves.Folder = "/home/vaults/shop-old" }},
+		{health.RoomLow, "limited by bakery", func(f *health.Facts) {
+			f.Status.Capacity = status.Capacity{Known: true, Bytes: 1 << 30, Used: 20 << 30, LimitedBy: []string{"bakery"}}
+		}},
 		{health.DiskLow, "/mnt/a is nearly full", func(f *health.Facts) {
 			f.Disks = append(f.Disks, seats.Gauge{Disk: diskspace.Disk{Size: 500 << 30, Free: 40 << 30}, Paths: []string{"/mnt/a"}})
 		}},

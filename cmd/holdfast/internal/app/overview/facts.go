@@ -25,8 +25,9 @@ type Facts struct {
 	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step
 	Withstands int             // further operators that may be lost
 	Operators  []Operator
-	Places     *status.Places // nil without a store
-	Space      []space.Disk   // of this machine's store
+	Places     *status.Places  // nil without a store
+	Space      []space.Disk    // of this machine's store
+	Room       status.Capacity // zero for a store of one's own
 	Handover   health.Handover
 	Copies     []holdings.Copy // off-site
 

@@ -62,6 +62,9 @@ func (g *gathering) addData(found health.Facts) {
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
 	g.Places = st.Places
+	if found.ShowsRoom() {
+		g.Room = st.Capacity
+	}
 	g.Handover, g.Copies = found.Handover, found.Copies
 	if b := st.Buckets; b != nil && !b.Deleted {
 		g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}

@@ -26,6 +26,7 @@ type overviewView struct {
 	Last      phrase // the newest backup; zero if there is none
 	Operators []operatorView
 	Disks     []diskView
+	Room      phrase // may be zero
 	Loss      concern
 	Sources   paged[sourceView]
 	Growth    *chart
@@ -60,7 +61,7 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 	names, _ := s.names() // inVault has read them
 	view := overviewView{Verdict: s.verdictOf(v, k), Facts: k, Several: len(names) > 1, Name: v.name, Blind: k.Rights == ledger.Append, Growth: chartOf(k.Growth)}
 	view.Operators = operatorViews(k, r.URL.Query()["lose"])
-	view.Disks = diskViews(k.Space, now)
+	view.Disks, view.Room = diskViews(k.Space, now), roomText(k.Room)
 	view.Loss = s.lossOf(v, view.Operators)
 	view.Sources = pageOf(r, "sources", sourceRows, k.Sources, func(src overview.Source) sourceView {
 		return sourceView{src, sourceMark(src), ago(src.Last, now), calendarOf(src.Days, now)}

@@ -89,8 +89,11 @@ const (
 	drumHeight = 35
 )
 
-// spaceRowsOf words the warning for a disk; nil for any other concern.
+// spaceRowsOf words the warning for a disk or for the vault's room; nil for any other concern.
 func spaceRowsOf(f overview.Facts, c overview.Concern) []concern {
+	if c.Kind == health.RoomLow {
+		return []concern{lowRoomRow(f.Room)}
+	}
 	at := slices.IndexFunc(f.Space, func(d space.Disk) bool { return d.Paths[0] == c.Key })
 	if at < 0 || c.Kind != health.DiskLow && c.Kind != health.DiskFilling {
 		return nil

@@ -1,0 +1,101 @@
+package status
+
+import (
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger/custody"
+	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/segments"
+)
+
+// Capacity is the vault's room: how much this device can add before a full node costs new data a shard.
+// Its sizes are after compression and before redundancy.
+type Capacity struct {
+	Known bool // false if too few nodes are up for a backup; the rest is then zero
+	Bytes int64
+	Used  int64 // by the vault, or by this device if its quota is the limit
+
+	LimitedBy []string // the operators at which more space would help, the one with the least first
+	Quota     bool     // at all of these, the limit is this device's quota
+}
+
+// Low reports whether no more than a tenth of the room is left.
+func (c Capacity) Low() bool { return c.Known && c.Bytes <= c.Used/9 }
+
+// spaceReports is what the nodes have said of their space.
+type spaceReports map[ident.PublicKey]shardrpc.Info
+
+// leftOf returns what this device can add at a node.
+func leftOf(info shardrpc.Info) int64 {
+	if info.Quota > 0 {
+		return min(info.Free, info.Quota-info.Used)
+	}
+	return info.Free
+}
+
+// measureCapacity follows weigh.
+func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
+	bytes, limits, known := insp.holders.Fill(st.withDisksShared(), insp.gatewayReserve(st, m))
+	if !known {
+		return Capacity{}
+	}
+	c := Capacity{Known: true, Bytes: bytes, Used: st.Report.Bytes, Quota: len(limits) > 0}
+	for _, n := range limits {
+		name := n.Certificate.Name
+		if member, ok := st.charter.Member(n.Certificate.Operator); ok {
+			name = member.Name
+		}
+		if !slices.Contains(c.LimitedBy, name) {
+			c.LimitedBy = append(c.LimitedBy, name)
+		}
+		info := st.spaces[nodeOf(n)]
+		c.Quota = c.Quota && leftOf(info) < info.Free
+	}
+	if c.Quota {
+		code := st.charter.Coded()
+		c.Used = 0
+		for _, info := range st.spaces {
+			c.Used += min(info.Used, mostUsed) / int64(code.N) * int64(code.K)
+		}
+	}
+	return c
+}
+
+// mostUsed keeps a sum of the nodes' claims from overflowing.
+const mostUsed = 1 << 50
+
+// withDisksShared returns the nodes that are up. Each seat of a store reports all free space of its disk, and gets its part here.
+func (st Status) withDisksShared() []p2p.Node {
+	up := slices.Clone(st.up)
+	for _, d := range st.store.disks {
+		for i, n := range up {
+			if info, ok := st.spaces[nodeOf(n)]; ok && slices.Contains(d.Nodes, nodeOf(n)) {
+				up[i].Space = min(n.Space, info.Free/int64(len(d.Nodes)))
+			}
+		}
+	}
+	return up
+}
+
+// gatewayReserve returns what a gateway would leave free at each node, if all added data went into the buckets.
+func (insp *Inspector) gatewayReserve(st *Status, m *custody.Map) func(added int64) int64 {
+	b := st.Buckets
+	if b == nil || b.Deleted || b.Blind {
+		return func(int64) int64 { return 0 }
+	}
+	k, stored := st.charter.Coded().K, insp.bucketBytes(m)+b.Uncommitted
+	return func(added int64) int64 { return b.FreeAtRefusal(k, stored+added) }
+}
+
+// bucketBytes returns the size of the buckets' segments.
+func (insp *Inspector) bucketBytes(m *custody.Map) (bytes int64) {
+	ofBuckets, _ := segments.OfReadCommits(insp.Replica) // the map was made from the same entries
+	for _, s := range ofBuckets.Segments {
+		if seg, ok := m.Find(s.CID); ok {
+			bytes += seg.Bytes()
+		}
+	}
+	return bytes
+}
