@@ -94,10 +94,6 @@ func (n *Node) assemble() {
 		return traffic.Holder{Holder: n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters())), Vault: chain.ID(), Throttle: n.throttle, Class: traffic.ClassRepair}
 	}})
 	l.Losses = &ledgerserver.LossChecker{Holder: func(chain ledger.Chain, node ident.PublicKey) ledgerserver.Prover { return n.proverAt(chain, node) }}
-	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
-		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
-		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair,
-	}, n.config)
 	n.moved = release.NewMovedSweeper(release.MovedSweeperConfig{
 		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
 		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
@@ -111,9 +107,13 @@ func (n *Node) assemble() {
 		Rules:  upkeep.RepairRulesOf(n.config), Takeover: n.takeover, Now: n.now, Log: n.log,
 		Reached: func(ctx context.Context, charter ledger.Charter, others int) { n.puller.Reached(ctx, charter, others) },
 	})
+	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
+		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
+		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair, Steward: n.steward, CatchUp: n.puller.HurryVault,
+	}, n.config)
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{
-		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l, Changes: l,
+		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l, Changes: l, OnRepair: n.auditing.Request,
 		Admit: l.Admit, Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
 	})
 	n.serveMailbox(net)
@@ -201,6 +201,9 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 		At: func(node ident.PublicKey) ledgerrpc.Auditor { return n.client.Member(node, ident.Signed{}) }, Now: n.now, Lost: &n.lostVotes,
 		Known: n.host.Known, Relaying: drain.RelayingOf(n.host),
 		Agreed: n.takeover.AgreedOn, Handed: n.logs.Handed,
+		Heads: func(ctx context.Context, node ident.PublicKey, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+			return n.client.Member(node, ident.Signed{}).Heads(ctx, vault, nonce)
+		},
 		Counter: func(node ident.PublicKey) ledgerrpc.Counter { return n.client.Member(node, ident.Signed{}) },
 		Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
 			return n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters()))

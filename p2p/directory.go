@@ -28,6 +28,7 @@ type Node struct {
 	Reads       int64         // the newest version of the charter that its program reads; 0 before a hello
 	Proved      string        // the direct address at which it had proved its key when it last answered; "" if there was none
 	Closed      Families      // in which others have failed to dial it
+	Run         int64         // a random number that it draws at each start; 0 before a hello, and up to 1.2.0
 
 	reserved bool              // it holds a reservation at this host
 	behind   []ident.PublicKey // nodes that hold a reservation there

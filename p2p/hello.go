@@ -47,6 +47,7 @@ type helloRequest struct {
 
 	Closed   Families `cbor:"closed,omitempty"`   // in which others have failed to dial the node
 	Reserved bool     `cbor:"reserved,omitempty"` // the node holds a reservation at the other side
+	Run      int64    `cbor:"run,omitempty"`      // see Node.Run
 }
 
 // helloAnswer is the other side's. Refused tells why it does not accept the
@@ -71,6 +72,7 @@ type helloAnswer struct {
 
 	Closed   Families `cbor:"closed,omitempty"`
 	Reserved bool     `cbor:"reserved,omitempty"`
+	Run      int64    `cbor:"run,omitempty"`
 }
 
 // sayHello exchanges hellos on an open connection and returns what the node says
@@ -139,6 +141,7 @@ func (h *Host) request(to peer.ID) helloRequest {
 	if h.isNode() {
 		r.Cert, r.Space, r.Addrs = h.certificate(), h.space(), h.claimsTo(to)
 		r.State, r.Until = h.state()
+		r.Run = h.runID
 		r.Inside, r.Reads, r.Relay = h.inside(to), ledger.NewestCharter, h.relays()
 		r.Builds, r.Closed, r.Reserved = h.Builds, h.own.closedIn(), h.reservations.holds(to)
 	}
@@ -167,7 +170,7 @@ func (h *Host) readAnswer(key ident.PublicKey, c network.Conn, a helloAnswer) (N
 	}
 	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0), Source: source, Relay: a.Relay, Builds: a.Builds, Reads: max(a.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(a.State, a.Until, h.Now())
-	n.Closed, n.reserved = a.Closed, a.Reserved
+	n.Closed, n.reserved, n.Run = a.Closed, a.Reserved, a.Run
 	if !admit.IsRelayed(c) {
 		n.behind = a.Behind[:min(len(a.Behind), reservationsInAll)]
 	}
@@ -214,7 +217,7 @@ func (h *Host) serveHello(_ context.Context, st Stream) {
 		V: helloVersion, Network: h.Network(), Cert: h.certificate(), Clock: h.Now().UnixMilli(),
 		Space: h.space(), Addrs: h.claimsTo(s.Conn().RemotePeer()),
 		Reads: ledger.NewestCharter, Relay: h.relays(), Builds: h.Builds, Behind: h.behind(),
-		Closed: h.own.closedIn(), Reserved: h.reservations.holds(s.Conn().RemotePeer()),
+		Closed: h.own.closedIn(), Reserved: h.reservations.holds(s.Conn().RemotePeer()), Run: h.runID,
 	}
 	a.State, a.Until = h.state()
 	err := malformed
@@ -252,6 +255,7 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	}
 	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfNode(s.Conn()), Relay: r.Relay, Builds: r.Builds, Reads: max(r.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
+	n.Run = r.Run
 	before, _ := h.nodes.get(s.remote)
 	n.Closed, n.reserved, n.behind = r.Closed, r.Reserved, before.behind // only an answer names them
 	n = h.seen(s.remote, n, r.Addrs, r.Clock)

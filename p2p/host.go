@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"sync"
@@ -28,6 +29,7 @@ import (
 type Host struct {
 	settings
 	timing    timing
+	runID     int64 // see Node.Run
 	host      host.Host
 	alive     context.Context // the host's own life; no caller's
 	die       context.CancelFunc
@@ -107,7 +109,7 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		return nil, err
 	}
 	h := &Host{
-		settings: s, timing: t, host: transport, cert: s.Certificate, traffic: moved,
+		settings: s, timing: t, host: transport, cert: s.Certificate, traffic: moved, runID: 1 + rand.Int64N(1<<31),
 		interfaces: interfaceAddrs, own: own, prover: prover, neighbourhood: newNeighbourhood(), reservations: newReservations(),
 		nodes: nodes, dials: dials, news: newSignal(), lost: make(chan struct{}, 1), publisher: newPublisher(), memory: newMemory(),
 		handlers: make(map[string]network.StreamHandler), protected: make(map[peer.ID]ident.PublicKey),

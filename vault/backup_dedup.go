@@ -3,8 +3,11 @@ package vault
 import (
 	"context"
 	"errors"
+	"sync"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/holdings"
 	"holdfast/seal"
 	"holdfast/vault/charters"
 	"holdfast/vault/history"
@@ -22,6 +25,8 @@ type dedup struct {
 	stored   ownSegments       // of before, those whose chunks need not be sent again
 	partly   ownSegments       // of before, those whose chunks are sent again, up to mostCopies
 	loans    loans             // of before, those of other lanes
+
+	up map[ident.PublicKey]nodeOf // the nodes of the first round
 }
 
 // dedupSession is what the dedup uses of a Session.
@@ -37,6 +42,8 @@ type dedupSession interface {
 	dataRows(seg index.Segment) int
 	canPlaceWhole(placer *holders.Placer) bool
 	reusableAmong(links []history.Link) map[ident.CID]bool
+	Rule() holdings.Rule
+	rowsOf(nodes []ident.PublicKey, out func(shard int) bool) (rows []holdings.Row, proved int)
 }
 
 // loadOwn brings the index of this device's own lane up to date: it is all that the
@@ -78,7 +85,7 @@ func (d *dedup) introduce(l history.Link, segs []index.Segment) {
 const mostCopies = 2
 
 // known is the dedup rule: a chunk is stored already if this lane lists it, in a
-// segment that is as whole as one could be made now, or so often that it is left to the
+// segment that is safe or as whole as one could be made now, or so often that it is left to the
 // members to complete it.
 func (d *dedup) known(kind seal.Kind, id seal.ChunkID) bool {
 	place, ok := d.index().Own(kind, id, d.Device())
@@ -100,7 +107,7 @@ func (d *dedup) keepsListed(p index.Place) bool {
 }
 
 // findStored lists the segments that nothing is sent again of. Apart is what was placed
-// with fewer than n shards, if there are operators enough for all n now: so the same command
+// with too few shards for a safe margin, if there are operators enough for all n now: so the same command
 // completes what it could not complete before. A node that has refused does not count: sending
 // everything again would not help, and repair completes it when there is room. Left out is what
 // cannot be rebuilt, because too many of its holders are lost or deny their shards: the files may still be here.
@@ -108,6 +115,7 @@ func (d *dedup) keepsListed(p index.Place) bool {
 func (d *dedup) findStored(placer *holders.Placer, doubted unconfirmed, carry *Carry) {
 	whole := d.canPlaceWhole(placer)
 	lost := d.weights().Lost()
+	rule := sync.OnceValue(d.Rule) // it looks at the disks, which whole data does not need
 	reusable := d.reusableAmong(d.before.Entries)
 	for _, seg := range d.before.Segments {
 		if seg.Meta && d.isLost(seg, lost, doubted) { // no other machine could find its entry's chunks
@@ -120,7 +128,7 @@ func (d *dedup) findStored(placer *holders.Placer, doubted unconfirmed, carry *C
 		case carry.bars(seg.CID) || carry.bars(d.before.Metas[seg.Entry]):
 		case d.index().IsReleased(d.before.Metas[seg.Entry]): // the snapshot would have to refer to that too
 		case d.isLost(seg, lost, doubted):
-		case whole && placed(seg.Nodes) < len(seg.Nodes):
+		case whole && placed(seg.Nodes) < len(seg.Nodes) && !d.isSafe(seg, rule(), lost, doubted):
 			d.partly.add(false, seg)
 		default:
 			d.stored.add(false, seg)
@@ -156,6 +164,17 @@ func (d *dedup) isLost(seg index.Segment, lost map[ident.PublicKey]bool, doubted
 		}
 	}
 	return gone > 0 && left < d.dataRows(seg)
+}
+
+// isSafe reports whether a segment has a safe margin without the holders that are away or lost, and the shards that are in doubt.
+//
+// SPEC: A backup reuses a segment with unplaced shards while its margin is safe.
+func (d *dedup) isSafe(seg index.Segment, rule holdings.Rule, lost map[ident.PublicKey]bool, doubted unconfirmed) bool {
+	rows, left := d.rowsOf(seg.Nodes, func(shard int) bool {
+		_, isUp := d.up[seg.Nodes[shard]]
+		return !isUp || lost[seg.Nodes[shard]] || doubted.has(seg, shard)
+	})
+	return left >= rule.Needed(erasure.Code{K: d.dataRows(seg), N: len(seg.Nodes)}, rows)
 }
 
 // placed counts the shards that have a holder.

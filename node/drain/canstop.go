@@ -44,6 +44,8 @@ type StopVault struct {
 
 	// Spare is how many more shards the weakest segment could lose and still be read; negative if it could not be read.
 	Spare *int `json:"spare_left,omitempty"`
+
+	Warning string `json:"warning,omitempty"` // about the loss of a zone; it does not change the answer
 }
 
 // noteSpare keeps the least of the spares that it is given.
@@ -84,6 +86,7 @@ func (v stopView) stops(node ident.PublicKey) bool { return node == v.me || v.cu
 // judge says what stopping the node would leave.
 func (v stopView) judge() StopVault {
 	out := StopVault{Vault: v.charter.ID().String(), Member: v.custody != nil, Quorum: v.charter.Quorum()}
+	out.Warning = v.warnOfSites()
 	member := false
 	for _, m := range v.charter.Members {
 		if member = member || v.stops(m.Node); !v.stops(m.Node) && v.up(m.Node) && !v.lost(m) {

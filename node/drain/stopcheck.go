@@ -40,6 +40,9 @@ type StopChecker struct {
 	Agreed   func(vault ident.CID) findings.Agreed
 	Handed   Handed
 	Now      func() time.Time
+
+	// Heads asks another member for its signed heads. If it is nil, Lost says who cannot vote.
+	Heads func(ctx context.Context, node ident.PublicKey, vault ident.CID, nonce [16]byte) (ident.Signed, error)
 }
 
 // errRemoved says that a vault's members show this node no audits any more.
@@ -86,6 +89,7 @@ func (s *StopChecker) Check(ctx context.Context, without ...ident.CID) (StopRepo
 			if slices.ContainsFunc(passed, func(v stopView) bool { return v.outdated && v.charter.ID().String() == e.Vault }) {
 				e.Unknown = "this node has no recent audits of its own, so this is an estimate"
 			}
+			e.Warning = out.of(e.Vault).Warning
 			*out.of(e.Vault) = e
 		}
 	}
@@ -139,6 +143,7 @@ func (s *StopChecker) judgeAll(ctx context.Context, r *stopRound, views []stopVi
 		r.nodes = append(r.nodes, more...)
 	}
 	s.probe(ctx, views, r.nodes, answering)
+	s.askVoters(ctx, views, answering)
 	known := slices.Concat(s.Known(), r.nodes)
 	for _, v := range views {
 		v.cut = r.cut

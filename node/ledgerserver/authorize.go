@@ -61,7 +61,7 @@ func (l *Server) Admit(ctx context.Context, r ledgerrpc.Request) error {
 		case ledgerrpc.Entry, ledgerrpc.Body, ledgerrpc.Propose, ledgerrpc.Adopt, ledgerrpc.Place, ledgerrpc.Placements,
 			ledgerrpc.Free, ledgerrpc.Consent, ledgerrpc.Moves, ledgerrpc.Placed, ledgerrpc.Audits, ledgerrpc.Holding, ledgerrpc.Loss, ledgerrpc.NotReadable:
 			return l.known(ctx, p, r)
-		case ledgerrpc.Freeze:
+		case ledgerrpc.Freeze, ledgerrpc.Repair:
 			return l.granted(p, r)
 		}
 		return nil

@@ -185,7 +185,7 @@ func (l *Server) place(ctx context.Context, vault ident.CID, pl ledgerrpc.Placem
 	if errors.Is(err, member.ErrKept) && l.confirm(ctx, vault, pl) {
 		err = add()
 	}
-	if errors.Is(err, member.ErrKept) {
+	if errors.Is(err, member.ErrKept) || errors.Is(err, member.ErrNotYet) {
 		l.behind(vault) // if others have counted it, the steward does not offer it again
 	}
 	return err

@@ -28,7 +28,7 @@ func BenchmarkPlan(b *testing.B) {
 	v := w.view()
 	v.Missing = nil
 	for i := range 7 {
-		v.Stewards = append(v.Stewards, Steward{key('o', i), true})
+		v.Stewards = append(v.Stewards, Steward{Operator: key('o', i), Alive: true})
 	}
 	v.Me = v.Stewards[0].Operator
 	b.Run("whole", func(b *testing.B) {

@@ -16,6 +16,9 @@ type concern struct {
 	life    time.Duration
 	move    bool
 	spare   []int // unproved rows, without which it cannot be rebuilt
+
+	completes bool          // none of the rows to rebuild has ever had a holder
+	behind    time.Duration // if so, how long this steward leaves it to others
 }
 
 // kept returns a concern that stays as it is when the planner looks at other segments.
@@ -27,9 +30,10 @@ func (c concern) kept() concern {
 	return c
 }
 
-// compare orders concerns, the most endangered first.
+// compare orders concerns, the most endangered first. After a long absence the turns of all stewards have come,
+// so each begins with its own part of the completions.
 func (c concern) compare(d concern) int {
-	return cmp.Or(cmp.Compare(c.life, d.life), cmp.Compare(rank(c.move), rank(d.move)), c.segment.CID.Compare(d.segment.CID))
+	return cmp.Or(cmp.Compare(c.life, d.life), cmp.Compare(rank(c.move), rank(d.move)), cmp.Compare(c.behind, d.behind), c.segment.CID.Compare(d.segment.CID))
 }
 
 func rank(move bool) int {
@@ -76,6 +80,9 @@ func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
 		rebuild = p.ripe(s, f)
 	}
 	switch {
+	case rebuild && room && onlyUnplaced(s, f.lost):
+		c.completes = true
+		c.behind, _ = p.wait(s.CID, true)
 	case rebuild && room:
 	case len(f.leaving) > 0 && p.room(s, f.leaving):
 		c.move = true
@@ -120,14 +127,14 @@ func (p *planner) ill(s custody.Segment) bool { return p.IllCoded != nil && p.Il
 // acts reports whether the plan's steward is the one to do something, now.
 func (p *planner) acts(c concern) bool {
 	s := c.segment.CID
-	return (p.Busy == nil || !p.Busy(s)) && (p.mine(s, c.finding.there()) || p.lostHere(c))
+	return (p.Busy == nil || !p.Busy(s)) && (p.mine(s, c.finding.there(), c.completes) || p.lostHere(c))
 }
 
 // lostHere reports whether the plan's steward is to rebuild a row that its own operator has lost.
 //
 // SPEC: A member does not wait for shards that its own operator has lost, since the others may not know yet.
 func (p *planner) lostHere(c concern) bool {
-	_, member := p.wait(c.segment.CID)
+	_, member := p.wait(c.segment.CID, c.completes)
 	return member && !c.move && slices.ContainsFunc(c.finding.lost, func(row int) bool {
 		h := c.segment.Held[row]
 		return h != custody.Nowhere && p.holders[h].Operator == p.Me
@@ -149,18 +156,6 @@ func (o *Outlook) count(s custody.Segment, f finding) {
 	case missing > 0 && (len(f.lost) == 0 || f.there() < s.Code.K):
 		o.Waiting++
 	}
-}
-
-// ripe reports whether lost rows are to be rebuilt now. Rows that have never had a
-// holder wait a little: who has committed may be about to complete it.
-func (p *planner) ripe(s custody.Segment, f finding) bool {
-	nowhere := 0
-	for _, row := range f.lost {
-		if s.Held[row] == custody.Nowhere {
-			nowhere++
-		}
-	}
-	return nowhere < len(f.lost) || p.Prompt || p.waited(s.CID, f.there()) >= p.Grace/hurry
 }
 
 // task says who gets which row from where.

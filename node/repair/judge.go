@@ -18,7 +18,7 @@ import (
 
 const (
 	// hurry is what part of the grace an endangered segment waits, and one whose shards
-	// have never had a holder.
+	// have never had a holder and can go only beyond the zone limit.
 	hurry = 10
 
 	// split is how many times the grace a silence lasts that too few members confirm.

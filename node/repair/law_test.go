@@ -366,7 +366,7 @@ func TestOneStewardAtATime(t *testing.T) {
 		v := w.view()
 		alive := 0
 		for i := range rapid.IntRange(1, 7).Draw(t, "members") {
-			st := Steward{key('o', i), rapid.Bool().Draw(t, "alive")}
+			st := Steward{Operator: key('o', i), Alive: rapid.Bool().Draw(t, "alive")}
 			v.Stewards = append(v.Stewards, st)
 			if st.Alive {
 				alive++

@@ -82,7 +82,7 @@ func TestOwnLossWaitsForNoTurn(t *testing.T) {
 		w.missing[w.add(1, code36, 0, 1, 2, 3, 4, 5)] = []int{loser}
 		v := w.view()
 		for i := range 4 {
-			v.Stewards = append(v.Stewards, Steward{key('o', i), true})
+			v.Stewards = append(v.Stewards, Steward{Operator: key('o', i), Alive: true})
 		}
 		v.Me, v.Waited = key('o', loser), func(ident.CID, int) time.Duration { return 0 }
 		only(t, v)
@@ -196,27 +196,6 @@ func TestIllCodedSegmentsAreMoved(t *testing.T) {
 	}
 }
 
-// Rows that have never had a holder are left to who committed, for a while.
-func TestIncompleteCommits(t *testing.T) {
-	w := newWorld(6)
-	w.add(1, code36, 0, 1, 2, 3, 4, custody.Nowhere)
-	v := w.view()
-	v.Waited = func(_ ident.CID, live int) time.Duration {
-		if live != 5 {
-			t.Errorf("%d live", live)
-		}
-		return 2 * time.Hour
-	}
-	none(t, v)
-	prompt := v
-	prompt.Prompt = true
-	only(t, prompt)
-	v.Waited = func(ident.CID, int) time.Duration { return 24 * time.Hour / hurry }
-	if task := only(t, v); !slices.Equal(task.To, []Place{{5, key('n', 5)}}) {
-		t.Errorf("task %+v", task)
-	}
-}
-
 // The first of the rendezvous order acts, the next when it is not alive, or has had its
 // time.
 func TestStewardsTakeTurns(t *testing.T) {
@@ -225,7 +204,7 @@ func TestStewardsTakeTurns(t *testing.T) {
 	w.missing[s] = []int{5} // of an operator that is no member
 	v := w.view()
 	for i := range 4 {
-		v.Stewards = append(v.Stewards, Steward{key('o', i), true})
+		v.Stewards = append(v.Stewards, Steward{Operator: key('o', i), Alive: true})
 	}
 	waited := time.Duration(0)
 	v.Waited = func(ident.CID, int) time.Duration { return waited }

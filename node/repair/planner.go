@@ -25,6 +25,8 @@ type planner struct {
 	zone []int                // index in nodes -> number of its zone
 	most map[erasure.Code]int // shards that one zone may hold
 
+	mostWithAll map[erasure.Code]int // see mostOnceAllAreBack
+
 	roomless int // segments so far whose lost rows no operator has room for
 	rescues  int // segments so far that need unproved rows
 
@@ -37,7 +39,7 @@ type planner struct {
 }
 
 func newPlanner(v View) *planner {
-	p := &planner{View: v, holders: v.Custody.Holders(), most: map[erasure.Code]int{}}
+	p := &planner{View: v, holders: v.Custody.Holders(), most: map[erasure.Code]int{}, mostWithAll: map[erasure.Code]int{}}
 	p.condition = make([]Condition, len(p.holders))
 	for h := range p.holders {
 		p.condition[h] = v.Condition(h)

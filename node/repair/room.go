@@ -20,7 +20,7 @@ func (p *planner) room(s custody.Segment, but []int) bool {
 	}
 	limit := placement.Share(s.Code, len(p.takes))
 	if p.fullZone(s) && !placement.Endangered(s.Code, len(p.others)) {
-		return p.roomElsewhere(s, limit)
+		return p.roomWithin(limit, p.mostInZone(s.Code))
 	}
 	return p.fullOperators(limit) < p.takers
 }
@@ -65,9 +65,8 @@ func (p *planner) mostInZone(code erasure.Code) int {
 	return most
 }
 
-// roomElsewhere reports whether an operator has room on a node outside of full zones.
-func (p *planner) roomElsewhere(s custody.Segment, limit int) bool {
-	most := p.mostInZone(s.Code)
+// roomWithin reports whether a node has room whose operator has fewer shards than limit, and its zone fewer than most.
+func (p *planner) roomWithin(limit, most int) bool {
 	for i, c := range p.nodes {
 		has := 0
 		for _, other := range p.others {

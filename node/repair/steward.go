@@ -39,20 +39,23 @@ func rendezvous(segment ident.CID, operator ident.PublicKey) [ident.HashSize]byt
 }
 
 // mine reports whether the plan's steward is to act now.
-func (p *planner) mine(segment ident.CID, live int) bool {
+func (p *planner) mine(segment ident.CID, live int, completes bool) bool {
 	if p.Me.IsZero() {
 		return true
 	}
-	wait, member := p.wait(segment)
+	wait, member := p.wait(segment, completes)
 	return member && (wait == 0 || p.waited(segment, live) >= wait)
 }
 
 // wait is how long this steward leaves a segment to those before it.
-func (p *planner) wait(segment ident.CID) (wait time.Duration, member bool) {
+func (p *planner) wait(segment ident.CID, completes bool) (wait time.Duration, member bool) {
 	own := rendezvous(segment, p.Me)
 	for _, s := range p.Stewards {
 		if s.Operator == p.Me {
 			member = true
+			continue
+		}
+		if completes && s.Late {
 			continue
 		}
 		if h := rendezvous(segment, s.Operator); s.Alive && bytes.Compare(h[:], own[:]) < 0 {

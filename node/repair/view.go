@@ -50,7 +50,7 @@ type View struct {
 	// than one shard more waits a tenth of it.
 	Grace time.Duration
 
-	// Prompt says that rows which have never had a holder are not left to their writer first.
+	// Prompt says that rows which have never had a holder wait neither for a second look nor for their zone.
 	Prompt bool
 
 	Me       ident.PublicKey // operator for whom the plan is made; zero: for all of them
@@ -89,6 +89,8 @@ const Forever = time.Duration(1<<63 - 1)
 type Steward struct {
 	Operator ident.PublicKey
 	Alive    bool
+	Late     bool   // it would not complete a segment soon, so no other waits for it there
+	Zone     string // of its node, in the form of Candidates; may be empty
 }
 
 // Task is what one steward is to do for one segment.

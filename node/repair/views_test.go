@@ -75,7 +75,7 @@ func (v *views) look(t rapid.TB, me int, lie func() time.Duration) {
 	plan := w.view()
 	plan.Me = key('o', me)
 	for m := range v.liars {
-		plan.Stewards = append(plan.Stewards, Steward{key('o', m), true})
+		plan.Stewards = append(plan.Stewards, Steward{Operator: key('o', m), Alive: true})
 	}
 	tasks, _ := Plan(plan, 1)
 	for _, task := range tasks {

@@ -35,6 +35,9 @@ type Auditor struct {
 	extra   *bg.Loop // rounds after events
 	events  events
 
+	requests events // of devices
+	returns  returns
+
 	networks *members.Scheduler
 }
 
@@ -53,6 +56,9 @@ type AuditorConfig struct {
 
 	Known   members.KnownPeers    // nil if events start no work
 	OnEvent func(vault ident.CID) // called before and after the audit that follows an event
+
+	Steward *Steward              // nil if returns and requests start no work
+	CatchUp func(vault ident.CID) // called for a request; needed with Steward
 }
 
 // auditStagger keeps vaults that share their holders from asking them all at once.
@@ -73,7 +79,7 @@ func NewAuditor(config AuditorConfig, c settings.Config) *Auditor {
 	a.networks.Stagger = auditStagger
 	a.rounds = bg.NewLoop("audit holders", every, a.round, bg.First(every/8), bg.Jitter(every/8), bg.Log(a.Log))
 	a.probes = bg.NewLoop("probe suspect holders", every, a.probe, bg.Jitter(every/8), bg.Log(a.Log))
-	a.extra = bg.NewLoop("audit after events", min(every, eventsEvery), a.followEvents, bg.Log(a.Log))
+	a.extra = bg.NewLoop("audit after events", min(every, eventsEvery), a.followAll, bg.Log(a.Log))
 	return a
 }
 
@@ -99,6 +105,8 @@ func (a *Auditor) round(ctx context.Context) error {
 		return nil // said by whoever watches the clock
 	}
 	a.events.newRound()
+	a.requests.newRound()
+	a.returns.newRound()
 	var vaults []ident.CID
 	err := a.Volume.Use(ctx, func(p *volume.Stores) error {
 		vaults = p.Member.All()

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -90,11 +91,16 @@ func (e *events) changed(nodes []p2p.Node) (operators []ident.PublicKey) {
 // Hurry has a vault audited within seconds, because its charter has changed.
 func (a *Auditor) Hurry(vault ident.CID) { a.events.add(vault) }
 
-// followEvents audits the vaults in which something has happened.
-func (a *Auditor) followEvents(ctx context.Context) error {
+// followAll is one tick of the work that does not wait for a round.
+func (a *Auditor) followAll(ctx context.Context) error {
 	if a.Doubt() != nil || a.Volume.Paused() != nil {
 		return nil // the events wait
 	}
+	return errors.Join(a.followEvents(ctx), volume.IgnorePaused(a.followReturns(ctx)))
+}
+
+// followEvents audits the vaults in which something has happened.
+func (a *Auditor) followEvents(ctx context.Context) error {
 	own := p2p.Node{Certificate: a.Policy.Certificate(), Seen: time.Now()}
 	own.State, _ = a.Policy.Announced()
 	if err := a.hurryVaultsOf(ctx, a.events.changed(append(a.Known(), own))); err != nil {

@@ -13,6 +13,8 @@ type queue struct {
 	left    int       // of the last plan
 	active  int       // of these, are worked on
 	since   time.Time // when it was last empty; zero while it is
+
+	failedSlowly time.Time // when a job last did
 }
 
 // queue returns a vault's, for a caller that holds the lock.

@@ -269,6 +269,9 @@ func (w *Steward) settle(at segmentOf, r repair.Result) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.queue(at.vault).ended()
+	if r.Slow && r.Err != nil {
+		w.queue(at.vault).failedSlowly = w.Now()
+	}
 	var failed *repair.TargetError
 	switch {
 	case r.Err == nil:

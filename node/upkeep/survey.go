@@ -270,13 +270,42 @@ func (s *survey) elect(ctx context.Context, v *repair.View, charter ledger.Chart
 		return ledger.VerifyHeads(signed, charter, m, nonce)
 	})
 	up := map[ident.PublicKey]bool{s.Keys.Cert.Operator: true}
+	late := s.lateAmong(ctx, charter.ID(), answers)
 	for _, a := range answers {
 		up[a.Member.Operator] = true
 	}
 	for _, m := range charter.Members {
-		v.Stewards = append(v.Stewards, repair.Steward{Operator: m.Operator, Alive: up[m.Operator]})
+		v.Stewards = append(v.Stewards, repair.Steward{Operator: m.Operator, Alive: up[m.Operator], Late: late[m.Node], Zone: custody.ZoneOf(m.Operator, m.Zone)})
 	}
 	return len(up), nil
+}
+
+// lateAmong returns the nodes of the members that would not complete a segment soon.
+//
+// SPEC: For an unplaced shard, no member waits for one that lacks entries or runs 1.2.0 or earlier.
+func (s *survey) lateAmong(ctx context.Context, vault ident.CID, answers []members.Answer[ledger.Heads]) map[ident.PublicKey]bool {
+	var own []ledger.LaneHead
+	_ = s.Volume.Use(ctx, func(p *volume.Stores) (err error) { // without them, no member counts as behind
+		own, err = p.Member.LaneHeads(vault)
+		return err
+	})
+	late := map[ident.PublicKey]bool{}
+	for _, n := range s.up() {
+		late[n.Certificate.Node] = n.Run == 0
+	}
+	for _, a := range answers {
+		if entriesIn(a.Value.Lanes) < entriesIn(own) {
+			late[a.Member.Node] = true
+		}
+	}
+	return late
+}
+
+func entriesIn(lanes []ledger.LaneHead) (n int64) {
+	for _, lane := range lanes {
+		n += lane.Height
+	}
+	return n
 }
 
 // others lists the other members whose nodes are there.

@@ -53,6 +53,7 @@ func Messages(vault, name ident.CID, lane ident.PublicKey, grant ident.Signed) m
 		"moves from":          movesRequest{Op: Moves, Vault: vault, From: 7, Store: [8]byte{1, 2}, Grant: grant},
 		"moves answer":        movesAnswer{Parts: []uint64{600, 400}, Store: [8]byte{1, 2}, Next: 8},
 		"placed":              placedRequest{Op: Placed, Vault: vault, Nonce: nonce, Parts: []uint64{40}},
+		"repair":              vaultRequest{Op: Repair, Vault: vault, Grant: grant},
 		"unread":              vaultRequest{Op: NotReadable, Vault: vault, Grant: grant, Parts: []uint64{40}},
 		"held":                heldRequest{Op: Holding, Vault: vault, Nonce: nonce, Node: lane},
 		"key":                 keyRequest{Op: Key, Vault: vault, Nonce: nonce},

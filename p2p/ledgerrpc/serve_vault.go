@@ -53,6 +53,8 @@ func (s *server) ofVault(ctx context.Context, x *rpc.Exchange, request []byte) e
 			list, err := s.Witness.Evidence(ctx, m.Vault)
 			return page(list[:min(len(list), maxEvidence)]), err
 		})
+	case Repair:
+		return s.repair(x, m.Vault)
 	case Place:
 		return s.place(ctx, x, m.Vault, parts)
 	default:

@@ -9,7 +9,7 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// Config is what a member serves with. All of its fields but Limits, DrillBook and Changes are needed.
+// Config is what a member serves with. All of its fields but Limits, DrillBook, Changes and OnRepair are needed.
 type Config struct {
 	Reader  Reader
 	Voter   Voter
@@ -25,6 +25,8 @@ type Config struct {
 	Unread    Unread
 	DrillBook DrillBook
 	Changes   Changes
+
+	OnRepair func(vault ident.CID) // called for the verb Repair; it must not block
 
 	// Admit judges a request before anything of its parts is read. What it returns is
 	// the answer, unless it is nil. Charters, entries and heads are for everybody who
@@ -59,7 +61,7 @@ func (s *server) answer(ctx context.Context, x *rpc.Exchange, request []byte) er
 	x.Named(string(h.Op))
 	ctx = withAsker(ctx, x.Peer())
 	switch h.Op {
-	case Charters, Propose, Certify, Adopt, Place, Placements, Report, Evidence:
+	case Charters, Propose, Certify, Adopt, Place, Placements, Report, Evidence, Repair:
 		return s.ofVault(ctx, x, request)
 	case Heads, Segments:
 		return s.withNonce(ctx, x, request)

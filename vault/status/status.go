@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network/relays"
+	"holdfast/internal/sites"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
@@ -50,6 +51,7 @@ type Status struct {
 	Alone      []Alone        // what the loss of one party alone would do besides: node, operator, zone
 	Reach      Reach          // what relays mean for these
 	Places     *Places        // the same in disks and machines; nil unless a person's own store has shards
+	Sites      sites.Report   // what the loss of each zone would do; no verdict depends on it
 	Effective  custody.Effective
 	Law        []string // who holds more of a segment than may be lost, a line each: the first ones
 	LawCount   int      // of all such segments and parties
@@ -233,6 +235,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	st.weighProven()
 	insp.weighRepair(&st)
 	st.weighLogs(nil)
+	st.Sites = st.weighSites()
 	insp.describeRelays(&st, func(p2p.Node) bool { return false })
 	return st, nil
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/resume"
@@ -51,6 +52,7 @@ type Facts struct {
 	Handover   Handover
 	Moves      Moves
 	KitHere    bool
+	Entrances  keptkit.Entrances
 	NotOnPaper []string        // the disks and copies that the kit lacks
 	Copies     []holdings.Copy // off-site, the best first
 	LongPast   longpast.Cover

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
@@ -73,6 +74,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	FindLeads(ctx, s, &f.Status)
 	f.NotOnPaper = notOnPaper(s)
 	f.Moves = movesOf(s)
+	f.Entrances = keptkit.EntrancesOf(s.Replica)
 	f.askSources(ctx, s)
 }
 

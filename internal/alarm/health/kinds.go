@@ -47,6 +47,8 @@ const (
 	ExpiryOpen      concern.Kind = "expiry_open"   // a request for routine expiry
 	KeysUnconfirmed concern.Kind = "keys_unconfirmed"
 	GuardiansUntold concern.Kind = "guardians_untold"
+	ZoneNeeded      concern.Kind = "zone_needed"
+	KitOutdated     concern.Kind = "kit_outdated"
 	NarrowSpread    concern.Kind = "narrow_spread"
 	ChangeDue       concern.Kind = "change_due"
 	UnreadEvents    concern.Kind = "unread_events"

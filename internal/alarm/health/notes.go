@@ -15,7 +15,7 @@ import (
 // notes lists what a person should do some day. Most fit one line of a terminal with their next step.
 func (f Facts) notes() (all []concern.Concern) {
 	st := f.Status
-	all = append(f.ofPlaces(), f.ofMoves()...)
+	all = slices.Concat(f.ofPlaces(), f.ofMoves(), f.ofSites(), f.ofKitAddresses())
 	if f.KitHere {
 		all = append(all, note(KitHere, "the kit may be only on this machine", "print it: holdfast vault paper"))
 	}

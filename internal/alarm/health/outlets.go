@@ -48,7 +48,7 @@ func omissions() []omission {
 		{Route, "the command that has caused it has said so", []concern.Kind{KitHere, KitLacksPlace, OneMachine, GrowthWaits, SeatMoving, SeatSpare, OldVault, MovedOut, NotResumed}},
 		{Route, "the owner may have chosen it", []concern.Kind{LongPastOff}},
 		{Route, "an interrupted backup can cause it", []concern.Kind{SignedTwice}},
-		{Route, "a sound vault can have it for months", []concern.Kind{KeysUnconfirmed, GuardiansUntold, NarrowSpread, ChangeDue, SoleEntrance}},
+		{Route, "a sound vault can have it for months", []concern.Kind{KeysUnconfirmed, GuardiansUntold, NarrowSpread, ZoneNeeded, KitOutdated, ChangeDue, SoleEntrance}},
 	}
 }
 

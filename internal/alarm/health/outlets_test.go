@@ -68,6 +68,8 @@ const matrix = `
 	old_vault          -    x    -      -
 	moved_out          -    x    -      -
 	sole_entrance      -    x    -      -
+	zone_needed        -    x    -      -
+	kit_outdated       -    x    -      -
 	narrow_spread      -    x    -      -
 	change_due         -    x    -      -
 	unread_events      -    -    -      -`

@@ -34,6 +34,9 @@ func (f Facts) Headline() concern.Concern {
 	if c.Kind == DataAtRisk || c.Kind == DataDamaged || f.Verdict() == status.VerdictReduced {
 		c.Subject += f.disksAtFault()
 	}
+	if slices.Contains([]concern.Kind{"", DataAtRisk, NoBackups}, c.Kind) {
+		c.Subject += SitesClause(f.Status.Sites)
+	}
 	return c
 }
 

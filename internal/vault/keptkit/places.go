@@ -85,6 +85,9 @@ func onPaper(h local.Home, id ident.CID) []string {
 
 // NotePaper notes that the owner's paper names the places of a kit.
 func NotePaper(h local.Home, k local.Kit) error {
+	if err := NoteAddresses(h, k.Vault, k.Bootstrap); err != nil {
+		return err
+	}
 	if len(k.Disks)+len(k.Copies) == 0 {
 		return nil
 	}

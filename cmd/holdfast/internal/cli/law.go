@@ -22,6 +22,6 @@ func (a *App) SayLaw(broken []string) {
 		if isAboutOwnDisk(line) { // its owner has chosen that, and status says what it means
 			continue
 		}
-		a.Warn("%s: the available operators allow no better spread; add operators in other zones", line)
+		a.Warn("%s: the available operators allow no better spread, so the data would not survive its loss; add operators in other zones", line)
 	}
 }

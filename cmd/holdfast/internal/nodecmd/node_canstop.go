@@ -60,6 +60,9 @@ func PrintCanStop(a *cli.App, report drain.StopReport) error {
 		case v.Unknown != "":
 			a.Printf("vault %s: %s\n", v.Vault, v.Unknown)
 		}
+		if v.Warning != "" {
+			a.Warn("vault %s: %s", v.Vault, v.Warning)
+		}
 	}
 	if len(report.CutsOff) > 0 && !a.JSON {
 		spare := "no other node offers to relay"

@@ -139,7 +139,7 @@ func (f *recoverFlags) read() error {
 func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlags) (err error) {
 	claim, err := claimFrom(ctx, a, args, f)
 	if err != nil {
-		return err
+		return access.WithBootstrapHint(err)
 	}
 	restores := f.restore.Options.Target != ""
 	claim.Life, claim.Resume = recoverLife, restores
@@ -149,7 +149,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	}
 	got, err := access.KitPointer(a).Claim(ctx, h, claim)
 	if err != nil {
-		return f.withStoreHint(err, claim.Kit)
+		return access.WithBootstrapHint(f.withStoreHint(err, claim.Kit))
 	}
 	_ = keptkit.NotePaper(h, claim.Kit)                    // otherwise status asks for the places again
 	defer thisstore.WarnOfNewerVault(a, got.Profile.Vault) // last, where it is read

@@ -43,7 +43,7 @@ func commands(a *cli.App) []*cobra.Command {
 		releasecmd.IncidentCommand(a), releasecmd.TrashCommand(a), jobcmd.DoctorCommand(a), releasecmd.TagCommand(a), releasecmd.HoldCommand(a),
 	)
 	merchant = append(merchant, ipfscmd.WithCAR(a, carrycmd.ImportCommand(a)))
-	merchant = append(merchant, carrycmd.RewriteCommand(a), carrycmd.CopyCommand(a))
+	merchant = append(merchant, statuscmd.RepairCommand(a), carrycmd.RewriteCommand(a), carrycmd.CopyCommand(a))
 	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), uicmd.UICommand(a))
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))

@@ -86,6 +86,7 @@ func (s *session) createOptions() vault.CreateOptions {
 			s.chosen = slices.DeleteFunc(s.chosen, func(op setup.Operator) bool { return op.Key == u.Operator })
 			s.Warn("%s is left out after all: %s", u.Who(), whyNot(u.Why))
 		}
+		s.SayLaw(p.Law)
 		return s.checkEnough(len(s.chosen))
 	}
 	return c
@@ -98,7 +99,7 @@ func (s *session) enrol(ctx context.Context) error {
 	if err == nil {
 		_ = keptkit.NotePaper(s.home, *s.words) // otherwise status asks for the places again
 	}
-	return err
+	return access.WithBootstrapHint(err)
 }
 
 // openSteps are the steps that look into the vault.

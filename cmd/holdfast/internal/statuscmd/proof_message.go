@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/sites"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/poll"
@@ -40,8 +41,23 @@ type marginFields struct {
 	Operators      int   `json:"operators_may_be_lost"` // whichever they are, with relays counted; -1 if data is out of reach
 	AcceptsBackups bool  `json:"accepts_backups"`
 
-	Relays *reachJSON  `json:"relays,omitempty"` // if a holder or member depends on relays
-	Places *placesJSON `json:"places,omitempty"` // if a store of the owner has shards; its seats count as one operator
+	Relays *reachJSON  `json:"relays,omitempty"`      // if a holder or member depends on relays
+	Places *placesJSON `json:"places,omitempty"`      // if a store of the owner has shards; its seats count as one operator
+	Zones  *zonesJSON  `json:"zone_losses,omitempty"` // if there are several zones, and two operators share one; not in whatif
+}
+
+// zonesJSON says what the loss of one zone would do. The verdict does not depend on it.
+type zonesJSON struct {
+	Zones   []string `json:"zones"`
+	Exposed []string `json:"exposed"` // those whose loss would destroy data now
+	Pending []string `json:"pending"` // of these, those for which repair ends that
+}
+
+func zonesOf(r sites.Report) *zonesJSON {
+	if len(r.Zones) == 0 {
+		return nil
+	}
+	return &zonesJSON{Zones: r.Zones, Exposed: prose.ListOf(r.Exposed()), Pending: prose.ListOf(r.Pending)}
 }
 
 func marginFieldsOf(st status.Status) marginFields {
@@ -49,7 +65,7 @@ func marginFieldsOf(st status.Status) marginFields {
 	return marginFields{
 		Segments: r.Segments, Bytes: r.Bytes, Shards: r.Shards, Doubtful: st.Doubtful, Worst: r.Worst.Live, Margin: r.Worst.Margin(),
 		K: r.Worst.Code.K, N: r.Worst.Code.N, BelowTarget: r.Below, Operators: st.MayFail(), AcceptsBackups: st.AcceptsBackups(),
-		Relays: reachOf(st), Places: placesOf(st),
+		Relays: reachOf(st), Places: placesOf(st), Zones: zonesOf(st.Sites),
 	}
 }
 

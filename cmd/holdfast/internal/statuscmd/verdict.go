@@ -14,18 +14,19 @@ import (
 
 // Headline answers in one sentence whether the vault is safe, and what is next.
 func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
+	zones := health.SitesClause(st.Sites)
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return health.SafeLabel(st) + fmt.Sprintf("every byte is there; %s%s; %s", health.Margin(st), olderMargin(f, ch), provedSince(st))
+		return health.SafeLabel(st) + fmt.Sprintf("every byte is there; %s%s; %s", health.Margin(st), olderMargin(f, ch)+zones, provedSince(st))
 	case status.VerdictReduced:
 		return health.SafeLabel(st) + fmt.Sprintf("every byte can be read; %s; %d of %s are missing; %s; next: %s",
-			health.Margin(st), f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
+			health.Margin(st)+zones, f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:
 		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + health.StepText(st.NextForDoubt(f, standing))
 	case status.VerdictNoBackups:
-		return "not safe: " + health.RefusesBackups(st) + "; next: " + health.StepText(st.NextForBackups(standing))
+		return "not safe: " + health.RefusesBackups(st) + zones + "; next: " + health.StepText(st.NextForBackups(standing))
 	case status.VerdictWrong:
 		return "not safe: some stored data is damaged, or cannot be opened; next: check the items listed below"
 	case status.VerdictLost:
@@ -40,7 +41,7 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	} else if !f.Accepts {
 		read += ", but no backup is possible"
 	}
-	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, prose.Plural(int(f.Shards), "shard"), read, nextForShards(st, ch, standing))
+	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, prose.Plural(int(f.Shards), "shard"), read+zones, nextForShards(st, ch, standing))
 }
 
 // whyUnknown words the doubt behind the verdict unknown.

@@ -51,7 +51,7 @@ func runClaim(ctx context.Context, a *cli.App, c devices.ClaimOptions, messageTy
 	}
 	got, err := access.KitPointer(a).Claim(ctx, h, c)
 	if err != nil {
-		return err
+		return access.WithBootstrapHint(err)
 	}
 	if c.Rights.CanAppend() {
 		Inherit(ctx, a, h, got.Charter.Network, c.Kit.Entropy.OwnerKey())

@@ -42,6 +42,7 @@ func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent [
 		return
 	}
 	m.Addresses = lookup.KitAddrs(s.Charter(), s.Host.Known(), kit.Bootstrap)
+	_ = keptkit.NoteAddresses(s.Home, s.Vault(), m.Addresses) // otherwise status asks for them again
 	m.Renewed = prose.ListOf(renewKit(a, s, kitFile, m.Addresses))
 	if a.JSON {
 		a.Emit(m)

@@ -50,7 +50,7 @@ func showKept(a *cli.App, k keptkit.Kept) {
 }
 
 // notePlaces takes the owner's word that the paper names all disks and copies.
-func notePlaces(a *cli.App) error {
+func notePlaces(ctx context.Context, a *cli.App) error {
 	h, err := cli.Home()
 	if err != nil {
 		return err
@@ -71,7 +71,10 @@ func notePlaces(a *cli.App) error {
 		a.Say("noted: your paper names %s", place)
 	}
 	a.Say("the paper lacks no disk and no copy that this machine knows")
-	return nil
+	if len(added.Disks)+len(added.Copies) > 0 {
+		return nil // the owner may have meant only those
+	}
+	return noteAddresses(ctx, a, h, p)
 }
 
 // removeKept removes the kit's files once the owner has typed words from a copy.

@@ -46,7 +46,7 @@ func vaultPaper(a *cli.App) *cobra.Command {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
 	fl.BoolVar(&f.printed, "printed", false, "ask for three words of your copy, then remove the kit that setup has left here")
-	fl.BoolVar(&f.noted, "noted", false, "confirm that you have written the missing disks and copies on your paper")
+	fl.BoolVar(&f.noted, "noted", false, "confirm that you have written the missing disks, copies or addresses on your paper")
 	guarding.LanguageFlag(c, &f.language)
 	return c
 }
@@ -56,7 +56,7 @@ func runPaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	case f.noted && (f.printed || f.phrase+f.page != ""):
 		return exit.Usagef("--noted cannot be used with --printed, --phrase-file or --page")
 	case f.noted:
-		return notePlaces(a)
+		return notePlaces(ctx, a)
 	case f.printed && f.phrase+f.page != "":
 		return exit.Usagef("--printed asks for words from your copy, and goes with neither --phrase-file nor --page")
 	case f.printed:
@@ -131,6 +131,9 @@ func completeKit(ctx context.Context, a *cli.App, kit local.Kit, bootstrap []str
 	addrs, err := a.Addresses(bootstrap)
 	if err != nil {
 		return kit, paper.People{}, err
+	}
+	if len(addrs) == 0 {
+		addrs = presentAddresses(ctx, a, kit) // those of the kit may all be out of date
 	}
 	if len(addrs)+len(kit.Bootstrap) == 0 && kit.Pointer == "" {
 		return kit, paper.People{}, exit.Usagef("--bootstrap is needed: the file holds no bootstrap line")

@@ -159,6 +159,10 @@ func Notes() []Flaw {
 		{health.NotResumed, "not resumed from web1: job orders", func(f *health.Facts) {
 			f.NotResumed = []resume.Pending{{Machine: "web1", Items: []resume.Item{{ID: "job:orders", Title: "job orders"}}}}
 		}},
+		{health.ZoneNeeded, "outside zone east", func(f *health.Facts) {
+			f.Status.Sites.Zones, f.Status.Sites.Needed = []string{"east", "west"}, []string{"east"}
+		}},
+		{health.KitOutdated, "no address in the paper kit", func(f *health.Facts) { f.Entrances.Better = []string{"address"} }},
 		{health.NarrowSpread, "spread too narrowly", func(f *health.Facts) { f.Status.LawCount = 1 }},
 		{health.ChangeDue, health.HintFollow, func(f *health.Facts) {
 			f.Closed, f.Due = true, append(f.Due, follow.Item{Operator: follow.Operator{Name: "books"}, Kind: follow.Arrives})

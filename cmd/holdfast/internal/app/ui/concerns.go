@@ -101,6 +101,10 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 	case health.NotResumed:
 		machine, items, _ := strings.Cut(c.Key, "/")
 		return []concern{{still, say("not_resumed", "machine", machine, "items", items), say("next_resume", "command", c.Next), "", nil}}
+	case health.ZoneNeeded:
+		return []concern{{still, say("zone_needed", "names", c.Key), say("next_status"), "", nil}}
+	case health.KitOutdated:
+		return []concern{{still, say("kit_outdated"), say("kit_outdated_next"), "", nil}}
 	case health.NarrowSpread:
 		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}

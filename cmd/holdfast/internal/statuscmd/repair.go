@@ -1,0 +1,171 @@
+package statuscmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/alarm/health"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/situation"
+	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
+)
+
+const (
+	defaultRepairTimeout = 5 * time.Minute
+	obstacleTimeout      = 30 * time.Second // enough for a node that is just starting
+	repairLookEvery      = 2 * time.Second
+)
+
+// RepairCommand is holdfast repair.
+func RepairCommand(a *cli.App) *cobra.Command {
+	var timeout time.Duration
+	c := &cobra.Command{
+		Use: "repair", Short: "have missing shards rebuilt now, and wait until all are there", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Long: "Asks the vault's members to audit and repair it now, and shows how many shards are still missing.\n" +
+			"The nodes do the work, and go on if you interrupt the command. They also do it without being\n" +
+			"asked, so use it to know when the next node may be restarted.\n\n" +
+			"Exits with 0 only when nothing is missing. Otherwise it names the obstacle, and exits with 4,\n" +
+			"or with 21 if data cannot be read. It waits 30 seconds for a node that is away or full.\n" +
+			"The shards of a silent node are rebuilt only after its grace, which is a day by default.",
+		Example: "  holdfast repair\n  holdfast repair --timeout 1h",
+		RunE: func(c *cobra.Command, _ []string) error {
+			if timeout < 0 {
+				return exit.Usagef("--timeout: %v is negative", timeout)
+			}
+			return runRepair(c.Context(), a, timeout)
+		},
+	}
+	c.Flags().DurationVar(&timeout, "timeout", defaultRepairTimeout, "give up after this long without progress, such as 1h")
+	return c
+}
+
+// repairMessage is printed by repair at its first look, and whenever the number of missing shards has changed.
+type repairMessage struct {
+	Vault   string `json:"vault"`
+	Shards  int64  `json:"shards"`  // that there must be, with the rows of the buckets' open logs
+	Missing int64  `json:"missing"` // of these, that no holder has shown
+}
+
+func (repairMessage) MessageType() string { return "repair" }
+
+// repairing is one run of the command.
+type repairing struct {
+	app      *cli.App
+	session  *vault.Session
+	standing poll.Standing
+	status   status.Status
+	outdated []string // members that do not know the request
+}
+
+func runRepair(ctx context.Context, a *cli.App, timeout time.Duration) error {
+	s, standing, err := a.Synced(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	r := &repairing{app: a, session: s, standing: standing}
+	if err := r.await(ctx, timeout); err != nil {
+		return err
+	}
+	missing, all := r.status.Gaps()
+	if missing > 0 {
+		return r.obstacle()
+	}
+	f := r.status.Findings(r.standing)
+	if f.Deleted || f.Wrong > 0 || f.Doubt != nil {
+		return cmp.Or(incomplete(f), notSafe(f))
+	}
+	if !a.JSON {
+		a.Printf("nothing is missing%s\n", prose.Mark(all > 0, fmt.Sprintf(": all %d shards are there", all)))
+	}
+	return nil
+}
+
+// await looks again and again, until nothing is missing or progress has stopped.
+func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error) {
+	shown, fewest, progress := int64(-1), int64(math.MaxInt64), time.Now()
+	for first := true; ; first = false {
+		began := time.Now()
+		if r.status, err = r.session.Status(ctx, status.StatusSamples); err != nil {
+			return err
+		}
+		missing, all := r.status.Gaps()
+		if missing != shown {
+			r.show(missing, all)
+			shown = missing
+		}
+		if missing == 0 {
+			return ctx.Err()
+		}
+		if first {
+			r.outdated = r.session.AskForRepair(ctx)
+		}
+		if missing < fewest {
+			fewest, progress = missing, time.Now()
+		}
+		if time.Since(progress) >= r.patience(timeout) {
+			return ctx.Err()
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(max(repairLookEvery, 2*time.Since(began))): // a large vault leaves the nodes time to work
+		}
+		if r.standing, err = r.session.Sync(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// patience is how long the command waits for progress.
+func (r *repairing) patience(timeout time.Duration) time.Duration {
+	switch {
+	case r.status.Gone > 0:
+		return 0
+	case r.status.NextForGaps(r.standing).Kind != status.StepWait, len(r.outdated) == r.standing.Members:
+		return min(timeout, obstacleTimeout)
+	}
+	return timeout
+}
+
+func (r *repairing) show(missing, all int64) {
+	if r.app.JSON {
+		r.app.Emit(repairMessage{Vault: r.session.Vault().String(), Shards: all, Missing: missing})
+	} else if missing > 0 {
+		r.app.Say("waiting for %d of %d shards", missing, all)
+	}
+}
+
+// obstacle is the error for shards that are still missing.
+func (r *repairing) obstacle() error {
+	s := r.session
+	f := health.Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: r.standing, Status: r.status, Now: r.status.Asked}
+	f.Store, f.Copies = situation.Of(s.Home.Dir, f.Charter), health.CountCopies(s, &f.Status)
+	step := f.Status.NextForGaps(r.standing)
+	code, why, next := exit.Below, "repair cannot go on", f.StepText(step)
+	switch {
+	case f.Status.Report.LostCount > 0:
+		code, why = exit.OutOfReach, "some data cannot be read now"
+	case step.Kind == status.StepMakeRoom, step.Kind == status.StepMoreSpace:
+		why = "the nodes have no room for them"
+	case step.Kind == status.StepStartGateway:
+		why = "only a gateway can complete the newest writes to the buckets"
+	case step.Kind != status.StepWait && len(f.Silent()) > 0:
+		why = "there is no answer from " + prose.Some(f.Silent())
+	case step.Kind == status.StepWait && len(r.outdated) > 0:
+		why, next = "the older holdfast of "+prose.Some(r.outdated)+" repairs only after hours", "upgrade those nodes, or wait; then: holdfast repair"
+	case step.Kind == status.StepWait:
+		why, next = "repair makes no progress", "the nodes keep trying, and their logs name each failure; to wait longer: holdfast repair --timeout 3h"
+	}
+	missing, all := f.Status.Gaps()
+	return exit.WithHint(fmt.Errorf("%d of %d shards are still missing: %s", missing, all, why), code, next)
+}

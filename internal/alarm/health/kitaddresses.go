@@ -1,0 +1,18 @@
+package health
+
+import (
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+)
+
+// ofKitAddresses tells of a paper kit that may not find the vault. The kit of a store names its disks.
+func (f Facts) ofKitAddresses() []concern.Concern {
+	if len(f.Entrances.Better) == 0 || f.Store.Alone || f.Status.Places != nil {
+		return nil
+	}
+	subject := "no address in the paper kit leads to the vault any more"
+	if n := f.Entrances.Working; n > 0 {
+		subject = "the addresses in the paper kit lead to only " + prose.Plural(n, "node")
+	}
+	return []concern.Concern{note(KitOutdated, subject, "print a new one: holdfast vault paper --phrase-file KIT --page FILE")}
+}
