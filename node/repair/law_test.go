@@ -160,6 +160,15 @@ func (d *drawn) may(s custody.Segment, states []int, stay ...int) (who []ident.P
 	return who
 }
 
+// fitsZoneLimit reports whether some node may take a lost row even if the segment is not endangered.
+func (d *drawn) fitsZoneLimit(s custody.Segment, states []int) bool {
+	limit := placement.Share(s.Code, placement.Operators(d.candidates))
+	zones, _ := d.zones(s, states, stays, leaves, waitedFor)
+	return slices.ContainsFunc(d.candidates, func(c placement.Candidate) bool {
+		return d.usable(c) && zones[c.Zone] < d.mostInZone(s.Code) && d.holds(s, states, c.Operator, stays, leaves, waitedFor) < limit
+	})
+}
+
 // admitted are the candidates, and the nodes without space of their operators.
 func (d *drawn) admitted() []placement.Candidate {
 	all := slices.Clone(d.candidates)
@@ -217,7 +226,9 @@ func (d *drawn) wanted(s custody.Segment) (rebuild, move bool) {
 	if d.busy[s.CID] {
 		return false, false
 	}
-	if lost > 0 && !d.ill[s.CID] && (lost > nowhere || d.waited >= d.grace/10) && count(states, stays, leaves) >= s.Code.K && len(d.may(s, states, stays, leaves, waitedFor)) > 0 {
+	completes := d.waited > 0 && d.fitsZoneLimit(s, states)
+	ripe := lost > nowhere || d.waited >= d.grace/10 || completes
+	if lost > 0 && !d.ill[s.CID] && ripe && count(states, stays, leaves) >= s.Code.K && len(d.may(s, states, stays, leaves, waitedFor)) > 0 {
 		return true, false
 	}
 	return false, count(states, leaves) > 0 && len(d.may(s, states, stays, waitedFor, gone)) > 0

@@ -100,7 +100,7 @@ func wait(t testing.TB, what string, ok func() bool) {
 }
 
 // complete backs up the tree until nothing is missing: where a machine is too busy for
-// an answer in time, the same command completes it.
+// an answer in time, repair or the same command completes it.
 func (w *World) complete(t testing.TB) Report {
 	t.Helper()
 	for p := newPatience(); ; {
@@ -113,6 +113,16 @@ func (w *World) complete(t testing.TB) Report {
 			t.Fatalf("a complete backup: %v", r)
 		}
 		t.Logf("once more: %v", r)
+		w.awaitRepair(t, r)
+	}
+}
+
+// awaitRepair gives the members time to complete a backup whose margin is safe. The same command would not.
+func (w *World) awaitRepair(t testing.TB, backup Report) {
+	t.Helper()
+	if backup.Code == 0 && backup.Durability.Missing > 0 {
+		_, err := w.Machine.Run(context.Background(), "repair", "--timeout", "30s")
+		must(t, err)
 	}
 }
 

@@ -75,7 +75,7 @@ func TestHolderKilledDuringPut(t *testing.T) {
 }
 
 // A member is killed while a row is on its way to it, and no other operator is there
-// to take the shard: it is not complete, and says how many there are. The same command
+// to take the shard: it is not complete, and says how many there are. Repair
 // completes it when the node is back.
 func TestNodeKilledDuringPut(t *testing.T) {
 	effort.Slow(t)
@@ -119,8 +119,8 @@ func TestNodesKilledDuringRestore(t *testing.T) {
 }
 
 // A node is held (SIGSTOP) while a row is on its way to it. The put does not wait for
-// it to come back: a holder that stalls is given up. When the node goes on, the same
-// command completes the backup.
+// it to come back: a holder that stalls is given up. When the node goes on, repair
+// completes the backup.
 func TestNodeHeldDuringPut(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()

@@ -35,7 +35,8 @@ func RepairCommand(a *cli.App) *cobra.Command {
 			"asked, so use it to know when the next node may be restarted.\n\n" +
 			"Exits with 0 only when nothing is missing. Otherwise it names the obstacle, and exits with 4,\n" +
 			"or with 21 if data cannot be read. It waits 30 seconds for a node that is away or full.\n" +
-			"The shards of a silent node are rebuilt only after its grace, which is a day by default.",
+			"The shards of a silent node are rebuilt only after its grace, which is a day by default.\n" +
+			"Like holdfast status, it goes by the nodes' lists and by samples; holdfast check examines all data.",
 		Example: "  holdfast repair\n  holdfast repair --timeout 1h",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if timeout < 0 {
@@ -64,6 +65,7 @@ type repairing struct {
 	standing poll.Standing
 	status   status.Status
 	outdated []string // members that do not know the request
+	hadLoss  bool     // a holder has answered, and lacked shards
 }
 
 func runRepair(ctx context.Context, a *cli.App, timeout time.Duration) error {
@@ -95,7 +97,7 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 	shown, fewest, progress := int64(-1), int64(math.MaxInt64), time.Now()
 	for first := true; ; first = false {
 		began := time.Now()
-		if r.status, err = r.session.Status(ctx, status.StatusSamples); err != nil {
+		if err := r.look(ctx); err != nil {
 			return err
 		}
 		missing, all := r.status.Gaps()
@@ -109,8 +111,8 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 		if first {
 			r.outdated = r.session.AskForRepair(ctx)
 		}
-		if missing < fewest {
-			fewest, progress = missing, time.Now()
+		if left := missing + r.knownLosses(); left < fewest {
+			fewest, progress = left, time.Now()
 		}
 		if time.Since(progress) >= r.patience(timeout) {
 			return ctx.Err()
@@ -124,6 +126,27 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 			return err
 		}
 	}
+}
+
+// look asks the holders. One that has lost some shards may list others that it has lost too, so the last
+// look after a loss takes as many samples as an audit.
+func (r *repairing) look(ctx context.Context) (err error) {
+	if r.status, err = r.session.Status(ctx, status.StatusSamples); err != nil {
+		return err
+	}
+	r.hadLoss = r.hadLoss || len(r.status.Lacking()) > 0
+	if missing, _ := r.status.Gaps(); missing == 0 && r.hadLoss {
+		r.status, err = r.session.Status(ctx, status.AuditSamples)
+	}
+	return err
+}
+
+// knownLosses shows the progress at a holder in doubt, all of whose shards count as missing until the last is back.
+func (r *repairing) knownLosses() (n int64) {
+	for _, h := range r.status.Holders {
+		n += h.Missing + h.Known
+	}
+	return n
 }
 
 // patience is how long the command waits for progress.
