@@ -15,8 +15,21 @@ func OutboardSize(size int64) int64 { return prefixSize + nodeSize*(Groups(size)
 // it, valid until the next call; what follows them in its memory does not matter. An
 // error of next ends it.
 func MakeOutboard(dst []byte, size int64, next func(n int) (*[GroupSize]byte, error)) (hash [32]byte, err error) {
+	return makeOutboard(dst, size, func(pos, n int64, flags uint32) ([8]uint32, error) {
+		p, err := next(int(n))
+		if err != nil {
+			return [8]uint32{}, err
+		}
+		return groupHash(p, pos, n, flags), nil
+	})
+}
+
+// leafHash returns the groupHash of one group after another.
+type leafHash func(pos, n int64, flags uint32) ([8]uint32, error)
+
+func makeOutboard(dst []byte, size int64, leaf leafHash) (hash [32]byte, err error) {
 	binary.LittleEndian.PutUint64(dst, uint64(size))
-	m := outboardMaker{nodes: dst[prefixSize:], next: next}
+	m := outboardMaker{nodes: dst[prefixSize:], leaf: leaf}
 	cv, err := m.subtree(0, size, guts.FlagRoot)
 	putWords(hash[:], cv)
 	return hash, err
@@ -25,17 +38,13 @@ func MakeOutboard(dst []byte, size int64, next func(n int) (*[GroupSize]byte, er
 // outboardMaker goes down the hash tree, left to right: inner nodes are in pre-order.
 type outboardMaker struct {
 	nodes []byte // not yet filled
-	next  func(n int) (*[GroupSize]byte, error)
+	leaf  leafHash
 }
 
 // subtree returns the hash of the n bytes at pos.
 func (m *outboardMaker) subtree(pos, n int64, flags uint32) (cv [8]uint32, err error) {
 	if n <= GroupSize {
-		p, err := m.next(int(n))
-		if err != nil {
-			return cv, err
-		}
-		return groupHash(p, pos, n, flags), nil
+		return m.leaf(pos, n, flags)
 	}
 	node := m.nodes[:nodeSize]
 	m.nodes = m.nodes[nodeSize:]

@@ -15,9 +15,9 @@ from disks import RECORD_MAGIC, read_or_less, rebuild_row
 
 HEADER = struct.Struct("<8sBB2xIQQI32s")  # magic, k, n, sealed, epoch, log, offset, prev
 MAX_LOG, SUFFIX = 64 << 20, 72
-NAME = re.compile(r"(\d+)\.(\d+)\.(\d+)(?:\.[0-9a-f]{16})?(?:_(?:closed|covered)_\d+_(\d+)_\d+_([0-9a-f]{64})_\d+)?", re.ASCII)
+NAME = re.compile(r"(\d+)\.(\d+)\.(\d+)(?:\.[0-9a-f]{16})?(?:_(?:closed|covered)_\d+_(\d+)_\d+_([0-9a-f]{64})_\d+|_at_(\d{1,5})(?:_(\d+))?)?", re.ASCII)
 
-LogFile = collections.namedtuple("LogFile", "lane epoch log row size path")  # a marker has no path
+LogFile = collections.namedtuple("LogFile", "lane epoch log row size path gap", defaults=[0])  # a marker has no path
 Record = collections.namedtuple("Record", "sealed after")  # after is the position behind it
 
 
@@ -35,8 +35,9 @@ class Journal:
             if match := NAME.fullmatch(os.path.basename(path)):
                 with attempt(path):
                     epoch, log, row = map(int, match.groups()[:3])
-                    size = int(match[4]) if match[5] else os.lstat(path).st_size
-                    self.files.append(LogFile(lane, epoch, log, row, size, None if match[5] else path))
+                    gap, most = int(match[6] or 0), int(match[7] or MAX_LOG)
+                    size = int(match[4]) if match[5] else min(max(0, os.lstat(path).st_size - gap), most, MAX_LOG)
+                    self.files.append(LogFile(lane, epoch, log, row, size, None if match[5] else path, gap))
                     if match[5] and (lane, epoch) == (self.lane, self.epoch):
                         self.later[log].add(DAG_CBOR + bytes.fromhex(match[5]))
         for name in vault.loose_logs:
@@ -59,7 +60,7 @@ class Journal:
                     rows += [(i, segment[i * length:][:length]) for i in range(descriptor["k"])]
                 except Failure:  # other disks may have their rows as files
                     rows += [(i, read_or_less(path, start, min(length, MAX_LOG))) for i, path in files]
-        return rows + [(f.row, read_or_less(f.path, 0, MAX_LOG)) for f in self.files if f.path and f.log == log]
+        return rows + [(f.row, read_or_less(f.path, f.gap, f.size)) for f in self.files if f.path and f.log == log]
 
     def record(self, log, offset, prev=None):
         """Returns the record at an offset, or None. With prev, it must follow the header with that hash."""

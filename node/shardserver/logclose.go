@@ -93,7 +93,8 @@ func (s *session) closeLog(ctx context.Context, p *volume.Stores, c closing) (st
 		err = shardrpc.ErrMismatch
 	default:
 		prefix, done := p.Logs.Prefix(log, c.Size)
-		err = s.shelve(ctx, p, c.row(io.MultiReader(prefix, bytes.NewReader(c.Suffix))))
+		inPlace := logs.WithLink(ctx, p.Logs.InPlace(s.vault, c.log, c.Closing))
+		err = s.shelve(inPlace, p, c.row(io.MultiReader(prefix, bytes.NewReader(c.Suffix))))
 		done()
 	}
 	if err == nil && c.Size == log.Size {

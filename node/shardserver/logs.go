@@ -16,6 +16,7 @@ import (
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/disk"
 )
 
 var _ shardrpc.LogSession = (*session)(nil)
@@ -56,7 +57,11 @@ func (s *session) AppendLog(ctx context.Context, n logs.Name, offset, size int64
 		if err != nil {
 			return err
 		}
-		err = p.Logs.Append(ctx, s.vault, n, offset, data, func(more logstore.Load) error { return s.admitAppend(ctx, p, more) })
+		a := logstore.Appending{Log: n, Offset: offset, Bytes: data}
+		if offset == 0 {
+			a.Gap = disk.LargeHeaderSize(s.charter.Coded())
+		}
+		err = p.Logs.Append(ctx, s.vault, a, func(more logstore.Load) error { return s.admitAppend(ctx, p, more) })
 		if err == nil {
 			s.Meters.Appended.Add(float64(size))
 		}

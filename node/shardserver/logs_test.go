@@ -251,7 +251,7 @@ func TestLogsWithinTheCapacity(t *testing.T) {
 	g := b.Gateway("device", ledger.Full)
 	must(t, g.Append(ctx, g.Log(1), 0, []byte("x")))
 	must(t, b.Volume.Close())
-	file := filepath.Join(b.Dir(), settings.LogsName, b.Vault.ID().Hex(), "*", g.Log(1).String())
+	file := filepath.Join(b.Dir(), settings.LogsName, b.Vault.ID().Hex(), "*", g.Log(1).String()+"_at_*")
 	paths, err := filepath.Glob(file)
 	must(t, err)
 	for _, number := range []uint64{2, 3} {

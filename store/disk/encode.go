@@ -2,7 +2,10 @@ package disk
 
 import (
 	"fmt"
+	"slices"
 
+	"holdfast/erasure"
+	"holdfast/internal/ident"
 	"holdfast/store"
 )
 
@@ -19,6 +22,13 @@ func ShardFileSize(key store.Key, descriptor []byte) (int64, error) {
 		return 0, err
 	}
 	return h.fileSize(), nil
+}
+
+// LargeHeaderSize returns where the payload begins in the shard files of a valid code, for segments of 64 KiB or more.
+func LargeHeaderSize(code erasure.Code) int64 {
+	shards := slices.Repeat([]ident.CID{ident.SumRaw(nil)}, code.N)
+	d := erasure.Descriptor{V: 1, K: uint64(code.K), N: uint64(code.N), Size: erasure.MaxSegment, Shards: shards}
+	return int64(headerSize(len(d.Encode())))
 }
 
 // EncodeShardIn is EncodeShard in dst's memory, if its capacity suffices. The payload may lie anywhere in that memory.

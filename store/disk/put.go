@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"holdfast/internal/format/logs"
 	"holdfast/store"
 	"holdfast/store/health"
 )
@@ -157,8 +158,8 @@ func (d *Disk) tempPath() string {
 	return filepath.Join(d.at.tmp(), strconv.FormatUint(d.temp.Add(1), 36))
 }
 
-// writeTemp writes the shard to a file in tmp/ and flushes it. On an error nothing
-// is left there.
+// writeTemp writes the shard to a file in tmp/ and flushes it, or has a log's own
+// file linked there. On an error nothing is left there.
 func (d *Disk) writeTemp(ctx context.Context, h header, r io.Reader) (path string, err error) {
 	leave, err := d.enter(ctx)
 	if err != nil {
@@ -170,6 +171,9 @@ func (d *Disk) writeTemp(ctx context.Context, h header, r io.Reader) (path strin
 		return "", err
 	}
 	path = d.tempPath()
+	if link := logs.LinkOf(ctx); link != nil && link(h.encode(), h.root(), path) {
+		return path, nil
+	}
 	f, err := d.files.create(path)
 	if err != nil {
 		return "", err

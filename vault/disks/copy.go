@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
@@ -115,6 +116,11 @@ func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []iden
 		}
 	}
 	for _, id := range vaults {
+		if guard := filepath.Join(v.Logs(id), logs.GuardName); exists(guard) {
+			if err := c.file(ctx, guard, filepath.Join(copyOf.Logs(id), logs.GuardName)); err != nil {
+				return err
+			}
+		}
 		for _, dir := range c.set.lanes(v, id) {
 			if err := c.folder(ctx, dir, filepath.Join(copyOf.Logs(id), filepath.Base(dir))); err != nil {
 				return err

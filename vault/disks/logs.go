@@ -24,6 +24,7 @@ type LogFile struct {
 	logs.Name
 	Size    int64
 	Path    string    // empty for a marker
+	Gap     int64     // where the log begins in that file
 	Segment ident.CID // of a marker
 }
 
@@ -60,6 +61,9 @@ func (s *Set) Logs(ctx context.Context, vault ident.CID) Logs {
 func (s *Set) lanes(v *Volume, vault ident.CID) iter.Seq2[ident.PublicKey, string] {
 	return func(yield func(ident.PublicKey, string) bool) {
 		for e := range s.List(v.Logs(vault)) {
+			if e.Name() == logs.GuardName {
+				continue
+			}
 			if key, ok := disk.ParseDigest(e.Name()); ok && !yield(key.Hash(), filepath.Join(v.Logs(vault), e.Name())) {
 				return
 			}
@@ -71,13 +75,13 @@ func (s *Set) lanes(v *Volume, vault ident.CID) iter.Seq2[ident.PublicKey, strin
 func (s *Set) addLogs(all *Logs, lane ident.PublicKey, dir string) (whole bool) {
 	whole = true
 	for e := range s.list(dir, func() { whole = false }) {
-		if name, ok := logs.ParseName(lane, e.Name()); ok {
+		if name, layout, ok := logs.ParseFileName(lane, e.Name()); ok {
 			info, err := e.Info()
 			if err != nil {
 				whole = false
 				continue
 			}
-			all.Files = append(all.Files, LogFile{Name: name, Size: min(info.Size(), logs.MaxSize), Path: filepath.Join(dir, e.Name())})
+			all.Files = append(all.Files, LogFile{Name: name, Size: layout.Size(info.Size()), Gap: layout.Gap, Path: filepath.Join(dir, e.Name())})
 		} else if f, ok := parseLogMarker(lane, e.Name()); ok {
 			all.Files = append(all.Files, f)
 		}
@@ -106,7 +110,7 @@ func (s *Set) Row(f LogFile) journal.Row {
 		}
 		defer file.Close()
 		p := make([]byte, size)
-		_, _ = file.ReadAt(p, offset)
+		_, _ = file.ReadAt(p, f.Gap+offset)
 		return p, nil
 	}}
 }

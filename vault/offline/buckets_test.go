@@ -121,7 +121,7 @@ func TestAWriteThatMayBeAcknowledgedIsMissed(t *testing.T) {
 	at := w.wantTable(w.open(1, 2), 16, ErrLastWrites).snap.Tip().At
 	for _, f := range w.open(1, 2, 3).findLogs(t.Context(), nil).Files {
 		if f.Path != "" && f.Number == at.Log {
-			w.must(os.Truncate(f.Path, int64(at.Offset)))
+			w.must(os.Truncate(f.Path, f.Gap+int64(at.Offset)))
 		}
 	}
 	if !w.wantTable(w.open(2, 3, 4), 16, nil).Rest {

@@ -17,15 +17,23 @@ import (
 // of the Store but Total and Unclosed.
 type Admit func(more Load) error
 
+// Appending is one request to append.
+type Appending struct {
+	Log    logs.Name
+	Offset int64
+	Bytes  []byte
+	Gap    int64 // what a new log leaves for its shard's header. If that is wrong, the log's close copies it
+}
+
 // Append implements logs.Holder for the lane's own device. Admit is not asked about bytes that are here already.
-func (s *Store) Append(ctx context.Context, vault ident.CID, n logs.Name, offset int64, p []byte, admit Admit) error {
-	id := laneID{vault, n.Lane}
+func (s *Store) Append(ctx context.Context, vault ident.CID, a Appending, admit Admit) error {
+	id := laneID{vault, a.Log.Lane}
 	l := s.lane(id)
 	if l == nil {
-		if offset > 0 {
+		if a.Offset > 0 {
 			return logs.ErrDiverged
 		}
-		err := admit(Load{1, int64(len(p))})
+		err := admit(Load{1, int64(len(a.Bytes))})
 		if err == nil {
 			l, err = s.ensureLane(id, true)
 		}
@@ -33,14 +41,14 @@ func (s *Store) Append(ctx context.Context, vault ident.CID, n logs.Name, offset
 			return err
 		}
 	}
-	r := &request{log: n, offset: offset, p: p, admit: admit, flushed: make(chan struct{})}
+	r := &request{log: a.Log, offset: a.Offset, p: a.Bytes, gap: a.Gap, admit: admit, flushed: make(chan struct{})}
 	l.backlog.add(r)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.awaitPredecessor(ctx, r)
 	waiting := l.backlog.remove(r)
 	// SPEC: No append of a fenced epoch succeeds
-	if n.Epoch <= l.fenced {
+	if a.Log.Epoch <= l.fenced {
 		return logs.ErrFenced
 	}
 	s.hear(id)
@@ -50,9 +58,15 @@ func (s *Store) Append(ctx context.Context, vault ident.CID, n logs.Name, offset
 	return l.appendGroup(ctx, r)
 }
 
-func (l *lane) append(ctx context.Context, e *entry, offset int64, p []byte, admit Admit) error {
+// append writes p, which begins with the request's own bytes.
+func (l *lane) append(ctx context.Context, r *request, p []byte) error {
+	e, offset := l.find(r.log), r.offset
+	if e.size == 0 {
+		e.layout.Gap = r.gap
+	}
 	before, end := *e, offset+int64(len(p))
-	if offset > e.size || end > e.size && len(e.closings) > 0 {
+	extendsClosed := end > e.size && !e.mayGrow()
+	if offset > e.size || extendsClosed {
 		return logs.ErrDiverged
 	}
 	overlap := min(end, e.size) - offset
@@ -60,10 +74,11 @@ func (l *lane) append(ctx context.Context, e *entry, offset int64, p []byte, adm
 		return err
 	}
 	if end <= e.size {
-		return l.write(e, nil)
+		_, err := l.write(e, nil)
+		return err
 	}
 	more := Load{1 - e.load().Files, end - e.size}
-	if err := admit(more); err != nil {
+	if err := r.admit(more); err != nil {
 		return err
 	}
 	if err := l.room(ident.PublicKey{}, more); err != nil {
@@ -73,10 +88,12 @@ func (l *lane) append(ctx context.Context, e *entry, offset int64, p []byte, adm
 	after := before
 	after.size, after.written = end, l.store.config.Now().UnixMilli()
 	l.set(e, after)
-	err := l.write(&before, p[overlap:])
+	digest, err := l.write(&before, p[overlap:])
 	if err != nil {
-		l.set(e, before)
+		after = before
 	}
+	after.digest = digest
+	l.set(e, after)
 	return err
 }
 
@@ -103,34 +120,55 @@ func (l *lane) compare(ctx context.Context, e *entry, offset int64, p []byte) er
 }
 
 // write adds p, which may be empty, and flushes the whole file: a killed process may have left some unflushed.
-func (l *lane) write(e *entry, p []byte) error {
-	if err := l.root(); err != nil {
-		return unwritable(err)
-	}
-	flags := os.O_RDWR
-	if e.size == 0 {
-		flags |= os.O_CREATE
-	}
-	f, err := os.OpenFile(l.path(e.name.String()), flags, 0o600)
+// It returns the log's new digest, which may be nil.
+func (l *lane) write(e *entry, p []byte) (*digest, error) {
+	f, err := l.openToAppend(e)
 	if errors.Is(err, fs.ErrNotExist) && e.size > 0 {
-		return fmt.Errorf("%w: its file is gone", logs.ErrDiverged)
+		return nil, fmt.Errorf("%w: its file is gone", logs.ErrDiverged)
 	}
 	if err != nil {
-		return unwritable(err)
+		return nil, unwritable(err)
 	}
 	defer f.Close() // all that counts is flushed before
-	if info, err := f.Stat(); err != nil || info.Size() < e.size {
-		return errors.Join(logs.ErrDiverged, err) // a write would leave a hole
+	end := e.layout.Gap + e.size
+	before, err := f.Stat()
+	if err != nil || before.Size() < end {
+		return nil, errors.Join(logs.ErrDiverged, err) // a write would leave a hole
 	}
-	if err = l.store.writeAt(f, p, e.size); err == nil {
+	err = l.store.writeAt(f, p, end)
+	if err == nil {
 		err = syncData(f)
 	}
 	if err == nil && e.size == 0 {
 		err = atomicfile.SyncDir(l.dir)
 	}
-	if err != nil {
-		// After a failed flush the cache may show bytes that the disk lacks. They were never acknowledged.
-		_ = f.Truncate(e.size)
+	if err == nil {
+		return l.store.hash(e, f, before, p), nil
 	}
-	return unwritable(err)
+	// After a failed flush the cache may show bytes that the disk lacks. They were never acknowledged.
+	if e.mayGrow() {
+		_ = f.Truncate(end)
+	}
+	return nil, unwritable(err)
+}
+
+// openToAppend makes the file of a new log, with its gap.
+func (l *lane) openToAppend(e *entry) (*os.File, error) {
+	if err := l.root(); err != nil {
+		return nil, err
+	}
+	if e.size > 0 {
+		return os.OpenFile(l.path(e.fileName()), os.O_RDWR, 0)
+	}
+	if err := l.guard(); err != nil {
+		return nil, err
+	}
+	f, err := os.OpenFile(l.path(e.fileName()), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.Truncate(e.layout.Gap); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
 }

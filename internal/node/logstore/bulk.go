@@ -44,7 +44,7 @@ func (s *Store) Prefix(r Reader, n int64) (prefix io.Reader, done func()) {
 	ahead := &direct.Reader{File: f}
 	buf, giveBack := s.borrow(n)
 	ahead.SetBuffer(buf)
-	return io.NewSectionReader(ahead, 0, n), giveBack
+	return io.NewSectionReader(ahead, r.gap, n), giveBack
 }
 
 // borrow returns nil if so many bytes are to go through the page cache.

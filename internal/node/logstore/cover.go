@@ -51,7 +51,7 @@ func (s *Store) Close(c Closing, size int64) error {
 		if err := l.mark(l.path(closingName(e, next))); err != nil {
 			return unwritable(err)
 		}
-		to.closings = append(slices.Clip(e.closings), next)
+		to.closings, to.digest = append(slices.Clip(e.closings), next), nil
 		l.set(e, to)
 		if pending := e.pending(); len(pending) > maxClosings {
 			oldest := len(e.closings) - len(pending)
@@ -125,7 +125,7 @@ func (s *Store) Cover(c Closing) error {
 		}
 		err := atomicfile.SyncDir(l.dir)
 		if err == nil {
-			err = l.remove(e.name.String())
+			err = l.remove(e.fileName())
 		}
 		if err != nil {
 			return errors.Join(err, os.Rename(stub, closed))

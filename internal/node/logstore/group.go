@@ -22,6 +22,7 @@ type request struct {
 	log     logs.Name
 	offset  int64
 	p       []byte
+	gap     int64
 	admit   Admit
 	flushed chan struct{} // closed under the lane's lock, when another request has made p durable
 }
@@ -94,9 +95,9 @@ func (l *lane) appendGroup(ctx context.Context, first *request) error {
 	for _, r := range next {
 		joined = append(joined, r.p...)
 	}
-	err := l.append(ctx, l.find(first.log), first.offset, joined, first.admit)
+	err := l.append(ctx, first, joined)
 	if err != nil && len(next) > 0 { // there may be room for the first alone
-		return l.append(ctx, l.find(first.log), first.offset, first.p, first.admit)
+		return l.append(ctx, first, first.p)
 	}
 	for _, r := range next {
 		l.backlog.remove(r)

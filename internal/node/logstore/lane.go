@@ -27,6 +27,7 @@ type lane struct {
 	entries []*entry // in the order of their names
 	active  map[*entry]bool
 	fenced  uint64
+	guarded bool // this process has flushed the guard; see guard.go
 	rooted  bool // this process has flushed the folder and those above it; a killed one may not have
 }
 
@@ -34,11 +35,18 @@ type lane struct {
 type entry struct {
 	name          logs.Name
 	size, written int64
+	layout        logs.Layout
+	digest        *digest         // nil unless the log may be closed in place
 	giver         ident.PublicKey // of an uncovered copy
 	closings      []closing       // the oldest first; of a stub, the first is the one that covers it
 	exempted      bool            // see Exempt
 	shed          bool            // see Shed
 }
+
+func (e *entry) fileName() string { return e.layout.FileName(e.name) }
+
+// mayGrow is false from the moment at which a shard may begin with the log.
+func (e *entry) mayGrow() bool { return len(e.closings) == 0 && e.layout.Final == 0 }
 
 func (e *entry) covered() bool { return len(e.closings) > 0 && e.closings[0].covers }
 
@@ -114,6 +122,9 @@ func (l *lane) count(e *entry, sign int) {
 	s.entries, v.entries, s.uncovered = s.entries+sign, v.entries+sign, s.uncovered.plus(load)
 	if e.active() {
 		v.active += sign
+	}
+	if e.digest != nil {
+		s.hashed += sign
 	}
 	if len(e.closings) == 0 {
 		s.unclosed, v.unclosed = s.unclosed+load.Bytes, v.unclosed+load.Bytes

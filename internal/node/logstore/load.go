@@ -41,7 +41,7 @@ func (s *Store) loadVault(id ident.CID) error {
 	var generation uint64
 	for _, f := range names {
 		generation = max(generation, parseNumber(orderPrefix, f.Name()))
-		if key, ok := parseHex(f.Name()); ok && err == nil {
+		if key, ok := parseHex(f.Name()); ok && f.Name() != logs.GuardName && err == nil {
 			err = s.addLane(laneID{id, key}).load()
 		}
 	}
@@ -53,8 +53,9 @@ func (s *Store) loadVault(id ident.CID) error {
 
 // remains are the files of one log.
 type remains struct {
-	data     entry   // of size 0 if the log's own file is gone
-	closings []entry // see parseClosing
+	data     entry    // of size 0 if the log's own file is gone
+	files    []string // that have or had its bytes
+	closings []entry  // see parseClosing
 }
 
 func (l *lane) load() error {
@@ -80,13 +81,17 @@ func (l *lane) load() error {
 
 func (l *lane) loadFile(f fs.DirEntry, found map[logs.Name]remains) error {
 	name := f.Name()
-	if n, ok := logs.ParseName(l.id.key, name); ok {
+	if n, layout, ok := logs.ParseFileName(l.id.key, name); ok {
 		info, err := f.Info()
 		if err != nil {
 			return err
 		}
 		r := found[n]
-		r.data.size, r.data.written = min(info.Size(), logs.MaxSize), info.ModTime().UnixMilli()
+		r.files = append(r.files, name)
+		// A crash in an append or in Stop can leave two files of one log. One is empty, or both have the same bytes.
+		if size := layout.Size(info.Size()); size > r.data.size {
+			r.data.layout, r.data.size, r.data.written = layout, size, info.ModTime().UnixMilli()
+		}
 		found[n] = r
 	} else if e, ok := parseClosing(l.id.key, name); ok {
 		r := found[e.name]
@@ -140,7 +145,23 @@ func (l *lane) rebuild(n logs.Name, r remains) (e entry, err error) {
 		}
 	}
 	if r.data.size == 0 && (e.size == 0 || !e.giver.IsZero()) {
-		err = errors.Join(err, l.remove(n.String()), l.remove(giverName(n, e.giver)))
+		err = errors.Join(err, l.remove(giverName(n, e.giver)))
 	}
-	return e, err
+	return e, errors.Join(err, l.removeSurplus(n, r))
+}
+
+// removeSurplus removes a log's files other than the one that has its bytes. That one's name is made durable first.
+func (l *lane) removeSurplus(n logs.Name, r remains) error {
+	if len(r.files) > 1 {
+		if err := l.root(); err != nil {
+			return err
+		}
+	}
+	var err error
+	for _, name := range r.files {
+		if r.data.size == 0 || name != r.data.layout.FileName(n) {
+			err = errors.Join(err, l.remove(name))
+		}
+	}
+	return err
 }

@@ -19,6 +19,7 @@ const piece = 256 << 10
 // Reader is an open log, or an open shard. It is for one goroutine.
 type Reader struct {
 	Size int64 // when it was opened
+	gap  int64
 	from interface {
 		io.ReaderAt
 		io.Closer
@@ -26,7 +27,7 @@ type Reader struct {
 }
 
 // Section returns n bytes at off, which are within Size. It ends early if the file was cut meanwhile.
-func (r Reader) Section(off, n int64) io.Reader { return io.NewSectionReader(r.from, off, n) }
+func (r Reader) Section(off, n int64) io.Reader { return io.NewSectionReader(r.from, r.gap+off, n) }
 
 // Close closes the file.
 func (r Reader) Close() error { return r.from.Close() }
@@ -51,11 +52,11 @@ func (l *lane) open(ctx context.Context, e *entry) (Reader, error) {
 	if e.size == 0 {
 		return Reader{}, logs.ErrNotFound
 	}
-	f, err := os.Open(l.path(e.name.String()))
+	f, err := os.Open(l.path(e.fileName()))
 	if errors.Is(err, fs.ErrNotExist) {
 		return Reader{}, logs.ErrNotFound
 	}
-	return Reader{e.size, f}, err
+	return Reader{Size: e.size, gap: e.layout.Gap, from: f}, err
 }
 
 // OpenShard opens a shard as if it were a log. One that is not on the shelf is logs.ErrNotFound.
@@ -71,7 +72,7 @@ func (s *Store) OpenShard(ctx context.Context, key store.Key) (Reader, error) {
 	if err != nil {
 		return Reader{}, errors.Join(err, shard.Close())
 	}
-	return Reader{d.RowSize(), &shardReader{Shard: shard, cid: d.Shards[key.Index]}}, nil
+	return Reader{Size: d.RowSize(), from: &shardReader{Shard: shard, cid: d.Shards[key.Index]}}, nil
 }
 
 // shardReader reads verified ranges of a shard.

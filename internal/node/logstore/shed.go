@@ -29,7 +29,7 @@ func (s *Store) Shed(ctx context.Context, c Closing) error {
 		if err := l.mark(l.path(shedName(e.name))); err != nil {
 			return unwritable(err)
 		}
-		if err := os.Remove(l.path(e.name.String())); err != nil {
+		if err := os.Remove(l.path(e.fileName())); err != nil {
 			return errors.Join(err, l.remove(shedName(e.name)))
 		}
 		to := *e

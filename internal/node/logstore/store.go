@@ -54,6 +54,7 @@ type Store struct {
 	stubs     map[store.Key]int // how many name each shard
 	heard     map[laneID]time.Time
 	entries   int
+	hashed    int // logs that have a digest
 	uncovered Load
 	unclosed  int64
 }

@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/store"
+	"holdfast/store/disk"
 	"holdfast/store/mem"
 	"holdfast/store/storetest"
 )
@@ -48,6 +49,10 @@ func logNumber(number int) logs.Name {
 	return logs.Name{Lane: theLane, Epoch: 1, Number: uint64(number)}
 }
 
+func appending(n logs.Name, offset int, p []byte) Appending {
+	return Appending{Log: n, Offset: int64(offset), Bytes: p, Gap: disk.LargeHeaderSize(mirror)}
+}
+
 type fixture struct {
 	*Store
 	t       *testing.T
@@ -73,7 +78,7 @@ func (f *fixture) reopen() {
 }
 
 func (f *fixture) add(n logs.Name, offset int, text string) error {
-	return f.Append(f.t.Context(), theVault, n, int64(offset), []byte(text), admitAll)
+	return f.Append(f.t.Context(), theVault, appending(n, offset, []byte(text)), admitAll)
 }
 
 func (f *fixture) read(n logs.Name) (string, error) {
@@ -163,6 +168,9 @@ func TestAgainstAModel(t *testing.T) {
 			}
 		}
 		before := f.summary()
+		if rapid.Bool().Draw(r, "clean stop") {
+			must(r, f.Stop(t.Context()))
+		}
 		if f.reopen(); f.summary() != before {
 			r.Fatalf("before the restart\n%s\nafter it\n%s", before, f.summary())
 		}
@@ -232,8 +240,10 @@ func TestDamagedFiles(t *testing.T) {
 	must(t, errors.Join(f.add(logNumber(1), 0, "record"), f.add(logNumber(2), 0, "record")))
 	n, err := f.take(logNumber(3), "record")
 	must(t, err)
-	path := func(n logs.Name) string { return filepath.Join(f.folder(), n.String()) }
-	must(t, errors.Join(os.Truncate(path(logNumber(1)), 2), os.Remove(path(logNumber(2))), os.WriteFile(path(n), []byte("recurd"), 0o600)))
+	path := func(n logs.Name) string {
+		return filepath.Join(f.folder(), f.lane(laneID{theVault, theLane}).find(n).fileName())
+	}
+	must(t, errors.Join(os.Truncate(path(logNumber(1)), disk.LargeHeaderSize(mirror)+2), os.Remove(path(logNumber(2))), os.WriteFile(path(n), []byte("recurd"), 0o600)))
 	_, again := f.take(logNumber(3), "record")
 	for what, err := range map[string]error{"cut": f.add(logNumber(1), 6, "next"), "gone": f.add(logNumber(2), 6, "next"), "decayed": again} {
 		if !errors.Is(err, logs.ErrDiverged) {
