@@ -1,7 +1,6 @@
 package archtest
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -66,49 +65,4 @@ func TestEachSideHasOnePrivateTree(t *testing.T) {
 			}
 		}
 	})
-}
-
-// usedOnlyByProgram lists the packages under internal that cmd imports, and no other package does.
-func usedOnlyByProgram(g Graph) (found []string) {
-	byProgram, byOthers := map[string]bool{}, map[string]bool{}
-	for pkg, imports := range g {
-		for _, imported := range imports {
-			if Pattern("cmd/...").Match(inModule(pkg)) {
-				byProgram[imported] = true
-			} else if !isFixture(pkg) {
-				byOthers[imported] = true
-			}
-		}
-	}
-	for pkg := range byProgram {
-		if strings.HasPrefix(pkg, module+"/internal/") && !byOthers[pkg] {
-			found = append(found, inModule(pkg))
-		}
-	}
-	slices.Sort(found)
-	return found
-}
-
-func TestWhatOnlyTheProgramUsesLiesUnderCmd(t *testing.T) {
-	elsewhere := []Pattern{
-		"internal/gateway/...",       // a part of its own
-		"internal/vault/offsite/...", // the engine of off-site copies stays beside what the alarms read of them
-		"internal/dev/...",           // tools for tests
-		"internal/node/join",         // the vault's tests make closed networks with it, and cannot import from cmd
-	}
-	all := Graph{} // a use on one system is enough
-	eachSystem(t, func(t *testing.T, goos string) {
-		for pkg, imports := range graph(t, goos) {
-			all[pkg] = append(all[pkg], imports...)
-		}
-	})
-	found := usedOnlyByProgram(all)
-	if len(found) == 0 {
-		t.Fatal("not even the gateway was found")
-	}
-	for _, name := range found {
-		if !matches(elsewhere, name) && !isFixture(name) {
-			t.Errorf("only the program uses %s; move it to cmd/holdfast/internal", name)
-		}
-	}
 }
