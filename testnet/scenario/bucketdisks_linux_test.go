@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -131,6 +132,18 @@ func TestBucketsComeBackFromDisks(t *testing.T) {
 		}
 	}
 	r.on(2, 3, 4).wantFromBoth(true, "last", "shop")
+}
+
+// One disk has its log behind a gap. The other has crashed while its log became a shard.
+func TestLogsWithGapsOnDisks(t *testing.T) {
+	r := unpackBuckets(t, 1, 3)
+	other := bytes.Repeat([]byte{0xff}, 280)
+	open, _ := r.openLog(0)
+	must(t, os.WriteFile(open+"_at_280", slices.Concat(other, contentOf(t, open)), 0o600))
+	ended, size := r.openLog(1)
+	must(t, os.WriteFile(ended+"_at_280_"+strconv.Itoa(size), slices.Concat(other, contentOf(t, ended), other), 0o600))
+	removeAll(t, open, ended)
+	r.wantFromBoth(true, "last", "shop")
 }
 
 func TestStoredBucketsOnHalfOfTheDisks(t *testing.T) {
