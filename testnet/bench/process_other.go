@@ -13,3 +13,4 @@ func forgetPeak(int)                             {}
 func watchPeak(int) func(*os.ProcessState) int64 { return func(*os.ProcessState) int64 { return 0 } }
 func busyCPU() float64                           { return 0 }
 func settle()                                    {}
+func evict(string)                               {}

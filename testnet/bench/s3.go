@@ -36,6 +36,7 @@ type s3Round struct {
 	gateway gateway
 	minIOs  []minIO // what it is compared with
 	prefix  string  // of its rows' names
+	stored  string  // the folder of all shards
 	noise   []byte
 	peers   map[string][]S3Peer // by operation
 	missing map[string]string
@@ -62,6 +63,7 @@ func (b *bench) s3(ctx context.Context, dir string) error {
 		}
 		err := b.withNodes(ctx, dir, testnet.Config{Nodes: fewNodes}, func(r *round) error {
 			s := newS3Round(r)
+			s.stored = r.network.Dir()
 			defer s.gateway.stop() // it still runs only after an error
 			for _, step := range steps[part] {
 				if err := step(s, ctx); err != nil {

@@ -51,8 +51,8 @@ func TestS3(t *testing.T) {
 		"PUT of 10 KB | no minio", "GET of 10 KB, cached | no minio", "GET of 10 KB, uncached | no minio",
 		opGetDisk + " | no minio", opGetNew + " | no minio", opGetOnce + " | no minio",
 		"peak memory, objects of 10 KB | no minio", "ledger files of a member, each commit", "the same at one write a second",
-		"PUT of large objects | backup | no minio", "the same until they are committed | backup",
-		"GET of large objects, until flushed | restore | no minio", "peak memory, large objects | no minio",
+		"PUT of large objects | backup | no minio", "the same until they are committed | backup | no minio",
+		"GET of large objects | restore | no minio", "peak memory, large objects | no minio",
 		"GET among 10 keys, uncached", "list page among 10 keys",
 		"GET among 1000 keys, uncached | 10 keys", "list page among 1000 keys | 10 keys", "peak memory, 1000 keys",
 	}

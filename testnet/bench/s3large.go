@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -15,7 +17,7 @@ import (
 const (
 	opPutLarge    = "PUT of large objects"
 	opCommitLarge = "the same until they are committed"
-	opGetLarge    = "GET of large objects, until flushed"
+	opGetLarge    = "GET of large objects"
 	opMemoryLarge = "peak memory, large objects"
 
 	largeObject = 64 << 20
@@ -45,28 +47,41 @@ func (s *s3Round) putLarge(ctx context.Context, e endpoint, f file) (effect, err
 	}))
 }
 
-// getLarge writes the objects into a file and flushes it, as a restore does. It then compares and removes it.
+// getLarge compares the objects with the file, which is in the page cache. It writes nothing, since the client's
+// disk would otherwise set the pace for both servers.
 func (s *s3Round) getLarge(ctx context.Context, e endpoint, f file) (effect, error) {
-	w, err := os.Create(filepath.Join(s.dir, "fetched"))
+	r, err := os.Open(f.path)
 	if err != nil {
 		return effect{}, err
 	}
-	defer os.Remove(w.Name())
-	settle()
-	took, err := e.run(ctx, f.asObjects(func(c *s3Client, target string, offset, _ int64) error {
-		if err := c.Do(http.MethodGet, target, nil, 0, io.NewOffsetWriter(w, offset)); err != nil {
-			return err
+	defer r.Close()
+	if _, err := io.Copy(io.Discard, r); err != nil {
+		return effect{}, err
+	}
+	return e.run(ctx, f.asObjects(func(c *s3Client, target string, offset, size int64) error {
+		body := &comparison{want: io.NewSectionReader(r, offset, size)}
+		err := c.Do(http.MethodGet, target, nil, 0, body)
+		if err == nil && body.equal != size {
+			return fmt.Errorf("%s: %w", opGetLarge, ErrDiffers)
 		}
-		return w.Sync()
+		return err
 	}))
-	if err = errors.Join(err, w.Close()); err != nil {
-		return took, err
+}
+
+// comparison takes only the bytes that a reader has.
+type comparison struct {
+	want  io.Reader
+	equal int64
+	buf   []byte
+}
+
+func (c *comparison) Write(p []byte) (int, error) {
+	c.buf = slices.Grow(c.buf[:0], len(p))[:len(p)]
+	if _, err := io.ReadFull(c.want, c.buf); err != nil || !bytes.Equal(p, c.buf) {
+		return 0, errors.Join(ErrDiffers, err)
 	}
-	got, err := hashFile(w.Name())
-	if err == nil && got != f.cid {
-		err = fmt.Errorf("%s: %w", opGetLarge, ErrDiffers)
-	}
-	return took, err
+	c.equal += int64(len(p))
+	return len(p), nil
 }
 
 // largeObjects measures a file as objects, beside MinIO and beside its backup and restore.
@@ -101,10 +116,12 @@ func (s *s3Round) largeAtGateway(ctx context.Context, f file) error {
 	if err := s.gateway.stop(); err != nil {
 		return err
 	}
+	settle()
 	s.keep(opCommitLarge, f.rate(put.seconds+time.Since(answered).Seconds()), "MB/s", effect{})
 	if err := s.gateway.start(ctx); err != nil {
 		return err
 	}
+	evict(s.stored)
 	get, err := s.getLarge(ctx, s.gateway.endpoint, f)
 	if err != nil {
 		return err
@@ -114,13 +131,23 @@ func (s *s3Round) largeAtGateway(ctx context.Context, f file) error {
 }
 
 func (s *s3Round) largeAtMinIO(ctx context.Context, f file) error {
-	return s.atMinIO(ctx, func(e endpoint) (_, _ float64, err error) {
-		var put, get effect
-		if put, err = s.putLarge(ctx, e, f); err == nil {
-			get, err = s.getLarge(ctx, e, f)
+	return s.atMinIO(ctx, func(m *minIOServer) error {
+		put, err := s.putLarge(ctx, m.endpoint, f)
+		if err != nil {
+			return err
 		}
-		return f.rate(put.seconds), f.rate(get.seconds), err
-	}, opMemoryLarge, opPutLarge, opGetLarge)
+		answered := time.Now()
+		m.stop()
+		settle()
+		s.compare(m.name, f.rate(put.seconds+time.Since(answered).Seconds()), opCommitLarge)
+		s.compare(m.name, f.rate(put.seconds), opPutLarge)
+		if err := m.restartCold(ctx); err != nil {
+			return err
+		}
+		get, err := s.getLarge(ctx, m.endpoint, f)
+		s.compare(m.name, f.rate(get.seconds), opGetLarge)
+		return err
+	}, opMemoryLarge, opPutLarge, opCommitLarge, opGetLarge)
 }
 
 func (s *s3Round) backUpLarge(ctx context.Context, f file) error {

@@ -61,34 +61,50 @@ func (s *s3Round) getCached(ctx context.Context, e endpoint, objects int) (effec
 	return e.run(ctx, l)
 }
 
-// getEach has a new gateway read the objects before, and then measures reading the others once each, in random order.
+// getOnce reads objects once each, in random order.
+func (s *s3Round) getOnce(ctx context.Context, e endpoint, objects []int) (effect, error) {
+	order := rand.New(source(s.Seed, "order")).Perm(len(objects))
+	return e.run(ctx, load{s3Clients, min(len(objects), 5*cachedObjects), 0, func(c *s3Client, i int) error {
+		return c.expect(smallObject(objects[order[i]]), s.content(objects[order[i]], objectSize))
+	}})
+}
+
+// getEach has a new gateway read the objects before, and then measures reading the others. The shards are not in the
+// page cache then.
 func (s *s3Round) getEach(ctx context.Context, op string, before, objects []int, flags ...string) error {
 	if err := s.gateway.restart(ctx, flags...); err != nil {
 		return err
 	}
-	get := func(objects []int) (effect, error) {
-		order := rand.New(source(s.Seed, op)).Perm(len(objects))
-		return s.gateway.run(ctx, load{s3Clients, min(len(objects), 5*cachedObjects), 0, func(c *s3Client, i int) error {
-			return c.expect(smallObject(objects[order[i]]), s.content(objects[order[i]], objectSize))
-		}})
-	}
-	if _, err := get(before); err != nil {
+	if _, err := s.getOnce(ctx, s.gateway.endpoint, before); err != nil {
 		return err
 	}
-	took, err := get(objects)
+	evict(s.stored)
+	took, err := s.getOnce(ctx, s.gateway.endpoint, objects)
 	if err == nil {
 		s.keep(op, took.rate(), perSecond, took)
 	}
 	return err
 }
 
+// smallAtMinIO gives the gateway's cached reads MinIO's cached ones as their peer, and its reads from shards MinIO's cold ones.
 func (s *s3Round) smallAtMinIO(ctx context.Context) error {
-	return s.atMinIO(ctx, func(e endpoint) (_, _ float64, err error) {
-		var put, get effect
-		if _, put, err = s.putSmall(ctx, e); err == nil {
-			get, err = s.getCached(ctx, e, put.requests)
+	return s.atMinIO(ctx, func(m *minIOServer) error {
+		written, put, err := s.putSmall(ctx, m.endpoint)
+		if err != nil {
+			return err
 		}
-		return put.rate(), get.rate(), err
+		s.compare(m.name, put.rate(), opPutSmall)
+		cached, err := s.getCached(ctx, m.endpoint, put.requests)
+		if err != nil {
+			return err
+		}
+		s.compare(m.name, cached.rate(), opGetCached, opGetDisk)
+		if err := m.restartCold(ctx); err != nil {
+			return err
+		}
+		cold, err := s.getOnce(ctx, m.endpoint, slices.Concat(written[:]...))
+		s.compare(m.name, cold.rate(), opGetCold, opGetNew, opGetOnce)
+		return err
 	}, opMemorySmall, opPutSmall, opGetCached, opGetCold, opGetDisk, opGetNew, opGetOnce)
 }
 

@@ -11,6 +11,7 @@ func (b *bench) storeS3(ctx context.Context, dir string) error {
 	m := b.loneMachine(dir)
 	s := newS3Round(&round{bench: b, client: m.client, dir: dir})
 	s.gateway, s.minIOs, s.prefix = m.gateway(), []minIO{redundantMinIO()}, "store: "
+	s.stored = m.store
 	defer s.gateway.stop() // it still runs only after an error
 	if err := s.smallAtMinIO(ctx); err != nil {
 		return err
