@@ -22,6 +22,7 @@ type Database struct {
 	Product string
 	Path    string // its folder, or its file
 	Program
+	Deleted bool // the program has files open that are no longer there
 }
 
 // Program is a running process. Its fields are zero where the system does not tell them.
@@ -32,10 +33,11 @@ type Program struct {
 
 // processes is what the system shows of the running programs.
 type processes struct {
-	files   map[fileID][]Program // open ones
-	folders map[fileID]Program   // of PostgreSQL's data, logs of transactions and tablespaces
-	hidden  map[int]string       // the names of those that this user may not examine
-	unknown bool                 // the system shows no process at all
+	files   map[fileID][]Program   // open ones
+	folders map[fileID]Program     // of PostgreSQL's data, logs of transactions and tablespaces
+	deleted map[string]deletedFile // by the paths that they had
+	hidden  map[int]string         // the names of those that this user may not examine
+	unknown bool                   // the system shows no process at all
 }
 
 // Finder finds the databases that are in use. It looks at the processes once, when it first needs them. It compares
@@ -83,7 +85,7 @@ func (f *Finder) Around(dir string) (Database, bool) {
 
 func (f *Finder) serverIn(dir string) Database {
 	if program, runs := f.postgresIn(dir); runs {
-		return Database{PostgreSQL, dir, program}
+		return Database{Product: PostgreSQL, Path: dir, Program: program}
 	}
 	for _, p := range Products() {
 		marker := filepath.Join(dir, p.Marker)
@@ -92,17 +94,18 @@ func (f *Finder) serverIn(dir string) Database {
 		}
 		for _, program := range f.holders(marker) {
 			if slices.Contains(p.Programs, program.Name) {
-				return Database{p.Name, dir, program}
+				return Database{Product: p.Name, Path: dir, Program: program}
 			}
 		}
 		if p.locked == "" {
 			continue
 		}
 		if _, locker := examine(filepath.Join(dir, p.locked)); locker != 0 { // another user's, or outside this container
-			return Database{p.Name, dir, programOf(locker)}
+			return Database{Product: p.Name, Path: dir, Program: programOf(locker)}
 		}
 	}
-	return Database{}
+	deleted, _ := f.deletedAt(dir)
+	return deleted
 }
 
 // postgresIn cannot trust postmaster.pid alone: a crash or a restore leaves that file behind.
@@ -128,6 +131,9 @@ func (f *Finder) postgresIn(dir string) (Program, bool) {
 
 // inFile finds a server's data file, or an SQLite database that is open.
 func (f *Finder) inFile(path string) (Database, bool) {
+	if db, found := f.deletedAt(path); found {
+		return db, true
+	}
 	info, err := os.Lstat(path)
 	if err != nil || !info.Mode().IsRegular() {
 		return Database{}, false
@@ -135,7 +141,7 @@ func (f *Finder) inFile(path string) (Database, bool) {
 	holders := f.holders(path)
 	for _, program := range holders {
 		if p, isServer := productOf(program.Name); isServer && p.isData(filepath.Base(path)) {
-			return Database{p.Name, path, program}, true
+			return Database{Product: p.Name, Path: path, Program: program}, true
 		}
 	}
 	const smallestPage = 512
@@ -154,7 +160,7 @@ func (f *Finder) inFile(path string) (Database, bool) {
 	if len(holders) > 0 {
 		program = cmp.Or(program, holders[0])
 	}
-	return Database{SQLite, path, program}, true
+	return Database{Product: SQLite, Path: path, Program: program}, true
 }
 
 func (f *Finder) holders(path string) []Program {

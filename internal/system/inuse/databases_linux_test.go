@@ -103,3 +103,36 @@ func TestALockShowsADatabaseAndIsKept(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedDatabasesAreStillInUse(t *testing.T) {
+	dir := t.TempDir()
+	put(t, dir, map[string]string{
+		"pg/postmaster.pid": "", "emptied/pg_wal/1": "", "my/ibtmp1": "", "spaces/big.ibd": "", "app/error.log": page(""),
+		"app/till.db": page("SQLite format 3\x00"), "app/secret.db": page(""), "app/secret.db-wal": "", "logs/old": "",
+	})
+	run(t, "postgres", dir+"/pg")
+	run(t, "postgres", dir+"/emptied", "pg_wal/1")
+	run(t, "mariadbd", dir, "my/ibtmp1", "spaces/big.ibd")
+	stop := run(t, "till", dir, "app/till.db", "app/secret.db", "app/secret.db-wal", "app/error.log", "logs/old")
+	for _, name := range []string{"pg", "emptied/pg_wal", "my", "spaces", "app", "logs"} {
+		must(t, os.RemoveAll(filepath.Join(dir, name)))
+	}
+	running := NewFinder()
+	for path, want := range map[string]string{
+		"pg/base/1": PostgreSQL, "emptied/base/1": PostgreSQL, "my/shop/orders.frm": MySQL, "spaces/big.ibd": MySQL,
+		"app/till.db": SQLite, "app/till.db-wal": SQLite, "app/secret.db": SQLite, "app/error.log": "", "app/other.db": "", "till.db": "",
+	} {
+		if db, found := running.Of(filepath.Join(dir, path)); db.Product != want || db.Deleted != found {
+			t.Errorf("%s: %+v, want %q", path, db, want)
+		}
+	}
+	for path, want := range map[string]bool{"app": true, "pg": true, "logs": false, "ap": false} {
+		if _, found := running.DeletedIn(filepath.Join(dir, path)); found != want {
+			t.Errorf("a deleted database in %s: %v", path, found)
+		}
+	}
+	stop()
+	if db, found := NewFinder().DeletedIn(dir + "/app"); found {
+		t.Errorf("after its program has ended: %+v", db)
+	}
+}

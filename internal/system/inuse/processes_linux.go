@@ -9,12 +9,15 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"holdfast/internal/system/mounts"
 )
 
 // readProcesses makes no call to the file systems of the open files.
 func readProcesses() processes {
 	CloseIdle() // what this process keeps open only for its locks is no use of a database
-	all := processes{files: map[fileID][]Program{}, folders: map[fileID]Program{}, hidden: map[int]string{}}
+	all := processes{files: map[fileID][]Program{}, folders: map[fileID]Program{}, hidden: map[int]string{}, deleted: map[string]deletedFile{}}
+	here := mounts.OwnView()
 	dirs, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
 	all.unknown = len(dirs) == 0
 	for _, dir := range dirs {
@@ -32,6 +35,7 @@ func readProcesses() processes {
 				all.hidden[pid] = program.Name
 			}
 		}
+		all.addDeleted(dir, program, open, here)
 		if p, _ := productOf(program.Name); p.Name == PostgreSQL {
 			all.addCluster(dir+"/cwd", program, p.Marker)
 		}

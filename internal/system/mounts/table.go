@@ -11,6 +11,7 @@ import (
 type mount struct {
 	id, parent string
 	number     string // MAJOR:MINOR, the same for all mounts of one file system
+	root       string // the folder of the file system that is mounted
 	point      string
 	kind       string
 	source     string
@@ -42,7 +43,7 @@ func parseTable(text string) (t table) {
 		place, system := strings.Split(before, " "), strings.Split(after, " ")
 		if len(place) >= 5 && len(system) >= 3 {
 			t = append(t, mount{
-				id: place[0], parent: place[1], number: place[2], point: unescape(place[4]),
+				id: place[0], parent: place[1], number: place[2], root: unescape(place[3]), point: unescape(place[4]),
 				kind: system[0], source: unescape(system[1]), options: system[2],
 			})
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"holdfast/internal/system/inuse"
 	"holdfast/vault/catalog"
@@ -36,6 +37,9 @@ func (u InUse) String() string {
 	if u.PID > 0 {
 		program += fmt.Sprintf(" (process %d)", u.PID)
 	}
+	if u.Deleted {
+		return fmt.Sprintf("%s is still using the deleted %s database %s", program, u.Product, u.Path)
+	}
 	return fmt.Sprintf("%s is using the %s database %s", program, u.Product, u.Path)
 }
 
@@ -47,6 +51,9 @@ func (e *InUseError) Error() string {
 	if more := len(e.Databases) - 1; more > 0 {
 		text += fmt.Sprintf(" (and %d more)", more)
 	}
+	if e.Databases[0].Deleted {
+		return text + ", so all that it writes after a restore would be lost; nothing was written"
+	}
 	return text + ", which the restore would damage; nothing was written"
 }
 
@@ -57,6 +64,7 @@ type inUseCheck struct {
 	finder  *inuse.Finder
 	checked map[string]bool // by snapshot and target; false after a look that has failed
 	found   []InUse
+	took    time.Duration // what the checks have taken that no summary has counted yet
 }
 
 // CheckSingle returns the InUseError with which Single would refuse. It is for a caller that writes something first.
@@ -106,7 +114,7 @@ func (r *Run) refusalBeforeWriting() error {
 	return r.refusal()
 }
 
-// mayHarm is false for a target that has no files and lies in no server's folder.
+// mayHarm is false for a target that has no files, not even deleted ones in use, and lies in no server's folder.
 func (r *Run) mayHarm(target string) bool {
 	if r.cfg.OverwriteInUse {
 		return false
@@ -115,7 +123,8 @@ func (r *Run) mayHarm(target string) bool {
 		return true
 	}
 	_, inServer := r.inUse.finder.Around(realPath(target))
-	return inServer
+	_, hadDatabase := r.inUse.finder.DeletedIn(realPath(target))
+	return inServer || hadDatabase
 }
 
 // findInUse notes the databases that a pass would change. It looks once: a program may be started on the files of an
@@ -126,6 +135,7 @@ func (r *Run) findInUse(ctx context.Context, p Pass) error {
 		return nil
 	}
 	r.inUse.checked[p.key()] = false
+	defer func(start time.Time) { r.inUse.took += time.Since(start) }(time.Now())
 	data, err := r.src.Read(ctx, p.Snapshot, &object.Counters{})
 	if err != nil {
 		return err

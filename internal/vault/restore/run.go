@@ -156,7 +156,8 @@ func (r *Run) spell(ctx context.Context, snap catalog.Snapshot, path string) (st
 
 // full is the pass over a snapshot that restores everything that is wanted, and reports it.
 func (r *Run) full(ctx context.Context, snap catalog.Snapshot, path string, o snapshot.RestoreOptions) error {
-	start := time.Now()
+	start := time.Now().Add(-r.inUse.took)
+	defer func() { r.inUse.took = 0 }()
 	if err := checkDelete(snap, o); err != nil {
 		return err
 	}

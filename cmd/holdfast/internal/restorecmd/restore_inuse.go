@@ -23,6 +23,9 @@ func (r *Restoring) explainInUse(err error) error {
 		if i > 0 {
 			r.Warn("%s", db)
 		}
+		if db.Deleted {
+			r.Warn("what was written to %s since its backup is lost when the program stops; export it first if you can", db.Path)
+		}
 		if db.Pattern != "" {
 			excludes = append(excludes, "--exclude "+shell.Quote(db.Pattern))
 		}
