@@ -24,6 +24,8 @@ type Machine struct {
 	Drafted bool
 	Settings
 	Sources []Source
+	// Former are the machines that this one claims to have succeeded.
+	Former []Machine `json:"-"`
 }
 
 // Source is the newest complete snapshot of one job, or of paths or a stream that no job stores.
@@ -53,6 +55,9 @@ func originOf(s catalog.Snapshot) origin {
 	return o
 }
 
+// DeviceOf returns the device that has made a snapshot, also if another has carried it here.
+func DeviceOf(s catalog.Snapshot) ident.PublicKey { return originOf(s).device }
+
 // Machines returns the newest settings of each device among some snapshots and bucket commits, the last active device first.
 // It leaves out the devices that another has succeeded.
 func Machines(all []catalog.Snapshot) (found []Machine) {
@@ -77,6 +82,14 @@ func Machines(all []catalog.Snapshot) (found []Machine) {
 			}
 		}
 		found = append(found, m)
+	}
+	every := slices.Clone(found)
+	for i, m := range found {
+		for _, other := range every {
+			if slices.Contains(m.Succeeds, other.Device) {
+				found[i].Former = append(found[i].Former, other)
+			}
+		}
 	}
 	found = slices.DeleteFunc(found, func(m Machine) bool { return succeeded[m.Device].After(m.Last) })
 	slices.SortFunc(found, func(a, b Machine) int {

@@ -6,3 +6,6 @@ import "io/fs"
 
 // giveLike does nothing where a new folder inherits its rights.
 func giveLike(string, fs.FileInfo) {}
+
+// mayFill leaves it to the move to find that out.
+func mayFill(string) bool { return true }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"holdfast/internal/system/inuse"
 )
 
 // Why something stays below the target.
@@ -19,6 +21,8 @@ var (
 	ErrTarget   = errors.New("the target lies there")
 	ErrOccupied = errors.New("the old path is not empty")
 	ErrLink     = errors.New("a link could lead elsewhere")
+	ErrDenied   = errors.New("this user may not write to the old path")
+	ErrInUse    = errors.New("a program is still using a deleted database at the old path")
 	ErrServer   = errors.New("it is a database server's folder, and the dump replaces it")
 )
 
@@ -28,6 +32,8 @@ type Rules struct {
 	Own    []string // the absolute paths of this machine's holdfast settings, keys and cache
 
 	PostgreSQL, MySQL bool // a dump may replace the data folders of that product
+
+	InUse *inuse.Finder // nil if databases in use are no obstacle
 }
 
 // systemFolders are never filled, nor is anything in or above them.
@@ -109,8 +115,24 @@ func (r Rules) Check(path string) error {
 	if overlaps(r.Target) {
 		return ErrTarget
 	}
+	if !mayFill(path) {
+		return ErrDenied
+	}
+	return r.checkUnused(path)
+}
+
+func (r Rules) checkUnused(path string) error {
+	if r.InUse == nil {
+		return nil
+	}
+	if db, found := r.InUse.DeletedIn(path); found {
+		return fmt.Errorf("%w: %s (process %d)", ErrInUse, db.Name, db.PID)
+	}
 	return nil
 }
+
+// IsHidden reports whether a name in a path begins with a dot, as .ssh and .profile do.
+func IsHidden(path string) bool { return strings.Contains(filepath.ToSlash(path), "/.") }
 
 // checkNoLink looks at each name from below a top folder down to a path. The top may be empty.
 func checkNoLink(top, path string) error {

@@ -8,12 +8,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/fromcopy"
-	"holdfast/cmd/holdfast/internal/putback"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
-	"holdfast/internal/vault/settings"
 	"holdfast/vault"
 )
 
@@ -31,7 +29,7 @@ const (
 type nextStepMessage struct {
 	Kind    string `json:"kind"` // put_back, load_dump, move or setup
 	Text    string `json:"text"`
-	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it
+	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it, and a comment if a newer dump replaces it
 }
 
 func (nextStepMessage) MessageType() string { return "next_step" }
@@ -52,65 +50,6 @@ func (p *plan) printNext(last []nextStepMessage) {
 			}
 		}
 	}
-}
-
-// findLoads adds a step for each stream that was restored.
-func (p *plan) findLoads(machines []settings.Machine) {
-	for i, d := range p.dumps {
-		if info, err := os.Lstat(d.restored); err != nil || !info.Mode().IsRegular() || !putback.IsPlain(d.restored) {
-			continue
-		}
-		dump, generated := dumpOf(d, machines)
-		if !generated {
-			p.steps = append(p.steps, nextStepMessage{Kind: stepLoad, Text: "If " + d.restored + " is a dump, load it before you resume its job."})
-			continue
-		}
-		p.dumps[i].product = dump.Product
-		p.steps = append(p.steps, nextStepMessage{stepLoad, "Start a new, empty " + dump.Product + " server, and load its dump:", loadCommand(dump, d.restored)})
-	}
-}
-
-// dumpOf recognizes a dump that setup has generated. If the vault lacks the command, it goes by the names that setup gives.
-func dumpOf(d source, machines []settings.Machine) (_ settings.Dump, generated bool) {
-	for _, m := range machines {
-		i := slices.IndexFunc(m.Jobs, func(j settings.Job) bool { return j.Name == d.job })
-		if m.Host == d.host && i >= 0 && !m.Drafted {
-			return m.Jobs[i].Dump()
-		}
-	}
-	name, _, _ := strings.Cut(d.job, "-")
-	switch {
-	case d.old != d.job+".sql":
-	case name == "postgresql":
-		return settings.Dump{Product: settings.PostgreSQL, User: prose.Mark(os.Geteuid() == 0, "postgres")}, true
-	case name == "mysql":
-		return settings.Dump{Product: settings.MySQL}, true
-	}
-	return settings.Dump{}, false
-}
-
-// loadCommand reaches the server as the dump did.
-func loadCommand(d settings.Dump, file string) string {
-	var as []string
-	switch {
-	case d.User != "" && os.Geteuid() == 0:
-		as = []string{"runuser", "-u", d.User, "--"}
-	case d.User != "":
-		as = []string{"sudo", "-u", d.User, "--"}
-	}
-	client := func(program string, args ...string) string {
-		return shell.Words(slices.Concat(as, []string{program}, d.Server, args)...)
-	}
-	input := " < " + shell.Quote(file)
-	if d.Product == settings.PostgreSQL {
-		return client("psql", "--quiet", "postgres") + input
-	}
-	program := "mysql"
-	if d.Program == "mariadb-dump" {
-		program = "mariadb"
-	}
-	return client(program, "-e", "SET GLOBAL max_allowed_packet=1073741824") + " && " +
-		client(program, "--max-allowed-packet=1G") + input + " && " + client(program, "-e", "FLUSH PRIVILEGES")
 }
 
 const resumeText = "To resume the backups and all else that the lost machine did, run:"

@@ -2,6 +2,7 @@ package recovercmd
 
 import (
 	"context"
+	"slices"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
@@ -23,9 +24,10 @@ type plan struct {
 	secrets  access.Secrets
 
 	prepared, restored bool
-	sources            []source // files and folders, the outer ones first
-	dumps              []source
-	steps              []nextStepMessage // that come before setup
+	sources            []source           // files and folders, the outer ones first
+	dumps              []source           // the newest first
+	machines           []settings.Machine // also those that were replaced
+	steps              []nextStepMessage  // that come before setup
 }
 
 const restoredFiles = "the restored files"
@@ -94,9 +96,13 @@ func (p *plan) finish(ctx context.Context, err error, machines func() []settings
 	if p.restored = p.prepared && isUsable; !p.restored {
 		return err
 	}
-	if len(p.dumps) > 0 {
-		p.findLoads(machines())
+	hasSeveral := slices.ContainsFunc(p.sources, func(s source) bool { return s.device != p.sources[0].device })
+	if len(p.dumps) > 0 || hasSeveral {
+		for _, m := range machines() {
+			p.machines = append(append(p.machines, m), m.Former...)
+		}
 	}
+	p.findLoads()
 	if err != nil {
 		p.keepAll()
 		return err

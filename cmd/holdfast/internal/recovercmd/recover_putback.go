@@ -9,12 +9,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/putback"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
+	"holdfast/internal/system/inuse"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault/catalog"
@@ -24,6 +27,8 @@ import (
 // source is a path or a stream of the newest snapshot of one host that has it. A thief may have chosen its texts.
 type source struct {
 	host, job string
+	device    ident.PublicKey
+	time      time.Time
 	old       string // its path on that host, or the stream's name
 	restored  string // below the target, as that was typed
 	bytes     int64  // 0 if the snapshot has other paths too
@@ -50,12 +55,16 @@ func (p *plan) findSources(hosts catalog.AllHosts) {
 			list, paths = &p.dumps, []string{stored.Stream}
 		}
 		for _, old := range paths {
-			s := source{host: snap.Info.Host, job: stored.Job, old: old}
+			s := source{host: snap.Info.Host, job: stored.Job, old: old, device: settings.DeviceOf(snap), time: stored.Time}
 			s.restored = filepath.Join(p.flags.restore.Options.Target, hosts.Folders()[i], filepath.FromSlash(snapshot.PathIn(old)))
 			if len(paths) == 1 {
 				s.bytes = stored.Bytes
 			}
-			if key := [2]string{s.host, old}; !seen[key] {
+			key := [2]string{s.host, old}
+			if stored.Stream != "" { // a device that takes another's host name must not hide its dump
+				key[1] = s.restored
+			}
+			if !seen[key] {
 				seen[key], *list = true, append(*list, s)
 			}
 		}
@@ -65,6 +74,9 @@ func (p *plan) findSources(hosts catalog.AllHosts) {
 
 func (p *plan) rules() putback.Rules {
 	r := putback.Rules{Target: cli.Absolute(p.flags.restore.Options.Target)}
+	if !p.flags.restore.OverwriteInUse {
+		r.InUse = inuse.NewFinder()
+	}
 	h, _ := cli.Home() // a rescue system may have none
 	for _, own := range []string{h.Dir, h.Cache, os.Getenv(notifying.EnvConfig)} {
 		if own != "" {
@@ -99,6 +111,9 @@ func (p *plan) choose(ctx context.Context, dry bool) error {
 	for i, s := range p.sources {
 		if p.isCovered(s.old) || rules.Check(s.old) != nil {
 			continue
+		}
+		if putback.IsHidden(s.old) {
+			p.Warn("%s: %v", cli.FileName(s.old), errHidden)
 		}
 		answer, err := p.AskLine(ctx, fmt.Sprintf("put %s of host %q back at that path? yes, no or quit asking [no]:", s.old, s.host))
 		answer = strings.ToLower(strings.TrimSpace(answer))
@@ -151,7 +166,7 @@ func (p *plan) putBack(ctx context.Context) (failed error) {
 			continue
 		}
 		if !s.chosen {
-			if why := rules.Check(s.old); why == nil {
+			if why := cmp.Or(rules.Check(s.old), p.doubt(s)); why == nil {
 				open = append(open, s.restored)
 			} else if staying < maxOffered {
 				staying++
@@ -178,6 +193,21 @@ func (p *plan) putBack(ctx context.Context) (failed error) {
 		p.offerPutBack(open)
 	}
 	return failed
+}
+
+var errHidden = errors.New("a hidden path can admit logins or start programs, so put it back only if you know its content")
+
+// doubt returns why the printed command leaves out a source that --put-back would accept.
+func (p *plan) doubt(s source) error {
+	if putback.IsHidden(s.old) {
+		return errHidden
+	}
+	for _, newer := range p.sources {
+		if putback.Within(newer.old, s.old) && p.succeeds(newer, s) {
+			return fmt.Errorf("host %q claims to have replaced its machine, and has newer files there", newer.host)
+		}
+	}
+	return nil
 }
 
 func (p *plan) tellPutBack(m putBackMessage) {
