@@ -218,9 +218,14 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 	if ownVault && !j.Keeps() {
 		a.Stranded(nil)
 	}
+	disks := watchDisks(a, j)
+	defer disks.warnOfMissed()
 	err := book.Perform(ctx, j, jobs.Work{
-		Turn:   func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
-		Backup: func(ctx context.Context) error { return runLine(ctx, a, j.Backup(), false) },
+		Turn: func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
+		Backup: func(ctx context.Context) error {
+			defer disks.release(ctx)
+			return runLine(ctx, a, j.Backup(), false)
+		},
 		Forget: func(ctx context.Context) error {
 			if !ownVault { // an archive may hold copies with the job's tag
 				a.Warn("the keep rules of job %s are skipped in another vault", j.Name)

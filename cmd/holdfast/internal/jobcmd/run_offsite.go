@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault/jobs"
 )
 
@@ -42,7 +43,14 @@ func copyAfterCheck(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.
 	for _, name := range names {
 		p, err := h.Load(name)
 		vault := p.Vault.String()
-		if err != nil || thisstore.Rests(a, vault) || !unattended.UpdateOffsite(ctx, a, name) {
+		if err != nil || thisstore.Rests(a, vault) {
+			continue
+		}
+		failed, stopped := unattended.UpdateOffsite(ctx, a, name)
+		if stopped { // the next vault's copy may be on the same disk
+			return
+		}
+		if !failed {
 			continue
 		}
 		ofVault := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return s.Vault != vault })
@@ -60,7 +68,14 @@ func copyOffsite(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) 
 	}
 	failed := false
 	for _, name := range health.Profiles(h, vault) {
-		failed = unattended.UpdateOffsite(ctx, a, name) || failed
+		if destination.Any(h, name) && ctx.Err() == nil {
+			unattended.SayStarted(a, "now")
+		}
+		hasFailed, stopped := unattended.UpdateOffsite(ctx, a, name)
+		failed = failed || hasFailed
+		if stopped {
+			break
+		}
 	}
 	if !failed {
 		return

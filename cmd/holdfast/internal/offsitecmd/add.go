@@ -92,12 +92,13 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 	if a.tellAdded(c, trial); a.noCopy {
 		return nil
 	}
+	defer afterBackground(ctx, a.App, c)() // before a vault's first copy, there was no lock to take
 	first := &running{App: a.App, config: c, asked: true, toldOfHalf: a.toldOfHalf}
 	if known, _ := c.Book().List(); len(known) == 1 { // other copies still have to follow
 		a.Stored.Followed(c.Profile.Vault)
 	}
 	first.commitFirst(ctx)
-	return first.each(ctx, []destination.Record{trial.Record}, nil)
+	return first.untilStopped(ctx, func(ctx context.Context) error { return first.each(ctx, []destination.Record{trial.Record}, nil) })
 }
 
 // findKey comes before anything is tried, and refuses to keep a new key where a job would back it up.

@@ -29,7 +29,7 @@ func Command(a *cli.App) *cobra.Command {
 			"destroy it for 60 days. To restore from it, see holdfast recover --offsite.",
 		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday\n  holdfast offsite list",
 	}
-	c.AddCommand(addCommand(a), runCommand(a), listCommand(a), removeCommand(a), checkCommand(a))
+	c.AddCommand(addCommand(a), runCommand(a), stopCommand(a), listCommand(a), removeCommand(a), checkCommand(a))
 	return cli.Group(c)
 }
 
@@ -104,7 +104,7 @@ func explain(err error, at remote.Address) error {
 	case errors.Is(err, offsite.ErrInVolume):
 		return exit.WithHint(err, exit.Usage, "give a folder on another disk")
 	case errors.Is(err, destination.ErrBusy):
-		return exit.WithHint(err, exit.Busy, "try again when it has ended")
+		return exit.WithHint(err, exit.Busy, "try again when it has ended, or interrupt it with: holdfast offsite stop")
 	case offsite.IsFull(err):
 		return exit.WithHint(err, exit.Full, health.FullHint(at))
 	}

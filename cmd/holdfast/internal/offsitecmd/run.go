@@ -33,6 +33,7 @@ type running struct {
 	upload          cli.LineRate
 	verify, readAll bool
 	background      bool
+	maxTime         time.Duration
 	free            freeFlags
 
 	unhealed   error // see noteHealing
@@ -52,6 +53,8 @@ func runCommand(a *cli.App) *cobra.Command {
 		RunE:    func(c *cobra.Command, args []string) error { return r.all(c.Context(), args) },
 	}
 	c.Flags().Var(&r.upload, "limit-upload", "upload limit per second for this run, such as 2MB or 10Mbit (default: each copy's own)")
+	cli.SpanFlag(c, &r.maxTime, "max-time", 0, "give up after this long, such as 10m; the next run continues (default: no limit)")
+	c.Flag("max-time").DefValue = "" // or help shows 0s
 	c.Flags().BoolVar(&r.verify, "verify", false, "list the copy and verify samples now")
 	c.Flags().BoolVar(&r.readAll, "read-all", false, "verify every byte and every lock; a provider may bill the download")
 	c.Flags().BoolVar(&r.background, unattended.BackgroundFlag, false, "follow a command that has stored data")
@@ -69,8 +72,12 @@ func (r *running) all(ctx context.Context, args []string) (err error) {
 	}
 	if r.background {
 		r.Automatic = true
-		return r.inBackground(ctx)
+		return r.untilStopped(ctx, r.inBackground)
 	}
+	return r.untilStopped(ctx, func(ctx context.Context) error { return r.inForeground(ctx, args) })
+}
+
+func (r *running) inForeground(ctx context.Context, args []string) (err error) {
 	defer afterBackground(ctx, r.App, r.config)()
 	notAdded := r.addAsked(ctx)
 	records, failed := r.config.Book().List()
@@ -157,7 +164,7 @@ func (r *running) noteHealing(result offsite.Result) {
 }
 
 func (r *running) one(ctx context.Context, record destination.Record) error {
-	result, err := r.withProgress(ctx, record.ID)
+	result, err := r.withProgress(ctx, record)
 	if result.Healing.At.After(record.Healing.At) || err == nil {
 		r.noteHealing(result)
 	}
@@ -211,14 +218,14 @@ func depthOf(samples, all bool) offsite.Depth {
 }
 
 // withProgress shows a bar only once there are segments to copy: most runs have none.
-func (r *running) withProgress(ctx context.Context, id string) (offsite.Result, error) {
+func (r *running) withProgress(ctx context.Context, record destination.Record) (offsite.Result, error) {
 	p, end := &offsite.Progress{FallsShort: r.warnOfShortfall()}, func() {}
 	p.Begins = sync.OnceFunc(func() {
 		bar := progress.Start(ctx, r.App, []progress.Stage{{Name: "copy", OfCopy: true, Done: p.Done.Load, Total: p.Total.Load}}, nil)
 		undo := collectOften()
 		end = func() { bar.Close(); undo() }
 	})
-	result, err := offsite.Run(ctx, r.config, id, offsite.RunOptions{Upload: int64(r.upload), Depth: r.depth(), Progress: p})
+	result, err := offsite.Run(ctx, r.config, record.ID, offsite.RunOptions{Upload: r.uploadLimit(record), Depth: r.depth(), Progress: p})
 	end()
 	return result, err
 }

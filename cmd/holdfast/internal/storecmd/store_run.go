@@ -38,10 +38,13 @@ func stopCommand(a *cli.App) *cobra.Command {
 	var remove, ofUser bool
 	c := &cobra.Command{
 		Use: "stop", Short: "stop the store's nodes, as before unplugging a disk", Args: cli.Exactly(0),
-		Long:    "The next command that needs the nodes starts them again, and so does a scheduled backup.",
+		Long: "The next command that needs the nodes starts them again, and so does a scheduled backup.\n" +
+			"An off-site run gets 10 seconds to finish. It is then interrupted, and resumes later.",
 		Example: "  holdfast store stop",
 		RunE: onStore(a, func(ctx context.Context, m *machine, _ []string) error {
-			unattended.AwaitOffsite(ctx)
+			if _, err := unattended.StopOffsite(ctx, a, unattended.ShortRun); err != nil {
+				return err
+			}
 			if err := m.store.Stop(ctx); err != nil {
 				return err
 			}

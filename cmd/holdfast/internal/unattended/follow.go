@@ -75,9 +75,10 @@ func follow(ctx context.Context, a *cli.App, h local.Home, name string) error {
 		return errors.New("nothing can go on after this command")
 	}
 	known := whyBehind(book, before, now)
-	if err := startBackground(a.Program, h, name); err != nil {
+	if err := startBackground(a, h, name); err != nil {
 		return fmt.Errorf("its update has not started: %w", err)
 	}
+	SayStarted(a, "in the background")
 	if known == nil && endsWithCaller(a) {
 		return errors.New("its update has started, but ends with this service or container")
 	}
@@ -98,7 +99,7 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 	for _, r := range slices.Backward(records) {
 		isStuck := holdings.Copy{Complete: r.Complete}.Lacks(stored) && now.Sub(stored) > usualRun
 		switch isDisk := r.Address.IsFolder(); {
-		case isDisk && isAway(r.Address.Folder()):
+		case isDisk && IsAway(r.Address.Folder()):
 			why = fmt.Errorf("%s is not there", r.Address)
 		case isDisk && r.Failure.Cause == destination.Away: // it has come back
 			return nil
@@ -115,15 +116,18 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 	return why
 }
 
-// isAway takes a disk that has to spin up for one that is there.
-func isAway(folder string) bool {
+// IsAway reports whether a copy's folder is not there. It takes a disk that has to spin up for one that is there.
+func IsAway(folder string) bool {
 	_, err := diskwait.Within("", folder, glance, func() (os.FileInfo, error) { return os.Stat(filepath.Join(folder, layout.Marker)) })
 	return errors.Is(err, os.ErrNotExist)
 }
 
 // startBackground leaves a process that holds none of the caller's files, nor its folder, which may be about to be unmounted.
-func startBackground(program string, h local.Home, name string) error {
-	cmd := exec.Command(program, "offsite", "run", "--"+BackgroundFlag, "--vault="+name) //nolint:noctx // it outlives this command
+func startBackground(a *cli.App, h local.Home, name string) error {
+	cmd := exec.Command(a.Program, "offsite", "run", "--"+BackgroundFlag, "--vault="+name) //nolint:noctx // it outlives this command
+	if a.Up > 0 {
+		cmd.Args = append(cmd.Args, fmt.Sprintf("--limit-upload=%dB", a.Up))
+	}
 	cmd.Dir = cli.Absolute(h.Dir)
 	cmd.Env = append(os.Environ(), cli.EnvHome+"="+cmd.Dir, local.EnvCache+"="+cli.Absolute(h.Cache))
 	shell.Detach(cmd)
@@ -145,13 +149,4 @@ func startBackground(program string, h local.Home, name string) error {
 	case <-time.After(startTime):
 	}
 	return errors.Join(err, cmd.Process.Release())
-}
-
-// AwaitOffsite gives the runs in the background some time to end, as before their store stops.
-func AwaitOffsite(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, local.DefaultWait)
-	defer cancel()
-	if h, err := cli.Home(); err == nil {
-		destination.AwaitBackground(ctx, h)
-	}
 }

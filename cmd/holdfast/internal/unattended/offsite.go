@@ -11,23 +11,25 @@ import (
 	"holdfast/internal/vault/offsite/destination"
 )
 
-// UpdateOffsite runs holdfast offsite run for the vault of a name, if it has a copy, and reports whether that has failed.
+// UpdateOffsite runs holdfast offsite run for the vault of a name, if it has a copy, and reports whether that has failed,
+// or was stopped by another command.
 // A failure is only a warning here: the run has recorded it, and status and the routes tell of it. When ctx ends,
 // the next run goes on from there.
-func UpdateOffsite(ctx context.Context, a *cli.App, name string) (failed bool) {
+func UpdateOffsite(ctx context.Context, a *cli.App, name string) (failed, stopped bool) {
 	h, err := cli.Home()
 	if err != nil || ctx.Err() != nil || !destination.Any(h, name) {
-		return false
+		return false, false
 	}
 	err = runAutomatic(ctx, a, "offsite", "run", "--vault", name)
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	stopped = errors.Is(err, destination.ErrStopped)
+	if stopped || errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		a.Say("the off-site copy is not complete yet; the next run goes on with it")
 	}
-	if err == nil || ctx.Err() != nil {
-		return false
+	if err == nil || stopped || ctx.Err() != nil {
+		return false, stopped
 	}
 	a.Warn("the off-site copy was not updated: %v", err)
-	return true
+	return true, false
 }
 
 // runAutomatic runs a command line that asks no question and prints no results.

@@ -3,7 +3,6 @@ package destination
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -67,24 +66,4 @@ func (b Book) Foreground(ctx context.Context, waits func()) (end func()) {
 		_, _ = working.TryRLockContext(ctx, lockRetry)
 	}
 	return func() { working.Unlock() }
-}
-
-// AwaitBackground returns when no run in the background works or waits for any vault of a home, or when ctx ends.
-func AwaitBackground(ctx context.Context, h local.Home) {
-	vaults, _ := os.ReadDir(Dir(h)) // most homes have none
-	for _, vault := range vaults {
-		for _, name := range []string{waitingLock, workingLock} {
-			awaitFree(ctx, filepath.Join(Dir(h), vault.Name(), name))
-		}
-	}
-}
-
-func awaitFree(ctx context.Context, path string) {
-	if _, absent := os.Stat(path); absent != nil {
-		return
-	}
-	lock := flock.New(path)
-	if taken, _ := lock.TryRLockContext(ctx, lockRetry); taken { // an error ends the wait too
-		lock.Unlock()
-	}
 }
