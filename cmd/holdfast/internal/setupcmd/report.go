@@ -74,7 +74,11 @@ func (s *session) command(words ...string) string {
 func (s *session) conclude(err error) error {
 	s.left = append(s.papersLeft(), s.left...)
 	if err == nil && len(s.broken) > 0 {
-		err = exit.WithHint(errors.New("your files are backed up, but these steps have failed: "+strings.Join(s.broken, ", ")), exit.Attention,
+		verdict := "your files are backed up, but"
+		if len(s.jobNames) == 0 {
+			verdict = "no job backs up this machine, and"
+		}
+		err = exit.WithHint(errors.New(verdict+" these steps have failed: "+strings.Join(s.broken, ", ")), exit.Attention,
 			"fix the cause and run the same command again: it does only what is missing")
 	}
 	if s.JSON {

@@ -181,7 +181,7 @@ func (s *session) hadJob(name string) bool {
 
 // checkSources refuses a job whose files are not back, or that would store a kit. It adds holdfast's own folders to the exclusions.
 func (s *session) checkSources(old settings.Job, exclude []string) (setup.Sources, error) {
-	const restore = "restore it first, or take it out of the file for the review"
+	const restore = "restore it first, or change or remove its path in the file for the review"
 	sources, err := setup.SourcesOf(old.Paths(), s.ownFolders())
 	for _, list := range old.Keys.Values("files-from") {
 		_, missing := setup.Stat(list)

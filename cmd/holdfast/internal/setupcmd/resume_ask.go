@@ -91,6 +91,18 @@ func (s *session) showItem(item resume.Item) {
 	}
 }
 
+// showReviewed shows in a dry run what --resume would take over.
+func (s *session) showReviewed() {
+	items := slices.DeleteFunc(resume.ItemsOf(s.reviewed.Settings), func(item resume.Item) bool { return slices.Contains(s.decline, item.ID) })
+	if len(items) == 0 {
+		return
+	}
+	s.say("\nTo be resumed from %s: %s.", s.reviewedFile, resume.Titles(items))
+	for _, item := range items {
+		s.showItem(item)
+	}
+}
+
 func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool) error {
 	if item.Omitted > 0 {
 		return nil

@@ -187,6 +187,7 @@ func (s *session) run(ctx context.Context, paths []string) error {
 		return err
 	}
 	if s.timers.Dry {
+		s.showReviewed()
 		unattended.SayDry(s.App)
 		return nil
 	}
