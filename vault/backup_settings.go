@@ -47,6 +47,6 @@ func (s *Session) dueSettings(now snapshot.Settings) snapshot.Settings {
 func (s *Session) noteSettings(entry ident.CID, carried snapshot.Settings) {
 	if !carried.IsZero() {
 		note := wire.MustEncode(settingsNote{Entry: entry, Sum: ident.SumRaw(carried)})
-		_ = atomicfile.WriteFile(s.settingsNoteFile(), note, 0o600) // it only saves room
+		_ = atomicfile.WriteOwned(s.settingsNoteFile(), note, 0o600) // it only saves room
 	}
 }

@@ -62,7 +62,7 @@ func (r *refusers) Note(node ident.PublicKey, size int, refuses bool) {
 	for _, node := range slices.Sorted(maps.Keys(r.nodes)) {
 		text = fmt.Appendln(text, node, r.nodes[node])
 	}
-	_ = atomicfile.WriteFile(r.path, text, 0o600) // a full cache stops nothing
+	_ = atomicfile.WriteOwned(r.path, text, 0o600) // a full cache stops nothing
 }
 
 // claimedOperator returns the name in a node's certificate, or "". It may run beside the session.

@@ -79,7 +79,7 @@ func (l *Log) save() error {
 	l.V = recordVersion
 	p, err := wire.Encode(l.record)
 	if err == nil {
-		err = atomicfile.WriteFile(l.path, p, 0o600)
+		err = atomicfile.WriteOwned(l.path, p, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("note the drill on this machine: %w", err)

@@ -94,7 +94,7 @@ func (b Book) write(job, file string, v any) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(filepath.Join(b.dir, job, file), data, 0o600)
+	return atomicfile.WriteOwned(filepath.Join(b.dir, job, file), data, 0o600)
 }
 
 // CheckName returns ErrNameTaken if the name is in use for a job of another file. The two would

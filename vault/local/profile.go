@@ -90,7 +90,7 @@ func (h Home) Save(p Profile) error {
 	}
 	data, err := p.encode()
 	if err == nil {
-		err = atomicfile.WriteFile(h.profilePath(p.Name), data, 0o600)
+		err = atomicfile.WriteOwned(h.profilePath(p.Name), data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("save profile %s: %w", p.Name, err)

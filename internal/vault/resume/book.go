@@ -83,7 +83,7 @@ func (b Book) Update(change func(*Record)) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(b.file(), p, 0o600)
+	return atomicfile.WriteOwned(b.file(), p, 0o600)
 }
 
 // Remember replaces the machines of the record. What the owner has said about one stays, unless its settings differ.

@@ -25,7 +25,7 @@ func (f File) Load() (data []byte, found bool, err error) {
 }
 
 // Save replaces the file at once, for its owner only. It survives a power cut when Save returns nil.
-func (f File) Save(data []byte) error { return atomicfile.WriteFile(f.Path, data, 0o600) }
+func (f File) Save(data []byte) error { return atomicfile.WriteOwned(f.Path, data, 0o600) }
 
 // ReadLimited reads a file, and fails without reading if it is longer than limit bytes.
 func ReadLimited(path string, limit int64) ([]byte, error) {
