@@ -29,6 +29,9 @@ func (v *Vault) warnOfBackup(stored vault.Result) {
 	if len(notes.Mounts) > 0 {
 		v.warnf("OneFileSystem has left out %d of the mounts, such as %q", len(notes.Mounts)+notes.More, notes.Mounts[0])
 	}
+	if len(notes.Backups) > 0 {
+		v.warnf("the backups that this machine stores in %q were left out", notes.Backups)
+	}
 	for _, breach := range stored.Law {
 		v.warnf("%s", breach)
 	}
@@ -41,6 +44,9 @@ func (v *Vault) warnOfRestore(done vault.Restored) {
 	}
 	if done.Link != "" {
 		v.warnf("the path is a symbolic link to %q; only the link was restored", done.Link)
+	}
+	for _, folder := range done.Backups {
+		v.warnf("the backups that are stored in %q were left as they are", folder)
 	}
 	for _, own := range done.Own {
 		v.warnf("%q was left as it is: it belongs to this machine's holdfast", own)

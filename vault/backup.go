@@ -119,6 +119,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	if work, err = c.startWriter(ctx, first, grown); err != nil {
 		return nil, nil, err
 	}
+	b.Archive.Home = s.Home.Dir
 	b.Archive.Network, b.Archive.Scratch = s.Charter().Network, cmp.Or(b.Archive.Scratch, s.History.Dir)
 	archiver := &snapshot.Archiver{Sink: sink{c.writer}, Options: b.Archive}
 	c.reader = s.newSourceReader(c.subject, archiver, reusing{sink{c.writer}, c.dedup})

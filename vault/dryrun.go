@@ -12,7 +12,7 @@ import (
 func DryRun(ctx context.Context, s *Session, b Backup) (r Result, err error) {
 	b.dryRun, b.Archive.TryOpen = true, true
 	if s != nil {
-		b.Archive.Network = s.Charter().Network
+		b.Archive.Network, b.Archive.Home = s.Charter().Network, s.Home.Dir
 	}
 	archiver := &snapshot.Archiver{Options: b.Archive}
 	var sub *subject

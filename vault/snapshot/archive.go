@@ -77,6 +77,9 @@ type ArchiveOptions struct {
 	ExcludeIfPresent []string
 	// Network is the one that takes the backup. If it is a store on this machine, its folders are left out.
 	Network string
+	// Home and Node are this user's HOLDFAST_HOME and node folder. The store, off-site copies and volumes that belong
+	// to them are left out, unless they are given by name. Both may be empty.
+	Home, Node string
 	// Excludes are further rules.
 	Excludes []func(path string, n *Node) bool
 	// Listed are those of the given paths, absolute and clean, that come from a list. A link

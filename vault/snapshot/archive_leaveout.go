@@ -11,9 +11,7 @@ import (
 // leavesOut applies the rules to something that was not given by name.
 func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 	path := v.path()
-	isIncludedDir := n.Type == Dir && !v.excluded
-	holdsBackups := isIncludedDir && (r.isOwnStore(v) || isKeptCopy(v))
-	if v.excluded || holdsBackups || r.live.reentersSnapshot(path, id) {
+	if v.excluded || r.leavesOutBackups(v, n.Type) || r.live.reentersSnapshot(path, id) {
 		return true
 	}
 	for _, f := range r.options.Excludes {

@@ -14,6 +14,10 @@ type Notes struct {
 	Kernel     [][]byte // paths of the kernel's own file systems, /dev, /run, a desktop's and holdfast mount's, which are left out where they were not given: the first ones
 	KernelMore int      // how many more there are
 
+	// Backups are the first folders whose backups were left out, because this machine writes to them. NamedBackups
+	// are such folders that were stored all the same, because they were given by name.
+	Backups, NamedBackups [][]byte
+
 	// Changed are the first of the files that Stats.Changed counts, by path. Err is nil unless the file is a database
 	// that could not be copied.
 	Changed []Failure
@@ -48,6 +52,8 @@ func (a *Archiver) Notes() Notes {
 			n.Unmatched = append(n.Unmatched, t.text)
 		}
 	}
+	n.Backups, _ = run.notes.backups.list()
+	n.NamedBackups, _ = run.notes.namedBackups.list()
 	n.Mounts, n.More = run.notes.others.list()
 	n.Kernel, n.KernelMore = run.notes.kernel.list()
 	n.ReadLive, n.ReadLiveMore = run.notes.live.list()
@@ -63,6 +69,8 @@ func (a *Archiver) Notes() Notes {
 // notes are the mounted file systems that were left out: others than those of the given paths, and
 // the kernel's own. They also name the files that changed.
 type notes struct {
+	backups, namedBackups leftMounts
+
 	others, kernel, closed leftMounts
 	live, unshown, mixed   leftMounts
 	torn                   leftMounts

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"holdfast/internal/format/backupdir"
 )
 
 // place is a directory of the target while something in it is being restored. It
@@ -40,6 +43,8 @@ type place struct {
 	opened bool // its mode was widened, to be able to write
 	was    fs.FileInfo
 
+	backups heldBackups
+
 	guarded bool        // guard has looked at it
 	closed  fs.FileMode // the permissions that guard has taken
 
@@ -62,16 +67,19 @@ func (d *place) path() string { return d.run.base + d.rel }
 
 // make makes the directory, and its parents, if that was not done. Only the walk
 // calls it.
-func (d *place) make() bool {
+func (d *place) make(ctx context.Context) bool {
 	if d.made || d.bad {
 		return d.made
 	}
 	var err error
 	switch {
-	case !d.parent.make():
+	case !d.parent.make(ctx) || !d.parent.admits(ctx, &d.node):
 		d.bad = true
 		return false
 	case d.parent.folder != nil:
+		if d.parent.owns(string(d.node.Name)) { // the parent's comparison has covered it
+			d.backups = heldBackups{kind: backupdir.Inside, compared: true}
+		}
 		err = d.enter()
 	}
 	if errors.Is(err, errOwn) {

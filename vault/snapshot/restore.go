@@ -218,6 +218,7 @@ type restoring struct {
 	asRoot  bool
 	alone   bool // no other restore into the same target goes on
 	top     *place
+	wanted  *Node  // what is restored: a directory, or a single file
 	base    string // path in the snapshot of what the target stands for
 	links   restoredLinks
 	copies  restoredCopies
@@ -235,7 +236,7 @@ type restoring struct {
 	early [][16]byte // what this pass has added to Early, under its lock
 
 	surplus []surplus // the walk's: what Delete removes in the end
-	spared  int64     // the walk's: failures that are ErrEmptySource
+	spared  int64     // the walk's: failures that do not keep Delete from its work
 	buf     []byte    // the walk's: for verifying
 	lastDir *place    // the walk's: of the job before
 

@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"holdfast/internal/format/backupdir"
 )
 
 // ReportPrefix begins the name of a report while it is written. Delete spares it in every folder.
@@ -30,7 +32,11 @@ func (r *restoring) prune(d *place) {
 	}
 	s := surplus{at: d.at, rel: d.rel, was: d.was, disk: d.disk}
 	for i, name := range d.before.names {
-		if d.before.unclaimed(i) && !strings.HasPrefix(name, tempPrefix) && r.deletable(d.rel+"/"+name) {
+		switch {
+		case !d.before.unclaimed(i) || strings.HasPrefix(name, tempPrefix) || !r.deletable(d.rel+"/"+name):
+		case d.owns(name):
+			r.spareBackups(d.path())
+		default:
 			s.names = append(s.names, name)
 		}
 	}
@@ -162,9 +168,12 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool,
 		return false, nil
 	}
 	names, err := f.names()
-	all := true
+	all, held := true, backupdir.OfListed(f.path, names)
 	for _, name := range names {
-		if !r.remove(ctx, extra{in: f, disk: x.disk, name: name, rel: x.rel + "/" + name}) {
+		if held.Owns(name) {
+			r.spareBackups(r.base + x.rel)
+			all = false
+		} else if !r.remove(ctx, extra{in: f, disk: x.disk, name: name, rel: x.rel + "/" + name}) {
 			all = false
 		}
 	}

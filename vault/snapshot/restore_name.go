@@ -13,6 +13,8 @@ import (
 
 	"github.com/zeebo/blake3"
 	"golang.org/x/text/unicode/norm"
+
+	"holdfast/internal/format/backupdir"
 )
 
 // Disks differ in which names they hold, and in which names they take for one: README and
@@ -43,6 +45,9 @@ func (d *place) list() error {
 		return onTarget(err)
 	}
 	d.before = &listing{names: names, claimed: make([]bool, len(names))}
+	if d.backups.kind == 0 {
+		d.backups.kind = backupdir.OfListed(d.folder.path, names)
+	}
 	d.dropTemps()
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"holdfast/internal/format/backupdir"
 )
 
 // targetInfo describes the target if it was there before.
@@ -50,9 +52,14 @@ func (f *folder) isAtPath() bool {
 func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	top := &place{run: r, folder: target, made: true, found: found != nil, was: found, before: &listing{}}
 	top.pending.Store(1)
-	r.top, top.shared = top, r.sharedIn(r.base)
+	r.top, r.wanted, top.shared = top, n, r.sharedIn(r.base)
 	top.way = n.Type != Dir || !r.options.Include.Empty() || r.way.onTheWay(r.base)
-	if n.Type == Dir && len(n.Name) > 0 && (found == nil || !top.way && r.inPlace()) {
+	if found != nil && backupdir.IsInside(r.options.Target) {
+		top.backups.kind = backupdir.Inside
+	}
+	isOriginal := !top.way && top.backups.kind == 0 && r.inPlace()
+	takesMeta := found == nil || isOriginal
+	if n.Type == Dir && len(n.Name) > 0 && takesMeta {
 		top.node = *n
 	}
 	if target == nil {

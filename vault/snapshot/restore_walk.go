@@ -80,7 +80,7 @@ func (r *restoring) walk(ctx context.Context, d *place, tree seal.ChunkID, level
 func (r *restoring) walkChild(ctx context.Context, d *place, n *Node, level int) {
 	c := d.child(n)
 	defer c.done()
-	if r.selects(c.rel) && r.isDue(c.rel) && !c.make() {
+	if r.selects(c.rel) && r.isDue(c.rel) && !c.make(ctx) {
 		return
 	}
 	if err := r.walk(ctx, c, c.node.Tree, level+1); err != nil && ctx.Err() == nil {
@@ -116,7 +116,7 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node, journals []Node
 		d.passOver(string(n.Name))
 		return
 	}
-	if !d.make() {
+	if !d.make(ctx) || !d.admits(ctx, n) {
 		return
 	}
 	verdict, err := r.judge(ctx, &j, journals)
@@ -217,6 +217,8 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []Node) (
 		return 0, ErrClash
 	case r.cameEarly(j):
 		return wasEarly, nil
+	case info != nil && d.owns(s.name) && !isIncomplete(info):
+		return r.judgeHeld(ctx, j, info)
 	case j.isStray():
 		if info == nil {
 			return toSpare, nil

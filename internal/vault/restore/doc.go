@@ -4,5 +4,5 @@
 // no flags or exit codes: it emits events and returns an Outcome. It stands on catalog and snapshot.
 //
 // A restore never writes or deletes outside its target. It never deletes what the snapshot's backup
-// left out, and it leaves the folders with this machine's keys as they are.
+// left out, and it leaves this machine's keys and any stored backups as they are.
 package restore

@@ -14,6 +14,7 @@ type Outcome struct {
 	Otherwise        bool // something has failed for another reason than missing shards
 
 	Failed, Renamed int64
+	Withheld        int64           // of Failed, those that are snapshot.ErrHoldsBackups
 	Unset           int             // kinds of metadata that the target did not take
 	Kept            map[string]bool // files that differ from the snapshot's, and stay only by default
 
@@ -94,6 +95,9 @@ func touched(sum snapshot.Summary) bool {
 }
 
 func (o *Outcome) noteFailure(err error) {
+	if errors.Is(err, snapshot.ErrHoldsBackups) {
+		o.Withheld++
+	}
 	lost, away := isLost(err), errors.Is(err, object.ErrOutOfReach)
 	o.Lost, o.OutOfReach, o.Otherwise = o.Lost || lost, o.OutOfReach || away, o.Otherwise || !lost && !away
 }

@@ -20,6 +20,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/alarm/lossalarm"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/database"
@@ -106,7 +107,9 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.
 	if err != nil {
 		return b, nothing, err
 	}
+	home, _ := cli.Home() // a dry run needs none
 	b.Archive = snapshot.ArchiveOptions{
+		Home: home.Dir, Node: nodehost.DefaultDir(),
 		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
 	}
 	if b.Archive.ReadFrom, err = backupflags.ReadFrom(f.ReadFrom, b.Paths); err != nil {

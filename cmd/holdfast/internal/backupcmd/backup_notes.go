@@ -17,6 +17,13 @@ func tellNotes(a *cli.App, n snapshot.Notes) {
 		all := len(n.Mounts) + n.More
 		a.Say("--one-file-system has left out %s: %s", prose.Plural(all, "mount"), first(snaps.PathTexts(n.Mounts), all))
 	}
+	if len(n.Backups) > 0 {
+		a.Say("left out the backups that this machine stores in: %s", first(snaps.PathTexts(n.Backups), len(n.Backups)))
+	}
+	if len(n.NamedBackups) > 0 {
+		a.Warn("this machine stores backups in %s, and they were backed up too because that folder is a source; if this is repeated, they can grow without end",
+			first(snaps.PathTexts(n.NamedBackups), len(n.NamedBackups)))
+	}
 	if len(n.Kernel) > 0 {
 		a.Say("left out the system's own file systems: %s", first(snaps.PathTexts(n.Kernel), len(n.Kernel)+n.KernelMore))
 	}

@@ -39,6 +39,9 @@ func (f *RestoreFlags) exitOf(out restore.Outcome) error {
 	case restore.OutOfReach:
 		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, "run the same command again when more nodes are up; it continues")
 	case restore.Failed:
+		if out.Failed == out.Withheld {
+			return exit.WithHint(errNotRestored, exit.Unread, "to get those files too, give --target an empty folder")
+		}
 		return exit.WithHint(errNotRestored, exit.Unread, "see the reasons above; the same command continues")
 	case restore.Kept:
 		return errKept(out)

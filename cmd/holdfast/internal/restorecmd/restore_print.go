@@ -43,6 +43,9 @@ func PrintFailures(a *cli.App, sum snapshot.Summary) {
 	for _, path := range sum.Own {
 		a.Warn("%s: left as it is, because it holds this machine's holdfast keys", path)
 	}
+	for _, path := range sum.Backups {
+		a.Warn("%s: the backups that are stored there are left as they are", path)
+	}
 	if len(sum.Runtime) > 0 {
 		a.Say("left the files of the running system as they are: %s", strings.Join(sum.Runtime, ", "))
 	}
@@ -99,7 +102,7 @@ func gapsText(err error) string {
 func (r *Restoring) printRestore(e restore.Ended) {
 	sum := e.Summary
 	r.tellNewer(e)
-	if e.Options.DryRun && sum.Deleted > 0 && slices.ContainsFunc(sum.Failures, func(f snapshot.Failure) bool { return !errors.Is(f.Err, snapshot.ErrEmptySource) }) {
+	if e.Options.DryRun && sum.Deleted > 0 && slices.ContainsFunc(sum.Failures, stopsDelete) {
 		r.Warn("would not be deleted until everything can be restored: %s that the snapshot does not have", prose.Plural(int(sum.Deleted), "item"))
 	}
 	if r.JSON {
@@ -151,4 +154,8 @@ func (r *Restoring) tellNewer(e restore.Ended) {
 	default:
 		r.Warn("newer here than in the snapshot, and replaced: %s; --overwrite if-newer keeps them", files)
 	}
+}
+
+func stopsDelete(f snapshot.Failure) bool {
+	return !errors.Is(f.Err, snapshot.ErrEmptySource) && !errors.Is(f.Err, snapshot.ErrHoldsBackups)
 }
