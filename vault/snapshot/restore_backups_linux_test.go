@@ -150,3 +150,13 @@ func TestFoldersThatOnlyLookLikeBackupsAreOrdinary(t *testing.T) {
 		t.Errorf("left: %q", left)
 	}
 }
+
+func TestDeleteSparesWhatANodeNeedsForItsBackups(t *testing.T) {
+	m, top := newMemStore(), t.TempDir()
+	putFile(t, top+"/page", "page")
+	root, _ := archive(t, m, ArchiveOptions{}, top)
+	folderOfBackups{"node", []string{"keys/node.key", "certificate", "node.toml", "volume/holdfast-volume"}}.fill(t, top)
+	if sum := restore(t, m, root, top, RestoreOptions{Target: top, Delete: true}); sum.Deleted > 0 {
+		t.Errorf("%d were deleted", sum.Deleted)
+	}
+}

@@ -34,7 +34,7 @@ func (r *restoring) prune(d *place) {
 	for i, name := range d.before.names {
 		switch {
 		case !d.before.unclaimed(i) || strings.HasPrefix(name, tempPrefix) || !r.deletable(d.rel+"/"+name):
-		case d.owns(name):
+		case d.owns(name) || backupdir.IsOfNode(d.folder.path, name):
 			r.spareBackups(d.path())
 		default:
 			s.names = append(s.names, name)
@@ -170,7 +170,7 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool,
 	names, err := f.names()
 	all, held := true, backupdir.OfListed(f.path, names)
 	for _, name := range names {
-		if held.Owns(name) {
+		if held.Owns(name) || backupdir.IsOfNode(f.path, name) {
 			r.spareBackups(r.base + x.rel)
 			all = false
 		} else if !r.remove(ctx, extra{in: f, disk: x.disk, name: name, rel: x.rel + "/" + name}) {

@@ -122,6 +122,12 @@ func IsInside(dir string) bool {
 	return false
 }
 
+// IsOfNode reports whether a folder is a node's, and the node needs the entry of a name to serve its volumes.
+func IsOfNode(dir, name string) bool {
+	isNeeded := slices.Contains([]string{"keys", "certificate", "node.toml", "run"}, name)
+	return isNeeded && hasFile(dir, "node.toml") && hasFile(filepath.Join(dir, volumeName), volumeMarker)
+}
+
 // IsDedicated reports whether holdfast has made and named a folder, and it holds nothing but holdfast's entries.
 // It touches no disk unless the name fits.
 func IsDedicated(dir string) bool {
