@@ -60,6 +60,10 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if from.Vault() == to.Vault() {
 		return nil, ErrSameVault
 	}
+	return planCopy(ctx, from, to, sel)
+}
+
+func planCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Copy, error) {
 	named := len(sel.Refs) > 0
 	there, err := byOriginal(ctx, to, !named)
 	if err != nil {

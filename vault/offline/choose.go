@@ -35,9 +35,9 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	c.AllHosts = catalog.HostsOf(v.where(func(s Snapshot) bool { return counts(s) && !s.bodiless() }))
 	src := v.Read(nil)
 	defer src.Close()
-	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open && !s.IsBucketCommit() }))
+	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open && !s.IsBucketCommit() && !s.Branch.Defined() }))
 	var passed []Snapshot
-	for _, other := range others.Snapshots() {
+	for _, other := range slices.Concat(others.Snapshots(), v.newestElsewhere()) {
 		if s := v.Describe(other); !counts(s) {
 			passed = append(passed, s)
 			if _, err := src.Reader.Tree(ctx, s.Info.Root); err == nil {

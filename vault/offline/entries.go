@@ -21,7 +21,7 @@ type entry struct {
 	certified bool
 	attempt   int64
 	time      time.Time // of the certificate, or else by the device's clock
-	void      bool      // a change of charter has left it out
+	void      bool      // a change of charter has left it out, or it is of another branch
 
 	meta   ident.CID          // the metadata segment; zero if no volume has the body
 	info   *snapshot.Snapshot // nil if it cannot be opened
@@ -82,6 +82,9 @@ func (v *Vault) readEntries(ctx context.Context) {
 
 // take reports whether an entry is the owner's or certified, and then takes it in.
 func (v *Vault) take(e *entry, body []byte) bool {
+	if e.certified {
+		v.certified = append(v.certified, e)
+	}
 	switch {
 	case e.Lane == v.owner:
 		v.unneeded[e.Prev] = true

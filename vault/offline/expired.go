@@ -20,6 +20,7 @@ func (v *Vault) reviveLastExpired(released, expired map[ident.CID]bool) {
 		l, of := history.Link{Entry: e.Entry}, source{e.Lane, e.Source}
 		isPartial := e.info != nil && e.info.Partial
 		switch {
+		case e.void:
 		case e.Kind != ledger.KindSnapshot || isPartial || !l.MayBeBackup() && !l.IsBucketCommit():
 		case !released[id]:
 			alive[of] = true

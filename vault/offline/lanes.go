@@ -36,6 +36,8 @@ type Snapshot struct {
 	Abandoned        bool // its lane went on without it, so its backup had failed
 	Revoked          bool // its device may be a revoked one, and nothing shows that it was made before that
 
+	Branch ident.CID // names the other branch that has it; it is Abandoned then. Zero for none
+
 	meta  ident.CID
 	after int64 // the height of its entry, or of the one that it follows
 	gap   int64 // how many entries directly before its own are absent, if orphans cannot stand for them
@@ -61,7 +63,7 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 		rankLane(lane)
 		for i := range lane {
 			s := &lane[i]
-			s.Device = d.name
+			s.Device, s.Branch = d.name, v.Fork.Elsewhere(s.Link.CID)
 			s.Released, s.Revoked = released[s.Link.CID], revoked && s.Proof != Certified
 			s.MaybeUndone = s.Released && !v.unneeded[s.Link.CID]
 			if s.Proof == NoEntry && v.released[tagOf(s.meta)] {

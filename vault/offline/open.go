@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/branch"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/disks"
@@ -28,6 +29,8 @@ type Config struct {
 
 	// Offsite says that the disks are an off-site copy, which ends at a commit and never has open logs.
 	Offsite bool
+	// Branch is the start of the ID of an entry whose branch is read; empty for the main one.
+	Branch string
 	// Awaited, if set, reports whether a segment is not on the disks yet, and seems whole where they fetch it from.
 	Awaited func(segment ident.CID) bool
 
@@ -42,6 +45,7 @@ type Vault struct {
 	ID        ident.CID
 	Snapshots []Snapshot // oldest first; with tag records and bucket commits
 	Findings  Findings
+	Fork      branch.Fork // zero for members' disks that agree
 
 	cfg      Config
 	charters charters
@@ -60,6 +64,9 @@ type Vault struct {
 	short    shortSegments
 	byID     map[ident.CID]int // indexes into Snapshots
 	byRoot   map[seal.ChunkID][]int
+
+	allCharters *branch.Charters // also those of other branches
+	certified   []*entry         // also the owner's
 
 	looseLogs         map[ident.CID]logID    // closed logs that no certified entry names
 	damaged           []ident.CID            // the entries of Findings.Damaged
@@ -136,8 +143,13 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 		signed: map[ident.CID]bool{}, recent: map[ident.CID]*ledger.Link{},
 		unneeded: map[ident.CID]bool{}, databases: map[*disks.Volume]bool{}, looseLogs: map[ident.CID]logID{},
 	}
+	v.findRivalCharters()
+	everyBranch := u
+	for _, chain := range v.allCharters.Chains() {
+		everyBranch.charters.signed = append(slices.Clip(everyBranch.charters.signed), chain.Current())
+	}
 	var err error
-	if v.ids, err = identities(u, cfg.AllKeys); err != nil {
+	if v.ids, err = identities(everyBranch, cfg.AllKeys); err != nil {
 		return nil, err
 	}
 	if n := len(u.charters.signed); n > 0 {
@@ -149,6 +161,9 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	rand.Read(at.Key[:])
 	v.chunks = newChunkIndex(ctx, v, index.Temporary(at))
 	v.readEntries(ctx)
+	if err := v.chooseBranch(); err != nil && ctx.Err() == nil {
+		return nil, errors.Join(err, v.Close())
+	}
 	v.dropDamagedLedgers()
 	v.leftovers = v.findLeftovers()
 	released := v.readReleases(ctx)
@@ -210,5 +225,5 @@ func identities(u unlocked, all bool) ([]seal.Identity, error) {
 	return ids, nil
 }
 
-// charter returns the charter that an object names, if it was in force.
-func (v *Vault) charter(id ident.CID) (ledger.Charter, bool) { return v.charters.chain.At(id) }
+// charter returns the charter that an object names, if it was in force in any branch.
+func (v *Vault) charter(id ident.CID) (ledger.Charter, bool) { return v.allCharters.Of(id).At(id) }

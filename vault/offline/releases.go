@@ -23,7 +23,7 @@ func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 		if !ok {
 			v.unreadDeletions++
 		}
-		if !ok || v.isUndone(r) {
+		if !ok || v.isUndone(r) || v.isElsewhere(r) {
 			continue
 		}
 		for _, segment := range r.Segments {

@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/branch"
 	"holdfast/ledger"
 	"holdfast/vault/disks"
 	"holdfast/vault/history"
@@ -44,60 +46,72 @@ type Unused struct {
 	Displaced int // they are certified, but a rival or a change of charter has taken their place
 }
 
-// Replica reads the vault of a profile from disks that have its whole ledger as files, as an off-site copy has.
-// The home's cache must be empty, and receives that ledger. The vault can be read until ctx ends.
-//
-// Only certified entries count, and a lane ends below its first entry that is absent.
+// Replica is ReadLedger, and then Ledger.Replica for the main branch.
 func Replica(ctx context.Context, set *disks.Set, h local.Home, p local.Profile, o local.Options) (_ *replica.Replica, unused Unused, _ error) {
-	v := &Vault{ID: p.Vault, cfg: Config{Disks: set}, charters: readCharters(set, p.Vault, p.Charter)}
-	if v.charters.chain.IsZero() {
-		return nil, unused, ErrNoCharter
-	}
-	if err := os.MkdirAll(h.CacheDir(v.ID), 0o700); err != nil {
+	l, err := ReadLedger(ctx, set, p.Vault, p.Charter)
+	if err != nil {
 		return nil, unused, err
 	}
-	v.owner = v.charters.chain.First().Owner
-	count, displaced, err := v.cacheLanes(ctx, history.New(h.CacheDir(v.ID)))
-	if err != nil {
-		return nil, unused, fmt.Errorf("read the ledger of the copy: %w", err)
-	}
-	rep := replica.OfCopy(h, p, v.charters.chain, set.Shelf(ctx, v.ID, func(ident.CID) []byte { return nil }), o)
-	for _, height := range rep.History.Heights() {
-		count -= int(height)
-	}
-	v.addReleases(rep)
-	return rep, Unused{Damaged: max(count, 0), Displaced: displaced}, nil
+	return l.Replica(ctx, 0, h, p, o)
 }
 
-// cacheLanes writes the entries that count to a history's cache. It returns how many the history should then have.
-func (v *Vault) cacheLanes(ctx context.Context, cache *history.History) (count, displaced int, _ error) {
-	lanes := map[ident.PublicKey][]*entry{}
+// Ledger is the certified entries on disks that have a vault's whole ledger as files, as an off-site copy has.
+type Ledger struct {
+	Fork branch.Fork
+
+	v       *Vault
+	damaged int // entries
+}
+
+// ReadLedger needs no key. First is the vault's first charter, or zero. The error may be ErrNoCharter.
+func ReadLedger(ctx context.Context, set *disks.Set, vault ident.CID, first ident.Signed) (*Ledger, error) {
+	v := &Vault{ID: vault, cfg: Config{Disks: set, Offsite: true}, charters: readCharters(set, vault, first)}
+	if v.charters.chain.IsZero() {
+		return nil, ErrNoCharter
+	}
+	v.findRivalCharters()
+	l := &Ledger{v: v}
 	for _, id := range v.digests("entry", ".cert") {
 		e, body := v.readEntry(id)
 		switch {
 		case ctx.Err() != nil:
-			return 0, 0, context.Cause(ctx)
-		case e == nil || !e.certified || body == nil && !e.isHold():
-			count++
-		case e.void:
-			displaced++
+			return nil, fmt.Errorf("read the ledger of the copy: %w", context.Cause(ctx))
+		case e == nil || !e.certified, body == nil && !e.isHold():
+			l.damaged++
 		default:
-			lanes[e.Lane] = append(lanes[e.Lane], e)
+			v.certified = append(v.certified, e)
 		}
 	}
-	for _, entries := range lanes {
-		for _, s := range mainLine(entries) {
-			if s.Abandoned { // a rival has taken its place
-				displaced++
-				continue
-			}
-			if err := v.cacheLink(cache, s.Link); err != nil {
-				return 0, 0, cmp.Or(context.Cause(ctx), err)
-			}
-			count++
-		}
+	slices.SortFunc(v.certified, func(a, b *entry) int { return cmp.Compare(a.Height, b.Height) })
+	l.Fork = v.split()
+	return l, nil
+}
+
+// Replica reads one of Fork.All as a profile's device. The home's cache must be empty, and receives that branch.
+// The vault can be read until ctx ends. A lane ends below its first entry that is absent.
+func (l *Ledger) Replica(ctx context.Context, index int, h local.Home, p local.Profile, o local.Options) (_ *replica.Replica, unused Unused, _ error) {
+	v := &Vault{ID: l.v.ID, cfg: l.v.cfg, Fork: l.Fork.Take(index), charters: charters{chain: l.Fork.All[index].Chain}}
+	if err := os.MkdirAll(h.CacheDir(v.ID), 0o700); err != nil {
+		return nil, unused, err
 	}
-	return count, displaced, nil
+	cache, count := history.New(h.CacheDir(v.ID)), l.damaged
+	for _, e := range l.v.certified {
+		if !v.Fork.Has(e.CID()) {
+			unused.Displaced++
+			continue
+		}
+		if err := cmp.Or(context.Cause(ctx), v.cacheLink(cache, e.snapshot(false).Link)); err != nil {
+			return nil, unused, fmt.Errorf("read the ledger of the copy: %w", err)
+		}
+		count++
+	}
+	rep := replica.OfCopy(h, p, v.charters.chain, v.cfg.Disks.Shelf(ctx, v.ID, func(ident.CID) []byte { return nil }), o)
+	for _, height := range rep.History.Heights() {
+		count -= int(height)
+	}
+	v.addReleases(rep)
+	unused.Damaged = max(count, 0)
+	return rep, unused, nil
 }
 
 // cacheLink checks what it has written, because the cache passes over a full disk.
@@ -125,6 +139,9 @@ func (v *Vault) cacheLink(cache *history.History, l history.Link) error {
 func (v *Vault) addReleases(rep *replica.Replica) {
 	for _, id := range v.digests("release", "") {
 		for cert := range readings(v.cfg.Disks, v.ID, ledger.MaxReleaseCertificate, "release", id.Hex()) {
+			if r, err := ledger.ReadReleaseCertificate(cert); err != nil || v.isElsewhere(r) {
+				continue
+			}
 			if _, err := rep.Releases.Add(cert, nil, rep.CharterNamed); err != nil {
 				continue
 			}

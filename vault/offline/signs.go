@@ -36,7 +36,7 @@ func (v *Vault) signs(passed []Snapshot) Signs {
 }
 
 // IsDisplaced reports whether a snapshot was certified, and a rival or a change of charter has taken its place.
-// A copy gets only what was in the vault's history, so there this is a sign of someone who has the vote keys.
+// A copy gets only what was in the vault's history, so there this is a sign of a rollback, or of stolen vote keys.
 func (s Snapshot) IsDisplaced() bool { return s.Abandoned && s.Proof == Certified }
 
 // maybeUndone counts the released snapshots that would be chosen if their undos could be verified.

@@ -15,6 +15,7 @@ import (
 
 // The concerns about an off-site copy. Their key is the copy's ID.
 const (
+	OffsiteForked   concern.Kind = "offsite_forked"
 	OffsiteHarmed   concern.Kind = "offsite_harmed"
 	OffsiteRefused  concern.Kind = "offsite_refused"
 	OffsiteLockEnds concern.Kind = "offsite_lock_ends"
@@ -27,7 +28,7 @@ const hintCopyNow = "holdfast offsite run"
 
 // OffsiteKinds lists them.
 func OffsiteKinds() []concern.Kind {
-	return []concern.Kind{OffsiteHarmed, OffsiteRefused, OffsiteLockEnds, OffsiteFailing, OffsiteStale, OffsiteEarlier, OffsiteNearlyFull, OffsitePastHalf, OffsiteMoved}
+	return []concern.Kind{OffsiteForked, OffsiteHarmed, OffsiteRefused, OffsiteLockEnds, OffsiteFailing, OffsiteStale, OffsiteEarlier, OffsiteNearlyFull, OffsitePastHalf, OffsiteMoved}
 }
 
 // OfOffsite returns the concerns about the copies of a profile's vault. It uses no network.
@@ -65,6 +66,9 @@ func HintCopyAnew(r destination.Record) string {
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
 	subject, address := "the off-site copy at "+PlaceOf(r.Address.String()), shell.Quote(r.Address.String())
+	if t == destination.Forked {
+		return critical(OffsiteForked, r.ID, subject+" "+ForkText(r.Fork, now), NextForFork(r).String())
+	}
 	if c, differs := ofFriend(r, t, now); differs {
 		return c
 	}

@@ -50,6 +50,8 @@ type Report struct {
 	Damaged        int // of the ledger's files and of the sampled shards
 	Foreign        int // delete markers and differing versions of the last 30 days
 
+	Forked bool // it has branches between which the owner has not chosen; the counts are of the main one
+
 	// LockedUntil is the earliest end of a sampled lock. Unlocked counts the samples without one, and ShortHeld
 	// those of held states whose locks are two months behind the promise.
 	LockedUntil         time.Time
@@ -230,5 +232,5 @@ func (c *checker) isIntact(ctx context.Context, p probe, v remote.Version) (bool
 		return true, nil
 	}
 	content, err := readLedgerFile(ctx, c.store, p.Kind, v)
-	return err == nil && verify.LedgerFile(c.copied.chain, p.Object, content), err
+	return err == nil && verify.InAnyBranch(c.copied.charters, p.Object, content), err
 }

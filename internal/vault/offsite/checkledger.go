@@ -3,12 +3,12 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -20,6 +20,7 @@ import (
 // copiedLedger is what a check has verified of a copy's ledger.
 type copiedLedger struct {
 	chain    ledger.Chain
+	charters *branch.Charters                 // also those of other branches
 	files    map[layout.Object]remote.Version // the oldest version that verifies
 	entries  map[ident.CID]*copiedEntry
 	releases map[ident.CID]ledger.Release
@@ -28,9 +29,10 @@ type copiedLedger struct {
 
 type copiedEntry struct {
 	ledger.Entry
-	refs     ledger.RefSet
-	first    int64 // number of its first segment
-	segments []copiedSegment
+	certified time.Time
+	refs      ledger.RefSet
+	first     int64 // number of its first segment
+	segments  []copiedSegment
 }
 
 type copiedSegment struct {
@@ -48,6 +50,17 @@ func (c *checker) readLedger(ctx context.Context) error {
 	if err := c.readChain(ctx); err != nil || c.copied.chain.IsZero() {
 		return err
 	}
+	c.copied.charters = new(branch.Charters)
+	c.copied.charters.Include(c.copied.chain)
+	if err := c.readFiles(ctx); err != nil || len(c.copied.charters.Settle()) == 0 {
+		return err
+	}
+	c.report.Damaged = 0 // those files may verify under the charters of another branch
+	return c.readFiles(ctx)
+}
+
+// readFiles reads those that have not verified yet.
+func (c *checker) readFiles(ctx context.Context) error {
 	files := slices.DeleteFunc(slices.Collect(maps.Keys(c.versions)), func(o layout.Object) bool {
 		_, known := c.copied.files[o]
 		return known || o.Kind == layout.Shard || o.Spare
@@ -97,23 +110,11 @@ func (c *checker) take(ctx context.Context, o layout.Object, accept func([]byte)
 			c.note(func() { c.copied.files[o] = v })
 			return true, nil
 		}
-		if o.Kind == layout.Entry && isVoid(c.copied.chain, o.ID, content) {
-			return false, nil
-		}
 	}
 	if len(c.versions[o]) > 0 {
 		c.note(func() { c.report.Damaged++ })
 	}
 	return false, nil
-}
-
-// isVoid reports whether a file has an entry that a later charter has left out.
-func isVoid(chain ledger.Chain, id ident.CID, content []byte) bool {
-	l, err := ledger.ParseLink(content)
-	if err == nil && l.Entry.CID() == id {
-		_, _, err = chain.Verify(l)
-	}
-	return errors.Is(err, ledger.ErrVoid)
 }
 
 func (c *checker) note(do func()) {
@@ -126,7 +127,8 @@ func (c *checker) admit(o layout.Object, content []byte) bool {
 	chain := c.copied.chain
 	switch o.Kind {
 	case layout.Entry:
-		e, ok := parseEntry(chain, o.ID, content)
+		c.copied.charters.Offer(content)
+		e, ok := parseEntry(c.copied.charters, o.ID, content)
 		if ok {
 			c.note(func() { c.copied.entries[o.ID] = e })
 		}
@@ -138,18 +140,19 @@ func (c *checker) admit(o layout.Object, content []byte) bool {
 		}
 		return ok
 	case layout.Release:
-		r, ok := verify.Release(chain, o.ID, content)
+		claimed, _ := ledger.ReadReleaseCertificate(content) // the next line refuses what cannot be read
+		r, ok := verify.Release(c.copied.charters.Of(claimed.Charter), o.ID, content)
 		if ok {
 			c.note(func() { c.copied.releases[o.ID] = r })
 		}
 		return ok
 	}
-	return verify.LedgerFile(chain, o, content)
+	return verify.InAnyBranch(c.copied.charters, o, content)
 }
 
-func parseEntry(chain ledger.Chain, id ident.CID, content []byte) (*copiedEntry, bool) {
-	entry, encoded, ok := verify.Entry(chain, id, content)
-	e := &copiedEntry{Entry: entry}
+func parseEntry(charters *branch.Charters, id ident.CID, content []byte) (*copiedEntry, bool) {
+	entry, encoded, ok := charters.Certified(id, content)
+	e := &copiedEntry{Entry: entry.Entry, certified: entry.Time}
 	if !ok || entry.Kind != ledger.KindSnapshot {
 		return e, ok
 	}
@@ -196,26 +199,6 @@ func (c *checker) wanted() map[layout.Object]want {
 		all[o] = want{v.Size, longest}
 	}
 	return all
-}
-
-// mainLines returns the entries from each lane's highest one down, sorted by height. It leaves out replaced heads.
-func (c *checker) mainLines() (line []*copiedEntry) {
-	byHeight := slices.SortedFunc(maps.Values(c.copied.entries), func(a, b *copiedEntry) int {
-		return cmp.Or(cmp.Compare(b.Height, a.Height), cmp.Compare(b.Clock, a.Clock))
-	})
-	above := map[ident.PublicKey]*copiedEntry{}
-	for _, e := range byHeight {
-		last := above[e.Lane]
-		if last != nil && (last.Height == e.Height || last.Height == e.Height+1 && last.Prev != e.CID()) {
-			continue
-		}
-		if e.Height > 1 && c.copied.entries[e.Prev] == nil {
-			c.report.Missing++
-		}
-		above[e.Lane], line = e, append(line, e)
-	}
-	slices.Reverse(line)
-	return line
 }
 
 func (c *checker) needs(line []*copiedEntry) needs {

@@ -19,6 +19,9 @@ import (
 
 // freed returns the shards at the destination whose release is permanent now, each with that release.
 func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID {
+	if !m.mayDelete() {
+		return nil
+	}
 	spare := map[ident.CID][]layout.Object{} // by segment
 	for o := range m.inv.items {
 		if _, needed := m.wanted[o]; o.Kind == layout.Shard && !needed {
@@ -40,6 +43,11 @@ func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID
 					freed[o] = r.ID
 				}
 			}
+		}
+	}
+	for _, o := range m.answeredShards(p) {
+		if !m.inv.items[o].Released.IsZero() { // see releaseAnswered
+			freed[o] = ident.CID{}
 		}
 	}
 	return freed

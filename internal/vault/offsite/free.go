@@ -132,7 +132,7 @@ func (m *mirror) surplus(ctx context.Context, s *Surplus) (due []layout.Object, 
 		return nil, fmt.Errorf("%w: %w", ErrVault, err)
 	}
 	m.wanted, m.saved = p.wanted(), m.now()
-	if err := m.list(ctx, p); err != nil {
+	if err := cmp.Or(m.compare(ctx, p, true), m.list(ctx, p)); err != nil {
 		return nil, err
 	}
 	m.noteNeeds()

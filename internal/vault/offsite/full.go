@@ -29,7 +29,7 @@ var errUnsaved = errors.New("note the state of the copy on this machine")
 func (m *mirror) storeReleases(ctx context.Context, p *plan, spared map[ident.CID]bool) error {
 	var ballast []layout.Object
 	for o, it := range m.inv.items {
-		if _, needed := m.wanted[o]; o.IsParity() && !needed && !spared[o.ID] && m.now().After(it.Locked) {
+		if _, needed := m.wanted[o]; o.IsParity() && !needed && m.mayDelete() && !spared[o.ID] && m.now().After(it.Locked) {
 			ballast = append(ballast, o)
 		}
 	}

@@ -32,6 +32,8 @@ type inventoryHead struct {
 	Witness string
 	// Spares says that a listing has covered them. A release that knows none drops this field, and their items.
 	Spares bool
+	// Compared has what the copy's ledger holds beyond the vault's. A release that drops it only causes a new comparison.
+	Compared comparison
 }
 
 // item is one name at the destination.

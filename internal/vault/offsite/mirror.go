@@ -31,6 +31,7 @@ type mirror struct {
 	now      func() time.Time
 	random   *rand.Rand
 	progress *Progress
+	isAsked  bool // see RunOptions
 	// persist makes both durable, the record first.
 	persist func(destination.Record, *inventory) error
 
@@ -74,19 +75,21 @@ func (m *mirror) update(ctx context.Context, depth Depth) error {
 // follow takes the steps of a run. Locks come before uploads, which may take weeks or fail. Deletions come after
 // them, since it matters whether the copy has caught up.
 func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool) error {
+	uncompared := m.compare(ctx, p, m.isAsked || depth > Weekly)
 	withheld, unsurveyed := m.surveyUnlessWithheld(ctx, p, depth)
 	m.noteNeeds()
 	if err := cmp.Or(m.renew(ctx), unsurveyed); err != nil {
 		return err
 	}
 	freed := m.freed(ctx, p)
-	if err := m.adoptTrash(ctx, freed); err != nil {
+	if err := cmp.Or(m.adoptStrays(ctx), m.adoptTrash(ctx, freed)); err != nil {
 		return err
 	}
 	if err := m.catchUp(ctx, p, freed, isNewest); err != nil {
 		return err
 	}
-	return cmp.Or(m.readRest(ctx, p, isNewest), withheld)
+	m.releaseAnswered(p)
+	return cmp.Or(m.readRest(ctx, p, isNewest), withheld, uncompared)
 }
 
 // catchUp stores what is missing and deletes what is due. If that has made room, it stores again.

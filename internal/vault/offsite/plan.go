@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
+	"holdfast/ledger"
 )
 
 // ErrVault says that the vault could not be read, so the copy may lack what is new.
@@ -44,6 +46,10 @@ type plan struct {
 	Uncommitted destination.Uncommitted // writes from before At that it lacks
 	Snapshots   []snapshot              // deleted or not; those of a lane in their order
 	Demands     map[ident.CID]demand    // by the entry of each snapshot, object or commit that is not deleted
+
+	Chain    ledger.Chain
+	Charters *branch.Charters   // those of Chain; a comparison adds those of other branches. Without them there is none
+	Answered map[ident.CID]bool // see destination.Book.Answered
 
 	// The ledger's files. Each chain is stored in its order, so that the copy is a whole state at any upload time.
 	Founding  []layout.Object   // the charters, and then the owner's lane

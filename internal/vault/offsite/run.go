@@ -63,6 +63,8 @@ type RunOptions struct {
 	Upload   int64 // limit in bytes per second; 0 for the destination's own
 	Depth    Depth
 	Progress *Progress
+	// Asked says that a person or a script has started the run. It then compares the ledgers even if nothing is new.
+	Asked bool
 }
 
 // Result is a destination after a run.
@@ -145,7 +147,7 @@ func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunO
 	source := &vaultSource{config: c}
 	defer source.close()
 	m := c.mirrorOf(r.Record, conn, source)
-	m.progress, m.tally = o.Progress, r.Tally
+	m.progress, m.tally, m.isAsked = o.Progress, r.Tally, o.Asked
 	healing := &healingSource{vaultSource: source, mirror: m, depth: o.Depth}
 	m.source = healing
 	if err = m.update(ctx, o.Depth); errors.Is(err, object.ErrLost) { // they may have been released meanwhile

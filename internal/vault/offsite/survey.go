@@ -90,13 +90,14 @@ func (m *mirror) list(ctx context.Context, p *plan) error {
 			freed[id] = true
 		}
 	}
+	strays := m.inv.Compared.objects()
 	for _, folder := range layout.FoldersOf(m.inv.vault) {
 		for v, err := range m.store.List(ctx, folder) {
 			if err != nil {
 				return fmt.Errorf("list the copy: %w", err)
 			}
 			_, o, ok := layout.Parse(v.Name)
-			_, wanted := m.wanted[o]
+			wanted := m.isWanted(o) || strays[o]
 			if ok && (wanted || m.inv.items[o] != nil || o.Kind == layout.Shard && freed[o.ID]) {
 				found[o] = found[o].with(v, m.inv.items[o])
 			}

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/verify"
 	"holdfast/internal/wire"
@@ -31,6 +32,8 @@ type vaultSource struct {
 	reader  *object.Reader
 	entries map[ident.CID]history.Link // that were prepared
 	certs   map[ident.CID][]byte       // of the releases that were prepared
+
+	charters branch.Charters // see plan.Charters
 
 	ledger sync.Mutex // the replica serves one goroutine at a time
 }
@@ -64,7 +67,15 @@ func (v *vaultSource) Plan(ctx context.Context) (_ *plan, err error) {
 		return nil, err
 	}
 	p, err := planOf(ctx, v.session, v.now().Add(-time.Since(begun)))
-	return p, cmp.Or(err, standing.Enough())
+	if err != nil {
+		return nil, err
+	}
+	v.charters.Include(v.session.Chain())
+	p.Chain, p.Charters = v.session.Chain(), &v.charters
+	if p.Answered, err = v.config.Book().Answered(); err != nil { // the owner is then asked again
+		v.session.Warn("%v", err)
+	}
+	return p, standing.Enough()
 }
 
 func (v *vaultSource) Permanent(ctx context.Context, asked []ident.CID) map[ident.CID]bool {
@@ -183,6 +194,11 @@ func (v *vaultSource) File(ctx context.Context, o layout.Object) ([]byte, error)
 }
 
 func (v *vaultSource) entry(ctx context.Context, l history.Link) ([]byte, error) {
+	for _, final := range v.session.Chain().Successions() { // with its acks, since another branch may have the name of its link
+		if final.Entry.CID() == l.CID {
+			return final.Encode()
+		}
+	}
 	link, err := v.session.WholeLink(ctx, l)
 	if err != nil {
 		return nil, err
@@ -194,5 +210,5 @@ func (v *vaultSource) entry(ctx context.Context, l history.Link) ([]byte, error)
 }
 
 func (v *vaultSource) Fits(o layout.Object, content []byte) bool {
-	return verify.LedgerFile(v.session.Chain(), o, content)
+	return verify.LedgerFile(v.session.Chain(), o, content) || verify.InAnyBranch(&v.charters, o, content)
 }

@@ -21,6 +21,9 @@ type Flags struct {
 	CallAt  string
 	CopyTo  string // the folder for the download; empty for the cache
 
+	Branch      string // see AddBranch
+	OtherBranch string // a move.Answer
+
 	NoRoomCheck bool // see CheckRoom
 
 	name string // of the flag that sets Address

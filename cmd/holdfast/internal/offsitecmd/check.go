@@ -151,6 +151,7 @@ func (k *checking) troubles(r offsite.Report, now time.Time) (all []string) {
 			all = append(all, text)
 		}
 	}
+	note(r.Forked, "its history has forked: the vault's machine was set back, or an intruder has its keys")
 	note(r.Missing > 0, "it lacks "+prose.Plural(r.Missing, "object"))
 	note(r.Damaged > 0, "it has "+prose.Plural(r.Damaged, "damaged object"))
 	note(r.Snapshots == 0, "it has no snapshot that is not deleted")

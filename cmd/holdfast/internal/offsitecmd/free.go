@@ -29,14 +29,14 @@ func (f *freeFlags) add(c *cobra.Command) {
 		"breaks a lock. With the kit of an earlier vault, it deletes that vault's copy."
 	c.Example += "\n  holdfast offsite run /media/usb-monday --free-now --phrase-file kit.txt"
 	c.Flags().BoolVar(&f.now, "free-now", false, "first remove deleted data from one copy, without waiting for the 60 days")
-	c.Flags().StringVar(&f.phrase, "phrase-file", "", "with --free-now: file with the kit or the 24 words; - for standard input")
-	c.Flags().BoolVarP(&f.yes, "yes", "y", false, "with --free-now: delete what is shown without asking")
+	c.Flags().StringVar(&f.phrase, "phrase-file", "", "with --free-now or --other-branch: file with the kit or the 24 words; - for standard input")
+	c.Flags().BoolVarP(&f.yes, "yes", "y", false, "with --free-now or --other-branch: give up what is shown without asking")
 }
 
 func (f freeFlags) check(args []string) error {
 	switch {
 	case !f.now && (f.yes || f.phrase != ""):
-		return exit.Usagef("--phrase-file and --yes need --free-now")
+		return exit.Usagef("--phrase-file and --yes need --free-now or --other-branch")
 	case f.now && len(args) == 0:
 		return exit.WithHint(errors.New("--free-now needs the address or the ID of one copy"), exit.Usage, "to see the copies: holdfast offsite list")
 	case f.now && f.phrase == "":

@@ -35,6 +35,7 @@ type running struct {
 	background      bool
 	maxTime         time.Duration
 	free            freeFlags
+	branch          branchFlag
 
 	unhealed   error // see noteHealing
 	toldOfHalf bool  // see adding
@@ -60,11 +61,12 @@ func runCommand(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&r.background, unattended.BackgroundFlag, false, "follow a command that has stored data")
 	c.Flag(unattended.BackgroundFlag).Hidden = true
 	r.free.add(c)
+	r.branch.add(c)
 	return c
 }
 
 func (r *running) all(ctx context.Context, args []string) (err error) {
-	if err := r.free.check(args); err != nil {
+	if err := r.branch.check(r.free, args); err != nil {
 		return err
 	}
 	if r.config, err = configOf(r.App); err != nil {
@@ -89,6 +91,9 @@ func (r *running) inForeground(ctx context.Context, args []string) (err error) {
 	} else {
 		failed = cmp.Or(failed, notAdded)
 		r.Stored.Followed(r.config.Profile.Vault)
+	}
+	if r.branch != "" {
+		return r.answerBranch(ctx, records)
 	}
 	if r.free.now {
 		if err := r.freeNow(ctx, records); err != nil {
@@ -187,6 +192,9 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	if result.Unserved > 0 {
 		r.Warn("no member has the proof of %s, so the copy keeps their data", prose.Plural(int(result.Unserved), "deletion"))
 	}
+	if result.Fork.IsOpen() {
+		return r.errFork(result.Record)
+	}
 	isNews := result.Harm != record.Harm || result.Verified != record.Verified
 	if result.Harm == (destination.Harm{}) || !isNews {
 		return nil
@@ -225,7 +233,7 @@ func (r *running) withProgress(ctx context.Context, record destination.Record) (
 		undo := collectOften()
 		end = func() { bar.Close(); undo() }
 	})
-	result, err := offsite.Run(ctx, r.config, record.ID, offsite.RunOptions{Upload: r.uploadLimit(record), Depth: r.depth(), Progress: p})
+	result, err := offsite.Run(ctx, r.config, record.ID, offsite.RunOptions{Upload: r.uploadLimit(record), Depth: r.depth(), Progress: p, Asked: !r.Automatic})
 	end()
 	return result, err
 }

@@ -45,6 +45,7 @@ type diskSnapshotMessage struct {
 	Abandoned bool   `json:"abandoned"`
 	Revoked   bool   `json:"revoked"`
 
+	Branch   string    `json:"branch,omitzero"`   // the ID of its branch, unless that is the one that was taken
 	Uploaded *cli.Time `json:"uploaded,omitzero"` // with --offsite: when the copy received it
 }
 

@@ -106,7 +106,7 @@ func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
 		asOf = typed.FormatTime(c.AsOf)
 	}
 	from := slices.Concat(repeated("--from-offsite", c.Named(f.offsite)), repeated("--key-file", f.offsite.KeyFile),
-		repeated("--as-of", asOf), repeated("--copy-to", f.copyTo), repeated("--store", disks...))
+		repeated("--as-of", asOf), repeated("--branch", f.offsite.Branch), repeated("--copy-to", f.copyTo), repeated("--store", disks...))
 	const reserve = 2 * seats.LedgersReserve // no store is made on a disk with less
 	size := prose.FormatSize(c.SizeWithout(nil)*seats.Count/seats.Readable + reserve)
 	text := "The backups need a new store of about " + size + ". " + which + " "

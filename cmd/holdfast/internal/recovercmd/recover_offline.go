@@ -81,6 +81,9 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 		if f.bucket+f.at != "" {
 			return exit.Usagef("--bucket and --at need --offline; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
 		}
+		if f.offsite.Branch != "" {
+			return exit.Usagef("--branch needs --offsite or --offline")
+		}
 		if f.searchAll {
 			return exit.Usagef("--search-all needs --offline")
 		}
@@ -175,7 +178,7 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer d.close()
-	err = d.recover(ctx, f)
+	err = d.judgeBranches(f, d.recover(ctx, f))
 	f.plan.printNext(f.plan.newVaultSteps())
 	return err
 }

@@ -70,7 +70,7 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 
 // open reads the vault from the volumes that were found, and says what they have.
 func (d *deadDisks) open(ctx context.Context, cfg offline.Config, f offlineFlags) (err error) {
-	cfg.Disks, cfg.Scratch = d.set, d.keepMap()
+	cfg.Disks, cfg.Scratch, cfg.Branch = d.set, d.keepMap(), f.offsite.Branch
 	if cfg.AllKeys = f.searchAll; !f.searchAll {
 		cfg.Budget = &disks.Budget{Limit: time.Minute, Now: time.Now, Spent: d.warnOfSearch}
 	}
@@ -89,9 +89,10 @@ func (d *deadDisks) open(ctx context.Context, cfg offline.Config, f offlineFlags
 	}
 	if err != nil {
 		d.closeDisks()
-		return d.explainOpen(err)
+		return fromcopy.ExplainBranch(d.explainOpen(err))
 	}
 	d.printFindings()
+	fromcopy.PrintFork(d.App, d.Fork)
 	var volumes []string
 	for _, v := range cfg.Disks.Volumes {
 		volumes = append(volumes, v.Dir)

@@ -86,6 +86,8 @@ func doubt(s offline.Snapshot) string {
 		return "was deleted"
 	case s.Revoked:
 		return "has no certificate, and its device was revoked or has no enrolment on these disks"
+	case s.Branch.Defined():
+		return fmt.Sprintf("is of branch %.8s", s.Branch.Hex())
 	case s.Abandoned:
 		return "seems to be of a backup that failed"
 	case s.Proof == offline.Signed:
@@ -120,6 +122,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 		if m.Height = s.Height; d.offsite != nil {
 			m.Uploaded = cli.TimeIfSet(d.offsite.Uploaded(s.Link.CID))
 		}
+		m.Branch = prose.Mark(s.Branch.Defined(), s.Branch.Hex())
 		d.Emit(m)
 	}
 	kinds := d.listedKinds()

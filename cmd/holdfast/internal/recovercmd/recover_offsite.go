@@ -3,7 +3,6 @@ package recovercmd
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -37,6 +36,7 @@ func (f *offlineFlags) offsiteFlags(c *cobra.Command) {
 		"\n  holdfast recover --offsite /media/usb-monday --phrase-file kit.txt --target /srv/restore"
 	f.offsite.Add(c.Flags(), "offsite", "read the off-site copy at this `address`: a friend's, his read-only line, a folder, or s3:https://HOST/BUCKET")
 	f.offsite.AddAsOf(c.Flags())
+	f.offsite.AddBranch(c.Flags())
 	f.offsite.AddNoRoomCheck(c.Flags())
 	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "with --offsite: download only the ledger and the metadata, and say how much the rest takes")
 }
@@ -103,10 +103,7 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 		return err
 	}
 	defer d.close()
-	if slices.ContainsFunc(d.Snapshots, offline.Snapshot.IsDisplaced) {
-		d.Warn("later uploads have displaced certified snapshots or commits, as an intruder can; --list shows the uploads, and --as-of TIME leaves out the later ones")
-	}
-	return d.recover(ctx, f)
+	return d.judgeBranches(f, d.recover(ctx, f))
 }
 
 // fetchOrphans downloads what may stand for a lost entry.

@@ -34,6 +34,7 @@ const (
 func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
 	f.from.Add(fl, fromOffsiteFlag, "the vault's disks or nodes are gone: fill a new vault from the off-site copy at this `address`")
 	f.from.AddAsOf(fl)
+	f.defineBranches(fl)
 	f.from.AddNoRoomCheck(fl)
 	fl.StringVar(&f.from.CopyTo, "copy-to", "", "with --"+fromOffsiteFlag+": keep the download in this `folder` (default: the cache, until the end)")
 }
@@ -56,7 +57,7 @@ func (m *mover) checkFromOffsite() error {
 	if m.from.Address == "" && needsCopy {
 		return exit.Usagef("--store, --start-over, --phrase-file, --share and --copy-to need --%s", fromOffsiteFlag)
 	}
-	return m.from.Check(m.cmd.Flags())
+	return cmp.Or(m.from.Check(m.cmd.Flags()), m.checkBranches())
 }
 
 // moveFromCopy is run for a copy. A download in the cache goes when the move is finished.
@@ -72,12 +73,12 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	if m.copy, ctx, err = fromcopy.Open(ctx, m.App, m.from, key); err != nil {
 		return err
 	}
-	config.Copy = m.copy.Copy
+	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.from.Branch, move.Answer(m.from.OtherBranch)
 	if m.move, err = move.FindOfCopy(config, name, again); err == nil {
 		err = m.checkKitIsNewest()
 	}
 	if err == nil {
-		err = m.copy.Explain(m.proceed(ctx))
+		err = fromcopy.ExplainBranch(m.copy.Explain(m.proceed(ctx)))
 	}
 	if m.move != nil && m.move.Stage == move.Moved && m.from.CopyTo == "" {
 		return errors.Join(err, m.copy.Discard())
@@ -179,6 +180,9 @@ func (m *mover) announceCopy(s move.Survey) error {
 	if m.copy == nil {
 		return nil
 	}
+	if err := m.reviewBranches(s); err != nil {
+		return err
+	}
 	if m.move.Created() && !m.move.AsOf.Equal(m.copy.AsOf) && !m.copy.AsOf.IsZero() {
 		m.Warn("snapshots that an earlier run has carried stay in the new vault, also if they were uploaded after that time; check holdfast snapshots afterwards")
 	}
@@ -266,7 +270,7 @@ func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool,
 		if len(s.leave)+len(s.skip) > 0 {
 			return false, exit.Usagef("--leave and --skip need --%s", fromOffsiteFlag)
 		}
-		return false, s.from.Check(s.cmd.Flags())
+		return false, cmp.Or(s.from.Check(s.cmd.Flags()), s.checkBranches())
 	}
 	if err := s.checkBeforeMove(ctx, paths); err != nil {
 		return false, err

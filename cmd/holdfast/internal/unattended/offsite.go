@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/offsite/destination"
 )
@@ -27,6 +29,10 @@ func UpdateOffsite(ctx context.Context, a *cli.App, name string) (failed, stoppe
 	}
 	if err == nil || stopped || ctx.Err() != nil {
 		return false, stopped
+	}
+	if next := exit.PlanOf(err); next.Has(health.SeeBranch) {
+		a.Warn("the off-site copy %v; %s", err, next)
+		return true
 	}
 	a.Warn("the off-site copy was not updated: %v", err)
 	return true, false

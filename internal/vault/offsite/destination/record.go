@@ -74,6 +74,8 @@ type Copy struct {
 	Objects int64 `json:"objects,omitzero"`
 	Bytes   int64 `json:"bytes,omitzero"`
 
+	Fork Fork `json:"fork,omitzero"`
+
 	// Full says that the last run which reached the destination has found no room there.
 	Full bool `json:"full,omitzero"`
 

@@ -20,6 +20,7 @@ type Trouble string
 
 // The troubles, the most urgent first.
 const (
+	Forked      Trouble = "forked"        // see Record.Fork
 	Harmed      Trouble = "harmed"        // see Record.Harm
 	KeyRefused  Trouble = "key-refused"   // see Record.Failure
 	LockRunsOut Trouble = "lock-runs-out" // or has run out: see Record.LockedUntil
@@ -35,6 +36,7 @@ func (r Record) Troubles(now time.Time) (all []Trouble) {
 			all = append(all, t)
 		}
 	}
+	note(Forked, r.Fork.IsOpen())
 	note(Harmed, r.Harm != Harm{})
 	note(KeyRefused, r.Failure.Cause == Refused)
 	note(LockRunsOut, r.Locked && r.IsComplete() && r.LockedUntil.Before(now.Add(LockWarning)))

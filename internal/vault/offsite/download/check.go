@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/verify"
 	"holdfast/internal/wire"
@@ -18,6 +19,7 @@ type check struct {
 	vault  ident.CID
 	chain  ledger.Chain     // zero if the first charter is lost
 	signed []ledger.Charter // by the owner; more than the chain has if a succession is lost
+	all    branch.Charters  // also those of other branches
 }
 
 // accepts reports whether content is the object's. It takes charters and successions in.
@@ -31,7 +33,7 @@ func (k *check) accepts(o layout.Object, content []byte) bool {
 		_, _, ok := k.entry(o.ID, content)
 		return ok
 	}
-	return !k.chain.IsZero() && verify.LedgerFile(k.chain, o, content)
+	return verify.InAnyBranch(&k.all, o, content)
 }
 
 func (k *check) takeCharter(number int, content []byte) bool {
@@ -79,7 +81,8 @@ func (k *check) entry(id ident.CID, content []byte) (prev ident.CID, introduced 
 	if err != nil || e.Vault != k.vault || ident.SumDagCBOR(l.Body) != e.Body && e.Kind != ledger.KindHold {
 		return prev, nil, false
 	}
-	if !k.isCertified(l) {
+	k.all.Offer(content)
+	if !k.isCertified(l, e.Charter) {
 		return prev, nil, false
 	}
 	if body, err := ledger.ParseSnapshotBody(l.Body); err == nil && e.Kind == ledger.KindSnapshot {
@@ -88,11 +91,11 @@ func (k *check) entry(id ident.CID, content []byte) (prev ident.CID, introduced 
 	return e.Prev, introduced, true
 }
 
-func (k *check) isCertified(l ledger.Link) bool {
+func (k *check) isCertified(l ledger.Link, charter ident.CID) bool {
 	if k.chain.IsZero() {
 		return true
 	}
-	_, _, err := k.chain.Verify(l)
+	_, _, err := k.all.Of(charter).Verify(l)
 	lacksSuccession := len(k.signed) > k.chain.Len()
 	return err == nil || errors.Is(err, ledger.ErrVoid) || lacksSuccession && errors.Is(err, ledger.ErrCharter)
 }

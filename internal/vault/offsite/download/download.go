@@ -130,7 +130,7 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if err := c.markTwins(ctx); err != nil {
 		return err
 	}
-	if err := c.takeLedger(ctx, checks[c.Vault]); err != nil {
+	if err := c.takeBranches(ctx, checks[c.Vault]); err != nil {
 		return err
 	}
 	if err := c.takeNamed(ctx, checks[c.Vault]); err != nil {

@@ -25,6 +25,10 @@ type Config struct {
 
 	// Copy, if set, is read in the place of the old vault's nodes. See FindOfCopy.
 	Copy *download.Copy
+	// Branch names the branch of Copy whose rules and buckets are taken; empty for the main one.
+	Branch string
+	// OtherBranch says what becomes of the snapshots of the others.
+	OtherBranch Answer
 
 	// Review is shown what each pass has found, before it carries anything. It calls Create unless Created is true.
 	// Its error ends the move.

@@ -1,21 +1,16 @@
 package move
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
-	"holdfast/ledger"
-	"holdfast/vault"
 	"holdfast/vault/local"
-	"holdfast/vault/offline"
 )
 
 // This file holds what differs in a move whose source is an off-site copy. This machine then needs no profile of the
@@ -68,58 +63,55 @@ func (m *Move) HasOld() bool { return len(m.profiles()) > 0 }
 
 // openCopy reads as this machine's own device where it can, so that its backups continue their series.
 func (m *Move) openCopy(ctx context.Context) (*source, error) {
-	scratch := filepath.Join(m.Home.CacheDir(m.Old), "copy")
+	var readers []local.Profile
+	var first ident.Signed
 	for _, name := range m.readers() {
 		p, err := m.Home.Load(name)
 		if err != nil {
 			return nil, err
 		}
-		if s, err := m.openCopyAs(ctx, local.Home{Dir: m.Home.Dir, Cache: scratch}, p); !errors.Is(err, ErrMayNotRead) {
+		readers, first = append(readers, p), p.Charter
+	}
+	b, err := ReadBranches(ctx, m.Copy, first)
+	if err == nil {
+		b.Fork, err = b.Fork.Named(m.Branch)
+	}
+	if err != nil {
+		return nil, err
+	}
+	scratch := filepath.Join(m.Home.CacheDir(m.Old), "copy")
+	var ofKit local.Profile
+	if m.Copy.Kit.Vault.Defined() {
+		if ofKit, err = profileFromKit(m.Name, m.Copy.Kit, b.Fork.All[b.Fork.Chosen].Chain, m.Options); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range readers {
+		if len(ofKit.Identities) > len(p.Identities) { // this machine was set back to before a change of the key
+			p.Identities, p.Transient = ofKit.Identities, true
+		}
+		if s, err := m.openCopyAs(ctx, b, local.Home{Dir: m.Home.Dir, Cache: scratch}, p); !errors.Is(err, ErrMayNotRead) {
 			return s, err
 		}
 	}
-	if !m.Copy.Kit.Vault.Defined() {
+	if !ofKit.Vault.Defined() {
 		return nil, fmt.Errorf("vault %s: %w", m.Name, ErrMayNotRead)
 	}
-	p, err := m.profileFromKit()
-	if err != nil {
-		return nil, err
-	}
-	return m.openCopyAs(ctx, local.Home{Dir: scratch, Cache: scratch}, p)
+	return m.openCopyAs(ctx, b, local.Home{Dir: scratch, Cache: scratch}, ofKit)
 }
 
-// profileFromKit returns a reader that exists only in memory.
-func (m *Move) profileFromKit() (p local.Profile, err error) {
-	chain, err := offline.Charters(m.Copy.Disks, m.Old)
-	if err != nil {
-		return p, err
-	}
-	p = local.Profile{Name: m.Name, Vault: m.Old, Charter: chain.Charters()[0], Transient: true}
-	if p.Device, p.Index, err = local.NewDeviceKeys(); err != nil {
-		return p, err
-	}
-	words, now := m.Copy.Kit.Entropy, m.Options.WithDefaults().Now()
-	if p.Grant, err = local.SignGrant(words, chain.Current(), p, "move", ledger.Read, now, 0); err != nil {
-		return p, err
-	}
-	err = p.DeriveKeys(words, chain.Since(m.Old), ledger.Read)
-	return p, err
-}
-
-func (m *Move) openCopyAs(ctx context.Context, h local.Home, p local.Profile) (*source, error) {
-	if err := cmp.Or(os.RemoveAll(h.Cache), os.MkdirAll(h.VaultDir(p.Name), 0o700)); err != nil {
-		return nil, err
-	}
-	rep, unused, err := m.Copy.Replica(ctx, h, p, m.Options)
+func (m *Move) openCopyAs(ctx context.Context, b Branches, h local.Home, p local.Profile) (*source, error) {
+	session, unused, err := b.open(ctx, b.Fork.Chosen, h, p, m.Options)
 	if err != nil {
 		return nil, err
 	}
-	s := &source{Session: vault.Over(rep), scratch: h.Cache}
-	if s.standing, err = s.Sync(ctx); err == nil && s.CheckRead() != nil {
-		err = ErrMayNotRead
+	s := &source{Session: session, scratch: h.Cache, branches: b}
+	if s.standing, err = s.Sync(ctx); err == nil {
+		err = m.survey(ctx, s)
 	}
 	if err == nil {
-		err = m.survey(ctx, s)
+		s.Fork = b.Fork
+		err = m.surveyBranches(ctx, s)
 	}
 	if err != nil {
 		s.close()
@@ -129,10 +121,6 @@ func (m *Move) openCopyAs(ctx context.Context, h local.Home, p local.Profile) (*
 	if unused.Damaged > 0 {
 		s.Doubts = append(s.Doubts, fmt.Sprintf("the copy's ledger is damaged, so %s cannot be carried; holdfast recover --offsite may still restore those",
 			prose.Plural(unused.Damaged, "commit")))
-	}
-	if unused.Displaced > 0 {
-		s.Doubts = append(s.Doubts, fmt.Sprintf("later uploads have displaced %s, as an intruder can; --as-of with an earlier time carries those",
-			prose.Plural(unused.Displaced, "commit")))
 	}
 	return s, nil
 }

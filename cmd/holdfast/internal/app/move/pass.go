@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -43,6 +44,8 @@ type pass struct {
 	from    *source
 	result  Result
 	copies  []history.Link
+	counted map[ident.CID]bool      // those of copies
+	counts  map[datakind.Kind]int64 // of their items
 	buckets bucketcopy.Result
 	carried bool // buckets were compared with their copies
 }
@@ -111,9 +114,25 @@ func (p *pass) carrySnapshots(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if p.result.Thin, err = plan.CheckPresent(ctx); err != nil {
+	p.counts, p.counted = map[datakind.Kind]int64{}, map[ident.CID]bool{}
+	if err := p.carryPlan(ctx, plan, to); err != nil {
+		return err
+	}
+	if err := p.carryBranches(ctx, to); err != nil {
+		return err
+	}
+	p.result.Kinds.Handle(datakind.Snapshots, p.counts[datakind.Snapshots])
+	p.result.Kinds.Handle(datakind.Objects, p.counts[datakind.Objects])
+	p.result.Behind.Checkpoints = plan.Checkpoints
+	return p.passTags(ctx, plan, to)
+}
+
+func (p *pass) carryPlan(ctx context.Context, plan *carry.Copy, to *vault.Session) error {
+	thin, err := plan.CheckPresent(ctx)
+	if err != nil {
 		return fmt.Errorf("check earlier copies: %w", err)
 	}
+	p.result.Thin = p.result.Thin || thin
 	run := func(b vault.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, vault.Result) {}) }
 	if plan.NotStrict = p.from.notStrict; len(plan.Todo) == 0 {
 		err = run(vault.Backup{}) // it still passes on new holds
@@ -125,7 +144,7 @@ func (p *pass) carrySnapshots(ctx context.Context) error {
 		return err
 	}
 	p.countSnapshots(plan)
-	return p.passTags(ctx, plan, to)
+	return nil
 }
 
 // passTags warns of tags that were changed after their snapshot was carried.
@@ -143,13 +162,14 @@ func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session
 }
 
 func (p *pass) countSnapshots(plan *carry.Copy) {
-	r, counts := &p.result, map[datakind.Kind]int64{}
+	r := &p.result
 	for original, made := range plan.Copies() {
-		counts[original.Kind()] += made.Items()
-		p.copies = append(p.copies, made.Link)
+		if !p.counted[made.Link.CID] { // branches share their first snapshots
+			p.counted[made.Link.CID] = true
+			p.counts[original.Kind()] += made.Items()
+			p.copies = append(p.copies, made.Link)
+		}
 	}
-	r.Kinds.Handle(datakind.Snapshots, counts[datakind.Snapshots])
-	r.Kinds.Handle(datakind.Objects, counts[datakind.Objects])
 	for _, k := range plan.Skipped {
 		r.Kinds.Of(k.Snapshot.Kind()).Damaged = true
 		name := fmt.Sprintf("%.8s of device %s", k.Snapshot.ID(), k.Snapshot.Device)
@@ -162,7 +182,7 @@ func (p *pass) countSnapshots(plan *carry.Copy) {
 		}
 	}
 	p.nameLacks(plan)
-	r.Sent, r.Thin, r.Behind.Checkpoints = r.Sent+plan.Fetched.Restored.Load(), r.Thin || plan.Thin, plan.Checkpoints
+	r.Sent, r.Thin = r.Sent+plan.Fetched.Restored.Load(), r.Thin || plan.Thin
 }
 
 // nameLacks reports the files and objects that carried snapshots do not have.

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/longpast"
@@ -44,6 +45,9 @@ type Survey struct {
 	Unreadable         error    // why the buckets cannot be read at all
 	Doubts             []string // why the vault may have data that is not carried
 	Deleted            Deleted  // zero unless the source is an off-site copy
+
+	Fork      branch.Fork // likewise
+	Undecided bool        // one of Doubts asks for Config.Branch or Config.OtherBranch
 
 	released        map[ident.CID]bool // segments
 	skip, notStrict map[ident.CID]bool
@@ -78,7 +82,9 @@ type source struct {
 	buckets  *bucketcopy.Source // nil if they cannot be read
 	writer   ident.PublicKey    // the device of their gateway
 	losses   loss.Book
-	scratch  string // the cache of a copy, which goes with the source
+	scratch  string   // the cache of a copy, which goes with the source
+	branches Branches // of that copy
+	kept     []int    // the other ones whose snapshots are carried
 	Survey
 }
 
