@@ -141,13 +141,10 @@ func (m *mirror) answeredShards(p *plan) (all []layout.Object) {
 	return slices.DeleteFunc(all, func(o layout.Object) bool { return m.inv.items[o] == nil || m.isWanted(o) || shared[o.ID] })
 }
 
-// releaseAnswered begins their 60 days, once the copy has the snapshots that were kept.
+// releaseAnswered begins their 60 days. It does not wait for uploads, since an intruder's branch may have filled the copy.
 //
-// SPEC: The shards of an answered branch count as released from the next run that completes the copy.
+// SPEC: The shards of an answered branch count as released from the next run.
 func (m *mirror) releaseAnswered(p *plan) {
-	if !m.record.Complete.Equal(p.At) {
-		return
-	}
 	for _, o := range m.answeredShards(p) {
 		if it := m.inv.items[o]; it.Released.IsZero() {
 			it.Released = m.now()

@@ -76,11 +76,15 @@ func (m *mirror) update(ctx context.Context, depth Depth) error {
 // them, since it matters whether the copy has caught up.
 func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool) error {
 	uncompared := m.compare(ctx, p, m.isAsked || depth > Weekly)
+	if errors.Is(uncompared, remote.ErrAway) {
+		return uncompared
+	}
 	withheld, unsurveyed := m.surveyUnlessWithheld(ctx, p, depth)
 	m.noteNeeds()
 	if err := cmp.Or(m.renew(ctx), unsurveyed); err != nil {
 		return err
 	}
+	m.releaseAnswered(p)
 	freed := m.freed(ctx, p)
 	if err := cmp.Or(m.adoptStrays(ctx), m.adoptTrash(ctx, freed)); err != nil {
 		return err
@@ -88,7 +92,6 @@ func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool
 	if err := m.catchUp(ctx, p, freed, isNewest); err != nil {
 		return err
 	}
-	m.releaseAnswered(p)
 	return cmp.Or(m.readRest(ctx, p, isNewest), withheld, uncompared)
 }
 
