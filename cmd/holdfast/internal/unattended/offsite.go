@@ -32,7 +32,7 @@ func UpdateOffsite(ctx context.Context, a *cli.App, name string) (failed, stoppe
 	}
 	if next := exit.PlanOf(err); next.Has(health.SeeBranch) {
 		a.Warn("the off-site copy %v; %s", err, next)
-		return true
+		return true, false
 	}
 	a.Warn("the off-site copy was not updated: %v", err)
 	return true, false
