@@ -83,7 +83,7 @@ func (c condition) unwritable() concern.Concern {
 	one := concern.Concern{
 		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
 		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), cause),
-		Next:    "check this machine's network connection, and have the nodes started that holdfast status names",
+		Next:    "check this machine's network connection, and " + startNodes,
 	}
 	if c.OwnStore {
 		one.Next = mendDisks + retried

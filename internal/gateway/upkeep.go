@@ -77,8 +77,9 @@ func (g *Gateway) situation() situation.Store {
 }
 
 const (
-	retried   = "; the gateway then tries again by itself"
-	mendDisks = "follow what holdfast status advises about the store's disks"
+	retried    = "; the gateway then tries again by itself"
+	startNodes = "have the nodes started that holdfast status names"
+	mendDisks  = "follow what holdfast status advises about the store's disks"
 )
 
 func isFull(err error) bool {
@@ -118,7 +119,7 @@ func nextFor(store situation.Store, err error) string {
 	case denial.In(err) && mayPass(err):
 		return "follow what holdfast status advises about the nodes that refuse" + retried
 	case err != nil && mayPass(err):
-		return "have the nodes started that holdfast status names" + retried
+		return startNodes + retried
 	}
 	return "follow what holdfast doctor and holdfast status advise, and restart the gateway"
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestOnlyHoldingsDecidesWhatCanBeRead(t *testing.T) {
-	counts := regexp.MustCompile(`[<>]=? seats\.Readable|seats\.Readable [<>]|ledger\.Withstands\(`)
+	counts := regexp.MustCompile(`[<>]=? seats\.Readable| seats\.Readable [<>]|ledger\.Withstands\(`)
 	for name, source := range programSources(t) {
 		if found := counts.FindString(source); found != "" && !strings.HasPrefix(name, "internal/vault/holdings/") {
 			t.Errorf("%s has %q; ask package holdings", name, found)

@@ -93,7 +93,7 @@ func (c *collector) follow(ctx context.Context, prefix string, o *bucket.Object)
 		return nil
 	}, root)
 	if errors.Is(err, table.ErrLost) {
-		return fmt.Errorf("root %s must be unpinned and unpublished, or stored again with holdfast import car --repair: %w", root, err)
+		return fmt.Errorf("root %s must be unpinned and unpublished, or stored again with holdfast import car FILE --repair: %w", root, err)
 	} else if err != nil {
 		return fmt.Errorf("root %s: %w", root, err)
 	}

@@ -73,6 +73,9 @@ func (s Store) ifDead(condition string) remedy.Remedy {
 	if address := s.newestCopy(); address != "" {
 		command = command.With("--from-offsite", address)
 	}
+	if len(s.Leads()) > 0 { // they are named in between
+		condition = "if the store's disk is dead"
+	}
 	isPluggedIn := len(s.with(Missing)) < len(s.Faulty())
 	text := condition + ", " + prose.Mark(isPluggedIn, "unplug it, and ") + "start over on a new one"
 	return remedy.Remedy{Kind: StartOver, Text: text, Command: command, Destroys: true}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/keptkit"
@@ -137,6 +138,7 @@ func TestNoNewStartWhileTheDataCanBeRead(t *testing.T) {
 // Every state of two disks is tried with every step that can end in a loss.
 func TestNoLossIsAcceptedBeforeEachCopyIsNamed(t *testing.T) {
 	home, _, ch := twoDisks(t)
+	ch.Vault = ident.SumDagCBOR(nil)
 	kit := local.Kit{Vault: ch.ID(), Disks: []string{"/a"}, Copies: []string{"/usb", "s3:https://s3.example.com/shop"}}
 	if err := keptkit.NotePaper(local.Home{Dir: home}, kit); err != nil {
 		t.Fatal(err)
@@ -155,7 +157,7 @@ func TestNoLossIsAcceptedBeforeEachCopyIsNamed(t *testing.T) {
 			}
 			before := slices.DeleteFunc(plan, func(r remedy.Remedy) bool { return r.Destroys }).String()
 			if strings.Count(before, " --offsite ") != len(kit.Copies) || strings.Contains(before, "--start-over") {
-				t.Errorf("%+v: %s", s.Folders, s.Plan(step))
+				t.Fatalf("%s: %s", s.Cause(), s.Plan(step))
 			}
 		}
 	}

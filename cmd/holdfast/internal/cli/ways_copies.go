@@ -86,11 +86,13 @@ func (a *App) withCopies(c *cobra.Command, err error) error {
 		plan = situation.WithCopies(plan, []holdings.Lead{{Address: "ADDRESS"}})
 		plan[len(plan)-1].Text = "if only an off-site copy is left"
 	}
-	if len(plan) == len(before) {
+	if len(plan) == len(before) && len(leads) == 0 {
 		return err
 	}
-	for i := len(before); i < len(plan); i++ {
-		plan[i].Command = asTyped(c, plan[i].Command)
+	for i, r := range plan {
+		if situation.IsOfCopy(r) || r.Kind == situation.ReadDisks {
+			plan[i].Command = asTyped(c, slices.Clone(r.Command))
+		}
 	}
 	return exit.WithRemedy(err, kind, plan...)
 }

@@ -53,7 +53,8 @@ func ofNodes() []error {
 
 // inOwnWords gives a command's failure to inFolders, unless the command deals with other machines or knows better.
 func (a *App) inOwnWords(c *cobra.Command, err error) error {
-	if !isShortage(err) || IsUnder(c, "store", "network", "node", "recover", "setup", "vault join", "vault move", "guardian", "demo", "testnet") {
+	seeksVault := IsUnder(c, "recover") && !exit.PlanOf(err).Has(exit.NodesReturn)
+	if !isShortage(err) || seeksVault || IsUnder(c, "store", "network", "node", "setup", "vault join", "vault move", "guardian", "demo", "testnet") {
 		return err
 	}
 	s := a.lastVault.Load()
