@@ -36,7 +36,7 @@ func TestRecoveryIsHonestAndKeepsTheWordsSecret(t *testing.T) {
 		{found("proven"), "good", "are back"},
 		{found("unknown"), "watch", "Newer backups may exist"},
 		{found("proven") + fails("E_SOURCE_UNREAD"), "watch", "Not everything"},
-		{found("proven") + fails("E_DATA_LOST"), "bad", "their data is lost"},
+		{found("proven") + fails("E_DATA_LOST"), "bad", "their data is gone from this vault"},
 		{found("proven") + fails("E_DATA_OUT_OF_REACH"), "bad", "out of reach now"},
 		{found("proven") + "exit 137", "bad", "may be incomplete"},
 		{fails("E_WRONG_PHRASE"), "bad", "Check each word"},
