@@ -47,9 +47,9 @@ func AskForOffer(bytes int64) remedy.Remedy {
 	return remedy.Remedy{Kind: OfferMore, Text: "ask your friend for more room", Command: remedy.Command{"offsite", "keep", "--offer", size}}
 }
 
-// nextForFullFriend names the offer that is needed. Where a lost vault's locked copy is in the way, a disk holds
+// NextForFullFriend names the offer that is needed. Where a lost vault's locked copy is in the way, a disk holds
 // the new vault while the friend deletes the old one.
-func nextForFullFriend(r destination.Record) remedy.Plan {
+func NextForFullFriend(r destination.Record) remedy.Plan {
 	plan := moreRoom(r.Space, max(r.Space.Wants, r.Space.Used))
 	if r.IsCrowdedOut() {
 		plan = append(plan,
@@ -67,7 +67,7 @@ func nextForFullFriend(r destination.Record) remedy.Plan {
 // NoRoomHint is the next step for a copy that has no room.
 func NoRoomHint(r destination.Record) string {
 	if r.Address.IsFriend() {
-		return nextForFullFriend(r).String()
+		return NextForFullFriend(r).String()
 	}
 	return FullHint(r.Address)
 }

@@ -31,7 +31,6 @@ func faults() []fault {
 		{"rotten-file", false, thenCheck(inOneFile((*disk).rot))},
 		{"bad-sectors", false, thenCheck(inOneFile((*disk).zeroSector))},
 		{"uncommitted-writes", false, killGatewayAfterWrite},
-		{"interrupted-run", true, interruptRun},
 		{"away-copy", true, atCopy(func(c *offsite) { c.leave() })},
 		{"wiped-copy", true, atCopy(func(c *offsite) { c.wipe() })},
 		{"rotten-copy", true, atCopy(func(c *offsite) { c.rot(everyShard) }, "--verify")},

@@ -5,11 +5,21 @@ package claimsearch
 import (
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 )
+
+// drawInterruption gives every third story with a copy one more episode, before one of the others.
+func (s *story) drawInterruption(r *rand.Rand) {
+	if len(s.copies) > 0 && s.seed%3 == 0 {
+		interruption := episode{fault{"interrupted-run", true, interruptRun}, r.IntN(2) == 0}
+		s.episodes = slices.Insert(s.episodes, r.IntN(len(s.episodes)), interruption)
+	}
+}
 
 // interruptRun ends a slow run that has three backups to send. It holds a copy on a disk or at a friend to this:
 // once the data of the second backup arrives, the first can be recovered. A bucket's run ends at a random time.

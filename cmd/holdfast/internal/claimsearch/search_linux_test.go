@@ -131,6 +131,7 @@ func draw(seed uint64) story {
 	if all := faultsOfKeeper(); hasKeeper { // they take turns too, so that twenty seeds have them all
 		s.episodes[1].fault = all[int(seed/5*2+seed%5)%len(all)]
 	}
+	s.drawInterruption(r)
 	return s
 }
 

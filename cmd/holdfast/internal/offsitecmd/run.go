@@ -182,8 +182,8 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 		return nil
 	case errors.Is(err, offsite.ErrWiped):
 		return exit.WithHint(fmt.Errorf("off-site copy %s: %w", at, err), exit.Failed, health.HintCopyAnew(record))
-	case offsite.IsFull(err):
-		return exit.WithHint(fmt.Errorf("off-site copy %s: %w", at, err), exit.Full, health.NoRoomHint(result.Record))
+	case offsite.IsFull(err) && at.IsFriend():
+		return exit.WithRemedy(fmt.Errorf("off-site copy %s: %w", at, err), exit.Full, health.NextForFullFriend(result.Record)...)
 	case err != nil:
 		return explain(fmt.Errorf("off-site copy %s: %w", at, err), at)
 	}

@@ -108,7 +108,7 @@ func (s *session) offsiteStep(ctx context.Context) {
 	switch {
 	case s.offsite.address != "":
 		if err := s.addOffsite(ctx); err != nil {
-			s.failed("offsite", "The off-site copy is NOT complete", err)
+			s.failed("offsite", "The off-site copy is NOT complete", err, curesOf(err)...)
 		} else {
 			s.step("offsite", stateDone, "The off-site copy follows each backup.")
 		}
@@ -116,4 +116,12 @@ func (s *session) offsiteStep(ctx context.Context) {
 		s.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy. "+
 			"One friend can keep it, with holdfast offsite keep DIR --offer SIZE. For a bucket or a disk:", health.HintOffsite)
 	}
+}
+
+// curesOf words the remedies of a failure, one for each line.
+func curesOf(err error) (lines []string) {
+	for _, r := range exit.PlanOf(err).Ordered() {
+		lines = append(lines, r.String())
+	}
+	return lines
 }
