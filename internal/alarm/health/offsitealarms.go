@@ -89,7 +89,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
 		}
 		if r.Full && r.Failure.Cause == destination.OtherCause {
-			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, NoRoomHint(r))
+			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, noRoomHint(r))
 		}
 		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/offsite/destination"
 )
@@ -64,8 +63,8 @@ func NextForFullFriend(r destination.Record) remedy.Plan {
 			Command: remedy.Command{"offsite", "run", fmt.Sprintf("%.8s", r.ID), "--free-now", "--phrase-file", "KIT"}})
 }
 
-// NoRoomHint is the next step for a copy that has no room.
-func NoRoomHint(r destination.Record) string {
+// noRoomHint is the next step for a copy that has no room.
+func noRoomHint(r destination.Record) string {
 	if r.Address.IsFriend() {
 		return NextForFullFriend(r).String()
 	}
@@ -78,7 +77,7 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 		return nil
 	}
 	s, place := r.Space, PlaceOf(r.Address.String())
-	if keeprpc.IsNearlyFull(s.Used, s.Limit) {
+	if s.IsNearlyFull() {
 		subject := fmt.Sprintf("the space at %s is nearly full: %s of %s are used", place, prose.FormatSize(s.Used), prose.FormatSize(s.Limit))
 		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, 2*r.Counted())).String()))
 	}

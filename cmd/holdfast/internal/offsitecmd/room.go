@@ -31,8 +31,12 @@ func (r *running) warnOfShortfall() func(*offsite.Shortfall) {
 	var once sync.Once
 	return func(s *offsite.Shortfall) {
 		once.Do(func() {
-			r.Warn("the newest snapshot does not fit into the copy at %s: that needs about %s, and %s are free; only older snapshots are sent now; %s",
-				health.PlaceOf(s.Record.Address.String()), prose.FormatSize(s.Needed), prose.FormatSize(s.Free), health.NoRoomHint(s.Record))
+			next := "make room there, or add a larger disk"
+			if s.Record.Address.IsFriend() {
+				next = health.NextForFullFriend(s.Record)[0].String()
+			}
+			r.Warn("the newest snapshot does not fit into the copy at %s: that needs about %s, and %s are free; only older snapshots are sent now; next: %s",
+				health.PlaceOf(s.Record.Address.String()), prose.FormatSize(s.Needed), prose.FormatSize(s.Free), next)
 		})
 	}
 }

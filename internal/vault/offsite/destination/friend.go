@@ -25,6 +25,9 @@ type Space struct {
 	FoundAt remote.Address `json:"found_at,omitzero"`
 }
 
+// IsNearlyFull reports whether the owner is warned, as the friend is.
+func (s Space) IsNearlyFull() bool { return keeprpc.IsNearlyFull(s.Used, s.Limit) }
+
 // AwayPatience returns how long a friend may be out of reach.
 func (s Settings) AwayPatience() time.Duration {
 	return cmp.Or(s.OverdueAfter, s.AwayAfter, s.Patience())
