@@ -144,7 +144,9 @@ func (c *commit) findReusable(ctx context.Context, first *round) error {
 	dropCheck{dropSession: c.session, before: c.dedup.before}.leaveDropped(ctx)
 	asking := survey{surveySession: c.session, sampler: sampler{c.session}, earlier: c.dedup.before.Segments, found: first.nodes}
 	c.doubts = asking.findDoubts(ctx)
-	c.dedup.up = first.nodes
+	if c.session.canPlaceWhole(first.placer) { // otherwise no incomplete segment is sent again
+		c.dedup.absent = asking.findAbsent(ctx)
+	}
 	c.dedup.findStored(first.placer, c.doubts.shards, c.subject.job.Carry)
 	c.refs.limitRuns(mostReusedRuns - len(c.dedup.loans.segments))
 	return nil

@@ -26,7 +26,7 @@ type dedup struct {
 	partly   ownSegments       // of before, those whose chunks are sent again, up to mostCopies
 	loans    loans             // of before, those of other lanes
 
-	up map[ident.PublicKey]nodeOf // the nodes of the first round
+	absent map[ident.PublicKey]bool // holders of incomplete segments that do not confirm their shards
 }
 
 // dedupSession is what the dedup uses of a Session.
@@ -171,8 +171,7 @@ func (d *dedup) isLost(seg index.Segment, lost map[ident.PublicKey]bool, doubted
 // SPEC: A backup reuses a segment with unplaced shards while its margin is safe.
 func (d *dedup) isSafe(seg index.Segment, rule holdings.Rule, lost map[ident.PublicKey]bool, doubted unconfirmed) bool {
 	rows, left := d.rowsOf(seg.Nodes, func(shard int) bool {
-		_, isUp := d.up[seg.Nodes[shard]]
-		return !isUp || lost[seg.Nodes[shard]] || doubted.has(seg, shard)
+		return d.absent[seg.Nodes[shard]] || lost[seg.Nodes[shard]] || doubted.has(seg, shard)
 	})
 	return left >= rule.Needed(erasure.Code{K: d.dataRows(seg), N: len(seg.Nodes)}, rows)
 }

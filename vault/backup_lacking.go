@@ -113,6 +113,25 @@ func (s *survey) noteUnfound() {
 	}
 }
 
+// findAbsent returns the holders of incomplete segments that were not found at the start, and do not confirm
+// their shards now. A round may begin before every node of an operator has greeted.
+func (s *survey) findAbsent(ctx context.Context) map[ident.PublicKey]bool {
+	var incomplete []index.Segment
+	for _, seg := range s.earlier {
+		if placed(seg.Nodes) < len(seg.Nodes) {
+			incomplete = append(incomplete, seg)
+		}
+	}
+	lost := s.weights().Lost()
+	drawn := s.sampler.drawSamples(incomplete, func(node ident.PublicKey) bool { return !s.isFound(node) && !lost[node] })
+	confirmed := s.sampler.askSamples(ctx, drawn, lackingLimit)
+	absent := map[ident.PublicKey]bool{}
+	for node := range drawn {
+		absent[node] = !confirmed[node]
+	}
+	return absent
+}
+
 // thinWith returns the segments that one of these holders has a shard of, and that are not safe without
 // the holders that are lacking, lost, unheard or away. Released ones are left out.
 func (s *survey) thinWith(holders, lacking map[ident.PublicKey]bool) (thin []index.Segment) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,7 +25,8 @@ const (
 	commitWhenTight    = 1 << 20          // bytes; holders keep as much again free for closing the logs
 
 	syncEvery  = time.Minute
-	stuckTicks = 10 // seconds of being stuck before a restart
+	seekEvery  = 10 * time.Second // the same while a seat is empty
+	stuckTicks = 10               // seconds of being stuck before a restart
 )
 
 var errStuck = errors.New("writes have stalled, so the journal is restarted")
@@ -68,9 +70,10 @@ type epoch struct {
 
 	// turn is held during a commit, and guards the rest.
 	turn    token
-	hurried bool     // the commit writes no run
-	walk    *runWalk // of the run that the next commit continues; may be nil
-	undrawn int64    // bytes since drawSeat last drew
+	hurried bool      // the commit writes no run
+	walk    *runWalk  // of the run that the next commit continues; may be nil
+	undrawn int64     // bytes since drawSeat last drew
+	mended  time.Time // the last commit for a holder with gaps
 	lull    lull
 	sweeper sweeper
 
@@ -178,7 +181,7 @@ func (e *epoch) commitIsDue(st journal.Status) bool {
 	case calmed, e.planned != nil, e.reseat.Load(), e.isMoving():
 	case age >= commitAtLeast:
 	case e.owed && age >= every:
-	case st.Gaps && age >= mendAfter:
+	case st.Gaps && e.store.now().Sub(e.mended) >= mendAfter:
 	case st.Tight && st.Uncommitted >= commitWhenTight:
 	case e.store.runsAreBehind():
 	case age >= keysAfter && e.store.keysDiffer():
@@ -201,12 +204,26 @@ func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 	if e.planned == nil {
 		e.drawSeat(ctx, st)
 	}
-	return e.commit(ctx, false)
+	err := e.commit(ctx, false)
+	if err == nil && st.Gaps {
+		e.mended = e.store.now()
+	}
+	return err
+}
+
+// syncInterval is short while a row has no holder, because a node that returns does not tell the writer.
+//
+// SPEC: While a seat is empty, the writer looks for a node every ten seconds.
+func (e *epoch) syncInterval() time.Duration {
+	if slices.Contains(e.seating.Load().Seats, Seat{}) || e.reseat.Load() {
+		return seekEvery
+	}
+	return syncEvery
 }
 
 // watch takes in new terms, a successor's claim, and seats that should change, also while a commit waits.
 func (e *epoch) watch(ctx context.Context) {
-	tick := time.NewTicker(syncEvery)
+	tick := time.NewTicker(e.syncInterval())
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		select {
@@ -220,6 +237,7 @@ func (e *epoch) watch(ctx context.Context) {
 			next, err := e.store.seating(ctx, present.Seats)
 			e.reseat.Store(err == nil && !next.Equal(*present) && present == e.seating.Load())
 		}
+		tick.Reset(e.syncInterval())
 		pause(ctx, followSync)
 	}
 }

@@ -82,7 +82,7 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepAskReader:
 		return "run {command} on a device that may read", remedy.Command{"status"}
 	case status.StepWait:
-		return "give the network time to repair, then", remedy.Command{"status"}
+		return "give the network time to repair, or hasten it", remedy.Command{"repair"}
 	}
 	return bringBack(s), nil
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
 	"holdfast/vault/poll"
@@ -174,7 +175,7 @@ func (r *repairing) obstacle() error {
 	f := health.Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: r.standing, Status: r.status, Now: r.status.Asked}
 	f.Store, f.Copies = situation.Of(s.Home.Dir, f.Charter), health.CountCopies(s, &f.Status)
 	step := f.Status.NextForGaps(r.standing)
-	code, why, next := exit.Below, "repair cannot go on", f.StepText(step)
+	code, why, next := exit.Below, "repair cannot go on", f.Store.Plan(step)
 	switch {
 	case f.Status.Report.LostCount > 0:
 		code, why = exit.OutOfReach, "some data cannot be read now"
@@ -185,10 +186,14 @@ func (r *repairing) obstacle() error {
 	case step.Kind != status.StepWait && len(f.Silent()) > 0:
 		why = "there is no answer from " + prose.Some(f.Silent())
 	case step.Kind == status.StepWait && len(r.outdated) > 0:
-		why, next = "the older holdfast of "+prose.Some(r.outdated)+" repairs only after hours", "upgrade those nodes, or wait; then: holdfast repair"
+		why = "the older holdfast of " + prose.Some(r.outdated) + " repairs only after hours"
+		next = remedy.Plan{{Kind: health.RepairNow, Text: "upgrade those nodes, or wait; then", Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait:
-		why, next = "repair makes no progress", "the nodes keep trying, and their logs name each failure; to wait longer: holdfast repair --timeout 3h"
+		why = "repair makes no progress"
+		next = remedy.Plan{{
+			Kind: health.RepairNow, Text: "the nodes keep trying, and their logs name each failure; to wait longer", Command: remedy.Command{"repair", "--timeout", "3h"},
+		}}
 	}
 	missing, all := f.Status.Gaps()
-	return exit.WithHint(fmt.Errorf("%d of %d shards are still missing: %s", missing, all, why), code, next)
+	return exit.WithRemedy(fmt.Errorf("%d of %d shards are still missing: %s", missing, all, why), code, next...)
 }

@@ -194,7 +194,6 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	c.KeepKit = func(k local.Kit) error {
 		k.Pointer = f.pointer
 		kit = keptkit.WithPlaces(h, k)
-		_ = keptkit.NotePaper(h, kit) // otherwise status asks for the places again
 		return files.Write(kit)
 	}
 	p, plan, err := vault.Create(ctx, h, c)
@@ -205,6 +204,7 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 		emitUnusable(a, plan.LeftOut)
 		return errors.Join(err, files.Remove())
 	}
+	_ = keptkit.NotePaper(h, kit) // otherwise status asks for the places again
 	access.HintsAbout(a, p)
 	noteMissed(a, h, p.Vault, plan)
 	var printed papers
