@@ -16,6 +16,9 @@ const (
 	lookedUpAtOnce = 16               // operators' keys
 	lookedUpEvery  = 10 * time.Minute // one operator's key, while a node of his answers
 	mostOfOne      = 64               // nodes that are greeted for one operator, whatever is announced
+
+	// leastRoom is the space below which a search takes a node for full. One that refuses shards still announces the rest.
+	leastRoom = 32 << 20
 )
 
 // search looks for the nodes of operators. Only its own goroutine touches it.
@@ -191,7 +194,7 @@ func (s *search) count(ctx context.Context, a answer) {
 	s.greeting(w, func() { s.take(ctx, a) })
 	if his := s.wanted[a.node.Certificate.Operator]; a.err == nil && his != nil {
 		his.met++
-		if now := s.h.Now(); a.node.Space > 0 && a.node.StateAt(now) == Serving && a.node.Certificate.ValidAt(now) == nil {
+		if now := s.h.Now(); a.node.Space >= leastRoom && a.node.StateAt(now) == Serving && a.node.Certificate.ValidAt(now) == nil {
 			his.roomy++
 		}
 	}

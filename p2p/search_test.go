@@ -182,3 +182,18 @@ func TestSilentAnnouncersHideNoOperator(t *testing.T) {
 		t.Errorf("%d nodes found: %v", len(found), err)
 	}
 }
+
+// A node that refuses shards still announces its last few megabytes.
+func TestANearlyFullNodeHidesNoNewOne(t *testing.T) {
+	shop := newKey(t)
+	old := start(t, ofOperator(t, shop), func(c *Config, _ *timing) { c.Space = func() int64 { return 4 << 20 } })
+	added := start(t, withBootstrap(old.Addrs()...), ofOperator(t, shop))
+	meshed(t, old, added)
+	announcedTo(t, old, operatorKey(testNetwork, shop.Public()), 2)
+	c := start(t, asClient(), func(c *Config, _ *timing) { c.Reached = old.Addrs() })
+	q := Search{Operators: map[ident.PublicKey][]ident.PublicKey{shop.Public(): {old.ID()}}, Recent: true}
+	until(t, "both nodes", func() bool {
+		found, _ := c.NodesOf(t.Context(), q)
+		return len(found) == 2
+	})
+}
