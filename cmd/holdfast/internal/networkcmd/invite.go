@@ -112,7 +112,8 @@ func printInvitation(a *cli.App, s site.Site, t keeper.Terms, inv site.Invitatio
 		a.Warn("without --quota, this merchant may fill all nodes")
 	}
 	for _, p := range inv.SameName {
-		a.Warn("%s takes part already; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s", p.Name, p.Fingerprint())
+		a.Warn("%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s",
+			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE"), p.Fingerprint())
 	}
 	a.Say("send this line to %s alone; it works once, until %s, while this node runs", t.Name, typed.FormatTime(inv.Expires))
 	a.Say("they run: holdfast network join CODE%s", prose.Mark(!t.Merchant, " --offer 500GB"))
