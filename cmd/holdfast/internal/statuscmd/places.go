@@ -102,3 +102,11 @@ func (v statusView) spaceRows() (rows [][2]string) {
 	}
 	return rows
 }
+
+// roomSummary is empty if there is no figure to show, or if an alarm has it.
+func (v statusView) roomSummary() string {
+	if !v.ShowsRoom() || health.Has(v.concerns, health.RoomLow) {
+		return ""
+	}
+	return health.RoomText(v.Status.Capacity)
+}

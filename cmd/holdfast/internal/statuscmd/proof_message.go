@@ -104,6 +104,7 @@ type worstLoss struct {
 type room struct {
 	Shards int `json:"shards"` // of a segment that would find a node
 	Needed int `json:"needed"`
+	*roomState
 }
 
 type lostVotes struct {

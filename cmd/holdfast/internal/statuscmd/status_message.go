@@ -17,6 +17,7 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 // statusMessage is printed by status.
@@ -48,7 +49,6 @@ type statusMessage struct {
 	Buckets    *bucketState            `json:"buckets,omitempty"`   // if the vault has some
 	Offsite    []copyJSON              `json:"offsite,omitempty"`   // the copies, the best first
 	Space      []space.DiskJSON        `json:"space,omitempty"`     // of this machine's store
-	Room       *roomState              `json:"room,omitempty"`      // if enough nodes are up for a backup
 	LongPast   *longPastState          `json:"long_past,omitempty"` // if it is on, and this device may read
 	Kinds      datakind.Report         `json:"kinds"`
 
@@ -59,8 +59,10 @@ func (statusMessage) MessageType() string { return "vault_status" }
 
 func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way) statusMessage {
 	ch, st, standing := s.Charter(), v.Status, v.Standing
+	proof := proofFieldsOf(st, standing)
+	proof.Room.roomState = roomStateOf(st.Capacity)
 	return statusMessage{
-		Name: s.Name(), Vault: s.Vault().String(), proofFields: proofFieldsOf(st, standing),
+		Name: s.Name(), Vault: s.Vault().String(), proofFields: proof,
 		Answers: standing.Answers, Members: standing.Members, Silent: standing.Down(), Refused: standing.Refused, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
 		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
 		Told:           guarding.ToldOf(st.Told),
@@ -70,7 +72,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way)
 		Drills:         listOf(v.Drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.Drills.Now) }),
 		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
 		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(), Concerns: v.concernsFor(a), Space: space.JSON(v.space), Offsite: copiesJSON(v.Copies, v.Now),
-		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st), Room: roomStateOf(st.Capacity),
+		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st),
 	}
 }
 
@@ -141,4 +143,19 @@ func drillStateOf(e drillbook.Entry, now time.Time) drillState {
 		d.Every, d.Due = e.Every, new(cli.Time(ledger.Time(e.Due)))
 	}
 	return d
+}
+
+// roomState is only in the output of status, and only if enough nodes are up for a backup.
+type roomState struct {
+	Bytes     int64    `json:"bytes"`        // that this device can add with full redundancy; after compression, before redundancy
+	LimitedBy []string `json:"limited_by"`   // the operators at which more space would help
+	Quota     bool     `json:"device_quota"` // this device's quota is the limit there
+	Low       bool     `json:"low"`          // no more than a tenth is left
+}
+
+func roomStateOf(c status.Capacity) *roomState {
+	if !c.Known {
+		return nil
+	}
+	return &roomState{Bytes: c.Bytes, LimitedBy: prose.ListOf(c.LimitedBy), Quota: c.Quota, Low: c.Low()}
 }
