@@ -258,6 +258,7 @@ func (e *epoch) adopt(h head) {
 	e.journal.Forget(h.End)
 	e.scales.adopt(h.manifest, e.covers)
 	e.measureLogs(h)
+	e.charter = e.store.terms.Load().Charter
 	e.after, e.planned, e.covers, e.owed, e.committed = h.Commit.Entry, nil, 0, false, e.store.now()
 }
 

@@ -66,7 +66,8 @@ type epoch struct {
 	moved     *move     // the last that a commit has taken; may be nil
 	covers    int64     // what its runs have of scales.put
 	committed time.Time
-	owed      bool // the runs lack what a restart has recovered, or what CommitLogs has committed
+	charter   int64 // in force at that time
+	owed      bool  // the runs lack what a restart has recovered, or what CommitLogs has committed
 
 	// turn is held during a commit, and guards the rest.
 	turn    token
@@ -91,6 +92,7 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	e.seating.Store(&h.Seatings[0])
 	e.weighRecovered(h)
 	t := s.terms.Load()
+	e.charter = t.Charter
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
 		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Sealed: s.keyFile.noteSealing,
@@ -186,6 +188,7 @@ func (e *epoch) commitIsDue(st journal.Status) bool {
 	case e.store.runsAreBehind():
 	case age >= keysAfter && e.store.keysDiffer():
 	case st.Uncommitted >= e.store.commitAfter():
+	case st.Uncommitted > 0 && e.charter != e.store.terms.Load().Charter: // a renewed member may have lost its rows
 	case !st.Since.IsZero() && e.store.now().Sub(st.Since) >= every:
 	default:
 		return false

@@ -73,6 +73,7 @@ type Standing struct {
 // Terms is what the charter in force and this device's keys say.
 type Terms struct {
 	Vault      ident.CID
+	Charter    int64 // its number
 	Owner      ident.PublicKey
 	Code       erasure.Code
 	Faults     int               // f

@@ -120,3 +120,18 @@ func TestNoMoveLosesAnAcknowledgedWrite(t *testing.T) {
 		})
 	}
 }
+
+// An idle writer cannot notice that a seat was wiped. The renewal that follows tells it.
+func TestANewCharterRestoresTheRowsOfAWipedSeat(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		g, o := start(t, v, 1), objects{}
+		o.put(g, "a", 100)
+		eventually(t, "all seats have it", func() bool { return len(g.Stats().Behind) == 0 })
+		v.Nodes[0].Wipe()
+		v.Amend(func(t *tablestore.Terms) { t.Charter++ })
+		<-time.After(70 * time.Second)
+		if st := g.Stats(); st.Uncommitted > 0 || v.Calls("Put") != 1 {
+			t.Errorf("%d rows were rebuilt: %+v", v.Calls("Put"), st)
+		}
+	})
+}

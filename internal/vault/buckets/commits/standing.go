@@ -57,7 +57,7 @@ func (l *Ledger) sync(ctx context.Context) (out tablestore.Standing, err error) 
 func (l *Ledger) terms() (t tablestore.Terms, err error) {
 	ch, p := l.rep.Charter(), l.rep.Profile
 	t = tablestore.Terms{
-		Vault: l.vault, Owner: ch.Owner, Code: ch.Coded(), Faults: ch.Faults(), Admitted: slices.Clone(ch.Admitted),
+		Vault: l.vault, Charter: ch.Number, Owner: ch.Owner, Code: ch.Coded(), Faults: ch.Faults(), Admitted: slices.Clone(ch.Admitted),
 		Identities: slices.Clone(p.Identities), Keys: p.Keys,
 		Retention: ch.Terms().Retention, Strict: time.Duration(ch.StrictHolds) * time.Second,
 		LongPast: longpast.Of(l.rep.Chain()).On(),
