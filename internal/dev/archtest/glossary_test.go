@@ -33,7 +33,7 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 
 // unprinted are the enumerations that are no states for a user: those of formats and protocols, which their
 // specifications list, values of flags and names of commands, and those that only choose a sentence or a style.
-const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/network/keeprpc.operation internal/bucket.Document internal/bucket.VersionID
+const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/network/announce.Role internal/network/keeprpc.operation internal/bucket.Document internal/bucket.VersionID
 	internal/vault/offsite/destination.Cause internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
 	cmd/holdfast/internal/cli.compat node/settings.VolumeVerb node/settings.VolumeState cmd/holdfast/internal/app/overview.Act
 	internal/remedy.Kind internal/vault/situation.Fault internal/alarm/health.Part internal/alarm/health.Outlet cmd/holdfast/internal/app/ui.inputKind cmd/holdfast/internal/app/ui.tone cmd/holdfast/internal/app/ui.setupStep vault.Outcome`
