@@ -91,7 +91,7 @@ func TestLogsOfALostCommitAreFoundInShards(t *testing.T) {
 	w := newBucketWreck(t)
 	w.loseCommits(1)
 	w.wantTable(w.open(2, 4), 17, nil)
-	w.remove("logs/*/*/*_*")
+	w.remove("logs/*/*/*_c*") // the markers "closed" and "covered"
 	w.wantTable(w.open(2, 4), 17, nil)
 }
 
