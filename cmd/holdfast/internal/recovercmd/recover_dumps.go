@@ -53,10 +53,13 @@ func (p *plan) amongOthers(step nextStepMessage, d source, all []source) nextSte
 }
 
 // succeeds reports whether a source is newer than another, and its machine claims the place of the other's:
-// it has resumed its settings, or has its host name.
+// it has resumed its settings, has its host name, or is the same machine under a new name.
 func (p *plan) succeeds(newer, older source) bool {
-	if !newer.time.After(older.time) || newer.device == older.device {
+	if !newer.time.After(older.time) {
 		return false
+	}
+	if newer.device == older.device { // it may also back up several hosts, but not with one job
+		return newer.host != older.host && newer.job != "" && newer.job == older.job
 	}
 	return newer.host == older.host || slices.ContainsFunc(p.machines, func(m settings.Machine) bool {
 		return m.Device == newer.device && slices.Contains(m.Succeeds, older.device)

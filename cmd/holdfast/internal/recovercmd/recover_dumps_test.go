@@ -56,6 +56,17 @@ func TestOnlyASuccessorsNewerDumpTurnsACommandIntoAComment(t *testing.T) {
 	}
 }
 
+func TestARenamedMachineSucceedsItself(t *testing.T) {
+	older := source{host: "first", job: "mysql", old: "mysql.sql", device: ident.PublicKey{1}, time: time.Unix(1, 0)}
+	for job, want := range map[string]string{"mysql": "# load", "of-another-host": "load"} {
+		newer := older
+		newer.host, newer.job, newer.time = "second", job, time.Unix(2, 0)
+		if step := new(plan).amongOthers(nextStepMessage{Command: "load"}, older, []source{newer, older}); step.Command != want {
+			t.Errorf("with a newer dump of job %s: %v", job, step)
+		}
+	}
+}
+
 func TestThePrintedCommandPutsBackNothingHiddenOrReplaced(t *testing.T) {
 	p := plan{sources: []source{
 		{old: "/srv", device: ident.PublicKey{1}, time: time.Unix(1, 0)},
