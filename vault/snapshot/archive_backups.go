@@ -32,7 +32,7 @@ func (r *archiving) leavesOutBackups(v *visit, t Type) bool {
 		return false
 	}
 	folder := path.Dir(v.path())
-	if !receives && r.isGiven(folder) {
+	if !receives && r.isNamed(v, folder, dir) {
 		r.notes.namedBackups.addOnce(folder)
 		return false
 	}
@@ -43,10 +43,22 @@ func (r *archiving) leavesOutBackups(v *visit, t Type) bool {
 // isDedicated reports whether the rule would leave nothing of a folder that holdfast has made.
 func (r *archiving) isDedicated(v *visit) bool {
 	machine, dir := r.machine(), filepath.Join(v.in.path, v.name)
+	isNamed := r.isNamed(v, v.path(), dir)
 	return v.in.ask(v.name, func(string) bool {
-		isWritten := machine.Receives(dir) || machine.Writes(dir) != 0
-		return isWritten && backupdir.IsDedicated(dir)
+		isLeftOut := machine.Receives(dir)
+		if !isLeftOut && !isNamed {
+			isLeftOut = machine.Writes(dir) != 0
+		}
+		return isLeftOut && backupdir.IsDedicated(dir)
 	})
+}
+
+// isNamed reports whether a folder of backups is a source. It has the path at in the snapshot, and dir on the disk.
+func (r *archiving) isNamed(v *visit, at, dir string) bool {
+	if r.isGiven(at) {
+		return true
+	}
+	return r.isGiven(path.Dir(at)) && v.in.ask(v.name, func(string) bool { return backupdir.GoesByParent(dir) })
 }
 
 func (r *archiving) machine() backupdir.Machine {

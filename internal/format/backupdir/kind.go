@@ -128,6 +128,14 @@ func IsOfNode(dir, name string) bool {
 	return isNeeded && hasFile(dir, "node.toml") && hasFile(filepath.Join(dir, volumeName), volumeMarker)
 }
 
+// GoesByParent reports whether people know a folder of backups by the folder above it: the one that they gave to
+// --store, or a node's.
+func GoesByParent(dir string) bool {
+	name := filepath.Base(dir)
+	isNodesVolume := name == volumeName && hasFile(filepath.Dir(dir), "node.toml")
+	return name == seats.Subfolder || isNodesVolume
+}
+
 // IsDedicated reports whether holdfast has made and named a folder, and it holds nothing but holdfast's entries.
 // It touches no disk unless the name fits.
 func IsDedicated(dir string) bool {
