@@ -23,6 +23,10 @@ func (v *Vault) warnOfBackup(stored vault.Result) {
 	if notes.NotListedAgain != nil {
 		v.warnf("files that were renamed during the backup may be missing: %v", notes.NotListedAgain)
 	}
+	mayBeBroken := stats.Torn > 0 || stats.Vanished > 0 // a log that grows is no reason to warn
+	if mayBeBroken && len(notes.Mixed) > 0 {
+		v.warnf("%d of the folders changed during the backup, and may mix earlier and later files, such as %q", len(notes.Mixed)+notes.MixedMore, notes.Mixed[0])
+	}
 	if len(notes.Torn) > 0 {
 		v.warnf("%d of the repositories, databases or maildirs kept changing, and may be inconsistent, such as %q", stats.Torn, notes.Torn[0])
 	}

@@ -126,12 +126,12 @@ type ArchiveOptions struct {
 	Workers int
 	// Counters, if set, count on while the work goes on.
 	Counters *Counters
-	// Progress, if set, is told of every item, one call at a time. Later passes tell only of the files that they read.
+	// Progress, if set, is told of every item, one call at a time. Later passes tell only of what is new or is read again.
 	Progress func(Event)
 	// Stored, if set, is told of every file that Paths has put into the tree, by several goroutines. The node is valid during the call.
 	Stored func(path string, n *Node)
 	// ResetStored, if set, is called when a later pass has replaced the tree. Stored is then told of all files of the
-	// new tree. Without it, Stored hears only of the first pass.
+	// new tree. Without it, Stored is told only of the files that such a pass adds or changes.
 	ResetStored func()
 	// Now is the clock for what has no time of its own; nil is time.Now.
 	Now func() time.Time
@@ -380,7 +380,8 @@ func (r *archiving) skip(path string, t Type, err error) {
 	err = cause(err)
 	r.unread.add(path, err, false)
 	r.count.Failed.Add(1)
-	r.report.tell(Event{Path: path, Type: t, Action: Failed, Err: err})
+	isNew := r.earlier == nil || r.earlier.unreadAt[path] == nil
+	r.report.tellOf(isNew, Event{Path: path, Type: t, Action: Failed, Err: err})
 }
 
 // stored counts a node that is in the tree.

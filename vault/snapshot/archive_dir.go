@@ -64,9 +64,10 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	}
 	v.parent.filled = v.parent.filled || d.filled
 	v.parent.obscure = v.parent.obscure || d.obscure
+	isNew := d.earlier == nil
 	d.leave(ctx)
 	r.count.Dirs.Add(1)
-	r.report.tell(Event{Path: path, Type: Dir, Action: Done})
+	r.report.tellOf(isNew, Event{Path: path, Type: Dir, Action: Done})
 }
 
 // failDir deals with a folder that cannot be opened.

@@ -30,8 +30,13 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 	j.earlier = old
 	switch {
 	case j.node.isStill(old):
-		if j.dir.earlier.wasRecent(v.nodeName()) && !old.Database && r.mayReread(j) {
+		mayHideWrite := j.dir.earlier.wasRecent(v.nodeName()) && !old.Database
+		if mayHideWrite && r.mayReread(j) {
 			return false
+		}
+		if mayHideWrite && old.stamps().areCoarse() {
+			j.slot.recent = true
+			j.dir.mark()
 		}
 	case j.dir.observe(j.in.on, j.node.stamps(), old) == duringPass:
 	case r.wasMovedHere(&j.node, old) || r.mayReread(j):

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/seal"
@@ -281,4 +282,34 @@ func TestAShareWithASlowClockIsNotBelieved(t *testing.T) {
 	if run.timingOf(share, earlier.stamps(), earlier) != beforePass {
 		t.Error("stamps that two passes have seen are doubted")
 	}
+}
+
+func TestAWriteInPlaceShowsASlowClock(t *testing.T) {
+	dir := t.TempDir()
+	putFile(t, dir+"/table", "old")
+	info, err := os.Stat(dir + "/table")
+	must(t, err)
+	run := newArchiving(newMemStore(), ArchiveOptions{})
+	run.start = newMoment()
+	run.start.wall = run.start.wall.Add(time.Hour)
+	run.noteFileWitness(&fileJob{in: &folder{path: dir, on: &fileSystem{}}, name: "table", info: info})
+	awaitStamp(t, 0)
+	putFile(t, dir+"/table", "new")
+	run.checkClock()
+	if !run.wrongClock || !run.needsAnotherPass() {
+		t.Error("the write went unnoticed")
+	}
+}
+
+func TestTwoPassesNeverShareAStampOfFAT(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stamp := func() stamps { return stamps{mtime: TimeOf(time.Now().Truncate(2 * time.Second))} }
+		run, seen := newArchiving(newMemStore(), ArchiveOptions{}), stamp()
+		run.start.wall = time.Now()
+		run.root.observe(&fileSystem{}, seen, nil)
+		run.awaitNextStamp(t.Context())
+		if !run.needsAnotherPass() || stamp() == seen {
+			t.Error("a write during the next pass would not show")
+		}
+	})
 }

@@ -52,7 +52,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 		}
 		r.describeByFileSystem(&j, id)
 	}
-	if r.options.Seen != nil {
+	if r.options.Seen != nil && j.dir.earlier.find(v.nodeName()) == nil {
 		r.options.Seen(v.in.path, v.name)
 	}
 	if r.sink == nil {
@@ -65,6 +65,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 	j.unused = v.isJournalOf(ctx, storedAtRest)
 	if !j.unused { // SQLite touches unused journals when the backup looks at their database
 		j.dir.observe(j.in.on, j.node.stamps(), j.earlier)
+		r.noteFileWitness(&j)
 	}
 	j.journaled = r.withJournal(&v)
 	j.hasJournals = j.journaled != nil || j.dir.hasJournals(v.nodeName())

@@ -49,6 +49,9 @@ func (d *pendingDir) observe(on *fileSystem, s stamps, earlier *Node) timing {
 	if when == beforePass {
 		return beforePass
 	}
+	if s.areCoarse() {
+		d.run.sawCoarse.Store(true)
+	}
 	if d.set != nil && d.set.entered != (Time{}) && !d.run.wrongClock && s.settledAt(d.set.entered) {
 		d.mixed.Store(true)
 		d.run.disturbed.Store(true)

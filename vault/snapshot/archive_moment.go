@@ -1,8 +1,10 @@
 package snapshot
 
 import (
+	"context"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 
 	"holdfast/internal/system/stall"
@@ -46,6 +48,21 @@ func (s stamps) settledAt(t Time) bool {
 	return s.mtime.settled(Span{t, t}) && s.ctime.settled(Span{t, t})
 }
 
+// areCoarse reports whether the stamps have only whole seconds, as on FAT and on some shares.
+func (s stamps) areCoarse() bool { return s.mtime[1] == 0 && s.ctime[1] == 0 }
+
+// awaitNextStamp delays the next pass until a write changes a coarse stamp. Otherwise both passes could fall into the
+// same second, and take a busy file for one at rest.
+func (r *archiving) awaitNextStamp(ctx context.Context) {
+	if !r.sawCoarse.Load() {
+		return
+	}
+	const stampOfFAT = 2 * time.Second
+	tick, cancel := context.WithTimeout(ctx, stampOfFAT+fineStamp)
+	defer cancel()
+	<-tick.Done()
+}
+
 // timing says when something was last changed, relative to the start of the pass.
 type timing int
 
@@ -82,24 +99,42 @@ func (m moment) timingOf(stamp Time, isExact bool) timing {
 	return nearPass
 }
 
-// witness is a folder whose file system may have its own clock, as a share has.
+// witness is a folder or file whose file system may have its own clock, as a share has.
 type witness struct {
 	path   string // in the file system
 	on     *fileSystem
 	stamps stamps
 }
 
-// maxWitnesses limits the memory and the calls that checkClock takes.
-const maxWitnesses = 1 << 16
+// These limit the memory and the calls that checkClock takes.
+const (
+	maxWitnesses     = 1 << 16
+	maxFileWitnesses = 1 << 12
+)
+
+func (r *archiving) takesWitness(on *fileSystem) bool {
+	mayHaveOwnClock := on != nil && !on.local
+	return mayHaveOwnClock && r.number == 1 && len(r.witnesses) < maxWitnesses
+}
 
 func (r *archiving) noteWitness(f *folder) {
-	mayHaveOwnClock := f.on != nil && !f.on.local
-	if mayHaveOwnClock && r.number == 1 && len(r.witnesses) < maxWitnesses {
+	if r.takesWitness(f.on) {
 		r.witnesses = append(r.witnesses, witness{f.path, f.on, f.listed})
 	}
 }
 
-// checkClock ends a pass. If a folder has changed during the pass and its stamps deny that, they have proved nothing.
+// noteFileWitness takes a file that was written in the last day, since a write in place changes no folder.
+func (r *archiving) noteFileWitness(j *fileJob) {
+	if !r.takesWitness(j.in.on) || r.fileWitnesses == maxFileWitnesses {
+		return
+	}
+	if r.start.wall.Sub(j.info.ModTime()) < 24*time.Hour {
+		r.fileWitnesses++
+		r.witnesses = append(r.witnesses, witness{filepath.Join(j.in.path, j.name), j.in.on, stampsOf(j.info)})
+	}
+}
+
+// checkClock ends a pass. If a witness has changed during the pass and its stamps deny that, they have proved nothing.
 // Later passes then trust only stamps that are the same as in the pass before.
 func (r *archiving) checkClock() {
 	isWrong := r.start.clockWasSetBack()
@@ -107,6 +142,9 @@ func (r *archiving) checkClock() {
 		info, err := stall.Call(w.on.mount, func() (fs.FileInfo, error) { return os.Stat(w.path) })
 		if err == nil && stampsOf(info) != w.stamps && r.timingOf(w.on, stampsOf(info), nil) == beforePass {
 			isWrong = true
+			if w.stamps.areCoarse() {
+				r.sawCoarse.Store(true)
+			}
 			break
 		}
 	}

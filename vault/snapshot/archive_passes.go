@@ -29,12 +29,14 @@ type pass struct {
 
 	unreadAt map[string][]Unread // its unread sources by path, for the next pass
 
-	origins    []*origin   // the walk's: the given folders and the disks that it has entered
-	witnesses  []witness   // the walk's: see checkClock
-	wrongClock bool        // time stamps cannot be compared with this machine's clock
-	allowance  int64       // the walk's: how many bytes may still be read a second time
-	disturbed  atomic.Bool // it has made a mark that another pass may avoid
-	setIsTorn  atomic.Bool // such a mark concerns a fileSet
+	origins       []*origin   // the walk's: the given folders and the disks that it has entered
+	witnesses     []witness   // the walk's: see checkClock
+	fileWitnesses int         // how many of those are files
+	sawCoarse     atomic.Bool // a recent change had stamps of whole seconds
+	wrongClock    bool        // time stamps cannot be compared with this machine's clock
+	allowance     int64       // the walk's: how many bytes may still be read a second time
+	disturbed     atomic.Bool // it has made a mark that another pass may avoid
+	setIsTorn     atomic.Bool // such a mark concerns a fileSet
 }
 
 // passes runs the first pass and those that it calls for. It returns the one that makes the snapshot.
@@ -53,14 +55,18 @@ func (a *Archiver) passes(ctx context.Context, first *archiving, given []string)
 		if next == nil {
 			break
 		}
+		err = next.tellStored(a.Options, last)
 		last.log.close()
 		last = next
+		if err != nil {
+			return last, err
+		}
 		a.run.Store(last) // until here, a checkpoint has the whole pass before
 	}
-	if last == first {
-		return first, nil
+	if last != first {
+		last.correctCounters()
 	}
-	return last, last.correctReports(a.Options)
+	return last, nil
 }
 
 // needsAnotherPass gives a large source with a busy log two passes. The second finds the files that the first has
@@ -80,6 +86,7 @@ func (r *archiving) walkAgain(ctx context.Context, given []string) (*archiving, 
 	if r.notes.notListedAgain != nil || !r.hasAllOrigins() {
 		return nil, nil
 	}
+	r.awaitNextStamp(ctx)
 	stalled := len(r.systems.watch.Stalled())
 	next := r.nextPass(given)
 	_, err := next.paths(ctx, next.given)
@@ -104,7 +111,7 @@ func (r *archiving) nextPass(given []string) *archiving {
 		r.unreadAt[string(u.Path)] = append(r.unreadAt[string(u.Path)], u)
 	}
 	options := r.options
-	options.Counters, options.Unchanged, options.Seen, options.Stored = nil, nil, nil, nil
+	options.Counters, options.Unchanged, options.Stored = nil, nil, nil
 	next := newArchiving(r.sink, options)
 	next.number, next.first, next.earlier = r.number+1, r.first, r
 	next.wrongClock, next.allowance = r.wrongClock, r.allowance
@@ -122,17 +129,27 @@ func (r *archiving) nextPass(given []string) *archiving {
 	return next
 }
 
-// correctReports replaces what the first pass has told the caller.
-func (r *archiving) correctReports(o ArchiveOptions) error {
+// correctCounters replaces what the first pass has counted for the caller.
+func (r *archiving) correctCounters() {
 	r.progress.Files.Store(r.count.Files.Load())
 	r.progress.Dirs.Store(r.count.Dirs.Load())
 	r.progress.Others.Store(r.count.Others.Load())
 	r.progress.Failed.Store(r.count.Failed.Load())
 	r.progress.Skipped.Store(min(r.progress.Skipped.Load(), r.count.Skipped.Load()))
-	if o.Stored == nil || o.ResetStored == nil {
+}
+
+// tellStored tells the caller of this pass's files. A caller who cannot forget those of the pass before hears only of
+// the files that differ.
+func (r *archiving) tellStored(o ArchiveOptions, before *archiving) error {
+	if o.Stored == nil {
 		return nil
 	}
-	o.ResetStored()
-	r.log.open(r.root.logged, nil).eachFile("", o.Stored)
+	var told *logCursor
+	if o.ResetStored != nil {
+		o.ResetStored()
+	} else {
+		told = before.log.open(before.root.logged, nil)
+	}
+	r.log.open(r.root.logged, nil).eachFile("", told, o.Stored)
 	return r.log.readError
 }

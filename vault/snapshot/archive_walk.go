@@ -180,7 +180,8 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 	v.parent.recall(ctx, s, path)
 	v.parent.fill(ctx, s, n)
 	r.count.Others.Add(1)
-	r.report.tell(Event{Path: path, Type: n.Type, Action: Done})
+	isNew := v.parent.earlier.find(v.nodeName()) == nil
+	r.report.tellOf(isNew, Event{Path: path, Type: n.Type, Action: Done})
 }
 
 // observeLink marks the folder of a symbolic link that has changed during the pass, up to the reading of its target.

@@ -17,11 +17,14 @@ type reporter struct {
 	onlyReading bool // drop the events that the first pass has told already
 }
 
-func (r *reporter) tell(e Event) {
+func (r *reporter) tell(e Event) { r.tellOf(false, e) }
+
+// tellOf is tell for an item that may be new since the pass before. The event of a new item is never dropped.
+func (r *reporter) tellOf(isNew bool, e Event) {
 	if r.f == nil {
 		return
 	}
-	if r.onlyReading && !e.isOfReading() {
+	if r.onlyReading && !isNew && !e.isOfReading() {
 		return
 	}
 	r.mu.Lock()

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/fxamacker/cbor/v2"
@@ -133,14 +134,17 @@ func isAmong(sorted []string, name string) bool {
 	return found
 }
 
-// eachFile calls a function for each file in and below the folder, which has that path.
-func (c *logCursor) eachFile(path string, do func(path string, n *Node)) {
+// eachFile calls a function for each file in and below the folder, which has that path. It skips the files that are
+// the same in another log of that folder, which may be nil.
+func (c *logCursor) eachFile(path string, except *logCursor, do func(path string, n *Node)) {
 	for n := c.next(); n != nil; n = c.next() {
 		switch name := string(n.Name); n.Type {
 		case File:
-			do(path+"/"+name, n)
+			if old := except.find(name); old == nil || !reflect.DeepEqual(old, n) {
+				do(path+"/"+name, n)
+			}
 		case Dir:
-			c.enter(name).eachFile(path+"/"+name, do)
+			c.enter(name).eachFile(path+"/"+name, except.enter(name), do)
 		}
 	}
 }
