@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/denial"
@@ -109,26 +110,43 @@ func (c condition) unwritable() concern.Concern {
 
 func (c condition) full() concern.Concern {
 	one := concern.Concern{
-		Kind: bucketview.GatewayFull, Severity: concern.Critical,
+		Kind: bucketview.GatewayFull, Severity: concern.Critical, Next: c.makeRoom().String(),
 		Subject: "the gateway refuses uploads, because the nodes have no space left for this vault",
-		Next:    "ask the operators for more space; or delete objects, whose space returns after the retention",
-	}
-	if !c.expires {
-		one.Next = "ask the operators for more space; or delete objects, and then request their space back with holdfast bucket forget --phrase-file KIT"
-	}
-	if !c.Writable {
-		one.Next = "ask the operators for more space; even deletions need some"
-	}
-	if c.Needs > 0 {
-		one.Next = c.Shortage() + "; or delete objects"
 	}
 	if c.OwnStore {
-		one.Subject, one.Next = "the gateway refuses uploads, because the store has no space left for this vault", c.store.MakeRoomForBuckets().String()
-		if !c.Writable || c.Needs > 0 { // the space of objects returns only through deletions and compaction
-			one.Next = c.store.MakeRoom().String()
-		}
+		one.Subject = "the gateway refuses uploads, because the store has no space left for this vault"
 	}
 	return one
+}
+
+// The remedies for a lack of room at the nodes.
+const (
+	askForSpace   remedy.Kind = "ask_for_space"
+	deleteObjects remedy.Kind = "delete_objects"
+)
+
+// makeRoom chooses the remedies for a full vault.
+func (c condition) makeRoom() remedy.Plan {
+	ask := remedy.Remedy{Kind: askForSpace, Text: "ask the operators for more space"}
+	remove := remedy.Remedy{Kind: deleteObjects, Destroys: true, Text: "or delete objects"}
+	canFreeSpace := c.Writable && c.Needs == 0 // the space of objects returns only through deletions and compaction
+	switch {
+	case c.OwnStore && canFreeSpace:
+		return c.store.MakeRoomForBuckets()
+	case c.OwnStore:
+		return c.store.MakeRoom()
+	case c.Needs > 0:
+		ask.Text = c.Shortage()
+	case !c.Writable:
+		ask.Text += "; even deletions need some"
+		return remedy.Plan{ask}
+	case c.expires:
+		remove.Text += ", whose space returns after the retention"
+	default:
+		remove.Text += ", and then request their space back with {command}"
+		remove.Command = remedy.Command{"bucket", "forget", "--phrase-file", "KIT"}
+	}
+	return remedy.Plan{ask, remove}
 }
 
 func (c condition) uncommitted() concern.Concern {

@@ -150,7 +150,7 @@ func (t *ImportTally) CutShort(ctx context.Context, err error) error {
 		return exit.WithHint(err, exit.Unread, "keep the repository; the same command imports again what is to be deleted")
 	}
 	e := exit.Explain(err)
-	if e.Hint != exit.HintNothing {
+	if !exit.PlanOf(err).Has(exit.FixCause) || errors.As(err, new(exit.Checkpointed)) {
 		hint = e.Hint + "; " + hint
 	}
 	return exit.WithHint(err, e.Exit, hint)

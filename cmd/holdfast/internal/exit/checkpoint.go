@@ -30,11 +30,11 @@ func interruptedBackup(i *vault.Interrupted) explained {
 	}
 	switch {
 	case id == "":
-		return explained{Interrupted, "interrupted before a checkpoint was made", "run the same command again; the data of this run will be sent again"}
+		return explained{Interrupted, "interrupted before a checkpoint was made", "run the same command again; the data of this run will be sent again", nil}
 	case i.Kept:
-		return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was placed", id), again + " from it"}
+		return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was placed", id), again + " from it", nil}
 	}
-	return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was sent before it", id), again + " from it"}
+	return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was sent before it", id), again + " from it", nil}
 }
 
 // withKept puts the hint about a checkpoint behind the cause's own.
@@ -43,7 +43,7 @@ func withKept(err error, e explained) explained {
 	if !errors.As(err, &c) || e.Exit == Interrupted {
 		return e
 	}
-	if e.Hint == HintNothing {
+	if e.plan.Has(FixCause) {
 		e.Hint = "fix the cause and run the command again"
 	}
 	e.Hint += "; " + c.hint()

@@ -56,6 +56,7 @@ type explained struct {
 	Exit    Kind
 	Message string
 	Hint    string
+	plan    remedy.Plan // what Hint words; nil for a static hint
 }
 
 // Hinted carries the exit and the hint that the verb itself chose.
@@ -96,6 +97,9 @@ func PlanOf(err error) remedy.Plan {
 		return slices.Clone(*h.plan)
 	}
 	e := explainCause(err)
+	if e.plan != nil {
+		return e.plan
+	}
 	return remedy.Plan{{Text: e.Hint, Destroys: e.Exit == Lost}}
 }
 
@@ -127,29 +131,33 @@ func explainCause(err error) explained {
 		}
 		var h Hinted
 		if errors.As(in.Err, &h) {
-			return explained{Interrupted, "interrupted", h.hint}
+			return explained{Interrupted, "interrupted", h.hint, nil}
 		}
-		return explained{Interrupted, "interrupted", "nothing was left in an inconsistent state; run the same command again"}
+		return explained{Interrupted, "interrupted", "nothing was left in an inconsistent state; run the same command again", nil}
 	}
 	var h Hinted
 	if errors.As(err, &h) {
-		return explained{h.exit, err.Error(), h.hint}
+		return explained{h.exit, err.Error(), h.hint, nil}
 	}
 	if e, ok := explainNode(err); ok {
 		return e
 	}
 	for _, c := range Causes() {
 		if errors.Is(err, c.Err) {
-			return explained{c.exit, err.Error(), c.hintFor(err)}
+			return planned(err, c.exit, c.planFor(err))
 		}
 	}
 	if message, similar, ok := unknownCommand(err); ok {
-		return explained{Usage, message, similar + "run holdfast help all for the list of commands"}
+		return explained{Usage, message, similar + "run holdfast help all for the list of commands", nil}
 	}
 	if errors.As(err, new(ofNode)) {
-		return explained{Failed, err.Error(), hintNothingNode}
+		return explained{Failed, err.Error(), hintNothingNode, nil}
 	}
-	return explained{Failed, err.Error(), HintNothing}
+	return planned(err, Failed, remedy.Plan{{Kind: FixCause, Text: HintNothing}})
+}
+
+func planned(err error, e Kind, plan remedy.Plan) explained {
+	return explained{Exit: e, Message: err.Error(), Hint: plan.String(), plan: plan}
 }
 
 // Unreadable makes a file that is missing, or may not be read, a mistake in the command line.

@@ -68,7 +68,7 @@ func explainNode(err error) (explained, bool) {
 	}
 	for _, c := range nodeCauses() {
 		if errors.Is(err, c.Err) {
-			return explained{c.exit, err.Error(), c.Hint}, true
+			return explained{c.exit, err.Error(), c.Hint, nil}, true
 		}
 	}
 	return explained{}, false

@@ -85,7 +85,7 @@ func (e *examination) good(check, format string, args ...any) {
 // failed notes an error with the hint that any command would give.
 func (e *examination) failed(check string, err error) {
 	hint := exit.Explain(err).Hint
-	if hint == exit.HintNothing {
+	if exit.PlanOf(err).Has(exit.FixCause) {
 		hint = "fix the cause, then run holdfast doctor again"
 	}
 	e.note(node.Bad, check, hint, "%v", err)

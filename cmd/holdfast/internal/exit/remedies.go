@@ -1,0 +1,66 @@
+package exit
+
+import (
+	"holdfast/internal/remedy"
+	"holdfast/ledger"
+	"holdfast/node/settings"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+	"holdfast/vault/holders"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+)
+
+// The kinds of the remedies that follow from an error alone.
+const (
+	FixCause        remedy.Kind = "fix_cause" // nothing is known about the error
+	AskForSpace     remedy.Kind = "ask_for_space"
+	ReplaceOperator remedy.Kind = "replace_operator"
+	AwaitQuorum     remedy.Kind = "await_quorum"
+	RenewVotes      remedy.Kind = "renew_lost_votes"
+	MountVolume     remedy.Kind = "mount_volume"
+	DrainVolume     remedy.Kind = "drain_volume"
+	GiveUpVolume    remedy.Kind = "give_up_volume"
+)
+
+// remedied is a row of Causes whose hint words its remedies.
+func remedied(err error, e Kind) cause { return cause{err, e, remedies()[err].String()} }
+
+// remedies are those for causes of disks, room and quorum. A command that knows the vault's state may choose better ones.
+func remedies() map[error]remedy.Plan {
+	status := remedy.Command{"status"}
+	renew := remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}
+	replace := remedy.Command{"vault", "change", "--replace", "OLD=NEW", "--phrase-file", "KIT"}
+	lost := remedy.Remedy{Kind: GiveUpVolume, Destroys: true, Text: "if its disk is permanently lost, use --lost"}
+	return map[error]remedy.Plan{
+		object.ErrFull: {{Kind: AskForSpace, Text: "ask the operators for more space, or try again later"}},
+		holders.ErrNoRoom: {
+			{Kind: AskForSpace, Text: "ask those operators for more space"},
+			{Kind: ReplaceOperator, Text: "or put others in their place", Command: replace},
+		},
+		shardrpc.ErrQuota: {{Kind: AskForSpace, Text: "ask the owner for a larger quota",
+			Command: remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}}},
+		replica.ErrVotesLost: {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},
+		ledger.ErrFrozen:     {{Kind: RenewVotes, Text: "a change of the vault was interrupted: its owner repeats that command, or runs", Command: renew}},
+		settings.ErrVolumeHolds: {
+			{Kind: DrainVolume, Text: "run {command}, and wait until the volume is listed as drained",
+				Command: remedy.Command{"node", "volume", "drain", "NAME"}},
+			lost,
+		},
+		settings.ErrVolumeAway: {
+			{Kind: DrainVolume, Text: "mount it again and drain it"},
+			lost,
+		},
+		store.ErrPaused: {
+			{Kind: MountVolume, Text: "mount the volume"},
+			{Kind: GiveUpVolume, Destroys: true, Text: "if it is lost", Command: remedy.Command{"node", "resume", "--new-volume", "--operator", "FILE"}},
+		},
+		object.ErrTooFewHolders: {{Kind: AwaitQuorum, Text: "try again when more nodes are up"}},
+		object.ErrOutOfReach:    {{Kind: AwaitQuorum, Text: "try again when more nodes are up; {command} says how many answer", Command: status}},
+		object.ErrUnknownChunk:  {{Kind: AwaitQuorum, Text: "part of the index is out of reach; try again when more nodes are up"}},
+		poll.ErrTooFewNodes:     {{Kind: AwaitQuorum, Text: "start more nodes, or wait until those that are down are back"}},
+		poll.ErrNoQuorum:        {{Kind: AwaitQuorum, Text: "nothing was acknowledged; try again when more operators are up"}},
+		poll.ErrUnsure:          {{Kind: AwaitQuorum, Text: "run the same command again when more nodes are up; {command} says how many answer", Command: status}},
+	}
+}
