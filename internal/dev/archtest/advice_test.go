@@ -16,7 +16,7 @@ func TestOnlyHoldingsDecidesWhatCanBeRead(t *testing.T) {
 }
 
 func TestNoDecisionSearchesAHint(t *testing.T) {
-	searches := regexp.MustCompile(`(strings\.(Contains|Cut|Index)|MatchString|SpeaksOfNetwork)\([^,()]*\.(Hint|Next)\b`)
+	searches := regexp.MustCompile(`(strings\.(Contains|Cut|Index)|MatchString|SpeaksOfNetwork)\([^,()]*\.(Hint|Next)\b|[=!]= (exit\.)?HintNothing`)
 	for name, source := range programSources(t) {
 		if found := searches.FindString(source); found != "" {
 			t.Errorf("%s has %q; decide by the kind of the remedy", name, found)
