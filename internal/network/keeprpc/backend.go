@@ -50,6 +50,7 @@ type Version struct {
 	Size     int64
 	Arrived  time.Time      // by the friend's clock
 	MD5      [md5.Size]byte // zero if it is not known
+	Bad      bool           // the friend has read it, and found it damaged
 }
 
 // State is what a space says of itself.
@@ -57,6 +58,7 @@ type State struct {
 	Offer, Used int64     // bytes
 	Limit       int64     // what Used can grow to, by the offer and the disk; 0 if that is not known
 	Ends        time.Time // when the friend takes the space back; zero without notice
+	Found       int64     // changes when the friend finds a version damaged or missing
 }
 
 // Backend is the friend's storage. It and its spaces are safe for concurrent use. Their errors wrap the refusals of this

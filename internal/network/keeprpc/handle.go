@@ -101,7 +101,7 @@ func (x exchange) answer(ctx context.Context) error {
 
 func stateOf(space Keys, right Right) (answer, error) {
 	s, err := space.State()
-	return answer{Right: right, Offer: s.Offer, Used: s.Used, Limit: s.Limit, Until: seconds(s.Ends)}, err
+	return answer{Right: right, Offer: s.Offer, Used: s.Used, Found: s.Found, Limit: s.Limit, Until: seconds(s.Ends)}, err
 }
 
 func (x exchange) put(ctx context.Context, space Objects) (answer, error) {

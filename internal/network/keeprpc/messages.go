@@ -61,6 +61,7 @@ type answer struct {
 	Cards    [][]byte `cbor:"cards,omitempty"`
 	Until    int64    `cbor:"until,omitempty"` // the end of a lock, or of the notice
 	Size     int64    `cbor:"size,omitempty"`  // of the content that follows
+	Found    int64    `cbor:"found,omitempty"`
 	Versions []listed `cbor:"versions,omitempty"`
 	Next     []byte   `cbor:"next,omitempty"`
 }
@@ -71,10 +72,11 @@ type listed struct {
 	Size    int64  `cbor:"size"`
 	Arrived int64  `cbor:"at"` // in milliseconds, since versions are told apart by their order
 	MD5     []byte `cbor:"md5,omitempty"`
+	Bad     bool   `cbor:"bad,omitempty"`
 }
 
 func listedOf(v Version) listed {
-	l := listed{Name: v.Name, ID: v.ID, Size: v.Size, Arrived: min(max(v.Arrived.UnixMilli(), 0), maxTime*1000)}
+	l := listed{Name: v.Name, ID: v.ID, Size: v.Size, Bad: v.Bad, Arrived: min(max(v.Arrived.UnixMilli(), 0), maxTime*1000)}
 	if v.MD5 != [md5.Size]byte{} {
 		l.MD5 = v.MD5[:]
 	}
@@ -82,7 +84,7 @@ func listedOf(v Version) listed {
 }
 
 func (l listed) version() Version {
-	v := Version{Name: l.Name, ID: l.ID, Size: l.Size, Arrived: time.UnixMilli(l.Arrived).UTC()}
+	v := Version{Name: l.Name, ID: l.ID, Size: l.Size, Bad: l.Bad, Arrived: time.UnixMilli(l.Arrived).UTC()}
 	copy(v.MD5[:], l.MD5)
 	return v
 }

@@ -49,7 +49,7 @@ func TestSpecificationHasTheRefusalsAndVectors(t *testing.T) {
 func TestLargestPageFits(t *testing.T) {
 	a := answer{Next: make([]byte, MaxCursor)}
 	for range PageSize {
-		a.Versions = append(a.Versions, listed{strings.Repeat("n", MaxName), strings.Repeat("i", MaxID), MaxObject, maxTime * 1000, make([]byte, 16)})
+		a.Versions = append(a.Versions, listed{strings.Repeat("n", MaxName), strings.Repeat("i", MaxID), MaxObject, maxTime * 1000, make([]byte, 16), true})
 	}
 	if _, err := readAnswer(from(framed(a)), maxPage); err != nil {
 		t.Error(err)
@@ -100,7 +100,7 @@ func FuzzRequest(f *testing.F) {
 
 func FuzzAnswer(f *testing.F) {
 	f.Add(framed(answer{Right: MayRead, Clock: 1 << 31, Offer: 5, Used: 6}))
-	f.Add(framed(answer{Versions: []listed{{"a/b", "1", 5, 1 << 41, make([]byte, 16)}}, Next: []byte("x")}))
+	f.Add(framed(answer{Versions: []listed{{"a/b", "1", 5, 1 << 41, make([]byte, 16), true}}, Next: []byte("x")}))
 	f.Add(framed(answer{Versions: []listed{{Name: "../b", ID: "1"}}}))
 	f.Add(framed(answer{Refusal: 4}))
 	f.Fuzz(func(t *testing.T, p []byte) {

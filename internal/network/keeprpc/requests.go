@@ -12,7 +12,7 @@ import (
 // State returns what the space says of itself, and the key's right.
 func (c *Client) State(ctx context.Context) (State, Right, error) {
 	a, err := c.ask(ctx, request{Op: opState}, maxMessage)
-	return State{Offer: a.Offer, Used: a.Used, Limit: a.Limit, Ends: timeOf(a.Until)}, a.Right, err
+	return State{Offer: a.Offer, Used: a.Used, Found: a.Found, Limit: a.Limit, Ends: timeOf(a.Until)}, a.Right, err
 }
 
 // Put stores size bytes as a new version. A refusal ends the upload at once. Content must not fail unless ctx has ended.

@@ -71,7 +71,12 @@ func Try(ctx context.Context, c Config, a Addition) (*Trial, error) {
 	case a.Address.IsFriend():
 		try = t.tryFriend
 	}
-	if err := try(ctx, a, known); err != nil {
+	isTemporary := a.Key.Token != ""
+	a.Key.Token = "" // later runs have none
+	switch err := try(ctx, a, known); {
+	case isTemporary && errors.Is(err, remote.ErrRefused):
+		return nil, fmt.Errorf("%s: %w; a copy needs a key that lasts, and %s is used only to check or recover", a.Address, err, remote.EnvToken)
+	case err != nil:
 		return nil, fmt.Errorf("%s: %w", a.Address, err)
 	}
 	t.applySettings()

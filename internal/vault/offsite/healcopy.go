@@ -79,7 +79,7 @@ func (c *copiedRows) read(ctx context.Context, s placedSegment, row int) ([]byte
 	o := layout.Object{Kind: layout.Shard, ID: s.CID, Number: row}
 	var oldest []byte
 	for i, v := range c.versions[o] {
-		file, err := readFile(ctx, remote.PastBadBlocks(c.store), v, v.Size)
+		file, err := readFile(ctx, remote.PastBadBlocks(c.store, nil), v, v.Size)
 		if payload := s.rowIn(file, row); err != nil || payload != nil {
 			return payload, err
 		}

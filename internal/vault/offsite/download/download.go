@@ -75,7 +75,7 @@ type Copy struct {
 // so a broken line is never taken for lost data: see Failure.
 func Open(ctx context.Context, cfg Config) (_ *Copy, _ context.Context, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
-	cfg.Store = remote.PastBadBlocks(cfg.Store)
+	cfg.Store = remote.PastBadBlocks(cfg.Store, warnOfGaps(cfg.Warn))
 	c := &Copy{
 		cfg: cfg, Vault: cfg.Key.Vault, Dir: cmp.Or(cfg.InPlace, filepath.Join(cfg.Dir, Subfolder)), segments: map[ident.CID]*segment{},
 		prevs: map[ident.CID]ident.CID{}, fail: fail, unlock: func() {},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -59,6 +60,16 @@ func (l *line) with(ctx context.Context, name string, v version, use func([]byte
 		return fmt.Errorf("download from the copy: %w", err)
 	}
 	return use(content)
+}
+
+// warnOfGaps returns a function that warns of the first part that the copy cannot read.
+func warnOfGaps(warn func(format string, args ...any)) func(cause error) {
+	var once sync.Once
+	return func(cause error) {
+		once.Do(func() {
+			warn("a part of the copy is set aside, and the rest is read: %v; if files are missing at the end, the same command tries that part again", cause)
+		})
+	}
 }
 
 var errBrokenOff = errors.New("the transfer broke off")

@@ -29,6 +29,9 @@ const (
 // otherScheme matches the start of "sftp:host" and "ftp://host", but not a drive letter.
 var otherScheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
 
+// kitLine matches the whole line on which a kit names a copy.
+var kitLine = regexp.MustCompile(`^(?is)\s*copy:\s*(.*?)\s*$`)
+
 // Address names a folder, a place in a bucket, or a space at a friend's. It holds no secret. The zero value is invalid.
 type Address struct {
 	folder string
@@ -44,6 +47,9 @@ type Address struct {
 // "http://", and either that or "s3:" may be left out. It also reads a friend's address, as String writes it. Any other text
 // without a scheme is the path of a folder, which it makes absolute. Its errors never repeat a password or a line.
 func ParseAddress(text string) (Address, error) {
+	if m := kitLine.FindStringSubmatch(text); m != nil {
+		text = m[1]
+	}
 	switch {
 	case IsLine(text):
 		return Address{}, ErrIsLine
@@ -136,6 +142,8 @@ func (a Address) scheme() string {
 	}
 	return "https"
 }
+
+func (a Address) isAtB2() bool { return strings.HasSuffix(a.host, ".backblazeb2.com") }
 
 // IsBucket reports whether the address is that of a bucket.
 func (a Address) IsBucket() bool { return a.bucket != "" }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,7 +63,7 @@ func (b *bucket) change(ctx context.Context, q request) (http.Header, error) {
 		return nil, err
 	}
 	p, err := readAnswer(answer)
-	if late := parseRefusal(answer.StatusCode, answer.Header, p); late.Code != "" { // S3 may fail after it has sent its status
+	if late := refusalIn(answer, p); late.Code != "" {
 		return nil, late.explain(b.at, q)
 	}
 	return answer.Header, err
@@ -146,7 +147,22 @@ func (b *bucket) Get(ctx context.Context, v Version, offset, length int64) (io.R
 	if err != nil {
 		return nil, err
 	}
+	if !isObject(answer, v) {
+		refused, err := readRefusal(answer)
+		return nil, cmp.Or(err, refused.explain(b.at, q))
+	}
 	return rangeOf(answer, offset, length)
+}
+
+// isObject does not take an error under status 200 for a damaged object.
+func isObject(answer *http.Response, v Version) bool {
+	if answer.Header.Get("ETag") != "" || answer.StatusCode == http.StatusPartialContent {
+		return true
+	}
+	hasOtherSize := v.Size > 0 && answer.ContentLength >= 0 && answer.ContentLength != v.Size
+	isWhole := answer.Header.Get("Content-Range") == ""
+	isOther := isWhole && hasOtherSize
+	return !isOther && !strings.Contains(answer.Header.Get("Content-Type"), "xml")
 }
 
 // rangeOf also copes with a server that ignores the range.

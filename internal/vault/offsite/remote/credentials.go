@@ -18,15 +18,17 @@ const (
 	EnvAccessKey = "AWS_ACCESS_KEY_ID"
 	EnvSecretKey = "AWS_SECRET_ACCESS_KEY"
 	EnvRegion    = "AWS_REGION"
+	EnvToken     = "AWS_SESSION_TOKEN" // only in the environment
 
 	envDefaultRegion = "AWS_DEFAULT_REGION"
 	maxKeyFile       = 64<<10 + maxAuthority
 )
 
-// Credentials are a bucket's static key and what else is needed to reach it, or the key for a friend. No verb of package fmt prints them.
+// Credentials are a bucket's key and what else is needed to reach it, or the key for a friend. No verb of package fmt prints them.
 type Credentials struct {
 	AccessKey string
 	SecretKey string `json:"-"`
+	Token     string `json:"-"` // of a temporary key; it is never saved
 	Region    string // empty: the provider is asked
 	Authority Authority
 
@@ -64,14 +66,18 @@ func (c Credentials) Or(other Credentials) Credentials {
 // the one for the address.
 func FindCredentials(at Address, path string, getenv func(string) string) (Credentials, error) {
 	if path == "" {
-		return fromEnvironment(getenv)
+		return fromEnvironment(at, getenv)
 	}
 	return readKeyFile(path, at)
 }
 
-func fromEnvironment(getenv func(string) string) (Credentials, error) {
+func fromEnvironment(at Address, getenv func(string) string) (Credentials, error) {
 	get := func(name string) string { return strings.TrimSpace(getenv(name)) }
 	c := Credentials{AccessKey: get(EnvAccessKey), SecretKey: get(EnvSecretKey), Region: cmp.Or(get(EnvRegion), get(envDefaultRegion))}
+	c.Token = get(EnvToken)
+	if !c.IsComplete() && at.isAtB2() { // restic's names; another provider must not see that key
+		c = Credentials{AccessKey: get("B2_ACCOUNT_ID"), SecretKey: get("B2_ACCOUNT_KEY")}
+	}
 	if !c.IsComplete() {
 		return Credentials{}, fmt.Errorf("%w: %s and %s are not both set", ErrNoCredentials, EnvAccessKey, EnvSecretKey)
 	}

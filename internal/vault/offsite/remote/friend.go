@@ -53,13 +53,14 @@ func openSpace(a Address, c Credentials, secret keeprpc.Secret, o Options) (*fri
 	o.Untried = true // a friend's machine is often off, so it is waited for only once it has answered
 	waiting := newPatience(o)
 	waiting.whom = "the friend"
-	return &friendConn{&patient{friend{client, newThrottle(o.Upload), o.Now != nil}, waiting}, client}, nil
+	return &friendConn{newPatient(friend{client, newThrottle(o.Upload), o.Now != nil}, waiting), client}, nil
 }
 
 // SpaceState is what a friend says of a space.
 type SpaceState struct {
 	Offer, Used int64     // bytes
 	Ends        time.Time // when the friend takes the space back; zero without notice
+	Found       int64     // changes when the friend finds a file damaged or missing
 	MayWrite    bool
 	Skew        time.Duration // how far the friend's clock is ahead of this machine's
 
@@ -87,7 +88,7 @@ func (f *friendConn) State(ctx context.Context) (SpaceState, error) {
 		skew, err := f.client.Skew(ctx)
 		return SpaceState{
 			Offer: state.Offer, Used: state.Used, Ends: state.Ends, MayWrite: right == keeprpc.MayWrite, Skew: skew,
-			Limit: state.Limit, Announced: f.client.Announced(),
+			Limit: state.Limit, Found: state.Found, Announced: f.client.Announced(),
 		}, fromFriend(err)
 	})
 }
@@ -122,7 +123,7 @@ func (f friend) Put(ctx context.Context, name string, content []byte, lockUntil 
 }
 
 func versionOfFriend(v keeprpc.Version) Version {
-	out := Version{Name: v.Name, ID: v.ID, Size: v.Size, Uploaded: v.Arrived}
+	out := Version{Name: v.Name, ID: v.ID, Size: v.Size, Uploaded: v.Arrived, Bad: v.Bad}
 	if v.MD5 != [len(v.MD5)]byte{} {
 		out.ETag = hex.EncodeToString(v.MD5[:])
 	}

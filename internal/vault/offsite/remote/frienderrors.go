@@ -51,6 +51,8 @@ func fromFriend(err error) error {
 		return also(ErrNoBucket)
 	case isAny(err, ErrFull, ErrFriendsDisk):
 		return also(ErrFull, ErrCapped)
+	case errors.Is(err, keeprpc.ErrDamaged):
+		return also(ErrUnreadable)
 	case errors.Is(err, keeprpc.ErrNotFound):
 		return ErrNotFound
 	case isAny(err, keeprpc.ErrLocked, keeprpc.ErrDoubt):

@@ -47,9 +47,9 @@ func (f field) endsWith(ends ...string) bool {
 // role knows the names that providers' consoles and the usual programs give.
 func (f field) role() role {
 	switch {
-	case f.endsWith("secretaccesskey", "secretkey", "accesskeysecret", "applicationkey") || f.name == "secret":
+	case f.endsWith("secretaccesskey", "secretkey", "accesskeysecret", "applicationkey", "b2accountkey") || f.name == "secret":
 		return secretRole
-	case f.endsWith("accesskeyid", "accesskey", "applicationkeyid") || slices.Contains([]string{"keyid", "accessid", "secretid"}, f.name):
+	case f.endsWith("accesskeyid", "accesskey", "applicationkeyid", "b2accountid") || slices.Contains([]string{"keyid", "accessid", "secretid"}, f.name):
 		return accessRole
 	case slices.Contains([]string{"region", "awsregion", "awsdefaultregion", "scwdefaultregion"}, f.name):
 		return regionRole
@@ -84,9 +84,29 @@ func (r record) last(of role) string {
 
 func (r record) hasKey() bool { return r.last(accessRole) != "" && r.last(secretRole) != "" }
 
+// isB2 reports whether the record is a remote of rclone with that type.
+func (r record) isB2() bool { return slices.Contains(r, field{"type", "b2"}) }
+
+// withB2Names gives the values of such a remote names that say what they are.
+func withB2Names(all []record) []record {
+	names := map[string]string{"account": "b2accountid", "key": "b2accountkey"}
+	for _, r := range all {
+		if !r.isB2() {
+			continue
+		}
+		for i, f := range r {
+			r[i].name = cmp.Or(names[f.name], f.name)
+		}
+	}
+	return all
+}
+
 // serves reports whether the record names the host of an address.
 func (r record) serves(at Address) bool {
 	endpoint := r.last(endpointRole)
+	if endpoint == "" {
+		return r.isB2() && at.isAtB2()
+	}
 	if !strings.Contains(endpoint, "://") {
 		endpoint = "https://" + endpoint
 	}
@@ -102,7 +122,11 @@ func ParseKeyFile(p []byte, at Address) (Credentials, error) {
 		return parseFriendKey(digits)
 	}
 	all := preferStandard(recordsOf(text))
-	keys := slices.DeleteFunc(slices.Clone(all), func(r record) bool { return !r.hasKey() })
+	keys := keysIn(all)
+	lacksB2 := at.isAtB2() && !slices.ContainsFunc(keys, func(r record) bool { return r.serves(at) })
+	if len(keys) == 0 || lacksB2 {
+		keys = keysIn(withB2Names(all))
+	}
 	switch {
 	case len(keys) == 0:
 		return Credentials{}, fmt.Errorf("%w: it needs the lines %s=... and %s=..., or a console's CSV or JSON", ErrNoCredentials, EnvAccessKey, EnvSecretKey)
@@ -121,6 +145,10 @@ func ParseKeyFile(p []byte, at Address) (Credentials, error) {
 		return Credentials{}, fmt.Errorf("%w: the key has a control character, or quotes that do not match", ErrNoCredentials)
 	}
 	return c, nil
+}
+
+func keysIn(all []record) []record {
+	return slices.DeleteFunc(slices.Clone(all), func(r record) bool { return !r.hasKey() })
 }
 
 // isUnfit reports whether a value would not come back from the file in which a key is kept.

@@ -20,7 +20,33 @@ func recordsOf(text string) []record {
 			return rows
 		}
 	}
-	return lineRecords(text)
+	lines := lineRecords(text)
+	if slices.ContainsFunc(lines, record.hasKey) {
+		return lines
+	}
+	return lineRecords(withColons(text))
+}
+
+// withColons adds the colons that a console's page leaves out. A value follows its label on the same line, or on the next.
+func withColons(text string) string {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		space := max(0, strings.LastIndexAny(line, " \t"))
+		switch {
+		case isLabel(line):
+			line += ":"
+		case isLabel(line[:space]):
+			line = line[:space] + ":" + line[space:]
+		}
+		out.WriteString(line + "\n")
+	}
+	return out.String()
+}
+
+func isLabel(text string) bool {
+	of := newField(text, "").role()
+	return slices.Contains([]role{accessRole, secretRole}, of) && words.MatchString(text)
 }
 
 // jsonRecords returns the texts of each object of valid JSON, at any depth.
@@ -83,6 +109,7 @@ func rowRecord(header, row []string) (r record) {
 var (
 	// assignment matches a line of a shell, of PowerShell, of a configuration file, or of a console's page.
 	assignment = regexp.MustCompile(`^(?:(?i:export\s+|set\s+|\$env:))?(\w[\w .-]*?)\s*([=:])(.*)$`)
+	words      = regexp.MustCompile(`^[A-Za-z_ \t]+$`)
 	inQuotes   = regexp.MustCompile(`^\s*(?:"([^"]*)"|'([^']*)')(?:\s*[#;].*|\s*)$`)
 	comment    = regexp.MustCompile(`\s[#;].*$`)
 )

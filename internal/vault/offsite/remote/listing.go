@@ -34,7 +34,8 @@ func withoutVersions() url.Values { return url.Values{"list-type": {"2"}} }
 func (b *bucket) page(ctx context.Context, folder string, query url.Values) (Page, error) {
 	query.Set("prefix", b.at.prefix+folder)
 	query.Set("encoding-type", "url") // XML cannot hold every name
-	answer, err := b.send(ctx, request{method: http.MethodGet, query: query})
+	q := request{method: http.MethodGet, query: query}
+	answer, err := b.send(ctx, q)
 	if err != nil {
 		return Page{}, err
 	}
@@ -42,7 +43,14 @@ func (b *bucket) page(ctx context.Context, folder string, query url.Values) (Pag
 	if err != nil {
 		return Page{}, err
 	}
-	return parsePage(p, pageRequest{root: b.at.prefix, folder: folder, versions: query.Has("versions")})
+	page, err := parsePage(p, pageRequest{root: b.at.prefix, folder: folder, versions: query.Has("versions")})
+	if err == nil {
+		return page, nil
+	}
+	if late := refusalIn(answer, p); late.Code != "" {
+		return Page{}, late.explain(b.at, q)
+	}
+	return Page{}, fmt.Errorf("%w, at %s", err, answer.Request.URL.Host)
 }
 
 // fallBack returns the first page of a listing without versions. In a locked bucket, that would show an intruder's

@@ -47,14 +47,32 @@ func TestRoutes(t *testing.T) {
 		{"s3.example.com:443/copy/f", "", "https://s3.example.com/copy/k%2B%20"},
 		{"copy.s3.example.com", "", "https://copy.s3.example.com/k%2B%20"},
 		{"s3.amazonaws.com/copy", "", "https://copy.s3.amazonaws.com/k%2B%20"},
-		{"s3.amazonaws.com/copy", "eu-west-1", "https://copy.s3.dualstack.eu-west-1.amazonaws.com/k%2B%20"},
-		{"s3.eu-west-1.amazonaws.com/my.copy", "", "https://s3.dualstack.eu-west-1.amazonaws.com/my.copy/k%2B%20"},
+		{"s3.amazonaws.com/copy", "eu-west-1", "https://copy.s3.amazonaws.com/k%2B%20"},
+		{"s3.eu-west-1.amazonaws.com/my.copy", "auto", "https://s3.eu-west-1.amazonaws.com/my.copy/k%2B%20"},
 		{"s3.amazonaws.com/copy", "evil.example/", "https://copy.s3.amazonaws.com/k%2B%20"},
 		{"copy.s3.eu-west-1.amazonaws.com", "eu-west-1", "https://copy.s3.eu-west-1.amazonaws.com/k%2B%20"},
 	} {
 		a, err := ParseAddress(bucketScheme + c.address)
 		if got := newRoute(a, c.region).url("k+ ", nil); err != nil || got != c.want {
 			t.Errorf("%s in %q: %s, %v", c.address, c.region, got, err)
+		}
+	}
+}
+
+func TestOnlyAnotherRegionOfAWSChangesTheHost(t *testing.T) {
+	for _, c := range []struct{ host, named, want string }{
+		{"s3.eu-west-1.amazonaws.com", "eu-west-1", "s3.eu-west-1.amazonaws.com"},
+		{"s3.eu-west-1.amazonaws.com", "us-west-2", "s3.us-west-2.amazonaws.com"},
+		{"s3.dualstack.eu-west-1.amazonaws.com", "us-west-2", "s3.dualstack.us-west-2.amazonaws.com"},
+		{"s3.amazonaws.com", "us-east-1", "s3.amazonaws.com"},
+		{"s3.amazonaws.com", "eu-west-1", "s3.eu-west-1.amazonaws.com"},
+		{"s3.amazonaws.com", "evil.example/", "s3.amazonaws.com"},
+		{"s3.example.com", "eu-west-1", "s3.example.com"},
+	} {
+		a, err := ParseAddress(bucketScheme + c.host + "/my.copy")
+		got := newRoute(a, "eu-west-1").corrected(refusal{status: http.StatusMovedPermanently, Region: c.named}).url("", nil)
+		if err != nil || got != "https://"+c.want+"/my.copy/" {
+			t.Errorf("%s names %s: %s, %v", c.host, c.named, got, err)
 		}
 	}
 }

@@ -44,6 +44,8 @@ type Setback struct {
 	Pause   time.Duration // that the provider has asked for; 0 for none
 
 	otherMachine bool // it is ErrOtherMachine too
+	mayBeDamage  bool // a server that cannot read an object fails in this way too
+	isAlone      bool // another object has just been served, so the provider is neither away nor busy
 }
 
 func (s Setback) Error() string { return ErrAway.Error() + ": " + s.Reason }
@@ -84,7 +86,8 @@ type patience struct {
 	answered time.Time // when a request last had an answer
 	resume   time.Time // no request is sent before it
 	said     time.Time
-	away     error // why a request has given up, if none has had an answer since; the others then try only once
+	habit    string // see asksAgain
+	away     error  // why a request has given up, if none has had an answer since; the others then try only once
 }
 
 func newPatience(o Options) *patience {
@@ -99,6 +102,8 @@ func newPatience(o Options) *patience {
 type streak struct {
 	since time.Time
 	delay time.Duration // after the last one; 0 before the first
+
+	oddAnswers int
 }
 
 // insist keeps its place in the window while it waits, so a provider that throttles gets fewer requests.
@@ -112,6 +117,9 @@ func (p *patience) insist(ctx context.Context, request func() error) error {
 			return err
 		}
 		err := request()
+		if p.asksAgain(ctx, s, err) {
+			continue
+		}
 		if !errors.As(err, new(Setback)) {
 			p.noteAnswer()
 			return err
@@ -154,11 +162,14 @@ func (p *patience) endure(ctx context.Context, s *streak, failure error) error {
 	if !errors.As(failure, &setback) {
 		return failure
 	}
-	if s.delay == 0 {
+	s.delay = min(max(2*s.delay, firstDelay), longestDelay)
+	if setback.isAlone {
+		return p.rest(ctx, s.delay)
+	}
+	if s.since.IsZero() {
 		s.since = p.clock.Now()
 		p.window.narrow()
 	}
-	s.delay = min(max(2*s.delay, firstDelay), longestDelay)
 	notice, err := p.weigh(*s, setback)
 	if err != nil {
 		return err
@@ -166,7 +177,12 @@ func (p *patience) endure(ctx context.Context, s *streak, failure error) error {
 	if notice != "" && p.say != nil {
 		p.say(notice)
 	}
-	p.clock.Sleep(ctx, s.delay/2+rand.N(s.delay/2))
+	return p.rest(ctx, s.delay)
+}
+
+// rest waits for a random time up to a limit, so that requests do not come back together.
+func (p *patience) rest(ctx context.Context, limit time.Duration) error {
+	p.clock.Sleep(ctx, limit/2+rand.N(limit/2))
 	return ctx.Err()
 }
 

@@ -1,7 +1,9 @@
 package remote
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -31,12 +33,18 @@ type Page struct {
 const maxPages = 1 << 18
 
 // Patient returns a Store that repeats a request after a Setback, and continues a listing or a read where it broke off.
-// When its patience ends, the error is ErrAway. An upload whose answer was lost may leave a second version.
-func Patient(p Provider, o Options) Conn { return &patient{p, newPatience(o)} }
+// When its patience ends, the error is ErrAway, or ErrUnreadable if other objects are served.
+// An upload whose answer was lost may leave a second version.
+func Patient(p Provider, o Options) Conn { return newPatient(p, newPatience(o)) }
+
+func newPatient(once Provider, p *patience) *patient {
+	return &patient{once, p, &controls{once: once, byFolder: map[string][]Version{}}}
+}
 
 type patient struct {
 	once     Provider
 	patience *patience
+	controls *controls
 }
 
 func (p *patient) Close() error { return p.once.Close() }
@@ -93,9 +101,13 @@ func (p *patient) Get(ctx context.Context, v Version, offset, length int64) (io.
 	r := &resumed{
 		offset: offset, left: length,
 		open: func(offset, length int64) (io.ReadCloser, error) {
-			return insist(ctx, p.patience, func() (io.ReadCloser, error) { return p.once.Get(ctx, v, offset, length) })
+			s := suspect{controls: p.controls, version: v}
+			return insist(ctx, p.patience, func() (io.ReadCloser, error) {
+				content, err := p.begin(ctx, v, offset, length)
+				return content, s.judge(ctx, err)
+			})
 		},
-		endure: func(s *streak, err error) error { return p.patience.endure(ctx, s, err) },
+		rest: func() error { return p.patience.rest(ctx, firstDelay) },
 	}
 	if err := r.reopen(); err != nil {
 		return nil, err
@@ -103,28 +115,44 @@ func (p *patient) Get(ctx context.Context, v Version, offset, length int64) (io.
 	return r, nil
 }
 
+// begin opens a range and waits for its first byte, since only new bytes count as progress.
+func (p *patient) begin(ctx context.Context, v Version, offset, length int64) (io.ReadCloser, error) {
+	content, err := p.once.Get(ctx, v, offset, length)
+	if err != nil {
+		return nil, err
+	}
+	buffered := bufio.NewReader(content)
+	if _, err := buffered.Peek(1); err != nil && err != io.EOF {
+		content.Close()
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{buffered, content}, nil
+}
+
 // resumed reads a range, and asks for the rest of it when the transfer breaks off.
 type resumed struct {
 	io.ReadCloser
 	offset, left int64 // of the rest; left may be ToEnd
-	streak       streak
 	failure      error // is final
 
-	open   func(offset, length int64) (io.ReadCloser, error)
-	endure func(*streak, error) error
+	open func(offset, length int64) (io.ReadCloser, error)
+	rest func() error
 }
 
 func (r *resumed) Read(p []byte) (int, error) {
 	for r.failure == nil && r.left != 0 {
 		n, err := r.ReadCloser.Read(p)
 		r.advance(n)
-		if err == nil || err == io.EOF {
+		if !errors.As(err, new(Setback)) {
 			return n, err
 		}
 		if n > 0 { // the next read meets the error again
 			return n, nil
 		}
-		if r.failure = r.endure(&r.streak, err); r.failure == nil {
+		if r.failure = r.rest(); r.failure == nil {
 			r.failure = r.reopen()
 		}
 	}
@@ -138,9 +166,6 @@ func (r *resumed) advance(n int) {
 	r.offset += int64(n)
 	if r.left != ToEnd {
 		r.left = max(0, r.left-int64(n))
-	}
-	if n > 0 {
-		r.streak = streak{}
 	}
 }
 

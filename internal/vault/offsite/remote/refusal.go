@@ -31,18 +31,18 @@ var errNotImplemented = fmt.Errorf("%w: it does not know this request", ErrAnswe
 var errBadRange = fmt.Errorf("%w: it refuses the range", ErrAnswer)
 
 // lineError explains a request or a transfer that has no complete answer.
-func lineError(ctx context.Context, err error) error {
+func lineError(ctx context.Context, host string, err error) error {
 	var certificate *tls.CertificateVerificationError
 	var call *net.OpError
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.As(err, &certificate):
-		return fmt.Errorf("%w: %w", ErrCertificate, certificate.Err)
+		return fmt.Errorf("%w: %w, at %s", ErrCertificate, certificate.Err, host)
 	case errors.As(err, &call) && (call.Op == "dial" || call.Op == "proxyconnect"), errors.As(err, new(tls.RecordHeaderError)):
-		return Setback{Reason: shown(innermost(err).Error()), Contact: Unconnected}
+		return Setback{Reason: shown(innermost(err).Error()) + ", at " + host, Contact: Unconnected}
 	}
-	return Setback{Reason: "the connection broke (" + shown(innermost(err).Error()) + ")", Contact: Connected}
+	return Setback{Reason: "the connection broke (" + shown(innermost(err).Error()) + "), at " + host, Contact: Connected, mayBeDamage: true}
 }
 
 // innermost leaves out the URL and the names of system calls.
@@ -66,6 +66,7 @@ type refusal struct {
 	Code, Message    string
 	Region, Endpoint string
 
+	host   string // that was called
 	status int
 	header http.Header
 	bare   bool // it has no body
@@ -73,7 +74,14 @@ type refusal struct {
 
 func readRefusal(answer *http.Response) (refusal, error) {
 	p, err := readAnswer(answer)
-	return parseRefusal(answer.StatusCode, answer.Header, p), err
+	return refusalIn(answer, p), err
+}
+
+// refusalIn also reads a successful answer, since S3 may fail after it has sent its status. The Code is empty if it has not.
+func refusalIn(answer *http.Response, body []byte) refusal {
+	r := parseRefusal(answer.StatusCode, answer.Header, body)
+	r.host = answer.Request.URL.Host
+	return r
 }
 
 func parseRefusal(status int, header http.Header, body []byte) (r refusal) {
@@ -110,15 +118,19 @@ func (r refusal) isCap() bool {
 	return isQuota || r.mentions("capexceeded") || r.status == http.StatusPaymentRequired || r.status == http.StatusInsufficientStorage
 }
 
+// isThrottling is false for MinIO's answer about a damaged object, which also asks the client to slow down.
+func (r refusal) isThrottling() bool {
+	isBusy := r.mentions("slowdown", "throttl", "requestlimitexceeded", "toomanyrequests", "requestrate")
+	asksToWait := isBusy || r.status == http.StatusTooManyRequests || r.header.Get("Retry-After") != ""
+	return asksToWait && !r.mentions("unreadable")
+}
+
 // isPassing reports throttling, a server's error, or an answer by something that stands in for the provider.
 func (r refusal) isPassing() bool {
-	codes := []string{
-		"SlowDown", "Throttling", "ThrottlingException", "RequestThrottled", "RequestLimitExceeded", "TooManyRequests",
-		"RequestTimeout", "OperationAborted", "IncompleteBody", "InternalError", "ServiceUnavailable",
-	}
+	codes := []string{"RequestTimeout", "OperationAborted", "IncompleteBody", "InternalError", "ServiceUnavailable"}
 	isProviders := r.Code != "" || r.bare && r.header.Get("X-Amz-Request-Id") != ""
 	isStandIn := !isProviders && (r.status == http.StatusNotFound || r.status < http.StatusBadRequest)
-	isBusy := r.status == http.StatusTooManyRequests || r.status == http.StatusRequestTimeout || r.header.Get("Retry-After") != ""
+	isBusy := r.isThrottling() || r.status == http.StatusRequestTimeout
 	isBroken := r.status >= http.StatusInternalServerError && !r.isNotImplemented()
 	return isBusy || isBroken || isStandIn || slices.Contains(codes, r.Code)
 }
@@ -169,18 +181,25 @@ func (r refusal) explain(at Address, q request) error {
 	case r.isPassing():
 		return r.setback(said)
 	}
-	if kind := r.kind(q); kind != nil {
+	switch kind := r.kind(q); {
+	case kind == nil:
+		return fmt.Errorf("%w: status %d (%s), at %s", ErrAnswer, r.status, said, r.host)
+	case errors.Is(kind, ErrRefused) && r.Code == "":
+		return fmt.Errorf("%w (%s), or a proxy refuses the request: %w, at %s", kind, said, errUnsigned, r.host)
+	default:
 		return fmt.Errorf("%w (%s)", kind, said)
 	}
-	return fmt.Errorf("%w: status %d (%s)", ErrAnswer, r.status, said)
 }
 
 func (r refusal) setback(said string) Setback {
-	s := Setback{Reason: fmt.Sprintf("status %d (%s)", r.status, said), Contact: Connected, Pause: r.pause()}
+	s := Setback{Reason: fmt.Sprintf("status %d (%s), at %s", r.status, said, r.host), Contact: Connected, mayBeDamage: !r.isThrottling()}
+	if r.isThrottling() {
+		s.Pause = r.pause()
+	}
 	if r.Code != "" || r.status == http.StatusTooManyRequests || s.Pause > 0 {
 		s.Contact = Answered
 	} else {
-		s.Reason = fmt.Sprintf("status %d, and no answer of an S3 server", r.status)
+		s.Reason = fmt.Sprintf("status %d, and %v, at %s", r.status, errUnsigned, r.host)
 	}
 	return s
 }

@@ -84,6 +84,7 @@ func TestLimitedUploadEndsWithItsContext(t *testing.T) {
 func TestAddresses(t *testing.T) {
 	for text, want := range map[string]string{
 		"s3:https://S3.example.com/shop-copy/":        "s3:https://s3.example.com/shop-copy",
+		" copy: s3:https://s3.example.com/shop\r":     "s3:https://s3.example.com/shop",
 		"s3:s3.example.com/shop/a/b":                  "s3:https://s3.example.com/shop/a/b",
 		"s3:http://127.0.0.1:9000/shop":               "s3:http://127.0.0.1:9000/shop",
 		"https://s3.example.com/shop":                 "s3:https://s3.example.com/shop",

@@ -59,7 +59,7 @@ func (b *bucket) askRegion(ctx context.Context) error {
 	if region == "EU" { // AWS's oldest buckets
 		region = "eu-west-1"
 	}
-	r := *b.route.Load()
+	r := b.route.Load().in(region)
 	r.region = cmp.Or(region, r.region, defaultRegion)
 	b.route.Store(&r)
 	return nil
@@ -74,9 +74,9 @@ func (b *bucket) exchange(ctx context.Context, q request) (*http.Response, error
 		}
 		answer, err := b.line.RoundTrip(signed)
 		if err != nil {
-			return nil, lineError(ctx, err)
+			return nil, lineError(ctx, signed.URL.Host, err)
 		}
-		answer.Body = answerBody{answer.Body, func(err error) error { return lineError(ctx, err) }}
+		answer.Body = answerBody{answer.Body, func(err error) error { return lineError(ctx, signed.URL.Host, err) }}
 		if isSuccess(answer) {
 			return answer, nil
 		}
@@ -108,7 +108,7 @@ func (b *bucket) sign(ctx context.Context, r route, q request) (*http.Request, e
 		h.Body, h.ContentLength = io.NopCloser(b.throttle.reader(ctx, q.body)), int64(len(q.body))
 	}
 	h.Header.Set("X-Amz-Content-Sha256", q.payloadHash())
-	return signer.SignV4(*h, b.key.AccessKey, b.key.SecretKey, "", cmp.Or(r.region, defaultRegion)), nil
+	return signer.SignV4(*h, b.key.AccessKey, b.key.SecretKey, b.key.Token, cmp.Or(r.region, defaultRegion)), nil
 }
 
 func (q request) payloadHash() string {

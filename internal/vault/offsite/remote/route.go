@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -19,6 +20,7 @@ type route struct {
 	at      Address
 	region  string // empty until the provider has been asked
 	virtual bool   // the bucket's name is put before the host's
+	moved   string // the host of the region that AWS has named; empty for the typed host
 }
 
 func newRoute(a Address, region string) route {
@@ -26,9 +28,8 @@ func newRoute(a Address, region string) route {
 	if a.inHost {
 		return r
 	}
-	if r.virtual = s3utils.IsVirtualHostSupported(r.endpoint(), a.bucket); region == "" {
-		r.region = s3utils.GetRegionFromURL(r.endpoint())
-	}
+	r.virtual = s3utils.IsVirtualHostSupported(r.endpoint(), a.bucket)
+	r.region = cmp.Or(s3utils.GetRegionFromURL(r.endpoint()), region)
 	return r
 }
 
@@ -44,9 +45,7 @@ func (r route) endpoint() url.URL {
 // url returns that of an object, or of the bucket if the key is empty.
 func (r route) url(key string, query url.Values) string {
 	u, path := r.endpoint(), "/"+key
-	if r.isAmazon() && regionName.MatchString(r.region) {
-		u.Host = amazonHost(r.region)
-	}
+	u.Host = cmp.Or(r.moved, u.Host)
 	switch {
 	case r.at.inHost:
 	case r.virtual:
@@ -65,13 +64,26 @@ func (r route) isAmazon() bool {
 	return !r.at.inHost && s3utils.IsAmazonEndpoint(u) && !isSpecial
 }
 
-// amazonHost returns the host of a region that has both IPv4 and IPv6.
-func amazonHost(region string) string {
-	host := "s3.dualstack." + region + ".amazonaws.com"
-	if strings.HasPrefix(region, "cn-") {
-		return host + ".cn"
+// in returns the route for a region that the provider has named.
+//
+// SPEC: Requests go to the host that was typed. Only an answer of AWS that names another region changes it.
+func (r route) in(region string) route {
+	if !regionName.MatchString(region) {
+		return r
 	}
-	return host
+	r.region, r.moved = region, ""
+	if !r.isAmazon() || region == cmp.Or(s3utils.GetRegionFromURL(r.endpoint()), defaultRegion) {
+		return r
+	}
+	service, domain := "s3.", ".amazonaws.com"
+	if strings.Contains(r.at.host, ".dualstack.") {
+		service += "dualstack."
+	}
+	if strings.HasPrefix(region, "cn-") {
+		domain += ".cn"
+	}
+	r.moved = service + region + domain
+	return r
 }
 
 // corrected returns the route that a refusal asks for, which is mostly the same.
@@ -80,8 +92,8 @@ func (r route) corrected(refused refusal) route {
 	switch {
 	case refused.wantsVirtualHost() && !r.at.inHost:
 		r.virtual = true
-	case mayBeRegion && regionName.MatchString(refused.Region):
-		r.region = refused.Region
+	case mayBeRegion:
+		return r.in(refused.Region)
 	}
 	return r
 }

@@ -22,6 +22,7 @@ var (
 	ErrClock    = errors.New("this machine's clock and the provider's differ") // by more than MaxSkew
 	ErrTooLong  = errors.New("the object is longer than any of its kind")
 
+	ErrUnreadable  = errors.New("the server cannot read the object") // or a part of it, while it serves others
 	ErrCapped      = errors.New("the account has reached a spending cap or a quota")
 	ErrArchived    = errors.New("the object is in an archive class") // so it must be restored before it is read
 	ErrCertificate = errors.New("the provider's certificate is not trusted")
@@ -62,6 +63,7 @@ type Version struct {
 	Uploaded time.Time // by the provider's clock; a file's time of modification. Put leaves it zero
 	ETag     string    // often the content's MD5 in hexadecimal; empty for a file
 	Marker   bool      // a delete marker, which has no content
+	Bad      bool      // a friend says that it is damaged
 }
 
 // ToEnd is the length that makes Get read the rest of a version.

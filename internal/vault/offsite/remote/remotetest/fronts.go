@@ -110,6 +110,26 @@ func BreakOff(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	panic(http.ErrAbortHandler)
 }
 
+// BadRange cuts a download where it reaches some bytes of its object, as a server does whose disk has rotted there.
+func BadRange(from, to int64) Front {
+	return func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		first, _, _ := strings.Cut(strings.TrimPrefix(r.Header.Get("Range"), "bytes="), "-")
+		offset, _ := strconv.ParseInt(first, 10, 64) // 0 without a range
+		answer := httptest.NewRecorder()
+		next.ServeHTTP(answer, r)
+		maps.Copy(w.Header(), answer.Header())
+		w.WriteHeader(answer.Code)
+		body := answer.Body.Bytes()
+		if offset >= to || offset+int64(len(body)) <= from {
+			w.Write(body)
+			return
+		}
+		w.Write(body[:max(0, from-offset)])
+		http.NewResponseController(w).Flush()
+		panic(http.ErrAbortHandler)
+	}
+}
+
 // WebPage answers as a proxy does whose server is away.
 func WebPage(status int) Front {
 	return func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
