@@ -23,6 +23,9 @@ func HarmHint(r destination.Record) string {
 	if r.Address.IsFolder() {
 		return cause + "its disk may be failing; a full read that finds no more damage ends this alarm: " + readAll
 	}
+	if r.Traced >= r.Harm.Damaged {
+		return cause + "a disk there may be failing; to end this alarm: " + hintCopyNow + " --verify"
+	}
 	return fmt.Sprintf("%sonly a full read ends this alarm; it downloads %s in %s%s: %s", cause, prose.FormatSize(r.Bytes),
 		prose.Plural(int(r.Objects), "object"), prose.Mark(r.Address.IsBucket(), ", which the provider may bill"), readAll)
 }

@@ -47,7 +47,8 @@ type Report struct {
 	Objects, Bytes int64 // that the snapshots need
 	Missing        int   // objects
 	Sampled        int
-	Damaged        int // of the ledger's files and of the sampled shards
+	Damaged        int // of the ledger's files and of the sampled shards, and the Reported ones
+	Reported       int // objects of which a friend calls every version damaged
 	Foreign        int // delete markers and differing versions of the last 30 days
 
 	Forked bool // it has branches between which the owner has not chosen; the counts are of the main one
@@ -154,8 +155,19 @@ func (c *checker) run(ctx context.Context) error {
 			c.report.Objects, c.report.Bytes = c.report.Objects+1, c.report.Bytes+spares[0].Size
 		}
 	}
+	present = slices.DeleteFunc(present, c.countReported)
 	probes := chooseProbes(present, c.report.Bytes, c.options.Depth, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	return forAll(ctx, probes, func(ctx context.Context, p probe) error { return c.sample(ctx, p, wanted[p.Object]) })
+}
+
+// countReported counts an object as damaged if the listing says so of all its versions, and reports whether it did.
+func (c *checker) countReported(o layout.Object) bool {
+	if slices.ContainsFunc(c.versions[o], func(v remote.Version) bool { return !v.Bad }) {
+		return false
+	}
+	c.report.Damaged++
+	c.report.Reported++
+	return true
 }
 
 // want is an object that the copy must have.
@@ -195,7 +207,8 @@ func (c *checker) sample(ctx context.Context, p probe, w want) error {
 func (c *checker) bestLock(ctx context.Context, p probe, w want) (intact bool, locked time.Time, _ error) {
 	name, tried := p.Name(c.report.Vault), 0
 	for _, v := range c.versions[p.Object] {
-		if v.Name = name; !w.fits(v) || tried > maxOthers {
+		v.Name = name
+		if !w.fits(v) || v.Bad || tried > maxOthers {
 			continue
 		}
 		tried++

@@ -111,9 +111,11 @@ func (c *checker) take(ctx context.Context, o layout.Object, accept func([]byte)
 			return true, nil
 		}
 	}
-	if len(c.versions[o]) > 0 {
-		c.note(func() { c.report.Damaged++ })
-	}
+	c.note(func() {
+		if len(c.versions[o]) > 0 && !c.countReported(o) {
+			c.report.Damaged++
+		}
+	})
 	return false, nil
 }
 

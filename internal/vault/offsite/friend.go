@@ -125,6 +125,7 @@ func updateFriend(ctx context.Context, c Config, r *Result, conn remote.Conn, o 
 	noteAnswer(&r.Record, space)
 	c.report(ctx, conn, r.Record)
 	reported := r.Space.Wants
+	o.found = space.Found
 	err = updateAt(ctx, c, r, conn, o)
 	if err == nil || IsFull(err) {
 		if now, unanswered := remote.StateOf(ctx, conn); unanswered == nil {

@@ -300,11 +300,11 @@ func TestOnlyAFullReadEndsTheAlarmAboutDamage(t *testing.T) {
 			t.Fatalf("%+v, %+v", tally, w.record.Harm)
 		}
 		if address.IsBucket() {
-			w.mustRun(Wholly) // finds the rest
 			if tally := w.mustRun(Samples); w.record.Harm.Damaged == 0 || tally.Sampled > 3*sampled {
 				t.Fatalf("samples have ended the alarm, or have read all: %+v", tally)
 			}
-			w.mustRun(Wholly)
+			w.mustRun(Wholly) // finds the rest, so no second one is needed
+			w.mustRun(Samples)
 		} else {
 			w.after(7 * day).mustRun(Weekly)
 		}

@@ -181,8 +181,13 @@ func TestPlainRunHealsAVaultWithoutAnyShard(t *testing.T) {
 		t.Fatalf("of %d segments: %+v", count, r.Healing)
 	}
 	s.Restore(snapshot.Hex(), dir)
+	requests := 0
 	s.bucket.Before = func(_ remotetest.Request, name string) error {
-		if strings.HasPrefix(name, layout.ShardsOf(s.config.Profile.Vault)) {
+		if !strings.HasPrefix(name, layout.ShardsOf(s.config.Profile.Vault)) {
+			return nil
+		}
+		requests++
+		if requests > 1 { // the first is for the witness
 			return fmt.Errorf("a whole vault needs nothing of %s: %w", name, remote.ErrRefused)
 		}
 		return nil

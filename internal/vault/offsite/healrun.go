@@ -9,7 +9,6 @@ import (
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
-	"holdfast/internal/vault/offsite/verify"
 )
 
 // This file joins the healing to a run. It comes between the plan and the mirror's steps, so a copy that is full still
@@ -58,8 +57,8 @@ func (v *healingSource) heal(ctx context.Context, p *plan) bool {
 	}
 	for _, o := range h.copy.failed {
 		if it := m.inv.items[o]; it.isKept() {
-			it.reject()
 			m.noteLoss(o, &v.rejected)
+			it.reject()
 		}
 	}
 	return synced
@@ -93,18 +92,10 @@ func (m *mirror) keepUnserved(ctx context.Context, s segment) (whole bool, _ err
 			if !m.lacks(o) {
 				continue
 			}
-			if _, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return m.isIntactAlone(ctx, o, v) }); err != nil {
+			if _, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return IsIntact(ctx, m.store, v) }); err != nil {
 				return false, err
 			}
 		}
 	}
 	return !slices.ContainsFunc(s.shards(), m.lacks), nil
-}
-
-// isIntactAlone verifies a shard by its name, and a parity file by its checksum.
-func (m *mirror) isIntactAlone(ctx context.Context, o layout.Object, v remote.Version) (bool, error) {
-	if o.Spare {
-		return isIntactParity(ctx, m.store, v)
-	}
-	return isIntactShard(ctx, m.store, o.Key(m.inv.vault), v, verify.All)
 }

@@ -34,6 +34,14 @@ type inventoryHead struct {
 	Spares bool
 	// Compared has what the copy's ledger holds beyond the vault's. A release that drops it only causes a new comparison.
 	Compared comparison
+
+	// Found is the friend's remote.SpaceState.Found before the last listing.
+	Found int64
+	// Lost counts the bytes that were found damaged or missing after LostSince.
+	Lost      int64
+	LostSince time.Time
+	// ReadTo is the place of a folder's Rotation.
+	ReadTo time.Time
 }
 
 // item is one name at the destination.
@@ -54,7 +62,7 @@ type version struct {
 }
 
 func versionOf(v remote.Version) version {
-	return version{ID: v.ID, ETag: v.ETag, Size: v.Size, Marker: v.Marker}
+	return version{ID: v.ID, ETag: v.ETag, Size: v.Size, Marker: v.Marker, Bad: v.Bad}
 }
 
 func (v version) named(name string) remote.Version {

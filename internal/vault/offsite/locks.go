@@ -45,14 +45,20 @@ func (m *mirror) renew(ctx context.Context) error {
 	err := forAll(ctx, short, func(ctx context.Context, o layout.Object) error {
 		it := m.inv.items[o]
 		until, err := m.extend(ctx, it.Kept.named(m.name(o)), it.Held)
+		if errors.Is(err, remote.ErrAway) && errors.Is(m.touch(ctx, o), remote.ErrUnreadable) {
+			err = remote.ErrUnreadable
+		}
 		if isGeneral(err) {
 			return err
 		}
 		return m.change(func() {
 			switch {
 			case errors.Is(err, remote.ErrNotFound):
-				it.Kept = nil
 				m.noteLoss(o, &m.record.Harm.Missing)
+				it.Kept = nil
+			case errors.Is(err, remote.ErrUnreadable):
+				m.noteLoss(o, &m.record.Harm.Damaged)
+				it.reject()
 			case err != nil:
 				failed = err
 			default:

@@ -37,7 +37,8 @@ type mirror struct {
 
 	wanted map[layout.Object]time.Time // see plan.wanted; nil while the vault is away
 
-	earlierDamage int // the part of Harm.Damaged that earlier runs have found
+	hasReadAll bool  // the run has verified every byte
+	found      int64 // see remote.SpaceState.Found
 
 	mu     sync.Mutex // guards the rest while requests run side by side
 	inv    *inventory
@@ -72,16 +73,23 @@ func (m *mirror) update(ctx context.Context, depth Depth) error {
 	return cmp.Or(err, m.save(), unread)
 }
 
-// follow takes the steps of a run. Locks come before uploads, which may take weeks or fail. Deletions come after
-// them, since it matters whether the copy has caught up.
+// follow takes the steps of a run.
 func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool) error {
 	uncompared := m.compare(ctx, p, m.isAsked || depth > Weekly)
-	if errors.Is(uncompared, remote.ErrAway) {
-		return uncompared
+	v, err := m.survey(ctx, p, depth)
+	if err != nil {
+		m.noteNeeds()
+		return cmp.Or(m.renew(ctx), err)
 	}
-	withheld, unsurveyed := m.surveyUnlessWithheld(ctx, p, depth)
+	work := func() error { return m.advance(ctx, p, isNewest) }
+	return cmp.Or(m.verifyAfter(ctx, v, work), uncompared)
+}
+
+// advance changes the copy. Locks come before uploads, which may take weeks or fail. Deletions come after
+// them, since it matters whether the copy has caught up.
+func (m *mirror) advance(ctx context.Context, p *plan, isNewest bool) error {
 	m.noteNeeds()
-	if err := cmp.Or(m.renew(ctx), unsurveyed); err != nil {
+	if err := cmp.Or(m.renew(ctx), m.checkLosses(p)); err != nil {
 		return err
 	}
 	m.releaseAnswered(p)
@@ -89,10 +97,7 @@ func (m *mirror) follow(ctx context.Context, p *plan, depth Depth, isNewest bool
 	if err := cmp.Or(m.adoptStrays(ctx), m.adoptTrash(ctx, freed)); err != nil {
 		return err
 	}
-	if err := m.catchUp(ctx, p, freed, isNewest); err != nil {
-		return err
-	}
-	return cmp.Or(m.readRest(ctx, p, isNewest), withheld, uncompared)
+	return m.catchUp(ctx, p, freed, isNewest)
 }
 
 // catchUp stores what is missing and deletes what is due. If that has made room, it stores again.

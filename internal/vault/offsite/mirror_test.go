@@ -49,12 +49,12 @@ func (w *world) lone() *modelSnapshot {
 func TestRequestsFollowWhatIsNew(t *testing.T) {
 	w := copied(t, true)
 	w.after(day).mustRun(Weekly)
-	if got := w.bucket.Requests(); !maps.Equal(got, map[remotetest.Request]int{remotetest.Get: 1}) {
+	if got := w.bucket.Requests(); !maps.Equal(got, map[remotetest.Request]int{remotetest.Get: 4}) {
 		t.Errorf("with nothing new: %v", got)
 	}
 	w.backup()
 	w.after(day).mustRun(Weekly)
-	if got := w.bucket.Requests(); !maps.Equal(got, map[remotetest.Request]int{remotetest.Get: 1, remotetest.Put: 6}) {
+	if got := w.bucket.Requests(); !maps.Equal(got, map[remotetest.Request]int{remotetest.Get: 4, remotetest.Put: 6}) {
 		t.Errorf("with one segment, its entry and their spares: %v", got)
 	}
 	var renewed int64

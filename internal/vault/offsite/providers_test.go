@@ -69,6 +69,7 @@ type account struct {
 	address remote.Address
 	key     remote.Credentials
 	id      string
+	warning string // is a part of the only one that a recovery may give; empty for none
 }
 
 func (c *customer) at(t *testing.T, address string, open opener) *account {
@@ -136,7 +137,11 @@ func (a *account) checksCalmly(locks bool) {
 
 // recover downloads everything into a new folder.
 func (a *account) recover() (*download.Copy, error) {
-	warn := func(format string, args ...any) { a.t.Errorf(format, args...) }
+	warn := func(format string, args ...any) {
+		if a.warning == "" || !strings.Contains(format, a.warning) {
+			a.t.Errorf(format, args...)
+		}
+	}
 	c, ctx, err := download.Open(a.t.Context(), download.Config{Store: a.open(), Dir: a.t.TempDir(), Key: offline.Config{Entropy: a.Kit.Entropy}, Warn: warn})
 	if err != nil {
 		return nil, err
@@ -303,4 +308,33 @@ func TestPrivateAuthorityIsKept(t *testing.T) {
 	if kept := offsite.KeptKey(a.Home, a.address); kept.Authority != own || kept.AccessKey != a.key.AccessKey {
 		t.Errorf("the key %s is kept with %d bytes of certificates", kept.AccessKey, len(kept.Authority))
 	}
+}
+
+func TestUnreadableObjectsAreSetAsideAndReplaced(t *testing.T) {
+	t.Parallel()
+	c := newCustomer(t)
+	c.copyToDisk(t)
+	a, s := c.atServer(t)
+	a.add(true)
+	a.runsCalmly(offsite.Weekly)
+	var shard, entry remote.Version
+	for v := range s.List(t.Context(), "") {
+		switch _, o, _ := layout.Parse(strings.TrimPrefix(v.Name, "shop/")); {
+		case o.Kind == layout.Entry && !o.Spare:
+			entry = v
+		case v.Size > shard.Size:
+			shard = v
+		}
+	}
+	reads := func(v remote.Version) func(*http.Request) bool {
+		return func(r *http.Request) bool { return remotetest.IsDownload(r) && r.URL.Query().Get("versionId") == v.ID }
+	}
+	s.SetFront(remotetest.Chain(remotetest.When(reads(shard), remotetest.BadRange(50_000, 90_000)),
+		remotetest.When(reads(entry), remotetest.Refusal(http.StatusServiceUnavailable, "ServiceUnavailable", ""))))
+	a.warning = "is set aside"
+	a.recoversCalmly()
+	if r, err := a.run(offsite.Wholly); err != nil || r.Sent != 2 || r.Harm != (destination.Harm{Damaged: 2}) {
+		t.Fatalf("%v, %+v", err, r)
+	}
+	a.runsCalmly(offsite.Samples)
 }

@@ -65,6 +65,8 @@ type RunOptions struct {
 	Progress *Progress
 	// Asked says that a person or a script has started the run. It then compares the ledgers even if nothing is new.
 	Asked bool
+
+	found int64 // see remote.SpaceState.Found
 }
 
 // Result is a destination after a run.
@@ -148,6 +150,7 @@ func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunO
 	defer source.close()
 	m := c.mirrorOf(r.Record, conn, source)
 	m.progress, m.tally, m.isAsked = o.Progress, r.Tally, o.Asked
+	m.found = o.found
 	healing := &healingSource{vaultSource: source, mirror: m, depth: o.Depth}
 	m.source = healing
 	if err = m.update(ctx, o.Depth); errors.Is(err, object.ErrLost) { // they may have been released meanwhile

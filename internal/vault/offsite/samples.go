@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"slices"
@@ -96,18 +95,33 @@ func readFile(ctx context.Context, s remote.Store, v remote.Version, limit int64
 	return content, nil
 }
 
-// sample verifies objects that the vault needs, and reads their locks back.
-func (m *mirror) sample(ctx context.Context, depth Depth) error {
-	var all []layout.Object
-	var bytes int64
+// samples are the objects that one verification reads.
+type samples struct {
+	probes []probe
+	areAll bool // they cover every byte
+}
+
+// present returns the objects that the vault needs and the copy has.
+func (m *mirror) present() (all []layout.Object, bytes int64) {
 	for o := range m.wanted {
 		if it := m.inv.items[o]; it != nil && it.Kept != nil {
 			all, bytes = append(all, o), bytes+it.Kept.Size
 		}
 	}
-	unlocked := m.record.Harm.Unlocked
+	return all, bytes
+}
+
+func (m *mirror) draw(depth Depth) *samples {
+	all, bytes := m.present()
 	probes := chooseProbes(all, bytes, depth, m.random)
-	err := forAll(ctx, probes, m.sampleOne)
+	areWhole := depth == Wholly || bytes <= smallCopy
+	return &samples{probes, areWhole && len(probes) == len(all)}
+}
+
+// sample verifies objects, and reads their locks back.
+func (m *mirror) sample(ctx context.Context, s *samples) error {
+	unlocked := m.record.Harm.Unlocked
+	err := forAll(ctx, s.probes, m.sampleOne)
 	if m.record.Harm.Unlocked > unlocked { // others are likely to be short too, so all are renewed
 		for _, it := range m.inv.items {
 			if now := m.now(); it.isKept() && it.Locked.After(now) {
@@ -115,15 +129,15 @@ func (m *mirror) sample(ctx context.Context, depth Depth) error {
 			}
 		}
 	}
-	if err != nil {
-		return fmt.Errorf("verify the copy: %w", err)
-	}
-	m.noteRead(len(probes) == len(all) && (depth == Wholly || bytes <= smallCopy))
-	return nil
+	m.tally.OnlySampled, m.hasReadAll = !s.areAll, s.areAll
+	return err
 }
 
 func (m *mirror) sampleOne(ctx context.Context, p probe) error {
 	it := m.inv.items[p.Object]
+	if it == nil || it.Kept == nil { // it was given up after the draw
+		return nil
+	}
 	v := it.Kept.named(m.name(p.Object))
 	intact, err := m.isIntact(ctx, p, v)
 	locked := it.Locked
@@ -133,15 +147,23 @@ func (m *mirror) sampleOne(ctx context.Context, p probe) error {
 	if err != nil && !errors.Is(err, remote.ErrNotFound) {
 		return err
 	}
+	if !intact && m.isUnplugged() {
+		return errUnplugged
+	}
 	return m.change(func() {
 		switch m.tally.Sampled++; {
 		case !intact || err != nil:
-			it.reject()
 			m.noteLoss(p.Object, &m.record.Harm.Damaged)
+			it.reject()
 		case locked.Before(it.Locked) && it.Locked.After(m.now()):
 			m.record.Harm.Unlocked++
 		}
 	})
+}
+
+// isUnplugged tells a disk that was pulled out during a read from a damaged one.
+func (m *mirror) isUnplugged() bool {
+	return m.record.Address.IsFolder() && markerOf(m.store) != m.record.ID
 }
 
 func (m *mirror) isIntact(ctx context.Context, p probe, v remote.Version) (bool, error) {

@@ -2,7 +2,6 @@ package offsite
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -31,49 +30,29 @@ const (
 	maxOthers = 16
 )
 
-// survey lists the destination if that is due. Otherwise it costs one request.
-func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) error {
-	due := depth > Weekly || m.now().Sub(m.record.Verified).Abs() >= verifyEvery
-	if !due {
-		present, err := m.hasWitness(ctx)
-		if err != nil || present && m.inv.Listed && m.inv.Spares {
-			return err
-		}
-		due = !present
-	}
-	earlier := m.record.Harm
-	lasting := destination.Harm{Damaged: earlier.Damaged} // see noteRead
-	if due {
-		m.record.Harm, m.earlierDamage = lasting, earlier.Damaged
-	}
-	err := m.list(ctx, p)
-	if err == nil && due {
-		err = m.sample(ctx, depth)
+// survey lists the destination if a verification is due, or if something may have changed there. It returns the
+// verification that follows the uploads. An error says that the destination does not show that it still has the copy.
+func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) (verification, error) {
+	v := verification{earlier: m.record.Harm, traced: m.record.Traced, wasWhole: m.inv.Whole}
+	m.beginWeek(depth)
+	isTime := depth > Weekly || m.now().Sub(m.record.Verified).Abs() >= verifyEvery
+	isDue := isTime || !m.hasWitnesses(ctx)
+	isKnown := m.inv.Listed && m.inv.Spares && m.inv.Found == m.found
+	if isDue || !isKnown {
+		v.failure = m.list(ctx, p)
 	}
 	switch {
-	case err == nil && due:
-		m.record.Verified = m.now()
-	case m.record.Harm == lasting: // only a verification that has ended can end an alarm
-		m.record.Harm = earlier
+	case v.failure == nil:
+		m.inv.Found = m.found
+	case remote.IsWithheld(v.failure), m.inv.Whole && m.hasWitnesses(ctx):
+		return v, nil
+	default:
+		return v, v.failure
 	}
-	return err
-}
-
-// hasWitness notices a copy that was wiped or set back, and a key that is refused while nothing is new.
-func (m *mirror) hasWitness(ctx context.Context) (bool, error) {
-	_, o, _ := layout.Parse(m.inv.Witness) // none has no item
-	it := m.inv.items[o]
-	if !it.isKept() {
-		return true, nil
+	if isDue {
+		v.samples = m.draw(depth)
 	}
-	r, err := m.store.Get(ctx, it.Kept.named(m.inv.Witness), 0, 1)
-	if errors.Is(err, remote.ErrNotFound) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	return true, r.Close()
+	return v, nil
 }
 
 // listed is what a listing shows of one name.
@@ -136,7 +115,7 @@ func (m *mirror) reconcile(o layout.Object, it *item, l listed) {
 	for _, listed := range l.others {
 		v := versionOf(listed)
 		if i := slices.IndexFunc(before, func(known version) bool { return known.ID == v.ID }); i >= 0 {
-			v.Bad = before[i].Bad
+			v.Bad = v.Bad || before[i].Bad
 		} else if v.Marker || it.Kept != nil && v.differs(*it.Kept) {
 			m.record.Harm.Foreign++
 		}
@@ -145,17 +124,22 @@ func (m *mirror) reconcile(o layout.Object, it *item, l listed) {
 	switch {
 	case it.Kept == nil:
 	case l.kept == nil:
-		it.Kept = nil
 		m.noteLoss(o, &m.record.Harm.Missing)
-	case l.kept.differs(*it.Kept):
-		it.reject()
+		it.Kept = nil
+	case l.kept.Bad && m.isWanted(o): // any other cannot be sent again, so what is left of it keeps its lock
 		m.noteLoss(o, &m.record.Harm.Damaged)
+		m.record.Traced++ // the friend reads every byte
+		it.reject()
+	case l.kept.differs(*it.Kept):
+		m.noteLoss(o, &m.record.Harm.Damaged)
+		it.reject()
 	}
 }
 
-// noteLoss counts an object that is gone or damaged, unless the vault is known not to need it.
+// noteLoss counts an object that is gone or damaged, unless the vault is known not to need it. Its item still has the version.
 func (m *mirror) noteLoss(o layout.Object, count *int) {
 	if _, needed := m.wanted[o]; needed || m.wanted == nil {
+		m.inv.Lost += m.inv.items[o].Kept.Size
 		if *count++; !o.Spare {
 			m.record.Complete = time.Time{}
 		}

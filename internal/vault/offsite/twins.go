@@ -43,6 +43,9 @@ func (it *item) knows(id string) bool {
 func (c *checker) countOverwrites(ctx context.Context) error {
 	twins := remote.Twins{Store: c.store}
 	for o, all := range c.versions {
+		for len(all) > 1 && all[0].Bad { // the next one is its repair
+			all = all[1:]
+		}
 		for _, v := range all[1:] {
 			if !c.isRecent(v) {
 				continue

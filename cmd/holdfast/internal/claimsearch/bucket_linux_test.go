@@ -29,12 +29,13 @@ type bucket struct {
 	objects *remotetest.Memory
 	server  *httptest.Server
 	isAway  atomic.Bool
+	front   atomic.Pointer[remotetest.Front]
 }
 
 func newBucket(w *world) *bucket {
 	b := &bucket{w: w, id: w.fresh("bucket"), objects: remotetest.NewMemory(w.now)}
 	w.must(os.WriteFile(w.keyFile(), []byte("AWS_ACCESS_KEY_ID=owner\nAWS_SECRET_ACCESS_KEY=only-for-this-test\nAWS_REGION=us-east-1\n"), 0o600))
-	b.server = httptest.NewServer(b)
+	b.server = httptest.NewServer(http.HandlerFunc(b.throughFront))
 	w.t.Cleanup(b.server.Close)
 	return b
 }

@@ -160,6 +160,7 @@ func play(t *testing.T, dir string, s story) {
 			return
 		}
 	}
+	w.rotUnseen()
 }
 
 func TestTwentySeedsDrawEveryKind(t *testing.T) {

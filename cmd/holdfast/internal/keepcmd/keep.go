@@ -69,7 +69,7 @@ func (k *keeping) define(c *cobra.Command) {
 	f.Bool("end", false, "take the space back: the copy is deleted after 30 days' notice")
 	f.BoolVar(&k.now, "now", false, "with --end: delete the copy at once")
 	f.Bool("move-here", false, "use the space's folder in DIR; if it is not there, as after a dead disk, ask to begin empty")
-	f.Bool("check", false, "check the copies now, as the service does each week")
+	f.Bool("check", false, "read and check all of the copies now, as the service does over each month")
 	f.BoolVar(&k.yes, "yes", false, "do not ask before deleting, or before beginning empty")
 	f.BoolVarP(&k.dry, "dry-run", "n", false, "with --drop-after: only show what would go")
 	f.Bool("start", false, "install and start the service, or start it again")

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
@@ -80,11 +81,17 @@ func named(all []destination.Record, text string) ([]destination.Record, error) 
 	return found, nil
 }
 
+const resendNow remedy.Kind = "offsite_resend_now"
+
 // explain gives the failure of a destination its exit code and its next step.
 func explain(err error, at remote.Address) error {
 	again := "holdfast offsite add " + shell.Quote(at.String())
 	switch {
 	case errors.Is(err, offsite.ErrVault), errors.As(err, new(exit.Hinted)): // its cause has its own
+	case errors.Is(err, offsite.ErrKeepsLosing):
+		return exit.WithRemedy(err, exit.Attention, remedy.Remedy{
+			Kind: resendNow, Text: "ask your friend to check the disk; to send it all again now", Command: remedy.Command{"offsite", "run", "--verify"},
+		})
 	case explainFriend(err, at) != nil:
 		return explainFriend(err, at)
 	case fromcopy.ExplainProvider(err) != nil:

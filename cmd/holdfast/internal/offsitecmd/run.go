@@ -200,7 +200,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 		return nil
 	}
 	found := fmt.Errorf("%s was found with %s, and is whole again", result.Address, health.HarmText(result.Harm))
-	if result.Harm.Damaged > 0 && result.OnlySampled {
+	if result.Harm.Damaged > result.Traced && result.OnlySampled {
 		found = fmt.Errorf("%s was found with %s; that is mended, but only samples were read", result.Address, health.HarmText(result.Harm))
 	}
 	if r.depth() == offsite.Weekly {

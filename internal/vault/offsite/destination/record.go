@@ -81,12 +81,14 @@ type Copy struct {
 
 	Verified time.Time `json:"verified,omitzero"` // of the last listing with samples
 	Harm     Harm      `json:"harm,omitzero"`     // found by it, or since
+	// Traced is the part of Harm.Damaged that comes from reading every byte, so it hints at no further damage.
+	Traced int `json:"traced,omitzero"`
 }
 
 // Harm counts objects that were not as a run had left them. A run stores them again.
 type Harm struct {
 	Missing  int `json:"missing,omitzero"`
-	Damaged  int `json:"damaged,omitzero"`  // since the last read of every byte that found none
+	Damaged  int `json:"damaged,omitzero"`
 	Unlocked int `json:"unlocked,omitzero"` // their locks were shorter than the provider had confirmed
 	Foreign  int `json:"foreign,omitzero"`  // new delete markers and junk versions: another program has used the key
 }

@@ -74,12 +74,13 @@ func (s served) IsOwner(key ident.PublicKey) (bool, error) {
 
 // State leaves out the use of a disk that can only be read, since a recovery needs none.
 func (s served) State() (keeprpc.State, error) {
+	findings, _ := s.store.Findings() // it fails as Usage does
 	u, err := s.store.Usage()
 	if errors.Is(err, keptstore.ErrAbsent) {
 		return keeprpc.State{}, refusalOf(err)
 	}
 	limit := limitOf(s.space.Offer, u.Counted(), s.store.Room())
-	return keeprpc.State{Offer: s.space.Offer, Used: u.Counted(), Limit: limit, Ends: s.space.Ends}, nil
+	return keeprpc.State{Offer: s.space.Offer, Used: u.Counted(), Limit: limit, Found: findings.Last, Ends: s.space.Ends}, nil
 }
 
 func (s served) Put(_ context.Context, name string, size int64, content io.Reader, lockUntil time.Time) (keeprpc.Version, error) {
@@ -152,7 +153,7 @@ func (s served) Delete(ctx context.Context, name, id string) error {
 }
 
 func versionOf(v remote.Version) keeprpc.Version {
-	listed := keeprpc.Version{Name: v.Name, ID: v.ID, Size: v.Size, Arrived: v.Uploaded}
+	listed := keeprpc.Version{Name: v.Name, ID: v.ID, Size: v.Size, Arrived: v.Uploaded, Bad: v.Bad}
 	sum, _ := hex.DecodeString(v.ETag) // it is a hash, or empty
 	copy(listed.MD5[:], sum)
 	return listed

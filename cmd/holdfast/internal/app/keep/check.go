@@ -1,6 +1,7 @@
 package keep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,22 +29,41 @@ type Check struct {
 	Ended       time.Time `json:"ended,omitzero"` // of the last one that came to a result
 	Snapshots   int       `json:"snapshots,omitempty"`
 	LockedUntil time.Time `json:"locked_until,omitzero"` // the earliest end of a sampled lock of the newest vault
-	Damaged     bool      `json:"damaged,omitempty"`
+	Damaged     bool      `json:"damaged,omitempty"`     // in a way that the store has not marked, so the next check reads everything
 	Troubles    []string  `json:"troubles,omitempty"`
 }
 
-// Check checks a space's copy now, and records the result.
+// Check reads all of a space's copy now, and records the result.
 func (h Home) Check(ctx context.Context, s Space) error {
 	store, err := h.storeOf(s)
 	if err != nil {
 		return err
 	}
-	return h.check(ctx, s, store)
+	return h.check(ctx, s, store, true)
 }
 
-// check notes its beginning first, so that one which kills the service is not tried at each start. After damage it reads
-// every byte, since samples could miss that damage and call the copy sound.
-func (h Home) check(ctx context.Context, s Space, store *keptstore.Store) error {
+// isDue reports whether the service checks a copy again. It does so weekly, and at once after a finding. A check that
+// has not ended, or has found trouble, is repeated daily, unless that would read everything.
+func (c Check) isDue(store *keptstore.Store, now time.Time) (bool, error) {
+	u, noUsage := store.Usage()
+	findings, err := store.Findings()
+	if err := errors.Join(noUsage, err); err != nil {
+		return false, err
+	}
+	isNextDay := now.Sub(c.Began).Abs() >= day
+	switch {
+	case findings.Unchecked:
+		return isNextDay || !c.Began.After(c.Ended), nil
+	case u.Arrived.IsZero():
+		return false, nil
+	case len(c.Troubles) > 0 && !c.Damaged:
+		return isNextDay, nil
+	}
+	return isNextDay && now.Sub(c.Ended).Abs() >= checkEvery, nil
+}
+
+// check notes its beginning first, so that one which kills the service is not tried at each start.
+func (h Home) check(ctx context.Context, s Space, store *keptstore.Store, readsAll bool) error {
 	result := Check{Began: h.now().Round(0)}
 	if err := h.ChangeSpace(s.ID, func(stored *Space) error {
 		stored.Check.Began = result.Began
@@ -51,16 +71,15 @@ func (h Home) check(ctx context.Context, s Space, store *keptstore.Store) error 
 	}); err != nil {
 		return err
 	}
-	options := offsite.CheckOptions{Depth: offsite.Samples, Now: result.Began}
-	if s.Check.Damaged {
-		options.Depth = offsite.Wholly
+	if readsAll {
+		if err := scrubAll(ctx, store); errors.Is(err, keptstore.ErrAbsent) || ctx.Err() != nil {
+			return errors.Join(err, ctx.Err())
+		} else if err != nil {
+			result.Troubles, result.Damaged = []string{"not all of it can be read: " + err.Error()}, true
+		}
 	}
-	var reports []offsite.Report
 	before, _ := store.Usage() // an error comes up in the check
-	err := store.Recount(ctx)
-	if err == nil {
-		reports, err = offsite.Check(ctx, view{store, isNoParity}, options)
-	}
+	reports, findings, err := inspect(ctx, store, result.Began)
 	after, _ := store.Usage()
 	lacks := slices.ContainsFunc(reports, func(r offsite.Report) bool { return r.Missing > 0 })
 	switch {
@@ -78,13 +97,30 @@ func (h Home) check(ctx context.Context, s Space, store *keptstore.Store) error 
 		result.judge(reports, s.Ends.IsZero())
 	}
 	result.Ended = h.now().Round(0)
-	return h.ChangeSpace(s.ID, func(stored *Space) error {
+	if err := h.ChangeSpace(s.ID, func(stored *Space) error {
 		stored.Check = result
 		return nil
-	})
+	}); err != nil {
+		return err
+	}
+	_ = store.NoteChecked(findings) // otherwise they are checked again
+	return nil
 }
 
-// isNoParity halves the memory of a check. The owner's own samples cover the parity.
+// inspect compares the files with the ledger. It also returns the findings that its reports cover.
+func inspect(ctx context.Context, store *keptstore.Store, now time.Time) ([]offsite.Report, keptstore.Findings, error) {
+	uncounted := store.Recount(ctx)
+	findings, unknown := store.Findings()
+	marked, err := store.MarkedNames()
+	if err := cmp.Or(uncounted, unknown, err); err != nil {
+		return nil, findings, err
+	}
+	shows := func(v remote.Version) bool { return isNoParity(v) || marked[v.Name] }
+	reports, err := offsite.Check(ctx, view{store, shows}, offsite.CheckOptions{Depth: offsite.Samples, Now: now})
+	return reports, findings, err
+}
+
+// isNoParity halves the memory of a check. The rotation reads the parity.
 func isNoParity(v remote.Version) bool {
 	_, o, _ := layout.Parse(v.Name)
 	return !o.IsParity()
@@ -95,10 +131,11 @@ func (c *Check) judge(reports []offsite.Report, renews bool) {
 	var sum offsite.Report
 	for _, r := range reports {
 		c.Snapshots += r.Snapshots
+		sum.Reported += r.Reported
 		sum.Missing, sum.Damaged, sum.Foreign = sum.Missing+r.Missing, sum.Damaged+r.Damaged, sum.Foreign+r.Foreign
 	}
 	newest := slices.MaxFunc(reports, func(a, b offsite.Report) int { return a.Newest.Compare(b.Newest) })
-	c.Damaged = sum.Damaged > 0
+	c.Damaged = c.Damaged || sum.Damaged > sum.Reported
 	if newest.Unlocked == 0 {
 		c.LockedUntil = newest.LockedUntil
 	}

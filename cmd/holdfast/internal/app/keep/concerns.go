@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
@@ -44,8 +43,9 @@ const (
 type Holding struct {
 	Space
 	keptstore.Usage
-	Room  int64 // on its disk, for uploads
-	Fault error // why the folder cannot be used; the other two are unknown then
+	Findings keptstore.Findings
+	Room     int64 // on its disk, for uploads
+	Fault    error // why the folder cannot be used; the others are unknown then
 }
 
 // Survey is the state of all that a machine keeps.
@@ -77,6 +77,7 @@ func (h Home) HoldingOf(s Space) (held Holding) {
 	}
 	if held.Usage, held.Fault = store.Usage(); held.Fault == nil {
 		held.Room = store.Room()
+		held.Findings, _ = store.Findings() // it fails as Usage does
 	}
 	return held
 }
@@ -134,11 +135,7 @@ func (h Holding) concerns(now time.Time, at []reach.Endpoint) (all []concern.Con
 		return []concern.Concern{{Kind: KindDisk, Severity: concern.Critical, Wait: bootWait,
 			Subject: fmt.Sprintf("%s cannot be used: %s: %v", its, h.Folder(), h.Fault), Next: h.DiskStep()}}
 	}
-	if len(h.Check.Troubles) > 0 {
-		all = append(all, concern.Concern{Kind: KindCheck, Severity: concern.Warning,
-			Subject: its + " has failed its check: " + strings.Join(h.Check.Troubles, "; "),
-			Next:    "ring its owner, who looks at that machine and runs holdfast offsite run --read-all; then: " + h.Command("--check")})
-	}
+	all = h.ofCheck(its)
 	if !h.Rebuilt.IsZero() && now.Sub(h.Rebuilt) < notice {
 		all = append(all, concern.Concern{Kind: KindRebuilt, Severity: concern.Note,
 			Subject: "the list of locks of " + its + " was lost or damaged, so all of it is now locked for 400 days", Next: "check the health of its disk"})

@@ -162,20 +162,19 @@ func (r *run) upkeep(ctx context.Context) error {
 	return errors.Join(failed, err)
 }
 
-// tend removes what a killed service has left, and checks the copy if that is due. A check that has not ended is tried daily.
+// tend removes what a killed service has left, reads the files whose turn has come, and checks the copy if that is due.
 func (r *run) tend(ctx context.Context, s Space) error {
 	store := r.backend.folderOf(s).store
 	if err := store.RemoveParts(later(r.began, time.Now().Add(-checkEvery)).Add(-time.Second)); err != nil {
 		return err
 	}
-	now := r.clock.Now()
-	isDue := now.Sub(s.Check.Ended).Abs() >= checkEvery && now.Sub(s.Check.Began).Abs() >= day
-	if u, err := store.Usage(); err != nil || !isDue || u.Arrived.IsZero() {
-		return err
+	unread := r.Home.rotate(ctx, s, store)
+	if isDue, err := s.Check.isDue(store, r.clock.Now()); err != nil || !isDue {
+		return errors.Join(unread, err)
 	}
 	defer debug.FreeOSMemory()
 	defer debug.SetGCPercent(debug.SetGCPercent(checkGCPercent))
-	return r.Home.check(ctx, s, store)
+	return errors.Join(unread, r.Home.check(ctx, s, store, s.Check.Damaged))
 }
 
 func (r *run) tell(ctx context.Context) error {

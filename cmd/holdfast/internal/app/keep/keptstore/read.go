@@ -101,6 +101,7 @@ func (s *Store) describe(batch []found) []remote.Version {
 			if r, known, _ := t.get(f.file); known { // the transaction notes damage
 				r.Size = f.size
 				all[i] = r.version(f.file)
+				all[i].Bad = t.isMarked(f.file, r)
 			}
 		}
 		return nil

@@ -38,12 +38,12 @@ func (r row) version(file string) remote.Version {
 	return v
 }
 
-func encode[T row | totals](key []byte, value T) []byte {
-	p, _ := binary.Append(nil, binary.BigEndian, value) // both have a fixed size
+func encode[T row | totals | scrubbing](key []byte, value T) []byte {
+	p, _ := binary.Append(nil, binary.BigEndian, value) // all have a fixed size
 	return binary.BigEndian.AppendUint32(p, checksum(key, p))
 }
 
-func decode[T row | totals](key, p []byte) (value T, _ error) {
+func decode[T row | totals | scrubbing](key, p []byte) (value T, _ error) {
 	n, err := binary.Decode(p, binary.BigEndian, &value)
 	if err != nil || len(p) != n+crc32.Size || binary.BigEndian.Uint32(p[n:]) != checksum(key, p[:n]) {
 		return value, fmt.Errorf("%w: a row fails its checksum", mapped.ErrDamaged)

@@ -61,7 +61,7 @@ func (t *txn) forgetAbsent(from []byte) (next []byte, _ error) {
 		if t.isTaken(file) {
 			continue
 		}
-		if err := t.forget(file); err != nil {
+		if err := t.noteMissing(file); err != nil {
 			return nil, err
 		}
 	}

@@ -26,6 +26,7 @@ type txn struct {
 	root  *os.Root
 	clock Clock
 	rows  *bbolt.Bucket
+	marks *bbolt.Bucket // see findings.go
 
 	usage    Usage
 	complete bool
@@ -38,6 +39,9 @@ type txn struct {
 
 func (t *txn) begin(tx *bbolt.Tx) (err error) {
 	if t.rows, err = tx.CreateBucketIfNotExists(rowsBucket); err != nil {
+		return fmt.Errorf("%w: %w", mapped.ErrDamaged, err)
+	}
+	if t.marks, err = tx.CreateBucketIfNotExists(marksBucket); err != nil {
 		return fmt.Errorf("%w: %w", mapped.ErrDamaged, err)
 	}
 	p := t.rows.Get(totalsKey)
@@ -154,5 +158,5 @@ func (t *txn) remove(file string) error {
 		dir = path.Dir(dir)
 	}
 	t.emptied[dir] = true
-	return t.forget(file)
+	return errors.Join(t.forget(file), t.unmark(file))
 }
