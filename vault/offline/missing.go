@@ -143,8 +143,8 @@ func (in *inspecting) seemsThere(id seal.ChunkID) bool {
 	for _, p := range places {
 		enough, known := in.stocked[p.Segment]
 		if !known {
-			awaited := in.src.v.cfg.Awaited
-			if enough = awaited != nil && awaited(p.Segment) || in.src.v.seemsWhole(p.Segment); len(in.stocked) == maxStocked {
+			enough = in.src.v.seemsAvailable(p.Segment)
+			if len(in.stocked) == maxStocked {
 				clear(in.stocked)
 			}
 			in.stocked[p.Segment] = enough

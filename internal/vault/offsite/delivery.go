@@ -19,11 +19,12 @@ type delivery struct {
 	founding []layout.Object
 	repairs  []segment
 	stages   []stage
-
-	// deletions go out as soon as the copy has the awaited entries, and otherwise last.
-	deletions [][]layout.Object
-	awaited   []layout.Object
+	chains   []ledgerChain
 }
+
+// ledgerChain is some ledger files in their order, such as those of a deletion. They go out as soon as the copy has
+// the awaited entries, and otherwise last.
+type ledgerChain struct{ files, awaited []layout.Object }
 
 func (d delivery) segments() []segment {
 	all := slices.Clone(d.repairs)
@@ -34,7 +35,10 @@ func (d delivery) segments() []segment {
 }
 
 func (d delivery) objects() []layout.Object {
-	all := slices.Concat(d.founding, slices.Concat(d.deletions...))
+	all := slices.Clone(d.founding)
+	for _, c := range d.chains {
+		all = append(all, c.files...)
+	}
 	for _, s := range d.stages {
 		all = append(all, s.entries...)
 	}
@@ -46,7 +50,11 @@ func (d delivery) objects() []layout.Object {
 
 // upload is deliver for a part of the plan that adds no snapshot, such as spares or releases.
 func (m *mirror) upload(ctx context.Context, p *plan) (lost, err error) {
-	return m.deliver(ctx, delivery{founding: p.Founding, repairs: p.Segments, deletions: slices.Concat(p.Lanes, p.Deletions)})
+	d := delivery{founding: p.Founding, repairs: p.Segments}
+	for _, files := range slices.Concat(p.Lanes, p.Deletions) {
+		d.chains = append(d.chains, ledgerChain{files: files})
+	}
+	return m.deliver(ctx, d)
 }
 
 // deliver stores a delivery. Lost says that the vault itself has lost some segments; all else is stored then.
@@ -90,13 +98,19 @@ func (m *mirror) storeInOrder(ctx context.Context, d delivery, missed *unread) e
 		if err := m.storeChain(ctx, s.entries); err != nil {
 			return err
 		}
-		if i < len(stages)-1 && slices.ContainsFunc(d.awaited, m.lacks) {
-			continue
+		var due [][]layout.Object
+		var later []ledgerChain
+		for _, c := range d.chains {
+			if i < len(stages)-1 && slices.ContainsFunc(c.awaited, m.lacks) {
+				later = append(later, c)
+			} else {
+				due = append(due, c.files)
+			}
 		}
-		if err := forAll(ctx, d.deletions, m.storeChain); err != nil {
+		if err := forAll(ctx, due, m.storeChain); err != nil {
 			return err
 		}
-		d.deletions = nil
+		d.chains = later
 	}
 	if missed.isOutOfReach {
 		return fmt.Errorf("%w: %w", ErrVault, object.ErrOutOfReach)

@@ -58,13 +58,52 @@ func TestFullCopyStillRestoresASourceThatHasExpired(t *testing.T) {
 	}
 }
 
+// The copy ends on the entry of an expired snapshot, which has come without data. Then its last whole snapshot expires too.
+func TestARecoveryPassesOverAnEntryWithoutData(t *testing.T) {
+	s, dir := newShop(t), t.TempDir()
+	whole := s.backup(s.Merchant, dir, 1000)
+	s.run(s.id)
+	hollow := s.backup(s.Merchant, dir, 1000)
+	s.backup(s.Merchant, t.TempDir(), 1000)
+	newest := layout.Object{Kind: layout.Entry, ID: s.backup(s.Merchant, dir, 1000)}
+	s.bucket.Before = func(r remotetest.Request, name string) error {
+		if r == remotetest.Put && name == newest.Name(s.Kit.Vault) {
+			return syscall.ENOSPC
+		}
+		return nil
+	}
+	s.clock.Jump(day)
+	session := s.Synced()
+	for _, expired := range []ident.CID{hollow, whole} {
+		s.Forget(session, ident.PrivateKey{}, expired.Hex())
+		if _, err := offsite.Run(t.Context(), s.config, s.id, offsite.RunOptions{}); !offsite.IsFull(err) {
+			t.Fatal(err)
+		}
+		s.dumpFromCopy(whole, filepath.Join(dir, "file"), io.Discard)
+	}
+}
+
+func TestARecoveryLeavesOutARetiredSource(t *testing.T) {
+	s, retired, dir := newShop(t), t.TempDir(), t.TempDir()
+	expired, last := s.backup(s.Merchant, retired, 1000), s.backup(s.Merchant, retired, 1000)
+	live := s.backup(s.Merchant, dir, 1000)
+	s.clock.Jump(day)
+	session := s.Synced()
+	s.Forget(session, ident.PrivateKey{}, expired.Hex())
+	s.Forget(session, s.Owner(), last.Hex())
+	s.run(s.id)
+	if chosen := s.dumpFromCopy(live, filepath.Join(dir, "file"), io.Discard); chosen != 1 {
+		t.Errorf("the recovery chooses %d snapshots", chosen)
+	}
+}
+
 // dumpFromCopy reads a file of a snapshot, which must be among those that a recovery chooses.
-func (s *shop) dumpFromCopy(entry ident.CID, path string, to io.Writer) {
+func (s *shop) dumpFromCopy(entry ident.CID, path string, to io.Writer) (chosen int) {
 	key := offline.Config{Entropy: s.Kit.Entropy, Offsite: true, Scratch: s.t.TempDir()}
 	c, ctx, err := download.Open(s.t.Context(), download.Config{Store: s.bucket, Dir: s.t.TempDir(), Key: key, Warn: s.t.Logf})
 	must(s.t, err)
 	defer c.Close()
-	key.Disks = c.Disks
+	key.Disks, key.Awaited = c.Disks, c.Awaits
 	v, err := offline.Open(ctx, key)
 	must(s.t, err)
 	defer v.Close()
@@ -75,8 +114,9 @@ func (s *shop) dumpFromCopy(entry ident.CID, path string, to io.Writer) {
 	for _, snap := range choice.Snapshots() {
 		if snap.Link.CID == entry {
 			must(s.t, snapshot.Dump(ctx, src, snap.Info.Root, snapshot.PathIn(path), to))
-			return
+			return len(choice.Snapshots())
 		}
 	}
 	s.t.Fatalf("the recovery passes over the snapshot: %+v", choice.Passed)
+	return 0
 }

@@ -74,6 +74,9 @@ type snapshot struct {
 	Height  int64
 	Time    time.Time
 	Deleted bool
+
+	DeletedBy []ident.CID // the requests
+	IsCommit  bool
 }
 
 // demand is what must be in a copy before an entry, beyond what the earlier entries of its lane demand.

@@ -52,10 +52,13 @@ func (s *Shortfall) Error() string {
 
 func (s *Shortfall) Unwrap() error { return s.cause }
 
+// measureDisk is replaced by tests.
+var measureDisk = diskspace.Measure
+
 // measure asks a disk or a friend. A provider does not tell its quota.
 func (m *mirror) measure(ctx context.Context) (room, error) {
 	if m.record.Address.IsFolder() {
-		if disk := diskspace.Measure(m.record.Address.Folder()); disk.Size > 0 {
+		if disk := measureDisk(m.record.Address.Folder()); disk.Size > 0 {
 			return room{disk.Free, diskOverhead, syscall.ENOSPC}, nil
 		}
 	}
@@ -93,8 +96,8 @@ func (inv *inventory) costOf(segments []segment, files []layout.Object, overhead
 // Repairs, releases and spares are tried whatever the room, and have the first claim on it.
 func (m *mirror) choose(p, lacking *plan, r room) (delivery, *Shortfall) {
 	stager := newStager(p, m.lacks)
-	d := delivery{founding: lacking.Founding, repairs: stager.repairs(), deletions: lacking.Deletions, awaited: outdatedIn(p, m.lacks).awaited}
-	files := slices.Concat(d.founding, slices.Concat(d.deletions...), slices.Concat(p.only(m.lacksOnlySpare).chains()...))
+	d := delivery{founding: lacking.Founding, repairs: stager.repairs(), chains: stager.outdated.deletions(p, lacking)}
+	files := slices.Concat(d.founding, slices.Concat(lacking.Deletions...), slices.Concat(p.only(m.lacksOnlySpare).chains()...))
 	left := max(0, r.free-m.inv.costOf(d.repairs, files, r.overhead))
 	stages, isAll := stager.stages(func(s stage) bool {
 		cost := m.inv.costOf(s.segments, s.entries, r.overhead)

@@ -27,15 +27,15 @@ type stager struct {
 	plan      *plan
 	lacks     func(layout.Object) bool
 	positions map[ident.CID]position
-	segments  map[ident.CID]segment   // that are lacking, and in no stage yet
-	next      []int                   // for each lane, the first entry that is in no stage
-	replacing map[ident.CID]ident.CID // see outdated
+	segments  map[ident.CID]segment // that are lacking, and in no stage yet
+	next      []int                 // for each lane, the first entry that is in no stage
+	outdated  outdated
 }
 
 func newStager(p *plan, lacks func(layout.Object) bool) *stager {
 	s := &stager{
 		plan: p, lacks: lacks, positions: map[ident.CID]position{}, segments: map[ident.CID]segment{},
-		next: make([]int, len(p.Lanes)), replacing: outdatedIn(p, lacks).replacing,
+		next: make([]int, len(p.Lanes)), outdated: outdatedIn(p, lacks),
 	}
 	for lane, entries := range p.Lanes {
 		for index, o := range entries {
@@ -152,7 +152,7 @@ func (d *draft) addEntry(o layout.Object) {
 		}
 	}
 	d.stage.entries = append(d.stage.entries, o)
-	if successor, hides := s.replacing[o.ID]; hides {
+	if successor, hides := s.outdated.replacing[o.ID]; hides {
 		d.due = append(d.due, s.positions[successor])
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/keeprpc"
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
@@ -115,6 +116,118 @@ func TestADeletedEntryHidesNoLastSnapshot(t *testing.T) {
 	must(t, err)
 	if stages, _ := newStager(p, w.mirror().lacks).stages(func(stage) bool { return true }); len(stages) != 1 {
 		t.Errorf("a run could end between %d stages", len(stages))
+	}
+}
+
+func TestOnlyTheReleaseOfALastSnapshotWaits(t *testing.T) {
+	w := newWorld(t, 1, true)
+	retired, last := w.backupOf(0), w.backupOf(1)
+	w.backupOf(2)
+	w.forget(retired)
+	w.mustRun(Weekly)
+	uncopied := w.backupOf(2)
+	w.backupOf(1)
+	w.backupOf(2)
+	arrives := map[ident.CID]bool{w.forget(last).ID: false, w.forget(uncopied).ID: true}
+	w.bucket.Before = func(r remotetest.Request, name string) error {
+		if r == remotetest.Put && strings.HasPrefix(name, layout.ShardsOf(w.vault)) {
+			return context.Canceled
+		}
+		return nil
+	}
+	if _, err := w.run(Weekly); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	for id, want := range arrives {
+		if _, has := w.intact()[layout.Object{Kind: layout.Release, ID: id}]; has != want {
+			t.Errorf("a release has arrived: %t, want %t", has, want)
+		}
+	}
+}
+
+// A backup of a second source comes between a deleted snapshot and its successor.
+func TestNoStageEndsOnAnEntryThatARecoveryWouldTake(t *testing.T) {
+	for name, c := range map[string]struct {
+		isCommit, waits bool
+		stages          int
+	}{"its release goes ahead": {stages: 3}, "its release waits": {waits: true, stages: 2}, "a commit": {isCommit: true, stages: 2}} {
+		w := newWorld(t, 1, true)
+		w.backupOf(0)
+		last := w.backupOf(2)
+		w.mustRun(Weekly)
+		hiding := w.backupOf(0)
+		w.backupOf(1)
+		w.backupOf(0)
+		w.backupOf(2)
+		w.forget(hiding)
+		ofLast := w.forget(last)
+		p, err := w.Plan(t.Context())
+		must(t, err)
+		p.Snapshots[hiding.height-1].IsCommit = c.isCommit
+		if c.waits {
+			p.Snapshots[hiding.height-1].DeletedBy = []ident.CID{ofLast.ID}
+		}
+		if stages, _ := newStager(p, w.mirror().lacks).stages(func(stage) bool { return true }); len(stages) != c.stages {
+			t.Errorf("%s: %d stages, want %d", name, len(stages), c.stages)
+		}
+	}
+}
+
+func TestAHoldLocksACopyThatHasNoRoomForMore(t *testing.T) {
+	w := newWorld(t, 1, true)
+	held := w.backupOf(0)
+	space := w.offer(1 << 20)
+	w.mustRun(Weekly)
+	space.offer = space.used()
+	w.backupOf(0)
+	w.hold(held, 300*day)
+	w.runFull()
+	if until := w.intact()[layout.Object{Kind: layout.Shard, ID: held.segments[0]}]; until.Before(held.held) {
+		t.Errorf("it is locked only until %s", until)
+	}
+}
+
+func TestASmallDiskGetsOnlyWholeSnapshots(t *testing.T) {
+	w, size := newWorld(t, 1, false), int64(300<<10)
+	at, err := remote.ParseAddress(t.TempDir())
+	must(t, err)
+	w.record.Address = at
+	defer func() { measureDisk = diskspace.Measure }()
+	measureDisk = func(string) diskspace.Disk {
+		return diskspace.Disk{Size: size, Free: size - int64(len(w.versions("")))*diskOverhead}
+	}
+	for range 8 {
+		w.backup()
+	}
+	_, err = w.run(Weekly)
+	var short *Shortfall
+	if snapshots, loose := w.pieces(); !errors.As(err, &short) || !IsFull(err) || snapshots == 0 || loose > 0 || measureDisk("").Free < 0 {
+		t.Fatalf("%v; %d snapshots and %d loose segments", err, snapshots, loose)
+	}
+	size += short.Needed - short.Free
+	w.mustRun(Weekly)
+	w.checkKept(w.promised())
+}
+
+func TestARunsRequestsDoNotGrowWithTheHistory(t *testing.T) {
+	requestsAfter := func(backups int) (requests int) {
+		w := newWorld(t, 1, true)
+		for i := range backups {
+			w.backupOf(0)
+			if i >= 5 {
+				w.forget(w.snapshots[i-5])
+			}
+		}
+		w.mustRun(Weekly)
+		w.mustRun(Weekly)
+		w.backupOf(0)
+		w.forget(w.live()[0])
+		w.bucket.Before = func(remotetest.Request, string) error { requests++; return nil }
+		w.after(day).mustRun(Weekly)
+		return requests
+	}
+	if young, old := requestsAfter(10), requestsAfter(1000); old != young {
+		t.Errorf("%d requests after 10 backups, and %d after 1000", young, old)
 	}
 }
 

@@ -19,7 +19,7 @@ func snapshotsOf(s *vault.Session) (all []snapshot) {
 			if l.MayBeBackup() || l.IsBucketCommit() {
 				all = append(all, snapshot{
 					Entry: l.CID, Source: sourceID{lane, l.Entry.Source}, Height: l.Entry.Height, Time: l.Time,
-					Deleted: s.Releases.IsForgotten(l.CID),
+					Deleted: s.Releases.IsForgotten(l.CID), DeletedBy: s.Releases.Forgotten[l.CID], IsCommit: l.IsBucketCommit(),
 				})
 			}
 		}

@@ -187,9 +187,17 @@ func (w *world) Plan(context.Context) (*plan, error) {
 	for id, held := range w.needed() {
 		p.Segments = append(p.Segments, segment{ID: id, Rows: 2, RowSize: 32, Held: held})
 	}
+	deletedBy := map[*modelSnapshot][]ident.CID{}
+	for _, r := range w.releases {
+		if !r.undone {
+			deletedBy[r.of] = append(deletedBy[r.of], r.ID)
+		}
+	}
 	for _, s := range w.snapshots {
 		if s.height <= len(w.entries)-w.hidden {
-			p.Snapshots = append(p.Snapshots, snapshot{Entry: w.entries[s.height-1].ID, Source: s.source, Height: int64(s.height), Deleted: s.deleted})
+			p.Snapshots = append(p.Snapshots, snapshot{
+				Entry: w.entries[s.height-1].ID, Source: s.source, Height: int64(s.height), Deleted: s.deleted, DeletedBy: deletedBy[s],
+			})
 		}
 	}
 	for _, r := range w.releases {
