@@ -74,7 +74,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 	}
 	switch t {
 	case destination.Harmed:
-		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), HarmHint(r))
+		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), NextForHarm(r).String())
 	case destination.KeyRefused:
 		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text,
 			"make a new key at the provider, then: holdfast offsite add "+address+" --key-file FILE")

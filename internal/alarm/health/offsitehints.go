@@ -4,34 +4,55 @@ import (
 	"fmt"
 
 	"holdfast/internal/format/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 )
 
-// HarmHint says how the alarm about a harmed copy ends. For a bucket with damage it says what that costs.
-func HarmHint(r destination.Record) string {
-	intruder := "if no one you know has changed it, replace its key and check the vault; "
+// The remedies for a copy that is harmed or full.
+const (
+	FindIntruder  remedy.Kind = "find_intruder"
+	VerifyCopy    remedy.Kind = "verify_copy"
+	ReadWholeCopy remedy.Kind = "read_whole_copy"
+	RoomForCopy   remedy.Kind = "room_for_copy"
+	FreeInCopy    remedy.Kind = "free_in_copy"
+)
+
+// NextForHarm returns the remedies for a harmed copy. A failing disk explains damage, but no other harm.
+func NextForHarm(r destination.Record) remedy.Plan {
+	isOnlyDamaged := r.Harm.Damaged > 0 && r.Harm == destination.Harm{Damaged: r.Harm.Damaged}
+	if isOnlyDamaged {
+		return remedy.Plan{endOfHarm(r)}
+	}
+	intruder := "if no one you know has changed it, replace its key and check the vault"
 	if r.Address.IsFriend() {
-		intruder = "ask your friend what has happened to the disk; if he does not know, ask for a new line, and check the vault; "
+		intruder = "ask your friend what has happened to the disk; if he does not know, ask for a new line, and check the vault"
 	}
-	if r.Harm.Damaged == 0 {
-		return intruder + "to mend the copy and end this alarm: " + hintCopyNow + " --verify"
-	}
-	cause := prose.Mark(r.Harm != destination.Harm{Damaged: r.Harm.Damaged}, intruder)
-	readAll := hintCopyNow + " --read-all " + shell.Quote(r.Address.String())
-	if r.Address.IsFolder() {
-		return cause + "its disk may be failing; a full read that finds no more damage ends this alarm: " + readAll
-	}
-	if r.Traced >= r.Harm.Damaged {
-		return cause + "a disk there may be failing; to end this alarm: " + hintCopyNow + " --verify"
-	}
-	return fmt.Sprintf("%sonly a full read ends this alarm; it downloads %s in %s%s: %s", cause, prose.FormatSize(r.Bytes),
-		prose.Plural(int(r.Objects), "object"), prose.Mark(r.Address.IsBucket(), ", which the provider may bill"), readAll)
+	return remedy.Plan{{Kind: FindIntruder, Text: intruder}, endOfHarm(r)}
 }
 
-// FullHint is the next step for a disk that has no room.
-func FullHint(at remote.Address) string {
-	return "make room there, or add a larger disk; to see what the copy can give up: " +
-		hintCopyNow + " " + shell.Quote(at.String()) + " --free-now --phrase-file KIT"
+// endOfHarm returns the remedy that ends the alarm. For a download it says what that costs.
+func endOfHarm(r destination.Record) remedy.Remedy {
+	verify := remedy.Command{"offsite", "run", "--verify"}
+	readAll := remedy.Command{"offsite", "run", "--read-all", r.Address.String()}
+	switch {
+	case r.Harm.Damaged == 0:
+		return remedy.Remedy{Kind: VerifyCopy, Text: "to mend the copy and end this alarm", Command: verify}
+	case r.Address.IsFolder():
+		return remedy.Remedy{Kind: ReadWholeCopy, Text: "its disk may be failing; a full read that finds no more damage ends this alarm", Command: readAll}
+	case r.Traced >= r.Harm.Damaged:
+		return remedy.Remedy{Kind: VerifyCopy, Text: "a disk there may be failing; to end this alarm", Command: verify}
+	}
+	text := fmt.Sprintf("only a full read ends this alarm; it downloads %s in %s%s", prose.FormatSize(r.Bytes),
+		prose.Plural(int(r.Objects), "object"), prose.Mark(r.Address.IsBucket(), ", which the provider may bill"))
+	return remedy.Remedy{Kind: ReadWholeCopy, Text: text, Command: readAll}
+}
+
+// NextForFullDisk returns the remedies for a copy whose disk has no room.
+func NextForFullDisk(at remote.Address) remedy.Plan {
+	return remedy.Plan{
+		{Kind: RoomForCopy, Text: "make room there, or add a larger disk"},
+		{Kind: FreeInCopy, Destroys: true, Text: "to see what the copy can give up",
+			Command: remedy.Command{"offsite", "run", at.String(), "--free-now", "--phrase-file", "KIT"}},
+	}
 }

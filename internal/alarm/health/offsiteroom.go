@@ -68,7 +68,7 @@ func noRoomHint(r destination.Record) string {
 	if r.Address.IsFriend() {
 		return NextForFullFriend(r).String()
 	}
-	return FullHint(r.Address)
+	return NextForFullDisk(r.Address).String()
 }
 
 // ofRoom warns of a friend's space before it is full.

@@ -113,7 +113,7 @@ func explain(err error, at remote.Address) error {
 	case errors.Is(err, destination.ErrBusy):
 		return exit.WithHint(err, exit.Busy, "try again when it has ended, or interrupt it with: holdfast offsite stop")
 	case offsite.IsFull(err):
-		return exit.WithHint(err, exit.Full, health.FullHint(at))
+		return exit.WithRemedy(err, exit.Full, health.NextForFullDisk(at)...)
 	}
 	return err
 }

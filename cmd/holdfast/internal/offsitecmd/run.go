@@ -208,7 +208,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 		return nil
 	}
 	if result.Harm.Damaged > 0 {
-		return exit.WithHint(found, exit.Attention, health.HarmHint(result.Record))
+		return exit.WithRemedy(found, exit.Attention, health.NextForHarm(result.Record)...)
 	}
 	return exit.WithHint(found, exit.Attention, "find the cause; then end the alarm with: holdfast offsite run --verify")
 }
