@@ -34,6 +34,9 @@ func (f Facts) RefusesBackups() string {
 }
 
 func (f Facts) unfinishedDisks() string {
+	if f.Store.IsBehindCopy() {
+		return f.Store.Cause()
+	}
 	return "the replacement of the disk with " + prose.Some(f.Store.Holding(f.lostVoters()...).Paths()) + " is not finished"
 }
 
@@ -47,7 +50,7 @@ func (f Facts) inOwnWords(c concern.Concern) concern.Concern {
 	case NoBackups:
 		c.Subject = notSafe + f.RefusesBackups()
 	case DataAtRisk, DataOutOfReach:
-		if f.Store.HasFault() {
+		if f.Store.HasFault() || f.Store.IsBehindCopy() {
 			c.Subject += ": " + f.Store.Cause()
 		}
 	case HistoryMissing:

@@ -32,7 +32,7 @@ func Gather(ctx context.Context, s *vault.Session, standing poll.Standing) Facts
 // GatherEvents is the first half of Gather, which asks only the members.
 func GatherEvents(ctx context.Context, s *vault.Session, standing poll.Standing) Facts {
 	f := Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: standing, Now: s.Council().Now()}
-	f.Store = situation.Of(s.Home.Dir, f.Charter)
+	f.Store = situation.Of(s.Home.Dir, f.Charter).Heard(s.Voters(), standing)
 	f.Note(PartRequests, f.addRequests(ctx, s))
 	drills, unsure := drillbook.Look(ctx, s.Home, drillbook.MembersOf(s.Replica))
 	f.Drills = drills

@@ -16,6 +16,8 @@ import (
 // ofNetwork says what a closed network asks of the charter.
 func (f Facts) ofNetwork() []concern.Concern {
 	switch {
+	case f.Store.IsBehindCopy(): // no change can pass
+		return nil
 	case f.Urgent():
 		next, kit := f.nextToFollow()
 		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), next)}

@@ -15,6 +15,8 @@ import (
 // Next returns the remedies for Cause. The harmless one comes first, since a loose cable looks like a dead disk.
 func (s Store) Next() remedy.Plan {
 	switch {
+	case s.IsBehindCopy():
+		return s.fromCopy()
 	case s.Elsewhere:
 		return only(GoToStore, "switch that machine on, in the same network as this one, and run {command} there", remedy.Command{"status"})
 	case !s.HasFault():

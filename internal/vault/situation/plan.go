@@ -11,6 +11,9 @@ import (
 
 // Plan returns the remedies that carry out a step. A lone owner has disks, and no operators to ask.
 func (s Store) Plan(step status.Step) remedy.Plan {
+	if s.IsBehindCopy() {
+		return s.fromCopy()
+	}
 	plan := s.forOwnStore(step)
 	if plan == nil {
 		plan = inNetwork(step)
@@ -60,7 +63,10 @@ func (s Store) Unreachable(err error) (cause string, _ remedy.Plan) {
 		return s.Cause(), s.Next()
 	}
 	if refusal.SetBack || refusal.AllVotesLost {
-		return "the store's disks seem to be set back to an older state", s.WithDisks(s.Plan(status.Step{Kind: status.StepAskOperators}))
+		if refusal.AllVotesLost && s.Alone {
+			s.newerIn = s.newestCopy()
+		}
+		return causeSetBack, s.WithDisks(s.Plan(status.Step{Kind: status.StepAskOperators}))
 	}
 	return s.Cause(), s.Next()
 }

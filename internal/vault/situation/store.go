@@ -55,6 +55,7 @@ type Store struct {
 	members int
 	home    string
 	vault   ident.CID
+	newerIn string // see IsBehindCopy
 }
 
 // Of looks at the folders that hold the members of a charter.

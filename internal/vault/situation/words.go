@@ -11,6 +11,9 @@ import (
 // Cause says what is wrong with the folders. Where nothing shows, it is what remains to be said of a store that has
 // not answered.
 func (s Store) Cause() string {
+	if s.IsBehindCopy() {
+		return causeSetBack
+	}
 	if s.Elsewhere {
 		return "the machine with the store does not answer, or lacks a disk"
 	}

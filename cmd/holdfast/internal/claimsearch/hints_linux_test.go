@@ -32,6 +32,7 @@ type advice struct {
 // allAdvice is in the order in which the owner tries it: what is harmless comes first.
 func allAdvice() []advice {
 	return []advice{
+		{`holdfast offsite run (\S+) --other-branch show`, (*world).keepBranch},
 		{`plug in|mount the disk|bring back|at the provider|gone for good|when more (nodes|operators)`, (*world).bringBack},
 		{`ask your friend to switch the machine on`, ofKeeper((*keeper).switchOn)},
 		{`line of holdfast offsite keep (--address-line|--new-line).* holdfast offsite add LINE`, ofKeeper((*keeper).sendLine)},

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -140,6 +141,9 @@ func (s story) String() string {
 	for _, c := range s.copies {
 		copies = append(copies, c.name)
 	}
+	if f, has := s.rollback(); has {
+		episodes = append(episodes, f.name, "hints")
+	}
 	for _, e := range s.episodes {
 		if episodes = append(episodes, e.name); !e.ignored {
 			episodes = append(episodes, "hints")
@@ -151,6 +155,9 @@ func (s story) String() string {
 func play(t *testing.T, dir string, s story) {
 	w := newWorld(t, dir, s)
 	w.begin()
+	if !w.survivesRollback() {
+		return
+	}
 	for _, e := range s.episodes {
 		w.logf("== %s", e.name)
 		w.heard = nil
@@ -170,7 +177,7 @@ func TestTwentySeedsDrawEveryKind(t *testing.T) {
 	}
 	t.Log(all)
 	var names []string
-	for _, f := range append(faults(), faultsOfKeeper()...) {
+	for _, f := range slices.Concat(faults(), faultsOfKeeper(), rollbacks()) {
 		names = append(names, f.name)
 	}
 	for _, c := range copyKinds() {

@@ -59,7 +59,11 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, false
 	}
 	slices.Sort(w.silent)
-	if w.store = situation.Of(s.Home.Dir, s.Charter()); w.store.HasFault() {
+	w.store = situation.Of(s.Home.Dir, s.Charter()).Heard(v, poll.Standing{})
+	if w.store.IsBehindCopy() { // a move from the seats would lack the newest backups
+		return w, false
+	}
+	if w.store.HasFault() {
 		w.Ways = []Way{wayByNewDisk(w.store)}
 		return w, true
 	}

@@ -25,7 +25,7 @@ import (
 // Situation looks at the folders of the vault that was opened last, or else of the one that the command names.
 func (a *App) Situation() situation.Store {
 	if s := a.lastVault.Load(); s != nil {
-		return situation.Of(s.Home.Dir, s.Charter())
+		return situation.Of(s.Home.Dir, s.Charter()).Heard(s.Voters(), poll.Standing{})
 	}
 	h, err := Home()
 	if err != nil {
@@ -56,6 +56,9 @@ func (a *App) inOwnWords(c *cobra.Command, err error) error {
 	seeksVault := IsUnder(c, "recover") && !exit.PlanOf(err).Has(exit.NodesReturn)
 	if !isShortage(err) || seeksVault || IsUnder(c, "store", "network", "node", "setup", "vault join", "vault move", "guardian", "demo", "testnet") {
 		return err
+	}
+	if reworded := behindCopy(c.Context(), a, err); reworded != nil {
+		return reworded
 	}
 	s := a.lastVault.Load()
 	if s != nil {

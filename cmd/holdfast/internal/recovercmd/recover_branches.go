@@ -47,3 +47,15 @@ func (f offlineFlags) asksFor(s offline.Snapshot) bool {
 	}
 	return f.objects == (s.Kind() == datakind.Objects)
 }
+
+// withOtherBranch completes the first of some steps, which fills a new vault from the copy, if that needs an answer.
+func (d *deadDisks) withOtherBranch(steps []nextStepMessage) []nextStepMessage {
+	if d.Vault == nil {
+		return steps
+	}
+	if d.Fork.IsOpen() || d.Fork.Chosen > 0 {
+		steps[0].Text = "If the other branch is not yours, change keep to reject below. " + steps[0].Text
+		steps[0].Command += " --other-branch keep"
+	}
+	return steps
+}

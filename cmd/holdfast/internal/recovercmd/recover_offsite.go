@@ -85,7 +85,7 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 	if err == nil && !c.IsInPlace() && !f.list && !f.onlyDownloads() {
 		a.Say("the download stays in %s for further restores; delete it afterwards", cli.FileName(c.Dir))
 	}
-	f.plan.printNext(f.copySteps(c))
+	f.plan.printNext(d.withOtherBranch(f.copySteps(c)))
 	return c.Explain(err)
 }
 

@@ -227,6 +227,9 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	m.say("\nVault %s is a new vault now, with a new kit. The old kit opens only the old copy.", m.name)
 	if m.move.HasOld() {
 		m.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
+		if len(m.store) == 0 {
+			m.say("If the old vault's nodes have backups that never reached the copy, add them with: holdfast vault move --late")
+		}
 	}
 	m.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
 	todo := m.setInterimAside()

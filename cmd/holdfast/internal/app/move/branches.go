@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/download"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -187,4 +188,18 @@ func (p *pass) carryBranches(ctx context.Context, to *vault.Session) error {
 		}
 	}
 	return nil
+}
+
+// doubtsOfForks keeps a move from the nodes from ending the alarm about a branch that only a copy has.
+func (m *Move) doubtsOfForks(s *source) (doubts []string) {
+	if m.Copy != nil {
+		return nil
+	}
+	records, _ := destination.Open(m.Home, s.Profile).List() // status reports a record that cannot be read
+	for _, r := range records {
+		if r.Fork.IsOpen() {
+			doubts = append(doubts, fmt.Sprintf("the off-site copy %.8s has backups that the vault lacks; holdfast offsite list says how to keep or reject them", r.ID))
+		}
+	}
+	return doubts
 }

@@ -141,6 +141,7 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 	} else if st.Freshness != ledger.FreshProven && !m.ownSeatsKnowAll(s) {
 		s.Doubts = append(s.Doubts, st.Shortfall()+", and the others may know newer data")
 	}
+	s.Doubts = append(s.Doubts, m.doubtsOfForks(s)...)
 	used, err := m.surveySnapshots(ctx, s)
 	if err != nil {
 		return err
