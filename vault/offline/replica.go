@@ -110,6 +110,8 @@ func (l *Ledger) Replica(ctx context.Context, index int, h local.Home, p local.P
 		count -= int(height)
 	}
 	v.addReleases(rep)
+	keepNeeded(ctx, rep)
+	rep.Avoid(nil)
 	unused.Damaged = max(count, 0)
 	return rep, unused, nil
 }
@@ -158,5 +160,4 @@ func (v *Vault) addReleases(rep *replica.Replica) {
 	}
 	rep.Releases.Conclude()
 	rep.Releases.RefuseBeyond(rep.Chain(), rep.History.Lanes)
-	rep.Avoid(nil)
 }

@@ -24,6 +24,7 @@ func behindCopy(ctx context.Context, a *App, err error) error {
 	if store := a.Situation(); len(store.Folders) == 0 || store.HasFault() || store.Healing() == nil {
 		return nil
 	}
+	name, _ = h.Find(name) // the situation has found it
 	ctx, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
 	s, unopened := vault.Open(ctx, h, name, local.Options{Now: a.Options().Now})
