@@ -49,6 +49,7 @@ func setStoreBack(w *world) { w.loseDays() }
 
 // setMachineBack holds that backups go on, that the fork is an alarm, and that each copy has both branches.
 func setMachineBack(w *world) {
+	w.t.Chdir(w.dir) // a job has entered the laptop's home
 	w.loseDays(w.path(laptop))
 	for range w.random.IntN(4) { // the new branch is absent, shorter, as long, or longer
 		if _, saved := w.backUp(); saved.code != 0 {
