@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/situation"
+	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/holders"
@@ -55,6 +56,11 @@ func ofNodes() []error {
 
 // inOwnWords gives a command's failure to inFolders, unless the command deals with other machines or knows better.
 func (a *App) inOwnWords(c *cobra.Command, err error) error {
+	if errors.Is(err, ledger.ErrClockDoubt) && a.UsesStore() && !IsUnder(c, "offsite") {
+		if plan := a.Situation().MendClock(); plan != nil {
+			return exit.WithRemedy(err, exit.Explain(err).Exit, plan...)
+		}
+	}
 	seeksVault := IsUnder(c, "recover") && !exit.PlanOf(err).Has(exit.NodesReturn)
 	if !isShortage(err) || seeksVault || IsUnder(c, "store", "network", "node", "setup", "vault join", "vault move", "guardian", "demo", "testnet") {
 		return err
