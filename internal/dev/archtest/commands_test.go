@@ -34,3 +34,15 @@ func TestCommandsDoNotImportEachOther(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyRootExecutesACommandLine(t *testing.T) {
+	var found []string
+	for name, text := range readFiles(t, ".go") {
+		if !strings.HasSuffix(name, "_test.go") && strings.Contains(text, ".SetArgs(") {
+			found = append(found, name)
+		}
+	}
+	if !slices.Equal(found, []string{"cmd/holdfast/internal/root/root.go"}) {
+		t.Errorf("%q call SetArgs, and only root may; call the other command's function instead", found)
+	}
+}

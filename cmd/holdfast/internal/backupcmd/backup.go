@@ -55,18 +55,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 					return err
 				}
 			}
-			b, done, err := backupConfig(c.Context(), a, args, f)
-			if err != nil {
-				return err
-			}
-			defer done()
-			if f.DryRun && b.Stream != nil {
-				return exit.Usagef("--dry-run cannot be used with a stream: its size is known only after reading it")
-			}
-			if f.DryRun {
-				return dryRun(c.Context(), a, b)
-			}
-			return backup(c.Context(), a, b, f)
+			return runBackup(c.Context(), a, args, f)
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
@@ -79,6 +68,21 @@ func BackupCommand(a *cli.App) *cobra.Command {
 	})
 	f.Add(a, c)
 	return c
+}
+
+func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) error {
+	b, done, err := backupConfig(ctx, a, args, f)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if f.DryRun && b.Stream != nil {
+		return exit.Usagef("--dry-run cannot be used with a stream: its size is known only after reading it")
+	}
+	if f.DryRun {
+		return dryRun(ctx, a, b)
+	}
+	return backup(ctx, a, b, f)
 }
 
 // backupConfig turns flags into what to back up. The function that it returns

@@ -29,20 +29,32 @@ func (a *App) WithAdvice(c *cobra.Command) {
 	if run := c.RunE; run != nil {
 		c.RunE = func(c *cobra.Command, args []string) error {
 			a.Hints.begin(c)
-			err := run(c, args)
-			if lapse := new(failure.LapseError); errors.As(err, &lapse) && !errors.As(err, new(exit.Hinted)) {
-				return exit.WithHint(err, exit.NoRight, lapse.Next)
-			}
-			if err == nil || c.Context().Err() != nil {
-				return err
-			}
-			err = a.inOwnWords(c, a.byHoldings(c, err))
-			if s := a.lastVault.Load(); s != nil {
-				err = withNowHint(c, s, a.advise(s, err))
-			}
-			return a.withCopies(c, err)
+			return a.Advised(c, run(c, args))
 		}
 	}
+}
+
+// Advised gives those hints to one failure. The command's name and flags decide which of them apply.
+func (a *App) Advised(c *cobra.Command, err error) error {
+	if lapse := new(failure.LapseError); errors.As(err, &lapse) && !errors.As(err, new(exit.Hinted)) {
+		return exit.WithHint(err, exit.NoRight, lapse.Next)
+	}
+	if err == nil || c.Context().Err() != nil {
+		return err
+	}
+	err = a.inOwnWords(c, a.byHoldings(c, err))
+	if s := a.lastVault.Load(); s != nil {
+		err = withNowHint(c, s, a.advise(s, err))
+	}
+	return a.withCopies(c, err)
+}
+
+// StandIn returns a command that has only a name, such as "offsite add". Work that is called as a function gives it
+// to Advised, and so fails with the same hints as the typed command.
+func StandIn(ctx context.Context, verbs string) *cobra.Command {
+	c := &cobra.Command{Use: verbs, Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: verbs}}
+	c.SetContext(ctx)
+	return c
 }
 
 func (a *App) advise(s *vault.Session, err error) error {

@@ -5,10 +5,10 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"holdfast/internal/ident"
@@ -70,9 +70,6 @@ type App struct {
 	// Batch names the jobs that setup runs one after the other.
 	Batch []string
 
-	// Tree builds all commands for an app. A job runs its steps through it.
-	Tree func(*App) *cobra.Command
-
 	reading chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
 }
 
@@ -110,11 +107,18 @@ func Terminal(w any) bool {
 }
 
 // Inner returns the app for a command that this one runs, with the same output.
-func (a *App) Inner(in io.Reader, args []string, checkOnly bool) *App {
+func (a *App) Inner(in io.Reader) *App {
 	return &App{
-		In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: args, CheckOnly: checkOnly, Hints: a.Hints,
-		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Tree: a.Tree, Stored: a.Stored,
+		In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: a.Args, Hints: a.Hints,
+		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Stored: a.Stored,
 	}
+}
+
+// ForStep returns the app for another command's work in a vault. It has no input, and follows --json and --quiet.
+func (a *App) ForStep(vaultName string) *App {
+	step := a.Inner(strings.NewReader(""))
+	step.JSON, step.Quiet, step.Vault = a.JSON, a.Quiet, vaultName
+	return step
 }
 
 // DiscardResults drops all that would go to standard output.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/typed"
 )
 
@@ -44,4 +45,28 @@ func (l Loudness) Set(text string) error {
 	*l.Silent = on && *l.Quiet
 	*l.Quiet = on
 	return err
+}
+
+// VaultFlags adds the flags that all commands about a vault have.
+func (a *App) VaultFlags(c *cobra.Command) {
+	c.PersistentFlags().StringVar(&a.Vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")
+	c.PersistentFlags().Var(&a.Wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")
+}
+
+// ForJob returns the app for a job's backup or keep rules. The job's keys name the vault.
+func (a *App) ForJob() *App {
+	step := a.ForStep("")
+	step.Twice, step.Silent = a.Twice, a.Twice
+	return step
+}
+
+// ReadJobKeys sets the flags of c from a line of package jobs, which begins with the verb. A job's key is defined as
+// the flag of that name, so both accept the same values and give the same errors.
+func (a *App) ReadJobKeys(c *cobra.Command, line []string) error {
+	a.VaultFlags(c)
+	StrictValues(c)
+	if err := c.ParseFlags(line[1:]); err != nil {
+		return exit.UsageError(err)
+	}
+	return nil
 }

@@ -22,6 +22,18 @@ type HintFlags struct {
 	Running *cobra.Command // as typed; not a command that a job runs
 	Reach   VaultReach
 	told    situation.Told // without the kit's words
+	outer   *HintFlags     // whose lock is used instead of mu, since cobra changes their common tree while it is read
+}
+
+// Apart returns hints for work that holdfast starts by itself. They take no flag from the typed command.
+func (h *HintFlags) Apart() *HintFlags {
+	apart := &HintFlags{outer: h}
+	h.change(func() {
+		if h.Running != nil {
+			apart.Running = h.Running.Root()
+		}
+	})
+	return apart
 }
 
 // VaultReach is how this machine gets at the vault that a run is about. Its fields are the
@@ -62,6 +74,10 @@ func (h *HintFlags) NeedWords(deviceless bool) {
 }
 
 func (h *HintFlags) change(do func()) {
+	if h != nil && h.outer != nil {
+		h.outer.change(do)
+		return
+	}
 	if h != nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()

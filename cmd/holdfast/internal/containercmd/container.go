@@ -100,7 +100,7 @@ func exists(path string) bool {
 
 // run runs a command line, which reports its own failure.
 func (e entry) run(ctx context.Context, in io.Reader, args ...string) error {
-	inner := e.Inner(in, args, false)
+	inner := e.Inner(in)
 	inner.Program, inner.Grace = e.Program, e.Grace
 	code := e.execute(ctx, args, inner)
 	if code == exit.Done.Code {

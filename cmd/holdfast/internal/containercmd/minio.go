@@ -62,7 +62,7 @@ func (e entry) warnOfIgnored(args []string) {
 	if len(args) > 0 && args[0] != "serve" {
 		return
 	}
-	log := e.Inner(e.In, args, false)
+	log := e.Inner(e.In)
 	log.JSON = slices.Contains(args, "--json")
 	for _, line := range ignoredVariables() {
 		log.Warn("%s", line)

@@ -3,7 +3,6 @@ package deleting
 import (
 	"fmt"
 
-	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -19,13 +18,6 @@ type KeepRules struct {
 	Hold    bool
 	Charter ledger.Charter
 }
-
-// CheckedRules ends a forget that was only to check its flags.
-type CheckedRules struct{ KeepRules }
-
-func (CheckedRules) Error() string { return cli.ErrChecked.Error() }
-
-func (CheckedRules) Unwrap() error { return cli.ErrChecked }
 
 // Check fails if the rules cannot do in this vault what they say.
 func (r KeepRules) Check(j jobs.Job) error {

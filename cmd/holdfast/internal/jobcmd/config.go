@@ -63,12 +63,14 @@ type jobFiles struct {
 }
 
 // FindJobs also makes the home folder absolute for this process and its hooks: a job runs in its file's folder.
-func FindJobs(c *cobra.Command) (jobFiles, error) {
+func FindJobs(c *cobra.Command) (jobFiles, error) { return findJobsAt(c.Flag("config").Value.String()) }
+
+func findJobsAt(named string) (jobFiles, error) {
 	h, err := cli.Home()
 	if err != nil {
 		return jobFiles{}, err
 	}
-	path := cmp.Or(c.Flag("config").Value.String(), os.Getenv(envConfig), filepath.Join(h.Dir, jobs.FileName))
+	path := cmp.Or(named, os.Getenv(envConfig), filepath.Join(h.Dir, jobs.FileName))
 	return jobFiles{cli.Absolute(path), jobs.OpenBook(cli.Absolute(h.Dir))},
 		errors.Join(os.Setenv(cli.EnvHome, cli.Absolute(h.Dir)), os.Setenv(cli.EnvCache, cli.Absolute(h.Cache)))
 }
@@ -113,21 +115,30 @@ func LoadJobs(path string, names []string) (all []jobs.Job, err error) {
 }
 
 // override puts the environment above the file, and flags above both.
-func override(a *cli.App, c *cobra.Command, j jobs.Job) {
+func override(a *cli.App, j jobs.Job, flags map[string]string) {
 	if env, own := os.Getenv(cli.EnvVault), j.Value("vault"); env != "" && own != "" && env != own && a.Vault == "" {
 		a.Warn("job %s: %s=%s replaces the vault %s of the file", j.Name, cli.EnvVault, env, own)
 	}
 	j.Override("vault", os.Getenv(cli.EnvVault), "environment: "+cli.EnvVault)
+	for name, value := range flags {
+		j.Override(name, value, "flag: --"+name)
+	}
+}
+
+// overridesOf returns the values of the given flags that replace a job's keys, by the keys' names.
+func overridesOf(a *cli.App, c *cobra.Command) map[string]string {
+	given := map[string]string{}
 	for name, value := range map[string]string{
 		"vault": a.Vault, "retry-lock": a.Wait.String(), "limit-upload": fmt.Sprintf("%dB", a.Up), "limit-download": fmt.Sprintf("%dB", a.Down),
 	} {
 		if c.Flags().Changed(name) {
-			j.Override(name, value, "flag: --"+name)
+			given[name] = value
 		}
 	}
 	if f := c.Flag("allow-empty"); f != nil && f.Changed {
-		j.Override(f.Name, f.Value.String(), "flag: --"+f.Name)
+		given[f.Name] = f.Value.String()
 	}
+	return given
 }
 
 func configShow(a *cli.App) *cobra.Command {
@@ -138,7 +149,7 @@ func configShow(a *cli.App) *cobra.Command {
 			"Of a URL only the host is printed.",
 		RunE: withJobs(a, func(c *cobra.Command, _ jobs.Book, all []jobs.Job) error {
 			for _, j := range all {
-				override(a, c, j)
+				override(a, j, overridesOf(a, c))
 				printJobSettings(a, j, origin)
 			}
 			return nil

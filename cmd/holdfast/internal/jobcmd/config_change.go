@@ -81,6 +81,19 @@ func configChange(a *cli.App) *cobra.Command {
 	return c
 }
 
+// Change changes a job of a file, as holdfast config change does. Timers says where a job without a timer gets one.
+func Change(ctx context.Context, a *cli.App, j jobs.Job, change setup.Change, timers unattended.Flags) error {
+	f, err := findJobsAt(j.File)
+	if err != nil {
+		return err
+	}
+	ch := jobChange{Change: change, a: a, timers: timers, book: f.book}
+	if err := ch.timers.Choose(ctx); err != nil {
+		return err
+	}
+	return a.Advised(cli.StandIn(ctx, "config change"), ch.run(ctx, f.Config, j.Name))
+}
+
 func (ch *jobChange) read(c *cobra.Command) error {
 	given := func(flag string, plain func(string) string) *string {
 		if !c.Flags().Changed(flag) {

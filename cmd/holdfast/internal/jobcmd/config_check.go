@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
+	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -38,7 +39,7 @@ func configCheck(a *cli.App) *cobra.Command {
 				return checkWithoutJobs(c, a, notify)
 			}
 			for _, j := range all {
-				override(a, c, j)
+				override(a, j, overridesOf(a, c))
 				err := checkJob(c.Context(), a, book, j)
 				if err == nil && notify {
 					err = testRoutes(c.Context(), a, book, j)
@@ -94,7 +95,7 @@ func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error
 }
 
 func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
-	found := []error{checkLine(ctx, a, j.Backup())}
+	found := []error{backupcmd.CheckJob(ctx, a, j)}
 	if command := j.Values("command"); len(command) > 0 && found[0] == nil { // backup looks only for a bare name
 		_, err := exec.LookPath(command[0])
 		found = append(found, err)
@@ -111,13 +112,6 @@ func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
 		failed = errors.Join(failed, err)
 	}
 	return failed
-}
-
-func checkLine(ctx context.Context, a *cli.App, args []string) error {
-	if err := runLine(ctx, a, args, true); !errors.Is(err, cli.ErrChecked) {
-		return err
-	}
-	return nil
 }
 
 func misconfigured(j jobs.Job, err error) error {

@@ -1,53 +1,39 @@
 package jobcmd
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"io"
-	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/vault/forget"
 	"holdfast/vault/jobs"
 )
 
 // previewExpiry asks forget how many snapshots a job's keep rules let go, and when the oldest that they keep was made.
 func previewExpiry(ctx context.Context, a *cli.App, j jobs.Job) (expiring int, oldest time.Time, _ error) {
-	p, err := jobProfile(j)
-	if err != nil {
-		return 0, oldest, err
-	}
-	var listed bytes.Buffer
-	args := j.Forget(p.Device.Public().String(), cli.Hostname(), "--dry-run")
-	inner := a.Inner(strings.NewReader(""), args, false)
-	inner.Out = &listed
-	root := a.Tree(inner)
-	inner.JSON, inner.Quiet = true, true
-	root.SetArgs(args)
-	if err := root.ExecuteContext(ctx); err != nil {
-		return 0, oldest, err
-	}
-	return countExpiry(&listed)
+	step := a.ForStep("")
+	step.DiscardResults()
+	choice, err := previewRules(ctx, step, j)
+	expiring, oldest = countExpiry(choice)
+	return expiring, oldest, err
 }
 
-// countExpiry reads the messages of forget. A snapshot whose deletion was refused is not requested again.
-func countExpiry(listed io.Reader) (expiring int, oldest time.Time, _ error) {
-	for messages := json.NewDecoder(listed); messages.More(); {
-		var m struct {
-			Type   string    `json:"message_type"`
-			Action string    `json:"action"`
-			Time   time.Time `json:"time"`
-		}
-		switch err := messages.Decode(&m); {
-		case err != nil:
-			return 0, oldest, err
-		case m.Type != "forget":
-		case m.Action == "forget" || m.Action == "asked":
+// countExpiry leaves out a snapshot whose deletion was refused, since the rules do not request it again.
+func countExpiry(c forget.Choice) (expiring int, oldest time.Time) {
+	for _, snap := range c.Leave {
+		_, refused := c.Refused[snap.Link.CID]
+		_, asked := c.Asked[snap.Link.CID]
+		if asked || !refused {
 			expiring++
-		case m.Action == "keep" && !m.Time.IsZero() && (oldest.IsZero() || m.Time.Before(oldest)):
-			oldest = m.Time
 		}
 	}
-	return expiring, oldest, nil
+	for _, g := range c.Groups {
+		for _, d := range g.Decisions {
+			isOlder := oldest.IsZero() || d.Time.Before(oldest)
+			if d.Stays() && !d.Time.IsZero() && isOlder {
+				oldest = d.Time
+			}
+		}
+	}
+	return expiring, oldest
 }

@@ -3,20 +3,32 @@
 package jobcmd
 
 import (
-	"strings"
 	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
 )
 
 func TestExpiryIsCountedFromTheListOfForget(t *testing.T) {
-	expiring, oldest, err := countExpiry(strings.NewReader(`{"message_type":"forget","action":"keep","time":"2025-03-01T12:00:00Z"}
-{"message_type":"forget","action":"keep","time":"2024-03-01T12:00:00Z"}
-{"message_type":"forget","action":"keep","closed":"no key"}
-{"message_type":"forget","action":"forget","time":"2021-03-01T12:00:00Z"}
-{"message_type":"forget","action":"asked","time":"2022-03-01T12:00:00Z"}
-{"message_type":"forget","action":"refused","time":"2023-03-01T12:00:00Z"}
-{"message_type":"hold","action":"forget"}
-`))
-	if expiring != 2 || oldest.Year() != 2024 || err != nil {
-		t.Error(expiring, oldest, err)
+	decided := func(year int, reasons ...string) (d keep.Decision) {
+		d.Time, d.Reasons = time.Date(year, 3, 1, 12, 0, 0, 0, time.UTC), reasons
+		return d
+	}
+	leave := make([]catalog.Snapshot, 3)
+	for i := range leave {
+		leave[i].Link.CID = ident.SumRaw([]byte{byte(i)})
+	}
+	expiring, oldest := countExpiry(forget.Choice{
+		Groups:  []keep.Group{{Decisions: []keep.Decision{decided(2025, "last"), decided(2024, "yearly"), decided(2021)}}},
+		Closed:  make([]catalog.Snapshot, 1),
+		Leave:   leave,
+		Asked:   map[ident.CID]ident.CID{leave[1].Link.CID: {}},
+		Refused: map[ident.CID]ident.CID{leave[2].Link.CID: {}},
+	})
+	if expiring != 2 || oldest.Year() != 2024 {
+		t.Error(expiring, oldest)
 	}
 }

@@ -2,12 +2,12 @@ package jobcmd
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/node"
@@ -19,8 +19,8 @@ import (
 
 // keepRulesOf reads a job's keep rules as forget does. It asks no node.
 func keepRulesOf(ctx context.Context, a *cli.App, j jobs.Job, p local.Profile) (deleting.KeepRules, error) {
-	var checked deleting.CheckedRules
-	if err := runLine(ctx, a, j.Forget(p.Device.Public().String(), cli.Hostname()), true); !errors.As(err, &checked) {
+	rules, err := releasecmd.ReadJobRules(ctx, a, j, p)
+	if err != nil {
 		return deleting.KeepRules{}, err
 	}
 	h, err := cli.Home()
@@ -31,8 +31,7 @@ func keepRulesOf(ctx context.Context, a *cli.App, j jobs.Job, p local.Profile) (
 	if err != nil {
 		return deleting.KeepRules{}, err
 	}
-	checked.Charter = chain.Current()
-	return checked.KeepRules, nil
+	return rules.For(chain.Current()), nil
 }
 
 // unheld notes the rules that keep snapshots which one key could expire.

@@ -11,14 +11,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/vault/forget"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -41,14 +44,14 @@ func RunCommand(a *cli.App) *cobra.Command {
 			if finish && dry {
 				return exit.Usagef("--finish and --dry-run exclude each other")
 			}
+			f, err := FindJobs(c)
+			if err != nil {
+				return err
+			}
 			if finish {
-				f, err := FindJobs(c)
-				if err != nil {
-					return err
-				}
 				return finishJob(c.Context(), a, f.book, f.Config, args[0])
 			}
-			return runNamedJob(a, c, args[0], dry, wait)
+			return runNamedJob(c.Context(), a, f, args[0], runOptions{dry: dry, wait: wait, overrides: overridesOf(a, c)})
 		},
 	}
 	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump")
@@ -60,41 +63,53 @@ func RunCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func runNamedJob(a *cli.App, c *cobra.Command, name string, dry bool, wait time.Duration) error {
-	ctx := c.Context()
-	f, err := FindJobs(c)
+// runOptions are the flags of run.
+type runOptions struct {
+	dry       bool
+	wait      time.Duration     // for the network
+	overrides map[string]string // see overridesOf
+}
+
+// Run runs a job of a file in the app's vault, as holdfast run does.
+func Run(ctx context.Context, a *cli.App, file, name string) error {
+	f, err := findJobsAt(file)
 	if err != nil {
 		return err
 	}
+	err = runNamedJob(ctx, a, f, name, runOptions{overrides: map[string]string{"vault": a.Vault}})
+	return a.Advised(cli.StandIn(ctx, "run"), err)
+}
+
+func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o runOptions) error {
 	s, known := f.book.State(name, a.Clock())
 	all, err := LoadJobs(f.Config, []string{name})
 	if err != nil {
-		if known && s.IsFrom(f.Config) && !dry { // the alarm takes the routes of the last readable file
+		if known && s.IsFrom(f.Config) && !o.dry { // the alarm takes the routes of the last readable file
 			return recordRun(ctx, a, f.book, s, jobs.Recording{Counts: true, Work: func() error { return err }})
 		}
 		return err
 	}
 	j := all[0]
 	own, named := jobSetup(j).Vault, j.Value("vault") != ""
-	override(a, c, j)
+	override(a, j, o.overrides)
 	if err := enterJob(f.book, j); err != nil {
-		if !dry {
+		if !o.dry {
 			tellUnrecorded(ctx, a, j, err)
 		}
 		return err
 	}
 	s, counts := s.ForRun(jobSetup(j), own, named)
-	if dry && !counts {
+	if o.dry && !counts {
 		a.Warn("in another vault than the file's, a real run skips the keep rules")
 	}
-	if dry {
+	if o.dry {
 		return previewJob(ctx, a, j)
 	}
 	return recordRun(ctx, a, f.book, s, jobs.Recording{
 		Counts: counts, Work: func() error { return runJob(ctx, a, f.book, j, counts) },
 		Await: func() {
 			if p, err := jobProfile(j); err == nil { // otherwise the backup says why
-				unattended.AwaitVault(ctx, a, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, wait)
+				unattended.AwaitVault(ctx, a, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, o.wait)
 			}
 		},
 	})
@@ -224,14 +239,18 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 		Turn: func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
 		Backup: func(ctx context.Context) error {
 			defer disks.release(ctx)
-			return runLine(ctx, a, j.Backup(), false)
+			return backupcmd.ForJob(ctx, a, j, false)
 		},
 		Forget: func(ctx context.Context) error {
 			if !ownVault { // an archive may hold copies with the job's tag
 				a.Warn("the keep rules of job %s are skipped in another vault", j.Name)
 				return nil
 			}
-			return forgetForJob(ctx, a, j, "--apply", "--reason=keep rules of job "+j.Name)
+			rules, err := readRules(ctx, a, j)
+			if err != nil {
+				return err
+			}
+			return rules.Apply(ctx, "keep rules of job "+j.Name)
 		},
 	})
 	if err != nil {
@@ -267,33 +286,33 @@ func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 	return err
 }
 
-func forgetForJob(ctx context.Context, a *cli.App, j jobs.Job, flags ...string) error {
+func readRules(ctx context.Context, a *cli.App, j jobs.Job) (*releasecmd.JobRules, error) {
 	p, err := jobProfile(j)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return runLine(ctx, a, j.Forget(p.Device.Public().String(), cli.Hostname(), flags...), false)
+	return releasecmd.ReadJobRules(ctx, a, j, p)
+}
+
+func previewRules(ctx context.Context, a *cli.App, j jobs.Job) (forget.Choice, error) {
+	a.Quiet = true // forget would advise --apply
+	rules, err := readRules(ctx, a, j)
+	if err != nil {
+		return forget.Choice{}, err
+	}
+	return rules.Preview(ctx)
 }
 
 func previewJob(ctx context.Context, a *cli.App, j jobs.Job) (err error) {
 	if command := j.Values("command"); len(command) > 0 {
 		a.Say("would store the output of %s as %s", command[0], j.Value("stdin-name"))
-		err = checkLine(ctx, a, j.Backup())
+		err = backupcmd.CheckJob(ctx, a, j)
 	} else {
-		err = runLine(ctx, a, j.Backup("--dry-run"), false)
+		err = backupcmd.ForJob(ctx, a, j, true)
 	}
 	if err != nil || !j.Keeps() {
 		return err
 	}
-	a.Quiet = true // forget would advise --apply
-	return forgetForJob(ctx, a, j)
-}
-
-// runLine runs another verb of this program, with this one's output and no input.
-func runLine(ctx context.Context, a *cli.App, args []string, checkOnly bool) error {
-	inner := a.Inner(strings.NewReader(""), args, checkOnly)
-	root := a.Tree(inner)
-	inner.JSON, inner.Quiet, inner.Twice = a.JSON, a.Quiet, a.Twice
-	root.SetArgs(args)
-	return root.ExecuteContext(ctx)
+	_, err = previewRules(ctx, a, j)
+	return err
 }

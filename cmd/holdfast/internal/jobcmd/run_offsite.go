@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
@@ -46,7 +47,7 @@ func copyAfterCheck(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.
 		if err != nil || thisstore.Rests(a, vault) {
 			continue
 		}
-		failed, stopped := unattended.UpdateOffsite(ctx, a, name)
+		failed, stopped := offsitecmd.Update(ctx, a, name)
 		if stopped { // the next vault's copy may be on the same disk
 			return
 		}
@@ -71,7 +72,7 @@ func copyOffsite(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) 
 		if destination.Any(h, name) && ctx.Err() == nil {
 			unattended.SayStarted(a, "now")
 		}
-		hasFailed, stopped := unattended.UpdateOffsite(ctx, a, name)
+		hasFailed, stopped := offsitecmd.Update(ctx, a, name)
 		failed = failed || hasFailed
 		if stopped {
 			break

@@ -28,20 +28,35 @@ import (
 	"holdfast/vault/local"
 )
 
+// AddOptions are the argument and the flags of offsite add.
+type AddOptions struct {
+	Address              string // or a friend's line
+	KeyFile              string
+	Yes, NoLocks, NoCopy bool
+	Upload               *int64         // nil leaves the limit as it is
+	OverdueAfter         *time.Duration // likewise
+}
+
+// Add adds a copy to the app's vault, as holdfast offsite add does.
+func Add(ctx context.Context, a *cli.App, o AddOptions) error {
+	add := &adding{App: a, AddOptions: o}
+	return a.Advised(cli.StandIn(ctx, "offsite add"), add.run(ctx))
+}
+
 // adding is one run of offsite add.
 type adding struct {
 	*cli.App
-	key                          keyFile
-	yes, noLocks, noCopy, dryRun bool
-	upload                       cli.LineRate
-	overdue                      time.Duration
-	calls                        callFlags
+	AddOptions
+	dryRun bool
+	calls  callFlags
 
 	toldOfHalf bool // the pairing has warned that the offer has no room for two copies
 }
 
 func addCommand(a *cli.App) *cobra.Command {
 	add := &adding{App: a}
+	var upload cli.LineRate
+	var overdue time.Duration
 	c := &cobra.Command{
 		Use: "add LINE|ADDRESS", Short: "add a friend, a bucket or a disk, and make the first copy", Args: cli.Exactly(1),
 		Long: "LINE is what a friend's holdfast offsite keep has printed, a file that has it,\n" +
@@ -54,23 +69,31 @@ func addCommand(a *cli.App) *cobra.Command {
 			"the file in $" + remote.EnvAuthority + ", and is kept. For a copy that is known, the command\n" +
 			"changes the key or the settings that you give.",
 		Example: "  holdfast offsite add line.txt\n  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday --no-locks",
-		RunE:    add.run,
+		RunE: func(c *cobra.Command, args []string) error {
+			add.Address = args[0]
+			if c.Flags().Changed("limit-upload") {
+				add.Upload = (*int64)(&upload)
+			}
+			if c.Flags().Changed("overdue-after") {
+				add.OverdueAfter = &overdue
+			}
+			return add.run(c.Context())
+		},
 	}
-	add.key.define(c)
+	(*keyFile)(&add.KeyFile).define(c)
 	add.calls.define(c)
 	f := c.Flags()
-	f.BoolVarP(&add.yes, "yes", "y", false, "agree to the cost of locks")
-	f.BoolVar(&add.noLocks, "no-locks", false, "accept a copy without locks, which is safe from fire, and not from root")
-	f.BoolVar(&add.noCopy, "no-copy", false, "leave the first copy to the next run")
+	f.BoolVarP(&add.Yes, "yes", "y", false, "agree to the cost of locks")
+	f.BoolVar(&add.NoLocks, "no-locks", false, "accept a copy without locks, which is safe from fire, and not from root")
+	f.BoolVar(&add.NoCopy, "no-copy", false, "leave the first copy to the next run")
 	f.BoolVarP(&add.dryRun, "dry-run", "n", false, "only try the storage and say the cost; a bucket keeps one small object")
-	f.Var(&add.upload, "limit-upload", "upload limit per second for all runs, such as 2MB or 10Mbit (default: no limit)")
-	cli.SpanFlag(c, &add.overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend, 3d while a friend cannot be reached)")
+	f.Var(&upload, "limit-upload", "upload limit per second for all runs, such as 2MB or 10Mbit (default: no limit)")
+	cli.SpanFlag(c, &overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend, 3d while a friend cannot be reached)")
 	return c
 }
 
-func (a *adding) run(cmd *cobra.Command, args []string) error {
-	ctx := cmd.Context()
-	wanted, err := a.addition(cmd, args[0])
+func (a *adding) run(ctx context.Context) error {
+	wanted, err := a.addition()
 	if err != nil {
 		return err
 	}
@@ -89,7 +112,8 @@ func (a *adding) run(cmd *cobra.Command, args []string) error {
 	if err != nil || a.dryRun {
 		return explain(err, wanted.Address)
 	}
-	if a.tellAdded(c, trial); a.noCopy {
+	a.tellAdded(c, trial)
+	if a.NoCopy {
 		return nil
 	}
 	defer afterBackground(ctx, a.App, c)() // before a vault's first copy, there was no lock to take
@@ -113,7 +137,7 @@ func (a *adding) findKey(ctx context.Context, c offsite.Config, wanted *offsite.
 	if wanted.Address.IsFriend() {
 		return a.completeFriend(ctx, c, wanted)
 	}
-	wanted.Key, err = a.key.read(ctx, a.App, wanted.Address)
+	wanted.Key, err = keyFile(a.KeyFile).read(ctx, a.App, wanted.Address)
 	return err
 }
 
@@ -138,19 +162,13 @@ func (a *adding) try(ctx context.Context, c offsite.Config, wanted offsite.Addit
 	return trial, err
 }
 
-func (a *adding) addition(c *cobra.Command, address string) (wanted offsite.Addition, err error) {
-	wanted.NoLocks = a.noLocks
-	if c.Flags().Changed("limit-upload") {
-		wanted.Upload = (*int64)(&a.upload)
-	}
-	if c.Flags().Changed("overdue-after") {
-		wanted.OverdueAfter = &a.overdue
-	}
-	if wanted.Address, wanted.Line, err = fromcopy.ReadAddress(address, a.In); err != nil {
+func (a *adding) addition() (wanted offsite.Addition, err error) {
+	wanted.NoLocks, wanted.Upload, wanted.OverdueAfter = a.NoLocks, a.Upload, a.OverdueAfter
+	if wanted.Address, wanted.Line, err = fromcopy.ReadAddress(a.Address, a.In); err != nil {
 		return wanted, exit.UsageError(err)
 	}
 	switch isFriend := wanted.Address.IsFriend(); {
-	case isFriend && a.noLocks:
+	case isFriend && a.NoLocks:
 		return wanted, exit.Usagef("--no-locks cannot be used with a friend, whose machine locks every copy")
 	case !isFriend && a.calls != callFlags{}:
 		return wanted, exit.Usagef("--listen, --announce, --host-name and --router are for a copy at a friend")
@@ -161,7 +179,7 @@ func (a *adding) addition(c *cobra.Command, address string) (wanted offsite.Addi
 // keepsKey reports whether a known bucket has a key, and no other is given.
 func (a *adding) keepsKey(c offsite.Config, at remote.Address) bool {
 	known, _ := c.Book().List() // Try does without those that cannot be read
-	return a.key == "" && os.Getenv(remote.EnvAccessKey) == "" && slices.ContainsFunc(known, func(r destination.Record) bool {
+	return a.KeyFile == "" && os.Getenv(remote.EnvAccessKey) == "" && slices.ContainsFunc(known, func(r destination.Record) bool {
 		_, err := c.Book().Credentials(r)
 		isUsable := err == nil && r.Failure.Cause != destination.Refused
 		return r.Address == at && !at.IsFriend() && isUsable
@@ -229,9 +247,9 @@ func checkLeftOut(h local.Home, at remote.Address) error {
 }
 
 func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
-	given, question, hint := a.yes, "add this copy, with locks? [y/N]", "to agree to the locks, add --yes"
+	given, question, hint := a.Yes, "add this copy, with locks? [y/N]", "to agree to the locks, add --yes"
 	if !t.Record.Locked {
-		given, question, hint = a.noLocks, "add this copy without locks? [y/N]", "to accept a copy without locks, add --no-locks"
+		given, question, hint = a.NoLocks, "add this copy without locks? [y/N]", "to accept a copy without locks, add --no-locks"
 	}
 	if t.Unproved != nil {
 		hint = "make a new bucket with object lock enabled; or, to do without locks, add --no-locks"

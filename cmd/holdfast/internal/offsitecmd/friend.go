@@ -55,8 +55,8 @@ func (a *adding) completeFriend(ctx context.Context, c offsite.Config, wanted *o
 	known, _ := c.Book().List() // Try does without those that cannot be read
 	i := slices.IndexFunc(known, func(r destination.Record) bool { return r.Address.SamePlace(wanted.Address) })
 	switch {
-	case a.key != "":
-		wanted.Line, err = fromcopy.LineFor(wanted.Address, string(a.key), a.In)
+	case a.KeyFile != "":
+		wanted.Line, err = fromcopy.LineFor(wanted.Address, a.KeyFile, a.In)
 	case wanted.Line.Text == "" && i < 0 && a.CanAsk():
 		wanted.Line, err = a.askLine(ctx, wanted.Address)
 	}

@@ -56,11 +56,17 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 				return forgetNow(c.Context(), a, args, f, now.Yes)
 			}
 			if a.CheckOnly {
-				return deleting.CheckedRules{KeepRules: deleting.KeepRules{Policy: f.Policy, Hold: f.Hold}}
+				return cli.ErrChecked
 			}
-			return runForget(c.Context(), a, args, f)
+			_, err := runForget(c.Context(), a, args, f)
+			return err
 		},
 	}
+	warnRepeated = defineForget(a, c, &f, &now)
+	return c
+}
+
+func defineForget(a *cli.App, c *cobra.Command, f *deleting.ForgetFlags, now *atonce.Flags) (warnRepeated func()) {
 	fl := c.Flags()
 	KeepFlags(fl, &f.Policy)
 	fl.StringArrayVar(&f.Within, "keep-within", nil, "keep snapshots made within this `duration` before the newest one: 30d, 6m (months), 2y5m7d")
@@ -78,13 +84,13 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 	snaps.FilterFlags(&filters, &f.Filter)
 	filters.Flags().Lookup("host").Shorthand = "" // -H is --keep-hourly
 	fl.AddFlagSet(filters.Flags())
-	return c
+	return warnRepeated
 }
 
-func runForget(ctx context.Context, a *cli.App, args []string, f deleting.ForgetFlags) error {
+func runForget(ctx context.Context, a *cli.App, args []string, f deleting.ForgetFlags) (forget.Choice, error) {
 	s, _, err := a.SyncedPromptly(ctx)
 	if err != nil {
-		return err
+		return forget.Choice{}, err
 	}
 	defer s.Close()
 	if f.Apply {
@@ -92,8 +98,13 @@ func runForget(ctx context.Context, a *cli.App, args []string, f deleting.Forget
 	}
 	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: args, Filter: f.Filter, Policy: f.Policy, Early: f.Phrase != ""})
 	if err != nil {
-		return err
+		return forget.Choice{}, err
 	}
+	return choice, followChoice(ctx, a, s, choice, f, len(args) > 0)
+}
+
+// followChoice prints a choice, and with --apply carries it out. Named says that IDs have made it, and not rules.
+func followChoice(ctx context.Context, a *cli.App, s *vault.Session, choice forget.Choice, f deleting.ForgetFlags, named bool) error {
 	if err := checkKeepTag(a, f, choice); f.Apply && err != nil {
 		return err
 	}
@@ -124,7 +135,7 @@ func runForget(ctx context.Context, a *cli.App, args []string, f deleting.Forget
 	if err := deleting.AskFor(ctx, a, s, choice.Unasked(), f); err != nil {
 		return errors.Join(unheld, err)
 	}
-	if len(args) > 0 {
+	if named {
 		return deleting.RunNamed(ctx, a, s, choice)
 	}
 	return errors.Join(unheld, runPolicy(ctx, a, s, choice))

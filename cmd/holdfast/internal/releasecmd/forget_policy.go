@@ -78,7 +78,7 @@ func (n *keepCount) Set(text string) error {
 	if text == "unlimited" {
 		text = strconv.Itoa(keep.All)
 	}
-	count, err := strconv.ParseInt(text, 0, 0)         // see decimalCounts
+	count, err := strconv.ParseInt(text, 0, 0)         // see cli.StrictValues
 	if least := min(*n, keepCount(count)); least < 0 { // all, or a count that is refused later
 		*n = least
 	} else {

@@ -52,8 +52,7 @@ func commands(a *cli.App) []*cobra.Command {
 		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)
 	for _, c := range merchant {
-		c.PersistentFlags().StringVar(&a.Vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")
-		c.PersistentFlags().Var(&a.Wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")
+		a.VaultFlags(c)
 	}
 	return append(merchant, statuscmd.VerifyReceiptCommand(a), labcmd.DemoCommand(a), labcmd.TestnetCommand(a), containercmd.Command(a, Execute), networkcmd.NetworkCommand(a), nodecmd.NodeCommand(a), nodecmd.OperatorCommand(a), manCommand(a), versionCommand(a))
 }

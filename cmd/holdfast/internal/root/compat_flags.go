@@ -68,7 +68,7 @@ func acceptRestic(a *cli.App, c *cobra.Command) {
 		return
 	}
 	if f := c.Flags().Lookup("host"); f != nil {
-		if strict, ok := f.Value.(notEmpty); ok {
+		if strict, ok := f.Value.(cli.NotEmpty); ok {
 			f.Value = notEmptyHost{strict, a}
 		}
 	}
@@ -76,7 +76,7 @@ func acceptRestic(a *cli.App, c *cobra.Command) {
 	extra, foreign := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]foreignFlags{}
 	repo, repoFile := extra.StringP("repo", "r", "", ""), extra.String("repository-file", "", "")
 	for _, f := range []*pflag.Flag{extra.Lookup("repo"), extra.Lookup("repository-file")} {
-		f.Value = notEmpty{f.Value}
+		f.Value = cli.NotEmpty{Value: f.Value}
 	}
 	extra.CountVarP(&a.Verbose, "verbose", "v", "")
 	extra.Var(cli.ResticRate{LineRate: &a.Up, App: a}, "limit-upload", "")
@@ -174,7 +174,7 @@ func hostFromRestic(a *cli.App, c *cobra.Command, args []string) error {
 // notEmptyHost is a --host whose empty value cancels RESTIC_HOST with --compat restic. Verbs that change
 // something take it only if there is one to cancel: otherwise it is more likely an unset shell variable.
 type notEmptyHost struct {
-	notEmpty
+	cli.NotEmpty
 	app *cli.App
 }
 
@@ -184,7 +184,7 @@ func (h notEmptyHost) Set(text string) error {
 	if text == "" && h.app.LikeRestic() && (!changes || os.Getenv("RESTIC_HOST") != "") {
 		return nil
 	}
-	return h.notEmpty.Set(text)
+	return h.NotEmpty.Set(text)
 }
 
 // needsHost is false if a command line leaves no snapshot to choose. A default host would then hide

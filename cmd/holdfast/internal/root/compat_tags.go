@@ -12,7 +12,7 @@ import (
 
 // notEmptyTag is a --tag or --keep-tag whose empty value means snapshots without tags, with --compat restic.
 type notEmptyTag struct {
-	notEmpty
+	cli.NotEmpty
 	app   *cli.App
 	empty func()
 }
@@ -20,7 +20,7 @@ type notEmptyTag struct {
 // Set reads what was typed.
 func (t notEmptyTag) Set(text string) error {
 	if text != "" || !t.app.LikeRestic() {
-		return t.notEmpty.Set(text)
+		return t.NotEmpty.Set(text)
 	}
 	t.empty()
 	return t.Value.Set(text)
@@ -32,7 +32,7 @@ func acceptEmptyTags(a *cli.App, c *cobra.Command) (check func() error) {
 	var empty string
 	for _, name := range []string{"tag", "keep-tag"} {
 		if f := c.Flags().Lookup(name); f != nil {
-			if strict, ok := f.Value.(notEmpty); ok {
+			if strict, ok := f.Value.(cli.NotEmpty); ok {
 				f.Value = notEmptyTag{strict, a, func() { empty = name }}
 			}
 		}

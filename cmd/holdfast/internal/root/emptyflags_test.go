@@ -88,7 +88,7 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 			if _, unused := foreign[f.Name]; unused && f.Hidden {
 				return
 			}
-			_, refused := f.Value.(notEmpty)
+			_, refused := f.Value.(cli.NotEmpty)
 			switch f.Value.(type) {
 			case notEmptyHost, notEmptyTag:
 				refused = f.Value.Set("") != nil

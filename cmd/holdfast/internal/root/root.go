@@ -35,9 +35,9 @@ func Main() int {
 
 // Execute runs one command line and returns the exit code.
 func Execute(ctx context.Context, args []string, a *cli.App) int {
-	a.Args, a.Hints, a.Stored, a.Tree = args, &cli.HintFlags{}, &cli.Stored{}, newRoot
+	a.Args, a.Hints, a.Stored = args, &cli.HintFlags{}, &cli.Stored{}
 	root := newRoot(a)
-	withMemoryWatch(a, root) // not in newRoot: a command that runs another is watched once
+	withMemoryWatch(a, root)
 	if err := a.CompatFromEnvironment(); err != nil {
 		return a.Fail(err)
 	}
@@ -97,8 +97,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	)
 	for _, c := range commands(a) {
 		strictFamily(c)
-		refuseEmpty(c)
-		decimalCounts(c)
+		cli.StrictValues(c)
 		acceptRestic(a, c)
 		attachCompletion(a, c)
 		a.WithAdvice(c)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway"
@@ -52,7 +52,7 @@ func (f *follower) run(ctx context.Context) {
 		// Buckets that cannot be opened may have lost what the copy has.
 		if isDue && !s.Standby && (s.Open || !f.config.Standby) {
 			f.copied, f.began = s.Commit.Entry, f.a.Clock()
-			unattended.UpdateOffsite(ctx, f.a, f.config.Name)
+			offsitecmd.Update(ctx, f.a, f.config.Name)
 			f.tell(ctx)
 			f.planRetry(s.Open)
 		}

@@ -14,8 +14,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/cmd/holdfast/internal/thisstore"
-	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/ringfile"
@@ -161,7 +161,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	if noVault != nil || !destination.Any(c.Home, c.Name) {
 		return err
 	}
-	unattended.UpdateOffsite(ctx, a, c.Name)
+	offsitecmd.Update(ctx, a, c.Name)
 	if p.phrase == "-" { // the words can be read only once
 		return err
 	}
@@ -209,7 +209,7 @@ func (p *process) runOnce(ctx context.Context, a *cli.App, doors []door) error {
 		gateways.WarnUncommitted(a, closing)
 	}
 	if hasWritten && closing == nil {
-		unattended.UpdateOffsite(stopping, a, c.Name)
+		offsitecmd.Update(stopping, a, c.Name)
 	}
 	if err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)) {
 		return gateways.Explain(err)

@@ -4,11 +4,12 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/jobcmd"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/vault/jobs"
 )
 
@@ -27,20 +28,21 @@ func (s *session) readExclusions() (err error) {
 	return nil
 }
 
-// changesFor returns the flags of config change that give a job the exclusions and the time of this run, and their effects.
-func (s *session) changesFor(j jobs.Job) (flags, effects []string) {
+// changesFor returns the change that gives a job the exclusions and the time of this run, and its effects.
+func (s *session) changesFor(j jobs.Job) (change setup.Change, effects []string) {
 	if len(j.Values("command")) == 0 {
 		for _, pattern := range s.exclude {
 			if !slices.Contains(j.Values("exclude"), pattern) {
-				flags, effects = append(flags, "--add-exclude="+pattern), append(effects, "leaves out "+pattern)
+				change.Exclude = append(change.Exclude, pattern)
+				effects = append(effects, "leaves out "+pattern)
 			}
 		}
 	}
 	if s.given("schedule") && !isSchedule(s.schedule, j.Schedule) {
-		flags = append(flags, "--schedule="+s.schedule, "--scheduler="+string(s.timers.Scheduler), "--user="+strconv.FormatBool(s.timers.User))
+		change.Schedule = s.schedule
 		effects = append(effects, "runs "+s.schedule)
 	}
-	return flags, effects
+	return change, effects
 }
 
 // changeStep brings a job of an earlier run in line with the flags.
@@ -49,19 +51,18 @@ func (s *session) changeStep(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	flags, effects := s.changesFor(found[0])
-	if len(flags) == 0 && slices.Contains(s.resumed, name) {
+	change, effects := s.changesFor(found[0])
+	if len(effects) == 0 && slices.Contains(s.resumed, name) {
 		return nil
 	}
-	if len(flags) == 0 {
+	if len(effects) == 0 {
 		s.step("job", statePresent, "Job %s stays as it is in %s.", name, s.draft.File)
 		return nil
 	}
 	a := s.part()
-	root := s.Tree(a)
-	a.JSON, a.Quiet = s.JSON, true
-	root.SetArgs(slices.Concat([]string{"config", "change", "--config=" + s.draft.File}, flags, []string{"--", name}))
-	if err := root.ExecuteContext(ctx); err != nil {
+	a.Vault = "" // the job names its own
+	timers := unattended.Flags{Scheduler: s.timers.Scheduler, User: s.timers.User, Wait: unattended.NetworkWait}
+	if err := jobcmd.Change(ctx, a, found[0], change, timers); err != nil {
 		s.failed("job", "Job "+name+" is NOT changed", err)
 		return ctx.Err()
 	}

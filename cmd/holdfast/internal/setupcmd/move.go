@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/internal/gateway"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/jobs"
@@ -47,7 +48,8 @@ type mover struct {
 	ofSetup  bool           // setup goes on afterwards
 	forSetup []todoJSON     // what setup is to list at its end
 
-	toldDeleted move.Deleted // by an earlier pass of this run
+	retry       remedy.Command // goes on with the move; nil if the typed command does
+	toldDeleted move.Deleted   // by an earlier pass of this run
 }
 
 // errPlanned ends a dry run.
@@ -80,6 +82,16 @@ func MoveCommand(a *cli.App) *cobra.Command {
 	own.define(c)
 	a.LineFlags(c)
 	return c
+}
+
+// MoveAgain moves the app's vault, as holdfast vault move --again does.
+func MoveAgain(ctx context.Context, a *cli.App, yes bool) error {
+	c := cli.StandIn(ctx, "vault move")
+	m := &mover{session: &session{App: a, cmd: c}, retry: remedy.Command{"vault", "move", "--again", "--vault", a.Vault}}
+	m.defineForMove(c) // for the defaults
+	m.moveFlags.define(c)
+	m.yes, m.again = yes, true
+	return a.Advised(c, m.explain(ctx, m.run(ctx)))
 }
 
 func (f *flags) defineForMove(c *cobra.Command) {

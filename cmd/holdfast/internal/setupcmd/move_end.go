@@ -46,19 +46,25 @@ func (m *mover) accept(ctx context.Context, r move.Result) error {
 	m.showResult(r)
 	m.emitEnd(nil)
 	if m.copy != nil {
-		return exit.WithRemedy(unproven(r), exit.Explain(unproven(r)).Exit,
+		return exit.WithRemedy(m.unproven(r), exit.Explain(m.unproven(r)).Exit,
 			remedy.Remedy{Text: "run the same command with another copy, which adds what this one lacks"},
 			situation.GivingUp("to go on without that: {command} with the same --from-offsite and kit, and then holdfast setup PATH",
 				remedy.Command{"vault", "move", "--switch-anyway"}))
 	}
-	return unproven(r)
+	return m.unproven(r)
 }
 
 // unproven is the end of a run that does not switch, because the copy may lack something.
-func unproven(r move.Result) error {
+func (m *mover) unproven(r move.Result) error {
 	plan := remedy.Plan{
 		{Text: "remove the cause that is named above, and run the same command again"},
 		situation.GivingUp("if nodes are gone for good, add --switch-anyway", nil),
+	}
+	if m.retry != nil {
+		plan = remedy.Plan{
+			{Text: "remove the cause that is named above, then", Command: m.retry},
+			situation.GivingUp("if nodes are gone for good", m.retry.With("--switch-anyway")),
+		}
 	}
 	if r.Lost > 0 {
 		lost := prose.Plural(int(r.Lost), "item")
@@ -96,7 +102,7 @@ func (m *mover) conclude(undone []string) error {
 	if m.move.Stage != move.Moved {
 		m.say("This machine still uses the old vault. To switch, run the command without --no-switch.")
 		if m.emitEnd(nil); !r.Proven() {
-			return unproven(r)
+			return m.unproven(r)
 		}
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -79,35 +80,23 @@ func (f offsiteFlags) isAmong(known []destination.Record) bool {
 	return err == nil && slices.ContainsFunc(known, func(r destination.Record) bool { return r.Address.SamePlace(address) })
 }
 
-// addOffsite runs holdfast offsite add, which asks its own questions.
-func (s *session) addOffsite(ctx context.Context, more ...string) error {
-	return s.addCopy(ctx, s.offsite, more...)
+func (f offsiteFlags) options() offsitecmd.AddOptions {
+	return offsitecmd.AddOptions{Address: cmp.Or(f.line, f.address), KeyFile: f.keyFile, NoLocks: f.noLocks}
 }
 
-func (s *session) addCopy(ctx context.Context, wanted offsiteFlags, more ...string) error {
-	args := append([]string{"offsite", "add", "--vault", s.name}, more...)
-	if wanted.keyFile != "" {
-		args = append(args, "--key-file", wanted.keyFile)
-	}
-	if wanted.noLocks {
-		args = append(args, "--no-locks")
-	}
-	if s.yes {
-		args = append(args, "--yes")
-	}
-	args = append(args, "--", cmp.Or(wanted.line, wanted.address))
-	a := s.Inner(s.In, args, false)
-	root := s.Tree(a)
-	a.JSON, a.Quiet = s.JSON, s.Quiet
-	root.SetArgs(args)
-	return root.ExecuteContext(ctx)
+// addCopy does the work of holdfast offsite add, which asks its own questions.
+func (s *session) addCopy(ctx context.Context, o offsitecmd.AddOptions) error {
+	a := s.ForStep(s.name)
+	a.In = s.In
+	o.Yes = o.Yes || s.yes
+	return offsitecmd.Add(ctx, a, o)
 }
 
 // offsiteStep adds the copy that was asked for, or offers one where a single machine has all the data.
 func (s *session) offsiteStep(ctx context.Context) {
 	switch {
 	case s.offsite.address != "":
-		if err := s.addOffsite(ctx); err != nil {
+		if err := s.addCopy(ctx, s.offsite.options()); err != nil {
 			s.failed("offsite", "The off-site copy is NOT complete", err, curesOf(err)...)
 		} else {
 			s.step("offsite", stateDone, "The off-site copy follows each backup.")

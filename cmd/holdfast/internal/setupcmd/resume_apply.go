@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/vault/offsite/remote"
@@ -256,15 +259,20 @@ func (s *session) resumeCopy(ctx context.Context, old settings.Copy) error {
 	} else if _, err := setup.Stat(address.Folder()); err != nil { // it would be made on this machine's own disk
 		return fmt.Errorf("%w; connect its disk", err)
 	}
-	var more []string
-	if s.reviewedFile != "" { // it says that the copy has locks
-		more = append(more, "--yes")
-	}
+	o := wanted.options()
+	o.Yes = s.reviewedFile != "" // it says that the copy has locks
+	// The settings may be forged, so their numbers pass the checks of the flags.
 	if old.Upload > 0 {
-		more = append(more, fmt.Sprintf("--limit-upload=%dB", old.Upload))
+		o.Upload = new(int64)
+		if err := (*cli.LineRate)(o.Upload).Set(fmt.Sprintf("%dB", old.Upload)); err != nil {
+			return exit.Usagef("--limit-upload: %w", err)
+		}
 	}
 	if old.OverdueAfter > 0 {
-		more = append(more, fmt.Sprintf("--overdue-after=%ds", old.OverdueAfter))
+		o.OverdueAfter = new(time.Duration)
+		if err := (*cli.Span)(o.OverdueAfter).Set(fmt.Sprintf("%ds", old.OverdueAfter)); err != nil {
+			return exit.Usagef("--overdue-after: %w", err)
+		}
 	}
-	return s.addCopy(ctx, wanted, more...)
+	return s.addCopy(ctx, o)
 }

@@ -69,8 +69,8 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 
 // part returns the app for a step of another command. Only its warnings are shown.
 func (s *session) part() *cli.App {
-	a := s.Inner(strings.NewReader(""), s.Args, false)
-	a.JSON, a.Quiet, a.Vault, a.Wait = s.JSON, true, s.name, s.Wait
+	a := s.ForStep(s.name)
+	a.Quiet, a.Wait = true, s.Wait
 	a.DiscardResults()
 	return a
 }
@@ -259,15 +259,12 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("job %s: %w", j.Name, err)
 	}
-	args := []string{"run", j.Name, "--config", j.File, "--vault", s.name}
-	a := s.Inner(strings.NewReader(""), args, false)
+	a := s.ForStep(s.name)
 	a.Batch = s.jobNames
-	root := s.Tree(a)
-	if a.JSON, a.Quiet = s.JSON, s.Quiet; !s.JSON {
+	if !s.JSON {
 		a.DiscardResults()
 	}
-	root.SetArgs(args)
-	return root.ExecuteContext(ctx)
+	return jobcmd.Run(ctx, a, j.File, j.Name)
 }
 
 func (s *session) drillStep(ctx context.Context, timed bool) {

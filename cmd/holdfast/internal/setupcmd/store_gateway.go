@@ -13,8 +13,8 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/cmd/holdfast/internal/thisstore"
-	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/keptkit"
@@ -130,10 +130,12 @@ func (s *session) addGatewayCopy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, offsiteTime)
 	defer cancel()
 	if err = s.offsite.destination().VetAsked(ctx, s.App, s.home, p); err == nil {
-		err = s.addOffsite(ctx, "--no-copy")
+		o := s.offsite.options()
+		o.NoCopy = true
+		err = s.addCopy(ctx, o)
 	}
 	if err != nil {
-		s.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, unattended.NoteNotAdded(book, err)))
+		s.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, offsitecmd.NoteNotAdded(book, err)))
 	} else if s.offsite.further {
 		s.Warn("remove --%s now: with it, a start on a lost volume would serve empty buckets", destination.FurtherFlag)
 	}

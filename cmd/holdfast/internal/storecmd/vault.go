@@ -8,11 +8,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/setupcmd"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/seats"
-	"holdfast/internal/remedy"
-	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -128,25 +127,11 @@ func seatOfMember(l seats.Layout, member ledger.Member) (seats.Seat, bool) {
 
 // moveVault is holdfast vault move.
 func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) error {
-	args := []string{"vault", "move", "--again", "--vault", name}
-	if words.yes {
-		args = append(args, "--yes")
-	}
-	inner := m.Inner(m.In, args, false)
-	root := m.Tree(inner)
-	inner.JSON = m.JSON
-	inner.Quiet = m.Quiet
-	inner.Wait = m.Wait
-	root.SetArgs(args)
-	err := root.ExecuteContext(ctx)
-	if err == nil {
-		return nil
-	}
-	m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
-	if exit.PlanOf(err).Has(situation.GiveUp) { // the command that was typed has no flag for that
-		again := remedy.Command{"vault", "move", "--again", "--vault", name}
-		return exit.WithRemedy(err, exit.Explain(err).Exit, remedy.Remedy{Text: "remove the cause that is named above, then", Command: again},
-			situation.GivingUp("if nodes are gone for good", again.With("--switch-anyway")))
+	step := m.ForStep(name)
+	step.In, step.Wait = m.In, m.Wait
+	err := setupcmd.MoveAgain(ctx, step, words.yes)
+	if err != nil {
+		m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
 	}
 	return err
 }

@@ -67,7 +67,7 @@ func ForwardNews(ctx context.Context, a *cli.App, vault string, routes []notify.
 	if len(routes) == 0 || vault == "" || ctx.Err() != nil {
 		return nil, nil
 	}
-	inner := a.Inner(a.In, a.Args, false)
+	inner := a.Inner(a.In)
 	inner.Vault, inner.JSON, inner.Quiet = vault, a.JSON, true
 	if a.Hints != nil { // the caller's own hints are about its vault
 		inner.Hints = &cli.HintFlags{Running: a.Hints.Running}

@@ -1,14 +1,21 @@
-package root
+package cli
 
 import (
+	"errors"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"holdfast/cmd/holdfast/internal/cli"
 )
+
+// StrictValues has a command, and those below it, refuse empty choices and read counts as decimal.
+func StrictValues(c *cobra.Command) {
+	refuseEmpty(c)
+	decimalCounts(c)
+}
 
 // neverEmpty are the flags that choose or limit something. An empty value, as of a variable that
 // is not set in a script, would choose everything, or leave the limit out.
@@ -39,20 +46,50 @@ func refuseEmpty(c *cobra.Command) {
 		if !slices.Contains(neverEmpty, f.Name) || c.Name() == "backup" {
 			return
 		}
-		f.Value = notEmpty{f.Value}
+		f.Value = NotEmpty{Value: f.Value}
 		if f.DefValue == "[]" {
 			f.DefValue = "" // or help shows it
 		}
 	})
 }
 
-// notEmpty is the value of a flag that is not empty when it is given.
-type notEmpty struct{ pflag.Value }
+// NotEmpty is the value of a flag that is not empty when it is given.
+type NotEmpty struct{ pflag.Value }
 
 // Set reads what was typed.
-func (f notEmpty) Set(text string) error {
+func (f NotEmpty) Set(text string) error {
 	if strings.Trim(text, ", \t") == "" {
-		return cli.ErrEmptyValue
+		return ErrEmptyValue
 	}
 	return f.Value.Set(text)
+}
+
+// decimalCounts has a command, and those below it, read 012 as twelve. The flag library would read
+// it as octal, and --keep-monthly 012 would keep ten snapshots.
+func decimalCounts(c *cobra.Command) {
+	for _, sub := range c.Commands() {
+		decimalCounts(sub)
+	}
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if slices.Contains([]string{"int", "int64", "uint64"}, f.Value.Type()) {
+			f.Value = decimal{f.Value}
+		}
+	})
+}
+
+// decimal is the value of an integer flag that ignores leading zeros.
+type decimal struct{ pflag.Value }
+
+var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
+
+// Set reads what was typed.
+func (f decimal) Set(text string) error {
+	err := f.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, strconv.ErrRange):
+		return errors.New("the number is too large")
+	}
+	return errors.New("give a whole number, such as 7")
 }

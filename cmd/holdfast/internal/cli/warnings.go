@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"holdfast/internal/format/seats"
+	"holdfast/vault"
 )
 
 func isAboutOwnDisk(line string) bool {
@@ -23,5 +24,14 @@ func (a *App) SayLaw(broken []string) {
 			continue
 		}
 		a.Warn("%s: the available operators allow no better spread, so the data would not survive its loss; add operators in other zones", line)
+	}
+}
+
+// WarnIfCannotAdd tells a dry run what would stop the real command at its start, as far as this machine knows.
+func (a *App) WarnIfCannotAdd(s *vault.Session) {
+	if r := s.Rights(); !r.CanAppend() {
+		a.Warn("without --dry-run the command would fail: this device's grant says %q", r)
+	} else if err := s.CheckGrant(); err != nil {
+		a.Warn("without --dry-run the command would fail: %v", err)
 	}
 }

@@ -1,0 +1,32 @@
+package deleting
+
+import (
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/alarm/health"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/offsite/destination"
+)
+
+// SayWhatCopiesKeep says until when the off-site copies keep deleted data.
+// It is silent about its own failures: the command meets them too, or status names them.
+func SayWhatCopiesKeep(a *cli.App) {
+	h, noHome := cli.Home()
+	name, noVault := h.Find(a.VaultRef())
+	if noHome != nil || noVault != nil || !destination.Any(h, name) {
+		return
+	}
+	p, err := h.Load(name)
+	if err != nil {
+		return
+	}
+	records, _ := destination.Open(h, p).List()
+	now := a.Clock()
+	for _, r := range records {
+		until := r.KeepsUntil(now, time.Time{})
+		a.Say("the off-site copy at %s keeps what is erased here today until about %s, and what is erased later for as long%s%s", r.Address, health.Date(until, now),
+			prose.Mark(r.LongestLock.After(until), "; a held state can stay until "+health.Date(r.LongestLock, now)),
+			prose.Mark(r.Address.IsFolder(), "; a disk that is away counts from its return"))
+	}
+}
