@@ -12,7 +12,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/jsonfile"
 	"holdfast/internal/system/memory"
 )
 
@@ -87,14 +87,10 @@ func (b Book) read(job, file string, v any) error {
 }
 
 func (b Book) write(job, file string, v any) error {
-	data, err := json.Marshal(v)
-	if err == nil {
-		err = os.MkdirAll(filepath.Join(b.dir, job), 0o700)
-	}
-	if err != nil {
+	if err := os.MkdirAll(filepath.Join(b.dir, job), 0o700); err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(filepath.Join(b.dir, job, file), data, 0o600)
+	return jsonfile.Save(jsonfile.File{Path: filepath.Join(b.dir, job, file)}, v)
 }
 
 // CheckName returns ErrNameTaken if the name is in use for a job of another file. The two would

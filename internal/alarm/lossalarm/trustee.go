@@ -1,18 +1,12 @@
 package lossalarm
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/concern"
-	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/jsonfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/loss"
 	"holdfast/vault/local"
@@ -39,32 +33,18 @@ type Unread struct {
 	Accepted bool
 }
 
+func trusteeFile(path string) jsonfile.File {
+	return jsonfile.File{Path: path, Limit: mostTrusteeBook, OnDamage: jsonfile.ReportDamage, LockWait: bookLockTime}
+}
+
 // ReadTrusteeBook returns an empty book if there is none, and with an error.
-func ReadTrusteeBook(file string) (b TrusteeBook, err error) {
-	data, err := typed.ReadFile(file, mostTrusteeBook)
-	if err == nil {
-		err = json.Unmarshal(data, &b)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return TrusteeBook{}, fmt.Errorf("read %s: %w", file, err)
-	}
-	return b, nil
+func ReadTrusteeBook(file string) (TrusteeBook, error) {
+	return jsonfile.Load[TrusteeBook](trusteeFile(file))
 }
 
 // ChangeTrusteeBook changes the book under its lock, and returns it also if it could not be saved. A damaged one begins anew.
 func ChangeTrusteeBook(ctx context.Context, file string, change func(*TrusteeBook)) (TrusteeBook, error) {
-	ctx, cancel := context.WithTimeout(ctx, bookLockTime)
-	defer cancel()
-	lock := flock.New(file + ".lock")
-	_, err := lock.TryLockContext(ctx, bookLockTime/200)
-	defer lock.Close()
-	b, damage := ReadTrusteeBook(file)
-	change(&b)
-	stored, _ := typed.ReadFile(file, mostTrusteeBook) // what cannot be read is written
-	if data, _ := json.Marshal(b); err == nil && !bytes.Equal(data, stored) {
-		err = atomicfile.WriteOwned(file, data, 0o600)
-	}
-	return b, errors.Join(damage, err)
+	return jsonfile.Update(ctx, trusteeFile(file), change)
 }
 
 // OfTrustee returns the concerns of kind TrusteeLoss. It uses no network.

@@ -1,21 +1,13 @@
 package longpast
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/concern"
-	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/typed"
+	"holdfast/internal/system/jsonfile"
 	"holdfast/vault/local"
 )
 
@@ -98,36 +90,17 @@ func (b *Book) Concerns() (all []concern.Concern) {
 	return all
 }
 
-func readBook(file string) (b Book, _ error) {
-	data, err := typed.ReadFile(file, mostBook)
-	if err == nil {
-		err = json.Unmarshal(data, &b)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Book{}, fmt.Errorf("read %s: %w", file, err)
-	}
-	return b, nil
+func bookFile(path string) jsonfile.File {
+	return jsonfile.File{Path: path, Limit: mostBook, OnDamage: jsonfile.ReportDamage, LockWait: lockTime}
 }
 
 // ChangeBook changes a book under its lock, and returns it also if it could not be saved. A damaged one begins anew.
 func ChangeBook(ctx context.Context, file string, change func(*Book)) (Book, error) {
-	ctx, cancel := context.WithTimeout(ctx, lockTime)
-	defer cancel()
-	lock := flock.New(file + ".lock")
-	_, err := lock.TryLockContext(ctx, lockTime/200)
-	defer lock.Close()
-	b, damage := readBook(file)
-	before, _ := json.Marshal(b) // it has just been parsed
-	change(&b)
-	data, unfit := json.Marshal(b)
-	if err = cmp.Or(err, unfit); err == nil && (damage != nil || !bytes.Equal(data, before)) {
-		err = atomicfile.WriteOwned(file, data, 0o600)
-	}
-	return b, errors.Join(damage, err)
+	return jsonfile.Update(ctx, bookFile(file), change)
 }
 
 // OfTrustee returns the concerns of a profile's read-only gateways. It uses no network.
 func OfTrustee(h local.Home, name string, _ time.Time) ([]concern.Concern, error) {
-	b, err := readBook(h.TrusteePastFile(name))
+	b, err := jsonfile.Load[Book](bookFile(h.TrusteePastFile(name)))
 	return b.Concerns(), err
 }

@@ -1,19 +1,15 @@
 package resume
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
+	"context"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/jsonfile"
 	"holdfast/internal/vault/settings"
-	"holdfast/internal/vault/statefile"
 	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
@@ -60,30 +56,22 @@ func Any(h local.Home) bool {
 
 func (b Book) file() string { return filepath.Join(Dir(b.Home), b.Vault+".json") }
 
+func (b Book) stored() jsonfile.File {
+	return jsonfile.File{Path: b.file(), Limit: recordLimit, OnDamage: jsonfile.IgnoreDamage}
+}
+
 // Load reads the record.
-func (b Book) Load() (r Record, err error) {
-	p, err := statefile.ReadLimited(b.file(), recordLimit)
-	if err == nil {
-		err = json.Unmarshal(p, &r)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Record{}, fmt.Errorf("read %s: %w", b.file(), err)
-	}
-	return r, nil
+func (b Book) Load() (Record, error) {
+	return jsonfile.Load[Record](b.stored())
 }
 
 // Update changes the record. One that cannot be read is begun anew.
 func (b Book) Update(change func(*Record)) error {
-	r, _ := b.Load()
-	change(&r)
-	p, err := json.Marshal(r)
-	if err == nil {
-		err = os.MkdirAll(Dir(b.Home), 0o700)
-	}
-	if err != nil {
+	if err := os.MkdirAll(Dir(b.Home), 0o700); err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(b.file(), p, 0o600)
+	_, err := jsonfile.Update(context.Background(), b.stored(), change) // without a lock, nothing waits
+	return err
 }
 
 // Remember replaces the machines of the record. What the owner has said about one stays, unless its settings differ.

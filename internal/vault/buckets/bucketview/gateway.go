@@ -1,16 +1,14 @@
 package bucketview
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
 	"time"
 
 	"holdfast/internal/concern"
-	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/jsonfile"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/commits"
@@ -70,16 +68,13 @@ type Lost struct {
 	Reads []commits.Read `json:"reads,omitempty"`
 }
 
+func reportFile(h local.Home, name string) jsonfile.File {
+	return jsonfile.File{Path: h.GatewayReportFile(name), Limit: mostReport}
+}
+
 // ReadGatewayReport returns an empty report if there is none.
-func ReadGatewayReport(h local.Home, name string) (r GatewayReport, err error) {
-	data, err := typed.ReadFile(h.GatewayReportFile(name), mostReport)
-	if err == nil {
-		err = json.Unmarshal(data, &r)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return GatewayReport{}, fmt.Errorf("read %s: %w", h.GatewayReportFile(name), err)
-	}
-	return r, nil
+func ReadGatewayReport(h local.Home, name string) (GatewayReport, error) {
+	return jsonfile.Load[GatewayReport](reportFile(h, name))
 }
 
 // Save replaces the report. One with nothing to say leaves no file.
@@ -90,11 +85,7 @@ func (r GatewayReport) Save(h local.Home, name string) error {
 		}
 		return nil
 	}
-	data, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return atomicfile.WriteOwned(h.GatewayReportFile(name), data, 0o600)
+	return jsonfile.Save(reportFile(h, name), r)
 }
 
 // GatewayConcerns returns what the gateway on this machine has last reported. It uses no network.

@@ -1,0 +1,86 @@
+package jsonfile
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/typed"
+)
+
+// Damage says what Update does about a file that cannot be read or parsed. The record begins anew in either case.
+type Damage int
+
+// The policies for damage.
+const (
+	ReportDamage Damage = iota // Update saves the new record, and returns the damage as an error
+	IgnoreDamage
+)
+
+// File declares where a record is, and how it is kept. A missing file is the zero record.
+type File struct {
+	Path     string
+	Limit    int64 // in bytes; a longer file counts as damaged
+	OnDamage Damage
+	// LockWait is how long Update waits for the lock, which is Path with ".lock" added. With zero it takes none.
+	LockWait time.Duration
+}
+
+const lockRetry = 50 * time.Millisecond
+
+// Load reads the record. With an error, it returns the zero record.
+func Load[T any](f File) (T, error) {
+	record, _, err := load[T](f)
+	return record, err
+}
+
+func load[T any](f File) (record T, stored []byte, err error) {
+	stored, err = typed.ReadFile(f.Path, f.Limit)
+	if err == nil {
+		err = json.Unmarshal(stored, &record)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		var zero T
+		return zero, nil, fmt.Errorf("read %s: %w", f.Path, err)
+	}
+	return record, stored, nil
+}
+
+// Save replaces the record. Its folder must exist. The file is private, and owned as atomicfile.WriteOwned says.
+func Save[T any](f File, record T) error { return saveIfChanged(f, record, nil) }
+
+func saveIfChanged[T any](f File, record T, stored []byte) error {
+	data, err := json.Marshal(record)
+	if err != nil || bytes.Equal(data, stored) {
+		return err
+	}
+	return atomicfile.WriteOwned(f.Path, data, 0o600)
+}
+
+// Update loads, changes and saves the record. It saves nothing if it cannot get the lock.
+// It returns the changed record even with an error, so that a full disk does not silence an alarm.
+func Update[T any](ctx context.Context, f File, change func(*T)) (record T, err error) {
+	if f.LockWait > 0 {
+		limited, cancel := context.WithTimeout(ctx, f.LockWait)
+		defer cancel()
+		lock := flock.New(f.Path + ".lock")
+		defer lock.Close()
+		_, err = lock.TryLockContext(limited, lockRetry)
+	}
+	record, stored, damage := load[T](f)
+	change(&record)
+	if err == nil {
+		err = saveIfChanged(f, record, stored)
+	}
+	if f.OnDamage == IgnoreDamage {
+		return record, err
+	}
+	return record, errors.Join(damage, err)
+}
