@@ -54,7 +54,7 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		eachText(t, glob, nil, check)
 	}
 	for _, everyday := range []string{
-		"access", "backupcmd", "cli", "deleting", "guardiancmd", "guarding", "inspectcmd", "jobcmd", "losscmd", "newscmd", "recovercmd",
+		"access", "backupcmd", "cli", "deleting", "guardiancmd", "guarding", "inspectcmd", "jobcmd", "recovercmd",
 		"releasecmd", "restorecmd", "setupcmd", "statuscmd", "watchcmd",
 	} {
 		eachText(t, "cmd/holdfast/internal/"+everyday+"/*.go", []string{"WithHint", "Usagef"}, check)

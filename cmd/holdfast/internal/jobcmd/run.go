@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/releasecmd"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/notify"
@@ -147,7 +147,7 @@ func jobSetup(j jobs.Job) jobs.Setup {
 
 // runMessage is printed by run at its end.
 type runMessage struct {
-	statustext.JobMessage
+	announce.JobMessage
 	Code int `json:"code"` // the exit code
 }
 
@@ -194,7 +194,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 		copyAfterRun(ctx, a, book, s)
 	}
 	if a.JSON {
-		a.Emit(runMessage{statustext.JobMessageOf(s), code})
+		a.Emit(runMessage{announce.JobMessageOf(s), code})
 	}
 	return failed
 }

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/notifying"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/lossalarm"
@@ -38,7 +38,7 @@ type jobEventMessage struct {
 	Who  string   `json:"who"`  // the machine
 	Open bool     `json:"open"` // false for job_recovered
 	Time cli.Time `json:"time,omitzero"`
-	statustext.JobMessage
+	announce.JobMessage
 	notifying.Origin
 }
 
@@ -47,7 +47,7 @@ func (jobEventMessage) MessageType() string { return "news" }
 // jobEvent is a job's alarm, or without one its recovery.
 func jobEvent(s jobs.State) notify.Message {
 	host := cli.Hostname()
-	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), statustext.JobMessageOf(s), notifying.OriginOf(s.Vault)}
+	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), announce.JobMessageOf(s), notifying.OriginOf(s.Vault)}
 	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
 		m.Message = host + ": " + alarms[0].String()
 	} else {

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
@@ -39,7 +39,7 @@ func TestMissedJobTakesEveryRoute(t *testing.T) {
 			t.Errorf("no %q in %s", want, got)
 		}
 	}
-	if err := statustext.JobAttention([]jobs.State{s}); err == nil || exit.Explain(err).Exit != exit.Attention {
+	if err := announce.JobAttention([]jobs.State{s}); err == nil || exit.Explain(err).Exit != exit.Attention {
 		t.Error(err)
 	}
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/timer"
@@ -58,11 +58,11 @@ func listJobs(a *cli.App, all []jobs.State) {
 		a.Say("no job has run or is installed on this machine; next: holdfast schedule install")
 	}
 	if !a.JSON {
-		statustext.PrintJobs(a, all)
+		announce.PrintJobs(a, all)
 		return
 	}
 	for _, s := range all {
-		a.Emit(statustext.JobMessageOf(s))
+		a.Emit(announce.JobMessageOf(s))
 	}
 }
 
@@ -115,7 +115,7 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again: it sends the rest")
 			}
 			if exitCode {
-				return statustext.JobAttention(all)
+				return announce.JobAttention(all)
 			}
 			return nil
 		},

@@ -7,16 +7,13 @@ import (
 	"holdfast/cmd/holdfast/internal/bucketcmd"
 	"holdfast/cmd/holdfast/internal/carrycmd"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/containercmd"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/inspectcmd"
 	"holdfast/cmd/holdfast/internal/ipfscmd"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/keepcmd"
 	"holdfast/cmd/holdfast/internal/labcmd"
-	"holdfast/cmd/holdfast/internal/losscmd"
 	"holdfast/cmd/holdfast/internal/networkcmd"
-	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/cmd/holdfast/internal/recovercmd"
@@ -26,7 +23,6 @@ import (
 	"holdfast/cmd/holdfast/internal/setupcmd"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/storecmd"
-	"holdfast/cmd/holdfast/internal/uicmd"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/cmd/holdfast/internal/watchcmd"
 )
@@ -38,23 +34,23 @@ func commands(a *cli.App) []*cobra.Command {
 		c.PreRun = func(*cobra.Command, []string) { a.Silent = a.Twice }
 	}
 	merchant := append(jobs,
-		vaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), newscmd.NewsCommand(a), watchcmd.WatchCommand(a),
+		vaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), watchcmd.NewsCommand(a), watchcmd.WatchCommand(a),
 		ipfscmd.WithRoots(a, statuscmd.ReceiptCommand(a)), inspectcmd.DumpCommand(a), ipfscmd.WithFiles(a, backupcmd.GetCommand(a)), recovercmd.RecoverCommand(a), guardiancmd.WithLines(a, guardiancmd.GuardianCommand(a)), releasecmd.ReleaseCommand(a),
 		releasecmd.IncidentCommand(a), releasecmd.TrashCommand(a), jobcmd.DoctorCommand(a), releasecmd.TagCommand(a), releasecmd.HoldCommand(a),
 	)
 	merchant = append(merchant, ipfscmd.WithCAR(a, carrycmd.ImportCommand(a)))
 	merchant = append(merchant, statuscmd.RepairCommand(a), carrycmd.RewriteCommand(a), carrycmd.CopyCommand(a))
-	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), uicmd.UICommand(a))
+	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), inspectcmd.UICommand(a))
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
-	merchant = append(merchant, carrycmd.CompactCommand(a), losscmd.Command(a), offsiteCommand(a), setupcmd.Command(a))
+	merchant = append(merchant, carrycmd.CompactCommand(a), watchcmd.LossCommand(a), offsiteCommand(a), setupcmd.Command(a))
 	merchant = append(merchant, storecmd.Command(a), servecmd.ServeCommand(a, setupcmd.NewGatewayVault()), servecmd.S3Command(a, vaultcmd.PairCommand(a)), bucketcmd.Command(a),
 		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)
 	for _, c := range merchant {
 		a.VaultFlags(c)
 	}
-	return append(merchant, statuscmd.VerifyReceiptCommand(a), labcmd.DemoCommand(a), labcmd.TestnetCommand(a), containercmd.Command(a, Execute), networkcmd.NetworkCommand(a), nodecmd.NodeCommand(a), nodecmd.OperatorCommand(a), manCommand(a), versionCommand(a))
+	return append(merchant, statuscmd.VerifyReceiptCommand(a), labcmd.DemoCommand(a), labcmd.TestnetCommand(a), servecmd.ContainerCommand(a, Execute), networkcmd.NetworkCommand(a), nodecmd.NodeCommand(a), nodecmd.OperatorCommand(a), manCommand(a), versionCommand(a))
 }
 
 // vaultCommand adds the one verb of vault that puts setup's questions.

@@ -13,8 +13,8 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/footprint"
+	"holdfast/cmd/holdfast/internal/inspectcmd"
 	"holdfast/cmd/holdfast/internal/thisstore"
-	"holdfast/cmd/holdfast/internal/uicmd"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/local"
@@ -30,7 +30,7 @@ func Main() int {
 	a := cli.Stdio()
 	a.Grace = local.Grace
 	a.Program, _ = os.Executable() // without it, a store's nodes run in this process
-	return Execute(ctx, uicmd.ForDoubleClick(os.Args[1:]), a)
+	return Execute(ctx, inspectcmd.ForDoubleClick(os.Args[1:]), a)
 }
 
 // Execute runs one command line and returns the exit code.

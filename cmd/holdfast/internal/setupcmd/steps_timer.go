@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/timeralarm"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/mounts"
@@ -54,4 +55,12 @@ func (s *session) todoOnce(kind, text string, items ...string) {
 	if !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == kind }) {
 		s.todo(kind, text, items...)
 	}
+}
+
+// asScheduled runs a step as the timer will, or as it is if there is to be no timer.
+func (s *session) asScheduled(try func() error) error {
+	if s.noSchedule {
+		return try()
+	}
+	return unattended.AsTimer(try)
 }

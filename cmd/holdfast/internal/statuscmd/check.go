@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
@@ -129,7 +129,7 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 		return explainBuckets(h.BucketErr)
 	case findings.Missing > 0 && now.Whole() && h.Present == h.Shards && now.Buckets.Alarm() != "":
 		c, _ := health.OfBuckets(now.Buckets)
-		return statustext.Attention(c)
+		return announce.Attention(c)
 	case findings.Missing > 0:
 		return exit.AwaitNodes(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
@@ -178,7 +178,7 @@ func inDoubt() error {
 // notSafe returns an error if a check has found no damage, and the vault is still not safe.
 func notSafe(f status.Findings) error {
 	if v := f.Verdict(); !v.Safe() {
-		return exit.WithHint(fmt.Errorf("%w: the verdict is %s", statustext.ErrAttention, v), exit.Attention, "the first line of holdfast status gives the reason and the next step")
+		return exit.WithHint(fmt.Errorf("%w: the verdict is %s", announce.ErrAttention, v), exit.Attention, "the first line of holdfast status gives the reason and the next step")
 	}
 	return nil
 }

@@ -13,7 +13,6 @@ import (
 	"holdfast/cmd/holdfast/internal/app/space"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/vaulttext"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/newstext"
@@ -62,7 +61,7 @@ func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics 
 		return err
 	}
 	defer s.Close()
-	statustext.ForwardDrills(ctx, a, s)
+	announce.ForwardDrills(ctx, a, s)
 	f := health.Gather(ctx, s, standing)
 	if err := cmp.Or(ctx.Err(), f.Unchecked[health.PartData]); err != nil {
 		retractSafe(a, metrics)
@@ -134,7 +133,7 @@ func (v statusView) end(exitCode bool) error {
 			c.Subject = fmt.Sprintf("request %.8s (%s) is %s", k.ID(), newstext.Subject(k), k.State)
 			c.Next = newstext.WhoMayVeto(k, v.Charter)
 		}
-		return statustext.Attention(c)
+		return announce.Attention(c)
 	}
 }
 

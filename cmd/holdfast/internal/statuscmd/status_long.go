@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/guarding"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/concern"
@@ -31,7 +31,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 			a.PrintSentence(line)
 		}
 	}
-	statustext.PrintQuietJobs(a, v.Jobs)
+	announce.PrintQuietJobs(a, v.Jobs)
 	if v.waysOn != nil {
 		v.waysOn(a.Printf)
 	}

@@ -3,11 +3,12 @@ package statuscmd
 import (
 	"time"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/app/space"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/guarding"
-	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/datakind"
@@ -38,19 +39,19 @@ type statusMessage struct {
 	GuardiansHeard []guardianHeard   `json:"guardians_heard"`
 	*guarding.Shares
 	guarding.Told
-	Requests   []deleting.CaseMessage  `json:"requests"` // that are open
-	Sources    []sourceState           `json:"sources"`
-	Drills     []drillState            `json:"drills"`
-	DrillAlarm bool                    `json:"drill_alarm"`         // a drill has failed or is overdue
-	Jobs       []statustext.JobMessage `json:"jobs"`                // of this machine
-	Ends       []cli.End               `json:"ends"`                // certificates, allowances and grants that have expired, or will soon
-	WaysOn     []cli.Way               `json:"ways_on,omitempty"`   // what can be done if too few members vote
-	Network    *networkDue             `json:"network,omitempty"`   // in a closed network
-	Buckets    *bucketState            `json:"buckets,omitempty"`   // if the vault has some
-	Offsite    []copyJSON              `json:"offsite,omitempty"`   // the copies, the best first
-	Space      []space.DiskJSON        `json:"space,omitempty"`     // of this machine's store
-	LongPast   *longPastState          `json:"long_past,omitempty"` // if it is on, and this device may read
-	Kinds      datakind.Report         `json:"kinds"`
+	Requests   []deleting.CaseMessage `json:"requests"` // that are open
+	Sources    []sourceState          `json:"sources"`
+	Drills     []drillState           `json:"drills"`
+	DrillAlarm bool                   `json:"drill_alarm"`         // a drill has failed or is overdue
+	Jobs       []announce.JobMessage  `json:"jobs"`                // of this machine
+	Ends       []cli.End              `json:"ends"`                // certificates, allowances and grants that have expired, or will soon
+	WaysOn     []cli.Way              `json:"ways_on,omitempty"`   // what can be done if too few members vote
+	Network    *networkDue            `json:"network,omitempty"`   // in a closed network
+	Buckets    *bucketState           `json:"buckets,omitempty"`   // if the vault has some
+	Offsite    []copyJSON             `json:"offsite,omitempty"`   // the copies, the best first
+	Space      []space.DiskJSON       `json:"space,omitempty"`     // of this machine's store
+	LongPast   *longPastState         `json:"long_past,omitempty"` // if it is on, and this device may read
+	Kinds      datakind.Report        `json:"kinds"`
 
 	RecoverableFrom []string `json:"recoverable_from,omitempty"` // the off-site copies that have, or may have, data that the nodes have lost
 }
@@ -70,7 +71,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way)
 		Requests:       listOf(v.OpenCases(), func(k requests.Case) deleting.CaseMessage { return deleting.CaseMessageOf(k, ch) }),
 		Sources:        listOf(v.Sources, func(src catalog.Source) sourceState { return sourceStateOf(src, st.Asked) }),
 		Drills:         listOf(v.Drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.Drills.Now) }),
-		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
+		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, announce.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
 		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(), Concerns: v.concernsFor(a), Space: space.JSON(v.space), Offsite: copiesJSON(v.Copies, v.Now),
 		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st),
 	}
@@ -158,4 +159,18 @@ func roomStateOf(c status.Capacity) *roomState {
 		return nil
 	}
 	return &roomState{Bytes: c.Bytes, LimitedBy: prose.ListOf(c.LimitedBy), Quota: c.Quota, Low: c.Low()}
+}
+
+// networkDue is what a closed network asks of the charter.
+type networkDue struct {
+	Urgent bool      `json:"urgent"` // it is worth fetching the kit for vault change --follow-network
+	Due    []cli.Due `json:"due"`    // without what the owner has declined
+}
+
+// networkDueOf returns nil in an open network.
+func networkDueOf(f health.Facts) *networkDue {
+	if !f.Closed {
+		return nil
+	}
+	return &networkDue{Urgent: f.Urgent(), Due: listOf(f.Due, cli.DueOf)}
 }

@@ -1,2 +1,2 @@
-// Package watchcmd has the commands watch and drill.
+// Package watchcmd has the commands that find what needs a person: watch, drill, news and loss.
 package watchcmd

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/access"
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/alarm/health"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -49,7 +49,7 @@ func (w *watcher) lookAsDevice(ctx context.Context, h local.Home, name string) (
 	if err != nil {
 		return w.unreached(ctx, err), err
 	}
-	statustext.ForwardDrills(ctx, w.App, s)
+	announce.ForwardDrills(ctx, w.App, s)
 	f := health.GatherEvents(ctx, s, standing)
 	limited, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()

@@ -1,4 +1,4 @@
-package statustext
+package announce
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package uicmd
+package inspectcmd
 
 import (
 	"cmp"
@@ -27,13 +27,13 @@ type uiMessage struct {
 
 func (uiMessage) MessageType() string { return "ui" }
 
-type flags struct {
+type uiFlags struct {
 	address, language, nodeDir, config string
 	noOpen                             bool
 }
 
 func UICommand(a *cli.App) *cobra.Command {
-	var f flags
+	var f uiFlags
 	c := &cobra.Command{
 		Use: "ui", Short: "show this machine's vaults and node in a web browser", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Opens a page that shows whether each vault is safe, who holds it, its backups, jobs and\n" +
@@ -42,7 +42,7 @@ func UICommand(a *cli.App) *cobra.Command {
 			"The page is served on this machine only, until Ctrl-C. Its address contains a secret that\n" +
 			"opens every file.",
 		Example: "  holdfast ui\n  holdfast ui --no-open --listen 127.0.0.1:8080 --language zh-Hans",
-		RunE:    func(c *cobra.Command, _ []string) error { return serve(c.Context(), a, f) },
+		RunE:    func(c *cobra.Command, _ []string) error { return serveUI(c.Context(), a, f) },
 	}
 	fl := c.Flags()
 	fl.StringVar(&f.address, "listen", "127.0.0.1:0", "loopback address and port; port 0 takes a free one")
@@ -53,7 +53,7 @@ func UICommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func (f flags) configOf(a *cli.App) (cfg ui.Config, err error) {
+func (f uiFlags) configOf(a *cli.App) (cfg ui.Config, err error) {
 	h, err := cli.Home()
 	if err != nil {
 		return cfg, err
@@ -71,7 +71,7 @@ func (f flags) configOf(a *cli.App) (cfg ui.Config, err error) {
 	return cfg, err
 }
 
-func serve(ctx context.Context, a *cli.App, f flags) error {
+func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 	cfg, err := f.configOf(a)
 	if err != nil {
 		return err

@@ -1,6 +1,6 @@
 //go:build slow
 
-package newscmd_test
+package watchcmd_test
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package containercmd
+package servecmd
 
 import (
 	"context"
@@ -38,8 +38,8 @@ type entry struct {
 	execute Execute
 }
 
-// Command returns holdfast container.
-func Command(a *cli.App, execute Execute) *cobra.Command {
+// ContainerCommand returns holdfast container.
+func ContainerCommand(a *cli.App, execute Execute) *cobra.Command {
 	return &cobra.Command{
 		Use: "container [COMMAND]", Short: "start what a container's variables ask for", GroupID: cli.GroupStore, DisableFlagParsing: true,
 		Long: "This is the entry point of the image. With a command of holdfast, it runs that. Without one, it serves S3 on\n" +

@@ -1,4 +1,4 @@
-package losscmd
+package watchcmd
 
 import (
 	"context"
@@ -16,15 +16,15 @@ import (
 	"holdfast/vault"
 )
 
-// Command returns holdfast loss.
-func Command(a *cli.App) *cobra.Command {
+// LossCommand returns holdfast loss.
+func LossCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "loss", Short: "list sudden losses of data, and accept those that were intended", GroupID: cli.GroupMerchant,
 		Long: "When a source, a bucket or the pins suddenly lose much of their data, holdfast raises an alarm,\n" +
 			"and jobs and gateways keep the last state before the loss. Both last until you accept the loss.",
 		Example: "  holdfast loss list\n  holdfast loss accept --bucket scratch",
 	}
-	c.AddCommand(listCommand(a), acceptCommand(a), watchCommand(a))
+	c.AddCommand(lossListCommand(a), lossAcceptCommand(a), lossWatchCommand(a))
 	return cli.Group(c)
 }
 
@@ -39,16 +39,16 @@ type lossMessage struct {
 
 func (lossMessage) MessageType() string { return "loss" }
 
-func listCommand(a *cli.App) *cobra.Command {
+func lossListCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "list the losses that wait for you, each with the command that brings the data back", Args: cli.Exactly(0),
 		Long:    "Also lists the snapshots that have this machine's key but were made elsewhere, and the locked\nversions that a rewind has dropped.",
 		Example: "  holdfast loss list",
-		RunE:    func(c *cobra.Command, _ []string) error { return list(c.Context(), a) },
+		RunE:    func(c *cobra.Command, _ []string) error { return listLosses(c.Context(), a) },
 	}
 }
 
-func list(ctx context.Context, a *cli.App) error {
+func listLosses(ctx context.Context, a *cli.App) error {
 	s, _, err := a.SyncedToRead(ctx)
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package losscmd
+package watchcmd
 
 import (
 	"fmt"

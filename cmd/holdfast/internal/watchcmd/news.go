@@ -1,4 +1,4 @@
-package newscmd
+package watchcmd
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package losscmd
+package watchcmd
 
 import (
 	"context"
@@ -43,7 +43,7 @@ type decidedMessage struct {
 
 func (decidedMessage) MessageType() string { return "loss_decided" }
 
-func acceptCommand(a *cli.App) *cobra.Command {
+func lossAcceptCommand(a *cli.App) *cobra.Command {
 	d := &decision{accept: true}
 	c := d.command(a, cobra.Command{
 		Use: "accept [SNAP]", Short: "say that a loss was intended, so that its alarm ends and the state before it may expire",
@@ -62,7 +62,7 @@ func acceptCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func watchCommand(a *cli.App) *cobra.Command {
+func lossWatchCommand(a *cli.App) *cobra.Command {
 	return (&decision{}).command(a, cobra.Command{
 		Use: "watch [SNAP]", Short: "raise alarms again where accept has made losses routine",
 		Example: "  holdfast loss watch --bucket scratch",

@@ -1,6 +1,6 @@
 //go:build slow
 
-package uicmd_test
+package inspectcmd_test
 
 import (
 	"bufio"

@@ -1,4 +1,4 @@
-package statustext
+package announce
 
 import (
 	"holdfast/cmd/holdfast/internal/cli"

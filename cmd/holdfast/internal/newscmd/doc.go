@@ -1,2 +1,0 @@
-// Package newscmd has the command news, and the words in which other commands tell of events and requests.
-package newscmd
