@@ -12,8 +12,8 @@ import (
 	"holdfast/cmd/holdfast/internal/app/ui"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/webpage"
 	"holdfast/vault/jobs"
@@ -49,7 +49,7 @@ func UICommand(a *cli.App) *cobra.Command {
 	fl.BoolVar(&f.noOpen, "no-open", false, "only print the address, and open no browser")
 	fl.StringVar(&f.language, "language", "", "language of the pages: en or zh-Hans (default: that of the browser)")
 	fl.StringVar(&f.nodeDir, "dir", "", "folder of this machine's node (default: the same as for holdfast node)")
-	fl.StringVar(&f.config, "config", "", "file with the jobs (default: $"+notifying.EnvConfig+", or "+jobs.FileName+" in $"+cli.EnvHome+")")
+	fl.StringVar(&f.config, "config", "", "file with the jobs (default: $"+unattended.EnvConfig+", or "+jobs.FileName+" in $"+cli.EnvHome+")")
 	return c
 }
 
@@ -60,7 +60,7 @@ func (f uiFlags) configOf(a *cli.App) (cfg ui.Config, err error) {
 	}
 	cfg = ui.Config{
 		Home: local.Home{Dir: cli.Absolute(h.Dir), Cache: cli.Absolute(h.Cache)}, Language: f.language, NodeDir: cmp.Or(f.nodeDir, nodehost.DefaultDir()),
-		JobsFile: cli.Absolute(cmp.Or(f.config, os.Getenv(notifying.EnvConfig), filepath.Join(h.Dir, jobs.FileName))),
+		JobsFile: cli.Absolute(cmp.Or(f.config, os.Getenv(unattended.EnvConfig), filepath.Join(h.Dir, jobs.FileName))),
 	}
 	if ref := a.VaultRef(); ref != "" {
 		if cfg.Vault, err = h.Find(ref); err != nil {

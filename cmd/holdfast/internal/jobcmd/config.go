@@ -14,11 +14,11 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/vault/jobs"
 )
 
-const envConfig = notifying.EnvConfig
+const envConfig = unattended.EnvConfig
 
 const configHelp = `holdfast.toml describes backups as named jobs. Only run, config, schedule and doctor read the
 jobs; watch and drill read [notify].

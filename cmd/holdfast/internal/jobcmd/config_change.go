@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/timer"
@@ -197,16 +196,16 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 //
 // SPEC: A new route must accept a test message, and the change is announced on the old one before it is saved.
 func (ch *jobChange) switchRoutes(ctx context.Context, old, next jobs.Job) (untold []string, _ error) {
-	vault, routes := jobSetup(next).Vault, notifying.RoutesOf(jobSetup(next))
+	vault, routes := jobSetup(next).Vault, unattended.RoutesOf(jobSetup(next))
 	if len(routes) == 0 {
 		return nil, errors.New("no route would be left for the job's alarms")
 	}
-	if err := notifying.SendTest(ctx, ch.a, routes, notifying.TestMessage(vault, next.Name)); err != nil {
+	if err := unattended.SendTest(ctx, ch.a, routes, unattended.TestMessage(vault, next.Name)); err != nil {
 		return nil, fmt.Errorf("the test message failed: %w", err)
 	}
 	untold = []string{}
-	for _, r := range notifying.RoutesOf(jobSetup(old)) {
-		if err := r.Send(ctx, notifying.RouteChange(vault, next.Name, routes)); err != nil {
+	for _, r := range unattended.RoutesOf(jobSetup(old)) {
+		if err := r.Send(ctx, unattended.RouteChange(vault, next.Name, routes)); err != nil {
 			ch.a.Warn("the earlier route was not told of the change: %v", err)
 			untold = append(untold, r.Label)
 		}

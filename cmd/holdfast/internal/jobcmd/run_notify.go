@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/lossalarm"
@@ -39,7 +39,7 @@ type jobEventMessage struct {
 	Open bool     `json:"open"` // false for job_recovered
 	Time cli.Time `json:"time,omitzero"`
 	announce.JobMessage
-	notifying.Origin
+	unattended.Origin
 }
 
 func (jobEventMessage) MessageType() string { return "news" }
@@ -47,7 +47,7 @@ func (jobEventMessage) MessageType() string { return "news" }
 // jobEvent is a job's alarm, or without one its recovery.
 func jobEvent(s jobs.State) notify.Message {
 	host := cli.Hostname()
-	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), announce.JobMessageOf(s), notifying.OriginOf(s.Vault)}
+	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), announce.JobMessageOf(s), unattended.OriginOf(s.Vault)}
 	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
 		m.Message = host + ": " + alarms[0].String()
 	} else {
@@ -118,7 +118,7 @@ func hookOutput(err error) string {
 
 // sendersOf returns a function for each route of a job's alarm or recovery. A monitor learns of the recovery by ping-success.
 func sendersOf(ctx context.Context, s jobs.State) map[string]func() error {
-	routes := notifying.RoutesOf(s.Setup)
+	routes := unattended.RoutesOf(s.Setup)
 	if url := s.Notify.PingFailure; url != "" && s.Alarm() != "" {
 		routes = append(routes, notify.PingRoute(url))
 	}
@@ -167,7 +167,7 @@ func knowsOfLoss(route string, s jobs.State) bool {
 // forwardFor returns what sends the warnings of a backup on its job's routes, each once.
 func forwardFor(a *cli.App, j jobs.Job) func(context.Context, ident.CID, []news.News) {
 	return func(ctx context.Context, vault ident.CID, all []news.News) {
-		if err := watchcmd.ForwardEnds(ctx, a, j.Name, vault, notifying.RoutesOf(jobSetup(j)), all); err != nil {
+		if err := watchcmd.ForwardEnds(ctx, a, j.Name, vault, unattended.RoutesOf(jobSetup(j)), all); err != nil {
 			a.Warn("job %s: send a warning: %v", j.Name, err)
 		}
 	}
@@ -176,9 +176,9 @@ func forwardFor(a *cli.App, j jobs.Job) func(context.Context, ident.CID, []news.
 // newsRoutes are those of the [notify] at the top of a job's file, or else the job's own.
 func newsRoutes(book jobs.Book, s jobs.Setup) []notify.Route {
 	if shared, _ := book.Shared(s.File); shared.Notify.Config().HasRoute() { // a broken file has its own alarm
-		return notifying.RoutesOf(shared)
+		return unattended.RoutesOf(shared)
 	}
-	return notifying.RoutesOf(s)
+	return unattended.RoutesOf(s)
 }
 
 // forwardNews sends the requests, charter changes and drill alarms of the jobs' vaults. A vault that
@@ -186,7 +186,7 @@ func newsRoutes(book jobs.Book, s jobs.Setup) []notify.Route {
 func forwardNews(ctx context.Context, a *cli.App, book jobs.Book, all ...jobs.State) (failed error) {
 	routes := map[string][]notify.Route{}
 	for _, s := range all {
-		routes[s.Vault] = notifying.AddRoutes(routes[s.Vault], newsRoutes(book, s.Setup))
+		routes[s.Vault] = unattended.AddRoutes(routes[s.Vault], newsRoutes(book, s.Setup))
 	}
 	for _, vault := range slices.Sorted(maps.Keys(routes)) {
 		unseen, err := watchcmd.ForwardNews(ctx, a, vault, routes[vault])
@@ -199,11 +199,11 @@ func forwardNews(ctx context.Context, a *cli.App, book jobs.Book, all ...jobs.St
 
 // routesToTest returns a job's routes, its monitor's log, and the routes of its vault's news.
 func routesToTest(a *cli.App, book jobs.Book, j jobs.Job) []notify.Route {
-	routes, untested := j.NotifyConfig().TestRoutes(notifying.ShellFor(j.File))
+	routes, untested := j.NotifyConfig().TestRoutes(unattended.ShellFor(j.File))
 	for _, url := range untested {
 		a.Say("job %s: %s is not called: the monitor would take a test for a result", j.Name, url)
 	}
-	return notifying.AddRoutes(routes, newsRoutes(book, jobSetup(j)))
+	return unattended.AddRoutes(routes, newsRoutes(book, jobSetup(j)))
 }
 
 func testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
@@ -211,7 +211,7 @@ func testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) err
 	if len(routes) == 0 {
 		return misconfigured(j, errors.New("notify has no exec, webhook or mail to test"))
 	}
-	if err := notifying.SendTest(ctx, a, routes, notifying.TestMessage(jobSetup(j).Vault, j.Name)); err != nil {
+	if err := unattended.SendTest(ctx, a, routes, unattended.TestMessage(jobSetup(j).Vault, j.Name)); err != nil {
 		return misconfigured(j, err)
 	}
 	return nil
@@ -222,8 +222,8 @@ func testInstalledRoutes(ctx context.Context, a *cli.App, book jobs.Book, all []
 	var tested []notify.Route
 	for _, j := range all {
 		before := len(tested)
-		tested = notifying.AddRoutes(tested, routesToTest(a, book, j))
-		notifying.TestInstalled(ctx, a, tested[before:], notifying.TestMessage(jobSetup(j).Vault, j.Name), "holdfast config check --notify")
+		tested = unattended.AddRoutes(tested, routesToTest(a, book, j))
+		unattended.TestInstalled(ctx, a, tested[before:], unattended.TestMessage(jobSetup(j).Vault, j.Name), "holdfast config check --notify")
 	}
 }
 
@@ -238,7 +238,7 @@ func checkWithoutJobs(c *cobra.Command, a *cli.App, test bool) error {
 		err = errors.New("there is no job, and [notify] has no exec, webhook or mail")
 	}
 	if err = errors.Join(err, s.Notify.Config().CheckFiles()); err == nil && test {
-		err = notifying.SendTest(c.Context(), a, notifying.RoutesOf(s), notifying.TestMessage("", ""))
+		err = unattended.SendTest(c.Context(), a, unattended.RoutesOf(s), unattended.TestMessage("", ""))
 	}
 	if err != nil {
 		return exit.WithHint(err, exit.Config, "correct "+f.Config+", then run holdfast config check")

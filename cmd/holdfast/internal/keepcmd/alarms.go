@@ -12,7 +12,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/concern"
 	"holdfast/internal/notify"
@@ -44,7 +43,7 @@ func (k *keeping) saveRoutes(ctx context.Context) error {
 		return exit.UsageError(err)
 	}
 	unattended.WarnUnkept(k.App, routes.Exec)
-	if err := notifying.SendTest(ctx, k.App, routes.Routes(notifying.ShellFor("")), notifying.TestMessage("", "")); err != nil {
+	if err := unattended.SendTest(ctx, k.App, routes.Routes(unattended.ShellFor("")), unattended.TestMessage("", "")); err != nil {
 		if !k.serve {
 			return exit.WithHint(fmt.Errorf("the test message failed: %w", err), exit.Failed, "nothing was changed; correct the route, and run the command again")
 		}
@@ -70,8 +69,8 @@ func (k *keeping) savedRoutes() ([]notify.Route, error) {
 	} else if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	shared, unread := notifying.Shared("")
-	return notifying.AddRoutes(own.Notify.Routes(notifying.ShellFor("")), notifying.RoutesOf(shared)), errors.Join(err, unread)
+	shared, unread := unattended.Shared("")
+	return unattended.AddRoutes(own.Notify.Routes(unattended.ShellFor("")), unattended.RoutesOf(shared)), errors.Join(err, unread)
 }
 
 func (k *keeping) adviseRoute() {
@@ -89,7 +88,7 @@ type alarmMessage struct {
 	Message  string           `json:"message"`
 	Time     cli.Time         `json:"time,omitzero"`
 	Severity concern.Severity `json:"severity"`
-	notifying.Origin
+	unattended.Origin
 }
 
 func (alarmMessage) MessageType() string { return "news" }
@@ -100,7 +99,7 @@ func (k *keeping) alarmRoutes() []concern.Route {
 		k.Warn("some routes of alarms cannot be read: %v", err)
 	}
 	return concern.Routes(routes, func(n concern.Notice) notify.Message {
-		from, now := notifying.OriginOf(""), k.Clock()
+		from, now := unattended.OriginOf(""), k.Clock()
 		m := alarmMessage{Kind: string(n.Kind), Who: from.Machine, Open: !n.Over, Message: n.Text(), Time: cli.Time(now), Severity: n.Severity, Origin: from}
 		if n.Over {
 			m.Kind += "_recovered"

@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/kept"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/notify"
@@ -80,7 +80,7 @@ func (k *keeping) define(c *cobra.Command) {
 	f.StringSliceVar(&k.announce, "announce", nil, "public address of this machine as HOST:PORT, if it differs from --listen")
 	f.StringVar(&k.hostName, "host-name", "", "DNS name that follows this machine's public address when that changes")
 	f.StringVar(&k.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce and on loopback)")
-	notifying.RouteFlags(c, &k.routes)
+	unattended.RouteFlags(c, &k.routes)
 }
 
 // action is a flag that says what to do. A command line has at most one.

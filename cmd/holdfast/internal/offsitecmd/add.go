@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/keptkit"
@@ -237,7 +237,7 @@ func checkLeftOut(h local.Home, at remote.Address) error {
 	if !at.IsFolder() {
 		what, dir = "the "+prose.Mark(at.IsBucket(), "bucket's")+prose.Mark(at.IsFriend(), "copy's")+" key", cli.Absolute(destination.Dir(h))
 	}
-	config, _ := jobs.Load(cmp.Or(os.Getenv(notifying.EnvConfig), filepath.Join(h.Dir, jobs.FileName))) // many machines have no jobs
+	config, _ := jobs.Load(cmp.Or(os.Getenv(unattended.EnvConfig), filepath.Join(h.Dir, jobs.FileName))) // many machines have no jobs
 	for _, j := range config.Jobs {
 		if setup.SourcesOfJob(j).CheckKit(dir) != nil {
 			return fmt.Errorf("job %s would back up %s; leave it out with: holdfast config change %s --add-exclude %s", j.Name, what, j.Name, shell.Quote(dir))

@@ -13,8 +13,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/putback"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/inuse"
@@ -78,7 +78,7 @@ func (p *plan) rules() putback.Rules {
 		r.InUse = inuse.NewFinder()
 	}
 	h, _ := cli.Home() // a rescue system may have none
-	for _, own := range []string{h.Dir, h.Cache, os.Getenv(notifying.EnvConfig)} {
+	for _, own := range []string{h.Dir, h.Cache, os.Getenv(unattended.EnvConfig)} {
 		if own != "" {
 			r.Own = append(r.Own, cli.Absolute(own))
 		}

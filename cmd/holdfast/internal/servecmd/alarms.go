@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway"
 	"holdfast/internal/notify"
@@ -20,12 +20,12 @@ type alarmMessage struct {
 	Message  string           `json:"message"`
 	Time     cli.Time         `json:"time,omitzero"`
 	Severity concern.Severity `json:"severity"`
-	notifying.Origin
+	unattended.Origin
 }
 
 func (alarmMessage) MessageType() string { return "news" }
 
-func alarmOf(n concern.Notice, from notifying.Origin, now time.Time) notify.Message {
+func alarmOf(n concern.Notice, from unattended.Origin, now time.Time) notify.Message {
 	m := alarmMessage{
 		Kind: string(n.Kind), Who: from.Machine, Open: !n.Over, Message: n.Text(), Time: cli.Time(now), Severity: n.Severity, Origin: from,
 	}
@@ -41,22 +41,22 @@ func (p *process) routes(a *cli.App, c gateway.Config) func() []concern.Route {
 	profile, _ := c.Home.Load(c.Name) // without it the gateway does not start
 	said := ""
 	return func() []concern.Route {
-		s, err := notifying.Shared(p.notifyFile)
+		s, err := unattended.Shared(p.notifyFile)
 		if err == nil {
 			said = ""
 		} else if err.Error() != said {
 			said = err.Error()
 			a.Warn("cannot read [notify], so the last readable routes apply: %s", said)
 		}
-		return concern.Routes(notifying.RoutesOf(s), func(n concern.Notice) notify.Message {
-			return alarmOf(n, notifying.OriginOf(profile.Vault.String()), a.Clock())
+		return concern.Routes(unattended.RoutesOf(s), func(n concern.Notice) notify.Message {
+			return alarmOf(n, unattended.OriginOf(profile.Vault.String()), a.Clock())
 		})
 	}
 }
 
 // adviseRoute tells the person who starts a gateway if its alarms would reach no one.
 func (p *process) adviseRoute(a *cli.App) {
-	if s, _ := notifying.Shared(p.notifyFile); !s.Notify.Config().HasRoute() && !p.disposable { // routes warns of a broken file
+	if s, _ := unattended.Shared(p.notifyFile); !s.Notify.Config().HasRoute() && !p.disposable { // routes warns of a broken file
 		a.Say("alarms go only to this log; to get them by mail or chat, add [notify] to holdfast.toml, and run holdfast watch test")
 	}
 }

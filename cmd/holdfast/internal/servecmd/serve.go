@@ -13,9 +13,9 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/offsitecmd"
 	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/ringfile"
@@ -80,7 +80,7 @@ func (p *process) lasting(c *cobra.Command) {
 	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
 	c.Flags().BoolVar(&p.standby, "standby", false, "answer 503 while the other gateway of a pair writes, and take over when it is gone")
 	c.Flags().StringVar(&p.notifyFile, "config", "",
-		"file with the [notify] table for alarms (default: $"+notifying.EnvConfig+", or holdfast.toml in holdfast's home folder)")
+		"file with the [notify] table for alarms (default: $"+unattended.EnvConfig+", or holdfast.toml in holdfast's home folder)")
 }
 
 func (p *process) flags(c *cobra.Command) {

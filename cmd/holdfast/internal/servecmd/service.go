@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/owner"
@@ -143,7 +142,7 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 		return err
 	}
 	own.Args, own.Env = append(own.Args, in.args(flags)...), append(own.Env, unattended.ShellEnv(true)...)
-	if file := notifying.NamedFile(""); file != "" && in.process.notifyFile == "" {
+	if file := unattended.NamedFile(""); file != "" && in.process.notifyFile == "" {
 		own.Args = append(own.Args, "--config="+file)
 	}
 	s, err := unattended.PlanService(own, in.protocol.command("install"))
@@ -214,7 +213,7 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 
 // checkFiles finds a mistyped file while an earlier service still serves.
 func (in *installation) checkFiles(a *cli.App) error {
-	routes, err := notifying.Shared(in.process.notifyFile)
+	routes, err := unattended.Shared(in.process.notifyFile)
 	if err != nil && in.process.notifyFile != "" {
 		return exit.WithHint(err, exit.Config, "give --config a file with a [notify] table")
 	}

@@ -13,8 +13,8 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/thisstore"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/notify"
 	"holdfast/vault/guardian"
@@ -115,8 +115,8 @@ func (s *session) checkAnswerable() error {
 // checkAdditions finds out early whether holdfast.toml can take what the flags ask for.
 func (s *session) checkAdditions() (err error) {
 	d := s.draft
-	if have := notifying.RoutesOf(jobs.Setup{File: d.File, Notify: d.Notify}); len(have) > 0 {
-		if len(notifying.AddRoutes(have, s.tell.Routes(notifying.ShellFor(d.File)))) > len(have) {
+	if have := unattended.RoutesOf(jobs.Setup{File: d.File, Notify: d.Notify}); len(have) > 0 {
+		if len(unattended.AddRoutes(have, s.tell.Routes(unattended.ShellFor(d.File)))) > len(have) {
 			return exit.WithHint(fmt.Errorf("%s says already who is told", d.File), exit.Usage, "leave out --mail, --webhook and --exec, or edit its [notify] table")
 		}
 	} else if s.tell.HasRoute() {

@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/resume"
@@ -101,9 +101,9 @@ func (s *session) resumeRoutes(ctx context.Context, keys settings.Keys) error {
 	if err != nil {
 		return err
 	}
-	routes := next.Notify.Config().Routes(notifying.ShellFor(s.draft.File))
+	routes := next.Notify.Config().Routes(unattended.ShellFor(s.draft.File))
 	if err := s.asScheduled(func() error {
-		return notifying.SendTest(ctx, s.part(), routes, notifying.TestMessage(s.id.String(), ""))
+		return unattended.SendTest(ctx, s.part(), routes, unattended.TestMessage(s.id.String(), ""))
 	}); err != nil {
 		return fmt.Errorf("the test message has failed: %w", err)
 	}

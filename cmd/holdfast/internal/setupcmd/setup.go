@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/jobcmd"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
@@ -128,7 +127,7 @@ func (f *flags) define(c *cobra.Command) {
 	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")
 	f.timers.Add(c, unattended.Schedulers)
 	fl.Lookup("dry-run").Usage = "only show the operators, the waiting times and the defaults"
-	notifying.RouteFlags(c, &f.tell)
+	unattended.RouteFlags(c, &f.tell)
 	fl.BoolVar(&f.noNotify, "no-notify", false, "tell no one when a backup fails")
 	jobcmd.ConfigFlag(c)
 }

@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/jobcmd"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/notify"
 	"holdfast/internal/vault/longpast"
@@ -81,7 +81,7 @@ func (s *session) notifyStep(ctx context.Context) error {
 	if !routes.HasRoute() {
 		routes, isNew = s.tell, true
 	}
-	all := routes.Routes(notifying.ShellFor(s.draft.File))
+	all := routes.Routes(unattended.ShellFor(s.draft.File))
 	switch {
 	case len(all) == 0 && s.jobsNotify():
 		s.step("notify", statePresent, "The job says who is told of failures.")
@@ -94,7 +94,7 @@ func (s *session) notifyStep(ctx context.Context) error {
 		s.step("notify", statePresent, "Failures are to be reported by %s.", labelsOf(all))
 		return nil
 	}
-	if err := notifying.SendTest(ctx, s.part(), all, notifying.TestMessage(s.id.String(), "")); err != nil {
+	if err := unattended.SendTest(ctx, s.part(), all, unattended.TestMessage(s.id.String(), "")); err != nil {
 		s.failed("notify", "The test message has failed, so no one may be told when a backup fails", err)
 		if routes.Exec != "" && !s.noSchedule {
 			s.say("The command ran as a timer will run it, without this shell's own variables.")

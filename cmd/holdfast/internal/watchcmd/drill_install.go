@@ -13,7 +13,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
@@ -127,11 +126,11 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 }
 
 func testDrillRoutes(ctx context.Context, a *cli.App, d drill.Drill, config configFile) {
-	routes := notifying.RoutesOf(config.setup(a))
+	routes := unattended.RoutesOf(config.setup(a))
 	if len(routes) == 0 {
 		a.Say("next: a [notify] table in %s, or holdfast watch install, to be told of failures", jobs.FileName)
 	}
-	notifying.TestInstalled(ctx, a, routes, notifying.TestMessage(d.Profile.Vault.String(), ""), "holdfast watch test")
+	unattended.TestInstalled(ctx, a, routes, unattended.TestMessage(d.Profile.Vault.String(), ""), "holdfast watch test")
 }
 
 // EnsureDrill installs a weekly drill of the vault that --vault names, unless it has a timer for drills.

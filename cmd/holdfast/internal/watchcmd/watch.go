@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
@@ -38,7 +37,7 @@ type WatchFlags struct {
 
 func (f *WatchFlags) add(c *cobra.Command) {
 	f.Place.Add(c)
-	notifying.RouteFlags(c, &f.Tell)
+	unattended.RouteFlags(c, &f.Tell)
 	f.config.add(c)
 }
 
@@ -202,7 +201,7 @@ const printOnly = "\n"
 // pass prints and sends the result of a look. Unseen says why it may be incomplete. Events go first: a stolen key
 // can cause many alarms of drills, and they must not keep a request to delete from a route.
 func (w *watcher) pass(ctx context.Context, began time.Time, f health.Facts, unseen error) (failed error) {
-	own, all := w.tell.Routes(notifying.ShellFor("")), slices.Concat(f.Events, drillNews(f), endNews(f))
+	own, all := w.tell.Routes(unattended.ShellFor("")), slices.Concat(f.Events, drillNews(f), endNews(f))
 	routes := own
 	if len(routes) == 0 {
 		routes = []notify.Route{{Name: printOnly}}
@@ -222,7 +221,7 @@ func (w *watcher) pass(ctx context.Context, began time.Time, f health.Facts, uns
 		}), failed)
 	}
 	if w.config != nil { // it is read at each check, as jobs read it at each run
-		failed = errors.Join(failed, w.share(ctx, notifying.RoutesOf(w.config.setup(w.App)), began, f, unseen))
+		failed = errors.Join(failed, w.share(ctx, unattended.RoutesOf(w.config.setup(w.App)), began, f, unseen))
 	}
 	return errors.Join(failed, w.tellOwn(ctx, own, began, f))
 }
@@ -263,7 +262,7 @@ func undelivered(failed error) error {
 
 // message is what is passed on. Its reader may have to act from a machine that does not know the vault.
 func (w *watcher) message(n news.News) forwardedMessage {
-	m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: notifying.OriginOf(w.vault.String())}
+	m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: unattended.OriginOf(w.vault.String())}
 	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
 		m.Message = w.forAnyMachine(m.Message)
 	}

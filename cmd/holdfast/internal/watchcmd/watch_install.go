@@ -13,7 +13,6 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
@@ -83,10 +82,10 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 	if err := with.Check(t); err != nil {
 		return err
 	}
-	routes, test := f.testRoutes(a), notifying.TestMessage(w.vault.String(), "")
+	routes, test := f.testRoutes(a), unattended.TestMessage(w.vault.String(), "")
 	testFirst := f.Tell.HasRoute() && unattended.IsInstalled(ctx, t) // a mistyped route must not replace one that works
 	if unattended.WarnUnkept(a, f.Tell.Exec); testFirst {
-		if err := notifying.SendTest(ctx, a, routes, test); err != nil {
+		if err := unattended.SendTest(ctx, a, routes, test); err != nil {
 			return exit.WithHint(fmt.Errorf("the test message failed, so the earlier watch stays: %w", err), exit.Failed,
 				"correct the route and run the same command again; to install it anyway, first run holdfast watch remove")
 		}
@@ -101,7 +100,7 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 		a.Warn("the watch has no route, so it only writes to its log; give --mail, --webhook or --exec, or write a [notify] table in %s", jobs.FileName)
 	}
 	if !testFirst {
-		notifying.TestInstalled(ctx, a, routes, test, "run the same command again")
+		unattended.TestInstalled(ctx, a, routes, test, "run the same command again")
 	}
 	return nil
 }

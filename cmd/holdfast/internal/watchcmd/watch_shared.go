@@ -8,7 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
@@ -32,7 +32,7 @@ const (
 // and each concern of a vault.
 type forwardedMessage struct {
 	announce.NewsMessage
-	notifying.Origin
+	unattended.Origin
 	Job string `json:"job,omitempty"` // whose backup has found the event
 
 	Severity concern.Severity `json:"severity,omitempty"` // of a concern: critical, warning or note
@@ -101,7 +101,7 @@ func ForwardEnds(ctx context.Context, a *cli.App, job string, vault ident.CID, r
 		return err
 	}
 	return deliver(news.Watched(h, vault)+sharedEnds, ends, routes, func(r notify.Route, n news.News) error {
-		m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: notifying.OriginOf(vault.String()), Job: job}
+		m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: unattended.OriginOf(vault.String()), Job: job}
 		m.Who, m.Message = m.Machine, m.Machine+": "+a.Hints.Complete(n.Text)
 		return r.Send(ctx, m.wrapped())
 	})
@@ -109,7 +109,7 @@ func ForwardEnds(ctx context.Context, a *cli.App, job string, vault ident.CID, r
 
 // tellDrill sends the alarm of a drill that has just failed, with its cause, or the end of an earlier alarm.
 func tellDrill(ctx context.Context, a *cli.App, config configFile, vault ident.CID, out drill.Outcome, failure error) {
-	routes := notifying.RoutesOf(config.setup(a))
+	routes := unattended.RoutesOf(config.setup(a))
 	h, err := cli.Home()
 	if err != nil || len(routes) == 0 || ctx.Err() != nil || !vault.Defined() { // guardians may drill where the vault is unknown
 		return

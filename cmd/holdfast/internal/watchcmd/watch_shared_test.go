@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/health/healthtest"
 	"holdfast/internal/concern"
@@ -30,13 +30,13 @@ import (
 
 // A watch without routes of its own uses [notify]. Each event goes there once, also if a drill or a job has sent it.
 func TestWatchSharesNotify(t *testing.T) {
-	home, got := t.TempDir(), make(chan notifying.EventMessage, 20)
+	home, got := t.TempDir(), make(chan unattended.EventMessage, 20)
 	t.Setenv(cli.EnvHome, home)
-	t.Setenv(notifying.EnvConfig, "")
+	t.Setenv(unattended.EnvConfig, "")
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
 		var m struct{ Kind, Message, Machine, Vault string }
 		if json.NewDecoder(q.Body).Decode(&m) == nil && m.Machine != "" && m.Vault != "" {
-			got <- notifying.EventMessage{Kind: m.Kind, Message: m.Message}
+			got <- unattended.EventMessage{Kind: m.Kind, Message: m.Message}
 		}
 	}))
 	defer hook.Close()

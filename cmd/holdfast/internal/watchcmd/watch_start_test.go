@@ -17,7 +17,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
@@ -91,7 +90,7 @@ func TestInstalledWatchFindsItsCommand(t *testing.T) {
 	t.Chdir(dir)
 	args := watchcmd.WatchArgs(watchcmd.WatchFlags{Tell: notify.Config{Exec: "sh tell.sh"}})
 	t.Chdir(t.TempDir())
-	if err := (notify.Config{Exec: args[1]}).Routes(notifying.ShellFor(""))[0].Send(t.Context(), notify.Message{}); err != nil {
+	if err := (notify.Config{Exec: args[1]}).Routes(unattended.ShellFor(""))[0].Send(t.Context(), notify.Message{}); err != nil {
 		t.Errorf("%q: %v", args, err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/notify"
 	"holdfast/vault/jobs"
 )
@@ -22,11 +22,11 @@ func checkRouteFlags(t notify.Config) error {
 type configFile string
 
 func (f *configFile) add(c *cobra.Command) {
-	c.Flags().StringVar((*string)(f), "config", "", "file with the [notify] table (default: $"+notifying.EnvConfig+", or "+jobs.FileName+" in holdfast's home folder)")
+	c.Flags().StringVar((*string)(f), "config", "", "file with the [notify] table (default: $"+unattended.EnvConfig+", or "+jobs.FileName+" in holdfast's home folder)")
 }
 
 // named returns the file that the flag or the environment names; empty for the default.
-func (f configFile) named() string { return notifying.NamedFile(string(f)) }
+func (f configFile) named() string { return unattended.NamedFile(string(f)) }
 
 // args gives the file again, for a timer.
 func (f configFile) args() []string {
@@ -38,7 +38,7 @@ func (f configFile) args() []string {
 
 // setup returns the table. A file that cannot be used is a warning: the last readable table applies.
 func (f configFile) setup(a *cli.App) jobs.Setup {
-	s, err := notifying.Shared(string(f))
+	s, err := unattended.Shared(string(f))
 	if err != nil {
 		a.Warn("cannot read [notify]: %v", err)
 	}
@@ -48,9 +48,9 @@ func (f configFile) setup(a *cli.App) jobs.Setup {
 // testRoutes returns the routes of the flags, or else those of [notify].
 func (f WatchFlags) testRoutes(a *cli.App) []notify.Route {
 	if f.Tell.HasRoute() {
-		return f.Tell.Routes(notifying.ShellFor(""))
+		return f.Tell.Routes(unattended.ShellFor(""))
 	}
-	return notifying.RoutesOf(f.config.setup(a))
+	return unattended.RoutesOf(f.config.setup(a))
 }
 
 func watchTest(a *cli.App) *cobra.Command {
@@ -71,7 +71,7 @@ func watchTest(a *cli.App) *cobra.Command {
 			if id, err := access.VaultID(a); err == nil {
 				vault = id.String()
 			}
-			if err := notifying.SendTest(c.Context(), a, routes, notifying.TestMessage(vault, "")); err != nil {
+			if err := unattended.SendTest(c.Context(), a, routes, unattended.TestMessage(vault, "")); err != nil {
 				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again")
 			}
 			return nil

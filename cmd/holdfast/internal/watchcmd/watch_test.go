@@ -21,7 +21,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
-	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/notify"
@@ -53,8 +53,8 @@ func TestNewsArePassedOn(t *testing.T) {
 	if err := tell.Check(); err != nil {
 		t.Fatal(err)
 	}
-	message := notifying.EventMessage{Kind: "request", Open: true, Message: evil}.Wrapped()
-	if err := notifying.SendTest(t.Context(), &cli.App{Quiet: true}, tell.Routes(notifying.ShellFor("")), message); err != nil {
+	message := unattended.EventMessage{Kind: "request", Open: true, Message: evil}.Wrapped()
+	if err := unattended.SendTest(t.Context(), &cli.App{Quiet: true}, tell.Routes(unattended.ShellFor("")), message); err != nil {
 		t.Fatal(err)
 	}
 	line, err := os.ReadFile(out)

@@ -1,4 +1,4 @@
-package notifying
+package unattended
 
 import (
 	"bytes"

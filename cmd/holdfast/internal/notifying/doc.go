@@ -1,2 +1,0 @@
-// Package notifying reads a command's alarm routes from flags and from holdfast.toml, and tests them.
-package notifying
