@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
+	"holdfast/internal/keep"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/remote/remotetest"

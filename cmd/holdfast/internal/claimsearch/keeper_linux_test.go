@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/internal/concern"
+	"holdfast/internal/keep"
 	"holdfast/internal/vault/offsite/remote"
 )
 

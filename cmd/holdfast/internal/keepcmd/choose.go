@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/keep"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/keeprpc"
 )
 

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep"
 	"holdfast/internal/typed"
 )
 

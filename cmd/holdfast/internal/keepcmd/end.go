@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep"
+	"holdfast/internal/keep/keptstore"
 )
 
 func (k *keeping) end(ctx context.Context, s keep.Space) (err error) {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/network/reach"

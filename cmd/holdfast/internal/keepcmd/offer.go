@@ -9,10 +9,10 @@ import (
 	"regexp"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"

@@ -5,8 +5,8 @@ import (
 	"context"
 	"net/netip"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/keep"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/typed"

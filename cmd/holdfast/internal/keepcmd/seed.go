@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bg"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep"
 	"holdfast/internal/vault/offsite"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/timeralarm"
 	"holdfast/internal/concern"
+	"holdfast/internal/keep"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/visible"
 )

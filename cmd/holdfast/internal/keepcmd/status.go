@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep"
+	"holdfast/internal/keep/keptstore"
 )
 
 // spaceMessage is printed by offsite keep for each space that it shows or changes.

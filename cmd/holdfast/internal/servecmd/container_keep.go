@@ -5,10 +5,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/cmd/holdfast/internal/app/keep"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/keep"
 	"holdfast/internal/node/nodehost"
 	"holdfast/node/settings"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/concern"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/layout"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/format/kept"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/network/reach"
 )

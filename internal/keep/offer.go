@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/offsite/layout"

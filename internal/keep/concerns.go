@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/concern"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/shell"

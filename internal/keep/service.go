@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/bg"
 	"holdfast/internal/concern"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/network/reach"
 )

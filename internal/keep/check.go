@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/ident"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/verify"

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
 	"holdfast/internal/ident"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/keeprpc"
 	"holdfast/internal/vault/offsite/remote"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/app/keep/keptstore"
+	"holdfast/internal/keep/keptstore"
 	"holdfast/internal/network/keeprpc"
 )
 
