@@ -152,11 +152,11 @@ type Status struct {
 	Since       time.Time // when the oldest open log began; zero if there is none
 	Behind      []Lag
 	Silent      []ident.PublicKey // seated nodes that have not answered within a lease
+	Gaps        []ident.PublicKey // nodes that answer, and lack part of an open log for good
 
 	Fenced  bool // more holders than may lie say that the epoch has ended
 	Stuck   bool // writes are refused, and enough holders answer for a restart
 	Leaving bool // a seated node takes no more appends
-	Gaps    bool // a node that answers lacks part of an open log for good
 	Tight   bool // content is refused, because only the reserve is left
 }
 
@@ -175,12 +175,15 @@ func (w *Writer) Status() Status {
 	for _, b := range w.benches {
 		s.Fenced = s.Fenced || b.operators(func(row int) bool { return b.queues[row].fenced }) > b.Faults
 		for row, q := range b.queues {
-			lag := Lag{Seat: b.Seats[row], Row: row}
+			lag, hasGap := Lag{Seat: b.Seats[row], Row: row}, false
 			for _, l := range w.logs {
 				if l.bench == b {
 					lag.Bytes += max(0, l.durable-l.acked[row])
-					s.Gaps = s.Gaps || l.out[row] && q.answers()
+					hasGap = hasGap || l.out[row]
 				}
+			}
+			if hasGap && q.answers() {
+				s.Gaps = append(s.Gaps, lag.Node)
 			}
 			if lag.Bytes > 0 {
 				s.Behind = append(s.Behind, lag)

@@ -21,7 +21,7 @@ const (
 	defaultCommitEvery = time.Hour
 	defaultCommitAfter = 256 << 20
 	commitAtLeast      = 24 * time.Hour   // so that older commits can expire
-	mendAfter          = 10 * time.Minute // between commits for the sake of a holder with gaps
+	mendAfter          = 10 * time.Minute // between commits for the sake of the same node's gaps
 	commitWhenTight    = 1 << 20          // bytes; holders keep as much again free for closing the logs
 
 	syncEvery  = time.Minute
@@ -71,12 +71,13 @@ type epoch struct {
 
 	// turn is held during a commit, and guards the rest.
 	turn    token
-	hurried bool      // the commit writes no run
-	walk    *runWalk  // of the run that the next commit continues; may be nil
-	undrawn int64     // bytes since drawSeat last drew
-	mended  time.Time // the last commit for a holder with gaps
+	hurried bool     // the commit writes no run
+	walk    *runWalk // of the run that the next commit continues; may be nil
+	undrawn int64    // bytes since drawSeat last drew
 	lull    lull
 	sweeper sweeper
+
+	mended map[ident.PublicKey]time.Time // when a commit last closed the gaps of each node
 
 	emptied map[uint64]bool // by the last compaction; runs in these logs are written again
 }
@@ -92,7 +93,7 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	e.seating.Store(&h.Seatings[0])
 	e.weighRecovered(h)
 	t := s.terms.Load()
-	e.charter = t.Charter
+	e.charter, e.mended = t.Charter, map[ident.PublicKey]time.Time{}
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
 		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Sealed: s.keyFile.noteSealing,
@@ -183,7 +184,7 @@ func (e *epoch) commitIsDue(st journal.Status) bool {
 	case calmed, e.planned != nil, e.reseat.Load(), e.isMoving():
 	case age >= commitAtLeast:
 	case e.owed && age >= every:
-	case st.Gaps && e.store.now().Sub(e.mended) >= mendAfter:
+	case slices.ContainsFunc(st.Gaps, e.mayMend):
 	case st.Tight && st.Uncommitted >= commitWhenTight:
 	case e.store.runsAreBehind():
 	case age >= keysAfter && e.store.keysDiffer():
@@ -207,11 +208,19 @@ func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 	if e.planned == nil {
 		e.drawSeat(ctx, st)
 	}
-	err := e.commit(ctx, false)
-	if err == nil && st.Gaps {
-		e.mended = e.store.now()
+	if err := e.commit(ctx, false); err != nil {
+		return err
 	}
-	return err
+	for _, node := range st.Gaps {
+		e.mended[node] = e.store.now()
+	}
+	return nil
+}
+
+// mayMend reports whether a node's gaps may cause a commit now. Each node has its own pause, because a rolling
+// upgrade leaves gaps at one after the other.
+func (e *epoch) mayMend(node ident.PublicKey) bool {
+	return e.store.now().Sub(e.mended[node]) >= mendAfter
 }
 
 // syncInterval is short while a row has no holder, because a node that returns does not tell the writer.

@@ -46,19 +46,21 @@ func TestAnEmptySeatIsFilledSoonAfterAReturn(t *testing.T) {
 	})
 }
 
-func TestOnlyTheFirstGapIsMendedAtOnce(t *testing.T) {
+func TestOnlyTheFirstGapOfEachNodeIsMendedAtOnce(t *testing.T) {
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 		g, o := start(t, v, 1), objects{}
-		makeGap := func(before, after string) {
+		makeGap := func(node int, before, after string) {
 			o.put(g, before, 100)
 			<-time.After(time.Second)
-			v.Nodes[3].Wipe()
+			v.Nodes[node].Wipe()
 			o.put(g, after, 100)
 		}
-		makeGap("a", "b")
+		makeGap(2, "a", "b")
+		wantMendedSoon(t, g)
+		makeGap(3, "c", "d")
 		wantMendedSoon(t, g)
 		commits := g.Stats().Commits
-		makeGap("c", "d")
+		makeGap(3, "e", "f")
 		<-time.After(5 * time.Minute)
 		if more := g.Stats().Commits - commits; more > 0 {
 			t.Errorf("a holder that keeps losing rows has caused %d more commits", more)
