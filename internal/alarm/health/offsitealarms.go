@@ -75,6 +75,8 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 	switch t {
 	case destination.Harmed:
 		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), NextForHarm(r).String())
+	case destination.Unread:
+		return absence(warning(OffsiteStale, r.ID, subject+" may have unseen damage, since runs end before they have read it", nextForUnread(r).String()))
 	case destination.KeyRefused:
 		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text,
 			"make a new key at the provider, then: holdfast offsite add "+address+" --key-file FILE")

@@ -48,6 +48,15 @@ func endOfHarm(r destination.Record) remedy.Remedy {
 	return remedy.Remedy{Kind: ReadWholeCopy, Text: text, Command: readAll}
 }
 
+// nextForUnread returns the remedy for a copy whose samples or rotation have fallen behind.
+func nextForUnread(r destination.Record) remedy.Plan {
+	if r.Address.IsFolder() {
+		readAll := remedy.Command{"offsite", "run", "--read-all", r.Address.String()}
+		return remedy.Plan{{Kind: ReadWholeCopy, Text: "leave its disk plugged in until this ends", Command: readAll}}
+	}
+	return remedy.Plan{{Kind: VerifyCopy, Text: "let one verification finish", Command: remedy.Command{"offsite", "run", "--verify"}}}
+}
+
 // NextForFullDisk returns the remedies for a copy whose disk has no room.
 func NextForFullDisk(at remote.Address) remedy.Plan {
 	return remedy.Plan{

@@ -10,6 +10,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"testing"
 	"time"
 
@@ -158,6 +159,42 @@ func TestObjectThatCanBeNeitherLockedNorReadIsReplaced(t *testing.T) {
 	}
 	w.bucket.Before = nil
 	w.checkKept(w.promised())
+}
+
+func TestWitnessThatFailsBrieflyIsNoDamage(t *testing.T) {
+	for failures, want := range map[int]int{1: 0, 2: 1} {
+		w := copied(t, true)
+		witness := decodeInventory(w.inventory, w.vault).Witness
+		w.bucket.Before = func(r remotetest.Request, name string) error {
+			if r != remotetest.Get || name != witness || failures == 0 {
+				return nil
+			}
+			failures--
+			return remote.ErrUnreadable
+		}
+		if sent := w.after(time.Hour).mustRun(Weekly).Sent; int(sent) != want || w.record.Harm.Damaged != want {
+			t.Errorf("sent %d, and not %d: %+v", sent, want, w.record.Harm)
+		}
+	}
+}
+
+func TestReadsThatFallBehindAreAnAlarm(t *testing.T) {
+	for depth, w := range map[Depth]*world{Samples: copied(t, true), Wholly: copiedToFolder(t)} {
+		w.after(40 * day)
+		if depth == Wholly { // only the rotation is behind
+			w.record.Verified = w.now
+		}
+		w.failAll(remotetest.Get, context.DeadlineExceeded)
+		_, err := w.run(Weekly)
+		if !slices.Contains(w.record.Troubles(w.now), destination.Unread) {
+			t.Errorf("%v: %v", w.record.Troubles(w.now), err)
+		}
+		w.bucket.Before = nil
+		w.mustRun(depth)
+		if left := w.record.Troubles(w.now); len(left) > 0 {
+			t.Errorf("after the hint: %v", left)
+		}
+	}
 }
 
 // accuser is a friend who calls some versions damaged.

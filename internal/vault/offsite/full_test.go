@@ -303,7 +303,11 @@ func TestOnlyAFullReadEndsTheAlarmAboutDamage(t *testing.T) {
 			if tally := w.mustRun(Samples); w.record.Harm.Damaged == 0 || tally.Sampled > 3*sampled {
 				t.Fatalf("samples have ended the alarm, or have read all: %+v", tally)
 			}
-			w.mustRun(Wholly) // finds the rest, so no second one is needed
+			w.mustRun(Wholly)
+			if w.record.Harm.Damaged == 0 {
+				t.Fatal("the read that has found the rest has ended the alarm")
+			}
+			w.checkKept(w.promised()) // so no second one is needed
 			w.mustRun(Samples)
 		} else {
 			w.after(7 * day).mustRun(Weekly)

@@ -56,7 +56,11 @@ func TestGarage(t *testing.T) {
 	dir, key := t.TempDir(), remote.Credentials{AccessKey: "GK" + strings.Repeat("0a", 12), SecretKey: strings.Repeat("0b", 32)}
 	bucket, c := startGarage(t, dir, key), newCustomer(t)
 	c.copyToDisk(t)
-	storage, copied := c.at(t, bucket+"/suite", remote.Open), c.at(t, bucket+"/my+copy", remote.Open)
+	withoutWaits := func(a remote.Address, key remote.Credentials, o remote.Options) (remote.Conn, error) {
+		o.Clock = new(remotetest.Clock)
+		return remote.Open(a, key, o)
+	}
+	storage, copied := c.at(t, bucket+"/suite", remote.Open), c.at(t, bucket+"/my+copy", withoutWaits)
 	storage.key, copied.key = key, key
 	copied.behaves(false)
 

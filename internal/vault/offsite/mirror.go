@@ -37,8 +37,9 @@ type mirror struct {
 
 	wanted map[layout.Object]time.Time // see plan.wanted; nil while the vault is away
 
-	hasReadAll bool  // the run has verified every byte
-	found      int64 // see remote.SpaceState.Found
+	hasReadAll bool            // the run has verified every byte
+	found      int64           // see remote.SpaceState.Found
+	doubted    []layout.Object // see askWitness
 
 	mu     sync.Mutex // guards the rest while requests run side by side
 	inv    *inventory

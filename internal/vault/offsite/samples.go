@@ -115,7 +115,14 @@ func (m *mirror) draw(depth Depth) *samples {
 	all, bytes := m.present()
 	probes := chooseProbes(all, bytes, depth, m.random)
 	areWhole := depth == Wholly || bytes <= smallCopy
-	return &samples{probes, areWhole && len(probes) == len(all)}
+	areAll := areWhole && len(probes) == len(all)
+	for _, o := range m.doubted {
+		if !slices.ContainsFunc(probes, func(p probe) bool { return p.Object == o }) {
+			probes = append(probes, probe{o, verify.All})
+		}
+	}
+	m.doubted = nil
+	return &samples{probes, areAll}
 }
 
 // sample verifies objects, and reads their locks back.

@@ -36,7 +36,7 @@ func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) (verification
 	v := verification{earlier: m.record.Harm, traced: m.record.Traced, wasWhole: m.inv.Whole}
 	m.beginWeek(depth)
 	isTime := depth > Weekly || m.now().Sub(m.record.Verified).Abs() >= verifyEvery
-	isDue := isTime || !m.hasWitnesses(ctx)
+	isDue := isTime || !m.hasWitnesses(ctx) || len(m.doubted) > 0
 	isKnown := m.inv.Listed && m.inv.Spares && m.inv.Found == m.found
 	if isDue || !isKnown {
 		v.failure = m.list(ctx, p)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -26,6 +27,7 @@ type verification struct {
 //
 // SPEC: A verification that fails or hangs stops neither uploads nor renewals.
 func (m *mirror) verifyAfter(ctx context.Context, v verification, work func() error) error {
+	defer m.noteUnread()
 	m.hasReadAll = false
 	failed, unread := work(), v.failure
 	if v.samples != nil && failed == nil { // a kill during the reads must not cost that work
@@ -49,6 +51,14 @@ func (m *mirror) verifyAfter(ctx context.Context, v verification, work func() er
 	}
 	m.conclude(v)
 	return failed
+}
+
+// noteUnread notices runs that are too short for their reads.
+//
+// SPEC: If the samples or the rotation fall 28 days behind, that is an alarm.
+func (m *mirror) noteUnread() {
+	isBehind := func(t time.Time) bool { return !t.IsZero() && m.now().Sub(t) > rotationPeriod }
+	m.record.Unread = isBehind(cmp.Or(m.record.Verified, m.record.Begun)) || isBehind(m.inv.ReadTo)
 }
 
 func (m *mirror) readSamples(ctx context.Context, v verification) error {

@@ -29,15 +29,13 @@ func (m *mirror) hasWitnesses(ctx context.Context) bool {
 	return forAll(ctx, slices.Collect(maps.Values(witnesses)), m.askWitness) == nil
 }
 
+// askWitness leaves an object that fails alone to the samples, which can wait out an outage without holding up uploads.
 func (m *mirror) askWitness(ctx context.Context, o layout.Object) error {
 	err := m.touch(ctx, o)
 	if !errors.Is(err, remote.ErrUnreadable) {
 		return err
 	}
-	return m.change(func() {
-		m.noteLoss(o, &m.record.Harm.Damaged)
-		m.inv.items[o].reject()
-	})
+	return m.change(func() { m.doubted = append(m.doubted, o) })
 }
 
 // folderKey is the same for the objects of one folder.
@@ -61,7 +59,7 @@ func (m *mirror) folderOf(o layout.Object) folderKey {
 
 // touch asks for the first byte of a kept object.
 func (m *mirror) touch(ctx context.Context, o layout.Object) error {
-	ctx, cancel := context.WithTimeout(ctx, witnessLimit)
+	ctx, cancel := context.WithTimeout(remote.InHaste(ctx), witnessLimit)
 	defer cancel()
 	r, err := m.store.Get(ctx, m.inv.items[o].Kept.named(m.name(o)), 0, 1)
 	if err != nil {

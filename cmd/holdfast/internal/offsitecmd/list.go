@@ -33,7 +33,7 @@ type copyMessage struct {
 	Objects     int64     `json:"objects"`
 	Bytes       int64     `json:"bytes"`
 	Failure     string    `json:"failure,omitempty"`  // of the last run
-	Troubles    []string  `json:"troubles,omitempty"` // forked, harmed, key-refused, lock-runs-out, failing or overdue
+	Troubles    []string  `json:"troubles,omitempty"` // forked, harmed, key-refused, lock-runs-out, failing, overdue or unread
 
 	UncommittedBytes int64     `json:"uncommitted_bytes,omitempty"` // of those writes, if they could be seen
 	UncommittedSince *cli.Time `json:"uncommitted_since,omitempty"` // the time of the last commit before them

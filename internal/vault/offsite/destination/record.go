@@ -83,6 +83,8 @@ type Copy struct {
 	Harm     Harm      `json:"harm,omitzero"`     // found by it, or since
 	// Traced is the part of Harm.Damaged that comes from reading every byte, so it hints at no further damage.
 	Traced int `json:"traced,omitzero"`
+	// Unread says that the last run has left the samples or the rotation far behind.
+	Unread bool `json:"unread,omitzero"`
 }
 
 // Harm counts objects that were not as a run had left them. A run stores them again.

@@ -26,6 +26,7 @@ const (
 	LockRunsOut Trouble = "lock-runs-out" // or has run out: see Record.LockedUntil
 	Failing     Trouble = "failing"       // see Record.Failure
 	Overdue     Trouble = "overdue"       // the copy is stale: see Record.Complete
+	Unread      Trouble = "unread"        // see Record.Unread
 )
 
 // Troubles returns what needs a person, the most urgent first. A disk or a friend that is away is normal
@@ -42,6 +43,7 @@ func (r Record) Troubles(now time.Time) (all []Trouble) {
 	note(LockRunsOut, r.Locked && r.IsComplete() && r.LockedUntil.Before(now.Add(LockWarning)))
 	note(Failing, r.isFailing(now))
 	note(Overdue, now.After(r.Due()))
+	note(Unread, r.Unread && r.IsComplete() && len(all) == 0)
 	return all
 }
 

@@ -104,7 +104,7 @@ func (c *Copy) take(ctx context.Context, vault ident.CID, o layout.Object, accep
 			if v.size <= 0 || v.size > verify.Limit(o.Kind) {
 				continue
 			}
-			err := c.line.with(ctx, from.Name(vault), v, func(content []byte) error {
+			err := c.line.with(c.hurriedIfSpared(ctx, vault, from, v.size), from.Name(vault), v, func(content []byte) error {
 				if taken = accepts(content); !taken {
 					return nil
 				}

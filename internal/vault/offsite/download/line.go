@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -12,7 +13,9 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/system/memory"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -60,6 +63,15 @@ func (l *line) with(ctx context.Context, name string, v version, use func([]byte
 		return fmt.Errorf("download from the copy: %w", err)
 	}
 	return use(content)
+}
+
+// hurriedIfSpared returns the context in which an object is read. One whose spare can replace all of it is not waited for.
+func (c *Copy) hurriedIfSpared(ctx context.Context, vault ident.CID, o layout.Object, size int64) context.Context {
+	replaces := func(spare version) bool { return spare.size >= size }
+	if o.Spare || !slices.ContainsFunc(c.of(vault).versions[o.AsSpare()], replaces) {
+		return ctx
+	}
+	return remote.InHaste(ctx)
 }
 
 // warnOfGaps returns a function that warns of the first part that the copy cannot read.

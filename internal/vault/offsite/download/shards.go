@@ -125,7 +125,7 @@ func (c *Copy) takeShard(ctx context.Context, o layout.Object, size int64) error
 		if mayBeCut := i == 0 && v.size > 0 && v.size < size; v.size != size && !mayBeCut {
 			continue
 		}
-		err := c.line.with(ctx, name, v, func(content []byte) error {
+		err := c.line.with(c.hurriedIfSpared(ctx, c.Vault, o, size), name, v, func(content []byte) error {
 			switch taken = verify.Shard(o.Key(c.Vault), content); {
 			case taken:
 				return write(c.path(name), content)

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"runtime"
@@ -33,6 +34,8 @@ func (s rescuing) Get(ctx context.Context, v Version, offset, length int64) (io.
 		r.part, r.partEnd, r.span = whole, r.end, r.end
 	case !isBadBlock(err):
 		return nil, err
+	case !errors.Is(err, ErrUnreadable): // the disk cannot even open the file
+		return nil, fmt.Errorf("%w: %w", ErrNotFound, err)
 	}
 	return r, nil
 }
@@ -106,6 +109,10 @@ func (r *rescued) stepOver(cause error) (err error) {
 	}
 	if r.note != nil {
 		r.note(cause)
+	}
+	if !errors.Is(cause, ErrUnreadable) { // a disk's bad blocks are scattered, so a search would pass over good ones
+		r.gapEnd = min(r.at-r.at%blockSize+blockSize, r.end)
+		return nil
 	}
 	r.gapEnd, err = r.findGapEnd()
 	return err

@@ -43,9 +43,10 @@ type Setback struct {
 	Contact Contact
 	Pause   time.Duration // that the provider has asked for; 0 for none
 
-	otherMachine bool // it is ErrOtherMachine too
-	mayBeDamage  bool // a server that cannot read an object fails in this way too
-	isAlone      bool // another object has just been served, so the provider is neither away nor busy
+	otherMachine   bool // it is ErrOtherMachine too
+	mayBeDamage    bool // a server that cannot read an object fails in this way too
+	saysUnreadable bool // the server itself says that it cannot read the object
+	isAlone        bool // another object has just been served, so the provider is neither away nor busy
 }
 
 func (s Setback) Error() string { return ErrAway.Error() + ": " + s.Reason }
@@ -164,6 +165,9 @@ func (p *patience) endure(ctx context.Context, s *streak, failure error) error {
 	}
 	s.delay = min(max(2*s.delay, firstDelay), longestDelay)
 	if setback.isAlone {
+		if s.delay == longestDelay {
+			p.sayAlone(setback)
+		}
 		return p.rest(ctx, s.delay)
 	}
 	if s.since.IsZero() {
@@ -178,6 +182,20 @@ func (p *patience) endure(ctx context.Context, s *streak, failure error) error {
 		p.say(notice)
 	}
 	return p.rest(ctx, s.delay)
+}
+
+// sayAlone tells the user of a long wait for one object.
+func (p *patience) sayAlone(setback Setback) {
+	p.mu.Lock()
+	now := p.clock.Now()
+	isDue := now.Sub(p.said) >= sayEvery
+	if isDue {
+		p.said = now
+	}
+	p.mu.Unlock()
+	if isDue && p.say != nil {
+		p.say("waiting some minutes for an object that fails while others are served: " + setback.Reason)
+	}
 }
 
 // rest waits for a random time up to a limit, so that requests do not come back together.

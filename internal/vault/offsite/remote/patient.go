@@ -38,7 +38,7 @@ const maxPages = 1 << 18
 func Patient(p Provider, o Options) Conn { return newPatient(p, newPatience(o)) }
 
 func newPatient(once Provider, p *patience) *patient {
-	return &patient{once, p, &controls{once: once, byFolder: map[string][]Version{}}}
+	return &patient{once, p, &controls{once: once, clock: p.clock, byFolder: map[string][]Version{}}}
 }
 
 type patient struct {
@@ -101,7 +101,7 @@ func (p *patient) Get(ctx context.Context, v Version, offset, length int64) (io.
 	r := &resumed{
 		offset: offset, left: length,
 		open: func(offset, length int64) (io.ReadCloser, error) {
-			s := suspect{controls: p.controls, version: v}
+			s := suspect{controls: p.controls, version: v, offset: offset}
 			return insist(ctx, p.patience, func() (io.ReadCloser, error) {
 				content, err := p.begin(ctx, v, offset, length)
 				return content, s.judge(ctx, err)

@@ -193,6 +193,7 @@ func (r refusal) explain(at Address, q request) error {
 
 func (r refusal) setback(said string) Setback {
 	s := Setback{Reason: fmt.Sprintf("status %d (%s), at %s", r.status, said, r.host), Contact: Connected, mayBeDamage: !r.isThrottling()}
+	s.saysUnreadable = r.mentions("unreadable")
 	if r.isThrottling() {
 		s.Pause = r.pause()
 	}

@@ -67,16 +67,11 @@ func (b *bucket) askRegion(ctx context.Context) error {
 
 func (b *bucket) exchange(ctx context.Context, q request) (*http.Response, error) {
 	for corrections := 0; ; corrections++ {
-		r := *b.route.Load()
-		signed, err := b.sign(ctx, r, q)
+		answer, r, err := b.reach(ctx, q)
 		if err != nil {
 			return nil, err
 		}
-		answer, err := b.line.RoundTrip(signed)
-		if err != nil {
-			return nil, lineError(ctx, signed.URL.Host, err)
-		}
-		answer.Body = answerBody{answer.Body, func(err error) error { return lineError(ctx, signed.URL.Host, err) }}
+		answer.Body = answerBody{answer.Body, func(err error) error { return lineError(ctx, answer.Request.URL.Host, err) }}
 		if isSuccess(answer) {
 			return answer, nil
 		}

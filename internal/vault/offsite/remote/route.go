@@ -17,10 +17,11 @@ var regionName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
 // route is how requests reach a bucket. The provider's answers may correct it, but they never lead to another provider.
 type route struct {
-	at      Address
-	region  string // empty until the provider has been asked
-	virtual bool   // the bucket's name is put before the host's
-	moved   string // the host of the region that AWS has named; empty for the typed host
+	at       Address
+	region   string // empty until the provider has been asked
+	virtual  bool   // the bucket's name is put before the host's
+	moved    string // the host of the region that AWS has named; empty for the typed host
+	overIPv6 bool   // see reach
 }
 
 func newRoute(a Address, region string) route {
@@ -72,11 +73,12 @@ func (r route) in(region string) route {
 		return r
 	}
 	r.region, r.moved = region, ""
-	if !r.isAmazon() || region == cmp.Or(s3utils.GetRegionFromURL(r.endpoint()), defaultRegion) {
+	isTyped := !r.overIPv6 && region == cmp.Or(s3utils.GetRegionFromURL(r.endpoint()), defaultRegion)
+	if isTyped || !r.isAmazon() {
 		return r
 	}
 	service, domain := "s3.", ".amazonaws.com"
-	if strings.Contains(r.at.host, ".dualstack.") {
+	if r.overIPv6 || strings.Contains(r.at.host, ".dualstack.") {
 		service += "dualstack."
 	}
 	if strings.HasPrefix(region, "cn-") {
@@ -92,6 +94,8 @@ func (r route) corrected(refused refusal) route {
 	switch {
 	case refused.wantsVirtualHost() && !r.at.inHost:
 		r.virtual = true
+	case refused.Code == "IllegalLocationConstraintException": // AWS's global host does not serve its newer regions
+		return r.in(cmp.Or(refused.Region, r.region))
 	case mayBeRegion:
 		return r.in(refused.Region)
 	}

@@ -63,8 +63,34 @@ func TestOneBadObjectIsToldFromAnOutage(t *testing.T) {
 				t.Errorf("%s: %q does not name the host", name, err)
 			}
 		}
-		if waited := s.Clock.Elapsed(); errors.Is(c.want, remote.ErrAway) != (waited > 20*time.Second) {
+		least, most := 5*time.Minute, 6*time.Minute
+		if c.want == nil || name == "one is cut" || name == "one gets MinIO's 503" {
+			least, most = 0, 20*time.Second
+		}
+		if waited := s.Clock.Elapsed(); waited < least || waited > most {
 			t.Errorf("%s: waited %v", name, waited)
+		}
+	}
+}
+
+func TestPartialOutageIsWaitedOut(t *testing.T) {
+	isLong := func(r *http.Request) bool { return r.Header.Get("Range") == "" }
+	for name, outage := range map[string]remotetest.Front{
+		"503":                 remotetest.Refusal(503, "ServiceUnavailable", ""),
+		"a proxy's page":      remotetest.WebPage(502),
+		"no byte":             remotetest.BadRange(0, 1<<20),
+		"long reads time out": remotetest.When(isLong, remotetest.WebPage(504)),
+	} {
+		s, v, content := withShards(t)
+		s.SetFront(below(v.Name, remotetest.When(func(*http.Request) bool { return s.Clock.Elapsed() < 290*time.Second }, outage)))
+		_, err := remote.Read(remote.InHaste(t.Context()), connect(t, s, served, remote.Options{}), v, v.Size)
+		if !errors.Is(err, remote.ErrUnreadable) || s.Clock.Elapsed() > 20*time.Second {
+			t.Errorf("%s, in haste: %v after %v", name, err, s.Clock.Elapsed())
+		}
+		notices := 0
+		got, err := remote.Read(t.Context(), connect(t, s, served, remote.Options{Say: func(string) { notices++ }}), v, v.Size)
+		if err != nil || !bytes.Equal(got, content) || notices == 0 {
+			t.Errorf("%s: %v, with %d notices", name, err, notices)
 		}
 	}
 }
