@@ -241,6 +241,7 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.Backu
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	b.Count, b.Archive.Counters = count, files
 	current := followFiles(a, &b, false)
+	b.Archive.Network = s.Charter().Network // the scan leaves out the same store as the backup
 	total, totalFiles, scanned := scan(ctx, a, b)
 	bars := progress.Start(ctx, a, []progress.Stage{
 		{Name: "read", Done: files.Passed, Total: total},
