@@ -8,10 +8,10 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// fromEverydayPage returns the first group of a pattern in docs/guides/everyday.md. Paths move into the
+// fromEverydayPage returns the first group of a pattern in docs/guides/backup.md. Paths move into the
 // script's folder, and the snapshot ID becomes the one in its file "first".
 func fromEverydayPage(ts *testscript.TestScript, pattern string) string {
-	page, err := os.ReadFile("../../docs/guides/everyday.md")
+	page, err := os.ReadFile("../../docs/guides/backup.md")
 	ts.Check(err)
 	found := regexp.MustCompile(pattern).FindStringSubmatch(string(page))
 	if found == nil {

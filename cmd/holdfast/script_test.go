@@ -40,7 +40,7 @@ func (m crowded) Run() int {
 //	defer PROGRAM ARG...         runs it when the script has ended, however it ends
 //	code NUMBER PROGRAM ARG...   runs it and expects this exit code
 //	fields STREAM PATTERN...     expects a line of stdout or stderr that matches all patterns, in any order
-//	example VERB...              runs the line of docs/guides/everyday.md that begins so
+//	example VERB...              runs the line of docs/guides/backup.md that begins so
 //	exampleconfig                saves that page's holdfast.toml
 //	version1                     unpacks the network of format version 1
 //	resticfixture                unpacks the restic repositories v1 and v2

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus (2.x and 3.x): rule_files: [alerts.yml]
-# The annotations say what each alert means and what to do; see also ../reference/node.md.
+# The annotations say what each alert means and what to do; see also ../guides/node.md.
 groups:
   - name: holdfast-data
     rules:
@@ -180,7 +180,7 @@ groups:
           severity: warning
         annotations:
           summary: "the clock of {{ $labels.instance }} is wrong or not trusted"
-          description: "Until it is corrected, the node approves no deletion and erases nothing. See The clock in docs/reference/node.md."
+          description: "Until it is corrected, the node approves no deletion and erases nothing. See The clock in docs/guides/node.md."
       - alert: HoldfastVotesLost
         expr: holdfast_ledger_lost_voters > 0
         labels:
@@ -195,7 +195,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of one of its limits"
-          description: "holdfast node status names the limit: vaults, vote keys, or the entries of a vault. Unknown clients may have used it up: see Admission in docs/reference/node.md."
+          description: "holdfast node status names the limit: vaults, vote keys, or the entries of a vault. Unknown clients may have used it up: see Admission in docs/guides/node.md."
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expiry_timestamp_seconds - time() < 5184000
         labels:

@@ -20,7 +20,7 @@ func TestCostOfADay(t *testing.T) {
 	row := int64(8 << 20)
 	slice := float64(store.Slice{Size: row, Off: 0, N: store.GroupSize}.Len())
 	if slice != 16968 {
-		t.Errorf("docs/concepts/custody.md says 16,968 bytes for a slice, not %.0f", slice)
+		t.Errorf("docs/spec/custody.md says 16,968 bytes for a slice, not %.0f", slice)
 	}
 	for _, members := range []int{2, 4, 8, 20, 40} {
 		rounds := float64(day / DefaultEvery)

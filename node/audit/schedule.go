@@ -8,7 +8,7 @@ import (
 	"holdfast/internal/ident"
 )
 
-// This file holds the arithmetic of the schedule; docs/concepts/custody.md derives it.
+// This file holds the arithmetic of the schedule; docs/spec/custody.md derives it.
 //
 // SPEC: The seed of a round is BLAKE3(lane heads || auditor's nonce || holder's key). ...
 // All members together ask each holder for about 200 groups per day and vault.

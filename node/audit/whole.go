@@ -13,7 +13,7 @@ import (
 // whatever the reason given.
 //
 // Two sums are kept of the groups that are drawn at random, so that no single success
-// makes up for many failures. Neither falls below 0; docs/concepts/custody.md derives the limits.
+// makes up for many failures. Neither falls below 0; docs/spec/custody.md derives the limits.
 
 const (
 	// A group that the holder lacks, or sends wrong, counts as much as this many proofs.

@@ -163,7 +163,7 @@ func TestMixesOfLiarsAndFaults(t *testing.T) {
 	}
 }
 
-// The sums and their limits, as docs/concepts/custody.md derives them: who has nine tenths of what he
+// The sums and their limits, as docs/spec/custody.md derives them: who has nine tenths of what he
 // lists, or shows three quarters, is not taken for failed in years; who has a tenth is in
 // three rounds, with any number of lucky ones between.
 func TestWholeRule(t *testing.T) {

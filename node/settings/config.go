@@ -39,18 +39,18 @@ type Config struct {
 	// or 1/[holdfast/node/book.budgetPart] of the stored data if that is more.
 	DeletionBudget int64 `toml:"deletion_budget,omitzero"`
 
-	// Further disks, at most [MaxVolumes]; see docs/reference/node.md#volumes.
+	// Further disks, at most [MaxVolumes]; see docs/guides/node.md#volumes.
 	Volumes []VolumeConfig `toml:"volume,omitempty"`
-	// Limits of bandwidth, at most [MaxLimits]; see docs/reference/node.md#bandwidth.
+	// Limits of bandwidth, at most [MaxLimits]; see docs/guides/node.md#bandwidth.
 	Limits []Limit `toml:"limit,omitempty"`
 	// Addresses to advertise instead of those in `listen`.
 	Announce []string `toml:"announce,omitempty"`
-	// A DNS name that follows the node's address. It is advertised beside the addresses; see docs/guides/nat.md.
+	// A DNS name that follows the node's address. It is advertised beside the addresses; see docs/guides/node.md.
 	HostName string `toml:"hostname,omitempty"`
 	// The router that is asked to forward the node's port: `auto`, `natpmp://IP` or a UPnP description URL. Default:
 	// none is asked.
 	Router string `toml:"router,omitempty"`
-	// Whether the node relays for nodes that cannot be dialled; see docs/guides/nat.md. Default: only in a closed
+	// Whether the node relays for nodes that cannot be dialled; see docs/guides/node.md. Default: only in a closed
 	// network.
 	Relay *bool `toml:"relay,omitempty"`
 	// Whose nodes may connect: [AdmissionOpen] for all, or [AdmissionRoster]. Default: [AdmissionOpen].
@@ -61,10 +61,10 @@ type Config struct {
 	Vaults string `toml:"vaults,omitempty"`
 
 	// Whether the node builds its shards from those of other nodes, and serves them its own, so that backups send
-	// once; see docs/guides/node-care.md#let-backups-send-once.
+	// once; see docs/guides/node.md#let-backups-send-once.
 	BuildShards bool `toml:"build_shards,omitempty"`
 
-	// The time between two rounds of audits; see docs/concepts/custody.md#audits. Default:
+	// The time between two rounds of audits; see docs/spec/custody.md#audits. Default:
 	// [holdfast/node/audit.DefaultEvery].
 	AuditEvery Duration `toml:"audit_every,omitzero"`
 	// Samples per holder, vault and day, by all members together. More are taken where shards differ in size.

@@ -52,8 +52,8 @@ func TestMoveFromMinIO(t *testing.T) {
 		}
 	}
 	t.Parallel()
-	page := readSections(t, "../../docs/guides/minio.md")
-	maps.Copy(page, readSections(t, "../../docs/reference/minio.md"))
+	page := readSections(t, "../../docs/guides/s3-clients.md")
+	maps.Copy(page, readSections(t, "../../docs/guides/s3-clients.md"))
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Code: "2/4"})
 	outside, err := w.Net.Outside()
 	apart(t, err)

@@ -23,7 +23,7 @@ import (
 
 const (
 	clientsPage = "../../docs/guides/s3-clients.md"
-	recipesPage = "../../docs/reference/s3-recipes.md"
+	recipesPage = "../../docs/guides/s3-clients.md"
 )
 
 // recipe is a section of those pages. Its commands are typed by bash, which stops at the first failure.

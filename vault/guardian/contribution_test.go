@@ -15,7 +15,7 @@ import (
 
 // TestRecoverAcrossCharters replaces a guardian: old shares open the old charter, new
 // ones the new, and the two do not mix. The root secret stays the same, so that what
-// former guardians have in their hands still opens it: docs/concepts/administrators.md says so.
+// former guardians have in their hands still opens it: docs/concepts/guarantees.md says so.
 func TestRecoverAcrossCharters(t *testing.T) {
 	c := newCircle(t, "shop", 2, 3)
 	bare := c.charter

@@ -40,14 +40,14 @@ func keys() []key {
 		// The vault to back up into. Default: the machine's only vault.
 		{name: "vault", shared: true},
 		// Local times, such as `daily 03:30, 15:30`, `mon-fri 22:00`, `every 6h` or `30 3 * * 1-5`, or a list of them;
-		// see docs/guides/timers.md.
+		// see docs/guides/jobs.md.
 		{name: "schedule"},
 		// The files and folders to back up.
 		{name: "paths", form: list, file: true},
 		// Files that list further paths.
 		{name: "files-from", form: list, backup: true, file: true},
 		// A snapshot of the file system that is read in place of the path, or a list of `LIVE=SNAPSHOT`;
-		// see docs/guides/file-system-snapshots.md.
+		// see docs/guides/backup.md.
 		{name: "read-from", form: list, backup: true, file: true},
 		// Instead of paths: a program and its arguments, whose output is backed up.
 		{name: "command", form: words},
@@ -91,9 +91,9 @@ func keys() []key {
 		{name: "before"},
 		// Shell commands that run after it, also if it has failed.
 		{name: "after"},
-		// Whether handwritten commands are stored in the vault whole, with any password in them; see docs/guides/new-machine.md.
+		// Whether handwritten commands are stored in the vault whole, with any password in them; see docs/guides/recovery.md.
 		{name: "commands-in-vault", form: boolean, shared: true},
-		// Keep this many of the newest snapshots; see docs/guides/retention.md.
+		// Keep this many of the newest snapshots; see docs/guides/deleting.md.
 		{name: "keep.last"},
 		// Keep all that were made within this duration before the newest.
 		{name: "keep.within"},
@@ -121,7 +121,7 @@ func keys() []key {
 		{name: "keep.tag", form: list},
 		// How snapshots are grouped for the rules, as by `forget --group-by`.
 		{name: "keep.group-by", form: list},
-		// Whether the snapshots that are kept get holds; see docs/guides/holds.md.
+		// Whether the snapshots that are kept get holds; see docs/guides/deleting.md.
 		{name: "keep.hold", form: boolean},
 	}, notifyKeys()...)
 }

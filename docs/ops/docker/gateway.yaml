@@ -1,4 +1,4 @@
-# An S3 gateway for a vault in a network. docs/guides/containers.md has the steps; in this folder of a clone:
+# An S3 gateway for a vault in a network. docs/guides/install.md has the steps; in this folder of a clone:
 #
 #   export HOLDFAST_S3_KEYS_FILE=~/s3-keys.toml
 #   docker compose -f gateway.yaml run --rm -T gateway vault join --phrase-file - --rights gateway --device s3 < ~/kit.txt

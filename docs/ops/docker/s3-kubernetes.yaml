@@ -1,4 +1,4 @@
-# An S3 store in one pod, in place of MinIO. docs/guides/s3-container.md has the steps. First make the secret:
+# An S3 store in one pod, in place of MinIO. docs/guides/s3.md has the steps. First make the secret:
 #
 #   kubectl create secret generic holdfast --from-literal=access-key=shop --from-literal=secret-key="$(openssl rand -hex 20)"
 apiVersion: apps/v1

@@ -1,4 +1,4 @@
-# An S3 store in one container, in place of MinIO. docs/guides/s3-container.md has the steps.
+# An S3 store in one container, in place of MinIO. docs/guides/s3.md has the steps.
 name: holdfast-s3
 
 services:

@@ -27,7 +27,7 @@ func testnetSim(a *cli.App) *cobra.Command {
 		Long: "Simulate up to 100,000 nodes with holdfast's own placement and repair planning. The model includes failed\n" +
 			"disks, departing operators, lost zones, a software version that destroys data, bit rot and outages.\n" +
 			"The report shows losses, repair traffic and the annual probability of losing a segment, by cause, with\n" +
-			"95 % intervals. The same seed gives the same report. See docs/concepts/durability.md for the model's limits.",
+			"95 % intervals. The same seed gives the same report. See docs/concepts/sizing.md for the model's limits.",
 		Example: "  holdfast testnet sim --nodes 8 --zones 4\n  holdfast testnet sim --nodes 10000 --zones 50 --years 10 --seed 1\n  holdfast testnet sim --nodes 20 --zone-loss 0 --version-bug 0 --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := f.into(&config); err != nil {

@@ -20,7 +20,7 @@ const referenceHead = `# Commands
 
 This page has every command with its flags, as ` + "`holdfast COMMAND --help`" + ` shows them. See also the
 [input syntax](input.md), the [exit codes](exit-codes.md) and the [JSON messages](json.md).
-The commands and flags that exist only for restic's scripts are in [Moving from restic](../guides/restic.md).
+The commands and flags that exist only for restic's scripts are in [Moving from restic](../guides/move.md).
 `
 
 func TestCommandReferenceIsCurrent(t *testing.T) {

@@ -26,7 +26,7 @@ import (
 const minioMark = ".minio.sys"
 
 const hintMinIO = "nothing was changed; mount an empty volume instead, start MinIO beside it on another port, " +
-	"copy each bucket with mc mirror or rclone sync, and then switch the applications; docs/guides/minio.md has the steps"
+	"copy each bucket with mc mirror or rclone sync, and then switch the applications; docs/guides/s3-clients.md has the steps"
 
 // PrepareVolume refuses to make a store among MinIO's data, and makes the keys private again.
 func (f Folders) PrepareVolume(a *cli.App) error {
