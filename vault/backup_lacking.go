@@ -13,6 +13,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
+	"holdfast/vault/poll"
 )
 
 // This file holds the rule for holders that serve and have lost shards, as with a dead volume. If they admit
@@ -124,7 +125,7 @@ func (s *survey) findAbsent(ctx context.Context) map[ident.PublicKey]bool {
 	}
 	lost := s.weights().Lost()
 	drawn := s.sampler.drawSamples(incomplete, func(node ident.PublicKey) bool { return !s.isFound(node) && !lost[node] })
-	confirmed := s.sampler.askSamples(ctx, drawn, lackingLimit)
+	confirmed := s.sampler.askSamples(ctx, drawn, poll.AskLimit)
 	absent := map[ident.PublicKey]bool{}
 	for node := range drawn {
 		absent[node] = !confirmed[node]

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/placement"
 )
@@ -82,7 +83,7 @@ func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
 	switch {
 	case rebuild && room && onlyUnplaced(s, f.lost):
 		c.completes = true
-		c.behind, _ = p.wait(s.CID, true)
+		c.behind, _ = p.wait(c)
 	case rebuild && room:
 	case len(f.leaving) > 0 && p.room(s, f.leaving):
 		c.move = true
@@ -127,17 +128,25 @@ func (p *planner) ill(s custody.Segment) bool { return p.IllCoded != nil && p.Il
 // acts reports whether the plan's steward is the one to do something, now.
 func (p *planner) acts(c concern) bool {
 	s := c.segment.CID
-	return (p.Busy == nil || !p.Busy(s)) && (p.mine(s, c.finding.there(), c.completes) || p.lostHere(c))
+	if p.Busy != nil && p.Busy(s) {
+		return false
+	}
+	return p.mine(c) || p.lostHere(c)
 }
 
 // lostHere reports whether the plan's steward is to rebuild a row that its own operator has lost.
 //
 // SPEC: A member does not wait for shards that its own operator has lost, since the others may not know yet.
 func (p *planner) lostHere(c concern) bool {
-	_, member := p.wait(c.segment.CID, c.completes)
-	return member && !c.move && slices.ContainsFunc(c.finding.lost, func(row int) bool {
+	_, member := p.wait(c)
+	return member && p.lostBy(c, p.Me)
+}
+
+// lostBy reports whether an operator has lost a row that is to be rebuilt.
+func (p *planner) lostBy(c concern, operator ident.PublicKey) bool {
+	return !c.move && slices.ContainsFunc(c.finding.lost, func(row int) bool {
 		h := c.segment.Held[row]
-		return h != custody.Nowhere && p.holders[h].Operator == p.Me
+		return h != custody.Nowhere && p.holders[h].Operator == operator
 	})
 }
 

@@ -272,3 +272,19 @@ func TestSegmentsWithoutRoomBlockNoTurn(t *testing.T) {
 		t.Errorf("%d waits are remembered: %+v", asked, out)
 	}
 }
+
+// A node with a new, empty volume does not know yet what it has lost.
+func TestNoStewardWaitsForTheOperatorThatHasLostTheShard(t *testing.T) {
+	w := newWorld(6)
+	s := w.add(1, code36, 0, 1, 2, 3, 4, 5)
+	v := after(w.view(), 0)
+	for _, c := range w.candidates {
+		v.Stewards = append(v.Stewards, Steward{Operator: c.Operator, Alive: true})
+	}
+	order := Order(s, v.Stewards)
+	w.missing[s] = []int{slices.Index(v.Stewards, order[0])}
+	v.Me = order[1].Operator
+	only(t, v)
+	v.Me = order[2].Operator
+	none(t, v)
+}

@@ -39,23 +39,29 @@ func rendezvous(segment ident.CID, operator ident.PublicKey) [ident.HashSize]byt
 }
 
 // mine reports whether the plan's steward is to act now.
-func (p *planner) mine(segment ident.CID, live int, completes bool) bool {
+func (p *planner) mine(c concern) bool {
 	if p.Me.IsZero() {
 		return true
 	}
-	wait, member := p.wait(segment, completes)
+	segment, live := c.segment.CID, c.finding.there()
+	wait, member := p.wait(c)
 	return member && (wait == 0 || p.waited(segment, live) >= wait)
 }
 
 // wait is how long this steward leaves a segment to those before it.
-func (p *planner) wait(segment ident.CID, completes bool) (wait time.Duration, member bool) {
+// A member does not challenge its own node, so after a wipe it is the last to learn of the loss.
+//
+// SPEC: Nor do the others wait for that member.
+func (p *planner) wait(c concern) (wait time.Duration, member bool) {
+	segment := c.segment.CID
 	own := rendezvous(segment, p.Me)
 	for _, s := range p.Stewards {
 		if s.Operator == p.Me {
 			member = true
 			continue
 		}
-		if completes && s.Late {
+		isLate := c.completes && s.Late
+		if isLate || p.lostBy(c, s.Operator) {
 			continue
 		}
 		if h := rendezvous(segment, s.Operator); s.Alive && bytes.Compare(h[:], own[:]) < 0 {

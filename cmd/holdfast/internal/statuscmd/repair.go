@@ -186,7 +186,7 @@ func (r *repairing) obstacle() error {
 	case step.Kind != status.StepWait && len(f.Silent()) > 0:
 		why = "there is no answer from " + prose.Some(f.Silent())
 	case step.Kind == status.StepWait && len(r.outdated) > 0:
-		why = "the older holdfast of " + prose.Some(r.outdated) + " repairs only after hours"
+		why = "the older program of " + prose.Some(r.outdated) + " repairs only after hours"
 		next = remedy.Plan{{Kind: health.RepairNow, Text: "upgrade those nodes, or wait; then", Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait:
 		why = "repair makes no progress"

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/vault/drillbook"
 	"holdfast/vault/requests"
 	"holdfast/vault/status"
 )
@@ -115,4 +116,21 @@ func heard(g ledger.Guardian, cases []requests.Case) (last time.Time) {
 		}
 	}
 	return last
+}
+
+// mostDrills is how many drills without an alarm status lists, unless it is verbose.
+const mostDrills = 3
+
+func printDrills(a *cli.App, s drillbook.Standing, verbose bool) {
+	if len(s.Entries) == 0 {
+		a.PrintHint("drills: none yet; holdfast drill proves that the backups can be restored")
+	}
+	quiet := s.Entries[len(s.Alarms()):]
+	for i, e := range quiet {
+		if i == mostDrills && !verbose {
+			a.Printf("drills: %d more; --verbose lists them\n", len(quiet)-i)
+			break
+		}
+		a.Printf("%s\n", health.DrillText(e, s.Now))
+	}
 }

@@ -38,7 +38,7 @@ func (flaw Flaw) Facts() health.Facts {
 
 // Flaws has one for each kind that package health finds, and one that another package reports.
 func Flaws() []Flaw {
-	return slices.Concat(ofData(), ofRequests(), ofWork(), ofOperators(), ofStore(), Notes())
+	return slices.Concat(ofData(), ofRequests(), ofWork(), ofOperators(), ofStore(), ofSites(), Notes())
 }
 
 // Silence makes an operator fail to answer.
@@ -159,10 +159,6 @@ func Notes() []Flaw {
 		{health.NotResumed, "not resumed from web1: job orders", func(f *health.Facts) {
 			f.NotResumed = []resume.Pending{{Machine: "web1", Items: []resume.Item{{ID: "job:orders", Title: "job orders"}}}}
 		}},
-		{health.ZoneNeeded, "outside zone east", func(f *health.Facts) {
-			f.Status.Sites.Zones, f.Status.Sites.Needed = []string{"east", "west"}, []string{"east"}
-		}},
-		{health.KitOutdated, "no address in the paper kit", func(f *health.Facts) { f.Entrances.Better = []string{"address"} }},
 		{health.NarrowSpread, "spread too narrowly", func(f *health.Facts) { f.Status.LawCount = 1 }},
 		{health.ChangeDue, health.HintFollow, func(f *health.Facts) {
 			f.Closed, f.Due = true, append(f.Due, follow.Item{Operator: follow.Operator{Name: "books"}, Kind: follow.Arrives})
@@ -170,5 +166,15 @@ func Notes() []Flaw {
 		{health.UnreadEvents, "2 unread events about machines, rules", func(f *health.Facts) {
 			f.Unread = append(f.Unread, news.News{Kind: news.NewsEnrolled}, news.News{Kind: news.NewsCharter})
 		}},
+	}
+}
+
+// ofSites returns the notes of a vault that a loss of some nodes would hit harder than its margin says.
+func ofSites() []Flaw {
+	return []Flaw{
+		{health.ZoneNeeded, "outside zone east", func(f *health.Facts) {
+			f.Status.Sites.Zones, f.Status.Sites.Needed = []string{"east", "west"}, []string{"east"}
+		}},
+		{health.KitOutdated, "no address in the paper kit", func(f *health.Facts) { f.Entrances.Better = []string{"address"} }},
 	}
 }
