@@ -51,6 +51,7 @@ type rollCall struct {
 	lied        func(node ident.PublicKey, ref shardrpc.Ref)
 	descriptors func(ctx context.Context, segments []ident.CID) (map[ident.CID]erasure.Descriptor, error)
 	pause       func(ctx context.Context) // before a holder that is busy is asked again
+	everyFile   bool                      // see lookForFiles
 }
 
 // rollCall is the session's own, which asks each holder for so many groups.
@@ -111,6 +112,9 @@ func (c rollCall) call(ctx context.Context, m *custody.Map) ([]roll, error) {
 			if r.err = c.takeInventory(ctx, m, r, &expected[r.holder]); r.err == nil {
 				r.err = c.challenge(ctx, r)
 			}
+			if r.err == nil && c.everyFile {
+				r.err = c.lookForFiles(ctx, m, r)
+			}
 		})
 	}
 	group.Wait()
@@ -141,13 +145,47 @@ func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, wa
 			r.partial = true
 			return err
 		}
-		for i, ref := range refs {
-			if i >= len(has) || !has[i] {
-				r.missing = append(r.missing, custody.Shard{Segment: ref.Segment, Index: ref.Index})
+		r.noteDenied(refs, has)
+	}
+	return nil
+}
+
+// filesAtOnce is how many files a holder opens for one question.
+const filesAtOnce = 512
+
+// lookForFiles asks a holder for each of its shards, because its inventory still lists a file that has vanished
+// from the disk. A holder with more files than it can open in time is judged by those so far.
+func (c rollCall) lookForFiles(ctx context.Context, m *custody.Map, r *roll) error {
+	var all []shardrpc.Ref
+	for s := range m.All() {
+		for index, holder := range s.Held {
+			if int(holder) == r.holder {
+				all = append(all, shardrpc.Ref{Segment: s.CID, Index: index})
 			}
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, listLimit)
+	defer cancel()
+	for refs := range slices.Chunk(all, filesAtOnce) {
+		has, err := c.shelf(r.node).Has(ctx, refs)
+		if ctx.Err() != nil {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		r.noteDenied(refs, has)
+	}
 	return nil
+}
+
+// noteDenied takes in a holder's answer to Has.
+func (r *roll) noteDenied(refs []shardrpc.Ref, has []bool) {
+	for i, ref := range refs {
+		if i >= len(has) || !has[i] {
+			r.missing = append(r.missing, custody.Shard(ref))
+		}
+	}
 }
 
 func refsOf(rows []custody.Row) []shardrpc.Ref {

@@ -24,6 +24,8 @@ type rollBed struct {
 	nodes   map[ident.PublicKey]*fakeShelf
 	forms   map[ident.CID]erasure.Descriptor
 	accused []shardrpc.Ref
+
+	everyFile bool
 }
 
 // fakeShelf says that it has what the map says, but for what a test took away.
@@ -33,6 +35,7 @@ type fakeShelf struct {
 	number   int
 	gone     map[shardrpc.Ref]bool // it says so
 	lost     map[shardrpc.Ref]bool // its inventory says that it has them, and it has not
+	vanished shardrpc.Ref          // only Has denies it
 	false    bool                  // it sends wrong bytes
 	extra    int                   // shards of a commit under way
 	busy     int                   // so many times, then it answers
@@ -68,7 +71,7 @@ func (b *rollBed) shelf(i int) *fakeShelf { return b.nodes[b.m.Holders()[i].Node
 func (b *rollBed) call(samples int) []roll {
 	b.t.Helper()
 	rolls, err := rollCall{
-		vault: b.vault, samples: samples,
+		vault: b.vault, samples: samples, everyFile: b.everyFile,
 		shelf: func(node ident.PublicKey) shelf { return b.nodes[node] },
 		certificate: func(_ context.Context, node ident.PublicKey) (ledger.NodeCertificate, error) {
 			return ledger.NodeCertificate{Node: node, Vote: node}, nil
@@ -108,7 +111,7 @@ func (f *fakeShelf) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) 
 	}
 	out := make([]bool, len(refs))
 	for i, ref := range refs {
-		out[i] = !f.gone[ref]
+		out[i] = !f.gone[ref] && ref != f.vanished
 	}
 	return out, nil
 }
@@ -132,6 +135,18 @@ func (f *fakeShelf) Audit(_ context.Context, challenges []shardrpc.Challenge) ([
 
 func (b *rollBed) ref(segment, index int) shardrpc.Ref {
 	return shardrpc.Ref{Segment: ident.SumDagCBOR([]byte{byte(segment), byte(segment >> 8)}), Index: index}
+}
+
+func TestOneVanishedFileAmongManyIsFound(t *testing.T) {
+	b := newRollBed(t, 600)
+	b.everyFile, b.shelf(1).vanished = true, b.ref(599, 1)
+	var missing []custody.Shard
+	for _, r := range b.call(StatusSamples) {
+		missing = append(missing, r.missing...)
+	}
+	if !slices.Equal(missing, []custody.Shard{custody.Shard(b.ref(599, 1))}) {
+		t.Errorf("missing: %v", missing)
+	}
 }
 
 // Each holder is heard: who has everything is asked for nothing more than samples, what is

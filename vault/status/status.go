@@ -206,6 +206,17 @@ func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) 
 
 // StatusWith is Status, and takes in what a check has just found, unless that is nil.
 func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) (Status, error) {
+	return insp.statusBy(ctx, insp.rollCall(samples), r)
+}
+
+// StatusOfFiles is Status, and also has each holder look for the file of every shard, for up to a minute.
+func (insp *Inspector) StatusOfFiles(ctx context.Context, samples int) (Status, error) {
+	call := insp.rollCall(samples)
+	call.everyFile = true
+	return insp.statusBy(ctx, call, nil)
+}
+
+func (insp *Inspector) statusBy(ctx context.Context, call rollCall, r *Reading) (Status, error) {
 	if err := insp.CheckGrant(); err != nil {
 		return Status{}, fmt.Errorf("status: %w", err)
 	}
@@ -220,7 +231,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	var group sync.WaitGroup
 	group.Go(func() { confirmed, guardiansErr = insp.requests.Confirmations(ctx) })
 	group.Go(func() { told = requests.WhoIsTold(ctx, charter, mailrpc.Over(insp.Host)) })
-	st, err := insp.askHolders(ctx, m, samples)
+	st, err := insp.askHolders(ctx, m, call)
 	group.Wait()
 	st.Guardians, st.GuardiansErr, st.Told = confirmed, guardiansErr, told
 	if err != nil {
@@ -241,7 +252,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 }
 
 // askHolders asks all holders, and the members for their audits. The status has yet to be weighed.
-func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, error) {
+func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, call rollCall) (Status, error) {
 	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Limited: insp.Limited()}
 	insp.countVoters(&st, nil)
 	st.Buckets = bucketview.Inspect(ctx, insp.Replica)
@@ -249,7 +260,7 @@ func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples i
 	go func() { audits <- insp.holders.AskAudits(ctx) }()
 	var search sync.WaitGroup
 	search.Go(func() { st.up, st.spaces = insp.withinQuotas(ctx, insp.holders.NodesUp(ctx)) })
-	rolls, err := insp.rollCall(samples).call(ctx, m)
+	rolls, err := call.call(ctx, m)
 	reports := <-audits
 	search.Wait()
 	st.Room = insp.holders.Room(st.up, nil)

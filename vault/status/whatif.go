@@ -90,7 +90,7 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
 	}
-	st, err := insp.askHolders(ctx, m, StatusSamples)
+	st, err := insp.askHolders(ctx, m, insp.rollCall(StatusSamples))
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
 	}
