@@ -37,7 +37,7 @@ func RepairCommand(a *cli.App) *cobra.Command {
 			"Exits with 0 only when nothing is missing. Otherwise it names the obstacle, and exits with 4,\n" +
 			"or with 21 if data cannot be read. It waits 30 seconds for a node that is away or full.\n" +
 			"The shards of a silent node are rebuilt only after its grace, which is a day by default.\n" +
-			"Like holdfast status, it goes by the nodes' lists and by samples; holdfast check examines all data.",
+			"Each node looks for its files for up to a minute, and sends samples; holdfast check examines all data.",
 		Example: "  holdfast repair\n  holdfast repair --timeout 1h",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if timeout < 0 {
@@ -129,16 +129,22 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 	}
 }
 
-// look asks the holders. One that has lost some shards may list others that it has lost too, so the last
-// look after a loss takes as many samples as an audit.
+// look asks the holders. They may list shards that they have lost, so a second look at all files confirms that
+// nothing is missing. After a loss it takes as many samples as an audit.
 func (r *repairing) look(ctx context.Context) (err error) {
 	if r.status, err = r.session.Status(ctx, status.StatusSamples); err != nil {
 		return err
 	}
 	r.hadLoss = r.hadLoss || len(r.status.Lacking()) > 0
-	if missing, _ := r.status.Gaps(); missing == 0 && r.hadLoss {
-		r.status, err = r.session.Status(ctx, status.AuditSamples)
+	if missing, _ := r.status.Gaps(); missing > 0 {
+		return nil
 	}
+	samples := status.StatusSamples
+	if r.hadLoss {
+		samples = status.AuditSamples
+	}
+	r.status, err = r.session.StatusOfFiles(ctx, samples)
+	r.hadLoss = r.hadLoss || len(r.status.Lacking()) > 0
 	return err
 }
 
