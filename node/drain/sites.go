@@ -20,7 +20,7 @@ func (v stopView) warnOfSites() string {
 	var warnings []string
 	warn := func(before string, zones []string, after string) {
 		if len(zones) > 0 {
-			warnings = append(warnings, before+" survive the loss of zone "+strings.Join(zones, " or ")+after)
+			warnings = append(warnings, before+" survive the loss of site "+strings.Join(zones, " or ")+after)
 		}
 	}
 	further := slices.DeleteFunc(stopped.Exposed(), func(zone string) bool { return slices.Contains(now.Exposed(), zone) })

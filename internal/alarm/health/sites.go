@@ -22,7 +22,7 @@ func SitesClause(r sites.Report) string {
 	case len(r.Zones) == 0:
 		return ""
 	case len(exposed) == 0:
-		return "; it survives the loss of any one zone"
+		return "; it survives the loss of any one site"
 	case len(exposed) == len(r.Pending):
 		return "; some data would not yet survive the loss of " + zoneNames(exposed)
 	default:
@@ -30,7 +30,7 @@ func SitesClause(r sites.Report) string {
 	}
 }
 
-func zoneNames(names []string) string { return "zone " + strings.Join(names, " or ") }
+func zoneNames(names []string) string { return "site " + strings.Join(names, " or ") }
 
 // ofSites gives the cause and the next step for the zones that the verdict names.
 func (f Facts) ofSites() (all []concern.Concern) {

@@ -172,7 +172,7 @@ func Notes() []Flaw {
 // ofSites returns the notes of a vault that a loss of some nodes would hit harder than its margin says.
 func ofSites() []Flaw {
 	return []Flaw{
-		{health.ZoneNeeded, "outside zone east", func(f *health.Facts) {
+		{health.ZoneNeeded, "outside site east", func(f *health.Facts) {
 			f.Status.Sites.Zones, f.Status.Sites.Needed = []string{"east", "west"}, []string{"east"}
 		}},
 		{health.KitOutdated, "no address in the paper kit", func(f *health.Facts) { f.Entrances.Better = []string{"address"} }},
