@@ -81,9 +81,10 @@ func (m *mirror) judgeStrays(p *plan) {
 	fork, open := destination.Fork{}, map[ident.CID]bool{}
 	for _, s := range m.inv.Compared.entries() {
 		e := s.entry
-		goesOn := s.Open || open[e.Prev] || p.Answered[e.Prev]
+		wasOpen := s.Open || m.record.Fork.Covers(s.Time) // the record outlives a lost inventory
+		goesOn := wasOpen || open[e.Prev] || p.Answered[e.Prev]
 		counts := goesOn || !p.voids(e)
-		s.Open = counts && !p.Answered[e.CID()]
+		s.Open = counts && !p.isAnswered(e)
 		if !s.Open {
 			continue
 		}
@@ -101,6 +102,11 @@ func (m *mirror) judgeStrays(p *plan) {
 			it.Released = time.Time{}
 		}
 	}
+}
+
+// isAnswered does not rely on the local note alone. A true answer has also renewed the charter, which takes the kit.
+func (p *plan) isAnswered(e ledger.Entry) bool {
+	return p.Answered[e.CID()] && e.Charter != p.Chain.Current().CID()
 }
 
 // voids reports whether a later charter of the vault has left out an entry that the vault lacks. It says nothing of a rival charter.
@@ -134,7 +140,7 @@ func (m *mirror) answeredShards(p *plan) (all []layout.Object) {
 		}
 	}
 	for _, s := range m.inv.Compared.entries() {
-		if p.Answered[s.entry.CID()] {
+		if p.isAnswered(s.entry) {
 			all = append(all, s.shards()...)
 		}
 	}

@@ -187,6 +187,15 @@ func TestWhichEntriesAreAnAlarm(t *testing.T) {
 			o := layout.Object{Kind: layout.Entry, ID: w.strayBackup()}
 			w.synced = func() { w.entries = append(w.entries, o) }
 		}},
+		"noted as answered without the kit": {1, func(w *forkedWorld) {
+			w.answered[w.strayBackup()] = true
+		}},
+		"void since the alarm, with the inventory lost": {1, func(w *forkedWorld) {
+			w.strayBackup()
+			w.wantOpen(1)
+			w.renewCharter()
+			w.inventory = nil
+		}},
 		"beyond the answer": {2, func(w *forkedWorld) {
 			w.answered[w.strayBackup()] = true
 			w.renewCharter()
@@ -199,6 +208,43 @@ func TestWhichEntriesAreAnAlarm(t *testing.T) {
 			c.story(w)
 			w.wantOpen(c.want)
 		})
+	}
+}
+
+func TestUnreadableFileHidesNoBranch(t *testing.T) {
+	w := newForkedWorld(t, 1)
+	w.strayBackup()
+	archived := w.put(layout.Object{Kind: layout.Entry, ID: ident.SumDagCBOR([]byte("junk"))}, []byte("junk"))
+	w.bucket.Before = func(r remotetest.Request, name string) error {
+		if r == remotetest.Get && name == archived.Name {
+			return remote.ErrArchived
+		}
+		return nil
+	}
+	w.after(30 * day)
+	if _, err := w.update(true); !errors.Is(err, remote.ErrArchived) || !w.record.Fork.IsOpen() {
+		t.Fatalf("want the failure and the alarm: %v, %+v", err, w.record.Fork)
+	}
+	if locks := w.strayLocks(); len(locks) < len(w.strays) || slices.ContainsFunc(locks, w.now.Add(60*day).After) {
+		t.Fatalf("on %s, the other branch is locked until %v", w.now, locks)
+	}
+}
+
+func TestRejectedBranchLeavesAFullCopyThatHasSeenNoDeletion(t *testing.T) {
+	w := newForkedWorld(t, 1)
+	entry := w.strayBackup()
+	w.wantOpen(1)
+	w.fill(0)
+	w.backup()
+	w.renewCharter()
+	w.answered[entry] = true
+	if _, err := w.update(true); !IsFull(err) {
+		t.Fatalf("want a full copy: %v", err)
+	}
+	w.after(100 * day)
+	_, err := w.update(true)
+	if left := len(w.strayLocks()); left != 1 {
+		t.Fatalf("%d objects of the other branch are left; want only its entry: %v", left, err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package offsite
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -64,20 +65,20 @@ func (m *mirror) compare(ctx context.Context, p *plan, isAsked bool) (err error)
 	return nil
 }
 
+// findStrays notes what it has read even if other files fail, so that one of them cannot hide a branch.
 func (m *mirror) findStrays(ctx context.Context, p *plan) error {
 	unknown, err := m.listUnknown(ctx)
 	if err != nil {
 		return err
 	}
 	found := map[layout.Object]*stray{}
-	for again := true; again; again = m.settleCharters(p.Charters) {
-		if err := m.readUnknown(ctx, p.Charters, unknown, found); err != nil {
-			return err
-		}
+	unread := m.readUnknown(ctx, p.Charters, unknown, found)
+	for m.settleCharters(p.Charters) {
+		unread = m.readUnknown(ctx, p.Charters, unknown, found)
 	}
 	maps.DeleteFunc(found, func(o layout.Object, _ *stray) bool { return m.isWanted(o) })
 	if len(found) == 0 {
-		return nil
+		return unread
 	}
 	fresh, err := m.source.Plan(ctx) // another machine may have copied what was committed a moment ago
 	if err != nil {
@@ -89,7 +90,7 @@ func (m *mirror) findStrays(ctx context.Context, p *plan) error {
 	for o, s := range found {
 		m.noteStray(o, s)
 	}
-	return nil
+	return unread
 }
 
 func (m *mirror) isWanted(o layout.Object) bool {
@@ -120,6 +121,7 @@ func (m *mirror) listUnknown(ctx context.Context) (map[layout.Object]listed, err
 // readUnknown moves what verifies from unknown to found. Its order is random, so junk hides nothing for good.
 func (m *mirror) readUnknown(ctx context.Context, charters *branch.Charters, unknown map[layout.Object]listed, found map[layout.Object]*stray) error {
 	var wasted int64
+	unread := map[layout.Object]error{}
 	err := forAll(ctx, slices.Collect(maps.Keys(unknown)), func(ctx context.Context, o layout.Object) error {
 		for _, v := range m.withSpare(o, unknown[o].others) {
 			m.mu.Lock()
@@ -129,14 +131,15 @@ func (m *mirror) readUnknown(ctx context.Context, charters *branch.Charters, unk
 				return nil
 			}
 			content, err := readLedgerFile(ctx, m.store, o.Kind, v)
-			if err != nil {
+			if isGeneral(err) {
 				return err
 			}
 			s := parseStray(charters, o, content)
 			m.mu.Lock()
 			if s != nil {
-				found[o] = s
+				found[o], unread[o] = s, nil
 			} else {
+				unread[o] = cmp.Or(unread[o], err)
 				wasted += max(int64(len(content)), junkCost)
 			}
 			m.mu.Unlock()
@@ -144,6 +147,9 @@ func (m *mirror) readUnknown(ctx context.Context, charters *branch.Charters, unk
 		return nil
 	})
 	maps.DeleteFunc(unknown, func(o layout.Object, _ listed) bool { return found[o] != nil })
+	for _, failure := range unread {
+		err = cmp.Or(err, failure)
+	}
 	return err
 }
 

@@ -153,7 +153,7 @@ func segmentsOf(all []wholeSnapshot) map[ident.CID]bool {
 
 // letGoBehind is letGo for a copy that lacks something. Unstored is the failure of the upload, if it had one.
 func (m *mirror) letGoBehind(ctx context.Context, p *plan, freed map[layout.Object]ident.CID, unstored error, isNewest bool) error {
-	if len(p.Deletions) == 0 {
+	if len(p.Deletions) == 0 && len(freed) == 0 {
 		return nil
 	}
 	last, err := m.lastWhole(ctx, p)

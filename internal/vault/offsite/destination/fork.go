@@ -21,6 +21,11 @@ type Fork struct {
 // IsOpen reports whether there are any.
 func (f Fork) IsOpen() bool { return f.Entries > 0 }
 
+// Covers reports whether a time is within those of the entries.
+func (f Fork) Covers(at time.Time) bool {
+	return f.IsOpen() && !at.Before(f.First) && !at.After(f.Last)
+}
+
 const (
 	answeredFile  = "answered"
 	answeredLimit = 256 << 20
