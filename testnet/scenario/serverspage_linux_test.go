@@ -92,5 +92,8 @@ func TestServersPage(t *testing.T) {
 
 	s1.cutPower()
 	s2.cutPower()
-	r.add("laptop").run(fmt.Sprintf("holdfast recover --phrase-file %s/kit.txt --bucket photos --target photos; diff -r photos %[1]s/photos", s1.home))
+	// Half of the members cannot prove that no newer write exists, which is exit code 3.
+	r.add("laptop").run(fmt.Sprintf(`holdfast recover --phrase-file %s/kit.txt
+		holdfast restore --bucket photos --target photos || test $? = 3
+		diff -r photos %[1]s/photos`, s1.home))
 }
