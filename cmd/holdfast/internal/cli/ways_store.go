@@ -196,21 +196,23 @@ func behindCopy(ctx context.Context, a *App, err error) error {
 	if !isRefused || noHome != nil {
 		return nil
 	}
-	if store := a.Situation(); len(store.Folders) == 0 || store.HasFault() || store.Healing() == nil {
+	store := a.Situation()
+	if len(store.Folders) == 0 || store.HasFault() || store.Healing() == nil {
 		return nil
 	}
 	name, _ = h.Find(name) // the situation has found it
 	ctx, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
-	s, unopened := vault.Open(ctx, h, name, local.Options{Now: a.Options().Now})
-	if unopened != nil {
+	s, unheard := vault.Open(ctx, h, name, local.Options{Now: a.Options().Now})
+	if unheard == nil {
+		defer s.Close()
+		var standing poll.Standing
+		standing, unheard = s.Sync(ctx)
+		store = store.Heard(s.Voters(), standing)
+	}
+	cause, plan := store.Unreachable(unheard) // once the last seat refuses, only the error tells
+	if !plan.Has(situation.FillFromCopy) {
 		return nil
 	}
-	defer s.Close()
-	standing, _ := s.Sync(ctx) // without answers, nothing seems set back
-	store := situation.Of(h.Dir, s.Charter()).Heard(s.Voters(), standing)
-	if !store.IsBehindCopy() {
-		return nil
-	}
-	return exit.WithRemedy(FolderError{store.Cause(), err}, exit.Explain(err).Exit, store.Next()...)
+	return exit.WithRemedy(FolderError{cause, err}, exit.Explain(err).Exit, plan...)
 }
