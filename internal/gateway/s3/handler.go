@@ -109,7 +109,8 @@ func hostName(host string) string {
 type call struct {
 	*Handler
 	wire
-	request     http.Request // its Body reads through the wire
+	request     http.Request    // its Body reads through the wire
+	verifier    *sigv4.Verifier // for this request
 	signed      *sigv4.Request
 	keys        *accesskeys.Set
 	who         *accesskeys.Key // nil if the request is anonymous
@@ -218,6 +219,8 @@ func (c *call) finish() {
 }
 
 func (c *call) serve() (err error) {
+	c.keys = c.config.Keys()
+	c.verifier = c.Handler.verifier.For(&c.request, c.keys)
 	if err := c.locate(); err != nil {
 		return err
 	}
@@ -228,7 +231,6 @@ func (c *call) serve() (err error) {
 	if err := c.shareWithOrigin(); err != nil {
 		return err
 	}
-	c.keys = c.config.Keys()
 	if c.signed, err = c.verifier.Verify(&c.request, c.keys); err != nil {
 		return err
 	}

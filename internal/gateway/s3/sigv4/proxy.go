@@ -7,6 +7,21 @@ import (
 	"strings"
 )
 
+// For returns the Verifier that judges a request. Behind a proxy, a name below one of the Domains is either the proxy's
+// name for this server, or a bucket that a client addresses directly. It is a bucket only if the request is signed for it.
+func (v *Verifier) For(r *http.Request, secrets Secrets) *Verifier {
+	if v.direct == nil || v.Host(r) != v.config.External.Host {
+		return v
+	}
+	if name, _ := cutPort(r.Host); !v.isBelowDomain(name) || v.isDomain(name) {
+		return v
+	}
+	if q, err := v.direct.Verify(r, secrets); err != nil || q.KeyID == "" || q.Version2 {
+		return v
+	}
+	return v.direct
+}
+
 // Host returns the host, with any port, to which the client sent a request. A signature is never
 // accepted for another name that could select a bucket.
 func (v *Verifier) Host(r *http.Request) string {
@@ -20,9 +35,6 @@ func (v *Verifier) Host(r *http.Request) string {
 	external, port := cutPort(v.config.External.Host)
 	if strings.HasSuffix("."+strings.ToLower(name), "."+strings.ToLower(external)) {
 		return name + port
-	}
-	if v.isBelowDomain(name) && !v.isDomain(name) {
-		return r.Host
 	}
 	return v.config.External.Host
 }

@@ -32,6 +32,7 @@ type Config struct {
 type Verifier struct {
 	config Config
 	keys   signingKeys
+	direct *Verifier // for requests that bypass the proxy; nil without Config.External
 }
 
 // New returns a Verifier.
@@ -39,7 +40,11 @@ func New(config Config) *Verifier {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
-	return &Verifier{config: config}
+	v := &Verifier{config: config}
+	if config.External != nil {
+		v.direct = New(Config{Now: config.Now})
+	}
+	return v
 }
 
 // Request is a request as its signature covers it. Its fields replace those of the http.Request.

@@ -171,7 +171,7 @@ func TestProxies(t *testing.T) {
 		{inner, "b.gw.lan.test:9000", "b.gw.lan.test:9000", "", "b.gw.lan.test:9000"},
 		{inner, "b.gw.lan.test", "gw.lan.test", "", ""},
 		{inner, "gw.lan.test", "b.gw.lan.test", "", ""},
-		{inner, "s3.test:8443", "b.gw.lan.test", "", ""},
+		{inner, "s3.test:8443", "upstream.lan.test", "", "s3.test:8443"},
 		{inner, "b.other.test", "b.other.test", "", ""},
 		{trusting, "b.s3.test", "127.0.0.1:9000", "b.s3.test, inner", "b.s3.test"},
 		{trusting, "s3.test", "s3.test", "b.s3.test", ""},
@@ -182,13 +182,13 @@ func TestProxies(t *testing.T) {
 		r.Header.Set("X-Forwarded-Host", c.forwarded)
 		r.Header.Set("X-Forwarded-Proto", "https")
 		c.config.Now = func() time.Time { return exampleTime }
-		v := New(c.config)
+		v := New(c.config).For(r, secrets)
 		_, err := v.Verify(r, secrets)
 		onlyHostIsWrong := c.config.External != nil && c.host == "" && c.signed == c.received
 		if err != nil && strings.Contains(err.Error(), "--domain") != onlyHostIsWrong {
 			t.Errorf("%+v: %v", c, err)
 		}
-		proxied := c.config.External != nil || c.config.TrustForwarded
+		proxied := v.config.External != nil || c.config.TrustForwarded
 		if (err == nil) != (c.host != "") || err == nil && v.Host(r) != c.host || (v.Scheme(r) == "https") != proxied {
 			t.Errorf("%+v: %s://%s, %v", c, v.Scheme(r), v.Host(r), err)
 		}
