@@ -1,4 +1,4 @@
-"""The IPFS roots in the table of a vault's buckets. The rows are those of ../guides/ipfs.md."""
+"""The IPFS roots in the table of a vault's buckets. The rows are those of ../spec/gateway.md."""
 
 import json
 

@@ -3,7 +3,6 @@
 package scenario
 
 import (
-	"maps"
 	"os/exec"
 	"strings"
 	"testing"
@@ -52,8 +51,7 @@ func TestMoveFromMinIO(t *testing.T) {
 		}
 	}
 	t.Parallel()
-	page := readSections(t, "../../docs/guides/s3-clients.md")
-	maps.Copy(page, readSections(t, "../../docs/guides/s3-clients.md"))
+	page := readSections(t, "Move from MinIO")
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Code: "2/4"})
 	outside, err := w.Net.Outside()
 	apart(t, err)

@@ -21,12 +21,9 @@ import (
 	"holdfast/testnet"
 )
 
-const (
-	clientsPage = "../../docs/guides/s3-clients.md"
-	recipesPage = "../../docs/guides/s3-clients.md"
-)
+const clientsPage = "../../docs/guides/s3-clients.md"
 
-// recipe is a section of those pages. Its commands are typed by bash, which stops at the first failure.
+// recipe is a section of that page. Its commands are typed by bash, which stops at the first failure.
 type recipe struct {
 	heading       string
 	installed     string // a command that succeeds if the client is installed
@@ -109,12 +106,18 @@ type section struct {
 	program  string   // the fenced lines
 }
 
-func readSections(t *testing.T, path string) map[string]section {
+// readSections returns the sections of one chapter of the page. The text before its first subheading has the chapter's title.
+func readSections(t *testing.T, chapter string) map[string]section {
 	t.Helper()
-	text, err := os.ReadFile(path)
+	page, err := os.ReadFile(clientsPage)
 	must(t, err)
-	sections, heading, fenced := map[string]section{}, "", false
-	for line := range strings.Lines(string(text)) {
+	_, text, found := strings.Cut(string(page), "\n## "+chapter+"\n")
+	if !found {
+		t.Fatalf("the page has no chapter %q", chapter)
+	}
+	text, _, _ = strings.Cut(text, "\n## ")
+	sections, heading, fenced := map[string]section{}, chapter, false
+	for line := range strings.Lines(text) {
 		s := sections[heading]
 		switch {
 		case strings.HasPrefix(line, "```"):
@@ -129,7 +132,7 @@ func readSections(t *testing.T, path string) map[string]section {
 		case strings.HasPrefix(line, "    "):
 			s.commands += line[4:]
 		default:
-			if h, ok := strings.CutPrefix(line, "## "); ok {
+			if h, ok := strings.CutPrefix(line, "### "); ok {
 				heading = strings.TrimSpace(h)
 			}
 			continue
@@ -142,14 +145,14 @@ func readSections(t *testing.T, path string) map[string]section {
 // The recipes for S3 clients work as typed.
 func TestS3ClientRecipes(t *testing.T) {
 	t.Parallel()
-	page := readSections(t, clientsPage)
-	maps.Copy(page, readSections(t, recipesPage))
+	page := readSections(t, "Before you begin")
+	maps.Copy(page, readSections(t, "Connect a program"))
 	if len(page) != len(recipes())+2 || page["Before you begin"].serve == nil || page["TLS"].serve == nil {
-		t.Fatalf("the pages have other sections than this test types: %v", page)
+		t.Fatalf("the page has other sections than this test types: %v", page)
 	}
 	for _, r := range recipes() {
 		if s := page[r.heading]; s.commands+s.program == "" {
-			t.Fatalf("the pages have no recipe for %s", r.heading)
+			t.Fatalf("the page has no recipe for %s", r.heading)
 		}
 		t.Run(r.heading, func(t *testing.T) {
 			effort.Slow(t)
