@@ -14,12 +14,32 @@ import (
 	"holdfast/internal/format/prose"
 )
 
-const rootHelp = `holdfast keeps encrypted backups on your own disks, or with a network of independent operators.
-No single operator can read or destroy them, and guardians can stop a deletion.`
+const rootHelp = `holdfast is a content-addressed, encrypted store for backups, S3 buckets and IPFS data.
+It spreads your data over your own disks, or over peers that cannot read it.
+One friend can keep a copy that your machine cannot delete.`
+
+// firstCommand is a row of the short help. Its summary fits one line.
+type firstCommand struct{ name, summary string }
 
 // firstCommands are what the short help shows, in the order in which a beginner needs them.
-func firstCommands() []string {
-	return []string{"setup", "status", "ui", "backup", "snapshots", "restore", "recover", "forget", "serve", "network", "guardian", "demo"}
+func firstCommands() []firstCommand {
+	return []firstCommand{
+		{"setup", "set up nightly backups of some folders, and make the first one"},
+		{"status", "show whether your data is safe"},
+		{"ui", "manage your data in a web browser"},
+		{"backup", "store files, folders or a stream as a snapshot"},
+		{"snapshots", "list the snapshots"},
+		{"restore", "write a snapshot's files into a folder"},
+		{"forget", "delete snapshots"},
+		{"offsite", "keep a copy at a friend, in a bucket or on a disk"},
+		{"recover", "get your data back on an empty machine"},
+		{"put", "store a file, and print its content ID (CID)"},
+		{"get", "read a file by its CID"},
+		{"serve", "let other programs use the store, such as S3 clients"},
+		{"network", "create or join a network of peers"},
+		{"guardian", "approve or veto another person's deletions, or help with a recovery"},
+		{"demo", "demonstrate backup, failures and recovery on this machine"},
+	}
 }
 
 // helpFunc prints the help of any command, fitted to the terminal.
@@ -27,7 +47,7 @@ func helpFunc(a *cli.App) func(*cobra.Command, []string) {
 	return func(c *cobra.Command, _ []string) {
 		usage := c.UsageString()
 		if !c.HasParent() {
-			usage = firstUsage(c)
+			usage = firstUsage()
 		}
 		printHelp(a, c, usage)
 	}
@@ -64,12 +84,10 @@ func addHelpAll(a *cli.App, root *cobra.Command) {
 	}
 }
 
-func firstUsage(root *cobra.Command) string {
+func firstUsage() string {
 	text := "Start with:\n"
-	for _, name := range firstCommands() {
-		if c, _, err := root.Find([]string{name}); err == nil {
-			text += fmt.Sprintf("  %-10s %s\n", name, c.Short)
-		}
+	for _, c := range firstCommands() {
+		text += fmt.Sprintf("  %-10s %s\n", c.name, c.summary)
 	}
 	return text + "\nholdfast help all lists all commands, and holdfast COMMAND --help explains one.\n"
 }

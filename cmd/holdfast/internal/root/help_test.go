@@ -1,6 +1,7 @@
 package root
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,14 +25,14 @@ func helpOf(t *testing.T, args ...string) string {
 func TestBeginnersHelp(t *testing.T) {
 	rows := regexp.MustCompile(`(?m)^  [a-z-]+ +[a-z]`)
 	short := helpOf(t)
-	if n := len(rows.FindAllString(short, -1)); n != 12 || !strings.Contains(short, "holdfast help all") || strings.Count(short, "\n") > 23 {
+	if n := len(rows.FindAllString(short, -1)); n != 15 || !strings.Contains(short, "holdfast help all") || strings.Count(short, "\n") > 23 {
 		t.Errorf("%d commands:\n%s", n, short)
 	}
 	if short != helpOf(t, "--help") || short != helpOf(t, "help") {
 		t.Error("--help and help differ from the short help")
 	}
-	for _, name := range firstCommands() {
-		description, _, _ := strings.Cut(helpOf(t, name, "--help"), "\nFlags:")
+	for _, c := range firstCommands() {
+		description, _, _ := strings.Cut(helpOf(t, c.name, "--help"), "\nFlags:")
 		short += description
 	}
 	if words := clitest.Jargon(short); len(words) > 0 {
@@ -42,6 +43,22 @@ func TestBeginnersHelp(t *testing.T) {
 	for _, c := range newRoot(a).Commands() {
 		if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
 			t.Errorf("the whole help lacks %s", c.Name())
+		}
+	}
+}
+
+func TestHelpAgreesWithTheReadme(t *testing.T) {
+	readme, err := os.ReadFile("../../../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if claim, _, _ := strings.Cut(rootHelp, "\n"); !strings.Contains(string(readme), claim) {
+		t.Errorf("the README does not say %q", claim)
+	}
+	short := helpOf(t)
+	for _, example := range regexp.MustCompile(`(?m)(?:^|[$|] )holdfast ([a-z]+) .*[^.\n]$`).FindAllStringSubmatch(string(readme), -1) {
+		if !strings.Contains(short, "\n  "+example[1]+" ") {
+			t.Errorf("the short help lacks the command of %q", example[0])
 		}
 	}
 }
