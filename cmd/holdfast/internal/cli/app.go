@@ -69,6 +69,8 @@ type App struct {
 	Markers func(paths []string)
 	// Batch names the jobs that setup runs one after the other.
 	Batch []string
+	// Caption stands above the progress bars of a step whose caller reports the result. Both vanish when the step ends.
+	Caption []string
 
 	reading chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
 }
@@ -110,7 +112,7 @@ func Terminal(w any) bool {
 func (a *App) Inner(in io.Reader) *App {
 	return &App{
 		In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: a.Args, Hints: a.Hints,
-		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Stored: a.Stored,
+		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Stored: a.Stored, Caption: a.Caption,
 	}
 }
 

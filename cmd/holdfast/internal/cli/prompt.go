@@ -59,6 +59,13 @@ func (a *App) ReadKeys(ctx context.Context, wait time.Duration) ([]byte, error) 
 	}
 }
 
+// LendInput lets a step ask its own questions until takeBack is called. The read that is still waiting goes
+// with the input, or it would swallow the next answer.
+func (a *App) LendInput(step *App) (takeBack func()) {
+	step.In, step.reading = a.In, a.reading
+	return func() { a.reading = step.reading }
+}
+
 // ErrMisfit marks the refusal of a complete share: more text cannot help.
 var ErrMisfit = errors.New("if an earlier share is the wrong one, press Ctrl-C")
 

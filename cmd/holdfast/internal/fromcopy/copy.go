@@ -29,6 +29,8 @@ type Copy struct {
 	Address remote.Address
 	AsOf    time.Time // zero for the newest state
 
+	TypedKey TypedKey // if Open had to ask
+
 	app  *cli.App
 	conn remote.Conn
 
@@ -73,7 +75,7 @@ func (c *Copy) credentials(ctx context.Context, f Flags, words seal.Entropy) (re
 	if c.Address.IsFriend() {
 		return FriendKey{c.line, f.KeyFile, words}.Read(c.app, c.Address)
 	}
-	return f.credentials(ctx, c.app, c.Address)
+	return f.credentials(ctx, c.app, c.Address, &c.TypedKey)
 }
 
 // Named returns what names the copy in a further command, which may need the read-only line again.

@@ -87,8 +87,8 @@ func (f Flags) IsFolder() bool {
 }
 
 // credentials takes the key of --key-file, or else the one that this machine keeps for the address, or else that of
-// the environment. Without any, it asks at a terminal.
-func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Address) (remote.Credentials, error) {
+// the environment. Without any, it asks at a terminal, and notes the answer in asked.
+func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Address, asked *TypedKey) (remote.Credentials, error) {
 	if address.IsFolder() {
 		return remote.Credentials{}, nil
 	}
@@ -103,6 +103,7 @@ func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Addre
 		if c, err = AskKey(ctx, a); err != nil {
 			return c, err
 		}
+		*asked = TypedKey{address, c}
 	}
 	if err != nil {
 		return c, exit.WithHint(err, exit.Usage, "give --key-file a file with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...; a read-only key is enough")

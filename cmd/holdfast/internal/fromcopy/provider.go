@@ -33,6 +33,20 @@ func WithAuthority(key remote.Credentials, at remote.Address) (remote.Credential
 	return key, nil
 }
 
+// TypedKey is a bucket's key that was typed earlier in this command. The zero value has none.
+type TypedKey struct {
+	at  remote.Address
+	key remote.Credentials
+}
+
+// For returns the key only for the address that it was typed for: recovered settings may name a thief's bucket.
+func (k TypedKey) For(at remote.Address) (key remote.Credentials, found bool) {
+	if !at.IsBucket() || !k.at.SamePlace(at) {
+		return key, false
+	}
+	return k.key, true
+}
+
 // AskKey asks the person at the terminal for a bucket's key.
 func AskKey(ctx context.Context, a *cli.App) (key remote.Credentials, err error) {
 	if key.AccessKey, err = a.AskLine(ctx, "the bucket's access key ID:"); err != nil {

@@ -187,7 +187,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 			r.Warn(err)
 		}
 	}
-	if !a.JSON && failed == nil {
+	if !a.JSON && failed == nil && len(a.Caption) == 0 {
 		a.Say("%s", health.JobText(s))
 	}
 	if code != exit.Network.Code { // also after a failure, since the locks need renewing

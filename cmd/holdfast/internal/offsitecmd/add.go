@@ -35,6 +35,8 @@ type AddOptions struct {
 	Yes, NoLocks, NoCopy bool
 	Upload               *int64         // nil leaves the limit as it is
 	OverdueAfter         *time.Duration // likewise
+
+	TypedKey fromcopy.TypedKey // is tried before the command asks for a key
 }
 
 // Add adds a copy to the app's vault, as holdfast offsite add does.
@@ -50,6 +52,7 @@ type adding struct {
 	dryRun bool
 	calls  callFlags
 
+	reusesKey  bool // the key is TypedKey, which may be one that only reads
 	toldOfHalf bool // the pairing has warned that the offer has no room for two copies
 }
 
@@ -137,6 +140,12 @@ func (a *adding) findKey(ctx context.Context, c offsite.Config, wanted *offsite.
 	if wanted.Address.IsFriend() {
 		return a.completeFriend(ctx, c, wanted)
 	}
+	if key, found := a.TypedKey.For(wanted.Address); found && a.KeyFile == "" {
+		a.Say("trying the key that you have typed; this machine keeps it if the copy is added")
+		a.reusesKey = true
+		wanted.Key, err = fromcopy.WithAuthority(key, wanted.Address)
+		return err
+	}
 	wanted.Key, err = keyFile(a.KeyFile).read(ctx, a.App, wanted.Address)
 	return err
 }
@@ -155,6 +164,12 @@ func (a *adding) try(ctx context.Context, c offsite.Config, wanted offsite.Addit
 		return trial, err
 	}
 	trial, err := offsite.Try(ctx, c, wanted)
+	if a.reusesKey && errors.Is(err, remote.ErrRefused) {
+		a.Tell("That key may not write to the bucket. The copy needs one that may.")
+		if wanted.Key, err = keyFile("").read(ctx, a.App, wanted.Address); err == nil {
+			trial, err = offsite.Try(ctx, c, wanted)
+		}
+	}
 	if err == nil && !trial.Known {
 		a.describe(ctx, c, trial)
 		err = a.consent(ctx, trial)

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/visible"
 )
 
 // Stage is one bar: how far one part of the work is.
@@ -67,10 +68,14 @@ func Start(ctx context.Context, a *cli.App, stages []Stage, extend func(StatusMe
 	return p
 }
 
-// Close draws the last state and leaves the cursor below it.
+// Close draws the last state and leaves the cursor below it. Bars with a caption are erased instead.
 func (p *Bar) Close() {
 	p.Stop()
 	p.Wait.Wait()
+	if len(p.App.Caption) > 0 {
+		p.Above(func() {})
+		return
+	}
 	if !p.App.Quiet && !p.App.JSON && cli.Terminal(p.App.Err) {
 		p.draw()
 	}
@@ -170,6 +175,9 @@ func (p *Bar) draw() {
 	b.WriteString("\x1b[J")
 	all := p.figures()
 	var lines []string
+	for _, text := range p.App.Caption {
+		lines = append(lines, visible.Text(text))
+	}
 	for i, s := range p.stages {
 		lines = append(lines, line(s.Name, all[i], width-1))
 	}
@@ -179,7 +187,7 @@ func (p *Bar) draw() {
 	p.drawn = p.drawn[:0]
 	for _, text := range lines {
 		b.WriteString(text + "\n")
-		p.drawn = append(p.drawn, len(text))
+		p.drawn = append(p.drawn, prose.Columns(text))
 	}
 	io.WriteString(p.App.Err, b.String())
 }

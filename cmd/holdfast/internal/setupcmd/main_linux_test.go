@@ -25,6 +25,10 @@ import (
 // TestMain puts this test program on the PATH as holdfast.
 func TestMain(m *testing.M) {
 	effort.Patient()
+	// A store's service starts this file under its own name. Running the tests there would start a further service.
+	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
+		os.Exit(root.Main())
+	}
 	testscript.Main(m, map[string]func(){"holdfast": func() { os.Exit(root.Main()) }})
 }
 
@@ -52,6 +56,12 @@ func newStreet(t *testing.T) *street {
 		}
 	})
 	s := &street{Shop: &shoptest.Shop{TB: t, Net: n, Dir: t.TempDir()}}
+	s.furnish(t)
+	return s
+}
+
+// furnish gives the shop its files, a home folder and a scheduler.
+func (s *street) furnish(t *testing.T) {
 	s.files = s.Path("shop")
 	s.write(s.Path("bin", "crontab"), fakeCrontab)
 	s.write(s.Path("bin", "systemctl"), "#!/bin/sh\n[ \"$3\" = cron.target ]\n") // it knows only that cron runs
@@ -60,7 +70,6 @@ func newStreet(t *testing.T) *street {
 	t.Setenv("HOME", s.Path("user"))
 	t.Setenv("PWD", s.Dir)
 	t.Chdir(s.Dir)
-	return s
 }
 
 // at moves to a new machine that has the pass of a node's operator, or none.

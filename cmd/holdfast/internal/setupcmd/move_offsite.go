@@ -291,6 +291,7 @@ func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool,
 	}
 	s.phrase, s.name, s.kit, s.Vault = "", "", "", m.name
 	s.guardians, s.operators = nil, nil
+	s.typedKey = m.copy.TypedKey
 	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
 		s.cmd.Flag(used).Changed = false
 	}

@@ -87,7 +87,8 @@ func (f offsiteFlags) options() offsitecmd.AddOptions {
 // addCopy does the work of holdfast offsite add, which asks its own questions.
 func (s *session) addCopy(ctx context.Context, o offsitecmd.AddOptions) error {
 	a := s.ForStep(s.name)
-	a.In = s.In
+	defer s.LendInput(a)()
+	o.TypedKey = s.typedKey
 	o.Yes = o.Yes || s.yes
 	return offsitecmd.Add(ctx, a, o)
 }

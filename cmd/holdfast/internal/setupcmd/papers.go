@@ -40,6 +40,9 @@ func (s *session) announcePapers(st state, verdict string) {
 	if s.JSON {
 		s.Emit(stepMessage{"kit", st, verdict, left})
 	}
+	if s.showsStoreOnTerminal() { // see backupCaption
+		return
+	}
 	s.say("%s Do this now, while setup goes on:", verdict)
 	s.showTodo(left)
 	s.line("")

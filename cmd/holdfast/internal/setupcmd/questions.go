@@ -267,7 +267,7 @@ func (s *session) settleSchedule(ctx context.Context) error {
 	}
 	if s.timers.Dry && s.needsJob() && !s.noSchedule {
 		s.say("Backups would run %s.", s.schedule)
-	} else if s.onStore() && s.asks(s.needsJob() && !s.noSchedule) {
+	} else if s.onStore() && !s.brief && s.asks(s.needsJob() && !s.noSchedule) {
 		s.say("Backups will run %s; --schedule sets another time.", s.schedule)
 	}
 	return nil
@@ -277,9 +277,13 @@ func (s *session) settleNotify(ctx context.Context) error {
 	if !s.puts("notify") {
 		return nil
 	}
-	s.say("\nWho is told when a backup fails, or when a deletion is requested?")
+	prompt := "Who gets alarms? A mail address, a webhook URL, or Enter for no one"
+	if !s.brief {
+		s.say("\nWho is told when a backup fails, or when a deletion is requested?")
+		prompt = "A mail address, a chat's webhook URL, or Enter for no one"
+	}
 	var answer string
-	err := s.ask(ctx, "A mail address, a chat's webhook URL, or Enter for no one", &answer, func(text string) error {
+	err := s.ask(ctx, prompt, &answer, func(text string) error {
 		s.tell.Webhook, s.tell.Mail = "", nil
 		if strings.Contains(text, "://") {
 			s.tell.Webhook = text

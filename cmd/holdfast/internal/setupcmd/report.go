@@ -40,7 +40,9 @@ func (s *session) step(name string, st state, format string, args ...any) {
 	if s.JSON {
 		s.Emit(stepMessage{Step: name, State: st, Message: fmt.Sprintf(format, args...)})
 	}
-	s.say(format, args...)
+	if !s.brief || !isRoutine(name, st) {
+		s.say(format, args...)
+	}
 }
 
 // failed reports a step whose failure does not stop the others. Cure are commands that fix the cause.
@@ -88,10 +90,19 @@ func (s *session) conclude(err error) error {
 		})
 		return err
 	}
-	if err == nil && !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == todoNotResumed || t.Kind == todoNoJob }) {
-		s.say("\nSetup is complete. To check on your backups: holdfast status")
+	if s.brief && s.saved {
+		s.say("The first snapshot of %s is saved.", prose.Some(s.sources.Paths))
 	} else {
-		s.say("\nSetup is NOT complete.")
+		s.line("")
+	}
+	if err == nil && !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == todoNotResumed || t.Kind == todoNoJob }) {
+		s.say("Setup is complete. To check on your backups: holdfast status")
+	} else {
+		s.say("Setup is NOT complete.")
+	}
+	if s.showsStoreOnTerminal() {
+		s.showNextSteps()
+		return err
 	}
 	if len(s.left) > 0 {
 		s.say("\nWhat you still have to do:")

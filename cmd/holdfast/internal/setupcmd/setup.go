@@ -152,6 +152,9 @@ type session struct {
 	plan
 	report
 	resumption
+
+	brief    bool              // see fitsOneScreen
+	typedKey fromcopy.TypedKey // of --from-offsite
 }
 
 func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }
@@ -182,6 +185,7 @@ func (s *session) run(ctx context.Context, paths []string) error {
 	if s.start == startNew && !s.startOver && len(paths) == 0 {
 		return needsPaths(s.cmd, paths)
 	}
+	s.brief = s.fitsOneScreen()
 	if err := s.decide(ctx); err != nil {
 		return err
 	}

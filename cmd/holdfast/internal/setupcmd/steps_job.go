@@ -238,7 +238,6 @@ func (s *session) backupStep(ctx context.Context, book jobs.Book, all []jobs.Job
 			s.step("backup", statePresent, "Job %s has made its first backup.", j.Name)
 			continue
 		}
-		s.say("Backing up %s ...", strings.Join(append(j.Values("paths"), j.Values("stdin-name")...), ", "))
 		err := s.asScheduled(func() error { return s.runJob(ctx, j) })
 		failed = errors.Join(failed, err)
 		switch {
@@ -261,6 +260,12 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 	}
 	a := s.ForStep(s.name)
 	a.Batch = s.jobNames
+	doing := "Backing up " + strings.Join(append(j.Values("paths"), j.Values("stdin-name")...), ", ") + " ..."
+	if s.showsStoreOnTerminal() {
+		a.Caption = s.backupCaption(doing)
+	} else {
+		s.say("%s", doing)
+	}
 	if !s.JSON {
 		a.DiscardResults()
 	}

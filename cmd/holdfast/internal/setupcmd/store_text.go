@@ -34,11 +34,7 @@ func (s *session) showStore(context.Context) error {
 	if s.givesUp() {
 		s.showStartOver()
 	}
-	s.say("Your data will be kept on this machine, encrypted and at twice its size, in:")
-	for _, f := range s.storeJSON() {
-		s.line("  disk %d  %-7s  %s", f.Disk, prose.Plural(f.Seats, "seat"), f.Path)
-	}
-	s.say("%s", thisstore.PromiseOf(s.own.Layout))
+	s.showDisks()
 	for _, f := range s.own.Folders {
 		if mounts.IsVolatile(f.Path) {
 			s.Warn("%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
@@ -47,10 +43,23 @@ func (s *session) showStore(context.Context) error {
 	if home := cli.Absolute(s.home.Dir); mounts.IsVolatile(home) {
 		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
 	}
-	if len(s.people) == 0 {
+	if len(s.people) == 0 && !s.brief {
 		s.say("A friend can take over one seat later. More seats need guardians, or a move to a new vault.")
 	}
 	return nil
+}
+
+func (s *session) showDisks() {
+	if s.brief && s.own.New && len(s.own.Folders) == 1 {
+		s.say("Your data will be kept in %s, encrypted and at twice its size. "+
+			"It survives mistakes and bad sectors, but not the loss of that disk.", s.own.Folders[0].Path)
+		return
+	}
+	s.say("Your data will be kept on this machine, encrypted and at twice its size, in:")
+	for _, f := range s.storeJSON() {
+		s.line("  disk %d  %-7s  %s", f.Disk, prose.Plural(f.Seats, "seat"), f.Path)
+	}
+	s.say("%s", thisstore.PromiseOf(s.own.Layout))
 }
 
 const threeWays = `There are three ways to start:

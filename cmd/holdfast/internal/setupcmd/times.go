@@ -139,16 +139,24 @@ func days(d time.Duration) string {
 }
 
 func (s *session) showTimes() {
+	if s.brief {
+		s.showRulesBriefly()
+		return
+	}
 	s.say("\n%s", vaultcmd.LongPastText(s.longPast()))
 	s.say("\nThe waiting times protect your snapshots from a thief or a mistake:")
-	for i, t := range waitingTimes {
-		s.line("  %9s  %s", days(s.span(i)), t.meaning)
-	}
+	s.showTimeRows()
 	if len(s.people) > 0 {
 		s.say("You can raise them later. Lowering one needs the guardians.")
 		return
 	}
 	s.say("You can raise them later. Without guardians you can never lower them.")
+}
+
+func (s *session) showTimeRows() {
+	for i, t := range waitingTimes {
+		s.line("  %9s  %s", days(s.span(i)), t.meaning)
+	}
 }
 
 // askTimes is the last question: yes creates the vault.
