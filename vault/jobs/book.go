@@ -182,8 +182,7 @@ type blocked struct {
 
 // Blocked records a start that ended with ErrRunning, and returns the job's state even if that fails.
 // Without an installed schedule, such a start is the only sign that a run was due.
-//
-// SPEC: Without an installed schedule: a start finds a run that began over an hour ago
+// It counts as a missed run if the run that blocks it began over an hour ago.
 func (b Book) Blocked(job string, now time.Time) (State, error) {
 	s, _ := b.State(job, now)
 	if !s.Schedule.IsZero() || !s.Open || s.isBlocked() || now.Sub(s.Started) <= grace {
