@@ -48,7 +48,7 @@ func (d Drop) takes(v remote.Version) bool {
 
 // findRotten returns the names that were sent again in the drop's period, and whose earlier versions have all rotted.
 //
-// SPEC: A version stays if all earlier versions of its name have rotted, since it may be their repair.
+// A version stays if all earlier versions of its name have rotted, since it may be their repair.
 func (d Drop) findRotten(ctx context.Context, all view) (map[string]bool, error) {
 	earlier, rotten := map[string][]remote.Version{}, map[string]bool{}
 	for v, err := range all.Store.List(ctx, "") {

@@ -17,7 +17,7 @@ import (
 
 // This file reads the files of a copy, and marks the damaged ones for the owner's next run.
 //
-// SPEC: The service reads for at most a quarter of an hour in each round, and rests after each file as long as that has taken.
+// The service reads for at most a quarter of an hour in each round, and rests after each file as long as that has taken.
 
 const scrubTurn = 15 * time.Minute
 

@@ -11,7 +11,7 @@ import (
 
 // This file holds the day that is named for a deletion.
 //
-// SPEC: A date that a command names for a deletion is the earliest with all waits counted.
+// A date that a command names for a deletion is the earliest with all waits counted.
 
 // noteRetention sets RetainedUntil of the open requests to delete, as far as the history has their snapshots.
 func (desk *Desk) noteRetention(ctx context.Context, cases []Case) {

@@ -15,7 +15,7 @@ import (
 
 // This file holds how the day is estimated on which a disk will be full.
 //
-// SPEC: The forecast takes the growth of the last 30 days, without a single leap such as the first backup.
+// The forecast takes the growth of the last 30 days, without a single leap such as the first backup.
 
 const (
 	growthName = "growth.json"

@@ -84,7 +84,7 @@ func (s *Share) Room(p Purpose) int64 {
 // RoomForLogs returns this volume's part of what logs may take. Every seat gets the same appends, and needs each byte
 // again to close its log.
 //
-// SPEC: Each seat reports only its share of that room to a gateway.
+// Each seat reports only its share of the file system's room to a gateway.
 func (s *Share) RoomForLogs() int64 {
 	s.account.mu.Lock()
 	defer s.account.mu.Unlock()
@@ -128,7 +128,7 @@ const (
 // Claim sets room aside for a shard, for the purpose of ctx. Release ends that once the shard is written or has failed.
 // The error may be store.ErrFull.
 //
-// SPEC: A close that finds no room first deletes the files of the logs that are closed already.
+// A close that finds no room first deletes the files of the logs that are closed already.
 func (s *Share) Claim(ctx context.Context, size int64) (release func(), _ error) {
 	p, began := purposeOf(ctx), time.Now()
 	for lastWrite := began; ; {

@@ -169,7 +169,7 @@ func (d *Demand) start(ctx context.Context) error {
 // startService reports whether an installed service runs the nodes now. It asks more than once, since a service that is
 // just ending ignores a start.
 //
-// SPEC: Where a service is installed, a command starts that service.
+// Where a service is installed, a command starts that service.
 func (d *Demand) startService(ctx context.Context) bool {
 	for try := 0; d.Service != nil && try < serviceTries && d.Service(ctx); try++ {
 		if await(ctx, serviceWait, func() (bool, error) { return d.Runs(), nil }) == nil {

@@ -14,7 +14,7 @@ import (
 
 // This file holds how commands and the host go on beside a disk that hangs.
 //
-// SPEC: A disk that gives no answer gets a minute, counted from the first request of any process, and is then left out.
+// A disk that gives no answer gets a minute, counted from the first request of any process, and is then left out.
 
 const (
 	tellAfter = 5 * time.Second  // a longer wait for a disk is announced

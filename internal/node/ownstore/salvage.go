@@ -14,7 +14,7 @@ import (
 
 // This file holds how a disk with bad sectors is left behind.
 //
-// SPEC: A bad sector in a shard does not stop a move.
+// A bad sector in a shard does not stop a move.
 
 // holdsShard reports whether a file is one that hashes protect, and that other seats can rebuild.
 func holdsShard(path string) bool {

@@ -94,7 +94,7 @@ const (
 
 // Rests reports whether the owner has stopped the store lately, so that a disk may be about to be unplugged.
 //
-// SPEC: For a day after `store stop`, scheduled drills and checks leave the store stopped.
+// For a day after `store stop`, scheduled drills and checks leave the store stopped.
 func (s Store) Rests() bool {
 	info, err := os.Stat(s.file(restName))
 	return err == nil && time.Since(info.ModTime()).Abs() < restLimit && !s.Runs()

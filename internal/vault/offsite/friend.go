@@ -156,7 +156,7 @@ func IsAway(err error) bool {
 // machine off has mended nothing by that, and a copy that he has deleted must not count again. The same holds
 // for a failing disk that is unplugged. A disk that is only full still counts while it is away.
 //
-// SPEC: Such an alarm lasts while the friend is off.
+// An alarm that the friend's answer has raised lasts while the friend is off.
 func leavesVerdict(r destination.Record, err error) bool {
 	verdicts := []destination.Cause{destination.Gone, destination.Refused, destination.OtherCause}
 	isSoundDisk := r.Address.IsFolder() && r.Full

@@ -13,7 +13,7 @@ import (
 
 // A gateway without writes makes no commit, so its copy would look like one whose runs were stopped.
 //
-// SPEC: A run that finds a gateway running, and all its writes in the copy, leaves a small note there.
+// A run that finds a gateway running, and all its writes in the copy, leaves a small note there.
 
 func idleNote(vault ident.CID) string { return layout.Probes + "idle-" + vault.Hex() }
 

@@ -11,7 +11,7 @@ import (
 
 // This file holds the rule of which added versions are foreign.
 //
-// SPEC: A second version with the same bytes is no foreign change.
+// A second version with the same bytes is no foreign change.
 
 // noteTwins makes the new versions known that a repeated upload has left beside the kept ones.
 func (m *mirror) noteTwins(ctx context.Context, found map[layout.Object]listed) error {

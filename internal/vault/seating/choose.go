@@ -10,7 +10,7 @@ import (
 
 // This file holds which layout follows when a disk is added or replaced.
 //
-// SPEC: Among the layouts that keep today's promise, the one with the most room is chosen.
+// Among the layouts that keep today's promise, the one with the most room is chosen.
 
 // Choice is a layout with what it offers.
 type Choice struct {
@@ -106,7 +106,7 @@ func (s Store) best(all []Choice, named seats.Folder) Choice {
 	all = preferring(all, func(c Choice) bool { return c.Promise.DisksMayFail > 0 || today.DisksMayFail == 0 })
 	all = preferring(all, func(c Choice) bool { return s.fits(c.Layout) })
 	all = preferring(all, func(c Choice) bool { return len(c.In(named)) > 0 || s.moves(c) == 0 })
-	// SPEC: A layout that survives more disks comes first, if it leaves half as much room, or enough for the data to double and at least 1 GiB.
+	// A layout that survives more disks comes first, if it leaves half as much room, or enough for the data to double and at least 1 GiB.
 	enough := min(mostRoom(all)/2, max(s.stored(), 1<<30))
 	all = preferring(all, func(c Choice) bool { return c.Promise.DisksMayFail > today.DisksMayFail && c.Room >= enough })
 	most := mostRoom(all)

@@ -10,7 +10,7 @@ import (
 
 // This file holds whether one more disk can cure a lack of room.
 //
-// SPEC: If one more disk cannot give room, the hint names the disks to replace.
+// If one more disk cannot give room, the hint names the disks to replace.
 
 // Cramped returns the folders that need larger disks, or nil if one more disk of any size would give room. Without
 // Sizes, it takes all that the disks hold for the store's.

@@ -15,7 +15,7 @@ import (
 
 // This file holds the ways to data that the store cannot serve, although its disks are there.
 //
-// SPEC: No hint offers a new start while enough of the store is plugged in to read it.
+// No hint offers a new start while enough of the store is plugged in to read it.
 
 // TakeUp returns the command that uses a folder under its new path.
 func TakeUp(path string) remedy.Command { return remedy.Command{"store", "add", path} }

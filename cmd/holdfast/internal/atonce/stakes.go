@@ -21,7 +21,7 @@ import (
 
 // This file holds what a person is shown before a deletion without undo.
 //
-// SPEC: Before it asks, each shows the sources of what goes, their holds, the open sudden losses that they could undo, and the bytes that it frees.
+// Before a command asks, it shows the sources of what goes, their holds, the open sudden losses that they could undo, and the bytes that it frees.
 
 // stakes are the sentences about what a deletion ends.
 type stakes struct{ facts, warnings []string }

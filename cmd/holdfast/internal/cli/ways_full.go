@@ -20,7 +20,7 @@ const measureLimit = 20 * time.Second
 
 // withLeftovers adds to the error of a full store what unfinished backups hold there, and how that space returns.
 //
-// SPEC: The error of a backup that did not fit names the space that its leftovers hold, and the command that frees it.
+// The error of a backup that did not fit names the space that its leftovers hold, and the command that frees it.
 func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) error {
 	var full FolderError
 	e := exit.Explain(err)

@@ -95,7 +95,7 @@ func isShortage(err error) bool {
 // inFolders rewords a failure for lack of nodes or of room, if the vault has only this machine's store. Silent says that
 // some seat has not answered. The exit code stays.
 //
-// SPEC: A lone owner's errors name the folder that is at fault, and the step that helps in its state.
+// A lone owner's errors name the folder that is at fault, and the step that helps in its state.
 func inFolders(store situation.Store, silent bool, err error) error {
 	if !store.Alone && !store.Elsewhere || !isShortage(err) {
 		return err

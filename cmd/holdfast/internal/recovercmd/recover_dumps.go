@@ -37,7 +37,7 @@ func (p *plan) findLoads() {
 
 // amongOthers adds to a dump's step whose it is, and how it stands to the other dumps of its name.
 //
-// SPEC: Where a machine's successor has a newer dump of the same name, the older command is printed as a comment.
+// Where a machine's successor has a newer dump of the same name, the older command is printed as a comment.
 func (p *plan) amongOthers(step nextStepMessage, d source, all []source) nextStepMessage {
 	others := slices.DeleteFunc(slices.Clone(all), func(other source) bool { return other.old != d.old || other == d })
 	if i := slices.IndexFunc(others, func(newer source) bool { return p.succeeds(newer, d) }); i >= 0 {

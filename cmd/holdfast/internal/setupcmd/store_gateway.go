@@ -114,7 +114,7 @@ func (s *session) checkNewCopy() error {
 
 // addGatewayCopy leaves the copying to the gateway. A provider that is away does not keep it from serving.
 //
-// SPEC: A copy that a gateway was started with is an alarm until it is added, and each run tries again.
+// A copy that a gateway was started with is an alarm until it is added, and each run tries again.
 func (s *session) addGatewayCopy(ctx context.Context) error {
 	if s.offsite.address == "" {
 		return nil

@@ -31,7 +31,7 @@ func (m *machine) measure(lost []seats.Seat, joining ...seats.Folder) seating.St
 
 // reviewPromise returns nil if a change may go ahead.
 //
-// SPEC: A weaker promise gets a warning, and on a terminal a question.
+// A weaker promise gets a warning, and on a terminal a question.
 func (m *machine) reviewPromise(ctx context.Context, today, next seating.Choice, yes bool) error {
 	if next.Promise.Keeps(today.Promise) {
 		return nil

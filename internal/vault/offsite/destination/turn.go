@@ -18,7 +18,7 @@ var ErrBusy = errors.New("another holdfast is updating this off-site copy")
 // Turn takes the right to change a destination and its files. A killed process holds no turn. The error is ErrBusy
 // if another process still has it when the wait or ctx ends.
 //
-// SPEC: One process at a time works on a destination, and another waits for up to 30 seconds.
+// One process at a time works on a destination, and another waits for up to 30 seconds.
 func (b Book) Turn(ctx context.Context, id string) (end func(), err error) {
 	ctx, cancel := context.WithTimeout(ctx, local.DefaultWait)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 // This file holds the exception to Config.AsOf. Ceph before release 18 shows the last renewal of a lock as the time
 // of the upload, once another version or a delete marker covers the object.
 //
-// SPEC: A file that an earlier upload names by its hash counts whatever its own time.
+// A file that an earlier upload names by its hash counts whatever its own time.
 
 // maxLater is how many names are remembered of the uploads that are left out.
 const maxLater = maxVersions / 4

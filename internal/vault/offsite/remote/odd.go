@@ -7,7 +7,7 @@ import (
 
 // This file holds the rule for answers that are not understood. Most are a proxy's, or follow bytes that the line has changed.
 //
-// SPEC: A request whose answer is not understood is sent five times in all.
+// A request whose answer is not understood is sent five times in all.
 
 const oddAttempts = 5
 
