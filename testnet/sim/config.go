@@ -59,7 +59,7 @@ const (
 	MaxYears   = 100
 )
 
-// Defaults are the assumptions of docs/concepts/sizing.md.
+// Defaults are the assumptions of docs/spec/durability.md.
 func Defaults() Config {
 	return Config{
 		Nodes: 100, Admitted: 40, Segments: 10, Years: 10,
