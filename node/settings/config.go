@@ -39,9 +39,9 @@ type Config struct {
 	// or 1/[holdfast/node/book.budgetPart] of the stored data if that is more.
 	DeletionBudget int64 `toml:"deletion_budget,omitzero"`
 
-	// Further disks, at most [MaxVolumes]; see docs/guides/node.md#volumes.
+	// Further disks, at most [MaxVolumes]; see docs/guides/node.md#add-a-disk.
 	Volumes []VolumeConfig `toml:"volume,omitempty"`
-	// Limits of bandwidth, at most [MaxLimits]; see docs/guides/node.md#bandwidth.
+	// Limits of bandwidth, at most [MaxLimits]; see docs/guides/node.md#limit-the-bandwidth.
 	Limits []Limit `toml:"limit,omitempty"`
 	// Addresses to advertise instead of those in `listen`.
 	Announce []string `toml:"announce,omitempty"`
