@@ -98,7 +98,11 @@ func (f *folder) isTop() bool {
 		return false
 	}
 	above, err := stall.Call(f.mount(), func() (fs.FileInfo, error) { return os.Stat(f.path + "/..") })
-	return err == nil && (os.SameFile(own, above) || f.mountedAt("..", fillSystem(new(Node), own).dev != fillSystem(new(Node), above).dev))
+	if err != nil {
+		return false
+	}
+	onOtherDevice := fillSystem(new(Node), own).dev != fillSystem(new(Node), above).dev
+	return os.SameFile(own, above) || f.mountedAt("..", onOtherDevice)
 }
 
 // leaveOut reports what a rule leaves out, and records it unless the recorded rules explain it.

@@ -381,7 +381,8 @@ func TestArchiveHardLinkVanishing(t *testing.T) {
 		o.Excludes = when(dir+"/4", func() { close(walked) })
 		o.Progress = before(first, sync.OnceFunc(func() { <-walked; trouble(first) }))
 		root, stats, listed := troubled(t, m, o, dir)
-		if len(listed) != 0 || name == "removed" && !missing(t, m, root, first) {
+		keepsRemoved := name == "removed" && !missing(t, m, root, first)
+		if len(listed) != 0 || keepsRemoved {
 			t.Errorf("%s: %q %+v", name, listed, stats)
 		}
 		for i := 1; i < 5; i++ {

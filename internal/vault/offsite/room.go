@@ -115,7 +115,8 @@ func (m *mirror) choose(p, lacking *plan, r room) (delivery, *Shortfall) {
 		d = delivery{}
 	}
 	needed := m.inv.costOf(lacking.Segments, slices.Concat(p.chains()...), r.overhead)
-	if used := m.record.Space.Used; m.record.Space.Offer > 0 {
+	if m.record.Space.Offer > 0 {
+		used := m.record.Space.Used
 		m.record.Space.Wants = used + min(needed, math.MaxInt64-used)
 	}
 	m.summarize()

@@ -67,7 +67,8 @@ func (c *Copy) offerCalls(ctx context.Context, failure error) error {
 	}
 	PrintCallLine(c.app, offer)
 	hint := "ask the friend to switch the machine on, and send him the printed line for holdfast offsite keep --call LINE; then run the same command again"
-	if calls, _ := offer.Address.Calls(); offer.Found.Scope != reach.Public {
+	if offer.Found.Scope != reach.Public {
+		calls, _ := offer.Address.Calls()
 		hint += fmt.Sprintf("; unless you share a network, first forward TCP port %d at your router, and add --call-at HOST:PORT", calls.Listen.Port())
 	}
 	return exit.WithHint(fmt.Errorf("%s: %w", c.Address, failure), exit.Network, hint+"; or give the folder on his disk, carried over")
