@@ -72,7 +72,8 @@ type App struct {
 	// Caption stands above the progress bars of a step whose caller reports the result. Both vanish when the step ends.
 	Caption []string
 
-	reading chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
+	reading   chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
+	toldCount atomic.Int64
 }
 
 // sharedSession stands for atomic.Pointer[vault.Session]. With that type, every importer would compile a wrapper for

@@ -82,7 +82,13 @@ func (a *App) OutputMode() fs.FileMode {
 }
 
 // Tell writes a line to standard error, even for a quiet command.
-func (a *App) Tell(text string) { writeFolded(a.Err, text) }
+func (a *App) Tell(text string) {
+	a.toldCount.Add(1)
+	writeFolded(a.Err, text)
+}
+
+// ToldCount is the number of warnings and status lines so far. Progress bars watch it, so that they erase none.
+func (a *App) ToldCount() int64 { return a.toldCount.Load() }
 
 // Say writes a status line for a person, unless none is wanted.
 func (a *App) Say(format string, args ...any) {

@@ -36,6 +36,7 @@ type Bar struct {
 	mu      sync.Mutex // one writes at a time; also for what follows
 	meters  []meter    // of the stages
 	drawn   []int      // columns of the lines on the terminal
+	told    int64      // the app's ToldCount when they were drawn
 	line    TheLine    // nil: not known
 	heardOf meter      // of what comes over it
 	hang    []string   // operators that were said to hang
@@ -127,12 +128,15 @@ func (p *Bar) Note(format string, args ...any) { p.Above(func() { p.App.Say(form
 func (p *Bar) Above(write func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.drawn) > 0 {
+	if p.canErase() {
 		fmt.Fprintf(p.App.Err, "\x1b[%dA\x1b[J", p.rows(p.width()))
-		p.drawn = nil
 	}
+	p.drawn = nil
 	write()
 }
+
+// canErase reports whether the bars are the last lines on the terminal. Otherwise a warning would vanish in their place.
+func (p *Bar) canErase() bool { return len(p.drawn) > 0 && p.told == p.App.ToldCount() }
 
 // figures reads the stages. The caller holds the lock.
 func (p *Bar) figures() []figures {
@@ -168,11 +172,6 @@ func (p *Bar) draw() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	width := p.width()
-	var b strings.Builder
-	if len(p.drawn) > 0 {
-		fmt.Fprintf(&b, "\x1b[%dA", p.rows(width))
-	}
-	b.WriteString("\x1b[J")
 	all := p.figures()
 	var lines []string
 	for _, text := range p.App.Caption {
@@ -184,7 +183,12 @@ func (p *Bar) draw() {
 	if text := p.silence(all); text != "" {
 		lines = append(lines, longest(width-1, text, "nodes are silent"))
 	}
-	p.drawn = p.drawn[:0]
+	var b strings.Builder
+	if p.canErase() {
+		fmt.Fprintf(&b, "\x1b[%dA", p.rows(width))
+	}
+	b.WriteString("\x1b[J")
+	p.drawn, p.told = p.drawn[:0], p.App.ToldCount()
 	for _, text := range lines {
 		b.WriteString(text + "\n")
 		p.drawn = append(p.drawn, prose.Columns(text))
