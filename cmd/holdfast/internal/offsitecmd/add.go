@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -141,10 +140,14 @@ func (a *adding) findKey(ctx context.Context, c offsite.Config, wanted *offsite.
 		return a.completeFriend(ctx, c, wanted)
 	}
 	if key, found := a.TypedKey.For(wanted.Address); found && a.KeyFile == "" {
-		a.Say("trying the key that you have typed; this machine keeps it if the copy is added")
-		a.reusesKey = true
-		wanted.Key, err = fromcopy.WithAuthority(key, wanted.Address)
-		return err
+		a.reusesKey, err = a.mayKeepTypedKey(ctx, wanted.Address)
+		if err != nil {
+			return err
+		}
+		if a.reusesKey {
+			wanted.Key, err = fromcopy.WithAuthority(key, wanted.Address)
+			return err
+		}
 	}
 	wanted.Key, err = keyFile(a.KeyFile).read(ctx, a.App, wanted.Address)
 	return err
@@ -277,7 +280,7 @@ func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
 		return exit.WithHint(fmt.Errorf("nothing was added: %s your consent", what), exit.Usage, hint)
 	}
 	answer, err := a.AskLine(ctx, question)
-	if word := strings.ToLower(strings.TrimSpace(answer)); err == nil && word != "y" && word != "yes" {
+	if err == nil && !isYes(answer) {
 		return exit.WithHint(errors.New("nothing was added"), exit.Failed, hint)
 	}
 	return err

@@ -4,12 +4,14 @@ import (
 	"context"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -44,4 +46,23 @@ func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key r
 		return key, exit.WithHint(err, exit.Usage, "give --key-file FILE, with the lines "+remote.EnvAccessKey+"=... and "+remote.EnvSecretKey+"=...")
 	}
 	return fromcopy.WithAuthority(key, at)
+}
+
+// mayKeepTypedKey gets the consent to store a key that was typed only for reading. On the worst day it may be
+// an administrator's, and no trial of the bucket can show that.
+func (a *adding) mayKeepTypedKey(ctx context.Context, at remote.Address) (bool, error) {
+	const risk = "do not leave an administrator's key here, or one that an intruder may know"
+	if a.Yes || a.JSON {
+		a.Warn("this machine keeps the key that you have typed if the copy is added; %s; to replace it: holdfast offsite add %s --key-file FILE",
+			risk, shell.Quote(at.String()))
+		return true, nil
+	}
+	a.Tell("The copy needs a key that stays on this machine. But " + risk + ".")
+	answer, err := a.AskLine(ctx, "keep the key that you have typed? [y/N]")
+	return isYes(answer), err
+}
+
+func isYes(answer string) bool {
+	word := strings.ToLower(strings.TrimSpace(answer))
+	return word == "y" || word == "yes"
 }
