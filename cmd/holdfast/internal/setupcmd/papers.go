@@ -40,7 +40,7 @@ func (s *session) announcePapers(st state, verdict string) {
 	if s.JSON {
 		s.Emit(stepMessage{"kit", st, verdict, left})
 	}
-	if s.showsStoreOnTerminal() { // see backupCaption
+	if s.showsCaption() { // see backupCaption
 		return
 	}
 	s.say("%s Do this now, while setup goes on:", verdict)

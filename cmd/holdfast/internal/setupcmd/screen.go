@@ -51,6 +51,11 @@ func (s *session) showRulesBriefly() {
 	}
 }
 
+// showsCaption reports whether progress bars will be drawn, with backupCaption above them.
+func (s *session) showsCaption() bool {
+	return s.showsStoreOnTerminal() && !s.Quiet && cli.Terminal(s.Err)
+}
+
 // backupCaption is shown while the first backup runs. That can take hours, and the kit must not wait for it.
 func (s *session) backupCaption(doing string) []string {
 	lines := []string{doing}

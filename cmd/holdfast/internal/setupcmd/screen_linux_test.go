@@ -118,6 +118,15 @@ func TestFirstSetupFitsOneScreen(t *testing.T) {
 	s.Has(piped, "The store is ready.", "Do this now", "\n\nSetup is complete.", "2. Then remove these secret files")
 }
 
+func TestQuietSetupNamesTheKitBeforeTheBackup(t *testing.T) {
+	s := alone(t)
+	text := s.converse(t, nil, "setup", s.files, "--store", s.Path("st"), "--yes", "--no-schedule", "--quiet")
+	before, _, found := strings.Cut(text, "Backing up")
+	if !found || !strings.Contains(before, "shop-kit") {
+		t.Error("the kit has to wait for the first backup")
+	}
+}
+
 func TestWorstDayAsksForEachSecretOnce(t *testing.T) {
 	s := alone(t)
 	provider := remotetest.NewServer(t, remotetest.NewMemory(time.Now), httptest.NewServer)

@@ -244,6 +244,7 @@ func (s *session) backupStep(ctx context.Context, book jobs.Book, all []jobs.Job
 		case err == nil:
 			s.step("backup", stateDone, "The first snapshot is saved.")
 		case slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
+			s.brief = false // the short form would only say that it is saved
 			s.step("backup", stateDone, "The first snapshot is saved, but with a problem; see the error below.")
 		default:
 			s.step("backup", stateFailed, "The backup has not succeeded.")
@@ -261,7 +262,7 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 	a := s.ForStep(s.name)
 	a.Batch = s.jobNames
 	doing := "Backing up " + strings.Join(append(j.Values("paths"), j.Values("stdin-name")...), ", ") + " ..."
-	if s.showsStoreOnTerminal() {
+	if s.showsCaption() {
 		a.Caption = s.backupCaption(doing)
 	} else {
 		s.say("%s", doing)
