@@ -113,15 +113,15 @@ func (w *World) complete(t testing.TB) Report {
 			t.Fatalf("a complete backup: %v", r)
 		}
 		t.Logf("once more: %v", r)
-		w.awaitRepair(t, r)
+		w.Machine.awaitRepair(t, r)
 	}
 }
 
 // awaitRepair gives the members time to complete a backup whose margin is safe. The same command would not.
-func (w *World) awaitRepair(t testing.TB, backup Report) {
+func (m Machine) awaitRepair(t testing.TB, backup Report) {
 	t.Helper()
 	if backup.Code == 0 && backup.Durability.Missing > 0 {
-		_, err := w.Machine.Run(context.Background(), "repair", "--timeout", "30s")
+		_, err := m.Run(context.Background(), "repair", "--timeout", "30s")
 		must(t, err)
 	}
 }

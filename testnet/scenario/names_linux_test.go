@@ -101,6 +101,7 @@ func TestNodesMoveBehindTheirName(t *testing.T) {
 			r, err := shop.Run(t.Context(), args...)
 			must(t, err)
 			t.Log(args[0], r)
+			shop.awaitRepair(t, r)
 			return r.Code == 0 && ok(r)
 		})
 	}

@@ -68,6 +68,7 @@ func (w *World) stored(t *testing.T, args ...string) Report {
 		if !r.Was(0, 4, 20) || !p.lasts(int64(r.Durability.MinShards), int64(r.Acked)) {
 			t.Fatalf("%s: %v", args[0], r)
 		}
+		w.Machine.awaitRepair(t, r)
 	}
 }
 

@@ -199,7 +199,7 @@ func (h *highStreet) leave(p prompt) {
 }
 
 // awaitHolders waits until the shards of every vault are with exactly these operators, by their own word.
-// As the page says, another backup gives its shards to a holder that was too slow for the first.
+// Another backup and a repair give its shards to a holder that was too slow for the first.
 func (h *highStreet) awaitHolders(want ...string) {
 	for _, name := range h.owners {
 		var last answer
@@ -210,7 +210,7 @@ func (h *highStreet) awaitHolders(want ...string) {
 			if !p.lasts() {
 				h.t.Fatalf("the shards of %s are with %v, not with %v: %v\n%s", name, holdersIn(last), want, last, h.logs())
 			}
-			h.t.Log(last, h.tills[name].run("run", "shop"))
+			h.t.Log(last, h.tills[name].run("run", "shop"), h.tills[name].run("repair", "--timeout", "30s"))
 		}
 	}
 }

@@ -111,7 +111,7 @@ func (w *World) completeStream(t *testing.T, data []byte) Report {
 			t.Fatalf("a complete backup: %v", r)
 		}
 		t.Logf("once more: %v", r)
-		w.awaitRepair(t, r)
+		w.Machine.awaitRepair(t, r)
 	}
 }
 

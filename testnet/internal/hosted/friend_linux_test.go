@@ -109,7 +109,7 @@ func pairByCalls(t *testing.T, friendPage page, keeper, ben person) string {
 	keeper.write("call.txt", ben.read("call.txt"))
 	keeper.types(friendPage, "--call")
 	screen := ben.types(friendPage, "holdfast offsite add line.txt\n")
-	shows(t, screen, "a recovery needs a machine at this address")
+	shows(t, screen, "a recovery needs a machine with that port open")
 	return friendAddress(t, screen)
 }
 
