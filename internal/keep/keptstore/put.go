@@ -44,13 +44,13 @@ func (s *Store) Put(up Upload) (v remote.Version, err error) {
 		return v, err
 	}
 	defer release()
-	if v, err = s.store(up); diskspace.IsFull(err) {
+	if v, err = s.store(up, release); diskspace.IsFull(err) {
 		err = fmt.Errorf("%w: %w", ErrDiskFull, err)
 	}
 	return v, err
 }
 
-func (s *Store) store(up Upload) (v remote.Version, _ error) {
+func (s *Store) store(up Upload, release func()) (v remote.Version, _ error) {
 	root, err := s.open()
 	if err != nil {
 		return v, err
@@ -63,6 +63,7 @@ func (s *Store) store(up Upload) (v remote.Version, _ error) {
 		return v, err
 	}
 	err = s.update(func(t *txn) error {
+		release() // from here on, the usage counts the upload
 		file, err := t.admit(up)
 		if err != nil {
 			return err

@@ -2,6 +2,7 @@ package keptstore
 
 import (
 	"fmt"
+	"sync"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/network/keeprpc"
@@ -53,18 +54,21 @@ func (s *Store) Room() int64 {
 	return max(0, d.Free-reserveOf(d))
 }
 
-// reserve counts an upload until release is called.
+// reserve counts an upload until release is first called. It reads both counts in one transaction, since an upload
+// that finishes moves from one to the other.
 func (s *Store) reserve(name string, size, offer int64) (release func(), err error) {
 	if size > offer && !isProbe(name) { // the sums below cannot overflow then
 		return nil, fmt.Errorf("%w: it has only %s", ErrFull, prose.FormatSize(offer))
 	}
-	u, err := s.Usage()
-	if err != nil {
-		return nil, err
-	}
-	unfinished := s.unfinished.Add(size + Overhead)
-	release = func() { s.unfinished.Add(-size - Overhead) }
-	if err = u.admit(name, unfinished, offer); err == nil && unfinished > s.Room() {
+	var unfinished int64
+	release = func() {}
+	err = s.update(func(t *txn) error {
+		release() // a change may run twice
+		unfinished = s.unfinished.Add(size + Overhead)
+		release = sync.OnceFunc(func() { s.unfinished.Add(-size - Overhead) })
+		return t.usage.admit(name, unfinished, offer)
+	})
+	if err == nil && unfinished > s.Room() {
 		err = ErrDiskFull
 	}
 	if err != nil {

@@ -72,6 +72,25 @@ func TestUnfinishedUploadsCountAndNeedTheirRightAtTheEnd(t *testing.T) {
 	must(t, err)
 }
 
+func TestConcurrentUploadsCanFillTheWholeOffer(t *testing.T) {
+	const rounds, writers, each = 10, 4, 3
+	s := newStore(t, t.TempDir(), newClock())
+	for round := range rounds {
+		var all sync.WaitGroup
+		for writer := range writers {
+			all.Go(func() {
+				for i := range each {
+					up := upload(shardName((round*writers+writer)*each+i), "data", time.Time{})
+					up.Offer = offerOf(int64(round+1) * writers * each * (Overhead + up.Size))
+					_, err := s.Put(up)
+					wantError(t, "an upload within the offer", err, nil)
+				}
+			})
+		}
+		all.Wait()
+	}
+}
+
 func TestUploadsLeaveTheDiskItsReserve(t *testing.T) {
 	s := newStore(t, t.TempDir(), newClock())
 	s.measure = func(string) diskspace.Disk { return diskspace.Disk{Size: 100 << 30, Free: 2<<30 + Overhead + 4} }
