@@ -10,9 +10,12 @@ func (f Facts) ofKitAddresses() []concern.Concern {
 	if len(f.Entrances.Better) == 0 || f.Store.Alone || f.Status.Places != nil {
 		return nil
 	}
-	subject := "no address in the paper kit leads to the vault any more"
+	subject, brief := "no address in the paper kit leads to the vault any more", "no address in the paper kit works any more"
 	if n := f.Entrances.Working; n > 0 {
 		subject = "the addresses in the paper kit lead to only " + prose.Plural(n, "node")
+		brief = "the paper kit leads to only " + prose.Plural(n, "node")
 	}
-	return []concern.Concern{note(KitOutdated, subject, "print a new one: holdfast vault paper --phrase-file KIT --page FILE")}
+	c := note(KitOutdated, subject, "print a new one: holdfast vault paper --phrase-file KIT --page FILE")
+	c.Brief = brief
+	return []concern.Concern{c}
 }

@@ -38,12 +38,15 @@ func (f Facts) ofSites() (all []concern.Concern) {
 		if len(zones) > 0 {
 			c := note(ZoneNeeded, cause+" outside "+zoneNames(zones), remedy.Plan{next}.String())
 			c.Key = prose.Some(zones)
+			if next.Text != "" { // it does not fit on the cause's line
+				c.Brief = c.Subject
+			}
 			all = append(all, c)
 		}
 	}
 	r, move := f.Status.Sites, remedy.Command{"vault", "move"}
 	add(r.Needed, "too few operators are", remedy.Remedy{Kind: AddElsewhere, Text: "add some elsewhere, then store the data again", Command: move})
-	add(r.Uneven, "too little of some earlier data was placed", remedy.Remedy{Kind: SpreadAgain, Text: "to store it again", Command: move})
+	add(r.Uneven, "too little earlier data is", remedy.Remedy{Kind: SpreadAgain, Text: "to store it again", Command: move})
 	add(r.Pending, "spare data is missing", remedy.Remedy{Kind: RepairNow, Command: remedy.Command{"repair"}})
 	return all
 }

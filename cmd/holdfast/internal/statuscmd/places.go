@@ -97,9 +97,6 @@ func (v statusView) spaceRows() (rows [][2]string) {
 	if len(rows) > 0 {
 		rows = append(rows, [2]string{"used by", space.Sum(v.space).TakersText()})
 	}
-	if room := v.roomSummary(); room != "" {
-		rows = append(rows, [2]string{"room", room})
-	}
 	return rows
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // shortLines is how many lines a status without an alarm takes on a terminal, unless it has more notes than fit.
-// The room, or the space of a store's disks, comes on top.
+// The space of a store's disks comes on top.
 const shortLines = 8
 
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
@@ -111,7 +111,7 @@ func noteLine(c concern.Concern) string {
 	if c.Kind == health.WeakRelays { // --verbose names the operators
 		c.Subject = health.RelaysAreWeak
 	}
-	if c.Kind == health.DumpMissing {
+	if c.Brief != "" {
 		c.Subject, c.Next = c.Brief, health.HintVerbose
 	}
 	if c.Kind == health.SoleEntrance {
@@ -128,7 +128,7 @@ func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
 	for _, row := range [][2]string{
 		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.Status.Buckets)},
 		{"long past", longPastSummary(v.LongPast)},
-		{"guardians", v.guardianSummary()}, {"operators", v.operatorSummary()},
+		{"guardians", v.guardianSummary()}, {"room", v.roomSummary()}, {"operators", v.operatorSummary()},
 		{"stored", placesSummary(v.Status.Places)}, {"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
 	} {
 		if row[1] != "" {

@@ -36,7 +36,11 @@ func TestHealthyStatusIsShort(t *testing.T) {
 			lines, flat := shortOf(t, v)
 			wide := slices.ContainsFunc(lines, func(line string) bool { return prose.Columns(line) > cli.DefaultWidth })
 			calm := strings.HasPrefix(flat, "safe: ") && clitest.Jargon(flat) == nil && v.end(true) == nil
-			if wide || len(lines) > max(shortLines, len(v.concerns)+2) || !calm || !strings.Contains(flat, flaw.Text) {
+			required := len(v.concerns) + 2
+			if len(v.Status.Sites.Zones) > 0 { // the verdict on sites takes a second line
+				required++
+			}
+			if wide || len(lines) > max(shortLines, required) || !calm || !strings.Contains(flat, flaw.Text) {
 				t.Errorf("with %q it ends with %v:\n%s", flaw.Text, v.end(true), strings.Join(lines, "\n"))
 			}
 		}
