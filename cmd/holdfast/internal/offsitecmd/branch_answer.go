@@ -67,7 +67,7 @@ func (a *answering) printAnswers() {
 	if a.JSON || a.Quiet {
 		return
 	}
-	a.Tell("The vault lacks these. An intruder's backups look like your own, so check their times, or restore one with holdfast recover --offsite and --snapshot.")
+	a.Tell("The vault lacks these. An intruder's backups look like your own, so check their times, or restore one: holdfast recover --offsite COPY --snapshot ID --target DIR --phrase-file KIT")
 	reject := remedy.Remedy{Kind: rejectTheBranch, Text: "to give them up", Command: a.commandFor(rejectBranch), Destroys: true}
 	for _, step := range append(a.waysToKeep(), reject) {
 		a.Tell(step.Text + ":")
@@ -150,7 +150,7 @@ func (a *answering) keep(ctx context.Context) error {
 		return nil
 	}
 	return exit.WithRemedy(errors.New("not all of the other branch could be carried, so the alarm stays"), exit.Unread, remedy.Remedy{
-		Kind: rejectTheBranch, Text: "try another copy, or holdfast recover --offsite with --snapshot; then give up the rest", Command: a.commandFor(rejectBranch), Destroys: true,
+		Kind: rejectTheBranch, Text: "try another copy, or holdfast recover --offsite COPY --snapshot ID --target DIR --phrase-file KIT; then give up the rest", Command: a.commandFor(rejectBranch), Destroys: true,
 	})
 }
 
