@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -45,6 +46,7 @@ func (m crowded) Run() int {
 //	version1                     unpacks the network of format version 1
 //	resticfixture                unpacks the restic repositories v1 and v2
 //	await FILE PATTERN           waits until a file matches
+//	until PATTERN PROGRAM ARG... repeats it until its stdout or stderr matches, whatever its exit code
 //	gateway FILE                 waits until the output of serve --json says ready; sets S3_URL, ADMIN_URL and a first key
 //	s3 STATUS METHOD PATH ...    sends a signed request with [BODY [HEADER=VALUE...]]; the response's headers go to stderr
 //	moment VARIABLE              names a second between what came before and what follows
@@ -63,7 +65,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"defer": runAtEnd, "code": expectCode, "fields": expectFields, "example": runExample, "exampleconfig": writeExampleConfig,
 			"await": awaitFile, "gateway": awaitGateway, "s3": requestS3, "moment": noteMoment,
-			"provider": startProvider(t), "webhook": startWebhook,
+			"provider": startProvider(t), "webhook": startWebhook, "until": repeatUntil,
 			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
 			},
@@ -116,6 +118,23 @@ func expectCode(ts *testscript.TestScript, neg bool, args []string) {
 	if got != want {
 		ts.Fatalf("exit code %d, not %d", got, want)
 	}
+}
+
+func repeatUntil(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: until PATTERN PROGRAM ARG...")
+	}
+	pattern, err := regexp.Compile("(?m)" + args[0])
+	ts.Check(err)
+	tick, end := time.NewTicker(500*time.Millisecond), time.Now().Add(2*time.Minute)
+	defer tick.Stop()
+	for ; time.Now().Before(end); <-tick.C {
+		err = ts.Exec(args[1], args[2:]...)
+		if pattern.MatchString(ts.ReadFile("stdout") + ts.ReadFile("stderr")) {
+			return
+		}
+	}
+	ts.Fatalf("no match for %#q; the last run ended with %v", args[0], err)
 }
 
 func expectFields(ts *testscript.TestScript, neg bool, args []string) {
