@@ -2,6 +2,7 @@ package recovercmd
 
 import (
 	"context"
+	"errors"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -9,7 +10,9 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/situation"
+	"holdfast/p2p"
 	"holdfast/vault/local"
 )
 
@@ -31,6 +34,13 @@ func (f recoverFlags) openStore(ctx context.Context, a *cli.App, kit local.Kit) 
 	return f.store.Apply(ctx, a)
 }
 
+// silentStoreError leaves out why each of the kit's addresses has failed. They are dead whenever the store is gone.
+type silentStoreError struct{ cause error }
+
+func (silentStoreError) Error() string { return "the vault's store is out of reach" }
+
+func (e silentStoreError) Unwrap() error { return e.cause }
+
 // withStoreHint names --store where the vault of a store was not found without it, and --offline where its seats do not run.
 func (f recoverFlags) withStoreHint(err error, kit local.Kit) error {
 	if !seats.IsNetwork(kit.Network) || exit.Explain(err).Exit != exit.Network {
@@ -38,6 +48,9 @@ func (f recoverFlags) withStoreHint(err error, kit local.Kit) error {
 	}
 	if len(f.store) > 0 {
 		return exit.WithRemedy(err, exit.Network, situation.ReadOffline("add --store for each further disk that you have; to read damaged disks as they are", f.store...))
+	}
+	if len(f.bootstrap) == 0 && errors.Is(err, p2p.ErrUnreachable) && !denial.In(err) {
+		err = silentStoreError{err}
 	}
 	named := prose.Mark(len(kit.Disks) > 0, " (the kit names "+prose.Some(kit.Disks)+")")
 	return exit.WithHint(err, exit.Network, "this vault began on your own disks: add --store DIR for each one that you have"+named+
