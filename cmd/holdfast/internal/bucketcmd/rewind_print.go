@@ -124,6 +124,7 @@ func (r rewind) printWhole(a *cli.App, p bucketpast.Plan, dry bool) {
 		a.PrintHint("to list the prefixes: holdfast bucket du %s", r.name)
 	case p.Empty():
 		a.Printf("%s is already as it was at %s\n", r.target(), when)
+		a.PrintHint("if all is back and an alarm remains, accept that loss; see: holdfast loss list")
 	case dry:
 		a.Printf("rewinding %s to %s would change:\n", r.target(), when)
 		r.printChanges(a, p)
