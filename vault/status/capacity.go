@@ -27,6 +27,12 @@ func (c Capacity) Low() bool { return c.Known && c.Bytes <= c.Used/9 }
 // spaceReports is what the nodes have said of their space.
 type spaceReports map[ident.PublicKey]shardrpc.Info
 
+// isOutOfOrder tells a node whose disk is gone from a full one. Both announce no space, but only the full one can report on it.
+func (r spaceReports) isOutOfOrder(n p2p.Node) bool {
+	_, reported := r[nodeOf(n)]
+	return n.Space <= 0 && !reported
+}
+
 // leftOf returns what this device can add at a node.
 func leftOf(info shardrpc.Info) int64 {
 	if info.Quota > 0 {
@@ -37,7 +43,8 @@ func leftOf(info shardrpc.Info) int64 {
 
 // measureCapacity follows weigh.
 func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
-	bytes, limits, known := insp.holders.Fill(st.withDisksShared(), insp.gatewayReserve(st, m))
+	working := slices.DeleteFunc(st.withDisksShared(), st.spaces.isOutOfOrder)
+	bytes, limits, known := insp.holders.Fill(working, insp.gatewayReserve(st, m))
 	if !known {
 		return Capacity{}
 	}

@@ -33,7 +33,7 @@ func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
 func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) ([]p2p.Node, spaceReports) {
 	var asked []ledger.Member
 	for _, n := range up {
-		if n.Space > 0 && insp.Charter().Admits(n.Certificate.Operator) {
+		if insp.Charter().Admits(n.Certificate.Operator) {
 			asked = append(asked, ledger.Member{Node: n.Certificate.Node, Name: n.Certificate.Name})
 		}
 	}
@@ -49,7 +49,7 @@ func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) ([]p2p.N
 	up = slices.Clone(up)
 	for i, n := range up {
 		switch info, answered := reports[n.Certificate.Node]; {
-		case !answered:
+		case !answered, n.Space <= 0:
 		case leftOf(info) < minRoom:
 			up[i].Space = 0
 		default:

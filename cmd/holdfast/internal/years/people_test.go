@@ -134,6 +134,9 @@ func (w *world) readMessages() {
 		if w.isCalm() && !isTrueNews && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
 			w.fail(quiet, "%s", m)
 		}
+		if m.Kind == "room_low" && len(w.open) == 1 && w.open[0].name == "wiped-disk" {
+			w.fail(quiet, "a disk is gone and none is full, but the %s", m)
+		}
 		if m.Kind == "gateway_changed" && !slices.ContainsFunc(w.open, func(e *episode) bool { return e.unclean }) {
 			w.fail(quiet, "all stops were clean, but the %s", m)
 		}
@@ -225,6 +228,7 @@ func allAdvice() []step {
 		{`holdfast (vault device renew ` + command + `)`, (*world).renewGrant},
 		{`--new-volume`, (*world).replaceDisk},
 		{`raise the capacity`, func(w *world, m message, _ []string) { w.startNode(w.addressed(m)[0]) }},
+		{`for a larger quota, another server or another disk`, nil}, // the operator has an alarm too
 		{`have another operator invited`, func(w *world, _ message, _ []string) { w.invite(); w.followNetwork() }},
 		{`the change needs guardians, which`, func(w *world, _ message, _ []string) { w.changeGuardians() }},
 		{`step 2 is due|holdfast guardian approve`, nil}, // the owner repeats the command that has had to wait
