@@ -27,10 +27,15 @@ func (c Capacity) Low() bool { return c.Known && c.Bytes <= c.Used/9 }
 // spaceReports is what the nodes have said of their space.
 type spaceReports map[ident.PublicKey]shardrpc.Info
 
-// isOutOfOrder tells a node whose disk is gone from a full one. Both announce no space, but only the full one can report on it.
+// isOutOfOrder reports whether a node offers no space for another reason than being full: it cannot report on its
+// disk, or the vault's allowance has ended.
 func (r spaceReports) isOutOfOrder(n p2p.Node) bool {
-	_, reported := r[nodeOf(n)]
-	return n.Space <= 0 && !reported
+	if n.Space > 0 {
+		return false
+	}
+	info, reported := r[nodeOf(n)]
+	hasEnded := !info.Until.IsZero() && !info.Clock.Before(info.Until)
+	return !reported || hasEnded
 }
 
 // leftOf returns what this device can add at a node.

@@ -134,8 +134,8 @@ func (w *world) readMessages() {
 		if w.isCalm() && !isTrueNews && m.Kind != "drill_passed" { // a watch with a route of its own sends every result
 			w.fail(quiet, "%s", m)
 		}
-		if m.Kind == "room_low" && len(w.open) == 1 && w.open[0].name == "wiped-disk" {
-			w.fail(quiet, "a disk is gone and none is full, but the %s", m)
+		if m.Kind == "room_low" && !slices.ContainsFunc(w.open, func(e *episode) bool { return e.name == "full-disk" }) {
+			w.fail(quiet, "no disk is full, but the %s", m)
 		}
 		if m.Kind == "gateway_changed" && !slices.ContainsFunc(w.open, func(e *episode) bool { return e.unclean }) {
 			w.fail(quiet, "all stops were clean, but the %s", m)
