@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// keyTypes names the Go types of configuration keys as input.md does.
+// keyTypes names the Go types of configuration keys as local-files.md does.
 func keyTypes() map[string]string {
 	return map[string]string{
 		"string": "text", "VolumeState": "text", "[]string": "list", "bool": "boolean", "*bool": "boolean", "int": "number",

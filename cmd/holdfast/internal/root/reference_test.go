@@ -19,7 +19,7 @@ const referenceHead = `# Commands
 <!-- Generated from the help texts: HOLDFAST_WRITE_DOCS=1 go test ./cmd/holdfast/internal/root -run TestCommandReference -->
 
 This page has every command with its flags, as ` + "`holdfast COMMAND --help`" + ` shows them. See also the
-[input syntax](input.md), the [exit codes](exit-codes.md) and the [JSON messages](json.md).
+[input syntax](local-files.md#input-syntax), the [exit codes](exit-codes.md) and the [JSON messages](json.md).
 The commands and flags that exist only for restic's scripts are in [Moving from restic](../guides/move.md).
 `
 
