@@ -59,7 +59,8 @@ func (s *servedStage) serve() {
 			s.seen["ledger "+string(r.Verb)] = true
 			return s.Ledgers.Admit(ctx, r)
 		},
-		Limits: ledgerrpc.Limits{Refused: s.Meters.Refused(metrics.ProtocolLedger)},
+		Limits:   ledgerrpc.Limits{Refused: s.Meters.Refused(metrics.ProtocolLedger)},
+		OnRepair: func(ident.CID) {},
 	})
 	shardrpc.Serve(host, s.Shelf, shardrpc.Limits{Refused: s.Meters.Refused(metrics.ProtocolShard)})
 }
@@ -326,6 +327,7 @@ func (s *servedStage) ofVoting(p persona) map[string]func(ctx context.Context) e
 			return m.AddPlacement(ctx, id, ledgerrpc.Placement{Receipt: receipt, Certificate: v.Members[0].Certificate})
 		},
 		"freeze": func(ctx context.Context) error { _, err := m.Freeze(ctx, id, lower); return err },
+		"repair": func(ctx context.Context) error { return m.Repair(ctx, id) },
 		"loss":   func(ctx context.Context) error { _, err := m.Loss(ctx, id, [16]byte{}); return err },
 		"request a successor": func(ctx context.Context) error {
 			return m.Request(ctx, id, s.request(p.signs, ledger.RequestCharter, lower.CID()), lower)
