@@ -61,7 +61,7 @@ func (s *session) AppendLog(ctx context.Context, n logs.Name, offset, size int64
 		if offset == 0 {
 			a.Gap = disk.LargeHeaderSize(s.charter.Coded())
 		}
-		err = p.Logs.Append(ctx, s.vault, a, func(more logstore.Load) error { return s.admitAppend(ctx, p, more) })
+		err = p.Logs.Extend(ctx, s.vault, a, func(more logstore.Load) error { return s.admitAppend(ctx, p, more) })
 		if err == nil {
 			s.Meters.Appended.Add(float64(size))
 		}

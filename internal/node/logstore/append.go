@@ -25,8 +25,8 @@ type Appending struct {
 	Gap    int64 // what a new log leaves for its shard's header. If that is wrong, the log's close copies it
 }
 
-// Append implements logs.Holder for the lane's own device. Admit is not asked about bytes that are here already.
-func (s *Store) Append(ctx context.Context, vault ident.CID, a Appending, admit Admit) error {
+// Extend is the Append of a logs.Holder, for the lane's own device. Admit is not asked about bytes that are here already.
+func (s *Store) Extend(ctx context.Context, vault ident.CID, a Appending, admit Admit) error {
 	id := laneID{vault, a.Log.Lane}
 	l := s.lane(id)
 	if l == nil {

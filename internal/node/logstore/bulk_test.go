@@ -24,7 +24,7 @@ func TestLargeAppends(t *testing.T) {
 	for _, size := range []int{bulkFrom, bulkFrom + 1, 100, direct.LongSize, 2*direct.LongSize + direct.BlockSize - 101, bulkFrom + 7, 1} {
 		p := make([]byte, size)
 		_, _ = random.Read(p)
-		must(t, f.Append(t.Context(), theVault, appending(logNumber(1), len(want), p), admitAll))
+		must(t, f.Extend(t.Context(), theVault, appending(logNumber(1), len(want), p), admitAll))
 		want = append(want, p...)
 	}
 	f.reopen()

@@ -26,7 +26,7 @@ func withLog(t *testing.T, test func(t *testing.T, f *fixture)) {
 // arrive returns when an append is answered, or waits for its predecessor.
 func (f *fixture) arrive(n logs.Name, offset int, text string, admit Admit) <-chan error {
 	answer := make(chan error, 1)
-	go func() { answer <- f.Append(f.t.Context(), theVault, appending(n, offset, []byte(text)), admit) }()
+	go func() { answer <- f.Extend(f.t.Context(), theVault, appending(n, offset, []byte(text)), admit) }()
 	synctest.Wait()
 	return answer
 }

@@ -78,7 +78,7 @@ func (f *fixture) reopen() {
 }
 
 func (f *fixture) add(n logs.Name, offset int, text string) error {
-	return f.Append(f.t.Context(), theVault, appending(n, offset, []byte(text)), admitAll)
+	return f.Extend(f.t.Context(), theVault, appending(n, offset, []byte(text)), admitAll)
 }
 
 func (f *fixture) read(n logs.Name) (string, error) {
