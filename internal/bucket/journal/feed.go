@@ -144,6 +144,7 @@ func (w *Writer) appended(b *bench, q *queue, c *appendCall) error {
 			q.pieces = q.pieces[len(c.pieces):]
 		}
 		q.note(c.took)
+		q.askIfRoomIsStale()
 		w.confirm(b, q, c.sent)
 		q.late = q.late && !q.hasCaughtUp()
 	}

@@ -23,7 +23,7 @@ const (
 // ping asks a holder for its fence and its room.
 func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 	query := w.pingQuery()
-	for wait := time.Duration(0); pause(ctx, wait); {
+	for wait := time.Duration(0); q.awaitPing(ctx, wait); {
 		w.mu.Lock()
 		taken := q.taken
 		query.Writer = !w.givesWay(b)
@@ -41,7 +41,7 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 		w.mu.Lock()
 		q.trip = min(q.trip, took)
 		if query.Writer {
-			q.limit = taken + min(max(listing.Room, 0), mostRoom)
+			q.noteRoom(taken, listing.Room)
 		}
 		// SPEC: Such a call renews no lease, because a successor would not wait for it.
 		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced && query.Writer {
@@ -51,6 +51,16 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 		w.review()
 		w.mu.Unlock()
 	}
+}
+
+// awaitPing is pause, and ends early if the holder's room is in doubt.
+func (q *queue) awaitPing(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-q.askNow:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }
 
 // givesWay reports whether the holders are to think the writer gone. The lock is held.

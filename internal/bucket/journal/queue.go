@@ -47,6 +47,7 @@ type queue struct {
 	holder logs.Holder // nil for the zero Seat
 	health Health
 	wake   chan struct{}
+	askNow chan struct{} // ends the pause between two pings
 
 	speed
 	pieces    []piece
@@ -57,6 +58,7 @@ type queue struct {
 	late      bool // a record has waited for it in vain, and it has not caught up since
 
 	taken, limit int64 // the bytes that it has flushed, and up to how many it has room
+	askAt        int64 // when taken reaches this, the holder is asked for its room early
 }
 
 // piece is one row of one record, with its header.
@@ -91,7 +93,10 @@ func (w *Writer) Reseat(s Seating) {
 	}
 	b := &bench{Seating: s}
 	for row, seat := range s.Seats {
-		q := &queue{row: row, limit: mostRoom, speed: speed{never, never, never}, wake: make(chan struct{}, 1)}
+		q := &queue{
+			row: row, limit: mostRoom, askAt: mostRoom, speed: speed{never, never, never},
+			wake: make(chan struct{}, 1), askNow: make(chan struct{}, 1),
+		}
 		if b.queues = append(b.queues, q); !seat.Node.IsZero() {
 			q.holder = w.cfg.Holders(seat.Node)
 			w.inherit(q, seat)

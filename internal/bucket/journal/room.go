@@ -7,6 +7,9 @@ const (
 	mostRoom = 1 << 50 // what a holder is taken to have until it has said
 
 	leastLogSize = 4 << 20
+
+	trustedShare = 64 // the part of a reported room that is used without a new question
+	leastTrusted = 256 << 10
 )
 
 // Room is a kind of write. Each leaves the room that the later ones need.
@@ -129,4 +132,21 @@ func (w *Writer) roomAt(b *bench, row int) int64 {
 		}
 	}
 	return room
+}
+
+// noteRoom takes in the room that a holder had when it had taken so many bytes. The lock is held.
+func (q *queue) noteRoom(taken, room int64) {
+	room = min(max(room, 0), mostRoom)
+	q.limit, q.askAt = taken+room, taken+max(room/trustedShare, leastTrusted)
+	q.askIfRoomIsStale()
+}
+
+// askIfRoomIsStale keeps fast uploads out of the reserve while a backup fills the same disk. The lock is held.
+//
+// SPEC: It asks sooner once it has used a 64th of that room, and at least 256 KiB.
+func (q *queue) askIfRoomIsStale() {
+	if q.taken >= q.askAt {
+		q.askAt = q.taken + mostRoom
+		signal(q.askNow)
+	}
 }
