@@ -249,11 +249,12 @@ func TestASurveyPlansWhatAuditsFind(t *testing.T) {
 	if err != nil || len(jobs) == 0 || len(jobs) == len(segments) || who.asked != 1 {
 		t.Fatalf("%d jobs of %d segments, %v; asked %d times", len(jobs), len(segments), err, who.asked)
 	}
+	awaited := slices.Delete(stewardsOf(b), 2, 3) // no one waits for the member that has lost the shards
 	for _, j := range jobs {
 		if len(j.To) != 1 || j.To[0].Node != lost || j.Move {
 			t.Errorf("job %+v", j.Task)
 		}
-		if first := repair.Order(j.Segment.CID, stewardsOf(b))[0]; first.Operator != b.Me.Operator.Public() {
+		if first := repair.Order(j.Segment.CID, awaited)[0]; first.Operator != b.Me.Operator.Public() {
 			t.Error("another steward comes before this one")
 		}
 	}
