@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"holdfast/erasure"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 )
 
@@ -43,13 +43,17 @@ type zone struct {
 	placed, there int // of the segment at hand
 }
 
-// NewSurvey takes a vault's code, and its members, holders and other known nodes. Of two entries for one node the
+// NewSurvey takes a vault's charter, and its holders and other known nodes. Of two entries for one node the
 // last counts. It returns nil if there is nothing to say about zones, as in a store, whose zones are disks.
 //
-// SPEC: Zones are judged if there are several, and two operators share one.
-func NewSurvey(code erasure.Code, nodes []custody.Holder) *Survey {
+// SPEC: Zones are judged if there are several, unless each is only one operator's default.
+func NewSurvey(charter ledger.Charter, others []custody.Holder) *Survey {
+	var nodes []custody.Holder
+	for _, m := range charter.Members {
+		nodes = append(nodes, custody.Holder{Node: m.Node, Operator: m.Operator, Zone: m.Zone})
+	}
 	byNode, operators := map[ident.PublicKey]custody.Holder{}, map[ident.PublicKey]bool{}
-	for _, n := range nodes {
+	for _, n := range append(nodes, others...) {
 		if _, isSeat := seats.ParseZone(n.Zone); isSeat {
 			return nil
 		}
@@ -61,20 +65,26 @@ func NewSurvey(code erasure.Code, nodes []custody.Holder) *Survey {
 			byZone[key] = append(byZone[key], n)
 		}
 	}
-	s, shared := &Survey{zoneOf: map[ident.PublicKey]int{}}, false
+	s, code := &Survey{zoneOf: map[ident.PublicKey]int{}}, charter.Coded()
+	declared := slices.ContainsFunc(charter.Members, hasDeclaredZone)
 	for number, key := range slices.Sorted(maps.Keys(byZone)) {
 		first := byZone[key][0]
 		name := first.ZoneName()
 		for _, n := range byZone[key] {
 			s.zoneOf[n.Node], name = number, min(name, n.ZoneName())
-			shared = shared || n.Operator != first.Operator
+			declared = declared || n.Operator != first.Operator
 		}
 		s.zones = append(s.zones, zone{name: name, needed: operatorsOutside(byZone, key)*code.Share(len(operators)) < code.K})
 	}
-	if len(s.zones) < 2 || !shared {
+	if len(s.zones) < 2 || !declared {
 		return nil
 	}
 	return s
+}
+
+func hasDeclaredZone(m ledger.Member) bool {
+	node := custody.Holder{Operator: m.Operator, Zone: m.Zone}
+	return !node.InZone(custody.UnnamedZone) && !node.InZone(m.Name)
 }
 
 func operatorsOutside(byZone map[string][]custody.Holder, lost string) int {

@@ -5,23 +5,22 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/ledger/custody"
+	"holdfast/ledger"
 )
 
 // survey makes a node for each letter of zones. In held, x is a shard that is there, and ? one that is not shown.
 func survey(zones, held string) Report {
-	var nodes []custody.Holder
+	var members []ledger.Member
 	var shards []Shard
 	for i, zone := range zones {
 		key := ident.PublicKey{byte(i + 1)}
-		nodes = append(nodes, custody.Holder{Node: key, Operator: key, Zone: string(zone)})
+		members = append(members, ledger.Member{Name: fmt.Sprint(i + 1), Node: key, Operator: key, Zone: string(zone)})
 		if held[i] != '-' {
 			shards = append(shards, Shard{key, held[i] == 'x'})
 		}
 	}
-	s := NewSurvey(erasure.Code{K: 2, N: 4}, nodes)
+	s := NewSurvey(ledger.Charter{Code: ledger.Code{K: 2, N: 4}, Members: members}, nil)
 	if s == nil {
 		return Report{}
 	}
@@ -38,7 +37,8 @@ func TestCauses(t *testing.T) {
 		{"eeew", "xxxx", "{[e w] [] [] [e]}"},
 		{"eeew", "-xxx", "{[e w] [] [] [e]}"},
 		{"eeee", "xxxx", "{[] [] [] []}"},
-		{"abcd", "xxxx", "{[] [] [] []}"},
+		{"abcd", "xxxx", "{[a b c d] [] [] []}"},
+		{"1234", "xxxx", "{[] [] [] []}"}, // the operators' names
 	} {
 		if got := fmt.Sprint(survey(c.zones, c.held)); got != c.want {
 			t.Errorf("%+v: %s", c, got)

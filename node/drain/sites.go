@@ -33,16 +33,13 @@ func (v stopView) warnOfSites() string {
 // sitesWith judges the loss of each zone by the shards of the nodes that are up.
 func (v stopView) sitesWith(up func(node ident.PublicKey) bool) sites.Report {
 	var nodes []custody.Holder
-	for _, m := range v.charter.Members {
-		nodes = append(nodes, custody.Holder{Node: m.Node, Operator: m.Operator, Zone: m.Zone})
-	}
 	holders := v.custody.Holders()
 	for number, held := range v.custody.Held() {
 		if held.Shards > 0 {
 			nodes = append(nodes, holders[number])
 		}
 	}
-	survey := sites.NewSurvey(v.charter.Coded(), nodes)
+	survey := sites.NewSurvey(v.charter, nodes)
 	if survey == nil {
 		return sites.Report{}
 	}

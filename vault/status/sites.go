@@ -8,9 +8,6 @@ import (
 // weighSites judges the loss of each zone. A node that answers is in the zone that it names now.
 func (st Status) weighSites() sites.Report {
 	var nodes []custody.Holder
-	for _, m := range st.charter.Members {
-		nodes = append(nodes, custody.Holder{Node: m.Node, Operator: m.Operator, Zone: m.Zone})
-	}
 	for _, h := range st.Holders {
 		nodes = append(nodes, custody.Holder{Node: h.Node, Operator: h.Operator, Zone: h.Zone})
 	}
@@ -19,7 +16,7 @@ func (st Status) weighSites() sites.Report {
 			nodes = append(nodes, holderOf(n))
 		}
 	}
-	survey := sites.NewSurvey(st.charter.Coded(), nodes)
+	survey := sites.NewSurvey(st.charter, nodes)
 	if survey == nil || st.Withstands < 0 || st.Report.Segments == 0 {
 		return sites.Report{}
 	}

@@ -43,7 +43,7 @@ type marginFields struct {
 
 	Relays *reachJSON  `json:"relays,omitempty"`      // if a holder or member depends on relays
 	Places *placesJSON `json:"places,omitempty"`      // if a store of the owner has shards; its seats count as one operator
-	Zones  *zonesJSON  `json:"zone_losses,omitempty"` // if there are several zones, and two operators share one; not in whatif
+	Zones  *zonesJSON  `json:"zone_losses,omitempty"` // if several zones are declared; not in whatif
 }
 
 // zonesJSON says what the loss of one zone would do. The verdict does not depend on it.
