@@ -29,12 +29,12 @@ func (c *Stored) Close() {
 	}
 }
 
-// OwnFolders tells a snapshot.Restorer which folders hold this machine's keys.
+// OwnFolders tells a snapshot.Restorer which folders hold this machine's keys and state.
 func (c *Stored) OwnFolders() []string {
 	if c.relisted == nil {
 		return nil
 	}
-	return c.relisted.s.Home.KeyDirs()
+	return c.relisted.s.Home.StateDirs()
 }
 
 // SnapshotsOf tells a snapshot.Restorer that these chunks are a vault's, and that their snapshot is

@@ -21,7 +21,7 @@ var ErrDeleteUnsafe = errors.New("deleting is not safe")
 
 var (
 	errNoSnapshot = errors.New("it is not known what the tree's backup left out; pass the options through Snapshot.Limit")
-	errOwnTarget  = errors.New("the target is a folder that holds this machine's holdfast keys, or lies in one")
+	errOwnTarget  = errors.New("the target is a folder that holds this machine's holdfast keys or state, or lies in one")
 )
 
 // vaultSource is a Source that reads a vault.

@@ -43,7 +43,7 @@ func (r *Run) guard(ctx context.Context, p Pass) (snapshot.RestoreOptions, error
 	o := p.Snapshot.Info.Limit(p.Options)
 	o.Check, o.Sync, o.Lost = r.src.Check, true, isLost
 	if r.src.Home.Dir != "" {
-		o.Own = slices.Concat(o.Own, r.src.Home.KeyDirs())
+		o.Own = slices.Concat(o.Own, r.src.Home.StateDirs())
 	}
 	if err := checkDelete(p.Snapshot, o); err != nil || !o.Delete {
 		return o, err

@@ -41,7 +41,7 @@ func PrintFailures(a *cli.App, sum snapshot.Summary) {
 		a.Warn("not deleted, because not everything was restored: %s that the snapshot does not have", prose.Plural(int(sum.Undeleted), "item"))
 	}
 	for _, path := range sum.Own {
-		a.Warn("%s: left as it is, because it holds this machine's holdfast keys", path)
+		a.Warn("%s: left as it is, because it holds this machine's holdfast keys or state", path)
 	}
 	for _, path := range sum.Backups {
 		a.Warn("%s: the backups that are stored there are left as they are", path)
