@@ -1,10 +1,10 @@
 package snapshot
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"slices"
 
 	"holdfast/internal/format/backupdir"
@@ -50,7 +50,7 @@ func (d *place) admits(ctx context.Context, n *Node) bool {
 	if !held.foreign {
 		return true
 	}
-	r.spareBackups(d.path())
+	r.spareBackups(d.rel)
 	switch path := d.path() + "/" + name; {
 	case ctx.Err() != nil:
 	case held.unread || held.lacking[name]:
@@ -72,8 +72,8 @@ func (r *restoring) judgeHeld(ctx context.Context, j *restoreJob, info fs.FileIn
 }
 
 // spareBackups names a folder in which the rule has kept the restore from something.
-func (r *restoring) spareBackups(path string) {
-	path = cmp.Or(path, "/")
+func (r *restoring) spareBackups(rel string) {
+	path := filepath.Join(r.options.Target, rel)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.sum.Backups) < MaxFailures && !slices.Contains(r.sum.Backups, path) {

@@ -90,7 +90,7 @@ func restoreOverBackups(t *testing.T, random *rand.Rand) {
 		must(t, os.Rename(first, first+"-moved"))
 	}
 	before := stampsBelow(t, dir)
-	o := RestoreOptions{Target: targets[random.IntN(len(targets))], Delete: coin(), Overwrite: Overwrite(random.IntN(4))}
+	o := RestoreOptions{Target: targets[random.IntN(len(targets))], Delete: coin(), Overwrite: Overwrite(random.IntN(4)), Verify: coin(), Check: testCheck}
 	sum, err := (&Restorer{Source: m.source(), Options: o}).Restore(t.Context(), root, o.Target)
 	must(t, err)
 	if after := stampsBelow(t, dir); !maps.Equal(before, after) {
@@ -110,6 +110,29 @@ func restoreOverBackups(t *testing.T, random *rand.Rand) {
 	_, noJunk := os.Stat(dir + "/new.jpg")
 	if (noPhoto == nil) != hasPhoto || (noJunk != nil) != o.Delete {
 		t.Errorf("ordinary files: %v, %v", noPhoto, noJunk)
+	}
+}
+
+func TestRotInSparedBackupsIsAFailure(t *testing.T) {
+	for _, hasGrown := range []bool{false, true} {
+		m, top, f := newMemStore(), t.TempDir(), foldersOfBackups()[2]
+		f.fill(t, top)
+		dir := filepath.Join(top, f.name)
+		root, _ := archive(t, m, ArchiveOptions{}, dir)
+		if hasGrown {
+			putFile(t, dir+"/ledger/2", "added")
+		}
+		shard, err := os.Stat(dir + "/shards/1")
+		must(t, err)
+		must(t, os.WriteFile(dir+"/shards/1", make([]byte, shard.Size()), 0o600))
+		must(t, os.Chtimes(dir+"/shards/1", shard.ModTime(), shard.ModTime()))
+		for _, o := range []RestoreOptions{{Target: dir, Verify: true}, {Target: dir, Overwrite: Always}} {
+			o.Check = testCheck
+			sum, err := (&Restorer{Source: m.source(), Options: o}).Restore(t.Context(), root, dir)
+			if err != nil || sum.Failed != 1 || !errors.Is(sum.Failures[0].Err, ErrHoldsBackups) {
+				t.Errorf("grown: %t, verified: %t: %v, %v", hasGrown, o.Verify, sum.Failures, err)
+			}
+		}
 	}
 }
 

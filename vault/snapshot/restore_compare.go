@@ -15,7 +15,7 @@ type difference struct {
 	unread  bool            // the comparison has failed; foreign is then true
 }
 
-// compareOwn compares the directory with the snapshot's by sizes and times. It writes nothing.
+// compareOwn compares the directory with the snapshot's. It writes nothing.
 func (d *place) compareOwn(ctx context.Context) difference {
 	failed := difference{foreign: true, unread: true}
 	reader, err := d.openNodes(ctx)
@@ -85,7 +85,8 @@ func (d *place) compareEntry(ctx context.Context, n *Node) (foreign, lacks bool)
 	case !d.looksSame(name, n, info):
 		return true, d.run.selects(rel) || n.Type == Dir
 	case n.Type != Dir:
-		return false, false
+		differs := d.hasOtherContent(ctx, n)
+		return differs, differs
 	}
 	f, err := d.folder.sub(name, info)
 	if err != nil {
@@ -99,4 +100,16 @@ func (d *place) compareEntry(ctx context.Context, n *Node) (foreign, lacks bool)
 	inner := place{run: d.run, rel: rel, node: *n, folder: f, disk: d.disk, before: &listing{names: names}, backups: heldBackups{kind: backupdir.Inside}}
 	below := inner.compareOwn(ctx)
 	return below.foreign, below.unread || len(below.lacking) > 0
+}
+
+// hasOtherContent reads a requested file if the options do not trust its size and time.
+func (d *place) hasOtherContent(ctx context.Context, n *Node) bool {
+	r, name := d.run, string(n.Name)
+	distrusts := r.options.Verify || r.options.Overwrite == Always
+	isRequested := n.Type == File && r.selects(d.rel+"/"+name)
+	canRead := r.options.Check != nil && !r.options.DryRun
+	if !distrusts || !isRequested || !canRead {
+		return false
+	}
+	return r.verifyFound(ctx, &restoreJob{dir: d, node: *n, spot: spot{name: name}}, &r.buf) != nil
 }

@@ -35,7 +35,7 @@ func (r *restoring) prune(d *place) {
 		switch {
 		case !d.before.unclaimed(i) || strings.HasPrefix(name, tempPrefix) || !r.deletable(d.rel+"/"+name):
 		case d.owns(name) || backupdir.IsOfNode(d.folder.path, name):
-			r.spareBackups(d.path())
+			r.spareBackups(d.rel)
 		default:
 			s.names = append(s.names, name)
 		}
@@ -171,7 +171,7 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool,
 	all, held := true, backupdir.OfListed(f.path, names)
 	for _, name := range names {
 		if held.Owns(name) || backupdir.IsOfNode(f.path, name) {
-			r.spareBackups(r.base + x.rel)
+			r.spareBackups(x.rel)
 			all = false
 		} else if !r.remove(ctx, extra{in: f, disk: x.disk, name: name, rel: x.rel + "/" + name}) {
 			all = false

@@ -42,7 +42,7 @@ type Summary struct {
 
 	Own []string // paths in the snapshot where one of RestoreOptions.Own was left as it is
 
-	// Backups are the first folders, by their paths in the snapshot, that hold backups which the restore has spared.
+	// Backups are the first folders of the target that hold backups which the restore has spared.
 	Backups []string
 
 	// Runtime are /dev and /run, if the target has them mounted and the restore has left them as they are.
