@@ -112,7 +112,7 @@ func TestDeletedDatabasesAreStillInUse(t *testing.T) {
 	})
 	run(t, "postgres", dir+"/pg")
 	run(t, "postgres", dir+"/emptied", "pg_wal/1")
-	run(t, "mariadbd", dir, "my/ibtmp1", "spaces/big.ibd")
+	run(t, "mariadbd", dir, "my/ibtmp1", "my", "spaces/big.ibd")
 	stop := run(t, "till", dir, "app/till.db", "app/secret.db", "app/secret.db-wal", "app/error.log", "logs/old")
 	for _, name := range []string{"pg", "emptied/pg_wal", "my", "spaces", "app", "logs"} {
 		must(t, os.RemoveAll(filepath.Join(dir, name)))

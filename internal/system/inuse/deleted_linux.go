@@ -24,7 +24,9 @@ func (all processes) addDeleted(dir string, program Program, open []os.DirEntry,
 		if !isDeleted || strings.HasPrefix(path, "/memfd:") {
 			continue
 		}
-		found[path] = deletedFile{Program: program, handle: handle}
+		if found[path].server == "" { // a server may have its data folder open too
+			found[path] = deletedFile{Program: program, handle: handle}
+		}
 		if filepath.Base(path) == product.Marker {
 			found[filepath.Dir(path)] = folder
 		}
