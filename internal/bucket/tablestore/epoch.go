@@ -20,9 +20,8 @@ import (
 const (
 	defaultCommitEvery = time.Hour
 	defaultCommitAfter = 256 << 20
-	commitAtLeast      = 24 * time.Hour   // so that older commits can expire
-	mendAfter          = 10 * time.Minute // between commits for the sake of the same node's gaps
-	commitWhenTight    = 1 << 20          // bytes; holders keep as much again free for closing the logs
+	commitAtLeast      = 24 * time.Hour // so that older commits can expire
+	commitWhenTight    = 1 << 20        // bytes; holders keep as much again free for closing the logs
 
 	syncEvery  = time.Minute
 	seekEvery  = 10 * time.Second // the same while a seat is empty
@@ -77,7 +76,7 @@ type epoch struct {
 	lull    lull
 	sweeper sweeper
 
-	mended map[ident.PublicKey]time.Time // when a commit last closed the gaps of each node
+	mended map[ident.PublicKey]mend // by node
 
 	emptied map[uint64]bool // by the last compaction; runs in these logs are written again
 }
@@ -93,7 +92,7 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	e.seating.Store(&h.Seatings[0])
 	e.weighRecovered(h)
 	t := s.terms.Load()
-	e.charter, e.mended = t.Charter, map[ident.PublicKey]time.Time{}
+	e.charter, e.mended = t.Charter, map[ident.PublicKey]mend{}
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
 		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Sealed: s.keyFile.noteSealing,
@@ -212,7 +211,7 @@ func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 		return err
 	}
 	for _, node := range st.Gaps {
-		e.mended[node] = e.store.now()
+		e.mended[node] = e.mended[node].next(e.store.now())
 	}
 	return nil
 }
@@ -220,7 +219,7 @@ func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 // mayMend reports whether a node's gaps may cause a commit now. Each node has its own pause, because a rolling
 // upgrade leaves gaps at one after the other.
 func (e *epoch) mayMend(node ident.PublicKey) bool {
-	return e.store.now().Sub(e.mended[node]) >= mendAfter
+	return e.mended[node].allowsNext(e.store.now())
 }
 
 // syncInterval is short while a row has no holder, because a node that returns does not tell the writer.

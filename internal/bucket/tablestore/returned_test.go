@@ -46,7 +46,7 @@ func TestAnEmptySeatIsFilledSoonAfterAReturn(t *testing.T) {
 	})
 }
 
-func TestOnlyTheFirstGapOfEachNodeIsMendedAtOnce(t *testing.T) {
+func TestGapsAreMendedSoonUnlessANodeFlaps(t *testing.T) {
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 		g, o := start(t, v, 1), objects{}
 		makeGap := func(node int, before, after string) {
@@ -59,10 +59,15 @@ func TestOnlyTheFirstGapOfEachNodeIsMendedAtOnce(t *testing.T) {
 		wantMendedSoon(t, g)
 		makeGap(3, "c", "d")
 		wantMendedSoon(t, g)
-		commits := g.Stats().Commits
+		<-time.After(15 * time.Second)
 		makeGap(3, "e", "f")
-		<-time.After(5 * time.Minute)
-		if more := g.Stats().Commits - commits; more > 0 {
+		wantMendedSoon(t, g)
+		commits := g.Stats().Commits
+		for range 100 { // half an hour
+			makeGap(3, "g", "h")
+			<-time.After(17 * time.Second)
+		}
+		if more := g.Stats().Commits - commits; more > 6 {
 			t.Errorf("a holder that keeps losing rows has caused %d more commits", more)
 		}
 	})
