@@ -172,5 +172,5 @@ func (v stopView) estimate(out *StopVault) {
 	if out.Worst < out.Needed {
 		out.Short = 1
 	}
-	out.Unknown = "this node is not a member of the vault and cannot tell whether all its segments are complete"
+	out.Unknown = "this node is not a member of the vault and cannot tell whether all its segments are complete; its owner can wait for that with holdfast repair"
 }

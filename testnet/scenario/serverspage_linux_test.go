@@ -79,8 +79,8 @@ func TestServersPage(t *testing.T) {
 	page.typeNext(t, "--new-volume", s1)
 	page.typeNext(t, "whatif", s1)
 	upload()
-	page.typeNext(t, "node restart", s1)
 	page.typeNext(t, "s3 service install", s1)
+	page.typeNext(t, "node restart", s1)
 
 	r.add("provider").run(provider + "cp shop.key " + s1.home + "/copy.key")
 	page.typeNext(t, "offsite add", s1)

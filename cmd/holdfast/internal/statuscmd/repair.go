@@ -191,6 +191,9 @@ func (r *repairing) obstacle() error {
 		why = "only a gateway can complete the newest writes to the buckets"
 	case step.Kind != status.StepWait && len(f.Silent()) > 0:
 		why = "there is no answer from " + prose.Some(f.Silent())
+	case step.Kind == status.StepWait && f.Status.Whole():
+		why = "the gateway has not completed its newest writes yet"
+		next = remedy.Plan{{Kind: health.RepairNow, Text: "restart the gateway, or wait ten minutes; then", Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait && len(r.outdated) > 0:
 		why = "the older program of " + prose.Some(r.outdated) + " repairs only after hours"
 		next = remedy.Plan{{Kind: health.RepairNow, Text: "upgrade those nodes, or wait; then", Command: remedy.Command{"repair"}}}
