@@ -43,7 +43,7 @@ func (k *keeping) makeOffer(ctx context.Context) error {
 		if k.home.NeedsLine(s) {
 			return k.printLine(ctx, s, invitation.Keep)
 		}
-		k.Say("the line of %s was printed earlier; for another: %s", s.Name, s.Command("--new-line"))
+		k.Say("the line of %s was printed earlier; a new one cuts off the machine that used it: %s", s.Name, s.Command("--new-line"))
 		k.Say("for another friend, add --name with a new name")
 		return nil
 	}
