@@ -68,7 +68,7 @@ func (o *offerFlags) read(ctx context.Context, a *cli.App, network string) (offe
 	}
 	o.config.HostName = typed.Plain(o.config.HostName)
 	o.config.Router = thisnode.RouterOf(o.router, o.config)
-	offer = site.Offer{Config: o.config, OperatorKey: o.operator}
+	offer = site.Offer{Config: o.config, OperatorKey: o.operator, Now: a.Clock}
 	if !o.noService {
 		offer.Start = func(ctx context.Context, dir string) (err error) {
 			if err := o.saveMail(); err != nil {

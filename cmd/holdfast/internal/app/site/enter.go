@@ -32,6 +32,16 @@ type Offer struct {
 
 	// Start makes the node in a folder run, and returns once it answers. Nil leaves the start to the caller.
 	Start func(ctx context.Context, dir string) error
+
+	// Now dates the node's certificate and a new network. Nil stands for the system's clock.
+	Now func() time.Time
+}
+
+func (o Offer) now() time.Time {
+	if o.Now == nil {
+		return time.Now()
+	}
+	return o.Now()
 }
 
 // Entered is a machine that takes part in a network.
@@ -53,7 +63,7 @@ func (s Site) Found(ctx context.Context, name, operator string, o Offer) (Entere
 		return Entered{}, alreadyIn(s.Home, own.Name)
 	}
 	o.Config.Network = name
-	return s.enter(ctx, operator, o, func(n join.Node) (*pass.Network, error) { return join.Found(s.Home, n, time.Now()) })
+	return s.enter(ctx, operator, o, func(n join.Node) (*pass.Network, error) { return join.Found(s.Home, n, o.now()) })
 }
 
 // Join redeems an invitation; a merchant's needs no offer, and makes no node. It can be repeated, and leaves nothing
@@ -116,7 +126,7 @@ func (s Site) enter(ctx context.Context, name string, o Offer, admit admission) 
 	if again {
 		n, err = s.admitAgain(name, o.Config.Network, admit)
 	} else {
-		n, err = s.admitNew(identity.DraftConfig{Dir: s.Dir, OperatorKey: key, Name: name, Config: o.Config, Now: time.Now}, admit)
+		n, err = s.admitNew(identity.DraftConfig{Dir: s.Dir, OperatorKey: key, Name: name, Config: o.Config, Now: o.now}, admit)
 	}
 	if err != nil {
 		return e, err
