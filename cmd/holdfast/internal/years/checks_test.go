@@ -105,7 +105,7 @@ func (w *world) offlineCommand() []string {
 	}
 	args := []string{"recover", "--offline", "--phrase-file", w.kit}
 	for _, name := range names {
-		args = append(args, "--from", w.net.NodeDir(name))
+		args = append(args, "--from", w.nodes.NodeDir(name))
 	}
 	return slices.Clip(args)
 }
@@ -271,7 +271,7 @@ func (w *world) checkSpace() {
 				Bytes int
 			}
 		}
-		check(json.Unmarshal([]byte(w.do(w.path("operator"), "node", "status", "--json", "--dir", w.net.NodeDir(name)).out), &s))
+		check(json.Unmarshal([]byte(w.do(w.path("operator"), "node", "status", "--json", "--dir", w.nodes.NodeDir(name)).out), &s))
 		for _, v := range s.Vaults {
 			if v.Vault == w.vault {
 				used += v.Bytes

@@ -212,22 +212,11 @@ func runOut(w *world, e *episode) {
 
 // loseMachine follows "The worst day" of the manual.
 func loseMachine(w *world, _ *episode) {
-	w.stopShopGateway()
-	check(os.RemoveAll(w.shop), os.RemoveAll(w.path("shop")))
-	w.shop = w.newMachine("shop")
-	w.dropAlarmsOf("")
-	w.setClock(2 * time.Hour)
 	key := []string{"--phrase-file", w.kit}
 	if len(w.guardians) > 0 && w.random.IntN(2) == 0 {
 		key = w.shares()
 	}
-	w.note("the owner recovers with %s", key[0])
-	files := w.restored(w.shop, append([]string{"recover", "--name", "shop"}, key...)...)
-	delete(files, "junk") // a thief's source comes back too
-	if !maps.Equal(files, w.backups[len(w.backups)-1].files) {
-		w.fail(exact, "recover does not return the last backup")
-	}
-	w.setFolder(files)
+	w.recoverShop(key...)
 	if key[0] == "--share" {
 		w.moveThen(func() {
 			w.setUp()
@@ -238,6 +227,22 @@ func loseMachine(w *world, _ *episode) {
 		return
 	}
 	w.resume()
+}
+
+// recoverShop destroys the shop's machine, and brings its files back on a new one. The flags give the key.
+func (w *world) recoverShop(key ...string) {
+	w.stopShopGateway()
+	check(os.RemoveAll(w.shop), os.RemoveAll(w.path("shop")))
+	w.shop = w.newMachine("shop")
+	w.dropAlarmsOf("")
+	w.setClock(2 * time.Hour)
+	w.note("the owner recovers with %s", key[0])
+	files := w.restored(w.shop, append([]string{"recover", "--name", "shop"}, key...)...)
+	delete(files, "junk") // a thief's source comes back too
+	if !maps.Equal(files, w.backups[len(w.backups)-1].files) {
+		w.fail(exact, "recover does not return the last backup")
+	}
+	w.setFolder(files)
 }
 
 func loseKit(w *world, _ *episode) {

@@ -453,7 +453,7 @@ func (w *world) confirmGuardians() {
 	for _, name := range []string{watcher, "Ben", "Cleo"} {
 		if _, err := os.Stat(w.keyOf(name)); err == nil {
 			check(os.RemoveAll(w.path(name, "home", "guardian")))
-			at := w.net.Bootstrap()[slices.Index(w.net.Names(), w.running()[0])]
+			at := w.nodes.Bootstrap()[slices.Index(w.nodes.Names(), w.running()[0])]
 			w.do(w.path(name), "guardian", "confirm", "--key", w.keyOf(name), "--vault", w.vault, "--bootstrap", at, "--name", "shop")
 			w.guardians[name] = w.keyOf(name)
 		}

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"time"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/dev/race"
 )
 
 // The flags of TestYears: go test -tags slow ./cmd/holdfast/internal/years -run TestYears -seed 7 -timeout 1h
@@ -75,6 +73,7 @@ type story struct {
 	seed     uint64
 	days     int
 	guarded  bool
+	schedule string // of the job; Sundays if empty
 	plan     []episode
 	required []string // the events that have yet to occur for the story to pass
 	unread   bool     // no one reads an alarm about lost data, and a month is one step
@@ -147,12 +146,9 @@ func (s story) String() string {
 }
 
 func play(t *testing.T, s story) {
-	race.Skip(t, race.Sequential)
-	if runtime.GOOS != "linux" {
-		t.Skip("its crontab is a shell script")
-	}
 	t.Log(s)
 	w := newWorld(t, s)
+	w.startTestnet()
 	w.begin()
 	for ; w.day < w.days && len(w.failures) < mostFailures; w.day++ {
 		planned := len(w.plan) > 0 && w.plan[0].start == w.day

@@ -20,8 +20,8 @@ func (c cost) isNotable() bool { return c.took > 200*time.Millisecond || c.sent 
 
 // measure returns a function that tells the cost since the call.
 func (w *world) measure() func() cost {
-	began, sent := time.Now(), w.net.Written()
-	return func() cost { return cost{time.Since(began), w.net.Written() - sent} }
+	began, sent := time.Now(), w.nodes.Written()
+	return func() cost { return cost{time.Since(began), w.nodes.Written() - sent} }
 }
 
 // traffic is what the nodes have sent for the present vault on a quiet Sunday, in bytes.

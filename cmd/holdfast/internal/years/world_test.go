@@ -4,6 +4,7 @@ package years
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -23,6 +25,7 @@ import (
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/internal/bg"
+	"holdfast/internal/dev/race"
 	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault/local"
@@ -38,7 +41,8 @@ type world struct {
 	rounds *bg.Rounds
 	random *rand.Rand
 	dir    string
-	net    *testnet.Network
+	nodes  fleet
+	net    *testnet.Network // the same nodes; nil if the people have made the network themselves
 	routes *httptest.Server
 	day    int
 	ahead  atomic.Int64 // of the system's clock
@@ -53,7 +57,26 @@ type world struct {
 	gateway   *gateway          // nil while none runs
 	pair      *pair             // nil while the gateway's place is the shop's machine
 	signer    string            // the ID of the access key for requests; empty for that of the shop
+	typed     [][]string        // the arguments of the commands that have run
 	made      int               // counts the names that fresh has given out
+}
+
+// fleet is what the shop and the checks know of a network's nodes.
+type fleet interface {
+	Names() []string
+	Bootstrap() []string // in the order of the names
+	NodeDir(name string) string
+	Written() int64
+
+	// admit makes an empty machine a participant.
+	admit(machine string)
+}
+
+type testNodes struct{ *testnet.Network }
+
+func (n testNodes) admit(machine string) {
+	home := filepath.Join(machine, "home")
+	check(os.CopyFS(home, os.DirFS(n.Home("node-1"))), os.Chmod(home, 0o700))
 }
 
 // firstDay is a Sunday. It lies in the past, so that no date of the run is refused as being ahead.
@@ -70,7 +93,12 @@ cat >"$HOLDFAST_HOME/table.new" && mv "$HOLDFAST_HOME/table.new" "$HOLDFAST_HOME
 `
 )
 
+// newWorld returns a world without nodes.
 func newWorld(t *testing.T, s story) *world {
+	race.Skip(t, race.Sequential)
+	if runtime.GOOS != "linux" {
+		t.Skip("its crontab is a shell script")
+	}
 	w := &world{story: s, t: t, rounds: &bg.Rounds{}, dir: t.TempDir(), guardians: map[string]string{}, down: map[string]int{}}
 	w.ctx, w.random = bg.WithRounds(t.Context(), w.rounds), rand.New(rand.NewPCG(s.seed, 1))
 	w.model, w.people, w.firstSeen = newModel(), newPeople(), map[int]time.Duration{}
@@ -86,15 +114,19 @@ func newWorld(t *testing.T, s story) *world {
 	w.routes = httptest.NewServer(http.HandlerFunc(w.receive))
 	t.Cleanup(w.routes.Close)
 	w.setClock(0)
+	return w
+}
+
+func (w *world) startTestnet() {
 	w.net = must(testnet.InProcess(w.ctx, testnet.Config{
 		Dir: w.path("net"), Nodes: nodes, Capacity: 1 << 30, Closed: true, Log: nodeLog(w), Clock: func(string) func() time.Time { return w.now },
 		Node: func(_ string, c *settings.Config) { c.Notify.Webhook = w.routes.URL + "/" + operator },
 	}))
-	t.Cleanup(func() { w.stopGateway(); check(w.net.Down(context.Background())) })
+	w.nodes = testNodes{w.net}
+	w.t.Cleanup(func() { w.stopGateway(); check(w.net.Down(context.Background())) })
 	for _, name := range w.net.Names() {
 		w.ends["certificate "+name] = 365
 	}
-	return w
 }
 
 func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
@@ -142,6 +174,7 @@ func (w *world) run(machine string, args ...string) result {
 	ctx, cancel := context.WithTimeout(w.ctx, commandLimit)
 	defer cancel()
 	var out, said bytes.Buffer
+	w.typed = append(w.typed, args)
 	a, cost := w.app(machine), w.measure()
 	a.Out, a.Err = clitest.Locked(&out), clitest.Locked(&said)
 	r := result{root.Execute(ctx, args, a), out.String(), said.String()}
@@ -161,8 +194,7 @@ func (w *world) do(machine string, args ...string) result {
 // newMachine returns an empty machine that has joined the network.
 func (w *world) newMachine(name string) string {
 	machine := w.fresh(name)
-	home := filepath.Join(machine, "home")
-	check(os.CopyFS(home, os.DirFS(w.net.Home("node-1"))), os.Chmod(home, 0o700))
+	w.nodes.admit(machine)
 	return machine
 }
 
@@ -170,7 +202,7 @@ func (w *world) newMachine(name string) string {
 // and a drill in four weeks is enough.
 func (w *world) setUp(flags ...string) result {
 	defer w.run(w.shop, "drill", "install", "--every", "28d", "--scheduler", "cron")
-	schedule := "sun 03:30"
+	schedule := cmp.Or(w.schedule, "sun 03:30")
 	if w.unread {
 		schedule = "monthly 1 03:30"
 	}
@@ -252,7 +284,7 @@ func nodeRounds() []string {
 
 // running returns the nodes that run.
 func (w *world) running() []string {
-	return slices.DeleteFunc(w.net.Names(), func(name string) bool { _, down := w.down[name]; return down })
+	return slices.DeleteFunc(w.nodes.Names(), func(name string) bool { _, down := w.down[name]; return down })
 }
 
 func (w *world) anyNode() string { return pick(w.random, w.running()) }
