@@ -54,7 +54,7 @@ func passedErrors() []passed {
 		{"no-volume", settings.ErrNoVolume}, {"volume-taken", settings.ErrVolumeTaken}, {"main-volume", settings.ErrMainVolume}, {"volume-holds", settings.ErrVolumeHolds},
 		{"volume-away", settings.ErrVolumeAway}, {"volume-there", settings.ErrVolumeThere}, {"nowhere-to-move", settings.ErrNowhereToMove},
 		{"volume-exists", disk.ErrVolumeExists}, {"not-empty", settings.ErrNotEmpty}, {"config", settings.ErrConfig},
-	}, networkErrors()...)
+	}, append(networkErrors(), evictErrors()...)...)
 }
 
 // refuse answers with an error.

@@ -114,7 +114,7 @@ func (n *Node) assemble() {
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{
 		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l, Changes: l, OnRepair: n.auditing.Request,
-		Admit: l.Admit, Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
+		Evictions: evictionServer{n}, Admit: l.Admit, Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
 	})
 	n.serveMailbox(net)
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))
@@ -160,6 +160,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 	n.drains = bg.NewLoop("drain volumes", volume.DrainEvery, n.volume.Drain, bg.AtOnce(), bg.Log(n.log))
 	n.logs = n.logKeeper()
 	n.assembleDrain(l)
+	n.assembleEvictions()
 	n.volume.OnResume = func() {
 		n.reconciles.Trigger()
 		n.drains.Trigger()

@@ -70,6 +70,7 @@ type Node struct {
 	notifier  *notifier      // nil without a route
 	mailer    *mailer.Mailer // nil without mail to guardians
 	lostVotes members.LostVotes
+	evictions evictions
 	orders    *order.Book // nil unless the node is a seat
 	local     []string    // see p2p.Config.Local
 	log       *slog.Logger
@@ -230,6 +231,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.runNetwork(g)
 	n.runMail(g)
 	n.runLogs(g)
+	n.runEvictions(g)
 	g.Go("find peers", n.neighbours.Run)
 	g.Go("ask others to dial this node", n.wayIn.Loop.Run)
 	g.Go("announce", n.announce.Run)

@@ -9,13 +9,19 @@ import (
 	"holdfast/ledger"
 )
 
-// Until returns when this node stops taking a vault's shards; zero for never.
+// Until returns when this node stops taking a vault's shards; zero for never. It counts the end of a notice of
+// eviction, since that is the only warning that clients before 1.4 understand.
 func (o *Policy) Until(vault ident.CID) time.Time {
 	if o == nil {
 		return time.Time{}
 	}
 	one, _ := o.allowance(vault)
-	return one.Until
+	notice := o.Eviction(vault)
+	allowanceEndsFirst := over(one.Until, notice.End())
+	if !notice.Given() || allowanceEndsFirst {
+		return one.Until
+	}
+	return notice.End()
 }
 
 // Ending lists the allowances in force that end within ledger.Notice of now, before or after it,

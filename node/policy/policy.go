@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/identity"
@@ -28,6 +29,8 @@ type Policy struct {
 	log      *slog.Logger
 	Announce func(ctx context.Context) error // repeat to the others what the node announces
 	Renew    func(cert ident.Signed) error   // show this certificate from now on
+
+	Evictions func(vault ident.CID) eviction.Notice // the operator's notices; nil for none
 
 	roster      *settings.Watched[Roster]
 	allowed     *settings.Watched[allowances]
@@ -201,6 +204,9 @@ func (o *Policy) Admit(c ledger.NodeCertificate) error {
 func (o *Policy) Quota(vault ident.CID) (int64, error) {
 	if o == nil {
 		return 0, nil
+	}
+	if err := o.CheckNotEvicted(vault); err != nil {
+		return 0, err
 	}
 	if !o.TakesShards() {
 		return 0, fmt.Errorf("%w: the node accepts no new data", shardrpc.ErrFull)

@@ -226,6 +226,9 @@ func (s *session) allowed(p *volume.Stores) error {
 
 // writer judges, besides, whether the peer may add with a nonce.
 func (s *session) writer(nonce shardrpc.Nonce) error {
+	if err := s.Policy.CheckNotEvicted(s.vault); err != nil {
+		return err
+	}
 	switch {
 	case !s.admitted:
 		return fmt.Errorf("%w: the charter does not admit this operator any more", shardrpc.ErrForbidden)

@@ -39,6 +39,9 @@ func (s *session) CloseLog(ctx context.Context, n logs.Name, request logs.Closin
 		if n.Lane != s.peer && n.Copy == 0 && n.Epoch > p.Logs.Fenced(s.vault, n.Lane) {
 			return fmt.Errorf("%w: the log is another device's, and its epoch has not ended here", shardrpc.ErrForbidden)
 		}
+		if s.Policy.Evicted(s.vault) {
+			return logs.ErrLeaving
+		}
 		if err := notErased(p, key); err != nil {
 			return err
 		}

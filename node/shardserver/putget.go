@@ -342,7 +342,7 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 		info = shardrpc.Info{
 			Capacity: u.Capacity, Free: max(0, min(s.free(ctx, p), s.Policy.Left(p, s.charter))), Quota: s.grant().Quota,
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
-			Until: s.Policy.Until(s.vault),
+			Until: s.Policy.Until(s.vault), Eviction: s.Policy.Eviction(s.vault),
 		}
 		for _, d := range devices {
 			info.Charged = append(info.Charged, p.Book.Used(s.vault, d).Bytes)

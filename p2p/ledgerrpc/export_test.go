@@ -1,6 +1,7 @@
 package ledgerrpc
 
 import (
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -73,6 +74,9 @@ func Messages(vault, name ident.CID, lane ident.PublicKey, grant ident.Signed) m
 		"confirmations":       vaultRequest{Op: Confirmations, Vault: vault},
 		"drill":               vaultRequest{Op: Drill, Vault: vault, Parts: []uint64{400}},
 		"drills":              vaultRequest{Op: Drills, Vault: vault},
+		"eviction":            evictionRequest{Op: opEviction, Vault: vault},
+		"eviction answer":     evictionAnswer{Notice: eviction.Notice{Ends: 5000, Evicted: true}},
+		"evicting":            evictionRequest{Op: opEvicting, Vault: vault, Notice: eviction.Notice{Ends: 5000}},
 		"summaries":           summariesRequest{Op: Summaries, Known: ledger.Fingerprint{1, 2}},
 		"amended":             amendedRequest{Op: Amended, Vault: vault},
 		"amended from":        amendedRequest{Op: Amended, Vault: vault, From: ledger.Bookmark{Number: 7, Tag: [8]byte{1, 2}}},

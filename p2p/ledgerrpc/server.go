@@ -9,7 +9,7 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// Config is what a member serves with. All of its fields but Limits, DrillBook, Changes and OnRepair are needed.
+// Config is what a member serves with. All of its fields but Limits, DrillBook, Changes, Evictions and OnRepair are needed.
 type Config struct {
 	Reader  Reader
 	Voter   Voter
@@ -25,6 +25,7 @@ type Config struct {
 	Unread    Unread
 	DrillBook DrillBook
 	Changes   Changes
+	Evictions Evictions
 
 	OnRepair func(vault ident.CID) // called for the verb Repair; it must not block
 
@@ -95,6 +96,8 @@ func (s *server) answer(ctx context.Context, x *rpc.Exchange, request []byte) er
 		return s.confirmations(ctx, x, request)
 	case Drill, Drills:
 		return s.drill(ctx, x, request)
+	case opEviction, opEvicting:
+		return s.eviction(ctx, x, request)
 	case Summaries, Amended:
 		return s.changes(ctx, x, h.Op, request)
 	case Free:

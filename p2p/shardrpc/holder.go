@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
 )
@@ -84,4 +85,6 @@ type Info struct {
 	Network  string
 	Clock    time.Time
 	Until    time.Time // when the node stops taking this vault's shards; zero for never, and from older nodes
+
+	Eviction eviction.Notice // of this vault; Until is then no later than its end
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -135,6 +136,8 @@ type infoAnswer struct {
 	Clock    int64   `cbor:"clock"`
 	Charged  []int64 `cbor:"charged,omitempty"`
 	Until    int64   `cbor:"until,omitempty"`
+
+	Eviction eviction.Notice `cbor:"eviction,omitzero"`
 }
 
 // decode reads a request's frame; what it refuses is a bad request.
@@ -226,7 +229,7 @@ func (a infoAnswer) info(devices int) (Info, error) {
 	}
 	info := Info{
 		Capacity: int64(a.Capacity), Free: int64(a.Free), Used: int64(a.Used), Quota: int64(a.Quota),
-		Charged: a.Charged, Network: a.Network, Clock: time.UnixMilli(a.Clock),
+		Charged: a.Charged, Network: a.Network, Clock: time.UnixMilli(a.Clock), Eviction: a.Eviction,
 	}
 	if a.Until > 0 {
 		info.Until = time.UnixMilli(min(a.Until, ledger.Never))

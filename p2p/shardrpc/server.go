@@ -258,6 +258,6 @@ func (v *visit) info(ctx context.Context, x *rpc.Exchange, request []byte) error
 		Charged:  i.Charged,
 		Capacity: uint64(max(0, i.Capacity)), Free: uint64(max(0, i.Free)),
 		Used: uint64(max(0, i.Used)), Quota: uint64(max(0, i.Quota)),
-		Network: i.Network, Clock: i.Clock.UnixMilli(), Until: max(0, i.Until.UnixMilli()),
+		Network: i.Network, Clock: i.Clock.UnixMilli(), Until: max(0, i.Until.UnixMilli()), Eviction: i.Eviction,
 	})
 }

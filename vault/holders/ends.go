@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -19,6 +20,7 @@ const (
 	EndAllowance   EndKind = "allowance"   // of the vault on an operator's node
 	EndGrant       EndKind = "grant"       // of a device
 	EndDeparture   EndKind = "departure"   // of an operator; it has no time
+	EndEviction    EndKind = "eviction"    // of the vault from an operator's node; it is over once the operator has confirmed
 )
 
 // End is something that a vault's backups rest on, and of whose end notice is due: see ledger.NoticeDue.
@@ -35,6 +37,23 @@ type End struct {
 // NewEnd returns an end as seen at now, and whether notice of it is due.
 func NewEnd(kind EndKind, key ident.PublicKey, name string, at, now time.Time) (End, bool) {
 	return End{Kind: kind, Key: key, Name: name, At: at, Over: !now.Before(at)}, ledger.NoticeDue(at, now)
+}
+
+// EvictionEnd returns the end that a node's notice announces. Its date is the node's claim, so it is kept
+// within what a notice allows.
+func EvictionEnd(operator ledger.Member, n eviction.Notice, now time.Time) End {
+	e := End{Kind: EndEviction, Key: operator.Operator, Name: operator.Name, At: n.End(), Over: n.Evicted}
+	earliest, latest := now, now.Add(ledger.Notice)
+	if e.Over {
+		earliest, latest = time.Time{}, now
+	}
+	switch {
+	case e.At.Before(earliest):
+		e.At = earliest
+	case e.At.After(latest):
+		e.At = latest
+	}
+	return e
 }
 
 // InService returns those of some nodes that have answered and could be given a vault's shards.

@@ -55,7 +55,7 @@ func grantEnd(d history.Device, own bool, now time.Time) (holders.End, bool) {
 // endsLimit is how long nodes are waited for. A backup asks too, and has many later chances to hear a slow one.
 const endsLimit = 2 * time.Second
 
-// askAllowances begins to ask nodes until when they take the vault's shards.
+// askAllowances begins to ask nodes until when they take the vault's shards, and whether they evict it.
 func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now time.Time) func() []holders.End {
 	var asked []ledger.Member
 	shelves := map[ident.PublicKey]shardrpc.Holder{}
@@ -76,7 +76,12 @@ func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now 
 
 func allowanceEnds(answers []poll.Answer[shardrpc.Info], now time.Time) (all []holders.End) {
 	for _, a := range answers {
-		if e, due := holders.NewEnd(holders.EndAllowance, a.Member.Operator, a.Member.Name, a.Value.Until, now); a.Err == nil && due {
+		e, due := holders.NewEnd(holders.EndAllowance, a.Member.Operator, a.Member.Name, a.Value.Until, now)
+		if notice := a.Value.Eviction; a.Err == nil && notice.Given() {
+			all = append(all, holders.EvictionEnd(a.Member, notice, now))
+			due = due && !notice.Evicted && e.At.Before(notice.End())
+		}
+		if a.Err == nil && due {
 			all = append(all, e)
 		}
 	}

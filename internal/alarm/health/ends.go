@@ -15,8 +15,11 @@ import (
 func (f Facts) ofEnds() (all []concern.Concern) {
 	for _, n := range NoticesOf(f.Ends) {
 		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), n.Next(f.Charter))
-		if n[0].Kind == holders.EndDeparture {
+		switch n[0].Kind {
+		case holders.EndDeparture:
 			c.Kind = OperatorLeaving
+		case holders.EndEviction:
+			c.Kind = Eviction
 		}
 		all = append(all, c)
 	}
@@ -50,6 +53,8 @@ func (n EndNotice) Text() string {
 	switch first.Kind {
 	case holders.EndDeparture:
 		return departureText(names)
+	case holders.EndEviction:
+		return evictionText(names, first)
 	case holders.EndCertificate:
 		what, effect = "the node certificate"+prose.Mark(several, "s")+" of ",
 			"a node without one takes no backups and no repairs, and still serves what it has"
@@ -73,6 +78,8 @@ func (n EndNotice) Next(ch ledger.Charter) string {
 	switch {
 	case n[0].Kind == holders.EndDeparture:
 		return departureNext(n[0], ch)
+	case n[0].Kind == holders.EndEviction:
+		return evictionNext(n[0], ch)
 	case n[0].Kind == holders.EndCertificate:
 		return "the operator renews it while the node runs: holdfast operator certify --key FILE --dir DIR"
 	case n[0].Kind == holders.EndAllowance:

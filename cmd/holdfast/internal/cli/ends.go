@@ -16,6 +16,12 @@ import (
 // NewsLeaving is the kind of the event that an operator leaves.
 const NewsLeaving = news.NewsKind(health.OperatorLeaving)
 
+// The kinds of the events that an operator has given notice of evicting the vault, and has evicted it.
+const (
+	newsEviction news.NewsKind = "eviction_notice"
+	newsEvicted  news.NewsKind = "evicted"
+)
+
 // AskEnds begins to ask what threatens this machine's backups. Tell waits for the answers and warns of it,
 // and must be called. Status tells of other devices.
 func (a *App) AskEnds(ctx context.Context, s *vault.Session) (tell func()) {
@@ -40,9 +46,9 @@ func (a *App) tellEnds(ctx context.Context, s *vault.Session, ends []holders.End
 	}
 }
 
-// End is a node certificate, an allowance or a grant that has expired or will soon, or an operator that leaves.
+// End is a node certificate, an allowance or a grant that has expired or will soon, or an operator that leaves or evicts the vault.
 type End struct {
-	Kind    holders.EndKind `json:"kind"` // certificate, allowance, grant or departure
+	Kind    holders.EndKind `json:"kind"` // certificate, allowance, grant, departure or eviction
 	Name    string          `json:"name"` // of the operator or device
 	Key     string          `json:"key"`
 	Until   Time            `json:"until,omitzero"`
@@ -72,6 +78,10 @@ func EndNews(ends []holders.End, ch ledger.Charter, now time.Time) (all []news.N
 			if p := e.Remedy.Pending; p.Passed {
 				stage += "/" + p.Request[:8]
 			}
+		case e.Kind == holders.EndEviction && e.Over:
+			n.Kind, n.Until, stage = newsEvicted, time.Time{}, now.UTC().Format(month)
+		case e.Kind == holders.EndEviction:
+			n.Kind = newsEviction
 		case e.Over:
 			n.Kind, n.Until, stage = news.NewsKind(e.Kind+"_expired"), time.Time{}, now.UTC().Format(month)
 		}

@@ -1,0 +1,82 @@
+package ledgerrpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/internal/format/eviction"
+	"holdfast/internal/ident"
+	"holdfast/p2p/rpc"
+)
+
+// Evictions passes notices of eviction on. Holders that are no members answer too.
+type Evictions interface {
+	// Eviction returns the node's own notice for a vault. Every peer may ask: guardians have no device.
+	Eviction(ctx context.Context, vault ident.CID) (eviction.Notice, error)
+
+	// Evicting tells a member of the asking node's notice. The zero notice withdraws it.
+	Evicting(ctx context.Context, vault ident.CID, n eviction.Notice) error
+}
+
+// The verbs of evictions.
+const (
+	opEviction Verb = "eviction"
+	opEvicting Verb = "evicting"
+)
+
+type evictionRequest struct {
+	Op     Verb            `cbor:"op"`
+	Vault  ident.CID       `cbor:"vault"`
+	Notice eviction.Notice `cbor:"notice,omitzero"`
+}
+
+type evictionAnswer struct {
+	Status uint64          `cbor:"status"`
+	Notice eviction.Notice `cbor:"notice,omitzero"`
+}
+
+func (s *server) eviction(ctx context.Context, x *rpc.Exchange, request []byte) error {
+	var m evictionRequest
+	if err := decode(request, &m); err != nil {
+		return err
+	}
+	if s.Evictions == nil {
+		return fmt.Errorf("%w: no such verb", ErrBadRequest)
+	}
+	if _, err := s.take(ctx, x, Request{Verb: m.Op, Vault: m.Vault}, nil); err != nil {
+		return err
+	}
+	if m.Op == opEvicting {
+		return done(x, s.Evictions.Evicting(ctx, m.Vault, m.Notice))
+	}
+	notice, err := s.Evictions.Eviction(ctx, m.Vault)
+	if err != nil {
+		return err
+	}
+	return x.Answer(evictionAnswer{Notice: notice})
+}
+
+// Eviction implements Evictions. A node of an earlier release refuses the verb, and evicts nothing.
+func (m *Member) Eviction(ctx context.Context, vault ident.CID) (eviction.Notice, error) {
+	var a evictionAnswer
+	err := m.pool.Do(ctx, func(c *rpc.Call) error {
+		if err := c.Ask(refusals, evictionRequest{Op: opEviction, Vault: vault}, &a); err != nil {
+			return err
+		}
+		c.Settle()
+		return nil
+	})
+	switch {
+	case errors.Is(err, ErrBadRequest):
+		return eviction.Notice{}, nil
+	case err != nil:
+		return eviction.Notice{}, &rpc.PeerError{Peer: m.node, Verb: string(opEviction), Err: err}
+	}
+	return a.Notice, nil
+}
+
+// Evicting implements Evictions. A member of an earlier release answers with ErrBadRequest.
+func (m *Member) Evicting(ctx context.Context, vault ident.CID, n eviction.Notice) error {
+	return m.ask(ctx, opEvicting, evictionRequest{Op: opEvicting, Vault: vault, Notice: n}, nil, rpc.Bounds{}, nothing)
+}
