@@ -12,7 +12,7 @@ import (
 	"holdfast/store"
 )
 
-// This file holds the only code that removes bytes of a log, besides Shed.
+// This file holds the only code that removes bytes of a log, besides Shed and Evict.
 //
 // SPEC: Log bytes leave a holder in one way: a shard there begins with all of them, and its segment is certified.
 
