@@ -80,6 +80,7 @@ type Closer struct {
 	Nonce   [16]byte
 	Holders Holders
 	Silent  func() []ident.PublicKey // the nodes that do not answer now, for which no call waits; may be nil
+	Leaving []ident.PublicKey        // the nodes that take no rows, and still close their logs
 
 	out sync.Map // nodes that are not asked again
 }
@@ -90,6 +91,10 @@ func (c *Closer) Skip(node ident.PublicKey) { c.out.Store(node, true) }
 func (c *Closer) usable(node ident.PublicKey) bool {
 	_, out := c.out.Load(node)
 	return !out && !node.IsZero()
+}
+
+func (c *Closer) takesRows(node ident.PublicKey) bool {
+	return c.usable(node) && !slices.Contains(c.Leaving, node)
 }
 
 // suffix cannot be foreseen by another lane, which could otherwise introduce the segment first.
@@ -138,7 +143,8 @@ func (c *Closer) closeAt(ctx context.Context, node ident.PublicKey, name logs.Na
 }
 
 func (c *Closer) putAt(ctx context.Context, node ident.PublicKey, index int, descriptor, row []byte) bool {
-	return c.call(ctx, node, int64(len(row)), func(ctx context.Context, h logs.Holder) error { return h.Put(ctx, c.Nonce, index, descriptor, row) })
+	put := func(ctx context.Context, h logs.Holder) error { return h.Put(ctx, c.Nonce, index, descriptor, row) }
+	return c.takesRows(node) && c.call(ctx, node, int64(len(row)), put)
 }
 
 func indexes(n int) []int {
@@ -147,6 +153,23 @@ func indexes(n int) []int {
 		all[i] = i
 	}
 	return all
+}
+
+func (c *Closer) nameOf(l *Log, row int) logs.Name {
+	return logs.Name{Lane: c.Lane, Epoch: c.Epoch, Number: l.Start.Log, Row: row}
+}
+
+// FileOf returns the uncovered file that a seat has of a log's row.
+func (c *Closer) FileOf(ctx context.Context, l *Log, row int) (file logs.File, found bool) {
+	name := c.nameOf(l, row)
+	c.call(ctx, l.Seats[row].Node, 0, func(ctx context.Context, h logs.Holder) error {
+		_, err := List(ctx, h, logs.Query{From: name, Uncovered: true}, func(f logs.File) bool {
+			file, found = f, f.Name == name
+			return false
+		})
+		return err
+	})
+	return file, found
 }
 
 // Close closes a log at its holders, and puts each row that the wanted seat then lacks. A row that no node takes stays unplaced.
@@ -160,15 +183,14 @@ func (c *Closer) Close(ctx context.Context, l *Log, wanted []Seat) Segment {
 	}
 	s := Segment{describe(l.Code, l.Size+int64(SuffixSize), shards), make([]ident.PublicKey, l.Code.N)}
 	closeRow := func(i int) bool {
-		name := logs.Name{Lane: c.Lane, Epoch: c.Epoch, Number: l.Start.Log, Row: i}
-		return c.closeAt(ctx, l.Seats[i].Node, name, logs.Closing{Nonce: c.Nonce, Descriptor: s.Descriptor, Index: i, Size: l.Size, Suffix: suffix})
+		return c.closeAt(ctx, l.Seats[i].Node, c.nameOf(l, i), logs.Closing{Nonce: c.Nonce, Descriptor: s.Descriptor, Index: i, Size: l.Size, Suffix: suffix})
 	}
 	var missing []int
 	for i, closed := range fan.Map(indexes(l.Code.N), fan.All, closeRow) {
 		if closed {
 			s.Nodes[i] = l.Seats[i].Node
 		}
-		if s.Nodes[i] != wanted[i].Node && c.usable(wanted[i].Node) {
+		if s.Nodes[i] != wanted[i].Node && c.takesRows(wanted[i].Node) {
 			missing = append(missing, i)
 		}
 	}

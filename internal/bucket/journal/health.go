@@ -163,6 +163,7 @@ type Status struct {
 	Behind      []Lag
 	Silent      []ident.PublicKey // seated nodes that have not answered within a lease
 	Gaps        []ident.PublicKey // nodes that answer, and lack part of an open log for good
+	Leavers     []ident.PublicKey // nodes that have refused an append to an open log because they are leaving
 
 	Fenced  bool // more holders than may lie say that the epoch has ended
 	Stuck   bool // writes are refused, and enough holders answer for a restart
@@ -201,7 +202,9 @@ func (w *Writer) Status() Status {
 			if b == w.bench && q.holder != nil && !q.answers() {
 				s.Silent = append(s.Silent, lag.Node)
 			}
-			s.Leaving = s.Leaving || b == w.bench && errors.Is(q.failing, logs.ErrLeaving)
+			if errors.Is(q.failing, logs.ErrLeaving) {
+				s.Leavers, s.Leaving = append(s.Leavers, lag.Node), s.Leaving || b == w.bench
+			}
 		}
 	}
 	for _, l := range slices.Backward(w.logs) {

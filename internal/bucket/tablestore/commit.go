@@ -224,9 +224,12 @@ func (e *epoch) finish(ctx context.Context, el election, last bool) error {
 	for _, node := range closer.Silent() {
 		closer.Skip(node)
 	}
-	var swept []Closed
+	closer.Leaving = e.journal.Status().Leavers
+	swept := e.sweeper.sweepLeaving(ctx, s, closer, ended, next)
 	if !last {
-		swept, m.Former = e.sweeper.sweep(ctx, s, el, m.Former, closer, next)
+		var older []Closed
+		older, m.Former = e.sweeper.sweep(ctx, s, el, m.Former, closer, next)
+		swept = append(swept, older...)
 	}
 	h, err := s.offer(ctx, m, closer, ended, func(l *journal.Log) []Seat {
 		if e.staysPut(l, next.Seats) {

@@ -29,6 +29,9 @@ type sweeper struct {
 	settled   head // the logs before its end are committed or cut off
 	last, day time.Time
 	spent     map[ident.PublicKey]allowance
+
+	after    ident.CID // the commit whose successor is being attempted
+	attempts int
 }
 
 type allowance struct {
@@ -46,9 +49,7 @@ func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ide
 	if w.settled, w.last = s.current(), s.now(); settled.Epoch == 0 {
 		return nil, former
 	}
-	if s.now().Sub(w.day) >= 24*time.Hour {
-		w.day, w.spent = s.now(), map[ident.PublicKey]allowance{}
-	}
+	w.renewAllowances(s.now())
 	nodes := append(seatedNodes([]journal.Seating{seating, {Seats: el.Members}}), former...)
 	slices.SortFunc(nodes, ident.PublicKey.Compare)
 	nodes = slices.Compact(nodes)
@@ -58,12 +59,8 @@ func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ide
 			left = append(left, node)
 		}
 		for _, f := range found.files {
-			if !w.allow(node, f.Size) {
-				continue
-			}
-			segment, placed := closer.Sweep(ctx, node, f, seating)
-			if placed && !slices.ContainsFunc(swept, func(c Closed) bool { return bytes.Equal(c.Descriptor, segment.Descriptor) }) {
-				swept = append(swept, Closed(segment))
+			if w.allow(node, f.Size) {
+				swept = sweepFile(ctx, closer, swept, heldFile{node, f}, seating)
 			}
 		}
 	}
@@ -74,6 +71,21 @@ func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ide
 		}
 	}
 	return swept, left
+}
+
+// sweepFile adds a file's segment to those of a commit, if enough seats have taken it.
+func sweepFile(ctx context.Context, closer *journal.Closer, swept []Closed, f heldFile, seating journal.Seating) []Closed {
+	segment, placed := closer.Sweep(ctx, f.node, f.File, seating)
+	if !placed || slices.ContainsFunc(swept, func(c Closed) bool { return bytes.Equal(c.Descriptor, segment.Descriptor) }) {
+		return swept
+	}
+	return append(swept, Closed(segment))
+}
+
+func (w *sweeper) renewAllowances(now time.Time) {
+	if now.Sub(w.day) >= 24*time.Hour {
+		w.day, w.spent = now, map[ident.PublicKey]allowance{}
+	}
 }
 
 func (w *sweeper) allow(node ident.PublicKey, size int64) bool {
