@@ -78,6 +78,9 @@ func PrepareVolume(dir string, now func() time.Time) (err error) {
 		return fmt.Errorf("prepare volume: %w", err)
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
+	if IsSealed(dir) {
+		return fmt.Errorf("prepare volume: %w: %s", ErrMoved, dir)
+	}
 	old, _, err := ReadCertificate(dir)
 	maker := createVolume
 	if err == nil {

@@ -14,6 +14,6 @@ func NodeCommand(a *cli.App) *cobra.Command {
 	}
 	c.AddCommand(nodeInit(a), nodeRun(a), nodeStatus(a), nodeUsage(a), nodeScrub(a), nodeResume(a), nodeVolume(a),
 		nodeRequest(a), nodeCertificate(a), nodeAllow(a), nodePause(a), nodeDoctor(a), nodeAddress(a), nodeHostName(a),
-		nodeMail(a), nodeService(a), nodeRestart(a), nodeCanStop(a), nodeDrain(a), nodeLeave(a))
+		nodeMail(a), nodeService(a), nodeRestart(a), nodeCanStop(a), nodeDrain(a), nodeMove(a), nodeLeave(a))
 	return exit.AboutNodes(cli.Group(c))
 }

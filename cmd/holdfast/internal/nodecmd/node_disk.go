@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/node/relocate"
 	"holdfast/node"
 	"holdfast/node/settings"
 )
@@ -66,7 +67,12 @@ func runWhileMounted(ctx context.Context, dir string, o node.Options) error {
 	}
 	mounted, stop := nodehost.WhileOnDisk(ctx, dir)
 	defer stop()
-	err = n.Run(mounted)
+	running, end := relocate.UntilAsked(mounted, dir)
+	defer end()
+	err = n.Run(running)
+	if cause := context.Cause(running); errors.Is(cause, relocate.ErrAsked) {
+		o.Log.Info(cause.Error())
+	}
 	if cause := context.Cause(mounted); errors.Is(cause, nodehost.ErrDiskGone) {
 		return cause
 	}

@@ -1,0 +1,69 @@
+package nodecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/node/nodehost"
+	"holdfast/internal/node/relocate"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
+)
+
+// moveIn runs the step on the new machine.
+func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
+	if err := nodehost.HandOver(m.dir); err != nil {
+		return err
+	}
+	if err := relocate.Open(ctx, m.dir, func(c *settings.Config) error { return m.fitAddresses(a, c) }); err != nil {
+		return err
+	}
+	if err := policy.Resume(m.dir); err != nil {
+		return err
+	}
+	result, verdict := moveMessage{Stage: "arrived", Dir: m.dir, Next: a.Hints.Complete("holdfast node run")}, "the node has moved here"
+	if !m.noService {
+		service, err := thisnode.StartService(ctx, a, m.dir)
+		if err != nil {
+			return fmt.Errorf("%s, but does not run: %w", verdict, err)
+		}
+		result.Next, verdict = a.Hints.Complete("holdfast node doctor"), verdict+", and runs as service "+service.Name
+	}
+	endStep(a, result, verdict, "once the node is healthy, erase the old machine's disks, which still have its keys")
+	return nil
+}
+
+// fitAddresses gives the node the addresses that were typed, or else keeps what works on this machine.
+func (m *moveFlags) fitAddresses(a *cli.App, c *settings.Config) error {
+	before := c.Listen
+	if c.Listen = m.listen; len(c.Listen) == 0 {
+		if c.Listen = relocate.FitListen(before); len(c.Listen) == 0 {
+			return exit.WithHint(errors.New("this machine cannot listen on "+strings.Join(before, ", ")), exit.Config,
+				"name another address: holdfast node move --in --listen /ip4/0.0.0.0/tcp/4710")
+		}
+		if !slices.Equal(c.Listen, before) {
+			a.Say("the node now listens on %s", strings.Join(c.Listen, ", "))
+		}
+	}
+	if m.setsAnnounce {
+		c.Announce = m.announce
+	} else if len(c.Announce) > 0 {
+		a.Warn("the node still announces %s; forward that to this machine, or give the new address: holdfast node address IP", strings.Join(c.Announce, ", "))
+	}
+	if c.HostName != "" {
+		a.Warn("the node's host name %s must now lead to this machine", c.HostName)
+	}
+	if err := c.Validate(); err != nil {
+		return exit.UsageError(err)
+	}
+	if !slices.Equal(relocate.FitListen(m.listen), m.listen) {
+		return exit.Usagef("--listen: this machine cannot listen on %s", strings.Join(m.listen, ", "))
+	}
+	return nil
+}

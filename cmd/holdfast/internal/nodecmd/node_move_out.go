@@ -1,0 +1,150 @@
+package nodecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/node/relocate"
+	"holdfast/internal/system/shell"
+	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
+)
+
+const (
+	moveAbsence  = 24 * time.Hour // that the other nodes are told
+	moveStopWait = 30 * time.Second
+	moveSayEvery = 30 * time.Second
+)
+
+// moveOut runs the steps on the old machine.
+func (m *moveFlags) moveOut(ctx context.Context, a *cli.App) error {
+	t, err := m.target()
+	if err != nil {
+		return err
+	}
+	config, err := settings.ReadConfig(m.dir)
+	if err != nil {
+		return err
+	}
+	link, err := t.dial(ctx, a, m.dir)
+	if err != nil {
+		return err
+	}
+	s, _ := node.Ask(ctx, m.dir) // a node that does not run has no notes
+	copied, err := m.send(ctx, a, t, link)
+	_ = link.close() // the sender has been told of any failure there
+	result := moveMessage{Stage: "sealed", Dir: m.dir, To: m.to, Bytes: copied.Bytes, Next: t.moveIn()}
+	switch {
+	case errors.Is(err, relocate.ErrArrived):
+		endStep(a, result, "the node has already moved to "+m.to)
+	case err != nil:
+		return t.explain(ctx, err)
+	case m.out:
+		if copied.Unread > 0 {
+			a.Warn("%s could not be read here; the network rebuilds what the moved node lacks", prose.Plural(copied.Unread, "shard"))
+		}
+		endStep(a, result, "the node is stopped and sealed here, and "+m.to+" has all of it", notesOfMove(s, t)...)
+	default:
+		warnOfOutsideFiles(a, m.dir, config)
+		result.Stage, result.Next = "copied", a.Hints.Complete(m.outCommand())
+		endStep(a, result, fmt.Sprintf("copied %s of shards to %s%s", prose.FormatSize(copied.Bytes), m.to,
+			prose.Mark(!identity.IsSealed(m.dir), ", without keys; the node can go on running")))
+	}
+	return nil
+}
+
+// send copies the shards first also with --out, so that little is left for the time in which the node is down.
+func (m *moveFlags) send(ctx context.Context, a *cli.App, t moveTarget, link moveLink) (relocate.Copied, error) {
+	sender, err := relocate.Connect(m.dir, t.volumes, link.in, link.out)
+	if err != nil {
+		return relocate.Copied{}, err
+	}
+	said := time.Now()
+	sender.Progress = func(sent, total int64) {
+		if time.Since(said) >= moveSayEvery {
+			said = time.Now()
+			a.Say("copying: %s of %s", prose.FormatSize(sent), prose.FormatSize(total))
+		}
+	}
+	first, err := sender.Copy(ctx)
+	if err != nil || !m.out {
+		return first, err
+	}
+	if err := m.stopNode(ctx, a); err != nil {
+		return first, err
+	}
+	last, err := sender.Finish(ctx)
+	if err != nil {
+		a.Warn("the node is stopped until this command has succeeded; to keep it here instead: holdfast node move --cancel")
+	}
+	last.Bytes += first.Bytes
+	return last, err
+}
+
+// stopNode announces an absence, and ends the node and its service.
+func (m *moveFlags) stopNode(ctx context.Context, a *cli.App) error {
+	if _, err := node.Ask(ctx, m.dir); !errors.Is(err, node.ErrNotRunning) {
+		if !m.force {
+			if report, err := node.CanStop(ctx, m.dir); err != nil || !report.Can {
+				return exit.WithHint(errors.Join(errCannotStop, err), exit.CannotStop,
+					"holdfast node can-stop says why; if backups may pause until the node runs again: "+m.outCommand()+" --force")
+			}
+		}
+		if err := policy.Pause(m.dir, a.Clock().Add(moveAbsence), "moving to another machine", a.Clock()); err != nil {
+			return err
+		}
+		_ = node.Await(ctx, m.dir, takenWithin, func(s node.Status) bool { return s.State == node.StateAway }) // the move does without
+	}
+	service, err := thisnode.ServiceOf(m.dir, os.Geteuid() != 0)
+	if err != nil {
+		return err
+	}
+	for _, from := range unattended.SchedulersWith(ctx, service) {
+		if err := thisnode.StopService(ctx, service, from, from.RemoveService); err != nil {
+			return err
+		}
+		unattended.RemoveProgramCopy(service)
+	}
+	limited, cancel := context.WithTimeout(ctx, moveStopWait)
+	defer cancel()
+	if err = relocate.Stop(limited, m.dir); errors.Is(err, settings.ErrRunning) {
+		return exit.WithHint(err, exit.Busy, fmt.Sprintf("end process %d, and whatever starts it again; then: %s", node.PID(m.dir), m.outCommand()))
+	}
+	return err
+}
+
+// outCommand needs no --volume, since the new folder has noted the paths.
+func (m *moveFlags) outCommand() string {
+	return "holdfast node move --to " + shell.Quote(m.to) + prose.Mark(m.program != usualProgram, " --remote-program "+shell.Quote(m.program)) + " --out"
+}
+
+func notesOfMove(s node.Status, t moveTarget) []string {
+	notes := []string{"keep this folder until the node runs there; the operator's key, vaults and jobs of this machine have not moved"}
+	if s.Reach.SoleEntrance {
+		notes = append(notes, "only this node has an open port; if its address changes, run node address on the new machine, and send that line to the others")
+	}
+	if t.host == "" {
+		notes = append(notes, "run the next command on the new machine, with the path that the folder has there")
+	}
+	return notes
+}
+
+// warnOfOutsideFiles names the files that node.toml needs, and that a move does not take along.
+func warnOfOutsideFiles(a *cli.App, dir string, c settings.Config) {
+	for _, path := range []string{c.Roster, c.Notify.PasswordFile, c.Notify.SecretFile} {
+		if path != "" && !filepath.IsLocal(path) {
+			a.Warn("%s names %s; put that file at the same path on the new machine", filepath.Join(dir, settings.ConfigName), path)
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package nodecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/node/relocate"
+	"holdfast/internal/system/shell"
+)
+
+const usualProgram = "holdfast"
+
+// moveTarget is where a node moves.
+type moveTarget struct {
+	host    string // empty for a folder of this machine
+	dir     string // empty for the usual folder of the host's user
+	program string
+	volumes map[string]string
+}
+
+// target reads --to as scp does, except that a bare name is a host.
+func (m *moveFlags) target() (t moveTarget, err error) {
+	t = moveTarget{program: m.program, volumes: map[string]string{}}
+	afterAddress := strings.Index(m.to, "]") + 1 // an IPv6 address stands in brackets
+	host, dir, _ := strings.Cut(m.to[afterAddress:], ":")
+	host = strings.NewReplacer("[", "", "]", "").Replace(m.to[:afterAddress] + host)
+	switch {
+	case filepath.VolumeName(m.to) != "", strings.ContainsAny(host, `/\`), strings.HasPrefix(host, "."):
+		t.dir = cli.Absolute(m.to)
+	case host == "" || strings.HasPrefix(host, "-") || strings.ContainsAny(host, " \t\n"):
+		return t, exit.Usagef("--to: %q is not HOST, HOST:FOLDER or a folder's path", m.to)
+	default:
+		t.host, t.dir = host, strings.TrimPrefix(dir, "~/") // ssh begins in the user's home
+	}
+	for _, v := range m.volumes {
+		name, path, _ := strings.Cut(v, "=")
+		if path == "" {
+			return t, exit.Usagef("--volume: %q is not NAME=PATH", v)
+		}
+		if t.host == "" {
+			path = cli.Absolute(path)
+		}
+		t.volumes[name] = path
+	}
+	return t, nil
+}
+
+// command returns a step of the move as the new machine's shell reads it.
+func (t moveTarget) command(step string) string {
+	line := t.program + " node move " + step
+	if t.dir != "" {
+		line += " --dir " + shell.Quote(t.dir)
+	}
+	return line
+}
+
+// moveIn returns the last step as it is typed on this machine.
+func (t moveTarget) moveIn() string {
+	if t.host == "" {
+		return t.command("--in")
+	}
+	line := t.command("--in")
+	if words := strings.Fields(line); shell.Words(words...) != line { // it must survive two shells
+		line = shell.Quote(line)
+	}
+	return "ssh " + shell.Quote(t.host) + " " + line
+}
+
+// moveLink is a stream to the new folder's end of a move.
+type moveLink struct {
+	in   io.Reader
+	out  io.WriteCloser
+	wait func() error
+}
+
+// close returns when the other end has finished, and so has given its folder free.
+func (l moveLink) close() error { return errors.Join(l.out.Close(), l.wait()) }
+
+func (t moveTarget) dial(ctx context.Context, a *cli.App, from string) (l moveLink, err error) {
+	if t.host == "" {
+		if err := relocate.CheckApart(from, append(slices.Collect(maps.Values(t.volumes)), t.dir)...); err != nil {
+			return l, err
+		}
+		return receiveHere(ctx, t.dir)
+	}
+	ssh := exec.CommandContext(ctx, "ssh", t.host, t.command("--receive"))
+	ssh.Stderr, ssh.WaitDelay, l.wait = a.Err, time.Second, ssh.Wait
+	if l.out, err = ssh.StdinPipe(); err != nil {
+		return l, err
+	}
+	if l.in, err = ssh.StdoutPipe(); err != nil {
+		return l, err
+	}
+	if err := ssh.Start(); err != nil {
+		return l, exit.WithHint(fmt.Errorf("reach %s: %w", t.host, err), exit.Failed, "install ssh; or mount the new disk here, and give --to the path of a folder on it")
+	}
+	return l, nil
+}
+
+// receiveHere uses the system's pipes, whose buffers let the receiver refuse while the sender writes.
+func receiveHere(ctx context.Context, dir string) (moveLink, error) {
+	requests, out, err := os.Pipe()
+	if err != nil {
+		return moveLink{}, err
+	}
+	in, replies, err := os.Pipe()
+	if err != nil {
+		return moveLink{}, errors.Join(err, requests.Close(), out.Close())
+	}
+	done := make(chan error)
+	go func() {
+		done <- errors.Join(relocate.Receive(ctx, dir, requests, replies), requests.Close(), replies.Close())
+	}()
+	return moveLink{in, out, func() error { return errors.Join(in.Close(), <-done) }}, nil
+}
+
+// explain names what can keep the two ends from talking.
+func (t moveTarget) explain(ctx context.Context, err error) error {
+	isLink := errors.Is(err, relocate.ErrCut) || errors.Is(err, relocate.ErrStream)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return ctx.Err()
+	case !isLink || t.host == "":
+		return err
+	}
+	return exit.WithHint(fmt.Errorf("copy to %s: %w", t.host, err), exit.Network,
+		"run the same command again; ssh must reach that machine, print nothing of its own, and find this version of holdfast there, or else see --remote-program")
+}

@@ -1,0 +1,97 @@
+package relocate
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"holdfast/internal/system/atomicfile"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+)
+
+// This file holds which folders a move may write to: those that were empty when it began, until the node can run there.
+
+// ErrArrived says that the move is over, so the old folder has nothing more to give.
+var ErrArrived = errors.New("the node has already moved")
+
+// admit returns the arrival that a sender may fill. It changes nothing.
+func admit(dir string, h hello) (*arrival, error) {
+	if h.Version != version || len(h.Volumes) > settings.MaxVolumes {
+		return nil, fmt.Errorf("%w: install the same version on both machines", ErrStream)
+	}
+	a, err := readArrival(dir)
+	if err != nil {
+		return nil, err
+	}
+	cert, _, _ := identity.ReadCertificate(dir) // it only chooses between two refusals
+	switch {
+	case a.hasKeys() && h.Folder != "" && cert.Node.String() == h.Node && !identity.IsSealed(dir):
+		return nil, fmt.Errorf("%w to %s", ErrArrived, dir)
+	case a.hasKeys():
+		return nil, fmt.Errorf("%w: %s holds a node", ErrOccupied, dir)
+	case h.Folder != "" && h.Folder != a.ID:
+		return nil, fmt.Errorf("%w than %s", ErrReleased, dir)
+	case a.ID != "" && a.Node != h.Node:
+		return nil, fmt.Errorf("%w: another node is moving to %s", ErrOccupied, dir)
+	case a.ID == "":
+		if err := checkEmpty(dir, settings.VolumeName, filepath.Dir(settings.LockName)); err != nil {
+			return nil, err
+		}
+		if err := checkEmpty(a.pathOf(settings.MainVolume)); err != nil {
+			return nil, err
+		}
+		a.ID, a.Node = rand.Text(), h.Node
+	}
+	return a, a.place(h.Volumes)
+}
+
+// place chooses the paths of the extra volumes. One for which no path is wanted stays where an earlier copy has put it.
+func (a *arrival) place(wanted map[string]string) error {
+	before := a.Volumes
+	a.Volumes = map[string]string{}
+	for name, path := range wanted {
+		old, known := before[name]
+		if path == "" {
+			path = old
+		}
+		a.Volumes[name] = path
+		v := settings.VolumeConfig{Name: name, Path: a.pathOf(name), Capacity: 1, ID: fmt.Sprintf("%032d", 0)}
+		if err := v.Check(); err != nil {
+			return fmt.Errorf("volume %q needs a plain name and an absolute path, not %q", name, path)
+		}
+		if known && path == old {
+			continue
+		}
+		if err := checkEmpty(v.Path); err != nil {
+			return err
+		}
+	}
+	for name := range a.Volumes {
+		for _, other := range a.volumes() {
+			if other != name && within(a.pathOf(other), a.pathOf(name)) {
+				return fmt.Errorf("%w: volume %s needs a folder of its own, not %s", ErrOccupied, name, a.pathOf(name))
+			}
+		}
+	}
+	return nil
+}
+
+func checkEmpty(dir string, allowed ...string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.Name() != "lost+found" && !slices.Contains(allowed, e.Name()) && !atomicfile.IsTemp(e) {
+			return fmt.Errorf("%w: %s is in the way", ErrOccupied, filepath.Join(dir, e.Name()))
+		}
+	}
+	return unlessMissing(err)
+}
+
+// begin makes the folder ready for a copy. The caller holds its lock.
+func (a *arrival) begin(ctx context.Context) error {
+	return steps(ctx, a.save, a.makeVolumes, func() error { return a.restage(ctx) }, a.openRoots)
+}

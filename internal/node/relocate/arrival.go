@@ -1,0 +1,190 @@
+package relocate
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+	"holdfast/store/disk"
+)
+
+// What the new folder keeps until it is opened.
+const (
+	arrivalName  = "move.json"
+	manifestName = "move.list" // the entries of the sealed folder
+)
+
+// arrival is a folder to which a node is moving.
+type arrival struct {
+	ID       string            `json:"id"` // random; it is gone once the node can run here
+	Node     string            `json:"node"`
+	Volumes  map[string]string `json:"volumes"`  // the path of each extra volume; empty for the usual one
+	Complete bool              `json:"complete"` // all of the manifest has arrived
+
+	dir   string
+	roots map[string]*os.Root // of the folder and of each volume
+}
+
+// readArrival returns one without an ID if no move has begun.
+func readArrival(dir string) (*arrival, error) {
+	a := &arrival{dir: dir}
+	text, err := settings.ReadOptional(filepath.Join(dir, arrivalName), maxLine)
+	if err == nil && text != nil {
+		err = json.Unmarshal(text, a)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", filepath.Join(dir, arrivalName), err)
+	}
+	return a, nil
+}
+
+func (a *arrival) save() error {
+	text, err := json.Marshal(a)
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteOwned(filepath.Join(a.dir, arrivalName), append(text, '\n'), 0o600)
+}
+
+// pathOf returns where a volume is. The usual place ends in "volume", which a copy of the node's keys leaves out.
+func (a *arrival) pathOf(volume string) string {
+	switch {
+	case volume == inFolder:
+		return a.dir
+	case volume == settings.MainVolume:
+		return filepath.Join(a.dir, settings.VolumeName)
+	case a.Volumes[volume] != "":
+		return a.Volumes[volume]
+	}
+	return filepath.Join(a.dir, "disks", volume, settings.VolumeName)
+}
+
+func (a *arrival) volumes() []string {
+	all := []string{inFolder, settings.MainVolume}
+	for name := range a.Volumes {
+		all = append(all, name)
+	}
+	return all
+}
+
+// openRoots confines all writes to the folder and its volumes. The caller calls closeRoots, also after an error.
+func (a *arrival) openRoots() error {
+	a.roots = map[string]*os.Root{}
+	for _, volume := range a.volumes() {
+		root, err := os.OpenRoot(a.pathOf(volume))
+		if err != nil {
+			return err
+		}
+		a.roots[volume] = root
+	}
+	return nil
+}
+
+func (a *arrival) closeRoots() {
+	for _, root := range a.roots {
+		_ = root.Close() // nothing is written through it
+	}
+}
+
+func (a *arrival) makeVolumes() error {
+	for _, volume := range a.volumes() {
+		if err := owner.MkdirAll(a.pathOf(volume), 0o700); err != nil {
+			return err
+		}
+		if err := syncDir(filepath.Dir(a.pathOf(volume))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hasKeys reports whether a node can run in the folder, or has run there.
+func (a *arrival) hasKeys() bool { return exists(a.dir, identity.KeysName) || identity.IsSealed(a.dir) }
+
+// restage takes back what an interrupted Open has done before it reached the keys.
+func (a *arrival) restage(ctx context.Context) error {
+	if !a.Complete {
+		return nil
+	}
+	main := a.pathOf(settings.MainVolume)
+	return steps(ctx,
+		func() error { return remove(a.dir, settings.ConfigName) },
+		func() error { return rename(main, disk.MarkerName, disk.MarkerName+stagedSuffix) },
+		func() error { return rename(main, settings.LedgerName, settings.LedgerName+stagedSuffix) })
+}
+
+func (a *arrival) readManifest() ([]entry, error) {
+	f, err := os.Open(filepath.Join(a.dir, manifestName))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	_, entries, err := readList(bufio.NewReaderSize(f, maxLine))
+	return entries, err
+}
+
+func (a *arrival) writeManifest(entries []entry) error {
+	f, err := atomicfile.Create(filepath.Join(a.dir, manifestName))
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriter(f)
+	if err := errors.Join(writeList(w, true, entries), w.Flush()); err != nil {
+		return errors.Join(err, f.Abort())
+	}
+	return f.Commit()
+}
+
+// eachUnlisted calls f for what is not listed, in the folders that hold nothing but a node's shards, votes, logs or keys.
+func (a *arrival) eachUnlisted(whole bool, listed map[key]bool, f func(e entry) error) error {
+	var tops []entry
+	for _, volume := range a.volumes()[1:] {
+		for _, name := range bulkFolders() {
+			tops = append(tops, entry{Volume: volume, Name: name})
+		}
+	}
+	if whole {
+		tops = append(tops, entry{Name: identity.KeysName},
+			entry{Volume: settings.MainVolume, Name: settings.LedgerName}, entry{Volume: settings.MainVolume, Name: settings.LogsName})
+	}
+	for _, top := range tops {
+		err := fs.WalkDir(a.roots[top.Volume].FS(), top.stored(), func(name string, d fs.DirEntry, err error) error {
+			e := entry{Volume: top.Volume, Name: top.Name + name[len(top.stored()):]}
+			if err != nil || listed[e.key()] {
+				return unlessMissing(err)
+			}
+			if err := f(e); err != nil || !d.IsDir() {
+				return err
+			}
+			return fs.SkipDir
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func keysOf(entries []entry) map[key]bool {
+	listed := make(map[key]bool, len(entries))
+	for _, e := range entries {
+		listed[e.key()] = true
+	}
+	return listed
+}
+
+func unlessMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,136 @@
+package relocate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+	"holdfast/store/disk"
+)
+
+// This file holds when the new folder can run.
+//
+// SPEC: The new folder gets its keys' name last, after it was compared with the list of the sealed folder.
+
+// What keeps a new folder from being opened.
+var (
+	ErrIncomplete = errors.New("the node has not arrived completely")
+	ErrDiffers    = errors.New("the copy differs from the sealed folder")
+)
+
+// Open lets the node that has arrived in dir run there. Adjust fits its settings to this machine.
+// Open can be repeated, and does nothing to a node that can run already.
+func Open(ctx context.Context, dir string, adjust func(*settings.Config) error) (err error) {
+	if dir, err = filepath.Abs(dir); err != nil {
+		return err
+	}
+	if !exists(dir, arrivalName) {
+		if !exists(dir, settings.ConfigName) {
+			return fmt.Errorf("%w: nothing was copied to %s", ErrIncomplete, dir)
+		}
+		_, err := identity.ReadKeys(dir)
+		return err
+	}
+	unlock, err := settings.LockFolder(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, unlock()) }()
+	a, err := readArrival(dir)
+	switch {
+	case err != nil:
+		return err
+	case identity.IsSealed(dir):
+		return fmt.Errorf("%w: %s", identity.ErrMoved, dir)
+	case !a.Complete:
+		return fmt.Errorf("%w in %s", ErrIncomplete, dir)
+	case !a.hasKeys():
+		err = a.open(ctx, adjust)
+	case exists(dir, identity.KeysName+stagedSuffix):
+		err = fmt.Errorf("%w: %s is not from the move", ErrDiffers, filepath.Join(dir, identity.KeysName))
+	}
+	if err != nil {
+		return err
+	}
+	return steps(ctx,
+		func() error { return remove(dir, settings.ConfigName+stagedSuffix) },
+		func() error { return remove(dir, manifestName) },
+		func() error { return remove(dir, arrivalName) })
+}
+
+func (a *arrival) open(ctx context.Context, adjust func(*settings.Config) error) error {
+	main := a.pathOf(settings.MainVolume)
+	return steps(ctx,
+		func() error { return a.restage(ctx) },
+		func() error { return a.compare(ctx) },
+		func() error { return a.configure(ctx, adjust) },
+		a.handToOwner,
+		func() error { return rename(main, settings.LedgerName+stagedSuffix, settings.LedgerName) },
+		func() error { return rename(main, disk.MarkerName+stagedSuffix, disk.MarkerName) },
+		func() error { return rename(a.dir, identity.KeysName+stagedSuffix, identity.KeysName) })
+}
+
+// compare reads all but the shards, of which it checks the names, sizes and times.
+func (a *arrival) compare(ctx context.Context) error {
+	defer a.closeRoots()
+	entries, err := a.readManifest()
+	if err != nil {
+		return fmt.Errorf("%w: %s is missing or damaged", ErrDiffers, filepath.Join(a.dir, manifestName))
+	}
+	if err := a.openRoots(); err != nil {
+		return fmt.Errorf("%w: %w", ErrDiffers, err)
+	}
+	differs := func(e entry) error {
+		return fmt.Errorf("%w: %s", ErrDiffers, filepath.Join(a.pathOf(e.Volume), e.stored()))
+	}
+	for _, e := range entries {
+		if root := a.roots[e.Volume]; root == nil || !e.isAt(ctx, root) {
+			return steps(ctx, func() error { return differs(e) })
+		}
+	}
+	return a.eachUnlisted(true, keysOf(entries), differs)
+}
+
+// configure writes node.toml with this machine's paths, and keeps the operator's comments.
+func (a *arrival) configure(ctx context.Context, adjust func(*settings.Config) error) error {
+	path := filepath.Join(a.dir, settings.ConfigName)
+	text, err := settings.ReadFile(path+stagedSuffix, maxChunk)
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.WriteOwned(path, text, 0o600); err != nil {
+		return err
+	}
+	c, err := settings.ReadConfig(a.dir)
+	if err != nil {
+		return err
+	}
+	for i, v := range c.Volumes {
+		if v.Name != settings.MainVolume {
+			c.Volumes[i].Path = a.pathOf(v.Name)
+		}
+	}
+	return steps(ctx,
+		func() error { return adjust(&c) },
+		func() error { return c.Validate() },
+		func() error { return settings.WriteConfig(a.dir, c) })
+}
+
+// handToOwner gives what root has received to the user that runs the node.
+func (a *arrival) handToOwner() error {
+	for _, volume := range a.volumes() {
+		path, err := filepath.EvalSymlinks(a.pathOf(volume))
+		if err == nil {
+			err = owner.Hand(path, a.dir)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package relocate
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"holdfast/internal/system/atomicfile"
+	"holdfast/node/settings"
+)
+
+// This file holds how a move ends a node that no service runs.
+
+const (
+	stopName  = "run/stop"
+	stopEvery = 500 * time.Millisecond
+)
+
+// ErrAsked is the cause of a context that [Stop] has ended.
+var ErrAsked = errors.New("the node is moving to another machine")
+
+// Stop asks the node in dir to end, and waits for that. It returns settings.ErrRunning if ctx ends first.
+func Stop(ctx context.Context, dir string) error {
+	path := filepath.Join(dir, stopName)
+	defer os.Remove(path) // or the node's next start does
+	for {
+		unlock, err := settings.LockFolder(dir)
+		if err == nil {
+			return unlock()
+		}
+		if !errors.Is(err, settings.ErrRunning) {
+			return err
+		}
+		if !exists(path) {
+			if err := atomicfile.WriteOwned(path, nil, 0o600); err != nil {
+				return err
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(stopEvery / 5):
+		}
+	}
+}
+
+// UntilAsked returns a context for the node in dir, which ends with the cause ErrAsked when [Stop] is called.
+func UntilAsked(ctx context.Context, dir string) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	path := filepath.Join(dir, stopName)
+	_ = os.Remove(path) // a move that was killed has left it
+	go func() {         // it is not waited for, since a disk can hang
+		for ctx.Err() == nil {
+			select {
+			case <-ctx.Done():
+			case <-time.After(stopEvery):
+			}
+			if _, err := os.Lstat(path); err == nil {
+				cancel(ErrAsked)
+			}
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
