@@ -83,6 +83,7 @@ func (n *Node) adminHandler(g prometheus.Gatherer) http.Handler {
 	mux.HandleFunc("GET /readyz", n.serveReady)
 	mux.HandleFunc("GET /status", n.serveStatus)
 	mux.HandleFunc("GET "+holdingsPath, n.serveHoldings)
+	mux.HandleFunc("GET "+fixedSeatsPath, n.serveFixedSeats)
 	mux.HandleFunc("POST "+scrubPath, withKey(n.admin.key, n.serveScrub))
 	mux.HandleFunc("POST "+volumesPath, withKey(n.admin.key, n.serveVolumes))
 	mux.HandleFunc("POST "+usagePath, withKey(n.admin.key, n.serveUsage))

@@ -85,6 +85,7 @@ func (n *Node) about(ctx context.Context) networkrpc.About {
 		}
 		return nil
 	})
+	a.Vaults, a.Shut = n.countShut(ctx)
 	return a
 }
 

@@ -73,8 +73,10 @@ type About struct {
 	Leaving bool   `cbor:"leaving"`
 
 	Through string `cbor:"through,omitempty"` // the operators of its relays, in words
+	Vaults  uint64 `cbor:"vaults,omitempty"`  // in which it votes
+	Shut    uint64 `cbor:"shut,omitempty"`    // those of them that can admit no further operator
 }
 
 func (a About) valid() bool {
-	return len(a.Version) <= maxText && len(a.Reach) <= maxText && len(a.Through) <= maxText && a.Offered >= 0 && a.Used >= 0
+	return len(a.Version) <= maxText && len(a.Reach) <= maxText && len(a.Through) <= maxText && a.Offered >= 0 && a.Used >= 0 && a.Shut <= a.Vaults
 }

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
+	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/keeper"
 	"holdfast/node/settings"
@@ -23,6 +24,10 @@ type Node struct {
 	// Save writes keys and node.toml, with these addresses of other nodes. It is called last but for
 	// the pass, when Dir holds the list, so that the node never starts as an open one. Nil does nothing.
 	Save func(bootstrap []string) error
+
+	// Approve is told what the inviter says of itself, before an operator that is new to the network is admitted.
+	// Its error ends the join. It may be nil, and is not called if the inviter does not say.
+	Approve func(networkrpc.About) error
 }
 
 // Found makes a closed network with the name in the node's certificate. If it fails before Save has

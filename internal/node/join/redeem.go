@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
+	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
 )
@@ -53,6 +54,9 @@ func redeem(ctx context.Context, home string, inv invitation.Network, n *Node) (
 		return nil, err
 	}
 	request, applicant, err := apply(l, inv, p.Key(), n)
+	if err == nil {
+		err = approve(ctx, networkrpc.Over(h), inv.Inviter, l, n)
+	}
 	var others []string
 	if err == nil {
 		l, others, err = send(ctx, networkrpc.Over(h), inv, l.ID(), request)
@@ -76,6 +80,23 @@ func redeem(ctx context.Context, home string, inv invitation.Network, n *Node) (
 		return nil, fmt.Errorf("%w: %w", ErrUnfinished, err)
 	}
 	return joined, nil
+}
+
+func approve(ctx context.Context, client networkrpc.Client, inviter ident.PublicKey, l *network.List, n *Node) error {
+	if n == nil || n.Approve == nil {
+		return nil
+	}
+	cert, err := ledger.VerifyNodeCertificate(n.Cert)
+	if _, known := l.Participant(cert.Operator); err != nil || known {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, networkrpc.AskLimit)
+	defer cancel()
+	about, err := client.About(limited, inviter)
+	if err != nil {
+		return nil // the redemption shows whether the inviter is there
+	}
+	return n.Approve(about)
 }
 
 // check refuses what no answer of the inviter could mend.

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/network"
 	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/node/join"
 )
 
@@ -70,6 +71,7 @@ func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Networ
 		if offer, err = o.read(ctx, a, inv.Network); err != nil {
 			return err
 		}
+		offer.Approve = func(inviter networkrpc.About) error { return warnOfShutVaults(ctx, a, inviter) }
 	}
 	e, err := s.Join(ctx, inv, offer)
 	switch {

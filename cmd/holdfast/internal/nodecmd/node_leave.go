@@ -32,7 +32,8 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			"and no other node needs it as its only relay.\n" +
 			"If an owner has not answered by the end of the notice, it says what that vault would lose, and\n" +
 			"how to go without it.\n" +
-			"The node goes on leaving if the command is interrupted; run it again to see how far it is.",
+			"The node goes on leaving if the command is interrupted; run it again to see how far it is.\n" +
+			"To replace a server and stay in the network, use holdfast node move instead.",
 		Example: "  holdfast node leave\n  holdfast node leave --no-wait\n  holdfast node leave --cancel",
 		RunE: func(c *cobra.Command, _ []string) error {
 			without, err := parseWithout(names)
@@ -55,10 +56,11 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			if c.Flags().Changed("dir") {
 				r.dirFlag = " --dir " + shell.Quote(dir)
 			}
+			r.owners = leaving.OwnersOf(c.Context(), dir)
+			r.warnOfFixedSeats(c.Context())
 			if err := leaving.Begin(dir, a.Clock(), without...); err != nil {
 				return err
 			}
-			r.owners = leaving.OwnersOf(c.Context(), dir)
 			return followDrain(c.Context(), a, dir, without, r)
 		},
 	}
@@ -92,6 +94,20 @@ type leaveReport struct {
 
 	last    []string
 	advised []string // the vaults whose losses were said last
+}
+
+// warnOfFixedSeats names the way that needs no owner, where the node's vote cannot simply be handed over.
+func (r *leaveReport) warnOfFixedSeats(ctx context.Context) {
+	fixed := leaving.FixedSeats(ctx, r.dir, r.owners)
+	if len(fixed) == 0 {
+		return
+	}
+	which := prose.Plural(len(fixed), "vault")
+	if len(fixed) == 1 {
+		which = "the " + vaultName(fixed[0].ID, r.owners)
+	}
+	r.Warn("%s cannot give this node's vote to another node without guardians and a wait; if you only replace the server, "+
+		"move the node with its keys: holdfast node leave --cancel, and then holdfast node move --to HOST", which)
 }
 
 func (r *leaveReport) over(d drain.Status) bool { return d.Left() || r.noWait }

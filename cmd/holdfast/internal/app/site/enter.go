@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/network"
 	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/join"
 	"holdfast/internal/node/keeper"
@@ -32,6 +33,9 @@ type Offer struct {
 
 	// Start makes the node in a folder run, and returns once it answers. Nil leaves the start to the caller.
 	Start func(ctx context.Context, dir string) error
+
+	// Approve is as join.Node.Approve.
+	Approve func(inviter networkrpc.About) error
 
 	// Now dates the node's certificate and a new network. Nil stands for the system's clock.
 	Now func() time.Time
@@ -81,7 +85,10 @@ func (s Site) Join(ctx context.Context, inv invitation.Network, o Offer) (Entere
 		return enteredOf(n), nil
 	}
 	o.Config.Network = inv.Network
-	return s.enter(ctx, inv.Name, o, func(n join.Node) (*pass.Network, error) { return join.Redeem(ctx, s.Home, inv, &n) })
+	return s.enter(ctx, inv.Name, o, func(n join.Node) (*pass.Network, error) {
+		n.Approve = o.Approve
+		return join.Redeem(ctx, s.Home, inv, &n)
+	})
 }
 
 // checkHome keeps a merchant's pass from replacing an operator's.
