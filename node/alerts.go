@@ -32,7 +32,7 @@ const (
 // Alert is one thing that an operator should know about a node.
 type Alert struct {
 	Severity Severity  `json:"severity"`
-	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, votes, state
+	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, votes, state
 	Text     string    `json:"text"`     // one sentence, without any raw error
 	Hint     string    `json:"hint,omitempty"`
 	Detail   string    `json:"detail,omitempty"` // the error or the addresses behind it
@@ -42,6 +42,8 @@ type Alert struct {
 	wait  time.Duration // before a route is told, if it may end by itself
 
 	ownersToEnd bool // only a vault's owner can end it, so the operator is told once
+
+	occasion string // if not empty, a route is told whenever it changes, and gets no other reminder
 }
 
 // Bounds beyond which an operator is told.
@@ -67,7 +69,7 @@ func (n *Node) alerts(s Status) []Alert {
 	agreed := clock.Corrected(n.now(), s.othersAhead())
 	list := slices.Concat(
 		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s), ofEntrance(s),
-		ofSegments(s), ofVotes(s), ofLimits(s), ofQuota(n.config.VaultQuota),
+		ofSegments(s), ofVotes(s), ofMargins(s, n.hostsOf, n.now()), ofLimits(s), ofQuota(n.config.VaultQuota),
 		n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
 	)
 	for _, err := range n.policy.Errors() {

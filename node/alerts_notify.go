@@ -156,9 +156,9 @@ func (n *notifier) send(ctx context.Context, s Status, now time.Time) (failed er
 	return failed
 }
 
-// heartbeat tells a monitor that the node runs and has no critical alert.
+// heartbeat tells a monitor that the node runs and has no critical alert. A vault's margin is no fault of this node.
 func (n *notifier) heartbeat(ctx context.Context, standing []concern.Concern, now time.Time) (failed error) {
-	critical := func(c concern.Concern) bool { return c.Severity == concern.Critical }
+	critical := func(c concern.Concern) bool { return c.IsCritical() && c.Kind != categoryMargin }
 	if slices.ContainsFunc(standing, critical) || now.Sub(n.beat).Abs() < heartbeatEvery {
 		return nil
 	}
@@ -183,7 +183,7 @@ func (n *notifier) concerns(s Status) (all []concern.Concern) {
 		}
 		all = append(all, concern.Concern{
 			Kind: concern.Kind(a.Category), Key: ident.SumRaw([]byte(a.about)).Hex()[:16], Severity: concern.Severity(a.Severity),
-			Subject: notify.Redact(a.Text), Next: next, Wait: a.wait,
+			Subject: notify.Redact(a.Text), Next: next, Wait: a.wait, Occasion: a.occasion,
 		})
 	}
 	return all
@@ -195,7 +195,7 @@ func (s Status) judges(category concern.Kind, now time.Time) bool {
 	switch category {
 	case "certificate", "roster", "allowance", "configuration":
 		return true
-	case "network", "copy", "clock", "votes":
+	case "network", "copy", "clock", "votes", categoryMargin:
 		if now.Sub(s.Started).Abs() < settleTime {
 			return false
 		}

@@ -62,8 +62,25 @@ func catalogGauges() []gauge {
 	}
 }
 
+// leastMargin is a gauge for one of the two numbers of the margin.
+func leastMargin(name, help string, pick func(v VaultStatus) int) gauge {
+	return newGauge(name, help+": the minimum over the vaults of which this node is a member, absent without one.", func(s Status, set func(float64, ...string)) {
+		var all []int
+		for _, v := range s.Vaults {
+			if v.Report != nil {
+				all = append(all, pick(v))
+			}
+		}
+		if len(all) > 0 {
+			set(float64(slices.Min(all)))
+		}
+	})
+}
+
 func voterGauges() []gauge {
 	return []gauge{
+		leastMargin("holdfast_backups_stop_after_losses", "After how many more losses backups stop", func(v VaultStatus) int { return v.BackupsStopAfter }),
+		leastMargin("holdfast_data_gone_after_losses", "After how many more losses data is gone", func(v VaultStatus) int { return v.DataGoneAfter }),
 		plain("holdfast_ledger_lost_voters", "Members of this node's vaults that have lost their votes, itself included, once for each vault.", func(s Status) (sum float64) {
 			for _, v := range s.Vaults {
 				if v.Voters != nil {

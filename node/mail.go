@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/margin/marginrpc"
 	"holdfast/ledger/member"
 	"holdfast/node/mailer"
 	"holdfast/node/volume"
@@ -12,13 +13,16 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// serveMail answers guardians, if the operator allows mail to them. Otherwise the node never learns an address.
+// serveMail tells guardians the margin, and takes their addresses if the operator allows mail to them.
+// Otherwise the node never learns an address.
 func (n *Node) serveMail() {
+	marginrpc.Serve(rpc.Over[p2p.Stream](n.host), n.reportMargin)
 	if !n.config.Notify.MailGuardians {
 		return
 	}
 	n.mailer = mailer.Open(mailer.Config{
 		Dir: n.dir, Node: n.keys.Cert.Node, Operator: n.keys.Cert.Name, Source: n.host.Source, Send: n.notifier.config.SendLetter, Now: n.now, Log: n.log,
+		Margin: n.reportMargin,
 		Ledgers: func(ctx context.Context, f func(*member.Store) error) error {
 			return n.volume.Use(ctx, func(p *volume.Stores) error { return f(p.Member) })
 		},

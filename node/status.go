@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/clock"
@@ -125,6 +126,9 @@ type VaultStatus struct {
 	Catalog *CatalogStatus        `json:"catalog,omitempty"` // likewise
 	Holders []HolderStatus        `json:"holders,omitempty"` // of a member: all that were audited, by node
 	Voters  *members.VotersStatus `json:"voters,omitempty"`  // of a member: there if any has lost its votes
+
+	*margin.Report              // of a member: by its own audits
+	losses         *vaultMargin // behind Report
 }
 
 // CustodyStatus is how safe a member believes the segments of a vault to be: by who
@@ -232,7 +236,7 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		s.Erased = p.Book.Erased(n.now())
 		t := p.Board.Totals()
 		s.Audits = AuditStatus{t.Holders, t.Suspect, t.Gone, t.Missing, t.Issued, t.Passed, t.Failed, t.Timeouts}
-		s.Vaults = n.safety.vaults(p, n.policy)
+		s.Vaults = n.safety.vaults(p, n.policy, n.marginOf)
 		s.Limits = limitsOf(p, s.Vaults)
 		addVoters(&n.lostVotes, p, s.Vaults)
 		addVersions(p, s.Vaults)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -18,15 +19,20 @@ import (
 // ledgers and its audits. A large vault takes a while to count: what was counted is
 // said again for many times as long as that took.
 type safety struct {
-	now func() time.Time
+	now      func() time.Time
+	silences silences
 
 	mu      sync.Mutex
 	counted map[ident.CID]countedSafety
 }
 
+// marginCounter counts the margin of one vault.
+type marginCounter func(p *volume.Stores, vault ident.CID) (vaultMargin, error)
+
 type countedSafety struct {
 	custody CustodyStatus
 	catalog catalog
+	margin  vaultMargin // without a level unless this node is a member
 	until   time.Time
 }
 
@@ -44,14 +50,14 @@ func newSafety(now func() time.Time) *safety {
 }
 
 // vaults lists the vaults of which something is here, sorted by ID.
-func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
+func (s *safety) vaults(p *volume.Stores, rules *policy.Policy, marginOf marginCounter) []VaultStatus {
 	usage := p.Book.VaultUsage()
 	for v, u := range usage {
 		u.Shards = max(0, u.Shards-p.Book.LogsOf(v).Shards)
 		usage[v] = u
 	}
 	all, ledgers := []VaultStatus{}, p.Member.All()
-	counted := s.count(p, ledgers)
+	counted := s.count(p, ledgers, marginOf)
 	for _, v := range ledgers {
 		u := usage[v]
 		delete(usage, v)
@@ -59,6 +65,9 @@ func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 		one.Quota, _ = rules.Allowed(v)
 		if c, ok := counted[v]; ok {
 			one.Custody, one.Catalog = &c.custody, &c.catalog.CatalogStatus
+			if c.margin.Level != "" {
+				one.Report, one.losses = &c.margin.Report, &c.margin
+			}
 		}
 		all = append(all, one)
 	}
@@ -72,7 +81,7 @@ func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 
 // count returns the figures of the vaults whose ledgers can be read. It counts the oldest ones anew first.
 // Once countingTime is over, the others keep their last figures, if they have any. The result must not be changed.
-func (s *safety) count(p *volume.Stores, vaults []ident.CID) map[ident.CID]countedSafety {
+func (s *safety) count(p *volume.Stores, vaults []ident.CID, marginOf marginCounter) map[ident.CID]countedSafety {
 	end := s.now().Add(countingTime)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +90,7 @@ func (s *safety) count(p *volume.Stores, vaults []ident.CID) map[ident.CID]count
 	for i, vault := range slices.SortedFunc(slices.Values(vaults), older) {
 		c, ok := s.counted[vault]
 		if now := s.now(); !now.Before(c.until) && (i < leastCounted || now.Before(end)) {
-			c, ok = s.of(p, vault, c.catalog)
+			c, ok = s.of(p, vault, c.catalog, marginOf)
 		}
 		if ok {
 			counted[vault] = c
@@ -91,8 +100,24 @@ func (s *safety) count(p *volume.Stores, vaults []ident.CID) map[ident.CID]count
 	return counted
 }
 
+// one returns the figures of a vault; zero if its ledger cannot be read. It does not change the maps that count has returned.
+func (s *safety) one(p *volume.Stores, vault ident.CID, marginOf marginCounter) countedSafety {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.counted[vault]
+	if s.now().Before(c.until) {
+		return c
+	}
+	c, ok := s.of(p, vault, c.catalog, marginOf)
+	if ok {
+		s.counted = maps.Clone(s.counted)
+		s.counted[vault] = c
+	}
+	return c
+}
+
 // of counts one vault, unless its ledger says nothing.
-func (s *safety) of(p *volume.Stores, vault ident.CID, last catalog) (c countedSafety, ok bool) {
+func (s *safety) of(p *volume.Stores, vault ident.CID, last catalog, marginOf marginCounter) (c countedSafety, ok bool) {
 	begun := s.now()
 	m, err := p.Member.Custody(vault)
 	if err != nil {
@@ -102,6 +127,7 @@ func (s *safety) of(p *volume.Stores, vault ident.CID, last catalog) (c countedS
 		return c, false
 	}
 	c.custody = countSafety(m, p.Board, vault)
+	c.margin, _ = marginOf(p, vault) // a former member audits nothing
 	ended := s.now()
 	c.until = ended.Add(countingShare * ended.Sub(begun))
 	return c, true

@@ -90,7 +90,7 @@ func because(h Holder, mute bool, why string) string {
 	case ledger.HolderPaused:
 		state = "its volume has been missing since " + at
 	case ledger.HolderGone:
-		state = "has not served its shards since " + at + ", all or much of the time: its shards will be rebuilt elsewhere"
+		state = "has not served its shards since " + at + ", all or much of the time"
 	case ledger.HolderAway:
 		state = "announced that it is away until " + h.Until.UTC().Format("2006-01-02 15:04 UTC")
 	}

@@ -231,7 +231,9 @@ func (t *vaultPull) use(ctx context.Context, f func(*member.Store) error) error 
 func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step func(context.Context, ledger.Member) error) {
 	for _, m := range charter.Members {
 		left := t.limit - t.took[m.Node]
+		voter := members.Voter{Vault: t.vault, Vote: m.Vote}
 		if m.Node == t.Node || t.unchanged[m.Node] {
+			t.Lost.NoteSilence(voter, false)
 			continue
 		}
 		if t.silent[m.Node] || left <= 0 || t.left <= 0 || ctx.Err() != nil {
@@ -250,6 +252,7 @@ func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step fu
 			t.silent[m.Node] = !late && errors.Is(err, members.ErrSilent) && !slices.Contains(t.spoke, m.Node)
 			t.Log.Debug("not caught up with a member", "member", m.Name, "vault", t.vault.String(), "reason", err)
 		}
+		t.Lost.NoteSilence(voter, t.silent[m.Node])
 	}
 }
 

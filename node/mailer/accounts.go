@@ -45,6 +45,7 @@ type subscription struct {
 	Last   time.Time        `json:"last,omitzero"`  // of the last letter
 	Paid   bool             `json:"paid,omitempty"` // the next letter has been counted against the rates
 	Ended  time.Time        `json:"ended,omitzero"` // when she was told that no more mail comes
+	Margin toldMargin       `json:"margin,omitzero"`
 	retry
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
 	"holdfast/internal/notify"
 	"holdfast/ledger/member"
 	"holdfast/p2p/mailrpc"
@@ -29,9 +30,11 @@ type Config struct {
 	// Ledgers calls f with the node's votes, or fails while the volume is away.
 	Ledgers func(ctx context.Context, f func(*member.Store) error) error
 	Source  func(peer ident.PublicKey) string // the subnet that a peer is connected from
-	Send    func(ctx context.Context, to string, l notify.Letter) error
-	Now     func() time.Time
-	Log     *slog.Logger
+	// Margin returns what this node has found of a vault. Without it no letter is about a margin.
+	Margin func(ctx context.Context, vault ident.CID) (margin.Report, error)
+	Send   func(ctx context.Context, to string, l notify.Letter) error
+	Now    func() time.Time
+	Log    *slog.Logger
 }
 
 // Mailer is a member's side of mail/1, and sends what follows from it. It is safe for concurrent use;

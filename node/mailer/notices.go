@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
@@ -57,6 +58,7 @@ type look struct {
 	made     time.Time
 	charter  ledger.Charter // zero if this node is no member
 	concerns []member.Concern
+	margin   margin.Report // without a level if it is unknown
 }
 
 // lookAt reads a vault again if it has changed.
@@ -72,6 +74,9 @@ func (m *Mailer) lookAt(ctx context.Context, vault ident.CID, now time.Time) (l 
 		}
 		return err
 	})
+	if isNew := err == nil && l != m.looks[vault]; isNew && m.Margin != nil {
+		l.margin, _ = m.Margin(ctx, vault) // without it, she still hears of requests
+	}
 	return l, err
 }
 
@@ -85,6 +90,8 @@ type notice struct {
 	before   subscription // without Told
 	now      time.Time
 	news     []member.Concern // none: the letter says that no more mail comes
+
+	isOfMargin bool // the letter is about the margin instead
 }
 
 // SendNotices sends some of the letters that are due.
@@ -170,6 +177,13 @@ func (m *Mailer) noticeFor(a *account, vault ident.CID, now time.Time) (notice, 
 	if len(told) != len(s.Told) || !s.Ended.IsZero() {
 		s.Told, s.Ended, m.unsaved[guardian] = told, time.Time{}, true
 	}
+	if l.margin.Level == margin.Whole && s.Margin.Level != "" && !s.Margin.Mended {
+		s.Margin.Mended, m.unsaved[guardian] = true, true
+	}
+	if len(n.news) == 0 && s.Margin.isDue(l.margin, now) { // a request has a deadline, so it goes first
+		n.isOfMargin = true
+		return n, true
+	}
 	// A letter that has failed and is no longer needed says nothing about the next one.
 	if len(n.news) == 0 && s.Failures > 0 && now.Sub(s.Failed).Abs() > day {
 		s.retry, m.unsaved[guardian] = retry{}, true
@@ -196,7 +210,9 @@ func (m *Mailer) sendNotice(ctx context.Context, n notice) error {
 			told[id] = max(told[id], was)
 		}
 		s.Told, s.Last, s.Paid = told, now, false
-		if len(n.news) == 0 {
+		if n.isOfMargin {
+			s.Margin = toldMargin{Level: n.margin.Level, Backups: n.margin.BackupsStopAfter, Data: n.margin.DataGoneAfter, Time: now}
+		} else if len(n.news) == 0 {
 			s.Ended = now
 		}
 	}
@@ -207,6 +223,9 @@ func (m *Mailer) sendNotice(ctx context.Context, n notice) error {
 // write returns a notice's letter, with the stages that it tells.
 func (m *Mailer) write(ctx context.Context, n notice) (notify.Letter, map[string]stage) {
 	w, told := wordsOf(n.language, m.Operator), map[string]stage{}
+	if n.isOfMargin {
+		return w.marginLetter(n), told
+	}
 	if len(n.news) == 0 {
 		return w.farewell(n), told
 	}

@@ -14,6 +14,8 @@ import (
 type LostVotes struct {
 	mu   sync.Mutex
 	said map[Voter]int // how often in a row
+
+	silent map[Voter]bool // did not answer when last asked
 }
 
 // Voter is a member by its vote key: with another one it votes again.
@@ -53,6 +55,30 @@ func (l *LostVotes) Has(at Voter) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.said[at] >= certainLoss
+}
+
+// NoteSilence takes in whether a member has answered at all. A nil LostVotes notes nothing.
+func (l *LostVotes) NoteSilence(at Voter, silent bool) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !silent {
+		delete(l.silent, at)
+		return
+	}
+	if l.silent == nil {
+		l.silent = map[Voter]bool{}
+	}
+	l.silent[at] = true
+}
+
+// IsSilent reports whether a member did not answer when it was last asked.
+func (l *LostVotes) IsSilent(at Voter) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.silent[at]
 }
 
 // VotersStatus says which members of a vault have lost their votes, as far as this node

@@ -92,7 +92,7 @@ const maxRounds = 4
 // after a crash the same call goes on.
 func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
 	change := chg.upgradeAndChange
-	if err := chg.BeginOwner(ctx, e); errors.Is(err, replica.ErrVotesLost) {
+	if err := chg.beginChange(ctx, e); errors.Is(err, replica.ErrVotesLost) {
 		change = chg.rescue
 	} else if err != nil {
 		return Changed{}, err

@@ -12,6 +12,15 @@ import (
 // the vault's, nobody else on this machine writes, the view is new, and what an
 // interrupted run has begun is finished.
 func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
+	return chg.beginOwner(ctx, e, chg.WarnLost)
+}
+
+// beginChange is BeginOwner without the advice to renew lost votes, since every change renews them.
+func (chg *Changer) beginChange(ctx context.Context, e seal.Entropy) error {
+	return chg.beginOwner(ctx, e, func() error { return chg.Voters().Check() })
+}
+
+func (chg *Changer) beginOwner(ctx context.Context, e seal.Entropy, checkVotes func() error) error {
 	if err := chg.CheckWords(e); err != nil {
 		return err
 	}
@@ -24,7 +33,7 @@ func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
 	if err := chg.FinishSuccessor(ctx, e.OwnerKey()); err != nil {
 		return err
 	}
-	if err := chg.WarnLost(); err != nil {
+	if err := checkVotes(); err != nil {
 		return err
 	}
 	CheckRecipient(chg.Replica, e)

@@ -38,6 +38,15 @@ func (v Voters) Accept() bool { return v.Able >= v.Quorum }
 // those that are silent counted as ones that come back. Below 0 none is left.
 func (v Voters) MayLose() int { return v.Members - len(v.Lost) - v.Quorum }
 
+// Check fails with ErrVotesLost if too few members have their votes for a quorum.
+func (v Voters) Check() error {
+	if len(v.Lost) == 0 || v.MayLose() >= 0 {
+		return nil
+	}
+	text := fmt.Sprintf("%v: %s; %d of %d are left, and %d are needed", ErrVotesLost, v.Names(), v.Members-len(v.Lost), v.Members, v.Quorum)
+	return &denial.Error{Text: text, Err: errors.Join(poll.ErrNoQuorum, ErrVotesLost)}
+}
+
 // Names returns the operators whose members have lost their votes, each with the reason.
 func (v Voters) Names() string {
 	var names []string
@@ -82,12 +91,8 @@ func votesLost(err error) string {
 // it is an error: what would be sent could never become a snapshot.
 func (rep *Replica) WarnLost() error {
 	v := rep.Voters()
-	switch {
-	case len(v.Lost) == 0:
-		return nil
-	case v.MayLose() < 0:
-		text := fmt.Sprintf("%v: %s; %d of %d are left, and %d are needed", ErrVotesLost, v.Names(), v.Members-len(v.Lost), v.Members, v.Quorum)
-		return &denial.Error{Text: text, Err: errors.Join(poll.ErrNoQuorum, ErrVotesLost)}
+	if err := v.Check(); err != nil || len(v.Lost) == 0 {
+		return err
 	}
 	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes: holdfast vault change --renew --phrase-file KIT gives them new keys", v.Names(), v.Members-v.Quorum+1, v.Members)
 	return nil

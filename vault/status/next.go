@@ -24,6 +24,7 @@ const (
 	StepAskOperators StepKind = "ask_operators" // whether nodes were restored from old images
 	StepBringBack    StepKind = "bring_back"    // Names
 	StepReplace      StepKind = "replace"       // bring back Names, or put other operators in their place
+	StepAddServer    StepKind = "add_server"    // bring back servers of Names that have no vote, or add others
 	StepWait         StepKind = "wait"          // for the members to repair
 	StepBackupAgain  StepKind = "backup_again"  // the members' ledgers were full
 	StepChangeCode   StepKind = "change_code"   // to Code
@@ -51,6 +52,8 @@ type Step struct {
 	// The operators in Behind are silent because their Relays are. Names has the relays in their place.
 	Relays, Behind []string `json:",omitzero"`
 
+	// Servers are those of Names that are down.
+	Servers []Server `json:",omitzero"`
 	// Folders are those of Names, if all of these are seats of this machine's store.
 	Folders []string `json:",omitzero"`
 	// Full takes the place of Folders for StepMakeRoom.
@@ -77,6 +80,7 @@ func (st Status) BringBack(silent []string) Step {
 	slices.Sort(s.Relays)
 	s.Relays = slices.Compact(s.Relays)
 	s.Names = slices.Concat(s.Relays, slices.DeleteFunc(s.Names, func(name string) bool { return slices.Contains(s.Relays, name) }))
+	s.Servers = st.downOf(s.Names)
 	return st.withFolders(s)
 }
 
@@ -85,7 +89,7 @@ func (st Status) BringBackOrReplace(silent []string) Step {
 	if s := st.BringBack(silent); len(s.Relays) > 0 || !st.Voters.Accept() { // no change passes without a quorum
 		return s
 	}
-	return st.withFolders(Step{Kind: StepReplace, Names: silent, Irreplaceable: st.irreplaceable})
+	return st.replacement(silent)
 }
 
 // Next returns the step that answers the verdict.
@@ -188,7 +192,7 @@ func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	case len(st.BringBack(away).Relays) > 0:
 		return st.BringBack(away)
 	case stuck:
-		return st.withFolders(Step{Kind: StepReplace, Names: away, Irreplaceable: st.irreplaceable})
+		return st.replacement(away)
 	}
 	return st.nextForRepair(away)
 }

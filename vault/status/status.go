@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -92,6 +93,7 @@ type Status struct {
 	store   ownStore
 	gone    map[ident.PublicKey]bool // nodes whose loss is imagined
 	charter ledger.Charter
+	servers servers
 
 	irreplaceable bool // see Step
 }
@@ -276,6 +278,7 @@ func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, call roll
 		st.Deleted = insp.requests.Deletions(ctx)
 	}
 	insp.takeRolls(&st, m, rolls, reports)
+	insp.noteServers(&st, reports)
 	return st, nil
 }
 
@@ -305,6 +308,9 @@ func (insp *Inspector) weigh(st *Status) {
 	}
 }
 
+// oldPromise is what members up to 1.3 say of a holder that is gone, even if no other node may take its shards.
+const oldPromise = ": its shards will be rebuilt elsewhere"
+
 // holderStatus judges one holder's answer.
 func (insp *Inspector) holderStatus(m *custody.Map, r roll, reports []ledger.AuditReport) HolderStatus {
 	h := HolderStatus{
@@ -315,7 +321,7 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, reports []ledger.Aud
 	h.Scant = r.err == nil && (r.scant() || h.failed)
 	judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors())
 	if h.Known = judged.Missing; ok {
-		h.State, h.Why = judged.State, judged.Why
+		h.State, h.Why = judged.State, strings.Replace(judged.Why, oldPromise, "", 1)
 		if judged.Proof > 0 {
 			h.Proof = ledger.Time(judged.Proof)
 		}

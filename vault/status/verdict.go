@@ -114,7 +114,8 @@ func (st Status) Away(ch ledger.Charter) (away []string, stuck bool) {
 			continue
 		}
 		away = append(away, h.Name)
-		if ch.Admits(h.Operator) {
+		hasOtherNode := slices.ContainsFunc(st.Holders, func(o HolderStatus) bool { return o.Operator == h.Operator && o.Err == nil })
+		if ch.Admits(h.Operator) && !hasOtherNode {
 			able--
 		}
 	}

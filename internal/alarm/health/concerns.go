@@ -9,10 +9,10 @@ import (
 
 // Concerns lists all that needs a person, the most severe first, and then the notes.
 func (f Facts) Concerns() []concern.Concern {
-	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofUnchecked(), f.Reported, f.ofDrills(), f.ofJobs(), f.ofKeepRules(),
+	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofMargin(), f.ofUnchecked(), f.Reported, f.ofDrills(), f.ofJobs(), f.ofKeepRules(),
 		f.ofSources(), f.ofEnds(), f.ofDisks(), f.ofRoom(), f.ofServers(), f.ofLostMachines())
 	if f.hasData() {
-		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.notes())
+		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.ofReplacements(), f.notes())
 	}
 	concern.Sort(all)
 	return all

@@ -6,6 +6,8 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
+	"holdfast/internal/vault/advice"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/keptkit"
@@ -40,6 +42,7 @@ type Facts struct {
 	Unread []news.News // of those, what is not acknowledged on this machine; nil if they could not be listed
 	Drills drillbook.Standing
 	Ends   []holders.End
+	Margin margin.Report // without a level if it is unknown
 
 	// Visitor says that the facts were found without a device, which the next group of fields needs.
 	Visitor    bool
@@ -49,6 +52,7 @@ type Facts struct {
 	Closed     bool          // the vault is in a closed network
 	Due        []follow.Item // what that network asks of the charter, the most urgent first
 	Growth     follow.Growth
+	Readiness  advice.Readiness
 	Handover   Handover
 	Moves      Moves
 	KitHere    bool

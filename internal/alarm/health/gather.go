@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/advice"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/resume"
@@ -66,6 +67,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 		return
 	}
 	f.Status, f.Evidence = st, status.Evidence(ctx, s.Replica)
+	f.Margin, f.Readiness = st.CountLosses(), advice.ReadinessOf(s.Chain(), f.Now)
 	f.Sources, err = s.Catalog.Sources(ctx)
 	f.Note(PartSources, err)
 	f.Due, f.Growth, f.Closed = glance.Open(st)
@@ -85,6 +87,7 @@ func Visit(ctx context.Context, h local.Home, v *visit.Visit, now time.Time) Fac
 	events, doubt := v.News(ctx)
 	drills, unsure := v.Drills(ctx, h)
 	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, append(v.Ends(), v.Departures(ctx)...)
+	f.Margin = v.Margin(ctx)
 	f.Note(PartRequests, doubt)
 	f.Note(PartDrills, unsure)
 	return f

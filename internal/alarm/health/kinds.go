@@ -30,7 +30,8 @@ const (
 	SourceOverdue   concern.Kind = "source_overdue"
 	SourceEmpty     concern.Kind = "source_empty"
 	VotesLost       concern.Kind = "votes_lost"
-	RunsOut         concern.Kind = "runs_out" // a certificate, an allowance or a grant
+	MarginLow       concern.Kind = "margin_low" // backups or data survive fewer losses, and have for longer than the grace
+	RunsOut         concern.Kind = "runs_out"   // a certificate, an allowance or a grant
 	OperatorLeaving concern.Kind = "operator_leaving"
 	OperatorAway    concern.Kind = "operator_away"
 	OperatorTrouble concern.Kind = "operator_trouble" // it answers, and has not proved all that it holds
@@ -54,6 +55,8 @@ const (
 	UnreadEvents    concern.Kind = "unread_events"
 	DumpMissing     concern.Kind = "dump_missing" // a job stores the files of a running database server
 	NotResumed      concern.Kind = "not_resumed"  // a lost machine did something that this one has neither resumed nor declined
+
+	ReplacementsSpent concern.Kind = "replacements_spent" // the words alone can replace no further member
 
 	KitHere       concern.Kind = "kit_here"        // the kit is still where setup has put it
 	KitLacksPlace concern.Kind = "kit_lacks_place" // the paper does not name a disk of the store, or an off-site copy

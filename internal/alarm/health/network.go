@@ -38,6 +38,11 @@ func (f Facts) nextToFollow() (next string, kit bool) {
 	if !f.Status.Voters.Accept() { // no change passes without a quorum
 		return f.StepText(f.Status.NextForBackups(f.Standing)), true
 	}
+	if gone := f.goneOperators(); len(gone) > 0 && len(f.Status.Voters.Lost) == 0 {
+		if next := f.replacementInNetwork(f.Status.BringBackOrReplace(gone)); next != "" {
+			return next, false // the server may come back, or be rebuilt
+		}
+	}
 	i := slices.IndexFunc(f.Ends, func(e holders.End) bool { return e.Kind == holders.EndDeparture && len(e.Remedy.Steps) == 0 })
 	if i >= 0 && !slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Leaves }) {
 		return departureNext(f.Ends[i], f.Charter), false // no operator can take over yet

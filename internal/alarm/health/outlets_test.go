@@ -43,6 +43,8 @@ const matrix = `
 	source_overdue     x    x    x      now
 	source_empty       -    x    x      -
 	votes_lost         -    x    x      now
+	margin_low         x    x    x      now
+	replacements_spent -    x    -      -
 	runs_out           -    x    x      -
 	operator_leaving   x    x    x      -
 	operator_away      -    -    x      day

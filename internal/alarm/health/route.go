@@ -85,6 +85,9 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 		return len(f.Disks) > 0 && !f.Store.HasFault() && !Has(all, DiskLow, DiskFilling)
 	case RoomLow: // a full node that is silent limits nothing
 		return fresh && f.Status.Room.Enough() && len(f.Silent()) == 0
+	case MarginLow: // a verdict that is not safe takes its place, and members that are silent confirm no loss
+		isJudged := f.Visitor || f.Verdict().Safe()
+		return isJudged && f.Margin.Level != "" && f.Standing.Enough() == nil
 	case ChangeUrgent:
 		return fresh && f.Closed
 	case BucketsAlarm, OperatorAway, VotedTwice, WeakRelays:

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 
 	"holdfast/vault/replica"
@@ -18,7 +19,9 @@ const (
 func StepText(s status.Step) string { return Facts{}.StepText(s) }
 
 // StepText words a step for this vault.
-func (f Facts) StepText(s status.Step) string { return f.Store.Plan(s).String() }
+func (f Facts) StepText(s status.Step) string {
+	return cmp.Or(f.replacementInNetwork(s), f.Store.Plan(s).String())
+}
 
 // UntilStuck says how many more members may lose their votes.
 func UntilStuck(v replica.Voters) string {

@@ -15,6 +15,11 @@ const NeedsGuardians = "needs guardians, and this vault has none: begin with hol
 
 // refuses reports whether a vault could never make a change as it is, even after a wait.
 func refuses(chain ledger.Chain, now time.Time, change func(next *ledger.Charter)) bool {
+	return judge(chain, now, change).Check() != nil
+}
+
+// judge says what a change would wait for.
+func judge(chain ledger.Chain, now time.Time, change func(next *ledger.Charter)) ledger.Waiting {
 	next := chain.Current()
 	next.Prev = next.CID()
 	next.Number++
@@ -22,7 +27,7 @@ func refuses(chain ledger.Chain, now time.Time, change func(next *ledger.Charter
 	next.Members = slices.Clone(next.Members)
 	next.Admitted = slices.Clone(next.Admitted)
 	change(&next)
-	return chain.Waiting(next, now).Check() != nil
+	return chain.Waiting(next, now)
 }
 
 // RefusesReplacement reports whether a vault could never give the seats of some nodes to new operators. Without

@@ -20,6 +20,7 @@ type Facts struct {
 	Self         ident.PublicKey   // this machine's participant; zero if it is none
 	Silent       []ident.PublicKey // members' nodes that do not answer
 	Gone         []ident.PublicKey // nodes that do not answer, and that the members' audits have given up
+	Unheard      []ident.PublicKey // operators none of whose nodes has answered a Glance
 	Lost         []ident.PublicKey // operators of members that have lost their votes
 	Declined     []ident.PublicKey // operators for which the owner wants no change
 	Accepted     []ident.PublicKey // operators for which the owner takes that back
@@ -60,6 +61,8 @@ type Item struct {
 	Urgent    bool     // it is worth fetching the kit
 	Declined  bool     // the owner wants no change for it
 	Waits     bool     // its change needs guardians; only a Glance says so
+
+	NoSuccessor bool // no operator can take its place yet; likewise
 }
 
 // Due lists what the network and the members' answers ask of the charter, in the order in which a vault's few
@@ -73,7 +76,7 @@ func (f Facts) Due() (all []Item) {
 			item.Kind = f.ofMember(p, m)
 		case ch.Admits(p.Key):
 			item.Kind = f.ofHolder(p)
-		case p.Votes():
+		case p.Votes() && !slices.Contains(f.Unheard, p.Key): // the list keeps an operator that is dead
 			item.Kind, item.Urgent, item.InvitedBy = Arrives, false, f.operator(p.InvitedBy)
 			item.Declined = item.Declined || f.passedOver(p)
 		}

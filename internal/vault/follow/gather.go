@@ -116,6 +116,7 @@ type Glance struct {
 	stop    context.CancelFunc
 	done    chan struct{}
 	network *pass.Network // valid once done is closed; nil in an open network
+	round   network.Round // likewise
 }
 
 // Begin starts a Glance for a session that has synced. The caller must Stop it.
@@ -125,7 +126,7 @@ func Begin(ctx context.Context, s *vault.Session) *Glance {
 	home, host, charter := s.Home.Dir, s.Host, s.Charter()
 	go func() {
 		defer close(g.done)
-		g.network, _, _ = pass.OfVault(ctx, home, host, charter) // a round that is cut short keeps what it has merged
+		g.network, g.round, _ = pass.OfVault(ctx, home, host, charter) // a round that is cut short keeps what it has merged
 	}()
 	return g
 }
@@ -151,12 +152,19 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 			f.addSilent(h.Node, h.State == ledger.HolderGone)
 		}
 	}
+	for _, p := range f.Participants {
+		hasGreeted := slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Operator == p.Key })
+		if !hasGreeted && !slices.ContainsFunc(p.Nodes, func(node ident.PublicKey) bool { return g.round[node] }) {
+			f.Unheard = append(f.Unheard, p.Key)
+		}
+	}
 	items = f.Open()
 	plan := f.Plan()
 	for _, s := range plan.Steps {
 		guarded := len(f.Chain.Current().Guardians) > 0
 		if i := slices.Index(items, s.Item); i >= 0 {
 			items[i].Waits = s.Outcome == NeedsGuardians || guarded && s.Taken() && len(s.Why) > 0
+			items[i].NoSuccessor = s.Outcome == NeedsOperator
 		}
 	}
 	return items, plan.Growth, true

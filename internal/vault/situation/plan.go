@@ -40,7 +40,7 @@ func (s Store) forOwnStore(step status.Step) remedy.Plan {
 		return only(GoToStore, "on the store's machine, "+newest, nil)
 	case !s.Alone:
 		return nil
-	case is(status.StepBringBack, status.StepReplace, status.StepRetry, status.StepCertify), s.HasFault() && is(status.StepMoreSpace, status.StepWait):
+	case is(status.StepBringBack, status.StepReplace, status.StepAddServer, status.StepRetry, status.StepCertify), s.HasFault() && is(status.StepMoreSpace, status.StepWait):
 		return s.Next()
 	case is(status.StepWait):
 		return only(AwaitRebuild, "leave the store running while it rebuilds the data, then", remedy.Command{"status"})

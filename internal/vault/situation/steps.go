@@ -55,7 +55,7 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepOtherCopy:
 		return ifElsewhere + "; if none does, holdfast check --read-data names what is lost", remedy.Command{"offsite", "run"}
 	case status.StepMakeRoom:
-		return orReplace(s, "repair has no room, so ask "+names+" for more space")
+		return "repair has no room, so ask " + names + " for more space", nil
 	case status.StepMove:
 		return "too few operators have their votes to rescue this vault, so move to a new one", remedy.Command{"vault", "move"}
 	case status.StepBackupAgain:
@@ -65,14 +65,16 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepCertify:
 		return "have " + names + " renew their nodes' certificates", remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"}
 	case status.StepMoreSpace:
-		text, command := orReplace(s, "ask the operators for more space")
-		return text + "; holdfast vault device list shows whether this device's quota is used up", command
+		return "ask the operators for more space; {command} shows whether this device's quota is used up", remedy.Command{"vault", "device", "list"}
 	case status.StepFinishChange:
 		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
 	case status.StepRenewVotes:
 		return "", ChangeVault("--renew")
 	case status.StepReplace:
-		return orReplace(s, bringBack(s))
+		return orReplace(s)
+	case status.StepAddServer:
+		return bringBack(s) + "; if that server is gone for good, its operator adds another, or the owner admits a new operator",
+			ChangeVault("--admit", "NEW")
 	case status.StepStartGateway:
 		return "run holdfast serve s3 on the gateway's machine; if that is gone", remedy.Command{"serve", "s3", "--take-over", "--phrase-file", "KIT"}
 	case status.StepAskOperators:
@@ -88,17 +90,35 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 }
 
 func bringBack(s status.Step) string {
+	text := "bring back " + prose.Some(s.Names) + Where(s.Servers)
 	if len(s.Relays) == 0 {
-		return "bring back " + prose.Some(s.Names)
+		return text
 	}
-	return fmt.Sprintf("bring back %s (%s can be reached only through the relay of %s)", prose.Some(s.Names), prose.Some(s.Behind),
-		prose.Some(s.Relays))
+	return fmt.Sprintf("%s (%s can be reached only through the relay of %s)", text, prose.Some(s.Behind), prose.Some(s.Relays))
 }
 
-// orReplace continues a text with the way to other operators that this vault allows.
-func orReplace(s status.Step, text string) (string, remedy.Command) {
-	if s.Irreplaceable {
-		return text + "; only if that cannot be done, move to other operators, since this vault refuses to replace them: {command}", remedy.Command{"vault", "move"}
+// Where follows the names of operators with the hosts of their servers that are down. It is empty if none is known.
+func Where(servers []status.Server) string {
+	var hosts []string
+	for _, s := range servers {
+		if s.Address != "" {
+			hosts = append(hosts, prose.Mark(len(servers) > 1, s.Operator+" ")+"at "+s.Address)
+		}
 	}
-	return text + ", or {command}", ChangeVault("--replace", "OLD=NEW")
+	return prose.Mark(len(hosts) > 0, " ("+prose.Some(hosts)+")")
+}
+
+// IfGoneForGood begins the words of a step that replaces a member. It first names the ways that spend no replacement.
+func IfGoneForGood(s status.Step) string {
+	rebuild := remedy.Command{"node", "resume", "--new-volume", "--operator", "FILE"}
+	return bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + rebuild.String() +
+		"; if " + s.Names[0] + " is gone for good, "
+}
+
+// orReplace ends with the way to another operator that this vault allows.
+func orReplace(s status.Step) (string, remedy.Command) {
+	if s.Irreplaceable {
+		return IfGoneForGood(s) + "the owner runs {command}, since this vault refuses to replace it", remedy.Command{"vault", "move"}
+	}
+	return IfGoneForGood(s) + "the owner runs", ChangeVault("--replace", s.Names[0]+"=NEW")
 }

@@ -23,7 +23,8 @@ func guardianRequests(a *cli.App) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use: "requests", Short: "list requests to delete snapshots or lower protection", Args: cli.Exactly(0),
-		Long:    "Lists the requests of every vault that you guard, and says what each open one would do.\n" + guarding.PlaceHelp,
+		Long: "Lists the requests of every vault that you guard, and says what each open one would do.\n" +
+			"It also says after how many more losses backups stop, and the data is gone.\n" + guarding.PlaceHelp,
 		Example: "  holdfast guardian requests\n  holdfast guardian requests --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if f.Key != "" {
@@ -38,7 +39,11 @@ func guardianRequests(a *cli.App) *cobra.Command {
 				}
 				defer v.Close()
 				defer remindOfCodes(a, v)
-				return deleting.Review(c.Context(), a, v, name, all)
+				if err := deleting.Review(c.Context(), a, v, name, all); err != nil {
+					return err
+				}
+				tellMargin(a, name, v.Charter(), v.Margin(c.Context()))
+				return nil
 			})
 		},
 	}

@@ -77,6 +77,9 @@ func PrintNode(a *cli.App, s node.Status) {
 		a.Printf("router   %s\n", s.Reach.Router)
 	}
 	PrintStanding(a, s)
+	if v, found := s.Weakest(); found {
+		a.Printf("margin   %s%s\n", v.Margin, prose.Mark(len(s.Vaults) > 1, " (vault "+v.Vault+", the weakest)"))
+	}
 	if s.ClockBad && s.Doubt == "" {
 		a.Printf("the clock is %s from that of the other nodes: correct it\n", prose.FormatSpan(time.Duration(math.Abs(s.Skew)*float64(time.Second))))
 	}

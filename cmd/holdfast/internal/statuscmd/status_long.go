@@ -3,6 +3,7 @@ package statuscmd
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/announce"
@@ -21,9 +22,12 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	standing, st := v.Standing, v.Status
 	findings := st.Findings(standing)
 	first, last := Headline(findings, st, v.Charter, standing), safety(findings, st, v.Charter, standing)
-	first = forLoneOwner(v.Facts, first)
+	first = forThisVault(v.Facts, first)
 	details := verbose || !v.Store.Alone // of operators and shards
 	a.PrintSentence(first)
+	if v.ShowsMargin() {
+		a.PrintSentence("margin: " + v.Margin.Margin.String())
+	}
 	printCopies(a, v.Copies, v.Now)
 	printRelayCost(a, st)
 	for _, c := range v.concerns {
@@ -64,10 +68,14 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	}
 }
 
-// forLoneOwner replaces a first line that names a next step, in a vault that has only this machine's store.
-func forLoneOwner(f health.Facts, line string) string {
-	if c := f.Headline(); f.Store.Alone && c.Next != "" {
+// forThisVault fits the next step of a first line to this machine's store, or to a closed network.
+func forThisVault(f health.Facts, line string) string {
+	c := f.Headline()
+	if f.Store.Alone && c.Next != "" {
 		return c.Subject + "; next: " + c.Next
+	}
+	if general := health.StepText(f.Status.Next(f.Standing)); c.Next != "" && strings.HasSuffix(line, general) {
+		return strings.TrimSuffix(line, general) + c.Next
 	}
 	return line
 }

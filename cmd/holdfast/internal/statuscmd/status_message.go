@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/margin"
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
@@ -26,6 +27,7 @@ type statusMessage struct {
 	Name  string `json:"name"`
 	Vault string `json:"vault"`
 	proofFields
+	margin.Report
 	Concerns       []concern.Concern `json:"concerns"` // all that needs a person, the most severe first, and the notes
 	Answers        int               `json:"answers"`  // members that have answered
 	Members        int               `json:"members"`
@@ -63,7 +65,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way)
 	proof := proofFieldsOf(st, standing)
 	proof.Room.roomState = roomStateOf(st.Capacity)
 	return statusMessage{
-		Name: s.Name(), Vault: s.Vault().String(), proofFields: proof,
+		Name: s.Name(), Vault: s.Vault().String(), proofFields: proof, Report: v.Margin,
 		Answers: standing.Answers, Members: standing.Members, Silent: standing.Down(), Refused: standing.Refused, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
 		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
 		Told:           guarding.ToldOf(st.Told),

@@ -26,6 +26,10 @@ func writeStatusMetrics(path string, v statusView) error {
 	f.Set(completeGauge, "1 if enough members answered to rule out further requests and deletions.", labels, textfile.Bool(!blind))
 	f.Set("holdfast_status_operators_may_fail", "Operators that may fail, whichever they are, before data is lost.", labels, float64(st.Durable()))
 	f.Set("holdfast_status_time_seconds", "When the holders were asked.", labels, float64(st.Asked.Unix()))
+	if v.Margin.Level != "" {
+		f.Set("holdfast_status_backups_stop_after_losses", "After how many more losses backups stop.", labels, float64(v.Margin.BackupsStopAfter))
+		f.Set("holdfast_status_data_gone_after_losses", "After how many more losses data is gone.", labels, float64(v.Margin.DataGoneAfter))
+	}
 	if st.Capacity.Known {
 		f.Set("holdfast_status_room_bytes", "Data that this device can still add with full redundancy, after compression.", labels, float64(st.Capacity.Bytes))
 	}

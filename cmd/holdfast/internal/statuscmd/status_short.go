@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/situation"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -19,24 +20,29 @@ import (
 )
 
 // shortLines is how many lines a status without an alarm takes on a terminal, unless it has more notes than fit.
-// The space of a store's disks comes on top.
+// The margin, or the space of a store's disks, comes on top.
 const shortLines = 8
 
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
 func printShort(a *cli.App, v statusView) {
 	width := cmp.Or(a.Width(), cli.DefaultWidth)
 	fold := func(text, hang string) []string { return prose.Fold(visible.Text(a.Hints.Complete(text)), hang, width) }
+	named := map[string]bool{} // the steps so far
 	lay := func(label string, c concern.Concern) []string {
 		lines := fold(label+c.Subject, "  ")
+		if isLong := len(c.Next) > width; isLong && named[c.Next] {
+			c.Next = "as above"
+		}
 		if c.Next != "" {
+			named[c.Next] = true
 			lines = append(lines, fold("  next: "+c.Next, "    ")...)
 		}
 		return lines
 	}
 	verdict := v.Headline()
 	var alarms, calm []string
-	if calm = lay("", verdict); !v.Verdict().Safe() {
-		alarms, calm = calm, nil
+	if !v.Verdict().Safe() {
+		alarms = lay("", verdict)
 	}
 	for _, line := range v.consequences() {
 		alarms = append(alarms, fold("  "+line, "    ")...)
@@ -49,7 +55,7 @@ func printShort(a *cli.App, v statusView) {
 		calm = append(calm, fold(refused.String(), "  ")...)
 	}
 	if names := refused.Others(v.Silent()); len(names) > 0 && !v.Store.Alone {
-		calm = append(calm, fold("no answer from "+prose.Some(names), "  ")...)
+		calm = append(calm, fold("no answer from "+prose.Some(names)+situation.Where(v.Status.BringBack(names).Servers), "  ")...)
 	} else if cause := v.Store.Cause(); len(names) > 0 && !strings.Contains(verdict.Subject, cause) {
 		calm = append(calm, fold(cause, "  ")...)
 	}
@@ -62,9 +68,15 @@ func printShort(a *cli.App, v statusView) {
 			calm = append(calm, fold(noteLine(plain(c)), "  ")...)
 		}
 	}
+	if v.Verdict().Safe() {
+		calm = append(lay("", verdict), calm...)
+	}
 	rows := v.summary(a.Hints)
 	for _, row := range rows[:min(len(rows), max(shortLines-1-len(calm), 0))] {
 		calm = append(calm, strings.TrimRight(prose.Fit(row, width), " "))
+	}
+	if v.ShowsMargin() && !health.Has(v.concerns, health.MarginLow) {
+		calm = append(calm, fold("margin:    "+v.Margin.Margin.String(), strings.Repeat(" ", 11))...)
 	}
 	for _, row := range v.spaceRows() {
 		calm = append(calm, fold(fmt.Sprintf("%-10s %s", row[0]+":", row[1]), strings.Repeat(" ", 11))...)

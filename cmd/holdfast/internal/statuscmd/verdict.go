@@ -136,8 +136,7 @@ func outlook(st status.Status, ch ledger.Charter, standing poll.Standing) string
 	case standing.Answers < ch.Quorum():
 		return fmt.Sprintf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
 	case step.Kind == status.StepReplace && !step.Irreplaceable && len(step.Folders) == 0:
-		return fmt.Sprintf("the vault admits no other operator to take what %s held: bring it back, or put another in its place: %s",
-			strings.Join(step.Names, ", "), "holdfast vault change --replace OLD=NEW --phrase-file KIT")
+		return "the vault admits no other operator to take what " + strings.Join(step.Names, ", ") + " held; next: " + health.StepText(step)
 	case step.Kind != status.StepWait:
 		return "next: " + health.StepText(step)
 	}

@@ -16,7 +16,9 @@ import (
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/erasure"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/advice"
 	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/seal"
@@ -265,6 +267,7 @@ func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.E
 func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, change func() (charters.Changed, error)) error {
 	before, voided := s.Charter(), reviewVoiding(a, s, yes)
 	past := longpast.Of(s.Chain())
+	wasReady := advice.ReadinessOf(s.Chain(), s.Options.Now()) == advice.Ready
 	out, err := change()
 	if unusable := new(charters.UnusableError); errors.As(err, &unusable) {
 		out.Unusable = unusable.Operators
@@ -289,6 +292,9 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 	}
 	if out.Done && len(out.Charter.Secret) > 0 && !ledger.SameShares(before, out.Charter) {
 		a.Say("all shares are new: ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR; invited guardians need none of these flags", s.Vault())
+	}
+	if wasReady && advice.ReadinessOf(s.Chain(), s.Options.Now()) != advice.Ready && !seats.IsNetwork(before.Network) {
+		a.Say("%s; holdfast status says how to be ready for the next loss", health.TextSpent)
 	}
 	if out.Done && ledger.Appoints(before, out.Charter) {
 		sayAfterAppointment(ctx, a, s)

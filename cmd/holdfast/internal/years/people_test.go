@@ -226,6 +226,7 @@ func allAdvice() []step {
 		{`holdfast operator certify`, (*world).certify},
 		{`holdfast node allow (\w+)`, (*world).allow},
 		{`holdfast (vault device renew ` + command + `)`, (*world).renewGrant},
+		{`bring back (op-\d+)(.*if its disks are lost.*)`, (*world).bringBack},
 		{`--new-volume`, (*world).replaceDisk},
 		{`raise the capacity`, func(w *world, m message, _ []string) { w.startNode(w.addressed(m)[0]) }},
 		{`for a larger quota, another server or another disk`, nil}, // the operator has an alarm too
@@ -525,9 +526,16 @@ func (w *world) bringBack(_ message, words []string) {
 	name := must(w.net.Targets("operator=" + words[1]))[0]
 	switch {
 	case w.down[name] != forever:
+	case strings.Contains(words[2], "the change needs guardians, which"):
+		w.changeGuardians()
+	case strings.Contains(words[2], "have another operator invited"):
+		w.invite()
+		w.followNetwork()
+	case strings.Contains(words[2], "--follow-network"):
+		w.followNetwork()
 	case strings.Contains(words[2], "holdfast vault move"):
 		w.move()
-	case strings.Contains(words[2], "--replace OLD=NEW"):
+	case strings.Contains(words[2], "--replace "+words[1]+"=NEW"):
 		w.invite()
 		all := w.running()
 		w.types("vault change --yes --phrase-file KIT --replace " + words[1] + "=" + w.net.OperatorOf(all[len(all)-1]))

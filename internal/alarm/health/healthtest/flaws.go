@@ -8,6 +8,8 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
+	"holdfast/internal/margin"
+	"holdfast/internal/vault/advice"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/resume"
@@ -131,6 +133,10 @@ func ofOperators() []Flaw {
 		{health.VotesLost, "op-2 has lost its votes", func(f *health.Facts) {
 			f.Status.Voters.Lost = []replica.LostMember{{Name: "op-2", Why: "has lost its votes"}}
 		}},
+		{health.MarginLow, "backups stop after 1 more loss, and the data is gone after 7", func(f *health.Facts) {
+			f.Margin = margin.Report{Margin: margin.Margin{BackupsStopAfter: 1, DataGoneAfter: 7}, Level: margin.Critical}
+		}},
+		{health.ReplacementsSpent, "have a spare operator invited", func(f *health.Facts) { f.Closed, f.Readiness = true, advice.NeedsSpare }},
 		{health.RunsOut, "operator certify", end(holders.End{Kind: holders.EndCertificate, Name: "op-2", At: Now()})},
 		{health.OperatorLeaving, "op-2 is leaving", end(holders.End{Kind: holders.EndDeparture, Name: "op-2", Remedy: &holders.Remedy{}})},
 		{health.OperatorAway, "no answer from ", func(f *health.Facts) { Silence(f, 9) }},

@@ -6,6 +6,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/space"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
+	"holdfast/internal/margin"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/holdings"
@@ -24,6 +25,7 @@ type Facts struct {
 	Next       status.Step
 	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step
 	Withstands int             // further operators that may be lost
+	Margin     margin.Report   // without a level if the page has no line for it
 	Operators  []Operator
 	Places     *status.Places  // nil without a store
 	Space      []space.Disk    // of this machine's store

@@ -62,6 +62,9 @@ func (g *gathering) addData(found health.Facts) {
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
 	g.Places = st.Places
+	if found.ShowsMargin() {
+		g.Margin = found.Margin
+	}
 	if found.ShowsRoom() {
 		g.Room = st.Capacity
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
@@ -33,6 +34,7 @@ type Docket struct {
 	KeyErr             error    // why that key cannot be read
 	Doubts             []string // in English: why requests may be missing
 	Mail               visit.MailState
+	Margin             margin.Report // without a level if the page has no line for it
 }
 
 // Matter is a request as a guardian sees it.
@@ -111,6 +113,9 @@ func (g Guarded) Look(ctx context.Context) (Docket, error) {
 	}
 	ch := v.Charter()
 	d := Docket{Threshold: int(ch.Threshold), Doubts: heard(), Mail: v.MailState()}
+	if !(margin.Vault{Charter: ch}).IsOneStore() {
+		d.Margin = v.Margin(ctx)
+	}
 	var own ident.PublicKey
 	if key, err := g.key(); err != nil {
 		d.KeyErr = err

@@ -84,6 +84,10 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return lossRowsOf(v, f, c)
 	case health.ChangeUrgent, health.ChangeDue, health.OperatorLeaving, health.VotesLost:
 		return operatorRowsOf(v, f, c)
+	case health.MarginLow:
+		return []concern{marginRow(f, c)}
+	case health.ReplacementsSpent:
+		return []concern{{Tone: still, Text: say("replacements_spent"), Next: say("next_status")}}
 	case health.VotedTwice, health.SignedTwice:
 		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), "", nil}}
 	case health.RunsOut:

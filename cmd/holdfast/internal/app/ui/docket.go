@@ -63,6 +63,9 @@ func (s *Server) showDocket(w http.ResponseWriter, r *http.Request, g guarded) {
 	if k.Current && d.Serves && d.Mail.Writing() == 0 {
 		view.Verdict.Also = append(view.Verdict.Also, concern{Tone: watch, Text: say("mail_untold"), Next: say("mail_untold_next"), URL: g.url + "/mail"})
 	}
+	if k.Current && d.Margin.Level != "" {
+		view.Verdict.Also = append(view.Verdict.Also, guardiansMarginRow(d.Margin))
+	}
 	view.Cards = pageOf(r, "requests", requestRows, slices.Concat(d.Open, d.Trash), func(m overview.Matter) card {
 		c := cardOf(g.Name, m, k.Current)
 		if c.Outcome = s.latest(acts, taskNames(m.ID)...); c.Outcome != nil && view.Outcome != nil && c.Outcome.Started.Equal(view.Outcome.Started) {

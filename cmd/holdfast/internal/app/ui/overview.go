@@ -24,6 +24,7 @@ type overviewView struct {
 	Blind   bool // this device may not read
 
 	Last      phrase // the newest backup; zero if there is none
+	Margin    phrase // may be zero
 	Operators []operatorView
 	Disks     []diskView
 	Room      phrase // may be zero
@@ -62,6 +63,7 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 	view := overviewView{Verdict: s.verdictOf(v, k), Facts: k, Several: len(names) > 1, Name: v.name, Blind: k.Rights == ledger.Append, Growth: chartOf(k.Growth)}
 	view.Operators = operatorViews(k, r.URL.Query()["lose"])
 	view.Disks, view.Room = diskViews(k.Space, now), roomText(k.Room)
+	view.Margin = marginText(k.Margin)
 	view.Loss = s.lossOf(v, view.Operators)
 	view.Sources = pageOf(r, "sources", sourceRows, k.Sources, func(src overview.Source) sourceView {
 		return sourceView{src, sourceMark(src), ago(src.Last, now), calendarOf(src.Days, now)}

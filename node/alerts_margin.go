@@ -1,0 +1,95 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
+	"holdfast/internal/margin"
+	"holdfast/internal/network/addressbook"
+)
+
+const (
+	categoryMargin = "margin"
+
+	// remindOfMargin is long because only a vault's owner can end the alert, and he may be away.
+	remindOfMargin = 30 * 24 * time.Hour
+)
+
+// Weakest returns the vault that can bear the fewest losses, among those of which the node is a member.
+func (s Status) Weakest() (weakest VaultStatus, found bool) {
+	counted := slices.DeleteFunc(slices.Clone(s.Vaults), func(v VaultStatus) bool { return v.Report == nil })
+	if len(counted) == 0 {
+		return weakest, false
+	}
+	return slices.MinFunc(counted, byMargin), true
+}
+
+// byMargin sorts the vault first that needs a person most.
+func byMargin(a, b VaultStatus) int {
+	rank := func(v VaultStatus) int {
+		return slices.Index([]margin.Level{margin.Critical, margin.Reduced, margin.Whole}, v.Level)
+	}
+	return cmp.Or(rank(a)-rank(b), a.DataGoneAfter-b.DataGoneAfter, a.BackupsStopAfter-b.BackupsStopAfter)
+}
+
+// ofMargins has one alert for all vaults, since one dead server affects all of them. A draining node has none: its
+// operator has caused it, and the drain names the owners.
+func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]string, now time.Time) []Alert {
+	vaults := slices.DeleteFunc(slices.Clone(s.Vaults), func(v VaultStatus) bool { return v.Report == nil || !v.Level.NeedsPerson() })
+	if len(vaults) == 0 || s.State == StateDraining {
+		return nil
+	}
+	slices.SortStableFunc(vaults, byMargin)
+	worst := vaults[0].losses
+	one := Alert{Severity: Warning, Category: categoryMargin, Text: "vault " + vaults[0].Vault + ": " + worst.Margin.String()}
+	if worst.Level == margin.Critical {
+		one.Severity = Critical
+	}
+	var nodes []ident.PublicKey
+	var owners, causes []string
+	for _, v := range vaults {
+		owners = append(owners, v.losses.owner)
+		for _, l := range v.losses.lost {
+			nodes, causes = append(nodes, l.node), append(causes, l.node.String())
+		}
+	}
+	down, leaving, voteless := namesOfLost(worst.lost, hostsOf(nodes))
+	one.Text += prose.Mark(len(down) > 0, "; down: "+prose.Some(down)) + prose.Mark(len(leaving) > 0, "; leaving: "+prose.Some(leaving)) +
+		prose.Mark(len(voteless) > 0, "; without votes: "+prose.Some(voteless)) + prose.Mark(len(worst.lost) == 0, "; shards stay missing")
+	one.Hint = "tell the vault's owner" + prose.Mark(worst.owner != "", ", "+worst.owner+",") + " to run " + worst.Mend.Command()
+	if len(down) > 0 && worst.Mend != margin.Renew {
+		one.Hint = "if what is down does not come back, " + one.Hint
+	}
+	if len(vaults) > 1 {
+		others := slices.DeleteFunc(distinct(owners), func(name string) bool { return name == "" || name == worst.owner })
+		one.Text += "; the margin is also reduced in " + prose.Plural(len(vaults)-1, "other vault")
+		one.Hint += prose.Mark(len(others) > 0, "; also tell "+prose.Some(others)) + "; holdfast node status --json --dir DIR has every vault's margin"
+	}
+	cause := ident.SumRaw(fmt.Append(nil, one.Severity, distinct(causes))).Hex()[:16]
+	one.occasion = fmt.Sprint(cause, "/", now.Unix()/int64(remindOfMargin.Seconds()))
+	return []Alert{one}
+}
+
+func namesOfLost(lost []lostNode, hosts map[ident.PublicKey]string) (down, leaving, voteless []string) {
+	for _, l := range lost {
+		switch {
+		case l.isDown:
+			down = append(down, l.name+prose.Mark(hosts[l.node] != "", " at "+hosts[l.node]))
+		case l.leaving:
+			leaving = append(leaving, l.name)
+		default:
+			voteless = append(voteless, l.name)
+		}
+	}
+	return distinct(down), distinct(leaving), distinct(voteless)
+}
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+func (n *Node) hostsOf(nodes []ident.PublicKey) map[ident.PublicKey]string {
+	return addressbook.Hosts(n.addresses, n.config.Network, nodes)
+}

@@ -1,0 +1,186 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/margin"
+	"holdfast/internal/margin/marginrpc"
+	"holdfast/ledger"
+	"holdfast/node/audit"
+	"holdfast/node/members"
+	"holdfast/node/volume"
+)
+
+// This file gives package margin the losses that this node's own audits have found. It needs no quorum.
+
+// vaultMargin is a vault's margin, with what an alert says about it.
+type vaultMargin struct {
+	margin.Report
+	lost  []lostNode // those that have lasted
+	owner string     // its name in a closed network's list; empty if it is unknown
+}
+
+// lostNode is a node that a vault has to do without.
+type lostNode struct {
+	node    ident.PublicKey
+	name    string // of its operator
+	isDown  bool
+	leaving bool
+}
+
+// marginOf counts the margin of a vault of which this node is a member.
+func (n *Node) marginOf(p *volume.Stores, vault ident.CID) (vaultMargin, error) {
+	v, err := ledgerOf(p, vault)
+	if err != nil {
+		return vaultMargin{}, err
+	}
+	if _, isMember := v.Charter.MemberByNode(n.keys.Cert.Node); !isMember {
+		return vaultMargin{}, marginrpc.ErrUnknown
+	}
+	found := n.lossesOf(p, v)
+	m := vaultMargin{Report: v.Judge(found)}
+	if !m.Level.NeedsPerson() {
+		return m, nil
+	}
+	for _, node := range found.Lasting.Nodes() {
+		m.lost = append(m.lost, lostNode{
+			node: node, name: operatorName(v, node),
+			isDown: slices.Contains(found.Lasting.Down, node), leaving: slices.Contains(found.Lasting.Leaving, node),
+		})
+	}
+	if n.keeper != nil && n.keeper.List() != nil {
+		payer, _ := n.keeper.List().OfOwner(v.Charter.Owner)
+		m.owner = payer.Label
+	}
+	return m, nil
+}
+
+// marginWithout returns the margin of a vault if some more nodes leave it.
+func (n *Node) marginWithout(p *volume.Stores, vault ident.CID, nodes ...ident.PublicKey) (margin.Margin, error) {
+	v, err := ledgerOf(p, vault)
+	if err != nil {
+		return margin.Margin{}, err
+	}
+	losses := n.lossesOf(p, v).Now
+	losses.Leaving = slices.Concat(losses.Leaving, nodes)
+	return v.After(losses), nil
+}
+
+// reportMargin returns what this node tells guardians of a vault.
+func (n *Node) reportMargin(ctx context.Context, vault ident.CID) (r margin.Report, err error) {
+	err = n.volume.Use(ctx, func(p *volume.Stores) error {
+		r = n.safety.one(p, vault, n.marginOf).margin.Report
+		return nil
+	})
+	if err == nil && r.Level == "" {
+		err = marginrpc.ErrUnknown
+	}
+	return r, err
+}
+
+func ledgerOf(p *volume.Stores, vault ident.CID) (v margin.Vault, err error) {
+	if v.Charter, err = p.Member.Charter(vault); err != nil {
+		return v, err
+	}
+	v.Custody, err = p.Member.Custody(vault)
+	return v, err
+}
+
+func operatorName(v margin.Vault, node ident.PublicKey) string {
+	if m, isMember := v.Charter.MemberByNode(node); isMember {
+		return m.Name
+	}
+	for _, number := range v.Custody.Of(node) {
+		if m, isMember := v.Charter.Member(v.Custody.Holders()[number].Operator); isMember {
+			return "a server of " + m.Name
+		}
+	}
+	return "node " + node.Short()
+}
+
+// lossesOf reads the audits of a vault.
+func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
+	vault, now, grace := v.Charter.ID(), n.now(), n.takeover.Grace()
+	f := margin.Findings{Closed: n.keeper != nil}
+	noteDown := func(node ident.PublicKey, lasting bool) {
+		f.Now.Down = append(f.Now.Down, node)
+		if lasting {
+			f.Lasting.Down = append(f.Lasting.Down, node)
+		}
+	}
+	audited := map[ident.PublicKey]bool{}
+	for _, h := range p.Board.Holders(vault) {
+		_, isMember := v.Charter.MemberByNode(h.Node)
+		switch {
+		case h.Shards == 0 && !isMember: // the vault no longer needs it
+		case h.State == ledger.HolderDraining:
+			f.Now.Leaving = append(f.Now.Leaving, h.Node)
+		case h.State == ledger.HolderFailed:
+			noteDown(h.Node, now.Sub(h.FailedSince) >= grace)
+		case h.State != ledger.HolderOK && !isBack(h):
+			noteDown(h.Node, h.Down+h.Excused >= grace)
+		default:
+			audited[h.Node] = now.Sub(h.Asked) < grace
+			continue
+		}
+		audited[h.Node] = true
+	}
+	own, ownLost := p.Member.VotesLost(vault)
+	for _, m := range v.Charter.Members {
+		voter := members.Voter{Vault: vault, Vote: m.Vote}
+		isOwnAndLost := ownLost && m.Node == own.Node
+		if isOwnAndLost || n.lostVotes.Has(voter) {
+			f.Now.Voteless = append(f.Now.Voteless, m.Node)
+		}
+		isSilent := !audited[m.Node] && n.lostVotes.IsSilent(voter) // audits ask only members that hold shards
+		if since := n.safety.silences.since(voter, isSilent, now); isSilent {
+			noteDown(m.Node, now.Sub(since) >= grace)
+		}
+	}
+	f.Lasting.Leaving, f.Lasting.Voteless = f.Now.Leaving, f.Now.Voteless
+	f.Now.Shards = v.Custody.Loss()
+	for s := range p.Board.Missing(vault) {
+		if !audit.Holds(v.Custody, s.Node, s.Shard) {
+			continue
+		}
+		f.Now.Shards.Shard(s.Segment, s.Index)
+		if now.Sub(s.Since) < grace {
+			continue
+		}
+		if f.Lasting.Shards == nil {
+			f.Lasting.Shards = v.Custody.Loss()
+		}
+		f.Lasting.Shards.Shard(s.Segment, s.Index)
+	}
+	return f
+}
+
+// isBack reports whether a holder serves although the absence that it has announced is not over.
+func isBack(h audit.Holder) bool { return h.State == ledger.HolderAway && h.Down+h.Excused == 0 }
+
+// silences remembers since when members that are not audited have not answered. The zero value is empty.
+type silences struct {
+	mu    sync.Mutex
+	begun map[members.Voter]time.Time
+}
+
+// since notes whether a member is silent now, and returns when that was first noted.
+func (s *silences) since(member members.Voter, isSilent bool, now time.Time) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !isSilent {
+		delete(s.begun, member)
+		return now
+	}
+	if s.begun == nil {
+		s.begun = map[members.Voter]time.Time{}
+	}
+	if s.begun[member].IsZero() {
+		s.begun[member] = now
+	}
+	return s.begun[member]
+}

@@ -1,0 +1,138 @@
+package status
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/margin"
+	"holdfast/internal/network/addressbook"
+	"holdfast/internal/vault/holdings"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/vault/holders"
+	"holdfast/vault/replica"
+)
+
+// This file holds which servers a vault has to do without, for its margin and for the steps that name them.
+
+// grace is the default of the time for which members wait before they give a holder up.
+const grace = 24 * time.Hour
+
+// Server is a node that does not serve.
+type Server struct {
+	Operator string
+	Address  string `json:",omitzero"` // the host and port at which it was last known
+	Votes    bool   `json:",omitzero"` // it is a member
+	Lasting  bool   `json:",omitzero"` // the members have missed it for longer than the grace
+}
+
+// servers is what a status has found of the nodes that vote or hold shards.
+type servers struct {
+	down         []Server
+	now, lasting margin.Losses // without single shards
+	sound        []string      // the members that answer, and stay
+}
+
+// noteServers needs the holders' answers.
+func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
+	s, names := &st.servers, map[ident.PublicKey]string{}
+	isDown := map[ident.PublicKey]bool{}
+	for _, h := range st.Holders {
+		names[h.Node], isDown[h.Node] = h.Name, h.silent() || h.failed
+	}
+	for _, a := range insp.Heard() {
+		names[a.Member.Node] = a.Member.Name
+		if slices.ContainsFunc(st.Voters.Lost, func(m replica.LostMember) bool { return m.Operator == a.Member.Operator }) {
+			s.now.Voteless, isDown[a.Member.Node] = append(s.now.Voteless, a.Member.Node), false
+		} else if a.Err != nil {
+			isDown[a.Member.Node] = true
+		}
+	}
+	nodes := slices.SortedFunc(maps.Keys(names), ident.PublicKey.Compare)
+	var hosts map[ident.PublicKey]string
+	if slices.ContainsFunc(nodes, func(node ident.PublicKey) bool { return isDown[node] }) {
+		hosts = addressbook.Hosts(insp.Host.Book, insp.Host.Network(), nodes)
+	}
+	for _, node := range nodes {
+		_, votes := st.charter.MemberByNode(node)
+		switch {
+		case isDown[node]:
+			lasting := hasLasted(reports, node, insp.holders.MinAuditors(), st.Asked)
+			s.now.Down, s.down = append(s.now.Down, node), append(s.down, Server{names[node], hosts[node], votes, lasting})
+			if lasting {
+				s.lasting.Down = append(s.lasting.Down, node)
+			}
+		case insp.drains(node):
+			s.now.Leaving = append(s.now.Leaving, node)
+		case votes:
+			s.sound = append(s.sound, names[node])
+		}
+	}
+	s.lasting.Leaving, s.lasting.Voteless = s.now.Leaving, s.now.Voteless
+	slices.SortStableFunc(s.down, func(a, b Server) int { return strings.Compare(a.Operator, b.Operator) })
+}
+
+// hasLasted reports whether the members' audits have missed a node for longer than the grace.
+func hasLasted(reports []ledger.AuditReport, node ident.PublicKey, auditors int, now time.Time) bool {
+	h, _ := holders.Audited(reports, node, auditors)
+	isExcusedOrFailed := h.State == ledger.HolderAway || h.State == ledger.HolderFailed
+	isOld := isExcusedOrFailed && h.Since > 0 && now.Sub(ledger.Time(h.Since)) >= grace
+	return isOld || h.State == ledger.HolderGone
+}
+
+func (insp *Inspector) drains(node ident.PublicKey) bool {
+	return slices.ContainsFunc(insp.Host.Known(), func(n p2p.Node) bool {
+		return nodeOf(n) == node && !n.Seen.IsZero() && n.State == p2p.Draining
+	})
+}
+
+// Down lists the servers that vote or hold shards, and do not serve.
+func (st Status) Down() []Server { return st.servers.down }
+
+// downOf lists the servers of some operators that do not serve.
+func (st Status) downOf(operators []string) []Server {
+	return slices.DeleteFunc(slices.Clone(st.Down()), func(s Server) bool { return !slices.Contains(operators, s.Operator) })
+}
+
+// CountLosses returns after how many more losses backups stop and the data is gone. It counts the nodes of some
+// operators as leaving too. The report has no level if the holders were not asked.
+func (st Status) CountLosses(leaving ...ident.PublicKey) margin.Report {
+	if st.held == nil {
+		return margin.Report{}
+	}
+	v, f := margin.Vault{Charter: st.charter, Custody: st.held.Custody()}, margin.Findings{Now: st.servers.now, Lasting: st.servers.lasting}
+	f.Now.Shards, f.Now.Leaving = st.held.Missing(holdings.Remembered), slices.Clone(f.Now.Leaving)
+	for _, h := range st.Holders {
+		if slices.Contains(leaving, h.Operator) {
+			f.Now.Leaving = append(f.Now.Leaving, h.Node)
+		}
+	}
+	for _, m := range st.charter.Members {
+		if slices.Contains(leaving, m.Operator) {
+			f.Now.Leaving = append(f.Now.Leaving, m.Node)
+		}
+	}
+	f.Lasting.Leaving = f.Now.Leaving
+	return v.Judge(f)
+}
+
+// replacement returns the step for operators that the vault lacks in the long run. Its first name is the member to
+// replace. The vault has few replacements, so a member that answers is never given up for another server's fault.
+func (st Status) replacement(operators []string) Step {
+	down := st.downOf(operators)
+	keepsSeat := func(name string) bool {
+		hasNoSeat := slices.ContainsFunc(down, func(s Server) bool { return s.Operator == name }) &&
+			!slices.ContainsFunc(st.charter.Members, func(m ledger.Member) bool { return m.Name == name })
+		return hasNoSeat || slices.Contains(st.servers.sound, name)
+	}
+	step := Step{Kind: StepReplace, Names: operators, Servers: down, Irreplaceable: st.irreplaceable}
+	if i := slices.IndexFunc(operators, func(name string) bool { return !keepsSeat(name) }); i >= 0 {
+		step.Names = slices.Concat(operators[i:i+1], operators[:i], operators[i+1:])
+	} else {
+		step.Kind, step.Irreplaceable = StepAddServer, false
+	}
+	return st.withFolders(step)
+}
