@@ -39,7 +39,9 @@ func byMargin(a, b VaultStatus) int {
 // ofMargins has one alert for all vaults, since one dead server affects all of them. A draining node has none: its
 // operator has caused it, and the drain names the owners.
 func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]string, now time.Time) []Alert {
-	vaults := slices.DeleteFunc(slices.Clone(s.Vaults), func(v VaultStatus) bool { return v.Report == nil || !v.Level.NeedsPerson() })
+	vaults := slices.DeleteFunc(slices.Clone(s.Vaults), func(v VaultStatus) bool {
+		return v.Report == nil || !v.Level.NeedsPerson() || v.losses.isEvicted
+	})
 	if len(vaults) == 0 || s.State == StateDraining {
 		return nil
 	}

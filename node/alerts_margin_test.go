@@ -14,7 +14,7 @@ func TestOneAlertNamesTheServerAndTheOwners(t *testing.T) {
 	t.Parallel()
 	dead, now := lostNode{node: ledgertest.Key("dead").Public(), name: "bakery", isDown: true}, ledgertest.Start()
 	vault := func(id, owner string, backups int, level margin.Level, lost ...lostNode) VaultStatus {
-		m := &vaultMargin{margin.Report{Margin: margin.Margin{BackupsStopAfter: backups, DataGoneAfter: 3}, Level: level, Mend: margin.Follow}, lost, owner}
+		m := &vaultMargin{margin.Report{Margin: margin.Margin{BackupsStopAfter: backups, DataGoneAfter: 3}, Level: level, Mend: margin.Follow}, lost, owner, false}
 		return VaultStatus{Vault: id, Report: &m.Report, losses: m}
 	}
 	alerts := func(at time.Time, vaults ...VaultStatus) []Alert {

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/margin"
 	"holdfast/internal/margin/marginrpc"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/node/audit"
 	"holdfast/node/members"
 	"holdfast/node/volume"
@@ -22,6 +23,8 @@ type vaultMargin struct {
 	margin.Report
 	lost  []lostNode // those that have lasted
 	owner string     // its name in a closed network's list; empty if it is unknown
+
+	isEvicted bool // by this node, whose operator then needs no alert about it
 }
 
 // lostNode is a node that a vault has to do without.
@@ -42,14 +45,14 @@ func (n *Node) marginOf(p *volume.Stores, vault ident.CID) (vaultMargin, error) 
 		return vaultMargin{}, marginrpc.ErrUnknown
 	}
 	found := n.lossesOf(p, v)
-	m := vaultMargin{Report: v.Judge(found)}
+	m := vaultMargin{Report: v.Judge(found), isEvicted: n.policy.Evicted(vault)}
 	if !m.Level.NeedsPerson() {
 		return m, nil
 	}
 	for _, node := range found.Lasting.Nodes() {
 		m.lost = append(m.lost, lostNode{
 			node: node, name: operatorName(v, node),
-			isDown: slices.Contains(found.Lasting.Down, node), leaving: slices.Contains(found.Lasting.Leaving, node),
+			isDown: slices.Contains(found.Lasting.Down, node), leaving: !slices.Contains(found.Lasting.Voteless, node),
 		})
 	}
 	if n.keeper != nil && n.keeper.List() != nil {
@@ -141,22 +144,30 @@ func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 			noteDown(m.Node, now.Sub(since) >= grace)
 		}
 	}
-	f.Lasting.Leaving, f.Lasting.Voteless = f.Now.Leaving, f.Now.Voteless
-	f.Now.Shards = v.Custody.Loss()
-	for s := range p.Board.Missing(vault) {
+	f.Now.Evicting = n.evicting(vault)
+	f.Lasting.Leaving, f.Lasting.Evicting, f.Lasting.Voteless = f.Now.Leaving, f.Now.Evicting, f.Now.Voteless
+	f.Now.Shards, f.Lasting.Shards = missingShards(p.Board, v, now.Add(-grace))
+	return f
+}
+
+// missingShards returns the shards that their holders lack, and those that were missing at an earlier time too.
+// Old is nil if there are none.
+func missingShards(board *audit.Board, v margin.Vault, earlier time.Time) (all, old *custody.Loss) {
+	all = v.Custody.Loss()
+	for s := range board.Missing(v.Charter.ID()) {
 		if !audit.Holds(v.Custody, s.Node, s.Shard) {
 			continue
 		}
-		f.Now.Shards.Shard(s.Segment, s.Index)
-		if now.Sub(s.Since) < grace {
+		all.Shard(s.Segment, s.Index)
+		if s.Since.After(earlier) {
 			continue
 		}
-		if f.Lasting.Shards == nil {
-			f.Lasting.Shards = v.Custody.Loss()
+		if old == nil {
+			old = v.Custody.Loss()
 		}
-		f.Lasting.Shards.Shard(s.Segment, s.Index)
+		old.Shard(s.Segment, s.Index)
 	}
-	return f
+	return all, old
 }
 
 // isBack reports whether a holder serves although the absence that it has announced is not over.

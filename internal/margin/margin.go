@@ -48,14 +48,15 @@ type Vault struct {
 // Losses are what a vault has to do without. Nodes are named by their keys.
 type Losses struct {
 	Down     []ident.PublicKey // nodes that do not serve
-	Leaving  []ident.PublicKey // nodes that still serve, but drain or evict the vault
+	Leaving  []ident.PublicKey // nodes that still serve, but drain
+	Evicting []ident.PublicKey // nodes that have given notice of evicting the vault, or have evicted it
 	Voteless []ident.PublicKey // members' nodes that have lost their votes
 	Shards   *custody.Loss     // what other nodes lack; nil for nothing
 }
 
-// Nodes returns the nodes that are down, leaving or without votes, each once.
+// Nodes returns the nodes that are down, leaving, evicting or without votes, each once.
 func (l Losses) Nodes() []ident.PublicKey {
-	all := slices.Concat(l.Down, l.Leaving, l.Voteless)
+	all := slices.Concat(l.Down, l.Leaving, l.Evicting, l.Voteless)
 	slices.SortFunc(all, ident.PublicKey.Compare)
 	return slices.Compact(all)
 }
@@ -75,7 +76,7 @@ func (v Vault) After(l Losses) Margin {
 }
 
 func (v Vault) byOperators(l Losses) Margin {
-	lost := slices.Concat(l.Down, l.Leaving)
+	lost := slices.Concat(l.Down, l.Leaving, l.Evicting)
 	operators := v.Charter.Operators() - v.lostOperators(lost)
 	spare := v.membersWithout(l.Nodes()) - v.Charter.Quorum()
 	if v.Charter.Roster.IsZero() { // a roster admits operators that the charter does not count

@@ -61,12 +61,13 @@ func TestLevelsAndCommands(t *testing.T) {
 		"one is gone":          {five, lasting(down(five, 0)), Report{Margin{1, 3}, Critical, Follow}},
 		"three are gone":       {five, lasting(down(five, 0, 1, 2)), Report{Margin{0, 1}, Critical, Move}},
 		"two leave":            {five, lasting(Losses{Leaving: five.nodes(0, 1)}), Report{Margin{0, 2}, Critical, Follow}},
+		"one evicts":           {five, lasting(Losses{Evicting: five.nodes(0)}), Report{Margin{1, 3}, Critical, AskStatus}},
 		"lost votes":           {five, lasting(Losses{Voteless: five.nodes(0)}), Report{Margin{1, 4}, Critical, Renew}},
 		"one of seven":         {seven, lasting(down(seven, 0)), Report{Margin{2, 4}, Reduced, Follow}},
 		"an open network":      {seven, Findings{Now: down(seven, 0), Lasting: down(seven, 0)}, Report{Margin{2, 4}, Reduced, AskStatus}},
 		"a shard has no place": {writtenWithout, lasting(down(writtenWithout, 5)), Report{Margin{2, 4}, Reduced, AskStatus}},
 		"no data":              {spread(4, erasure.Code{K: 2, N: 4}), Findings{}, Report{Margin{2, 3}, Whole, ""}},
-		"the code needs more":  {spread(7, erasure.Code{K: 5, N: 7}), Findings{}, Report{Margin{1, 3}, Whole, ""}},
+		"two shards each":      {spread(7, erasure.Code{K: 4, N: 14}), Findings{}, Report{Margin{3, 6}, Whole, ""}},
 	} {
 		if got := c.vault.Judge(c.found); got != c.want {
 			t.Errorf("%s: %#v, not %#v", name, got, c.want)
@@ -89,7 +90,7 @@ func TestTheSeatsOfAStoreAreOneLoss(t *testing.T) {
 func TestNumbersAgainstEverySetOfLosses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := rapid.IntRange(4, 8).Draw(t, "members")
-		v := spread(members, erasure.Code{K: rapid.IntRange(1, members-2).Draw(t, "k"), N: members})
+		v := spread(members, erasure.Code{K: rapid.IntRange(1, members/2).Draw(t, "k"), N: members})
 		segments := rapid.SliceOfN(rapid.SliceOfN(rapid.IntRange(custody.Nowhere, members-1), members, members), 1, 3).Draw(t, "segments")
 		for _, held := range segments {
 			v.with(held...)

@@ -99,7 +99,7 @@ func (v Vault) mend(f Findings) Mend {
 		return Move
 	case len(l.Voteless) > 0:
 		return Renew
-	case f.Closed && v.membersWithout(l.Nodes()) < members:
+	case f.Closed && v.membersWithout(slices.Concat(l.Down, l.Leaving)) < members:
 		return Follow
 	}
 	return AskStatus

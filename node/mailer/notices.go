@@ -74,7 +74,8 @@ func (m *Mailer) lookAt(ctx context.Context, vault ident.CID, now time.Time) (l 
 		}
 		return err
 	})
-	if isNew := err == nil && l != m.looks[vault]; isNew && m.Margin != nil {
+	isNew := err == nil && l != m.looks[vault]
+	if isNew && m.Margin != nil {
 		l.margin, _ = m.Margin(ctx, vault) // without it, she still hears of requests
 	}
 	return l, err

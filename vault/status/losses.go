@@ -97,25 +97,28 @@ func (st Status) downOf(operators []string) []Server {
 	return slices.DeleteFunc(slices.Clone(st.Down()), func(s Server) bool { return !slices.Contains(operators, s.Operator) })
 }
 
-// CountLosses returns after how many more losses backups stop and the data is gone. It counts the nodes of some
-// operators as leaving too. The report has no level if the holders were not asked.
-func (st Status) CountLosses(leaving ...ident.PublicKey) margin.Report {
+// CountLosses returns after how many more losses backups stop and the data is gone. It counts the nodes of the
+// operators that evict the vault as lost too. The report has no level if the holders were not asked.
+func (st Status) CountLosses(ends []holders.End) margin.Report {
 	if st.held == nil {
 		return margin.Report{}
 	}
 	v, f := margin.Vault{Charter: st.charter, Custody: st.held.Custody()}, margin.Findings{Now: st.servers.now, Lasting: st.servers.lasting}
-	f.Now.Shards, f.Now.Leaving = st.held.Missing(holdings.Remembered), slices.Clone(f.Now.Leaving)
+	f.Now.Shards = st.held.Missing(holdings.Remembered)
+	evicts := func(operator ident.PublicKey) bool {
+		return slices.ContainsFunc(ends, func(e holders.End) bool { return e.Kind == holders.EndEviction && e.Key == operator })
+	}
 	for _, h := range st.Holders {
-		if slices.Contains(leaving, h.Operator) {
-			f.Now.Leaving = append(f.Now.Leaving, h.Node)
+		if evicts(h.Operator) {
+			f.Now.Evicting = append(f.Now.Evicting, h.Node)
 		}
 	}
 	for _, m := range st.charter.Members {
-		if slices.Contains(leaving, m.Operator) {
-			f.Now.Leaving = append(f.Now.Leaving, m.Node)
+		if evicts(m.Operator) {
+			f.Now.Evicting = append(f.Now.Evicting, m.Node)
 		}
 	}
-	f.Lasting.Leaving = f.Now.Leaving
+	f.Lasting.Evicting = f.Now.Evicting
 	return v.Judge(f)
 }
 

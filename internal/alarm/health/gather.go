@@ -67,7 +67,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 		return
 	}
 	f.Status, f.Evidence = st, status.Evidence(ctx, s.Replica)
-	f.Margin, f.Readiness = st.CountLosses(), advice.ReadinessOf(s.Chain(), f.Now)
+	f.Margin, f.Readiness = st.CountLosses(f.Ends), advice.ReadinessOf(s.Chain(), f.Now)
 	f.Sources, err = s.Catalog.Sources(ctx)
 	f.Note(PartSources, err)
 	f.Due, f.Growth, f.Closed = glance.Open(st)

@@ -53,7 +53,7 @@ func (f Facts) nextForMargin() string {
 		return f.StepText(f.Status.BringBackOrReplace(gone))
 	}
 	for _, n := range NoticesOf(f.Ends) {
-		if n[0].Kind == holders.EndDeparture {
+		if n[0].Kind == holders.EndDeparture || n[0].Kind == holders.EndEviction {
 			return n.Next(f.Charter)
 		}
 	}

@@ -22,8 +22,9 @@ import (
 const Protocol = "margin/1"
 
 const (
+	verb       = "margin"
 	mostLosses = 1 << 16 // of either number in an answer
-	askLimit   = 10 * time.Second
+	askLimit   = 5 * time.Second
 )
 
 // ErrUnknown says that a node is no member of the vault, or cannot read its ledger.
@@ -33,10 +34,12 @@ var ErrUnknown = errors.New("the node knows no margin of this vault")
 var refusals = rpc.NewRefusals(rpc.Row{Number: 10, Err: ErrUnknown})
 
 type request struct {
+	Op    string    `cbor:"op"`
 	Vault ident.CID `cbor:"vault"`
 }
 
 type answer struct {
+	Status  uint64       `cbor:"status"`
 	Backups int          `cbor:"backups"`
 	Data    int          `cbor:"data"`
 	Level   margin.Level `cbor:"level"`
@@ -63,6 +66,9 @@ func Serve(r rpc.Registrar, of func(ctx context.Context, vault ident.CID) (margi
 		if err := wire.Decode(frame, &asked); err != nil {
 			return fmt.Errorf("%w: %w", rpc.ErrBadRequest, err)
 		}
+		if asked.Op != verb {
+			return rpc.ErrBadRequest
+		}
 		if err := x.Work(ctx, work); err != nil {
 			return err
 		}
@@ -70,7 +76,7 @@ func Serve(r rpc.Registrar, of func(ctx context.Context, vault ident.CID) (margi
 		if err != nil {
 			return ErrUnknown
 		}
-		return x.Answer(answer{found.BackupsStopAfter, found.DataGoneAfter, found.Level, found.Mend})
+		return x.Answer(answer{Backups: found.BackupsStopAfter, Data: found.DataGoneAfter, Level: found.Level, Mend: found.Mend})
 	}
 	r.Handle(Protocol, func(ctx context.Context, st rpc.Stream) { gate.Serve(ctx, st, refusals, respond) })
 }
@@ -91,7 +97,7 @@ func askOne(ctx context.Context, opener rpc.Opener, node ident.PublicKey, vault 
 	defer pool.Close()
 	var a answer
 	err := pool.Do(ctx, func(call *rpc.Call) error {
-		if err := call.Ask(refusals, request{vault}, &a); err != nil {
+		if err := call.Ask(refusals, request{verb, vault}, &a); err != nil {
 			return err
 		}
 		call.Settle()

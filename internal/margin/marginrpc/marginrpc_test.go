@@ -3,10 +3,14 @@
 package marginrpc
 
 import (
+	"context"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/margin"
 	"holdfast/internal/wire"
+	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/rpc/pipenet"
 )
 
 func TestALiarNeitherHidesNorInventsALoss(t *testing.T) {
@@ -28,8 +32,26 @@ func TestALiarNeitherHidesNorInventsALoss(t *testing.T) {
 	}
 }
 
+func TestOnlyMembersThatKnowTheVaultCount(t *testing.T) {
+	t.Parallel()
+	ch, net := ledgertest.NewVault("shop", 4).Charter, pipenet.New()
+	want := margin.Report{Margin: margin.Margin{BackupsStopAfter: 0, DataGoneAfter: 1}, Level: margin.Critical, Mend: margin.Move}
+	for i, failure := range []error{nil, ErrUnknown, ErrUnknown} { // the fourth is down
+		node := net.Host(ch.Members[i].Node)
+		t.Cleanup(func() { node.Close() })
+		Serve(node, func(context.Context, ident.CID) (margin.Report, error) { return want, failure })
+	}
+	guardian := net.Host(ledgertest.Key("anna").Public())
+	defer guardian.Close()
+	if got := Ask(t.Context(), guardian, ch); got != want {
+		t.Errorf("%#v", got)
+	}
+}
+
 func FuzzAnswer(f *testing.F) {
-	for _, a := range []answer{{1, 3, margin.Critical, margin.Follow}, {1 << 20, 3, margin.Whole, ""}, {1, 3, "fine", ""}, {1, 3, margin.Reduced, "rm -r"}} {
+	for _, a := range []answer{
+		{0, 1, 3, margin.Critical, margin.Follow}, {0, 1 << 20, 3, margin.Whole, ""}, {0, 1, 3, "fine", ""}, {0, 1, 3, margin.Reduced, "rm -r"},
+	} {
 		encoded, err := wire.Encode(a)
 		if err != nil {
 			f.Fatal(err)

@@ -30,7 +30,7 @@ func printShort(a *cli.App, v statusView) {
 	named := map[string]bool{} // the steps so far
 	lay := func(label string, c concern.Concern) []string {
 		lines := fold(label+c.Subject, "  ")
-		if isLong := len(c.Next) > width; isLong && named[c.Next] {
+		if len(c.Next) > width && named[c.Next] {
 			c.Next = "as above"
 		}
 		if c.Next != "" {
