@@ -58,6 +58,8 @@ func TestCustodyOf(t *testing.T) {
 	}
 }
 
+func noMargin(*volume.Stores, ident.CID) (vaultMargin, error) { return vaultMargin{}, nil }
+
 // A member says how safe its vaults are; who is none says nothing of that.
 func TestVaultsOfStatus(t *testing.T) {
 	t.Parallel()
@@ -66,7 +68,7 @@ func TestVaultsOfStatus(t *testing.T) {
 	must(t, err)
 	s := newSafety(b.Clock.Now)
 	must(t, b.Volume.Use(t.Context(), func(p *volume.Stores) error {
-		all := s.vaults(p, nil, func(*volume.Stores, ident.CID) (vaultMargin, error) { return vaultMargin{}, nil })
+		all := s.vaults(p, nil, noMargin)
 		if len(all) != 1 || !all[0].Member || all[0].Vault != b.Vault.ID().String() || all[0].Custody == nil || all[0].Custody.Segments != 0 {
 			t.Errorf("%+v", all)
 		}
