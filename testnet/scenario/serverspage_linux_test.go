@@ -36,11 +36,11 @@ func (r serverRoom) add(name string) loneMachine {
 
 // refuseSixthOperator checks that both ways to admit one name the way that the page takes.
 func (r serverRoom) refuseSixthOperator(s1 loneMachine) {
-	defer r.add("s6").cutPower()
 	defer r.add("s7").cutPower()
-	s1.run(`for s in s6 s7; do holdfast network invite $s | ssh $s holdfast network join - --zone east --offer 500MB; done
-		holdfast vault change --admit s6 --phrase-file kit.txt --yes
-		for way in --follow-network --admit=s7; do
+	defer r.add("s8").cutPower()
+	s1.run(`for s in s7 s8; do holdfast network invite $s | ssh $s holdfast network join - --zone east --offer 500MB; done
+		holdfast vault change --admit s7 --phrase-file kit.txt --yes
+		for way in --follow-network --admit=s8; do
 			if holdfast vault change $way --phrase-file kit.txt --yes 2>refusal; then exit 1; fi
 			cat refusal; grep -q 'holdfast network join .* --operator FILE' refusal
 		done`)
@@ -60,6 +60,7 @@ func TestServersPage(t *testing.T) {
 	s1, s2, s3 := r.add("s1"), r.add("s2"), r.add("s3")
 	r.add("s4")
 	r.add("s5")
+	s6 := r.add("s6")
 	page := readLonePage(t, "servers.md", "500GB", "500MB", "https://s3.example.com/acme-copy", providerURL+"/shop-copy", "|| break", "|| exit")
 	upload := func() {
 		s1.run(quietMinIO + `file=$(mktemp -p photos); head -c 1M /dev/urandom >$file; mc cp --quiet $file own/photos/`)
@@ -72,6 +73,11 @@ func TestServersPage(t *testing.T) {
 	upload()
 	page.typeNext(t, "tar -c", s1)
 	page.typeNext(t, "--operator s4.key", s1)
+	page.typeNext(t, "node move", s1)
+	s2.cutPower()
+	s2.run("rm -r .config .local")
+	upload()
+	s1.run("holdfast repair")
 
 	s3.cutPower()
 	s3.run("rm -r .config .local crontab")
@@ -91,7 +97,7 @@ func TestServersPage(t *testing.T) {
 	r.refuseSixthOperator(s1)
 
 	s1.cutPower()
-	s2.cutPower()
+	s6.cutPower()
 	// Half of the members cannot prove that no newer write exists, which is exit code 3.
 	r.add("laptop").run(fmt.Sprintf(`holdfast recover --phrase-file %s/kit.txt
 		holdfast restore --bucket photos --target photos || test $? = 3
