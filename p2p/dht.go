@@ -34,7 +34,7 @@ func (h *Host) newDHT(name string) (*dht.IpfsDHT, error) {
 		dht.AddressFilter(plainAddrs),
 		dht.OnRequestHook(h.onRequest),
 		dht.LookupCheckConcurrency(greetAtOnce), // whoever connects can make this host wait for an answer
-		checkAnswers(),
+		dht.RoutingTablePersistence(0),          // the address book remembers peers
 	)
 	if err != nil {
 		return nil, fmt.Errorf("start DHT: %w", err)

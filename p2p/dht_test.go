@@ -2,11 +2,11 @@ package p2p
 
 import (
 	"bufio"
-	"errors"
 	"testing"
 	"time"
 
 	pb "github.com/libp2p/go-libp2p-kad-dht/pb"
+	record "github.com/libp2p/go-libp2p-record"
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"holdfast/internal/wire"
@@ -39,9 +39,12 @@ func TestEmptyDHTAnswersCrashNobody(t *testing.T) {
 	r.answer(t, func(*helloAnswer) {})
 	r.answerDHT(func([]byte) []byte { return []byte{0x08, 0x05} }) // a type, and nothing else
 	greetRogue(t, h, r)
-	put := pb.NewMessage(pb.Message_PUT_VALUE, []byte(nodeKey(h.ID())), 0)
-	if _, err := h.table().MessageSender().SendRequest(t.Context(), r.ID(), put); !errors.Is(err, errNoRecord) {
-		t.Fatalf("the DHT gets an answer without a record: %v", err)
+	messenger, err := pb.NewProtocolMessenger(h.table().MessageSender())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if messenger.PutValue(t.Context(), r.ID(), record.MakePutRecord(nodeKey(h.ID()), []byte("value"))) == nil {
+		t.Error("an answer without a record confirms a stored value")
 	}
 	h.publish(t.Context(), false)
 	if _, err := h.record(t.Context(), r.key.Public()); err == nil {
