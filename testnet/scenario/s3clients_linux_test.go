@@ -227,13 +227,13 @@ func newTerminal(t *testing.T, m Machine) terminal {
 		must(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		must(t, os.WriteFile(path, data, 0o644))
 	}
-	goEnv, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE", "GOFLAGS", "GOMOD").Output()
+	goEnv, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE", "GOFLAGS", "GOMOD", "GOTOOLCHAIN").Output()
 	must(t, err)
 	of := strings.Split(string(goEnv), "\n")
 	return terminal{m, home, []string{
 		"HOME=" + home, "PATH=" + filepath.Dir(m.Program) + ":" + os.Getenv("PATH"), "LANG=C.UTF-8", "AWS_EC2_METADATA_DISABLED=true",
 		"HOLDFAST_HOME=" + m.Home(), "HOLDFAST_CACHE=" + m.Cache(), "HOLDFAST_NODE_MODULES=" + os.Getenv("HOLDFAST_NODE_MODULES"),
-		"GOCACHE=" + of[0], "GOMODCACHE=" + of[1], "GOFLAGS=" + of[2], "MODULE=" + filepath.Dir(of[3]),
+		"GOCACHE=" + of[0], "GOMODCACHE=" + of[1], "GOFLAGS=" + of[2], "MODULE=" + filepath.Dir(of[3]), "GOTOOLCHAIN=" + of[4],
 	}}
 }
 

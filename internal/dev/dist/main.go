@@ -48,6 +48,9 @@ func (r *release) make(targets []string) (err error) {
 	if old, _ := os.ReadDir(r.out); len(old) > 0 {
 		return fmt.Errorf("%s is not empty; remove it, or name another folder with -out", r.out)
 	}
+	if err := checkToolchain(); err != nil {
+		return err
+	}
 	if r.scratch, err = os.MkdirTemp("", "holdfast-dist"); err != nil {
 		return err
 	}
