@@ -132,7 +132,7 @@ func (b Book) SetStranded(job string, ids []string) error {
 
 // Remove drops a job's records, and so its alarms. The locks stay: a run may hold them.
 func (b Book) Remove(job string) (failed error) {
-	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, lateFile, afterDueFile, logFile, setupFile} {
+	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, lateFile, retryFile, afterDueFile, logFile, setupFile} {
 		if err := os.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}

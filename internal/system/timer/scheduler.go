@@ -2,6 +2,7 @@ package timer
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"slices"
 	"strings"
@@ -72,6 +73,24 @@ func (s Scheduler) Install(ctx context.Context, t Timer) error {
 
 // Remove deactivates a timer and removes its files, except a log. The timer need not exist.
 func (s Scheduler) Remove(ctx context.Context, t Timer) error { return s.backend().remove(ctx, t) }
+
+// Start has the scheduler start an installed timer's command now, and does not wait for its end.
+// Cron has no way to do that, and returns [errors.ErrUnsupported].
+func (s Scheduler) Start(ctx context.Context, t Timer) error {
+	switch s {
+	case Systemd:
+		return systemctl(ctx, t, "start", "--no-block", t.Name+".service")
+	case Launchd:
+		_, domain, err := launchdPlace(t)
+		if err != nil {
+			return err
+		}
+		return call(ctx, "launchctl", "kickstart", domain+"/"+t.Name)
+	case Windows:
+		return call(ctx, "schtasks", "/Run", "/TN", t.Name)
+	}
+	return errors.ErrUnsupported
+}
 
 // Has reports whether a timer is installed.
 func (s Scheduler) Has(ctx context.Context, t Timer) bool {

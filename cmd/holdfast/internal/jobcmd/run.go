@@ -174,6 +174,11 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	case !r.Counts:
 		a.Say("the backup is saved in another vault, so it does not count as a run of job %s; to move the job there, set vault in %s", s.Name, s.File)
 	}
+	if code == exit.Network.Code && r.Counts {
+		if err := book.AllowRetry(s); err != nil {
+			r.Warn(err)
+		}
+	}
 	for _, other := range book.Look(s.Now) {
 		if other.Name == s.Name || other.Alarm() == "" || ctx.Err() != nil {
 			continue

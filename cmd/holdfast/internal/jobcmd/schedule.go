@@ -95,7 +95,8 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 		Long: "Sends each alarm that was not delivered yet, and repeats it daily. That needs neither the network\n" +
 			"of nodes nor a readable holdfast.toml. Then sends the news of the jobs' vaults, such as requests\n" +
 			"to delete, and updates all off-site copies. holdfast schedule install makes this run every hour.\n" +
-			"It first runs the after hook of a job that a power cut has stopped between its hooks.",
+			"It first runs the after hook of a job that a power cut has stopped between its hooks.\n" +
+			"A job that has failed because too few nodes answered is started once more when enough do.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			f, err := FindJobs(c)
 			if err != nil {
@@ -111,6 +112,9 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 			}
 			awake := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return thisstore.Rests(a, s.Vault) })
 			err = errors.Join(err, forwardNews(c.Context(), a, f.book, awake...))
+			if retryJobs(c.Context(), a, f.book, all) {
+				all = f.book.Look(a.Clock())
+			}
 			if copyAfterCheck(c.Context(), a, f.book, awake); err != nil {
 				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again: it sends the rest")
 			}

@@ -15,8 +15,10 @@ import (
 	"holdfast/vault/poll"
 )
 
-// retryEvery is the pause between two looks for the network.
-const retryEvery = 5 * time.Second
+const (
+	retryEvery = 5 * time.Second // the pause between two looks for the network
+	probeLimit = time.Minute     // for a single look
+)
 
 // AwaitVault returns when a quorum of a vault's members answers, or at the limit. The caller goes on in either
 // case: its own failure says more, and a job's before hook may be what connects the machine. It takes no lock.
@@ -37,6 +39,14 @@ func AwaitVault(ctx context.Context, a *cli.App, where lookup.Lookup, limit time
 	if err != nil && ctx.Err() == nil && !alone {
 		a.Warn("the vault's members were not ready within %s: %v", prose.FormatSpan(limit), err)
 	}
+}
+
+// Answers reports whether a quorum of a vault's members answers now. It takes no lock.
+func Answers(ctx context.Context, a *cli.App, where lookup.Lookup) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	defer cancel()
+	where.Options = local.Options{Book: a.Options().Book}
+	return askMembers(ctx, where) == nil
 }
 
 // await repeats try until it succeeds, and calls waits after its first failure. The error is that of the last whole try.
