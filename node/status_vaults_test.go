@@ -100,7 +100,7 @@ func TestSlowNodeCountsVaultsInTurn(t *testing.T) {
 		for range vaults / leastCounted {
 			now = now.Add(time.Minute)
 			began := now
-			if all := s.vaults(b.Stores(), nil); len(all) != vaults || now.Sub(began) > 3*countingTime {
+			if all := s.vaults(b.Stores(), nil, noMargin); len(all) != vaults || now.Sub(began) > 3*countingTime {
 				t.Errorf("a status lists %d vaults, and takes %v", len(all), now.Sub(began))
 			}
 		}
