@@ -88,6 +88,7 @@ func (s served) Put(_ context.Context, name string, size int64, content io.Reade
 	if err == nil {
 		s.owners.noteArrival(name)
 		s.noteHeard()
+		s.noteProgress(name)
 	}
 	err = refusalOf(err)
 	s.noteRoom(err)

@@ -43,9 +43,10 @@ const (
 type Holding struct {
 	Space
 	keptstore.Usage
-	Findings keptstore.Findings
-	Room     int64 // on its disk, for uploads
-	Fault    error // why the folder cannot be used; the others are unknown then
+	Findings      keptstore.Findings
+	Room          int64 // on its disk, for uploads
+	IsFirstUpload bool  // that is under way
+	Fault         error // why the folder cannot be used; the others are unknown then
 }
 
 // Survey is the state of all that a machine keeps.
@@ -78,6 +79,7 @@ func (h Home) HoldingOf(s Space) (held Holding) {
 	if held.Usage, held.Fault = store.Usage(); held.Fault == nil {
 		held.Room = store.Room()
 		held.Findings, _ = store.Findings() // it fails as Usage does
+		held.IsFirstUpload = held.isFirstUpload(store, h.now())
 	}
 	return held
 }
@@ -152,8 +154,12 @@ func (h Holding) obstacles(its string, now time.Time, at []reach.Endpoint) (all 
 		c := concern.Concern{Kind: KindSilence, Severity: concern.Warning,
 			Subject: fmt.Sprintf("no backup has arrived for %s since %s", its, typed.FormatTime(later(h.Arrived, h.Made))),
 			Next:    "ring its owner: that machine may be off, broken, or in a thief's hands, or an address may have changed"}
-		if !h.IsPaired() {
+		switch {
+		case !h.IsPaired():
 			c.Next = "its line was not used; send the owner another: " + h.Command("--new-line")
+		case h.IsFirstUpload:
+			c.Subject = fmt.Sprintf("a first upload to %s is making progress, but no whole backup has arrived since %s", its, typed.FormatTime(later(h.Arrived, h.Made)))
+			c.Next = "ask its owner to confirm that upload, and leave this machine on until it has finished"
 		}
 		all = append(all, c)
 	}

@@ -32,6 +32,8 @@ type Space struct {
 	Ends  time.Time `json:"ends,omitzero"`   // of a notice; the copy is deleted then
 	Ended bool      `json:"ended,omitempty"` // the space is taken back
 
+	Progress Progress `json:"progress,omitzero"`
+
 	Refused time.Time `json:"refused,omitzero"` // when an upload last did not fit
 	Check   Check     `json:"check,omitzero"`
 }

@@ -66,5 +66,5 @@ func (f Facts) endingText() string {
 		steps = append(steps, "empty its buckets, and then delete their past: "+erase+flags)
 	}
 	steps = append(steps, leaving...)
-	return strings.Join(append(steps, "keep the old kit until all is deleted, and then remove the folder "+folder), "; ")
+	return strings.Join(append(steps, "keep the old kit until all is deleted and the new vault's off-site copies are complete, and then remove the folder "+folder), "; ")
 }

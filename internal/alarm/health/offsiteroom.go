@@ -14,7 +14,7 @@ import (
 // The concerns about the room at a friend. Their key is the copy's ID.
 const (
 	OffsiteNearlyFull concern.Kind = "offsite_nearly_full"
-	OffsitePastHalf   concern.Kind = "offsite_past_half" // a note: a second copy would not fit
+	OffsitePastHalf   concern.Kind = "offsite_past_half" // a note: a second copy would leave the space nearly full
 )
 
 // The remedies for a lack of room at a friend.
@@ -79,11 +79,11 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 	s, place := r.Space, PlaceOf(r.Address.String())
 	if s.IsNearlyFull() {
 		subject := fmt.Sprintf("the space at %s is nearly full: %s of %s are used", place, prose.FormatSize(s.Used), prose.FormatSize(s.Limit))
-		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, 2*r.Counted())).String()))
+		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, r.WithSecond())).String()))
 	}
-	if r.IsPastHalf() {
-		c := note(OffsitePastHalf, "the copy at "+place+" takes over half of the offer, and a new start after a fire needs room for a second copy",
-			AskForOffer(2*r.Counted()).String())
+	if r.LacksRoomForSecond() {
+		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs room for a second copy",
+			AskForOffer(r.WithSecond()).String())
 		c.Key = r.ID
 		all = append(all, c)
 	}

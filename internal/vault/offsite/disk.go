@@ -50,6 +50,16 @@ func markerOf(s remote.Store) string {
 	return strings.ToLower(id)
 }
 
+// IDIn returns the ID of the copy in a folder, and "" for a folder without a marker, such as a download.
+func IDIn(at remote.Address) string {
+	conn, err := remote.Open(at, remote.Credentials{}, remote.Options{})
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	return markerOf(conn)
+}
+
 func mark(ctx context.Context, s remote.Store, id string) error {
 	_, err := s.Put(ctx, layout.Marker, []byte(markerLabel+id+markerHelp), noLock)
 	return err

@@ -126,8 +126,12 @@ func (m *mirror) catchUp(ctx context.Context, p *plan, freed map[layout.Object]i
 
 // storeMissing stores all that the destination lacks but spares, and notes when the copy is complete.
 func (m *mirror) storeMissing(ctx context.Context, p *plan, isNewest bool) (lost, err error) {
+	isFirst := m.isFirstUpload(p)
 	if lost, err = m.uploadWhatFits(ctx, p); err != nil {
 		return lost, err
+	}
+	if isFirst && isNewest {
+		m.withdrawNote(ctx, p)
 	}
 	if m.inv.Whole = true; lost == nil && isNewest {
 		m.record.Complete, m.record.Uncommitted = p.At, p.Uncommitted

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/ledger"
 )
@@ -50,6 +51,8 @@ type plan struct {
 	Chain    ledger.Chain
 	Charters *branch.Charters   // those of Chain; a comparison adds those of other branches. Without them there is none
 	Answered map[ident.CID]bool // see destination.Book.Answered
+
+	Signer *firstupload.Signer // without it, a first upload has no note
 
 	// The ledger's files. Each chain is stored in its order, so that the copy is a whole state at any upload time.
 	Founding  []layout.Object   // the charters, and then the owner's lane

@@ -140,6 +140,11 @@ func (m *mirror) uploadWhatFits(ctx context.Context, p *plan) (lost, err error) 
 		if short != nil && len(d.stages) > 0 && m.progress.FallsShort != nil {
 			m.progress.FallsShort(short)
 		}
+		if len(d.stages) > 0 {
+			if err := m.noteFirstUpload(ctx, p); err != nil {
+				return nil, err
+			}
+		}
 		lost, err := m.deliver(ctx, d)
 		switch {
 		case err != nil || short == nil:

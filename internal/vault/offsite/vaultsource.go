@@ -11,6 +11,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/branch"
+	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/verify"
 	"holdfast/internal/wire"
@@ -72,6 +73,9 @@ func (v *vaultSource) Plan(ctx context.Context) (_ *plan, err error) {
 	}
 	v.charters.Include(v.session.Chain())
 	p.Chain, p.Charters = v.session.Chain(), &v.charters
+	p.Signer = &firstupload.Signer{
+		Vault: v.session.Vault(), Owner: p.Chain.First().Owner, Device: v.session.Profile.Device, Grant: v.session.Profile.Grant,
+	}
 	if p.Answered, err = v.config.Book().Answered(); err != nil { // the owner is then asked again
 		v.session.Warn("%v", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/settings"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
@@ -105,6 +106,8 @@ func (a *App) cannotRead(c *cobra.Command, err error) bool {
 		return false
 	case kind == exit.Lost, kind == exit.OutOfReach, exit.PlanOf(err).Has(situation.GiveUp, situation.StartOver, situation.ReadDisks):
 		return true
+	case errors.Is(err, firstupload.ErrUnfinished):
+		return IsUnder(c, "recover")
 	case IsUnder(c, "recover", "vault join"), IsUnder(c, "setup") && flagText(c, "phrase-file") != "":
 		return slices.Contains([]exit.Kind{exit.Network, exit.NoVault, exit.Integrity}, kind) || errors.Is(err, ownstore.ErrAbsent)
 	case kind != exit.Network:

@@ -31,6 +31,8 @@ type Copy struct {
 
 	TypedKey TypedKey // if Open had to ask
 
+	Unfinished Unfinished // Open has warned of it
+
 	app  *cli.App
 	conn remote.Conn
 
@@ -67,6 +69,8 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 	if err != nil {
 		return nil, nil, errors.Join(c.explain(c.offerCalls(ctx, err)), c.conn.Close())
 	}
+	c.Unfinished = Unfinished{Unfinished: c.Copy.Unfinished(), Address: c.Named(f), KeyFile: f.KeyFile}
+	c.Unfinished.Print(a, c.Address.String())
 	c.warnOfUnusable()
 	return c, reading, nil
 }
@@ -169,7 +173,7 @@ func (c *Copy) explain(err error) error {
 		return hinted(exit.Usage, "give --as-of a later time; holdfast recover --offsite ADDRESS --list shows the uploads")
 	case errors.Is(err, offline.ErrNoVault):
 		return exit.WithHint(fmt.Errorf("%s has no copy of the vault", c.Address), exit.NoVault,
-			"check the address against the kit; after a move to a new vault, give the new kit")
+			"check the address against the kit; after a move, try both kits, since the new vault may not have reached this copy")
 	case errors.Is(err, local.ErrBusy):
 		return exit.WithHint(errors.New("another command is downloading into the same folder"), exit.Busy, "wait until it has finished")
 	case errors.Is(err, syscall.ENOSPC):

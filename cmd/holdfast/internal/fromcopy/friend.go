@@ -138,7 +138,7 @@ func ExplainReading(err error, at remote.Address) error {
 			"if its address has changed, give the line of his holdfast offsite keep --address-line; "+
 			"if the connection keeps breaking after a theft of the kit, give that of his holdfast offsite keep --read-line; or give the folder on his disk, carried over")
 	case errors.Is(err, remote.ErrRefused):
-		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him")
+		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him, so try the old kit too")
 	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Config, "ask the friend what holdfast offsite keep shows; if the copy is gone, use another one")
 	case errors.Is(err, remote.ErrClock):

@@ -68,8 +68,12 @@ func (c *Copy) printListed() {
 			"recover --list shows the uploads, and --as-of TIME leaves out the later ones",
 			counted(tally{ignored.Markers, "delete marker"}, tally{ignored.Overwrites, "overwrite"}), typed.FormatTime(ignored.First))
 	}
-	if began := c.Successor(); !began.IsZero() {
-		a.Warn("this copy also holds a newer vault, which began on %s; if you have moved to it, give its kit", typed.FormatTime(began))
+	switch next := c.Successor; {
+	case next.IsUnfinished:
+		a.Warn("a newer vault began in this copy on %s, but its first upload has not finished; keep both kits, since this one may restore more",
+			typed.FormatTime(next.Began))
+	case !next.Began.IsZero():
+		a.Warn("this copy also holds a newer vault, which began on %s; if you have moved to it, give its kit", typed.FormatTime(next.Began))
 	}
 }
 

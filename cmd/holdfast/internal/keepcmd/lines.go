@@ -61,7 +61,7 @@ func (k *keeping) sayUse(s keep.Space, kind invitation.Kind) {
 		k.Say("send this line privately; it works once, within %s", prose.Plural(int(keeprpc.LineLife.Hours()/24), "day"))
 		k.Say("your friend then runs: holdfast offsite add LINE")
 		k.Say("that machine must not be able to log in here or write to this disk, or a thief there could destroy the copy")
-		k.Say("offer at least twice the size of the copy: a new start after a fire needs room for a second one")
+		k.Say("offer three times the size of the copy: a new start after a fire needs room for a second one")
 		k.adviseRoute()
 	}
 }

@@ -28,6 +28,7 @@ type spaceMessage struct {
 	Objects     int64     `json:"objects"`                // versions
 	Paired      bool      `json:"paired"`                 // an owner has used the newest line
 	Arrived     *cli.Time `json:"arrived,omitempty"`      // when a backup last did
+	FirstUpload bool      `json:"first_upload,omitempty"` // one has made progress in the last three days, and has not finished
 	Checked     *cli.Time `json:"checked,omitempty"`      // when the last check ended
 	LockedUntil *cli.Time `json:"locked_until,omitempty"` // the earliest end of a lock that it sampled
 	Ends        *cli.Time `json:"ends,omitempty"`         // of a notice
@@ -45,7 +46,7 @@ func (k *keeping) emitSpace(h keep.Holding) {
 	m := spaceMessage{
 		Name: h.Name, ID: h.ID.String(), Folder: h.Folder(), Offer: h.Offer, Used: h.Counted(), Objects: h.Versions, Paired: h.IsPaired(),
 		Arrived: cli.TimeIfSet(h.Arrived), Checked: cli.TimeIfSet(h.Check.Ended), LockedUntil: cli.TimeIfSet(h.Check.LockedUntil),
-		Ends: cli.TimeIfSet(h.Ends), Ended: h.Ended, Calls: textsOf(h.Calls),
+		Ends: cli.TimeIfSet(h.Ends), Ended: h.Ended, Calls: textsOf(h.Calls), FirstUpload: h.IsFirstUpload,
 	}
 	if h.Fault != nil {
 		m.Fault = h.Fault.Error()
@@ -115,6 +116,9 @@ func (k *keeping) printHolding(h keep.Holding, now time.Time) {
 		line("no backup has arrived yet")
 	} else {
 		line("the last backup arrived at %s", health.Moment(h.Arrived, now))
+	}
+	if h.IsFirstUpload {
+		line("a first upload is under way, and was making progress at %s", health.Moment(h.Progress.At, now))
 	}
 	if c := h.Check; !c.Ended.IsZero() && len(c.Troubles) == 0 && c.Snapshots > 0 {
 		locks := prose.Mark(c.LockedUntil.After(now), ", locked until "+health.Date(c.LockedUntil, now))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -178,13 +179,16 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer d.close()
-	err = d.judgeBranches(f, d.recover(ctx, f))
+	err = d.judgeUnfinished(f, d.judgeBranches(f, d.recover(ctx, f)))
 	f.plan.printNext(f.plan.newVaultSteps())
 	return err
 }
 
 // recover does what the flags ask for.
 func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
+	if !f.list && f.snapshot == "" {
+		d.passOverArriving()
+	}
 	if err := d.fetchChosen(ctx, f); err != nil {
 		return err
 	}
@@ -202,6 +206,7 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 	}
 	src := d.restoreSource()
 	src.Opened = d.tellProof
+	src.Machines = sync.OnceValue(func() []settings.Machine { return settings.OfDisks(d.Vault) })
 	var incomplete []catalog.Snapshot
 	src.Lacking = func(snap catalog.Snapshot) { incomplete = append(incomplete, snap) }
 	err := restorecmd.RestoreFrom(d.App, src, f.restore, func(r *restorecmd.Restoring) error {
@@ -210,8 +215,12 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 		}
 		return d.restoreNewest(ctx, r)
 	})
+	if err == nil && f.snapshot == "" && len(d.unfinished.Earlier) > 0 {
+		d.plan.keepAll() // the old paths stay free for what the earlier vault has, and no next step builds on these files
+		return nil
+	}
 	if err == nil || ctx.Err() != nil || exit.Explain(err).Exit != exit.Lost {
-		return f.plan.finish(ctx, err, func() []settings.Machine { return settings.OfDisks(d.Vault) })
+		return f.plan.finish(ctx, err, src.Machines)
 	}
 	return d.lost(ctx, incomplete, errMissing)
 }
@@ -246,6 +255,9 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) 
 	}
 	for _, snap := range choice.AfterGap {
 		r.Run.Lose(catalog.Snapshot{}, errGap(snap))
+	}
+	if d.unfinished.LacksNewest() { // the upload has left segments without their entry
+		choice.Newer = offline.Signs{Entries: choice.Newer.Entries}
 	}
 	if choice.Newer.Any() {
 		r.Run.Lose(catalog.Snapshot{}, errNewer(choice.Newer))
@@ -301,7 +313,7 @@ func (d *deadDisks) newest(ctx context.Context, withObjects bool) (offline.Choic
 	if c.MaybeDeleted {
 		d.Warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add a member's disk")
 	}
-	for _, s := range c.Passed {
+	for _, s := range slices.DeleteFunc(slices.Clone(c.Passed), d.isArriving) {
 		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s), s.ID())
 	}
 	d.tellKinds(len(c.Snapshots()), withObjects)

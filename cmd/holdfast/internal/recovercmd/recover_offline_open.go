@@ -40,6 +40,8 @@ type deadDisks struct {
 
 	apart offline.Apart
 
+	unfinished fromcopy.Unfinished
+
 	plan    *plan
 	offsite *fromcopy.Copy    // nil for the disks of nodes
 	hosts   *catalog.AllHosts // what a download is for; nil unless that is all hosts
@@ -62,9 +64,11 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 	if err := d.checkApart(f.restore, f.copyTo); err != nil {
 		return nil, err
 	}
+	volumes := d.set.Volumes // open replaces them by their copies
 	if err := d.open(ctx, cfg, f); err != nil {
 		return nil, err
 	}
+	d.findUnfinished(ctx, volumes)
 	return d, nil
 }
 

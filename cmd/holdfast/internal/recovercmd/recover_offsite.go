@@ -76,7 +76,7 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer c.Close()
-	d := &deadDisks{App: a, plan: f.plan, set: c.Disks, damage: &disks.Map{}, offsite: c, dry: f.dry}
+	d := &deadDisks{App: a, plan: f.plan, set: c.Disks, damage: &disks.Map{}, offsite: c, unfinished: c.Unfinished, dry: f.dry}
 	key.Vault, key.Offsite, key.Awaited = c.Vault, true, c.Awaits
 	if err = d.recoverCopy(ctx, key, f); errors.Is(err, errPlanned) {
 		a.Say("nothing was restored; next: run the same command without --dry-run")
@@ -103,7 +103,7 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 		return err
 	}
 	defer d.close()
-	return d.judgeBranches(f, d.recover(ctx, f))
+	return d.judgeUnfinished(f, d.judgeBranches(f, d.recover(ctx, f)))
 }
 
 // fetchOrphans downloads what may stand for a lost entry.
@@ -129,7 +129,7 @@ func (d *deadDisks) downloadAll(ctx context.Context) error {
 		d.Printf("the copy is downloaded to %s\n", cli.FileName(d.offsite.Dir))
 	}
 	d.Say("next: give that folder to --offsite, or to the Python reader's --from")
-	return nil
+	return d.unfinished.Err("the download lacks the newest backups")
 }
 
 // download announces what a restore needs, and fetches it. What that misses is fetched when it is read.

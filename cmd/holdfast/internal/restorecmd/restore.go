@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/restore"
+	"holdfast/internal/vault/settings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
@@ -187,6 +188,10 @@ func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 		return err
 	}
 	src := RestoreSource{Source: restore.FromCatalog(s.Catalog), network: s, standing: st, Opened: s.Catalog.WarnEmptied}
+	src.Machines = func() []settings.Machine {
+		all, _ := settings.Read(ctx, s.Catalog, f.filter.At) // they only mark a replaced machine
+		return all
+	}
 	trash := restore.Trash{Catalog: s.Catalog, Requests: s.Requests, Filter: f.filter, AllHosts: f.AllHosts}
 	trash.Ref, trash.Path = snaps.SplitRef(arg)
 	return RestoreFrom(a, src, f, func(r *Restoring) error {

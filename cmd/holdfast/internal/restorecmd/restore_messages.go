@@ -15,7 +15,8 @@ type summaryMessage struct {
 	Device     string   `json:"device"`
 	Lane       string   `json:"lane"`
 	Hostname   string   `json:"hostname"`
-	Time       cli.Time `json:"time,omitzero"` // of the snapshot
+	Time       cli.Time `json:"time,omitzero"`         // of the snapshot
+	ReplacedBy string   `json:"replaced_by,omitempty"` // in a restore of all hosts: the device that claims to have taken this one's place
 
 	FilesRestored int64 `json:"files_restored"` // with --compat restic, folders and links too
 	DirsRestored  int64 `json:"dirs_restored"`

@@ -106,7 +106,9 @@ func (r *Restoring) printRestore(e restore.Ended) {
 		r.Warn("would not be deleted until everything can be restored: %s that the snapshot does not have", prose.Plural(int(sum.Deleted), "item"))
 	}
 	if r.JSON {
-		r.Emit(r.summaryOf(e))
+		m := r.summaryOf(e)
+		m.ReplacedBy = r.successors[e.Snapshot.Link.CID].device
+		r.Emit(m)
 		return
 	}
 	verb, gone := "restored", "deleted"

@@ -11,7 +11,9 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/restore"
+	"holdfast/internal/vault/settings"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
 	"holdfast/vault/snapshot"
@@ -22,8 +24,9 @@ type RestoreSource struct {
 	restore.Source
 	network  progress.TheLine // nil without a network
 	standing poll.Standing
-	Opened   func(catalog.Snapshot) // told of each snapshot of all hosts before it is restored; may be nil
-	Lacking  func(catalog.Snapshot) // told of each snapshot that was not restored whole; may be nil
+	Opened   func(catalog.Snapshot)    // told of each snapshot of all hosts before it is restored; may be nil
+	Lacking  func(catalog.Snapshot)    // told of each snapshot that was not restored whole; may be nil
+	Machines func() []settings.Machine // tells which hosts were replaced; may be nil
 }
 
 // Restoring is one restore command. It prints what its Run does.
@@ -37,6 +40,8 @@ type Restoring struct {
 	progress acrossHosts
 	room     neededRoom
 	asked    bool // the user was asked about newer files
+
+	successors map[ident.CID]successor // see findSuccessors
 
 	// unselected are the snapshots of which --include has selected nothing. What they lack is told after
 	// the patterns, since one that meets an unread path counts as matched.
@@ -98,6 +103,7 @@ func (r *Restoring) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	for _, snap := range hosts.Snapshots() {
 		r.tellCarried(snap)
 	}
+	r.successors = r.findSuccessors(hosts)
 	r.progress.expect(hosts.Snapshots(), r.flags.Options)
 	return r.Run.Hosts(ctx, hosts)
 }

@@ -104,7 +104,7 @@ func (m *mover) conclude(undone []string) error {
 		if m.emitEnd(nil); !r.Proven() {
 			return m.unproven(r)
 		}
-		return nil
+		return m.errUnfinished()
 	}
 	m.warnOfOldLocks()
 	var todo []todoJSON
@@ -127,7 +127,7 @@ func (m *mover) conclude(undone []string) error {
 	if m.emitEnd(todo); len(undone) > 0 {
 		return exit.WithHint(errors.New("the vault is moved, but "+undone[0]), exit.Attention, "the list above has all that is left")
 	}
-	return nil
+	return m.errUnfinished()
 }
 
 // warnOfOldLocks is for the off-site copies, which follow the new vault from the switch on.
@@ -211,6 +211,9 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
 		"holdfast status --vault "+m.name)
+	if destination.Any(m.home, m.name) {
+		add("keep_old_kit", "Keep the old kit until each off-site copy of the new vault is complete:", "holdfast offsite list --vault "+m.name)
+	}
 	if r.Behind.Quorum {
 		add("end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:",
 			"holdfast status --vault "+m.move.OldName)

@@ -74,6 +74,7 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 		return err
 	}
 	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.from.Branch, move.Answer(m.from.OtherBranch)
+	config.CopyAt = m.copy.Address
 	if m.move, err = move.FindOfCopy(config, name, again); err == nil {
 		err = m.checkKitIsNewest()
 	}
@@ -87,12 +88,20 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	return err
 }
 
+// errUnfinished is the result of a move that has carried all of a copy whose first upload has not finished.
+func (m *mover) errUnfinished() error {
+	if m.copy == nil {
+		return nil
+	}
+	return m.copy.Unfinished.Err("the new vault has what had arrived, but lacks the newest backups")
+}
+
 // checkKitIsNewest comes before anything is made. Setup and a repeated move only warn: their owner has seen the data.
 //
-// SPEC: The command refuses a kit if the copy also holds a newer vault.
+// SPEC: The command refuses a kit if the copy also holds a newer vault whose first upload has finished.
 func (m *mover) checkKitIsNewest() error {
 	isChosen := m.older || m.again || m.ofSetup || m.move.Created() || m.move.HasOld()
-	if isChosen || m.copy.Successor().IsZero() {
+	if next := m.copy.Successor; isChosen || next.Began.IsZero() || next.IsUnfinished {
 		return nil
 	}
 	return exit.WithHint(errors.New("nothing was made, because this kit may be outdated and bring old data back"), exit.WrongPhrase,
@@ -224,7 +233,7 @@ func (m *mover) roomInStore(stored int64) (needs []room.Need) {
 
 // concludeCopy is the end of a move from a copy.
 func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
-	m.say("\nVault %s is a new vault now, with a new kit. The old kit opens only the old copy.", m.name)
+	m.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.name)
 	if m.move.HasOld() {
 		m.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
 		if len(m.store) == 0 {
@@ -259,7 +268,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	default:
 		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))
 	}
-	add("keep_old", "Keep the old copy at least until the new vault's copy is complete. Only the old kit opens it.")
+	add("keep_old", "Keep the old kit and the old copy at least until the new vault's copy is complete. Until then, only they may have your newest backups.")
 	return todo
 }
 
@@ -291,7 +300,7 @@ func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool,
 	}
 	s.phrase, s.name, s.kit, s.Vault = "", "", "", m.name
 	s.guardians, s.operators = nil, nil
-	s.typedKey = m.copy.TypedKey
+	s.typedKey, s.copyLacks = m.copy.TypedKey, m.errUnfinished()
 	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
 		s.cmd.Flag(used).Changed = false
 	}

@@ -1,6 +1,7 @@
 package setupcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -83,6 +84,7 @@ func (s *session) conclude(err error) error {
 		err = exit.WithHint(errors.New(verdict+" these steps have failed: "+strings.Join(s.broken, ", ")), exit.Attention,
 			"fix the cause and run the same command again: it does only what is missing")
 	}
+	err = cmp.Or(err, s.copyLacks)
 	if s.JSON {
 		s.Emit(endMessage{
 			Name: s.name, Vault: s.id.String(), Complete: err == nil, Saved: s.saved, Config: s.draft.File,

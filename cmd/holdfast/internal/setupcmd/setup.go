@@ -153,8 +153,9 @@ type session struct {
 	report
 	resumption
 
-	brief    bool              // see fitsOneScreen
-	typedKey fromcopy.TypedKey // of --from-offsite
+	brief     bool              // see fitsOneScreen
+	typedKey  fromcopy.TypedKey // of --from-offsite
+	copyLacks error             // see mover.errUnfinished
 }
 
 func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }

@@ -61,7 +61,10 @@ func drillFromCopy(ctx context.Context, a *cli.App, plan drill.Plan, f fromcopy.
 		}
 		return rep, err
 	}
-	return c.Explain(runDrill(ctx, a, d, config))
+	if err := runDrill(ctx, a, d, config); err != nil {
+		return c.Explain(err)
+	}
+	return c.Unfinished.Err("the drill has not tested the newest backups")
 }
 
 // emptyFolder removes what a killed drill has left there, and keeps other drills away until remove is called.

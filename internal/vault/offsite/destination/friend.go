@@ -36,8 +36,12 @@ func (s Settings) AwayPatience() time.Duration {
 // Counted returns what a copy takes of a friend's offer.
 func (c Copy) Counted() int64 { return c.Bytes + c.Objects*keeprpc.Overhead }
 
-// IsPastHalf reports whether a second copy of the vault, as a new start makes one, would exceed a friend's offer.
-func (r Record) IsPastHalf() bool { return r.Space.Offer > 0 && r.Counted() > r.Space.Offer/2 }
+// LacksRoomForSecond reports whether a second copy of the vault, as a new start makes one, would leave a friend's offer nearly full.
+func (r Record) LacksRoomForSecond() bool { return keeprpc.IsNearlyFull(2*r.Counted(), r.Space.Offer) }
+
+// WithSecond returns the bytes that an offer must hold after a new start: two copies, and the new one's growth while the
+// old one stays. OfferFor makes three times the copy of that.
+func (c Copy) WithSecond() int64 { return 2*c.Counted() + c.Counted()/4 }
 
 // IsCrowdedOut reports whether a first copy would fit into a friend's space but for what earlier vaults have left there.
 func (r Record) IsCrowdedOut() bool {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/seal"
 	"holdfast/vault/disks"
@@ -55,8 +56,11 @@ type Copy struct {
 	Unusable int
 	// Unnamed counts the segments that are left out because no verified entry introduces them.
 	Unnamed int
+	// Successor is known when Config.Listed is called.
+	Successor Successor
 
-	cfg Config
+	cfg  Config
+	note firstupload.Note
 	*listing
 	line     line
 	segments map[ident.CID]*segment  // that verified entries introduce, and the orphans
@@ -101,6 +105,9 @@ func (c *Copy) openInPlace(ctx context.Context) (err error) {
 	if err := c.identify(ctx); err != nil {
 		return err
 	}
+	if err := c.readNotes(ctx); err != nil && ctx.Err() == nil {
+		c.cfg.Warn("cannot tell whether the first upload to the copy has finished: %v", err)
+	}
 	return c.announce(Cost{})
 }
 
@@ -127,6 +134,9 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if checks[c.Vault] == nil { // an earlier download has left it in the folder
 		return fmt.Errorf("%w %s", offline.ErrNoVault, c.Vault)
 	}
+	if err := c.readNotes(ctx); err != nil {
+		return err
+	}
 	if err := c.markTwins(ctx); err != nil {
 		return err
 	}
@@ -139,7 +149,7 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if err := c.findOrphans(ctx); err != nil {
 		return err
 	}
-	if err := c.setAsideOthers(); err != nil {
+	if err := cmp.Or(c.setAsideOthers(), c.keepNote()); err != nil {
 		return err
 	}
 	return c.findDisks(ctx, func(id ident.CID) {

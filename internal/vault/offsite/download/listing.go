@@ -143,18 +143,21 @@ func (l *listing) candidates(named ident.CID) ([]ident.CID, error) {
 	return all[:min(len(all), maxVaults)], nil
 }
 
-// Successor returns when a younger vault began in the copy that has gone on after this one's last entry, as after a move.
-// It is zero if none did. The two may overlap, since a replaced machine may have run for a while.
-func (c *Copy) Successor() (began time.Time) {
+// successor returns the vault that is the copy's Successor, and when it began.
+func (c *Copy) successor() (vault ident.CID, began time.Time) {
 	own := c.of(c.Vault)
 	last := own.lastEntry()
+	if last.IsZero() { // its upload has ended before any entry
+		last = own.first
+	}
 	for id, s := range c.vaults {
-		goesOn := s.first.After(last) || s.first.After(own.first) && s.lastEntry().After(last)
+		overlaps := s.first.After(own.first) && s.lastEntry().After(last)
+		goesOn := s.first.After(last) || overlaps
 		if id != c.Vault && s.hasCharter() && goesOn && s.first.After(began) {
-			began = s.first
+			vault, began = id, s.first
 		}
 	}
-	return began
+	return vault, began
 }
 
 // lastEntry returns when the newest entry arrived; zero without any.

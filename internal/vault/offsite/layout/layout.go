@@ -15,7 +15,8 @@ import (
 const (
 	// Marker is the file by which a folder is known wherever it is mounted. A bucket has none.
 	Marker = "holdfast-offsite"
-	// Probes is the folder of the small objects with which a bucket's locks were proved, and of idle gateways' notes.
+	// Probes is the folder of the small objects with which a bucket's locks were proved, and of the notes of
+	// idle gateways and first uploads.
 	Probes = "probe/"
 	// Ledgers is the folder that has a folder for each vault of a copy.
 	Ledgers = "ledger/"

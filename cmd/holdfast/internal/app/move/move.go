@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/download"
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -25,6 +26,8 @@ type Config struct {
 
 	// Copy, if set, is read in the place of the old vault's nodes. See FindOfCopy.
 	Copy *download.Copy
+	// CopyAt is where Copy is read.
+	CopyAt remote.Address
 	// Branch names the branch of Copy whose rules and buckets are taken; empty for the main one.
 	Branch string
 	// OtherBranch says what becomes of the snapshots of the others.

@@ -3,8 +3,11 @@ package move
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/settings"
 )
@@ -17,10 +20,38 @@ func (m *Move) noteSettings(ctx context.Context, from *source) error {
 	}
 	found, err := settings.Read(ctx, from.Catalog, time.Time{})
 	if err == nil && len(found) > 0 {
-		err = resume.Book{Home: m.Home, Vault: m.Name}.Remember(found)
+		err = resume.Book{Home: m.Home, Vault: m.Name}.Remember(m.withOwnCopy(found))
 	}
 	if err != nil {
 		return fmt.Errorf("note the settings of the old vault's machines: %w", err)
 	}
 	return nil
+}
+
+// withOwnCopy gives the last active machine the copy that is read, unless a machine names it. Settings travel with
+// backups, so they lack a copy that was added after the last one.
+func (m *Move) withOwnCopy(found []settings.Machine) []settings.Machine {
+	if m.Copy == nil {
+		return found
+	}
+	own := settings.Copy{Address: m.CopyAt.String(), Locked: !m.CopyAt.IsFolder()}
+	switch {
+	case m.CopyAt.IsFriend():
+		own.ID = offsite.IDOf(m.CopyAt)
+	case m.CopyAt.IsFolder():
+		own.ID = offsite.IDIn(m.CopyAt)
+		if own.ID == "" { // a download or a friend's disk takes no uploads
+			return found
+		}
+	}
+	isOwn := func(c settings.Copy) bool {
+		at, err := remote.ParseAddress(c.Address)
+		hasID := own.ID != "" && c.ID == own.ID
+		isThere := err == nil && at.SamePlace(m.CopyAt)
+		return hasID || isThere
+	}
+	if !slices.ContainsFunc(found, func(one settings.Machine) bool { return slices.ContainsFunc(one.Copies, isOwn) }) {
+		found[0].Copies = append(slices.Clone(found[0].Copies), own)
+	}
+	return found
 }

@@ -1,0 +1,93 @@
+package recovercmd
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/download"
+	"holdfast/vault/disks"
+	"holdfast/vault/offline"
+)
+
+// This file ends a recovery from a copy whose first upload has not finished.
+
+// findUnfinished looks for such a copy among the volumes of --offline. Another disk may have what it lacks.
+func (d *deadDisks) findUnfinished(ctx context.Context, volumes []*disks.Volume) {
+	isOnDisks := func(entry ident.CID) bool {
+		return slices.ContainsFunc(d.Snapshots, func(s offline.Snapshot) bool { return s.Link.CID == entry })
+	}
+	for _, v := range volumes {
+		u, err := download.UnfinishedIn(ctx, v.Dir, d.ID)
+		if err != nil {
+			d.Warn("cannot tell whether the first upload to %s has finished: %v", v.Dir, err)
+		}
+		u.Awaited = slices.DeleteFunc(u.Awaited, isOnDisks)
+		if len(u.Awaited) > 0 {
+			d.unfinished = fromcopy.Unfinished{Unfinished: u, Address: v.Dir}
+			d.unfinished.Print(d.App, v.Dir)
+			return
+		}
+	}
+}
+
+// isArriving reports whether a snapshot was still on its way when the upload ended. Its metadata can be there before
+// its data, and its entry comes last. On a damaged ledger, the entry may be lost instead.
+func (d *deadDisks) isArriving(s offline.Snapshot) bool {
+	return d.unfinished.LacksNewest() && s.Proof == offline.NoEntry && d.Findings.Damaged+d.Findings.Gaps == 0
+}
+
+// passOverArriving keeps such snapshots from being chosen in the place of those that have arrived.
+func (d *deadDisks) passOverArriving() {
+	for i, s := range d.Snapshots {
+		d.Snapshots[i].Abandoned = s.Abandoned || d.isArriving(s)
+	}
+}
+
+// judgeUnfinished leaves a listing and a named snapshot their results, and a failure of another cause its own.
+func (d *deadDisks) judgeUnfinished(f offlineFlags, err error) error {
+	isAsked := f.list || f.snapshot != ""
+	if !d.unfinished.LacksNewest() || isAsked || errors.Is(err, errPlanned) || errors.Is(err, context.Canceled) {
+		return err
+	}
+	switch {
+	case err == nil:
+		return d.errUnfinished(f, restoredOlder)
+	case d.isAbsent(f, err):
+		return d.errUnfinished(f, "nothing was restored")
+	}
+	return err
+}
+
+const restoredOlder = "what has arrived is restored, but the newest backups are missing"
+
+// isAbsent reports whether a recovery has failed because nothing of the wanted kind has arrived.
+func (d *deadDisks) isAbsent(f offlineFlags, err error) bool {
+	if kind := exit.Explain(err).Exit; kind != exit.Lost && kind != exit.Failed {
+		return false
+	}
+	switch {
+	case f.bucket != "":
+		return !d.HasBuckets()
+	case f.objects:
+		return len(d.Objects()) == 0
+	}
+	return !slices.ContainsFunc(d.Listed(), func(s offline.Snapshot) bool { return s.Proof != offline.NoEntry })
+}
+
+// errUnfinished names a new target, so that the files of two vaults do not mix.
+func (d *deadDisks) errUnfinished(f offlineFlags, done string) error {
+	wanted := slices.Concat(repeated("--as-of", f.offsite.AsOf), repeated("--bucket", f.bucket))
+	if f.objects {
+		wanted = append(wanted, "--objects")
+	}
+	target := filepath.Clean(f.restore.Options.Target)
+	if name := filepath.Base(target); name == "." || name == ".." || name == string(filepath.Separator) {
+		target = filepath.Join(target, "vault")
+	}
+	return d.unfinished.Err(done, append(wanted, "--target", target+"-earlier")...)
+}

@@ -1,0 +1,105 @@
+package download
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/firstupload"
+	"holdfast/internal/vault/offsite/remote"
+)
+
+// This file tells whether a vault's first upload has finished, and which vaults came before and after it.
+
+// Unfinished describes a first upload that has not brought its newest snapshots. It is zero for any other copy.
+type Unfinished struct {
+	Awaited []ident.CID    // the entries that the note names, and the copy lacks
+	Earlier []EarlierVault // at the same place, the last written first
+}
+
+// EarlierVault is a vault whose copy began before another's. Its kit may restore more.
+type EarlierVault struct {
+	ID   ident.CID
+	Last time.Time // when its newest entry arrived
+}
+
+// Successor is a younger vault in the copy that has gone on after this one's last entry, as after a move.
+// The two may overlap, since a replaced machine may have run for a while.
+type Successor struct {
+	Began        time.Time // zero if there is none
+	IsUnfinished bool      // so it may have less than this one
+}
+
+// Unfinished is called after Open has returned.
+func (c *Copy) Unfinished() Unfinished { return c.unfinished(c.Vault, c.note) }
+
+func (l *listing) unfinished(vault ident.CID, note firstupload.Note) (u Unfinished) {
+	own := l.of(vault)
+	awaited := note.Awaited(own.lists)
+	if len(awaited) == 0 {
+		return u
+	}
+	u.Awaited = awaited
+	for id, s := range l.vaults {
+		last := s.lastEntry()
+		if id != vault && s.hasCharter() && !last.IsZero() && !s.first.After(own.first) {
+			u.Earlier = append(u.Earlier, EarlierVault{id, last})
+		}
+	}
+	slices.SortFunc(u.Earlier, func(a, b EarlierVault) int { return b.Last.Compare(a.Last) })
+	return u
+}
+
+// UnfinishedIn is Copy.Unfinished for a folder that is read as a volume. It lists the folder only if that has a note.
+func UnfinishedIn(ctx context.Context, dir string, vault ident.CID) (Unfinished, error) {
+	if _, absent := os.Lstat(filepath.Join(dir, filepath.FromSlash(firstupload.Name(vault)))); absent != nil {
+		return Unfinished{}, nil
+	}
+	at, err := remote.ParseAddress(dir)
+	if err != nil {
+		return Unfinished{}, err
+	}
+	conn, err := remote.OpenToRead(at, remote.Credentials{}, remote.Options{})
+	if err != nil {
+		return Unfinished{}, err
+	}
+	defer conn.Close()
+	note, err := firstupload.Read(ctx, conn, vault, time.Time{})
+	if err != nil || len(note.Entries) == 0 {
+		return Unfinished{}, err
+	}
+	l, err := list(ctx, conn, time.Time{})
+	return l.unfinished(vault, note), err
+}
+
+// readNotes reads the notes of the vault and of its successor.
+func (c *Copy) readNotes(ctx context.Context) (err error) {
+	if c.note, err = firstupload.Read(ctx, c.cfg.Store, c.Vault, c.cfg.AsOf); err != nil {
+		return err
+	}
+	next, began := c.successor()
+	if began.IsZero() {
+		return nil
+	}
+	c.Successor.Began = began
+	note, err := firstupload.Read(ctx, c.cfg.Store, next, time.Time{})
+	c.Successor.IsUnfinished = len(note.Awaited(c.of(next).lists)) > 0
+	return err
+}
+
+// keepNote puts the note into the download, which may later be read as a copy of its own.
+func (c *Copy) keepNote() error {
+	path := c.path(firstupload.Name(c.Vault))
+	if len(c.Unfinished().Awaited) > 0 {
+		return write(path, c.note.File)
+	}
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,114 @@
+package firstupload
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/verify"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+)
+
+// maxTried is how many versions of a name are read. They are the oldest and the newest, so junk cannot displace the first.
+const maxTried = 32
+
+// Read returns a vault's note as the copy had it at a time, which is zero for now. It needs no key of the vault.
+// A note that is damaged or forged counts as none.
+//
+// SPEC: A reader takes the newest version that verifies.
+func Read(ctx context.Context, s remote.Store, vault ident.CID, asOf time.Time) (Note, error) {
+	all, err := versionsOf(ctx, s, Name(vault), asOf)
+	if err != nil || len(all) == 0 {
+		return Note{}, err
+	}
+	owner, err := ownerOf(ctx, s, vault)
+	if err != nil || owner.IsZero() {
+		return Note{}, err
+	}
+	return newestOf(ctx, s, all, vault, owner)
+}
+
+// HasOpenNote reports whether a copy has a note with entries. Unlike Read, it needs no charter there.
+// A note that cannot be read counts as none.
+func (s Signer) HasOpenNote(ctx context.Context, store remote.Store) bool {
+	all, _ := versionsOf(ctx, store, Name(s.Vault), time.Time{})
+	note, _ := newestOf(ctx, store, all, s.Vault, s.Owner)
+	return len(note.Entries) > 0
+}
+
+func newestOf(ctx context.Context, s remote.Store, all []remote.Version, vault ident.CID, owner ident.PublicKey) (Note, error) {
+	for _, v := range slices.Backward(all) {
+		file, err := remote.Read(ctx, s, v, maxSize)
+		if remote.IsGeneral(err) {
+			return Note{}, fmt.Errorf("read the note of the first upload: %w", err)
+		}
+		if note, err := parse(file, vault, owner); err == nil {
+			return note, nil
+		}
+	}
+	return Note{}, nil
+}
+
+// Remove deletes a vault's note from a copy without locks.
+func Remove(ctx context.Context, s remote.Store, vault ident.CID) error {
+	all, err := versionsOf(ctx, s, Name(vault), time.Time{})
+	if err != nil {
+		return err
+	}
+	for _, v := range all {
+		if err := s.Delete(ctx, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// versionsOf returns at most maxTried versions of a name, oldest first.
+func versionsOf(ctx context.Context, s remote.Store, name string, asOf time.Time) (all []remote.Version, _ error) {
+	for v, err := range s.List(ctx, path.Dir(name)+"/") {
+		if err != nil {
+			return nil, fmt.Errorf("list the copy: %w", err)
+		}
+		isLater := !asOf.IsZero() && v.Uploaded.After(asOf)
+		if v.Name != name || v.Marker || isLater {
+			continue
+		}
+		all = append(all, v)
+		slices.SortStableFunc(all, func(a, b remote.Version) int { return a.Uploaded.Compare(b.Uploaded) })
+		if len(all) > maxTried {
+			all = slices.Delete(all, maxTried/2, maxTried/2+1)
+		}
+	}
+	return all, nil
+}
+
+// ownerOf returns the zero key if the copy has no intact first charter of the vault.
+func ownerOf(ctx context.Context, s remote.Store, vault ident.CID) (none ident.PublicKey, _ error) {
+	first := layout.Object{Kind: layout.Charter, Number: 1}
+	for _, o := range []layout.Object{first, first.AsSpare()} {
+		all, err := versionsOf(ctx, s, o.Name(vault), time.Time{})
+		if err != nil {
+			return none, err
+		}
+		for _, v := range all {
+			file, err := remote.Read(ctx, s, v, verify.Limit(layout.Charter))
+			if remote.IsGeneral(err) {
+				return none, fmt.Errorf("read the first charter: %w", err)
+			}
+			var signed ident.Signed
+			if wire.Decode(file, &signed) != nil {
+				continue
+			}
+			if chain, err := ledger.NewChain(signed); err == nil && chain.ID() == vault {
+				return chain.First().Owner, nil
+			}
+		}
+	}
+	return none, nil
+}
