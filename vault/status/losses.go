@@ -51,42 +51,47 @@ func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
 			isDown[a.Member.Node] = true
 		}
 	}
-	nodes := slices.SortedFunc(maps.Keys(names), ident.PublicKey.Compare)
+	nodes, draining := slices.SortedFunc(maps.Keys(names), ident.PublicKey.Compare), insp.draining()
 	var hosts map[ident.PublicKey]string
 	if slices.ContainsFunc(nodes, func(node ident.PublicKey) bool { return isDown[node] }) {
 		hosts = addressbook.Hosts(insp.Host.Book, insp.Host.Network(), nodes)
 	}
 	for _, node := range nodes {
 		_, votes := st.charter.MemberByNode(node)
+		lasting := hasLasted(reports, node, insp.holders.MinAuditors(), st.Asked)
 		switch {
 		case isDown[node]:
-			lasting := hasLasted(reports, node, insp.holders.MinAuditors(), st.Asked)
 			s.now.Down, s.down = append(s.now.Down, node), append(s.down, Server{names[node], hosts[node], votes, lasting})
 			if lasting {
 				s.lasting.Down = append(s.lasting.Down, node)
 			}
-		case insp.drains(node):
+		case draining[node]:
 			s.now.Leaving = append(s.now.Leaving, node)
+			if votes || lasting { // a drain without a seat may end by itself
+				s.lasting.Leaving = append(s.lasting.Leaving, node)
+			}
 		case votes:
 			s.sound = append(s.sound, names[node])
 		}
 	}
-	s.lasting.Leaving, s.lasting.Voteless = s.now.Leaving, s.now.Voteless
+	s.lasting.Voteless = s.now.Voteless
 	slices.SortStableFunc(s.down, func(a, b Server) int { return strings.Compare(a.Operator, b.Operator) })
 }
 
-// hasLasted reports whether the members' audits have missed a node for longer than the grace.
+// hasLasted reports whether the members' audits have missed a node, or seen it drain, for longer than the grace.
 func hasLasted(reports []ledger.AuditReport, node ident.PublicKey, auditors int, now time.Time) bool {
 	h, _ := holders.Audited(reports, node, auditors)
-	isExcusedOrFailed := h.State == ledger.HolderAway || h.State == ledger.HolderFailed
-	isOld := isExcusedOrFailed && h.Since > 0 && now.Sub(ledger.Time(h.Since)) >= grace
+	answersOrIsExcused := slices.Contains([]ledger.HolderState{ledger.HolderAway, ledger.HolderFailed, ledger.HolderDraining}, h.State)
+	isOld := answersOrIsExcused && h.Since > 0 && now.Sub(ledger.Time(h.Since)) >= grace
 	return isOld || h.State == ledger.HolderGone
 }
 
-func (insp *Inspector) drains(node ident.PublicKey) bool {
-	return slices.ContainsFunc(insp.Host.Known(), func(n p2p.Node) bool {
-		return nodeOf(n) == node && !n.Seen.IsZero() && n.State == p2p.Draining
-	})
+func (insp *Inspector) draining() map[ident.PublicKey]bool {
+	all := map[ident.PublicKey]bool{}
+	for _, n := range insp.Host.Known() {
+		all[nodeOf(n)] = !n.Seen.IsZero() && n.State == p2p.Draining
+	}
+	return all
 }
 
 // Down lists the servers that vote or hold shards, and do not serve.
