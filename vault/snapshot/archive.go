@@ -145,6 +145,7 @@ type Archiver struct {
 
 	run      atomic.Pointer[archiving] // the last call of Paths
 	patience time.Duration             // for a call to a mount; 0 is stall.Limit
+	limits   *passLimits               // nil is usualLimits
 }
 
 const (
@@ -298,7 +299,7 @@ func newArchiving(sink Sink, o ArchiveOptions) *archiving {
 	if r.count == nil {
 		r.count = new(Counters)
 	}
-	r.number, r.progress = 1, r.count
+	r.number, r.progress, r.limits = 1, r.count, usualLimits()
 	if r.options.Now == nil {
 		r.options.Now = time.Now
 	}

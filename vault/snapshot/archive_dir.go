@@ -38,7 +38,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	}
 	d := newPendingDir(r, v.parent, n)
 	v.parent.recall(ctx, d.slot, path)
-	d.dev = id
+	d.dev, d.slot.number = id, loggedNumberOf(id, &n)
 	if v.src != nil {
 		d.source = v.src
 	}
@@ -126,15 +126,18 @@ func (r *archiving) observeListing(f *folder, d *pendingDir) {
 	}
 	if f.listed == (stamps{}) {
 		d.listed.changing = true
+		d.restless.Store(true)
 		return
 	}
 	var earlier *Node
 	if d.earlier != nil {
 		earlier = d.earlier.node
 	}
-	d.recognise(f, d.listed.entries)
+	d.recognise(d.listed.entries)
 	d.listed.changing = d.observe(f.on, f.listed, earlier) != beforePass
+	r.missesMoves = r.missesMoves || d.listed.changing
 	r.noteWitness(f)
+	d.observeShare(f, earlier)
 }
 
 // listFolder returns the names in a directory, and sets d.listed. If the listing got no answer, the folder is to get

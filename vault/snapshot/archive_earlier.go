@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -12,12 +13,6 @@ import (
 //
 // SPEC: A file that changes during the last pass keeps its earlier reading, and a folder keeps the entries that it has lost.
 
-// maxReread is the size up to which a file that was written during the backup is read again.
-const maxReread = 8 << 20
-
-// rereadAllowance is how many bytes of such files all later passes may read, after a first pass that has read so many.
-func rereadAllowance(read int64) int64 { return 64<<20 + read/10 }
-
 // errChanging ends the reading of a file whose earlier reading is to be kept.
 var errChanging = errors.New("it has changed since the pass began")
 
@@ -27,7 +22,7 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 	if old == nil || old.Type != File || v.needsFreshJournals(old) {
 		return false
 	}
-	j.earlier = old
+	j.earlier, j.earlierNumber = old, j.dir.earlier.number()
 	switch {
 	case j.node.isStill(old):
 		mayHideWrite := j.dir.earlier.wasRecent(v.nodeName()) && !old.Database
@@ -39,16 +34,40 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 			j.dir.mark()
 		}
 	case j.dir.observe(j.in.on, j.node.stamps(), old) == duringPass:
+		j.dir.mark()
 	case r.wasMovedHere(&j.node, old) || r.mayReread(j):
 		return false
 	default:
 		j.dir.mark()
 	}
 	j.dir.noteKept(v.nodeName())
-	j.node = *old
-	r.countKept(j.path, old)
-	r.finish(ctx, *j, Unchanged)
+	r.keepReading(ctx, *j, Unchanged)
 	return true
+}
+
+// keepReading ends a job with the reading of the pass before.
+func (r *archiving) keepReading(ctx context.Context, j fileJob, a Action) {
+	if j.slot.number != j.earlierNumber && !j.node.isStill(j.earlier) {
+		r.passedOver.Store(j.slot.number, true)
+		j.slot.number = j.earlierNumber
+	}
+	j.node = *j.earlier
+	r.countKept(j.path, j.earlier)
+	r.finish(ctx, j, a)
+}
+
+// noteBirth notes a file that is older than the backup, although it has been written since.
+func (r *archiving) noteBirth(j *fileJob) {
+	if r.number == 1 || j.in.self == nil || !j.node.MTime.Time().After(r.first.wall) {
+		return
+	}
+	isOld := func(name string) bool {
+		born, known := j.in.birth(name)
+		return known && !born.Time().After(r.first.wall)
+	}
+	if j.in.ask(j.name, isOld) {
+		r.bornBefore[j.slot.number] = true
+	}
 }
 
 // isStill reports whether a file looks as it did when the pass before read it.
@@ -73,7 +92,7 @@ func (r *archiving) wasMovedHere(n, old *Node) bool {
 func (r *archiving) mayReread(j *fileJob) bool {
 	limit := r.allowance
 	if j.dir.set == nil || j.earlier.Changed {
-		limit = min(limit, maxReread)
+		limit = min(limit, r.limits.fileSize)
 	}
 	if j.node.Size > limit {
 		return false
@@ -105,9 +124,7 @@ func (j *fileJob) hasFallback() bool { return j.earlier != nil && !j.hasJournals
 // fallBack ends such a job.
 func (r *archiving) fallBack(ctx context.Context, j fileJob) {
 	j.dir.disturb()
-	j.node = *j.earlier
-	r.countKept(j.path, j.earlier)
-	r.finish(ctx, j, Done)
+	r.keepReading(ctx, j, Done)
 }
 
 // keepLost stores a name that has gone, or cannot be read, as the pass before has it. It reports false if that has none.
@@ -118,11 +135,18 @@ func (r *archiving) keepLost(ctx context.Context, v *visit) bool {
 	}
 	v.parent.disturb()
 	v.parent.noteKept(v.nodeName())
+	v.parent.noteLost(v.nodeName())
 	r.keep(ctx, v.parent, old, v.src)
 	if old.Type == Dir {
 		r.repeatGapsIn(v.path())
 	}
 	return true
+}
+
+func (d *pendingDir) noteLost(name string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.record.Lost = append(d.record.Lost, name)
 }
 
 // keep stores the node that d.earlier has found last, with all that is below it.
@@ -133,7 +157,7 @@ func (r *archiving) keep(ctx context.Context, d *pendingDir, old *Node, src *sou
 		return
 	}
 	s := d.reserve(ctx)
-	s.given = src
+	s.given, s.number = src, d.earlier.number()
 	d.recall(ctx, s, path)
 	if old.Type == File {
 		d.filled = d.filled || old.Size > 0
@@ -150,12 +174,13 @@ func (r *archiving) keepFolder(ctx context.Context, d *pendingDir, src *sources)
 	if src != nil {
 		d.source = src
 	}
-	if d.earlier.node.Changed && d.set == nil {
-		d.set = &fileSet{top: d}
+	d.slot.number = d.parent.earlier.number()
+	if kind := d.earlier.folder.Kind; kind != noSet && d.set == nil {
+		d.set = &fileSet{top: d, kind: kind}
+		d.set.torn.Store(d.earlier.node.Changed)
 	}
-	if d.earlier.node.Mixed {
-		d.mark()
-	}
+	d.mixed.Store(d.earlier.node.Mixed)
+	d.restless.Store(!r.earlier.hasRested(d.earlier))
 	for n := d.earlier.next(); n != nil && ctx.Err() == nil; n = d.earlier.next() {
 		r.keep(ctx, d, n, src.under(string(n.Name)))
 	}
@@ -168,12 +193,13 @@ func (r *archiving) keepFolder(ctx context.Context, d *pendingDir, src *sources)
 func (r *archiving) repeatGapsIn(folder string) {
 	isInside := func(path string) bool { return strings.HasPrefix(path+"/", folder+"/") }
 	for _, path := range r.earlier.omitted.Paths {
-		if isInside(string(path)) {
+		isSame := func(other []byte) bool { return bytes.Equal(other, path) }
+		if isInside(string(path)) && !slices.ContainsFunc(r.omitted.Paths, isSame) {
 			r.omit(string(path))
 		}
 	}
 	for path, all := range r.earlier.unreadAt {
-		if isInside(path) && !all[0].Attributes {
+		if isInside(path) && !all[0].Attributes && !r.unread.has(path) {
 			r.repeatUnread(path)
 		}
 	}

@@ -33,8 +33,9 @@ type fileJob struct {
 	journaled *journaled // nil unless it has a journal beside it
 	unused    bool       // it is a journal, and held no data when its database was stored
 
-	earlier     *Node // its reading in the pass before; nil if there is none that could be kept
-	hasJournals bool  // in this pass or the one before
+	earlier       *Node // its reading in the pass before; nil if there is none that could be kept
+	earlierNumber loggedNumber
+	hasJournals   bool // in this pass or the one before
 
 	again   bool // another file had taken its place
 	layered bool // it is on an overlay
@@ -44,7 +45,7 @@ type fileJob struct {
 func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity, info fs.FileInfo) {
 	j := fileJob{in: v.in.retain(), name: v.name, path: v.path(), node: n, info: info, dir: v.parent}
 	j.slot = v.parent.reserve(ctx)
-	j.slot.given = v.src
+	j.slot.given, j.slot.number = v.src, loggedNumberOf(id, &n)
 	v.parent.recall(ctx, j.slot, j.path)
 	if r.sink != nil || r.options.Compare != nil {
 		if j.node.CTime == (Time{}) {
@@ -62,6 +63,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 	if r.takeEarlier(ctx, &v, &j) {
 		return
 	}
+	r.noteBirth(&j)
 	j.unused = v.isJournalOf(ctx, storedAtRest)
 	if !j.unused { // SQLite touches unused journals when the backup looks at their database
 		j.dir.observe(j.in.on, j.node.stamps(), j.earlier)
@@ -265,6 +267,7 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 		return err
 	}
 	in.describe(&j.node)
+	f.refresh()
 	after, err := f.stat()
 	changing := err != nil || in.short || touched(before, after)
 	switch {
@@ -289,7 +292,7 @@ func (r *archiving) describeOpened(j *fileJob, info fs.FileInfo) {
 	}
 	var id identity
 	j.node, id, _ = r.owners.meta(string(j.node.Name), info)
-	j.node.Link, j.node.Mapped = link, mapped
+	j.node.Link, j.node.Mapped, j.slot.number = link, mapped, loggedNumberOf(id, &j.node)
 	if numbered {
 		j.node.Inode = int64(id.ino)
 	}

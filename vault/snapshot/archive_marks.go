@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"sync/atomic"
 )
@@ -10,37 +11,65 @@ import (
 
 // fileSet is a folder whose files must fit together: a repository, a database or a maildir.
 type fileSet struct {
-	top *pendingDir
-	// entered is when the walk came to it. If nothing in it has changed since, it is stored in a state that it has had,
-	// though a later one than the rest. It is zero for a maildir, because mails move from one maildir to another.
-	entered Time
-	torn    atomic.Bool // it may be stored in a state that it never had
+	top  *pendingDir
+	kind setKind
+	torn atomic.Bool // it may be stored in a state that it never had
 }
 
-// selfContained are the names by which repositories and databases are recognised. SQLite, PostgreSQL and MySQL have
-// their own rules and warnings.
-var selfContained = [...][]string{
-	{"HEAD", "objects", "refs"},         // git
-	{"00changelog.i", "requires"},       // Mercurial
-	{"db", "format", "hooks", "locks"},  // Subversion
-	{"CURRENT", "LOCK"},                 // LevelDB, RocksDB and Pebble
-	{"KEYREGISTRY", "MANIFEST"},         // Badger
-	{"WiredTiger", "WiredTiger.turtle"}, // MongoDB
+// setKind says how a later pass treats a fileSet.
+type setKind int
+
+const (
+	noSet setKind = iota
+	// A maildir counts from the start of the pass, because mails move from one maildir to another.
+	maildir
+	// A selfContained set counts from the time at which the walk enters it. If nothing in it has changed since, it is
+	// stored in a state that it has had, though a later one than the rest.
+	selfContained
+	// A databaseServer is like that, but is never made of two readings: the server can often repair a single one from
+	// its log. It has its own warning, which advises a dump.
+	databaseServer
+)
+
+// setNames are the names by which fileSets are recognised. SQLite has its own rules.
+var setNames = [...]struct {
+	kind  setKind
+	names []string
+}{
+	{selfContained, []string{"HEAD", "objects", "refs"}},         // git
+	{selfContained, []string{"00changelog.i", "requires"}},       // Mercurial
+	{selfContained, []string{"db", "format", "hooks", "locks"}},  // Subversion
+	{selfContained, []string{"CURRENT", "LOCK"}},                 // LevelDB, RocksDB and Pebble
+	{selfContained, []string{"KEYREGISTRY", "MANIFEST"}},         // Badger
+	{selfContained, []string{"WiredTiger", "WiredTiger.turtle"}}, // MongoDB
+	{databaseServer, []string{"PG_VERSION", "base", "global"}},   // PostgreSQL
+	{databaseServer, []string{"ibdata1", "mysql"}},               // MySQL and MariaDB
+	{maildir, []string{"cur", "new", "tmp"}},
 }
 
 // recognise begins a fileSet at a folder that has the names of one, unless the folder is part of another.
-func (d *pendingDir) recognise(f *folder, entries entryList) {
-	hasAll := func(names []string) bool {
-		return !slices.ContainsFunc(names, func(name string) bool { return !entries.has(name) })
-	}
-	switch {
-	case d.set != nil:
-	case slices.ContainsFunc(selfContained[:], hasAll):
-		d.set = &fileSet{top: d, entered: f.opened}
-	case hasAll([]string{"cur", "new", "tmp"}):
-		d.set = &fileSet{top: d}
+func (d *pendingDir) recognise(entries entryList) {
+	isMissing := func(name string) bool { return !entries.has(name) }
+	for _, known := range setNames {
+		if d.set == nil && !slices.ContainsFunc(known.names, isMissing) {
+			d.set = &fileSet{top: d, kind: known.kind}
+		}
 	}
 }
+
+func (d *pendingDir) kind() setKind {
+	if d.set == nil {
+		return noSet
+	}
+	return d.set.kind
+}
+
+// holdsOwnFiles reports whether files do not move into or out of such a set.
+func (k setKind) holdsOwnFiles() bool { return k == selfContained || k == databaseServer }
+
+// takesDeliveries reports whether the folder is a part of a maildir that changes when mail arrives.
+// A client that moves a mail also changes a folder cur.
+func (d *pendingDir) takesDeliveries() bool { return d.kind() == maildir && path.Base(d.path) != "cur" }
 
 // observe marks the folder if its own stamps, or those of an entry, may be from after the start of the pass.
 // In a repository or a database, the result is relative to the time at which the walk entered that.
@@ -52,33 +81,60 @@ func (d *pendingDir) observe(on *fileSystem, s stamps, earlier *Node) timing {
 	if s.areCoarse() {
 		d.run.sawCoarse.Store(true)
 	}
-	if d.set != nil && d.set.entered != (Time{}) && !d.run.wrongClock && s.settledAt(d.set.entered) {
+	predates := func(folder *pendingDir) bool { return !d.run.wrongClock && s.precede(on, folder.entered) }
+	for at := d; at != nil; at = at.parent {
+		if !predates(at) {
+			at.restless.Store(true)
+		}
+	}
+	if d.kind().holdsOwnFiles() && predates(d.set.top) {
 		d.mixed.Store(true)
 		d.run.disturbed.Store(true)
 		return beforePass
 	}
-	d.disturb()
+	d.nameAsMixed()
+	d.askForPass()
 	return when
 }
 
 // disturb marks the folder, and asks for another pass.
 func (d *pendingDir) disturb() {
 	d.mark()
-	d.run.disturbed.Store(true)
-	if d.set != nil {
+	d.askForPass()
+}
+
+// askForPass asks only once for deliveries, since the second pass finds the mails that the first has missed.
+func (d *pendingDir) askForPass() {
+	if d.run.number == 1 || !d.takesDeliveries() {
+		d.run.disturbed.Store(true)
+	}
+	if d.tearsSet() {
 		d.run.setIsTorn.Store(true)
 	}
 }
 
-// mark marks the folder. It must be called before the folder's last node is known.
+// mark marks the folder, and records that no folder at or above it is read at rest. It must be called before the
+// folder's last node is known.
 func (d *pendingDir) mark() {
+	d.nameAsMixed()
+	for at := d; at != nil; at = at.parent {
+		at.restless.Store(true)
+	}
+}
+
+// nameAsMixed has the folder named as mixed, and its fileSet as torn.
+func (d *pendingDir) nameAsMixed() {
 	if d.run.sink == nil {
 		return
 	}
 	d.mixed.Store(true)
-	if d.set != nil {
+	if d.tearsSet() {
 		d.set.torn.Store(true)
 	}
+}
+
+func (d *pendingDir) tearsSet() bool {
+	return d.set != nil && d.set.kind != databaseServer && !d.takesDeliveries()
 }
 
 func (d *pendingDir) isTopOfTornSet() bool {
@@ -87,11 +143,11 @@ func (d *pendingDir) isTopOfTornSet() bool {
 
 // noteMarks names a complete folder if it is marked.
 func (d *pendingDir) noteMarks() {
-	path := cmp.Or(d.path, "/")
+	at := cmp.Or(d.path, "/")
 	if d.mixed.Load() {
-		d.run.notes.mixed.add(path)
+		d.run.notes.mixed.add(at)
 	}
 	if d.isTopOfTornSet() {
-		d.run.notes.torn.add(path)
+		d.run.notes.torn.add(at)
 	}
 }

@@ -48,6 +48,14 @@ func (s stamps) settledAt(t Time) bool {
 	return s.mtime.settled(Span{t, t}) && s.ctime.settled(Span{t, t})
 }
 
+// precede reports whether the stamps rule out a change since a reading of stampFloor.
+func (s stamps) precede(on *fileSystem, floor Time) bool {
+	if isExact := on != nil && on.local && s.ctime[1] != 0; isExact {
+		return s.ctime.Time().Before(floor.Time())
+	}
+	return s.settledAt(floor)
+}
+
 // areCoarse reports whether the stamps have only whole seconds, as on FAT and on some shares.
 func (s stamps) areCoarse() bool { return s.mtime[1] == 0 && s.ctime[1] == 0 }
 
@@ -76,8 +84,9 @@ const (
 // stamps, no clock is needed.
 func (r *archiving) timingOf(on *fileSystem, s stamps, earlier *Node) timing {
 	isConfirmed := earlier != nil && earlier.stamps() == s
+	wasDiscarded := r.earlier != nil && r.earlier.discarded[s]
 	switch {
-	case r.start.wall.IsZero() || isConfirmed:
+	case r.start.wall.IsZero() || isConfirmed || wasDiscarded:
 		return beforePass
 	case r.wrongClock:
 		return nearPass
@@ -139,7 +148,10 @@ func (r *archiving) noteFileWitness(j *fileJob) {
 func (r *archiving) checkClock() {
 	isWrong := r.start.clockWasSetBack()
 	for _, w := range r.witnesses {
-		info, err := stall.Call(w.on.mount, func() (fs.FileInfo, error) { return os.Stat(w.path) })
+		info, err := stall.Call(w.on.mount, func() (fs.FileInfo, error) {
+			refresh(nil, w.path)
+			return os.Stat(w.path)
+		})
 		if err == nil && stampsOf(info) != w.stamps && r.timingOf(w.on, stampsOf(info), nil) == beforePass {
 			isWrong = true
 			if w.stamps.areCoarse() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 )
 
@@ -15,13 +16,26 @@ import (
 
 const (
 	maxPasses = 4
+	maxReread = 8 << 20
 	// smallSource is the number of files and folders up to which a further pass costs next to nothing.
 	smallSource = 10_000
 )
 
+// passLimits bound the cost of later passes.
+type passLimits struct {
+	passes   int
+	fileSize int64 // up to which a file that was written during the backup is read again
+	bytes    int64 // of such files, that all later passes may read beyond a tenth of what the first has read
+}
+
+func usualLimits() passLimits {
+	return passLimits{passes: maxPasses, fileSize: maxReread, bytes: 64 << 20}
+}
+
 // pass is what one walk over the sources knows of its place among the others.
 type pass struct {
 	number  int // from 1
+	limits  passLimits
 	start   moment
 	first   moment     // the start of pass 1
 	earlier *archiving // the pass before, while this one runs; nil in pass 1
@@ -37,6 +51,11 @@ type pass struct {
 	allowance     int64       // the walk's: how many bytes may still be read a second time
 	disturbed     atomic.Bool // it has made a mark that another pass may avoid
 	setIsTorn     atomic.Bool // such a mark concerns a fileSet
+
+	missesMoves bool                  // the walk's: a folder has changed before it was listed, so a file may have got past the walk
+	passedOver  sync.Map              // the loggedNumber of each file that was not read, because its name has kept another file
+	bornBefore  map[loggedNumber]bool // the walk's: see noteBirth
+	discarded   map[stamps]bool       // of what this pass has read and the merger has replaced; the next pass may see them again
 }
 
 // passes runs the first pass and those that it calls for. It returns the one that makes the snapshot.
@@ -46,7 +65,10 @@ func (a *Archiver) passes(ctx context.Context, first *archiving, given []string)
 	if _, err := first.paths(ctx, first.given); err != nil {
 		return first, err
 	}
-	first.first, first.allowance = first.start, rereadAllowance(first.count.Bytes.Load())
+	if a.limits != nil {
+		first.limits = *a.limits
+	}
+	first.first, first.allowance = first.start, first.limits.bytes+first.count.Bytes.Load()/10
 	for last.needsAnotherPass() {
 		next, err := last.walkAgain(ctx, given)
 		if err != nil {
@@ -72,11 +94,12 @@ func (a *Archiver) passes(ctx context.Context, first *archiving, given []string)
 // needsAnotherPass gives a large source with a busy log two passes. The second finds the files that the first has
 // missed because they were moved.
 func (r *archiving) needsAnotherPass() bool {
-	if r.sink == nil || r.number == maxPasses || !r.disturbed.Load() {
+	if r.sink == nil || r.number == r.limits.passes || !r.disturbed.Load() {
 		return false
 	}
 	isSmall := r.files.Load()+r.dirs.Load() <= smallSource
-	return r.number == 1 || isSmall || r.setIsTorn.Load()
+	hasTornSet := r.setIsTorn.Load() && r.notes.torn.count() > 0
+	return r.number == 1 || isSmall || hasTornSet
 }
 
 // walkAgain runs the next pass. It returns nil if this pass has to stand: a source or a disk that it has read has gone
@@ -90,8 +113,11 @@ func (r *archiving) walkAgain(ctx context.Context, given []string) (*archiving, 
 	stalled := len(r.systems.watch.Stalled())
 	next := r.nextPass(given)
 	_, err := next.paths(ctx, next.given)
+	if err == nil && next.log.failure() == nil {
+		err = next.merge(ctx)
+	}
 	next.earlier = nil
-	r.notes.notListedAgain = cmp.Or(r.log.readError, next.log.failure())
+	r.notes.notListedAgain = cmp.Or(r.log.readError, next.log.failure(), next.log.readError)
 	isComplete := err == nil && r.notes.notListedAgain == nil && next.found.Load() > 0
 	if isComplete && len(r.systems.watch.Stalled()) == stalled && r.hasAllOrigins() {
 		return next, nil
@@ -114,8 +140,9 @@ func (r *archiving) nextPass(given []string) *archiving {
 	options.Counters, options.Unchanged, options.Stored = nil, nil, nil
 	next := newArchiving(r.sink, options)
 	next.number, next.first, next.earlier = r.number+1, r.first, r
-	next.wrongClock, next.allowance = r.wrongClock, r.allowance
+	next.wrongClock, next.limits, next.allowance = r.wrongClock, r.limits, r.allowance
 	next.report.onlyReading = true
+	next.bornBefore, next.discarded = map[loggedNumber]bool{}, map[stamps]bool{}
 	next.cancel, next.clock, next.progress, next.owners, next.maps = r.cancel, r.clock, r.progress, r.owners, r.maps
 	next.systems, next.targets.systems, next.tags, next.live = r.systems, r.systems, r.tags, r.live
 	next.private.Store(r.private.Load())

@@ -30,6 +30,9 @@ func (r *archiving) vanish(d *pendingDir, path string, t Type) {
 		return
 	}
 	d.disturb()
+	if isDelivered := d.kind() == maildir && strings.HasSuffix(d.path, "/tmp"); isDelivered {
+		return
+	}
 	r.vanished.Add(1)
 	if name, inside := strings.CutPrefix(path, d.path+"/"); inside {
 		r.gone.add(d, name)

@@ -98,6 +98,9 @@ func (r *archiving) examine(v *visit) (fs.FileInfo, error) {
 			return info, nil
 		}
 	}
+	if r.number > 1 {
+		v.in.refresh(v.name)
+	}
 	return v.in.lstat(v.name)
 }
 
@@ -136,7 +139,7 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 		v.parent.filled = v.parent.filled || n.Size > 0
 		r.visitFile(ctx, v, n, id, info)
 	default:
-		r.visitOther(ctx, v, n)
+		r.visitOther(ctx, v, n, id)
 	}
 }
 
@@ -151,7 +154,7 @@ func (r *archiving) lost(v *visit, path string, t Type, err error) {
 }
 
 // visitOther stores what has no content: links, devices, pipes, sockets.
-func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
+func (r *archiving) visitOther(ctx context.Context, v visit, n Node, id identity) {
 	path := v.path()
 	if n.Type == Symlink {
 		target, err := v.in.readlink(v.name)
@@ -176,7 +179,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 	}
 	n.Xattrs = r.xattrs(path, func() ([]Xattr, error) { return v.in.xattrsOf(v.name) })
 	s := v.parent.reserve(ctx)
-	s.way = v.way
+	s.way, s.number = v.way, loggedNumberOf(id, &n)
 	v.parent.recall(ctx, s, path)
 	v.parent.fill(ctx, s, n)
 	r.count.Others.Add(1)

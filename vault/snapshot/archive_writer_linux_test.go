@@ -17,7 +17,7 @@ import (
 	"holdfast/seal"
 )
 
-var writers = flag.Uint64("writers", 40, "how many seeded writers disturb a backup")
+var writers = flag.Uint64("writers", 50, "how many seeded writers disturb a backup")
 
 // modelItem is a file or folder. A file's text begins with its number.
 type modelItem struct {
@@ -38,19 +38,21 @@ type seededWriter struct {
 	now     map[string]modelItem
 	moves   map[int]int // by number
 
-	replacing map[int]bool // the files that were moved onto another
-	rewritten map[int]bool // those of them that were written afterwards
+	replacing map[int]bool // the files that were moved onto a name that another has had
 
 	passes  int
 	atStart map[string]modelItem // of the latest pass
-	touched map[int]bool         // the folders that have changed since, or whose files have
+
+	pauses bool // after each change, so that the stamps show it to be over
+	rests  restJudge
+	limits *passLimits
 }
 
 func newSeededWriter(t *testing.T, seed uint64) *seededWriter {
 	w := &seededWriter{t: t, top: t.TempDir() + "/top", random: rand.New(rand.NewPCG(seed, 2))}
 	needLocalDisk(t, path.Dir(w.top))
-	w.now, w.moves, w.touched = map[string]modelItem{}, map[int]int{}, map[int]bool{}
-	w.replacing, w.rewritten = map[int]bool{}, map[int]bool{}
+	w.now, w.moves = map[string]modelItem{}, map[int]int{}
+	w.replacing = map[int]bool{}
 	w.makeFolder(w.top)
 	for range 8 {
 		w.makeFolder(w.newPath())
@@ -59,6 +61,9 @@ func newSeededWriter(t *testing.T, seed uint64) *seededWriter {
 		w.create(w.newPath())
 	}
 	w.left, w.odds = []int{0, 1, 5, 60, 60}[seed%5], 3+w.random.IntN(20)
+	w.pauses, w.rests = seed%2 == 1, restJudge{read: map[int]string{}}
+	w.limits = w.drawLimits()
+	w.record("")
 	return w
 }
 
@@ -81,29 +86,62 @@ func (w *seededWriter) newPath() string {
 	return fmt.Sprintf("%s/%02d.%d", w.pick(true), w.random.IntN(100), w.numbers)
 }
 
-func (w *seededWriter) touch(p string) { w.touched[w.now[path.Dir(p)].number] = true }
+// largeFile is the size from which the writer's files count as large under small limits.
+const largeFile = 40
+
+// drawLimits returns nil for the usual ones.
+func (w *seededWriter) drawLimits() *passLimits {
+	if w.random.IntN(3) == 0 {
+		return nil
+	}
+	return &passLimits{passes: 2 + w.random.IntN(3), fileSize: largeFile, bytes: []int64{-1 << 20, 0, 1 << 20}[w.random.IntN(3)]}
+}
+
+// rotate moves a log and its older parts up by one, perhaps in another folder. The program may write one more line first.
+func (w *seededWriter) rotate(log string) {
+	old := log + ".1"
+	if w.random.IntN(2) == 0 {
+		old = w.pick(false)
+	}
+	if old == log {
+		return
+	}
+	if _, exists := w.now[old]; exists && w.random.IntN(2) == 0 {
+		w.move(old, old+".2")
+	}
+	item := w.now[log]
+	w.move(log, old)
+	w.create(log)
+	if w.random.IntN(2) == 0 {
+		w.write(old, modelItem{item.number, item.text + "a"})
+	}
+}
 
 func (w *seededWriter) makeFolder(p string) {
 	w.check(os.Mkdir(p, 0o700))
 	w.numbers++
-	w.now[p], w.touched[w.numbers] = modelItem{number: w.numbers}, true
-	w.touch(p)
+	w.now[p] = modelItem{number: w.numbers}
+	w.record(p)
 }
 
 func (w *seededWriter) create(p string) {
 	w.numbers++
-	w.write(p, modelItem{w.numbers, fmt.Sprint(w.numbers, " a")})
+	w.write(p, modelItem{w.numbers, fmt.Sprint(w.numbers, " a", strings.Repeat("-", w.random.IntN(2)*largeFile))})
 }
 
 // write never shortens a file, so every reading has the file's number.
 func (w *seededWriter) write(p string, item modelItem) {
 	f, err := os.OpenFile(p, os.O_WRONLY|os.O_CREATE, 0o600)
 	w.check(err)
+	if _, exists := w.now[p]; !exists {
+		w.now[p] = modelItem{}
+		w.record(p)
+	}
 	_, err = f.WriteString(item.text)
 	w.check(err)
 	w.check(f.Close())
-	w.now[p], w.rewritten[item.number] = item, w.replacing[item.number]
-	w.touch(p)
+	w.now[p] = item
+	w.record(p)
 }
 
 func (w *seededWriter) move(from, to string) {
@@ -111,7 +149,8 @@ func (w *seededWriter) move(from, to string) {
 		return
 	}
 	w.check(os.Rename(from, to))
-	w.touched[w.now[from].number] = true
+	w.replacing[w.now[from].number] = w.replacing[w.now[from].number] || w.rests.hasExisted(to)
+	w.rests.moved = append(w.rests.moved, from)
 	for p, item := range maps.Clone(w.now) {
 		if isAtOrBelow(p, from) {
 			delete(w.now, p)
@@ -119,8 +158,8 @@ func (w *seededWriter) move(from, to string) {
 			w.moves[item.number]++
 		}
 	}
-	w.touch(from)
-	w.touch(to)
+	w.record(from)
+	w.record(to)
 }
 
 // step is called between the backup's calls.
@@ -132,7 +171,10 @@ func (w *seededWriter) step() {
 		return
 	}
 	w.left--
-	switch item := w.now[file]; w.random.IntN(9) {
+	if w.pauses {
+		defer func() { awaitStampsAfter(systemTime()) }()
+	}
+	switch item := w.now[file]; w.random.IntN(11) {
 	case 0:
 		w.create(w.newPath())
 	case 1:
@@ -142,17 +184,18 @@ func (w *seededWriter) step() {
 	case 3:
 		w.check(os.Remove(file))
 		delete(w.now, file)
-		w.touch(file)
+		w.record(file)
 	case 4:
-		w.replacing[item.number] = true
 		w.move(file, w.pick(false))
 	case 5:
 		w.move(w.pick(true), w.newPath())
 	case 6:
 		w.makeFolder(w.newPath())
-	case 7: // as a log is rotated
+	case 7:
 		w.move(file, w.newPath())
 		w.create(file)
+	case 8, 9:
+		w.rotate(file)
 	default:
 		w.move(file, w.newPath())
 	}
@@ -163,10 +206,11 @@ func (w *seededWriter) options() ArchiveOptions {
 	begin := inEachPass(w.top, func(pass int) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.passes, w.atStart, w.touched = pass, maps.Clone(w.now), map[int]bool{}
+		w.rests.endPass()
+		w.passes, w.atStart = pass, maps.Clone(w.now)
 	})
 	return ArchiveOptions{
-		Excludes: append(begin, func(string, *Node) bool { w.step(); return false }),
+		Excludes: append(begin, func(p string, n *Node) bool { w.step(); w.noteVisit(p, n); return false }),
 		Progress: func(Event) { w.step() },
 		Now:      func() time.Time { w.step(); return time.Now() },
 	}
@@ -177,6 +221,11 @@ type storedTree struct {
 	texts  map[string]string
 	marked map[string]bool
 	files  int64
+}
+
+func (s storedTree) has(number int) bool {
+	isIt := func(text string) bool { return strings.HasPrefix(text, fmt.Sprint(number, " ")) }
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.texts)), isIt)
 }
 
 func (w *seededWriter) read(m *memStore, root seal.ChunkID) storedTree {
@@ -197,7 +246,7 @@ func (w *seededWriter) read(m *memStore, root seal.ChunkID) storedTree {
 }
 
 // wantOneMoment checks that each path is as at the start of the last pass, or that its folder is marked. A mark
-// reaches further down only through a folder that has come, gone or moved since.
+// reaches further down only through a folder that is not stored, or has come, gone or moved since.
 func (w *seededWriter) wantOneMoment(s storedTree) {
 	for _, p := range slices.AppendSeq(slices.Collect(maps.Keys(s.texts)), maps.Keys(w.atStart)) {
 		text, isStored := s.texts[p]
@@ -205,7 +254,7 @@ func (w *seededWriter) wantOneMoment(s storedTree) {
 			continue
 		}
 		folder := path.Dir(p)
-		for !s.marked[folder] && !w.hasStayed(folder) {
+		for !s.marked[folder] && !w.isStoredInPlace(s, folder) {
 			folder = path.Dir(folder)
 		}
 		if !s.marked[folder] {
@@ -213,10 +262,15 @@ func (w *seededWriter) wantOneMoment(s storedTree) {
 		}
 	}
 	for folder := range s.marked {
-		if w.hasStayed(folder) && !w.touched[w.now[folder].number] {
-			w.t.Errorf("%s is marked, and has not changed in pass %d", folder, w.passes)
+		if w.hasStayed(folder) && !w.rests.hasChanged(folder) {
+			w.t.Errorf("%s is marked, and has not changed", folder)
 		}
 	}
+}
+
+func (w *seededWriter) isStoredInPlace(s storedTree, folder string) bool {
+	_, isStored := s.texts[folder]
+	return isStored && w.hasStayed(folder)
 }
 
 func (w *seededWriter) hasStayed(folder string) bool {
@@ -225,12 +279,11 @@ func (w *seededWriter) hasStayed(folder string) bool {
 }
 
 // wantMovedFiles checks that no file from before the backup is missing that was moved at most once. If it has
-// replaced another and goes on changing, its name keeps the earlier reading, as a git branch must.
+// replaced another before it was read, its name may keep the earlier reading, as a git branch must.
 func (w *seededWriter) wantMovedFiles(s storedTree, lastOld int) {
 	for p, item := range w.now {
-		isIt := func(text string) bool { return strings.HasPrefix(text, fmt.Sprint(item.number, " ")) }
-		isWanted := item.text != "" && item.number <= lastOld && w.moves[item.number] <= 1 && !w.rewritten[item.number]
-		if isWanted && !slices.ContainsFunc(slices.Collect(maps.Values(s.texts)), isIt) {
+		isWanted := item.text != "" && item.number <= lastOld && w.moves[item.number] <= 1 && !w.replacing[item.number]
+		if isWanted && !s.has(item.number) {
 			w.t.Errorf("%s is missing after %d passes", p, w.passes)
 		}
 	}
@@ -244,16 +297,21 @@ func TestASnapshotIsOneMomentOrNamesTheException(t *testing.T) {
 			m.size, m.duringFile = 4, func([]byte) { w.step() }
 			lastOld, changes := w.numbers, w.left
 			var told Counters
-			a := Archiver{Sink: m, Options: w.options()}
-			a.Options.Stored = func(string, *Node) { told.Files.Add(1) }
+			a := Archiver{Sink: m, Options: w.options(), limits: w.limits}
+			a.Options.Stored = func(p string, n *Node) { told.Files.Add(1); w.noteStored(m, p, n) }
 			a.Options.ResetStored = func() { told.Files.Store(0) }
 			root, stats, _, err := a.Paths(t.Context(), []string{path.Dir(w.top)})
 			must(t, err)
 			stored := w.read(m, root)
 			w.wantOneMoment(stored)
 			w.wantMovedFiles(stored, lastOld)
+			w.wantRestedFolders(stored, lastOld)
+			w.wantReadFiles(stored)
 			if w.passes > changes+1 || stats.Torn > 0 || len(a.Notes().Mixed) != len(stored.marked) {
 				t.Errorf("%d passes for %d changes; %q are named, and %v marked", w.passes, changes, a.Notes().Mixed, stored.marked)
+			}
+			if stats.Dirs-int64(strings.Count(w.top, "/"))+1 != int64(len(stored.texts))-stored.files {
+				t.Errorf("%d folders are counted, and %d stored below the top", stats.Dirs, int64(len(stored.texts))-stored.files)
 			}
 			if stats.Files != stored.files || told.Files.Load() != stored.files {
 				t.Errorf("%d files are stored, %d counted and %d told", stored.files, stats.Files, told.Files.Load())

@@ -50,7 +50,10 @@ type changeTally struct {
 	counts Changes
 }
 
-func (t *changeTally) add(of Type, c Change) {
+func (t *changeTally) add(of Type, c Change, count int64) {
+	if of != File && of != Dir {
+		return
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	counts := &t.counts.Files
@@ -59,11 +62,11 @@ func (t *changeTally) add(of Type, c Change) {
 	}
 	switch c {
 	case ChangeNew:
-		counts.New++
+		counts.New += count
 	case ChangeModified:
-		counts.Modified++
+		counts.Modified += count
 	case ChangeNone:
-		counts.Unchanged++
+		counts.Unchanged += count
 	}
 }
 
@@ -85,20 +88,25 @@ func (d *pendingDir) compare(ctx context.Context, s *slot) {
 	if r.options.Compare == nil {
 		return
 	}
-	change := ChangeModified
-	switch d.compared++; {
-	case s.old == nil || s.old.Type != n.Type:
-		change = ChangeNew
-	case n.equalStat(s.old) && r.equalInside(ctx, s):
-		change = ChangeNone
+	change := r.changeOf(ctx, s)
+	d.compared++
+	if change == ChangeNone {
 		d.unchanged++
 	}
-	if n.Type == File || n.Type == Dir {
-		r.changes.add(n.Type, change)
-	}
+	r.changes.add(n.Type, change, 1)
 	if r.sink != nil || r.options.Compare.Err() == nil { // else a dry run would call new what it cannot look up
 		r.report.tell(Event{Path: d.path + "/" + string(n.Name), Type: n.Type, Action: Compared, Size: n.Size, Change: change})
 	}
+}
+
+func (r *archiving) changeOf(ctx context.Context, s *slot) Change {
+	switch {
+	case s.old == nil || s.old.Type != s.node.Type:
+		return ChangeNew
+	case s.node.equalStat(s.old) && r.equalInside(ctx, s):
+		return ChangeNone
+	}
+	return ChangeModified
 }
 
 // equalInside compares content and attributes. A dry run opens no file and has no tree IDs; it

@@ -80,6 +80,7 @@ func (f *folder) again() (entryList, error) {
 
 // noteStamps sets f.listed, and reports whether the folder is known to be as it was opened.
 func (f *folder) noteStamps() (unchanged bool) {
+	f.refresh("")
 	info, err := f.stat()
 	if err != nil {
 		f.listed = stamps{}

@@ -117,6 +117,17 @@ func (l *leftMounts) addOnce(path string) {
 	}
 }
 
+// remove takes back one call of add.
+func (l *leftMounts) remove(path string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if at := slices.IndexFunc(l.paths, func(p []byte) bool { return string(p) == path }); at >= 0 {
+		l.paths = slices.Delete(l.paths, at, at+1)
+	} else {
+		l.more--
+	}
+}
+
 func (l *leftMounts) count() int64 {
 	paths, more := l.list()
 	return int64(len(paths) + more)

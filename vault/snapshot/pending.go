@@ -40,6 +40,10 @@ type pendingDir struct {
 	set    *fileSet      // that it is part of, set at the same time; may be nil
 	mixed  atomic.Bool   // see Node.Mixed
 
+	entered  Time        // no later change on a local disk has an earlier stamp
+	restless atomic.Bool // the opposite of loggedFolder.Rested
+	onShare  atomic.Bool // see loggedFolder.OnShare
+
 	mu     sync.Mutex
 	record loggedFolder // of what writer has stored
 	logged spooled      // where the log has record, once the folder is complete
@@ -62,11 +66,12 @@ type slot struct {
 	given *sources    // of a file that was given; nil for others
 
 	recent bool // see loggedFolder.Recent
+	number loggedNumber
 }
 
 // newPendingDir begins the root, or with a node the directory of that node.
 func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
-	d := &pendingDir{run: run, parent: parent, writer: dirWriter{sink: run.sink}}
+	d := &pendingDir{run: run, parent: parent, writer: dirWriter{sink: run.sink}, entered: TimeOf(stampFloor())}
 	d.logParts()
 	if parent != nil {
 		d.path = parent.path + "/" + string(n.Name)
@@ -192,6 +197,7 @@ func (d *pendingDir) drain(ctx context.Context) (done bool, err error) {
 		d.id, err = d.writer.close(ctx)
 	}
 	if d.run.log != nil {
+		d.record.Rested, d.record.OnShare, d.record.Kind = !d.restless.Load(), d.onShare.Load(), d.kind()
 		d.logged = d.run.log.add(d.record)
 	}
 	d.noteMarks()
@@ -217,6 +223,7 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 	if s.dir != nil {
 		d.record.Folders = append(d.record.Folders, s.dir.logged)
 	}
+	d.record.Numbers = append(d.record.Numbers, s.number)
 	if s.recent {
 		d.record.Recent = append(d.record.Recent, string(n.Name))
 	}

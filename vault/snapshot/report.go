@@ -71,6 +71,13 @@ func (u *unreadList) add(path string, err error, attributes bool) {
 	}
 }
 
+// has reports whether a path is among the first ones that are missing.
+func (u *unreadList) has(path string) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return slices.ContainsFunc(u.missing.items, func(item Unread) bool { return string(item.Path) == path })
+}
+
 // count returns how many sources are listed, and how many of them only lack attributes.
 func (u *unreadList) count() (all, attributes int64) {
 	u.mu.Lock()

@@ -9,15 +9,19 @@ import (
 // servesSnapshots reports whether holdfast mount is at that name. It asks the kernel alone: the mount may
 // be another user's, or dead. A backup that went in would read every snapshot of the vault.
 func (f *folder) servesSnapshots(name string) bool {
-	if f.self == nil || !f.mountedAt(name, false) {
-		return false
-	}
+	return f.self != nil && f.mountedAt(name, false) && f.mountType(name) == "fuse.holdfast"
+}
+
+// mountType returns the type of the file system of a name in an opened folder; empty if it is unknown.
+func (f *folder) mountType(name string) string {
 	id, _ := mountID(int(f.self.Fd()), name)
 	table, _ := os.ReadFile("/proc/self/mountinfo") // without it, the mount is like any other
 	for line := range strings.Lines(string(table)) {
 		if strings.HasPrefix(line, strconv.FormatUint(id, 10)+" ") {
-			return strings.Contains(line, " - fuse.holdfast ")
+			_, rest, _ := strings.Cut(line, " - ")
+			kind, _, _ := strings.Cut(rest, " ")
+			return kind
 		}
 	}
-	return false
+	return ""
 }

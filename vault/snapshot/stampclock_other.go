@@ -9,5 +9,8 @@ func systemTime() time.Time {
 	return time.Now().Round(0) //nolint:forbidigo // compared with stamps from the system's clock
 }
 
+// stampFloor is only compared with a margin on these systems.
+func stampFloor() time.Time { return systemTime() }
+
 // awaitStampsAfter need not wait: on these systems no stamp counts as exact.
 func awaitStampsAfter(time.Time) {}

@@ -23,6 +23,22 @@ type loggedFolder struct {
 	Parts   []spooled // its tree objects with nodes, in order
 	Folders []spooled // the loggedFolder of each node that is a folder, in order
 	Recent  []string  // the files that were read so soon after a change that the next one may not show; sorted
+
+	Numbers []loggedNumber // of each node, in order
+	Lost    []string       // the names that are kept from the pass before, because they have gone or cannot be read; sorted
+	Rested  bool           // it is stored, with all below it, in a state that it has had
+	OnShare bool           // that rests on another machine's clock
+	Kind    setKind        // of the fileSet that it is part of
+}
+
+// loggedNumber follows a file or folder through renames: its device and inode, or its mtime where the system has neither.
+type loggedNumber [2]uint64
+
+func loggedNumberOf(id identity, n *Node) loggedNumber {
+	if !id.known {
+		return loggedNumber{uint64(n.MTime[0]), uint64(n.MTime[1])}
+	}
+	return loggedNumber{id.dev, id.ino}
 }
 
 func newWalkLog(scratch string) *walkLog {
@@ -70,6 +86,7 @@ type logCursor struct {
 	current        *Node
 	rest           []Node // of the part in hand
 	parts, folders int    // how many it has come to
+	nodes          int
 }
 
 func (l *walkLog) open(at spooled, node *Node) *logCursor {
@@ -78,13 +95,19 @@ func (l *walkLog) open(at spooled, node *Node) *logCursor {
 	return c
 }
 
-// fromStart returns another cursor for the same folder.
+// fromStart returns another cursor for the same folder. Nil stays nil.
 func (c *logCursor) fromStart() *logCursor {
+	if c == nil {
+		return nil
+	}
 	return &logCursor{log: c.log, node: c.node, folder: c.folder}
 }
 
 // next returns the next node, or nil at the end.
 func (c *logCursor) next() *Node {
+	if c == nil {
+		return nil
+	}
 	for ; len(c.rest) == 0 && c.parts < len(c.folder.Parts); c.parts++ {
 		c.log.read(c.folder.Parts[c.parts], func(p []byte) error {
 			part, err := ParseTree(p)
@@ -96,6 +119,7 @@ func (c *logCursor) next() *Node {
 		return nil
 	}
 	c.current, c.rest = &c.rest[0], c.rest[1:]
+	c.nodes++
 	if c.current.Type == Dir {
 		c.folders++
 	}
@@ -124,8 +148,12 @@ func (c *logCursor) enter(name string) *logCursor {
 	if n == nil || n.Type != Dir {
 		return nil
 	}
-	return c.log.open(c.folder.Folders[c.folders-1], n)
+	return c.log.open(c.subfolder(), n)
 }
+
+// subfolder and number describe the node that the cursor has come to last.
+func (c *logCursor) subfolder() spooled   { return c.folder.Folders[c.folders-1] }
+func (c *logCursor) number() loggedNumber { return c.folder.Numbers[c.nodes-1] }
 
 func (c *logCursor) wasRecent(name string) bool { return isAmong(c.folder.Recent, name) }
 

@@ -1,0 +1,230 @@
+package snapshot
+
+import (
+	"context"
+	"slices"
+)
+
+// This file ends a later pass. It takes back whatever would make the snapshot worse than the pass before has left it.
+// The walk cannot decide that: it learns only at the end of a folder whether that was at rest, and only at its own end
+// where a file has gone.
+
+// merger chooses between the readings of a pass and of the pass before.
+type merger struct {
+	run        *archiving
+	left, came map[loggedNumber][]*entryPair
+	unchecked  []*entryPair // files that have left their names, and may be saved nowhere
+}
+
+// merge corrects the tree and the counts of a later pass whose walk has ended.
+func (r *archiving) merge(ctx context.Context) error {
+	if !r.root.restless.Load() {
+		return nil
+	}
+	before := r.earlier
+	root := &folderPair{earlier: before.log.open(before.root.logged, nil), later: r.log.open(r.root.logged, nil)}
+	root.compare()
+	m := merger{run: r, left: map[loggedNumber][]*entryPair{}, came: map[loggedNumber][]*entryPair{}}
+	root.each(m.index)
+	m.keepRested(root)
+	for len(m.unchecked) > 0 {
+		d := m.unchecked[0]
+		m.unchecked = m.unchecked[1:]
+		m.keepMoved(d)
+	}
+	root.each(m.admitUnread)
+	root.each(m.dropSecondName)
+	if !root.isEdited {
+		return nil
+	}
+	result, err := r.rewrite(ctx, root, r.given)
+	r.root.id, r.root.logged = result.node.Tree, result.logged
+	if result.node.Mixed {
+		r.notes.mixed.addOnce("/")
+	}
+	return err
+}
+
+// hasRested reports whether a folder of this pass, which may be nil, is stored in a state that it has had.
+func (r *archiving) hasRested(c *logCursor) bool {
+	if c == nil {
+		return false
+	}
+	wasMisjudged := r.number == 1 && r.wrongClock && c.folder.OnShare
+	return c.folder.Rested && !wasMisjudged
+}
+
+func (m *merger) index(d *entryPair) {
+	if d.isJournal {
+		return
+	}
+	if d.hasLeft() {
+		m.left[d.earlier.number] = append(m.left[d.earlier.number], d)
+		m.unchecked = append(m.unchecked, d)
+	}
+	if d.hasCome() {
+		m.came[d.later.number] = append(m.came[d.later.number], d)
+	}
+}
+
+// SPEC: A folder that rested while it was read, with all below it, keeps that whole reading, unless a later pass reads all of it at rest.
+func (m *merger) keepRested(f *folderPair) {
+	if f.earlier == nil || f.later == nil || f.later.folder.Rested {
+		return
+	}
+	if m.run.earlier.hasRested(f.earlier) || f.earlier.folder.Kind == databaseServer {
+		m.fallBack(f)
+		return
+	}
+	if f.kind.holdsOwnFiles() { // a branch of this pass needs the objects of this pass
+		return
+	}
+	for _, d := range f.differences {
+		if d.sub != nil {
+			m.keepRested(d.sub)
+		}
+	}
+}
+
+// SPEC: A file that was read and then moved keeps its first name until its new one is saved.
+func (m *merger) keepMoved(d *entryPair) {
+	if d.result != laterReading || d.isLost || d.in.kind.holdsOwnFiles() || m.isSaved(d) {
+		return
+	}
+	wasSeen := m.wasSeen(d)
+	if !wasSeen && !m.mayHaveEscaped(d) {
+		return
+	}
+	for d.in.later == nil { // a folder that has gone comes back as a whole
+		d = d.in.entry
+	}
+	var rested *folderPair
+	above := d.in
+	for above != nil && m.run.earlier.hasRested(above.earlier) {
+		rested, above = above, above.parent()
+	}
+	switch spoilsRest := above != nil && m.run.hasRested(above.later); {
+	case spoilsRest && !wasSeen: // it was probably deleted
+	case rested != nil:
+		m.fallBack(rested)
+	default:
+		m.choose(d, earlierReading)
+	}
+}
+
+// isSaved reports whether the result has the earlier file under another name. Some shares repeat their numbers.
+func (m *merger) isSaved(d *entryPair) bool {
+	return slices.ContainsFunc(m.came[d.earlier.number], func(other *entryPair) bool {
+		isSame := d.earlier.hasInode || other.later.mtime == d.earlier.mtime
+		return isSame && other.result == laterReading
+	})
+}
+
+// wasSeen reports whether the pass has met the earlier file under a name that does not get it.
+func (m *merger) wasSeen(d *entryPair) bool {
+	_, passedOver := m.run.passedOver.Load(d.earlier.number)
+	isDropped := func(other *entryPair) bool { return other.result != laterReading }
+	return passedOver || slices.ContainsFunc(m.came[d.earlier.number], isDropped)
+}
+
+// mayHaveEscaped reports whether a file that the pass has not met may have been moved again meanwhile. If another file
+// has its name, it counts as replaced, unless that is a new one in a busy folder, as after a log's rotation.
+func (m *merger) mayHaveEscaped(d *entryPair) bool {
+	if !m.run.missesMoves || !d.later.exists {
+		return m.run.missesMoves
+	}
+	isBusy := d.in.later.node != nil && d.in.later.node.Mixed
+	return isBusy && !m.isOld(d.later)
+}
+
+// isOld reports whether a file is known to be older than the backup.
+func (m *merger) isOld(v version) bool {
+	return !v.mtime.Time().After(m.run.first.wall) || m.run.bornBefore[v.number]
+}
+
+// admitUnread adds to a folder that falls back the files that were moved into it before a pass had read them.
+// They would be missing otherwise.
+func (m *merger) admitUnread(d *entryPair) {
+	isDropped := d.result == earlierReading && d.hasCome() && !d.isJournal
+	if !isDropped || d.in.kind.holdsOwnFiles() || m.left[d.later.number] != nil || !m.isOld(d.later) {
+		return
+	}
+	top := d
+	for top.in.earlier == nil {
+		top = top.in.entry
+	}
+	if top.earlier.exists {
+		return
+	}
+	for at := d; at != top; at = at.in.entry {
+		at.take(laterReading)
+	}
+	top.take(laterReading)
+}
+
+// dropSecondName drops a name that the walk has kept for its files, if all are saved under other names.
+func (m *merger) dropSecondName(d *entryPair) {
+	isTop := d.isLost && !d.in.isLost
+	if !isTop || d.in.fallsBack || d.isJournal || d.in.kind.holdsOwnFiles() {
+		return
+	}
+	isNeeded := false
+	check := func(d *entryPair) {
+		if d.hasLeft() && !d.isJournal && !m.isSaved(d) {
+			isNeeded = true
+		}
+	}
+	check(d)
+	d.sub.each(check)
+	if !isNeeded {
+		m.choose(d, noReading)
+	}
+}
+
+// fallBack gives a folder its earlier reading.
+func (m *merger) fallBack(f *folderPair) {
+	if f.entry != nil {
+		m.choose(f.entry, earlierReading)
+	} else {
+		m.chooseInside(f, earlierReading)
+	}
+}
+
+// choose sets the result of a name, and of all below it.
+func (m *merger) choose(d *entryPair, result reading) {
+	if d.result == result {
+		return
+	}
+	d.take(result)
+	if d.hasCome() {
+		m.unchecked = append(m.unchecked, m.left[d.later.number]...)
+	}
+	if d.sub != nil {
+		m.chooseInside(d.sub, result)
+	}
+}
+
+func (m *merger) chooseInside(f *folderPair, result reading) {
+	f.fallsBack = true
+	f.edit()
+	for _, d := range f.differences {
+		m.choose(d, result)
+	}
+}
+
+// take sets the result of a name, and of its journals.
+func (d *entryPair) take(result reading) {
+	d.result = result
+	d.in.edit()
+	for _, suffix := range append(JournalSuffixes(), indexSuffix) {
+		if journal := d.in.find(d.name + suffix); journal != nil && journal.sub == nil {
+			journal.result = result
+		}
+	}
+}
+
+func (f *folderPair) edit() {
+	for ; f != nil && !f.isEdited; f = f.parent() {
+		f.isEdited = true
+	}
+}

@@ -1,0 +1,190 @@
+package snapshot
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// changingSource has a log that grows in each pass, so that no pass is clean. Files above 4 bytes are not read again.
+type changingSource struct{ *busySource }
+
+func newChangingSource(t *testing.T, files ...string) *changingSource {
+	s := &changingSource{busySource: newBusySource(t, "m", "zlog/log")}
+	s.archiver.limits = &passLimits{passes: 2, fileSize: 4, bytes: 1 << 20}
+	for _, name := range files {
+		s.write(name, name)
+	}
+	return s
+}
+
+func (s *changingSource) write(name, text string) { putFile(s.T, s.dir+"/"+name, text) }
+func (s *changingSource) move(from, to string)    { midBackup{s.T, s.dir}.move(from, to) }
+
+// run makes each pass's change when the walk comes to m. The first waits until all before m is stored.
+func (s *changingSource) run(changes ...func()) {
+	stored, waiting := make(chan string, 100), map[string]bool{}
+	must(s.T, fs.WalkDir(os.DirFS(s.dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && name < "m" {
+			waiting[s.dir+"/"+name] = true
+		}
+		return err
+	}))
+	s.archiver.Options.Stored = func(path string, _ *Node) { stored <- path }
+	s.backUp("m", func(pass int) {
+		for len(waiting) > 0 {
+			delete(waiting, <-stored)
+		}
+		awaitStamp(s.T, 0)
+		if pass <= len(changes) {
+			changes[pass-1]()
+		}
+		s.put("zlog/log", pass)
+		awaitStamp(s.T, 0)
+	})
+}
+
+// want compares the stored files, as NAME=CONTENT, without m and the log.
+func (s *changingSource) want(files string) {
+	s.Helper()
+	var all []string
+	for content, names := range storedFiles(s.T, s.store, s.root) {
+		for _, name := range names {
+			all = append(all, strings.TrimPrefix(name, s.dir+"/")+"="+content)
+		}
+	}
+	if s.stats.Files != int64(len(all)) {
+		s.Errorf("%d files are stored, and %d counted", len(all), s.stats.Files)
+	}
+	all = slices.DeleteFunc(all, func(file string) bool { return strings.HasPrefix(file, "m=") || strings.HasPrefix(file, "zlog/") })
+	if slices.Sort(all); !slices.Equal(all, slices.Sorted(strings.FieldsSeq(files))) {
+		s.Errorf("stored %q, want %q", all, files)
+	}
+}
+
+func TestAFolderThatRestedKeepsItsWholeReading(t *testing.T) {
+	s := newChangingSource(t, "db/data/table", "db/index", "db/old")
+	first, _ := archive(t, s.store, ArchiveOptions{}, s.dir)
+	s.archiver.Options.Compare = NewPrevious(s.store.source(), first, Span{})
+	s.run(func() {
+		s.write("db/data/table", "too large")
+		s.write("db/index", "new")
+		s.write("db/sub/added", "new")
+		must(t, os.Remove(s.dir+"/db/old"))
+	})
+	s.want("db/data/table=db/data/table db/index=db/index db/old=db/old")
+	s.wantMarks("db db/data zlog", "")
+	if files := s.archiver.Changes().Files; files != (ChangeCounts{Modified: 1, Unchanged: 4}) {
+		t.Errorf("the changes are %+v", files)
+	}
+}
+
+func TestAFolderThatFallsBackStillNamesWhatItLacks(t *testing.T) {
+	s := newChangingSource(t, "db/table", "db/cache/.skip")
+	s.archiver.Options.ExcludeIfPresent = []string{".skip"}
+	s.run(func() {
+		s.write("db/table", "too large")
+		must(t, os.Remove(s.dir+"/db/cache/.skip"))
+	})
+	if omitted := texts(s.archiver.Omitted().Paths); !slices.Equal(omitted, []string{s.dir + "/db/cache"}) {
+		t.Errorf("%q are recorded as left out", omitted)
+	}
+}
+
+func TestALaterReadingAtRestReplacesTheFirst(t *testing.T) {
+	s := newChangingSource(t, "db/table", "db/index")
+	s.run(func() { s.write("db/table", "new"); s.write("db/index", "new") })
+	s.want("db/index=new db/table=new")
+	s.wantMarks("zlog", "")
+}
+
+func TestAFolderThatFallsBackGainsWhatWasMovedInUnread(t *testing.T) {
+	s := newChangingSource(t, "db/table", "z/x", "z/y")
+	s.run(func() {
+		s.write("db/table", "too large")
+		s.move("z/x", "db/sub/x")
+		s.move("z/y", "db/y")
+		s.write("db/y", "written")
+	})
+	s.want("db/sub/x=z/x db/table=db/table db/y=written")
+}
+
+func TestARotatedLogIsNotLost(t *testing.T) {
+	for _, old := range []string{"a/log.1", "b/log.1"} {
+		s := newChangingSource(t, "a/log", old)
+		s.run(func() {
+			s.move("a/log", old)
+			s.write(old, "a/log and a last line")
+			s.write("a/log", "new")
+		})
+		s.want("a/log=a/log " + old + "=" + old)
+	}
+}
+
+func TestAFileThatGetsPastTheWalkKeepsItsFirstName(t *testing.T) {
+	s := newChangingSource(t, "a/order", "b/other")
+	s.run(func() { s.move("a/order", "z/order") }, func() { s.move("z/order", "b/order") })
+	s.want("a/order=a/order b/other=b/other")
+}
+
+func TestAFolderThatIsRenamedInEachPassIsStoredOnce(t *testing.T) {
+	b := newBusySource(t, "z/0/file")
+	b.backUp("z", func(pass int) {
+		awaitStamp(t, 0)
+		midBackup{t, b.dir}.move(fmt.Sprint("z/", pass-1), fmt.Sprint("z/", pass))
+	})
+	if names := storedFiles(t, b.store, b.root)["0"]; len(names) != 1 || b.stats.Files != 1 {
+		t.Errorf("it is stored as %q", names)
+	}
+}
+
+func TestADatabaseServerIsNeverMadeOfTwoReadings(t *testing.T) {
+	b := newBusySource(t, "pg/PG_VERSION", "pg/base/1", "pg/global/control", "pg/wal/1")
+	b.backUp("pg/base", func(pass int) {
+		b.put("pg/wal/1", pass)
+		b.put(fmt.Sprint("pg/base/", pass+1), pass)
+	})
+	if b.stored("pg/wal/1") != "1" || b.stats.Files != 5 || b.stats.Torn > 0 {
+		t.Errorf("stored %q", storedFiles(t, b.store, b.root))
+	}
+}
+
+func TestDeliveriesDoNotTearAMaildir(t *testing.T) {
+	for folder, torn := range map[string]int64{"new": 0, "cur": 1} {
+		b := newBusySource(t, "a", "mail/cur/0", "mail/new/0", "mail/tmp/0")
+		b.backUp("mail/cur", func(pass int) {
+			b.put("mail/tmp/mail", pass)
+			must(t, os.Rename(b.dir+"/mail/tmp/mail", fmt.Sprint(b.dir, "/mail/", folder, "/", pass)))
+		})
+		if b.stats.Torn != torn || b.passes != 2+2*int(torn) {
+			t.Errorf("mails arrive in %s: %d passes, %+v", folder, b.passes, b.stats)
+		}
+	}
+}
+
+func TestALaterPassAsksTheServerOfAShare(t *testing.T) {
+	server, share := t.TempDir(), t.TempDir()
+	if out, err := exec.Command("bindfs", "-o", "attr_timeout=60,entry_timeout=60", server, share).CombinedOutput(); err != nil {
+		t.Skipf("needs bindfs and FUSE: %v: %s", err, out)
+	}
+	t.Cleanup(func() { must(t, exec.Command("fusermount", "-u", "-z", share).Run()) })
+	s := &changingSource{busySource: &busySource{T: t, dir: server, store: newMemStore()}}
+	for _, name := range []string{"a/debit", "m", "z/credit"} {
+		s.write(name, "0")
+	}
+	awaitStamp(t, fineStamp)
+	read := make(chan bool, 10)
+	s.dir, s.archiver.Options.Stored = share, func(string, *Node) { read <- true }
+	s.backUp("m", func(pass int) {
+		if pass == 1 {
+			<-read
+			putFile(t, server+"/a/debit", "1")
+			putFile(t, server+"/z/credit", "1")
+		}
+	})
+	s.want("a/debit=1 z/credit=1")
+}
