@@ -135,7 +135,9 @@ func (r *archiving) observeListing(f *folder, d *pendingDir) {
 	}
 	d.recognise(d.listed.entries)
 	d.listed.changing = d.observe(f.on, f.listed, earlier) != beforePass
-	r.missesMoves = r.missesMoves || d.listed.changing
+	if d.listed.changing {
+		r.missesMoves.Store(true)
+	}
 	r.noteWitness(f)
 	d.observeShare(f, earlier)
 }

@@ -136,6 +136,7 @@ func (r *archiving) keepLost(ctx context.Context, v *visit) bool {
 	v.parent.disturb()
 	v.parent.noteKept(v.nodeName())
 	v.parent.noteLost(v.nodeName())
+	r.missesMoves.Store(true)
 	r.keep(ctx, v.parent, old, v.src)
 	if old.Type == Dir {
 		r.repeatGapsIn(v.path())

@@ -34,6 +34,7 @@ func (r *archiving) merge(ctx context.Context) error {
 	}
 	root.each(m.admitUnread)
 	root.each(m.dropSecondName)
+	root.each(m.forgetVanished)
 	if !root.isEdited {
 		return nil
 	}
@@ -130,8 +131,8 @@ func (m *merger) wasSeen(d *entryPair) bool {
 // mayHaveEscaped reports whether a file that the pass has not met may have been moved again meanwhile. If another file
 // has its name, it counts as replaced, unless that is a new one in a busy folder, as after a log's rotation.
 func (m *merger) mayHaveEscaped(d *entryPair) bool {
-	if !m.run.missesMoves || !d.later.exists {
-		return m.run.missesMoves
+	if misses := m.run.missesMoves.Load(); !misses || !d.later.exists {
+		return misses
 	}
 	isBusy := d.in.later.node != nil && d.in.later.node.Mixed
 	return isBusy && !m.isOld(d.later)
@@ -178,6 +179,14 @@ func (m *merger) dropSecondName(d *entryPair) {
 	d.sub.each(check)
 	if !isNeeded {
 		m.choose(d, noReading)
+	}
+}
+
+// forgetVanished takes back the report that a file was removed unread, if the result has it under its earlier name.
+func (m *merger) forgetVanished(d *entryPair) {
+	if isKept := d.isLost || d.result == earlierReading; isKept && d.earlier.exists {
+		number := fileNumber{device: d.earlier.number[0], inode: d.earlier.number[1]}
+		m.run.vanished.Add(-m.run.gone.forgetMoved(number, d.earlier.mtime))
 	}
 }
 

@@ -131,6 +131,16 @@ func TestAFileThatGetsPastTheWalkKeepsItsFirstName(t *testing.T) {
 	s.want("a/order=a/order b/other=b/other")
 }
 
+func TestAFileWhoseSecondNameVanishesKeepsItsFirst(t *testing.T) {
+	s := newChangingSource(t, "a")
+	putOld(t, s.dir+"/b")
+	s.run(func() { s.move("b", "x") }, func() { s.move("x", "y") })
+	s.want("a=a b=" + s.dir + "/b")
+	if s.stats.Vanished > 0 {
+		t.Errorf("%q are said to have vanished", s.archiver.Notes().Vanished)
+	}
+}
+
 func TestAFolderThatIsRenamedInEachPassIsStoredOnce(t *testing.T) {
 	b := newBusySource(t, "z/0/file")
 	b.backUp("z", func(pass int) {

@@ -52,7 +52,7 @@ type pass struct {
 	disturbed     atomic.Bool // it has made a mark that another pass may avoid
 	setIsTorn     atomic.Bool // such a mark concerns a fileSet
 
-	missesMoves bool                  // the walk's: a folder has changed before it was listed, so a file may have got past the walk
+	missesMoves atomic.Bool           // a name may have left its folder ahead of the walk, so a file may have got past it
 	passedOver  sync.Map              // the loggedNumber of each file that was not read, because its name has kept another file
 	bornBefore  map[loggedNumber]bool // the walk's: see noteBirth
 	discarded   map[stamps]bool       // of what this pass has read and the merger has replaced; the next pass may see them again

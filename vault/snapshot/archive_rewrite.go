@@ -109,7 +109,7 @@ func (r *archiving) rewriteEntry(ctx context.Context, d *entryPair, earlier, lat
 }
 
 func (f *loggedFolder) add(e rewritten) {
-	f.Numbers = append(f.Numbers, e.number)
+	f.addNumber(e.number)
 	if e.node.Type == Dir {
 		f.Folders = append(f.Folders, e.logged)
 	}

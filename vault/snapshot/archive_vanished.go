@@ -30,6 +30,7 @@ func (r *archiving) vanish(d *pendingDir, path string, t Type) {
 		return
 	}
 	d.disturb()
+	r.missesMoves.Store(true)
 	if isDelivered := d.kind() == maildir && strings.HasSuffix(d.path, "/tmp"); isDelivered {
 		return
 	}

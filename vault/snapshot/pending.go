@@ -223,7 +223,7 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 	if s.dir != nil {
 		d.record.Folders = append(d.record.Folders, s.dir.logged)
 	}
-	d.record.Numbers = append(d.record.Numbers, s.number)
+	d.record.addNumber(s.number)
 	if s.recent {
 		d.record.Recent = append(d.record.Recent, string(n.Name))
 	}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"encoding/binary"
 	"fmt"
 	"reflect"
 	"slices"
@@ -24,15 +25,21 @@ type loggedFolder struct {
 	Folders []spooled // the loggedFolder of each node that is a folder, in order
 	Recent  []string  // the files that were read so soon after a change that the next one may not show; sorted
 
-	Numbers []loggedNumber // of each node, in order
-	Lost    []string       // the names that are kept from the pass before, because they have gone or cannot be read; sorted
-	Rested  bool           // it is stored, with all below it, in a state that it has had
-	OnShare bool           // that rests on another machine's clock
-	Kind    setKind        // of the fileSet that it is part of
+	Numbers []byte   // the loggedNumber of each node, in order
+	Lost    []string // the names that are kept from the pass before, because they have gone or cannot be read; sorted
+	Rested  bool     // it is stored, with all below it, in a state that it has had
+	OnShare bool     // that rests on another machine's clock
+	Kind    setKind  // of the fileSet that it is part of
 }
 
 // loggedNumber follows a file or folder through renames: its device and inode, or its mtime where the system has neither.
 type loggedNumber [2]uint64
+
+const loggedNumberSize = 16
+
+func (f *loggedFolder) addNumber(n loggedNumber) {
+	f.Numbers = binary.NativeEndian.AppendUint64(binary.NativeEndian.AppendUint64(f.Numbers, n[0]), n[1])
+}
 
 func loggedNumberOf(id identity, n *Node) loggedNumber {
 	if !id.known {
@@ -151,9 +158,14 @@ func (c *logCursor) enter(name string) *logCursor {
 	return c.log.open(c.subfolder(), n)
 }
 
-// subfolder and number describe the node that the cursor has come to last.
-func (c *logCursor) subfolder() spooled   { return c.folder.Folders[c.folders-1] }
-func (c *logCursor) number() loggedNumber { return c.folder.Numbers[c.nodes-1] }
+// subfolder returns the place of the folder that the cursor has come to last.
+func (c *logCursor) subfolder() spooled { return c.folder.Folders[c.folders-1] }
+
+// number returns that of the node that the cursor has come to last.
+func (c *logCursor) number() loggedNumber {
+	p := c.folder.Numbers[(c.nodes-1)*loggedNumberSize:]
+	return loggedNumber{binary.NativeEndian.Uint64(p), binary.NativeEndian.Uint64(p[8:])}
+}
 
 func (c *logCursor) wasRecent(name string) bool { return isAmong(c.folder.Recent, name) }
 
