@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -134,4 +135,40 @@ func TestANewCharterRestoresTheRowsOfAWipedSeat(t *testing.T) {
 			t.Errorf("%d rows were rebuilt: %+v", v.Calls("Put"), st)
 		}
 	})
+}
+
+// Holders keep room for closing the open logs, so near the end each commit gives some back.
+func TestAShortageThatACommitEndsIsNoRefusal(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		for _, n := range v.Nodes {
+			n.Limit(32 << 20)
+		}
+		g := start(t, v, 1, followingRoom(v))
+		for i := range 100 {
+			time.Sleep(1500 * time.Millisecond)
+			wasFull := false
+			var err error
+			for done := background(func() { err = g.tryPut(fmt.Sprint(i), noise(2<<20)) }); !done(); time.Sleep(50 * time.Millisecond) {
+				wasFull = wasFull || g.Stats().Full
+			}
+			if errors.Is(err, table.ErrFull) {
+				eventually(t, "the refusal is reported", func() bool { return g.Stats().Full })
+				return
+			}
+			wronglyFull := wasFull && !g.Stats().Full
+			if err != nil || wronglyFull {
+				t.Fatalf("upload %d: %v; reported as refused meanwhile: %v", i, err, wasFull)
+			}
+		}
+		t.Fatal("the nodes do not fill")
+	})
+}
+
+func background(f func()) (done func() bool) {
+	var ended atomic.Bool
+	go func() {
+		defer ended.Store(true)
+		f()
+	}()
+	return ended.Load
 }

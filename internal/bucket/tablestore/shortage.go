@@ -26,6 +26,7 @@ type shortage struct {
 	inVain  atomic.Pointer[time.Time] // when a search found no better seats; nil if there may be some
 	refused atomic.Bool               // an upload waits for the next search
 	closed  atomic.Pointer[time.Time] // when a commit last closed logs; may be nil
+	failed  atomic.Pointer[time.Time] // when an upload was last refused after its wait; may be nil
 }
 
 func isWithin(t *time.Time, d time.Duration) bool { return t != nil && time.Since(*t) < d }
@@ -66,7 +67,21 @@ func (e *epoch) expectsRoom() bool {
 		e.shortage.refused.Store(true)
 		return e.journal.Refusal() == nil
 	}
-	// Holders report the room that a commit has freed in their next answer.
+	return e.commitMayMakeRoom()
+}
+
+// refusesUploads reports whether a lack of room is more than a wait for a move or a commit.
+func (e *epoch) refusesUploads() bool {
+	if e.mayFindSeats() {
+		return false
+	}
+	waits := e.store.roomFinder() != nil && e.store.trouble() == nil && e.commitMayMakeRoom()
+	return !waits || isWithin(e.shortage.failed.Load(), roomWait)
+}
+
+// commitMayMakeRoom reports whether logs are about to be closed, or have just been. Holders report the room that
+// this frees in their next answer.
+func (e *epoch) commitMayMakeRoom() bool {
 	closesLogs := e.journal.Status().Uncommitted >= commitWhenTight || isWithin(e.shortage.closed.Load(), journal.Ping+time.Second)
 	return closesLogs && e.journal.Refusal() == nil
 }
@@ -86,6 +101,7 @@ func (u *upload) addOrWait(ctx context.Context, plain []byte) error {
 		if u.epoch.isMoving() {
 			return errMoving
 		}
+		u.epoch.shortage.failed.Store(new(time.Now()))
 		return err
 	}
 }

@@ -115,7 +115,7 @@ func (s *Store) Stats() Stats {
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()
 		st.Records, st.Uncommitted, st.Since, st.Behind = st.Records+j.Records, j.Uncommitted, j.Since, j.Behind
-		j.Tight = j.Tight && !e.mayFindSeats()
+		j.Tight = j.Tight && e.refusesUploads()
 		st.Full = j.Tight || errors.Is(e.journal.Refusal(), logs.ErrFull)
 		if st.Needs > 0 {
 			st.Warning = st.Fullness() + ", and " + st.Shortage()
