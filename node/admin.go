@@ -93,6 +93,7 @@ func (n *Node) adminHandler(g prometheus.Gatherer) http.Handler {
 		mux.HandleFunc("POST "+obeyPath, withKey(n.admin.key, atLeisure(n.serveObey)))
 	}
 	mux.HandleFunc("GET /doctor", atLeisure(n.serveDoctor))
+	mux.HandleFunc("GET "+forecastPath, atLeisure(n.serveForecast))
 	mux.HandleFunc("GET /can-stop", atLeisure(n.serveCanStop))
 	mux.Handle("GET /metrics", promhttp.HandlerFor(g, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 10 * time.Second}))
 	mux.Handle("GET /{$}", webpage.Strict(newPage(n.Status, n.participantsForPage(), n.now)))

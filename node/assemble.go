@@ -107,6 +107,7 @@ func (n *Node) assemble() {
 		Rules:  upkeep.RepairRulesOf(n.config), Takeover: n.takeover, Now: n.now, Log: n.log,
 		Reached: func(ctx context.Context, charter ledger.Charter, others int) { n.puller.Reached(ctx, charter, others) },
 	})
+	n.assemblePartialDrain(l)
 	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
 		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
 		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair, Steward: n.steward, CatchUp: n.puller.HurryVault,

@@ -43,7 +43,7 @@ func (n directory) Clocks() (count int, skew time.Duration) { return n.neighbour
 // Self implements upkeep.Directory.
 func (n directory) Self() p2p.Node {
 	state, until := n.policy.Announced()
-	own := p2p.Node{State: state, Until: until}
+	own := p2p.Node{State: state, Until: until, Partial: n.ownPartialDrain(), KnowsPartial: true}
 	own.Certificate, own.Signed = n.policy.SignedCertificate()
 	if n.policy.TakesShards() {
 		own.Space = n.space()

@@ -66,6 +66,7 @@ type Node struct {
 	keeper    *keeper.Keeper // nil in an open network
 	stop      *drain.StopChecker
 	drainer   *drain.Drainer
+	giver     atomic.Pointer[drain.Giver]
 	alarms    alarms
 	notifier  *notifier      // nil without a route
 	mailer    *mailer.Mailer // nil without mail to guardians
@@ -199,7 +200,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.wayIn = n.watchWayIn()
 	n.clones = peers.NewCloneWatch(peers.CloneWatchConfig{Find: func(ctx context.Context) ([]string, bool, error) { return n.host.Copy(ctx) }, Now: n.now, Log: n.log})
 	if n.host, err = p2p.New(ctx, n.withRelays(p2p.Config{
-		Builds: n.config.BuildShards, HostName: n.config.HostName, Book: n.addresses, Local: n.local,
+		Builds: n.config.BuildShards, Partial: n.ownPartialDrain, HostName: n.config.HostName, Book: n.addresses, Local: n.local,
 		Key: n.keys.Node, Listen: n.config.Listen, Announce: n.config.Announce, Router: n.config.Router,
 		Network: n.config.Network, Bootstrap: n.config.Bootstrap, Reached: n.earlierContacts(),
 		Certificate: n.keys.Signed, Admit: n.policy.Admit, State: n.policy.Announced, News: n.neighbours.Refresh, Space: n.space, Now: n.now, Log: n.log, Registerer: n.registry,
@@ -248,6 +249,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("raise alarms", bg.NewLoop("raise alarms", raiseEvery, n.raise, bg.AtOnce(), bg.Log(n.log)).Run)
 	g.Go("send alerts", bg.NewLoop("send alerts", raiseEvery, n.sendAlerts, bg.AtOnce(), bg.Log(n.log)).Run)
 	g.Go("follow the drain", n.drainer.Run)
+	g.Go("drain in part", n.giver.Load().Run)
 	loop("reload policy files", watchEvery, n.policy.Reload)
 	g.Go("audit holders", n.auditing.Run)
 	g.Go("fetch own audit results", n.standing.Run)

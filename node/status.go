@@ -89,6 +89,8 @@ type Status struct {
 	Limits  []LimitStatus       `json:"limits"`          // of what others can use up
 	Drain   *drain.Status       `json:"drain,omitempty"` // of a node that gives away what it holds
 
+	PartialDrain *drain.PartialStatus `json:"partial_drain,omitempty"` // until its space has returned
+
 	Standing []upkeep.Standing  `json:"standing"` // by vault: what its members say of this node
 	Audits   AuditStatus        `json:"audits"`
 	Scrub    volume.ScrubStatus `json:"scrub"`
@@ -208,7 +210,7 @@ func (n *Node) look(ctx context.Context) Status {
 		s.Doubt = s.doubt.Error()
 	}
 	s.Reach, s.wayIn = n.reachStatus()
-	s.Drain = n.drainer.Status()
+	s.Drain, s.PartialDrain = n.drainer.Status(), n.giver.Load().Status()
 	s.Alerts = n.alerts(s)
 	return s
 }

@@ -11,6 +11,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/gateway"
@@ -51,6 +52,9 @@ type Config struct {
 	// News is called when another node announces another state than before. It must not
 	// wait for anything. Optional.
 	News func()
+
+	// Partial is what this node announces of a partial drain. Optional.
+	Partial func() partial.Drain
 
 	// Builds tells others that this node builds rows for writers, and serves its rows to other builders.
 	Builds bool
@@ -104,6 +108,9 @@ func (cfg Config) check() (settings, error) {
 	}
 	if s.State == nil {
 		s.State = func() (State, time.Time) { return Serving, time.Time{} }
+	}
+	if s.Partial == nil {
+		s.Partial = func() partial.Drain { return partial.Drain{} }
 	}
 	if s.Admit == nil {
 		s.Admit = func(ledger.NodeCertificate) error { return nil }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -29,6 +30,9 @@ type Node struct {
 	Proved      string        // the direct address at which it had proved its key when it last answered; "" if there was none
 	Closed      Families      // in which others have failed to dial it
 	Run         int64         // a random number that it draws at each start; 0 before a hello, and up to 1.2.0
+
+	Partial      partial.Drain // which shards it offers to others; only a hello says so
+	KnowsPartial bool          // as a member, it follows the partial drains of others; false before a hello, and up to 1.3.0
 
 	reserved bool              // it holds a reservation at this host
 	behind   []ident.PublicKey // nodes that hold a reservation there

@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 
+	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/internal/p2p/admit"
 	"holdfast/internal/wire"
@@ -48,6 +49,11 @@ type helloRequest struct {
 	Closed   Families `cbor:"closed,omitempty"`   // in which others have failed to dial the node
 	Reserved bool     `cbor:"reserved,omitempty"` // the node holds a reservation at the other side
 	Run      int64    `cbor:"run,omitempty"`      // see Node.Run
+
+	Partial bool  `cbor:"partial,omitempty"` // the node knows partial drains
+	Giving  bool  `cbor:"giving,omitempty"`  // with From and To: see partial.Drain
+	From    int64 `cbor:"from,omitempty"`
+	To      int64 `cbor:"to,omitempty"`
 }
 
 // helloAnswer is the other side's. Refused tells why it does not accept the
@@ -73,6 +79,11 @@ type helloAnswer struct {
 	Closed   Families `cbor:"closed,omitempty"`
 	Reserved bool     `cbor:"reserved,omitempty"`
 	Run      int64    `cbor:"run,omitempty"`
+
+	Partial bool  `cbor:"partial,omitempty"`
+	Giving  bool  `cbor:"giving,omitempty"`
+	From    int64 `cbor:"from,omitempty"`
+	To      int64 `cbor:"to,omitempty"`
 }
 
 // sayHello exchanges hellos on an open connection and returns what the node says
@@ -142,6 +153,8 @@ func (h *Host) request(to peer.ID) helloRequest {
 		r.Cert, r.Space, r.Addrs = h.certificate(), h.space(), h.claimsTo(to)
 		r.State, r.Until = h.state()
 		r.Run = h.runID
+		d := h.Partial()
+		r.Partial, r.Giving, r.From, r.To = true, d.Active, d.From, d.To
 		r.Inside, r.Reads, r.Relay = h.inside(to), ledger.NewestCharter, h.relays()
 		r.Builds, r.Closed, r.Reserved = h.Builds, h.own.closedIn(), h.reservations.holds(to)
 	}
@@ -171,6 +184,7 @@ func (h *Host) readAnswer(key ident.PublicKey, c network.Conn, a helloAnswer) (N
 	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0), Source: source, Relay: a.Relay, Builds: a.Builds, Reads: max(a.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(a.State, a.Until, h.Now())
 	n.Closed, n.reserved, n.Run = a.Closed, a.Reserved, a.Run
+	n.KnowsPartial, n.Partial = a.Partial, partial.Read(a.Giving, a.From, a.To)
 	if !admit.IsRelayed(c) {
 		n.behind = a.Behind[:min(len(a.Behind), reservationsInAll)]
 	}
@@ -220,6 +234,8 @@ func (h *Host) serveHello(_ context.Context, st Stream) {
 		Closed: h.own.closedIn(), Reserved: h.reservations.holds(s.Conn().RemotePeer()), Run: h.runID,
 	}
 	a.State, a.Until = h.state()
+	d := h.Partial()
+	a.Partial, a.Giving, a.From, a.To = true, d.Active, d.From, d.To
 	err := malformed
 	if err == nil {
 		err = h.receive(s, r)
@@ -256,6 +272,7 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfNode(s.Conn()), Relay: r.Relay, Builds: r.Builds, Reads: max(r.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
 	n.Run = r.Run
+	n.KnowsPartial, n.Partial = r.Partial, partial.Read(r.Giving, r.From, r.To)
 	before, _ := h.nodes.get(s.remote)
 	n.Closed, n.reserved, n.behind = r.Closed, r.Reserved, before.behind // only an answer names them
 	n = h.seen(s.remote, n, r.Addrs, r.Clock)

@@ -7,6 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"holdfast/internal/fan"
+	"holdfast/internal/format/partial"
 )
 
 // State is what a node announces of itself, in its hello and in its record. It is a
@@ -62,8 +63,9 @@ func (h *Host) state() (State, int64) {
 
 // announced is a state as a hello carries it.
 type announced struct {
-	state State
-	until int64
+	state   State
+	until   int64
+	partial partial.Drain
 }
 
 // Tell repeats what this node says of itself, as after a change of its state: in a
@@ -76,6 +78,7 @@ func (h *Host) Tell(ctx context.Context) error {
 	h.publisher.trigger()
 	var now announced
 	now.state, now.until = h.state()
+	now.partial = h.Partial()
 	before, _ := h.circuitUse.told.Swap(now).(announced)
 	var connected []peer.ID
 	for _, p := range h.everybody() {

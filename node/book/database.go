@@ -73,7 +73,7 @@ func writeChanges(tx *bbolt.Tx, batch map[store.Key]change) error {
 			changed.add(key, r, -1)
 		}
 		if c.gone {
-			if err := shards.Delete(k); err != nil {
+			if err := errors.Join(shards.Delete(k), unmarkOffered(tx, k)); err != nil {
 				return err
 			}
 			continue

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/node/repair"
@@ -49,6 +50,7 @@ type Lasting struct {
 // the ledgers consult it before they count a placement. It is safe for concurrent use.
 type Takeover struct {
 	Informed Informed
+	Partial  func(vault ident.CID) partial.Drains // what nodes announce now; may be nil
 
 	grace time.Duration
 	now   func() time.Time
@@ -64,6 +66,14 @@ func NewTakeover(grace time.Duration, now func() time.Time, informed Informed) *
 
 // Grace returns how long a silent holder is waited for.
 func (t *Takeover) Grace() time.Duration { return t.grace }
+
+// Drains returns the partial drains that count in a vault.
+func (t *Takeover) Drains(vault ident.CID) partial.Drains {
+	if t.Partial == nil {
+		return nil
+	}
+	return t.Partial(vault)
+}
 
 // Agree replaces what members agree on about the holders of a vault.
 func (t *Takeover) Agree(vault ident.CID, found Agreed) {

@@ -66,7 +66,7 @@ func (t *Takeover) judge(p *volume.Stores, vault ident.CID) *vaultJudge {
 		candidates = everybody(charter, holders)
 	}
 	j.Judge = repair.NewJudge(repair.View{
-		Custody: m, Grace: t.grace * leftPart / leftWhole, Candidates: candidates, Since: j.turnsFor,
+		Custody: m, Grace: t.grace * leftPart / leftWhole, Candidates: candidates, Since: j.turnsFor, Partial: t.Drains(vault),
 		Condition: func(h int) repair.Condition {
 			c := audited.Condition(holders[h].Node, t.grace)
 			removed := known == nil && !charter.Admits(holders[h].Operator)

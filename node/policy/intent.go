@@ -36,6 +36,13 @@ type Intent struct {
 	Draining time.Time `json:"draining,omitzero"` // since when
 	Without  []string  `json:"without,omitempty"` // vaults that the drain leaves out, sorted
 	Away     Absence   `json:"away,omitzero"`
+	DownTo   DownTo    `json:"down_to,omitzero"`
+}
+
+// DownTo is the order for a partial drain.
+type DownTo struct {
+	Since time.Time `json:"since"`
+	Size  int64     `json:"size"` // bytes that the node is to keep
 }
 
 // LeavesOut reports whether the operator gives up what the node holds of a vault.
@@ -103,6 +110,7 @@ func Drain(dir string, now time.Time, without ...ident.CID) error {
 		if i.Draining.IsZero() {
 			i.Draining = now.UTC()
 		}
+		i.DownTo = DownTo{}
 		for _, vault := range without {
 			i.Without = append(i.Without, vault.String())
 		}
@@ -111,9 +119,18 @@ func Drain(dir string, now time.Time, without ...ident.CID) error {
 	})
 }
 
-// CancelDrain takes Drain back: the node serves again, with what it still has.
+// DrainDownTo has the node in dir hand shards over until it keeps size bytes. It has no effect during a full drain.
+func DrainDownTo(dir string, size int64, now time.Time) error {
+	return changeIntent(dir, func(i *Intent) {
+		if i.Draining.IsZero() {
+			i.DownTo = DownTo{Since: now.UTC(), Size: size}
+		}
+	})
+}
+
+// CancelDrain takes Drain and DrainDownTo back: the node serves again, with what it still has.
 func CancelDrain(dir string) error {
-	return changeIntent(dir, func(i *Intent) { i.Draining, i.Without = time.Time{}, nil })
+	return changeIntent(dir, func(i *Intent) { i.Draining, i.Without, i.DownTo = time.Time{}, nil, DownTo{} })
 }
 
 func changeIntent(dir string, change func(i *Intent)) error {

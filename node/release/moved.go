@@ -55,6 +55,8 @@ type MovedSweeperConfig struct {
 	Now      func() time.Time
 	Log      *slog.Logger
 	Dropped  func() // called for each shard
+
+	PastDrains func() []PastDrain // may be nil
 }
 
 // Placer is a member, who says who holds what.
@@ -177,22 +179,15 @@ func (m *MovedSweeper) moved(ctx context.Context, chain ledger.Chain, answers []
 			}
 		}
 		node, ok := ledger.Moved(charter, since, i)
-		if ok && node != m.Self && (leaves || ledger.Relieved(charter, since, i, node) && !m.holdsLog(ctx, k)) {
+		if !ok || node == m.Self {
+			continue
+		}
+		relieved := !leaves && ledger.Relieved(charter, since, i, node) && !m.KeepsLog(ctx, chain, k, since, i)
+		if leaves || relieved {
 			moved[node] = append(moved[node], k)
 		}
 	}
 	return moved
-}
-
-// holdsLog reports whether a stub may name a shard. A device can write an entry that places its shard elsewhere.
-//
-// SPEC: nor as moved, unless the node drains or is no longer admitted
-func (m *MovedSweeper) holdsLog(ctx context.Context, k store.Key) (holds bool) {
-	err := m.Volume.Use(ctx, func(p *volume.Stores) error {
-		holds = p.Logs.HasStub(k)
-		return nil
-	})
-	return holds || err != nil
 }
 
 // AskPlaced asks the members of a charter who holds shards, with a nonce, and returns what

@@ -18,6 +18,8 @@ type concern struct {
 	move    bool
 	spare   []int // unproved rows, without which it cannot be rebuilt
 
+	handover []Place // the offered row of a whole segment, and its taker
+
 	completes bool          // none of the rows to rebuild has ever had a holder
 	behind    time.Duration // if so, how long this steward leaves it to others
 }
@@ -68,7 +70,7 @@ func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
 	out.Segments++
 	f := p.judge(s)
 	if f.whole() {
-		return concern{}, false
+		return p.considerOffers(s, out)
 	}
 	out.count(s, f)
 	c := concern{segment: s, finding: f, life: life(f.there(), s.Code.K)}
@@ -131,7 +133,7 @@ func (p *planner) acts(c concern) bool {
 	if p.Busy != nil && p.Busy(s) {
 		return false
 	}
-	return p.mine(c) || p.lostHere(c)
+	return c.handover != nil || p.mine(c) || p.lostHere(c)
 }
 
 // lostHere reports whether the plan's steward is to rebuild a row that its own operator has lost.
@@ -170,6 +172,11 @@ func (o *Outlook) count(s custody.Segment, f finding) {
 // task says who gets which row from where.
 func (p *planner) task(c concern) Task {
 	t := Task{Segment: c.segment, Life: c.life, Move: c.move}
+	if c.handover != nil {
+		t.To, t.Offered = c.handover, true
+		t.From, t.Sure = p.sources(c, t.To)
+		return t
+	}
 	rows := c.finding.lost
 	if c.move {
 		rows = c.finding.leaving

@@ -22,14 +22,14 @@ import (
 const laterTurn = 4
 
 // Judge says of single segments which of their shards an operator may take over, by the same
-// rules as Plan. Of a View it takes Custody, Condition, Missing, Since, Candidates and Grace.
+// rules as Plan. Of a View it takes Custody, Condition, Missing, Since, Candidates, Partial and Grace.
 // It is for one goroutine.
 type Judge struct{ planner *planner }
 
 // NewJudge makes a Judge.
 func NewJudge(v View) *Judge { return &Judge{newPlanner(v)} }
 
-// Left lists the rows of a segment that their holders have lost, or are to leave, and those
+// Left lists the rows of a segment that their holders have lost, are to leave or offer, and those
 // that nobody holds, as far as it is an operator's turn to take them over. Of a holder that
 // the view does not know nothing is said. The zero operator gets all such rows.
 func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
@@ -40,10 +40,12 @@ func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
 		}
 	}
 	f := p.judge(s)
-	if len(f.lost)+len(f.leaving) == 0 {
-		return nil
-	}
-	if by.IsZero() {
+	switch {
+	case f.whole() && by.IsZero():
+		return p.offered(s)
+	case f.whole():
+		return p.handedTo(s, by)
+	case by.IsZero():
 		return slices.Concat(f.lost, f.leaving)
 	}
 	placed := p.placed(s)

@@ -27,8 +27,9 @@ type planner struct {
 
 	mostWithAll map[erasure.Code]int // see mostOnceAllAreBack
 
-	roomless int // segments so far whose lost rows no operator has room for
-	rescues  int // segments so far that need unproved rows
+	roomless  int // segments so far whose lost rows no operator has room for
+	rescues   int // segments so far that need unproved rows
+	handovers int // segments so far whose offered row has a taker
 
 	// Used again for each segment.
 	others []int // indexes in nodes

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"time"
 
+	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/placement"
@@ -45,6 +46,9 @@ type View struct {
 	// Candidates are the nodes that may be given shards, with every operator that the
 	// charter admits: one that is out of reach counts without space.
 	Candidates []placement.Candidate
+
+	// Partial says which shards are offered by holders that stay. Nil: none.
+	Partial partial.Drains
 
 	// Grace is how long a silent holder is waited for. A segment that can lose no more
 	// than one shard more waits a tenth of it.
@@ -91,6 +95,8 @@ type Steward struct {
 	Alive    bool
 	Late     bool   // it would not complete a segment soon, so no other waits for it there
 	Zone     string // of its node, in the form of Candidates; may be empty
+
+	IgnoresPartial bool // its program is known to be too old for partial drains
 }
 
 // Task is what one steward is to do for one segment.
@@ -104,6 +110,7 @@ type Task struct {
 	Unread  []int   // rows of Back that could not be read from it
 	Life    time.Duration
 	Move    bool // the rows are copied from their holders; else rebuilt from any k
+	Offered bool // it is a move for a partial drain
 }
 
 // Place is a row and a node.
@@ -120,4 +127,5 @@ type Outlook struct {
 	NoRoom   int // lack shards, or have some to move, for which no operator has room
 	Lost     int // have fewer than k
 	Leaving  int // have shards to move
+	Offered  int // are whole, and have shards that a partial drain offers
 }

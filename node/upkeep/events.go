@@ -35,7 +35,7 @@ type events struct {
 
 // announcement is what a node says of itself, as far as a change of it is an event.
 type announcement struct {
-	draining bool
+	draining bool            // wholly or in part
 	vote     ident.PublicKey // a new one comes with a new, empty volume
 }
 
@@ -78,7 +78,7 @@ func (e *events) changed(nodes []p2p.Node) (operators []ident.PublicKey) {
 			continue // a record may be an old one
 		}
 		c := n.Certificate
-		is := announcement{n.State == p2p.Draining, c.Vote}
+		is := announcement{n.State == p2p.Draining || n.Partial.OffersAny(), c.Vote}
 		was, known := e.last[c.Node]
 		if now[c.Node] = is; is.draining && !was.draining || known && is.vote != was.vote {
 			operators = append(operators, c.Operator)
@@ -103,6 +103,9 @@ func (a *Auditor) followAll(ctx context.Context) error {
 func (a *Auditor) followEvents(ctx context.Context) error {
 	own := p2p.Node{Certificate: a.Policy.Certificate(), Seen: time.Now()}
 	own.State, _ = a.Policy.Announced()
+	if a.Steward != nil {
+		own.Partial = a.Steward.Directory.Self().Partial
+	}
 	if err := a.hurryVaultsOf(ctx, a.events.changed(append(a.Known(), own))); err != nil {
 		return volume.IgnorePaused(err)
 	}

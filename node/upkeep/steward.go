@@ -38,6 +38,7 @@ type Steward struct {
 	slowWork slowWork
 
 	counters counters
+	disputes disputes
 
 	mu             sync.Mutex
 	waits          map[ident.CID]*waits         // by vault

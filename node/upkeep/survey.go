@@ -70,7 +70,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 		return nil, nil
 	}
 	v := s.view(in)
-	if _, out := repair.Plan(v, 0); out.Damaged+out.Leaving == 0 {
+	if _, out := repair.Plan(v, 0); out.Damaged+out.Leaving+out.Offered == 0 {
 		s.Takeover.Agree(vault, findings.Agreed{})
 		s.remember(vault, &v).end() // nothing waits any more
 		s.note(vault, out, 0)
@@ -91,6 +91,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	if err != nil {
 		return nil, err
 	}
+	s.followPartial(&v, in.chain)
 	s.Reached(ctx, charter, alive-1)
 	if err := s.confirm(ctx, &v, in); err != nil {
 		return nil, err
@@ -106,7 +107,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range tasks {
+	for _, t := range s.confirmHandovers(ctx, in, tasks) {
 		jobs = append(jobs, repair.Job{Vault: site, Task: t})
 	}
 	return jobs, nil
@@ -156,6 +157,7 @@ func (s *survey) view(in seen) repair.View {
 			}
 			return in.audited.Condition(holders[h].Node, s.Rules.After)
 		},
+		Partial:  s.Takeover.Drains(in.chain.ID()),
 		Missing:  in.missing(in.unread, in.failures()),
 		Withheld: func(segment ident.CID) []int { return s.withheld(in, segment, shut) },
 		IllCoded: func(segment ident.CID) bool { return in.ill[segment] },

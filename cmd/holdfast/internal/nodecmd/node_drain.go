@@ -18,19 +18,30 @@ import (
 )
 
 func nodeDrain(a *cli.App) *cobra.Command {
-	var dir, verify string
-	var cancel, noWait bool
+	var dir, verify, downTo string
+	var cancel, noWait, dryRun bool
 	var names []string
 	c := &cobra.Command{
-		Use: "drain --dir DIR", Short: "move all of a node's shards to other nodes", Args: cli.Exactly(0),
+		Use: "drain --dir DIR", Short: "move a node's shards, or a part of them, to other nodes", Args: cli.Exactly(0),
 		Long: "The node accepts no new shards and keeps serving while other nodes copy its shards. The drain is\n" +
 			"complete when a quorum of each vault's members has signed that nothing is left, and the new\n" +
 			"holders confirm their shards. A receipt is then written to the node's folder. The drain continues\n" +
 			"if this command is interrupted; --cancel stops it at any time.\n\n" +
 			"A drain does not move the node's votes. The last line of the output says whether the node can be\n" +
-			"stopped and wiped, or must first be replaced as a member. holdfast node leave also waits for that.",
-		Example: "  holdfast node drain --dir /srv/holdfast\n  holdfast node drain --dir /srv/holdfast --cancel\n  holdfast node drain --verify drain-20261128T075600Z.json",
+			"stopped and wiped, or must first be replaced as a member. holdfast node leave also waits for that.\n\n" +
+			"With --down-to, only a part moves, and the node stays in service. The command first says how\n" +
+			"much can move, and when its space returns.",
+		Example: "  holdfast node drain --dir /srv/holdfast\n  holdfast node drain --dir /srv/holdfast --down-to 3TB\n  holdfast node drain --dir /srv/holdfast --cancel\n  holdfast node drain --verify drain-20261128T075600Z.json",
 		RunE: func(c *cobra.Command, _ []string) error {
+			if c.Flags().Changed("down-to") {
+				if cancel || verify != "" || len(names) > 0 {
+					return exit.Usagef("--down-to goes with none of --cancel, --verify and --without")
+				}
+				return drainDownTo(c.Context(), partialDrain{App: a, dir: dir, dryRun: dryRun, noWait: noWait}, downTo)
+			}
+			if dryRun {
+				return exit.Usagef("--dry-run needs --down-to")
+			}
 			without, err := parseWithout(names)
 			if err != nil {
 				return err
@@ -56,6 +67,8 @@ func nodeDrain(a *cli.App) *cobra.Command {
 	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the drain, and accept new shards again")
+	c.Flags().StringVar(&downTo, "down-to", "", "move shards only until the node holds this size, such as 3TB")
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "with --down-to: only say how much can move")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the drain has started")
 	c.Flags().StringVar(&verify, "verify", "", "verify this drain receipt, offline")
 	return c

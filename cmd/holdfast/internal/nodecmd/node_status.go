@@ -48,6 +48,9 @@ func PrintNode(a *cli.App, s node.Status) {
 		ShowVolumes(a, s.Volumes)
 	}
 	a.Printf("trash    %s; %s erased of %s a day\n", prose.FormatSize(s.Trash), prose.FormatSize(s.Erased), prose.FormatSize(s.Budget))
+	if s.PartialDrain != nil {
+		a.Printf("drain    %s\n", partialDrainText(*s.PartialDrain))
+	}
 	if s.Logs.Files > 0 {
 		a.Printf("logs     %s in %s of buckets, not yet in a commit\n", prose.FormatSize(s.Logs.Bytes), prose.Plural(int(s.Logs.Files), "log"))
 	}

@@ -278,7 +278,7 @@ func nodeRounds() []string {
 		"watch volume", "reload policy files", "publish a departure", "exchange the list of participants", "note the operators of charters",
 		"catch up", "learn of revocations", "announce vaults", "cover logs", "hand logs over", "reconcile shard records with the disk",
 		"audit holders", "probe suspect holders", "audit after events", "repair", "follow releases", "remove moved shards",
-		"remove provisional shards", "tidy up", "follow the drain", "watch clock", "raise alarms", "send alerts",
+		"remove provisional shards", "tidy up", "follow the drain", "drain in part", "watch clock", "raise alarms", "send alerts",
 	}
 }
 

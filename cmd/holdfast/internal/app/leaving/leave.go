@@ -28,7 +28,7 @@ func Cancel(ctx context.Context, dir string) (live bool, err error) {
 	if err := policy.CancelDrain(dir); err != nil {
 		return false, err
 	}
-	return node.Await(ctx, dir, takenWithin, func(s node.Status) bool { return s.State != node.StateDraining }) == nil, nil
+	return node.Await(ctx, dir, takenWithin, func(s node.Status) bool { return s.State != node.StateDraining && s.PartialDrain == nil }) == nil, nil
 }
 
 // Progress is how far a leaving node is. It can be switched off once Drain.Left reports so.

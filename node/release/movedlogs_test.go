@@ -1,0 +1,68 @@
+//go:build slow
+
+package release
+
+import (
+	"testing"
+	"time"
+
+	"holdfast/internal/format/logs"
+	"holdfast/ledger"
+	"holdfast/node/nodetest"
+	"holdfast/store"
+)
+
+func TestABucketShardLeavesOnlyByTheNodesChoice(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	// The shard arrives at 0, members date its move to day 2, and it is day 4.
+	drain := func(since, until time.Duration) func(*away, store.Key) {
+		return func(a *away, _ store.Key) {
+			arrived := a.Clock.Now().Add(-4 * day)
+			a.PastDrains = func() []PastDrain { return []PastDrain{{arrived.Add(since), arrived.Add(until)}} }
+		}
+	}
+	offer := func(a *away, k store.Key) { must(a.T, a.Stores().Book.MarkOffered([]store.Key{k})) }
+	for name, c := range map[string]struct {
+		prepare func(*away, store.Key)
+		gone    bool
+	}{
+		"members alone say so":          {func(*away, store.Key) {}, false},
+		"it was offered":                {offer, true},
+		"another shard was offered":     {func(a *away, _ store.Key) { offer(a, a.key) }, false},
+		"it moved in a cancelled drain": {drain(day, 3*day), true},
+		"it moved after that drain":     {drain(day/2, day), false},
+		"it moved before that drain":    {drain(3*day, 4*day), false},
+		"it was offered, and only one member has found the move": {func(a *away, k store.Key) {
+			offer(a, k)
+			a.edit(3, func(s *scribe) { s.heard = true })
+		}, false},
+		"it arrived after the drain to which members date it": {func(a *away, k store.Key) {
+			drain(-2*day, -time.Minute)(a, k)
+			a.edit(4, func(s *scribe) { s.since = a.Clock.Now().Add(-4 * day) })
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAway(t)
+			gateway := a.Gateway("device", ledger.Full)
+			name := logs.Name{Lane: gateway.Lane, Epoch: 1, Number: 1}
+			must(t, gateway.Append(t.Context(), name, 0, []byte("row")))
+			closing, g := nodetest.Closing(t, []byte("row"), "end")
+			must(t, gateway.Close(t.Context(), name, closing))
+			a.CoverLogs(g.CID)
+			k := g.Key(a.Vault.ID(), 0)
+			a.Clock.Advance(4 * day)
+			a.edit(4, func(s *scribe) { s.since = a.Clock.Now().Add(-2 * day) })
+			c.prepare(a, k)
+			must(t, a.follow(t.Context(), a.Vault.ID(), []store.Key{k}))
+			if a.Has(k) == c.gone {
+				t.Errorf("the shard is there: %v", !c.gone)
+			}
+			if !c.gone {
+				if a.Erase(k); a.Stores().Book.Flush() != nil || a.Stores().Book.WasOffered(k) {
+					t.Error("a mark outlives its shard")
+				}
+			}
+		})
+	}
+}
