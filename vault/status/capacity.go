@@ -19,6 +19,9 @@ type Capacity struct {
 
 	LimitedBy []string // the operators at which more space would help, the one with the least first
 	Quota     bool     // at all of these, the limit is this device's quota
+
+	Relief    []Relief // partial drains that would give room; looked for only when the room is low
+	Returning []string // operators of LimitedBy whose partial drains have yet to free their space
 }
 
 // Low reports whether no more than a tenth of the room is left.
@@ -55,9 +58,9 @@ func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
 	}
 	c := Capacity{Known: true, Bytes: bytes, Used: st.Report.Bytes, Quota: len(limits) > 0}
 	for _, n := range limits {
-		name := n.Certificate.Name
-		if member, ok := st.charter.Member(n.Certificate.Operator); ok {
-			name = member.Name
+		name := st.nameOfNode(n)
+		if n.Partial.Active && !slices.Contains(c.Returning, name) {
+			c.Returning = append(c.Returning, name)
 		}
 		if !slices.Contains(c.LimitedBy, name) {
 			c.LimitedBy = append(c.LimitedBy, name)
@@ -72,7 +75,18 @@ func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
 			c.Used += min(info.Used, mostUsed) / int64(code.N) * int64(code.K)
 		}
 	}
+	if c.Low() && !c.Quota && len(st.store.disks) == 0 {
+		c.Relief = insp.findRelief(st, m, working, limits)
+	}
 	return c
+}
+
+// nameOfNode returns what the vault calls a node's operator.
+func (st Status) nameOfNode(n p2p.Node) string {
+	if member, ok := st.charter.Member(n.Certificate.Operator); ok {
+		return member.Name
+	}
+	return n.Certificate.Name
 }
 
 // mostUsed keeps a sum of the nodes' claims from overflowing.

@@ -13,6 +13,8 @@ const RoomLow concern.Kind = "room_low"
 // The ways to more room in a network.
 const (
 	AddServer  remedy.Kind = "add_server"
+	HandOver   remedy.Kind = "hand_over"
+	AwaitSpace remedy.Kind = "await_space"
 	RaiseQuota remedy.Kind = "raise_quota"
 )
 
@@ -35,10 +37,10 @@ func NextForRoom(c status.Capacity) remedy.Plan {
 		renew := remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}
 		return remedy.Plan{{Kind: RaiseQuota, Text: "ask the owner for a larger quota", Command: renew}}
 	}
-	return remedy.Plan{{
+	return withPartialDrains(c, remedy.Plan{{
 		Kind: AddServer, Names: c.LimitedBy, Command: remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"},
 		Text: "ask " + prose.Some(c.LimitedBy) + " for a larger quota, another server or another disk",
-	}}
+	}})
 }
 
 // NextForOwnServer is the way to more servers that needs no change of the vault.

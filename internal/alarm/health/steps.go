@@ -20,7 +20,7 @@ func StepText(s status.Step) string { return Facts{}.StepText(s) }
 
 // StepText words a step for this vault.
 func (f Facts) StepText(s status.Step) string {
-	return cmp.Or(f.replacementInNetwork(s), f.Store.Plan(s).String())
+	return cmp.Or(f.replacementInNetwork(s), f.withRelief(s, f.Store.Plan(s)).String())
 }
 
 // UntilStuck says how many more members may lose their votes.
