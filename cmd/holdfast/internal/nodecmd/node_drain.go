@@ -10,6 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/leaving"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/downto"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/format/prose"
@@ -37,7 +38,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 				if cancel || verify != "" || len(names) > 0 {
 					return exit.Usagef("--down-to goes with none of --cancel, --verify and --without")
 				}
-				return drainDownTo(c.Context(), partialDrain{App: a, dir: dir, dryRun: dryRun, noWait: noWait}, downTo)
+				return downto.Command{App: a, Dir: dir, DryRun: dryRun, NoWait: noWait}.Run(c.Context(), downTo)
 			}
 			if dryRun {
 				return exit.Usagef("--dry-run needs --down-to")

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/downto"
 	"holdfast/cmd/holdfast/internal/footprint"
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/format/prose"
@@ -49,7 +50,7 @@ func PrintNode(a *cli.App, s node.Status) {
 	}
 	a.Printf("trash    %s; %s erased of %s a day\n", prose.FormatSize(s.Trash), prose.FormatSize(s.Erased), prose.FormatSize(s.Budget))
 	if s.PartialDrain != nil {
-		a.Printf("drain    %s\n", partialDrainText(*s.PartialDrain))
+		a.Printf("drain    %s\n", downto.Text(*s.PartialDrain))
 	}
 	if s.Logs.Files > 0 {
 		a.Printf("logs     %s in %s of buckets, not yet in a commit\n", prose.FormatSize(s.Logs.Bytes), prose.Plural(int(s.Logs.Files), "log"))

@@ -1,4 +1,4 @@
-package nodecmd
+package downto
 
 import (
 	"context"
@@ -17,12 +17,13 @@ import (
 	"holdfast/node/policy"
 )
 
-// partialDrain is one run of node drain --down-to.
-type partialDrain struct {
+// Command is one run of node drain --down-to.
+type Command struct {
 	*cli.App
-	dir            string
-	size           int64
-	dryRun, noWait bool
+	Dir            string
+	DryRun, NoWait bool
+
+	size int64
 }
 
 var (
@@ -31,21 +32,22 @@ var (
 	errStalled      = errors.New("some shards did not move")
 )
 
-func drainDownTo(ctx context.Context, p partialDrain, size string) (err error) {
+// Run drains down to a size, as it was typed.
+func (p Command) Run(ctx context.Context, size string) (err error) {
 	if p.size, err = cli.ParseSize(size); err != nil {
 		return err
 	}
 	if p.size > 0 && !strings.ContainsFunc(size, unicode.IsLetter) {
 		return exit.Usagef("--down-to: %s has no unit; write a size such as 3TB", size)
 	}
-	if err := thisnode.NeedDir(p.dir); err != nil {
+	if err := thisnode.NeedDir(p.Dir); err != nil {
 		return err
 	}
-	return p.run(ctx)
+	return p.start(ctx)
 }
 
-func (p partialDrain) run(ctx context.Context) error {
-	s, err := node.Ask(ctx, p.dir)
+func (p Command) start(ctx context.Context) error {
+	s, err := node.Ask(ctx, p.Dir)
 	switch {
 	case err != nil:
 		return err
@@ -54,10 +56,10 @@ func (p partialDrain) run(ctx context.Context) error {
 	case s.State == node.StateAway:
 		return exit.WithHint(errors.New("the node has announced an absence"), exit.Failed, "end it first: holdfast node resume")
 	}
-	if d := s.PartialDrain; d != nil && !d.Done && d.DownTo == p.size && !p.dryRun {
+	if d := s.PartialDrain; d != nil && !d.Done && d.DownTo == p.size && !p.DryRun {
 		return p.follow(ctx, d.Since)
 	}
-	f, err := node.ForecastDrain(ctx, p.dir, p.size)
+	f, err := node.ForecastDrain(ctx, p.Dir, p.size)
 	if errors.Is(err, node.ErrNotReady) && s.Version != node.Version() {
 		return exit.WithHint(err, exit.Failed, "the running node is of another version; restart it: holdfast node restart")
 	}
@@ -68,37 +70,40 @@ func (p partialDrain) run(ctx context.Context) error {
 	if f.Movable == 0 && f.Going == 0 && len(f.Obstacles) > 0 {
 		return exit.WithHint(errNothingMoves, exit.Failed, obstacleHint(f.Obstacles[0].Kind))
 	}
-	if p.dryRun {
+	if p.DryRun {
 		return nil
 	}
 	if f.Movable == 0 {
 		return p.endEarlier(s)
 	}
 	since := p.Clock()
-	if err := policy.DrainDownTo(p.dir, p.size, since); err != nil {
+	if err := policy.DrainDownTo(p.Dir, p.size, since); err != nil {
 		return err
 	}
 	return p.follow(ctx, since)
 }
 
 // endEarlier keeps a drain to a smaller size from going on.
-func (p partialDrain) endEarlier(s node.Status) error {
+func (p Command) endEarlier(s node.Status) error {
 	if s.PartialDrain == nil || s.PartialDrain.Done {
 		return nil
 	}
-	return policy.DrainDownTo(p.dir, p.size, p.Clock())
+	return policy.DrainDownTo(p.Dir, p.size, p.Clock())
 }
 
 // takenUpWithin is how long a running node may take to begin a drain.
 const takenUpWithin = 2 * time.Minute
 
+// askEvery is how often progress is asked for.
+const askEvery = 500 * time.Millisecond
+
 // follow prints progress until the shards have moved.
-func (p partialDrain) follow(ctx context.Context, since time.Time) error {
-	tick := time.NewTicker(drainEvery)
+func (p Command) follow(ctx context.Context, since time.Time) error {
+	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
 	deadline, moved := time.Now().Add(takenUpWithin), int64(-1)
 	for {
-		s, err := node.Ask(ctx, p.dir)
+		s, err := node.Ask(ctx, p.Dir)
 		d, hasBegun := s.PartialDrain, moved >= 0
 		isOurs := d != nil && d.Since.Equal(since)
 		switch {
@@ -112,7 +117,7 @@ func (p partialDrain) follow(ctx context.Context, since time.Time) error {
 		case !isOurs && time.Now().After(deadline):
 			return exit.WithHint(errors.New("the node has not begun the drain"), exit.Failed, "holdfast node status shows what keeps it")
 		case !isOurs:
-		case d.Done || p.noWait:
+		case d.Done || p.NoWait:
 			return p.end(*d)
 		case d.Moved != moved:
 			moved = d.Moved
@@ -126,19 +131,19 @@ func (p partialDrain) follow(ctx context.Context, since time.Time) error {
 	}
 }
 
-func (p partialDrain) progress(d drain.PartialStatus) {
+func (p Command) progress(d drain.PartialStatus) {
 	if p.JSON {
 		p.Emit(partialDrainMessage{d})
 		return
 	}
-	p.Say("%s", partialDrainText(d))
+	p.Say("%s", Text(d))
 }
 
-func (p partialDrain) end(d drain.PartialStatus) error {
+func (p Command) end(d drain.PartialStatus) error {
 	if p.JSON {
 		p.Emit(partialDrainMessage{d})
 	} else {
-		p.PrintSentence(partialDrainText(d) + "; the node stays in service")
+		p.PrintSentence(Text(d) + "; the node stays in service")
 	}
 	switch short := d.Needed - d.Moved; {
 	case !d.Done:
@@ -151,8 +156,8 @@ func (p partialDrain) end(d drain.PartialStatus) error {
 	return nil
 }
 
-// partialDrainText is also a line of node status.
-func partialDrainText(d drain.PartialStatus) string {
+// Text says how far a partial drain is.
+func Text(d drain.PartialStatus) string {
 	switch {
 	case !d.Done:
 		return fmt.Sprintf("draining down to %s: %s of %s have moved", prose.FormatSize(d.DownTo), prose.FormatSize(d.Moved), prose.FormatSize(d.Needed))
