@@ -40,8 +40,7 @@ func (s *Store) Stop(ctx context.Context) error {
 		_, err := os.Lstat(l.guardPath())
 		return err != nil
 	})
-	isOpenWithGap := func(e *entry) bool { return e.hasGap() && len(e.closings) == 0 }
-	if slices.ContainsFunc(lanes, func(l *lane) bool { return slices.ContainsFunc(l.entries, isOpenWithGap) }) {
+	if slices.ContainsFunc(lanes, (*lane).hasOpenGap) {
 		return nil
 	}
 	for _, l := range lanes {
@@ -60,7 +59,14 @@ func (s *Store) Stop(ctx context.Context) error {
 
 func (e *entry) hasGap() bool { return e.layout.Gap > 0 && !e.inShard() }
 
-// removeGaps rewrites the closed logs whose segments are not certified yet. It also makes earlier removals durable.
+// hasOpenGap reports whether a log with a gap may still grow.
+//
+// SPEC: The fence of its epoch closes a log too, such as one that a crash has torn.
+func (l *lane) hasOpenGap() bool {
+	return slices.ContainsFunc(l.entries, func(e *entry) bool { return e.hasGap() && len(e.closings) == 0 && e.name.Epoch > l.fenced })
+}
+
+// removeGaps rewrites the closed logs that no certified segment covers yet. It also makes earlier removals durable.
 func (l *lane) removeGaps(ctx context.Context) error {
 	if err := l.root(); err != nil {
 		return err
@@ -94,7 +100,7 @@ func (l *lane) removeGap(ctx context.Context, e *entry) error {
 		return err
 	}
 	withGap, to := e.fileName(), *e
-	to.layout = logs.Layout{}
+	to.layout, to.digest = logs.Layout{}, nil
 	if err := errors.Join(os.Rename(temp.Name(), l.path(to.fileName())), atomicfile.SyncDir(l.dir)); err != nil {
 		return err
 	}

@@ -195,6 +195,24 @@ func TestOlderProgramsAreKeptOutUntilAllLogsAreClosed(t *testing.T) {
 	}
 }
 
+func TestATornLogIsClosedByItsFence(t *testing.T) {
+	l := newLargeLog(t)
+	torn := logNumber(1)
+	must(t, l.Fence(theVault, Fence{Lane: theLane, Epoch: torn.Epoch, Enrolled: true}))
+	later := logs.Name{Lane: theLane, Epoch: torn.Epoch + 1, Number: 1}
+	must(t, l.Stop(t.Context()))
+	if l.isGuarded() || string(l.files()[torn.String()]) != l.text {
+		t.Fatal("the torn log is not as older programs expect it")
+	}
+	l.reopen()
+	l.wantWhole()
+	must(t, l.add(later, 0, "the next epoch"))
+	must(t, l.Stop(t.Context()))
+	if !l.isGuarded() {
+		t.Error("an open log of a later epoch has no guard")
+	}
+}
+
 func TestLogWithoutAGapGoesOn(t *testing.T) {
 	f := newFixture(t)
 	must(t, os.MkdirAll(f.folder(), 0o700))
