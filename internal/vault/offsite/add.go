@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/format/backupdir"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/announce"
 	"holdfast/internal/network/keeprpc"
@@ -27,6 +28,7 @@ import (
 var (
 	ErrUnmounted = errors.New("it looks like a mount point without its disk")
 	ErrInVolume  = errors.New("it is part of a store or of a node's volume")
+	ErrNameTaken = errors.New("a copy needs that name for itself, and backups would leave your files there out")
 )
 
 // Addition is a destination as its owner asks for it.
@@ -168,6 +170,9 @@ func (t *Trial) tryFolder(_ context.Context, a Addition, known []destination.Rec
 		return ErrUnmounted
 	case isInVolume(dir):
 		return ErrInVolume
+	}
+	if name := backupdir.InWayOfCopy(dir); name != "" {
+		return fmt.Errorf("the folder already has %q: %w", name, ErrNameTaken)
 	}
 	return nil
 }

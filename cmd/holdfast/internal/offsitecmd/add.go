@@ -133,7 +133,7 @@ func (a *adding) findKey(ctx context.Context, c offsite.Config, wanted *offsite.
 		wanted.Key, err = fromcopy.WithAuthority(wanted.Key, wanted.Address)
 		return err
 	}
-	if err := checkLeftOut(c.Home, wanted.Address); err != nil && !wanted.Address.IsFolder() {
+	if err := checkLeftOut(c.Home, wanted.Address); err != nil {
 		return exit.WithHint(err, exit.Usage, "then run this command again")
 	}
 	if wanted.Address.IsFriend() {
@@ -248,13 +248,13 @@ func (a *adding) describe(ctx context.Context, c offsite.Config, t *offsite.Tria
 	}
 }
 
-// checkLeftOut finds a job that would store a bucket's key, as one of an earlier release may, or the copy itself,
-// which would then double each night.
+// checkLeftOut finds a job that would store a bucket's key, as one of an earlier release may.
+// A folder has no key, and backups leave the copy's own entries out by themselves.
 func checkLeftOut(h local.Home, at remote.Address) error {
-	what, dir := "the copy itself", at.Folder()
-	if !at.IsFolder() {
-		what, dir = "the "+prose.Mark(at.IsBucket(), "bucket's")+prose.Mark(at.IsFriend(), "copy's")+" key", cli.Absolute(destination.Dir(h))
+	if at.IsFolder() {
+		return nil
 	}
+	what, dir := "the "+prose.Mark(at.IsBucket(), "bucket's")+prose.Mark(at.IsFriend(), "copy's")+" key", cli.Absolute(destination.Dir(h))
 	config, _ := jobs.Load(cmp.Or(os.Getenv(unattended.EnvConfig), filepath.Join(h.Dir, jobs.FileName))) // many machines have no jobs
 	for _, j := range config.Jobs {
 		if setup.SourcesOfJob(j).CheckKit(dir) != nil {

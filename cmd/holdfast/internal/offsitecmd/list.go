@@ -2,7 +2,6 @@ package offsitecmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -10,14 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
-	"holdfast/vault/local"
 )
 
 // copyMessage is printed by offsite list for each copy, as the last run has left it.
@@ -161,66 +157,4 @@ func awayText(r destination.Record, now time.Time) string {
 		next = "it is overdue since "
 	}
 	return what + next + health.Date(r.Due(), now)
-}
-
-// removedMessage is printed by offsite remove.
-type removedMessage struct {
-	ID          string    `json:"id"`
-	Address     string    `json:"address"`
-	LongestLock *cli.Time `json:"longest_lock,omitempty"` // from then on, all of the copy can be deleted
-}
-
-func (removedMessage) MessageType() string { return "offsite_removed" }
-
-func removeCommand(a *cli.App) *cobra.Command {
-	return &cobra.Command{
-		Use: "remove ADDRESS|ID", Short: "stop updating a copy, and forget its key", Args: cli.Exactly(1),
-		Long:    "Deletes nothing there. The copy can still be restored from, and its locks run\nout. To go on with it later, add it again.",
-		Example: "  holdfast offsite remove /media/usb-monday",
-		RunE:    func(c *cobra.Command, args []string) error { return remove(c.Context(), a, args[0]) },
-	}
-}
-
-func remove(ctx context.Context, a *cli.App, which string) error {
-	c, err := configOf(a)
-	if err != nil {
-		return err
-	}
-	if asked, found, err := removeAsked(c.Book(), which); found {
-		if err == nil {
-			tellRemoved(a, destination.Record{Settings: destination.Settings{Address: asked.Address}})
-		}
-		return err
-	}
-	limited, cancel := context.WithTimeout(ctx, local.DefaultWait)
-	defer cancel()
-	defer afterBackground(limited, a, c)()
-	records, unread := c.Book().List()
-	if records, err = named(records, which); err != nil {
-		return cmp.Or(unread, err)
-	}
-	if len(records) > 1 {
-		return exit.WithHint(fmt.Errorf("%d disks were last seen at %s", len(records), which), exit.Usage, "give the ID that holdfast offsite list shows")
-	}
-	r := records[0]
-	if err := offsite.Remove(limited, c, r.ID); err != nil {
-		return explain(err, r.Address)
-	}
-	tellRemoved(a, r)
-	return nil
-}
-
-func tellRemoved(a *cli.App, r destination.Record) {
-	if a.JSON {
-		a.Emit(removedMessage{r.ID, r.Address.String(), cli.TimeIfSet(r.LongestLock)})
-		return
-	}
-	if r.Address.IsFriend() {
-		a.PrintFolded("", r.Address.String()+" is no longer updated. Your friend gets his space back with: holdfast offsite keep --end --now")
-		return
-	}
-	a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")
-	if now := a.Clock(); r.LongestLock.After(now) {
-		a.PrintFolded("", "Its last lock ends on "+health.Date(r.LongestLock, now)+".")
-	}
 }

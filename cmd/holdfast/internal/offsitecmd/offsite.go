@@ -110,6 +110,8 @@ func explain(err error, at remote.Address) error {
 		return exit.WithHint(err, exit.Failed, "plug in the disk and mount it, then run the command again")
 	case errors.Is(err, offsite.ErrInVolume):
 		return exit.WithHint(err, exit.Usage, "give a folder on another disk")
+	case errors.Is(err, offsite.ErrNameTaken):
+		return exit.WithHint(err, exit.Usage, "give a new folder in it, such as holdfast-copy")
 	case errors.Is(err, destination.ErrBusy):
 		return exit.WithHint(err, exit.Busy, "try again when it has ended, or interrupt it with: holdfast offsite stop")
 	case offsite.IsFull(err):
