@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/store/disk"
@@ -39,11 +40,11 @@ func examineDisks(ctx context.Context, dir string, c settings.Config, room func(
 			more = room(v)
 		}
 		if v.Name == settings.MainVolume {
-			found = append(found, examineDisk(ctx, filepath.Join(dir, settings.VolumeName), more, "holdfast node resume --new-volume --operator FILE")...)
+			found = append(found, examineDisk(ctx, filepath.Join(dir, settings.VolumeName), more, remedy.NewVolume("if it is lost"))...)
 			found = append(found, judgeInodes(volume.InodesForUnlisted(filepath.Join(dir, settings.VolumeName)))...)
 			continue
 		}
-		for _, f := range examineDisk(ctx, v.Path, more, "holdfast node volume remove "+v.Name+" --lost") {
+		for _, f := range examineDisk(ctx, v.Path, more, remedy.RemoveVolume("if it is lost", v.Name)) {
 			f.Text = v.Name + ": " + f.Text
 			found = append(found, f)
 		}
@@ -58,12 +59,12 @@ func leastRoom(v settings.VolumeConfig) int64 { return v.Capacity / spaceLow }
 // examineDisk looks at the volume in a folder: that it is there, has the room that others
 // are told of, and writes what it is told to write in a time that others wait for. What is
 // done about a volume that is lost for good differs.
-func examineDisk(ctx context.Context, folder string, room int64, ifLost string) []Finding {
+func examineDisk(ctx context.Context, folder string, room int64, ifLost remedy.Remedy) []Finding {
 	if _, err := disk.ReadMarker(folder); err != nil {
 		if errors.Is(err, disk.ErrMarker) {
 			return []Finding{bad(checkDisk, volume.AdviceOn(err), "the volume's marker is damaged: %v", err)}
 		}
-		return []Finding{bad(checkDisk, "mount the disk; if it is lost: "+ifLost, "the volume is missing: %v", err)}
+		return []Finding{bad(checkDisk, remedy.Plan{{Text: "mount the disk"}, ifLost}.String(), "the volume is missing: %v", err)}
 	}
 	if inodes := volume.InodesOnDisk(folder); inodes < volume.ReservedInodes {
 		return []Finding{bad(checkDisk, volume.AdviceOn(syscall.ENOSPC), "the file system has %d inodes free: no more files can be created", inodes), examineFsync(ctx, folder)}

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"holdfast/internal/remedy"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/health"
@@ -19,7 +20,13 @@ var (
 	errNoLedgers = errors.New("its ledgers are missing, including the record of this node's votes")
 )
 
-const adviceLost = "mount the disk again; if it is lost, stop the node and run: holdfast node resume --new-volume --operator FILE"
+// mendDisk is the kind of the remedies that keep a volume.
+const mendDisk remedy.Kind = "mend_disk"
+
+// mendOr words a step that keeps a volume, and the remedy for one that is lost.
+func mendOr(step string, ifLost remedy.Remedy) string {
+	return remedy.Plan{{Kind: mendDisk, Text: step}, ifLost}.String()
+}
 
 // ReasonOf is what is said about a volume that is paused. One whose disk has a fault is there.
 func ReasonOf(why error) string {
@@ -71,18 +78,20 @@ func AdviceOnOther(why error) string {
 	if why != nil && (errors.As(why, new(*health.Fault)) || health.KindOf(why) != 0) {
 		return AdviceOn(why)
 	}
-	return "mount its disk again, or: holdfast node volume resume NAME; if the disk is lost for good: holdfast node volume remove NAME --lost"
+	return mendOr("mount its disk again, or: holdfast node volume resume NAME", remedy.RemoveVolume("if the disk is lost for good", "NAME"))
 }
 
 // AdviceOn says what to do about a fault. What goes by itself needs no command.
 func AdviceOn(why error) string {
 	switch {
 	case errors.Is(why, errNoLedgers):
-		return "stop the node and give it a new vote key; the shards stay: holdfast node resume --new-volume --operator FILE"
+		return mendOr("if the folder ledger was moved or is on another disk, put it back",
+			remedy.NewVolume("otherwise stop the node and give it a new vote key; the shards stay"))
 	case errors.Is(why, errForeign):
-		return "mount this node's own disk; if that is lost, stop the node, move this one elsewhere and run holdfast node resume --new-volume --operator FILE"
+		return mendOr("mount this node's own disk", remedy.NewVolume("if that is lost, stop the node, move this one elsewhere and run "+remedy.Here))
 	case errors.Is(why, disk.ErrMarker):
-		return "restart the node: it recreates the marker if the ledgers on the volume belong to this node; if they are lost too, stop it and run: holdfast node resume --new-volume --operator FILE"
+		return mendOr("restart the node: it recreates the marker if the ledgers on the volume belong to this node",
+			remedy.NewVolume("if they are lost too, stop it and run"))
 	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
 		return "raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself"
 	}
@@ -103,7 +112,7 @@ func AdviceOn(why error) string {
 		return "look at the system's log (dmesg) and at the disk's health (smartctl); the node tries again by itself"
 	}
 	if errors.Is(why, fs.ErrNotExist) {
-		return adviceLost
+		return mendOr("mount the disk again", remedy.NewVolume("if it is lost, stop the node and run"))
 	}
-	return "run holdfast node doctor to find the cause; the node tries again by itself. If the disk is lost, stop the node and run: holdfast node resume --new-volume --operator FILE"
+	return mendOr("run holdfast node doctor to find the cause; the node tries again by itself", remedy.NewVolume("if the disk is lost, stop the node and run"))
 }

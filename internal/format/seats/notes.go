@@ -2,8 +2,11 @@ package seats
 
 import (
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
@@ -28,6 +31,40 @@ func FailureFile(home string, s Seat) string {
 func Failure(home string, s Seat) string {
 	text, _ := typed.ReadFile(FailureFile(home, s), noteLimit) // there is usually none
 	return string(text)
+}
+
+// Cause is what kind of error keeps a seat from starting. It is empty for any other, and if an earlier release runs the nodes.
+type Cause string
+
+// The causes that have a remedy of their own.
+const (
+	NoAccess Cause = "denied"
+	NoRoom   Cause = "full"
+)
+
+func causeFile(home string, s Seat) string { return FailureFile(home, s) + "-cause" }
+
+// CauseOfFailure returns the kind of a seat's Failure.
+func CauseOfFailure(home string, s Seat) Cause {
+	text, _ := typed.ReadFile(causeFile(home, s), noteLimit) // there is usually none
+	return Cause(text)
+}
+
+// NoteFailure records why a seat does not start. Nil takes that back.
+func NoteFailure(home string, s Seat, failure error) error {
+	var cause Cause
+	switch {
+	case failure == nil:
+		return errors.Join(os.RemoveAll(FailureFile(home, s)), os.RemoveAll(causeFile(home, s)))
+	case errors.Is(failure, fs.ErrPermission):
+		cause = NoAccess
+	case errors.Is(failure, syscall.ENOSPC):
+		cause = NoRoom
+	}
+	return errors.Join(
+		atomicfile.WriteFile(causeFile(home, s), []byte(cause), 0o600),
+		atomicfile.WriteFile(FailureFile(home, s), []byte(failure.Error()), 0o600),
+	)
 }
 
 // Unseen returns the IDs of the folders that the store's service cannot reach.

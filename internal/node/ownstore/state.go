@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
-	"holdfast/internal/system/atomicfile"
 	"holdfast/node"
 	"holdfast/store/health"
 )
@@ -21,12 +19,12 @@ var errStarting = errors.New("is not running")
 // noteFailure tells other processes why a seat does not start. Nil takes that back.
 func (s Store) noteFailure(seat seats.Seat, err error) {
 	if err == nil {
-		_ = os.Remove(seats.FailureFile(s.Home, seat)) // there is usually none
+		_ = seats.NoteFailure(s.Home, seat, nil) // there is usually none
 		return
 	}
 	if s.failureOf(seat) != err.Error() {
 		s.log().Error("a seat cannot start", "seat", seat.Name(), "error", err)
-		_ = atomicfile.WriteFile(seats.FailureFile(s.Home, seat), []byte(err.Error()), 0o600) // without it, commands wait longer
+		_ = seats.NoteFailure(s.Home, seat, err) // without it, commands wait longer
 	}
 }
 

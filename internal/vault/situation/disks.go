@@ -2,8 +2,6 @@ package situation
 
 import (
 	"path/filepath"
-	"strings"
-	"syscall"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
@@ -42,7 +40,7 @@ func (s Store) forFault(f Folder) remedy.Plan {
 	case Hung:
 		return append(only(CheckCable, "check the cable or the server of "+f.Path, nil, f.Path), s.ifDead("if the disk is broken"))
 	case Failing:
-		if strings.Contains(f.Why, syscall.ENOSPC.Error()) {
+		if f.IsFull {
 			return only(FreeDisk, "free space there by deleting other files, but none of the store's, and try again", nil, f.Path)
 		}
 		last := s.ifDead("if the disk is broken")

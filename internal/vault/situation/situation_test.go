@@ -44,9 +44,9 @@ func twoDisks(t *testing.T) (home string, l seats.Layout, ch ledger.Charter) {
 }
 
 func TestEachFaultHasItsCauseAndStep(t *testing.T) {
-	fails := func(why string) func(string, seats.Layout) error {
+	fails := func(why error) func(string, seats.Layout) error {
 		return func(home string, l seats.Layout) error {
-			return os.WriteFile(seats.FailureFile(home, l.Seats[1]), []byte(why), 0o600)
+			return seats.NoteFailure(home, l.Seats[1], fmt.Errorf("open lock: %w", why))
 		}
 	}
 	for _, c := range []struct {
@@ -59,9 +59,10 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		}, "are missing", "--start-over"},
 		{func(_ string, l seats.Layout) error { return os.Remove(l.NodeDir(l.Seats[1])) }, "lost its files", "store replace"},
 		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", "store stop --remove-service"},
-		{fails("open lock: permission denied"), "no permission", "the user who made the store"},
-		{fails("open lock: read-only file system"), "read-only file system", "correct that"},
-		{fails("open lock: " + syscall.ENOSPC.Error()), "cannot be used", "free space there"},
+		{fails(syscall.EACCES), "no permission", "the user who made the store"},
+		{fails(syscall.EROFS), "read-only file system", "correct that"},
+		{fails(syscall.ENOSPC), "cannot be used", "free space there"},
+		{fails(errors.New("the file 'permission denied' is damaged")), "is damaged", "correct that"},
 	} {
 		home, l, ch := twoDisks(t)
 		if s := Of(home, ch); !s.Alone || s.HasFault() {

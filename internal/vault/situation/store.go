@@ -37,6 +37,7 @@ type Folder struct {
 	Why   string // the error behind Failing
 	Free  int64  // bytes; 0 if the folder cannot be reached
 
+	IsFull   bool  // the error behind Failing is a lack of room
 	Reserved int64 // the part of Free that backups leave
 
 	FoundAt []string // where a Missing one is mounted now; several are copies of each other
@@ -134,13 +135,22 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 			found.emptied = append(found.emptied, seat.Name())
 		} else if err != nil {
 			found.Fault, found.Why = Failing, err.Error()
-		} else if why := seats.Failure(home, seat); strings.Contains(why, fs.ErrPermission.Error()) {
-			found.Fault = Denied
-		} else if why != "" {
-			found.Fault, found.Why = Failing, why
+		} else {
+			found.addFailure(seats.Failure(home, seat), seats.CauseOfFailure(home, seat))
 		}
 	}
 	return found
+}
+
+// addFailure takes in why a seat does not start, which may be empty.
+func (f *Folder) addFailure(why string, cause seats.Cause) {
+	switch {
+	case why == "":
+	case cause == seats.NoAccess:
+		f.Fault = Denied
+	default:
+		f.Fault, f.Why, f.IsFull = Failing, why, cause == seats.NoRoom
+	}
 }
 
 func reach(l seats.Layout, f seats.Folder) (_ Fault, why string) {

@@ -22,6 +22,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
 
@@ -103,7 +104,7 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	e, chosen := exit.Explain(err), errors.As(err, new(exit.Hinted))
 	isFull := errors.Is(err, object.ErrFull) || errors.Is(err, holders.ErrNoRoom)
 	own := exit.PlanOf(err)
-	isOfVault := !chosen || own.Has(exit.NodesReturn) || isAny(err, ofNodes()...) || situation.SpeaksOfNetwork(e.Message)
+	isOfVault := !chosen || own.Has(exit.NodesReturn) || isCausedByNodes(err)
 	var cause string
 	var next remedy.Plan
 	switch {
@@ -135,6 +136,12 @@ func inFolders(store situation.Store, silent bool, err error) error {
 		return exit.WithRemedy(FolderError{"everything can be read, but spare data is missing: " + cause, err}, e.Exit, next...)
 	}
 	return exit.WithRemedy(FolderError{withCause(err, cause), err}, e.Exit, next...)
+}
+
+// isCausedByNodes tells a failure of the vault's nodes from that of another machine, such as a friend's.
+func isCausedByNodes(err error) bool {
+	ofVotesOrRoom := []error{replica.ErrVotesLost, ledger.ErrFrozen, holders.ErrCertificates, holders.ErrNoRoom}
+	return isAny(err, append(ofNodes(), ofVotesOrRoom...)...) || denial.In(err) || errors.As(err, new(exit.NodesError))
 }
 
 func isAny(err error, kinds ...error) bool {

@@ -193,8 +193,7 @@ func Causes() []cause {
 		{shardrpc.ErrRevoked, NoRight, "the owner has revoked this device; to join as a new one: holdfast vault join --request FILE --name NAME"},
 		{settings.ErrNoVolume, Usage, "holdfast node volume list shows the volumes"},
 		{settings.ErrVolumeTaken, Usage, "holdfast node volume list shows the volumes; choose another --name"},
-		{settings.ErrMainVolume, Usage, "to replace a disk that works: stop the node, copy volume/ in its folder to the new disk with cp -a, mount that in its place, and start the node; " +
-			"to pause the node: holdfast node pause --until TIME; only if the disk is lost, since its votes are discarded: holdfast node resume --new-volume --operator FILE"},
+		remedied(settings.ErrMainVolume, Usage),
 		remedied(settings.ErrVolumeHolds, Forbidden),
 		remedied(settings.ErrVolumeAway, Forbidden),
 		{settings.ErrVolumeThere, Forbidden, "--lost is only for a missing disk; empty this one with holdfast node volume drain NAME"},

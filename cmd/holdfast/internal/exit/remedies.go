@@ -21,7 +21,9 @@ const (
 	RenewVotes      remedy.Kind = "renew_lost_votes"
 	MountVolume     remedy.Kind = "mount_volume"
 	DrainVolume     remedy.Kind = "drain_volume"
-	GiveUpVolume    remedy.Kind = "give_up_volume"
+	CopyVolume      remedy.Kind = "copy_volume"
+	PauseNode       remedy.Kind = "pause_node"
+	GiveUpVolume                = remedy.GiveUpVolume
 )
 
 // remedied is a row of Causes whose hint words its remedies.
@@ -54,7 +56,13 @@ func remedies() map[error]remedy.Plan {
 		},
 		store.ErrPaused: {
 			{Kind: MountVolume, Text: "mount the volume"},
-			{Kind: GiveUpVolume, Destroys: true, Text: "if it is lost", Command: remedy.Command{"node", "resume", "--new-volume", "--operator", "FILE"}},
+			remedy.NewVolume("if it is lost"),
+		},
+		settings.ErrMainVolume: {
+			{Kind: CopyVolume, Text: "to replace a disk that works: stop the node, copy volume/ in its folder to the new disk with cp -a, " +
+				"mount that in its place, and start the node"},
+			{Kind: PauseNode, Text: "to pause the node", Command: remedy.Command{"node", "pause", "--until", "TIME"}},
+			remedy.NewVolume("only if the disk is lost, since its votes are discarded"),
 		},
 		object.ErrTooFewHolders: {{Kind: AwaitQuorum, Text: "try again when more nodes are up"}},
 		object.ErrOutOfReach:    {{Kind: AwaitQuorum, Text: "try again when more nodes are up; {command} says how many answer", Command: status}},

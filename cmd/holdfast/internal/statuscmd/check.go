@@ -77,11 +77,11 @@ func CheckCommand(a *cli.App) *cobra.Command {
 }
 
 var (
-	errBadShards = errors.New("some shards are missing or wrong; everything can still be read")
-	errDoubtful  = errors.New("some shards are missing or wrong; whether everything can be read is in doubt")
-	errReach     = errors.New("some segments cannot be rebuilt from the nodes that answer now")
+	errBadShards = exit.NodesError("some shards are missing or wrong; everything can still be read")
+	errDoubtful  = exit.NodesError("some shards are missing or wrong; whether everything can be read is in doubt")
+	errReach     = exit.NodesError("some segments cannot be rebuilt from the nodes that answer now")
 	errLostItems = errors.New("some data is lost; the items are listed above")
-	errGoneItems = errors.New("the nodes have lost some data; the items are listed above")
+	errGoneItems = exit.NodesError("the nodes have lost some data; the items are listed above")
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )

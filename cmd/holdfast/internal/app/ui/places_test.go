@@ -59,7 +59,7 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 	lost := status.Step{Kind: status.StepListLost, Leads: []holdings.Lead{{Address: "/usb"}}}
 	for want, got := range map[string]phrase{
 		"service cannot reach /a":       nextForUnchecked(with(situation.Folder{Path: "/a", Fault: situation.Hidden}), errDead),
-		"/a is full. Delete other":      nextForUnseen(with(situation.Folder{Path: "/a", Fault: situation.Failing, Why: syscall.ENOSPC.Error()})),
+		"/a is full. Delete other":      nextForUnseen(with(situation.Folder{Path: "/a", Fault: situation.Failing, Why: syscall.ENOSPC.Error(), IsFull: true})),
 		"network connection":            nextForUnchecked(situation.Store{}, errDead),
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
