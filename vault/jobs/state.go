@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -35,6 +36,9 @@ type State struct {
 	Stranded []string // see Book.SetStranded
 	Undumped []Server // see Book.SetUndumped
 	AfterDue bool     // the last run was killed between its hooks; see Book.Finish
+
+	// Reconfigured says that the job's file has changed since Stranded was recorded, so its rules may keep those now.
+	Reconfigured bool
 
 	blocked blocked
 }
@@ -68,8 +72,16 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 	_ = b.read(job, strandedFile, &s.Stranded) // the next run writes it again
 	_ = b.read(job, undumpedFile, &s.Undumped) // the next run writes it again
 	_ = b.read(job, blockedFile, &s.blocked)   // the next blocked start writes it again
+	s.Reconfigured = len(s.Stranded) > 0 && isNewer(s.File, filepath.Join(b.dir, job, strandedFile))
 	s.AfterDue = !s.Open && b.owesAfter(job)
 	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()
+}
+
+// isNewer is false if either file is missing.
+func isNewer(path, other string) bool {
+	info, err := os.Stat(path)
+	otherInfo, otherErr := os.Stat(other)
+	return err == nil && otherErr == nil && info.ModTime().After(otherInfo.ModTime())
 }
 
 func (b Book) readRuns(job string, r *Runs) error {

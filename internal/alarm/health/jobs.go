@@ -32,7 +32,11 @@ func (f Facts) ofKeepRules() (all []concern.Concern) {
 		}
 		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or operators",
 			s.Name, prose.Plural(len(s.Stranded), "snapshot"))
-		all = append(all, warning(KeepRulesStuck, s.Name, subject, next+" --apply --phrase-file KIT; the job's next run then ends this alarm"))
+		next += " --apply --phrase-file KIT; the job's next run then ends this alarm"
+		if s.Reconfigured {
+			next = "the job's settings have changed since, so first let its present rules decide: holdfast run " + s.Name
+		}
+		all = append(all, warning(KeepRulesStuck, s.Name, subject, next))
 	}
 	return all
 }
