@@ -92,8 +92,10 @@ func (l *Look) rotates(gone, staying []*member) bool {
 		newest = max(newest, m.Born)
 		smallest = min(smallest, m.Size)
 	}
+	refills := l.Tally.Items > SampleSize && len(gone) >= manyItems // the sample has drawn old items in place of those
 	isSuccessor := func(m *member) bool {
-		return !l.hasSettledName(m) && span(m.Born, l.Time) < day && m.Size*shrinkage >= smallest
+		isOnlyDrawn := refills && m.Quiet
+		return !isOnlyDrawn && !l.hasSettledName(m) && span(m.Born, l.Time) < day && m.Size*shrinkage >= smallest
 	}
 	successors := where(staying, isSuccessor)
 	went, came := sum(gone), sum(successors)
