@@ -39,6 +39,9 @@ type census struct {
 	looks  []*loss.Look // for each of note.Parts
 	looked time.Time    // when they began
 	within []string     // the parts' paths in the snapshot
+
+	awaited []awaited
+	back    []snapshot.Loss // the open losses whose files this backup has
 }
 
 // censusSession is what the census uses of a Session.
@@ -69,6 +72,7 @@ func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *path
 		if err := n.readLast(ctx, len(notes) > 0); err != nil && ctx.Err() == nil {
 			n.Warn("cannot compare this backup with the last snapshot, so a sudden loss may go unnoticed: %v", err)
 		}
+		n.awaitReturns(ctx)
 	}
 	if n.newSettings {
 		n.noteInherited()
@@ -81,6 +85,9 @@ func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *path
 // beginLooks works on copies, so that a part whose look is not kept stays as it was.
 func (n *census) beginLooks(now time.Time) {
 	n.looks, n.looked = nil, now
+	for _, a := range n.awaited {
+		a.missing.Reset()
+	}
 	for _, p := range n.note.Parts {
 		look := p.Tracker.Clone().Look(now, loss.Policy{Lessons: p.Lessons})
 		look.Snapshot = p.Before
@@ -124,15 +131,27 @@ func (n *census) nameIn(part int, path string) string {
 	return strings.TrimPrefix(path, n.within[part])
 }
 
-// add is an ArchiveOptions.Stored.
-func (n *census) add(path string, node *snapshot.Node) {
+func (n *census) itemOf(part int, path string, node *snapshot.Node) loss.Item {
 	sum := fnv.New64a() // of keyed hashes
 	sum.Write(node.Content)
 	sum.Write(node.List)
-	if i := n.partOf(path); i >= 0 {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.looks[i].See(loss.Item{Name: n.nameIn(i, path), Content: sum.Sum64(), Size: node.Size, Modified: node.MTime.Time()})
+	return loss.Item{Name: n.nameIn(part, path), Content: sum.Sum64(), Size: node.Size, Modified: node.MTime.Time()}
+}
+
+// add is an ArchiveOptions.Stored.
+func (n *census) add(path string, node *snapshot.Node) {
+	i := n.partOf(path)
+	if i < 0 {
+		return
+	}
+	it := n.itemOf(i, path, node)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.looks[i].See(it)
+	for _, a := range n.awaited {
+		if a.part == i {
+			a.missing.See(it)
+		}
 	}
 }
 
@@ -154,11 +173,14 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 		found = append(found, n.judgePart(i, snap)...)
 	}
 	lasting := slices.DeleteFunc(slices.Clone(n.note.Losses), func(l snapshot.Loss) bool { return l.Emptied })
-	open := loss.Shorten(n.accepted.Open(append(lasting, found...)), snapshot.MaxLosses, func(l snapshot.Loss) int64 { return l.Change.Size() })
+	standing := slices.DeleteFunc(append(lasting, found...), n.isBack)
+	open := loss.Shorten(n.accepted.Open(standing), snapshot.MaxLosses, func(l snapshot.Loss) int64 { return l.Change.Size() })
 	if len(open) == 0 {
 		open = nil
 	}
 	snap.Losses, n.note.Losses, n.note.Emptied, n.note.Always = open, open, snap.Emptied, n.accepted.Always
+	snap.Returned = n.returned()
+	n.note.Returned = snap.Returned
 }
 
 // judgePart returns the new losses of one part.
@@ -191,6 +213,7 @@ func (n *census) judgePart(i int, snap *snapshot.Snapshot) (found []snapshot.Los
 		look.Forgive()
 	} else {
 		found = append(found, n.enter(p, v)...)
+		n.noteReturns(i, v)
 	}
 	p.Before, p.Tracker = "", *look.Clone()
 	return found
@@ -239,6 +262,7 @@ func (n *census) save(id string) {
 		for i := range all { // the other jobs of the source go on from here
 			if all[i].Source == n.note.Source {
 				all[i].Losses, all[i].Emptied, all[i].Accepted, all[i].Newest = n.note.Losses, n.note.Emptied, n.note.Accepted, id
+				all[i].Returned = n.note.Returned
 			}
 		}
 		c.Jobs = append(all, n.note)

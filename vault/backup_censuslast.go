@@ -23,7 +23,7 @@ func (n *census) readLast(ctx context.Context, hasNotes bool) error {
 		return err
 	}
 	if last.Closed == nil {
-		n.note.Losses, n.note.Emptied = last.Info.Losses, last.Info.Emptied
+		n.note.Losses, n.note.Returned, n.note.Emptied = last.Info.Losses, last.Info.Returned, last.Info.Emptied
 	}
 	accepted, err := n.catalog().Acceptance(ctx, n.Device(), n.source())
 	if err != nil {
@@ -90,7 +90,7 @@ func (n *census) isOwn(s catalog.Snapshot) bool {
 func (n *census) takeOver(ctx context.Context, last catalog.Snapshot) (compare bool, err error) {
 	e := last.Link.Entry
 	accepted, err := n.catalog().Acceptance(ctx, e.Lane, e.Source)
-	n.note.Losses = nil
+	n.note.Losses, n.note.Returned = nil, nil
 	if n.history().Revoked[e.Lane] || n.isOwn(last) {
 		n.note.Losses = accepted.Open(last.Info.Losses)
 	}

@@ -25,6 +25,7 @@ type censusNote struct {
 	// Only a device that may not read relies on these.
 	Newest   string          `cbor:"newest"` // the ID of the source's last snapshot
 	Losses   []snapshot.Loss `cbor:"losses,omitempty"`
+	Returned []snapshot.Loss `cbor:"returned,omitempty"`
 	Emptied  [][]byte        `cbor:"emptied,omitempty"`  // of that snapshot
 	Accepted []string        `cbor:"accepted,omitempty"` // as catalog.Acceptance.Before
 	Always   bool            `cbor:"always,omitempty"`
@@ -73,6 +74,7 @@ func (n *census) ownNote(all []censusNote) censusNote {
 	for _, old := range all {
 		if old.Source == note.Source {
 			note.Losses, note.Emptied, note.Accepted, note.Always = old.Losses, old.Emptied, old.Accepted, old.Always
+			note.Returned = old.Returned
 		}
 		if old.Job == note.Job && len(old.Parts) > 0 {
 			note.Parts, note.News = slices.Clone(old.Parts), loss.RecentNews(slices.Clone(old.News), n.began.UnixMilli())

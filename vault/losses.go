@@ -150,12 +150,12 @@ func (n *censusNote) decide(a catalog.Acceptance, ended []snapshot.Loss) {
 	}
 }
 
-// openLosses returns the open losses of a snapshot's source, and what was accepted so far.
+// openLosses returns the losses of a snapshot's source that are open or still keep a snapshot, and what was accepted so far.
 func (s *Session) openLosses(ctx context.Context, of history.Link) (open []snapshot.Loss, a catalog.Acceptance, err error) {
 	if s.CheckRead() != nil {
 		for _, note := range s.openNotes().read().Jobs {
 			if note.Source == of.Entry.Source {
-				open, a = note.Losses, note.acceptance()
+				open, a = slices.Concat(note.Losses, note.Returned), note.acceptance()
 			}
 		}
 		return a.Open(open), a, nil
@@ -164,5 +164,5 @@ func (s *Session) openLosses(ctx context.Context, of history.Link) (open []snaps
 	if err == nil {
 		a, err = s.Catalog.Acceptance(ctx, of.Entry.Lane, of.Entry.Source)
 	}
-	return a.Open(last.Info.Losses), a, err
+	return a.Open(slices.Concat(last.Info.Losses, last.Info.Returned)), a, err
 }

@@ -297,6 +297,53 @@ func TestALossOutlastsItsDeviceAndRestoringIsNoSecondOne(t *testing.T) {
 	good := old.night("good")
 	old.night("encrypted")
 	s.revoke("till")
-	s.joined("till").night("good")
+	successor := s.joined("till")
+	successor.night("encrypted")
 	s.tells(good)
+	successor.night("good")
+	s.tells()
+}
+
+func TestALossEndsWhenAllItsFilesAreBack(t *testing.T) {
+	for _, rights := range []ledger.Rights{ledger.Full, ledger.Append} {
+		t.Run(fmt.Sprint(rights), func(t *testing.T) {
+			s := newLossShop(t)
+			s.Merchant = s.owner.Joined("till", devices.NewDevice{Rights: rights})
+			good := s.night("good")
+			s.night("junk")
+			s.waits(good)
+			again := s.night("good")
+			s.tells()
+			if kept := s.kept(); len(kept) != 2 || !slices.Contains(kept, good) {
+				t.Errorf("the policy keeps %q, want the newest and %s", kept, good)
+			}
+			s.night("junk")
+			s.tells(again)
+		})
+	}
+}
+
+func TestOneMissingFileKeepsALossOpen(t *testing.T) {
+	s := newLossShop(t)
+	const files = 3000 // far more than the sample
+	keepFrom := func(first int) string {
+		for i := range files {
+			if path := filepath.Join(s.dir, fmt.Sprint(i)); i < first {
+				s.check(os.RemoveAll(path))
+			} else if _, err := os.Stat(path); err != nil {
+				s.check(os.WriteFile(path, fmt.Append(nil, "photo", i), 0o600))
+			}
+		}
+		return s.Backup(s.dir).ID()
+	}
+	good := keepFrom(0)
+	s.check(os.WriteFile(filepath.Join(s.dir, fmt.Sprint(files-1)), []byte("an ordinary edit"), 0o600))
+	keepFrom(files / 3)
+	s.waits(good)
+	keepFrom(1)
+	s.waits(good)
+	keepFrom(0)
+	s.tells()
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true}) // which lets the kept snapshot go
+	s.waits()
 }

@@ -44,6 +44,9 @@ func (s Snapshot) bulk() int {
 	for _, l := range i.Losses {
 		n += len(l.Path) + listedBulk
 	}
+	for _, l := range i.Returned {
+		n += len(l.Path) + listedBulk
+	}
 	for _, r := range i.Retag {
 		n += len(r.Of) + len(r.Via) + listedBulk + bulkOf(r.Add) + bulkOf(r.Remove)
 	}

@@ -39,7 +39,59 @@ func (cat *Catalog) Foreign() (map[ident.CID]bool, error) {
 
 // Losses returns the open losses of the devices in use, oldest first, as of the last Sync.
 // A device that may not read finds none.
-func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
+func (cat *Catalog) Losses(ctx context.Context) ([]Loss, error) {
+	all, err := cat.listLosses(ctx, func(s snapshot.Snapshot) []snapshot.Loss { return s.Losses })
+	// A policy has a rule of its own for the last snapshot with a path that is empty now.
+	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || l.Emptied })
+	kept := loss.ChooseKept(ranked, func(l Loss) string { return l.Before }, func(l Loss) int64 { return l.Change.Size() })
+	for i, l := range all {
+		all[i].Kept = l.Last.Open && l.Emptied || kept[l.Before]
+	}
+	return all, err
+}
+
+// ReturnedLosses is Losses for those whose files have come back of late. They get the places that open ones leave.
+func (cat *Catalog) ReturnedLosses(ctx context.Context) ([]Loss, error) {
+	all, err := cat.listLosses(ctx, func(s snapshot.Snapshot) []snapshot.Loss { return s.Returned })
+	now := cat.Council().Now().UnixMilli()
+	all = slices.DeleteFunc(all, func(l Loss) bool { return !loss.IsRecentReturn(l.Back, now) })
+	if len(all) == 0 {
+		return nil, err
+	}
+	open, err := cat.Losses(ctx)
+	kept := map[string]bool{}
+	for _, l := range open {
+		if l.Kept && !l.Emptied {
+			kept[l.Before] = true
+		}
+	}
+	for i, l := range slices.Backward(all) {
+		if l.Last.Open && !l.Emptied && len(kept) < loss.MostKept {
+			kept[l.Before] = true
+		}
+		all[i].Kept = kept[l.Before]
+	}
+	return all, err
+}
+
+// FirstWithLoss returns the oldest snapshot of a source that is left and lists a loss.
+func (cat *Catalog) FirstWithLoss(ctx context.Context, lane ident.PublicKey, source [16]byte, lost snapshot.Loss) (Snapshot, error) {
+	live, err := cat.ownLinks(lane, source)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	before := slices.IndexFunc(live, func(l history.Link) bool { return l.CID.Hex() == lost.Before })
+	for _, l := range live[before+1:] {
+		snap, err := cat.Open(ctx, l)
+		if err != nil || slices.ContainsFunc(snap.Info.Losses, lost.Is) {
+			return snap, err
+		}
+	}
+	return Snapshot{}, ErrNoSnapshot
+}
+
+// listLosses returns the losses that the newest snapshots list in some field, unless they were accepted.
+func (cat *Catalog) listLosses(ctx context.Context, field func(snapshot.Snapshot) []snapshot.Loss) (all []Loss, err error) {
 	if len(cat.Profile.Identities) == 0 {
 		return nil, nil
 	}
@@ -52,7 +104,7 @@ func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 			continue
 		}
 		for _, links := range cat.bySource(lane) {
-			some, err := cat.lossesIn(ctx, slices.DeleteFunc(links, func(l history.Link) bool { return foreign[l.CID] }))
+			some, err := cat.lossesIn(ctx, slices.DeleteFunc(links, func(l history.Link) bool { return foreign[l.CID] }), field)
 			if err != nil {
 				return nil, err
 			}
@@ -62,22 +114,16 @@ func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 	slices.SortStableFunc(all, func(a, b Loss) int {
 		return cmp.Or(a.Last.When().Compare(b.Last.When()), cmp.Compare(a.Before, b.Before))
 	})
-	// A policy has a rule of its own for the last snapshot with a path that is empty now.
-	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || l.Emptied })
-	kept := loss.ChooseKept(ranked, func(l Loss) string { return l.Before }, func(l Loss) int64 { return l.Change.Size() })
-	for i, l := range all {
-		all[i].Kept = l.Last.Open && l.Emptied || kept[l.Before]
-	}
 	return all, nil
 }
 
-func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link) (all []Loss, err error) {
+func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link, field func(snapshot.Snapshot) []snapshot.Loss) (all []Loss, err error) {
 	newest, _, err := cat.lastOf(ctx, links)
 	for tried := 1; newest != nil && !newest.Open && tried < mostEmpty; tried++ { // one that cannot be opened hides no loss
 		at := slices.IndexFunc(links, func(l history.Link) bool { return l.CID == newest.Link.CID })
 		newest, _, err = cat.lastOf(ctx, links[:at])
 	}
-	if newest == nil || len(newest.Info.Losses) == 0 {
+	if newest == nil || len(field(newest.Info)) == 0 {
 		return nil, err
 	}
 	e := newest.Link.Entry
@@ -85,7 +131,7 @@ func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link) (all []L
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range accepted.Open(newest.Info.Losses) {
+	for _, l := range accepted.Open(field(newest.Info)) {
 		last, err := cat.VersionOf(ctx, e.Lane, e.Source, l.Before)
 		if err != nil {
 			return nil, err

@@ -18,6 +18,15 @@ func (pl *Planner) doubts(ctx context.Context) (func(catalog.Snapshot, keep.Snap
 	if err != nil {
 		return nil, fmt.Errorf("look for sudden losses: %w", err)
 	}
+	returned, err := pl.catalog.ReturnedLosses(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("look for sudden losses: %w", err)
+	}
+	for _, l := range returned {
+		if l.Kept {
+			losses = append(losses, l)
+		}
+	}
 	before, newest := map[string]bool{}, map[string]bool{}
 	for _, l := range losses {
 		id := l.Last.Original()

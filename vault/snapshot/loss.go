@@ -15,6 +15,13 @@ type Loss struct {
 	Change loss.Change `cbor:"change"`
 	// Emptied says that the path, or a disk below it, is in Snapshot.Emptied. The loss ends when the files return.
 	Emptied bool `cbor:"emptied,omitempty"`
+	// Back is when a backup found its files again, in milliseconds. It is set only in Snapshot.Returned.
+	Back int64 `cbor:"back,omitempty"`
+}
+
+// Is reports whether two records are of the same loss.
+func (l Loss) Is(other Loss) bool {
+	return l.Before == other.Before && string(l.Path) == string(other.Path) && l.Change.Gone == other.Change.Gone
 }
 
 // ID names the loss in an answer.

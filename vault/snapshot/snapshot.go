@@ -88,14 +88,16 @@ type Snapshot struct {
 	// somebody's attention. What was emptied on purpose is not listed.
 	Emptied [][]byte `cbor:"emptied,omitempty"`
 	// Losses are the sudden losses of this source that were not accepted when it was made, oldest first.
-	Losses  []Loss   `cbor:"losses,omitempty"`
-	Omitted *Omitted `cbor:"omitted,omitempty"` // nil if the writer kept no record
-	Stats   Stats    `cbor:"stats"`
-	Changes *Changes `cbor:"changes,omitempty"` // nil if the writer did not count them
-	Unread  []Unread `cbor:"unread,omitempty"`
-	Program string   `cbor:"program"`
-	Carried *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
-	Retag   []Retag  `cbor:"retag,omitempty"`   // counts only in a tag record
+	Losses []Loss `cbor:"losses,omitempty"`
+	// Returned are its recent losses whose files are back, oldest first.
+	Returned []Loss   `cbor:"returned,omitempty"`
+	Omitted  *Omitted `cbor:"omitted,omitempty"` // nil if the writer kept no record
+	Stats    Stats    `cbor:"stats"`
+	Changes  *Changes `cbor:"changes,omitempty"` // nil if the writer did not count them
+	Unread   []Unread `cbor:"unread,omitempty"`
+	Program  string   `cbor:"program"`
+	Carried  *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
+	Retag    []Retag  `cbor:"retag,omitempty"`   // counts only in a tag record
 	// Manifest describes the table under the vault's buckets. It counts only in a bucket commit, and is opaque here.
 	Manifest []byte `cbor:"manifest,omitempty"`
 	// Private says that a link was followed into a folder that keeps users out, and that the tree lacks.
@@ -220,7 +222,7 @@ func (s *Snapshot) validate() error {
 		bad = "invalid origin"
 	case slices.ContainsFunc(s.Retag, Retag.invalid):
 		bad = "invalid change of tags"
-	case len(s.Losses) > MaxLosses || slices.ContainsFunc(s.Losses, Loss.invalid):
+	case max(len(s.Losses), len(s.Returned)) > MaxLosses || slices.ContainsFunc(slices.Concat(s.Losses, s.Returned), Loss.invalid):
 		bad = "invalid loss"
 	case !s.Stats.valid() || s.Changes != nil && !s.Changes.valid():
 		bad = "negative count"

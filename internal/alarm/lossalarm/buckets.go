@@ -36,10 +36,17 @@ func HappenedIn(l loss.InBucket) string {
 }
 
 // rewindOf returns the command that undoes a loss. A whole rewind is refused once a bucket has newer locked versions.
+//
+// SPEC: Once the bucket has newer objects, the alarm names `--missing`, or says that the rewind removes them.
 func rewindOf(l loss.InBucket) string {
 	command := "holdfast bucket rewind " + l.Bucket + " --to " + time.UnixMilli(l.Since).Format(time.RFC3339)
-	if l.Locks {
+	switch {
+	case l.Locks:
 		return command + " --missing; for overwritten objects, use --drop-locked in place of --missing, which also takes newer versions out"
+	case l.Newer && l.Overwrites:
+		return command + " --dry-run; without --dry-run it also removes what was written since, so limit it to a prefix, or to one key with --since and --key"
+	case l.Newer:
+		return command + " --missing; without --missing it also removes what was written since"
 	}
 	return command
 }

@@ -42,7 +42,7 @@ func copyLosses(ctx context.Context, to *bucketvault.Store, o Options) error {
 		book.Losses[i].MoveTo(cmp.Or(times[l.Since], l.Since))
 		book.Losses[i].Expired = times[l.Since] == 0
 	}
-	book.News = nil // its times are of the source
+	book.News, book.Returned = nil, nil // their times are of the source
 	return to.Losses.Adopt(ctx, book)
 }
 

@@ -29,14 +29,19 @@ type Decision struct {
 
 func (d Decision) means(name string) bool { return d.Accept && (d.Bucket == "" || name == d.Bucket) }
 
+func (d Decision) names(id string) bool { return d.Only == "" || d.Only == id }
+
 // record enters the decision in a book, and returns what it has ended. It ends no loss that is not among those shown.
 func (d Decision) record(book *loss.Book, shown []loss.InBucket) (ended loss.Book, err error) {
 	ended.Losses = book.Accept(func(l loss.InBucket) bool {
 		wasShown := slices.ContainsFunc(shown, func(s loss.InBucket) bool { return s.Key() == l.Key() })
-		return d.means(l.Bucket) && wasShown && (d.Only == "" || d.Only == l.ID())
+		return d.means(l.Bucket) && wasShown && d.names(l.ID())
 	})
+	ended.Losses = append(ended.Losses, book.ForgetReturned(func(l loss.InBucket) bool {
+		return d.means(l.Bucket) && d.names(l.ID())
+	})...)
 	for i, drop := range book.Drops {
-		if d.means(drop.Bucket) && !drop.Accepted && (d.Only == "" || d.Only == loss.DropID) {
+		if d.means(drop.Bucket) && !drop.Accepted && d.names(loss.DropID) {
 			book.Drops[i].Accepted, ended.Drops = true, append(ended.Drops, drop)
 		}
 	}
@@ -105,7 +110,7 @@ type Rewind struct {
 
 // Rewinding is called before a rewind changes a bucket, and resume after it, also after an error. What goes in between is
 // no loss. Locked versions that go are entered first. A finished rewind of the whole bucket to the state before an open
-// loss ends that.
+// loss ends that, and so does any other that brings all its objects back.
 func (w *Watch) Rewinding(ctx context.Context, r Rewind) (resume func(finished bool) error, err error) {
 	w.interrupt()
 	defer w.mu.Unlock()
@@ -187,16 +192,17 @@ func (w *Watch) rewound(r Rewind, finished bool) {
 	if !finished { // objects that were excused are still there, so the next look lists them
 		w.seen = tablestore.Version{}
 	}
-	w.book.End(func(l loss.InBucket) bool {
+	w.book.Return(w.ledger.Now(), func(l loss.InBucket) bool {
 		return finished && r.Prefix == "" && l.Bucket == r.Bucket && l.Since/1000 == r.To.Unix()
 	})
 }
 
 // lookAfter follows a finished rewind. A later rewind that cuts the look short is no failure of that one.
 func (w *Watch) lookAfter(ctx context.Context) error {
-	if _, err := w.Look(ctx); err != nil && !errors.Is(err, table.ErrRewinding) {
+	if _, err := w.lookAndSave(ctx); err != nil && !errors.Is(err, table.ErrRewinding) {
 		return err
 	}
+	w.endReturned(ctx)
 	_ = w.publish(ctx) // the store reports a failed commit, and repeats it
 	return nil
 }

@@ -142,7 +142,8 @@ func (t *Trustee) enter(ctx context.Context, s *tablestore.Store, found []findin
 			since := &f.Sudden.Since.Time
 			*since = t.goBack(ctx, s, time.UnixMilli(*since), states{f.bucket: f.Sudden.Had}, deadline).UnixMilli()
 		}
-		if f.Sudden != nil || f.Restored || f.News.Count > 0 {
+		overtakes := slices.ContainsFunc(t.book.Losses, func(l loss.InBucket) bool { return l.IsOvertaken(f.bucket, f.Verdict) })
+		if f.Sudden != nil || f.Restored || f.News.Count > 0 || overtakes {
 			t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Enter(f.bucket, f.Verdict) })
 		}
 		t.unsaved = true

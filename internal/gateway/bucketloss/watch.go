@@ -24,6 +24,7 @@ type Watch struct {
 
 	interrupting atomic.Int64 // calls for which a look pauses
 	flushes      *bg.Loop
+	returns      returnSearch
 
 	mu      sync.Mutex
 	changed sync.Cond // of mu; a pause or its reason has ended
@@ -31,6 +32,8 @@ type Watch struct {
 	lookout           // without buckets until the table was read
 	book    loss.Book
 	stored  []byte // the book in the table
+
+	refilled map[string]bool // the buckets with a loss that have got objects since the last search for returns
 
 	takeovers uint64 // of the store, when the table was read
 	postponed bool   // a rewind has left the first look to the next writer
@@ -46,7 +49,7 @@ func (w *Watch) Ignore() {
 
 // New returns the Watch of a store and its ledger. A store has only one.
 func New(s *tablestore.Store, l tablestore.Ledger) *Watch {
-	w := &Watch{store: s, ledger: l}
+	w := &Watch{store: s, ledger: l, refilled: map[string]bool{}}
 	w.changed.L, w.beforePage, w.afterBucket = &w.mu, w.giveWay, w.enter
 	w.flushes = bg.NewLoop("look before a commit", 0, w.flush)
 	return w
@@ -98,13 +101,24 @@ func withoutNews(row []byte) []byte {
 
 // Look judges the table as it is now, and returns the book, also with an error. What cannot be saved is tried again at the next look.
 func (w *Watch) Look(ctx context.Context) (loss.Book, error) {
+	foundLoss, err := w.lookAndSave(ctx)
+	if err == nil && !foundLoss { // no search delays an alarm
+		w.endReturnedSoon(ctx)
+	}
 	w.lock()
 	defer w.mu.Unlock()
+	return w.book.Clone(), err
+}
+
+func (w *Watch) lookAndSave(ctx context.Context) (foundLoss bool, _ error) {
+	w.lock()
+	defer w.mu.Unlock()
+	known := len(w.book.Losses)
 	err := w.look(ctx, w.store.AwaitEarlier(ctx))
 	if w.isLoaded() {
 		_ = w.save(ctx, false)
 	}
-	return w.book.Clone(), err
+	return len(w.book.Losses) > known, err
 }
 
 func (w *Watch) look(ctx context.Context, now time.Time) error {
@@ -123,6 +137,9 @@ func (w *Watch) look(ctx context.Context, now time.Time) error {
 // would not find the loss again after a crash.
 func (w *Watch) enter(f finding) {
 	w.book.Enter(f.bucket, f.Verdict)
+	if f.Newest > 0 && slices.ContainsFunc(w.book.Losses, func(l loss.InBucket) bool { return l.Bucket == f.bucket }) {
+		w.refilled[f.bucket] = true
+	}
 	if b := w.buckets[f.bucket]; f.Sudden != nil || f.News.Count > 0 {
 		b.rest = 0
 	} else {
@@ -137,16 +154,19 @@ func (w *Watch) Kept(ctx context.Context) (map[ident.CID]bool, error) {
 	if err != nil {
 		return nil, err
 	}
+	isOver := func(l loss.InBucket) bool { return !loss.IsRecentReturn(l.Back, w.ledger.Now().UnixMilli()) }
+	book.ForgetReturned(isOver)
 	kept, gone, asked := map[ident.CID]bool{}, map[int64]bool{}, map[int64]bool{}
 	for {
-		i := slices.IndexFunc(book.Losses, func(l loss.InBucket) bool { return l.Kept && !asked[l.Since] })
+		all := slices.Concat(book.Losses, book.Returned)
+		i := slices.IndexFunc(all, func(l loss.InBucket) bool { return l.Kept && !asked[l.Since] })
 		if i < 0 {
 			break
 		}
-		since := book.Losses[i].Since
+		since := all[i].Since
 		needed, err := tablestore.Needed(ctx, w.ledger, time.UnixMilli(since))
 		if err != nil {
-			return nil, fmt.Errorf("find the state before the loss in %s: %w", book.Losses[i].Bucket, err)
+			return nil, fmt.Errorf("find the state before the loss in %s: %w", all[i].Bucket, err)
 		}
 		for _, c := range needed {
 			kept[c.Entry] = true
@@ -157,6 +177,7 @@ func (w *Watch) Kept(ctx context.Context) (map[ident.CID]bool, error) {
 	w.lock()
 	defer w.mu.Unlock()
 	markExpired(&w.book, gone)
+	w.book.ForgetReturned(isOver)
 	w.forgetDrops(w.ledger.Now())
 	w.book.News = loss.RecentNews(w.book.News, w.ledger.Now().UnixMilli())
 	for _, b := range w.buckets {
@@ -173,6 +194,9 @@ func markExpired(b *loss.Book, gone map[int64]bool) {
 		}
 		b.Losses[i].Expired = l.Expired || gone[b.Losses[i].Since]
 	}
+	for i, l := range b.Returned {
+		b.Returned[i].Expired = l.Expired || gone[l.Since]
+	}
 	b.Rank()
 }
 
@@ -181,9 +205,15 @@ func (w *Watch) Close(ctx context.Context) {
 	if w.store.State().Stale {
 		return
 	}
+	if w.lookLast(ctx) {
+		ctx, cancel := context.WithTimeout(ctx, lastReturnTime)
+		defer cancel()
+		w.endReturned(ctx)
+	}
+}
+
+func (w *Watch) lookLast(ctx context.Context) (saved bool) {
 	w.lock()
 	defer w.mu.Unlock()
-	if !w.postponed && w.look(ctx, w.ledger.Now().Add(time.Second).Truncate(time.Second)) == nil {
-		_ = w.save(ctx, true)
-	}
+	return !w.postponed && w.look(ctx, w.ledger.Now().Add(time.Second).Truncate(time.Second)) == nil && w.save(ctx, true) == nil
 }

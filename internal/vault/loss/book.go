@@ -27,6 +27,8 @@ type Book struct {
 	// Lessons are by bucket. Those of earlier releases named no folders, and are not read.
 	Lessons map[string]Lessons `cbor:"lessons,omitempty" json:",omitempty"`
 	News    []News             `cbor:"news,omitempty" json:",omitempty"`
+	// Returned are the losses whose items are back, oldest first.
+	Returned []InBucket `cbor:"returned,omitempty" json:",omitempty"`
 }
 
 // InBucket is a sudden loss that is not accepted. Times are in milliseconds.
@@ -40,6 +42,11 @@ type InBucket struct {
 	Last   int64  `cbor:"last,omitempty"`   // takes the place of Since if that state has expired
 	First  int64  `cbor:"first,omitempty"`  // the first Since, once that has changed
 	Locks  bool   `cbor:"locks,omitempty"`  // as Sudden.Locks
+
+	Overwrites bool  `cbor:"overwrites,omitempty"` // as Sudden.Overwrites
+	Seen       int64 `cbor:"seen,omitempty"`       // the date of the newest object that the looks at the loss have seen
+	Newer      bool  `cbor:"newer,omitempty"`      // the bucket has got objects since, which a whole rewind would remove
+	Back       int64 `cbor:"back,omitempty"`       // when its items were found again
 
 	Kept    bool `cbor:"kept,omitempty"`    // expiry leaves that state out
 	Expired bool `cbor:"expired,omitempty"` // that state is no longer there
@@ -84,7 +91,7 @@ func ParseBook(p []byte) (b Book, err error) {
 	if err := wire.Decode(p, &b); err != nil {
 		return Book{}, fmt.Errorf("read the list of sudden losses: %w", err)
 	}
-	if max(len(b.Losses), len(b.Drops), len(b.Always), len(b.Lessons), len(b.News)) > mostListed {
+	if max(len(b.Losses), len(b.Drops), len(b.Always), len(b.Lessons), len(b.News), len(b.Returned)) > mostListed {
 		return Book{}, fmt.Errorf("read the list of sudden losses: %w: it is too long", wire.ErrMalformed)
 	}
 	return b, nil
@@ -92,7 +99,7 @@ func ParseBook(p []byte) (b Book, err error) {
 
 // Encode returns no bytes for an empty Book.
 func (b Book) Encode() []byte {
-	if len(b.Losses)+len(b.Drops)+len(b.Always)+len(b.Lessons)+len(b.News) == 0 {
+	if len(b.Losses)+len(b.Drops)+len(b.Always)+len(b.Lessons)+len(b.News)+len(b.Returned) == 0 {
 		return nil
 	}
 	return wire.MustEncode(b)
@@ -100,7 +107,9 @@ func (b Book) Encode() []byte {
 
 // Clone returns a Book that shares nothing with this one.
 func (b Book) Clone() Book {
-	return Book{slices.Clone(b.Losses), slices.Clone(b.Drops), slices.Clone(b.Always), maps.Clone(b.Lessons), slices.Clone(b.News)}
+	return Book{
+		slices.Clone(b.Losses), slices.Clone(b.Drops), slices.Clone(b.Always), maps.Clone(b.Lessons), slices.Clone(b.News), slices.Clone(b.Returned),
+	}
 }
 
 // Enter takes in what a look has found in a bucket.
@@ -116,7 +125,18 @@ func (b *Book) Enter(bucket string, v Verdict) {
 		b.add(bucket, *v.Sudden)
 		b.Rank()
 	}
+	for i, l := range b.Losses {
+		b.Losses[i].Newer = l.Newer || l.IsOvertaken(bucket, v)
+		if l.Bucket == bucket && v.Sudden != nil && l.Found == v.Sudden.Found {
+			b.Losses[i].Seen = max(l.Seen, v.Newest)
+		}
+	}
 	b.News = AddNews(b.News, bucket, v.News)
+}
+
+// IsOvertaken reports whether a look at a bucket is the first to see an object that is newer than the loss.
+func (l InBucket) IsOvertaken(bucket string, v Verdict) bool {
+	return !l.Newer && l.Bucket == bucket && v.Sudden == nil && v.Newest > max(l.Found, l.Seen)
 }
 
 // SecondBefore returns the last millisecond of the second before a time. A rewind goes to such a time.
@@ -136,7 +156,7 @@ func (b *Book) IsNew(bucket string, s Sudden) bool {
 func (b *Book) add(bucket string, s Sudden) {
 	own := b.of(bucket)
 	l := InBucket{Bucket: bucket, Change: s.Change, Since: SecondBefore(s.Since.Time), Last: SecondBefore(s.Last), Found: s.Found, Batch: s.Batch}
-	l.Series, l.Locks = s.Series, s.Locks
+	l.Series, l.Locks, l.Overwrites = s.Series, s.Locks, s.Overwrites
 	if n := len(own) - 1; n >= 0 && (own[n].Since == l.Since || !b.IsNew(bucket, s)) {
 		b.Losses[slices.Index(b.Losses, own[n])].grow(s)
 	} else if !s.Rest {
@@ -158,6 +178,7 @@ func (l *InBucket) grow(s Sudden) {
 	}
 	l.Found = s.Found
 	l.Batch = l.Batch && s.Batch
+	l.Overwrites = l.Overwrites || s.Overwrites
 }
 
 // TeachNothing says that a bucket's open losses were not intended, even if they are accepted.
@@ -190,6 +211,7 @@ func (b *Book) Rank() {
 	for i, l := range b.Losses {
 		b.Losses[i].Kept = kept[l.Since]
 	}
+	b.rankReturned(kept)
 }
 
 // End takes out the losses that a test chooses, and returns them.

@@ -28,6 +28,7 @@ type Look struct {
 	bornBy, writtenBy int64 // see measureLife
 	whole             bool
 	after             Tally
+	newest            int64 // as Verdict.Newest
 
 	byName  map[uint64]*member  // the present ones
 	met     map[*member]bool    // in a whole look
@@ -109,6 +110,7 @@ func (t *Tracker) hash(name string) uint64 {
 // See takes in an item that is there, and reports whether it is a settled one of the sample.
 func (l *Look) See(it Item) (settled bool) {
 	l.seeFolders(it)
+	l.newest = max(l.newest, it.Modified.UnixMilli(), 1)
 	delete(l.unseen, it.Content)
 	name := l.hash(it.Name)
 	quiet := l.whole && it.Modified.UnixMilli() < l.Scanned

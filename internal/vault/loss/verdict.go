@@ -19,8 +19,15 @@ func (p Policy) pause() time.Duration {
 // Verdict is what a look has found.
 type Verdict struct {
 	Sudden   *Sudden
-	Restored bool // half of the last sudden loss is back, so that loss teaches nothing
+	Restored bool  // half of the last sudden loss is back, so that loss teaches nothing
+	Returned int   // how many followed items of earlier losses this look has found again
+	Newest   int64 // the latest date of an item that it has seen, in milliseconds; 0 if it has seen none
 	News     News
+}
+
+// BringsBack reports whether the look has found all items of a loss again. It cannot tell that from a sample.
+func (v Verdict) BringsBack(c Change) bool {
+	return v.Sudden == nil && c.Before.Items <= SampleSize && c.Gone > 0 && int64(v.Returned) == c.Gone
 }
 
 // Sudden is a sudden loss.
@@ -35,6 +42,8 @@ type Sudden struct {
 	Series  uint32 // of the largest lost item
 	Rest    bool   // it is only the end of the last loss, and no alarm by itself
 	Locks   bool   // it is in a bucket with object lock; set by the caller
+
+	Overwrites bool // some of the lost names have another content
 }
 
 // Finish judges what was seen, and remembers it.
@@ -47,6 +56,7 @@ func (l *Look) Finish() (v Verdict) {
 	l.thin()
 	l.after.Items = max(l.after.Items, int64(len(l.byName)))
 	returned := l.followRenames()
+	v.Returned, v.Newest = returned, l.newest
 	v.Restored = l.Awaited > 0 && returned >= l.Awaited
 	l.Awaited = max(0, l.Awaited-returned)
 	l.followCuts()
@@ -92,6 +102,7 @@ func (l *Look) tell(lost []*member) *Sudden {
 	awaits := !sum(lost).isTiny() // a lock file that comes again is no restore
 	for i, m := range lost {
 		s.Written = max(s.Written, m.Written)
+		s.Overwrites = s.Overwrites || m.Fate != deleted
 		if awaits {
 			m.State = told
 			l.Awaited += 1 - i%2

@@ -1,14 +1,18 @@
 package watchcmd
 
 import (
+	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/vault"
 	"holdfast/vault/news"
 )
 
@@ -37,6 +41,7 @@ func NewsCommand(a *cli.App) *cobra.Command {
 			}
 			list = announce.WithVisitorsNews(c.Context(), a, s, list)
 			ends := cli.EndNews(s.Ends(c.Context()), s.Charter(), s.Council().Now())
+			ends = append(ends, returns(c.Context(), a, s)...)
 			if !all {
 				ends, _ = s.News.Unseen(ends) // News has reported a file that cannot be written
 			}
@@ -59,6 +64,16 @@ func NewsCommand(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&all, "all", false, "also list acknowledged events")
 	c.Flags().BoolVar(&seen, "seen", false, "acknowledge the listed events")
 	return c
+}
+
+// returns lists the sudden losses whose data is back.
+func returns(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
+	book, _ := lossalarm.BookOf(bucketview.Inspect(ctx, s.Replica)) // status reports buckets that cannot be read
+	all, err := lossalarm.Returns(ctx, s, book)
+	if err != nil {
+		a.Warn("the news may lack sudden losses whose data is back: %v", err)
+	}
+	return all
 }
 
 func printNews(a *cli.App, list []news.News, complete bool) {

@@ -18,7 +18,8 @@ type SuddenLoss struct {
 	Before time.Time // of the last state before it; zero if that is gone
 	Kept   bool      // that state does not expire
 
-	Bucket string
+	Bucket      string
+	OnlyMissing bool // the bucket has newer objects, and has lost only deleted ones
 
 	Host             string
 	Paths            []string
@@ -30,7 +31,7 @@ type SuddenLoss struct {
 func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	book, _ := lossalarm.BookOf(found.Status.Buckets)
 	for _, l := range book.Losses {
-		one := SuddenLoss{Key: lossalarm.InBucket(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Bucket: l.Bucket}
+		one := SuddenLoss{Key: lossalarm.InBucket(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Bucket: l.Bucket, OnlyMissing: l.Newer && !l.Overwrites}
 		if !l.Expired {
 			one.Before = time.UnixMilli(l.Since)
 		}

@@ -44,7 +44,9 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 		row.Next = say("sudden_kept", "time", l.Before)
 	}
 	back := v.url + "/restore?" + url.Values{"snapshot": {l.Snapshot}, "path": {l.Inside}}.Encode()
-	if l.Bucket != "" {
+	if l.OnlyMissing {
+		back = v.doURL("rewind", "bucket", l.Bucket, "to", l.Before.Format(time.RFC3339), "missing", "yes")
+	} else if l.Bucket != "" {
 		back = v.doURL("rewind", "bucket", l.Bucket, "to", l.Before.Format(time.RFC3339))
 	}
 	row.Buttons = append([]link{{URL: back, Text: say("sudden_back")}}, row.Buttons...)

@@ -1,0 +1,170 @@
+package loss
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+)
+
+// This file holds the rule by which a loss ends without an answer. It compares whole states, since a sample could
+// overlook the few items that are still gone.
+
+const (
+	mostCompared = 1 << 21 // items of one state; a larger place's loss waits for a person
+	fewEdits     = manyItems / 2
+)
+
+// Listing shows all items of one state.
+type Listing func(see func(Item)) error
+
+// Missing holds the items of one loss, and which of them a later state has again. It is for one goroutine.
+type Missing struct {
+	items []missingItem // in the order of their names' hashes
+}
+
+type missingItem struct {
+	name, content uint64
+	size          int64
+	then          uint64 // the content that the loss has left, if it is overwritten
+	fate          fate
+	stayed        bool // the loss has not touched it
+	isEdit        bool // a third content will do too, since its name is written all the time
+	isBack        bool
+}
+
+func nameHash(name string) uint64 {
+	sum := sha256.Sum256([]byte(name))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// FindMissing compares the states before and after a loss. Where the second does not show the loss, as when it has
+// expired, all items of the first count. Where the first does not show it either, the items are never back.
+func FindMissing(c Change, p Policy, before, after Listing) (*Missing, error) {
+	m, listed := &Missing{}, 0
+	err := before(func(it Item) {
+		if listed++; listed <= mostCompared {
+			m.items = append(m.items, missingItem{name: nameHash(it.Name), content: it.Content, size: it.Size})
+		}
+	})
+	if err != nil || listed > mostCompared || listed < c.leastGone() {
+		return &Missing{}, err
+	}
+	slices.SortFunc(m.items, func(a, b missingItem) int { return cmp.Compare(a.name, b.name) })
+	newNames := map[uint64]int{} // by their contents
+	err = after(func(it Item) {
+		if old := m.find(it.Name); old != nil {
+			old.compare(it)
+		} else if len(newNames) < mostCompared/8 {
+			newNames[it.Content]++
+		}
+	})
+	if err != nil || m.count(func(it missingItem) bool { return !it.stayed }) < c.leastGone() {
+		return m, nil //nolint:nilerr // all items count then
+	}
+	m.keepLost(newNames)
+	m.allowEdits(p, listed)
+	return m, nil
+}
+
+// leastGone allows for the error of a sample.
+func (c Change) leastGone() int {
+	if c.Before.Items > SampleSize {
+		return int(max(1, c.Gone/2))
+	}
+	return int(max(1, c.Gone))
+}
+
+func (it *missingItem) compare(later Item) {
+	it.stayed, it.then, it.fate = it.is(later), later.Content, overwritten
+	if later.Size*shrinkage < it.size {
+		it.fate = cut
+	}
+}
+
+func (it *missingItem) is(other Item) bool {
+	return it.content == other.Content && it.size == other.Size
+}
+
+func (m *Missing) find(name string) *missingItem {
+	i, found := slices.BinarySearchFunc(m.items, nameHash(name), func(it missingItem, name uint64) int { return cmp.Compare(it.name, name) })
+	if !found {
+		return nil
+	}
+	return &m.items[i]
+}
+
+func (m *Missing) count(test func(missingItem) bool) (n int) {
+	for _, it := range m.items {
+		if test(it) {
+			n++
+		}
+	}
+	return n
+}
+
+// keepLost leaves out the items that have stayed, or were renamed.
+func (m *Missing) keepLost(newNames map[uint64]int) {
+	m.items = slices.Clone(slices.DeleteFunc(m.items, func(it missingItem) bool {
+		isRenamed := !it.stayed && it.fate == deleted && it.size > 0 && newNames[it.content] > 0
+		if isRenamed {
+			newNames[it.content]--
+		}
+		return it.stayed || isRenamed
+	}))
+}
+
+// allowEdits keeps ordinary work beside a deletion from holding its alarm open.
+//
+// SPEC: If few items were overwritten beside the deleted ones, those need only have changed again.
+func (m *Missing) allowEdits(p Policy, listed int) {
+	isOverwritten := func(it missingItem) bool { return it.fate == overwritten }
+	edits, lost := m.count(isOverwritten), len(m.items)
+	if 2*edits > lost || edits > max(fewEdits, int(suddenShare*float64(lost))) {
+		return
+	}
+	if !p.Live && 2*lost <= listed { // two backups are a day's work apart, and this alarm was not about overwriting
+		m.items = slices.DeleteFunc(m.items, isOverwritten)
+	}
+	for i, it := range m.items {
+		m.items[i].isEdit = isOverwritten(it)
+	}
+}
+
+// Reset begins the listing of a later state.
+func (m *Missing) Reset() {
+	for i := range m.items {
+		m.items[i].isBack = false
+	}
+}
+
+// See takes in an item of that state.
+func (m *Missing) See(it Item) {
+	if lost := m.find(it.Name); lost != nil {
+		changedAgain := lost.isEdit && it.Content != lost.then
+		lost.isBack = lost.is(it) || changedAgain
+	}
+}
+
+// AreBack reports whether that state has them all.
+//
+// SPEC: A loss ends when all its items have their former names and contents.
+func (m *Missing) AreBack() bool {
+	return len(m.items) > 0 && !slices.ContainsFunc(m.items, func(it missingItem) bool { return !it.isBack })
+}
+
+// SettleAgain gives the items that are back the age of the oldest in their place, so that a second loss counts at once.
+func (t *Tracker) SettleAgain(back *Missing) {
+	t.unpack()
+	here, born, written := map[uint64][]*member{}, t.Time, t.Time
+	for _, m := range t.in(present) {
+		here[m.Content] = append(here[m.Content], m)
+		born, written = min(born, m.Born), min(written, m.Written)
+	}
+	for _, it := range back.items {
+		for _, m := range here[it.content] {
+			m.Born, m.Written = born, written
+		}
+		delete(here, it.content)
+	}
+}
