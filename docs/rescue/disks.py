@@ -3,8 +3,10 @@
 Files are only ever opened for reading.
 """
 
+import base64
 import collections
 import contextlib
+import hashlib
 import itertools
 import os
 import re
@@ -128,6 +130,7 @@ class Disks:
         self.shards = collections.defaultdict(list)  # segment CID: [(index, path)...]
         self.descriptors = {}  # segment CID: encoded descriptor
         self.databases = []
+        self.probes = collections.defaultdict(list)  # name: [path...]
         self.is_copy = True  # an off-site copy has a ledger, and none of the files that only a node has
         self.logs = collections.defaultdict(list)  # vault's digest: [(lane, path)...]
         for folder, below, names in self.walk(lambda error: None):
@@ -137,6 +140,9 @@ class Disks:
                 below.clear()  # left to the survey
             if {"holdfast-volume", "book.db", "member.db"} & {*names}:
                 self.is_copy = False
+            if folder.endswith("/probe"):
+                for name in names:
+                    self.probes[name].append(f"{folder}/{name}")
             if "member.db" in names:
                 self.databases.append(f"{folder}/member.db")
             if match := re.search(r"/([0-9a-f]{64})/(charter|entry|request|release)$", folder):
@@ -154,6 +160,18 @@ class Disks:
             with attempt(f"{volume}/holdfast-volume"):
                 nodes.add(decode(read(f"{volume}/holdfast-volume"))["node"])
         return nodes
+
+    def is_unfinished(self, vault, owner):
+        """Section 13: returns whether the note of a first upload names an entry that no folder has."""
+        digest, named = vault[4:].hex(), []
+        letters = base64.b32encode(hashlib.sha256(f"holdfast first upload {digest}".encode()).digest()).decode()
+        for path in sorted(self.probes[f"holdfast-{letters[:26]}"], key=os.path.getmtime):
+            with attempt(path):
+                signed = load(read(path))
+                _, grant = verify(decode(signed["o"])["grant"], b"grant", owner, vault)
+                _, note = verify(signed, b"first-upload", grant["device"], vault)
+                named = [cid(link)[4:].hex() for link in note.get("entries", [])]
+        return any(name not in self.ledger[digest, "entry"] and name not in self.packed[digest, "entry"] for name in named)
 
     def name_link(self, path):
         if os.path.islink(path) and not any((os.path.realpath(path) + "/").startswith(top + "/") for top in self.folders):

@@ -264,6 +264,8 @@ def main():
     check_folders(folders, getattr(arguments, "target", None))
     check_tools()
     vault = open_vault(arguments, Disks(folders))
+    if vault.disks.is_unfinished(vault.id, vault.owner):
+        report("the first upload to this copy has not finished, so its newest backups are missing; an earlier vault's kit may restore more")
     if "at" in arguments:
         for gap in vault.disks.gaps:
             warn(gap)

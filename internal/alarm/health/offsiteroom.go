@@ -79,11 +79,11 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 	s, place := r.Space, PlaceOf(r.Address.String())
 	if s.IsNearlyFull() {
 		subject := fmt.Sprintf("the space at %s is nearly full: %s of %s are used", place, prose.FormatSize(s.Used), prose.FormatSize(s.Limit))
-		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, r.WithSecond())).String()))
+		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, destination.WithSecond(r.Counted()))).String()))
 	}
-	if r.LacksRoomForSecond() {
+	if destination.LacksRoomForSecond(r.Counted(), s.Offer) {
 		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs room for a second copy",
-			AskForOffer(r.WithSecond()).String())
+			AskForOffer(destination.WithSecond(r.Counted())).String())
 		c.Key = r.ID
 		all = append(all, c)
 	}

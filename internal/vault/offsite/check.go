@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/verify"
@@ -51,6 +52,8 @@ type Report struct {
 	Reported       int // objects of which a friend calls every version damaged
 	Foreign        int // delete markers and differing versions of the last 30 days
 
+	Unfinished bool // its first upload has not brought the newest snapshots
+
 	Forked bool // it has branches between which the owner has not chosen; the counts are of the main one
 
 	// LockedUntil is the earliest end of a sampled lock. Unlocked counts the samples without one, and ShortHeld
@@ -73,6 +76,11 @@ func Check(ctx context.Context, s remote.Store, o CheckOptions) (all []Report, _
 		if c.report.Idle, err = lastIdle(ctx, s, c.report.Vault); err != nil {
 			return nil, fmt.Errorf("list the copy: %w", err)
 		}
+		note, err := firstupload.Read(ctx, s, c.report.Vault, time.Time{})
+		if err != nil {
+			return nil, err
+		}
+		c.report.Unfinished = len(note.Awaited(func(o layout.Object) bool { return len(c.versions[o]) > 0 })) > 0
 		all = append(all, c.report)
 	}
 	return all, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -86,7 +87,10 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 		return nil
 	}
 	hint := "look at the vault's machine; if it shows no such trouble, suspect an intruder"
-	if len(failed) < len(reports) {
+	switch {
+	case slices.ContainsFunc(reports, func(r offsite.Report) bool { return r.Unfinished }):
+		hint = "let that upload finish; until then, keep the kit and the copy of an earlier vault"
+	case len(failed) < len(reports):
 		hint = "if that vault is no longer in use, name the other with --vault"
 	}
 	return exit.WithHint(fmt.Errorf("the copy of vault %s needs attention", strings.Join(failed, " and ")), exit.Attention, hint)
@@ -152,6 +156,7 @@ func (k *checking) troubles(r offsite.Report, now time.Time) (all []string) {
 		}
 	}
 	note(r.Forked, "its history has forked: the vault's machine was set back, or an intruder has its keys")
+	note(r.Unfinished, "its first upload has not finished, so it lacks the newest backups")
 	note(r.Missing > 0, "it lacks "+prose.Plural(r.Missing, "object"))
 	note(r.Damaged > 0, "it has "+prose.Plural(r.Damaged, "damaged object"))
 	note(r.Snapshots == 0, "it has no snapshot that is not deleted")

@@ -19,9 +19,9 @@ import (
 func (a *adding) describeRoom(need offsite.Need, space remote.SpaceState) {
 	free := prose.Mark(space.Offer > 0, ", and the space has "+prose.FormatSize(max(0, space.Offer-space.Used))+" free")
 	a.paragraph(fmt.Sprintf("It takes about %s now%s. Replaced data stays there for months. A new start after a fire needs room for a second copy, "+
-		"so the offer should be at least twice the copy's size.", prose.FormatSize(need.AtFriend), free))
-	if space.Offer > 0 && need.AtFriend > space.Offer/2 {
-		a.Warn("the offer has no room for two copies; %s", health.AskForOffer(2*need.AtFriend))
+		"so the offer should be three times the copy's size.", prose.FormatSize(need.AtFriend), free))
+	if destination.LacksRoomForSecond(need.AtFriend, space.Offer) {
+		a.Warn("the offer has too little room for two copies; %s", health.AskForOffer(destination.WithSecond(need.AtFriend)))
 		a.toldOfHalf = true
 	}
 }

@@ -37,11 +37,11 @@ func (s Settings) AwayPatience() time.Duration {
 func (c Copy) Counted() int64 { return c.Bytes + c.Objects*keeprpc.Overhead }
 
 // LacksRoomForSecond reports whether a second copy of the vault, as a new start makes one, would leave a friend's offer nearly full.
-func (r Record) LacksRoomForSecond() bool { return keeprpc.IsNearlyFull(2*r.Counted(), r.Space.Offer) }
+func LacksRoomForSecond(counted, offer int64) bool { return keeprpc.IsNearlyFull(2*counted, offer) }
 
 // WithSecond returns the bytes that an offer must hold after a new start: two copies, and the new one's growth while the
 // old one stays. OfferFor makes three times the copy of that.
-func (c Copy) WithSecond() int64 { return 2*c.Counted() + c.Counted()/4 }
+func WithSecond(counted int64) int64 { return 2*counted + counted/4 }
 
 // IsCrowdedOut reports whether a first copy would fit into a friend's space but for what earlier vaults have left there.
 func (r Record) IsCrowdedOut() bool {
