@@ -45,6 +45,8 @@ func ownersOf(name string) Kind {
 		return mainVolume | copies
 	case "spare", "probe", "holdfast-parts":
 		return copies
+	case "ledger.moving", "part.moving": // of node move
+		return volume | unmarked
 	case "versions":
 		return friendSpace
 	case "tmp", "trash", "quarantine", "reserve":
