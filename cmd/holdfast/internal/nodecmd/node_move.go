@@ -60,7 +60,7 @@ func nodeMove(a *cli.App) *cobra.Command {
 	f.StringVar(&m.to, "to", "", "copy the node to HOST, HOST:FOLDER or a folder's path; the folder must be new or empty")
 	f.BoolVar(&m.out, "out", false, "with --to: stop the node, seal its folder, and copy the rest")
 	f.StringArrayVar(&m.volumes, "volume", nil, "with --to: NAME=PATH puts an extra volume on another disk there (default: within the new folder)")
-	f.StringVar(&m.program, "remote-program", usualProgram, "with --to HOST: the command that runs holdfast there, such as 'sudo holdfast'")
+	f.StringVar(&m.program, "remote-program", usualProgram, "with --to HOST: the command that runs this program there, such as 'sudo holdfast'")
 	f.BoolVar(&m.in, "in", false, "on the new machine: check the copy, and start the node")
 	f.StringSliceVar(&m.listen, "listen", nil, "with --in: multiaddr to listen on (default: the old ones, as far as this machine has them)")
 	f.StringSliceVar(&m.announce, "announce", nil, "with --in: the node's public address (multiaddr), or '' for none (default: the old one)")

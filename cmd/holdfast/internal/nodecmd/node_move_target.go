@@ -135,5 +135,5 @@ func (t moveTarget) explain(ctx context.Context, err error) error {
 		return err
 	}
 	return exit.WithHint(fmt.Errorf("copy to %s: %w", t.host, err), exit.Network,
-		"run the same command again; ssh must reach that machine, print nothing of its own, and find this version of holdfast there, or else see --remote-program")
+		"run the same command again; ssh must reach that machine, print nothing of its own, and find this version of the program there; --remote-program says how to run it")
 }
