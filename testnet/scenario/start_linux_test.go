@@ -19,8 +19,9 @@ import (
 
 // onlyParsed are the commands of the pages that the story does not run, with the reason.
 var onlyParsed = map[string]string{
-	"holdfast ui":         "it opens a browser; its pages have their own tests",
-	"holdfast vault move": "it ends the story's vault; the script move runs it",
+	"holdfast ui":                                   "it opens a browser; its pages have their own tests",
+	"holdfast vault move":                           "it ends the story's vault; the script move runs it",
+	"holdfast node move --to HOST":                  "the story has no ssh; TestServersPage types it",
 	"holdfast vault change --replace-guardian Anna": "it needs a cooling-off; the script guardian_replace runs it",
 
 	"holdfast recover --phrase-file kit.txt --target restored --store /mnt/a --store /mnt/b":                 "the script worst_day_disks types it",
