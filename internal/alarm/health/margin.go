@@ -73,7 +73,7 @@ func (f Facts) goneOperators() (names []string) {
 // replacementInNetwork words a step that replaces a member whom a closed network's list has given up. It is empty for
 // any other step.
 func (f Facts) replacementInNetwork(s status.Step) string {
-	if s.Kind != status.StepReplace || len(s.Folders) > 0 || f.Store.Alone {
+	if s.Kind != status.StepReplace || len(s.Names) == 0 || len(s.Folders) > 0 || f.Store.Alone {
 		return ""
 	}
 	i := slices.IndexFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew && i.Name == s.Names[0] })

@@ -112,7 +112,14 @@ func Where(servers []status.Server) string {
 func IfGoneForGood(s status.Step) string {
 	rebuild := remedy.Command{"node", "resume", "--new-volume", "--operator", "FILE"}
 	return bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + rebuild.String() +
-		"; if " + s.Names[0] + " is gone for good, "
+		"; if " + toReplace(s) + " is gone for good, "
+}
+
+func toReplace(s status.Step) string {
+	if len(s.Names) == 0 {
+		return "OLD"
+	}
+	return s.Names[0]
 }
 
 // orReplace ends with the way to another operator that this vault allows.
@@ -120,5 +127,5 @@ func orReplace(s status.Step) (string, remedy.Command) {
 	if s.Irreplaceable {
 		return IfGoneForGood(s) + "the owner runs {command}, since this vault refuses to replace it", remedy.Command{"vault", "move"}
 	}
-	return IfGoneForGood(s) + "the owner runs", ChangeVault("--replace", s.Names[0]+"=NEW")
+	return IfGoneForGood(s) + "the owner runs", ChangeVault("--replace", toReplace(s)+"=NEW")
 }

@@ -14,7 +14,6 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
-	"holdfast/vault/holders"
 	"holdfast/vault/status"
 )
 
@@ -35,7 +34,7 @@ func withinRules(s *vault.Session, err error) error {
 
 // advisesReplacement reports whether the remedy for a cause is to replace an operator.
 func advisesReplacement(err error) bool {
-	return isAny(err, charters.ErrNoneRenewed, charters.ErrNotRenewed, charters.ErrTaken, holders.ErrNoRoom)
+	return isAny(err, charters.ErrNoneRenewed, charters.ErrNotRenewed, charters.ErrTaken)
 }
 
 // OrReplace is exit.WithHint for a hint that ends with the command that replaces an operator.

@@ -14,16 +14,15 @@ import (
 
 // The kinds of the remedies that follow from an error alone.
 const (
-	FixCause        remedy.Kind = "fix_cause" // nothing is known about the error
-	AskForSpace     remedy.Kind = "ask_for_space"
-	ReplaceOperator remedy.Kind = "replace_operator"
-	AwaitQuorum     remedy.Kind = "await_quorum"
-	RenewVotes      remedy.Kind = "renew_lost_votes"
-	MountVolume     remedy.Kind = "mount_volume"
-	DrainVolume     remedy.Kind = "drain_volume"
-	CopyVolume      remedy.Kind = "copy_volume"
-	PauseNode       remedy.Kind = "pause_node"
-	GiveUpVolume                = remedy.GiveUpVolume
+	FixCause     remedy.Kind = "fix_cause" // nothing is known about the error
+	AskForSpace  remedy.Kind = "ask_for_space"
+	AwaitQuorum  remedy.Kind = "await_quorum"
+	RenewVotes   remedy.Kind = "renew_lost_votes"
+	MountVolume  remedy.Kind = "mount_volume"
+	DrainVolume  remedy.Kind = "drain_volume"
+	CopyVolume   remedy.Kind = "copy_volume"
+	PauseNode    remedy.Kind = "pause_node"
+	GiveUpVolume             = remedy.GiveUpVolume
 )
 
 // remedied is a row of Causes whose hint words its remedies.
@@ -33,14 +32,10 @@ func remedied(err error, e Kind) cause { return cause{err, e, remedies()[err].St
 func remedies() map[error]remedy.Plan {
 	status := remedy.Command{"status"}
 	renew := remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}
-	replace := remedy.Command{"vault", "change", "--replace", "OLD=NEW", "--phrase-file", "KIT"}
 	lost := remedy.Remedy{Kind: GiveUpVolume, Destroys: true, Text: "if its disk is permanently lost, use --lost"}
 	return map[error]remedy.Plan{
-		object.ErrFull: {{Kind: AskForSpace, Text: "ask the operators for more space, or try again later"}},
-		holders.ErrNoRoom: {
-			{Kind: AskForSpace, Text: "ask those operators for more space"},
-			{Kind: ReplaceOperator, Text: "or put others in their place", Command: replace},
-		},
+		object.ErrFull:    {{Kind: AskForSpace, Text: "ask the operators for more space, or try again later"}},
+		holders.ErrNoRoom: {{Kind: AskForSpace, Text: "ask those operators for more space"}},
 		shardrpc.ErrQuota: {{Kind: AskForSpace, Text: "ask the owner for a larger quota",
 			Command: remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}}},
 		replica.ErrVotesLost: {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/dev/reference"
+	"holdfast/internal/margin"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -22,7 +23,7 @@ import (
 func TestMetricReference(t *testing.T) {
 	path, later := filepath.Join(t.TempDir(), "status.prom"), time.Unix(2e9, 0)
 	everything := health.Facts{
-		Name: "shop", Unread: []news.News{},
+		Name: "shop", Unread: []news.News{}, Margin: margin.Report{Level: margin.Whole},
 		Status:  status.Status{Buckets: &bucketview.State{}, Capacity: status.Capacity{Known: true}},
 		Sources: []catalog.Source{{Due: later, Ended: later}},
 		Drills:  drillbook.Standing{Entries: []drillbook.Entry{{Drill: ledger.Drill{Estimate: 1}}}},

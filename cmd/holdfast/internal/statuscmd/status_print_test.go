@@ -38,7 +38,7 @@ func TestOutlook(t *testing.T) {
 		"nobody can take it":        {outlook(away(a), ch, poll.Standing{Answers: 3}), "admits no other operator to take what " + a.Short() + " held"},
 		"one node of two":           {outlook(away(a, a), spare, poll.Standing{Answers: 3}), "rebuild shards"},
 		"somebody can":              {outlook(away(a), spare, poll.Standing{Answers: 3}), "rebuild shards"},
-		"for one, and not for both": {outlook(away(a, b), spare, poll.Standing{Answers: 3}), "held: bring it back, or put another"},
+		"for one, and not for both": {outlook(away(a, b), spare, poll.Standing{Answers: 3}), "held; next: bring back"},
 		"he is replaced already":    {outlook(away(former), ch, poll.Standing{Answers: 4}), "rebuild shards"},
 		"the holder itself can":     {outlook(status.Status{Holders: []status.HolderStatus{{Operator: a, Missing: 1}}}, ch, poll.Standing{Answers: 4}), "rebuild shards"},
 	} {
