@@ -7,10 +7,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
 	"holdfast/internal/node/evict"
+	"holdfast/ledger"
+	"holdfast/node/volume"
 )
 
 const evictPath = "/evict"
@@ -75,5 +79,27 @@ func (n *Node) showEviction(ctx context.Context, vault ident.CID) (o evict.Outco
 		return o, err
 	}
 	o.Record, o.Heard = n.evictions.own.Of(vault), n.evictions.heard.Of(vault)
-	return o, nil
+	err = n.volume.Use(ctx, func(p *volume.Stores) error {
+		if v, unknown := ledgerOf(p, vault); unknown == nil && n.isMemberOf(v.Charter) {
+			o.With, o.Without = n.marginsAround(p, v, o.Record.Evicted())
+		}
+		return nil
+	})
+	return o, err
+}
+
+func (n *Node) isMemberOf(charter ledger.Charter) bool {
+	_, isMember := charter.MemberByNode(n.keys.Cert.Node)
+	return isMember
+}
+
+// marginsAround returns a vault's margin with this node and without it.
+func (n *Node) marginsAround(p *volume.Stores, v margin.Vault, isEvicted bool) (with, without *margin.Margin) {
+	self, losses := n.keys.Cert.Node, n.lossesOf(p, v).Now
+	losses.Evicting = append(losses.Evicting, self)
+	without = new(v.After(losses))
+	if !isEvicted {
+		losses.Evicting = slices.DeleteFunc(losses.Evicting, func(node ident.PublicKey) bool { return node == self })
+	}
+	return new(v.After(losses)), without
 }

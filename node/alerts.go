@@ -32,7 +32,7 @@ const (
 // Alert is one thing that an operator should know about a node.
 type Alert struct {
 	Severity Severity  `json:"severity"`
-	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, votes, state
+	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, eviction, votes, state
 	Text     string    `json:"text"`     // one sentence, without any raw error
 	Hint     string    `json:"hint,omitempty"`
 	Detail   string    `json:"detail,omitempty"` // the error or the addresses behind it
@@ -70,7 +70,7 @@ func (n *Node) alerts(s Status) []Alert {
 	list := slices.Concat(
 		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s), ofEntrance(s),
 		ofSegments(s), ofVotes(s), ofMargins(s, n.hostsOf, n.now()), ofLimits(s), ofQuota(n.config.VaultQuota),
-		n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
+		n.ofEvictions(n.now()), n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
 	)
 	for _, err := range n.policy.Errors() {
 		list = append(list, ofPolicyFile(err))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/node/evict"
+	"holdfast/ledger"
 )
 
 const (
@@ -31,7 +32,7 @@ func (n *Node) ofEvictions(now time.Time) (all []Alert) {
 	}
 	for _, r := range n.evictions.heard.All() {
 		if !own.Of(r.Vault).Stands() {
-			all = append(all, ofHeardEviction(r))
+			all = append(all, ofHeardEviction(r, now))
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Alert) int { return a.Severity.rank() - b.Severity.rank() })
@@ -68,7 +69,7 @@ func ofOwnEviction(r evict.Record, now time.Time) []Alert {
 	return []Alert{one}
 }
 
-func ofHeardEviction(r evict.Report) Alert {
+func ofHeardEviction(r evict.Report, now time.Time) Alert {
 	one := Alert{
 		Severity: Warning, about: r.Vault.String() + " " + r.Node.String(), ownersToEnd: true,
 		Text: fmt.Sprintf("operator %s has given notice for vault %s, and may erase its shards from %s", r.Name, r.Vault, day(r.Notice.End())),
@@ -78,6 +79,9 @@ func ofHeardEviction(r evict.Report) Alert {
 		one.about += " evicted"
 		one.Text = fmt.Sprintf("operator %s evicted vault %s on %s", r.Name, r.Vault, day(r.Notice.End()))
 		one.Hint = fmt.Sprintf("tell the vault's owner; if it is abandoned, you can evict it too: holdfast node evict %s --dir DIR", r.Vault)
+	}
+	if r.Notice.Evicted && now.Sub(r.Notice.End()) > ledger.Notice {
+		one.Severity = Info // the alert about the margin says whether it still matters
 	}
 	return one
 }

@@ -66,6 +66,9 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	if len(down) > 0 && worst.Mend != margin.Renew {
 		one.Hint = "if what is down does not come back, " + one.Hint
 	}
+	if worst.BackupsStopAfter == 0 {
+		one.Hint += "; if the vault is abandoned, free its space: holdfast node evict " + vaults[0].Vault + " --dir DIR"
+	}
 	if len(vaults) > 1 {
 		others := slices.DeleteFunc(distinct(owners), func(name string) bool { return name == "" || name == worst.owner })
 		one.Text += "; the margin is also reduced in " + prose.Plural(len(vaults)-1, "other vault")

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/node/evict"
 	"holdfast/ledger"
+	"holdfast/node/mailer"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -68,6 +69,13 @@ func (n *Node) evicting(vault ident.CID) (nodes []ident.PublicKey) {
 		nodes = append(nodes, r.Node)
 	}
 	return nodes
+}
+
+func (n *Node) evictionsForMail(vault ident.CID) (all []mailer.Eviction) {
+	for _, r := range n.evictionReports(vault) {
+		all = append(all, mailer.Eviction{Operator: r.Operator, Name: r.Name, Notice: r.Notice})
+	}
+	return all
 }
 
 // evictionServer implements ledgerrpc.Evictions.

@@ -62,17 +62,6 @@ func (n *Node) marginOf(p *volume.Stores, vault ident.CID) (vaultMargin, error) 
 	return m, nil
 }
 
-// marginWithout returns the margin of a vault if some more nodes leave it.
-func (n *Node) marginWithout(p *volume.Stores, vault ident.CID, nodes ...ident.PublicKey) (margin.Margin, error) {
-	v, err := ledgerOf(p, vault)
-	if err != nil {
-		return margin.Margin{}, err
-	}
-	losses := n.lossesOf(p, v).Now
-	losses.Leaving = slices.Concat(losses.Leaving, nodes)
-	return v.After(losses), nil
-}
-
 // reportMargin returns what this node tells guardians of a vault.
 func (n *Node) reportMargin(ctx context.Context, vault ident.CID) (r margin.Report, err error) {
 	err = n.volume.Use(ctx, func(p *volume.Stores) error {

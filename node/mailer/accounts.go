@@ -47,6 +47,8 @@ type subscription struct {
 	Ended  time.Time        `json:"ended,omitzero"` // when she was told that no more mail comes
 	Margin toldMargin       `json:"margin,omitzero"`
 	retry
+
+	Evictions toldEvictions `json:"evictions,omitempty"`
 }
 
 // writes reports whether a request would reach her.

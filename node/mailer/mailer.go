@@ -30,6 +30,8 @@ type Config struct {
 	// Ledgers calls f with the node's votes, or fails while the volume is away.
 	Ledgers func(ctx context.Context, f func(*member.Store) error) error
 	Source  func(peer ident.PublicKey) string // the subnet that a peer is connected from
+	// Evictions returns the notices that stand for a vault. It may be nil.
+	Evictions func(vault ident.CID) []Eviction
 	// Margin returns what this node has found of a vault. Without it no letter is about a margin.
 	Margin func(ctx context.Context, vault ident.CID) (margin.Report, error)
 	Send   func(ctx context.Context, to string, l notify.Letter) error

@@ -92,7 +92,8 @@ type notice struct {
 	now      time.Time
 	news     []member.Concern // none: the letter says that no more mail comes
 
-	isOfMargin bool // the letter is about the margin instead
+	isOfMargin bool       // the letter is about the margin instead
+	evicting   []Eviction // the letter is about these instead
 }
 
 // SendNotices sends some of the letters that are due.
@@ -181,6 +182,12 @@ func (m *Mailer) noticeFor(a *account, vault ident.CID, now time.Time) (notice, 
 	if l.margin.Level == margin.Whole && s.Margin.Level != "" && !s.Margin.Mended {
 		s.Margin.Mended, m.unsaved[guardian] = true, true
 	}
+	if len(n.news) == 0 && m.Evictions != nil {
+		n.evicting = s.Evictions.news(m.Evictions(vault), now)
+	}
+	if len(n.evicting) > 0 {
+		return n, true
+	}
 	if len(n.news) == 0 && s.Margin.isDue(l.margin, now) { // a request has a deadline, so it goes first
 		n.isOfMargin = true
 		return n, true
@@ -211,9 +218,12 @@ func (m *Mailer) sendNotice(ctx context.Context, n notice) error {
 			told[id] = max(told[id], was)
 		}
 		s.Told, s.Last, s.Paid = told, now, false
-		if n.isOfMargin {
+		switch {
+		case len(n.evicting) > 0:
+			s.Evictions = s.Evictions.with(n.evicting, now)
+		case n.isOfMargin:
 			s.Margin = toldMargin{Level: n.margin.Level, Backups: n.margin.BackupsStopAfter, Data: n.margin.DataGoneAfter, Time: now}
-		} else if len(n.news) == 0 {
+		case len(n.news) == 0:
 			s.Ended = now
 		}
 	}
@@ -224,6 +234,9 @@ func (m *Mailer) sendNotice(ctx context.Context, n notice) error {
 // write returns a notice's letter, with the stages that it tells.
 func (m *Mailer) write(ctx context.Context, n notice) (notify.Letter, map[string]stage) {
 	w, told := wordsOf(n.language, m.Operator), map[string]stage{}
+	if len(n.evicting) > 0 {
+		return w.evictionLetter(n), told
+	}
 	if n.isOfMargin {
 		return w.marginLetter(n), told
 	}

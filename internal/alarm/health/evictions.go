@@ -4,14 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 )
-
-// Eviction is the kind of the concern that an operator has given notice of evicting the vault, or has evicted it.
-const Eviction concern.Kind = "eviction"
 
 func evictionText(names []string, first holders.End) string {
 	who, day := "operator "+names[0]+" has", first.At.Local().Format(time.DateOnly)
@@ -25,9 +21,13 @@ func evictionText(names []string, first holders.End) string {
 }
 
 func evictionNext(first holders.End, ch ledger.Charter) string {
-	if first.Over {
-		return fmt.Sprintf("to get back what the trash still has, ask the operator at once to run: holdfast node evict %s --cancel", ch.ID())
+	cancel := fmt.Sprintf("holdfast node evict %s --cancel", ch.ID())
+	if !first.Over {
+		return "any new backup or commit cancels the notice; if none can be made, ask the operator to run: " + cancel
 	}
-	return "any new backup or commit cancels the notice; if none can be made, ask the operator to run: " +
-		fmt.Sprintf("holdfast node evict %s --cancel", ch.ID())
+	change := "--remove-operator " + first.Key.String()
+	if _, hasSeat := ch.Member(first.Key); hasSeat {
+		change = "--replace " + first.Key.String() + "=NEW " + change
+	}
+	return "ask the operator at once to run: " + cancel + "; if the operator refuses, the owner runs: holdfast vault change " + change + " --phrase-file KIT"
 }

@@ -86,7 +86,7 @@ func Visit(ctx context.Context, h local.Home, v *visit.Visit, now time.Time) Fac
 	f.readTimers(ctx, h)
 	events, doubt := v.News(ctx)
 	drills, unsure := v.Drills(ctx, h)
-	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, append(v.Ends(), v.Departures(ctx)...)
+	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, slices.Concat(v.Ends(), v.Departures(ctx), v.Evictions(ctx))
 	f.Margin = v.Margin(ctx)
 	f.Note(PartRequests, doubt)
 	f.Note(PartDrills, unsure)

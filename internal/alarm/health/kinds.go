@@ -33,6 +33,7 @@ const (
 	MarginLow       concern.Kind = "margin_low" // backups or data survive fewer losses, and have for longer than the grace
 	RunsOut         concern.Kind = "runs_out"   // a certificate, an allowance or a grant
 	OperatorLeaving concern.Kind = "operator_leaving"
+	Eviction        concern.Kind = "eviction" // an operator has given notice of evicting the vault, or has evicted it
 	OperatorAway    concern.Kind = "operator_away"
 	OperatorTrouble concern.Kind = "operator_trouble" // it answers, and has not proved all that it holds
 	HistoryWithheld concern.Kind = "history_withheld"

@@ -40,7 +40,7 @@ func omissions() []omission {
 		{Page, "the page of people shows it", []concern.Kind{KeysUnconfirmed, GuardiansUntold}},
 		{Page, "the page cannot acknowledge events", []concern.Kind{UnreadEvents}},
 		{Route, "it is sent as an event, with reminders before its deadline", []concern.Kind{
-			RequestOpen, DeletionUnread, DeadlineNear, RunsOut, OperatorLeaving, UnreadEvents,
+			RequestOpen, DeletionUnread, DeadlineNear, RunsOut, OperatorLeaving, Eviction, UnreadEvents,
 		}},
 		{Route, "the end of its alarm was sent", []concern.Kind{lossalarm.DropAccepted}},
 		{Route, "the vault's rules have agreed to it", []concern.Kind{ExpiryOpen}},

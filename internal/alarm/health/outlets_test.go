@@ -47,6 +47,7 @@ const matrix = `
 	replacements_spent -    x    -      -
 	runs_out           -    x    x      -
 	operator_leaving   x    x    x      -
+	eviction           x    x    x      -
 	operator_away      -    -    x      day
 	operator_trouble   -    -    x      day
 	history_withheld   -    x    x      day

@@ -35,7 +35,7 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 // specifications list, values of flags and names of commands, and those that only choose a sentence or a style.
 const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/network/announce.Role internal/network/keeprpc.operation internal/bucket.Document internal/bucket.VersionID
 	internal/vault/offsite/destination.Cause internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
-	cmd/holdfast/internal/cli.compat node/settings.VolumeVerb node/settings.VolumeState cmd/holdfast/internal/app/overview.Act
+	cmd/holdfast/internal/cli.compat internal/node/evict.Action node/settings.VolumeVerb node/settings.VolumeState cmd/holdfast/internal/app/overview.Act
 	cmd/holdfast/internal/app/move.Answer cmd/holdfast/internal/offsitecmd.branchFlag
 	internal/remedy.Kind internal/format/seats.Cause internal/vault/situation.Fault internal/alarm/health.Part internal/alarm/health.Outlet cmd/holdfast/internal/app/ui.inputKind cmd/holdfast/internal/app/ui.tone cmd/holdfast/internal/app/ui.setupStep vault.Outcome`
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
 )
 
 // Action is what the operator's command asks of the node.
@@ -32,7 +33,10 @@ type Outcome struct {
 	Record Record    `json:"record"`
 	Untold []string  `json:"untold"` // members that have not taken the notice
 
-	Facts Facts `json:"facts"`
+	// For Show. A node that is no member knows no margin.
+	Facts   Facts          `json:"facts"`
+	With    *margin.Margin `json:"with"` // this node's shards
+	Without *margin.Margin `json:"without"`
 
 	Own   []Record `json:"own"`   // for List
 	Heard []Report `json:"heard"` // for List and Show

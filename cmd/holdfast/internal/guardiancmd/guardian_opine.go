@@ -10,9 +10,11 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/requests"
 	"holdfast/vault/visit"
@@ -43,6 +45,9 @@ func guardianRequests(a *cli.App) *cobra.Command {
 					return err
 				}
 				tellMargin(a, name, v.Charter(), v.Margin(c.Context()))
+				for _, n := range health.NoticesOf(v.Evictions(c.Context())) {
+					a.Warn("%s%s", prose.Mark(name != "", visible.Name(name)+": "), n.Line(v.Charter()))
+				}
 				return nil
 			})
 		},

@@ -202,7 +202,7 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 
 // concerns notes what needs a person, unless another check has it. Only a loss of data is bad: the rest does not stop backups.
 func (e *examination) concerns(f health.Facts, backsUp bool) {
-	others := append(health.JobKinds(), timeralarm.Stopped, health.RunsOut, health.OperatorLeaving)
+	others := append(health.JobKinds(), timeralarm.Stopped, health.RunsOut, health.OperatorLeaving, health.Eviction)
 	if backsUp {
 		others = append(others, health.NoBackups, health.VotesLost, health.RoomLow)
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/evicting"
 	"holdfast/cmd/holdfast/internal/exit"
 )
 
@@ -15,5 +16,9 @@ func NodeCommand(a *cli.App) *cobra.Command {
 	c.AddCommand(nodeInit(a), nodeRun(a), nodeStatus(a), nodeUsage(a), nodeScrub(a), nodeResume(a), nodeVolume(a),
 		nodeRequest(a), nodeCertificate(a), nodeAllow(a), nodePause(a), nodeDoctor(a), nodeAddress(a), nodeHostName(a),
 		nodeMail(a), nodeService(a), nodeRestart(a), nodeCanStop(a), nodeDrain(a), nodeMove(a), nodeLeave(a))
+	c.AddCommand(evicting.Command(a, vaultArg, func(dir string) bool {
+		_, isStore := storeInPlaceOf(dir)
+		return isStore
+	}))
 	return exit.AboutNodes(cli.Group(c))
 }

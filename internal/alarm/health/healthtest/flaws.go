@@ -139,6 +139,7 @@ func ofOperators() []Flaw {
 		{health.ReplacementsSpent, "have a spare operator invited", func(f *health.Facts) { f.Closed, f.Readiness = true, advice.NeedsSpare }},
 		{health.RunsOut, "operator certify", end(holders.End{Kind: holders.EndCertificate, Name: "op-2", At: Now()})},
 		{health.OperatorLeaving, "op-2 is leaving", end(holders.End{Kind: holders.EndDeparture, Name: "op-2", Remedy: &holders.Remedy{}})},
+		{health.Eviction, "op-2 has given notice", end(holders.End{Kind: holders.EndEviction, Name: "op-2", At: Now()})},
 		{health.OperatorAway, "no answer from ", func(f *health.Facts) { Silence(f, 9) }},
 		{health.OperatorTrouble, "not all is well with ", func(f *health.Facts) { f.Status.Holders[6].Skipped = 1 }},
 		{health.HistoryWithheld, "withheld by op-5", func(f *health.Facts) { f.Standing.Unproved = []string{"op-5"} }},

@@ -52,6 +52,7 @@ type Facts struct {
 	// Concerns are all that need a person, in English. The fields below name those that they are about.
 	Concerns        []Concern
 	Ending, Leaving []string // operators and devices whose certificate, allowance or grant ends; operators that leave
+	Evicting        []string // operators that have given notice of evicting the vault, or have evicted it
 	Due             []Due    // what a closed network asks of the charter
 	Losses          []SuddenLoss
 	Relayed, Relays []string      // operators that depend on relays, and those of the relays

@@ -87,8 +87,11 @@ func (g *gathering) addConcerns(found health.Facts) {
 	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)
 	for _, e := range found.Ends {
 		names := &g.Ending
-		if e.Kind == holders.EndDeparture {
+		switch e.Kind {
+		case holders.EndDeparture:
 			names = &g.Leaving
+		case holders.EndEviction:
+			names = &g.Evicting
 		}
 		if !slices.Contains(*names, e.Name) {
 			*names = append(*names, e.Name)

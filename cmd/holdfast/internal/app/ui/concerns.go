@@ -92,6 +92,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), "", nil}}
 	case health.RunsOut:
 		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), "", nil}}
+	case health.Eviction:
+		return []concern{{watch, say("evicting", "names", f.Evicting), say("next_status"), "", nil}}
 	case health.HistoryWithheld:
 		return []concern{{watch, say("history_withheld"), say("next_status"), "", nil}}
 	case health.WeakRelays:
