@@ -111,6 +111,9 @@ func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 		case h.Shards == 0 && !isMember: // the vault no longer needs it
 		case h.State == ledger.HolderDraining:
 			f.Now.Leaving = append(f.Now.Leaving, h.Node)
+			if isMember || now.Sub(h.Since) >= grace { // a drain without a seat may end by itself
+				f.Lasting.Leaving = append(f.Lasting.Leaving, h.Node)
+			}
 		case h.State == ledger.HolderFailed:
 			noteDown(h.Node, now.Sub(h.FailedSince) >= grace)
 		case h.State != ledger.HolderOK && !isBack(h):
@@ -134,7 +137,7 @@ func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 		}
 	}
 	f.Now.Evicting = n.evicting(vault)
-	f.Lasting.Leaving, f.Lasting.Evicting, f.Lasting.Voteless = f.Now.Leaving, f.Now.Evicting, f.Now.Voteless
+	f.Lasting.Evicting, f.Lasting.Voteless = f.Now.Evicting, f.Now.Voteless
 	f.Now.Shards, f.Lasting.Shards = missingShards(p.Board, v, now.Add(-grace))
 	return f
 }
