@@ -87,14 +87,16 @@ func (m *member) hasLasted() bool { return m.Old || span(m.Born, m.Seen) >= Sett
 //
 // SPEC: A series rotates if fewer than ten names give way to as many new ones. More may do so if they are its oldest, and under 35 days old.
 func (l *Look) rotates(gone, staying []*member) bool {
-	newest, smallest := gone[0].Born, gone[0].Size
+	newest, smallest, chance := gone[0].Born, gone[0].Size, gone[0].Chance
 	for _, m := range gone {
 		newest = max(newest, m.Born)
 		smallest = min(smallest, m.Size)
+		chance = min(chance, m.Chance)
 	}
 	refills := l.Tally.Items > SampleSize && len(gone) >= manyItems // the sample has drawn old items in place of those
 	isSuccessor := func(m *member) bool {
-		isOnlyDrawn := refills && m.Quiet
+		hasNewOdds := m.Born == l.now && m.Lot >= chance // the last look would not have drawn it
+		isOnlyDrawn := refills && m.Quiet && hasNewOdds
 		return !isOnlyDrawn && !l.hasSettledName(m) && span(m.Born, l.Time) < day && m.Size*shrinkage >= smallest
 	}
 	successors := where(staying, isSuccessor)

@@ -1,8 +1,10 @@
 package loss
 
 import (
+	"fmt"
 	"regexp"
 	"testing"
+	"time"
 )
 
 // Trackers that are stored hold hashes of these texts, so the rule must stay that of the expression.
@@ -25,5 +27,53 @@ func TestLastFolderChangesNoResult(t *testing.T) {
 		if want, _ := seriesOf(Item{Name: name}); got != want || homeAfter(&homes, name) != homeOf(name) {
 			t.Errorf("%q has another series or home", name)
 		}
+	}
+}
+
+// writeLogs adds n logs, whose last lines are as old as the lag.
+func (p *place) writeLogs(prefix string, n int, lag time.Duration) {
+	p.write(prefix+"*.gz", n, 2000)
+	for _, it := range p.below(prefix) {
+		it.Modified = it.Modified.Add(-lag)
+		p.items[it.Name] = it
+	}
+}
+
+// The sample has only a part of these logs, and draws other old ones when some go.
+func TestManyLogsRotateWithoutAnAlarm(t *testing.T) {
+	for name, c := range map[string]struct {
+		looks int // in a day
+		lag   time.Duration
+	}{
+		"backups are more frequent than the clean-up": {looks: 4},
+		"the logs come with earlier dates":            {looks: 1, lag: 2 * day},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const kept = 8 // days
+			p := newPlace(t, false, 1)
+			for today := range kept + 6 {
+				daily := 160 + 12*today // the growth outweighs the sample's error
+				for look := range c.looks {
+					p.writeLogs(fmt.Sprintf("log/%d-%d-", today, look), daily/c.looks, c.lag)
+					p.pass(day / time.Duration(c.looks))
+				}
+				p.wipe(fmt.Sprintf("log/%d-", today-kept))
+			}
+			if p.alarms > 0 {
+				t.Errorf("%d false alarms: %+v", p.alarms, p.book.Losses)
+			}
+		})
+	}
+}
+
+func TestNumberedFilesOfALargePlaceDoNotRotate(t *testing.T) {
+	for seed := range uint64(4) {
+		p := newPlace(t, false, seed)
+		p.write("a/1-*.jpg", 1000, 2000)
+		p.write("a/2-*.jpg", 2000, 2000)
+		for range 1 + seed {
+			p.pass(day)
+		}
+		p.harm(func() { p.wipe("a/1-") })
 	}
 }
