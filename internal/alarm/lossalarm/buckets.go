@@ -43,6 +43,8 @@ func rewindOf(l loss.InBucket) string {
 	switch {
 	case l.Locks:
 		return command + " --missing; for overwritten objects, use --drop-locked in place of --missing, which also takes newer versions out"
+	case l.Bucket == roots.Bucket: // the looks know no date of a pin, and so never find a newer one
+		return command + "; that also removes what was pinned or published since, so try it with --dry-run first"
 	case l.Newer && l.Overwrites:
 		return command + " --dry-run; without --dry-run it also removes what was written since, so limit it to a prefix, or to one key with --since and --key"
 	case l.Newer:

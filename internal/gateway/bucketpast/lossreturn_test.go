@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/roots"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/loss"
 )
@@ -87,6 +88,12 @@ func TestObjectsThatAreBackAreGuardedAtOnce(t *testing.T) {
 			t.Error("its second loss raises no alarm")
 		}
 	})
+}
+
+func TestTheAdvisedRewindOfPinsSaysWhatItRemoves(t *testing.T) {
+	if next := lossalarm.InBucket(loss.InBucket{Bucket: roots.Bucket}).Next; !strings.Contains(next, "also removes what was pinned") {
+		t.Errorf("the advice is %q", next)
+	}
 }
 
 func TestTheAdvisedRewindSparesNewerObjects(t *testing.T) {
