@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/roots"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/loss"
 )
 
@@ -24,8 +26,14 @@ const (
 // returnSearch compares buckets with their past. It runs without the Watch's lock, so that no rewind waits for it.
 type returnSearch struct {
 	mu      sync.Mutex
-	missing map[stretch]*loss.Missing
+	missing map[stretch]*comparison
 	next    time.Time
+}
+
+// comparison has the items of one loss.
+type comparison struct {
+	*loss.Missing
+	lacking tablestore.Version // of a table that did not have them all; zero if none is known
 }
 
 // stretch is the time that a loss has taken.
@@ -55,13 +63,14 @@ func (w *Watch) endReturned(ctx context.Context) {
 	w.returns.mu.Lock()
 	defer w.returns.mu.Unlock()
 	began := time.Now()
-	for _, l := range w.mayBeBack() {
-		missing, err := w.compareWithPast(ctx, l)
+	losses, looked := w.mayBeBack()
+	for _, l := range losses {
+		missing, err := w.compareWithPast(ctx, l, looked)
 		w.lock()
 		if err != nil {
 			w.refilled[l.Bucket] = true
 		} else if missing.AreBack() {
-			w.noteReturn(ctx, l, missing)
+			w.noteReturn(ctx, l, missing, looked)
 		}
 		w.mu.Unlock()
 		rest := returnRestFactor * time.Since(began)
@@ -72,28 +81,31 @@ func (w *Watch) endReturned(ctx context.Context) {
 	}
 }
 
-// mayBeBack returns the losses of the buckets that have got objects since the last search.
-func (w *Watch) mayBeBack() []loss.InBucket {
+// mayBeBack returns the losses of the buckets that have got objects since the last search, and what the looks have seen.
+func (w *Watch) mayBeBack() (losses []loss.InBucket, looked tablestore.Version) {
 	w.lock()
 	defer w.mu.Unlock()
 	if len(w.book.Losses) == 0 {
 		w.returns.missing = nil
 	}
-	losses := slices.DeleteFunc(slices.Clone(w.book.Losses), func(l loss.InBucket) bool {
+	losses = slices.DeleteFunc(slices.Clone(w.book.Losses), func(l loss.InBucket) bool {
 		b := w.buckets[l.Bucket]
-		return l.Expired || !w.refilled[l.Bucket] || b == nil || b.resting || b.Tracker.InEvent()
+		isJudged := b != nil && b.changed != nil && !b.touched
+		return l.Expired || !w.refilled[l.Bucket] || !isJudged || b.resting || b.Tracker.InEvent()
 	})
 	for _, l := range losses {
 		delete(w.refilled, l.Bucket)
 	}
-	return losses
+	return losses, w.seen
 }
 
-func (w *Watch) compareWithPast(ctx context.Context, l loss.InBucket) (*loss.Missing, error) {
+// compareWithPast lists the bucket only if an item of the loss has changed since the last listing.
+func (w *Watch) compareWithPast(ctx context.Context, l loss.InBucket, looked tablestore.Version) (*loss.Missing, error) {
 	missing := w.returns.missing[stretchOf(l)]
 	if missing == nil {
 		after := min(l.Found+time.Second.Milliseconds(), w.ledger.Now().UnixMilli()) // a look sees some later writes too
-		found, err := loss.FindMissing(l.Change, loss.Policy{Live: true}, w.listAt(ctx, l.Bucket, l.Since), w.listAt(ctx, l.Bucket, after))
+		policy := loss.Policy{Live: true, Strict: l.Overwrites}
+		found, err := loss.FindMissing(l.Change, policy, w.listAt(ctx, l.Bucket, l.Since), w.listAt(ctx, l.Bucket, after))
 		if err != nil {
 			return nil, err
 		}
@@ -101,12 +113,36 @@ func (w *Watch) compareWithPast(ctx context.Context, l loss.InBucket) (*loss.Mis
 			return nil, ctx.Err()
 		}
 		if w.returns.missing == nil || len(w.returns.missing) >= mostRemembered {
-			w.returns.missing = map[stretch]*loss.Missing{}
+			w.returns.missing = map[stretch]*comparison{}
 		}
-		missing, w.returns.missing[stretchOf(l)] = found, found
+		missing = &comparison{Missing: found}
+		w.returns.missing[stretchOf(l)] = missing
 	}
-	missing.Reset()
-	return missing, items{table: w.store, bucket: l.Bucket, see: func(it item) { missing.See(it.Item) }}.all(ctx)
+	if w.hasChanged(l.Bucket, missing.Missing, missing.lacking) {
+		missing.Reset()
+		missing.lacking = tablestore.Version{}
+		now := items{table: w.store, bucket: l.Bucket, see: func(it item) { missing.See(it.Item) }}
+		if err := now.all(ctx); err != nil || missing.AreBack() {
+			return missing.Missing, err
+		}
+	}
+	missing.lacking = looked
+	return missing.Missing, nil
+}
+
+// hasChanged reports whether an item of a loss may have changed since a version of the table.
+func (w *Watch) hasChanged(name string, missing *loss.Missing, since tablestore.Version) (changed bool) {
+	_, known := w.store.Changed(since, func(key []byte) {
+		e := bucket.EffectOf(key)
+		if changed || e.Bucket != name {
+			return
+		}
+		if name == roots.Bucket {
+			e = onPins(e, 0) // the key of a pin is not its name, so each one counts
+		}
+		changed = e.Any || missing.DependsOn(e.Key)
+	})
+	return changed || !known
 }
 
 func (w *Watch) listAt(ctx context.Context, name string, ms int64) loss.Listing {
@@ -121,7 +157,13 @@ func (w *Watch) listAt(ctx context.Context, name string, ms int64) loss.Listing 
 }
 
 // noteReturn ends a loss, unless it has gone on during the search. The lock is held.
-func (w *Watch) noteReturn(ctx context.Context, l loss.InBucket, back *loss.Missing) {
+//
+// SPEC: Only objects that a look has seen count as back, since no look would notice that the others go again.
+func (w *Watch) noteReturn(ctx context.Context, l loss.InBucket, back *loss.Missing, looked tablestore.Version) {
+	if w.hasChanged(l.Bucket, back, looked) {
+		w.refilled[l.Bucket] = true
+		return
+	}
 	ended := w.book.Return(w.ledger.Now(), func(open loss.InBucket) bool { return stretchOf(open) == stretchOf(l) })
 	if len(ended) == 0 {
 		return

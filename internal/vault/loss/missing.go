@@ -40,14 +40,17 @@ func nameHash(name string) uint64 {
 
 // FindMissing compares the states before and after a loss. Where the second does not show the loss, as when it has
 // expired, all items of the first count. Where the first does not show it either, the items are never back.
+// A Strict policy takes no overwritten item for an ordinary edit.
 func FindMissing(c Change, p Policy, before, after Listing) (*Missing, error) {
-	m, listed := &Missing{}, 0
+	m, listed := &Missing{}, Tally{}
 	err := before(func(it Item) {
-		if listed++; listed <= mostCompared {
+		listed.Items++
+		listed.Bytes += it.Size
+		if listed.Items <= mostCompared {
 			m.items = append(m.items, missingItem{name: nameHash(it.Name), content: it.Content, size: it.Size})
 		}
 	})
-	if err != nil || listed > mostCompared || listed < c.leastGone() {
+	if err != nil || listed.Items > mostCompared || listed.Items < int64(c.leastGone()) {
 		return &Missing{}, err
 	}
 	slices.SortFunc(m.items, func(a, b missingItem) int { return cmp.Compare(a.name, b.name) })
@@ -117,13 +120,20 @@ func (m *Missing) keepLost(newNames map[uint64]int) {
 // allowEdits keeps ordinary work beside a deletion from holding its alarm open.
 //
 // SPEC: If few items were overwritten beside the deleted ones, those need only have changed again.
-func (m *Missing) allowEdits(p Policy, listed int) {
+func (m *Missing) allowEdits(p Policy, listed Tally) {
 	isOverwritten := func(it missingItem) bool { return it.fate == overwritten }
 	edits, lost := m.count(isOverwritten), len(m.items)
-	if 2*edits > lost || edits > max(fewEdits, int(suddenShare*float64(lost))) {
+	if p.Strict || 2*edits > lost || edits > max(fewEdits, int(suddenShare*float64(lost))) {
 		return
 	}
-	if !p.Live && 2*lost <= listed { // two backups are a day's work apart, and this alarm was not about overwriting
+	var edited float64 // bytes
+	for _, it := range m.items {
+		if isOverwritten(it) {
+			edited += float64(it.size)
+		}
+	}
+	isAboutDeleting := 2*int64(lost) <= listed.Items && edited <= suddenShare*float64(listed.Bytes)
+	if !p.Live && isAboutDeleting { // two backups are a day's work apart
 		m.items = slices.DeleteFunc(m.items, isOverwritten)
 	}
 	for i, it := range m.items {
@@ -144,6 +154,15 @@ func (m *Missing) See(it Item) {
 		changedAgain := lost.isEdit && it.Content != lost.then
 		lost.isBack = lost.is(it) || changedAgain
 	}
+}
+
+// DependsOn reports whether a change of an item since that state can alter what AreBack says.
+func (m *Missing) DependsOn(name string) bool {
+	lost := m.find(name)
+	if lost == nil {
+		return false
+	}
+	return !lost.isEdit || !lost.isBack
 }
 
 // AreBack reports whether that state has them all.

@@ -76,3 +76,33 @@ func TestOverwrittenItemsMustComeBackToo(t *testing.T) {
 		t.Errorf("a second encryption passes for the former content: %v", err)
 	}
 }
+
+func TestWhichOverwrittenItemsHoldALossOpen(t *testing.T) {
+	const junk = 1000
+	state := func(first int, database uint64, size int64) Listing {
+		return func(see func(Item)) error {
+			see(Item{Name: "shop.db", Content: database, Size: size})
+			for i := first; i < 40; i++ {
+				see(Item{Name: fmt.Sprint(i), Content: uint64(i), Size: 100})
+			}
+			return nil
+		}
+	}
+	for name, c := range map[string]struct {
+		Policy
+		size    int64
+		content uint64 // of the database, once the deleted items are back
+		ends    bool
+	}{
+		"a small edit":                        {size: 100, content: junk, ends: true},
+		"most of the bytes stay encrypted":    {size: 1 << 30, content: junk},
+		"a large file that changes every day": {size: 1 << 30, content: junk + 1, ends: true},
+		"a settled object is encrypted again": {Policy: Policy{Live: true, Strict: true}, size: 100, content: junk + 1},
+	} {
+		m, err := FindMissing(Change{Gone: 13}, c.Policy, state(0, 100, c.size), state(12, junk, c.size))
+		_ = state(0, c.content, c.size)(m.See)
+		if err != nil || m.AreBack() != c.ends {
+			t.Errorf("%s: the loss ends: %v, %v", name, m.AreBack(), err)
+		}
+	}
+}
