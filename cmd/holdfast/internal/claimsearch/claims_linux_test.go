@@ -174,7 +174,7 @@ func (w *world) ofCopies(st status) (all []promise) {
 			from.copies = those(from.copies, func(c *offsite) bool { return slices.Contains(w.afterMachine().copies, c) })
 		}
 		if c.Survives || strings.HasPrefix(c.Text, "is complete") {
-			items := those(w.owed, func(it *item) bool { return it.acknowledged.Before(c.Complete) && !(it.isObject && c.Uncommitted) })
+			items := w.owedBy(copyClaim{c.Complete, c.Uncommitted})
 			all = append(all, promise{fmt.Sprintf("status says that %s %q", c.Address, c.Text), items, from})
 		}
 	}
@@ -186,8 +186,7 @@ func (w *world) ofLastRun() (all []promise) {
 	for _, r := range those(w.heard, func(r result) bool { return r.args[0] == "offsite" }) {
 		for _, c := range w.offsite {
 			if strings.Contains(r.text(), c.address()+": complete as of") || strings.Contains(r.text(), c.address()+" was found with") {
-				admitsWrites := regexp.MustCompile(`lacks|no commit`).MatchString(r.text())
-				items := those(w.owed, func(it *item) bool { return !(it.isObject && admitsWrites) })
+				items := w.owedBy(w.claimOfRun(r))
 				all = append(all, promise{fmt.Sprintf("offsite run says %q", r.text()), items, remains{copies: []*offsite{c}}})
 			}
 		}

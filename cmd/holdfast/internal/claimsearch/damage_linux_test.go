@@ -24,13 +24,14 @@ import (
 
 const fullRotation = 29 * 24 * time.Hour
 
-// rotUnseen follows the last hints.
-func (w *world) rotUnseen() {
+// rotUnseen follows the last hints. It reports whether the story can go on.
+func (w *world) rotUnseen() bool {
 	copies := those(w.offsite, func(c *offsite) bool { return c.whereabouts() == present })
 	if len(copies) == 0 || w.t.Failed() {
-		return
+		return false
 	}
 	w.logf("== unseen damage")
+	owed := w.owedByCopies()
 	w.heard = nil
 	w.switchOff()
 	w.ahead.Add(int64(fullRotation))
@@ -41,7 +42,7 @@ func (w *world) rotUnseen() {
 		case *keeper:
 			at.rotate()
 		case *bucket:
-			w.tryUnreadable(c, at)
+			w.tryUnreadable(c, at, owed)
 		}
 	}
 	w.skipSamples()
@@ -50,7 +51,7 @@ func (w *world) rotUnseen() {
 	if len(w.ofLastRun()) < len(copies) {
 		w.found("a run does not mend all copies")
 	}
-	w.followHints(w.examine())
+	return w.followHints(w.examine())
 }
 
 // skipSamples stands for samples that miss the damage, since those of so small a copy would read all of it.
@@ -98,7 +99,7 @@ func (k *keeper) rotate() {
 }
 
 // tryUnreadable has the server fail on a part of the newest item's shard. That must cost no item, since its parity covers it.
-func (w *world) tryUnreadable(c *offsite, b *bucket) {
+func (w *world) tryUnreadable(c *offsite, b *bucket, owed []*item) {
 	large := those(b.versions("shards/"), func(v remote.Version) bool { return v.Size > itemSize/2 })
 	v := slices.MaxFunc(large, func(a, b remote.Version) int { return a.Uploaded.Compare(b.Uploaded) })
 	from := w.random.Int64N(v.Size)
@@ -110,7 +111,7 @@ func (w *world) tryUnreadable(c *offsite, b *bucket) {
 	b.front.Store(&front)
 	t, end := w.beginTrial()
 	defer end()
-	if lost := t.lacking(w.owed, remains{copies: []*offsite{c}}, w.kit()); len(lost) > 0 {
+	if lost := t.lacking(owed, remains{copies: []*offsite{c}}, w.kit()); len(lost) > 0 {
 		w.found("one unreadable object costs %v", lost)
 	}
 }

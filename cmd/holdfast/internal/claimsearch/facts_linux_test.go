@@ -150,7 +150,15 @@ func (w *world) restoreAll(machine string, list, snapshot, bucket []string) (bac
 	if slices.ContainsFunc(w.written, func(it *item) bool { return it.isObject }) {
 		w.runOn(machine, slices.Concat(bucket, []string{bucketName, "--target", filepath.Join(target, bucketName)})...)
 	}
-	w.must(filepath.WalkDir(target, func(path string, e fs.DirEntry, err error) error {
+	back = w.itemsIn(target)
+	w.must(os.RemoveAll(target))
+	w.logf("restored: %v", back)
+	return back
+}
+
+// itemsIn returns the items that lie below a folder.
+func (w *world) itemsIn(dir string) (back []*item) {
+	w.must(filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		for _, it := range those(w.written, func(it *item) bool { return err == nil && it.name == e.Name() }) {
 			if content, _ := os.ReadFile(path); string(content) == it.content {
 				back = append(back, it)
@@ -159,7 +167,6 @@ func (w *world) restoreAll(machine string, list, snapshot, bucket []string) (bac
 			}
 		}
 		return err
-	}), os.RemoveAll(target))
-	w.logf("restored: %v", back)
+	}))
 	return back
 }

@@ -81,10 +81,12 @@ func (w *world) followHints(readable []*item) bool {
 			return false
 		}
 		w.logf("-- %s", t)
+		before := len(w.heard)
 		r, followed := w.follow(t)
 		if !followed || w.isOver {
 			return false
 		}
+		w.followSuggestions(w.heard[min(before, len(w.heard)):]...)
 		if t = troubleOf(w, r); t == (trouble{}) {
 			t = w.trouble()
 		}

@@ -59,10 +59,11 @@ func setMachineBack(w *world) {
 	if r := w.run("offsite", "run"); r.code == 0 || strings.Contains(r.text(), "complete as of") {
 		w.found("a copy has backups that the vault lacks, but: %s", r)
 	}
+	owed := w.owedByCopies()
 	t, end := w.beginTrial()
 	defer end()
 	for _, c := range w.offsite {
-		if lost := without(w.owed, t.fromCopy(w.kit(), c)); len(lost) > 0 {
+		if lost := without(owed, t.fromCopy(w.kit(), c)); len(lost) > 0 {
 			w.found("after a rollback, %v cannot be recovered from %s", lost, c.name())
 		}
 	}

@@ -149,6 +149,9 @@ func (s story) String() string {
 			episodes = append(episodes, "hints")
 		}
 	}
+	if s.hasFire() {
+		episodes = append(episodes, "second-loss")
+	}
 	return fmt.Sprintf("seed %d: disks %d, friends %d, copies %v: %s", s.seed, s.disks, s.friends, copies, strings.Join(episodes, ", "))
 }
 
@@ -167,7 +170,9 @@ func play(t *testing.T, dir string, s story) {
 			return
 		}
 	}
-	w.rotUnseen()
+	if w.rotUnseen() {
+		w.burnTwice()
+	}
 }
 
 func TestTwentySeedsDrawEveryKind(t *testing.T) {
@@ -176,7 +181,7 @@ func TestTwentySeedsDrawEveryKind(t *testing.T) {
 		all += draw(seed+1).String() + "\n"
 	}
 	t.Log(all)
-	var names []string
+	names := []string{"second-loss"}
 	for _, f := range slices.Concat(faults(), faultsOfKeeper(), rollbacks()) {
 		names = append(names, f.name)
 	}

@@ -308,14 +308,15 @@ func (w *world) begin() {
 	for range w.disks {
 		args = append(args, "--store", w.newStoreDisk().at)
 	}
-	w.succeed(w.run(args...))
+	made := w.succeed(w.run(args...))
 	w.acknowledge(first)
 	w.switchOn()
+	w.followSuggestions(made)
 	w.seatFriends()
 	_, saved := w.backUp()
 	w.succeed(saved)
 	for _, kind := range w.copies {
-		w.succeed(w.addCopy(kind.make(w)))
+		w.followSuggestions(w.succeed(w.addCopy(kind.make(w))))
 	}
 }
 
