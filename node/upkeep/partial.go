@@ -44,7 +44,13 @@ func (s *survey) confirmHandovers(ctx context.Context, in seen, tasks []repair.T
 		}
 	}
 	charter := in.chain.Current()
+	// Repairs wait for this, so one limit holds for all questions. The other offers wait for the next plan.
+	ctx, cancel := context.WithTimeout(ctx, electLimit)
+	defer cancel()
 	for some := range slices.Chunk(offered, ledger.MaxNames/most) {
+		if ctx.Err() != nil {
+			break
+		}
 		answers := s.askHolders(ctx, charter, some)
 		for _, t := range some {
 			var own []ident.PublicKey
@@ -68,8 +74,6 @@ func (s *survey) askHolders(ctx context.Context, charter ledger.Charter, tasks [
 			names = append(names, ledger.ShardName{Segment: t.Segment.CID, Index: int64(row)})
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, electLimit) // repairs wait for this
-	defer cancel()
 	all := map[ident.CID][][]ident.PublicKey{}
 	for _, a := range members.AskAll(ctx, s.others(charter), func(ctx context.Context, m ledger.Member) ([]ledger.PlacedShard, error) {
 		return s.placesOf(ctx, charter, m, names), nil
