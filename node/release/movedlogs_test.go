@@ -12,6 +12,46 @@ import (
 	"holdfast/store"
 )
 
+// coveredLog stores a log, and returns the shard that covers it.
+func (a *away) coveredLog(number uint64, row string) store.Key {
+	gateway := a.Gateway("device", ledger.Full)
+	name := logs.Name{Lane: gateway.Lane, Epoch: 1, Number: number}
+	must(a.T, gateway.Append(a.T.Context(), name, 0, []byte(row)))
+	closing, g := nodetest.Closing(a.T, []byte(row), "end")
+	must(a.T, gateway.Close(a.T.Context(), name, closing))
+	a.CoverLogs(g.CID)
+	return g.Key(a.Vault.ID(), 0)
+}
+
+func TestOfferedShardsAreErasedAfterTheTrashTime(t *testing.T) {
+	t.Parallel()
+	a := newAway(t)
+	offered, kept := a.coveredLog(1, "offered"), a.coveredLog(2, "kept")
+	must(t, a.Stores().Book.MarkOffered([]store.Key{a.key, offered}))
+	a.edit(4, func(s *scribe) { s.since = a.Clock.Now() })
+	for _, step := range []struct {
+		wait   time.Duration
+		served bool
+		binned int
+	}{
+		{a.After - time.Hour, true, 0},
+		{2 * time.Hour, false, 2},
+		{a.trash() - time.Hour, false, 2},
+		{25 * time.Hour, false, 0},
+	} {
+		a.Clock.Advance(step.wait)
+		must(t, a.runOnce(t.Context()))
+		if a.Has(offered) != step.served || a.Has(a.key) != step.served || a.binned() != step.binned {
+			t.Fatalf("want %+v; served: %v and %v, %d in the trash", step, a.Has(offered), a.Has(a.key), a.binned())
+		}
+	}
+	must(t, a.Stores().Book.Flush())
+	u, err := a.Stores().Shelf.Usage(t.Context())
+	if must(t, err); u.Shards != 1 || u.Trashed != 0 || !a.Has(kept) || a.Stores().Book.WasOffered(offered) {
+		t.Errorf("the node uses %+v; it serves the shard that it has not offered: %v", u, a.Has(kept))
+	}
+}
+
 func TestABucketShardLeavesOnlyByTheNodesChoice(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
@@ -44,13 +84,7 @@ func TestABucketShardLeavesOnlyByTheNodesChoice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newAway(t)
-			gateway := a.Gateway("device", ledger.Full)
-			name := logs.Name{Lane: gateway.Lane, Epoch: 1, Number: 1}
-			must(t, gateway.Append(t.Context(), name, 0, []byte("row")))
-			closing, g := nodetest.Closing(t, []byte("row"), "end")
-			must(t, gateway.Close(t.Context(), name, closing))
-			a.CoverLogs(g.CID)
-			k := g.Key(a.Vault.ID(), 0)
+			k := a.coveredLog(1, "row")
 			a.Clock.Advance(4 * day)
 			a.edit(4, func(s *scribe) { s.since = a.Clock.Now().Add(-2 * day) })
 			c.prepare(a, k)
