@@ -9,11 +9,13 @@ import (
 
 	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/node/drain"
 	"holdfast/node/ledgerserver"
 	"holdfast/node/release"
 	"holdfast/node/upkeep"
 	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
 )
 
 const forecastPath = "/drain-forecast"
@@ -22,12 +24,18 @@ const forecastPath = "/drain-forecast"
 func (n *Node) assemblePartialDrain(l *ledgerserver.Server) {
 	g := drain.NewGiver(drain.GiverConfig{
 		Dir: n.dir, Volume: n.volume, Charters: n.charters, Members: n.placerAt(l), Intent: n.policy.Intent,
-		Self: directory{n}.Self, Search: directory{n}.Nodes, Known: n.host.Known, Drains: n.partialDrains, Tell: n.host.Tell,
+		Self: directory{n}.Self, Search: directory{n}.Nodes, Known: n.host.Known, Room: n.roomAt, Drains: n.partialDrains, Tell: n.host.Tell,
 		KeepsLog: n.moved.KeepsLog, MovedAfter: n.config.MovedAfter.Or(release.DefaultMovedAfter), Budget: n.config.DeletionBudget,
 		Grace: upkeep.RepairRulesOf(n.config).After, Now: n.now, Log: n.log,
 	})
 	n.moved.PastDrains, n.takeover.Partial = g.PastDrains, n.partialDrains
 	n.giver.Store(g)
+}
+
+// roomAt asks a node how many bytes its disks and quotas leave to a vault.
+func (n *Node) roomAt(ctx context.Context, chain ledger.Chain, node ident.PublicKey) (int64, error) {
+	info, err := n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters())).Info(ctx)
+	return info.Free, err
 }
 
 // ownPartialDrain is what this node announces. The host may ask before the node is assembled.

@@ -47,6 +47,7 @@ type GiverConfig struct {
 	Self   func() p2p.Node
 	Search func(ctx context.Context, operators map[ident.PublicKey][]ident.PublicKey) ([]p2p.Node, error)
 	Known  func() []p2p.Node
+	Room   func(ctx context.Context, chain ledger.Chain, node ident.PublicKey) (int64, error) // that a node leaves to a vault
 	Drains func(vault ident.CID) partial.Drains
 	Tell   func(ctx context.Context) error // repeats this node's hello
 

@@ -3,6 +3,7 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -35,10 +36,11 @@ type fullNode struct {
 	keys   []store.Key
 	at     map[ident.CID]ident.PublicKey // who holds row 0
 	size   int64                         // of a shard
+	quota  int64                         // of the empty node, for this vault
 }
 
 func newFullNode(t *testing.T) *fullNode {
-	f := &fullNode{Bench: nodetest.NewBench(t, 4), at: map[ident.CID]ident.PublicKey{}}
+	f := &fullNode{Bench: nodetest.NewBench(t, 4), at: map[ident.CID]ident.PublicKey{}, quota: 1 << 30}
 	add := func(name string, node, operator ident.PublicKey) {
 		c := ledger.NodeCertificate{Name: name, Node: node, Operator: operator, Zone: name, Issued: 1, Expires: ledger.Millis(f.Clock.Now().AddDate(9, 0, 0))}
 		f.nodes = append(f.nodes, p2p.Node{Certificate: c, Space: 1 << 30, KnowsPartial: true})
@@ -64,11 +66,26 @@ func newFullNode(t *testing.T) *fullNode {
 			return f.nodes[1:], nil
 		},
 		Known: func() []p2p.Node { return nil }, Drains: func(ident.CID) partial.Drains { return nil },
+		Room:       f.room,
 		Tell:       func(context.Context) error { return nil },
 		KeepsLog:   func(context.Context, ledger.Chain, store.Key, []ledger.Placed, int) bool { return false },
 		MovedAfter: 24 * time.Hour, Grace: 24 * time.Hour, Now: f.Clock.Now, Log: f.Log,
 	})
 	return f
+}
+
+// room is what the empty node's quota leaves. The other nodes do not answer.
+func (f *fullNode) room(_ context.Context, _ ledger.Chain, node ident.PublicKey) (int64, error) {
+	if node != f.nodes[4].Certificate.Node {
+		return 0, members.ErrSilent
+	}
+	left := f.quota
+	for _, holder := range f.at {
+		if holder == node {
+			left -= f.size
+		}
+	}
+	return left, nil
 }
 
 type fullNodesMember struct {
@@ -189,6 +206,41 @@ func TestCancelledDrainOutlivesARestart(t *testing.T) {
 	must(t, f.giver.runOnce(t.Context()))
 	past := NewGiver(f.giver.GiverConfig).PastDrains()
 	if len(past) != 1 || !past[0].Since.Equal(since) || !past[0].Until.Equal(since.Add(time.Hour)) {
+		t.Errorf("the past drains are %v", past)
+	}
+}
+
+func TestPartialDrainDoesNotWaitForATakerWhoseQuotaIsUsedUp(t *testing.T) {
+	t.Parallel()
+	f, random := newFullNode(t), rand.New(rand.NewPCG(seeded.Seed(t), 3))
+	f.quota = 3 * f.size
+	said, err := f.giver.Forecast(t.Context(), 0)
+	if must(t, err); said.Movable != f.quota {
+		t.Errorf("the forecast is %+v", said)
+	}
+	// The stewards move the first three shards, and the taker refuses the rest.
+	self := f.Me.Node.Public()
+	slices.SortFunc(f.keys, func(a, b store.Key) int {
+		return cmp.Compare(partial.Position(a.Segment, self), partial.Position(b.Segment, self))
+	})
+	if s := f.drain(t, 0, random, func(k store.Key) bool { return slices.Contains(f.keys[:3], k) }); s.Moved != f.quota || s.Stalled {
+		t.Errorf("the drain ends with %+v", s)
+	}
+}
+
+func TestCancelledDrainDoesNotLastIntoTheFuture(t *testing.T) {
+	t.Parallel()
+	const year = 365 * 24 * time.Hour
+	f := newFullNode(t)
+	since := f.Clock.Now()
+	f.intent.Draining = since
+	must(t, f.giver.runOnce(t.Context()))
+	f.intent = policy.Intent{}
+	for _, offset := range []time.Duration{year, time.Hour, -year, 2 * time.Hour} {
+		f.giver.Now = func() time.Time { return since.Add(offset) }
+		must(t, f.giver.runOnce(t.Context()))
+	}
+	if past := NewGiver(f.giver.GiverConfig).PastDrains(); len(past) != 1 || !past[0].Until.Equal(since.Add(time.Hour)) {
 		t.Errorf("the past drains are %v", past)
 	}
 }

@@ -79,10 +79,14 @@ func (g *Giver) noteFullDrain(since time.Time) error {
 	f := g.file()
 	last := len(f.Drains) - 1
 	lasts := last >= 0 && f.Drains[last].Until.IsZero()
+	now := g.Now().UTC()
+	// An end that was dated by a clock far ahead would count as the node's choice for all that time.
+	endsAhead := last >= 0 && f.Drains[last].Since.Before(now) && f.Drains[last].Until.After(now)
+	isCancelled := lasts && since.IsZero()
 	switch {
-	case lasts && since.IsZero():
+	case isCancelled, endsAhead:
 		f.Drains = slices.Clone(f.Drains)
-		f.Drains[last].Until = g.Now().UTC()
+		f.Drains[last].Until = now
 	case !lasts && !since.IsZero():
 		f.Drains = append(slices.Clone(f.Drains[max(last+2-mostPastDrains, 0):]), release.PastDrain{Since: since})
 	default:

@@ -41,8 +41,11 @@ const (
 	elsewhere
 )
 
-// vaultsAtOnce is how many vaults are asked at a time.
-const vaultsAtOnce = 16
+// How many vaults are asked about at a time, and how many nodes of each.
+const (
+	vaultsAtOnce = 16
+	nodesAtOnce  = 8
+)
 
 // examine updates some shards, and returns a plan for their moves. A node that has answered within lately counts as up.
 func (g *Giver) examine(ctx context.Context, shards []*shard, lately time.Duration) *movePlan {
@@ -69,7 +72,29 @@ func (g *Giver) examine(ctx context.Context, shards []*shard, lately time.Durati
 			v.judge(s)
 		}
 	}
+	limited, stop := context.WithTimeout(ctx, roomLimit)
+	defer stop()
+	fan.Each(slices.Collect(maps.Values(plan.vaults)), vaultsAtOnce, func(v *vaultPlan) { g.askRoom(limited, v, plan.self.Certificate.Node) })
 	return plan
+}
+
+// roomLimit is how long one look waits for the takers of all vaults.
+const roomLimit = 5 * time.Second
+
+// askRoom lowers the space of a vault's takers to what their quotas leave. A taker that does not answer keeps
+// the space that it has announced.
+func (g *Giver) askRoom(ctx context.Context, v *vaultPlan, self ident.PublicKey) {
+	v.room = fan.Map(v.up, nodesAtOnce, func(n p2p.Node) int64 {
+		node := n.Certificate.Node
+		if v.obstacle != "" || n.Space == 0 || node == self || v.drains[node].Active {
+			return 0
+		}
+		room, err := g.Room(ctx, v.chain, node)
+		if err != nil {
+			return n.Space
+		}
+		return room
+	})
 }
 
 // locate asks a vault's members who holds the segments of some shards. It returns nil if the charter is unknown.

@@ -32,7 +32,8 @@ type vaultPlan struct {
 	rows  map[ident.CID][]ident.PublicKey // the holders, by segment
 
 	up       []p2p.Node            // that serve and are admitted
-	nodes    []placement.Candidate // for these, and then for the other operators
+	room     []int64               // bytes that each of these still takes of this vault
+	nodes    []placement.Candidate // for up, and then for the other operators
 	index    map[ident.PublicKey]int
 	drains   partial.Drains
 	stewards []repair.Steward
@@ -95,7 +96,7 @@ func (p *movePlan) move(s *shard) bool {
 		return false
 	}
 	for i, n := range v.up {
-		v.nodes[i].Space = n.Space - p.taken[n.Certificate.Node]
+		v.nodes[i].Space = min(n.Space-p.taken[n.Certificate.Node], v.room[i])
 	}
 	drains := partial.Drains{self: partial.Whole()}
 	for node := range v.drains {
@@ -112,6 +113,7 @@ func (p *movePlan) move(s *shard) bool {
 		taker := v.up[m.To].Certificate
 		if holders[m.Row] = taker.Node; m.Row == s.key.Index {
 			p.taken[taker.Node] += s.size
+			v.room[m.To] -= s.size
 		}
 		if !slices.Contains(p.takers, taker.Name) {
 			p.takers = append(p.takers, taker.Name)
