@@ -328,7 +328,8 @@ func TestOneMissingFileKeepsALossOpen(t *testing.T) {
 	const files = 3000 // far more than the sample
 	keepFrom := func(first int) string {
 		for i := range files {
-			if path := filepath.Join(s.dir, fmt.Sprint(i)); i < first {
+			path := filepath.Join(s.dir, fmt.Sprint(i))
+			if i < first {
 				s.check(os.RemoveAll(path))
 			} else if _, err := os.Stat(path); err != nil {
 				s.check(os.WriteFile(path, fmt.Append(nil, "photo", i), 0o600))

@@ -94,7 +94,8 @@ func (f *Forecast) addObstacle(kind ObstacleKind, s *shard) {
 		i, f.Obstacles = len(f.Obstacles), append(f.Obstacles, Obstacle{Kind: kind})
 	}
 	o, vault := &f.Obstacles[i], s.key.Vault.String()
-	if o.Bytes += s.size; !slices.Contains(o.Vaults, vault) {
+	o.Bytes += s.size
+	if !slices.Contains(o.Vaults, vault) {
 		o.Vaults = append(o.Vaults, vault)
 	}
 }

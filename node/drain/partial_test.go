@@ -133,7 +133,8 @@ func (f *fullNode) drain(t *testing.T, size int64, random *rand.Rand, moves func
 		offers := partial.Drains{self: f.giver.Announced()}
 		for _, k := range f.keys {
 			if f.at[k.Segment] == self && offers.Offers(self, k.Segment) && moves(k) && random.IntN(3) == 0 {
-				if f.at[k.Segment] = f.nodes[4].Certificate.Node; !f.Stores().Book.WasOffered(k) {
+				f.at[k.Segment] = f.nodes[4].Certificate.Node
+				if !f.Stores().Book.WasOffered(k) {
 					t.Errorf("shard %v is offered without its mark", k)
 				}
 			}

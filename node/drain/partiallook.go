@@ -187,7 +187,8 @@ func (g *Giver) askRows(ctx context.Context, v *vaultPlan, shards []*shard) (ans
 func (g *Giver) logObstacle(ctx context.Context, chain ledger.Chain, s *shard, answers []ledger.Placed, i int) ObstacleKind {
 	kind := RemovedOperator
 	if !chain.HasFormerHolders() {
-		if kind = NotChosen; s.state != elsewhere {
+		kind = NotChosen
+		if s.state != elsewhere {
 			return ""
 		}
 	}

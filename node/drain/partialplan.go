@@ -111,7 +111,8 @@ func (p *movePlan) move(s *shard) bool {
 			return false
 		}
 		taker := v.up[m.To].Certificate
-		if holders[m.Row] = taker.Node; m.Row == s.key.Index {
+		holders[m.Row] = taker.Node
+		if m.Row == s.key.Index {
 			p.taken[taker.Node] += s.size
 			v.room[m.To] -= s.size
 		}
@@ -126,7 +127,8 @@ func (v *vaultPlan) placed(holders []ident.PublicKey) []int {
 	placed := make([]int, len(holders))
 	for row, node := range holders {
 		i, serves := v.index[node]
-		if placed[row] = i; !serves {
+		placed[row] = i
+		if !serves {
 			placed[row] = placement.None
 		}
 	}

@@ -61,7 +61,8 @@ func (g *Giver) advance(ctx context.Context) error {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.moved = w.moved; w.chosen {
+	g.moved = w.moved
+	if w.chosen {
 		g.offered = partial.Read(true, g.saved.Next, w.to)
 	}
 	return nil
@@ -93,14 +94,16 @@ func (g *Giver) choose(ctx context.Context, w *window) error {
 			w.to = s.position
 			break
 		}
-		if last = s.position; s.state == heldHere {
+		last = s.position
+		if s.state == heldHere {
 			here = append(here, s.key)
 		}
 		if plan.move(s) && s.obstacle == "" {
 			left, w.pending = left-s.size, append(w.pending, s)
 		}
 	}
-	if w.chosen = true; len(w.pending) == 0 {
+	w.chosen = true
+	if len(w.pending) == 0 {
 		return nil
 	}
 	return g.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.MarkOffered(here) })
@@ -138,7 +141,8 @@ func (g *Giver) finish(ctx context.Context, w *window, stalled bool) error {
 		if err != nil {
 			return err
 		}
-		if s.FreedBy = g.Now().UTC(); s.Moved > 0 {
+		s.FreedBy = g.Now().UTC()
+		if s.Moved > 0 {
 			s.FreedBy = s.FreedBy.Add(g.MovedAfter + f.Trash + g.erasingTime(s.Moved, u))
 		}
 	}

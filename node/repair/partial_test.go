@@ -295,7 +295,8 @@ func TestTwoMoversOfOneSegmentAreFound(t *testing.T) {
 	t.Parallel()
 	for i := range uint64(2000) {
 		c := newCrowd(i)
-		if c.anySteward = true; c.hasQuorum() && c.run() != nil {
+		c.anySteward = true
+		if c.hasQuorum() && c.run() != nil {
 			return
 		}
 	}

@@ -45,7 +45,8 @@ func (cat *Catalog) Losses(ctx context.Context) ([]Loss, error) {
 	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || l.Emptied })
 	kept := loss.ChooseKept(ranked, func(l Loss) string { return l.Before }, func(l Loss) int64 { return l.Change.Size() })
 	for i, l := range all {
-		all[i].Kept = l.Last.Open && l.Emptied || kept[l.Before]
+		isStillEmpty := l.Last.Open && l.Emptied
+		all[i].Kept = isStillEmpty || kept[l.Before]
 	}
 	return all, err
 }

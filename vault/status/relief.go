@@ -93,7 +93,8 @@ func newEvening(st *Status, candidates []placement.Candidate, working, full []p2
 		if i < 0 || n.State != p2p.Serving {
 			continue
 		}
-		if e.index[nodeOf(n)] = i; candidates[i].Takes() {
+		e.index[nodeOf(n)] = i
+		if candidates[i].Takes() {
 			e.nodes[i].Space = min(n.Space, mostUsed)
 		}
 		isFull := slices.ContainsFunc(full, func(f p2p.Node) bool { return nodeOf(f) == nodeOf(n) })
@@ -138,7 +139,8 @@ func (e *evening) even(s custody.Segment, holders []custody.Holder, size int64) 
 func (e *evening) after(working []p2p.Node) []p2p.Node {
 	nodes := slices.Clone(working)
 	for i, n := range nodes {
-		if nodes[i].Space = min(n.Space, mostUsed) + e.given[nodeOf(n)]; n.Partial.Active {
+		nodes[i].Space = min(n.Space, mostUsed) + e.given[nodeOf(n)]
+		if n.Partial.Active {
 			nodes[i].Space = mostUsed
 		}
 	}

@@ -30,7 +30,8 @@ func TestNodesOfferDifferentSegments(t *testing.T) {
 	all, ofA, ofBoth := Drains{a: quarter, b: quarter}, 0, 0
 	for i := range 4000 {
 		if segment := ident.SumDagCBOR(fmt.Append(nil, i)); all.Offers(a, segment) {
-			if ofA++; all.Offers(b, segment) {
+			ofA++
+			if all.Offers(b, segment) {
 				ofBoth++
 			}
 		}

@@ -94,7 +94,8 @@ func TestACrashAtEveryStepLeavesOneKeyWithAllItsPromises(t *testing.T) {
 				case "receiver":
 					m.receiver = victim
 				}
-				if err := m.run(t); side == "opener" {
+				err := m.run(t)
+				if side == "opener" {
 					must(t, err)
 					_ = open(victim, m.to)
 				}

@@ -56,7 +56,8 @@ func TestNoLossEndsWhileAnItemIsGone(t *testing.T) {
 			t.Fatalf("seed %d: the states before and after are not told apart: %v", seed, err)
 		}
 		nearly, name := maps.Clone(before), gone[random.IntN(len(gone))]
-		if nearly[name] = 200; nearly.has(m) {
+		nearly[name] = 200
+		if nearly.has(m) {
 			t.Fatalf("seed %d: %s has another content", seed, name)
 		}
 		if delete(nearly, name); nearly.has(m) {

@@ -99,7 +99,8 @@ func (w *world) recoverUnfinished(c *offsite, oldKit string, last *item) {
 	case r.code == 0:
 	case r.code == exit.Unread.Code && printed != nil:
 		args := strings.Fields(strings.NewReplacer("OLD-KIT", oldKit, "'", "").Replace(printed[1]))
-		if again := t.runOn(heir, args...); !hasLast() {
+		again := t.runOn(heir, args...)
+		if !hasLast() {
 			t.found("the hint does not bring %v: %s", last, again)
 		}
 	default:
