@@ -256,11 +256,8 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) 
 	for _, snap := range choice.AfterGap {
 		r.Run.Lose(catalog.Snapshot{}, errGap(snap))
 	}
-	if d.unfinished.LacksNewest() { // the upload has left segments without their entry
-		choice.Newer = offline.Signs{Entries: choice.Newer.Entries}
-	}
-	if choice.Newer.Any() {
-		r.Run.Lose(catalog.Snapshot{}, errNewer(choice.Newer))
+	if signs := d.signsOfLoss(choice); signs.Any() {
+		r.Run.Lose(catalog.Snapshot{}, errNewer(signs))
 	}
 	if errors.Is(err, object.ErrLost) {
 		r.Run.Lose(catalog.Snapshot{}, err)

@@ -138,7 +138,7 @@ func (d *deadDisks) restoreObjects(ctx context.Context, target string) error {
 		d.Printf("restored %s, %s to %s\n", datakind.Objects.Count(w.Objects), prose.FormatSize(w.Bytes), cli.FileName(target))
 	}
 	unknown := slices.ContainsFunc(d.Listed(), func(s offline.Snapshot) bool { return !s.Open && !s.Released })
-	if c, _ := d.Newest(ctx); unknown || len(c.AfterGap) > 0 || c.Newer.Any() { // only an interruption fails it
+	if c, _ := d.Newest(ctx); unknown || len(c.AfterGap) > 0 || d.signsOfLoss(c).Any() { // only an interruption fails it
 		d.Warn("these disks show signs of snapshots that cannot be read, which may have more objects")
 		unknown = true
 	}

@@ -42,10 +42,21 @@ func (d *deadDisks) isArriving(s offline.Snapshot) bool {
 }
 
 // passOverArriving keeps such snapshots from being chosen in the place of those that have arrived.
+// It also marks them as released, since a recovery takes the objects of an abandoned snapshot that has no entry.
 func (d *deadDisks) passOverArriving() {
 	for i, s := range d.Snapshots {
-		d.Snapshots[i].Abandoned = s.Abandoned || d.isArriving(s)
+		if d.isArriving(s) {
+			d.Snapshots[i].Abandoned, d.Snapshots[i].Released = true, true
+		}
 	}
+}
+
+// signsOfLoss leaves out what the upload explains: it has left segments without their entry.
+func (d *deadDisks) signsOfLoss(c offline.Choice) offline.Signs {
+	if d.unfinished.LacksNewest() {
+		return offline.Signs{Entries: c.Newer.Entries}
+	}
+	return c.Newer
 }
 
 // judgeUnfinished leaves a listing and a named snapshot their results, and a failure of another cause its own.
