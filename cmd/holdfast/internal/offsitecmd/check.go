@@ -89,7 +89,7 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 	hint := "look at the vault's machine; if it shows no such trouble, suspect an intruder"
 	switch {
 	case slices.ContainsFunc(reports, func(r offsite.Report) bool { return r.Unfinished }):
-		hint = "let that upload finish; until then, keep the kit and the copy of an earlier vault"
+		hint = "let that upload finish, and keep an earlier vault's kit and copy until then; if its machine is lost, name another vault with --vault"
 	case len(failed) < len(reports):
 		hint = "if that vault is no longer in use, name the other with --vault"
 	}

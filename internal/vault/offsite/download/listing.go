@@ -143,8 +143,8 @@ func (l *listing) candidates(named ident.CID) ([]ident.CID, error) {
 	return all[:min(len(all), maxVaults)], nil
 }
 
-// successor returns the vault that is the copy's Successor, and when it began.
-func (c *Copy) successor() (vault ident.CID, began time.Time) {
+// successors returns the vaults that may be the copy's Successor, the youngest first.
+func (c *Copy) successors() (all []ident.CID) {
 	own := c.of(c.Vault)
 	last := own.lastEntry()
 	if last.IsZero() { // its upload has ended before any entry
@@ -153,11 +153,12 @@ func (c *Copy) successor() (vault ident.CID, began time.Time) {
 	for id, s := range c.vaults {
 		overlaps := s.first.After(own.first) && s.lastEntry().After(last)
 		goesOn := s.first.After(last) || overlaps
-		if id != c.Vault && s.hasCharter() && goesOn && s.first.After(began) {
-			vault, began = id, s.first
+		if id != c.Vault && s.hasCharter() && goesOn {
+			all = append(all, id)
 		}
 	}
-	return vault, began
+	slices.SortFunc(all, func(a, b ident.CID) int { return c.vaults[b].first.Compare(c.vaults[a].first) })
+	return all[:min(len(all), maxVaults)]
 }
 
 // lastEntry returns when the newest entry arrived; zero without any.

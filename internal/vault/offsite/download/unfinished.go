@@ -77,19 +77,20 @@ func UnfinishedIn(ctx context.Context, dir string, vault ident.CID) (Unfinished,
 	return l.unfinished(vault, note), err
 }
 
-// readNotes reads the notes of the vault and of its successor.
+// readNotes reads the notes of the vault and of its successors. An unfinished successor must not hide a finished one.
 func (c *Copy) readNotes(ctx context.Context) (err error) {
 	if c.note, err = firstupload.Read(ctx, c.cfg.Store, c.Vault, c.cfg.AsOf); err != nil {
 		return err
 	}
-	next, began := c.successor()
-	if began.IsZero() {
-		return nil
+	for _, id := range c.successors() {
+		next := c.of(id)
+		note, err := firstupload.Read(ctx, c.cfg.Store, id, time.Time{})
+		c.Successor = Successor{Began: next.first, IsUnfinished: len(note.Awaited(next.lists)) > 0}
+		if !c.Successor.IsUnfinished {
+			return err
+		}
 	}
-	c.Successor.Began = began
-	note, err := firstupload.Read(ctx, c.cfg.Store, next, time.Time{})
-	c.Successor.IsUnfinished = len(note.Awaited(c.of(next).lists)) > 0
-	return err
+	return nil
 }
 
 // keepNote puts the note into the download, which may later be read as a copy of its own.
