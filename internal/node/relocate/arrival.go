@@ -97,14 +97,25 @@ func (a *arrival) closeRoots() {
 
 func (a *arrival) makeVolumes() error {
 	for _, volume := range a.volumes() {
-		if err := owner.MkdirAll(a.pathOf(volume), 0o700); err != nil {
-			return err
-		}
-		if err := syncDir(filepath.Dir(a.pathOf(volume))); err != nil {
+		if err := makeFolder(a.pathOf(volume), 0o700); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// makeFolder durably makes a folder. The node's user can pass through the parents that root makes for it.
+func makeFolder(path string, mode fs.FileMode) error {
+	parent := filepath.Dir(path)
+	if parent != path && !exists(parent) {
+		if err := makeFolder(parent, 0o755); err != nil {
+			return err
+		}
+	}
+	if err := owner.MkdirAll(path, mode); err != nil {
+		return err
+	}
+	return syncDir(parent)
 }
 
 // hasKeys reports whether a node can run in the folder, or has run there.

@@ -23,20 +23,24 @@ const (
 	partName = "part" + stagedSuffix
 	// spareRoom is what a node needs to start beyond its files.
 	spareRoom = 64 << 20
+	// indexName is a volume's list of its shards. A node makes it anew if it is missing.
+	indexName = "index.db"
 )
 
 // Receive is the new folder's end of a move. It returns when the sender closes the stream. A failure is told to
 // the sender as well. No node can run in dir before [Open].
 func Receive(ctx context.Context, dir string, r io.Reader, w io.Writer) error {
-	s := newStream(r, w)
-	err := receive(ctx, dir, s)
+	in, hangUp := interruptible(r)
+	defer hangUp()
+	s := newStream(in, w)
+	err := receive(ctx, dir, s, hangUp)
 	if err != nil {
 		_ = s.answer(reply{Error: err.Error()}) // the sender may be gone
 	}
 	return err
 }
 
-func receive(ctx context.Context, dir string, s stream) (err error) {
+func receive(ctx context.Context, dir string, s stream, hangUp func()) (err error) {
 	h, err := readLine[hello](s.r)
 	if err != nil {
 		return err
@@ -47,7 +51,7 @@ func receive(ctx context.Context, dir string, s stream) (err error) {
 	if _, err := admit(dir, h); err != nil { // before the lock, which leaves a file
 		return err
 	}
-	unlock, err := settings.LockFolder(dir)
+	unlock, err := takeOver(ctx, dir, hangUp)
 	if err != nil {
 		return err
 	}
@@ -98,6 +102,9 @@ func (r receiver) pass(ctx context.Context) error {
 		func() error {
 			if !whole {
 				return nil
+			}
+			if err := r.dropIndexes(files, listed); err != nil {
+				return err
 			}
 			return r.complete(ctx, slices.DeleteFunc(entries, func(e entry) bool { return !listed[e.key()] }))
 		},
@@ -177,6 +184,20 @@ func (r receiver) storeAll(ctx context.Context, files []entry, listed map[key]bo
 		}
 		if !stored {
 			delete(listed, e.key())
+		}
+	}
+	return nil
+}
+
+// dropIndexes removes the index of each volume that lacks a shard. The node would otherwise list that shard in
+// audits until its next scrub, and the network would not rebuild it.
+func (r receiver) dropIndexes(files []entry, listed map[key]bool) error {
+	for _, e := range files {
+		if index := (key{e.Volume, indexName}); !listed[e.key()] && listed[index] {
+			delete(listed, index)
+			if err := r.roots[e.Volume].Remove(indexName); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
