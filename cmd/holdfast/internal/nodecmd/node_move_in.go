@@ -35,7 +35,9 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 		}
 		result.Next, verdict = a.Hints.Complete("holdfast node doctor"), verdict+", and runs as service "+service.Name
 	}
-	endStep(a, result, verdict, "once the node is healthy, erase the old machine's disks, which still have its keys")
+	endStep(a, result, verdict,
+		"to check every byte of the shards on the new disks: holdfast node scrub --now",
+		"the old machine still has the node's keys; erase it once the node is healthy, and you have saved its operator key and vaults")
 	return nil
 }
 

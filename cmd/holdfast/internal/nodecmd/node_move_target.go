@@ -32,7 +32,10 @@ type moveTarget struct {
 // target reads --to as scp does, except that a bare name is a host.
 func (m *moveFlags) target() (t moveTarget, err error) {
 	t = moveTarget{program: m.program, volumes: map[string]string{}}
-	afterAddress := strings.Index(m.to, "]") + 1 // an IPv6 address stands in brackets
+	afterAddress := 0
+	if first, _, _ := strings.Cut(m.to, ":"); strings.Contains(first, "[") { // an IPv6 address stands in brackets
+		afterAddress = strings.Index(m.to, "]") + 1
+	}
 	host, dir, _ := strings.Cut(m.to[afterAddress:], ":")
 	host = strings.NewReplacer("[", "", "]", "").Replace(m.to[:afterAddress] + host)
 	switch {
