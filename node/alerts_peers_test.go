@@ -33,9 +33,10 @@ func TestDoctorLeavesOutNoAlert(t *testing.T) {
 	t.Parallel()
 	found := withAlerts([]Finding{good(checkConfig, "valid"), dubious(checkPeers, "", "none answers")}, []Alert{
 		{Severity: Critical, Category: "network"}, {Severity: Warning, Category: "configuration"},
-		{Severity: Critical, Category: "volume"}, {Severity: Info, Category: "state"},
+		{Severity: Critical, Category: "volume"}, {Severity: Info, Category: "state"}, {Severity: Critical, Category: categoryMargin},
 	})
-	if want := []Finding{{Check: checkConfig, Result: Dubious}, {Check: "volume", Result: Bad}}; !slices.Equal(found[2:], want) {
+	want := []Finding{{Check: checkConfig, Result: Dubious}, {Check: "volume", Result: Bad}, {Check: categoryMargin, Result: Dubious}}
+	if !slices.Equal(found[2:], want) {
 		t.Errorf("%+v", found)
 	}
 }

@@ -123,7 +123,7 @@ func withAlerts(found []Finding, alerts []Alert) []Finding {
 		}
 		switch {
 		case a.Severity == Info, slices.ContainsFunc(checked, covers):
-		case a.Severity == Critical:
+		case a.Severity == Critical && a.Category != categoryMargin: // a vault's margin is no fault of this node
 			found = append(found, bad(a.Category, a.Hint, "%s", a.Text))
 		default:
 			found = append(found, dubious(a.Category, a.Hint, "%s", a.Text))
