@@ -3,17 +3,16 @@ package node
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/margin"
 	"holdfast/internal/margin/marginrpc"
-	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
 	"holdfast/node/members"
 	"holdfast/node/volume"
+	"holdfast/p2p"
 )
 
 // This file gives package margin the losses that this node's own audits have found. It needs no quorum.
@@ -97,43 +96,17 @@ func operatorName(v margin.Vault, node ident.PublicKey) string {
 // lossesOf reads the audits of a vault.
 func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 	vault, now, grace := v.Charter.ID(), n.now(), n.takeover.Grace()
-	f := margin.Findings{Closed: n.keeper != nil}
-	noteDown := func(node ident.PublicKey, lasting bool) {
-		f.Now.Down = append(f.Now.Down, node)
-		if lasting {
-			f.Lasting.Down = append(f.Lasting.Down, node)
-		}
-	}
-	audited := map[ident.PublicKey]bool{}
-	for _, h := range p.Board.Holders(vault) {
-		_, isMember := v.Charter.MemberByNode(h.Node)
-		switch {
-		case h.Shards == 0 && !isMember: // the vault no longer needs it
-		case h.State == ledger.HolderDraining:
-			f.Now.Leaving = append(f.Now.Leaving, h.Node)
-			if isMember || now.Sub(h.Since) >= grace { // a drain without a seat may end by itself
-				f.Lasting.Leaving = append(f.Lasting.Leaving, h.Node)
-			}
-		case h.State == ledger.HolderFailed:
-			noteDown(h.Node, now.Sub(h.FailedSince) >= grace)
-		case h.State != ledger.HolderOK && !isBack(h):
-			noteDown(h.Node, h.Down+h.Excused >= grace)
-		default:
-			audited[h.Node] = now.Sub(h.Asked) < grace
-			continue
-		}
-		audited[h.Node] = true
-	}
+	f := contacts{
+		charter: v.Charter, self: n.keys.Cert.Node, holders: p.Board.Holders(vault), silences: &n.safety.silences,
+		isSilent: n.lostVotes.IsSilent, isConnected: func(node ident.PublicKey) bool { return n.host.PathTo(node) != p2p.NoPath },
+		now: now, started: n.started, grace: grace, auditEvery: n.config.AuditEvery.Or(audit.DefaultEvery),
+	}.findings()
+	f.Closed = n.keeper != nil
 	own, ownLost := p.Member.VotesLost(vault)
 	for _, m := range v.Charter.Members {
-		voter := members.Voter{Vault: vault, Vote: m.Vote}
 		isOwnAndLost := ownLost && m.Node == own.Node
-		if isOwnAndLost || n.lostVotes.Has(voter) {
+		if isOwnAndLost || n.lostVotes.Has(members.Voter{Vault: vault, Vote: m.Vote}) {
 			f.Now.Voteless = append(f.Now.Voteless, m.Node)
-		}
-		isSilent := !audited[m.Node] && n.lostVotes.IsSilent(voter) // audits ask only members that hold shards
-		if since := n.safety.silences.since(voter, isSilent, now); isSilent {
-			noteDown(m.Node, now.Sub(since) >= grace)
 		}
 	}
 	f.Now.Evicting = n.evicting(vault)
@@ -160,30 +133,4 @@ func missingShards(board *audit.Board, v margin.Vault, earlier time.Time) (all, 
 		old.Shard(s.Segment, s.Index)
 	}
 	return all, old
-}
-
-// isBack reports whether a holder serves although the absence that it has announced is not over.
-func isBack(h audit.Holder) bool { return h.State == ledger.HolderAway && h.Down+h.Excused == 0 }
-
-// silences remembers since when members that are not audited have not answered. The zero value is empty.
-type silences struct {
-	mu    sync.Mutex
-	begun map[members.Voter]time.Time
-}
-
-// since notes whether a member is silent now, and returns when that was first noted.
-func (s *silences) since(member members.Voter, isSilent bool, now time.Time) time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !isSilent {
-		delete(s.begun, member)
-		return now
-	}
-	if s.begun == nil {
-		s.begun = map[members.Voter]time.Time{}
-	}
-	if s.begun[member].IsZero() {
-		s.begun[member] = now
-	}
-	return s.begun[member]
 }

@@ -1,0 +1,64 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/node/audit"
+	"holdfast/node/members"
+)
+
+// firstOfFour is a member that has audited so many of the four, and found them well. It is connected to none.
+func firstOfFour(holders int) contacts {
+	ch, start := ledgertest.NewVault("shop", 4).Charter, ledgertest.Start()
+	c := contacts{
+		charter: ch, self: ch.Members[0].Node, silences: &silences{},
+		isSilent: func(members.Voter) bool { return false }, isConnected: func(ident.PublicKey) bool { return false },
+		now: start, started: start, grace: 24 * time.Hour, auditEvery: 2 * time.Hour,
+	}
+	for _, m := range ch.Members[:holders] {
+		c.holders = append(c.holders, audit.Holder{Node: m.Node, State: ledger.HolderOK, Shards: 1, Asked: start})
+	}
+	return c
+}
+
+func wantDown(t *testing.T, when string, c contacts, now, lasting int) {
+	t.Helper()
+	f := c.findings()
+	if gotNow, gotLasting := len(f.Now.Nodes()), len(f.Lasting.Nodes()); gotNow != now || gotLasting != lasting {
+		t.Errorf("%s: %d are down and %d for long, not %d and %d", when, gotNow, gotLasting, now, lasting)
+	}
+}
+
+func TestTheLastMemberCountsTheOthersAsLost(t *testing.T) {
+	t.Parallel()
+	c := firstOfFour(4)
+	wantDown(t, "just after an audit", c, 0, 0)
+	c.now = c.now.Add(2 * c.auditEvery)
+	wantDown(t, "after two rounds without an answer", c, 3, 0)
+	c.now = c.started.Add(c.grace)
+	wantDown(t, "after the grace", c, 3, 3)
+
+	c.started, c.silences = c.now, &silences{}
+	wantDown(t, "at a restart", c, 3, 0)
+	c.now = c.now.Add(aloneFor)
+	wantDown(t, "soon after a restart", c, 3, 3)
+
+	c.isConnected = func(node ident.PublicKey) bool { return node == c.holders[1].Node }
+	wantDown(t, "when its own line is back", c, 0, 0)
+}
+
+func TestASilentMemberWithoutShardsCountsAsLost(t *testing.T) {
+	t.Parallel()
+	c := firstOfFour(3)
+	c.isConnected = func(ident.PublicKey) bool { return true }
+	c.isSilent = func(v members.Voter) bool { return v.Vote == c.charter.Members[3].Vote }
+	wantDown(t, "at first", c, 1, 0)
+	c.now = c.now.Add(c.grace)
+	wantDown(t, "after the grace", c, 1, 1)
+	c.isSilent = func(members.Voter) bool { return false }
+	wantDown(t, "when it answers again", c, 0, 0)
+}
