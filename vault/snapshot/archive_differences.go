@@ -39,6 +39,20 @@ type version struct {
 	hasInode bool // the file system keeps its number
 	number   loggedNumber
 	mtime    Time
+	size     int64
+}
+
+// fileKey tells files apart. It has the mtime only where numbers may repeat, as on some shares.
+type fileKey struct {
+	number loggedNumber
+	mtime  Time
+}
+
+func (v version) key() fileKey {
+	if v.hasInode {
+		return fileKey{number: v.number}
+	}
+	return fileKey{v.number, v.mtime}
 }
 
 // reading says what the snapshot gets under a name.
@@ -86,7 +100,7 @@ func versionOf(c *logCursor, n *Node) version {
 	if n == nil {
 		return version{}
 	}
-	return version{true, n.Type == Dir, n.Inode != 0, c.number(), n.MTime}
+	return version{true, n.Type == Dir, n.Inode != 0, c.number(), n.MTime, n.Size}
 }
 
 // enterAt is logCursor.enter for the node that the cursor has come to, which may be nil. The result holds no part.

@@ -47,9 +47,12 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 
 // keepReading ends a job with the reading of the pass before.
 func (r *archiving) keepReading(ctx context.Context, j fileJob, a Action) {
-	if j.slot.number != j.earlierNumber && !j.node.isStill(j.earlier) {
-		r.passedOver.Store(j.slot.number, true)
-		j.slot.number = j.earlierNumber
+	if !j.node.isStill(j.earlier) {
+		r.noteUnsaved(j.name)
+		if j.slot.number != j.earlierNumber {
+			r.passedOver.Store(j.slot.number, true)
+			j.slot.number = j.earlierNumber
+		}
 	}
 	j.node = *j.earlier
 	r.countKept(j.path, j.earlier)

@@ -2,7 +2,7 @@ package snapshot
 
 import (
 	"context"
-	"slices"
+	"regexp"
 )
 
 // This file ends a later pass. It takes back whatever would make the snapshot worse than the pass before has left it.
@@ -11,9 +11,10 @@ import (
 
 // merger chooses between the readings of a pass and of the pass before.
 type merger struct {
-	run        *archiving
-	left, came map[loggedNumber][]*entryPair
-	unchecked  []*entryPair // files that have left their names, and may be saved nowhere
+	run       *archiving
+	left      map[loggedNumber][]*entryPair
+	came      map[fileKey]bool
+	unchecked []*entryPair // files that have left their names, and may be saved nowhere
 }
 
 // merge corrects the tree and the counts of a later pass whose walk has ended.
@@ -24,14 +25,12 @@ func (r *archiving) merge(ctx context.Context) error {
 	before := r.earlier
 	root := &folderPair{earlier: before.log.open(before.root.logged, nil), later: r.log.open(r.root.logged, nil)}
 	root.compare()
-	m := merger{run: r, left: map[loggedNumber][]*entryPair{}, came: map[loggedNumber][]*entryPair{}}
+	m := merger{run: r, left: map[loggedNumber][]*entryPair{}, came: map[fileKey]bool{}}
 	root.each(m.index)
 	m.keepRested(root)
-	for len(m.unchecked) > 0 {
-		d := m.unchecked[0]
-		m.unchecked = m.unchecked[1:]
-		m.keepMoved(d)
-	}
+	m.keepAllMoved()
+	root.each(m.keepRotated)
+	m.keepAllMoved()
 	root.each(m.admitUnread)
 	root.each(m.dropSecondName)
 	root.each(m.forgetVanished)
@@ -64,7 +63,7 @@ func (m *merger) index(d *entryPair) {
 		m.unchecked = append(m.unchecked, d)
 	}
 	if d.hasCome() {
-		m.came[d.later.number] = append(m.came[d.later.number], d)
+		m.came[d.later.key()] = true
 	}
 }
 
@@ -88,16 +87,47 @@ func (m *merger) keepRested(f *folderPair) {
 }
 
 // SPEC: A file that was read and then moved keeps its first name until its new one is saved.
-func (m *merger) keepMoved(d *entryPair) {
-	if d.result != laterReading || d.isLost || d.in.kind.holdsOwnFiles() || m.isSaved(d) {
-		return
+func (m *merger) keepAllMoved() {
+	for len(m.unchecked) > 0 {
+		d := m.unchecked[0]
+		m.unchecked = m.unchecked[1:]
+		if d.isLost || m.isSaved(d) {
+			continue
+		}
+		if wasSeen := m.wasPassedOver(d); wasSeen || m.mayHaveEscaped(d) {
+			m.keepFirstName(d, wasSeen)
+		}
 	}
-	wasSeen := m.wasSeen(d)
-	if !wasSeen && !m.mayHaveEscaped(d) {
+}
+
+// rotationSuffix is what the name of a log's old part adds: a number or a date, and perhaps a compressor's extension.
+var rotationSuffix = regexp.MustCompile(`[.-]\d[\d-]*(\.[a-zA-Z]\w*)?$`)
+
+// noteUnsaved notes that the snapshot does not get what a name holds now.
+func (r *archiving) noteUnsaved(name string) {
+	if at := rotationSuffix.FindStringIndex(name); at != nil {
+		r.unsavedCopies.Store(name[:at[0]], true)
+	}
+}
+
+// keepRotated keeps a log that has been emptied or removed, if its copy is not saved. A rotation that copies or
+// compresses the log leaves only the name to follow.
+func (m *merger) keepRotated(d *entryPair) {
+	if _, isUnsaved := m.run.unsavedCopies.Load(d.name); isUnsaved && d.later.size < d.earlier.size {
+		m.keepFirstName(d, true)
+	}
+}
+
+// keepFirstName gives a name its earlier file. WasSeen says that the pass has met that file elsewhere.
+func (m *merger) keepFirstName(d *entryPair, wasSeen bool) {
+	if d.result != laterReading {
 		return
 	}
 	for d.in.later == nil { // a folder that has gone comes back as a whole
 		d = d.in.entry
+	}
+	if d.in.kind.holdsOwnFiles() {
+		return
 	}
 	var rested *folderPair
 	above := d.in
@@ -113,19 +143,13 @@ func (m *merger) keepMoved(d *entryPair) {
 	}
 }
 
-// isSaved reports whether the result has the earlier file under another name. Some shares repeat their numbers.
-func (m *merger) isSaved(d *entryPair) bool {
-	return slices.ContainsFunc(m.came[d.earlier.number], func(other *entryPair) bool {
-		isSame := d.earlier.hasInode || other.later.mtime == d.earlier.mtime
-		return isSame && other.result == laterReading
-	})
-}
+// isSaved reports whether the result has the earlier file under each of its new names, and there is one.
+func (m *merger) isSaved(d *entryPair) bool { return m.came[d.earlier.key()] && !m.wasPassedOver(d) }
 
-// wasSeen reports whether the pass has met the earlier file under a name that does not get it.
-func (m *merger) wasSeen(d *entryPair) bool {
-	_, passedOver := m.run.passedOver.Load(d.earlier.number)
-	isDropped := func(other *entryPair) bool { return other.result != laterReading }
-	return passedOver || slices.ContainsFunc(m.came[d.earlier.number], isDropped)
+// wasPassedOver reports whether the pass has met the earlier file under a name that does not get it.
+func (m *merger) wasPassedOver(d *entryPair) bool {
+	_, found := m.run.passedOver.Load(d.earlier.number)
+	return found
 }
 
 // mayHaveEscaped reports whether a file that the pass has not met may have been moved again meanwhile. If another file
@@ -147,16 +171,20 @@ func (m *merger) isOld(v version) bool {
 // They would be missing otherwise.
 func (m *merger) admitUnread(d *entryPair) {
 	isDropped := d.result == earlierReading && d.hasCome() && !d.isJournal
-	if !isDropped || d.in.kind.holdsOwnFiles() || m.left[d.later.number] != nil || !m.isOld(d.later) {
+	if !isDropped || m.left[d.later.number] != nil || !m.isOld(d.later) {
 		return
+	}
+	for d.in.kind.holdsOwnFiles() && d.in.earlier == nil { // a repository or a database comes as a whole
+		d = d.in.entry
 	}
 	top := d
 	for top.in.earlier == nil {
 		top = top.in.entry
 	}
-	if top.earlier.exists {
+	if top.earlier.exists || top.in.kind.holdsOwnFiles() {
 		return
 	}
+	d.sub.each(func(below *entryPair) { below.take(laterReading) })
 	for at := d; at != top; at = at.in.entry {
 		at.take(laterReading)
 	}
@@ -205,8 +233,13 @@ func (m *merger) choose(d *entryPair, result reading) {
 		return
 	}
 	d.take(result)
+	if d.later.size > 0 {
+		m.run.noteUnsaved(d.name)
+	}
 	if d.hasCome() {
-		m.unchecked = append(m.unchecked, m.left[d.later.number]...)
+		if _, isKnown := m.run.passedOver.Swap(d.later.number, true); !isKnown { // many names may have one number
+			m.unchecked = append(m.unchecked, m.left[d.later.number]...)
+		}
 	}
 	if d.sub != nil {
 		m.chooseInside(d.sub, result)

@@ -125,6 +125,78 @@ func TestARotatedLogIsNotLost(t *testing.T) {
 	}
 }
 
+func TestALogIsKeptUntilItsCopyIsSaved(t *testing.T) {
+	empty := map[string]func(s *changingSource, log string){
+		"copytruncate": func(s *changingSource, log string) { s.write(log, "") },
+		"create":       func(s *changingSource, log string) { s.write("fresh", ""); s.move("fresh", log) },
+		"nocreate":     func(s *changingSource, log string) { must(s.T, os.Remove(s.dir+"/"+log)) },
+	}
+	for how, empty := range empty {
+		for _, c := range []struct{ log, old, copied string }{
+			{"app.log", "app.log.1", "app.log.1"},
+			{"a/app.log", "b/app.log.1.gz", "b/app.log.1.gz"},
+			{"a/app.log", "b/other", "b/app.log-20270103.gz"}, // its folder falls back
+		} {
+			t.Run(how+" "+c.copied, func(t *testing.T) {
+				s := newChangingSource(t, c.log, c.old)
+				s.run(func() {
+					s.write(c.old, "too large")
+					s.write(c.copied, "a copy of the log")
+					empty(s, c.log)
+				})
+				s.want(c.log + "=" + c.log + " " + c.old + "=" + c.old)
+			})
+		}
+	}
+}
+
+func TestALogWhoseCopyIsSavedIsEmptied(t *testing.T) {
+	s := newChangingSource(t, "a/log", "a/log.1")
+	s.run(func() { s.write("a/log.1", "copy"); s.write("a/log", "") })
+	s.want("a/log= a/log.1=copy")
+}
+
+func TestADatabaseThatIsMovedIntoAFolderThatFallsBackIsKeptWhole(t *testing.T) {
+	for from, want := range map[string]string{
+		"a": "a/kv/CURRENT=a/kv/CURRENT a/kv/LOCK=a/kv/LOCK",
+		"z": "db/kv/CURRENT=z/kv/CURRENT db/kv/LOCK=z/kv/LOCK db/kv/new=new",
+	} {
+		s := newChangingSource(t, "db/table", from+"/kv/CURRENT", from+"/kv/LOCK")
+		s.run(func() {
+			s.write("db/table", "too large")
+			s.move(from+"/kv", "db/kv")
+			s.write("db/kv/new", "new")
+		})
+		s.want("db/table=db/table " + want)
+	}
+}
+
+func TestHardLinksThatAreMovedIntoAFolderThatFallsBackKeepTheirNames(t *testing.T) {
+	s := newChangingSource(t, "a/1", "db/table")
+	must(t, os.Link(s.dir+"/a/1", s.dir+"/a/2"))
+	s.run(func() {
+		s.write("db/table", "too large")
+		s.move("a/1", "db/1")
+		s.move("a/2", "z/2")
+	})
+	s.want("a/1=a/1 a/2=a/1 db/table=db/table z/2=a/1")
+}
+
+func TestACheckpointHasTheMergedPass(t *testing.T) {
+	s := newChangingSource(t, "db/table", "db/index")
+	s.archiver.limits.passes = 3
+	change := func() { s.write("db/table", "too large"); s.write("db/index", "new") }
+	s.run(change, func() {}, func() {
+		var err error
+		s.root, s.stats, _, err = s.archiver.Partial(t.Context())
+		must(t, err)
+		s.want("db/index=db/index db/table=db/table")
+	})
+	if s.passes != 3 {
+		t.Errorf("%d passes", s.passes)
+	}
+}
+
 func TestAFileThatGetsPastTheWalkKeepsItsFirstName(t *testing.T) {
 	s := newChangingSource(t, "a/order", "b/other")
 	s.run(func() { s.move("a/order", "z/order") }, func() { s.move("z/order", "b/order") })

@@ -52,10 +52,11 @@ type pass struct {
 	disturbed     atomic.Bool // it has made a mark that another pass may avoid
 	setIsTorn     atomic.Bool // such a mark concerns a fileSet
 
-	missesMoves atomic.Bool           // a name may have left its folder ahead of the walk, so a file may have got past it
-	passedOver  sync.Map              // the loggedNumber of each file that was not read, because its name has kept another file
-	bornBefore  map[loggedNumber]bool // the walk's: see noteBirth
-	discarded   map[stamps]bool       // of what this pass has read and the merger has replaced; the next pass may see them again
+	missesMoves   atomic.Bool           // a name may have left its folder ahead of the walk, so a file may have got past it
+	passedOver    sync.Map              // the loggedNumber of each file that is not saved, because its name keeps the earlier reading
+	unsavedCopies sync.Map              // the name of each log with an old part that is not saved
+	bornBefore    map[loggedNumber]bool // the walk's: see noteBirth
+	discarded     map[stamps]bool       // of what this pass has read and the merger has replaced; the next pass may see them again
 }
 
 // passes runs the first pass and those that it calls for. It returns the one that makes the snapshot.

@@ -219,10 +219,14 @@ func TestALogThatHasFailedGivesItsRoomBack(t *testing.T) {
 	l, piece := newWalkLog(t.TempDir()), make([]byte, spoolMemory)
 	l.spool.add(piece)
 	l.spool.add(piece)
+	inMemory := spooled{At: l.spool.written, Size: 1}
 	must(t, l.spool.file.Close())
 	l.add(loggedFolder{})
 	if l.failure() == nil || l.spool.file != nil {
 		t.Errorf("it has its file still: %v", l.failure())
+	}
+	if l.open(inMemory, nil); l.readError == nil { // a merge reads the log while it adds to it
+		t.Error("it can still be read")
 	}
 }
 

@@ -23,6 +23,9 @@ func (a *Archiver) Partial(ctx context.Context) (seal.ChunkID, Stats, []Unread, 
 		root, err := w.close(ctx)
 		return root, Stats{}, nil, err
 	}
+	if run.number > 1 { // a later pass is complete by now, and only this tree is merged
+		return run.root.id, run.stats(), run.unread.list(), nil
+	}
 	root, err := run.root.partial(ctx)
 	return root, run.stats(), run.unread.list(), err
 }

@@ -89,6 +89,9 @@ func (s *spool) failure() error {
 func (s *spool) get(at spooled) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.err != nil {
+		return nil, s.err
+	}
 	if from := at.At - s.written; from >= 0 {
 		return s.newest[from : from+at.Size], nil
 	}
