@@ -50,7 +50,8 @@ func (s *session) prove(ctx context.Context, may func(*volume.Stores, store.Key)
 		}
 		released := inTrashByRelease(p, s.key(ref)) // first, since it may come back meanwhile
 		shard, err := p.Shelf.Open(ctx, s.key(ref))
-		if released && errors.Is(err, store.ErrNotFound) {
+		// SPEC: The shards of an evicted vault give 12, so that members repair them.
+		if released && errors.Is(err, store.ErrNotFound) && !s.Policy.Evicted(s.vault) {
 			return shardrpc.ErrPaused
 		}
 		if err != nil {

@@ -5,6 +5,7 @@ package evict
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store"
 )
 
 func TestTheSpaceReturnsAndTheLedgerStays(t *testing.T) {
@@ -83,6 +85,16 @@ func TestAnEvictedVaultGetsNothingStored(t *testing.T) {
 	}
 }
 
+// A shard that is only paused would not be repaired until the trash time is over.
+func TestAuditsFindEvictedShardsMissing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.evict()
+	if err := w.StewardSession().Prove(t.Context(), nodetest.Ref(w.Certified, 3), 0, io.Discard); !errors.Is(err, store.ErrNotFound) {
+		t.Errorf("the answer is %v", err)
+	}
+}
+
 func TestWhatCancelsANotice(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -141,6 +153,14 @@ func TestWhatBringsShardsBack(t *testing.T) {
 			must(w.t, os.WriteFile(w.file().Path, []byte("[{"), 0o600))
 			if w.restart(); w.Damage() == nil {
 				w.t.Error("the damage is not reported")
+			}
+		}, ""},
+		"a flipped bit that leaves a record without its vault": {func(w *world) {
+			text, err := os.ReadFile(w.file().Path)
+			must(w.t, err)
+			must(w.t, os.WriteFile(w.file().Path, bytes.Replace(text, []byte(`"vault"`), []byte(`"vaulu"`), 1), 0o600))
+			if w.restart(); w.Damage() == nil || len(w.All()) > 0 {
+				w.t.Errorf("the damage is %v, and the evictions are %+v", w.Damage(), w.All())
 			}
 		}, ""},
 	} {

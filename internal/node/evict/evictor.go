@@ -57,6 +57,10 @@ func Open(c Config) *Evictor {
 	e := &Evictor{Config: c, counted: c.Running(), records: map[ident.CID]Record{}, told: map[addressee]telling{}}
 	var list []Record
 	list, e.damage = jsonfile.Load[[]Record](e.file())
+	// The trash and the logs take the zero CID for all vaults.
+	if slices.ContainsFunc(list, func(r Record) bool { return !r.Vault.Defined() }) {
+		list, e.damage = nil, fmt.Errorf("read %s: an eviction names no vault", e.file().Path)
+	}
 	for _, r := range list {
 		e.records[r.Vault] = r
 	}
