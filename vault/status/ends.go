@@ -21,7 +21,7 @@ func (insp *Inspector) Ends(ctx context.Context) []holders.End { return insp.Ask
 // AskEnds begins Ends, and leaves the session free meanwhile. What it returns waits for the answers, and must be called.
 func (insp *Inspector) AskEnds(ctx context.Context) func() []holders.End {
 	now, nodes := insp.Council().Now(), holders.InService(insp.Charter(), insp.Host.Known())
-	allowances := insp.askAllowances(ctx, nodes, now)
+	allowances := insp.askAllowances(ctx, insp.Host.Known(), now)
 	return func() []holders.End { return insp.endsWith(ctx, allowances(), nodes, now) }
 }
 
@@ -57,12 +57,10 @@ const endsLimit = 2 * time.Second
 
 // askAllowances begins to ask nodes until when they take the vault's shards, and whether they evict it.
 func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now time.Time) func() []holders.End {
-	var asked []ledger.Member
+	asked, draining := whomToAsk(insp.Charter(), nodes)
 	shelves := map[ident.PublicKey]shardrpc.Holder{}
-	for _, n := range nodes {
-		c := n.Certificate
-		shelves[c.Node] = insp.Holder(c.Node)
-		asked = append(asked, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(insp.Charter(), c)})
+	for _, m := range asked {
+		shelves[m.Node] = insp.Holder(m.Node)
 	}
 	wait := insp.Council().Promptly(poll.Wait{Enough: (len(asked) + 1) / 2, Grace: poll.AskGrace, Limit: endsLimit})
 	answers := make(chan []poll.Answer[shardrpc.Info], 1)
@@ -71,17 +69,29 @@ func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now 
 			return shelves[m.Node].Info(ctx)
 		})
 	}()
-	return func() []holders.End { return allowanceEnds(<-answers, now) }
+	return func() []holders.End { return allowanceEnds(<-answers, draining, now) }
 }
 
-func allowanceEnds(answers []poll.Answer[shardrpc.Info], now time.Time) (all []holders.End) {
+// whomToAsk includes the nodes that drain: their allowances no longer matter, but they can still evict the vault.
+func whomToAsk(ch ledger.Charter, nodes []p2p.Node) (asked []ledger.Member, draining map[ident.PublicKey]bool) {
+	draining = map[ident.PublicKey]bool{}
+	for _, n := range nodes {
+		if c := n.Certificate; !n.Seen.IsZero() && ch.Admits(c.Operator) {
+			asked = append(asked, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(ch, c)})
+			draining[c.Node] = n.State == p2p.Draining
+		}
+	}
+	return asked, draining
+}
+
+func allowanceEnds(answers []poll.Answer[shardrpc.Info], draining map[ident.PublicKey]bool, now time.Time) (all []holders.End) {
 	for _, a := range answers {
 		e, due := holders.NewEnd(holders.EndAllowance, a.Member.Operator, a.Member.Name, a.Value.Until, now)
 		if notice := a.Value.Eviction; a.Err == nil && notice.Given() {
 			all = append(all, holders.EvictionEnd(a.Member, notice, now))
 			due = due && !notice.Evicted && e.At.Before(notice.End())
 		}
-		if a.Err == nil && due {
+		if a.Err == nil && due && !draining[a.Member.Node] {
 			all = append(all, e)
 		}
 	}

@@ -6,9 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
 	"holdfast/vault/history"
+	"holdfast/vault/holders"
+	"holdfast/vault/poll"
 )
 
 func TestWhichGrantsAreTold(t *testing.T) {
@@ -32,5 +37,21 @@ func TestWhichGrantsAreTold(t *testing.T) {
 		if _, other := grantEnd(c.device, false, now); own != c.own || other != c.other {
 			t.Errorf("%s: told on itself %v, on others %v", name, own, other)
 		}
+	}
+}
+
+// The drain of a dead vault never ends, so its operator is likely to evict the vault.
+func TestADrainingNodeTellsOfItsEvictionOnly(t *testing.T) {
+	now := ledgertest.Start()
+	member := ledger.Member{Operator: ledgertest.Key("operator").Public(), Node: ledgertest.Key("node").Public(), Name: "one"}
+	node := p2p.Node{Certificate: ledger.NodeCertificate{Operator: member.Operator, Node: member.Node}, State: p2p.Draining, Seen: now}
+	asked, draining := whomToAsk(ledger.Charter{Members: []ledger.Member{member}}, []p2p.Node{node})
+	if len(asked) != 1 {
+		t.Fatalf("%d nodes are asked", len(asked))
+	}
+	info := shardrpc.Info{Until: now.Add(time.Hour), Eviction: eviction.Notice{Ends: ledger.Millis(now.Add(ledger.Notice))}}
+	ends := allowanceEnds([]poll.Answer[shardrpc.Info]{{Member: asked[0], Value: info}}, draining, now)
+	if len(ends) != 1 || ends[0].Kind != holders.EndEviction {
+		t.Errorf("the ends are %+v", ends)
 	}
 }

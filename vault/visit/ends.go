@@ -25,9 +25,9 @@ const evictionsLimit = 5 * time.Second
 func (v *Visit) Evictions(ctx context.Context) (all []holders.End) {
 	ch := v.Charter()
 	asked := slices.Clone(ch.Members)
-	for _, n := range holders.InService(ch, v.finder.Host.Known()) {
+	for _, n := range v.finder.Host.Known() { // also those that drain
 		c := n.Certificate
-		if _, isMember := ch.MemberByNode(c.Node); !isMember {
+		if _, isMember := ch.MemberByNode(c.Node); !isMember && !n.Seen.IsZero() && ch.Admits(c.Operator) {
 			asked = append(asked, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(ch, c)})
 		}
 	}
