@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -60,10 +61,18 @@ func (s *servedStage) serve() {
 			return s.Ledgers.Admit(ctx, r)
 		},
 		Limits:   ledgerrpc.Limits{Refused: s.Meters.Refused(metrics.ProtocolLedger)},
-		OnRepair: func(ident.CID) {},
+		OnRepair: func(ident.CID) {}, Evictions: s,
 	})
 	shardrpc.Serve(host, s.Shelf, shardrpc.Limits{Refused: s.Meters.Refused(metrics.ProtocolShard)})
 }
+
+// Eviction implements ledgerrpc.Evictions. TestNothingStartsOrShortensAnEviction covers the node's own evictions.
+func (s *servedStage) Eviction(_ context.Context, vault ident.CID) (eviction.Notice, error) {
+	return s.Shelf.Policy.Eviction(vault), nil
+}
+
+// Evicting implements ledgerrpc.Evictions.
+func (*servedStage) Evicting(context.Context, ident.CID, eviction.Notice) error { return nil }
 
 // personas is everybody: a stranger with a stolen grant too, and at last the owner,
 // who signs himself whatever he likes.
@@ -99,9 +108,9 @@ func (s *servedStage) wantEverything(after string) {
 }
 
 // Law: whoever sends whatever the two protocols know, no shard leaves. Bytes leave a
-// node in four ways, none of which is a message: by a release that a quorum has
+// node in five ways, none of which is a message: by a release that a quorum has
 // certified and n-q+f+1 members confirm (TestWhatAReleaseNeeds), provisional
-// (TestLettingGo), moved (TestWhatLeavesAsMoved), corrupt (package disk).
+// (TestLettingGo), moved (TestWhatLeavesAsMoved), corrupt (package disk), evicted (package evict).
 func TestNoMessageRemovesAShard(t *testing.T) {
 	t.Parallel()
 	s := &servedStage{Stocked: nodetest.NewStocked(t), net: pipenet.New(), seen: map[string]bool{}}
@@ -288,6 +297,8 @@ func (s *servedStage) ofReading(p persona) map[string]func(ctx context.Context) 
 		"key":         func(ctx context.Context) error { _, err := m.Key(ctx, id, nodetest.Nonce); return err },
 		"confirmed":   func(ctx context.Context) error { _, err := m.Confirmations(ctx, id); return err },
 		"drills":      func(ctx context.Context) error { _, err := m.Drills(ctx, id); return err },
+		"eviction":    func(ctx context.Context) error { _, err := m.Eviction(ctx, id); return err },
+		"evicting":    func(ctx context.Context) error { return m.Evicting(ctx, id, eviction.Notice{Ends: 1, Evicted: true}) },
 		"summaries":   func(ctx context.Context) error { _, err := m.Summaries(ctx, ledger.Summaries{}); return err },
 		"amended":     func(ctx context.Context) error { _, err := m.Amended(ctx, id, ledger.Bookmark{}); return err },
 		"finished":    func(ctx context.Context) error { _, err := m.FinishedSummary(ctx, id, s.Clock.Now()); return err },

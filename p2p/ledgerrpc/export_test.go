@@ -187,6 +187,10 @@ func Parse(p []byte) []byte {
 		var m auditsRequest
 		err := decode(p, &m)
 		return try(m, err)
+	case opEviction, opEvicting:
+		var m evictionRequest
+		err := decode(p, &m)
+		return try(m, err)
 	case Accept:
 		var m acceptRequest
 		err := decode(p, &m)

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -151,11 +152,20 @@ type catch struct {
 
 func (c *catch) Handle(_ string, f func(context.Context, rpc.Stream)) { c.handle = f }
 
+// noEvictions is a node that keeps all vaults.
+type noEvictions struct{}
+
+func (noEvictions) Eviction(context.Context, ident.CID) (eviction.Notice, error) {
+	return eviction.Notice{}, nil
+}
+
+func (noEvictions) Evicting(context.Context, ident.CID, eviction.Notice) error { return nil }
+
 // script has a member read bytes, and returns the statuses of its answers. Parts
 // behind them end the reading.
 func script(t *testing.T, f *fake, p []byte) []uint64 {
 	var c catch
-	ledgerrpc.Serve(&c, ledgerrpc.Config{Reader: f, Voter: f, Witness: f, Placer: f, Auditor: f, Counter: f, Successor: f, Docket: f, Releaser: f, Undoer: f, Unread: f, Admit: f.Admit})
+	ledgerrpc.Serve(&c, ledgerrpc.Config{Reader: f, Voter: f, Witness: f, Placer: f, Auditor: f, Counter: f, Successor: f, Docket: f, Releaser: f, Undoer: f, Unread: f, Evictions: noEvictions{}, Admit: f.Admit})
 	s := &scripted{in: bytes.NewReader(p)}
 	c.handle(t.Context(), s)
 	var out []uint64
@@ -206,6 +216,7 @@ func TestStates(t *testing.T) {
 		"adopt":                    {append(frames(short("adopt", 2, 2)), 1, 2, 3, 4), "[0]"},
 		"adopt, adopt":             {append(append(frames(short("adopt", 1)), 1), frames(short("adopt", 0, 0))...), "[2]"},
 		"segments, no rows":        {append(frames(m["segments"]), make([]byte, 72)...), "[2]"},
+		"eviction, evicting":       {frames(m["eviction"], m["evicting"]), "[0 0]"},
 		"links from zero":          {frames(bytes.Replace(m["links"], []byte("dfrom\x01"), []byte("dfrom\x00"), 1)), "[2]"},
 	} {
 		if got := fmt.Sprint(script(t, newFake(), c.script)); got != c.want {
@@ -243,12 +254,17 @@ func FuzzMember(f *testing.F) {
 	f.Add(with(wire.MustEncode(object("1"))))
 	f.Add(with(wire.MustEncode(object("1")), wire.MustEncode(object("2"))))
 	f.Add(frames(messages()["answer"]))
+	f.Add(frames(messages()["eviction answer"]))
 	f.Add(with(body)[:3])
 	f.Fuzz(func(t *testing.T, said []byte) {
 		c := ledgerrpc.NewClient(oneStream(said), ledgerrpc.Limits{})
 		defer c.Close()
 		m := c.Member(key(1).Public(), ident.Signed{})
 		everything(t, m)
+		_ = m.Evicting(t.Context(), vault, eviction.Notice{})
+		if n, err := m.Eviction(t.Context(), vault); err == nil && n.Given() && n.End().UTC().Year() > 9999 {
+			t.Errorf("a notice ends at %v", n.End())
+		}
 		if p, err := m.Body(t.Context(), vault, ident.SumDagCBOR(body)); err == nil && !bytes.Equal(p, body) {
 			t.Errorf("body is %x", p)
 		}
