@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
+	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/poll"
@@ -35,6 +36,7 @@ type Docket struct {
 	Doubts             []string // in English: why requests may be missing
 	Mail               visit.MailState
 	Margin             margin.Report // without a level if the page has no line for it
+	Evictions          []holders.End // the earliest first
 }
 
 // Matter is a request as a guardian sees it.
@@ -112,7 +114,7 @@ func (g Guarded) Look(ctx context.Context) (Docket, error) {
 		return Docket{}, err
 	}
 	ch := v.Charter()
-	d := Docket{Threshold: int(ch.Threshold), Doubts: heard(), Mail: v.MailState()}
+	d := Docket{Threshold: int(ch.Threshold), Doubts: heard(), Mail: v.MailState(), Evictions: v.Evictions(ctx)}
 	if !(margin.Vault{Charter: ch}).IsOneStore() {
 		d.Margin = v.Margin(ctx)
 	}

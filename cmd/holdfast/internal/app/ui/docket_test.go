@@ -18,6 +18,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/mailrpc"
 	"holdfast/vault/guardian"
+	"holdfast/vault/holders"
 	"holdfast/vault/requests"
 	"holdfast/vault/visit"
 )
@@ -131,6 +132,20 @@ func TestARequestInPlainWords(t *testing.T) {
 		}
 		m.until("", "想删除", "Accept-Language", "zh")
 	}
+}
+
+func TestAGuardianSeesEvictions(t *testing.T) {
+	f := quiet()
+	f.d.Doubts = []string{"there may be more requests"} // most members of an abandoned vault are gone
+	f.d.Evictions = []holders.End{{Name: "bakery", At: noon, Over: true}, {Name: "florist", At: noon.Add(30 * day)}}
+	m := guarding(t, f).serve()
+	text := readable(m.until("", "has given up"))
+	for _, want := range []string{"bakery has given up", "florist takes this vault for abandoned", "Telephone the owner", "Too few operators"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %q in: %s", want, text)
+		}
+	}
+	m.until("", "已被弃用", "Accept-Language", "zh")
 }
 
 func TestQuietOnlyIfThatIsKnown(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault/guardian"
+	"holdfast/vault/holders"
 	"holdfast/vault/visit"
 )
 
@@ -93,7 +94,7 @@ func (s *Server) docketOf(g guarded) knownDocket {
 
 // verdict says that nothing waits only if that is known now.
 func (k knownDocket) verdict(vault string) (v verdictView) {
-	d := k.Value
+	d, evictions := k.Value, evictionRows(k.Value.Evictions)
 	switch {
 	case k.Err != nil:
 		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: nextForUnchecked(situation.Store{}, k.Err)}, mark{watch, say("mark_unknown")}
@@ -103,6 +104,8 @@ func (k knownDocket) verdict(vault string) (v verdictView) {
 		v.concern, v.Mark = concern{Tone: bad, Text: say("guard_waits", "n", len(d.Open)), Next: say("guard_advice")}, mark{bad, say("mark_waits", "n", len(d.Open))}
 	case slices.ContainsFunc(d.Trash, isRequested):
 		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_trash"), Next: say("guard_trash_advice")}, mark{watch, say("mark_attention")}
+	case len(evictions) > 0:
+		v.concern, v.Mark, evictions = evictions[0], mark{evictions[0].Tone, say("mark_attention")}, evictions[1:]
 	case len(d.Doubts) > 0:
 		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_doubt"), Next: say("next_unseen")}, mark{watch, say("mark_unknown")}
 	default:
@@ -111,6 +114,7 @@ func (k knownDocket) verdict(vault string) (v verdictView) {
 	if !k.Current {
 		return v
 	}
+	v.Also = append(v.Also, evictions...)
 	if len(d.Doubts) > 0 && v.Text.Key != "guard_doubt" {
 		v.Also = append(v.Also, concern{Tone: watch, Text: say("guard_doubt")})
 	}
@@ -121,6 +125,17 @@ func (k knownDocket) verdict(vault string) (v verdictView) {
 		v.Also = append(v.Also, concern{Tone: watch, Text: say("guard_not_serving")})
 	}
 	return v
+}
+
+func evictionRows(ends []holders.End) (rows []concern) {
+	for _, e := range ends {
+		row := concern{Tone: watch, Text: say("guard_eviction", "name", e.Name, "date", dayOf(e.At)), Next: say("guard_eviction_advice")}
+		if e.Over {
+			row = concern{Tone: bad, Text: say("guard_evicted", "name", e.Name), Next: say("guard_evicted_advice")}
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 // wardPage is a page under one of a guarded vault's tabs.
