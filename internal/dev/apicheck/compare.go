@@ -45,24 +45,31 @@ func compare(old, today *tree) (all []change) {
 	return all
 }
 
-// changesOfMoved compares a type with its successor in another package. apidiff pairs types by name, so
-// both packages get an alias that no source file could declare.
+// changesOfMoved compares a type with its successor in another package.
 func (t comparison) changesOfMoved(before, after *types.TypeName) (all []change) {
-	pair := "A " + before.Pkg().Path() + " " + before.Name()
-	for _, side := range []*types.TypeName{before, after} {
-		alias := types.NewTypeName(token.NoPos, side.Pkg(), pair, nil)
-		types.NewAlias(alias, side.Type())
-		side.Pkg().Scope().Insert(alias)
-	}
+	defer lendName(before.Name(), after)()
 	own := before.Pkg().Name() + "." + before.Name()
 	for _, c := range t.changes(before.Pkg(), after.Pkg()) {
-		// What the type's old name means in the other package is of no interest.
-		namesake := c.what == "removed" || strings.HasPrefix(c.what, "changed from type to ")
-		if strings.HasPrefix(c.name, own+".") || c.name == own && !namesake {
+		if c.name == own || strings.HasPrefix(c.name, own+".") {
 			all = append(all, c)
 		}
 	}
 	return all
+}
+
+// lendName makes a name mean a type in that type's package, until undo is called. apidiff pairs types by name
+// and knows a package by its address. A scope cannot forget a name, so the package gets a new one in place.
+func lendName(name string, to *types.TypeName) (undo func()) {
+	p := to.Pkg()
+	saved := *p
+	*p = *types.NewPackage(saved.Path(), saved.Name())
+	alias := types.NewTypeName(token.NoPos, p, name, nil)
+	types.NewAlias(alias, to.Type())
+	p.Scope().Insert(alias)
+	for _, other := range saved.Scope().Names() {
+		p.Scope().Insert(saved.Scope().Lookup(other)) // it leaves the lent name alone
+	}
+	return func() { *p = saved }
 }
 
 // changes leaves out the changes of type in which both sides name the same types of today.
