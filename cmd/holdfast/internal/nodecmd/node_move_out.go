@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/app/site"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
@@ -101,6 +102,7 @@ func (m *moveFlags) stopNode(ctx context.Context, a *cli.App) error {
 					"holdfast node can-stop says why; if backups may pause until the node runs again: "+m.outCommand()+" --force")
 			}
 		}
+		_ = site.Site{Dir: m.dir}.ProveNeighbours(ctx) // node doctor tells a node that finds no other what to do
 		if err := policy.Pause(m.dir, a.Clock().Add(moveAbsence), "moving to another machine", a.Clock()); err != nil {
 			return err
 		}

@@ -107,7 +107,7 @@ type Mended struct {
 	Node     bool   // the site's own node knows the address too
 }
 
-// neighbours is how many nodes Mend greets at most, the one in the line among them.
+// neighbours is how many nodes Mend and ProveNeighbours greet at most, the first one among them.
 const neighbours = 16
 
 // ErrUnknownNode is the error of a line whose node the site has never heard of.
@@ -162,4 +162,23 @@ func (s Site) Mend(ctx context.Context, moved ident.PublicKey, addrs, ofVaults [
 	err = addressbook.Book{Dir: s.Dir}.Note(m.Network, nil, met)
 	m.Node = err == nil
 	return m, err
+}
+
+// ProveNeighbours dials the nodes that the site's running node knows, and notes in its address book where they have answered.
+// A node that starts dials no private address that was only claimed, and a founder may never have dialled another node.
+// At a new address it would then find none of them, and none would find it.
+func (s Site) ProveNeighbours(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	own, err := node.Ask(ctx, s.Dir)
+	if err != nil {
+		return err
+	}
+	h, err := pass.Dial(ctx, own.Network, own.LocalAddrs)
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+	_, _ = h.Some(ctx, neighbours) // those that have answered in time are enough
+	return addressbook.Book{Dir: s.Dir}.Note(own.Network, nil, h.Listings())
 }
