@@ -195,7 +195,7 @@ func ofDisk(s Status) (list []Alert) {
 			}
 			list = append(list, one)
 		}
-		list = append(list, ofSpace(v)...)
+		list = append(list, ofSpace(v, s.Volumes)...)
 	}
 	return list
 }
@@ -206,8 +206,13 @@ func oversized(diskFree, room int64) bool { return diskFree-volume.ReservedBytes
 
 const hintOversized = "free some space on the disk, or lower the volume's capacity with holdfast node volume resize"
 
-func ofSpace(v volume.Status) []Alert {
-	if v.State != volume.StateServing || v.Free >= v.Capacity/spaceLow {
+func hasRoom(v volume.Status) bool {
+	return v.State == volume.StateServing && v.Free >= v.Capacity/spaceLow
+}
+
+// ofSpace judges one of all volumes.
+func ofSpace(v volume.Status, all []volume.Status) []Alert {
+	if v.State != volume.StateServing || hasRoom(v) {
 		return nil
 	}
 	one := Alert{
@@ -219,6 +224,11 @@ func ofSpace(v volume.Status) []Alert {
 		one.Text, one.Hint = one.Text+", because its disk has less room than its capacity offers", hintOversized
 	case v.Fault != "":
 		one.Hint = "correct the fault of its disk, which takes no writes"
+	case !slices.ContainsFunc(all, hasRoom):
+	case v.Name == settings.MainVolume:
+		one.Hint = "it takes all new writes to buckets, so move its shards to the other volumes: holdfast node volume drain main"
+	default:
+		one.Severity, one.Hint = Info, "new shards go to the other volumes"
 	}
 	return []Alert{one}
 }

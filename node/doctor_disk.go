@@ -84,7 +84,8 @@ func judgeInodes(free, needed int64) []Finding {
 // examineSpace warns of volumes whose capacity is nearly used. judgeRoom names those that are oversized.
 func examineSpace(s Status) (found []Finding) {
 	for _, v := range s.Volumes {
-		if low := ofSpace(v); len(low) > 0 && !oversized(v.DiskFree, v.Capacity-v.Used) {
+		low := ofSpace(v, s.Volumes)
+		if len(low) > 0 && low[0].Severity != Info && !oversized(v.DiskFree, v.Capacity-v.Used) {
 			found = append(found, dubious(checkDisk, low[0].Hint, "%s", low[0].Text))
 		}
 	}

@@ -55,6 +55,28 @@ func TestDoctorFindsPortsInUse(t *testing.T) {
 	}
 }
 
+func TestAnAddedVolumeEndsTheAdviceToAddOne(t *testing.T) {
+	t.Parallel()
+	const gib = 1 << 30
+	sized := func(name string, used int64) volume.Status {
+		return volume.Status{Name: name, State: StateServing, Capacity: gib, Used: used, Free: gib - used, DiskFree: 100 * gib}
+	}
+	for _, c := range []struct {
+		main, extra int64
+		severity    Severity
+		advice      string
+	}{{gib, gib, Warning, "add a volume"}, {gib, 0, Warning, "holdfast node volume drain main"}, {0, gib, Info, "other volumes"}} {
+		s := Status{Volumes: []volume.Status{sized("main", c.main), sized("extra", c.extra)}}
+		alerts, found := ofDisk(s), examineSpace(s)
+		if len(alerts) == 0 || alerts[0].Severity != c.severity || !strings.Contains(alerts[0].Hint, c.advice) {
+			t.Errorf("%+v: the alerts are %+v", c, alerts)
+		}
+		if warns := len(found) > 0; warns != (c.severity == Warning) {
+			t.Errorf("%+v: doctor finds %+v", c, found)
+		}
+	}
+}
+
 func TestAlertAndDoctorAgreeOnSpace(t *testing.T) {
 	t.Parallel()
 	const gib = 1 << 30
@@ -64,7 +86,7 @@ func TestAlertAndDoctorAgreeOnSpace(t *testing.T) {
 	}{{0, gib, "lower"}, {99 * gib, gib / 2, "lower"}, {99 * gib, 50 * gib, "raise"}} {
 		v := volume.Status{Name: "main", State: StateServing, Capacity: 100 * gib, Used: c.used, DiskFree: c.disk, Free: min(100*gib-c.used, c.disk-volume.ReservedBytes)}
 		found := append(examineSpace(Status{Volumes: []volume.Status{v}}), judgeRoom(c.disk, v.Capacity-v.Used))
-		if alerts := ofSpace(v); len(alerts) != 1 || !strings.Contains(alerts[0].Hint, c.advice) || !strings.Contains(found[0].Hint, c.advice) {
+		if alerts := ofSpace(v, nil); len(alerts) != 1 || !strings.Contains(alerts[0].Hint, c.advice) || !strings.Contains(found[0].Hint, c.advice) {
 			t.Errorf("%+v: %+v, %+v", c, alerts, found)
 		}
 	}
