@@ -94,6 +94,9 @@ func (f Facts) replacementInNetwork(s status.Step) string {
 // ofReplacements tells of the next loss before it has happened.
 func (f Facts) ofReplacements() []concern.Concern {
 	isBeingMended := f.Urgent() || f.Margin.Level.NeedsPerson()
+	if f.Readiness == advice.NeedsSpare && f.dueRequest().Request != "" {
+		return nil // the spare operator is requested, and ofNetwork names the last step
+	}
 	if f.Readiness == advice.Ready || isBeingMended || f.Moves.Folder != "" || f.Status.Places != nil {
 		return nil
 	}

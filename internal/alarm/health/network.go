@@ -28,9 +28,26 @@ func (f Facts) ofNetwork() []concern.Concern {
 	case f.holdsBackHandover(): // ofPlaces names a copy, or a move
 		return nil
 	case len(f.Due) > 0:
-		return []concern.Concern{note(ChangeDue, "a change is due", HintFollow)}
+		return []concern.Concern{note(ChangeDue, "a change is due", f.nextWhenDue())}
 	}
 	return nil
+}
+
+// nextWhenDue is the step for a change that can wait. Once it is requested, the kit is of no use until its last step.
+func (f Facts) nextWhenDue() string {
+	if p := f.dueRequest(); p.Request != "" {
+		return NextWhileWaiting(f.Charter, p, HintFollow)
+	}
+	return HintFollow
+}
+
+// dueRequest returns the owner's open request for what is due; zero if there is none.
+func (f Facts) dueRequest() holders.Pending {
+	var due []ident.PublicKey
+	for _, i := range f.Due {
+		due = append(due, i.Key)
+	}
+	return requests.PendingFor(f.Cases, f.Charter, due...)
 }
 
 // nextToFollow is the step for an urgent change. Kit reports that the owner can take it now.
