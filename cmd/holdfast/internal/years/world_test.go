@@ -174,6 +174,7 @@ func (w *world) run(machine string, args ...string) result {
 	ctx, cancel := context.WithTimeout(w.ctx, commandLimit)
 	defer cancel()
 	var out, said bytes.Buffer
+	defer w.app(w.writer()) // a running gateway reads its folders from the environment too
 	w.typed = append(w.typed, args)
 	a, cost := w.app(machine), w.measure()
 	a.Out, a.Err = clitest.Locked(&out), clitest.Locked(&said)
