@@ -56,7 +56,11 @@ func (g *Giver) Forecast(ctx context.Context, size int64) (Forecast, error) {
 	if err != nil {
 		return Forecast{}, err
 	}
-	f := Forecast{Used: u.Used - u.Trashed, DownTo: size, Takers: []string{}, Outdated: []string{}, Obstacles: []Obstacle{}}
+	kept, err := g.kept(ctx)
+	if err != nil {
+		return Forecast{}, err
+	}
+	f := Forecast{Used: kept, DownTo: size, Takers: []string{}, Outdated: []string{}, Obstacles: []Obstacle{}}
 	if f.Needed = max(f.Used-size, 0); f.Needed == 0 {
 		return f, nil
 	}

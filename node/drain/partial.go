@@ -150,15 +150,26 @@ func (g *Giver) step(ctx context.Context, intent policy.Intent) error {
 
 // begin takes up a new order.
 func (g *Giver) begin(ctx context.Context, order policy.DownTo) error {
-	u, err := g.usage(ctx)
+	kept, err := g.kept(ctx)
 	if err != nil {
 		return err
 	}
 	g.open, g.again = nil, time.Time{}
 	return g.closeRange(giverFile{
 		Drains:  g.file().Drains,
-		Partial: PartialStatus{Since: order.Since, DownTo: order.Size, Needed: max(u.Used-u.Trashed-order.Size, 0)},
+		Partial: PartialStatus{Since: order.Since, DownTo: order.Size, Needed: max(kept-order.Size, 0)},
 	})
+}
+
+// kept is what the node uses without its trash. Logs and databases count, as they do in the size that status advises.
+func (g *Giver) kept(ctx context.Context) (bytes int64, _ error) {
+	if _, paused := g.usage(ctx); paused != nil {
+		return 0, paused
+	}
+	for _, v := range g.Volume.Status(ctx) {
+		bytes += v.Used - v.Trash
+	}
+	return bytes, nil
 }
 
 func (g *Giver) usage(ctx context.Context) (u store.Usage, err error) {

@@ -145,6 +145,19 @@ func (f *fullNode) drain(t *testing.T, size int64, random *rand.Rand, moves func
 	return PartialStatus{}
 }
 
+// With many small backups the databases take more than the shards, and the advised size includes them.
+func TestPartialDrainCountsWhatStatusCounts(t *testing.T) {
+	t.Parallel()
+	f := newFullNode(t)
+	must(t, os.Truncate(filepath.Join(f.Volume.Status(t.Context())[0].Path, "index.db"), 4<<20))
+	used := f.Volume.Status(t.Context())[0].Used
+	said, err := f.giver.Forecast(t.Context(), used-f.size)
+	must(t, err)
+	if said.Used != used || said.Needed != f.size {
+		t.Errorf("the volume uses %d bytes, and the forecast is %+v", used, said)
+	}
+}
+
 func TestPartialDrainMovesWhatItForetells(t *testing.T) {
 	t.Parallel()
 	f, random := newFullNode(t), rand.New(rand.NewPCG(seeded.Seed(t), 1))
