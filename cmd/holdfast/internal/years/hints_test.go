@@ -174,7 +174,7 @@ func (n *network) remedies() []remedy {
 		{pattern: askToDrain + `.*`, follow: n.handOver},
 		{pattern: `ask ([\w, ]+) for a larger quota, another server or another disk: holdfast node volume add DIR --size SIZE`, follow: n.makeRoom},
 		{pattern: `raise the capacity or add a volume`, follow: n.addDisk},
-		{pattern: `tell the vault\S+ owner`},            // who has an alarm too
+		{pattern: `tell the vault\S+ owner`}, // who has an alarm too
 		{pattern: `bring back (\S+) \(at [^)]+\); if its disks are lost.*holdfast (node resume --new-volume --operator) FILE; if \S+ is gone for good, (.*)`, follow: n.bringBack},
 		{pattern: `have another operator invited`, follow: func(person, []string) { n.inviteOne() }},
 		{pattern: `holdfast (vault change (?:--renew|--follow-network) ` + command + `)`, follow: typeIt},
