@@ -55,6 +55,10 @@ func (f Facts) nextToFollow() (next string, kit bool) {
 	if !f.Status.Voters.Accept() { // no change passes without a quorum
 		return f.StepText(f.Status.NextForBackups(f.Standing)), true
 	}
+	needsMoreThanKeys := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew })
+	if !needsMoreThanKeys { // the alarms of owners, operators and guardians then name the same command
+		return f.StepText(f.Status.NextForVotes(f.Standing)), true
+	}
 	if gone := f.goneOperators(); len(gone) > 0 && len(f.Status.Voters.Lost) == 0 {
 		if next := f.replacementInNetwork(f.Status.BringBackOrReplace(gone)); next != "" {
 			return next, false // the server may come back, or be rebuilt
