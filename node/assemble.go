@@ -94,13 +94,7 @@ func (n *Node) assemble() {
 		return traffic.Holder{Holder: n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters())), Vault: chain.ID(), Throttle: n.throttle, Class: traffic.ClassRepair}
 	}})
 	l.Losses = &ledgerserver.LossChecker{Holder: func(chain ledger.Chain, node ident.PublicKey) ledgerserver.Prover { return n.proverAt(chain, node) }}
-	n.moved = release.NewMovedSweeper(release.MovedSweeperConfig{
-		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
-		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
-		Members: n.placerAt(l),
-		Prover:  n.proverAt,
-		After:   n.config.MovedAfter.Or(release.DefaultMovedAfter), Dropped: func() { n.steward.CountDropped() }, Now: n.now, Log: n.log,
-	})
+	n.moved = n.newMovedSweeper(l)
 	n.steward = upkeep.NewSteward(upkeep.StewardConfig{
 		Keys: n.keys, Volume: n.volume, Shelf: own, Ledgers: l, Client: n.client, Holders: n.holders, Reads: n.rereads.Reads, Throttle: n.throttle, Directory: directory{n},
 		Member: func(node ident.PublicKey) upkeep.Member { return n.client.Member(node, ident.Signed{}) },
@@ -119,6 +113,17 @@ func (n *Node) assemble() {
 	})
 	n.serveMailbox(net)
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))
+}
+
+// newMovedSweeper makes what frees the shards that other nodes have taken over.
+func (n *Node) newMovedSweeper(l *ledgerserver.Server) *release.MovedSweeper {
+	return release.NewMovedSweeper(release.MovedSweeperConfig{
+		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
+		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
+		Members: n.placerAt(l),
+		Prover:  n.proverAt,
+		After:   n.config.MovedAfter.Or(release.DefaultMovedAfter), Dropped: func() { n.steward.CountDropped() }, Now: n.now, Log: n.log,
+	})
 }
 
 // assembleLoops makes the loops.

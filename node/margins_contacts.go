@@ -65,7 +65,8 @@ func (c contacts) findings() (f margin.Findings) {
 	for _, m := range c.charter.Members {
 		voter := members.Voter{Vault: vault, Vote: m.Vote}
 		isSilent := !audited[m.Node] && c.isSilent(voter) // audits ask only members that hold shards
-		if since := c.silences.since(voter, isSilent, c.now); isSilent {
+		since := c.silences.since(voter, isSilent, c.now)
+		if isSilent {
 			noteDown(m.Node, c.now.Sub(since) >= c.grace)
 		}
 	}

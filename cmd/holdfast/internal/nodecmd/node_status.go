@@ -59,27 +59,7 @@ func PrintNode(a *cli.App, s node.Status) {
 	if slices.ContainsFunc(s.Vaults, func(v node.VaultStatus) bool { return v.Version > 0 }) {
 		a.Printf("way back %s\n", s.WayBack())
 	}
-	for _, addr := range s.Addrs {
-		a.Printf("address  %s\n", addr)
-	}
-	for _, addr := range s.LocalAddrs {
-		if !slices.Contains(s.Addrs, addr) {
-			a.Printf("local    %s\n", addr)
-		}
-	}
-	if s.Page != "" {
-		a.Printf("page     %s\n", s.Page)
-	}
-	a.Printf("way in   %s\n", s.Reach.Text)
-	for _, addr := range s.Reach.Via {
-		a.Printf("via      %s\n", addr)
-	}
-	if s.Reach.Relaying > 0 {
-		a.Printf("relay    for %s\n", prose.Plural(s.Reach.Relaying, "other node"))
-	}
-	if s.Reach.Router != "" {
-		a.Printf("router   %s\n", s.Reach.Router)
-	}
+	printAddresses(a, s)
 	PrintStanding(a, s)
 	if v, found := s.Weakest(); found {
 		a.Printf("margin   %s%s\n", v.Margin, prose.Mark(len(s.Vaults) > 1, " (vault "+v.Vault+", the weakest)"))
@@ -103,6 +83,31 @@ func PrintNode(a *cli.App, s node.Status) {
 		a.Printf("the volume is paused; see the alerts above\n")
 	default:
 		a.Printf("the node is %s %s\n", s.State, s.Reason)
+	}
+}
+
+// printAddresses says how the node is reached.
+func printAddresses(a *cli.App, s node.Status) {
+	for _, addr := range s.Addrs {
+		a.Printf("address  %s\n", addr)
+	}
+	for _, addr := range s.LocalAddrs {
+		if !slices.Contains(s.Addrs, addr) {
+			a.Printf("local    %s\n", addr)
+		}
+	}
+	if s.Page != "" {
+		a.Printf("page     %s\n", s.Page)
+	}
+	a.Printf("way in   %s\n", s.Reach.Text)
+	for _, addr := range s.Reach.Via {
+		a.Printf("via      %s\n", addr)
+	}
+	if s.Reach.Relaying > 0 {
+		a.Printf("relay    for %s\n", prose.Plural(s.Reach.Relaying, "other node"))
+	}
+	if s.Reach.Router != "" {
+		a.Printf("router   %s\n", s.Reach.Router)
 	}
 }
 

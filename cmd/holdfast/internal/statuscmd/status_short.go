@@ -47,17 +47,8 @@ func printShort(a *cli.App, v statusView) {
 	for _, line := range v.consequences() {
 		alarms = append(alarms, fold("  "+line, "    ")...)
 	}
-	if len(v.Copies) > 0 {
-		calm = append(calm, fold("off-site: "+health.CopyText(v.Copies[0], v.Now), "  ")...)
-	}
-	refused := v.Refused()
-	if len(refused) > 0 {
-		calm = append(calm, fold(refused.String(), "  ")...)
-	}
-	if names := refused.Others(v.Silent()); len(names) > 0 && !v.Store.Alone {
-		calm = append(calm, fold("no answer from "+prose.Some(names)+situation.Where(v.Status.BringBack(names).Servers), "  ")...)
-	} else if cause := v.Store.Cause(); len(names) > 0 && !strings.Contains(verdict.Subject, cause) {
-		calm = append(calm, fold(cause, "  ")...)
+	for _, line := range v.placeLines(verdict) {
+		calm = append(calm, fold(line, "  ")...)
 	}
 	for _, c := range v.concerns {
 		switch {
@@ -91,6 +82,23 @@ func printShort(a *cli.App, v statusView) {
 		a.Printf("%s\n", line)
 	}
 	a.PrintHint("more: " + health.HintVerbose)
+}
+
+// placeLines tell of the first off-site copy, and of the holders that refuse or do not answer.
+func (v statusView) placeLines(verdict concern.Concern) (lines []string) {
+	if len(v.Copies) > 0 {
+		lines = append(lines, "off-site: "+health.CopyText(v.Copies[0], v.Now))
+	}
+	refused := v.Refused()
+	if len(refused) > 0 {
+		lines = append(lines, refused.String())
+	}
+	if names := refused.Others(v.Silent()); len(names) > 0 && !v.Store.Alone {
+		lines = append(lines, "no answer from "+prose.Some(names)+situation.Where(v.Status.BringBack(names).Servers))
+	} else if cause := v.Store.Cause(); len(names) > 0 && !strings.Contains(verdict.Subject, cause) {
+		lines = append(lines, cause)
+	}
+	return lines
 }
 
 // consequences words the concerns that follow from the verdict's cause, as lines below it.

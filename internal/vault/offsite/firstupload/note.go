@@ -12,9 +12,10 @@ import (
 	"holdfast/ledger"
 )
 
+const label ident.Label = "first-upload"
+
 const (
-	label   ident.Label = "first-upload"
-	version             = 1
+	version = 1
 
 	// MaxEntries is how many entries a note may name.
 	MaxEntries = 16
