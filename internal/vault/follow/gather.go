@@ -64,6 +64,16 @@ func (f *Facts) addSilent(node ident.PublicKey, givenUp bool) {
 	}
 }
 
+// addEmptied adds the members that are down and hold no shards, as after all of theirs were rebuilt on a spare operator.
+func (f *Facts) addEmptied(ch ledger.Charter, st status.Status) {
+	for _, m := range ch.Members {
+		i := slices.IndexFunc(st.Down(), func(s status.Server) bool { return s.Votes && s.Operator == m.Name })
+		if i >= 0 && !slices.Contains(f.Silent, m.Node) {
+			f.addSilent(m.Node, st.Down()[i].Lasting)
+		}
+	}
+}
+
 func refresh(ctx context.Context, s *vault.Session) (*pass.Network, network.Round, error) {
 	first, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
@@ -152,6 +162,7 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 			f.addSilent(h.Node, h.State == ledger.HolderGone)
 		}
 	}
+	f.addEmptied(g.session.Charter(), st)
 	for _, p := range f.Participants {
 		hasGreeted := slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Operator == p.Key })
 		if !hasGreeted && !slices.ContainsFunc(p.Nodes, func(node ident.PublicKey) bool { return g.round[node] }) {
