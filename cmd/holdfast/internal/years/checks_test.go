@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"holdfast/node/settings"
 )
 
 // The checks, as a failure names them.
@@ -106,6 +108,9 @@ func (w *world) offlineCommand() []string {
 	args := []string{"recover", "--offline", "--phrase-file", w.kit}
 	for _, name := range names {
 		args = append(args, "--from", w.nodes.NodeDir(name))
+		for _, added := range must(settings.ReadConfig(w.nodes.NodeDir(name))).AllVolumes()[1:] {
+			args = append(args, "--from", added.Path)
+		}
 	}
 	return slices.Clip(args)
 }

@@ -87,6 +87,7 @@ func (n *network) hear() {
 		case strings.HasSuffix(m.Kind, "_recovered"), m.Kind == "drill_passed":
 		case n.current == nil && slices.Contains([]string{"source_overdue", "request", "release"}, m.Kind):
 			// A step of a quarter leaves backups out, and many snapshots expire at once.
+		case n.current == nil && strings.Contains(m.Message, "bucket tax was emptied"): // by the shop's own work
 		case n.current == nil:
 			n.fail(quiet, "%s", m)
 		case m.route == operator:
@@ -167,6 +168,8 @@ func (n *network) remedies() []remedy {
 		{pattern: `if it is intended, the owner completes it: holdfast (` + command + `)`, follow: typeIt},
 		{pattern: `^deletion_unread.*if it is intended: holdfast (news --seen)`, follow: typeIt, upkeep: true},
 		{pattern: `print a new one: holdfast (vault paper --phrase-file KIT --page) FILE`, follow: n.printKit, upkeep: true},
+		{pattern: `^keys_unconfirmed.*holdfast guardian confirm`, follow: func(person, []string) { n.confirmGuardians() }, upkeep: true},
+		{pattern: `^bucket_loss: bucket tax was emptied.*if this was intended: holdfast (` + command + `)`, follow: typeIt, upkeep: true},
 		{pattern: `^request_open|^deadline_near|holdfast guardian approve|the last step is due on`},
 		{pattern: `holdfast status --verbose|time to repair|^room_low.*wait until the partial drain`},
 		{pattern: `holdfast (node volume drain main)`, follow: func(p person, words []string) { n.do(p.at.machine, strings.Fields(words[1])...) }},
