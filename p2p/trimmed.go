@@ -25,6 +25,7 @@ const (
 	peersInRequest = 1              // a provider announces itself
 	addrsOfPeer    = 64
 	addrsInMessage = 1 << 14
+	minPeerID      = 34 // a SHA-256 multihash; the DHT refuses a whole message for shorter ones
 	maxPeerID      = 64
 )
 
@@ -109,15 +110,18 @@ func trim(m []byte, peers int) (out []byte, err error) {
 				return nil, err
 			}
 			peers, addrs = peers-1, addrs-read
-			out = wire.AppendFrame(append(out, byte(f.tag)), one)
+			if one != nil {
+				out = wire.AppendFrame(append(out, byte(f.tag)), one)
+			}
 		}
 	}
 	return out, nil
 }
 
 // trimPeer leaves a peer's name and those of its first addresses that a node may claim, and says how
-// many it has read.
+// many it has read. It leaves nothing of a peer without a possible name.
 func trimPeer(m []byte, addrs int) (out []byte, read int, err error) {
+	isNamed := false
 	for len(m) > 0 {
 		f, err := cutField(m)
 		if err != nil {
@@ -125,14 +129,17 @@ func trimPeer(m []byte, addrs int) (out []byte, read int, err error) {
 		}
 		m = m[len(f.whole):]
 		switch {
-		case f.tag == idTag && len(f.value) <= maxPeerID:
-			out = append(out, f.whole...)
+		case f.tag == idTag && len(f.value) >= minPeerID && len(f.value) <= maxPeerID:
+			out, isNamed = append(out, f.whole...), true
 		case f.tag == addrTag && len(f.value) <= maxAddrLen && read < addrs:
 			read++
 			if a, err := ma.NewMultiaddrBytes(f.value); err == nil && isClaimable(a) {
 				out = append(out, f.whole...)
 			}
 		}
+	}
+	if !isNamed {
+		return nil, read, nil
 	}
 	return out, read, nil
 }

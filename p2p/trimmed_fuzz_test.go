@@ -7,7 +7,7 @@ import (
 
 // Trimming never makes a message longer, leaves no more peers than asked for, and has nothing to do a second time.
 func FuzzTrim(f *testing.F) {
-	peer := []byte{closerTag, 13, idTag, 1, 'p', addrTag, 8, 4, 127, 0, 0, 1, 6, 0, 80}
+	peer := tagged(closerTag, append(tagged(idTag, make([]byte, minPeerID)), addrTag, 8, 4, 127, 0, 0, 1, 6, 0, 80))
 	f.Add(bytes.Repeat(peer, 3))
 	f.Add(append([]byte{1<<3 | withNumber, 4, providerTag, 0}, peer...))
 	f.Add([]byte{closerTag, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1})

@@ -34,7 +34,9 @@ func tagged(tag byte, value []byte) []byte { return wire.AppendFrame([]byte{tag}
 func inflating(size int) map[string][]byte {
 	fill := func(with []byte, size int) []byte { return bytes.Repeat(with, size/len(with)) }
 	parts := fill(ma.StringCast("/tls").Bytes(), 8000)
+	name := tagged(idTag, make([]byte, minPeerID))
 	return map[string][]byte{
+		"named providers":         fill(tagged(providerTag, append(name, fill(tagged(addrTag, loopbackAt(1).Bytes()), 640)...)), size),
 		"empty closer peers":      fill(tagged(closerTag, nil), size),
 		"empty providers":         fill(tagged(providerTag, nil), size),
 		"empty addresses":         tagged(providerTag, fill(tagged(addrTag, nil), size-8)),
@@ -138,7 +140,7 @@ func TestAddressesOfStrangersStopNoDial(t *testing.T) {
 	c, r, _ := asking(t, func() (m []byte) {
 		for range each {
 			invented++
-			m = append(m, tagged(providerTag, append(tagged(idTag, binary.AppendUvarint(nil, invented)), addrs...))...)
+			m = append(m, tagged(providerTag, append(tagged(idTag, binary.AppendUvarint(make([]byte, minPeerID), invented)), addrs...))...)
 		}
 		return m
 	})
