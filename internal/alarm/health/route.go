@@ -86,8 +86,9 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 	case RoomLow: // a full node that is silent limits nothing
 		return fresh && f.Status.Room.Enough() && len(f.Silent()) == 0
 	case MarginLow: // a verdict that is not safe takes its place, and members that are silent confirm no loss
-		isJudged := f.Visitor || f.Verdict().Safe()
-		return isJudged && f.Margin.Level != "" && f.Standing.Enough() == nil
+		isConfirmed := f.Verdict().Safe() && f.Standing.Enough() == nil
+		isJudged := f.Visitor || isConfirmed
+		return isJudged && f.Margin.Level != ""
 	case ChangeUrgent:
 		return fresh && f.Closed
 	case BucketsAlarm, OperatorAway, VotedTwice, WeakRelays:
