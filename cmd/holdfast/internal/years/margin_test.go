@@ -108,7 +108,12 @@ func (n *network) checkMargin() {
 	want := n.trueMargin()
 	n.trace("margin: %v", want)
 	n.status = n.run(n.shop, "status", "--json")
-	if got := marginIn(n.status); got != want {
+	got := marginIn(n.status)
+	if got != want { // the gateway may have been closing a log, which becomes a segment at one holder after the other
+		want = n.trueMargin()
+		n.trace("margin after the status: %v", want)
+	}
+	if got != want {
 		n.fail(margins, "the owner reads %+v, and the model has %+v", got, want)
 	}
 	for round := range rounds + 1 {
