@@ -100,9 +100,12 @@ func TestDamagedDatabases(t *testing.T) {
 	w.certified(t) // by three members: the fourth does not know for what it has voted
 	w.recovered(t)
 	for _, name := range w.Net.Names()[:3] { // they warn of the fourth once they have asked it
-		w.wantAlertsBesides(t, name, func(a node.Alert) bool { return a.Category == "votes" && a.Severity == node.Warning })
+		w.wantAlertsBesides(t, name, func(a node.Alert) bool {
+			warnsOfVotes := a.Category == "votes" && a.Severity == node.Warning
+			return warnsOfVotes || isOfMargin(a)
+		})
 	}
-	w.wantAlerts(t, "node-4", "votes")
+	w.wantAlerts(t, "node-4", "votes", "margin")
 	for _, name := range w.Net.Names() {
 		log, err := os.ReadFile(filepath.Join(w.Net.NodeDir(name), "node.log"))
 		if err != nil || slices.ContainsFunc([]string{"panic", "fatal error"}, func(s string) bool { return strings.Contains(string(log), s) }) {

@@ -102,12 +102,12 @@ func TestNodesBehindClosedRouters(t *testing.T) {
 		r.close()
 	}
 	for name := range routers {
-		w.wantAlerts(t, name, "network")
+		w.wantAlertsBesides(t, name, isOfMargin, "network")
 		if said, _, err := w.Net.Readyz(t.Context(), name); err != nil || !strings.Contains(said, "[-]reachable no") {
 			t.Errorf("%s: /readyz: %s, %v", name, said, err)
 		}
 	}
-	w.wantAlerts(t, "node-1")
+	w.wantAlertsBesides(t, "node-1", isOfMargin) // holders that no member can dial count as lost
 	before := map[string]int{}
 	for name := range routers {
 		wait(t, name+" is silent to a member, and connected to all that can be dialled", func() bool {
@@ -124,7 +124,7 @@ func TestNodesBehindClosedRouters(t *testing.T) {
 			t.Errorf("%s has got %d shards while nobody could dial it", name, n-before[name])
 		}
 		r.open(t)
-		w.wantAlerts(t, name)
+		w.wantAlertsBesides(t, name, isOfMargin) // a member without shards counts as silent until the next catching up
 	}
 	w.complete(t)
 }

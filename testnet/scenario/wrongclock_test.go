@@ -99,6 +99,8 @@ func (w *World) wantAlerts(t *testing.T, name string, want ...string) {
 	w.wantAlertsBesides(t, name, func(node.Alert) bool { return false }, want...)
 }
 
+func isOfMargin(a node.Alert) bool { return a.Category == "margin" }
+
 // wantAlertsBesides is wantAlerts without some that may or may not have come yet.
 func (w *World) wantAlertsBesides(t *testing.T, name string, optional func(node.Alert) bool, want ...string) {
 	t.Helper()
