@@ -59,6 +59,8 @@ var printers = map[string]string{
 	"put.go":                 "content of objects, not to a terminal",
 	"export.go":              "blocks and files of IPFS, not to a terminal",
 	"receipt.go":             "a file, not to a terminal",
+	"node_move.go":           "the stream to the old machine, not to a terminal",
+	"node_move_target.go":    "prompts and errors of the user's own ssh",
 	"node_run.go":            "the log, which visible.NewLog makes",
 	"store_run.go":           "the log, which visible.NewLog makes",
 	"shell.go":               "output of the command that the user gave",
