@@ -226,9 +226,9 @@ func ofSpace(v volume.Status, all []volume.Status) []Alert {
 		one.Hint = "correct the fault of its disk, which takes no writes"
 	case !slices.ContainsFunc(all, hasRoom):
 	case v.Name == settings.MainVolume:
-		one.Hint = "it takes all new writes to buckets, so move its shards to the other volumes: holdfast node volume drain main"
+		one.Hint = "it takes all new writes to buckets, so move its data to the other volumes: holdfast node volume drain main"
 	default:
-		one.Severity, one.Hint = Info, "new shards go to the other volumes"
+		one.Severity, one.Hint = Info, "new data goes to the other volumes"
 	}
 	return []Alert{one}
 }

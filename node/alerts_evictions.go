@@ -58,7 +58,7 @@ func ofOwnEviction(r evict.Record, now time.Time) []Alert {
 	case r.Stage == evict.StageNotice:
 		one.Text = fmt.Sprintf("the notice for vault %s ends on %s", r.Vault, day(r.Ends))
 	case r.Stage == evict.StageTrash:
-		one.Text = fmt.Sprintf("vault %s is evicted, and its shards are erased from %s", r.Vault, day(r.Ends))
+		one.Text = fmt.Sprintf("vault %s is evicted, and its data is erased from %s", r.Vault, day(r.Ends))
 	case r.Stage == evict.StageCancelled:
 		one.Severity, one.ownersToEnd = Warning, true
 		one.Text = fmt.Sprintf("vault %s is in use: a new backup or commit cancelled its eviction on %s", r.Vault, day(r.Since))
@@ -72,7 +72,7 @@ func ofOwnEviction(r evict.Record, now time.Time) []Alert {
 func ofHeardEviction(r evict.Report, now time.Time) Alert {
 	one := Alert{
 		Severity: Warning, about: r.Vault.String() + " " + r.Node.String(), ownersToEnd: true,
-		Text: fmt.Sprintf("operator %s has given notice for vault %s, and may erase its shards from %s", r.Name, r.Vault, day(r.Notice.End())),
+		Text: fmt.Sprintf("operator %s has given notice for vault %s, and may erase its part of the data from %s", r.Name, r.Vault, day(r.Notice.End())),
 		Hint: "tell the vault's owner, whose next backup cancels the notice",
 	}
 	if r.Notice.Evicted {

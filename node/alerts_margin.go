@@ -61,7 +61,7 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	}
 	down, leaving, voteless := namesOfLost(worst.lost, hostsOf(nodes))
 	one.Text += prose.Mark(len(down) > 0, "; down: "+prose.Some(down)) + prose.Mark(len(leaving) > 0, "; leaving: "+prose.Some(leaving)) +
-		prose.Mark(len(voteless) > 0, "; without votes: "+prose.Some(voteless)) + prose.Mark(len(worst.lost) == 0, "; shards stay missing")
+		prose.Mark(len(voteless) > 0, "; without votes: "+prose.Some(voteless)) + prose.Mark(len(worst.lost) == 0, "; spare data stays missing")
 	one.Hint = "tell the vault's owner" + prose.Mark(worst.owner != "", ", "+worst.owner+",") + " to run " + worst.Mend.Command()
 	if len(down) > 0 && worst.Mend != margin.Renew {
 		one.Hint = "if what is down does not come back, " + one.Hint

@@ -24,7 +24,7 @@ func withPartialDrains(c status.Capacity, other remedy.Plan) (plan remedy.Plan) 
 		slices.Sort(names)
 		names = slices.Compact(names)
 		plan = append(plan, remedy.Remedy{
-			Kind: HandOver, Names: names, Text: "ask " + prose.Some(names) + " to hand shards to an emptier server",
+			Kind: HandOver, Names: names, Text: "ask " + prose.Some(names) + " to hand data to an emptier server",
 			Command: remedy.Command{"node", "drain", "--down-to", typedSize(size)},
 		})
 	}

@@ -159,7 +159,7 @@ func (n *network) stepFor(h hint) *remedy {
 	return nil
 }
 
-const askToDrain = `ask ([\w, ]+) to hand shards to an emptier server: holdfast (node drain --down-to [\w.]+)`
+const askToDrain = `ask ([\w, ]+) to hand data to an emptier server: holdfast (node drain --down-to [\w.]+)`
 
 func (n *network) remedies() []remedy {
 	typeIt := func(_ person, words []string) { n.ownerTypes(words[1]) }
