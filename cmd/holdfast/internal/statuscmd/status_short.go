@@ -20,7 +20,7 @@ import (
 )
 
 // shortLines is how many lines a status without an alarm takes on a terminal, unless it has more notes than fit.
-// The margin, or the space of a store's disks, comes on top.
+// The space of a store's disks comes on top.
 const shortLines = 8
 
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
@@ -62,12 +62,12 @@ func printShort(a *cli.App, v statusView) {
 	if v.Verdict().Safe() {
 		calm = append(lay("", verdict), calm...)
 	}
+	if v.ShowsMargin() && !health.Has(v.concerns, health.MarginLow) {
+		calm = append(calm, fold("margin:    "+v.Margin.Margin.String(), strings.Repeat(" ", 11))...)
+	}
 	rows := v.summary(a.Hints)
 	for _, row := range rows[:min(len(rows), max(shortLines-1-len(calm), 0))] {
 		calm = append(calm, strings.TrimRight(prose.Fit(row, width), " "))
-	}
-	if v.ShowsMargin() && !health.Has(v.concerns, health.MarginLow) {
-		calm = append(calm, fold("margin:    "+v.Margin.Margin.String(), strings.Repeat(" ", 11))...)
 	}
 	for _, row := range v.spaceRows() {
 		calm = append(calm, fold(fmt.Sprintf("%-10s %s", row[0]+":", row[1]), strings.Repeat(" ", 11))...)
