@@ -69,13 +69,7 @@ func (d *Disk) FlushAll() {
 // Image returns a new, ordinary folder with what a cut leaves. The disk is not changed.
 func (d *Disk) Image(t testing.TB, cut Cut) string {
 	t.Helper()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	s := newState()
-	for _, e := range d.events[:cut.Step] {
-		s.apply(e)
-	}
-	dir := t.TempDir()
+	s, dir := d.stateAt(cut.Step), t.TempDir()
 	if err := s.writeImage(dir, s.survivors(cut, d.seed)); err != nil {
 		t.Fatalf("%v: %v", cut, err)
 	}
@@ -133,6 +127,16 @@ func (d *Disk) try(t testing.TB, cut Cut, fill func() error, check func(Cut)) {
 		t.Fatal(err)
 	}
 	check(cut)
+}
+
+func (d *Disk) stateAt(step Step) *state {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s := newState()
+	for _, e := range d.events[:step] {
+		s.apply(e)
+	}
+	return s
 }
 
 func (d *Disk) fetch() {

@@ -135,6 +135,20 @@ func TestAJournalKeepsNamesWithoutData(t *testing.T) {
 	}
 }
 
+func TestUnflushedNamesWhatACutTakesBack(t *testing.T) {
+	d := New(t)
+	run(t, d.Dir, "mkdir a; touch a/grown a/gone a/same")
+	d.FlushAll()
+	run(t, d.Dir, "printf x >>a/grown; rm a/gone; touch a/brief; rm a/brief; mkdir b; touch b/f; sync b/f b")
+	if written, removed := d.Unflushed(); !slices.Equal(written, []string{"a/grown", "b"}) || !slices.Equal(removed, []string{"a/gone"}) {
+		t.Errorf("written %q, removed %q", written, removed)
+	}
+	run(t, d.Dir, "sync a/grown a .")
+	if written, removed := d.Unflushed(); written != nil || removed != nil {
+		t.Errorf("after the flushes: written %q, removed %q", written, removed)
+	}
+}
+
 func TestASeedChoosesAPart(t *testing.T) {
 	d := New(t)
 	whole := bytes.Repeat([]byte("x"), 8*sectorSize)

@@ -24,12 +24,16 @@ func (s *state) writeImage(dir string, kept []change) error {
 
 func (im image) changes(f *file) []change { return slices.Concat(f.saved, im.kept[f]) }
 
-func (im image) writeEntries(dir string, folder *file) error {
+func entriesAfter(changes []change) map[string]*file {
 	entries := map[string]*file{}
-	for _, c := range im.changes(folder) {
+	for _, c := range changes {
 		entries[c.name] = c.child
 	}
-	for name, f := range entries {
+	return entries
+}
+
+func (im image) writeEntries(dir string, folder *file) error {
+	for name, f := range entriesAfter(im.changes(folder)) {
 		if f == nil || f.Mode&fs.ModeIrregular != 0 {
 			continue
 		}
