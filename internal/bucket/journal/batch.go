@@ -19,6 +19,10 @@ const (
 	changesChunk  = 1 << 20
 	directoryRow  = 48 // docs/spec/format.md, section 4
 	sectionFooter = 32
+
+	// stepShift moves the steps of a full batch's padding. Incompressible content comes in whole MiB, so its directory
+	// and changes would otherwise always cost a whole step, which is 3 % of the space.
+	stepShift = 8 << 10
 )
 
 // Batch is what gathers for one record. Its methods are for the function that a Writer calls with it.
@@ -72,10 +76,12 @@ func (b *Batch) need() int64 {
 	return int64(len(b.data) + len(b.changes) + rows*directoryRow + sectionFooter)
 }
 
-// plainSize is the length of the section's plaintext. That of a full batch says nothing about an object, and is not padded.
+// plainSize is the length of the section's plaintext, which holders see. An exact length would identify compressed content.
+//
+// SPEC: The section is padded by Padmé. From 4 MiB on, all but 8 KiB of it are rounded, and those are added again.
 func (b *Batch) plainSize() int64 {
 	if b.full() {
-		return b.need()
+		return seal.Padme(b.need()-stepShift) + stepShift
 	}
 	return seal.Padme(b.need())
 }
