@@ -3,10 +3,8 @@ package reach
 import (
 	"cmp"
 	"context"
-	"net"
 	"net/netip"
 	"slices"
-	"strings"
 )
 
 // maxOwn limits the endpoints that come from interfaces, since a person may have to type them from a kit.
@@ -66,31 +64,4 @@ func ownEndpoints(listen netip.AddrPort) (all []Endpoint) {
 		return []Endpoint{{host: "127.0.0.1", port: listen.Port()}}
 	}
 	return farthestFirst(all)[:min(len(all), maxOwn)]
-}
-
-// interfaceAddrs leaves out the bridges of containers, and all but one address of IPv6, which has many short-lived ones.
-func interfaceAddrs() (all []netip.Addr) {
-	interfaces, _ := net.Interfaces() // without any, the machine is reached on loopback
-	var six netip.Addr
-	for _, in := range interfaces {
-		isBridge := slices.ContainsFunc([]string{"docker", "podman", "virbr", "br-"}, func(p string) bool { return strings.HasPrefix(in.Name, p) })
-		if in.Flags&net.FlagUp == 0 || isBridge {
-			continue
-		}
-		addrs, _ := in.Addrs()
-		for _, a := range addrs {
-			prefix, _ := netip.ParsePrefix(a.String())
-			switch ip := prefix.Addr(); {
-			case !ip.IsGlobalUnicast():
-			case ip.Is4():
-				all = append(all, ip)
-			case !six.IsValid(), !ip.IsPrivate(): // Linux lists temporary addresses first
-				six = ip
-			}
-		}
-	}
-	if six.IsValid() {
-		all = append(all, six)
-	}
-	return all
 }
