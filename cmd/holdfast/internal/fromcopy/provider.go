@@ -19,6 +19,10 @@ import (
 const hintAuthority = "if the server has a private certificate authority, set " + remote.EnvAuthority +
 	" to the file with its certificate; offsite add keeps it for later runs"
 
+const hintMasterKey = "add a new application key for the bucket in Backblaze's console, and give it with --key-file"
+
+const hintSession = "renew " + remote.EnvToken + " and its key, then repeat the command; with a permanent key, unset that variable"
+
 // WithAuthority adds a private certificate authority to a bucket's key: the one that the environment names, or else
 // that of the key file, or else the one that this machine keeps for the address. That of SSL_CERT_FILE comes on top.
 func WithAuthority(key remote.Credentials, at remote.Address) (remote.Credentials, error) {
@@ -80,6 +84,10 @@ func ExplainProvider(err error) error {
 		return exit.WithHint(err, exit.Config, "use that address instead: "+shell.Quote(moved.To.String()))
 	case errors.Is(err, remote.ErrCertificate):
 		return exit.WithHint(err, exit.Config, hintAuthority)
+	case errors.Is(err, remote.ErrSession):
+		return exit.WithHint(err, exit.NoRight, hintSession)
+	case errors.Is(err, remote.ErrMasterKey):
+		return exit.WithHint(err, exit.NoRight, hintMasterKey)
 	case errors.Is(err, remote.ErrCapped):
 		return exit.WithHint(err, exit.Full, "raise the cap or the quota at the provider, then run the command again")
 	case errors.Is(err, remote.ErrArchived):

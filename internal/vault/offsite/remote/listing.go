@@ -96,7 +96,7 @@ func (b *bucket) checkUnlocked(ctx context.Context, v Version) error {
 
 // unlessAnswered drops the refusals of the question itself: providers without locks refuse a question about them in many ways.
 func unlessAnswered(err error) error {
-	if isAny(err, ErrAway, ErrCapped, context.Canceled, context.DeadlineExceeded) {
+	if isAny(err, ErrAway, ErrCapped, ErrSession, context.Canceled, context.DeadlineExceeded) {
 		return fmt.Errorf("ask for the bucket's locks: %w", err)
 	}
 	return nil

@@ -81,7 +81,7 @@ func (b *bucket) exchange(ctx context.Context, q request) (*http.Response, error
 		}
 		better := r.corrected(refused)
 		if better == r || corrections == maxCorrections {
-			return nil, refused.explain(r.at, q)
+			return nil, b.key.explain(refused, r.at, q)
 		}
 		b.route.Store(&better)
 	}

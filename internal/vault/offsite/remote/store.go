@@ -28,6 +28,11 @@ var (
 	ErrCertificate = errors.New("the provider's certificate is not trusted")
 	ErrNoVersions  = errors.New("the provider does not list the versions of this locked bucket")
 	ErrAnswer      = errors.New("the provider's answer is not understood")
+
+	// ErrSession is not ErrRefused, which may be about one object or one right.
+	ErrSession = errors.New("the session token has expired or is not valid")
+	// ErrMasterKey is also ErrRefused.
+	ErrMasterKey = errors.New("Backblaze's master key does not work with its S3 API")
 )
 
 // Moved says that the bucket is served at another address. No request is sent there.
@@ -38,7 +43,7 @@ func (m Moved) Error() string { return "the bucket's address is " + m.To.String(
 // IsGeneral reports whether an error would also meet the requests for other objects.
 func IsGeneral(err error) bool {
 	return errors.As(err, new(Moved)) || isAny(err, ErrAway, ErrRefused, ErrNoBucket, ErrClock, ErrCapped, ErrCertificate, ErrNoVersions, ErrNotice,
-		context.Canceled, context.DeadlineExceeded)
+		ErrSession, context.Canceled, context.DeadlineExceeded)
 }
 
 // SaysNothing reports whether a read has failed without a verdict on its object. Any other error is damage:
