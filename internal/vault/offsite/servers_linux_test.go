@@ -94,6 +94,7 @@ func TestMinIO(t *testing.T) {
 		"MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off",
 	}, "minio", "server", "--quiet", "--address", host, "disk")
 	tryServer(t, host, serverKey)
+	staysInItsFolder(t, "http://"+host+"/locked", remote.Open)
 }
 
 func TestSeaweedFS(t *testing.T) {
