@@ -57,13 +57,10 @@ func markerOf(root *os.Root) (id string, _ error) {
 
 // Create makes the folder the store's. Versions that are in it stay.
 func (s *Store) Create() error {
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
 	if err := atomicfile.WriteFile(filepath.Join(s.dir, kept.Marker), []byte(markerLabel+s.id+markerHelp), 0o600); err != nil {
-		return err
-	}
-	if err := atomicfile.SyncDir(filepath.Dir(s.dir)); err != nil {
 		return err
 	}
 	_, err := s.Usage() // a file system that cannot hold the database fails now

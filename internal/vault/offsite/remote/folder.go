@@ -80,8 +80,19 @@ func (f *folder) write(name string, content io.Reader) error {
 
 // makeFolder returns when a folder and those above it will survive a crash.
 func (f *folder) makeFolder(dir string) error {
-	if _, done := f.durable.Load(dir); done || dir == "." {
+	if _, done := f.durable.Load(dir); done {
 		return nil
+	}
+	if err := f.makeAndFlush(dir); err != nil {
+		return err
+	}
+	f.durable.Store(dir, true)
+	return nil
+}
+
+func (f *folder) makeAndFlush(dir string) error {
+	if dir == "." { // the copy's own folder may be new too
+		return atomicfile.SyncAbove(f.root.Name())
 	}
 	if err := f.makeFolder(path.Dir(dir)); err != nil {
 		return err
@@ -89,11 +100,7 @@ func (f *folder) makeFolder(dir string) error {
 	if err := f.root.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	if err := f.flush(path.Dir(dir)); err != nil {
-		return err
-	}
-	f.durable.Store(dir, true)
-	return nil
+	return f.flush(path.Dir(dir))
 }
 
 // flush makes a folder's names durable, where the file system can. Windows and some shares cannot.

@@ -48,7 +48,7 @@ func pendingKey(path string) (Credentials, error) {
 	}
 	key, err := ident.GenerateKey(rand.Reader)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o700)
+		err = atomicfile.MkdirAll(filepath.Dir(path), 0o700)
 	}
 	if err == nil {
 		err = atomicfile.WriteFile(path, FriendCredentials(key).Text(), 0o600)
