@@ -49,10 +49,10 @@ type copier struct {
 // read in the order of their inodes, which is about their order on the disk. Bad blocks become zeros. A copy gets
 // its name when it is complete, so the same call continues without reading a finished file again,
 // but for bad blocks that the map does not have. The node's keys are not copied, nor is anything behind a link,
-// or what OpenWhole refuses. Zeros take no space in a copy.
+// or what OpenWhole refuses. Zeros take no space in a copy. When it returns nil, the copies survive a crash.
 func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copied, error) {
 	c := copier{set: s, buf: make([]byte, 1<<20)}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return c.Copied, fmt.Errorf("copy the disks: %w", err)
 	}
 	for _, v := range s.Volumes {
@@ -90,13 +90,19 @@ func (v *Volume) isCopyIn(dir string) bool {
 
 // marked copies a volume. Until that is done, an empty file beside the copy tells later runs so.
 func (c *copier) marked(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
-	if err := os.WriteFile(to+partSuffix, nil, 0o600); err != nil {
+	if err := mark(to + partSuffix); err != nil {
 		return err
 	}
 	if err := c.volume(ctx, v, to, vaults); err != nil {
 		return err
 	}
-	return os.Remove(to + partSuffix)
+	if err := flushFolders(to); err != nil {
+		return err
+	}
+	if err := os.Remove(to + partSuffix); err != nil {
+		return err
+	}
+	return atomicfile.SyncDirIfAble(filepath.Dir(to))
 }
 
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
@@ -273,6 +279,12 @@ func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) 
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
+	resumed := exists(to + partSuffix)
+	if resumed { // after a power cut, it may have zeros for what was not flushed
+		if err := mark(to + holesSuffix); err != nil {
+			return err
+		}
+	}
 	out, err := os.OpenFile(to+partSuffix, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
@@ -282,7 +294,10 @@ func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) 
 	}
 	keepDate(f, out.Name())
 	c.Files++
-	return atomicfile.Rename(out.Name(), to)
+	if err := atomicfile.Rename(out.Name(), to); err != nil || !resumed {
+		return err
+	}
+	return c.patch(ctx, f, size, to)
 }
 
 // fill goes on from where an interrupted copy ended. It creates the file holes before it writes one.
@@ -291,7 +306,7 @@ func (c *copier) fill(ctx context.Context, out *os.File, f *Careful, size int64,
 	for at < size && err == nil {
 		p := c.buf[:min(int64(len(c.buf)), size-at)]
 		if _, unread := f.ReadAt(p, at); unread != nil {
-			if err := os.WriteFile(holes, nil, 0o600); err != nil {
+			if err := mark(holes); err != nil {
 				return err
 			}
 		}
@@ -320,7 +335,7 @@ func extend(out *os.File, p []byte, end int64) error {
 	return err
 }
 
-// patch reads again the blocks that are zeros in a copy: the fault may have been a cable's.
+// patch reads again the blocks that have zeros in a copy: the fault may have been a cable's, or a power cut.
 func (c *copier) patch(ctx context.Context, f *Careful, size int64, to string) error {
 	out, err := os.OpenFile(to, os.O_RDWR, 0)
 	if err != nil {
@@ -331,7 +346,7 @@ func (c *copier) patch(ctx context.Context, f *Careful, size int64, to string) e
 	for at := int64(0); at < size && err == nil; at += blockSize {
 		p := c.buf[:min(blockSize, size-at)]
 		n, _ := out.ReadAt(p, at) // a copy that cannot be read is written again
-		if err = ctx.Err(); err != nil || !bytes.Equal(p[:n], zeros[:n]) {
+		if err = ctx.Err(); err != nil || !mayLackData(p[:n]) {
 			continue
 		}
 		if _, unread := f.ReadAt(p, at); unread != nil {
