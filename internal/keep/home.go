@@ -102,7 +102,7 @@ func (s Settings) key() ident.PrivateKey {
 
 // Change stores a change durably, unless it fails. Processes take turns.
 func (h Home) Change(change func(*Settings) error) error {
-	if err := os.MkdirAll(h.dir(), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(h.dir(), 0o700); err != nil {
 		return err
 	}
 	lock := flock.New(h.File("settings.lock"))

@@ -17,7 +17,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/keyfile"
-	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/settings"
@@ -69,7 +68,7 @@ func GenerateKeyFile(path string, kind KeyKind, name string) (ident.PrivateKey, 
 	if kind == OperatorKey {
 		write = atomicfile.WriteFile // it is a person's, whatever folder it is in
 	}
-	if err := owner.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := atomicfile.MkdirOwned(filepath.Dir(path), 0o700); err != nil {
 		return ident.PrivateKey{}, fmt.Errorf("write key: %w", err)
 	}
 	if err := write(path, b.Bytes(), 0o600); err != nil {

@@ -11,7 +11,6 @@ import (
 	"holdfast/internal/format/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/owner"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/identity"
@@ -67,7 +66,7 @@ func InstallGrant(dir, path string) (ledger.VaultGrant, error) {
 		return g, fmt.Errorf("install grant: %w", err)
 	}
 	folder := filepath.Join(dir, grantsName)
-	if err := owner.MkdirAll(folder, 0o700); err != nil {
+	if err := atomicfile.MkdirOwned(folder, 0o700); err != nil {
 		return g, fmt.Errorf("install grant: %w", err)
 	}
 	in := filepath.Join(folder, g.Vault.String()+grantEnd)

@@ -45,7 +45,7 @@ func Init(path, name string) (Key, error) {
 			return Key{}, fmt.Errorf("write guardian's key %s: %w", p, cmp.Or(err, fs.ErrExist))
 		}
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return Key{}, fmt.Errorf("write guardian's key: %w", err)
 	}
 	if err := atomicfile.WriteFile(path, []byte(k.text()), 0o600); err != nil {

@@ -82,7 +82,7 @@ func (s Store) Add(name, keyFile string, p Place) (Guarded, error) {
 	}), keyFile)
 	text, err := json.Marshal(record{g.Name, g.Keys})
 	if err == nil {
-		err = os.MkdirAll(s.dir, 0o700)
+		err = atomicfile.MkdirAll(s.dir, 0o700)
 	}
 	if err == nil {
 		err = s.Refresh(p)

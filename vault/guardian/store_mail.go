@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -47,7 +46,7 @@ func (s Store) SetMail(key Key, to, language string, now time.Time) (mailrpc.Add
 
 // KeepMail replaces her record with a verified one, as from another of her machines.
 func (s Store) KeepMail(a mailrpc.Address) error {
-	err := os.MkdirAll(s.dir, 0o700)
+	err := atomicfile.MkdirAll(s.dir, 0o700)
 	if err == nil {
 		err = atomicfile.WriteFile(s.mailPath(a.By), a.Bytes(), 0o600)
 	}

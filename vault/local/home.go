@@ -146,7 +146,7 @@ func (h Home) Reserve(name string) error {
 	if err := CheckName(name); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(h.vaults(), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(h.vaults(), 0o700); err != nil {
 		return fmt.Errorf("make profile folder: %w", err)
 	}
 	err := os.Mkdir(h.VaultDir(name), 0o700)

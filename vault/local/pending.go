@@ -48,7 +48,7 @@ func (h Home) SavePending(name string, device ident.PrivateKey, index seal.Ident
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(h.pendingDir(), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(h.pendingDir(), 0o700); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(h.pendingPath(device.Public()), data, 0o600)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/ident"
@@ -108,13 +107,10 @@ func read[T passFile | listFile](home, name string, limit int64, f *T) error {
 func write[T passFile | listFile](home, name string, f T) error {
 	p, err := wire.Encode(f)
 	if err == nil {
-		err = os.MkdirAll(filepath.Join(home, Folder), 0o700)
+		err = atomicfile.MkdirAll(filepath.Join(home, Folder), 0o700)
 	}
 	if err == nil {
 		err = atomicfile.WriteFile(filepath.Join(home, Folder, name), append(ident.SumRaw(p).Bytes(), p...), 0o600)
-	}
-	if err == nil {
-		err = atomicfile.SyncDir(home)
 	}
 	if err != nil {
 		return fmt.Errorf("save the network's %s: %w", name, err)

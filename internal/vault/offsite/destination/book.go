@@ -127,10 +127,13 @@ func (b Book) Save(r Record) error {
 }
 
 func (b Book) write(id, suffix string, content []byte) error {
-	if err := os.MkdirAll(b.dir, 0o700); err != nil {
-		return err
+	path := b.path(id, suffix)
+	if _, err := os.Lstat(path); err != nil { // a run saves its record often
+		if err := atomicfile.MkdirAll(b.dir, 0o700); err != nil {
+			return err
+		}
 	}
-	return atomicfile.WriteOwned(b.path(id, suffix), content, 0o600)
+	return atomicfile.WriteOwned(path, content, 0o600)
 }
 
 // KeyFile returns the private file with the key of a bucket or of a friend's space.

@@ -139,7 +139,7 @@ func KeepKit(h local.Home, k local.Kit, file string) error {
 	if err := atomicfile.WriteFile(filepath.Join(KitDir(h), noteName), []byte(k.Vault.String()+"\n"+file), 0o600); err != nil {
 		return err
 	}
-	if err := atomicfile.SyncDir(h.Dir); err != nil {
+	if err := atomicfile.SyncAbove(KitDir(h)); err != nil {
 		return err
 	}
 	k = keptkit.WithPlaces(h, k)

@@ -45,7 +45,8 @@ func CheckStartOver(h local.Home, l seats.Layout) error {
 // opens them again if the disks return. The jobs and every kit stay where they are. It can be repeated after a crash.
 func StartOver(ctx context.Context, h local.Home, s ownstore.Store) error {
 	return s.GiveUp(ctx, func(former string) error {
-		if err := os.MkdirAll(KitDir(local.Home{Dir: former}), 0o700); err != nil {
+		formerKit := KitDir(local.Home{Dir: former})
+		if err := atomicfile.MkdirAll(formerKit, 0o700); err != nil {
 			return err
 		}
 		for _, name := range []string{"vaults", "moves", filepath.Join(filepath.Base(KitDir(h)), noteName)} {
@@ -53,6 +54,10 @@ func StartOver(ctx context.Context, h local.Home, s ownstore.Store) error {
 				return err
 			}
 		}
+		if err := atomicfile.SyncDir(formerKit); err != nil {
+			return err
+		}
+		_ = atomicfile.SyncDir(KitDir(h)) // a machine that has joined its vault has none
 		return errors.Join(atomicfile.SyncDir(former), atomicfile.SyncDir(h.Dir))
 	})
 }
