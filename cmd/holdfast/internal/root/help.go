@@ -14,8 +14,8 @@ import (
 	"holdfast/internal/format/prose"
 )
 
-const rootHelp = `holdfast is a content-addressed, encrypted store for backups, S3 buckets and IPFS data.
-It spreads your data over your own disks, or over peers that cannot read it.
+const rootHelp = `holdfast keeps your data safe from a dead disk, a fire or one bad administrator.
+It encrypts backups, S3 buckets and IPFS data, and keeps them on disks or peers.
 One friend can keep a copy that your machine cannot delete.`
 
 // firstCommand is a row of the short help. Its summary fits one line.
