@@ -62,8 +62,9 @@ func (c comparison) begin(ctx context.Context) (done func(), err error) {
 	r := c.ownTrees(ctx, links)
 	var known []*lookedUp
 	var beside sync.WaitGroup
+	own := c.dedup.ownChunksFor(earlier)
 	for _, snap := range earlier {
-		l := c.dedup.newLookedUp(r, snap.Info)
+		l := c.dedup.newLookedUp(r, snap.Info, own)
 		l.previous.ReadBeside(&beside)
 		known = append(known, l)
 	}

@@ -4,8 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"holdfast/internal/ident"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/index"
 	"holdfast/vault/snapshot"
 )
 
@@ -16,15 +17,26 @@ type lookedUp struct {
 	dedup    *dedup
 	source   snapshot.Source
 	previous *snapshot.Previous
+	own      *index.OwnChunks
 
 	lookups  sync.Mutex
-	segments map[seal.ChunkID]ident.CID // of data chunks; none: not stored
+	segments map[seal.ChunkID]*index.Place // of data chunks; nil: not stored
 }
 
-func (d *dedup) newLookedUp(src snapshot.Source, snap snapshot.Snapshot) *lookedUp {
-	l := &lookedUp{dedup: d, source: src, previous: snapshot.NewPrevious(src, snap.Root, snap.Span())}
+func (d *dedup) newLookedUp(src snapshot.Source, snap snapshot.Snapshot, own *index.OwnChunks) *lookedUp {
+	l := &lookedUp{dedup: d, source: src, own: own, previous: snapshot.NewPrevious(src, snap.Root, snap.Span())}
 	l.previous.Ahead, l.previous.Partly = l.nodes, snap.Stats.Attributes > 0
 	return l
+}
+
+// ownChunksFor prepares as many look-ups as these snapshots are likely to need.
+func (d *dedup) ownChunksFor(earlier []catalog.Snapshot) *index.OwnChunks {
+	const usualChunk = 1 << 20
+	var chunks int64
+	for _, snap := range earlier {
+		chunks = max(chunks, snap.Info.Stats.Files, snap.Info.Stats.Bytes/usualChunk)
+	}
+	return d.index().OwnChunks(d.Device(), chunks)
 }
 
 // unchangedSince finds a file's content in the first of several earlier snapshots
@@ -45,34 +57,33 @@ const maxLookedUp = 1 << 14
 
 // nodes looks up what a part of a directory refers to.
 func (l *lookedUp) nodes(nodes []snapshot.Node) {
-	var ids []seal.ChunkID
+	ids := make([]seal.ChunkID, 0, len(nodes))
 	for i := range nodes {
 		for rows := nodes[i].Content; len(rows) > 0 && len(ids) < maxLookedUp; rows = rows[snapshot.RowSize:] {
 			ids = append(ids, snapshot.RowAt(rows, 0).ID)
 		}
 	}
-	places := l.dedup.index().OwnAll(seal.KindData, ids, l.dedup.Device())
+	places := l.own.Find(ids)
 	l.lookups.Lock()
 	defer l.lookups.Unlock()
 	if len(l.segments)+len(ids) > maxLookedUp || l.segments == nil {
-		l.segments = make(map[seal.ChunkID]ident.CID, len(ids))
+		l.segments = make(map[seal.ChunkID]*index.Place, len(ids))
 	}
 	for i, p := range places {
-		if l.dedup.keepsListed(p) {
-			l.segments[ids[i]] = p.Segment
-		}
+		l.segments[ids[i]] = p
 	}
 }
 
 // has reports whether a data chunk is stored, and counts its segment as used.
 func (l *lookedUp) has(id seal.ChunkID) bool {
 	l.lookups.Lock()
-	segment, ok := l.segments[id]
+	place, ok := l.segments[id]
 	l.lookups.Unlock()
 	if !ok {
-		return l.dedup.known(seal.KindData, id)
+		place = l.own.Find([]seal.ChunkID{id})[0]
 	}
-	return segment.Defined() && (l.dedup.stored.use(segment) || l.dedup.known(seal.KindData, id))
+	isStored := place != nil && l.dedup.keepsListed(*place) && l.dedup.stored.use(place.Segment)
+	return isStored || l.dedup.known(seal.KindData, id)
 }
 
 // allKnown reports whether everything that a file's node refers to is stored already,

@@ -29,6 +29,9 @@ type laneBed struct {
 	*dedup
 	source laneSource
 
+	lookUps int64             // that archive announces to the index; with none it makes no sweep
+	exclude *snapshot.Matcher // archive's
+
 	mu    sync.Mutex
 	files int // that were read
 	part  seal.Index
@@ -128,10 +131,11 @@ func (l *laneBed) archive(t testing.TB, dir string, before seal.ChunkID) (root s
 	for id := range l.stored.ids {
 		l.stored.ids[id] = false
 	}
-	a := snapshot.Archiver{Sink: l}
+	a := snapshot.Archiver{Sink: l, Options: snapshot.ArchiveOptions{Exclude: l.exclude}}
 	if before != (seal.ChunkID{}) {
 		later := snapshot.TimeOf(time.Now().Add(time.Hour)) // all time stamps are old enough
-		a.Options.Unchanged = unchangedSince(l.newLookedUp(l.source, snapshot.Snapshot{Root: before, Time: later, End: later}))
+		own := l.index().OwnChunks(l.Device(), l.lookUps)
+		a.Options.Unchanged = unchangedSince(l.newLookedUp(l.source, snapshot.Snapshot{Root: before, Time: later, End: later}, own))
 	}
 	root, _, unread, err := a.Paths(t.Context(), []string{dir})
 	if err != nil || len(unread) > 0 {
@@ -247,7 +251,7 @@ func TestLookedUpIsBounded(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	l := newLaneBed(t)
-	ahead := &lookedUp{dedup: l.dedup, source: l.source}
+	ahead := &lookedUp{dedup: l.dedup, source: l.source, own: l.index().OwnChunks(l.Device(), 0)}
 	var nodes []snapshot.Node
 	for i := range 100 {
 		n := snapshot.Node{Type: snapshot.File}
@@ -280,6 +284,7 @@ func BenchmarkUnchangedTree(b *testing.B) {
 	dir := largeTree(b, files)
 	first, _ := l.archive(b, dir, seal.ChunkID{})
 	l.enter(b, "first", nil)
+	l.lookUps = files
 	for b.Loop() {
 		if _, read := l.archive(b, dir, first); read != 0 {
 			b.Fatalf("%d files were read", read)
@@ -295,7 +300,7 @@ func TestMissingAttributesAreReadAgain(t *testing.T) {
 	l := newLaneBed(t)
 	for _, missing := range []int64{0, 1} {
 		snap := snapshot.Snapshot{Stats: snapshot.Stats{Unread: 1, Attributes: missing}}
-		if again := l.newLookedUp(l.source, snap).previous.Partly; again != (missing > 0) {
+		if again := l.newLookedUp(l.source, snap, nil).previous.Partly; again != (missing > 0) {
 			t.Errorf("after %d files without some attributes these are read again: %v", missing, again)
 		}
 	}
