@@ -161,6 +161,7 @@ func (r *archiving) listFolder(f *folder, d *pendingDir) (names []string, answer
 // walkFolder visits what is in a directory.
 func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendingDir) {
 	names, answered := r.listFolder(f, d)
+	d.expect(len(names))
 	r.noteJournals(d, names)
 	only, tagged := "", false
 	if answered {

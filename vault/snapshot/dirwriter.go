@@ -27,6 +27,8 @@ type dirWriter struct {
 	parts []seal.ChunkID
 	last  string // the name added last
 
+	expected int // about how many nodes will be added; may be 0
+
 	stored func(object []byte) // is given each tree object with nodes; may be nil
 }
 
@@ -39,6 +41,9 @@ func (w *dirWriter) add(ctx context.Context, n *Node) error {
 	w.last = string(n.Name)
 	if !utf8.ValidString(string(n.Type)) || !utf8.ValidString(n.User) || !utf8.ValidString(n.Group) {
 		return fmt.Errorf("node %q: %w: text that is not UTF-8", clip(n.Name), ErrTree)
+	}
+	if w.nodes == nil {
+		w.nodes = make([]byte, 0, min(w.expected, partNodes)*smallNode+usualNode)
 	}
 	before := len(w.nodes)
 	all := appendNode(withRoom(w.nodes, usualNode), n)
@@ -58,6 +63,9 @@ func (w *dirWriter) add(ctx context.Context, n *Node) error {
 
 // usualNode is more than nearly every encoded node takes.
 const usualNode = 512
+
+// smallNode is about what a file of one chunk takes.
+const smallNode = 192
 
 // withRoom returns p with room for n more bytes. It leaves far less garbage than append, which grows large slices by a quarter.
 func withRoom(p []byte, n int) []byte {

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -67,7 +68,12 @@ type slot struct {
 
 	recent bool // see loggedFolder.Recent
 	number loggedNumber
+
+	onlyQueued bool // nothing but the queue refers to it, so it is spare once it is written
 }
+
+// spareSlots are zero. An unchanged backup would otherwise leave more garbage in slots than in anything else.
+var spareSlots = sync.Pool{New: func() any { return new(slot) }}
 
 // newPendingDir begins the root, or with a node the directory of that node.
 func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
@@ -91,14 +97,33 @@ func (d *pendingDir) logParts() {
 	}
 }
 
+// expect makes room for about so many nodes.
+func (d *pendingDir) expect(nodes int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.writer.expected = nodes
+	d.queue = slices.Grow(d.queue, min(nodes, mostUnwritten))
+	d.record.Numbers = slices.Grow(d.record.Numbers, nodes*loggedNumberSize)
+}
+
 // reserve takes the next place in the order of names. The walk calls it, and
 // waits here while too many nodes wait for an earlier one.
 func (d *pendingDir) reserve(ctx context.Context) *slot {
+	d.run.enterWindow(ctx)
+	return d.reserveDir(spareSlots.Get().(*slot))
+}
+
+// enterWindow counts one more waiting node. The first select is much cheaper, and nearly always succeeds.
+func (r *archiving) enterWindow(ctx context.Context) {
 	select {
-	case d.run.window <- struct{}{}:
+	case r.window <- struct{}{}:
+		return
+	default:
+	}
+	select {
+	case r.window <- struct{}{}:
 	case <-ctx.Done():
 	}
-	return d.reserveDir(&slot{})
 }
 
 // reserveDir is the same for a directory, which is counted as waiting only when
@@ -130,10 +155,7 @@ func (d *pendingDir) drop(ctx context.Context, s *slot) { d.settle(ctx, s, Node{
 func (d *pendingDir) leave(ctx context.Context) {
 	d.earlier = nil
 	if d.slot != nil {
-		select {
-		case d.run.window <- struct{}{}:
-		case <-ctx.Done():
-		}
+		d.run.enterWindow(ctx)
 	}
 	d.mu.Lock()
 	d.left = true
@@ -187,6 +209,10 @@ func (d *pendingDir) drain(ctx context.Context) (done bool, err error) {
 		}
 		if err := d.write(ctx, s); err != nil {
 			return false, err
+		}
+		if s.onlyQueued {
+			*s = slot{}
+			spareSlots.Put(s)
 		}
 	}
 	if !d.left || len(d.queue) > 0 {

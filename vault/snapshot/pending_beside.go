@@ -38,7 +38,7 @@ func (r *archiving) writeBeside(ctx context.Context) (wait func()) {
 	}
 }
 
-// fillLater is fill that leaves the writing to handOver.
+// fillLater is fill that leaves the writing to handOver. The caller must not use the slot again.
 func (d *pendingDir) fillLater(ctx context.Context, s *slot, n Node) {
 	if d.run.beside == nil {
 		d.fill(ctx, s, n)
@@ -46,7 +46,7 @@ func (d *pendingDir) fillLater(ctx context.Context, s *slot, n Node) {
 	}
 	d.hold(s, &n)
 	d.mu.Lock()
-	s.node, s.keep, s.known = n, true, true
+	s.node, s.keep, s.known, s.onlyQueued = n, true, true, true
 	d.mu.Unlock()
 	d.unwritten++
 	if d.unwritten >= mostUnwritten {

@@ -61,11 +61,11 @@ func (s *spool) flush() (err error) {
 		_, _ = rand.Read(key[:])            // it never fails
 		s.cipher, _ = aes.NewCipher(key[:]) // only other sizes are refused
 	}
-	encrypted := cipher.StreamWriter{S: s.streamAt(s.written), W: diskspace.Sparing(s.file)}
-	if _, err := encrypted.Write(s.newest); err != nil {
+	s.streamAt(s.written).XORKeyStream(s.newest, s.newest)
+	if _, err := diskspace.Sparing(s.file).Write(s.newest); err != nil {
 		return err
 	}
-	s.written, s.newest = s.written+int64(len(s.newest)), nil
+	s.written, s.newest = s.written+int64(len(s.newest)), s.newest[:0]
 	return nil
 }
 
@@ -85,7 +85,7 @@ func (s *spool) failure() error {
 	return s.err
 }
 
-// get returns what add was given. The caller must not change it.
+// get returns what add was given.
 func (s *spool) get(at spooled) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,7 +93,7 @@ func (s *spool) get(at spooled) ([]byte, error) {
 		return nil, s.err
 	}
 	if from := at.At - s.written; from >= 0 {
-		return s.newest[from : from+at.Size], nil
+		return slices.Clone(s.newest[from : from+at.Size]), nil
 	}
 	p := make([]byte, at.Size)
 	_, err := s.file.ReadAt(p, at.At)
