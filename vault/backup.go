@@ -183,6 +183,7 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 		return snapshot.Snapshot{}, nil, err
 	}
 	defer done()
+	c.reader.tellExpected(ctx)
 	if c.census = beginCensus(ctx, c.session, c.subject, c.reader.paths, c.reader.archiver); c.census != nil {
 		c.reader.archiver.Options.Stored = c.census.add
 		c.reader.archiver.Options.ResetStored = c.census.reset

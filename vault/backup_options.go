@@ -43,6 +43,9 @@ type Backup struct {
 
 	Checkpoint func(catalog.Snapshot) // told of each checkpoint, by another goroutine; may be nil
 	Continues  func(catalog.Snapshot) // told of the checkpoint of an earlier run that this one goes on from; may be nil
+	// Expects, if set, is told before the sources are read what their last complete backup has counted, as an estimate for
+	// progress bars. That is zero if there is none, or if it had other rules.
+	Expects func(snapshot.Stats)
 
 	retag  []snapshot.Retag // makes it a tag record
 	dryRun bool             // it leaves no notes

@@ -22,6 +22,21 @@ func (s *Session) newSourceReader(sub *subject, archiver *snapshot.Archiver, sto
 	return &sourceReader{subject: sub, archiver: archiver, paths: newPathNotes(s, s.openNotes(), sub, archiver), store: store}
 }
 
+// tellExpected calls Backup.Expects.
+func (sr *sourceReader) tellExpected(ctx context.Context) {
+	if sr.subject.job.Expects == nil {
+		return
+	}
+	var last snapshot.Stats
+	if len(sr.subject.given) > 0 && !sr.paths.hasNewRules() {
+		earlier, _ := sr.subject.earlier(ctx) // an estimate may be missing
+		if n := len(earlier); n > 0 && !earlier[n-1].Info.Partial {
+			last = earlier[n-1].Info.Stats
+		}
+	}
+	sr.subject.job.Expects(last)
+}
+
 // archive reads the sources into the commit.
 func (sr *sourceReader) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unread, error) {
 	if sr.subject.job.Carry != nil {

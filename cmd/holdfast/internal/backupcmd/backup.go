@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -242,21 +241,21 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.Backu
 	b.Count, b.Archive.Counters = count, files
 	current := followFiles(a, &b, false)
 	b.Archive.Network = s.Charter().Network // the scan leaves out the same store as the backup
-	total, totalFiles, scanned := scan(ctx, a, b)
+	total := startScan(ctx, a, &b)
 	bars := progress.Start(ctx, a, []progress.Stage{
-		{Name: "read", Done: files.Passed, Total: total},
+		{Name: "read", Done: files.Passed, Total: total.bytes},
 		{Name: "place", Done: func() int64 { return progress.Placing(count.Placed.Load(), s.Host.Written(), count.Coded.Load()) }, Total: count.Coded.Load},
 	}, func(m progress.StatusMessage) cli.Message {
 		placed := count.Placed.Load()
 		m.BytesPlaced = &placed
-		return backupStatusMessage{m, files.Files.Load(), totalFiles(), files.Failed.Load(), current.list()}
+		return backupStatusMessage{m, files.Files.Load(), total.files(), files.Failed.Load(), current.list()}
 	})
 	bars.Over(s)
 	kept, sources := WatchCheckpoints(a, &b, bars), watchSources(&b)
 	ended := withSettings(a, s, &b)
 	r, err := s.Backup(ctx, b)
 	err = ended(err)
-	scanned()
+	total.stop()
 	bars.Close()
 	defer a.AskEnds(ctx, s)()
 	if err != nil {
@@ -276,44 +275,4 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.Backu
 	lossalarm.WarnAfter(ctx, s, r, a.Warn)
 	sources.tellServers(a)
 	return backupEnd(a, r)
-}
-
-// scan walks the sources beside the backup, so that the bar knows its end, once the
-// backup has taken long enough for somebody to look at the bar. Total is 0 until the
-// walk is through; stop ends it and waits for it.
-func scan(ctx context.Context, a *cli.App, b vault.Backup) (total, totalFiles func() int64, stop func()) {
-	var bytes, files atomic.Int64
-	if b.Stream != nil || a.Quiet || a.NoScan {
-		return bytes.Load, files.Load, func() {}
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	options := b.Archive
-	options.Counters, options.Progress = nil, nil
-	done := make(chan struct{})
-	begin := time.NewTimer(patience(a))
-	go func() {
-		defer close(done)
-		defer begin.Stop()
-		select {
-		case <-begin.C:
-		case <-ctx.Done():
-			return
-		}
-		archiver, start := snapshot.Archiver{Options: options}, time.Now()
-		if _, stats, _, err := archiver.Paths(ctx, b.Paths); err == nil {
-			tellScanned(a, stats, time.Since(start))
-			bytes.Store(stats.Bytes)
-			files.Store(stats.Files)
-		}
-	}()
-	return bytes.Load, files.Load, func() { cancel(); <-done }
-}
-
-// patience is how long a backup takes before its end is worth a walk of its own: a
-// second before somebody's eyes, or a program's; in a pipe, before the first line.
-func patience(a *cli.App) time.Duration {
-	if a.JSON || cli.Terminal(a.Err) {
-		return time.Second
-	}
-	return progress.PipeEvery / 2
 }

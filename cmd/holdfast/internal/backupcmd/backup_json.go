@@ -96,7 +96,9 @@ func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r vault.Res
 
 // tellScanned reports the end of the scan, for -vv with restic's JSON.
 func tellScanned(a *cli.App, stats snapshot.Stats, took time.Duration) {
-	if a.JSON && a.Verbose >= 2 && a.LikeRestic() {
+	if tellsScanned(a) {
 		a.Emit(scanFinishedMessage{Action: "scan_finished", Duration: took.Seconds(), DataSize: stats.Bytes, TotalFiles: stats.Files})
 	}
 }
+
+func tellsScanned(a *cli.App) bool { return a.JSON && a.Verbose >= 2 && a.LikeRestic() }

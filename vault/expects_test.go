@@ -1,0 +1,40 @@
+//go:build slow
+
+package vault_test
+
+import (
+	"testing"
+
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/vault/clienttest"
+	"holdfast/vault"
+	"holdfast/vault/snapshot"
+)
+
+func TestBackupExpectsTheLastTotals(t *testing.T) {
+	effort.Slow(t)
+	t.Parallel()
+	m := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
+	tree := bigTree(t, 3)
+	exclude, err := snapshot.NewMatcher([]string{"f001"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		name   string
+		backup vault.Backup
+		files  int64
+	}{
+		{"a first backup", vault.Backup{}, 0},
+		{"the next one", vault.Backup{}, 3},
+		{"one that reads all files", vault.Backup{Force: true}, 3},
+		{"a new exclusion", vault.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 0},
+		{"the same exclusion", vault.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 2},
+	} {
+		b, told := step.backup, snapshot.Stats{Files: -1}
+		b.Paths, b.Expects = []string{tree}, func(last snapshot.Stats) { told = last }
+		if _, err := runBackup(m, t.Context(), b, nil); err != nil || told.Files != step.files {
+			t.Errorf("%s expects %d files, not %d: %v", step.name, told.Files, step.files, err)
+		}
+	}
+}
