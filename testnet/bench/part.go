@@ -44,6 +44,7 @@ const (
 	// These have a store of their own on one disk, in place of node processes.
 	Store      Part = "store"       // backups and restores of both sources, beside restic and kopia
 	StoreSmall Part = "store-small" // the same within 256 MiB
+	StoreNight Part = "store-night" // unchanged backups of many tiny files, beside kopia
 	StoreS3    Part = "store-s3"    // small and large objects, beside MinIO on four drives
 	StoreStart Part = "store-start" // the time to start, and the cost of being idle
 )
@@ -51,7 +52,7 @@ const (
 // Parts lists them all.
 func Parts() []Part {
 	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, Friend, S3}
-	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreS3, StoreStart})
+	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreNight, StoreS3, StoreStart})
 }
 
 func s3Parts() []Part { return []Part{S3Puts, S3Ranges, S3Uplinks, S3Small, S3Large, S3Keys} }

@@ -28,7 +28,9 @@ type entrant func(ctx context.Context, dir string, f func(contender) error) erro
 
 // stores does the chosen parts with a store of one's own. They leave only empty files.
 func (b *bench) stores(ctx context.Context, run int) error {
-	steps := map[Part]func(context.Context, string) error{Store: b.storeBackups, StoreSmall: b.storeSmall, StoreS3: b.storeS3, StoreStart: b.storeStart}
+	steps := map[Part]func(context.Context, string) error{
+		Store: b.storeBackups, StoreSmall: b.storeSmall, StoreNight: b.storeNight, StoreS3: b.storeS3, StoreStart: b.storeStart,
+	}
 	for _, part := range Parts() {
 		if !b.choice.parts[part] || steps[part] == nil {
 			continue

@@ -3,6 +3,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -23,13 +24,13 @@ func TestStore(t *testing.T) {
 	c := tiny(t)
 	t.Setenv("PATH", path)
 	t.Setenv("HOLDFAST_CONFIG", usersConfig)
-	c.Parts, c.Size = []Part{Store, StoreSmall, StoreS3, StoreStart}, minSize
+	c.Parts, c.Size = []Part{Store, StoreSmall, StoreNight, StoreS3, StoreStart}, minSize
 	report, err := Run(t.Context(), c)
 	must(t, err)
-	ops := map[string][]string{}
+	ops, runs := map[string][]string{}, map[string]int{opNight: nights}
 	for _, r := range report.Store {
 		ops[r.Program] = append(ops[r.Program], r.Op)
-		if r.Runs != 1 || r.Seconds.Median <= 0 {
+		if r.Runs != cmp.Or(runs[r.Op], 1) || r.Seconds.Median <= 0 {
 			t.Errorf("%+v", r)
 		}
 	}
@@ -37,8 +38,8 @@ func TestStore(t *testing.T) {
 		t.Errorf("%+v", first)
 	}
 	want := []string{"first backup of the file", "restore of the file", "first backup of the tree", "unchanged backup of the tree", "restore of the tree"}
-	for _, peer := range []string{"restic", "kopia"} {
-		if _, err := exec.LookPath(peer); slices.Equal(ops[peer], want) != (err == nil) {
+	for peer, more := range map[string][]string{"restic": nil, "kopia": {opFirstNight, opNight}} {
+		if _, err := exec.LookPath(peer); slices.Equal(ops[peer], slices.Concat(want, more)) != (err == nil) {
 			t.Errorf("%s: %q", peer, ops[peer])
 		}
 	}
@@ -49,7 +50,7 @@ func TestStore(t *testing.T) {
 	for _, op := range want {
 		want = append(want, op+", 256 MiB")
 	}
-	want = append(want, "setup --store", "snapshots, which starts the nodes", "first serve s3 --store", "idle nodes", "idle serve s3 --store")
+	want = append(want, opFirstNight, opNight, "setup --store", "snapshots, which starts the nodes", "first serve s3 --store", "idle nodes", "idle serve s3 --store")
 	if !slices.Equal(ops[Holdfast], want) {
 		t.Errorf("%q", ops[Holdfast])
 	}

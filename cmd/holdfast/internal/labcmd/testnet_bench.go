@@ -60,7 +60,8 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"The parts whose names begin with store measure a store on one disk, as 'setup --store' and\n" +
 	"'serve s3 --store' make it. restic, kopia and MinIO on four drives take turns with it, if they\n" +
 	"are installed. In store-s3 the gateway's figures include the nodes, which run inside it.\n" +
-	"store-small repeats store with a memory budget of 256 MiB.\n\n" +
+	"store-small repeats store with a memory budget of 256 MiB. store-night backs up --many tiny\n" +
+	"files again and again without a change, beside kopia.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
@@ -104,7 +105,7 @@ func testnetBench(a *cli.App) *cobra.Command {
 	f.StringVar(&config.Dir, "dir", "", "parent of the scratch folder (default: the system's temporary folder)")
 	f.StringVar(&size, "size", benchSize, "size of the incompressible file")
 	f.IntVar(&config.Files, "files", benchFiles, "number of files in the tree")
-	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the part 'many'")
+	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the parts 'many' and 'store-night'")
 	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots that a check is measured with")
 	f.StringVar(&lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
 	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")

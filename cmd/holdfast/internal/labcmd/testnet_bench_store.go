@@ -7,7 +7,7 @@ import (
 	"holdfast/testnet/bench"
 )
 
-// benchStoreMessage is printed by testnet bench for each operation and program of the parts store, store-small and store-start.
+// benchStoreMessage is printed by testnet bench for each operation and program of the parts store, store-small, store-night and store-start.
 type benchStoreMessage struct {
 	Op         string  `json:"op"`
 	Program    string  `json:"program"` // holdfast, restic or kopia
