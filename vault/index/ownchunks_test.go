@@ -29,7 +29,8 @@ func drawIndex(t *testing.T, r *rand.Rand) (x *Index, segments []ident.CID) {
 		if r.IntN(5) == 0 {
 			writer = newIndex(&failing{database: x.db, updates: r.IntN(3), err: ErrClosed}, x.lane)
 		}
-		if err := writer.AddCommit(cid("e"+name), lane(byte(1+r.IntN(4)/3)), cid("m"+name), p); writer == x {
+		err := writer.AddCommit(cid("e"+name), lane(byte(1+r.IntN(4)/3)), cid("m"+name), p)
+		if writer == x {
 			must(t, err)
 		}
 		released[cid(name)], signed[cid("e"+name)] = r.IntN(5) == 0, r.IntN(5) > 0
