@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/chunker"
+	"holdfast/internal/system/priority"
 	"holdfast/seal"
 )
 
@@ -96,6 +97,7 @@ func (w *Writer) storeBeside(ctx context.Context, f *file, row []byte, p []byte)
 	n := copy(buf, p)
 	f.pending.Add(1)
 	if !w.spawn(func() {
+		priority.Lower(ctx)
 		err := w.storeRow(f, row, buf[:n])
 		w.gate.leave()
 		w.chunks.put(buf)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/internal/system/inuse"
+	"holdfast/internal/system/priority"
 	"holdfast/internal/system/stall"
 	"holdfast/seal"
 )
@@ -351,6 +352,7 @@ func (r *archiving) withReaders(ctx context.Context, walk func()) {
 	var readers errgroup.Group
 	for range workers(r.options.Workers) {
 		readers.Go(func() error {
+			priority.Lower(ctx)
 			for j := range r.jobs {
 				r.read(ctx, j)
 			}
