@@ -45,7 +45,10 @@ func (r Rules) Move(ctx context.Context, from, to string) ([]Left, error) {
 	if here, _ := os.Getwd(); here != to {
 		_ = os.Remove(to) // it is empty; one that stays, such as a mount point, is filled entry by entry
 	}
-	return left, moveExcept(ctx, from, to, left)
+	if err := moveExcept(ctx, from, to, left); err != nil {
+		return left, err
+	}
+	return left, flush(to)
 }
 
 // makeParents gives the folders that are missing the owner and mode of the restored ones.
