@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/shell"
 )
@@ -81,10 +82,10 @@ func enableOnDisk(unit, target string) error {
 	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
 		return err
 	}
-	if err := os.Symlink(unit, link); !errors.Is(err, fs.ErrExist) {
+	if err := os.Symlink(unit, link); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return nil
+	return atomicfile.SyncAbove(link)
 }
 
 // wantsLink returns the link by which a target starts the unit at a path.

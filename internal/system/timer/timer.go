@@ -59,7 +59,7 @@ func (t Timer) hasLineBreak() bool {
 // write creates a missing folder with the given mode.
 func write(folderMode fs.FileMode, files ...File) error {
 	for _, f := range files {
-		if err := os.MkdirAll(filepath.Dir(f.Path), folderMode); err != nil {
+		if err := atomicfile.MkdirAll(filepath.Dir(f.Path), folderMode); err != nil {
 			return err
 		}
 		if err := atomicfile.WriteFile(f.Path, []byte(f.Text), 0o600); err != nil {

@@ -146,7 +146,7 @@ func (s Service) newProgram() ([]byte, error) {
 }
 
 func (s Service) writeProgram(program []byte) error {
-	if err := os.MkdirAll(filepath.Dir(s.Args[0]), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Dir(s.Args[0]), 0o700); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(s.Args[0], program, 0o700)

@@ -99,10 +99,7 @@ func (s shelf[T]) all() (records []T, failed error) {
 func (s shelf[T]) put(name string, r T) error {
 	p, err := wire.Encode(r)
 	if err == nil {
-		err = os.MkdirAll(s.dir, 0o700)
-	}
-	if err == nil {
-		err = atomicfile.SyncDir(filepath.Dir(s.dir))
+		err = atomicfile.MkdirAll(s.dir, 0o700)
 	}
 	if err == nil {
 		err = atomicfile.WriteFile(s.path(name), append(ident.SumRaw(p).Bytes(), p...), 0o600)
