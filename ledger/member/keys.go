@@ -72,6 +72,9 @@ func openKeys(dir string, log *slog.Logger) (*keyring, error) {
 	if err == nil {
 		err = atomicfile.RemoveTemp(r.dir) // keys that were never told to anyone
 	}
+	if err == nil {
+		err = atomicfile.SyncDir(r.dir) // a killed process may have left a key or a mark unflushed
+	}
 	if err != nil {
 		return nil, err
 	}

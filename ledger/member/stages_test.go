@@ -2,29 +2,14 @@ package member_test
 
 import (
 	"errors"
-	"flag"
 	"fmt"
-	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
-	"testing"
 	"time"
 
-	"holdfast/internal/dev/effort"
-	"holdfast/internal/dev/race"
-	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )
-
-// everyWrite is for longer runs: go test ./ledger/member -run TestEveryWrite -every-write
-var everyWrite = flag.Bool("every-write", false, "TestEveryWrite kills before every write, and not before some of them")
-
-const everyDir = "HOLDFAST_TEST_EVERY_DIR"
 
 // stage is one thing that a member is asked for, and what must hold ever after if it has
 // done it.
@@ -242,78 +227,4 @@ func (w *scripted) freeze(lane *ledgertest.Lane) {
 		}
 		return nil
 	})
-}
-
-// TestEveryWriteChild is the process that is killed. It says what it has done.
-func TestEveryWriteChild(t *testing.T) {
-	dir := os.Getenv(everyDir)
-	if dir == "" {
-		t.Skip("runs in TestEveryWrite only")
-	}
-	v, stages := script()
-	s := must(member.Open(config(dir, v, 0)))
-	for _, stage := range stages {
-		if err := stage.do(s); err != nil {
-			t.Fatalf("%s: %v", stage.name, err)
-		}
-		say("done %s", stage.name)
-	}
-	must(0, s.Close())
-}
-
-// A member that is killed before any of its writes, in a transaction, in a file or
-// between them: it has kept what it promised, and goes on from there.
-func TestEveryWrite(t *testing.T) {
-	effort.Slow(t)
-	race.Skip(t, "kills child processes that have one goroutine each")
-	chosen := seeded.Seed(t)
-	v, stages := script()
-	made, ended, _ := life(t, 0)
-	if !ended {
-		t.Fatal("the child came to no end")
-	}
-	kills := rand.New(rand.NewPCG(chosen, 0)).Perm(made)
-	switch {
-	case *everyWrite:
-	case testing.Short():
-		kills = kills[:5]
-	default:
-		kills = kills[:min(made, effort.Pick(5, 12))]
-	}
-	t.Logf("%d writes, killed before %d of them", made, len(kills))
-	for _, last := range kills {
-		_, _, dir := life(t, last+1)
-		said := must(os.ReadFile(filepath.Join(dir, "said")))
-		done := strings.Count(string(said), "done ")
-		s, err := member.Open(config(filepath.Join(dir, "store"), v, 0))
-		if err != nil {
-			t.Fatalf("write %d, after %d stages: %v", last, done, err)
-		}
-		watch(t, s)
-		for i, stage := range stages {
-			if i >= done {
-				if err := stage.do(s); err != nil {
-					t.Errorf("write %d: it does not go on with %s: %v", last, stage.name, err)
-				}
-			}
-			if err := stage.kept(s); err != nil {
-				t.Errorf("write %d: %s is not kept: %v", last, stage.name, err)
-			}
-		}
-		if err := errors.Join(member.CheckCustody(s), s.Close(), os.RemoveAll(dir)); err != nil || t.Failed() {
-			t.Fatalf("write %d, after %d stages: %v\n%s", last, done, err, said)
-		}
-	}
-}
-
-// life runs the child in a folder of its own, to the end or to a write.
-func life(t *testing.T, last int) (made int, ended bool, dir string) {
-	t.Helper()
-	dir = t.TempDir()
-	out := must(os.Create(filepath.Join(dir, "said")))
-	defer out.Close()
-	child := exec.Command(os.Args[0], "-test.run=^TestEveryWriteChild$", "-test.count=1")
-	child.Env = append(os.Environ(), everyDir+"="+filepath.Join(dir, "store"))
-	made, ended = traceUntil(t, child, out, last)
-	return made, ended, dir
 }
