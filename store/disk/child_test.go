@@ -185,3 +185,18 @@ func runChild(t *testing.T, name, dir string, prepare func(*exec.Cmd)) string {
 	said, _ := io.ReadAll(r)
 	return string(said)
 }
+
+// leaveTheTrash calls a shard back or erases it.
+func leaveTheTrash(ctx context.Context, d *Disk, key store.Key, random *rand.Rand) (promise, error) {
+	if random.IntN(2) == 0 {
+		return otherwise(gone, nothing, d.Erase(ctx, key))
+	}
+	return otherwise(present, somewhere, d.Recall(ctx, key))
+}
+
+func otherwise(well, failed promise, err error) (promise, error) {
+	if err != nil {
+		return failed, err
+	}
+	return well, nil
+}
