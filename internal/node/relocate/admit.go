@@ -93,5 +93,7 @@ func checkEmpty(dir string, allowed ...string) error {
 
 // begin makes the folder ready for a copy. The caller holds its lock.
 func (a *arrival) begin(ctx context.Context) error {
-	return steps(ctx, a.save, a.makeVolumes, func() error { return a.restage(ctx) }, a.openRoots)
+	return steps(ctx,
+		func() error { return atomicfile.SyncAbove(a.dir) }, // the lock may have made the folder and its parents
+		a.save, a.makeVolumes, func() error { return a.restage(ctx) }, a.openRoots)
 }

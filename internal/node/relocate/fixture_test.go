@@ -37,7 +37,11 @@ func put(t testing.TB, text string, path ...string) {
 // room is a folder with a node in "old", whose extra volume is "disk".
 func room(t testing.TB) (top, old string) {
 	top = t.TempDir()
-	old = filepath.Join(top, "old")
+	return top, nodeIn(t, top)
+}
+
+func nodeIn(t testing.TB, top string) string {
+	old := filepath.Join(top, "old")
 	config := settings.Config{Network: "test-net", Zone: "z", Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Capacity: 1 << 30, Admin: settings.DefaultAdmin}
 	extra := disk.Marker{Volume: disk.VolumeID{1}}
 	config.Volumes = []settings.VolumeConfig{{Name: "extra", Path: filepath.Join(top, "disk"), Capacity: 1 << 30, ID: fmt.Sprintf("%x", extra.Volume[:])}}
@@ -47,7 +51,7 @@ func room(t testing.TB) (top, old string) {
 	must(t, disk.Create(config.Volumes[0].Path, extra))
 	put(t, "a shard on the extra volume", top, "disk/shards/aa/1")
 	serve(t, old, 0)
-	return top, old
+	return old
 }
 
 // serve changes a folder as a node does that votes, appends, stores and erases.

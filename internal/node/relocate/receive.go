@@ -234,7 +234,10 @@ func (r receiver) store(ctx context.Context, e entry) (stored bool, err error) {
 // complete makes all names durable, and then notes that the folder may be opened.
 func (r receiver) complete(ctx context.Context, entries []entry) error {
 	folders := slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !e.Dir })
-	for volume := range r.roots {
+	for volume, root := range r.roots {
+		if err := unlessMissing(root.Remove(partName)); err != nil { // a crash may have left it
+			return err
+		}
 		folders = append(folders, entry{Volume: volume})
 	}
 	for _, e := range folders {
