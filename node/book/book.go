@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"go.etcd.io/bbolt"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/mapped"
 	"holdfast/store"
 )
@@ -89,6 +91,9 @@ func tryBook(path string, hold time.Duration, now func() time.Time) (*Book, erro
 	b := &Book{db: db, hold: hold, now: now, Doubt: func() error { return nil }, MaxVaults: MaxVaults, pending: map[store.Key]change{}, accounts: newAccounts()}
 	b.lists.unsaved = map[ident.CID]OwnerLane{}
 	err = b.load()
+	if err == nil {
+		err = atomicfile.SyncDirIfAble(filepath.Dir(path)) // the file may be new
+	}
 	if err == nil {
 		// Opening it has gone through all of it.
 		err = db.Forget()

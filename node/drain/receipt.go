@@ -11,7 +11,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/node/members"
@@ -77,7 +76,7 @@ func drained(v VaultStatus) (out VaultProof, err error) {
 func (r Receipt) write(path string) error {
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err == nil {
-		err = owner.MkdirAll(filepath.Dir(path), 0o700)
+		err = atomicfile.MkdirOwned(filepath.Dir(path), 0o700)
 	}
 	if err == nil {
 		err = atomicfile.WriteOwned(path, append(text, '\n'), 0o644)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
 	"holdfast/node/settings"
@@ -82,5 +83,5 @@ func keepShards(dir string, node, vote ident.PublicKey, now time.Time) error {
 	if err := os.Remove(filepath.Join(dir, settings.LedgerMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return nil
+	return atomicfile.SyncDirIfAble(dir)
 }

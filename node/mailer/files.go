@@ -117,7 +117,7 @@ func (m *Mailer) saveFile(guardian ident.PublicKey) (err error) {
 		a.Guardian, a.Address, a.Confirmed = guardian.String(), a.address.Bytes(), a.confirmed.Bytes()
 		p, err = json.Marshal(a)
 	}
-	if err = errors.Join(err, os.MkdirAll(filepath.Join(m.Dir, Folder), 0o700)); err != nil {
+	if err = errors.Join(err, os.MkdirAll(filepath.Join(m.Dir, Folder), 0o700), atomicfile.SyncDirIfAble(m.Dir)); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(m.path(guardian), p, 0o600)

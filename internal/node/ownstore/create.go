@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
@@ -17,7 +18,7 @@ import (
 // Apply makes a store on some folders, or lets the home use the one that they hold. It starts no node.
 // It can be repeated, also after a crash.
 func (s Store) Apply(ctx context.Context, paths []string) (Plan, error) {
-	if err := os.MkdirAll(seats.HomeDir(s.Home), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(seats.HomeDir(s.Home), 0o700); err != nil {
 		return Plan{}, err
 	}
 	unlock, err := s.lock(ctx, changeLock, patience)

@@ -63,7 +63,7 @@ func (s Store) GiveUp(ctx context.Context, before func(formerHome string) error)
 		}
 		former := s.FormerHome(l)
 		kept := seats.HomeDir(former)
-		if err := os.MkdirAll(kept, 0o700); err != nil {
+		if err := atomicfile.MkdirAll(kept, 0o700); err != nil {
 			return err
 		}
 		if before != nil {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
@@ -55,7 +56,9 @@ func (e *edit) removeMoved() (err error) {
 			if votesAlike(left, e.l.NodeDir(seat)) {
 				err = errors.Join(err, os.Rename(left, left+".moved"))
 			}
-			err = errors.Join(err, os.RemoveAll(left+".moved"))
+			if exists(left + ".moved") {
+				err = errors.Join(err, os.RemoveAll(left+".moved"), atomicfile.SyncDir(f.Dir()))
+			}
 		}
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/keeper"
+	"holdfast/internal/system/atomicfile"
 )
 
 // Replacement says which folder is to take another's place.
@@ -122,7 +123,7 @@ func (e *edit) removeKeys(old seats.Folder) error {
 	if CheckFolder(e.l, old) != nil {
 		return nil
 	}
-	return os.RemoveAll(filepath.Join(old.Dir(), keysName))
+	return errors.Join(os.RemoveAll(filepath.Join(old.Dir(), keysName)), atomicfile.SyncDir(old.Dir()))
 }
 
 // drop takes a folder without active seats out of the layout.
