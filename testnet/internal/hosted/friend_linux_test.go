@@ -153,7 +153,7 @@ func TestFriendPage(t *testing.T) {
 	thief := breakIn(anna, line, atBen)
 	shows(t, ben.fails(exitAttention, "holdfast offsite keep"), "did not fit", "--drop-after")
 	shows(t, ben.fails(exitAttention, "holdfast offsite run || true; holdfast status --exit-code"), "no longer keeps this space")
-	anna.CutPower()
+	anna.Kill()
 
 	anna = newPerson(t, "anna", town.Behind(street.RandomPorts), "/mnt/new")
 	anna.write(kitFile, kit)

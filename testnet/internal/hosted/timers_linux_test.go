@@ -93,14 +93,14 @@ func TestAHomeThatIsUnlockedAtLogin(t *testing.T) {
 	awaitTimers(h, "anna")
 }
 
-func TestPowerCutBetweenTheHooks(t *testing.T) {
+func TestHostKilledBetweenTheHooks(t *testing.T) {
 	h := packagedHost(t, "anna")
 	h.Run("anna", setUp+`
 		sed -i '/^\[jobs.shop\]/a before = "touch ~/closed; sleep 1000"\nafter = "rm -f ~/closed"' .config/holdfast/holdfast.toml
 		systemctl --user disable --now $(basename .config/systemd/user/holdfast-jobs-*.timer)
 		systemctl --user start --no-block $(basename .config/systemd/user/holdfast-job-shop-*.service)`)
 	h.Await("test -e ~anna/closed")
-	h.CutPower()
+	h.Kill()
 	h.PowerOn()
 	shows(t, fails(t, h, 8, "anna", "test -e closed; holdfast status --exit-code"), "after hook may not have run", "--finish", "the hourly check will not start")
 	h.Run("anna", "holdfast schedule install --repair; systemctl --user start $(basename .config/systemd/user/holdfast-jobs-*.service); test ! -e closed")

@@ -46,7 +46,7 @@ type power struct {
 func (im Image) Boot(t testing.TB, name string, line *street.Host, mountPoints ...string) *Host {
 	t.Helper()
 	h := &Host{Line: line, t: t, image: im, name: name, dir: t.TempDir(), disks: mountPoints}
-	t.Cleanup(h.CutPower)
+	t.Cleanup(h.Kill)
 	h.PowerOn()
 	return h
 }
@@ -78,11 +78,11 @@ func (h *Host) PowerOff() {
 	case <-time.After(patience):
 		h.t.Fatalf("%s does not shut down:\n%s", h.name, h.console())
 	}
-	h.CutPower()
+	h.Kill()
 }
 
-// CutPower kills all processes of the host at once. What they have written stays, even if it was not flushed.
-func (h *Host) CutPower() {
+// Kill ends all processes of the host at once. Unlike a power cut, it keeps what they have not flushed.
+func (h *Host) Kill() {
 	h.t.Helper()
 	p := h.power
 	if p == nil {
