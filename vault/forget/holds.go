@@ -40,7 +40,7 @@ func (pl *Planner) Holds(c Choice) map[ident.CID]time.Time {
 
 // holdUntil decides about one snapshot, which is held until some time and can expire once it is older than after.
 //
-// SPEC: Without a natural end it holds for a year or twice D, whichever is longer, and renews when half of that is left.
+// SPEC: Such a hold lasts for a year, or for twice the time of `--expiry-after` if that is longer ... renews it when half of that time is left.
 func holdUntil(d keep.Decision, held time.Time, after time.Duration, now time.Time) (time.Time, bool) {
 	if span := max(renewedFor, 2*after); d.Term.Endless {
 		return now.Add(span), held.Before(now.Add(span / 2))

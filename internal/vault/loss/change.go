@@ -60,7 +60,7 @@ func (c Change) ID(key string) string {
 
 // ChooseKept returns the states to keep for some losses, which come oldest first. Small decoys displace none that matters.
 //
-// SPEC: A vault keeps at most five snapshots and five states of its buckets: those before the oldest loss and the four largest.
+// SPEC: If several losses are unanswered, the vault keeps the earlier state only for the oldest loss and the four largest.
 func ChooseKept[L any, S comparable](losses []L, state func(L) S, size func(L) int64) map[S]bool {
 	losses = slices.Clone(losses)
 	slices.SortStableFunc(losses[min(1, len(losses)):], func(a, b L) int { return cmp.Compare(size(b), size(a)) })
