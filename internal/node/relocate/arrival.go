@@ -23,9 +23,12 @@ const (
 	manifestName = "move.list" // the entries of the sealed folder
 )
 
+// arrivedName is what arrivalName becomes when the folder is opened. Only its presence is read.
+const arrivedName = "moved-in"
+
 // arrival is a folder to which a node is moving.
 type arrival struct {
-	ID       string            `json:"id"` // random; it is gone once the node can run here
+	ID       string            `json:"id"` // random; it no longer counts once the node can run here
 	Node     string            `json:"node"`
 	Volumes  map[string]string `json:"volumes"`  // the path of each extra volume; empty for the usual one
 	Complete bool              `json:"complete"` // all of the manifest has arrived

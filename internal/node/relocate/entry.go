@@ -91,7 +91,7 @@ func (e entry) stays() bool {
 	if e.Volume != inFolder {
 		return e.top() == "reserve"
 	}
-	tops := []string{settings.VolumeName, identity.SealedKeysName, releaseName, arrivalName, manifestName}
+	tops := []string{settings.VolumeName, identity.SealedKeysName, releaseName, arrivalName, arrivedName, manifestName}
 	return slices.Contains(tops, e.top()) || slices.Contains([]string{settings.LockName, "run/admin", stopName}, e.Name)
 }
 

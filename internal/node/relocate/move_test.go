@@ -101,6 +101,17 @@ func TestANodeMovesAgainAndAgain(t *testing.T) {
 	}
 }
 
+func TestOnlyANodeThatHasMovedIsOpened(t *testing.T) {
+	top, old := room(t)
+	m := moveOut(old, filepath.Join(top, "new"))
+	wantError(t, open(t.Context(), old), ErrNoMove)
+	must(t, move{from: old, to: m.to, sender: m.sender, receiver: m.receiver}.run(t))
+	wantError(t, open(t.Context(), old), ErrNoMove) // the last step is typed on the wrong machine
+	must(t, m.run(t))
+	must(t, open(t.Context(), m.to))
+	must(t, open(t.Context(), m.to))
+}
+
 func TestASealedFolderStaysSealed(t *testing.T) {
 	top, old := room(t)
 	saved := filepath.Join(top, "saved")

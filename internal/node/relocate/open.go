@@ -20,21 +20,18 @@ import (
 // What keeps a new folder from being opened.
 var (
 	ErrIncomplete = errors.New("the node has not arrived completely")
+	ErrNoMove     = errors.New("no move has brought this node here")
 	ErrDiffers    = errors.New("the copy differs from the sealed folder")
 )
 
 // Open lets the node that has arrived in dir run there. Adjust fits its settings to this machine.
-// Open can be repeated, and does nothing to a node that can run already.
+// Open can be repeated, and does nothing to a node that it has opened before.
 func Open(ctx context.Context, dir string, adjust func(*settings.Config) error) (err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
 	}
 	if !exists(dir, arrivalName) {
-		if !exists(dir, settings.ConfigName) {
-			return fmt.Errorf("%w: nothing was copied to %s", ErrIncomplete, dir)
-		}
-		_, err := identity.ReadKeys(dir)
-		return err
+		return checkOpened(dir)
 	}
 	unlock, err := settings.LockFolder(dir)
 	if err != nil {
@@ -60,7 +57,21 @@ func Open(ctx context.Context, dir string, adjust func(*settings.Config) error) 
 	return steps(ctx,
 		func() error { return remove(dir, settings.ConfigName+stagedSuffix) },
 		func() error { return remove(dir, manifestName) },
-		func() error { return remove(dir, arrivalName) })
+		func() error { return rename(dir, arrivalName, arrivedName) })
+}
+
+// checkOpened returns nil if a move to dir has ended, and the node can still run there.
+func checkOpened(dir string) error {
+	if !exists(dir, settings.ConfigName) {
+		return fmt.Errorf("%w: nothing was copied to %s", ErrIncomplete, dir)
+	}
+	if _, err := identity.ReadKeys(dir); err != nil {
+		return err
+	}
+	if !exists(dir, arrivedName) {
+		return fmt.Errorf("%w: %s", ErrNoMove, dir)
+	}
+	return syncDir(dir) // the last step may have ended before its flush
 }
 
 func (a *arrival) open(ctx context.Context, adjust func(*settings.Config) error) error {

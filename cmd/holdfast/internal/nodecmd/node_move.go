@@ -144,6 +144,8 @@ func explainMove(err error) error {
 		return exit.WithHint(err, exit.Full, "make room there, or name another disk with --to HOST:FOLDER or --volume NAME=PATH")
 	case errors.Is(err, relocate.ErrIncomplete):
 		return exit.WithHint(err, exit.Failed, "if it was copied to another folder, name that with --dir; otherwise, "+again)
+	case errors.Is(err, relocate.ErrNoMove):
+		return exit.WithHint(err, exit.Usage, "--in is for the new machine, with the new folder as --dir; a move begins on the old one: holdfast node move --to HOST")
 	case errors.Is(err, relocate.ErrDiffers):
 		return exit.WithHint(err, exit.Integrity, again)
 	case errors.Is(err, relocate.ErrSeat):
