@@ -81,8 +81,10 @@ func (f Facts) Due() (all []Item) {
 			item.Declined = item.Declined || f.passedOver(p)
 		}
 		item.Declined = item.Declined && !slices.Contains(f.Accepted, p.Key) && slices.Contains([]Kind{Arrives, Removed, Gone}, item.Kind)
-		formerSeat := item.Kind == Arrives && item.Declined && f.isStoreSeat(p.Name)
-		if item.Kind != "" && !formerSeat {
+		isRefused := item.Kind == Arrives && item.Declined
+		cannotReturn := f.isStoreSeat(p.Name) || !f.hasAnswered(p.Key)
+		isPast := isRefused && cannotReturn
+		if item.Kind != "" && !isPast {
 			all = append(all, item)
 		}
 	}
@@ -94,6 +96,11 @@ func (f Facts) Due() (all []Item) {
 	all = append(all, f.handovers(all)...)
 	slices.SortStableFunc(all, func(a, b Item) int { return cmp.Compare(f.rank(a), f.rank(b)) })
 	return all
+}
+
+// hasAnswered reports whether any node of an operator has answered.
+func (f Facts) hasAnswered(operator ident.PublicKey) bool {
+	return slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Operator == operator })
 }
 
 // Open is Due without what the owner has settled by declining it. A member that is gone stays a danger.

@@ -17,3 +17,12 @@ func TestAnOperatorThatDoesNotAnswerIsNoNewcomer(t *testing.T) {
 		t.Errorf("%+v", open)
 	}
 }
+
+func TestADeadOperatorThatWasPassedOverIsNotListed(t *testing.T) {
+	s := newStreet(t, 4)
+	s.happen("joins:alive early:alive joins:dead early:dead")
+	s.Nodes = s.Nodes[:len(s.Nodes)-1]
+	if got := summary(s.Plan()); got != "alive declined" {
+		t.Error(got)
+	}
+}

@@ -164,8 +164,7 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 	}
 	f.addEmptied(g.session.Charter(), st)
 	for _, p := range f.Participants {
-		hasGreeted := slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Operator == p.Key })
-		if !hasGreeted && !slices.ContainsFunc(p.Nodes, func(node ident.PublicKey) bool { return g.round[node] }) {
+		if !f.hasAnswered(p.Key) && !slices.ContainsFunc(p.Nodes, func(node ident.PublicKey) bool { return g.round[node] }) {
 			f.Unheard = append(f.Unheard, p.Key)
 		}
 	}
