@@ -197,12 +197,12 @@ func HintsForVisit(a *cli.App, where lookup.Lookup, f PlaceFlags) {
 		if several == nil && errors.Is(own, local.ErrNoVault) {
 			g.Name = ""
 		}
-		a.Hints.ReachedBy(func(r *cli.VaultReach) { *r = cli.VaultReach{Name: g.Name} })
+		a.Hints.ReachedBy(func(r *cli.VaultReach) { *r = cli.VaultReach{Name: g.Name, Visitor: true} })
 		return
 	} else {
 		id := where.Vault.String()
 		a.Hints.ReachedBy(func(r *cli.VaultReach) {
-			*r = cli.VaultReach{Name: id, ID: id, KeyFile: cmp.Or(f.Key, "FILE"), Bootstrap: cmp.Or(slices.Concat(f.Bootstrap, where.Bootstrap)...)}
+			*r = cli.VaultReach{Name: id, ID: id, Visitor: true, KeyFile: cmp.Or(f.Key, "FILE"), Bootstrap: cmp.Or(slices.Concat(f.Bootstrap, where.Bootstrap)...)}
 		})
 	}
 	a.Hints.ReachedBy(func(r *cli.VaultReach) {

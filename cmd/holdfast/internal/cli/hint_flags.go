@@ -45,6 +45,7 @@ type VaultReach struct {
 	Key        string // a guardian's, in place of phrase
 	KeyFile    string // for a guardian's commands, where this machine has not noted the key
 	Deviceless bool   // even a list of requests needs phrase or key
+	Visitor    bool   // this machine only guards or watches the vault
 	Unguarded  bool   // only the owner can request a deletion
 }
 
@@ -147,6 +148,8 @@ func (h *HintFlags) flagsFor(c *cobra.Command) []flagValue {
 	r := h.Reach
 	switch {
 	case IsUnder(c, "node init", "network create", "network join", "vault create", "vault join", "vault list", "recover", "guardian init"): // they begin something else
+		return nil
+	case r.Visitor && IsUnder(c, "vault", "status"): // the owner types them, on a machine with other names and addresses
 		return nil
 	case IsUnder(c, "node", "network"), IsUnder(c, "operator certify") && IsUnder(h.Running, "node status", "node doctor"):
 		return h.nodeDir()

@@ -225,6 +225,11 @@ func TestHintsGetTheFlagsOfTheirRun(t *testing.T) {
 		{"node request --dir /srv/n", cli.VaultReach{}, "holdfast operator certify n.req --key FILE --out n.cert", "holdfast operator certify n.req --key FILE --out n.cert"},
 		{"doctor", cli.VaultReach{Unguarded: true}, "holdfast forget SNAP --apply removes it", "holdfast forget SNAP --apply --phrase-file KIT removes it"},
 		{"doctor", cli.VaultReach{}, "holdfast forget SNAP --apply", "holdfast forget SNAP --apply"},
+		{
+			"guardian requests", cli.VaultReach{Name: "bafy1", ID: "bafy1", Bootstrap: "ADDR", Visitor: true},
+			"holdfast guardian confirm; tell the owner to run holdfast vault move, or holdfast status",
+			"holdfast guardian confirm --vault bafy1 --bootstrap ADDR; tell the owner to run holdfast vault move, or holdfast status",
+		},
 		{"testnet status --dir net", cli.VaultReach{}, "holdfast node doctor", "holdfast node doctor"},
 		{"run --config j.toml", shop, "then: holdfast run nightly", "then: holdfast run --config j.toml nightly"},
 	} {
