@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/jobs"
 	"holdfast/vault/lookup"
 )
@@ -24,14 +25,15 @@ func retryJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.State
 		if _, isAsked := answers[s.Vault]; !isAsked {
 			answers[s.Vault] = unattended.Answers(ctx, a, where)
 		}
+		awaited := awaitedFor(where)
 		if !answers[s.Vault] {
-			a.Say("job %s will run again when enough nodes answer", s.Name)
+			a.Say("job %s will run again when %s", s.Name, awaited)
 			continue
 		}
 		if s, _ = book.State(s.Name, a.Clock()); !book.MayRetry(s) { // the probe and other jobs have taken time
 			continue
 		}
-		a.Say("enough nodes answer now, so job %s runs again", s.Name)
+		a.Say("%s now, so job %s runs again", awaited, s.Name)
 		hasStarted = true
 		if err := retryJob(ctx, a, book, s); err != nil {
 			a.Warn("job %s: %v", s.Name, err)
@@ -39,6 +41,20 @@ func retryJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.State
 	}
 	return hasStarted
 }
+
+// awaitedFor says what a job waits for. The owner of a store knows only its disks.
+func awaitedFor(where lookup.Lookup) string {
+	home, err := cli.Home()
+	if err != nil {
+		return nodesAnswer
+	}
+	if store := situation.OfProfile(home, where.Vault.String()); store.Alone || store.Elsewhere {
+		return "the store's disks can be reached"
+	}
+	return nodesAnswer
+}
+
+const nodesAnswer = "enough nodes answer"
 
 // retryTarget returns the vault of a job that may run again. A job whose file cannot be read waits for its turn.
 func retryTarget(book jobs.Book, s jobs.State) (_ lookup.Lookup, mayRetry bool) {
