@@ -21,11 +21,12 @@ import (
 // Agreed is what enough members have found of a vault's holders together, when this node last
 // asked them. It asks about what it misses itself, and about nothing else.
 type Agreed struct {
-	Silent   map[HolderName]repair.Condition // holders that this one misses
-	Failed   map[ident.PublicKey]bool        // nodes that have failed as a whole
-	Withheld map[ShardAt]time.Time           // since when enough could not read them
-	Leaving  map[HolderName]time.Time        // holders that are gone or to leave what they hold, since this one knows
-	Emptied  map[HolderTo]Lasting            // for how long a member places most of a missed node's shards elsewhere
+	Silent    map[HolderName]repair.Condition   // holders that this one misses
+	Failed    map[ident.PublicKey]bool          // nodes that have failed as a whole
+	Withheld  map[ShardAt]time.Time             // since when enough could not read them
+	Leaving   map[HolderName]time.Time          // holders that are gone or to leave what they hold, since this one knows
+	Emptied   map[HolderTo]Lasting              // for how long a member places most of a missed node's shards elsewhere
+	Elsewhere map[custody.Shard]ident.PublicKey // missing shards that a quorum places with another node, and its operator
 
 	Candidates []placement.Candidate // who could be given shards, with every operator of the charter
 }

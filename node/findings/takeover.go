@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -36,8 +37,20 @@ func (t *Takeover) Allowed(p *volume.Stores, vault ident.CID) member.Left {
 			j.contact = contact
 		}
 		j.certified = certified
-		return j.Left(s, by)
+		return append(j.Left(s, by), j.placedWith(s, by)...)
 	}
+}
+
+// placedWith lists the rows that are lost here, and that a quorum places with an operator. It need not wait for its turn.
+//
+// SPEC: The steward's own ledger counts that node's new receipt without a turn.
+func (j *vaultJudge) placedWith(s custody.Segment, operator ident.PublicKey) []int {
+	if len(j.agreed.Elsewhere) == 0 || operator.IsZero() {
+		return nil
+	}
+	return slices.DeleteFunc(j.Left(s, ident.PublicKey{}), func(row int) bool {
+		return j.agreed.Elsewhere[custody.Shard{Segment: s.CID, Index: row}] != operator
+	})
 }
 
 // vaultJudge says what is left of one vault's segments.

@@ -107,6 +107,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	if err != nil {
 		return nil, err
 	}
+	s.followQuorum(ctx, in, tasks)
 	for _, t := range s.confirmHandovers(ctx, in, tasks) {
 		jobs = append(jobs, repair.Job{Vault: site, Task: t})
 	}

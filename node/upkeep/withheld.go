@@ -171,19 +171,24 @@ func (s *survey) placedAt(ctx context.Context, in seen, shards []findings.ShardA
 
 // placesOf returns where a member places shards; nil if it does not say.
 func (s *survey) placesOf(ctx context.Context, charter ledger.Charter, m ledger.Member, names []ledger.ShardName) []ledger.PlacedShard {
-	nonce, err := members.NewNonce()
-	if err != nil {
-		return nil
-	}
-	signed, err := s.Member(m.Node).Placed(ctx, charter.ID(), nonce, names)
-	if err != nil {
-		return nil
-	}
-	placed, err := ledger.VerifyPlaced(signed, charter, m, nonce, names)
+	placed, err := s.placedBy(ctx, charter, m, names)
 	if err != nil {
 		return nil
 	}
 	return placed.Shards
+}
+
+// placedBy returns a member's verified answer about where shards are.
+func (s *survey) placedBy(ctx context.Context, charter ledger.Charter, m ledger.Member, names []ledger.ShardName) (ledger.Placed, error) {
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return ledger.Placed{}, err
+	}
+	signed, err := s.Member(m.Node).Placed(ctx, charter.ID(), nonce, names)
+	if err != nil {
+		return ledger.Placed{}, err
+	}
+	return ledger.VerifyPlaced(signed, charter, m, nonce, names)
 }
 
 // askUnread returns what the other members have found of shards. One that has rebuilt a shard reads it

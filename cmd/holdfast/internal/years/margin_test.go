@@ -109,7 +109,7 @@ func (n *network) checkMargin() {
 	n.trace("margin: %v", want)
 	n.status = n.run(n.shop, "status", "--json")
 	got := marginIn(n.status)
-	if got != want { // the gateway may have been closing a log, which becomes a segment at one holder after the other
+	if got != want { // the gateway may have been committing: its segment reaches one holder after the other, and the ledger last
 		want = n.trueMargin()
 		n.trace("margin after the status: %v", want)
 	}
@@ -129,7 +129,7 @@ func (n *network) checkMargin() {
 			}
 		}
 		n.ahead.Add(int64(every))
-		n.call([]string{"audit holders"})
+		n.call([]string{"catch up", "audit holders", "repair"}) // a member repairs only soon after it has caught up
 		want = n.trueMargin()
 	}
 }
