@@ -82,8 +82,12 @@ func (n *Node) evictionsForMail(vault ident.CID) (all []mailer.Eviction) {
 type evictionServer struct{ *Node }
 
 // Eviction implements ledgerrpc.Evictions.
-func (s evictionServer) Eviction(_ context.Context, vault ident.CID) (eviction.Notice, error) {
-	return s.policy.Eviction(vault), nil
+func (s evictionServer) Eviction(_ context.Context, vault ident.CID) (eviction.Answer, error) {
+	a := eviction.Answer{Own: s.policy.Eviction(vault)}
+	for _, r := range s.evictions.heard.Of(vault) {
+		a.Heard = append(a.Heard, eviction.Heard{Node: r.Node, Operator: r.Operator, Notice: r.Notice})
+	}
+	return a, nil
 }
 
 // Evicting implements ledgerrpc.Evictions.

@@ -67,8 +67,8 @@ func (s *servedStage) serve() {
 }
 
 // Eviction implements ledgerrpc.Evictions. TestNothingStartsOrShortensAnEviction covers the node's own evictions.
-func (s *servedStage) Eviction(_ context.Context, vault ident.CID) (eviction.Notice, error) {
-	return s.Shelf.Policy.Eviction(vault), nil
+func (s *servedStage) Eviction(_ context.Context, vault ident.CID) (eviction.Answer, error) {
+	return eviction.Answer{Own: s.Shelf.Policy.Eviction(vault)}, nil
 }
 
 // Evicting implements ledgerrpc.Evictions.

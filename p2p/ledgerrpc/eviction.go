@@ -12,8 +12,8 @@ import (
 
 // Evictions passes notices of eviction on. Holders that are no members answer too.
 type Evictions interface {
-	// Eviction returns the node's own notice for a vault. Every peer may ask: guardians have no device.
-	Eviction(ctx context.Context, vault ident.CID) (eviction.Notice, error)
+	// Eviction returns the node's own notice for a vault, and those that it has heard. Every peer may ask: guardians have no device.
+	Eviction(ctx context.Context, vault ident.CID) (eviction.Answer, error)
 
 	// Evicting tells a member of the asking node's notice. The zero notice withdraws it.
 	Evicting(ctx context.Context, vault ident.CID, n eviction.Notice) error
@@ -32,8 +32,9 @@ type evictionRequest struct {
 }
 
 type evictionAnswer struct {
-	Status uint64          `cbor:"status"`
-	Notice eviction.Notice `cbor:"notice,omitzero"`
+	Status uint64           `cbor:"status"`
+	Notice eviction.Notice  `cbor:"notice,omitzero"`
+	Heard  []eviction.Heard `cbor:"heard,omitempty"`
 }
 
 func (s *server) eviction(ctx context.Context, x *rpc.Exchange, request []byte) error {
@@ -50,15 +51,15 @@ func (s *server) eviction(ctx context.Context, x *rpc.Exchange, request []byte) 
 	if m.Op == opEvicting {
 		return done(x, s.Evictions.Evicting(ctx, m.Vault, m.Notice))
 	}
-	notice, err := s.Evictions.Eviction(ctx, m.Vault)
+	a, err := s.Evictions.Eviction(ctx, m.Vault)
 	if err != nil {
 		return err
 	}
-	return x.Answer(evictionAnswer{Notice: notice})
+	return x.Answer(evictionAnswer{Notice: a.Own, Heard: a.Heard[:min(len(a.Heard), eviction.MaxHeard)]})
 }
 
 // Eviction implements Evictions. A node of an earlier release refuses the verb, and evicts nothing.
-func (m *Member) Eviction(ctx context.Context, vault ident.CID) (eviction.Notice, error) {
+func (m *Member) Eviction(ctx context.Context, vault ident.CID) (eviction.Answer, error) {
 	var a evictionAnswer
 	err := m.pool.Do(ctx, func(c *rpc.Call) error {
 		if err := c.Ask(refusals, evictionRequest{Op: opEviction, Vault: vault}, &a); err != nil {
@@ -69,11 +70,11 @@ func (m *Member) Eviction(ctx context.Context, vault ident.CID) (eviction.Notice
 	})
 	switch {
 	case errors.Is(err, ErrBadRequest):
-		return eviction.Notice{}, nil
+		return eviction.Answer{}, nil
 	case err != nil:
-		return eviction.Notice{}, &rpc.PeerError{Peer: m.node, Verb: string(opEviction), Err: err}
+		return eviction.Answer{}, &rpc.PeerError{Peer: m.node, Verb: string(opEviction), Err: err}
 	}
-	return a.Notice, nil
+	return eviction.Answer{Own: a.Notice, Heard: a.Heard[:min(len(a.Heard), eviction.MaxHeard)]}, nil
 }
 
 // Evicting implements Evictions. A member of an earlier release answers with ErrBadRequest.

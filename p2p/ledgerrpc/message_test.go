@@ -155,8 +155,8 @@ func (c *catch) Handle(_ string, f func(context.Context, rpc.Stream)) { c.handle
 // noEvictions is a node that keeps all vaults.
 type noEvictions struct{}
 
-func (noEvictions) Eviction(context.Context, ident.CID) (eviction.Notice, error) {
-	return eviction.Notice{}, nil
+func (noEvictions) Eviction(context.Context, ident.CID) (eviction.Answer, error) {
+	return eviction.Answer{}, nil
 }
 
 func (noEvictions) Evicting(context.Context, ident.CID, eviction.Notice) error { return nil }
@@ -262,8 +262,8 @@ func FuzzMember(f *testing.F) {
 		m := c.Member(key(1).Public(), ident.Signed{})
 		everything(t, m)
 		_ = m.Evicting(t.Context(), vault, eviction.Notice{})
-		if n, err := m.Eviction(t.Context(), vault); err == nil && n.Given() && n.End().UTC().Year() > 9999 {
-			t.Errorf("a notice ends at %v", n.End())
+		if a, err := m.Eviction(t.Context(), vault); err == nil && a.Own.Given() && a.Own.End().UTC().Year() > 9999 {
+			t.Errorf("a notice ends at %v", a.Own.End())
 		}
 		if p, err := m.Body(t.Context(), vault, ident.SumDagCBOR(body)); err == nil && !bytes.Equal(p, body) {
 			t.Errorf("body is %x", p)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"time"
 
+	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/evicting"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
@@ -56,20 +58,27 @@ func grantEnd(d history.Device, own bool, now time.Time) (holders.End, bool) {
 const endsLimit = 2 * time.Second
 
 // askAllowances begins to ask nodes until when they take the vault's shards, and whether they evict it.
+// The members are asked at the same time, since they know the notices of nodes that are slow.
 func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now time.Time) func() []holders.End {
 	asked, draining := whomToAsk(insp.Charter(), nodes)
 	shelves := map[ident.PublicKey]shardrpc.Holder{}
 	for _, m := range asked {
 		shelves[m.Node] = insp.Holder(m.Node)
 	}
-	wait := insp.Council().Promptly(poll.Wait{Enough: (len(asked) + 1) / 2, Grace: poll.AskGrace, Limit: endsLimit})
-	answers := make(chan []poll.Answer[shardrpc.Info], 1)
+	council, members := insp.Council(), insp.Charter().Members
+	infos, heard := make(chan []poll.Answer[shardrpc.Info], 1), make(chan []evicting.Answer, 1)
 	go func() {
-		answers <- poll.Gather(ctx, asked, wait, func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
+		heard <- evicting.Ask(ctx, insp.LedgerClient, insp.Vault(), members, council.Promptly(evicting.Patience(members, endsLimit)))
+	}()
+	go func() {
+		infos <- poll.Gather(ctx, asked, council.Promptly(evicting.Patience(asked, endsLimit)), func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
 			return shelves[m.Node].Info(ctx)
 		})
 	}()
-	return func() []holders.End { return allowanceEnds(<-answers, draining, now) }
+	return func() []holders.End {
+		answers := <-infos
+		return append(allowanceEnds(answers, draining, now), evicting.Ends(council, append(<-heard, noticesIn(answers)...))...)
+	}
 }
 
 // whomToAsk includes the nodes that drain: their allowances no longer matter, but they can still evict the vault.
@@ -84,11 +93,17 @@ func whomToAsk(ch ledger.Charter, nodes []p2p.Node) (asked []ledger.Member, drai
 	return asked, draining
 }
 
+func noticesIn(answers []poll.Answer[shardrpc.Info]) (all []evicting.Answer) {
+	for _, a := range answers {
+		all = append(all, evicting.Answer{Member: a.Member, Value: eviction.Answer{Own: a.Value.Eviction}, Err: a.Err})
+	}
+	return all
+}
+
 func allowanceEnds(answers []poll.Answer[shardrpc.Info], draining map[ident.PublicKey]bool, now time.Time) (all []holders.End) {
 	for _, a := range answers {
 		e, due := holders.NewEnd(holders.EndAllowance, a.Member.Operator, a.Member.Name, a.Value.Until, now)
-		if notice := a.Value.Eviction; a.Err == nil && notice.Given() {
-			all = append(all, holders.EvictionEnd(a.Member, notice, now))
+		if notice := a.Value.Eviction; notice.Given() {
 			due = due && !notice.Evicted && e.At.Before(notice.End())
 		}
 		if a.Err == nil && due && !draining[a.Member.Node] {

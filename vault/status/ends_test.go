@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/eviction"
+	"holdfast/internal/vault/evicting"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
@@ -50,7 +51,8 @@ func TestADrainingNodeTellsOfItsEvictionOnly(t *testing.T) {
 		t.Fatalf("%d nodes are asked", len(asked))
 	}
 	info := shardrpc.Info{Until: now.Add(time.Hour), Eviction: eviction.Notice{Ends: ledger.Millis(now.Add(ledger.Notice))}}
-	ends := allowanceEnds([]poll.Answer[shardrpc.Info]{{Member: asked[0], Value: info}}, draining, now)
+	answers := []poll.Answer[shardrpc.Info]{{Member: asked[0], Value: info}}
+	ends := append(allowanceEnds(answers, draining, now), evicting.Ends(poll.Council{Now: ledgertest.Start}, noticesIn(answers))...)
 	if len(ends) != 1 || ends[0].Kind != holders.EndEviction {
 		t.Errorf("the ends are %+v", ends)
 	}

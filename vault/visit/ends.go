@@ -2,14 +2,12 @@ package visit
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"holdfast/internal/format/eviction"
-	"holdfast/internal/ident"
+	"holdfast/internal/fan"
+	"holdfast/internal/vault/evicting"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
 	"holdfast/vault/requests"
 )
 
@@ -18,28 +16,26 @@ func (v *Visit) Ends() []holders.End {
 	return holders.CertificateEnds(v.Charter(), v.finder.Host.Known(), v.council.Now())
 }
 
-// evictionsLimit is how long nodes are waited for. A notice lasts long, so a slow node has many later chances.
+// evictionsLimit is how long nodes are waited for.
 const evictionsLimit = 5 * time.Second
 
 // Evictions lists the operators that have given notice of evicting the vault, or have evicted it.
-func (v *Visit) Evictions(ctx context.Context) (all []holders.End) {
+func (v *Visit) Evictions(ctx context.Context) []holders.End {
 	ch := v.Charter()
-	asked := slices.Clone(ch.Members)
+	var others []ledger.Member
 	for _, n := range v.finder.Host.Known() { // also those that drain
 		c := n.Certificate
 		if _, isMember := ch.MemberByNode(c.Node); !isMember && !n.Seen.IsZero() && ch.Admits(c.Operator) {
-			asked = append(asked, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(ch, c)})
+			others = append(others, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(ch, c)})
 		}
 	}
-	wait := poll.Wait{Enough: (len(asked) + 1) / 2, Grace: poll.AskGrace, Limit: evictionsLimit}
-	for _, a := range poll.Gather(ctx, asked, wait, func(ctx context.Context, m ledger.Member) (eviction.Notice, error) {
-		return v.finder.Client.Member(m.Node, ident.Signed{}).Eviction(ctx, ch.ID())
+	var answers []evicting.Answer
+	for _, some := range fan.Map([][]ledger.Member{ch.Members, others}, fan.All, func(asked []ledger.Member) []evicting.Answer {
+		return evicting.Ask(ctx, v.finder.Client, ch.ID(), asked, evicting.Patience(asked, evictionsLimit))
 	}) {
-		if a.Err == nil && a.Value.Given() {
-			all = append(all, holders.EvictionEnd(a.Member, a.Value, v.council.Now()))
-		}
+		answers = append(answers, some...)
 	}
-	return holders.Earliest(all)
+	return evicting.Ends(v.council, answers)
 }
 
 // Departures lists the members that leave.

@@ -30,15 +30,6 @@ func TestAnAbandonedVaultIsEvicted(t *testing.T) {
 			}
 		}
 	}
-	// A command waits only briefly for the slower half of the nodes, so it may take another to hear of a notice.
-	until := func(text, machine string, args ...string) (r result) {
-		for range 20 {
-			if r = w.run(machine, args...); strings.Contains(r.String(), text) {
-				break
-			}
-		}
-		return r
-	}
 	pass := func(days int) {
 		w.day += days
 		w.setClock(0)
@@ -50,11 +41,14 @@ func TestAnAbandonedVaultIsEvicted(t *testing.T) {
 	want(evict(), 64, "last backup 2021-01-03", "holds on ", "with you backups stop after 2", "without you backups stop after 1", "--yes")
 	want(evict("--yes"), 0, "notice is given until 2021-03-04", "--confirm")
 	want(onNode("node-3", "status"), 0, "op-2 has given notice")
-	want(until("has given notice", w.shop, "status"), 0, "op-2 has given notice", "backups stop after 1 more loss")
+	want(w.run(w.shop, "status"), 0, "op-2 has given notice", "backups stop after 1 more loss")
 	seen := w.run(stranger, "watch", "--once", "--json", "--vault", w.vault, "--bootstrap", w.net.Bootstrap()[0])
 	if !strings.Contains(seen.out, `"eviction_notice"`) {
 		t.Errorf("a watch without a device does not see the notice: %s", seen)
 	}
+	w.stopNode("node-2", forever)
+	want(w.run(w.shop, "news"), 0, "op-2 has given notice") // by the word of the members
+	w.startNode("node-2")
 	pass(59)
 	want(evict("--confirm", "--yes"), 1, "has not ended")
 	w.fillFolder()
@@ -72,7 +66,7 @@ func TestAnAbandonedVaultIsEvicted(t *testing.T) {
 	pass(0)
 	w.fillFolder()
 	w.runTimers("run")
-	want(until("has evicted", w.shop, "news"), 0, "op-2 has evicted this vault")
+	want(w.run(w.shop, "news"), 0, "op-2 has evicted this vault")
 	w.call([]string{"audit holders", "repair"})
 	pass(8)
 	var facts struct {
