@@ -113,11 +113,17 @@ func (n *network) checkMargin() {
 		want = n.trueMargin()
 		n.trace("margin after the status: %v", want)
 	}
-	if got != want {
+	// A file counts for the model at once, but for the program only when the members count its receipt.
+	awaitsReceipt := got.backups == want.backups && got.data < want.data && find(`"unplaced":(\d+)`, n.status.out) != "0"
+	if got != want && !awaitsReceipt {
 		n.fail(margins, "the owner reads %+v, and the model has %+v", got, want)
 	}
 	for round := range rounds + 1 {
 		all := n.auditedMargins()
+		if awaitsReceipt {
+			n.status = n.run(n.shop, "status", "--json")
+			all["the owner"] = marginIn(n.status)
+		}
 		maps.DeleteFunc(all, func(_ string, got margin) bool { return got == want })
 		if len(all) == 0 {
 			return
