@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -212,4 +214,28 @@ func recallAll(t *testing.T, d *Disk, segments []storetest.Segment) {
 		}
 	}
 	wantBooks(t, d)
+}
+
+// A put that finds its shard may be the repetition of one that was killed before it flushed the folder.
+func TestARepeatedPutAndARecallAreFlushed(t *testing.T) {
+	p, s := newPowerShelf(t), segment(t, 1000, 1)
+	p.change(s, 0, nothing, present)
+	path := p.at.shard(s.Key(v, 0))
+	aside := filepath.Join(p.power.Dir, "aside")
+	if err := os.Rename(path, aside); err != nil {
+		t.Fatal(err)
+	}
+	p.power.FlushAll()
+	if err := os.Link(aside, path); err != nil {
+		t.Fatal(err)
+	}
+	for _, change := range [][2]promise{{present, present}, {present, binned}, {binned, present}} {
+		p.change(s, 0, change[0], change[1])
+		written, removed := p.power.Unflushed()
+		for _, name := range append(written, removed...) {
+			if !strings.HasPrefix(name, "volume/"+tmpName+"/") { // hints for the index
+				t.Errorf("the change %v has left %s unflushed", change, name)
+			}
+		}
+	}
 }
