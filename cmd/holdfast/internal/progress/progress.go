@@ -22,7 +22,8 @@ type Stage struct {
 	Done  func() int64
 	Total func() int64 // 0: not known
 
-	OfCopy bool // it waits for an off-site copy, and not for nodes
+	Unit   string // what is counted, in the singular; empty for bytes
+	OfCopy bool   // it waits for an off-site copy, and not for nodes
 }
 
 // Bar redraws bars on a terminal, writes a line now and then into a pipe, and
@@ -71,15 +72,22 @@ func Start(ctx context.Context, a *cli.App, stages []Stage, extend func(StatusMe
 
 // Close draws the last state and leaves the cursor below it. Bars with a caption are erased instead.
 func (p *Bar) Close() {
-	p.Stop()
-	p.Wait.Wait()
 	if len(p.App.Caption) > 0 {
-		p.Above(func() {})
+		p.erase()
 		return
 	}
+	p.Stop()
+	p.Wait.Wait()
 	if !p.App.Quiet && !p.App.JSON && cli.Terminal(p.App.Err) {
 		p.draw()
 	}
+}
+
+// erase ends the bars, and leaves nothing of them.
+func (p *Bar) erase() {
+	p.Stop()
+	p.Wait.Wait()
+	p.Above(func() {})
 }
 
 func (p *Bar) run(ctx context.Context) {
@@ -143,6 +151,7 @@ func (p *Bar) figures() []figures {
 	out, now := make([]figures, len(p.stages)), time.Now()
 	for i, s := range p.stages {
 		out[i] = p.meters[i].read(now, s.Done(), s.Total())
+		out[i].unit = s.Unit
 	}
 	return out
 }
@@ -158,7 +167,7 @@ func (p *Bar) silence(all []figures) string {
 	for i, s := range p.stages {
 		f := all[i]
 		switch span := prose.FormatSpan(f.still.Truncate(time.Second)); {
-		case s.Name == "read" || f.done >= f.total || f.still < silentAfter:
+		case s.Name == "read" || s.Unit != "" || f.done >= f.total || f.still < silentAfter:
 		case s.OfCopy:
 			return "the off-site copy has made no progress for " + span + "; waiting"
 		case !p.App.Offline:

@@ -22,9 +22,9 @@ const (
 func line(name string, f figures, width int) string {
 	label := fmt.Sprintf("%-7s ", name)
 	if f.total <= 0 {
-		return longest(width, label+prose.FormatSize(f.done)+"  "+prose.FormatSize(f.rate)+"/s", name+" "+prose.FormatSize(f.done))
+		return longest(width, label+f.text(), name+" "+f.amounts())
 	}
-	percent, sizes, rate, left := f.percent(), "  "+prose.FormatSize(f.done)+" / "+prose.FormatSize(f.total), "  "+prose.FormatSize(f.rate)+"/s", f.left()
+	percent, sizes, rate, left := f.percent(), "  "+f.amounts(), "  "+f.speed(), f.left()
 	fill := f.part(barWidth)
 	bar := "[" + strings.Repeat("#", fill) + strings.Repeat("-", barWidth-fill) + "] "
 	return longest(width,
@@ -48,8 +48,29 @@ func longest(width int, texts ...string) string {
 // figures are those of one stage at one time.
 type figures struct {
 	done, total int64         // total is 0 if it is not known
-	rate        int64         // bytes a second
+	rate        int64         // bytes or units a second
 	still       time.Duration // since done has grown
+	unit        string        // see Stage.Unit
+}
+
+// amounts says how much is done, and of how much if that is known.
+func (f figures) amounts() string {
+	switch {
+	case f.unit == "" && f.total <= 0:
+		return prose.FormatSize(f.done)
+	case f.unit == "":
+		return prose.FormatSize(f.done) + " / " + prose.FormatSize(f.total)
+	case f.total <= 0:
+		return prose.Plural(int(f.done), f.unit)
+	}
+	return fmt.Sprintf("%d / %s", f.done, prose.Plural(int(f.total), f.unit))
+}
+
+func (f figures) speed() string {
+	if f.unit == "" {
+		return prose.FormatSize(f.rate) + "/s"
+	}
+	return fmt.Sprintf("%d/s", f.rate)
 }
 
 func (f figures) percent() string { return fmt.Sprintf("%3d%%", f.part(100)) }
@@ -71,9 +92,9 @@ func (f figures) left() string {
 // text is the whole of it, for a line in a pipe.
 func (f figures) text() string {
 	if f.total <= 0 {
-		return fmt.Sprintf("%s  %s/s", prose.FormatSize(f.done), prose.FormatSize(f.rate))
+		return f.amounts() + "  " + f.speed()
 	}
-	return fmt.Sprintf("%s  %s / %s  %s/s%s", f.percent(), prose.FormatSize(f.done), prose.FormatSize(f.total), prose.FormatSize(f.rate), f.left())
+	return f.percent() + "  " + f.amounts() + "  " + f.speed() + f.left()
 }
 
 // meter knows how fast a stage has been lately.
