@@ -322,6 +322,6 @@ func Estimate(ctx context.Context, c Config) (n Need, _ error) {
 		}
 	}
 	n.AtFriend = newInventory(c.Profile.Vault).costOf(p.Segments, slices.Concat(p.chains()...), keeprpc.Overhead)
-	n.Objects = int64(len(p.wanted()))
+	n.Objects = int64(p.wanted().count())
 	return n, nil
 }

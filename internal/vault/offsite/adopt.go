@@ -18,10 +18,8 @@ import (
 
 // adopt takes the oldest version that is right, and locks it. A name's presence proves nothing.
 func (m *mirror) adopt(ctx context.Context, o layout.Object, isRight func(remote.Version) (bool, error)) (found bool, _ error) {
-	m.mu.Lock()
-	others := m.inv.item(o).Others
-	m.mu.Unlock()
-	for i, other := range others {
+	it := m.inv.getOrNew(o)
+	for i, other := range it.Others {
 		if other.Marker || other.Bad {
 			continue
 		}
@@ -29,7 +27,7 @@ func (m *mirror) adopt(ctx context.Context, o layout.Object, isRight func(remote
 		right, err := isRight(v)
 		var until time.Time
 		if err == nil && right && m.record.Locked {
-			until, err = m.lockAdopted(ctx, v, m.wanted[o])
+			until, err = m.lockAdopted(ctx, v, m.wanted.hold(o))
 		}
 		switch {
 		case errors.Is(err, remote.ErrNotFound), remote.IsWithheld(err): // one that cannot be compared is sent again
@@ -38,7 +36,7 @@ func (m *mirror) adopt(ctx context.Context, o layout.Object, isRight func(remote
 		case right:
 			return true, m.change(func() { m.keep(o, other, until) })
 		default:
-			if err := m.change(func() { others[i].Bad, m.record.Harm.Damaged = true, m.record.Harm.Damaged+1 }); err != nil {
+			if err := m.changeItem(o, func(it *item) { it.Others[i].Bad, m.record.Harm.Damaged = true, m.record.Harm.Damaged+1 }); err != nil {
 				return false, err
 			}
 		}
@@ -80,9 +78,8 @@ func (m *mirror) lockAdopted(ctx context.Context, v remote.Version, held time.Ti
 // verified by their names.
 func (m *mirror) adoptTrash(ctx context.Context, freed map[layout.Object]ident.CID) error {
 	var trash []layout.Object
-	for o, it := range m.inv.items {
-		_, needed := m.wanted[o]
-		if _, final := freed[o]; o.Kind == layout.Shard && it.Kept == nil && it.Released.IsZero() && !needed && !final {
+	for o, it := range m.inv.all() {
+		if _, final := freed[o]; o.Kind == layout.Shard && it.Kept == nil && it.Released.IsZero() && !m.isWanted(o) && !final {
 			trash = append(trash, o)
 		}
 	}

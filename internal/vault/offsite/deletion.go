@@ -23,8 +23,8 @@ func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID
 		return nil
 	}
 	spare := map[ident.CID][]layout.Object{} // by segment
-	for o := range m.inv.items {
-		if _, needed := m.wanted[o]; o.Kind == layout.Shard && !needed {
+	for o := range m.inv.all() {
+		if o.Kind == layout.Shard && !m.isWanted(o) {
 			spare[o.ID] = append(spare[o.ID], o)
 		}
 	}
@@ -46,7 +46,7 @@ func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID
 		}
 	}
 	for _, o := range m.answeredShards(p) {
-		if !m.inv.items[o].Released.IsZero() { // see releaseAnswered
+		if !m.inv.get(o).Released.IsZero() { // see releaseAnswered
 			freed[o] = ident.CID{}
 		}
 	}
@@ -54,14 +54,15 @@ func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID
 }
 
 func (m *mirror) hasRelease(id ident.CID) bool {
-	return m.inv.items[layout.Object{Kind: layout.Release, ID: id}].isKept()
+	return m.inv.isKept(layout.Object{Kind: layout.Release, ID: id})
 }
 
 // letGo deletes what has waited for 60 days. If they may begin, they do for the releases that the destination has learnt.
 func (m *mirror) letGo(ctx context.Context, freed map[layout.Object]ident.CID, learnt func(ident.CID) bool, mayBegin bool) error {
 	for o, release := range freed {
-		if it := m.inv.items[o]; it != nil && it.Released.IsZero() && mayBegin && learnt(release) {
+		if it := m.inv.get(o); it != nil && it.Released.IsZero() && mayBegin && learnt(release) {
 			it.Released = m.now()
+			m.inv.put(o, it)
 		}
 	}
 	return m.deleteDue(ctx, freed)
@@ -70,7 +71,7 @@ func (m *mirror) letGo(ctx context.Context, freed map[layout.Object]ident.CID, l
 func (m *mirror) deleteDue(ctx context.Context, freed map[layout.Object]ident.CID) error {
 	due, now := []layout.Object{}, m.now()
 	for o := range freed {
-		it := m.inv.items[o]
+		it := m.inv.get(o)
 		if waited := it != nil && !it.Released.IsZero() && now.Sub(it.Released) >= destination.Promise; waited && now.After(it.Locked) {
 			due = append(due, o)
 		}
@@ -83,9 +84,7 @@ func (m *mirror) deleteDue(ctx context.Context, freed map[layout.Object]ident.CI
 
 // deleteOne removes all versions of a name. One with a longer lock than was known waits for its end.
 func (m *mirror) deleteOne(ctx context.Context, o layout.Object) error {
-	m.mu.Lock()
-	it := m.inv.items[o]
-	m.mu.Unlock()
+	it := m.inv.getOrNew(o)
 	all := slices.Clone(it.Others)
 	if it.Kept != nil {
 		all = append(all, *it.Kept)
@@ -95,7 +94,7 @@ func (m *mirror) deleteOne(ctx context.Context, o layout.Object) error {
 		err := m.store.Delete(ctx, v)
 		if errors.Is(err, remote.ErrLocked) || errors.Is(err, remote.ErrRefused) {
 			if until, unread := m.store.LockedUntil(ctx, v); unread == nil && until.After(m.now().Add(-remote.MaxSkew)) {
-				return m.change(func() { it.Locked = until })
+				return m.changeItem(o, func(it *item) { it.Locked = until })
 			}
 		}
 		if err != nil {
@@ -103,7 +102,7 @@ func (m *mirror) deleteOne(ctx context.Context, o layout.Object) error {
 		}
 	}
 	return m.change(func() {
-		delete(m.inv.items, o)
+		m.inv.remove(o)
 		m.tally.Deleted++
 	})
 }

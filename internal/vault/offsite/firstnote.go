@@ -35,7 +35,7 @@ func (m *mirror) newestToCome(p *plan) (all []ident.CID) {
 			if d, isLive := p.Demands[o.ID]; !isLive || d.IsCheckpoint {
 				continue
 			}
-			if m.inv.items[o].condition() == absent {
+			if m.inv.get(o).condition() == absent {
 				all = append(all, o.ID)
 			}
 			break

@@ -12,7 +12,6 @@ import (
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/ledger"
-	"holdfast/vault/local"
 )
 
 // This file holds the rules for a copy that has another branch of the vault's history.
@@ -97,11 +96,14 @@ func (m *mirror) judgeStrays(p *plan) {
 	if m.inv.Compared.Done || fork.IsOpen() { // without its inventory, a comparison that has failed knows nothing
 		m.record.Fork = fork
 	}
-	for _, it := range m.inv.items {
-		if fork.IsOpen() && it.Released.After(fork.First) { // the other branch knows nothing of that release
+	if !fork.IsOpen() {
+		return
+	}
+	m.inv.changeAll(func(_ layout.Object, it *item) {
+		if it.Released.After(fork.First) { // the other branch knows nothing of that release
 			it.Released = time.Time{}
 		}
-	}
+	})
 }
 
 // isAnswered does not rely on the local note alone. A true answer has also renewed the charter, which takes the kit.
@@ -120,7 +122,7 @@ func (m *mirror) mayDelete() bool { return m.inv.Compared.Done && !m.record.Fork
 
 // adoptStrays locks the ledger files of other branches. Their shards are adopted with those of the trash.
 func (m *mirror) adoptStrays(ctx context.Context) error {
-	files := slices.DeleteFunc(m.inv.Compared.files(), func(o layout.Object) bool { return m.inv.items[o] == nil || !m.lacks(o) })
+	files := slices.DeleteFunc(m.inv.Compared.files(), func(o layout.Object) bool { return m.inv.get(o) == nil || !m.lacks(o) })
 	return forAll(ctx, files, func(ctx context.Context, o layout.Object) error {
 		_, err := m.adopt(ctx, o, func(v remote.Version) (bool, error) { return m.isIntact(ctx, probe{Object: o}, v) })
 		return err
@@ -144,7 +146,7 @@ func (m *mirror) answeredShards(p *plan) (all []layout.Object) {
 			all = append(all, s.shards()...)
 		}
 	}
-	return slices.DeleteFunc(all, func(o layout.Object) bool { return m.inv.items[o] == nil || m.isWanted(o) || shared[o.ID] })
+	return slices.DeleteFunc(all, func(o layout.Object) bool { return m.inv.get(o) == nil || m.isWanted(o) || shared[o.ID] })
 }
 
 // releaseAnswered begins their 60 days. It does not wait for uploads, since an intruder's branch may have filled the copy.
@@ -152,16 +154,16 @@ func (m *mirror) answeredShards(p *plan) (all []layout.Object) {
 // SPEC: The shards of an answered branch count as released from the next run.
 func (m *mirror) releaseAnswered(p *plan) {
 	for _, o := range m.answeredShards(p) {
-		if it := m.inv.items[o]; it.Released.IsZero() {
+		if it := m.inv.get(o); it.Released.IsZero() {
 			it.Released = m.now()
+			m.inv.put(o, it)
 		}
 	}
 }
 
 // Unanswered returns the entries that a destination's alarm is about. It uses no network.
 func Unanswered(c Config, id string) (all []ident.CID) {
-	file, _ := local.ReadLimited(c.Book().InventoryFile(id), inventoryLimit) // a run rebuilds it
-	for _, s := range decodeInventory(file, c.Profile.Vault).Compared.entries() {
+	for _, s := range loadInventory(c.Book().InventoryFile(id), c.Profile.Vault).Compared.entries() {
 		if s.Open {
 			all = append(all, s.entry.CID())
 		}

@@ -93,10 +93,7 @@ func (m *mirror) findStrays(ctx context.Context, p *plan) error {
 	return unread
 }
 
-func (m *mirror) isWanted(o layout.Object) bool {
-	_, wanted := m.wanted[o]
-	return wanted
-}
+func (m *mirror) isWanted(o layout.Object) bool { return m.wanted.has(o) }
 
 // listUnknown returns the ledger files that neither the vault nor an earlier comparison knows. Two branches give their
 // successions the same names, so those count until a run has kept them.

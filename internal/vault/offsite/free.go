@@ -138,7 +138,7 @@ func (m *mirror) surplus(ctx context.Context, s *Surplus) (due []layout.Object, 
 	m.noteNeeds()
 	going := map[ident.CID]bool{}
 	for o := range m.freed(ctx, p) {
-		if it := m.inv.items[o]; m.now().After(it.Locked) {
+		if it := m.inv.get(o); m.now().After(it.Locked) {
 			due, going[o.ID], s.Objects, s.Bytes = append(due, o), true, s.Objects+1, s.Bytes+it.size()
 		} else {
 			s.LockedBytes, s.LockedUntil = s.LockedBytes+it.size(), later(s.LockedUntil, it.Locked)

@@ -28,8 +28,8 @@ var errUnsaved = errors.New("note the state of the copy on this machine")
 // released shards until they do. Spared are the segments whose parity stays.
 func (m *mirror) storeReleases(ctx context.Context, p *plan, spared map[ident.CID]bool) error {
 	var ballast []layout.Object
-	for o, it := range m.inv.items {
-		if _, needed := m.wanted[o]; o.IsParity() && !needed && m.mayDelete() && !spared[o.ID] && m.now().After(it.Locked) {
+	for o, it := range m.inv.all() {
+		if o.IsParity() && !m.isWanted(o) && m.mayDelete() && !spared[o.ID] && m.now().After(it.Locked) {
 			ballast = append(ballast, o)
 		}
 	}
@@ -84,7 +84,7 @@ func (m *mirror) conditionOf(segments []segment) condition {
 	worst := kept
 	for _, s := range segments {
 		for _, o := range s.shards() {
-			worst = min(worst, m.inv.items[o].condition())
+			worst = min(worst, m.inv.get(o).condition())
 		}
 	}
 	return worst
@@ -93,7 +93,7 @@ func (m *mirror) conditionOf(segments []segment) condition {
 // copiedSnapshots returns those whose entries are at the destination, the newest of each lane first.
 func (m *mirror) copiedSnapshots(p *plan) (all []snapshot) {
 	for _, s := range slices.Backward(p.Snapshots) {
-		if m.inv.items[layout.Object{Kind: layout.Entry, ID: s.Entry}].condition() > absent {
+		if m.inv.get(entryOf(s.Entry)).condition() > absent {
 			all = append(all, s)
 		}
 	}

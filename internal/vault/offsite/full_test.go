@@ -3,9 +3,7 @@
 package offsite
 
 import (
-	"bytes"
 	"context"
-	"encoding/gob"
 	"errors"
 	"fmt"
 	"slices"
@@ -143,9 +141,9 @@ func (w *world) dropSpares() {
 	}
 	inv := decodeInventory(w.inventory, w.vault)
 	inv.Spares = false
-	for o := range inv.items {
+	for o := range inv.all() {
 		if o.Spare {
-			delete(inv.items, o)
+			inv.remove(o)
 		}
 	}
 	w.inventory, _ = inv.encode()
@@ -325,17 +323,4 @@ func TestEarlierCopyGainsSparesAtItsNextRun(t *testing.T) {
 		t.Errorf("%+v, %+v", tally, w.record.Copy)
 	}
 	w.checkKept(w.promised())
-}
-
-// Release 1.1.0 takes each row of the inventory for an object of a volume.
-func TestInventoryShowsEarlierReleasesNoSpare(t *testing.T) {
-	w := copied(t, true)
-	d, rows := gob.NewDecoder(bytes.NewReader(w.inventory)), int64(0)
-	must(t, d.Decode(&struct{ V int }{}))
-	for d.Decode(&struct{ Kind layout.Kind }{}) == nil {
-		rows++
-	}
-	if 2*rows != w.record.Objects {
-		t.Errorf("%d rows for %d objects", rows, w.record.Objects)
-	}
 }

@@ -56,9 +56,10 @@ func (v *healingSource) heal(ctx context.Context, p *plan) bool {
 		m.record.Healing.At = v.now()
 	}
 	for _, o := range h.copy.failed {
-		if it := m.inv.items[o]; it.isKept() {
-			m.noteLoss(o, &v.rejected)
+		if it := m.inv.get(o); it.isKept() {
+			m.noteLoss(o, it, &v.rejected)
 			it.reject()
+			m.inv.put(o, it)
 		}
 	}
 	return synced

@@ -1,15 +1,10 @@
 package offsite
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/gob"
-	"io"
 	"slices"
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -17,8 +12,8 @@ import (
 // If it is lost, a listing and a comparison with the vault rebuild it, and the 60 days of released data begin again.
 type inventory struct {
 	inventoryHead
+	items
 	vault ident.CID
-	items map[layout.Object]*item
 }
 
 type inventoryHead struct {
@@ -30,9 +25,9 @@ type inventoryHead struct {
 	Whole bool
 	// Witness names the ledger file that was stored last. Each run looks for it.
 	Witness string
-	// Spares says that a listing has covered them. A release that knows none drops this field, and their items.
+	// Spares says that a listing has covered them. The file of a release that knows none lacks this field.
 	Spares bool
-	// Compared has what the copy's ledger holds beyond the vault's. A release that drops it only causes a new comparison.
+	// Compared has what the copy's ledger holds beyond the vault's. Without it, a run compares them again.
 	Compared comparison
 
 	// Found is the friend's remote.SpaceState.Found before the last listing.
@@ -96,83 +91,6 @@ func (it *item) size() (bytes int64) {
 	return bytes
 }
 
-const (
-	inventoryVersion = 1
-	inventoryLimit   = 4 << 30
-)
-
 func newInventory(vault ident.CID) *inventory {
-	return &inventory{inventoryHead{V: inventoryVersion, Vault: vault.Hex()}, vault, map[layout.Object]*item{}}
-}
-
-// item returns an object's item, and adds it if it is new.
-func (inv *inventory) item(o layout.Object) *item {
-	if inv.items[o] == nil {
-		inv.items[o] = &item{}
-	}
-	return inv.items[o]
-}
-
-type inventoryRow struct {
-	Kind   layout.Kind
-	Digest []byte // empty for a charter
-	Number int
-	Item   item
-	Spare  *item // has no row of its own, which a release that knows no spares would take for the object's
-}
-
-// encode returns a gob stream of the head and the rows, followed by its SHA-256.
-func (inv *inventory) encode() ([]byte, error) {
-	var file bytes.Buffer
-	e := gob.NewEncoder(&file)
-	err := e.Encode(inv.inventoryHead)
-	for o, it := range inv.items {
-		if o.Spare && inv.items[o.Original()] != nil {
-			continue
-		}
-		row := inventoryRow{Kind: o.Kind, Number: o.Number, Spare: inv.items[o.AsSpare()]}
-		if !o.Spare {
-			row.Item = *it
-		}
-		if digest := o.ID.Hash(); o.ID.Defined() {
-			row.Digest = digest[:]
-		}
-		if err == nil {
-			err = e.Encode(row)
-		}
-	}
-	sum := sha256.Sum256(file.Bytes())
-	return append(file.Bytes(), sum[:]...), err
-}
-
-// decodeInventory returns an empty inventory for a file that is damaged, or is another vault's.
-func decodeInventory(file []byte, vault ident.CID) *inventory {
-	inv, end := newInventory(vault), len(file)-sha256.Size
-	if end < 0 || sha256.Sum256(file[:end]) != [sha256.Size]byte(file[end:]) {
-		return inv
-	}
-	var head inventoryHead
-	d := gob.NewDecoder(bytes.NewReader(file[:end]))
-	if d.Decode(&head) != nil || head.V != inventoryVersion || head.Vault != vault.Hex() {
-		return inv
-	}
-	for inv.inventoryHead = head; ; {
-		var row inventoryRow
-		switch err := d.Decode(&row); {
-		case err == io.EOF:
-			return inv
-		case err != nil:
-			return newInventory(vault)
-		}
-		o := layout.Object{Kind: row.Kind, Number: row.Number}
-		if len(row.Digest) == ident.HashSize {
-			o.ID = ident.NewCID(ident.DagCBOR, [ident.HashSize]byte(row.Digest))
-		}
-		if row.Spare != nil {
-			inv.items[o.AsSpare()] = row.Spare
-		}
-		if row.Item.Kept != nil || len(row.Item.Others) > 0 {
-			inv.items[o] = &row.Item
-		}
-	}
+	return &inventory{inventoryHead: inventoryHead{V: inventoryVersion, Vault: vault.Hex()}, vault: vault}
 }

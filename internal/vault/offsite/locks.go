@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/steps"
 )
 
 // This file holds the rule of how long objects are locked.
@@ -34,43 +36,85 @@ func (m *mirror) isShort(locked, held time.Time) bool {
 // renew also locks what is in the vault's trash, or is merely absent here. It begins with the charters, without
 // which nothing can be read. One object's failure does not cost the others their locks.
 func (m *mirror) renew(ctx context.Context) error {
-	var short []layout.Object
-	for o, it := range m.inv.items {
-		if it.isKept() && m.isShort(it.Locked, it.Held) {
-			short = append(short, o)
+	var files []layout.Object
+	var total int64
+	for o := range m.shortLocks {
+		if total++; o.Kind != layout.Shard {
+			files = append(files, o)
 		}
 	}
-	slices.SortFunc(short, func(a, b layout.Object) int { return cmp.Compare(a.Kind, b.Kind) })
+	if total == 0 {
+		return nil
+	}
+	slices.SortFunc(files, func(a, b layout.Object) int { return cmp.Compare(a.Kind, b.Kind) })
+	step := steps.Begin(ctx, "renew", "lock", total)
+	defer step.End()
 	var failed error
-	err := forAll(ctx, short, func(ctx context.Context, o layout.Object) error {
-		it := m.inv.items[o]
-		until, err := m.extend(ctx, it.Kept.named(m.name(o)), it.Held)
-		if errors.Is(err, remote.ErrAway) && errors.Is(m.touch(ctx, o), remote.ErrUnreadable) {
-			err = remote.ErrUnreadable
-		}
-		if isGeneral(err) {
-			return err
-		}
-		return m.change(func() {
-			switch {
-			case errors.Is(err, remote.ErrNotFound):
-				m.noteLoss(o, &m.record.Harm.Missing)
-				it.Kept = nil
-			case errors.Is(err, remote.ErrUnreadable):
-				m.noteLoss(o, &m.record.Harm.Damaged)
-				it.reject()
-			case err != nil:
-				failed = err
-			default:
-				it.Locked = until
-				m.tally.Renewed++
-			}
-		})
+	err := forEach(ctx, m.shortLocksAfter(files), func(ctx context.Context, o layout.Object) error {
+		defer step.Add(1)
+		return m.renewOne(ctx, o, &failed)
 	})
 	if err = cmp.Or(err, failed); err != nil {
 		return fmt.Errorf("renew the locks: %w", err)
 	}
 	return nil
+}
+
+// shortLocks yields the objects whose locks must be renewed.
+func (m *mirror) shortLocks(yield func(layout.Object) bool) {
+	if !m.record.Locked {
+		return
+	}
+	for o, it := range m.inv.all() {
+		if it.isKept() && m.isShort(it.Locked, it.Held) {
+			if !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// shortLocksAfter yields some ledger files, and then the shards among shortLocks, which are too many for a list.
+func (m *mirror) shortLocksAfter(files []layout.Object) iter.Seq[layout.Object] {
+	return func(yield func(layout.Object) bool) {
+		for _, o := range files {
+			if !yield(o) {
+				return
+			}
+		}
+		for o := range m.shortLocks {
+			if o.Kind == layout.Shard && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// renewOne returns the errors that end the renewal. It notes in failed one that concerns only this object.
+func (m *mirror) renewOne(ctx context.Context, o layout.Object, failed *error) error {
+	known := m.inv.get(o)
+	until, err := m.extend(ctx, known.Kept.named(m.name(o)), known.Held)
+	if errors.Is(err, remote.ErrAway) && errors.Is(m.touch(ctx, o), remote.ErrUnreadable) {
+		err = remote.ErrUnreadable
+	}
+	if isGeneral(err) {
+		return err
+	}
+	return m.changeItem(o, func(it *item) {
+		switch {
+		case errors.Is(err, remote.ErrNotFound):
+			m.noteLoss(o, it, &m.record.Harm.Missing)
+			it.Kept = nil
+		case errors.Is(err, remote.ErrUnreadable):
+			m.noteLoss(o, it, &m.record.Harm.Damaged)
+			it.reject()
+		case err != nil:
+			*failed = err
+		default:
+			it.Locked = until
+			m.tally.Renewed++
+		}
+	})
 }
 
 // extend renews a lock and returns its end. A provider refuses that if the lock is longer already.

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,6 +24,8 @@ const (
 	atOnce = 16
 	// saveEvery bounds what a killed run forgets. The next run finds that by a listing, and does not send it again.
 	saveEvery = time.Minute
+	// savedAtOnce is for how many segments a save adds that much again, so that saving takes the same share of any run.
+	savedAtOnce = 1 << 14
 )
 
 // mirror brings one destination up to a vault. It knows neither files nor the network, so a model can run it.
@@ -35,7 +39,7 @@ type mirror struct {
 	// persist makes both durable, the record first.
 	persist func(destination.Record, *inventory) error
 
-	wanted map[layout.Object]time.Time // see plan.wanted; nil while the vault is away
+	wanted *wantedSet // nil while the vault is away
 
 	hasReadAll bool            // the run has verified every byte
 	found      int64           // see remote.SpaceState.Found
@@ -141,22 +145,32 @@ func (m *mirror) storeMissing(ctx context.Context, p *plan, isNewest bool) (lost
 
 // noteNeeds gives each item the end of its hold. One that the vault needs is not released, whatever was noted.
 func (m *mirror) noteNeeds() {
-	for o, it := range m.inv.items {
-		held, needed := m.wanted[o]
-		if it.Held = held; needed {
+	m.inv.changeAll(func(o layout.Object, it *item) {
+		held, needed := m.wanted.lookUp(o)
+		it.Held = held
+		if needed {
 			it.Released = time.Time{}
 		}
-	}
+	})
 }
 
 // change runs a function under the mutex, and saves from time to time.
 func (m *mirror) change(do func()) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if do(); m.now().Sub(m.saved).Abs() < saveEvery {
+	if do(); m.now().Sub(m.saved).Abs() < saveEvery*time.Duration(1+m.inv.familyCount()/savedAtOnce) {
 		return nil
 	}
 	return m.save()
+}
+
+// changeItem is change for one item.
+func (m *mirror) changeItem(o layout.Object, do func(*item)) error {
+	return m.change(func() {
+		it := m.inv.getOrNew(o)
+		do(it)
+		m.inv.put(o, it)
+	})
 }
 
 func (m *mirror) save() error {
@@ -177,7 +191,7 @@ func (m *mirror) summarize() {
 	var objects, bytes int64
 	var earliest time.Time
 	found := false
-	for _, it := range m.inv.items {
+	for _, it := range m.inv.all() {
 		if it.Kept != nil {
 			objects, bytes, r.LongestLock = objects+1, bytes+it.Kept.Size, later(r.LongestLock, it.Locked)
 		}
@@ -194,9 +208,14 @@ func (m *mirror) name(o layout.Object) string { return o.Name(m.inv.vault) }
 
 // forAll calls a function for some things side by side, and stops at the first error.
 func forAll[T any](ctx context.Context, all []T, do func(context.Context, T) error) error {
+	return forEach(ctx, slices.Values(all), do)
+}
+
+// forEach is forAll for a sequence.
+func forEach[T any](ctx context.Context, all iter.Seq[T], do func(context.Context, T) error) error {
 	g, running := errgroup.WithContext(ctx)
 	g.SetLimit(atOnce)
-	for _, one := range all {
+	for one := range all {
 		if running.Err() != nil {
 			break
 		}

@@ -164,9 +164,9 @@ func TestWipedCopyIsNoticedAtOnce(t *testing.T) {
 func TestLocksThatTheProviderDropsAreFound(t *testing.T) {
 	w := copied(t, true)
 	inv := decodeInventory(w.inventory, w.vault)
-	for _, it := range inv.items {
+	inv.changeAll(func(_ layout.Object, it *item) {
 		it.Locked = it.Locked.Add(100 * day) // as the provider has confirmed, and not done
-	}
+	})
 	w.inventory, _ = inv.encode()
 	if w.after(45 * day).mustRun(Weekly); w.record.Harm.Unlocked == 0 {
 		t.Error("no alarm")
@@ -260,17 +260,17 @@ func TestSegmentThatTheVaultLacksStopsNoOther(t *testing.T) {
 
 func TestDamagedInventoryIsEmpty(t *testing.T) {
 	w := copied(t, true)
-	if inv := decodeInventory(w.inventory, w.vault); len(inv.items) != len(w.promised()) || !inv.Listed {
-		t.Fatalf("%d items", len(inv.items))
+	if inv := decodeInventory(w.inventory, w.vault); inv.count() != len(w.promised()) || !inv.Listed {
+		t.Fatalf("%d items", inv.count())
 	}
 	for at := 0; at < len(w.inventory); at += 13 {
 		file := slices.Clone(w.inventory)
 		file[at] ^= 1
-		if len(decodeInventory(file, w.vault).items)+len(decodeInventory(file[:at], w.vault).items) > 0 {
+		if decodeInventory(file, w.vault).count()+decodeInventory(file[:at], w.vault).count() > 0 {
 			t.Fatalf("byte %d does not matter", at)
 		}
 	}
-	if inv := decodeInventory(w.inventory, w.entries[0].ID); len(inv.items) > 0 || inv.Listed {
+	if inv := decodeInventory(w.inventory, w.entries[0].ID); inv.count() > 0 || inv.Listed {
 		t.Error("another vault takes it")
 	}
 }

@@ -37,23 +37,51 @@ type place struct {
 	number int64
 }
 
-// each calls a function once for each needed segment, with the end of its longest hold, until it returns false.
-func (n needs) each(yield func(place, time.Time) bool) {
+// heldNumbers are the segments whose longest hold has one end. That is zero for no hold.
+type heldNumbers struct {
+	until   time.Time
+	numbers ledger.Numbers
+}
+
+// holds has each needed segment once.
+type holds []heldNumbers
+
+// byLongestHold also counts the segments.
+func (n needs) byLongestHold() (all holds, count int64) {
 	seen := ledger.Numbers{}
 	for _, end := range slices.Backward(slices.Sorted(maps.Keys(n.byHold))) {
-		var held time.Time
+		h := heldNumbers{numbers: n.byHold[end].Minus(seen)}
 		if end != 0 {
-			held = time.Unix(end, 0)
+			h.until = time.Unix(end, 0)
 		}
-		for lane, spans := range n.byHold[end].Minus(seen) {
+		all = append(all, h)
+		seen.AddAll(n.byHold[end])
+	}
+	return all, seen.Count()
+}
+
+// of returns the end of a segment's longest hold, and whether it is needed at all.
+func (all holds) of(at place) (until time.Time, isNeeded bool) {
+	for _, h := range all {
+		if h.numbers[at.lane].Contains(at.number) {
+			return h.until, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// each calls a function once for each needed segment, with the end of its longest hold, until it returns false.
+func (n needs) each(yield func(place, time.Time) bool) {
+	all, _ := n.byLongestHold()
+	for _, h := range all {
+		for lane, spans := range h.numbers {
 			for _, span := range spans {
 				for number := span.First; number < span.End(); number++ {
-					if !yield(place{lane, number}, held) {
+					if !yield(place{lane, number}, h.until) {
 						return
 					}
 				}
 			}
 		}
-		seen.AddAll(n.byHold[end])
 	}
 }

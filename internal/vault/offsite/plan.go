@@ -122,7 +122,11 @@ func (p *plan) only(test func(layout.Object) bool) *plan {
 		return slices.DeleteFunc(slices.Clone(chain), func(o layout.Object) bool { return !test(o) })
 	}
 	some := &plan{Founding: files(p.Founding)}
-	some.Segments = slices.DeleteFunc(slices.Clone(p.Segments), func(s segment) bool { return !slices.ContainsFunc(s.shards(), test) })
+	for _, s := range p.Segments {
+		if slices.ContainsFunc(s.shards(), test) {
+			some.Segments = append(some.Segments, s)
+		}
+	}
 	for _, chain := range p.Lanes {
 		some.Lanes = append(some.Lanes, files(chain))
 	}
@@ -130,25 +134,6 @@ func (p *plan) only(test func(layout.Object) bool) *plan {
 		some.Deletions = append(some.Deletions, files(chain))
 	}
 	return some
-}
-
-// wanted returns every object of the plan and its spare, with the end of its hold.
-//
-// SPEC: The ledger's files are locked as long as the longest held segment.
-func (p *plan) wanted() map[layout.Object]time.Time {
-	all := map[layout.Object]time.Time{}
-	var longest time.Time
-	for _, s := range p.Segments {
-		for _, o := range s.shards() {
-			all[o] = s.Held
-			all[o.AsSpare()] = s.Held
-		}
-		longest = later(longest, s.Held)
-	}
-	for _, o := range slices.Concat(p.chains()...) {
-		all[o], all[o.AsSpare()] = longest, longest
-	}
-	return all
 }
 
 func later(a, b time.Time) time.Time {

@@ -8,7 +8,6 @@ import (
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
-	"holdfast/vault/local"
 )
 
 // Recollection is what this machine remembers of the segments in a copy.
@@ -31,8 +30,7 @@ func Recall(c Config, r destination.Record) Recollection {
 		isGone, found.Away = isGone && !isThere || errors.Is(err, ErrWiped), !isThere
 	}
 	if !isGone {
-		file, _ := local.ReadLimited(c.Book().InventoryFile(r.ID), inventoryLimit) // without it, the copy may have anything
-		found.inv = decodeInventory(file, c.Profile.Vault)
+		found.inv = loadInventory(c.Book().InventoryFile(r.ID), c.Profile.Vault) // without it, the copy may have anything
 	}
 	return found
 }
@@ -45,8 +43,8 @@ func (r Recollection) Has(segment ident.CID, k int) holdings.Knowledge {
 	worst := holdings.Remembered
 	for row := range k {
 		shard := layout.Object{Kind: layout.Shard, ID: segment, Number: row}
-		it := r.inv.items[shard]
-		mayBeMended := r.inv.items[shard.AsSpare()].condition() > damaged
+		it := r.inv.get(shard)
+		mayBeMended := r.inv.get(shard.AsSpare()).condition() > damaged
 		switch {
 		case it != nil && it.Kept != nil:
 		case !r.inv.Listed, it.condition() == waiting, mayBeMended:

@@ -3,6 +3,7 @@
 package offsite
 
 import (
+	"cmp"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -24,7 +25,9 @@ func TestARowThatItsSpareMayMendIsNotGone(t *testing.T) {
 		"damaged, without one":  {bad, nil, holdings.Gone},
 		"both damaged":          {bad, bad, holdings.Gone},
 	} {
-		r := Recollection{inv: &inventory{items: map[layout.Object]*item{row: c.row, row.AsSpare(): c.spare}}}
+		r := Recollection{inv: &inventory{}}
+		r.inv.put(row, cmp.Or(c.row, &item{}))
+		r.inv.put(row.AsSpare(), cmp.Or(c.spare, &item{}))
 		r.inv.Listed = true
 		if got := r.Has(segment, 1); got != c.want {
 			t.Errorf("%s: %v, and not %v", name, got, c.want)

@@ -74,7 +74,7 @@ func (m *mirror) measure(ctx context.Context) (room, error) {
 // as after an interrupted run or on a carried disk, takes none.
 func (inv *inventory) costOf(segments []segment, files []layout.Object, overhead int64) (bytes int64) {
 	add := func(o layout.Object, size int64) {
-		if inv.items[o].condition() < waiting {
+		if inv.get(o).condition() < waiting {
 			bytes += size + overhead
 		}
 	}

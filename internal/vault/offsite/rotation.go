@@ -98,8 +98,7 @@ func (m *mirror) readTurn(ctx context.Context, _ verification) (err error) {
 }
 
 func (m *mirror) presentNames(yield func(remote.Version, error) bool) {
-	all, _ := m.present()
-	for _, o := range all {
+	for o := range m.present {
 		if !yield(remote.Version{Name: m.name(o)}, nil) {
 			return
 		}

@@ -170,10 +170,9 @@ func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunO
 // mirrorOf returns the mirror of a destination whose turn the caller has.
 func (c Config) mirrorOf(r destination.Record, store remote.Store, source *vaultSource) *mirror {
 	book := c.Book()
-	file, _ := local.ReadLimited(book.InventoryFile(r.ID), inventoryLimit) // a run rebuilds it
 	return &mirror{
 		store: store, source: source, now: source.now, random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), progress: new(Progress),
-		inv: decodeInventory(file, c.Profile.Vault), record: r,
+		inv: loadInventory(book.InventoryFile(r.ID), c.Profile.Vault), record: r,
 		persist: func(r destination.Record, inv *inventory) error { return persist(book, r, inv) },
 	}
 }
@@ -196,14 +195,10 @@ func reach(c Config, r *destination.Record, upload int64) (remote.Conn, error) {
 
 // persist writes the record first: after a kill in between, a finding is counted twice, and not forgotten.
 func persist(book destination.Book, r destination.Record, inv *inventory) error {
-	file, err := inv.encode()
-	if err == nil {
-		err = book.Save(r)
-	}
-	if err != nil {
+	if err := book.Save(r); err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(book.InventoryFile(r.ID), file, 0o600)
+	return atomicfile.FillOwned(book.InventoryFile(r.ID), inv.write, 0o600)
 }
 
 // maxFailure is how much of an error's text is kept.

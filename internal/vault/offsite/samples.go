@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/verify"
+	"holdfast/internal/vault/steps"
 	"holdfast/store"
 )
 
@@ -101,18 +102,20 @@ type samples struct {
 	areAll bool // they cover every byte
 }
 
-// present returns the objects that the vault needs and the copy has.
-func (m *mirror) present() (all []layout.Object, bytes int64) {
-	for o := range m.wanted {
-		if it := m.inv.items[o]; it != nil && it.Kept != nil {
-			all, bytes = append(all, o), bytes+it.Kept.Size
+// present yields the objects that the vault needs and the copy has.
+func (m *mirror) present(yield func(layout.Object) bool) {
+	for o := range m.wanted.all() {
+		if m.inv.hasKept(o) && !yield(o) {
+			return
 		}
 	}
-	return all, bytes
 }
 
 func (m *mirror) draw(depth Depth) *samples {
-	all, bytes := m.present()
+	all, bytes := make([]layout.Object, 0, m.wanted.count()), int64(0)
+	for o := range m.present {
+		all, bytes = append(all, o), bytes+m.inv.get(o).Kept.Size
+	}
 	probes := chooseProbes(all, bytes, depth, m.random)
 	areWhole := depth == Wholly || bytes <= smallCopy
 	areAll := areWhole && len(probes) == len(all)
@@ -128,20 +131,25 @@ func (m *mirror) draw(depth Depth) *samples {
 // sample verifies objects, and reads their locks back.
 func (m *mirror) sample(ctx context.Context, s *samples) error {
 	unlocked := m.record.Harm.Unlocked
-	err := forAll(ctx, s.probes, m.sampleOne)
+	step := steps.Begin(ctx, "verify", "object", int64(len(s.probes)))
+	defer step.End()
+	err := forAll(ctx, s.probes, func(ctx context.Context, p probe) error {
+		defer step.Add(1)
+		return m.sampleOne(ctx, p)
+	})
 	if m.record.Harm.Unlocked > unlocked { // others are likely to be short too, so all are renewed
-		for _, it := range m.inv.items {
+		m.inv.changeAll(func(_ layout.Object, it *item) {
 			if now := m.now(); it.isKept() && it.Locked.After(now) {
 				it.Locked = now
 			}
-		}
+		})
 	}
 	m.tally.OnlySampled, m.hasReadAll = !s.areAll, s.areAll
 	return err
 }
 
 func (m *mirror) sampleOne(ctx context.Context, p probe) error {
-	it := m.inv.items[p.Object]
+	it := m.inv.get(p.Object)
 	if it == nil || it.Kept == nil { // it was given up after the draw
 		return nil
 	}
@@ -157,10 +165,10 @@ func (m *mirror) sampleOne(ctx context.Context, p probe) error {
 	if !intact && m.isUnplugged() {
 		return errUnplugged
 	}
-	return m.change(func() {
+	return m.changeItem(p.Object, func(it *item) {
 		switch m.tally.Sampled++; {
 		case !intact || err != nil:
-			m.noteLoss(p.Object, &m.record.Harm.Damaged)
+			m.noteLoss(p.Object, it, &m.record.Harm.Damaged)
 			it.reject()
 		case locked.Before(it.Locked) && it.Locked.After(m.now()):
 			m.record.Harm.Unlocked++

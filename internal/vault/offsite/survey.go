@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/steps"
 )
 
 // This file compares the inventory with the destination.
@@ -55,57 +56,44 @@ func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) (verification
 	return v, nil
 }
 
-// listed is what a listing shows of one name.
-type listed struct {
-	kept   *version
-	others []remote.Version
-}
-
 // list ignores the names that the vault does not know, so junk costs no memory and is never locked.
 func (m *mirror) list(ctx context.Context, p *plan) error {
-	found, freed := map[layout.Object]listed{}, map[ident.CID]bool{}
+	found, freed := newListing(), map[ident.CID]bool{}
 	for _, r := range p.Releases {
 		for _, id := range r.Segments {
 			freed[id] = true
 		}
 	}
 	strays := m.inv.Compared.objects()
+	step := steps.Begin(ctx, "list", "object", 0)
+	defer step.End()
 	for _, folder := range layout.FoldersOf(m.inv.vault) {
 		for v, err := range m.store.List(ctx, folder) {
 			if err != nil {
 				return fmt.Errorf("list the copy: %w", err)
 			}
 			_, o, ok := layout.Parse(v.Name)
-			wanted := m.isWanted(o) || strays[o]
-			if ok && (wanted || m.inv.items[o] != nil || o.Kind == layout.Shard && freed[o.ID]) {
-				found[o] = found[o].with(v, m.inv.items[o])
+			it, isFreed := m.inv.get(o), o.Kind == layout.Shard && freed[o.ID]
+			isKnown := it != nil || isFreed || m.isWanted(o) || strays[o]
+			if step.Add(1); ok && isKnown {
+				found.add(o, v, it)
 			}
 		}
 	}
 	if err := m.noteTwins(ctx, found); err != nil {
 		return err
 	}
-	for o := range found {
-		m.inv.item(o)
-	}
-	for o, it := range m.inv.items {
-		if m.reconcile(o, it, found[o]); it.Kept == nil && len(it.Others) == 0 {
-			delete(m.inv.items, o)
-		}
+	m.inv.changeAll(func(o layout.Object, it *item) {
+		m.reconcile(o, it, found.of(o, it))
+		delete(found.names, o)
+	})
+	for o, l := range found.names {
+		it := &item{}
+		m.reconcile(o, it, l)
+		m.inv.put(o, it)
 	}
 	m.inv.Listed, m.inv.Spares = true, true
 	return nil
-}
-
-func (l listed) with(v remote.Version, it *item) listed {
-	if it != nil && it.Kept != nil && it.Kept.ID == v.ID && !v.Marker {
-		kept := versionOf(v)
-		return listed{&kept, l.others}
-	}
-	v.Name = ""
-	l.others = append(l.others, v)
-	slices.SortStableFunc(l.others, func(a, b remote.Version) int { return a.Uploaded.Compare(b.Uploaded) })
-	return listed{l.kept, l.others[:min(len(l.others), maxOthers)]}
 }
 
 // reconcile makes an item what the listing shows, and counts the differences.
@@ -124,22 +112,22 @@ func (m *mirror) reconcile(o layout.Object, it *item, l listed) {
 	switch {
 	case it.Kept == nil:
 	case l.kept == nil:
-		m.noteLoss(o, &m.record.Harm.Missing)
+		m.noteLoss(o, it, &m.record.Harm.Missing)
 		it.Kept = nil
 	case l.kept.Bad && m.isWanted(o): // any other cannot be sent again, so what is left of it keeps its lock
-		m.noteLoss(o, &m.record.Harm.Damaged)
+		m.noteLoss(o, it, &m.record.Harm.Damaged)
 		m.record.Traced++ // the friend reads every byte
 		it.reject()
 	case l.kept.differs(*it.Kept):
-		m.noteLoss(o, &m.record.Harm.Damaged)
+		m.noteLoss(o, it, &m.record.Harm.Damaged)
 		it.reject()
 	}
 }
 
 // noteLoss counts an object that is gone or damaged, unless the vault is known not to need it. Its item still has the version.
-func (m *mirror) noteLoss(o layout.Object, count *int) {
-	if _, needed := m.wanted[o]; needed || m.wanted == nil {
-		m.inv.Lost += m.inv.items[o].Kept.Size
+func (m *mirror) noteLoss(o layout.Object, it *item, count *int) {
+	if m.isWanted(o) || m.wanted == nil {
+		m.inv.Lost += it.Kept.Size
 		if *count++; !o.Spare {
 			m.record.Complete = time.Time{}
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 
@@ -14,10 +13,11 @@ import (
 // A second version with the same bytes is no foreign change.
 
 // noteTwins makes the new versions known that a repeated upload has left beside the kept ones.
-func (m *mirror) noteTwins(ctx context.Context, found map[layout.Object]listed) error {
+func (m *mirror) noteTwins(ctx context.Context, found listing) error {
 	twins := remote.Twins{Store: m.store}
-	for o, l := range found {
-		it := m.inv.items[o]
+	for o := range found.names {
+		it := m.inv.get(o)
+		l := found.of(o, it)
 		for _, other := range l.others {
 			if l.kept == nil || it.knows(other.ID) || !versionOf(other).differs(*it.Kept) {
 				continue
@@ -29,6 +29,7 @@ func (m *mirror) noteTwins(ctx context.Context, found map[layout.Object]listed) 
 			}
 			if same {
 				it.Others = append(it.Others, versionOf(other))
+				m.inv.put(o, it)
 			}
 		}
 	}

@@ -36,11 +36,7 @@ func (p *Progress) expect(ctx context.Context, all []segment) {
 	}
 }
 
-func (m *mirror) lacks(o layout.Object) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return !m.inv.items[o].isKept()
-}
+func (m *mirror) lacks(o layout.Object) bool { return !m.inv.isKept(o) }
 
 func (m *mirror) storeChain(ctx context.Context, chain []layout.Object) error {
 	for _, o := range chain {
@@ -113,7 +109,7 @@ func (m *mirror) storeOne(ctx context.Context, o layout.Object, content []byte) 
 	if found, err := m.adopt(ctx, o, isRight); found || err != nil {
 		return err
 	}
-	until := m.lockFor(m.wanted[o])
+	until := m.lockFor(m.wanted.hold(o))
 	v, err := m.store.Put(ctx, m.name(o), content, until)
 	if err != nil {
 		return err
@@ -125,9 +121,11 @@ func (m *mirror) storeOne(ctx context.Context, o layout.Object, content []byte) 
 }
 
 func (m *mirror) keep(o layout.Object, v version, locked time.Time) {
-	it := m.inv.item(o)
+	it := m.inv.getOrNew(o)
 	it.keep(v, locked)
-	if it.Held = m.wanted[o]; o.Kind != layout.Shard && !o.Spare {
+	it.Held = m.wanted.hold(o)
+	m.inv.put(o, it)
+	if o.Kind != layout.Shard && !o.Spare {
 		m.inv.Witness = m.name(o)
 	}
 }

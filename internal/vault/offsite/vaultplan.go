@@ -24,11 +24,11 @@ func planOf(ctx context.Context, s *vault.Session, at time.Time) (*plan, error) 
 	if err != nil {
 		return nil, err
 	}
-	needed, origins, err := neededSegments(s, needs)
+	needed, from, err := neededSegments(s, needs)
 	if err != nil {
 		return nil, err
 	}
-	demands, err := demandsOf(ctx, s, grown, origins)
+	demands, err := demandsOf(ctx, s, grown, from)
 	if err != nil {
 		return nil, err
 	}
@@ -55,32 +55,33 @@ func entriesOf(lane []history.Link) []layout.Object {
 	return all
 }
 
-func neededSegments(s *vault.Session, needs needs) (all []segment, origins map[place]origin, _ error) {
-	origins = map[place]origin{}
-	held := maps.Collect(needs.each)
+func neededSegments(s *vault.Session, needs needs) (all []segment, from origins, _ error) {
+	holds, count := needs.byLongestHold()
+	all, from = make([]segment, 0, min(count, mostPresumed)), origins{}
 	for _, lane := range s.DeviceLanes() {
 		for _, l := range s.History.Lanes[lane] {
 			in := s.History.Introduced.Entries[l.CID]
 			for rows, number := in.Rows, in.First; len(rows) > 0; number++ {
 				var row history.PlacedRow
 				row, rows = history.NextRow(rows)
-				if until, needed := held[place{lane, number}]; needed {
+				if until, needed := holds.of(place{lane, number}); needed && from.add(lane, origin{number, row.Segment, l.CID}) {
 					rowSize := erasure.Code{K: row.K, N: row.Shards()}.RowSize(row.Size)
 					all = append(all, segment{ID: row.Segment, Rows: row.K, RowSize: rowSize, Held: until, IsMetadata: len(rows) == 0})
-					origins[place{lane, number}] = origin{row.Segment, l.CID}
-					delete(held, place{lane, number})
 				}
 			}
 		}
 	}
-	if len(held) > 0 {
-		return nil, nil, fmt.Errorf("snapshots need %d segments of entries that have not arrived", len(held))
+	if absent := count - int64(len(all)); absent > 0 {
+		return nil, nil, fmt.Errorf("snapshots need %d segments of entries that have not arrived", absent)
 	}
 	// A release whose request no member shows leaves its snapshots listed, and still takes its segments.
 	all = slices.DeleteFunc(all, func(needed segment) bool { return s.Releases.Segments[needed.ID] })
 	slices.Reverse(all)
-	return all, origins, nil
+	return all, from, nil
 }
+
+// mostPresumed bounds the room that is made for segments before their entries are seen.
+const mostPresumed = 1 << 20
 
 // needsOf also has the history read the entries that introduce the needed segments.
 func needsOf(ctx context.Context, s *vault.Session, at time.Time) (_ needs, grown []growth, _ error) {

@@ -18,12 +18,12 @@ const witnessLimit = 45 * time.Second
 // a copy that was wiped or set back, a folder that has vanished, and a key that is refused while nothing is new.
 func (m *mirror) hasWitnesses(ctx context.Context) bool {
 	witnesses := map[folderKey]layout.Object{}
-	for o := range m.wanted {
-		if m.inv.items[o].isKept() {
+	for o := range m.wanted.all() {
+		if _, has := witnesses[m.folderOf(o)]; !has && m.inv.isKept(o) {
 			witnesses[m.folderOf(o)] = o
 		}
 	}
-	if _, last, _ := layout.Parse(m.inv.Witness); m.inv.items[last].isKept() {
+	if _, last, _ := layout.Parse(m.inv.Witness); m.inv.isKept(last) {
 		witnesses[m.folderOf(last)] = last
 	}
 	return forAll(ctx, slices.Collect(maps.Values(witnesses)), m.askWitness) == nil
@@ -61,7 +61,7 @@ func (m *mirror) folderOf(o layout.Object) folderKey {
 func (m *mirror) touch(ctx context.Context, o layout.Object) error {
 	ctx, cancel := context.WithTimeout(remote.InHaste(ctx), witnessLimit)
 	defer cancel()
-	r, err := m.store.Get(ctx, m.inv.items[o].Kept.named(m.name(o)), 0, 1)
+	r, err := m.store.Get(ctx, m.inv.get(o).Kept.named(m.name(o)), 0, 1)
 	if err != nil {
 		return err
 	}

@@ -233,7 +233,7 @@ func (r *running) withProgress(ctx context.Context, record destination.Record) (
 		undo := collectOften()
 		end = func() { bar.Close(); undo() }
 	})
-	result, err := offsite.Run(ctx, r.config, record.ID, offsite.RunOptions{Upload: r.uploadLimit(record), Depth: r.depth(), Progress: p, Asked: !r.Automatic})
+	result, err := offsite.Run(progress.WithSteps(ctx, r.App), r.config, record.ID, offsite.RunOptions{Upload: r.uploadLimit(record), Depth: r.depth(), Progress: p, Asked: !r.Automatic})
 	end()
 	return result, err
 }
