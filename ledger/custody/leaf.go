@@ -68,8 +68,16 @@ func (l *leaf) of(r *row) []uint16 { return l.held[r.at : int(r.at)+int(r.n)] }
 // insert puts a segment in, before row i.
 func (l *leaf) insert(i int, r row, held []uint16) {
 	r.at = uint16(len(l.held))
-	l.held = append(l.held, held...)
-	l.rows = slices.Insert(l.rows, i, r)
+	l.held = append(withRoom(l.held, len(held)), held...)
+	l.rows = slices.Insert(withRoom(l.rows, 1), i, r)
+}
+
+// withRoom makes room for some more elements. It adds an eighth, since doubling would leave a third of a Map unused.
+func withRoom[T any](all []T, more int) []T {
+	if len(all)+more <= cap(all) {
+		return all
+	}
+	return append(slices.Grow([]T(nil), len(all)+len(all)/8+more), all...)
 }
 
 // remove takes row i out.

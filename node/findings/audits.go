@@ -14,29 +14,24 @@ import (
 // Audits is what this node's audits say of the holders of one vault, as repair needs it.
 type Audits struct {
 	Holders    map[ident.PublicKey]audit.Holder // by node; one that is not there is not known
-	missing    map[ident.CID][]missingShard     // by segment
-	Unanswered []ShardAt                        // that their holders do not answer for, and for others they do
+	missing    missingShards
+	Unanswered []ShardAt // that their holders do not answer for, and for others they do
 
 	// Failed are holders that have failed as a whole, with what each has proved since.
 	Failed map[ident.PublicKey]map[custody.Shard]bool
 }
 
-// missingShard is a shard that its holder has lost, by its own word or by its lies.
-type missingShard struct {
-	index int
-	node  ident.PublicKey
-}
-
 // ReadAudits reads the board of a vault.
 func ReadAudits(b *audit.Board, vault ident.CID) Audits {
-	a := Audits{Holders: foundOf(b, vault), missing: map[ident.CID][]missingShard{}, Failed: b.Failed(vault)}
+	a := Audits{Holders: foundOf(b, vault), Failed: b.Failed(vault)}
 	for s := range b.Missing(vault) {
 		if s.Mute {
 			a.Unanswered = append(a.Unanswered, ShardAt{vault, s.Node, shardrpc.Ref(s.Shard)})
 			continue
 		}
-		a.missing[s.Segment] = append(a.missing[s.Segment], missingShard{s.Index, s.Node})
+		a.missing.add(s.Shard, s.Node)
 	}
+	a.missing.sort()
 	return a
 }
 
@@ -99,9 +94,9 @@ func (a Audits) Weight(node ident.PublicKey) int {
 
 // Lost lists the rows of a segment that those who hold them now have lost.
 func (a Audits) Lost(m *custody.Map, segment ident.CID) (rows []int) {
-	for _, l := range a.missing[segment] {
-		if audit.Holds(m, l.node, custody.Shard{Segment: segment, Index: l.index}) {
-			rows = append(rows, l.index)
+	for _, l := range a.missing.of(segment) {
+		if audit.Holds(m, a.missing.nodes[l.node], custody.Shard{Segment: segment, Index: int(l.index)}) {
+			rows = append(rows, int(l.index))
 		}
 	}
 	return rows

@@ -59,10 +59,12 @@ func TestMissingShardsOfThoseWhoHoldThem(t *testing.T) {
 	}
 	held[3] = custody.Nowhere
 	m.Add(custody.Segment{CID: s, Code: erasure.Code{K: 2, N: 4}, RowSize: 9, Held: held})
-	a := Audits{missing: map[ident.CID][]missingShard{
-		s:                             {{0, ident.PublicKey{1}}, {1, ident.PublicKey{3}}, {3, ident.PublicKey{4}}, {99, ident.PublicKey{1}}},
-		ident.SumDagCBOR([]byte("t")): {{0, ident.PublicKey{1}}},
-	}}
+	var a Audits
+	for index, node := range map[int]byte{0: 1, 1: 3, 3: 4, 99: 1} {
+		a.missing.add(custody.Shard{Segment: s, Index: index}, ident.PublicKey{node})
+		a.missing.add(custody.Shard{Segment: ident.SumDagCBOR([]byte("t")), Index: index}, ident.PublicKey{node})
+	}
+	a.missing.sort()
 	if got := a.Lost(m, s); !slices.Equal(got, []int{0}) {
 		t.Errorf("missing: %v", got)
 	}

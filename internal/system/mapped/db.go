@@ -21,6 +21,8 @@ type DB struct {
 	writing sync.Mutex // who waits for bbolt's own lock waits for ever once the database has failed
 	flushes atomic.Pointer[flush]
 
+	shedding shedding
+
 	mu     sync.Mutex
 	failed error
 	locked bool // for ever, by what has failed
@@ -125,7 +127,10 @@ func (db *DB) guard(transact func(func(*bbolt.Tx) error) error, f func(*bbolt.Tx
 		}
 	}()
 	return transact(func(begun *bbolt.Tx) error {
-		tx = begun
+		if tx = begun; tx.Size() >= longFile {
+			db.beginUse()
+			defer db.endUse()
+		}
 		return f(tx)
 	})
 }
@@ -158,6 +163,7 @@ func (db *DB) Forget() error {
 
 // Close closes the database. One that is locked for ever stays mapped: only its file is given free.
 func (db *DB) Close() error {
+	db.shedding.stop()
 	db.mu.Lock()
 	locked := db.locked
 	db.mu.Unlock()
