@@ -5,12 +5,14 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"sync"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/steps"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
@@ -40,6 +42,7 @@ type shelf interface {
 	Has(ctx context.Context, refs []shardrpc.Ref) ([]bool, error)
 	Audit(ctx context.Context, challenges []shardrpc.Challenge) ([]shardrpc.Outcome, error)
 	Inventory(ctx context.Context, nonce shardrpc.Nonce) (ident.Signed, error)
+	InventoryBucket(ctx context.Context, bucket byte, after shardrpc.Ref) (shards []shardrpc.Ref, more bool, err error)
 }
 
 // rollCall asks holders to show what they have of a vault.
@@ -102,12 +105,14 @@ func (c rollCall) call(ctx context.Context, m *custody.Map) ([]roll, error) {
 	if err := c.drawChallenges(ctx, m, rolls); err != nil {
 		return nil, err
 	}
+	step := steps.Begin(ctx, "ask", "node", int64(len(rolls)))
+	defer step.End()
 	turns := make(chan struct{}, rollAtOnce)
 	var group sync.WaitGroup
 	for i := range rolls {
 		turns <- struct{}{}
 		group.Go(func() {
-			defer func() { <-turns }()
+			defer func() { <-turns; step.Add(1) }()
 			r := &rolls[i]
 			if r.err = c.takeInventory(ctx, m, r, &expected[r.holder]); r.err == nil {
 				r.err = c.challenge(ctx, r)
@@ -136,7 +141,7 @@ func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, wa
 	long, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
 	for _, bucket := range want.Differ(inv.Buckets) {
-		refs := refsOf(m.Bucket(r.holder, bucket))
+		refs := c.unlisted(long, r.node, bucket, refsOf(m.Bucket(r.holder, bucket)))
 		if len(refs) == 0 {
 			continue
 		}
@@ -156,17 +161,9 @@ const filesAtOnce = 512
 // lookForFiles asks a holder for each of its shards, because its inventory still lists a file that has vanished
 // from the disk. A holder with more files than it can open in time is judged by those so far.
 func (c rollCall) lookForFiles(ctx context.Context, m *custody.Map, r *roll) error {
-	var all []shardrpc.Ref
-	for s := range m.All() {
-		for index, holder := range s.Held {
-			if int(holder) == r.holder {
-				all = append(all, shardrpc.Ref{Segment: s.CID, Index: index})
-			}
-		}
-	}
 	ctx, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
-	for refs := range slices.Chunk(all, filesAtOnce) {
+	for refs := range filesOf(m, r.holder) {
 		has, err := c.shelf(r.node).Has(ctx, refs)
 		if ctx.Err() != nil {
 			break
@@ -177,6 +174,26 @@ func (c rollCall) lookForFiles(ctx context.Context, m *custody.Map, r *roll) err
 		r.noteDenied(refs, has)
 	}
 	return nil
+}
+
+// filesOf yields a holder's shards, some at a time. It begins anywhere, so that each look in a large vault covers others.
+func filesOf(m *custody.Map, holder int) iter.Seq[[]shardrpc.Ref] {
+	return func(yield func([]shardrpc.Ref) bool) {
+		var first [1]byte
+		rand.Read(first[:]) // it never fails
+		var refs []shardrpc.Ref
+		for i := range custody.Buckets {
+			refs = append(refs, refsOf(m.Bucket(holder, (int(first[0])+i)%custody.Buckets))...)
+			for ; len(refs) >= filesAtOnce; refs = refs[filesAtOnce:] {
+				if !yield(refs[:filesAtOnce]) {
+					return
+				}
+			}
+		}
+		if len(refs) > 0 {
+			yield(refs)
+		}
+	}
 }
 
 // noteDenied takes in a holder's answer to Has.
@@ -205,7 +222,11 @@ func (c rollCall) inventory(ctx context.Context, node ident.PublicKey) (ledger.I
 	}
 	var nonce shardrpc.Nonce
 	rand.Read(nonce[:]) // never fails: crypto/rand ends the program instead
-	signed, err := c.shelf(node).Inventory(ctx, nonce)
+	var signed ident.Signed
+	err = c.whileBusy(ctx, func() (err error) { // the lists of an earlier look may have used up the allowance
+		signed, err = c.shelf(node).Inventory(ctx, nonce)
+		return err
+	})
 	if err != nil {
 		return ledger.Inventory{}, err
 	}
@@ -241,20 +262,25 @@ func (c rollCall) challenge(ctx context.Context, r *roll) error {
 	return nil
 }
 
-// audit asks a holder for some groups, and again while it is busy.
+// audit asks a holder for some groups.
 func (c rollCall) audit(ctx context.Context, node ident.PublicKey, some []shardrpc.Challenge) (outcomes []shardrpc.Outcome, err error) {
-	for try := range busyTries {
-		if try > 0 {
-			c.pause(ctx)
-		}
+	err = c.whileBusy(ctx, func() (err error) {
 		short, cancel := context.WithTimeout(ctx, poll.AskLimit)
+		defer cancel()
 		outcomes, err = c.shelf(node).Audit(short, some)
-		cancel()
-		if !errors.Is(err, shardrpc.ErrBusy) {
-			break
-		}
-	}
+		return err
+	})
 	return outcomes, err
+}
+
+// whileBusy asks again if the holder is busy, a few times.
+func (c rollCall) whileBusy(ctx context.Context, ask func() error) error {
+	err := ask()
+	for try := 1; try < busyTries && errors.Is(err, shardrpc.ErrBusy); try++ {
+		c.pause(ctx)
+		err = ask()
+	}
+	return err
 }
 
 // judge takes in what came of one challenge.

@@ -42,6 +42,8 @@ type fakeShelf struct {
 	partial  bool                  // one of its volumes is away
 	err      error
 	listings int
+	opened   int   // files, for Has
+	noList   error // its answer to InventoryBucket
 }
 
 func newRollBed(t testing.TB, segments int) *rollBed {
@@ -105,7 +107,7 @@ func (f *fakeShelf) Inventory(_ context.Context, nonce shardrpc.Nonce) (ident.Si
 
 func (f *fakeShelf) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) {
 	if refs[0].Segment != f.bed.vault {
-		f.listings++
+		f.listings, f.opened = f.listings+1, f.opened+len(refs)
 	} else if f.partial {
 		return nil, shardrpc.ErrPaused
 	}

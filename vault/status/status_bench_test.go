@@ -81,6 +81,8 @@ func largeRollCall(vault ident.CID, m *custody.Map) rollCall {
 
 // fullShelf has everything.
 type fullShelf struct {
+	shelf // nil: its inventory agrees, so no list is asked for
+
 	vault ident.CID
 	key   ident.PrivateKey
 	has   *custody.Digests
