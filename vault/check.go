@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"holdfast/internal/bucket/roots"
 	"holdfast/internal/bucket/table"
@@ -11,6 +12,7 @@ import (
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/steps"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/holders"
@@ -53,6 +55,8 @@ type Health struct {
 	unread  map[ident.CID]error // short segments of which nothing can be read
 	amiss   int                 // of the closed ones, those that no revoked device has made
 	reading status.Reading
+	sights  map[string][]status.Seen // see share
+	walk    *steps.Step              // counts what checkTrees has listed and looked up
 }
 
 // BadShard is a shard that its holder does not have, or has in another form.
@@ -89,6 +93,7 @@ func (s *Session) newHealth() Health {
 	return Health{
 		Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}},
 		Kinds: datakind.NewReport(), short: bucketview.Short{}, unread: map[ident.CID]error{}, named: map[fileOfLane]int{},
+		sights: map[string][]status.Seen{}, walk: &steps.Step{},
 	}
 }
 
@@ -101,22 +106,22 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	}
 	r := s.checkReader(ctx)
 	defer r.Close()
-	segs, err := s.allSegments(ctx, &h)
+	list, err := s.newChecklist(ctx, &h)
 	if err != nil {
 		return h, err
 	}
-	o.ReadData = o.fraction(segs)
+	o.ReadData = o.fraction(list.bytes)
 	if h.reading.Full = o.ReadData >= 1; h.reading.Full {
 		h.reading.Audits = s.Holders.AskAudits(ctx)
 	}
-	if err := s.checkSubset(ctx, r, segs, o, &h); err != nil {
+	if err := s.checkShards(ctx, r, list, o, &h); err != nil {
 		return h, err
 	}
 	if !o.Trees {
 		h.Kinds.Leave("their shards were checked, but only a device that may read can look into them", datakind.All()...)
 		return h, nil
 	}
-	if err := s.checkContent(ctx, segs, o, &h); err != nil {
+	if err := s.checkContent(ctx, list, o, &h); err != nil {
 		return h, err
 	}
 	if h.handleBuckets(nil); s.Catalog.HasBuckets() {
@@ -128,15 +133,15 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 
 // checkContent looks into what the segments hold, by an index that is made for it from the
 // ledger.
-func (s *Session) checkContent(ctx context.Context, segs []index.Segment, o CheckOptions, h *Health) error {
+func (s *Session) checkContent(ctx context.Context, list *checklist, o CheckOptions, h *Health) error {
 	x := index.Temporary(s.IndexConfig())
-	s.Content.Listed = &content.Listing{Index: x, Held: make(map[ident.CID]bool, len(segs))}
+	s.Content.Listed = &content.Listing{Index: x, Held: make(map[ident.CID]bool, list.count)}
 	defer func() {
 		s.Content.Listed = nil
 		x.Close()
 	}()
-	for _, seg := range segs {
-		s.Content.Listed.Held[seg.CID] = true
+	for row := range list.rows {
+		s.Content.Listed.Held[row.Segment] = true
 	}
 	s.Content.Accused = &content.Accused{}
 	defer func() {
@@ -149,21 +154,24 @@ func (s *Session) checkContent(ctx context.Context, segs []index.Segment, o Chec
 	return s.checkClaims(ctx, o.ReadData, h)
 }
 
-// allSegments lists every segment that the ledger names and nobody has let go of.
-func (s *Session) allSegments(ctx context.Context, h *Health) ([]index.Segment, error) {
-	var out []index.Segment
-	for _, lane := range s.DeviceLanes() {
-		h.Entries += int(s.History.Height(lane))
-		if err := s.ConfirmBodies(ctx, s.History.Lanes[lane]); err != nil {
-			return nil, fmt.Errorf("list segments: %w", err)
+// checkShards asks about all segments, and reads what was chosen.
+func (s *Session) checkShards(ctx context.Context, r *object.Reader, list *checklist, o CheckOptions, h *Health) error {
+	step, tell := steps.Begin(ctx, "check", "segment", int64(list.count)), o.Progress
+	defer step.End()
+	o.Progress = func(done, _ int) {
+		if step.Set(int64(h.Segments + done)); tell != nil {
+			tell(h.Segments+done, list.count)
 		}
-		n, err := segments.OfLane(ctx, s.Replica, lane, s.History.Height(lane))
-		if err != nil {
-			return nil, fmt.Errorf("list segments: %w", err)
-		}
-		out = append(out, n.Segments...)
 	}
-	return slices.DeleteFunc(out, func(seg index.Segment) bool { return s.Releases.Segments[seg.CID] }), nil
+	for segs, err := range list.batches(ctx) {
+		if err == nil {
+			err = s.checkSubset(ctx, r, segs, o, h)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkSegments asks about many segments at once.
@@ -200,7 +208,6 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	k, good := int(l.Descriptor.K), 0
 	var proved []holdings.Row
 	seen := make([]status.Seen, len(c.Shards))
-	h.reading.Shards[seg.CID] = seen
 	for _, sh := range c.Shards {
 		h.Shards++
 		h.Read += sh.Verified
@@ -215,6 +222,7 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 			h.Bad = append(h.Bad, BadShard{seg.CID, sh.Index, sh.Node, holders.NodeName(s.Replica, sh.Node), sh.Err})
 		}
 	}
+	h.reading.Shards[seg.CID] = h.share(seen)
 	h.Segments++
 	h.Present += good
 	if c.IllCoded {
@@ -237,4 +245,22 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	if good < k && len(h.Lost) < maxListed {
 		h.Lost = append(h.Lost, seg.CID.String())
 	}
+}
+
+// mostSights bounds Health.sights. Among many nodes, hardly two segments have the same holders.
+const mostSights = 1 << 12
+
+// share returns an equal list that earlier segments have too, if there is one. Few nodes make few different lists.
+func (h *Health) share(seen []status.Seen) []status.Seen {
+	key := make([]byte, 0, 256)
+	for _, shard := range seen {
+		key = strconv.AppendBool(strconv.AppendBool(append(key, shard.Node[:]...), shard.Listed), shard.Good)
+	}
+	if earlier, known := h.sights[string(key)]; known {
+		return earlier
+	}
+	if len(h.sights) < mostSights {
+		h.sights[string(key)] = seen
+	}
+	return seen
 }

@@ -10,9 +10,11 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/steps"
 	"holdfast/seal"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
 
@@ -48,13 +50,17 @@ func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part floa
 	}
 	r := object.NewReader(cfg)
 	defer r.Close()
-	n, _, err := s.Content.LoadIndex(ctx, r, lane, s.History.Height(lane))
+	links, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
 	if err != nil {
 		return err
 	}
-	for _, l := range n.Entries {
-		meta := n.Metas[l.CID]
-		if s.Releases.Segments[meta] {
+	step := steps.Begin(ctx, "decrypt", "record", int64(len(links)))
+	defer step.End()
+	for i, l := range links {
+		step.Set(int64(i))
+		segs, _ := s.History.Introduced.Get(l) // Held returns only entries that were read
+		meta := segs[len(segs)-1].CID
+		if l.IsBucketCommit() || s.Releases.Segments[meta] {
 			continue
 		}
 		x, err := r.Index(ctx, meta)

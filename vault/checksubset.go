@@ -9,7 +9,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
-	"holdfast/vault/content"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 )
@@ -34,15 +33,9 @@ func (o *CheckOptions) SetSubset(text string) (err error) {
 }
 
 // fraction returns ReadData, or the part of all shards that the chosen size is.
-func (o *CheckOptions) fraction(segs []index.Segment) float64 {
+func (o *CheckOptions) fraction(total float64) float64 {
 	if o.bytes == 0 {
 		return o.ReadData
-	}
-	var total float64
-	for _, seg := range segs {
-		if l, err := content.Location(seg); err == nil { // checkSegments reports the others
-			total += float64(l.Descriptor.RowSize()) * float64(l.Descriptor.N)
-		}
 	}
 	return float64(o.bytes) / max(total, float64(o.bytes))
 }
@@ -51,7 +44,7 @@ func (o *CheckOptions) inGroup(segment ident.CID) bool {
 	return crc32.ChecksumIEEE([]byte(segment.Hex()))%o.groups == o.group
 }
 
-// checkSubset asks about all segments, and reads what was chosen.
+// checkSubset asks about some segments, and reads what was chosen.
 func (s *Session) checkSubset(ctx context.Context, r *object.Reader, segs []index.Segment, o CheckOptions, h *Health) error {
 	if o.groups == 0 {
 		return s.checkSegments(ctx, r, segs, o, h)
@@ -64,7 +57,7 @@ func (s *Session) checkSubset(ctx context.Context, r *object.Reader, segs []inde
 			others = append(others, seg)
 		}
 	}
-	if err := s.checkSegments(ctx, r, others, CheckOptions{}, h); err != nil {
+	if err := s.checkSegments(ctx, r, others, CheckOptions{Progress: o.Progress}, h); err != nil {
 		return err
 	}
 	o.ReadData = 1

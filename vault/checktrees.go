@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"iter"
 	"cmp"
 	"context"
 	"errors"
@@ -10,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/steps"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
@@ -47,21 +49,23 @@ func (s *Session) checkTrees(ctx context.Context, h *Health) error {
 	}
 	v := s.Content.Reader(nil)
 	defer v.Close()
-	var missing error
+	h.walk = steps.Begin(ctx, "walk", "item", 0)
+	var missing []error
 	for _, lane := range s.DeviceLanes() {
 		absent, err := s.checkLaneTrees(ctx, v, lane, open, h)
 		if err != nil {
+			h.walk.End()
 			return fmt.Errorf("list chunks: %w", err)
 		}
-		missing = errors.Join(missing, absent)
+		missing = append(missing, absent...)
 	}
-	if missing != nil {
-		s.Warn("part of the index is out of reach: %v", missing)
+	if h.walk.End(); len(missing) > 0 {
+		s.Warn("part of the index is out of reach: %v", errors.Join(missing...))
 	}
 	return nil
 }
 
-func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ident.PublicKey, open map[ident.CID]catalog.Snapshot, h *Health) (missing, err error) {
+func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ident.PublicKey, open map[ident.CID]catalog.Snapshot, h *Health) (missing []error, err error) {
 	links, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
 	if err != nil {
 		return nil, err
@@ -74,7 +78,9 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ide
 		if err != nil {
 			return missing, err
 		}
-		missing = errors.Join(missing, absent)
+		if h.walk.Add(1); absent != nil {
+			missing = append(missing, absent)
+		}
 		snap, ok := open[e.CID]
 		if !ok || !e.IsSnapshot() {
 			continue
@@ -170,12 +176,14 @@ func (w *treeWalk) visit(ctx context.Context, path string, n *snapshot.Node) (ne
 // lookUp counts the chunks that a lane's files need and that are in none of its segments which
 // the ledger names and has not released. Worst gets the reason why one of them cannot be read.
 func (s *Session) lookUp(ctx context.Context, v snapshot.Source, rows []byte, lane ident.PublicKey, h *Health, worst *error) error {
-	for row := range slices.Chunk(rows, snapshot.RowSize) {
+	count := int64(len(rows) / snapshot.RowSize)
+	h.Chunks += count
+	h.walk.Add(count)
+	for row := range s.doubtfulRows(rows, lane, h) {
 		places, err := s.Content.Listed.Places(seal.KindData, snapshot.RowAt(row, 0).ID)
 		if err != nil {
 			return err
 		}
-		h.Chunks++
 		// SPEC: a writer deduplicates only against chunks that its own lane lists
 		if !slices.ContainsFunc(places, func(p index.Place) bool { return p.Lane == lane && s.Content.Listed.Held[p.Segment] }) {
 			h.Missing++
@@ -185,4 +193,27 @@ func (s *Session) lookUp(ctx context.Context, v snapshot.Source, rows []byte, la
 		}
 	}
 	return nil
+}
+
+// lookedUpAtOnce is how many chunks share one look at the index.
+const lookedUpAtOnce = 256
+
+// doubtfulRows leaves out the chunks whose newest place in a lane is in a segment that is held and has enough shards.
+// That is quicker than asking for all places of each. A failing index leaves out none.
+func (s *Session) doubtfulRows(rows []byte, lane ident.PublicKey, h *Health) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for some := range slices.Chunk(rows, lookedUpAtOnce*snapshot.RowSize) {
+			ids := make([]seal.ChunkID, len(some)/snapshot.RowSize)
+			for i := range ids {
+				ids[i] = snapshot.RowAt(some, i).ID
+			}
+			for i, p := range s.Content.Listed.Index.OwnAll(seal.KindData, ids, lane) {
+				_, isShort := h.short[p.Segment]
+				isSound := s.Content.Listed.Held[p.Segment] && !isShort
+				if !isSound && !yield(some[i*snapshot.RowSize:][:snapshot.RowSize]) {
+					return
+				}
+			}
+		}
+	}
 }

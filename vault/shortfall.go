@@ -12,6 +12,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
+	"holdfast/vault/object"
 	"holdfast/vault/segments"
 	"holdfast/vault/status"
 )
@@ -42,12 +43,27 @@ func (s *Session) shortfallBy(ctx context.Context, audits holders.Weights) (Shor
 	f, h := Shortfall{Lost: map[ident.CID]bool{}, session: s}, s.newHealth()
 	r := s.checkReader(ctx)
 	defer r.Close()
-	segs, err := s.allSegments(ctx, &h)
-	if err == nil {
-		err = s.checkSegments(ctx, r, segs, CheckOptions{}, &h)
-	}
+	list, err := s.newChecklist(ctx, &h)
 	if err != nil {
 		return f, err
+	}
+	for segs, err := range list.batches(ctx) {
+		if err == nil {
+			err = f.add(ctx, r, segs, audits)
+		}
+		if err != nil {
+			return f, err
+		}
+	}
+	return f, nil
+}
+
+// add asks about some segments, and notes those that are thin.
+func (f *Shortfall) add(ctx context.Context, r *object.Reader, segs []index.Segment, audits holders.Weights) error {
+	s := f.session
+	h := s.newHealth()
+	if err := s.checkSegments(ctx, r, segs, CheckOptions{}, &h); err != nil {
+		return err
 	}
 	rule := s.Rule()
 	count := func(seg index.Segment, without func(ident.PublicKey) bool) (readable, safe bool) {
@@ -60,7 +76,7 @@ func (s *Session) shortfallBy(ctx context.Context, audits holders.Weights) (Shor
 		return safe || !slices.ContainsFunc(h.reading.Shards[seg.CID], func(shard status.Seen) bool { return shard.Good && doubted(shard.Node) })
 	})
 	if err := s.checkSegments(ctx, r, unproved, CheckOptions{ReadData: sampledShare}, &h); err != nil {
-		return f, err
+		return err
 	}
 	for _, seg := range segs {
 		readable, safe := count(seg, audits.Failed)
@@ -71,7 +87,7 @@ func (s *Session) shortfallBy(ctx context.Context, audits holders.Weights) (Shor
 			f.thin = append(f.thin, seg)
 		}
 	}
-	return f, nil
+	return nil
 }
 
 // weighSeen judges a segment by what a check has seen of it. The margin does without some holders.

@@ -68,16 +68,21 @@ func walk(ctx context.Context, src snapshot.Source, snap catalog.Snapshot, f fun
 }
 
 // Chunks calls f with the tree objects and data chunks of a snapshot, some more than once. It skips the
-// folders in entered, and adds those that it enters.
+// folders and chunk lists in entered, and adds those that it enters.
 func Chunks(ctx context.Context, v *catalog.View, entered map[seal.ChunkID]bool, f func(seal.Kind, seal.ChunkID) error) error {
 	src := checkedTrees{v, f}
+	enter := func(id seal.ChunkID) bool {
+		isNew := !entered[id]
+		if isNew && len(entered) < mostRemembered {
+			entered[id] = true
+		}
+		return isNew
+	}
 	return walk(ctx, src, v.Snapshot, func(_ string, n *snapshot.Node) error {
-		if n.Type == snapshot.Dir && entered[n.Tree] {
+		if n.Type == snapshot.Dir && !enter(n.Tree) {
 			return snapshot.SkipDir
 		}
-		if n.Type == snapshot.Dir && len(entered) < mostRemembered {
-			entered[n.Tree] = true
-		}
+		n = n.WithLists(enter)
 		return eachChunk(ctx, src, n, func(id seal.ChunkID) error { return f(seal.KindData, id) })
 	})
 }

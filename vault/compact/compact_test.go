@@ -11,7 +11,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/carry"
-	"holdfast/vault/index"
 	"holdfast/vault/snapshot"
 )
 
@@ -37,7 +36,7 @@ func TestChoose(t *testing.T) {
 	} {
 		u := &usage{code: erasure.Code{K: 2, N: 4}}
 		for i, live := range c.live {
-			u.segments = append(u.segments, &segment{Segment: index.Segment{CID: cid(i), Number: int64(i), Meta: i == 2}, size: 100 * unit, held: 200 * unit, live: live * unit, chunks: 1})
+			u.segments = append(u.segments, &segment{CID: cid(i), Number: int64(i), Meta: i == 2, size: 100 * unit, held: 200 * unit, live: live * unit, chunks: 1})
 		}
 		u.metas, u.segments[2].fixed = map[ident.CID]*segment{{}: u.segments[2]}, c.fixed*unit
 		refs := func(n ...int64) ledger.Set { return ledger.Set{}.With(u.lane, ident.CID{}, ledger.NewSpans(n...)) }

@@ -56,20 +56,29 @@ func OfLane(ctx context.Context, rep *replica.Replica, lane ident.PublicKey, upt
 	}
 	rep.FetchBodies(ctx, links)
 	for _, l := range links {
-		segs, err := OfEntry(ctx, rep, l, rep.History.Introduced.Entries[l.CID].First)
+		segs, err := Described(ctx, rep, l)
 		if err != nil {
 			return out, err
 		}
-		if _, known, err := rep.Index.Segment(segs[0].CID); err != nil {
-			return out, err
-		} else if !known {
-			if err := rep.Index.AddSegments(l.CID, segs); err != nil {
-				return out, err
-			}
-		}
 		out.Add(l, segs)
 	}
-	return out, MoveTo(rep, out.Segments)
+	return out, nil
+}
+
+// Described is OfLane for one entry that Held has returned.
+func Described(ctx context.Context, rep *replica.Replica, l history.Link) ([]index.Segment, error) {
+	segs, err := OfEntry(ctx, rep, l, rep.History.Introduced.Entries[l.CID].First)
+	if err != nil {
+		return nil, err
+	}
+	_, known, err := rep.Index.Segment(segs[0].CID)
+	if err == nil && !known {
+		err = rep.Index.AddSegments(l.CID, segs)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return segs, moveEach(rep, segs)
 }
 
 // IntroducedBy returns what an entry introduced. Its body is read unless the

@@ -67,7 +67,7 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	if err != nil {
 		return err
 	}
-	plan, err := compact.New(ctx, s, maxUnused)
+	plan, err := compact.New(progress.WithSteps(ctx, a), s, maxUnused)
 	work := err == nil && f.Apply && len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
 	if err == nil && !work {
 		err = finishCompaction(ctx, a, s, plan, nil, f)

@@ -6,6 +6,7 @@ import (
 	"holdfast/cmd/holdfast/internal/atonce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/compact"
@@ -24,7 +25,7 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	}
 	var plan *compact.Plan
 	if err = owner.Check(ctx, s); err == nil {
-		plan, err = compact.New(ctx, s, maxUnused)
+		plan, err = compact.New(progress.WithSteps(ctx, a), s, maxUnused)
 	}
 	if s.Close(); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
@@ -67,7 +68,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 					a.Warn("--read-data-subset overrides --read-data: only %s of the data is read; leave it out to read everything", subset)
 				}
 			}
-			return check(c.Context(), a, o, refs)
+			return check(progress.WithSteps(c.Context(), a), a, o, refs)
 		},
 	}
 	c.Flags().BoolVar(&audit, "audit", false, "have every holder prove random samples of what it holds")

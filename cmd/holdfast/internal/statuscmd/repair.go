@@ -11,6 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/remedy"
@@ -43,7 +44,7 @@ func RepairCommand(a *cli.App) *cobra.Command {
 			if timeout < 0 {
 				return exit.Usagef("--timeout: %v is negative", timeout)
 			}
-			return runRepair(c.Context(), a, timeout)
+			return runRepair(progress.WithSteps(c.Context(), a), a, timeout)
 		},
 	}
 	c.Flags().DurationVar(&timeout, "timeout", defaultRepairTimeout, "give up after this long without progress, such as 1h")
