@@ -46,7 +46,8 @@ func (s *Session) newChecklist(ctx context.Context, h *Health) (*checklist, erro
 	}
 	for row := range list.rows {
 		code := erasure.Code{K: row.K, N: row.Shards()}
-		if list.count++; code.Valid() {
+		list.count++
+		if code.Valid() {
 			list.bytes += float64(code.RowSize(row.Size)) * float64(code.N)
 		}
 	}

@@ -59,7 +59,8 @@ func (c counter) chunk(kind seal.Kind, id seal.ChunkID) error {
 	if err != nil {
 		return err
 	}
-	if *slot = key | 1; c.extentsOf(at.Segment).add(at.Row.Offset, at.Row.Stored) {
+	*slot = key | 1
+	if c.extentsOf(at.Segment).add(at.Row.Offset, at.Row.Stored) {
 		seg.live, seg.chunks = seg.live+int64(at.Row.Stored), seg.chunks+1
 		c.step.Add(1)
 	}

@@ -25,7 +25,8 @@ func (db *DB) beginUse() {
 	s := &db.shedding
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.users++; s.timer == nil && !s.closed {
+	s.users++
+	if s.timer == nil && !s.closed {
 		s.timer = time.AfterFunc(shedEvery, db.shed)
 	}
 }
@@ -39,7 +40,8 @@ func (db *DB) endUse() {
 func (db *DB) shed() {
 	s := &db.shedding
 	s.mu.Lock()
-	if s.timer = nil; s.users > 0 && !s.closed {
+	s.timer = nil
+	if s.users > 0 && !s.closed {
 		s.timer = time.AfterFunc(shedEvery, db.shed)
 	}
 	s.mu.Unlock()
@@ -49,7 +51,8 @@ func (db *DB) shed() {
 func (s *shedding) stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed = true; s.timer != nil {
+	s.closed = true
+	if s.timer != nil {
 		s.timer.Stop()
 	}
 }

@@ -50,7 +50,8 @@ func randomItem(random *rand.Rand) *item {
 		}
 	}
 	it := &item{Locked: someTime(), Held: someTime(), Released: someTime()}
-	if kept := someVersion(); random.IntN(3) > 0 {
+	kept := someVersion()
+	if random.IntN(3) > 0 {
 		it.Kept = &kept
 	}
 	for range random.IntN(3) {
@@ -70,7 +71,8 @@ func TestPackedItemsAreThoseOfAMap(t *testing.T) {
 		}
 		it := randomItem(random)
 		inv.put(o, it)
-		if model[o] = it; it.Kept == nil && len(it.Others) == 0 {
+		model[o] = it
+		if it.Kept == nil && len(it.Others) == 0 {
 			delete(model, o)
 		}
 		if round%7 == 0 {

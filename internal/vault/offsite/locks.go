@@ -39,7 +39,8 @@ func (m *mirror) renew(ctx context.Context) error {
 	var files []layout.Object
 	var total int64
 	for o := range m.shortLocks {
-		if total++; o.Kind != layout.Shard {
+		total++
+		if o.Kind != layout.Shard {
 			files = append(files, o)
 		}
 	}
