@@ -1,11 +1,11 @@
 package vault
 
 import (
-	"iter"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
