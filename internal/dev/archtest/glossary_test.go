@@ -37,7 +37,7 @@ const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind
 	internal/vault/offsite/destination.Cause internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
 	cmd/holdfast/internal/cli.compat internal/node/evict.Action node/settings.VolumeVerb node/settings.VolumeState cmd/holdfast/internal/app/overview.Act
 	cmd/holdfast/internal/app/move.Answer cmd/holdfast/internal/offsitecmd.branchFlag
-	internal/margin.Mend internal/remedy.Kind internal/format/seats.Cause internal/vault/situation.Fault internal/alarm/health.Part internal/alarm/health.Outlet cmd/holdfast/internal/app/ui.inputKind cmd/holdfast/internal/app/ui.tone cmd/holdfast/internal/app/ui.setupStep vault.Outcome`
+	internal/margin.Mend internal/remedy.Kind internal/format/seats.Cause internal/vault/situation.Fault internal/alarm/health.Part internal/alarm/health.Outlet cmd/holdfast/internal/app/ui.inputKind cmd/holdfast/internal/app/ui.tone cmd/holdfast/internal/app/ui.setupStep internal/dev/powercut.op vault.Outcome`
 
 // enumerations returns the program's string constants that have a named type, by its folder and name.
 // Untyped ones whose names begin with State count as the type State.
