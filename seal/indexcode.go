@@ -64,38 +64,48 @@ func ParseIndex(p []byte) (Index, error) {
 }
 
 func parseIndex(p []byte) (Index, error) {
-	if len(p) < indexHeaderSize || string(p[:8]) != indexMagic {
-		return Index{}, fmt.Errorf("%w: no index", ErrMalformed)
+	segments, chunks, err := parseIndexHeader(p, int64(len(p)))
+	if err != nil {
+		return Index{}, err
 	}
-	if v := binary.LittleEndian.Uint32(p[8:]); v != indexVersion {
-		return Index{}, fmt.Errorf("%w: index version %d", ErrVersion, v)
-	}
-	segments, chunks := int64(binary.LittleEndian.Uint32(p[12:])), int64(binary.LittleEndian.Uint32(p[16:]))
-	n := indexSize(segments, chunks)
-	if n > int64(len(p)) {
-		return Index{}, fmt.Errorf("%w: %d and %d rows in %d bytes", ErrMalformed, segments, chunks, len(p))
-	}
-	if !isZero(p[20:indexHeaderSize]) || !isZero(p[n:]) {
+	if !isZero(p[20:indexHeaderSize]) || !isZero(p[indexSize(segments, chunks):]) {
 		return Index{}, fmt.Errorf("%w: bytes that must be zero", ErrMalformed)
 	}
 	x := Index{Segments: make([]IndexSegment, segments), Chunks: make([]IndexChunk, chunks)}
 	p = p[indexHeaderSize:]
 	for i := range x.Segments {
-		var err error
 		if x.Segments[i], err = parseIndexSegment(p[:indexSegmentSize]); err != nil {
 			return Index{}, fmt.Errorf("segment row %d: %w", i, err)
 		}
 		p = p[indexSegmentSize:]
 	}
 	for i := range x.Chunks {
-		r, err := parsePlace(p[:32], p[36:indexChunkSize])
-		if err != nil {
+		if x.Chunks[i], err = parseIndexChunk(p[:indexChunkSize]); err != nil {
 			return Index{}, fmt.Errorf("chunk row %d: %w", i, err)
 		}
-		x.Chunks[i] = IndexChunk{r, binary.LittleEndian.Uint32(p[32:])}
 		p = p[indexChunkSize:]
 	}
 	return x, nil
+}
+
+// parseIndexHeader takes the start of an index part of some size, and returns how many rows that has.
+func parseIndexHeader(p []byte, size int64) (segments, chunks int64, _ error) {
+	if len(p) < indexHeaderSize || string(p[:8]) != indexMagic {
+		return 0, 0, fmt.Errorf("%w: no index", ErrMalformed)
+	}
+	if v := binary.LittleEndian.Uint32(p[8:]); v != indexVersion {
+		return 0, 0, fmt.Errorf("%w: index version %d", ErrVersion, v)
+	}
+	segments, chunks = int64(binary.LittleEndian.Uint32(p[12:])), int64(binary.LittleEndian.Uint32(p[16:]))
+	if indexSize(segments, chunks) > size {
+		return 0, 0, fmt.Errorf("%w: %d and %d rows in %d bytes", ErrMalformed, segments, chunks, size)
+	}
+	return segments, chunks, nil
+}
+
+func parseIndexChunk(p []byte) (IndexChunk, error) {
+	r, err := parsePlace(p[:32], p[36:])
+	return IndexChunk{r, binary.LittleEndian.Uint32(p[32:])}, err
 }
 
 func parseIndexSegment(p []byte) (IndexSegment, error) {
