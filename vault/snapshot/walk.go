@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"sort"
 	"strings"
 
 	"holdfast/seal"
@@ -146,6 +147,7 @@ func lookIn(ctx context.Context, src Source, tree seal.ChunkID, name string) (*N
 	if err != nil {
 		return nil, err
 	}
+	d.skipTo(ctx, name)
 	for {
 		n, err := d.read(ctx)
 		if isEnd(err) || err == nil && string(n.Name) > name {
@@ -157,5 +159,17 @@ func lookIn(ctx context.Context, src Source, tree seal.ChunkID, name string) (*N
 		if string(n.Name) == name {
 			return n, nil
 		}
+	}
+}
+
+// skipTo moves a new reader to the part that would have a name, by bisection. A part that cannot be read counts as a
+// later one, so read reports it if it is needed.
+func (d *dirReader) skipTo(ctx context.Context, name string) {
+	isLater := func(i int) bool {
+		t, _, err := readTree(ctx, d.src, d.parts[i+1])
+		return err != nil || len(t.Nodes) == 0 || string(t.Nodes[0].Name) > name
+	}
+	if d.part = sort.Search(len(d.parts)-1, isLater); d.part > 0 {
+		d.nodes = nil
 	}
 }
