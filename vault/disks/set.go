@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/store/disk"
 )
@@ -42,6 +43,16 @@ type Config struct {
 	// Fetch, if set, is called before the files of a segment are looked for, and may put them on a volume.
 	// Several goroutines call it at once.
 	Fetch func(segment ident.CID)
+	// Distant, if set, has parts of the segments that Fetch would bring whole.
+	Distant Distant
+}
+
+// Distant reads ranges of the data rows of segments that are on no volume yet. It is safe for concurrent use.
+type Distant interface {
+	// ByRanges reports whether a segment is to be read so.
+	ByRanges(segment ident.CID) bool
+	// ReadRange fills dst with the bytes of a row at an offset, and reports whether the descriptor verifies them.
+	ReadRange(segment ident.CID, d erasure.Descriptor, row int, off int64, dst []byte) bool
 }
 
 // Set is the volumes that were found. It is safe for concurrent use.

@@ -159,22 +159,38 @@ func unflip(p []byte, cid ident.CID) bool {
 
 // Locate is for object.ReaderConfig. Each row that has a file gets a node key that stands for nothing else.
 func (sh *Shelf) Locate(cid ident.CID) (object.Location, error) {
+	if d, isDistant := sh.distant(cid); isDistant {
+		return object.Location{Descriptor: d, Nodes: sh.nodesOf(d, func(row int) bool { return row < int(d.K) }), ByRanges: true}, nil
+	}
 	seg, err := sh.segment(cid)
 	if err != nil {
 		return object.Location{}, err
 	}
-	l := object.Location{Descriptor: seg.Descriptor, Nodes: make([]ident.PublicKey, seg.N)}
+	return object.Location{Descriptor: seg.Descriptor, Nodes: sh.nodesOf(seg.Descriptor, func(row int) bool { return len(seg.rows[row]) > 0 })}, nil
+}
+
+func (sh *Shelf) nodesOf(d erasure.Descriptor, has func(row int) bool) []ident.PublicKey {
+	nodes := make([]ident.PublicKey, d.N)
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	for row, files := range seg.rows {
+	for row := range nodes {
 		if row == len(sh.nodes) {
 			sh.nodes = append(sh.nodes, ident.NewPrivateKey([ident.SeedSize]byte{byte(row)}).Public())
 		}
-		if len(files) > 0 {
-			l.Nodes[row] = sh.nodes[row]
+		if has(row) {
+			nodes[row] = sh.nodes[row]
 		}
 	}
-	return l, nil
+	return nodes
+}
+
+// distant returns the descriptor of a segment that Config.Distant serves.
+func (sh *Shelf) distant(cid ident.CID) (_ erasure.Descriptor, isDistant bool) {
+	if from := sh.set.cfg.Distant; from == nil || !from.ByRanges(cid) {
+		return erasure.Descriptor{}, false
+	}
+	d, err := erasure.ParseDescriptor(sh.described(cid))
+	return d, err == nil
 }
 
 // Stock says which shards of a segment seem whole: they have a file of the right length that is not in

@@ -106,12 +106,17 @@ func (r *Reader) Expect(id seal.ChunkID) {
 	if announced := r.plan.expect(segment, int64(places[0].Row.Stored)); announced || r.hasFetched(segment) {
 		return
 	}
-	if t, err := r.locate(segment); err == nil && r.plan.wholly(segment, t.size(), 0) {
+	if t, err := r.locate(segment); err == nil && r.wholly(t, 0) {
 		r.plan.announce(segment)
 		q := r.fromHolders(t.early())
-		q.lapsed = func() bool { return !r.plan.expects(segment) || !r.plan.wholly(segment, t.size(), 0) }
+		q.lapsed = func() bool { return !r.plan.expects(segment) || !r.wholly(t, 0) }
 		r.cacheOf(t).enqueue(q)
 	}
+}
+
+// wholly is plan.wholly for a segment whose Location leaves the choice.
+func (r *Reader) wholly(t *target, local int64) bool {
+	return !t.ByRanges && r.plan.wholly(t.segment, t.size(), local)
 }
 
 // Ahead has a small metadata segment fetched that is going to be read soon.
@@ -124,7 +129,7 @@ func (r *Reader) Ahead(_ context.Context, segment ident.CID) {
 // fetchAhead fetches a segment if it is going to be read whole, and there is room. It reports whether it does.
 func (r *Reader) fetchAhead(segment ident.CID, local int64) bool {
 	t, err := r.locate(segment)
-	if err != nil || !r.plan.wholly(segment, t.size(), local) {
+	if err != nil || !r.wholly(t, local) {
 		return false
 	}
 	return r.cacheOf(t).prefetch(r.fromHolders(t.early()))

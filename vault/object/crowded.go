@@ -56,7 +56,7 @@ func (c *cache) goesBefore(e, other *entry) bool {
 // mayFetchWhole decides on a segment that is not in the cache, for a chunk of that stored length. The caller itself
 // wants local bytes of the segment.
 func (r *Reader) mayFetchWhole(t *target, stored, local int64) bool {
-	if !r.plan.wholly(t.segment, t.size(), local) {
+	if !r.wholly(t, local) {
 		return false
 	}
 	if !r.cacheOf(t).isCrowded(t.padded()) {

@@ -19,6 +19,9 @@ type Location struct {
 	// Others returns, by shard, more nodes that may have it. They are asked only if the holders give too
 	// few shards. May be nil.
 	Others func() [][]ident.PublicKey
+
+	// ByRanges says that traffic counts for more than round trips, so the segment is fetched whole only if ranges fail.
+	ByRanges bool
 }
 
 // target is a segment that is to be read: a checked Location with its name.

@@ -114,7 +114,7 @@ func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Pa
 		return fmt.Errorf("segment %v: %w", meta, seal.ErrMalformed)
 	}
 	e, release, err := r.kept(ctx, t)
-	if err != nil && t.size() <= smallSegment {
+	if err != nil && t.size() <= smallSegment && !t.ByRanges {
 		if e, release, err = r.whole(ctx, t); err == nil {
 			r.save(e)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 )
@@ -28,21 +29,65 @@ type Choice struct {
 
 // Newest chooses the newest complete snapshot of every host and source.
 func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
-	backup := func(s Snapshot) bool { return s.counts() && !s.isRecord() }
-	c.Deleted = !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return backup(s) && !s.Released }) &&
-		slices.ContainsFunc(v.Snapshots, backup)
-	counts := func(s Snapshot) bool { return backup(s) && s.Released == c.Deleted }
-	c.AllHosts = catalog.HostsOf(v.where(func(s Snapshot) bool { return counts(s) && !s.bodiless() }))
+	c = v.choose()
 	src := v.Read(nil)
 	defer src.Close()
+	c.Passed = slices.DeleteFunc(c.Passed, func(s Snapshot) bool {
+		_, err := src.Reader.Tree(ctx, s.Info.Root)
+		return err != nil
+	})
+	return c, ctx.Err()
+}
+
+// Latest chooses the newest complete snapshot that matches a filter, and reads no segment. The Choice is that of Newest,
+// except that Passed has the later snapshots that may hold the filter's path, whether or not they can be opened.
+func (v *Vault) Latest(f catalog.Filter) (Snapshot, Choice, error) {
+	c := v.choose()
+	kept := v.Kept()
+	snap, err := catalog.LatestOf(kept, f)
+	if err != nil {
+		return Snapshot{}, c, err
+	}
+	c.Passed = slices.DeleteFunc(c.Passed, func(s Snapshot) bool { return !s.When().After(snap.When()) || !s.MayHold(f.Holds) })
+	latest := v.Describe(snap)
+	latest.Previous = previousOf(snap, kept)
+	return latest, c, nil
+}
+
+// previousOf returns the catalog.Snapshot.Previous of one of some snapshots.
+func previousOf(snap catalog.Snapshot, all []catalog.Snapshot) (previous ident.CID) {
+	own, height := snap.Link.Entry, int64(0)
+	for _, s := range all {
+		e := s.Link.Entry
+		isBackup := s.Open && s.Info.Carried == nil && !s.Info.Partial
+		isEarlier := e.Lane == own.Lane && e.Source == own.Source && e.Height < own.Height
+		if snap.Info.Carried == nil && isBackup && isEarlier && e.Height > height {
+			previous, height = s.Link.CID, e.Height
+		}
+	}
+	return previous
+}
+
+// Kept returns the snapshots and objects that a recovery may take unasked, oldest first.
+func (v *Vault) Kept() []catalog.Snapshot {
+	allDeleted := v.allDeleted()
+	return v.where(func(s Snapshot) bool { return s.isBackup() && s.Released == allDeleted && !s.bodiless() })
+}
+
+func (v *Vault) allDeleted() bool {
+	return !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return s.isBackup() && !s.Released }) &&
+		slices.ContainsFunc(v.Snapshots, Snapshot.isBackup)
+}
+
+func (s Snapshot) isBackup() bool { return s.counts() && !s.isRecord() }
+
+func (v *Vault) choose() (c Choice) {
+	c.Deleted, c.AllHosts = v.allDeleted(), catalog.HostsOf(v.Kept())
+	counts := func(s Snapshot) bool { return s.isBackup() && s.Released == c.Deleted }
 	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open && !s.IsBucketCommit() && !s.Branch.Defined() }))
-	var passed []Snapshot
 	for _, other := range slices.Concat(others.Snapshots(), v.newestElsewhere()) {
 		if s := v.Describe(other); !counts(s) {
-			passed = append(passed, s)
-			if _, err := src.Reader.Tree(ctx, s.Info.Root); err == nil {
-				c.Passed = append(c.Passed, s)
-			}
+			c.Passed = append(c.Passed, s)
 		}
 	}
 	for _, s := range v.Snapshots {
@@ -53,12 +98,13 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 			c.AfterGap = append(c.AfterGap, s)
 		}
 	}
-	if c.Newer = v.signs(passed); !c.Deleted {
+	c.Newer = v.signs(c.Passed)
+	if !c.Deleted {
 		c.Newer.Snapshots += v.maybeUndone()
 		c.MaybeDeleted = v.unreadDeletions > 0 || len(v.released) > 0 &&
 			slices.ContainsFunc(c.Snapshots(), func(s catalog.Snapshot) bool { return v.Describe(s).Proof == NoEntry })
 	}
-	return c, ctx.Err()
+	return c
 }
 
 func (s Snapshot) counts() bool { return !s.Abandoned && !s.Revoked }

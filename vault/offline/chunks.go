@@ -42,6 +42,9 @@ type chunkIndex struct {
 	scanned bool     // or not yet allowed
 	listed  map[segmentTag]bool
 	failure error // of x
+
+	folders map[ident.CID]int // by metadata segment: how many chunks of its part A a Seeker has added
+	sought  int               // how many lists of chunks Seekers have added
 }
 
 // maxIndexPart is the size of the largest index part that is read: five million chunks. Beyond it the
@@ -51,7 +54,7 @@ const maxIndexPart = 256 << 20
 func newChunkIndex(ctx context.Context, v *Vault, x *index.Index) *chunkIndex {
 	cfg := v.readerConfig(v.shelf, nil)
 	cfg.Places, cfg.CacheSegments = x.Places, 1
-	c := &chunkIndex{v: v, x: x, reader: object.NewReader(cfg), scanned: true, listed: map[segmentTag]bool{}}
+	c := &chunkIndex{v: v, x: x, reader: object.NewReader(cfg), scanned: true, listed: map[segmentTag]bool{}, folders: map[ident.CID]int{}}
 	c.addCommit = func(of commit) error { return c.readPart(ctx, of) }
 	c.addDirectories = func() { c.readDirectories(ctx) }
 	return c
@@ -207,6 +210,10 @@ func (c *chunkIndex) readSection(ctx context.Context, segment ident.CID, size in
 	if err != nil {
 		return err
 	}
+	return c.addSection(segment, size, rows)
+}
+
+func (c *chunkIndex) addSection(segment ident.CID, size int64, rows []seal.Row) error {
 	const nonceAndTag = 32
 	part := seal.Index{Segments: []seal.IndexSegment{{Header: uint32(seal.SealedSize(0, 1) - nonceAndTag), Size: uint64(size)}}}
 	part.Chunks = slices.Grow(part.Chunks, len(rows))

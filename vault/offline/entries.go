@@ -27,6 +27,9 @@ type entry struct {
 	info   *snapshot.Snapshot // nil if it cannot be opened
 	signed ident.CID          // of info
 	closed error              // why not
+
+	refs       ledger.Raw // the body's reference set
+	metaNumber int64      // of the metadata segment in its lane
 }
 
 // isHold reports whether the entry only takes a height in its lane: it has no snapshot, and needs no body.
@@ -233,6 +236,8 @@ func (v *Vault) open(e *entry, body []byte) []ledger.Segment {
 	if e.certified && e.isBucketCommit() {
 		return segments
 	}
+	first, _ := b.FirstNumber(e.Lane) // it only guides a search
+	e.refs, e.metaNumber = slices.Clone(b.Refs), first+int64(len(segments))-1
 	info, name, err := v.unseal(b.Sealed, e.Lane)
 	if e.closed = err; err == nil {
 		e.info, e.signed = &info, name

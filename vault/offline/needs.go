@@ -3,6 +3,7 @@ package offline
 import (
 	"context"
 	"maps"
+	"math/bits"
 	"path"
 	"slices"
 
@@ -19,15 +20,37 @@ import (
 
 // Needs is what a restore takes.
 type Needs struct {
-	segments map[ident.CID]bool
+	segments map[ident.CID]pieces
 	Bytes    int64 // of the restored files
 }
 
-func (n *Needs) add(segment ident.CID) {
+// A sealed section is read in pieces, of which a full segment has fullPieces.
+const (
+	pieceSize  = 64 << 10
+	fullPieces = 512
+)
+
+// pieces has a bit for each piece of a segment that is read.
+type pieces [fullPieces / 64]uint64
+
+// add adds the bytes of a segment from an offset on.
+func (n *Needs) add(segment ident.CID, offset, length int64) {
 	if n.segments == nil {
-		n.segments = map[ident.CID]bool{}
+		n.segments = map[ident.CID]pieces{}
 	}
-	n.segments[segment] = true
+	read := n.segments[segment]
+	for i := offset / pieceSize; i*pieceSize < offset+length; i++ {
+		read[i%fullPieces/64] |= 1 << (i % 64)
+	}
+	n.segments[segment] = read
+}
+
+// In returns about how many bytes of a segment the restore reads.
+func (n *Needs) In(segment ident.CID) (bytes int64) {
+	for _, word := range n.segments[segment] {
+		bytes += int64(bits.OnesCount64(word)) * pieceSize
+	}
+	return bytes
 }
 
 // Segments returns those that the restore reads.
@@ -47,15 +70,20 @@ func (v *Vault) Metadata() (all []ident.CID) {
 func (v *Vault) AddNeeds(ctx context.Context, needs *Needs, snap catalog.Snapshot, sub string) {
 	src := v.Read(nil)
 	defer src.Close()
+	needs.walk(ctx, src, snap, sub, func(_ *snapshot.Node, id seal.ChunkID) { v.AddChunk(needs, id) })
+}
+
+// walk adds the sizes of the files at sub, and calls chunk for each of their chunks.
+func (n *Needs) walk(ctx context.Context, src snapshot.Source, snap catalog.Snapshot, sub string, chunk func(*snapshot.Node, seal.ChunkID)) {
 	sub, _ = snap.Info.Spell(ctx, src, path.Clean("/"+sub))
-	_ = snapshot.Walk(ctx, src, snap.Info.Root, sub, func(_ string, n *snapshot.Node) error {
-		if n.Type != snapshot.File {
+	_ = snapshot.Walk(ctx, src, snap.Info.Root, sub, func(_ string, file *snapshot.Node) error {
+		if file.Type != snapshot.File {
 			return ctx.Err()
 		}
-		needs.Bytes += n.Size
-		_ = snapshot.Rows(ctx, src, n, func(rows []byte) error {
+		n.Bytes += file.Size
+		_ = snapshot.Rows(ctx, src, file, func(rows []byte) error {
 			for row := range slices.Chunk(rows, snapshot.RowSize) {
-				v.AddChunk(needs, snapshot.RowAt(row, 0).ID)
+				chunk(file, snapshot.RowAt(row, 0).ID)
 			}
 			return nil
 		})
@@ -68,7 +96,8 @@ func (v *Vault) AddChunk(needs *Needs, id seal.ChunkID) {
 	places, _ := v.chunks.places(seal.KindData, id)
 	if len(places) > 0 {
 		kept := slices.IndexFunc(places, func(p index.Place) bool { return !v.released[tagOf(p.Segment)] })
-		needs.add(places[max(kept, 0)].Segment)
+		p := places[max(kept, 0)]
+		needs.add(p.Segment, int64(p.Row.Offset), int64(p.Row.Stored))
 	}
 }
 
@@ -93,7 +122,7 @@ func (t *Table) addVersion(needs *Needs, v locked.Version) {
 	chunks, _ := v.Content()
 	for _, chunk := range chunks {
 		if segment, _ := t.snap.Segment(chunk.Log); segment.Defined() {
-			needs.add(segment)
+			needs.add(segment, 0, fullPieces*pieceSize)
 		}
 	}
 }

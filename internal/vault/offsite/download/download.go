@@ -37,14 +37,22 @@ type Config struct {
 	// Key has the vault's ID, its secret, or both.
 	Key   offline.Config
 	Limit int64 // bytes per second; 0 for none
+	// Little says that only folders or one path will be read. The shards of a large copy are then not all listed.
+	Little bool
 
 	Warn func(format string, args ...any)
 	// Listed, if set, is called before the ledger is downloaded. Its error ends Open.
 	Listed func(c *Copy, ledger Cost) error
 }
 
-// Cost is what is still to be downloaded. It takes as much room as traffic.
-type Cost struct{ Files, Bytes int64 }
+// Cost is what is still to be downloaded.
+type Cost struct {
+	Files, Bytes int64
+	InRanges     int64 // of Bytes; they are an estimate
+}
+
+// Room returns the bytes that stay in the folder.
+func (c Cost) Room() int64 { return c.Bytes - c.InRanges }
 
 // Copy is one vault's off-site copy as it was at a time. It is safe for concurrent use. The caller closes it.
 type Copy struct {
@@ -63,6 +71,7 @@ type Copy struct {
 	note firstupload.Note
 	*listing
 	line     line
+	ranges   ranges
 	segments map[ident.CID]*segment  // that verified entries introduce, and the orphans
 	prevs    map[ident.CID]ident.CID // the entry before each verified one
 	orphans  []ident.CID
@@ -99,7 +108,7 @@ func Open(ctx context.Context, cfg Config) (_ *Copy, _ context.Context, err erro
 
 // openInPlace goes on where a failing disk cannot be listed: only the upload times depend on that.
 func (c *Copy) openInPlace(ctx context.Context) (err error) {
-	if c.listing, err = list(ctx, c.cfg.Store, time.Time{}); err != nil && ctx.Err() == nil {
+	if c.listing, err = c.list(ctx); err != nil && ctx.Err() == nil {
 		c.cfg.Warn("not all of the copy can be listed: %v", err)
 	}
 	if err := c.identify(ctx); err != nil {
@@ -112,7 +121,7 @@ func (c *Copy) openInPlace(ctx context.Context) (err error) {
 }
 
 func (c *Copy) download(ctx context.Context) (err error) {
-	if c.listing, err = list(ctx, c.cfg.Store, c.cfg.AsOf); err != nil {
+	if c.listing, err = c.list(ctx); err != nil {
 		return fmt.Errorf("list the copy: %w", err)
 	}
 	vaults, err := c.candidates(c.Vault)
@@ -143,6 +152,9 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if err := c.takeBranches(ctx, checks[c.Vault]); err != nil {
 		return err
 	}
+	if err := c.settleShards(ctx); err != nil {
+		return err
+	}
 	if err := c.takeNamed(ctx, checks[c.Vault]); err != nil {
 		return err
 	}
@@ -152,12 +164,16 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if err := cmp.Or(c.setAsideOthers(), c.keepNote()); err != nil {
 		return err
 	}
-	return c.findDisks(ctx, func(id ident.CID) {
-		if err := c.fetch(ctx, id); err != nil && ctx.Err() == nil {
-			c.failure.CompareAndSwap(nil, &err)
-			c.fail(err)
-		}
-	})
+	c.ranges.open(ctx, c)
+	return c.findDisks(ctx, func(id ident.CID) { c.endOn(ctx, c.fetch(ctx, id)) })
+}
+
+// endOn takes the result of a request that a reader has caused. An error ends the Copy's context: see Failure.
+func (c *Copy) endOn(ctx context.Context, err error) {
+	if err != nil && ctx.Err() == nil {
+		c.failure.CompareAndSwap(nil, &err)
+		c.fail(err)
+	}
 }
 
 func (c *Copy) lock(ctx context.Context) error {
@@ -175,7 +191,7 @@ func (c *Copy) lock(ctx context.Context) error {
 }
 
 func (c *Copy) findDisks(ctx context.Context, fetch func(ident.CID)) error {
-	set, err := disks.Find(ctx, disks.Config{From: []string{c.Dir}, Warn: c.cfg.Warn, Fetch: fetch})
+	set, err := disks.Find(ctx, disks.Config{From: []string{c.Dir}, Warn: c.cfg.Warn, Fetch: fetch, Distant: &c.ranges})
 	if errors.Is(err, disks.ErrNoVolume) && !errors.Is(err, os.ErrPermission) {
 		return offline.ErrNoVault
 	}

@@ -54,8 +54,21 @@ func must(t *testing.T, err error) {
 }
 
 func newHistory(t *testing.T) history {
-	m, disk := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4)), filepath.Join(t.TempDir(), "copy")
+	m, run := newCopiedVault(t)
 	h := history{kit: m.Kit, source: t.TempDir()}
+	copyWith := func(file string) files {
+		clienttest.WriteRandom(t, filepath.Join(h.source, file), 300_000)
+		m.Backup(h.source)
+		return run()
+	}
+	h.first = copyWith("a")
+	h.second = copyWith("b")
+	return h
+}
+
+// newCopiedVault returns a vault, and a function that brings its copy up to date and returns that.
+func newCopiedVault(t *testing.T) (*clienttest.Merchant, func() files) {
+	m, disk := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4)), filepath.Join(t.TempDir(), "copy")
 	name, err := m.Home.Find("")
 	must(t, err)
 	cfg := offsite.Config{Home: m.Home, Options: m.Options()}
@@ -66,16 +79,11 @@ func newHistory(t *testing.T) history {
 	trial, err := offsite.Try(t.Context(), cfg, offsite.Addition{Address: address, NoLocks: true})
 	must(t, err)
 	must(t, trial.Accept(t.Context()))
-	copyWith := func(file string) files {
-		clienttest.WriteRandom(t, filepath.Join(h.source, file), 300_000)
-		m.Backup(h.source)
+	return m, func() files {
 		_, err := offsite.Run(t.Context(), cfg, trial.Record.ID, offsite.RunOptions{})
 		must(t, err)
 		return filesIn(t, disk)
 	}
-	h.first = copyWith("a")
-	h.second = copyWith("b")
-	return h
 }
 
 // filesIn returns what a reader of a volume would look at.

@@ -52,7 +52,7 @@ func (l *line) with(ctx context.Context, name string, v version, use func([]byte
 	defer l.memory.Release(weight)
 	content := make([]byte, v.size)
 	for range attempts {
-		if err = l.read(ctx, remote.Version{Name: name, ID: v.id, Size: v.size}, content); !errors.Is(err, errBrokenOff) {
+		if err = l.read(ctx, remote.Version{Name: name, ID: v.id, Size: v.size}, 0, remote.ToEnd, content); !errors.Is(err, errBrokenOff) {
 			break
 		}
 	}
@@ -68,7 +68,7 @@ func (l *line) with(ctx context.Context, name string, v version, use func([]byte
 // hurriedIfSpared returns the context in which an object is read. One whose spare can replace all of it is not waited for.
 func (c *Copy) hurriedIfSpared(ctx context.Context, vault ident.CID, o layout.Object, size int64) context.Context {
 	replaces := func(spare version) bool { return spare.size >= size }
-	if o.Spare || !slices.ContainsFunc(c.of(vault).versions[o.AsSpare()], replaces) {
+	if o.Spare || !slices.ContainsFunc(c.of(vault).versionsOf(o.AsSpare()), replaces) {
 		return ctx
 	}
 	return remote.InHaste(ctx)
@@ -86,8 +86,8 @@ func warnOfGaps(warn func(format string, args ...any)) func(cause error) {
 
 var errBrokenOff = errors.New("the transfer broke off")
 
-func (l *line) read(ctx context.Context, v remote.Version, dst []byte) error {
-	r, err := l.store.Get(ctx, v, 0, remote.ToEnd)
+func (l *line) read(ctx context.Context, v remote.Version, offset, length int64, dst []byte) error {
+	r, err := l.store.Get(ctx, v, offset, length)
 	if err != nil {
 		return err
 	}

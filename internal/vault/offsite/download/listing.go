@@ -44,20 +44,28 @@ type stored struct {
 	later    map[layout.Object]version   // see leaveOut
 	markers  []int64                     // when delete markers were added
 	first    time.Time                   // of all uploads, also those that are left out
+	shards   *shardFolders               // nil unless versions lacks the shards
 }
 
 // listing is what the copy had at a time. Delete markers hide nothing in it.
 type listing struct {
 	vaults map[ident.CID]*stored
+	count  int // of the versions
+
+	isOfLedgers bool // the shards were not listed
 }
 
 // list returns what it has found so far with an error.
 func list(ctx context.Context, store remote.Store, asOf time.Time) (*listing, error) {
-	l, count := &listing{map[ident.CID]*stored{}}, 0
+	l := &listing{vaults: map[ident.CID]*stored{}}
+	return l, l.addFolder(ctx, store, "", asOf)
+}
+
+func (l *listing) addFolder(ctx context.Context, store remote.Store, folder string, asOf time.Time) error {
 	defer l.finish(asOf)
-	for v, err := range store.List(ctx, "") {
+	for v, err := range store.List(ctx, folder) {
 		if err != nil {
-			return l, err
+			return err
 		}
 		vault, object, ok := layout.Parse(v.Name)
 		if !ok {
@@ -70,11 +78,11 @@ func list(ctx context.Context, store remote.Store, asOf time.Time) (*listing, er
 			s = &stored{versions: map[layout.Object][]version{}, later: map[layout.Object]version{}, first: v.Uploaded}
 			l.vaults[vault] = s
 		}
-		if count += s.add(object, v, asOf); count > maxVersions {
-			return l, errCrowded
+		if l.count += s.add(object, v, asOf); l.count > maxVersions {
+			return errCrowded
 		}
 	}
-	return l, nil
+	return nil
 }
 
 // add returns how many versions it has kept.
@@ -121,9 +129,17 @@ func (s *stored) hasCharter() bool {
 	return s.lists(layout.Object{Kind: layout.Charter, Number: 1})
 }
 
+// versionsOf returns those of an object, oldest first. For a shard it may have to ask the copy.
+func (s *stored) versionsOf(o layout.Object) []version {
+	if o.Kind == layout.Shard && s.shards != nil {
+		return s.shards.versionsOf(o)
+	}
+	return s.versions[o]
+}
+
 // lists reports whether there is a version of an object, or of its spare.
 func (s *stored) lists(o layout.Object) bool {
-	return len(s.versions[o])+len(s.versions[o.AsSpare()]) > 0
+	return len(s.versionsOf(o))+len(s.versionsOf(o.AsSpare())) > 0
 }
 
 // candidates returns the vault that is named, or else the oldest vaults of the copy.

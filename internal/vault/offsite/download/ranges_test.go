@@ -1,0 +1,227 @@
+//go:build slow
+
+package download_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/internal/vault/clienttest"
+	"holdfast/internal/vault/offsite/download"
+	"holdfast/internal/vault/offsite/layout"
+	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/offsite/remote/remotetest"
+	"holdfast/vault/catalog"
+	"holdfast/vault/offline"
+	"holdfast/vault/snapshot"
+)
+
+const (
+	nights    = 20 // make a ledger that is too long for all shards to be listed
+	manyFiles = 16_000
+)
+
+// newMonth backs up many small files and a large one, and then a new folder each night.
+func newMonth(t *testing.T) history {
+	m, run := newCopiedVault(t)
+	h := history{kit: m.Kit, source: t.TempDir()}
+	write := func(name string, content []byte) {
+		must(t, os.MkdirAll(filepath.Join(h.source, filepath.Dir(name)), 0o700))
+		must(t, os.WriteFile(filepath.Join(h.source, name), content, 0o600))
+	}
+	for i := range manyFiles {
+		write(fmt.Sprintf("old/%02d/%03d", i/200, i%200), fmt.Appendf(nil, "invoice %d", i))
+	}
+	clienttest.WriteRandom(t, filepath.Join(h.source, "old", "film"), 2<<20)
+	for night := range nights {
+		must(t, os.Mkdir(filepath.Join(h.source, fmt.Sprint(night)), 0o700))
+		clienttest.WriteRandom(t, filepath.Join(h.source, fmt.Sprint(night), "photo"), 100_000)
+		m.Backup(h.source)
+		if night == 0 {
+			m.Backup(filepath.Join(h.source, "0")) // another source
+		}
+	}
+	h.first = run()
+	h.second = h.first
+	return h
+}
+
+// smallRead is what one file has cost beyond the ledger.
+type smallRead struct {
+	bytes, announced int64
+	wholeShards      int
+	listed           []string // folders
+}
+
+// readLatest reads a file as a recovery of latest:PATH does. It fails the test if it gets other bytes than were stored.
+func (h history) readLatest(t *testing.T, b *bucket, file string) (cost smallRead, _ error) {
+	var mu sync.Mutex
+	b.After = func(r remotetest.Request, name string) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if r == remotetest.List {
+			cost.listed = append(cost.listed, name)
+		}
+		return nil
+	}
+	key := offline.Config{Entropy: h.kit.Entropy, Offsite: true, Scratch: t.TempDir()}
+	c, ctx, err := download.Open(t.Context(), download.Config{Store: b, Dir: t.TempDir(), Key: key, Warn: t.Logf, Little: true})
+	must(t, err)
+	defer c.Close()
+	ledger := c.Received()
+	must(t, c.Fetch(ctx, c.Orphans()))
+	key.Disks = c.Disks
+	v, err := offline.Open(ctx, key)
+	must(t, err)
+	defer v.Close()
+	c.UseRanges()
+	path := snapshot.PathIn(filepath.Join(h.source, file))
+	snap, _, err := v.Latest(catalog.Filter{Holds: path})
+	must(t, err)
+	src, needs, got := v.Seek(snap.Snapshot, nil), new(offline.Needs), new(bytes.Buffer)
+	defer src.Close()
+	src.AddNeeds(ctx, needs, path)
+	whole, ranges := c.Plan(needs)
+	cost.announced = c.Received() - ledger + c.CostOf(whole).Bytes + ranges.Bytes
+	if err = c.Fetch(ctx, whole); err == nil {
+		err = snapshot.Dump(ctx, src, snap.Info.Root, path, got)
+	}
+	if want, _ := os.ReadFile(filepath.Join(h.source, file)); err == nil && !bytes.Equal(got.Bytes(), want) {
+		t.Fatalf("%s differs", file)
+	}
+	for name := range filesIn(t, c.Dir) {
+		if strings.HasPrefix(name, "shards/") {
+			cost.wholeShards++
+		}
+	}
+	cost.bytes = c.Received() - ledger
+	return cost, errors.Join(err, c.Failure())
+}
+
+func TestSmallReads(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	h := newMonth(t)
+	t.Run("a small file takes ranges", h.smallFileTakesRanges)
+	t.Run("a large file takes its segment", h.largeFileTakesItsSegment)
+	t.Run("damage and junk", h.damageAndJunk)
+	t.Run("delete markers", h.markersCostNoSegment)
+	t.Run("a lost entry", h.lostEntryListsAll)
+	t.Run("a broken line is no loss", h.brokenLineEndsRanges)
+}
+
+// The first backup's index part alone has 832,000 bytes.
+func (h history) smallFileTakesRanges(t *testing.T) {
+	for _, file := range []string{"old/00/000", "old/41/100", "old/79/199", "7/photo", "19/photo"} {
+		cost, err := h.readLatest(t, h.bucket(t, nil), file)
+		must(t, err)
+		t.Logf("%s: %+v", file, cost)
+		if cost.bytes > 700_000 || cost.wholeShards > 0 || cost.bytes > cost.announced {
+			t.Errorf("%s took %+v", file, cost)
+		}
+		if slices.ContainsFunc(cost.listed, func(folder string) bool { return folder == "" || strings.HasPrefix(folder, "shards/") }) {
+			t.Errorf("%s has listed %q", file, cost.listed)
+		}
+	}
+}
+
+func (h history) largeFileTakesItsSegment(t *testing.T) {
+	cost, err := h.readLatest(t, h.bucket(t, nil), "old/film")
+	must(t, err)
+	if cost.wholeShards != 2 || cost.bytes > cost.announced {
+		t.Errorf("it took %+v", cost)
+	}
+}
+
+func (all files) shards() (names []string) {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !strings.HasPrefix(name, "shards/") })
+}
+
+// The invariant: a small read gives the stored bytes if a download of whole shards would. Here every shard has lost
+// a run of bytes that its spare can rebuild, or lies below junk, or both.
+func (h history) damageAndJunk(t *testing.T) {
+	mended := 0
+	for seed := range uint64(8) {
+		random, damaged := rand.New(rand.NewPCG(seed, 1)), h
+		t.Log("seed", seed)
+		damaged.first = maps.Clone(h.first)
+		for _, name := range h.first.shards() {
+			if random.IntN(3) > 0 {
+				content := bytes.Clone(h.first[name])
+				rest := content[random.IntN(len(content)):]
+				clear(rest[:min(len(rest), 1+random.IntN(60_000))])
+				damaged.first[name] = content
+			}
+		}
+		b := damaged.bucket(t, nil)
+		for _, name := range h.first.shards() {
+			if random.IntN(3) == 0 {
+				junk := bytes.Clone(h.first[name])
+				slices.Reverse(junk[:len(junk)/2])
+				b.put(name, junk[:len(junk)-random.IntN(2)*len(junk)/3])
+			}
+		}
+		cost, err := h.readLatest(t, b, []string{"old/13/013", "3/photo"}[seed%2])
+		must(t, err)
+		mended += cost.wholeShards
+	}
+	if mended == 0 {
+		t.Error("no range has met the damage")
+	}
+}
+
+func (h history) markersCostNoSegment(t *testing.T) {
+	b := h.bucket(t, nil)
+	for name := range h.first {
+		must(t, b.Delete(t.Context(), remote.Version{Name: name})) // adds a delete marker
+	}
+	cost, err := h.readLatest(t, b, "old/13/013")
+	must(t, err)
+	if cost.wholeShards > 0 {
+		t.Errorf("it took %+v", cost)
+	}
+}
+
+// Only a listing of the shards shows the segments of a night whose entry is lost.
+func (h history) lostEntryListsAll(t *testing.T) {
+	c, ctx, err := h.open(t, h.bucket(t, nil), t.TempDir(), monday.Add(day))
+	must(t, err)
+	defer c.Close()
+	v, err := offline.Open(ctx, offline.Config{Disks: c.Disks, Entropy: h.kit.Entropy, Offsite: true, Scratch: t.TempDir()})
+	must(t, err)
+	defer v.Close()
+	entry := layout.Object{Kind: layout.Entry, ID: v.Snapshots[1+7].Link.CID}
+	h.first = maps.Clone(h.first)
+	delete(h.first, entry.Name(h.kit.Vault))
+	delete(h.first, entry.AsSpare().Name(h.kit.Vault))
+	h.second = h.first
+	cost, err := h.readLatest(t, h.bucket(t, nil), "7/photo")
+	must(t, err)
+	if !slices.Contains(cost.listed, "") {
+		t.Errorf("it has listed only %q", cost.listed)
+	}
+}
+
+func (h history) brokenLineEndsRanges(t *testing.T) {
+	b := h.bucket(t, nil)
+	b.Before = func(_ remotetest.Request, name string) error {
+		if strings.HasPrefix(name, "shards/") {
+			return remote.ErrAway
+		}
+		return nil
+	}
+	if _, err := h.readLatest(t, b, "7/photo"); !errors.Is(err, remote.ErrAway) {
+		t.Errorf("the read ends with %v", err)
+	}
+}
