@@ -100,7 +100,7 @@ func (a *App) Say(format string, args ...any) {
 // Warn writes what a person should know although the command goes on.
 func (a *App) Warn(format string, args ...any) {
 	if a.JSON {
-		a.EmitErr(warningMessage{a.Hints.Complete(fmt.Sprintf(format, args...))})
+		a.EmitErr(warningMessage{a.complete(fmt.Sprintf(format, args...))})
 		return
 	}
 	text := fmt.Sprintf(format, args...)
@@ -109,7 +109,22 @@ func (a *App) Warn(format string, args ...any) {
 			text = failure.Reword(a.withoutNodes(text, err), err)
 		}
 	}
-	a.Tell("warning: " + a.Hints.Complete(failure.Shorten(prose.OneLine(text), 400)))
+	a.Tell("warning: " + a.complete(failure.Shorten(prose.OneLine(text), 400)))
+}
+
+// complete makes the commands in a text work as they are printed.
+func (a *App) complete(text string) string {
+	if a.Listing != "" {
+		text = strings.ReplaceAll(text, "holdfast snapshots", a.Listing)
+	}
+	return a.Hints.Complete(text)
+}
+
+// Aside sends results to standard error until end is called, for a preparation whose results are not the command's.
+func (a *App) Aside() (end func()) {
+	out := a.Out
+	a.Out = a.Err
+	return func() { a.Out = out }
 }
 
 // Buffered runs a function that prints many lines. A terminal gets each at once.
@@ -132,7 +147,7 @@ func (a *App) Fail(err error) int {
 	if more := new(MoreHint); errors.As(err, more) {
 		e.Hint += "; " + more.Text
 	}
-	e.Message, e.Hint = a.Hints.Complete(e.Message), a.Hints.Complete(e.Hint)
+	e.Message, e.Hint = a.complete(e.Message), a.complete(e.Hint)
 	var stuck StuckError
 	isStuck := errors.As(err, &stuck)
 	if a.JSON {

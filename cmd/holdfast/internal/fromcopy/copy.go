@@ -48,7 +48,7 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 	if err := c.read(f, key.Vault); err != nil {
 		return nil, nil, err
 	}
-	cfg := download.Config{Dir: cli.Absolute(f.CopyTo), AsOf: c.AsOf, Key: key, Limit: int64(a.Down), Warn: a.Warn}
+	cfg := download.Config{Dir: cli.Absolute(f.CopyTo), AsOf: c.AsOf, Key: key, Limit: int64(a.Down), Little: f.Little, Warn: a.Warn}
 	if c.AsOf.IsZero() && f.CopyTo == "" {
 		cfg.InPlace = c.Address.Folder()
 	}
@@ -114,8 +114,8 @@ const hintCopyTo = "add --copy-to DIR, a folder with room for the download"
 // Restored is the size of the files that are then made of it, or 0.
 func (c *Copy) Announce(what string, cost download.Cost, restored int64) error {
 	c.printPlan(what, cost, restored)
-	if free := diskspace.Free(c.Dir); cost.Bytes > free {
-		return exit.WithHint(fmt.Errorf("the download needs %s in %s, where %s are free", prose.FormatSize(cost.Bytes), c.Dir, prose.FormatSize(free)),
+	if free := diskspace.Free(c.Dir); cost.Room() > free {
+		return exit.WithHint(fmt.Errorf("the download needs %s in %s, where %s are free", prose.FormatSize(cost.Room()), c.Dir, prose.FormatSize(free)),
 			exit.Full, hintCopyTo)
 	}
 	return nil
@@ -134,6 +134,13 @@ func (c *Copy) showProgress(ctx context.Context, cost download.Cost) (end func()
 	listed, before := c.Copy, c.Received()
 	done := func() int64 { return listed.Received() - before }
 	return progress.Start(ctx, c.app, []progress.Stage{{Name: "fetch", OfCopy: true, Done: done, Total: func() int64 { return cost.Bytes }}}, nil).Close
+}
+
+// Watch shows how much is fetched on demand, until end is called.
+func (c *Copy) Watch(ctx context.Context) (end func()) {
+	before := c.Received()
+	done := func() int64 { return c.Received() - before }
+	return progress.Start(ctx, c.app, []progress.Stage{{Name: "fetch", OfCopy: true, Done: done, Total: func() int64 { return 0 }}}, nil).Close
 }
 
 // Explain returns the failure of the download in the place of an error that it has caused. It is called before Close.

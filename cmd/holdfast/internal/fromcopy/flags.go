@@ -25,6 +25,7 @@ type Flags struct {
 	OtherBranch string // a move.Answer
 
 	NoRoomCheck bool // see CheckRoom
+	Little      bool // see download.Config
 
 	name string // of the flag that sets Address
 }

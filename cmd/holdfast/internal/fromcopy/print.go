@@ -23,6 +23,8 @@ type copyMessage struct {
 	Overwrites int       `json:"overwrites"`     // versions that differ from the first of their names
 	InPlace    bool      `json:"in_place"`       // nothing is downloaded
 	Folder     string    `json:"folder"`         // from which the copy is read
+
+	OnlyLedger bool `json:"only_ledger,omitempty"` // the counts leave out the shards, as for one path of a large copy
 }
 
 func (copyMessage) MessageType() string { return "offsite_copy" }
@@ -31,7 +33,7 @@ func (copyMessage) MessageType() string { return "offsite_copy" }
 type downloadMessage struct {
 	Part     string `json:"part"`           // the ledger, the segments without an entry, the metadata or the data
 	Files    int64  `json:"files"`          // that the folder still lacks
-	Bytes    int64  `json:"bytes"`          // of traffic, and of room in the folder
+	Bytes    int64  `json:"bytes"`          // of traffic, and at most of room in the folder
 	Restored int64  `json:"bytes_restored"` // that the restored files take besides; 0 if there are none
 }
 
@@ -59,8 +61,12 @@ func (c *Copy) printListed() {
 		a.Emit(copyMessage{
 			Address: c.Address.String(), Vault: c.Vault.String(), AsOf: cli.TimeIfSet(c.AsOf), LastUpload: cli.TimeIfSet(all.Last),
 			Bytes: all.Bytes, Markers: all.Markers, Overwrites: all.Overwrites, InPlace: c.IsInPlace(), Folder: c.Dir,
+			OnlyLedger: !c.HasListedAll(),
 		})
-	case !all.Last.IsZero():
+	case all.Last.IsZero():
+	case !c.HasListedAll():
+		a.Printf("off-site copy: last upload %s\n", typed.FormatTime(all.Last))
+	default:
 		a.Printf("off-site copy: %s, last upload %s\n", prose.FormatSize(all.Bytes), typed.FormatTime(all.Last))
 	}
 	if ignored.Markers+ignored.Overwrites > 0 {
@@ -100,8 +106,8 @@ func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 	case part == Data:
 		a.Printf("to download for %s: nothing\n", part)
 	}
-	if part == Data && cost.Files > 0 {
-		a.Printf("room for the download: %s in %s\n", prose.FormatSize(cost.Bytes), cli.FileName(c.Dir))
+	if part == Data && cost.Room() > 0 {
+		a.Printf("room for the download: %s in %s\n", prose.FormatSize(cost.Room()), cli.FileName(c.Dir))
 	}
 	if restored > 0 {
 		a.Printf("room for the restored files: %s\n", prose.FormatSize(restored))

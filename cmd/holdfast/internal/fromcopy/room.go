@@ -20,7 +20,7 @@ func (f *Flags) AddNoRoomCheck(fl *pflag.FlagSet) {
 
 // RoomFor returns what a download needs.
 func (c *Copy) RoomFor(cost download.Cost) room.Need {
-	return room.Need{For: "the download", Path: c.Dir, Bytes: cost.Bytes}
+	return room.Need{For: "the download", Path: c.Dir, Bytes: cost.Room()}
 }
 
 // CheckRoom refuses a recovery for which a disk is too small. It names all such disks.

@@ -22,7 +22,7 @@ type findFlags struct {
 	ignoreCase, reverse bool
 }
 
-func FindCommand(a *cli.App) *cobra.Command {
+func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 	var f findFlags
 	c := &cobra.Command{
 		Use: "find PATTERN...", Short: "search all snapshots for files by name, time and size", GroupID: cli.GroupMerchant,
@@ -30,16 +30,24 @@ func FindCommand(a *cli.App) *cobra.Command {
 			"Patterns are those of backup --exclude: a name matches at any depth, a leading slash starts at the\n" +
 			"root, ** spans folders, and a folder brings its content. Quote them, or the shell expands them.\n" +
 			"A name also matches as it is shown, with its brackets and accents.",
-		Example: "  holdfast find 'invoice*.pdf' --modified 2026-03 --unique\n  holdfast find '*' --min-size 1GB --snapshot latest --long",
+		Example: "  holdfast find 'invoice*.pdf' --modified 2026-03 --unique\n  holdfast find '*' --min-size 1GB --snapshot latest --long\n" +
+			"  holdfast find 'invoice*.pdf' --offsite /media/usb-monday --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.read(args); err != nil {
 				return err
 			}
-			return inquire(c.Context(), a, func(q *inquiry) error { return q.find(c.Context(), f) })
+			return remains.Read(c, func(ctx context.Context, found Found) error {
+				ask := func(q *inquiry) error { return q.find(ctx, f) }
+				if found != nil {
+					return inquireOf(ctx, a, found, ask)
+				}
+				return inquire(ctx, a, ask)
+			})
 		},
 	}
 	f.add(c)
 	f.style.add(c)
+	remains.AddFlags(c)
 	fl, m := c.Flags(), &f.query.Modified
 	fl.StringArrayVarP(&f.refs, "snapshot", "s", nil, "search only this snapshot; may be repeated")
 	fl.BoolVarP(&f.ignoreCase, "ignore-case", "i", false, "ignore case in patterns")

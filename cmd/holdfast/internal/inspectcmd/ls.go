@@ -32,14 +32,15 @@ type lsSnapshotMessage struct {
 	StructType string `json:"struct_type"` // always snapshot
 }
 
-func LsCommand(a *cli.App) *cobra.Command {
+func LsCommand(a *cli.App, remains Remains) *cobra.Command {
 	var f lsFlags
 	c := &cobra.Command{
 		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot or bucket", GroupID: cli.GroupMerchant,
 		Args: func(c *cobra.Command, args []string) error {
 			return cli.ArgCheck(cobra.MinimumNArgs(1))(c, withRef(f.bucket, args))
 		},
-		Example: "  holdfast ls latest\n  holdfast ls 9e07c1aa /srv/shop --long\n  holdfast ls latest /srv/shop --tree --long --sort size --reverse\n  holdfast ls --bucket photos 2026",
+		Example: "  holdfast ls latest\n  holdfast ls 9e07c1aa /srv/shop --long\n  holdfast ls latest /srv/shop --tree --long --sort size --reverse\n  holdfast ls --bucket photos 2026\n" +
+			"  holdfast ls latest /srv/shop --offsite /media/usb-monday --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			args = withRef(f.bucket, args)
 			if err := f.bucket.Check(f.filter); err != nil {
@@ -54,12 +55,13 @@ func LsCommand(a *cli.App) *cobra.Command {
 			if a.LikeRestic() && !c.Flags().Changed("recursive") {
 				f.recursive = len(args) == 1 || f.tree
 			}
-			return ls(c.Context(), a, args[0], args[1:], f)
+			return remains.Read(c, func(ctx context.Context, found Found) error { return ls(ctx, a, found, args, f) })
 		},
 	}
 	snaps.FilterFlags(c, &f.filter)
 	f.style.add(c)
 	f.bucket.Add(c)
+	remains.AddFlags(c)
 	fl := c.Flags()
 	fl.StringVarP(&f.sort, "sort", "s", "name", "sort by name, size, time, ctime or extension")
 	fl.BoolVar(&f.reverse, "reverse", false, "reverse the order")
@@ -69,9 +71,10 @@ func LsCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func ls(ctx context.Context, a *cli.App, arg string, paths []string, f lsFlags) error {
-	ref, sub := snaps.SplitRef(arg)
-	base := "/"
+// ls takes SNAP and the paths. It reads the vault's nodes if found is nil.
+func ls(ctx context.Context, a *cli.App, found Found, args []string, f lsFlags) error {
+	ref, sub := snaps.SplitRef(args[0])
+	base, paths := "/", args[1:]
 	if a.LikeRestic() { // restic takes SNAP:PATH for the root
 		base, sub = sub, "/"
 	}
@@ -81,7 +84,7 @@ func ls(ctx context.Context, a *cli.App, arg string, paths []string, f lsFlags) 
 	if len(paths) == 1 {
 		f.bucket.Path = path.Join(base, snaps.PathIn(paths[0]))
 	}
-	v, done, err := view(ctx, a, ref, path.Join(base, snaps.PathIn(paths[0])), f.filter, f.bucket)
+	v, done, err := f.view(ctx, a, found, ref, path.Join(base, snaps.PathIn(paths[0])))
 	if err != nil {
 		return err
 	}
@@ -97,6 +100,9 @@ func ls(ctx context.Context, a *cli.App, arg string, paths []string, f lsFlags) 
 	a.Buffered(func() {
 		for _, from := range paths {
 			failed := f.walk(ctx, v, base, snaps.PathIn(from), add)
+			if found != nil {
+				failed = found.NotInside(ctx, failed, v.Snapshot, path.Join(base, snaps.PathIn(from)))
+			}
 			if err != nil && errors.Is(failed, snapshot.ErrNotFound) {
 				a.Warn("%v", failed)
 			}
@@ -108,7 +114,23 @@ func ls(ctx context.Context, a *cli.App, arg string, paths []string, f lsFlags) 
 			printList(a, list.Sorted(f.order, f.reverse), v.Snapshot, f)
 		}
 	})
-	return a.Written(cmp.Or(snaps.NotInside(err, v.Snapshot), v.end()), "free disk space and run the same command again")
+	if found == nil {
+		err = snaps.NotInside(err, v.Snapshot)
+	}
+	return a.Written(cmp.Or(err, v.end()), "free disk space and run the same command again")
+}
+
+func (f lsFlags) view(ctx context.Context, a *cli.App, found Found, ref, sub string) (opened, func(), error) {
+	if found == nil {
+		return view(ctx, a, ref, sub, f.filter, f.bucket)
+	}
+	f.filter.Holds = sub
+	snap, err := found.Resolve(ref, f.filter)
+	if err != nil {
+		return opened{}, nil, err
+	}
+	data := found.Open(ctx, snap, sub)
+	return opened{data, snap}, data.Close, nil
 }
 
 // walk passes what is at a path below base to add, without base in its names.

@@ -71,7 +71,8 @@ func checkPeriod(p past.Period, first, last string) error {
 // inquiry is a command that reads the trees of several snapshots, and goes on where one fails.
 type inquiry struct {
 	*cli.App
-	session  *vault.Session
+	session  *vault.Session // nil if found is not
+	found    Found
 	standing poll.Standing
 	reader   past.Reader
 	told     map[string][]string // paths that failed, by snapshot
@@ -92,8 +93,11 @@ func inquire(ctx context.Context, a *cli.App, ask func(*inquiry) error) error {
 	q.reader = past.Reader{Failed: q.failed, Open: func(ctx context.Context, snap catalog.Snapshot) (past.Data, error) {
 		return s.Catalog.Read(ctx, snap, nil)
 	}}
-	err = ask(q)
-	return a.Written(cmp.Or(context.Cause(ctx), err, q.incomplete()), "free disk space and run the same command again")
+	return q.end(ctx, ask(q))
+}
+
+func (q *inquiry) end(ctx context.Context, err error) error {
+	return q.Written(cmp.Or(context.Cause(ctx), err, q.incomplete()), "free disk space and run the same command again")
 }
 
 func (q *inquiry) failed(s catalog.Snapshot, path string, err error) {
@@ -116,7 +120,17 @@ func (q *inquiry) incomplete() error {
 		return nil
 	}
 	err := fmt.Errorf("the result is incomplete: %s could not be read in full: %w", prose.Plural(len(q.told), "snapshot"), q.failure)
+	if q.found != nil {
+		return err
+	}
 	return exit.WithHint(err, exit.Explain(q.failure).Exit, "holdfast check looks for the cause; holdfast restore SNAP:PATH --target DIR still restores what can be read")
+}
+
+func (q *inquiry) resolve(ctx context.Context, ref string, f catalog.Filter) (catalog.Snapshot, error) {
+	if q.found != nil {
+		return q.found.Resolve(ref, f)
+	}
+	return snaps.ToRead(ctx, q.session, ref, "/", f)
 }
 
 // choose returns snapshots, oldest first. Closed ones that may be meant count as failures.
@@ -127,7 +141,7 @@ func (q *inquiry) choose(ctx context.Context, f pastFlags) ([]catalog.Snapshot, 
 	f.filter.At = f.period.Last
 	var all []catalog.Snapshot
 	for _, ref := range f.refs {
-		s, err := snaps.ToRead(ctx, q.session, ref, "/", f.filter)
+		s, err := q.resolve(ctx, ref, f.filter)
 		if err != nil {
 			return nil, err
 		}
@@ -135,13 +149,17 @@ func (q *inquiry) choose(ctx context.Context, f pastFlags) ([]catalog.Snapshot, 
 			all = append(all, s)
 		}
 	}
-	if len(f.refs) == 0 {
+	switch {
+	case q.found != nil && len(f.refs) == 0:
+		all = q.found.Candidates(f.filter)
+	case q.found != nil:
+	case len(f.refs) == 0:
 		var err error
 		if all, err = q.session.Catalog.Candidates(ctx, f.filter); err != nil {
 			return nil, err
 		}
 		snaps.TellUnmatchedFilter(ctx, q.session, f.filter, q.Warn)
-	} else {
+	default:
 		snaps.TellUnmatchedChoices(ctx, q.session, f.filter, q.Warn)
 	}
 	return slices.DeleteFunc(catalog.InOrder(all), func(s catalog.Snapshot) bool {

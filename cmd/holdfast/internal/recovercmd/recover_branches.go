@@ -15,7 +15,7 @@ import (
 //
 // SPEC: A recovery does not exit with 0 if it has passed over later data, or an open branch, unasked.
 func (d *deadDisks) judgeBranches(f offlineFlags, err error) error {
-	isAsked := f.list || f.snapshot+f.offsite.Branch != ""
+	isAsked := f.list || f.namesSnapshot() || f.offsite.Branch != ""
 	hasOtherCause := err != nil && exit.Explain(err).Exit != exit.Lost
 	if len(d.Fork.All) < 2 || isAsked || hasOtherCause {
 		return err

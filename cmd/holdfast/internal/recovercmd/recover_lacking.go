@@ -3,20 +3,19 @@ package recovercmd
 import (
 	"context"
 
-	"holdfast/internal/ident"
 	"holdfast/internal/vault/restore"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/offline"
 )
 
-// lackingSegments returns those of the needed segments that a download must fetch. If the target has files, a dry run
+// lacking returns the part of the needs that a download must fetch. If the target has files, a dry run
 // finds the chunks that they lack. It looks at all hosts, or else at what is at sub in the one snapshot.
-func (d *deadDisks) lackingSegments(ctx context.Context, needs *offline.Needs, all []catalog.Snapshot, sub string) []ident.CID {
+func (d *deadDisks) lacking(ctx context.Context, needs *offline.Needs, all []catalog.Snapshot, sub string) *offline.Needs {
 	flags := d.plan.flags.restore
 	isOfFiles := d.hosts != nil || len(all) == 1 && !all[0].Info.Object.Defined()
 	if !isOfFiles || d.offsite.CostOf(needs.Segments()).Files == 0 || restore.EmptyFolder(flags.Options.Target) {
-		return needs.Segments()
+		return needs
 	}
 	var lacking offline.Needs
 	cfg := restore.Config{Options: flags.Options, OverwriteChosen: flags.Chosen, OverwriteInUse: true}
@@ -29,7 +28,7 @@ func (d *deadDisks) lackingSegments(ctx context.Context, needs *offline.Needs, a
 		err = run.Single(ctx, all[0], sub, false)
 	}
 	if err != nil { // the restore reports it
-		return needs.Segments()
+		return needs
 	}
-	return lacking.Segments()
+	return &lacking
 }

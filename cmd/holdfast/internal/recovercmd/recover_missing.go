@@ -70,7 +70,7 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 	for _, snap := range todo.snaps {
 		whole, err := d.inspect(ctx, snap, todo.sub, readData)
 		if err != nil {
-			return snaps.NotInside(err, snap)
+			return d.NotInside(ctx, err, snap, todo.sub)
 		}
 		if todo.lost = todo.lost || !whole; !whole && snap.Kind() == datakind.Snapshots { // an object has no earlier snapshot
 			incomplete = append(incomplete, snap)

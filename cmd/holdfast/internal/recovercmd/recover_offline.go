@@ -3,7 +3,6 @@ package recovercmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -109,7 +108,7 @@ func (f *offlineFlags) sourceFlags(c *cobra.Command) {
 	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; more may follow, as in --from /mnt/*")
 	fl.StringVar(&f.copyTo, "copy-to", "", "from disks: first read each disk once, in order, into this folder, then work from the copies; with --offsite: keep the download there")
 	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, mend segments that no ledger entry names however long it takes (default: one minute), and try all rotated keys")
-	fl.StringVar(&f.snapshot, "snapshot", "", "from disks, take SNAP[:PATH] and not the newest snapshot of every host and source")
+	fl.StringVar(&f.snapshot, "snapshot", "", "from disks or a copy, take SNAP[:PATH] or latest:PATH, and not the newest snapshot of every host and source")
 	fl.StringVar(&f.bucket, "bucket", "", "from disks, take the objects of this bucket and no snapshot")
 	fl.StringVar(&f.at, "at", "", "from disks, take the buckets as they were at this time: '2026-12-10 18:00', or 6h or 3d ago")
 }
@@ -128,6 +127,12 @@ func (f *offlineFlags) moreDisks(args []string) (from, vault []string) {
 	return from, vault
 }
 
+// namesSnapshot reports whether the user has chosen a snapshot by its ID. Signs of a newer one then do not matter.
+func (f offlineFlags) namesSnapshot() bool {
+	ref, _ := snaps.SplitRef(f.snapshot)
+	return f.snapshot != "" && ref != catalog.Latest
+}
+
 // check reads the flags before any disk is.
 func (f *offlineFlags) check() error {
 	if err := f.checkBucket(); err != nil {
@@ -139,9 +144,7 @@ func (f *offlineFlags) check() error {
 		return exit.Usagef("--from is needed: a node's folder or volume; repeat it for each disk")
 	case len(f.bootstrap) > 0 || f.name+f.pointer != "":
 		return exit.Usagef("--bootstrap, --pointer and --name cannot be used with --offline, which uses no network and makes no profile")
-	case ref == catalog.Latest && sub != "/":
-		return exit.Usagef("--snapshot %s: give a snapshot's ID before the path; --list shows them", f.snapshot)
-	case ref == catalog.Latest:
+	case ref == catalog.Latest && sub == "/":
 		f.snapshot = ""
 	}
 	return snaps.NeedPath(f.snapshot)
@@ -151,8 +154,12 @@ func (f *offlineFlags) checkRestore() error {
 	if err := f.check(); err != nil {
 		return err
 	}
-	if f.list && f.snapshot+f.restore.Options.Target != "" {
-		return exit.Usagef("--list cannot be used with --target or --snapshot")
+	if f.list && f.restore.Options.Target != "" {
+		return exit.Usagef("--list cannot be used with --target")
+	}
+	if f.list && f.snapshot != "" {
+		return exit.WithHint(errors.New("--list cannot be used with --snapshot"), exit.Usage,
+			"to list its files, run: "+commandOf([]string{"ls", f.snapshot}, f.sourceArgs(f.offsite.Address)))
 	}
 	if f.list && f.bucket != "" && f.at != "" {
 		return exit.Usagef("--list --bucket shows the locked versions of any time, and cannot be used with --at")
@@ -186,7 +193,7 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 
 // recover does what the flags ask for.
 func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
-	if !f.list && f.snapshot == "" {
+	if !f.list && !f.namesSnapshot() {
 		d.passOverArriving()
 	}
 	if err := d.fetchChosen(ctx, f); err != nil {
@@ -230,7 +237,10 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		src.Home = h
 	}
 	src.Check, src.Keys = d.CheckChunk, d.ChunkKeys()
-	src.Read = func(_ context.Context, _ catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
+	src.Read = func(_ context.Context, snap catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
+		if d.isSmall {
+			return d.Seek(snap, count), nil
+		}
 		return d.Read(count), nil
 	}
 	return src
@@ -245,7 +255,15 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 		r.Printf("%s\n", restorecmd.Whose(snap))
 	}
 	d.tellProof(snap)
-	return r.Single(ctx, snap, sub, false)
+	ref, _ := snaps.SplitRef(arg)
+	if ref == catalog.Latest {
+		_, choice, _ := d.Latest(catalog.Filter{Holds: sub}) // named has succeeded
+		d.tellPassed(choice)
+		for _, doubt := range d.doubtsOf(choice, snap) {
+			r.Run.Lose(catalog.Snapshot{}, doubt)
+		}
+	}
+	return d.NotInside(ctx, r.Single(ctx, snap, sub, ref == catalog.Latest), snap, sub)
 }
 
 func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) error {
@@ -253,11 +271,8 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) 
 	for _, snap := range choice.Lost {
 		r.Run.Lose(snap.Snapshot, errSnapshotLost(snap))
 	}
-	for _, snap := range choice.AfterGap {
-		r.Run.Lose(catalog.Snapshot{}, errGap(snap))
-	}
-	if signs := d.signsOfLoss(choice); signs.Any() {
-		r.Run.Lose(catalog.Snapshot{}, errNewer(signs))
+	for _, gap := range d.gapsOf(choice) {
+		r.Run.Lose(catalog.Snapshot{}, gap)
 	}
 	if errors.Is(err, object.ErrLost) {
 		r.Run.Lose(catalog.Snapshot{}, err)
@@ -269,62 +284,4 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) 
 		return err // the advice for a loss covers permissions
 	}
 	return d.unsearched()
-}
-
-func errSnapshotLost(s offline.Snapshot) error {
-	return fmt.Errorf("snapshot %.8s of device %s: %w", s.ID(), s.Device, s.Closed)
-}
-
-func errGap(next offline.Snapshot) error {
-	return fmt.Errorf("these disks lack the snapshot that device %s made before %.8s, which may be the newest of another source", next.Device, next.ID())
-}
-
-func errNewer(s offline.Signs) error {
-	return fmt.Errorf("these disks show signs of a newer snapshot, or of an interrupted backup (unreadable entries: %d, unreadable segments: %d, "+
-		"snapshots passed over: %d); add disks, or choose from --list with --snapshot", s.Entries, s.Segments, s.Snapshots)
-}
-
-// named finds the snapshot of SNAP[:PATH].
-func (d *deadDisks) named(arg string) (catalog.Snapshot, string, error) {
-	ref, sub := snaps.SplitRef(arg)
-	snap, err := d.Named(ref)
-	switch {
-	case err != nil:
-		err = exit.WithHint(err, exit.Explain(err).Exit, "--list shows the snapshots that these disks have")
-	case !snap.Open:
-		err = errSnapshotLost(snap)
-	}
-	return snap.Snapshot, sub, err
-}
-
-// newest chooses the newest snapshot of every host and source, and says what it passes over. WithObjects says that
-// the caller also takes the objects from put.
-func (d *deadDisks) newest(ctx context.Context, withObjects bool) (offline.Choice, error) {
-	c, err := d.Newest(ctx)
-	if err != nil {
-		return c, err
-	}
-	if c.Deleted {
-		d.Warn("every snapshot of this vault was deleted; the newest are taken, as far as their shards are still there")
-	}
-	if c.MaybeDeleted {
-		d.Warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add a member's disk")
-	}
-	for _, s := range slices.DeleteFunc(slices.Clone(c.Passed), d.isArriving) {
-		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s), s.ID())
-	}
-	d.tellKinds(len(c.Snapshots()), withObjects)
-	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 || withObjects && len(d.Objects()) > 0 {
-		return c, nil
-	}
-	if len(d.Listed()) == 0 && d.HasBuckets() {
-		return c, exit.WithHint(fmt.Errorf("%w: these disks show only buckets", catalog.ErrNoSnapshot), exit.Failed, hintBuckets)
-	}
-	if n := len(d.Objects()); n > 0 && n == len(d.Listed()) {
-		return c, exit.WithHint(fmt.Errorf("%w: these disks show only objects from put", catalog.ErrNoSnapshot), exit.Failed, "add --objects")
-	}
-	if len(d.Listed()) > len(c.Lost) {
-		return c, exit.WithHint(fmt.Errorf("%w: none is restored without being named", catalog.ErrNoSnapshot), exit.Failed, "--list shows those that these disks have, and --snapshot takes one")
-	}
-	return c, fmt.Errorf("no snapshot can be read from these disks: %w", object.ErrLost)
 }

@@ -46,6 +46,9 @@ type deadDisks struct {
 	offsite *fromcopy.Copy    // nil for the disks of nodes
 	hosts   *catalog.AllHosts // what a download is for; nil unless that is all hosts
 	dry     bool              // only say what it would download
+	isSmall bool              // little of the copy is read: see readLittle
+
+	source []string // the flags with which another command reads the same
 }
 
 // mapName is the file in the cache that says which blocks could not be read.
@@ -57,7 +60,7 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 		return nil, err
 	}
 	a.Offline = true
-	d := &deadDisks{App: a, plan: f.plan, copying: f.copyTo != "", damage: &disks.Map{}}
+	d := &deadDisks{App: a, plan: f.plan, copying: f.copyTo != "", damage: &disks.Map{}, source: f.sourceArgs("")}
 	if err := d.find(ctx, f.from); err != nil {
 		return nil, err
 	}
@@ -74,6 +77,7 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 
 // open reads the vault from the volumes that were found, and says what they have.
 func (d *deadDisks) open(ctx context.Context, cfg offline.Config, f offlineFlags) (err error) {
+	d.Listing = d.listCommand()
 	cfg.Disks, cfg.Scratch, cfg.Branch = d.set, d.keepMap(), f.offsite.Branch
 	if cfg.AllKeys = f.searchAll; !f.searchAll {
 		cfg.Budget = &disks.Budget{Limit: time.Minute, Now: time.Now, Spent: d.warnOfSearch}

@@ -3,6 +3,7 @@ package recovercmd
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/room"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -31,9 +33,11 @@ func (f *offlineFlags) offsiteFlags(c *cobra.Command) {
 	c.Long += "\n\nWith --offsite it reads an off-site copy, and takes the flags of --offline. From a friend or a bucket it downloads\n" +
 		"only what is needed, says first how much that is, and continues after an interruption. Delete markers\n" +
 		"and junk versions are ignored. --list shows when the provider received what, and --as-of leaves out an\n" +
-		"intruder's uploads. With --copy-to and no --target it downloads the whole copy."
+		"intruder's uploads. With --copy-to and no --target it downloads the whole copy. To look for a file,\n" +
+		"give holdfast ls or holdfast find the same --offsite, --key-file and --phrase-file."
 	c.Example += "\n  holdfast recover --offsite s3:https://s3.example.com/shop-copy --key-file read.key --phrase-file kit.txt --list" +
-		"\n  holdfast recover --offsite /media/usb-monday --phrase-file kit.txt --target /srv/restore"
+		"\n  holdfast recover --offsite /media/usb-monday --phrase-file kit.txt --target /srv/restore" +
+		"\n  holdfast recover --offsite /media/usb-monday --phrase-file kit.txt --snapshot latest:/srv/shop/prices.csv --target back"
 	f.offsite.Add(c.Flags(), "offsite", "read the off-site copy at this `address`: a friend's, his read-only line, a folder, or s3:https://HOST/BUCKET")
 	f.offsite.AddAsOf(c.Flags())
 	f.offsite.AddBranch(c.Flags())
@@ -66,18 +70,14 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 	if err := f.checkOffsite(); err != nil {
 		return err
 	}
-	key, err := offlineKey(ctx, a, args, f)
+	_, sub := snaps.SplitRef(f.snapshot)
+	f.offsite.Little = sub != "/"
+	d, key, ctx, err := openCopy(ctx, a, args, f)
 	if err != nil {
 		return err
 	}
-	a.Offline, f.offsite.CopyTo = true, f.copyTo
-	c, ctx, err := fromcopy.Open(ctx, a, f.offsite, key)
-	if err != nil {
-		return err
-	}
+	c := d.offsite
 	defer c.Close()
-	d := &deadDisks{App: a, plan: f.plan, set: c.Disks, damage: &disks.Map{}, offsite: c, unfinished: c.Unfinished, dry: f.dry}
-	key.Vault, key.Offsite, key.Awaited = c.Vault, true, c.Awaits
 	if err = d.recoverCopy(ctx, key, f); errors.Is(err, errPlanned) {
 		a.Say("nothing was restored; next: run the same command without --dry-run")
 		return nil
@@ -89,6 +89,24 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 	return c.Explain(err)
 }
 
+// openCopy downloads the ledger. It returns what opens the vault, and the context under which that is read.
+// The caller closes the copy.
+func openCopy(ctx context.Context, a *cli.App, args []string, f offlineFlags) (*deadDisks, offline.Config, context.Context, error) {
+	key, err := offlineKey(ctx, a, args, f)
+	if err != nil {
+		return nil, key, nil, err
+	}
+	a.Offline, f.offsite.CopyTo = true, f.copyTo
+	c, ctx, err := fromcopy.Open(ctx, a, f.offsite, key)
+	if err != nil {
+		return nil, key, nil, err
+	}
+	d := &deadDisks{App: a, plan: f.plan, set: c.Disks, damage: &disks.Map{}, offsite: c, unfinished: c.Unfinished, dry: f.dry}
+	d.source = f.sourceArgs(c.Named(f.offsite))
+	key.Vault, key.Offsite, key.Awaited = c.Vault, true, c.Awaits
+	return d, key, ctx, nil
+}
+
 func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offlineFlags) error {
 	if f.onlyDownloads() {
 		return d.downloadAll(ctx)
@@ -96,14 +114,18 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 	if err := d.checkApart(f.restore, ""); err != nil {
 		return err
 	}
-	if err := d.fetchOrphans(ctx); err != nil {
-		return err
-	}
-	if err := d.open(ctx, cfg, f); err != nil {
+	if err := d.openVault(ctx, cfg, f); err != nil {
 		return err
 	}
 	defer d.close()
 	return d.judgeUnfinished(f, d.judgeBranches(f, d.recover(ctx, f)))
+}
+
+func (d *deadDisks) openVault(ctx context.Context, cfg offline.Config, f offlineFlags) error {
+	if err := d.fetchOrphans(ctx); err != nil {
+		return err
+	}
+	return d.open(ctx, cfg, f)
 }
 
 // fetchOrphans downloads what may stand for a lost entry.
@@ -122,7 +144,7 @@ func (d *deadDisks) fetchOrphans(ctx context.Context) error {
 }
 
 func (d *deadDisks) downloadAll(ctx context.Context) error {
-	if err := d.download(ctx, d.offsite.Segments(), 0); err != nil {
+	if err := d.download(ctx, d.offsite.Segments(), download.Cost{}, 0); err != nil {
 		return err
 	}
 	if !d.JSON {
@@ -132,15 +154,17 @@ func (d *deadDisks) downloadAll(ctx context.Context) error {
 	return d.unfinished.Err("the download lacks the newest backups")
 }
 
-// download announces what a restore needs, and fetches it. What that misses is fetched when it is read.
-func (d *deadDisks) download(ctx context.Context, segments []ident.CID, restored int64) error {
+// download announces what a restore needs, and fetches the segments. Ranges, and what that misses, are fetched when they are read.
+func (d *deadDisks) download(ctx context.Context, segments []ident.CID, ranges download.Cost, restored int64) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	if err := d.offsite.Announce(fromcopy.Data, d.offsite.CostOf(segments), restored); err != nil {
+	cost := d.offsite.CostOf(segments)
+	cost.Files, cost.Bytes, cost.InRanges = cost.Files+ranges.Files, cost.Bytes+ranges.Bytes, ranges.Bytes
+	if err := d.offsite.Announce(fromcopy.Data, cost, restored); err != nil {
 		return err
 	}
-	if err := d.checkRoom(ctx, d.offsite.CostOf(segments), restored); err != nil {
+	if err := d.checkRoom(ctx, cost, restored); err != nil {
 		return err
 	}
 	if d.dry {
@@ -167,25 +191,65 @@ func (d *deadDisks) fetchSnapshots(ctx context.Context, all []catalog.Snapshot, 
 		return nil
 	}
 	var needs offline.Needs
-	if d.offsite.IsInPlace() && sub == "/" { // the folders need not be read twice
+	switch {
+	case sub != "/", d.hosts == nil && d.areSmall(all):
+		d.readLittle()
+		end := d.watchSeeking(ctx)
 		for _, snap := range all {
-			needs.Bytes += snap.Info.Stats.Bytes
+			seeker := d.Seek(snap, nil)
+			seeker.AddNeeds(ctx, &needs, sub)
+			seeker.Close()
 		}
-		return d.download(ctx, nil, needs.Bytes)
-	}
-	if sub == "/" { // one path needs only a part, which is fetched as it is read
-		metadata := d.Metadata()
-		if err := d.offsite.Announce("the metadata", d.offsite.CostOf(metadata), 0); err != nil {
+		end()
+	case d.offsite.IsInPlace(): // the folders need not be read twice
+		return d.download(ctx, nil, download.Cost{}, sizeOf(all))
+	default:
+		if err := d.fetchMetadata(ctx); err != nil {
 			return err
 		}
-		if err := d.offsite.Download(ctx, metadata); err != nil {
-			return err
+		for _, snap := range all {
+			d.AddNeeds(ctx, &needs, snap, sub)
 		}
 	}
+	whole, ranges := d.offsite.Plan(d.lacking(ctx, &needs, all, sub))
+	return d.download(ctx, whole, ranges, needs.Bytes)
+}
+
+func (d *deadDisks) fetchMetadata(ctx context.Context) error {
+	metadata := d.Metadata()
+	if err := d.offsite.Announce("the metadata", d.offsite.CostOf(metadata), 0); err != nil {
+		return err
+	}
+	return d.offsite.Download(ctx, metadata)
+}
+
+func sizeOf(all []catalog.Snapshot) (bytes int64) {
 	for _, snap := range all {
-		d.AddNeeds(ctx, &needs, snap, sub)
+		bytes += snap.Info.Stats.Bytes
 	}
-	return d.download(ctx, d.lackingSegments(ctx, &needs, all, sub), needs.Bytes)
+	return bytes
+}
+
+// areSmall reports whether whole snapshots are a small part of the copy, as a dump or an object may be.
+func (d *deadDisks) areSmall(all []catalog.Snapshot) bool {
+	const mostSnapshots, mostFiles, share = 16, 1000, 4
+	hasManyFiles := func(s catalog.Snapshot) bool { return s.Info.Stats.Files > mostFiles }
+	return len(all) <= mostSnapshots && !slices.ContainsFunc(all, hasManyFiles) && sizeOf(all) < d.offsite.SizeWithout(nil)/share
+}
+
+// readLittle makes the command seek its chunks, and take ranges of the copy.
+func (d *deadDisks) readLittle() {
+	d.isSmall = true
+	if d.offsite != nil {
+		d.offsite.UseRanges()
+	}
+}
+
+func (d *deadDisks) watchSeeking(ctx context.Context) (end func()) {
+	if d.offsite == nil || d.offsite.IsInPlace() {
+		return d.watchReading(ctx).Close
+	}
+	return d.offsite.Watch(ctx)
 }
 
 // fetchChosen downloads the snapshots or objects that the flags choose. The restore reports a choice that fails.
@@ -217,7 +281,7 @@ func (d *deadDisks) fetchBucket(ctx context.Context, t *offline.Table, f offline
 	}
 	var needs offline.Needs
 	t.AddNeeds(ctx, &needs, f.bucket, f.which == buckettree.AllVersions)
-	return d.download(ctx, needs.Segments(), needs.Bytes)
+	return d.download(ctx, needs.Segments(), download.Cost{}, needs.Bytes)
 }
 
 func (d *deadDisks) sourceFlag() string {

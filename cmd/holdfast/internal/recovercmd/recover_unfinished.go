@@ -61,7 +61,7 @@ func (d *deadDisks) signsOfLoss(c offline.Choice) offline.Signs {
 
 // judgeUnfinished leaves a listing and a named snapshot their results, and a failure of another cause its own.
 func (d *deadDisks) judgeUnfinished(f offlineFlags, err error) error {
-	isAsked := f.list || f.snapshot != ""
+	isAsked := f.list || f.namesSnapshot()
 	if !d.unfinished.LacksNewest() || isAsked || errors.Is(err, errPlanned) || errors.Is(err, context.Canceled) {
 		return err
 	}
@@ -92,7 +92,7 @@ func (d *deadDisks) isAbsent(f offlineFlags, err error) bool {
 
 // errUnfinished names a new target, so that the files of two vaults do not mix.
 func (d *deadDisks) errUnfinished(f offlineFlags, done string) error {
-	wanted := slices.Concat(repeated("--as-of", f.offsite.AsOf), repeated("--bucket", f.bucket))
+	wanted := slices.Concat(repeated("--as-of", f.offsite.AsOf), repeated("--bucket", f.bucket), repeated("--snapshot", f.snapshot))
 	if f.objects {
 		wanted = append(wanted, "--objects")
 	}

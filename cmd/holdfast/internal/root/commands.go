@@ -34,7 +34,7 @@ func commands(a *cli.App) []*cobra.Command {
 		c.PreRun = func(*cobra.Command, []string) { a.Silent = a.Twice }
 	}
 	merchant := append(jobs,
-		vaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), watchcmd.NewsCommand(a), watchcmd.WatchCommand(a),
+		vaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a, recovercmd.NewRemains(a)), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), watchcmd.NewsCommand(a), watchcmd.WatchCommand(a),
 		ipfscmd.WithRoots(a, statuscmd.ReceiptCommand(a)), inspectcmd.DumpCommand(a), ipfscmd.WithFiles(a, backupcmd.GetCommand(a)), recovercmd.RecoverCommand(a), guardiancmd.WithLines(a, guardiancmd.GuardianCommand(a)), releasecmd.ReleaseCommand(a),
 		releasecmd.IncidentCommand(a), releasecmd.TrashCommand(a), jobcmd.DoctorCommand(a), releasecmd.TagCommand(a), releasecmd.HoldCommand(a),
 	)
@@ -42,7 +42,7 @@ func commands(a *cli.App) []*cobra.Command {
 	merchant = append(merchant, statuscmd.RepairCommand(a), carrycmd.RewriteCommand(a), carrycmd.CopyCommand(a))
 	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), inspectcmd.UICommand(a))
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
-	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
+	merchant = append(merchant, inspectcmd.FindCommand(a, recovercmd.NewRemains(a)), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
 	merchant = append(merchant, carrycmd.CompactCommand(a), watchcmd.LossCommand(a), offsiteCommand(a), setupcmd.Command(a))
 	merchant = append(merchant, storecmd.Command(a), servecmd.ServeCommand(a, setupcmd.NewGatewayVault()), servecmd.S3Command(a, vaultcmd.PairCommand(a)), bucketcmd.Command(a),
 		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
