@@ -6,7 +6,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/system/priority"
 	"holdfast/vault/jobs"
 )
 
@@ -35,9 +34,6 @@ func runForJob(ctx context.Context, a *cli.App, j jobs.Job, dryRun bool) error {
 	f.DryRun = dryRun
 	if err := f.ReadStream(); err != nil {
 		return err
-	}
-	if f.StdinName == "" { // a dump that is read slowly holds its database for longer
-		ctx = priority.WithLow(ctx)
 	}
 	return a.Advised(c, runBackup(ctx, a, c.Flags().Args(), f))
 }

@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/notify"
+	"holdfast/internal/system/priority"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/vault/forget"
@@ -70,6 +71,15 @@ type runOptions struct {
 	overrides map[string]string // see overridesOf
 }
 
+// withPriority lowers the priority of a scheduled run. Timers are known by their wait for the network.
+// A dump keeps the normal priority, since it holds its database for as long as it is read.
+func (o runOptions) withPriority(ctx context.Context, j jobs.Job) context.Context {
+	if o.wait <= 0 || j.Value("command") != "" {
+		return ctx
+	}
+	return priority.WithLow(ctx)
+}
+
 // Run runs a job of a file in the app's vault, as holdfast run does.
 func Run(ctx context.Context, a *cli.App, file, name string) error {
 	f, err := findJobsAt(file)
@@ -106,7 +116,7 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 		return previewJob(ctx, a, j)
 	}
 	return recordRun(ctx, a, f.book, s, jobs.Recording{
-		Counts: counts, Work: func() error { return runJob(ctx, a, f.book, j, counts) },
+		Counts: counts, Work: func() error { return runJob(o.withPriority(ctx, j), a, f.book, j, counts) },
 		Await: func() {
 			if p, err := jobProfile(j); err == nil { // otherwise the backup says why
 				unattended.AwaitVault(ctx, a, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, o.wait)
