@@ -15,9 +15,9 @@ import (
 const sweptPool = 2 * runLeast
 
 // drawIndex has short and long commits of two lanes. Some are broken off, released or not signed here.
-func drawIndex(t *testing.T, r *rand.Rand) (x *Index, segments []ident.CID) {
+func drawIndex(t *testing.T, r *rand.Rand) *Index {
 	t.Helper()
-	x = Mem(lane(1))
+	x := Mem(lane(1))
 	released, signed := map[ident.CID]bool{}, map[ident.CID]bool{}
 	for n := range 1 + r.IntN(6) {
 		name := fmt.Sprint("segment ", n)
@@ -34,11 +34,10 @@ func drawIndex(t *testing.T, r *rand.Rand) (x *Index, segments []ident.CID) {
 			must(t, err)
 		}
 		released[cid(name)], signed[cid("e"+name)] = r.IntN(5) == 0, r.IntN(5) > 0
-		segments = append(segments, cid(name))
 	}
 	x.SetReleased(released)
 	x.SetSigned(signed)
-	return x, segments
+	return x
 }
 
 // damageBlock flips a bit in one block of a run, if there is one.
@@ -65,7 +64,7 @@ func TestOwnChunksAgreeWithOwn(t *testing.T) {
 	}
 	places := map[bool]int{} // by whether they came from memory
 	for round := range 16 {
-		x, segments := drawIndex(t, r)
+		x := drawIndex(t, r)
 		if round%4 == 1 {
 			damageBlock(t, r, x)
 		}
@@ -74,9 +73,9 @@ func TestOwnChunksAgreeWithOwn(t *testing.T) {
 		if len(own.chunks) > most {
 			t.Fatalf("round %d: %d chunks are kept, and %d fit", round, len(own.chunks), most)
 		}
-		if round%2 == 0 {
+		if round%2 == 0 && len(own.places) > 0 {
 			released := maps.Clone(*x.released.Load())
-			released[segments[r.IntN(len(segments))]] = true
+			released[own.places[r.IntN(len(own.places))].Segment] = true
 			x.SetReleased(released)
 		}
 		for i, found := range own.Find(ids) {
