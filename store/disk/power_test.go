@@ -239,3 +239,15 @@ func TestARepeatedPutAndARecallAreFlushed(t *testing.T) {
 		}
 	}
 }
+
+func TestPowerCutKeepsAFolderThatIsMadeAgain(t *testing.T) {
+	p := newPowerShelf(t)
+	if err := os.Remove(p.at.trash()); err != nil {
+		t.Fatal(err)
+	}
+	p.power.FlushAll()
+	if err := p.restoreFolders(); err != nil {
+		t.Fatal(err)
+	}
+	p.power.WantFlushed(t, "making the trash again")
+}
