@@ -6,8 +6,9 @@ import (
 )
 
 const (
-	// runLeast is how many chunks make a run of their own.
-	runLeast = 1 << 12
+	// runLeast is how many chunks make a run of their own. A row of tableChunks costs several times as much, and
+	// a checkpoint over a line of 100 Mbit/s has about 3,000.
+	runLeast = 1 << 10
 	// looseMost is how many rows of smaller commits are kept in tableChunks.
 	looseMost = 1 << 14
 	// runsAtLevel is how many runs of about one length are merged into one: so each row is
