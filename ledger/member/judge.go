@@ -68,6 +68,9 @@ func (v *vault) passed(x index, c ledger.Case, now time.Time) error {
 func (v *vault) terms(x index, r ledger.Request) (ledger.Terms, error) {
 	first := v.inForce()
 	for _, target := range r.Targets {
+		if first.Number == v.chain().First().Number { // no target is older
+			break
+		}
 		rec, ok, err := x.certified(target)
 		if err != nil {
 			return ledger.Terms{}, err
