@@ -83,7 +83,7 @@ func (m margins) durability(r *round, done object.Commit, absent map[ident.Publi
 	d.Operators, d.Zones = len(operators), len(zones)
 	counted := map[ident.CID]bool{}
 	for _, seg := range m.reused {
-		if counted[seg.CID] {
+		if m.isWhole(seg, absent, code.N) || counted[seg.CID] {
 			continue
 		}
 		counted[seg.CID] = true
@@ -95,6 +95,16 @@ func (m margins) durability(r *round, done object.Commit, absent map[ident.Publi
 		}
 	}
 	return d
+}
+
+// isWhole reports whether a reused segment has n shards that all count, as nearly all have. It then changes no Durability.
+func (m margins) isWhole(seg index.Segment, absent map[ident.PublicKey]bool, n int) bool {
+	for shard, node := range seg.Nodes {
+		if node.IsZero() || absent[node] || m.doubts.shards.has(seg, shard) {
+			return false
+		}
+	}
+	return len(seg.Nodes) == n
 }
 
 // rowsOf describes the shards of a segment by their holders. Each one that is placed and not left out counts as proved.

@@ -2,7 +2,7 @@ package vault
 
 import (
 	"context"
-	"maps"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -29,22 +29,10 @@ type referencesSession interface {
 // metadata segments that list them. A checkpoint's may hold some more: what is used
 // by files that are not finished.
 func (r *references) encode(ctx context.Context, introduced int) (ledger.Raw, error) {
-	used := r.dedup.stored.needed()
-	maps.Copy(used, r.dedup.partly.needed())
-	metas := map[ident.CID]bool{}
-	for _, seg := range r.dedup.before.Segments {
-		if used[seg.CID] {
-			metas[r.dedup.before.Metas[seg.Entry]] = true
-		}
-	}
-	maps.Copy(used, metas)
-	r.reused = nil
-	var numbers []int64
-	for _, seg := range r.dedup.before.Segments {
-		if used[seg.CID] {
-			r.reused = append(r.reused, seg)
-		}
-		if used[seg.CID] && !r.dedup.loans.segments[seg.CID] {
+	r.findReused()
+	numbers := make([]int64, 0, len(r.reused)+introduced)
+	for i := range r.reused {
+		if seg := &r.reused[i]; !r.dedup.loans.segments[seg.CID] {
 			numbers = append(numbers, seg.Number)
 		}
 	}
@@ -55,6 +43,25 @@ func (r *references) encode(ctx context.Context, introduced int) (ledger.Raw, er
 	own := r.fitRuns(ledger.NewSpans(numbers...), ledger.MaxSpans-len(r.dedup.loans.segments))
 	set := r.withLent(ledger.Set{Lane: r.Device()}.With(r.Device(), ident.CID{}, own))
 	return encodeSet(set, func() ledger.Set { return r.newestSet(ctx) })
+}
+
+// findReused lists the earlier segments that hold chunks of the snapshot, and the metadata segments of their entries.
+func (r *references) findReused() {
+	before := r.dedup.before
+	var used []int
+	listing := map[ident.CID]bool{} // an entry's metadata segment is its last
+	for i := range before.Segments {
+		switch seg := &before.Segments[i]; {
+		case r.dedup.stored.isNeeded(seg.CID) || r.dedup.partly.isNeeded(seg.CID):
+			used, listing[before.Metas[seg.Entry]] = append(used, i), true
+		case listing[seg.CID]:
+			used = append(used, i)
+		}
+	}
+	r.reused = slices.Grow(r.reused[:0], len(used))
+	for _, i := range used {
+		r.reused = append(r.reused, before.Segments[i])
+	}
 }
 
 // withLent adds the needed segments of other lanes to a reference set.

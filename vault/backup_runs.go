@@ -20,16 +20,21 @@ import (
 // mostReusedRuns leaves room for the backup's own run, and for releases that arrive while it works.
 const mostReusedRuns = ledger.MaxSpans - 1024
 
-// referable returns the segments of this lane that the new snapshot may name, and their numbers.
-func (r *references) referable() ([]index.Segment, ledger.Spans) {
-	var segs []index.Segment
-	var numbers []int64
+// isReferable reports whether the new snapshot may name a segment as one of this lane.
+func (r *references) isReferable(id ident.CID) bool {
+	isStored := r.dedup.stored.has(id) || r.dedup.partly.has(id)
+	return isStored && !r.index().IsReleased(id) && !r.dedup.loans.segments[id]
+}
+
+// referable returns the numbers of those segments.
+func (r *references) referable() ledger.Spans {
+	numbers := make([]int64, 0, len(r.dedup.before.Segments))
 	for _, seg := range r.dedup.before.Segments {
-		if (r.dedup.stored.has(seg.CID) || r.dedup.partly.has(seg.CID)) && !r.index().IsReleased(seg.CID) && !r.dedup.loans.segments[seg.CID] {
-			segs, numbers = append(segs, seg), append(numbers, seg.Number)
+		if r.isReferable(seg.CID) {
+			numbers = append(numbers, seg.Number)
 		}
 	}
-	return segs, ledger.NewSpans(numbers...)
+	return ledger.NewSpans(numbers...)
 }
 
 // limitRuns has nothing built on the cheapest runs of referable segments beyond the limit. A run with a
@@ -38,10 +43,11 @@ func (r *references) limitRuns(most int) {
 	if len(r.dedup.before.Segments) <= most {
 		return
 	}
-	segs, runs := r.referable()
+	runs := r.referable()
 	if len(runs) <= most {
 		return
 	}
+	segs := slices.DeleteFunc(slices.Clone(r.dedup.before.Segments), func(seg index.Segment) bool { return !r.isReferable(seg.CID) })
 	cost, listed := make([]int64, len(runs)), map[ident.CID]int64{}
 	runOf := func(seg index.Segment) int {
 		i, _ := slices.BinarySearchFunc(runs, seg.Number+1, func(s ledger.Span, n int64) int { return cmp.Compare(s.End(), n) })
@@ -74,8 +80,7 @@ func (r *references) fitRuns(needed ledger.Spans, most int) ledger.Spans {
 	if len(needed) <= most {
 		return needed
 	}
-	_, referable := r.referable()
-	return fillGaps(needed, referable, len(needed)-most)
+	return fillGaps(needed, r.referable(), len(needed)-most)
 }
 
 // fillGaps returns the needed numbers with at most n of their gaps: the shortest that are all referable.

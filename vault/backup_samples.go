@@ -45,15 +45,46 @@ type samples map[ident.PublicKey][]shardrpc.Ref
 
 // drawSamples draws shards of the wanted holders, of segments that are not released.
 func (s sampler) drawSamples(segs []index.Segment, wanted func(node ident.PublicKey) bool) samples {
-	drawn := samples{}
-	for _, i := range rand.Perm(len(segs)) {
+	holders := map[ident.PublicKey]*reservoir{} // nil for one that is not wanted
+	for i := range segs {
+		if s.isReleased(segs[i].CID) {
+			continue
+		}
 		for shard, node := range segs[i].Nodes {
-			if !node.IsZero() && len(drawn[node]) < heldSamples && wanted(node) && !s.isReleased(segs[i].CID) {
-				drawn[node] = append(drawn[node], shardrpc.Ref{Segment: segs[i].CID, Index: shard})
+			r, known := holders[node]
+			if !known {
+				if !node.IsZero() && wanted(node) {
+					r = new(reservoir)
+				}
+				holders[node] = r
+			}
+			if r != nil {
+				r.offer(shardrpc.Ref{Segment: segs[i].CID, Index: shard})
 			}
 		}
 	}
+	drawn := samples{}
+	for node, r := range holders {
+		if r != nil {
+			drawn[node] = r.kept
+		}
+	}
 	return drawn
+}
+
+// reservoir keeps heldSamples of the shards that it is offered, each with the same chance.
+type reservoir struct {
+	kept    []shardrpc.Ref
+	offered int
+}
+
+func (r *reservoir) offer(ref shardrpc.Ref) {
+	r.offered++
+	if len(r.kept) < heldSamples {
+		r.kept = append(r.kept, ref)
+	} else if at := rand.IntN(r.offered); at < heldSamples {
+		r.kept[at] = ref
+	}
 }
 
 // askSamples asks holders at once whether they have all their samples. Those that give no answer are left out.

@@ -45,15 +45,9 @@ func (o *ownSegments) use(id ident.CID) bool {
 	return ok
 }
 
-// needed returns those that the new snapshot needs, for the caller to change.
-func (o *ownSegments) needed() map[ident.CID]bool {
+// isNeeded reports whether the new snapshot needs a segment.
+func (o *ownSegments) isNeeded(id ident.CID) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	out := map[ident.CID]bool{}
-	for id, needed := range o.ids {
-		if needed {
-			out[id] = true
-		}
-	}
-	return out
+	return o.ids[id]
 }

@@ -305,3 +305,14 @@ func TestMissingAttributesAreReadAgain(t *testing.T) {
 		}
 	}
 }
+
+// needed returns the segments that the new snapshot needs.
+func (o *ownSegments) needed() map[ident.CID]bool {
+	all := map[ident.CID]bool{}
+	for id := range o.ids {
+		if o.isNeeded(id) {
+			all[id] = true
+		}
+	}
+	return all
+}

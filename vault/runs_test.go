@@ -65,9 +65,9 @@ func TestRunsAlwaysFit(t *testing.T) {
 	for round := range 100 {
 		gone, unused := random.Perm(120)[:random.IntN(40)], random.Float64()
 		c, released := scattered(t, 20, 6, func(n int) bool { return slices.Contains(gone, n) })
-		_, before := c.refs.referable()
+		before := c.refs.referable()
 		c.refs.limitRuns(most)
-		_, after := c.refs.referable()
+		after := c.refs.referable()
 		if len(after) > most || len(before) <= most && after.Count() != before.Count() {
 			t.Fatalf("seed %d, round %d: %v may be reused of %v", seed, round, after, before)
 		}

@@ -120,12 +120,12 @@ func (fet *Fetcher) LoadIndex(ctx context.Context, r *object.Reader, lane ident.
 }
 
 // LoadParts is LoadIndex for entries whose segments the history knows. Both leave out bucket commits, whose
-// chunks are in no index part.
+// chunks are in no index part. Segments may share their Nodes, which must not be changed in place.
 func (fet *Fetcher) LoadParts(ctx context.Context, r *object.Reader, links []history.Link) (n segments.Numbered, missing, err error) {
 	links = slices.DeleteFunc(slices.Clone(links), history.Link.IsBucketCommit)
 	unknown, err := fet.unlisted(links)
 	if err == nil {
-		n, err = segments.Of(fet.Replica, links)
+		n, err = fet.numbered(links)
 	}
 	if err != nil {
 		return n, nil, err
@@ -151,11 +151,21 @@ func (fet *Fetcher) unlisted(links []history.Link) (unknown []partOf, err error)
 		if done[i] {
 			continue
 		}
-		if segs, known := fet.History.Introduced.Get(l); known && !fet.Releases.Segments[segs[len(segs)-1].CID] {
-			unknown = append(unknown, partOf{l, segs[0].Number})
+		if _, isHeld := fet.heldMeta(l.CID); isHeld {
+			unknown = append(unknown, partOf{l, fet.History.Introduced.Entries[l.CID].First})
 		}
 	}
 	return unknown, nil
+}
+
+// heldMeta returns the metadata segment of an entry, unless that is unread or the segment is released.
+func (fet *Fetcher) heldMeta(entry ident.CID) (ident.CID, bool) {
+	in, known := fet.History.Introduced.Entries[entry]
+	var last history.PlacedRow
+	for rows := in.Rows; len(rows) > 0; {
+		last, rows = history.NextRow(rows)
+	}
+	return last.Segment, known && !fet.Releases.Segments[last.Segment]
 }
 
 func (fet *Fetcher) fetchBodiesOf(ctx context.Context, parts []partOf) {

@@ -56,6 +56,7 @@ func (p *Parts) Take(ctx context.Context, i int) (absent, err error) {
 			break // told when its turn comes
 		}
 	}
+	p.tellProgress(i)
 	e, meta := p.Entries[i], p.metas[i]
 	if p.Fetcher.Releases.Segments[meta] {
 		return nil, nil // what listed its chunks is let go of with all that it listed
@@ -68,6 +69,17 @@ func (p *Parts) Take(ctx context.Context, i int) (absent, err error) {
 		return fmt.Errorf("index of entry %.8s: %w", e.CID.Hex(), err), nil
 	}
 	return nil, p.To.AddCommit(e.CID, e.Entry.Lane, meta, x)
+}
+
+// tellEvery is how many parts take some seconds.
+const tellEvery = 500
+
+// tellProgress says why a command takes long when the cache lacks the index of a large vault. It may happen in the
+// middle of any command, and below that one's bars. A check shows its own progress.
+func (p *Parts) tellProgress(taken int) {
+	if taken > 0 && taken%tellEvery == 0 && p.Fetcher.Listed == nil {
+		p.Fetcher.Warn("the local index is being read from the nodes: %d of at most %d parts", taken, len(p.Entries))
+	}
 }
 
 // list enters an entry's segments into the index, and begins to fetch its index part.

@@ -83,8 +83,8 @@ func (fet *Fetcher) metasOf(links []history.Link, unlisted []partOf) (metas []id
 	for _, l := range links {
 		if len(unlisted) > 0 && unlisted[0].CID == l.CID { // they are in the same order
 			unlisted = unlisted[1:]
-		} else if segs, known := fet.History.Introduced.Get(l); known && !fet.Releases.Segments[segs[len(segs)-1].CID] {
-			metas = append(metas, segs[len(segs)-1].CID)
+		} else if meta, isHeld := fet.heldMeta(l.CID); isHeld {
+			metas = append(metas, meta)
 		}
 	}
 	return metas
