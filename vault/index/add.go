@@ -47,7 +47,7 @@ func (x *Index) addCommit(entry ident.CID, lane ident.PublicKey, meta ident.CID,
 	}
 	x.adding.Lock()
 	defer x.adding.Unlock()
-	long := len(part.Chunks) >= x.runFrom
+	long := len(part.Chunks) >= runLeast
 	var s progress
 	err := x.update(func(t tx) (err error) {
 		if err := putSegments(t, entry, segments); err != nil {

@@ -43,13 +43,12 @@ type Index struct {
 	made     *sync.Map                          // entries of AddOwn
 	adding   sync.Mutex                         // held by who writes chunks
 	heads    *sync.Map                          // of runs, by their numbers: *runHead
-	runFrom  int                                // how many chunks make a commit a run of its own
 
 	longBlocks atomic.Int64 // see keeps
 }
 
 func newIndex(db database, lane ident.PublicKey) *Index {
-	return &Index{db: db, lane: lane, made: new(sync.Map), heads: new(sync.Map), runFrom: runLeast}
+	return &Index{db: db, lane: lane, made: new(sync.Map), heads: new(sync.Map)}
 }
 
 // Open opens a vault's index, or begins an empty one: also where the file that is
@@ -107,9 +106,7 @@ func Temporary(c Config) *Index {
 		return Mem(c.Lane)
 	}
 	f.dir = dir
-	x := newIndex(&spilling{file: f}, c.Lane)
-	x.runFrom = runLeast / 4 // it is filled in one go, and a run takes a row in much less time than tableChunks does
-	return x
+	return newIndex(&spilling{file: f}, c.Lane)
 }
 
 // Mem returns an empty index in memory.
