@@ -20,8 +20,9 @@ type Capacity struct {
 	LimitedBy []string // the operators at which more space would help, the one with the least first
 	Quota     bool     // at all of these, the limit is this device's quota
 
-	Relief    []Relief // partial drains that would give room; looked for only when the room is low
-	Returning []string // operators of LimitedBy whose partial drains have yet to free their space
+	Relief      []Relief // partial drains that would give room; looked for only when the room is low
+	Returning   []string // operators of LimitedBy whose partial drains have yet to free their space
+	AfterDrains int64    // what Bytes would be after all of these drains
 }
 
 // Low reports whether no more than a tenth of the room is left.
@@ -76,7 +77,7 @@ func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
 		}
 	}
 	if c.Low() && !c.Quota && len(st.store.disks) == 0 {
-		c.Relief = insp.findRelief(st, m, working, limits)
+		c.Relief, c.AfterDrains = insp.findRelief(st, m, working, limits)
 	}
 	return c
 }

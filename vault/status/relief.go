@@ -27,14 +27,22 @@ const (
 	leastGain    = 20   // the drains must add room for this part of what the vault stores
 )
 
+// DrainsSuffice reports whether partial drains would end the shortage. Their space returns only after days, so some room
+// must be left until then. Afterwards the room must be well above Low, or the alarm would soon be back.
+//
+// SPEC: Drains are advised before a disk only if some room is left now, and they would raise it above a sixth of what the vault stores.
+func (c Capacity) DrainsSuffice() bool { return c.Bytes > 0 && c.AfterDrains > c.Used/6 }
+
 // findRelief returns the partial drains at some full nodes that would give the vault room; nil if there are none.
-func (insp *Inspector) findRelief(st *Status, m *custody.Map, working, full []p2p.Node) (all []Relief) {
+// It also returns the vault's room after these, and after those that are under way.
+func (insp *Inspector) findRelief(st *Status, m *custody.Map, working, full []p2p.Node) (all []Relief, room int64) {
 	if insp.Replica.Chain().SeatedStrangers() || !st.followsPartialDrains() {
-		return nil
+		return nil, 0
 	}
 	e := newEvening(st, insp.holders.NewPlacer([16]byte{}, working).Candidates, working, full)
 	noReserve := func(int64) int64 { return 0 } // the estimate of a gateway's is generous, and would hide what small nodes gain
-	before, _, _ := insp.holders.Fill(e.after(working), noReserve)
+	nodes := e.after(working)
+	before, _, _ := insp.holders.Fill(nodes, noReserve)
 	kept, step, n := insp.keptByGivers(), m.Len()/reliefSample+1, 0
 	for s := range m.All() {
 		if n++; n%step == 0 && !kept[s.CID] {
@@ -42,16 +50,11 @@ func (insp *Inspector) findRelief(st *Status, m *custody.Map, working, full []p2
 		}
 	}
 	after, _, _ := insp.holders.Fill(e.after(working), noReserve)
-	if after-before <= st.Report.Bytes/leastGain {
-		return nil
+	if after-before > st.Report.Bytes/leastGain {
+		all, nodes = e.drains(st, full), e.after(working)
 	}
-	for _, n := range full {
-		info := st.spaces[nodeOf(n)]
-		if given := e.given[nodeOf(n)]; given > 0 {
-			all = append(all, Relief{Name: st.nameOfNode(n), DownTo: max(info.Capacity-info.Free-given, 0)})
-		}
-	}
-	return all
+	room, _, _ = insp.holders.Fill(nodes, insp.gatewayReserve(st, m)) // as the alarm measures it
+	return all, room
 }
 
 // followsPartialDrains reports whether a quorum of the members would count such moves.
@@ -133,6 +136,17 @@ func (e *evening) even(s custody.Segment, holders []custody.Holder, size int64) 
 			e.given[to.Node] -= size
 		}
 	}
+}
+
+// drains returns an order for each of some nodes that has given shards.
+func (e *evening) drains(st *Status, full []p2p.Node) (all []Relief) {
+	for _, n := range full {
+		info := st.spaces[nodeOf(n)]
+		if given := e.given[nodeOf(n)]; given > 0 {
+			all = append(all, Relief{Name: st.nameOfNode(n), DownTo: max(info.Capacity-info.Free-given, 0)})
+		}
+	}
+	return all
 }
 
 // after returns some nodes with the space that they would have. One that drains in part already will have room.

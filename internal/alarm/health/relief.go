@@ -12,7 +12,7 @@ import (
 	"holdfast/vault/status"
 )
 
-// withPartialDrains puts the partial drains that would give room before another plan.
+// withPartialDrains adds the partial drains that would give room to another plan. They come first only if they suffice.
 func withPartialDrains(c status.Capacity, other remedy.Plan) (plan remedy.Plan) {
 	left := slices.SortedStableFunc(slices.Values(c.Relief), func(a, b status.Relief) int { return cmp.Compare(b.DownTo, a.DownTo) })
 	for len(left) > 0 {
@@ -34,9 +34,17 @@ func withPartialDrains(c status.Capacity, other remedy.Plan) (plan remedy.Plan) 
 	if len(plan) == 0 || len(other) == 0 {
 		return append(plan, other...)
 	}
-	other = slices.Clone(other)
-	other[0].Text = "or " + other[0].Text
-	return append(plan, other...)
+	if c.DrainsSuffice() {
+		return either(plan, other)
+	}
+	return either(other, plan)
+}
+
+// either offers a second plan as the alternative to a first.
+func either(first, second remedy.Plan) remedy.Plan {
+	both := slices.Concat(first, second)
+	both[len(first)].Text = "or " + second[0].Text
+	return both
 }
 
 // typedSize rounds a size up to a whole number of at least two digits, and writes it as one word.

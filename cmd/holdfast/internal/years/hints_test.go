@@ -171,11 +171,11 @@ func (n *network) remedies() []remedy {
 		{pattern: `^keys_unconfirmed.*holdfast guardian confirm`, follow: func(person, []string) { n.confirmGuardians() }, upkeep: true},
 		{pattern: `^bucket_loss: bucket tax was emptied.*if this was intended: holdfast (` + command + `)`, follow: typeIt, upkeep: true},
 		{pattern: `^request_open|^deadline_near|holdfast guardian approve|the last step is due on`},
-		{pattern: `holdfast status --verbose|time to repair|^room_low.*wait until the partial drain`},
+		{pattern: `holdfast status --verbose|time to repair|^room_low.*next: wait until the partial drain`},
 		{pattern: `holdfast (node volume drain main)`, follow: func(p person, words []string) { n.do(p.at.machine, strings.Fields(words[1])...) }},
 		{pattern: `have a spare operator invited, then the owner runs: holdfast (` + command + `)`, follow: n.prepare, upkeep: true},
+		{pattern: `next: ask ([\w, ]+) for a larger quota, another server or another disk: holdfast node volume add DIR --size SIZE`, follow: n.makeRoom},
 		{pattern: askToDrain + `.*`, follow: n.handOver},
-		{pattern: `ask ([\w, ]+) for a larger quota, another server or another disk: holdfast node volume add DIR --size SIZE`, follow: n.makeRoom},
 		{pattern: `raise the capacity or add a volume`, follow: n.addDisk},
 		{pattern: `tell the vault\S+ owner`}, // who has an alarm too
 		{pattern: `bring back (\S+) \(at [^)]+\); if its disks are lost.*holdfast (node resume --new-volume --operator) FILE; if \S+ is gone for good, (.*)`, follow: n.bringBack},
