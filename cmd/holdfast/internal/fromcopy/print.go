@@ -23,8 +23,6 @@ type copyMessage struct {
 	Overwrites int       `json:"overwrites"`     // versions that differ from the first of their names
 	InPlace    bool      `json:"in_place"`       // nothing is downloaded
 	Folder     string    `json:"folder"`         // from which the copy is read
-
-	OnlyLedger bool `json:"only_ledger,omitempty"` // the counts leave out the shards, as for one path of a large copy
 }
 
 func (copyMessage) MessageType() string { return "offsite_copy" }
@@ -57,11 +55,11 @@ func (c *Copy) printListed() {
 	a := c.app
 	all, ignored := c.Total()
 	switch {
+	case a.JSON && !c.HasListedAll(): // its counts would be false
 	case a.JSON:
 		a.Emit(copyMessage{
 			Address: c.Address.String(), Vault: c.Vault.String(), AsOf: cli.TimeIfSet(c.AsOf), LastUpload: cli.TimeIfSet(all.Last),
 			Bytes: all.Bytes, Markers: all.Markers, Overwrites: all.Overwrites, InPlace: c.IsInPlace(), Folder: c.Dir,
-			OnlyLedger: !c.HasListedAll(),
 		})
 	case all.Last.IsZero():
 	case !c.HasListedAll():

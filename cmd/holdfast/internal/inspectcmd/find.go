@@ -125,7 +125,7 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 	case p.array:
 		p.endGroup("]\n")
 	case q.JSON:
-		q.Emit(findSummaryMessage{Hits: p.total, Snapshots: len(snaps), Complete: q.failure == nil, Unmatched: f.query.Names.Unmatched()})
+		q.Emit(findSummaryMessage{Hits: p.total, Snapshots: len(snaps), Complete: q.isComplete(), Unmatched: f.query.Names.Unmatched()})
 	}
 	for _, pattern := range f.query.Names.Unmatched() {
 		q.Warn("the pattern %s matched nothing", pattern)

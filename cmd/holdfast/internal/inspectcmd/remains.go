@@ -26,6 +26,8 @@ type Found interface {
 	Resolve(ref string, f catalog.Filter) (catalog.Snapshot, error)
 	// Candidates returns the snapshots that match, and the closed ones that may.
 	Candidates(f catalog.Filter) []catalog.Snapshot
+	// HasDoubt reports whether Resolve or Candidates may have missed snapshots. Remains.Read then fails at its end.
+	HasDoubt() bool
 	// Open opens a snapshot for reading what is at a path.
 	Open(ctx context.Context, snap catalog.Snapshot, at string) catalog.Data
 	// NotInside adds the next step to the error of a path that a snapshot lacks. Other errors pass unchanged.
@@ -39,6 +41,12 @@ func inquireOf(ctx context.Context, a *cli.App, found Found, ask func(*inquiry) 
 		return unmeasured{found.Open(ctx, snap, "/")}, nil
 	}}
 	return q.end(ctx, ask(q))
+}
+
+// isComplete reports whether all snapshots were found and read.
+func (q *inquiry) isComplete() bool {
+	hasDoubt := q.found != nil && q.found.HasDoubt()
+	return q.failure == nil && !hasDoubt
 }
 
 // unmeasured is a snapshot that can be searched. Only stats asks for sizes, and it needs the vault's nodes.

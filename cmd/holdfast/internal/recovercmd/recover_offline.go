@@ -263,7 +263,10 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 			r.Run.Lose(catalog.Snapshot{}, doubt)
 		}
 	}
-	return d.NotInside(ctx, r.Single(ctx, snap, sub, ref == catalog.Latest), snap, sub)
+	if err := r.Single(ctx, snap, sub, ref == catalog.Latest); err != nil || ref != catalog.Latest || r.Run.Outcome().Lost {
+		return d.NotInside(ctx, err, snap, sub)
+	}
+	return d.unsearched()
 }
 
 func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) error {

@@ -78,13 +78,18 @@ func (d *deadDisks) newest(ctx context.Context, withObjects bool) (offline.Choic
 
 // doubtsOf returns the signs that the disks have lost a later snapshot than the one that was taken as the latest.
 func (d *deadDisks) doubtsOf(c offline.Choice, taken catalog.Snapshot) (all []error) {
-	for _, snap := range c.Lost {
-		all = append(all, errSnapshotLost(snap))
-	}
 	for _, snap := range c.Closed {
 		if snap.Link.Time.After(taken.Link.Time) {
 			all = append(all, errSnapshotLost(d.Describe(snap)))
 		}
+	}
+	return append(all, d.absentOf(c)...)
+}
+
+// absentOf is gapsOf, with the snapshots of which only the entry's head is left.
+func (d *deadDisks) absentOf(c offline.Choice) (all []error) {
+	for _, snap := range c.Lost {
+		all = append(all, errSnapshotLost(snap))
 	}
 	return append(all, d.gapsOf(c)...)
 }

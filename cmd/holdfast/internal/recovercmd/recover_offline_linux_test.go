@@ -41,6 +41,7 @@ func TestDiskWithoutPermission(t *testing.T) {
 		code         int
 	}{
 		{"a", "--from a --target out", 1},
+		{"f", "--from f --snapshot latest:/srv/shop/random.bin --target one", 1},
 		{"b", "missing --from b/volume", 1},
 		{"c/node", "missing --from c --copy-to copies", 1},
 		{volume + "/ledger", "missing --from " + volume, 1},

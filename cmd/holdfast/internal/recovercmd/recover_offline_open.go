@@ -49,6 +49,7 @@ type deadDisks struct {
 	isSmall bool              // little of the copy is read: see readLittle
 
 	source []string // the flags with which another command reads the same
+	doubt  error    // why ls or find may have missed snapshots: see noteDoubts
 }
 
 // mapName is the file in the cache that says which blocks could not be read.

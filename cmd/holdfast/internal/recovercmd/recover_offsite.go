@@ -71,7 +71,7 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	_, sub := snaps.SplitRef(f.snapshot)
-	f.offsite.Little = sub != "/"
+	f.offsite.Little = sub != "/" && !a.JSON // the message offsite_copy counts the shards too
 	d, key, ctx, err := openCopy(ctx, a, args, f)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package recovercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,7 +95,7 @@ func (r *Remains) read(ctx context.Context, use func(context.Context, inspectcmd
 	if err = use(ctx, d); err != nil && exit.Explain(err).Exit == exit.Lost {
 		return exit.WithHint(err, exit.Lost, "try another copy, more disks, or another snapshot; to list them, run: "+d.Listing)
 	}
-	return err
+	return cmp.Or(err, d.doubt)
 }
 
 // vault returns the argument of recover, for a secret that opens several vaults. Here it is --vault.
@@ -119,9 +120,7 @@ func (d *deadDisks) Resolve(ref string, f catalog.Filter) (catalog.Snapshot, err
 	}
 	_, choice, _ := d.Latest(f) // resolve has succeeded
 	d.tellPassed(choice)
-	for _, doubt := range d.doubtsOf(choice, snap) {
-		d.Warn("%v", doubt)
-	}
+	d.noteDoubts(d.doubtsOf(choice, snap))
 	if others := len(choice.Snapshots()) - 1; others > 0 && !snap.Holds(snap.SpellBySources(f.Holds)) {
 		d.Say("this is the latest of %s; the vault also holds %s, and a path chooses among them", snaps.SourceText(snap), prose.Plural(others, "other source"))
 	}
@@ -131,8 +130,30 @@ func (d *deadDisks) Resolve(ref string, f catalog.Filter) (catalog.Snapshot, err
 // Candidates implements inspectcmd.Found.
 func (d *deadDisks) Candidates(f catalog.Filter) []catalog.Snapshot {
 	d.warnOfTags(f)
+	_, choice, _ := d.Latest(f) // a search needs no latest snapshot
+	d.tellPassed(choice)
+	d.noteDoubts(d.absentOf(choice))
 	return catalog.Matching(d.Kept(), f)
 }
+
+// noteDoubts warns of the signs of absent snapshots. After its listing, the command fails where a recovery would.
+func (d *deadDisks) noteDoubts(signs []error) {
+	for _, sign := range signs {
+		d.Warn("%v", sign)
+	}
+	const lacks = "the result may lack files"
+	d.doubt = cmp.Or(d.unfinished.Err(lacks), d.unsearched())
+	switch {
+	case slices.ContainsFunc(d.LaterElsewhere(), func(s offline.Snapshot) bool { return !s.IsBucketCommit() }):
+		d.doubt = exit.WithHint(errors.New(lacks+": another branch has later data"), exit.Lost, "choose one of the branches above with --branch ID")
+	case len(signs) > 0:
+		d.doubt = exit.WithHint(errors.New(lacks+": snapshots seem to be missing"), exit.Lost,
+			"try another copy or more disks; to list the snapshots that are here, run: "+d.Listing)
+	}
+}
+
+// HasDoubt implements inspectcmd.Found.
+func (d *deadDisks) HasDoubt() bool { return d.doubt != nil }
 
 func (d *deadDisks) warnOfTags(f catalog.Filter) {
 	if len(f.Tags) > 0 && slices.ContainsFunc(d.Snapshots, offline.Snapshot.IsTagRecord) {
