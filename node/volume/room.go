@@ -45,13 +45,25 @@ type room struct {
 	capacity func() int64 // what all ledgers may take, and the book too
 	allowed  func(vault ident.CID) (quota int64, listed bool)
 	listsAny func() bool // see Config.ListsAny
+	memory   int64       // see member.Config
 }
 
 func (v *Volume) roomIn(dir string) *room {
 	return &room{
 		free: func() int64 { return FreeOnDisk(dir) }, byInodes: func() int64 { return bytesByInodes(dir) },
-		capacity: v.ledgersCapacity, allowed: v.ledgerQuota, listsAny: v.ListsAny,
+		capacity: v.ledgersCapacity, allowed: v.ledgerQuota, listsAny: v.ListsAny, memory: v.ledgersMemory(),
 	}
+}
+
+// ledgersMemory returns the memory that bounds unlisted ledgers, or 0 for no limit. The limit is against the vaults that
+// strangers invent, and a store's network is closed to strangers.
+//
+// SPEC: Memory does not bind the ledgers of an own store.
+func (v *Volume) ledgersMemory() int64 {
+	if v.Accounts != nil {
+		return 0
+	}
+	return min(memory.Current().Found, math.MaxInt, math.MaxInt64/4)
 }
 
 func (r *room) forBook() book.Room {
@@ -65,7 +77,7 @@ func (r *room) forBoard(sharing func(ident.CID) ([]ident.CID, error)) audit.Room
 // forLedgers returns c with the fields that are about room.
 func (r *room) forLedgers(c member.Config) member.Config {
 	c.Allowed, c.Barred, c.Free, c.ByInodes, c.Capacity = r.allowed, r.barred, r.free, r.byInodes, r.capacity
-	c.Reserve, c.Memory = ReservedBytes, min(memory.Current().Found, math.MaxInt, math.MaxInt64/4)
+	c.Reserve, c.Memory = ReservedBytes, r.memory
 	return c
 }
 
