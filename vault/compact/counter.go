@@ -1,6 +1,7 @@
 package compact
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -22,17 +23,21 @@ type counter struct {
 	entered  map[seal.ChunkID]bool
 	borrowed map[ident.CID]*extents // by the other lane's segment
 	recent   []uint64               // beginnings of IDs that were counted; it only spares the index
+	waiting  []seal.ChunkID         // data chunks of the present snapshot that are not counted yet
 	step     *steps.Step
 }
 
-func newCounter(ctx context.Context, u *usage, s *vault.Session) counter {
+func newCounter(ctx context.Context, u *usage, s *vault.Session) *counter {
 	recent := min(1<<10*(len(u.segments)+1), mostRecent)
-	return counter{u, s, map[seal.ChunkID]bool{}, map[ident.CID]*extents{}, make([]uint64, recent), steps.Begin(ctx, "measure", "chunk", 0)}
+	return &counter{u, s, map[seal.ChunkID]bool{}, map[ident.CID]*extents{}, make([]uint64, recent), nil, steps.Begin(ctx, "measure", "chunk", 0)}
 }
 
-const mostRecent = 1 << 20
+const (
+	mostRecent    = 1 << 20
+	countedAtOnce = 1 << 10
+)
 
-func (c counter) snapshot(ctx context.Context, st *Step) error {
+func (c *counter) snapshot(ctx context.Context, st *Step) error {
 	body, err := segments.SnapshotBody(ctx, c.s.Replica, st.Snapshot.Link)
 	if err != nil {
 		return err
@@ -45,34 +50,60 @@ func (c counter) snapshot(ctx context.Context, st *Step) error {
 		return err
 	}
 	defer v.Close()
-	return carry.Chunks(ctx, v, c.entered, c.chunk)
+	err = carry.Chunks(ctx, v, c.entered, c.chunk)
+	return cmp.Or(err, c.countWaiting())
 }
 
-// chunk counts only the newest copy, so what an interrupted run has sent is not planned again.
-func (c counter) chunk(kind seal.Kind, id seal.ChunkID) error {
-	key := binary.LittleEndian.Uint64(id[:])
-	slot := &c.recent[key%uint64(len(c.recent))]
-	if *slot == key|1 {
+// chunk lets a data chunk wait for others, since one look at the index for many is several times quicker.
+func (c *counter) chunk(kind seal.Kind, id seal.ChunkID) error {
+	if slot, mark := c.slotOf(id); *slot == mark {
 		return nil
 	}
-	seg, at, err := c.newest(kind, id)
+	if kind != seal.KindData {
+		return c.count(kind, []seal.ChunkID{id})
+	}
+	c.waiting = append(c.waiting, id)
+	if len(c.waiting) < countedAtOnce {
+		return nil
+	}
+	return c.countWaiting()
+}
+
+func (c *counter) countWaiting() error {
+	ids := c.waiting
+	c.waiting = c.waiting[:0]
+	return c.count(seal.KindData, ids)
+}
+
+// slotOf returns a chunk's place in recent, and what that holds once the chunk is counted.
+func (c *counter) slotOf(id seal.ChunkID) (slot *uint64, mark uint64) {
+	key := binary.LittleEndian.Uint64(id[:])
+	return &c.recent[key%uint64(len(c.recent))], key | 1
+}
+
+// count takes only the newest copy of each chunk, so what an interrupted run has sent is not planned again.
+func (c *counter) count(kind seal.Kind, ids []seal.ChunkID) error {
+	places, err := c.s.Index.PlacesAll(kind, ids)
 	if err != nil {
 		return err
 	}
-	*slot = key | 1
-	if c.extentsOf(at.Segment).add(at.Row.Offset, at.Row.Stored) {
-		seg.live, seg.chunks = seg.live+int64(at.Row.Stored), seg.chunks+1
-		c.step.Add(1)
+	for i, id := range ids {
+		seg, at, err := c.newest(kind, id, places[i])
+		if err != nil {
+			return err
+		}
+		slot, mark := c.slotOf(id)
+		*slot = mark
+		if c.extentsOf(at.Segment).add(at.Row.Offset, at.Row.Stored) {
+			seg.live, seg.chunks = seg.live+int64(at.Row.Stored), seg.chunks+1
+			c.step.Add(1)
+		}
 	}
 	return nil
 }
 
 // newest returns the segment that a chunk counts for, and where the chunk is stored.
-func (c counter) newest(kind seal.Kind, id seal.ChunkID) (newest *segment, at index.Place, _ error) {
-	places, err := c.s.Index.Places(kind, id)
-	if err != nil {
-		return nil, at, err
-	}
+func (c *counter) newest(kind seal.Kind, id seal.ChunkID, places []index.Place) (newest *segment, at index.Place, _ error) {
 	for _, p := range places {
 		seg := c.byID[p.Segment]
 		if seg == nil || p.Lane != c.lane {
@@ -92,7 +123,7 @@ func (c counter) newest(kind seal.Kind, id seal.ChunkID) (newest *segment, at in
 	return newest, at, nil
 }
 
-func (c counter) extentsOf(id ident.CID) *extents {
+func (c *counter) extentsOf(id ident.CID) *extents {
 	if seg := c.byID[id]; seg != nil {
 		return &seg.counted
 	}
