@@ -27,6 +27,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 	var f deleting.ForgetFlags
 	var now atonce.Flags
 	var maxUnused string
+	var dryRun bool
 	c := &cobra.Command{
 		Use: "compact", Short: "free the space of mostly unused segments", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Finds this device's segments that deleted snapshots have left mostly unused. Without --apply it only\n" +
@@ -46,6 +47,10 @@ func CompactCommand(a *cli.App) *cobra.Command {
 			if len(f.Reason) > ledger.MaxReason {
 				return exit.Usagef("--reason is too long: at most %d bytes", ledger.MaxReason)
 			}
+			changes := f.Apply || now.Now
+			if dryRun && changes {
+				return exit.Usagef("--dry-run cannot be used with --apply or --now: leave those out to see the estimate")
+			}
 			if now.Now {
 				return compactNow(c.Context(), a, part, f, now.Yes)
 			}
@@ -55,6 +60,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 	fl := c.Flags()
 	fl.StringVar(&maxUnused, "max-unused", "50%", "repack a segment if more of it is unused; 100% only finishes earlier runs")
 	fl.BoolVar(&f.Apply, "apply", false, "make the new snapshots and request the deletion of the old (default: only print the estimate)")
+	fl.BoolVarP(&dryRun, "dry-run", "n", false, "only print the estimate, which is the default")
 	fl.StringVar(&f.Reason, "reason", "replaced by compacted snapshots with the same files", "reason shown to the guardians")
 	fl.StringVar(&f.Phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
 	now.Define(fl)
