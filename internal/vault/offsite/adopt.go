@@ -78,8 +78,9 @@ func (m *mirror) lockAdopted(ctx context.Context, v remote.Version, held time.Ti
 // verified by their names.
 func (m *mirror) adoptTrash(ctx context.Context, freed map[layout.Object]ident.CID) error {
 	var trash []layout.Object
-	for o, it := range m.inv.all() {
-		if _, final := freed[o]; o.Kind == layout.Shard && it.Kept == nil && it.Released.IsZero() && !m.isWanted(o) && !final {
+	for o := range m.unwantedShards {
+		it := m.inv.get(o)
+		if _, final := freed[o]; it.Kept == nil && it.Released.IsZero() && !final {
 			trash = append(trash, o)
 		}
 	}

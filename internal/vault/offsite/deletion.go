@@ -23,10 +23,8 @@ func (m *mirror) freed(ctx context.Context, p *plan) map[layout.Object]ident.CID
 		return nil
 	}
 	spare := map[ident.CID][]layout.Object{} // by segment
-	for o := range m.inv.all() {
-		if o.Kind == layout.Shard && !m.isWanted(o) {
-			spare[o.ID] = append(spare[o.ID], o)
-		}
+	for o := range m.unwantedShards {
+		spare[o.ID] = append(spare[o.ID], o)
 	}
 	var releases []release
 	var asked []ident.CID

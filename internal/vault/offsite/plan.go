@@ -110,6 +110,15 @@ func (s segment) shards() []layout.Object {
 	return all
 }
 
+func (s segment) hasShard(test func(layout.Object) bool) bool {
+	for row := range s.Rows {
+		if test(layout.Object{Kind: layout.Shard, ID: s.ID, Number: row}) {
+			return true
+		}
+	}
+	return false
+}
+
 func (s segment) size() int64 { return int64(s.Rows) * s.RowSize }
 
 func (p *plan) chains() [][]layout.Object {
@@ -123,7 +132,7 @@ func (p *plan) only(test func(layout.Object) bool) *plan {
 	}
 	some := &plan{Founding: files(p.Founding)}
 	for _, s := range p.Segments {
-		if slices.ContainsFunc(s.shards(), test) {
+		if s.hasShard(test) {
 			some.Segments = append(some.Segments, s)
 		}
 	}

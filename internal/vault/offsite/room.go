@@ -95,9 +95,11 @@ func (inv *inventory) costOf(segments []segment, files []layout.Object, overhead
 // choose returns what a run sends of the plan. The Shortfall is nil if that is all which the copy lacks.
 // Repairs, releases and spares are tried whatever the room, and have the first claim on it.
 func (m *mirror) choose(p, lacking *plan, r room) (delivery, *Shortfall) {
-	stager := newStager(p, m.lacks)
+	narrowed := *p
+	narrowed.Segments = lacking.Segments // the stager needs no others, and a large vault has many
+	stager := newStager(&narrowed, m.lacks)
 	d := delivery{founding: lacking.Founding, repairs: stager.repairs(), chains: stager.outdated.deletions(p, lacking)}
-	files := slices.Concat(d.founding, slices.Concat(lacking.Deletions...), slices.Concat(p.only(m.lacksOnlySpare).chains()...))
+	files := slices.Concat(d.founding, slices.Concat(lacking.Deletions...), slices.Concat(narrowed.only(m.lacksOnlySpare).chains()...))
 	left := max(0, r.free-m.inv.costOf(d.repairs, files, r.overhead))
 	stages, isAll := stager.stages(func(s stage) bool {
 		cost := m.inv.costOf(s.segments, s.entries, r.overhead)

@@ -55,7 +55,33 @@ func (w *wantedSet) has(o layout.Object) bool {
 	return isWanted
 }
 
-// all yields the objects in a different order each time, so each gets its chance to be a witness.
+// unwantedShards yields the shards and spares that the inventory has and the plan has not. It unpacks no item.
+func (m *mirror) unwantedShards(yield func(layout.Object) bool) {
+	for key, family := range m.inv.eachFamily {
+		if key.kind != layout.Shard {
+			continue
+		}
+		rows := m.wanted.rowsOf(key.id)
+		for slot := range members(family) {
+			if o := key.object(slot); o.Number >= rows && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// rowsOf returns how many rows of a segment are wanted.
+func (w *wantedSet) rowsOf(id ident.CID) int {
+	if w == nil {
+		return 0
+	}
+	if i, isNeeded := w.numbers[id]; isNeeded {
+		return w.segments[i].Rows
+	}
+	return 0
+}
+
+// all yields the ledger's files and then the shards. Their order differs each time, so each gets its chance to be a witness.
 func (w *wantedSet) all() iter.Seq[layout.Object] {
 	return func(yield func(layout.Object) bool) {
 		if w == nil {

@@ -18,9 +18,17 @@ const witnessLimit = 45 * time.Second
 // a copy that was wiped or set back, a folder that has vanished, and a key that is refused while nothing is new.
 func (m *mirror) hasWitnesses(ctx context.Context) bool {
 	witnesses := map[folderKey]layout.Object{}
+	left := m.shardFolders()
 	for o := range m.wanted.all() {
-		if _, has := witnesses[m.folderOf(o)]; !has && m.inv.isKept(o) {
-			witnesses[m.folderOf(o)] = o
+		if _, has := witnesses[m.folderOf(o)]; has || !m.inv.isKept(o) {
+			continue
+		}
+		witnesses[m.folderOf(o)] = o
+		if o.Kind == layout.Shard {
+			left--
+		}
+		if left == 0 {
+			break
 		}
 	}
 	if _, last, _ := layout.Parse(m.inv.Witness); m.inv.isKept(last) {
@@ -55,6 +63,14 @@ func (m *mirror) folderOf(o layout.Object) folderKey {
 		key.subfolder = byte(o.Kind)
 	}
 	return key
+}
+
+// shardFolders returns how many keys folderOf has for shards and their spares.
+func (m *mirror) shardFolders() int {
+	if m.record.Address.IsFolder() {
+		return 2 * 256
+	}
+	return 2
 }
 
 // touch asks for the first byte of a kept object.
