@@ -35,19 +35,3 @@ func TestLargeBucketsAreComparedByTheirLists(t *testing.T) {
 		t.Errorf("the holders have opened %d and %d files", none, one)
 	}
 }
-
-func TestEveryFileIsLookedForOnce(t *testing.T) {
-	b := newRollBed(t, 2*filesAtOnce+5)
-	seen := map[shardrpc.Ref]bool{}
-	for refs := range filesOf(b.m, 2) {
-		for _, ref := range refs {
-			if seen[ref] || ref.Index != 2 || len(refs) > filesAtOnce {
-				t.Fatalf("%v, among %d", ref, len(refs))
-			}
-			seen[ref] = true
-		}
-	}
-	if len(seen) != b.m.Len() {
-		t.Errorf("%d of %d files", len(seen), b.m.Len())
-	}
-}

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -77,7 +76,7 @@ func (insp *Inspector) rollCall(samples int) rollCall {
 
 const (
 	rollAtOnce = 32 // holders that are asked at the same time
-	// listLimit is how long one holder may take to say which of its shards it has.
+	// listLimit is how long one holder may take to say where its inventory differs, or to open filesAtOnce files.
 	listLimit = time.Minute
 	// A holder that is busy is asked again so many times, with so long a pause. What it
 	// gives to one peer in a second is more than StatusSamples.
@@ -105,25 +104,39 @@ func (c rollCall) call(ctx context.Context, m *custody.Map) ([]roll, error) {
 	if err := c.drawChallenges(ctx, m, rolls); err != nil {
 		return nil, err
 	}
-	step := steps.Begin(ctx, "ask", "node", int64(len(rolls)))
+	step := c.beginStep(ctx, rolls)
 	defer step.End()
 	turns := make(chan struct{}, rollAtOnce)
 	var group sync.WaitGroup
 	for i := range rolls {
 		turns <- struct{}{}
 		group.Go(func() {
-			defer func() { <-turns; step.Add(1) }()
+			defer func() { <-turns }()
 			r := &rolls[i]
 			if r.err = c.takeInventory(ctx, m, r, &expected[r.holder]); r.err == nil {
 				r.err = c.challenge(ctx, r)
 			}
-			if r.err == nil && c.everyFile {
-				r.err = c.lookForFiles(ctx, m, r)
+			if !c.everyFile {
+				step.Add(1)
+			} else if r.err == nil {
+				r.err = c.lookForFiles(ctx, m, r, step)
 			}
 		})
 	}
 	group.Wait()
 	return rolls, ctx.Err()
+}
+
+// beginStep counts what takes the time: the files if all are looked for, and otherwise the holders.
+func (c rollCall) beginStep(ctx context.Context, rolls []roll) *steps.Step {
+	if !c.everyFile {
+		return steps.Begin(ctx, "ask", "node", int64(len(rolls)))
+	}
+	var files int64
+	for i := range rolls {
+		files += rolls[i].shards
+	}
+	return steps.Begin(ctx, "find", "file", files)
 }
 
 // takeInventory compares what a holder signs with what the ledger says. Of what differs
@@ -153,47 +166,6 @@ func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, wa
 		r.noteDenied(refs, has)
 	}
 	return nil
-}
-
-// filesAtOnce is how many files a holder opens for one question.
-const filesAtOnce = 512
-
-// lookForFiles asks a holder for each of its shards, because its inventory still lists a file that has vanished
-// from the disk. A holder with more files than it can open in time is judged by those so far.
-func (c rollCall) lookForFiles(ctx context.Context, m *custody.Map, r *roll) error {
-	ctx, cancel := context.WithTimeout(ctx, listLimit)
-	defer cancel()
-	for refs := range filesOf(m, r.holder) {
-		has, err := c.shelf(r.node).Has(ctx, refs)
-		if ctx.Err() != nil {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		r.noteDenied(refs, has)
-	}
-	return nil
-}
-
-// filesOf yields a holder's shards, some at a time. It begins anywhere, so that each look in a large vault covers others.
-func filesOf(m *custody.Map, holder int) iter.Seq[[]shardrpc.Ref] {
-	return func(yield func([]shardrpc.Ref) bool) {
-		var first [1]byte
-		rand.Read(first[:]) // it never fails
-		var refs []shardrpc.Ref
-		for i := range custody.Buckets {
-			refs = append(refs, refsOf(m.Bucket(holder, (int(first[0])+i)%custody.Buckets))...)
-			for ; len(refs) >= filesAtOnce; refs = refs[filesAtOnce:] {
-				if !yield(refs[:filesAtOnce]) {
-					return
-				}
-			}
-		}
-		if len(refs) > 0 {
-			yield(refs)
-		}
-	}
 }
 
 // noteDenied takes in a holder's answer to Has.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -30,6 +31,8 @@ type rollBed struct {
 
 // fakeShelf says that it has what the map says, but for what a test took away.
 type fakeShelf struct {
+	opening time.Duration // how long it takes to open the files of one question
+
 	bed      *rollBed
 	key      ident.PrivateKey // the node's, and the vote key
 	number   int
@@ -105,8 +108,13 @@ func (f *fakeShelf) Inventory(_ context.Context, nonce shardrpc.Nonce) (ident.Si
 	})
 }
 
-func (f *fakeShelf) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) {
+func (f *fakeShelf) Has(ctx context.Context, refs []shardrpc.Ref) ([]bool, error) {
 	if refs[0].Segment != f.bed.vault {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(f.opening):
+		}
 		f.listings, f.opened = f.listings+1, f.opened+len(refs)
 	} else if f.partial {
 		return nil, shardrpc.ErrPaused

@@ -211,7 +211,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	return insp.statusBy(ctx, insp.rollCall(samples), r)
 }
 
-// StatusOfFiles is Status, and also has each holder look for the file of every shard, for up to a minute.
+// StatusOfFiles is Status, and also has each holder look for the file of every shard.
 func (insp *Inspector) StatusOfFiles(ctx context.Context, samples int) (Status, error) {
 	call := insp.rollCall(samples)
 	call.everyFile = true
