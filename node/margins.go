@@ -97,7 +97,7 @@ func operatorName(v margin.Vault, node ident.PublicKey) string {
 func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 	vault, now, grace := v.Charter.ID(), n.now(), n.takeover.Grace()
 	f := contacts{
-		charter: v.Charter, self: n.keys.Cert.Node, holders: p.Board.Holders(vault), silences: &n.safety.silences,
+		charter: v.Charter, self: n.keys.Cert.Node, holders: p.Board.Holders(vault), silences: &n.safety.silences, leaves: n.leaving(),
 		isSilent: n.lostVotes.IsSilent, isConnected: func(node ident.PublicKey) bool { return n.host.PathTo(node) != p2p.NoPath },
 		now: now, started: n.started, grace: grace, auditEvery: n.config.AuditEvery.Or(audit.DefaultEvery),
 	}.findings()

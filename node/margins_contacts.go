@@ -21,6 +21,7 @@ type contacts struct {
 	self     ident.PublicKey
 	holders  []audit.Holder
 	silences *silences
+	leaves   bool // this node, which knows that before its audits do
 
 	isSilent    func(members.Voter) bool // when this node last caught up
 	isConnected func(node ident.PublicKey) bool
@@ -36,6 +37,9 @@ func (c contacts) findings() (f margin.Findings) {
 		if lasting {
 			f.Lasting.Down = append(f.Lasting.Down, node)
 		}
+	}
+	if c.leaves {
+		f.Now.Leaving, f.Lasting.Leaving = append(f.Now.Leaving, c.self), append(f.Lasting.Leaving, c.self)
 	}
 	audited := map[ident.PublicKey]bool{}
 	for _, h := range c.holders {

@@ -62,3 +62,12 @@ func TestASilentMemberWithoutShardsCountsAsLost(t *testing.T) {
 	c.isSilent = func(members.Voter) bool { return false }
 	wantDown(t, "when it answers again", c, 0, 0)
 }
+
+func TestALeavingMemberCountsItselfAtOnce(t *testing.T) {
+	t.Parallel()
+	c := firstOfFour(4)
+	c.leaves = true
+	wantDown(t, "before its audits know", c, 1, 1)
+	c.holders[0].State = ledger.HolderDraining
+	wantDown(t, "when they know", c, 1, 1)
+}
