@@ -34,8 +34,12 @@ func Begin(ctx context.Context, name, unit string, total int64) *Step {
 	return s
 }
 
-// Add counts some more units as done.
-func (s *Step) Add(units int64) { s.done.Add(units) }
+// Add counts some more units as done. A nil step counts nothing.
+func (s *Step) Add(units int64) {
+	if s != nil {
+		s.done.Add(units)
+	}
+}
 
 // Set says how many units are done.
 func (s *Step) Set(units int64) { s.done.Store(units) }
