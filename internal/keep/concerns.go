@@ -123,7 +123,7 @@ func (s Survey) ofService() (all []concern.Concern) {
 
 // Command returns the command line that is about the space.
 func (s Space) Command(flags string) string {
-	return "holdfast offsite keep --name " + shell.Quote(s.Name) + " " + flags
+	return "holdfast offsite keep --name " + shell.Quote(s.Label()) + " " + flags
 }
 
 // DiskStep is the way on for a folder that cannot be used.
@@ -132,7 +132,7 @@ func (s Space) DiskStep() string {
 }
 
 func (h Holding) concerns(now time.Time, at []reach.Endpoint) (all []concern.Concern) {
-	its := "the copy kept as " + h.Name
+	its := "the copy kept as " + h.Label()
 	if h.Fault != nil {
 		return []concern.Concern{{Kind: KindDisk, Severity: concern.Critical, Wait: bootWait,
 			Subject: fmt.Sprintf("%s cannot be used: %s: %v", its, h.Folder(), h.Fault), Next: h.DiskStep()}}

@@ -28,7 +28,7 @@ func (h Home) Offer(dir, name string, offer int64) (Space, error) {
 		made.ID = id
 	}
 	err := h.Change(func(s *Settings) error {
-		if slices.ContainsFunc(s.Kept(), func(other Space) bool { return other.ID == made.ID || other.Name == name }) {
+		if slices.ContainsFunc(s.Kept(), func(other Space) bool { return other.ID == made.ID || other.IsCalled(name) }) {
 			return fmt.Errorf("%s: %w", made.Folder(), ErrTaken)
 		}
 		s.Spaces = append(slices.DeleteFunc(s.Spaces, func(ended Space) bool { return ended.ID == made.ID }), made)
@@ -61,6 +61,24 @@ func withoutLinks(path string) string {
 		return path
 	}
 	return filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path))
+}
+
+// ErrNameTaken is the refusal of a new name.
+var ErrNameTaken = errors.New("another kept copy has that name")
+
+// Rename changes the Label of a space.
+func (h Home) Rename(id keeprpc.SpaceID, name string) error {
+	return h.Change(func(s *Settings) error {
+		found, err := s.find(id)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(s.Kept(), func(other Space) bool { return other.ID != id && other.IsCalled(name) }) {
+			return ErrNameTaken
+		}
+		found.Renamed = name
+		return nil
+	})
 }
 
 // SetOffer changes the size of a space. A smaller one deletes nothing.

@@ -86,7 +86,7 @@ const (
 // ofCheck returns the concern about the last check, or about what was found since.
 func (h Holding) ofCheck(its string) []concern.Concern {
 	c := concern.Concern{Kind: KindCheck, Severity: concern.Warning}
-	check := remedy.Command{"offsite", "keep", "--name", h.Name, "--check"}
+	check := remedy.Command{"offsite", "keep", "--name", h.Label(), "--check"}
 	switch {
 	case len(h.Check.Troubles) > 0:
 		c.Subject = its + " has failed its check: " + strings.Join(h.Check.Troubles, "; ")

@@ -1,6 +1,7 @@
 package keep
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"time"
@@ -14,10 +15,12 @@ import (
 // Space is the room that is offered to one owner.
 type Space struct {
 	ID    keeprpc.SpaceID `json:"id"`
-	Name  string          `json:"name"`
-	Dir   string          `json:"dir"` // absolute; it holds the space's folder
+	Name  string          `json:"name"` // the first one, which the folder keeps
+	Dir   string          `json:"dir"`  // absolute; it holds the space's folder
 	Offer int64           `json:"offer"`
 	Made  time.Time       `json:"made"`
+
+	Renamed string `json:"renamed,omitempty"` // see Label
 
 	Rights  keeprpc.Rights   `json:"rights"`
 	KeyEnds []time.Time      `json:"key_ends,omitempty"` // when new lines have ended write keys
@@ -40,6 +43,12 @@ type Space struct {
 
 // Folder returns the folder that has the copy.
 func (s Space) Folder() string { return filepath.Join(s.Dir, kept.FolderPrefix+s.Name) }
+
+// Label returns the name by which the friend knows the space.
+func (s Space) Label() string { return cmp.Or(s.Renamed, s.Name) }
+
+// IsCalled reports whether a name is the space's present one, or that of its folder.
+func (s Space) IsCalled(name string) bool { return name == s.Label() || name == s.Name }
 
 // IsPaired reports whether an owner has used the newest line.
 func (s Space) IsPaired() bool { return !s.Rights.Writer.IsZero() }

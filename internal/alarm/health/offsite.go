@@ -135,7 +135,7 @@ func destinationsOf(h local.Home, name string) ([]destination.Record, error) {
 // copyOf returns what a record says. A disk counts as remote once a run has found it unplugged.
 func copyOf(r destination.Record, kitHere bool, now time.Time) holdings.Copy {
 	c := holdings.Copy{
-		ID: r.ID, Address: r.Address.String(), Complete: r.Complete, AsOf: r.AsOf(), Uncommitted: r.LacksWrites(),
+		ID: r.ID, Address: r.Address.String(), Name: r.FriendName(), Complete: r.Complete, AsOf: r.AsOf(), Uncommitted: r.LacksWrites(),
 		Harmed: r.Harm.Missing+r.Harm.Damaged > 0 || r.IsGone() || r.HasEnded(now),
 		Remote: !r.Address.IsFolder() || r.Failure.Cause == destination.Away, Keyed: !kitHere,
 	}

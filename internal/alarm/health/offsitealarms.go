@@ -55,7 +55,7 @@ func OfOffsite(h local.Home, name string, now time.Time) (all []concern.Concern,
 const AskedKey = "asked"
 
 func ofAsked(a destination.Asked) concern.Concern {
-	subject := "the gateway was asked for an off-site copy at " + a.Address.String() + ", and there is none yet" + prose.Mark(a.Failure != "", ": "+a.Failure)
+	subject := "the gateway was asked for an off-site copy at " + destination.Settings{Address: a.Address}.Place() + ", and there is none yet" + prose.Mark(a.Failure != "", ": "+a.Failure)
 	return warning(OffsiteFailing, AskedKey, subject, "mend that, then: "+hintCopyNow+"; to do without it: holdfast offsite remove "+shell.Quote(a.Address.String()))
 }
 
@@ -65,7 +65,7 @@ func HintCopyAnew(r destination.Record) string {
 }
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
-	subject, address := "the off-site copy at "+PlaceOf(r.Address.String()), shell.Quote(r.Address.String())
+	subject, address := "the off-site copy at "+r.Place(), shell.Quote(r.Address.String())
 	if t == destination.Forked {
 		return critical(OffsiteForked, r.ID, subject+" "+ForkText(r.Fork, now), NextForFork(r).String())
 	}

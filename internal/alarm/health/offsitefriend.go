@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"holdfast/internal/concern"
@@ -22,11 +23,11 @@ const (
 )
 
 // HintFriendAway is the step for a friend who has not been reached for long.
-func HintFriendAway(at remote.Address) string {
+func HintFriendAway(friend destination.Settings) string {
 	const first = "ask your friend to switch the machine on; "
-	if _, isCalled := at.Calls(); isCalled {
+	if _, isCalled := friend.Address.Calls(); isCalled {
 		return first + "if this machine's address has changed, this prints a new line for his calls: holdfast offsite add " +
-			shell.Quote(at.String()) + " --router " + routerOf(at)
+			shell.Quote(friend.Argument()) + " --router " + routerOf(friend.Address)
 	}
 	return first + "if its address has changed, ask for the line of holdfast offsite keep --address-line, and run: holdfast offsite add LINE"
 }
@@ -52,8 +53,9 @@ func OfSpace(r destination.Record) []concern.Concern {
 	}
 	all := ofRoom(r)
 	if found := r.Space.FoundAt; found.IsFriend() {
-		take := remedy.Remedy{Kind: TakeAddress, Text: "get the new lines for the kit", Command: remedy.Command{"offsite", "add", found.String()}}
-		c := note(OffsiteMoved, "the kit's address of "+PlaceOf(r.Address.String())+" no longer works; backups reach him at "+found.Host(),
+		_, ways, _ := strings.Cut(found.String(), "@")
+		take := remedy.Remedy{Kind: TakeAddress, Text: "get the new lines for the kit", Command: remedy.Command{"offsite", "add", r.FriendName() + "@" + ways}}
+		c := note(OffsiteMoved, "the kit's address of "+r.Place()+" no longer works; backups reach him at "+found.Host(),
 			take.String()+"; "+HintFriendHostName)
 		c.Key = r.ID
 		all = append(all, c)
@@ -68,9 +70,9 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 		whose = "this machine's"
 	}
 	c := warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer: it is off, or "+whose+" address has changed",
-		HintFriendAway(r.Address))
+		HintFriendAway(r.Settings))
 	if r.AwayPatience() == destination.FriendPatience {
-		c.Next += "; if it is often off: holdfast offsite add " + shell.Quote(r.Address.String()) + " --overdue-after 17d --no-copy"
+		c.Next += "; if it is often off: holdfast offsite add " + shell.Quote(r.Argument()) + " --overdue-after 17d --no-copy"
 	}
 	if r.Attempt.Before(r.Due()) || now.Sub(r.Failure.Since) < concern.Patience {
 		return absence(c)
@@ -81,21 +83,12 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 // HintFriendGone is the step for a copy that a friend no longer keeps, or soon will not.
 func HintFriendGone(r destination.Record) string {
 	return fmt.Sprintf("ask your friend about it; if he keeps this space after all: %s; otherwise add another copy, "+
-		"and then: holdfast offsite remove %.8s", hintCopyNow, r.ID)
-}
-
-// PlaceOf names a copy's address in a sentence. A friend's key is left out, since only commands need it.
-func PlaceOf(address string) string {
-	at, err := remote.ParseAddress(address)
-	if err != nil || !at.IsFriend() {
-		return address
-	}
-	return "your friend" + prose.Mark(at.Host() != "", " ("+at.Host()+")")
+		"and then: holdfast offsite remove %s", hintCopyNow, r.Selector())
 }
 
 // ofFriend reports whether a trouble has words of its own at a friend.
 func ofFriend(r destination.Record, t destination.Trouble, now time.Time) (_ concern.Concern, differs bool) {
-	subject, isAway := "the off-site copy at "+PlaceOf(r.Address.String()), r.Failure.Cause == destination.Away
+	subject, isAway := "the off-site copy at "+r.Place(), r.Failure.Cause == destination.Away
 	switch {
 	case !r.Address.IsFriend():
 	case t == destination.KeyRefused:

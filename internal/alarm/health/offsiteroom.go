@@ -60,7 +60,7 @@ func NextForFullFriend(r destination.Record) remedy.Plan {
 		remedy.Remedy{Kind: DropUploads, Destroys: true, Text: "after a break-in he can drop the junk",
 			Command: remedy.Command{"offsite", "keep", "--drop-after", "TIME"}},
 		remedy.Remedy{Kind: FreeAtFriend, Destroys: true, Text: "to see what the copy can give up",
-			Command: remedy.Command{"offsite", "run", fmt.Sprintf("%.8s", r.ID), "--free-now", "--phrase-file", "KIT"}})
+			Command: remedy.Command{"offsite", "run", r.Selector(), "--free-now", "--phrase-file", "KIT"}})
 }
 
 // noRoomHint is the next step for a copy that has no room.
@@ -76,7 +76,7 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 	if r.Full {
 		return nil
 	}
-	s, place := r.Space, PlaceOf(r.Address.String())
+	s, place := r.Space, r.Place()
 	if s.IsNearlyFull() {
 		subject := fmt.Sprintf("the space at %s is nearly full: %s of %s are used", place, prose.FormatSize(s.Used), prose.FormatSize(s.Limit))
 		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, destination.WithSecond(r.Counted()))).String()))

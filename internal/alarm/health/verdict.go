@@ -126,7 +126,7 @@ func InCopy(st status.Status) string {
 		has = " may have"
 	}
 	isPart := r.Lost > 0 || !r.FirstHasAll
-	return "the off-site copy at " + PlaceOf(r.From[0].Address) + has + prose.Mark(isPart, " some of") + " it"
+	return "the off-site copy at " + r.From[0].Place() + has + prose.Mark(isPart, " some of") + " it"
 }
 
 func (f Facts) atRisk(next string) concern.Concern {

@@ -13,6 +13,7 @@ import (
 // Copy is an off-site copy as this machine knows it. Its kind of storage does not matter here, only these properties.
 type Copy struct {
 	ID, Address string
+	Name        string `json:",omitzero"` // of a friend; empty for any other copy
 
 	Complete    time.Time // it has every commit up to then; zero if it has never been whole, or is being mended
 	AsOf        time.Time // it has every acknowledged write up to then
@@ -29,6 +30,9 @@ type Copy struct {
 	// Has says whether the copy has a segment of k data rows. Nil says Unknown of all.
 	Has func(segment ident.CID, k int) Knowledge `json:"-"`
 }
+
+// Place names the copy for a person.
+func (c Copy) Place() string { return cmp.Or(c.Name, c.Address) }
 
 // Lacks reports whether the copy is older than a commit.
 func (c Copy) Lacks(commit time.Time) bool { return c.Complete.Before(commit) }

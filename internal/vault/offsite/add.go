@@ -37,8 +37,9 @@ type Addition struct {
 	Key     remote.Credentials // of a bucket; a known one keeps what this lacks
 	NoLocks bool               // no lock is tried or set
 
-	Line   Line // of a friend; without one that Pairs, this machine must have a key already
-	Called bool // the Address is one at which he is to call, so it counts only once he has
+	Name   string // of a friend; empty keeps the one he has, or gives him the default
+	Line   Line   // of a friend; without one that Pairs, this machine must have a key already
+	Called bool   // the Address is one at which he is to call, so it counts only once he has
 
 	// The settings; nil keeps those of a known destination.
 	Upload       *int64
@@ -56,6 +57,7 @@ type Trial struct {
 	c      Config
 	asked  Addition
 	key    remote.Credentials // zero: it stays
+	name   string             // of a friend; empty: it stays
 	marked bool               // the folder has its marker
 	before destination.Settings
 }
@@ -79,13 +81,22 @@ func Try(ctx context.Context, c Config, a Addition) (*Trial, error) {
 	case isTemporary && errors.Is(err, remote.ErrRefused):
 		return nil, fmt.Errorf("%s: %w; a copy needs a key that lasts, and %s is used only to check or recover", a.Address, err, remote.EnvToken)
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", a.Address, err)
+		return nil, fmt.Errorf("%s: %w", t.place(), err)
 	}
 	t.applySettings()
 	return t, nil
 }
 
+// place names the destination in an error.
+func (t *Trial) place() string {
+	if t.Known && t.asked.Address.IsFriend() {
+		return t.before.Place()
+	}
+	return destination.Settings{Address: t.asked.Address}.Place()
+}
+
 func (t *Trial) applySettings() {
+	t.Record.Name = cmp.Or(t.name, t.Record.Name)
 	if t.asked.Upload != nil {
 		t.Record.Upload = *t.asked.Upload
 	}

@@ -72,6 +72,9 @@ func (t *Trial) tryFriend(ctx context.Context, a Addition, known []destination.R
 	t.Record.ID, t.Record.Locked = IDOf(a.Address), true
 	t.Record.AwayAfter = destination.FriendPatience // a known copy keeps its own
 	t.recognize(known, func(r destination.Record) bool { return r.Address.SamePlace(a.Address) })
+	if t.name, err = destination.KnownIn(t.c.Home).NameFor(t.Record.Settings, a.Name); err != nil { // before the line is used up
+		return err
+	}
 	key, _ := t.c.Book().Credentials(t.Record) // a new destination has none, and a line replaces a lost one
 	isUsed := a.Line.Pairs() && key.IsComplete() && t.Record.Line == digestOf(a.Line.Text)
 	if isUsed && !a.Called { // a container gives its line at each start, with an address that may be outdated
@@ -111,6 +114,15 @@ func (t *Trial) endPairing() error {
 func (t *Trial) Changed() (key, address bool) {
 	return t.Known && t.key.IsComplete(), t.Known && t.Record.Address != t.before.Address
 }
+
+// IsReachedAnew reports whether a known destination gets a new key or a new address.
+func (t *Trial) IsReachedAnew() bool {
+	key, address := t.Changed()
+	return key || address
+}
+
+// IsRenamed reports whether a known friend gets another name.
+func (t *Trial) IsRenamed() bool { return t.Known && t.Record.FriendName() != t.before.FriendName() }
 
 // updateFriend asks for the state of the space first, so that a run with nothing to send learns of a notice too.
 // Under a notice it still heals the vault.

@@ -57,7 +57,7 @@ func allAdvice() []advice {
 
 // printedCommand matches a command with its flags, placeholders, IDs and addresses, and the words that join it to another one.
 var printedCommand = regexp.MustCompile(`^holdfast ((?:offsite|store|vault) [a-z]+|[a-z]+)` +
-	`((?: (?:--vault [\w-]+|--[a-z-]+|[A-Z]{3,}\b|[0-9a-f]{8}\b|'?(?:/|s3:|friend:)[^\s;,']*[^\s;,'.:]'?))*)( && |; then: )?`)
+	`((?: (?:--vault [\w-]+|--[a-z-]+|[A-Z]{3,}\b|[0-9a-f]{8}\b|friend-[0-9a-f]+\b|'?(?:/|s3:|friend:)[^\s;,']*[^\s;,'.:]'?))*)( && |; then: )?`)
 
 // answers returns the flags that stand for the owner's answers on a terminal.
 func answers(verb string) []string {

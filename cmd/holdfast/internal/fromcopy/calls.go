@@ -71,7 +71,7 @@ func (c *Copy) offerCalls(ctx context.Context, failure error) error {
 		calls, _ := offer.Address.Calls()
 		hint += fmt.Sprintf("; unless you share a network, first forward TCP port %d at your router, and add --call-at HOST:PORT", calls.Listen.Port())
 	}
-	return exit.WithHint(fmt.Errorf("%s: %w", c.Address, failure), exit.Network, hint+"; or give the folder on his disk, carried over")
+	return exit.WithHint(fmt.Errorf("%s: %w", PlaceOf(c.Address), failure), exit.Network, hint+"; or give the folder on his disk, carried over")
 }
 
 // ReadingOptions are those with which a command reads a copy. It finds a friend wherever this machine's runs do.

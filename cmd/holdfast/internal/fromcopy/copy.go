@@ -87,6 +87,9 @@ func (c *Copy) Named(f Flags) string {
 	if c.line.Reads() {
 		return f.Address
 	}
+	if known := Known().At(c.Address); known.IsCalled(f.Address) {
+		return known.Argument()
+	}
 	return c.Address.String()
 }
 
@@ -154,15 +157,15 @@ func (c *Copy) Explain(err error) error {
 // explain gives an error of the download its exit code and hint.
 func (c *Copy) explain(err error) error {
 	hinted := func(kind exit.Kind, hint string) error {
-		return exit.WithHint(fmt.Errorf("%s: %w", c.Address, err), kind, hint)
+		return exit.WithHint(fmt.Errorf("%s: %w", PlaceOf(c.Address), err), kind, hint)
 	}
 	switch {
 	case err == nil || errors.As(err, new(exit.Hinted)):
 		return err
 	case ExplainReading(err, c.Address) != nil:
-		return ExplainReading(fmt.Errorf("%s: %w", c.Address, err), c.Address)
+		return ExplainReading(fmt.Errorf("%s: %w", PlaceOf(c.Address), err), c.Address)
 	case ExplainProvider(err) != nil:
-		return ExplainProvider(fmt.Errorf("%s: %w", c.Address, err))
+		return ExplainProvider(fmt.Errorf("%s: %w", PlaceOf(c.Address), err))
 	case errors.Is(err, remote.ErrAway) && c.Address.IsFolder():
 		return hinted(exit.Network, "mount the disk, and name the folder that has the folders `ledger` and `shards`")
 	case errors.Is(err, remote.ErrAway):
@@ -179,7 +182,7 @@ func (c *Copy) explain(err error) error {
 	case errors.Is(err, download.ErrTooEarly):
 		return hinted(exit.Usage, "give --as-of a later time; holdfast recover --offsite ADDRESS --list shows the uploads")
 	case errors.Is(err, offline.ErrNoVault):
-		return exit.WithHint(fmt.Errorf("%s has no copy of the vault", c.Address), exit.NoVault,
+		return exit.WithHint(fmt.Errorf("%s has no copy of the vault", PlaceOf(c.Address)), exit.NoVault,
 			"check the address against the kit; after a move, try both kits, since the new vault may not have reached this copy")
 	case errors.Is(err, local.ErrBusy):
 		return exit.WithHint(errors.New("another command is downloading into the same folder"), exit.Busy, "wait until it has finished")

@@ -57,13 +57,13 @@ func (d Destination) VetAsked(ctx context.Context, a *cli.App, h local.Home, p l
 func (d Destination) CheckEarlier(ctx context.Context, a *cli.App, h local.Home, own ident.CID) error {
 	conn, err := d.open(ctx, a, h)
 	if errors.Is(err, remote.ErrLineUsed) && !own.Defined() {
-		return fmt.Errorf("another machine has used the line for %s, which likely %w", d.Address, ErrEarlier)
+		return fmt.Errorf("another machine has used the line for %s, which likely %w", PlaceOf(d.Address), ErrEarlier)
 	}
 	if errors.Is(err, fs.ErrNotExist) && d.isNewFolder() {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", d.Address, err)
+		return fmt.Errorf("%s: %w", PlaceOf(d.Address), err)
 	}
 	defer conn.Close()
 	source, _ := move.SourceOf(h, own)
@@ -71,7 +71,7 @@ func (d Destination) CheckEarlier(ctx context.Context, a *cli.App, h local.Home,
 	for _, folder := range []string{layout.Ledgers, layout.SpareLedgers} {
 		for v, err := range conn.List(ctx, folder) {
 			if err != nil {
-				return fmt.Errorf("%s: %w", d.Address, err)
+				return fmt.Errorf("%s: %w", PlaceOf(d.Address), err)
 			}
 			vault, _, ok := layout.Parse(v.Name)
 			if !ok || v.Marker {
@@ -85,7 +85,7 @@ func (d Destination) CheckEarlier(ctx context.Context, a *cli.App, h local.Home,
 			}
 		}
 		if foreign {
-			return fmt.Errorf("%s %w", d.Address, ErrEarlier)
+			return fmt.Errorf("%s %w", PlaceOf(d.Address), ErrEarlier)
 		}
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/seal"
@@ -24,13 +25,25 @@ import (
 
 // This file has what all commands that reach a friend, or read his disk, have in common.
 
-// ReadAddress reads a destination as a person gives it: its address, a friend's line, a file that has a line, or -
-// for a line on standard input. The Line is zero for an address.
+// Known returns the copies that this machine has added.
+func Known() destination.Known {
+	h, err := cli.Home()
+	if err != nil {
+		return nil
+	}
+	return destination.KnownIn(h)
+}
+
+// PlaceOf names the copy at an address in a sentence.
+func PlaceOf(at remote.Address) string { return Known().At(at).Place() }
+
+// ReadAddress reads a destination as a person gives it: its address, a friend's name or line, a file that has a line,
+// or - for a line on standard input. The Line is zero for an address.
 func ReadAddress(given string, stdin io.Reader) (remote.Address, offsite.Line, error) {
 	info, err := os.Stat(given)
 	isFile := err == nil && !info.IsDir()
 	if given != "-" && !isFile && !remote.IsLine(given) {
-		at, err := remote.ParseAddress(given)
+		at, err := Known().ParseAddress(given)
 		return at, offsite.Line{}, err
 	}
 	text, err := readGiven(given, stdin)

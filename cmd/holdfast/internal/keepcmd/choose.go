@@ -18,7 +18,7 @@ const hintOffer = "to keep a friend's copy: holdfast offsite keep DIR --offer 50
 
 // isMeant reports whether a space matches the name and the folder on the command line. An absent one matches every space.
 func (k *keeping) isMeant(s keep.Space) bool {
-	hasName := k.name == "" || s.Name == k.name
+	hasName := k.name == "" || s.IsCalled(k.name)
 	return hasName && (k.dir == "" || isSameFolder(s.Dir, k.dir))
 }
 
@@ -62,7 +62,7 @@ func noneMeant(all []keep.Space) error {
 func namesOf(all []keep.Space) string {
 	var names []string
 	for _, s := range all {
-		names = append(names, s.Name)
+		names = append(names, s.Label())
 	}
 	return strings.Join(names, ", ")
 }

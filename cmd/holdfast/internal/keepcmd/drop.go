@@ -39,7 +39,7 @@ func (k *keeping) drop(ctx context.Context, s keep.Space) error {
 		return err
 	}
 	if k.JSON {
-		k.Emit(dropMessage{s.Name, cli.Time(d.After), cli.Time(d.Until), d.Days, d.Stays, cli.TimeIfSet(d.Newest), d.Missing})
+		k.Emit(dropMessage{s.Label(), cli.Time(d.After), cli.Time(d.Until), d.Days, d.Stays, cli.TimeIfSet(d.Newest), d.Missing})
 	} else {
 		k.printDrop(s, d)
 	}
@@ -59,7 +59,7 @@ func (k *keeping) drop(ctx context.Context, s keep.Space) error {
 	if err := k.home.Drop(ctx, s, d); err != nil {
 		return err
 	}
-	k.Say("deleted; %s now takes %s", s.Name, prose.FormatSize(k.home.HoldingOf(s).Counted()))
+	k.Say("deleted; %s now takes %s", s.Label(), prose.FormatSize(k.home.HoldingOf(s).Counted()))
 	if !d.KeyEnded && s.IsPaired() {
 		k.Warn("the machine that sent this can still write; to end that: %s", s.Command("--new-line"))
 	}
@@ -70,10 +70,10 @@ func (k *keeping) drop(ctx context.Context, s keep.Space) error {
 func (k *keeping) printDrop(s keep.Space, d keep.Drop) {
 	period := "after " + typed.FormatTime(d.After) + prose.Mark(d.KeyEnded, " and before the new line of "+typed.FormatTime(d.Until))
 	if len(d.Days) == 0 {
-		k.PrintFolded("  ", fmt.Sprintf("Nothing has arrived for %s %s.", s.Name, period))
+		k.PrintFolded("  ", fmt.Sprintf("Nothing has arrived for %s %s.", s.Label(), period))
 		return
 	}
-	k.PrintFolded("  ", fmt.Sprintf("This deletes all that has arrived for %s %s, honest or not:", s.Name, period))
+	k.PrintFolded("  ", fmt.Sprintf("This deletes all that has arrived for %s %s, honest or not:", s.Label(), period))
 	for _, day := range d.Days {
 		k.Printf("  %s  %s in %s%s\n", day.Date, prose.FormatSize(day.Bytes), prose.Plural(day.Objects, "object"),
 			prose.Mark(day.Entries > 0, fmt.Sprintf("; backups and other changes: %d", day.Entries)))

@@ -18,7 +18,7 @@ func (k *keeping) end(ctx context.Context, s keep.Space) (err error) {
 		return err
 	}
 	k.emitSpace(k.home.HoldingOf(s))
-	k.Say("notice is given: %s takes no more backups, and is deleted on %s", s.Name, health.Date(s.Ends, k.Clock()))
+	k.Say("notice is given: %s takes no more backups, and is deleted on %s", s.Label(), health.Date(s.Ends, k.Clock()))
 	k.Say("its owner can read it until then, and is told by that machine's next run")
 	k.Say("to withdraw the notice: %s", s.Command("--offer SIZE"))
 	k.warnIfStopped()
@@ -29,7 +29,7 @@ func (k *keeping) endNow(ctx context.Context, s keep.Space) error {
 	if held := k.home.HoldingOf(s); held.Versions > held.Probes {
 		k.Warn("this deletes the %s in %s for good; it may be its owner's last copy", prose.FormatSize(held.Bytes), s.Folder())
 	}
-	if err := k.confirm(ctx, "take the space of "+s.Name+" back now?"); err != nil {
+	if err := k.confirm(ctx, "take the space of "+s.Label()+" back now?"); err != nil {
 		return err
 	}
 	switch err := k.home.End(s); {
@@ -40,7 +40,7 @@ func (k *keeping) endNow(ctx context.Context, s keep.Space) error {
 	}
 	s.Ended = true
 	k.emitSpace(keep.Holding{Space: s})
-	k.Say("the space of %s is taken back; the service tells its owner at that machine's next run", s.Name)
+	k.Say("the space of %s is taken back; the service tells its owner at that machine's next run", s.Label())
 	if all, _, _ := k.spaces(); len(all) == 0 { // it has just been read
 		k.Say("after that, to remove the service: holdfast offsite keep --stop")
 	}

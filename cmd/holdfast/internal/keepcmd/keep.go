@@ -28,8 +28,8 @@ type keeping struct {
 	home  keep.Home
 	dir   string // absolute; empty if none was given
 
-	name, offer, call, dropAfter, seed string
-	now, yes, dry, noService, serve    bool
+	name, newName, offer, call, dropAfter, seed string
+	now, yes, dry, noService, serve             bool
 
 	listen, hostName, router string
 	announce                 []string
@@ -60,6 +60,7 @@ func (k *keeping) define(c *cobra.Command) {
 	k.flags = f
 	f.StringVar(&k.offer, "offer", "", "disk space to offer, such as 500GB; given again, it changes the offer and withdraws a notice")
 	f.StringVar(&k.name, "name", "", "name of the space (default: the only one, or "+defaultName+")")
+	f.StringVar(&k.newName, "rename", "", "give the space this `name`; its folder stays, and so its first name works too")
 	f.Bool("new-line", false, "print a new line, and end the access of the machine that used the last one")
 	f.Bool("read-line", false, "print a line that only lets its holder read the copy, as a guardian must")
 	f.Bool("address-line", false, "print a line that tells the owner this machine's new address")
@@ -97,7 +98,7 @@ func (k *keeping) actions() []action {
 		{"offer", k.makeOffer}, {"new-line", line(invitation.Keep)}, {"read-line", line(invitation.KeepRead)},
 		{"address-line", line(invitation.KeepAddress)}, {"call", k.callOwner}, {"seed", k.onSpace(k.addSeed)},
 		{"drop-after", k.onSpace(k.drop)}, {"end", k.onSpace(k.end)}, {"move-here", k.move}, {"check", k.check},
-		{"start", k.start}, {"stop", k.stop},
+		{"start", k.start}, {"stop", k.stop}, {"rename", k.onSpace(k.rename)},
 	}
 }
 

@@ -38,7 +38,7 @@ func (k *keeping) printLine(ctx context.Context, s keep.Space, kind invitation.K
 	}
 	if k.JSON {
 		names := map[invitation.Kind]string{invitation.Keep: "pairing", invitation.KeepRead: "reading", invitation.KeepAddress: "address"}
-		k.Emit(lineMessage{s.Name, names[kind], line, textsOf(found.Endpoints)})
+		k.Emit(lineMessage{s.Label(), names[kind], line, textsOf(found.Endpoints)})
 	} else {
 		k.Printf("%s\n", line)
 	}
@@ -103,7 +103,7 @@ func (k *keeping) callOwner(context.Context) error {
 		return err
 	}
 	k.emitSpace(k.home.HoldingOf(s))
-	k.Say("this machine now calls the owner of %s at %s, every few seconds", s.Name, s.Calls[0])
+	k.Say("this machine now calls the owner of %s at %s, every few seconds", s.Label(), s.Calls[0])
 	k.Say("the owner now runs the command again that has printed the line")
 	k.warnIfStopped()
 	return nil

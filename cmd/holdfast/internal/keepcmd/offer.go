@@ -43,7 +43,7 @@ func (k *keeping) makeOffer(ctx context.Context) error {
 		if k.home.NeedsLine(s) {
 			return k.printLine(ctx, s, invitation.Keep)
 		}
-		k.Say("the line of %s was printed earlier; a new one cuts off the machine that used it: %s", s.Name, s.Command("--new-line"))
+		k.Say("the line of %s was printed earlier; a new one cuts off the machine that used it: %s", s.Label(), s.Command("--new-line"))
 		k.Say("for another friend, add --name with a new name")
 		return nil
 	}
@@ -91,17 +91,14 @@ func (k *keeping) offerSpace(offer int64) (s keep.Space, err error) {
 
 func (k *keeping) checkNew(others []keep.Space) error {
 	name := cmp.Or(k.name, defaultName)
-	if i := slices.IndexFunc(others, func(s keep.Space) bool { return s.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(others, func(s keep.Space) bool { return s.IsCalled(name) }); i >= 0 {
 		return exit.WithHint(fmt.Errorf("a copy is already kept as %s, in %s", name, others[i].Dir), exit.Usage,
 			"for another friend, add --name with a new name; to have that space here: "+others[i].Command("--move-here "+shell.Quote(k.dir)))
 	}
 	if k.dir == "" {
 		return exit.WithHint(errors.New("a new space needs a folder"), exit.Usage, hintOffer)
 	}
-	if !spaceName.MatchString(name) {
-		return exit.Usagef("--name: %.40q is not a word of up to 32 letters, digits and dashes, such as anna", name)
-	}
-	return nil
+	return checkName("--name", name)
 }
 
 // changeOffer leaves a notice alone under --serve, which may be the unchanging command line of a container.
@@ -126,7 +123,7 @@ func (k *keeping) sayOffered(s keep.Space) error {
 		return held.Fault
 	}
 	k.emitSpace(held)
-	k.Say("%s has %s in %s", s.Name, prose.FormatSize(s.Offer), s.Folder())
+	k.Say("%s has %s in %s", s.Label(), prose.FormatSize(s.Offer), s.Folder())
 	switch rest := s.Offer - held.Counted(); {
 	case rest < 0:
 		k.Warn("the copy already takes %s; it stays, but no more backups fit", prose.FormatSize(held.Counted()))
@@ -153,7 +150,7 @@ func (k *keeping) move(ctx context.Context) error {
 	beginsEmpty := false
 	err = k.home.Move(s, dir, func() error {
 		beginsEmpty = true
-		k.Warn("the copy of %s is not in %s; if its disk is only unplugged, plug it in instead", s.Name, dir)
+		k.Warn("the copy of %s is not in %s; if its disk is only unplugged, plug it in instead", s.Label(), dir)
 		return k.confirm(ctx, "begin empty there?")
 	})
 	if errors.Is(err, keep.ErrNotMoved) {
@@ -164,7 +161,7 @@ func (k *keeping) move(ctx context.Context) error {
 	}
 	s.Dir = dir
 	k.emitSpace(k.home.HoldingOf(s))
-	k.Say("%s is now kept in %s", s.Name, s.Folder())
+	k.Say("%s is now kept in %s", s.Label(), s.Folder())
 	if beginsEmpty {
 		k.Say("tell its owner that the copy was lost; that machine's next run sends it again, or at once: holdfast offsite run")
 	}

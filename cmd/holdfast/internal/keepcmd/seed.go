@@ -35,7 +35,7 @@ func (k *keeping) addSeed(ctx context.Context, s keep.Space) error {
 	if err != nil {
 		return err
 	}
-	m := seedMessage{s.Name, count.Added.Load(), count.Bytes.Load(), count.Present.Load()}
+	m := seedMessage{s.Label(), count.Added.Load(), count.Bytes.Load(), count.Present.Load()}
 	if k.JSON {
 		k.Emit(m)
 		return nil

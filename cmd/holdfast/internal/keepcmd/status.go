@@ -44,7 +44,7 @@ func (k *keeping) emitSpace(h keep.Holding) {
 		return
 	}
 	m := spaceMessage{
-		Name: h.Name, ID: h.ID.String(), Folder: h.Folder(), Offer: h.Offer, Used: h.Counted(), Objects: h.Versions, Paired: h.IsPaired(),
+		Name: h.Label(), ID: h.ID.String(), Folder: h.Folder(), Offer: h.Offer, Used: h.Counted(), Objects: h.Versions, Paired: h.IsPaired(),
 		Arrived: cli.TimeIfSet(h.Arrived), Checked: cli.TimeIfSet(h.Check.Ended), LockedUntil: cli.TimeIfSet(h.Check.LockedUntil),
 		Ends: cli.TimeIfSet(h.Ends), Ended: h.Ended, Calls: textsOf(h.Calls), FirstUpload: h.IsFirstUpload,
 	}
@@ -108,10 +108,10 @@ func (k *keeping) printSurvey(s keep.Survey, concerns []concern.Concern) {
 func (k *keeping) printHolding(h keep.Holding, now time.Time) {
 	line := func(format string, args ...any) { k.PrintFolded("    ", "  "+fmt.Sprintf(format, args...)) }
 	if h.Fault != nil {
-		k.PrintFolded("    ", fmt.Sprintf("%s: cannot be used, in %s", h.Name, h.Folder()))
+		k.PrintFolded("    ", fmt.Sprintf("%s: cannot be used, in %s", h.Label(), h.Folder()))
 		return
 	}
-	k.PrintFolded("    ", fmt.Sprintf("%s: %s of %s, in %s", h.Name, prose.FormatSize(h.Counted()), prose.FormatSize(h.Offer), h.Folder()))
+	k.PrintFolded("    ", fmt.Sprintf("%s: %s of %s, in %s", h.Label(), prose.FormatSize(h.Counted()), prose.FormatSize(h.Offer), h.Folder()))
 	if h.Arrived.IsZero() {
 		line("no backup has arrived yet")
 	} else {
@@ -145,7 +145,7 @@ func (k *keeping) check(ctx context.Context) error {
 	for _, s := range meant {
 		switch err := k.home.Check(ctx, s); {
 		case errors.Is(err, keep.ErrArriving):
-			return exit.WithHint(fmt.Errorf("%s: %w", s.Name, err), exit.Busy, "run the command again later")
+			return exit.WithHint(fmt.Errorf("%s: %w", s.Label(), err), exit.Busy, "run the command again later")
 		case err != nil && !errors.Is(err, keptstore.ErrAbsent): // the status names that
 			return err
 		}

@@ -30,6 +30,7 @@ import (
 // AddOptions are the argument and the flags of offsite add.
 type AddOptions struct {
 	Address              string // or a friend's line
+	Name                 string // of a friend
 	KeyFile              string
 	Yes, NoLocks, NoCopy bool
 	Upload               *int64         // nil leaves the limit as it is
@@ -60,19 +61,24 @@ func addCommand(a *cli.App) *cobra.Command {
 	var upload cli.LineRate
 	var overdue time.Duration
 	c := &cobra.Command{
-		Use: "add LINE|ADDRESS", Short: "add a friend, a bucket or a disk, and make the first copy", Args: cli.Exactly(1),
+		Use: "add LINE|ADDRESS|NAME", Short: "add a friend, a bucket or a disk, and make the first copy", Args: cli.Exactly(1),
 		Long: "LINE is what a friend's holdfast offsite keep has printed, a file that has it,\n" +
 			"or - for standard input. This machine must not be able to log in to his, or to\n" +
-			"write to that disk. A later line gives the same copy a new key or address.\n\n" +
+			"write to that disk. A later line gives the same copy a new key or address.\n" +
+			"Commands on this machine take a friend's NAME in place of his address.\n" +
+			"NAME@HOST:PORT is the same friend at another host.\n\n" +
 			"ADDRESS is a folder, s3:https://HOST/BUCKET[/FOLDER] or s3:https://BUCKET.HOST.\n" +
 			"Make the bucket with object lock enabled. The command proves that a lock refuses\n" +
 			"a deletion, and says what locks cost. The key file may be a console's CSV or\n" +
 			"JSON, or rclone's configuration. A private certificate authority is taken from\n" +
 			"the file in $" + remote.EnvAuthority + ", and is kept. For a copy that is known, the command\n" +
 			"changes the key or the settings that you give.",
-		Example: "  holdfast offsite add line.txt\n  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday --no-locks",
+		Example: "  holdfast offsite add line.txt --name ben\n  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday --no-locks",
 		RunE: func(c *cobra.Command, args []string) error {
 			add.Address = args[0]
+			if _, err := destination.ParseName(add.Name); err != nil && c.Flags().Changed("name") {
+				return exit.Usagef("--name: %w", err)
+			}
 			if c.Flags().Changed("limit-upload") {
 				add.Upload = (*int64)(&upload)
 			}
@@ -85,6 +91,7 @@ func addCommand(a *cli.App) *cobra.Command {
 	(*keyFile)(&add.KeyFile).define(c)
 	add.calls.define(c)
 	f := c.Flags()
+	f.StringVar(&add.Name, "name", "", "what to call a friend; given again, it renames him (default: such as friend-3f2a)")
 	f.BoolVarP(&add.Yes, "yes", "y", false, "agree to the cost of locks")
 	f.BoolVar(&add.NoLocks, "no-locks", false, "accept a copy without locks, which is safe from fire, and not from root")
 	f.BoolVar(&add.NoCopy, "no-copy", false, "leave the first copy to the next run")
@@ -115,7 +122,8 @@ func (a *adding) run(ctx context.Context) error {
 		return explain(err, wanted.Address)
 	}
 	a.tellAdded(c, trial)
-	if a.NoCopy {
+	isOnlyRenamed := trial.IsRenamed() && !trial.IsReachedAnew()
+	if a.NoCopy || isOnlyRenamed {
 		return nil
 	}
 	defer afterBackground(ctx, a.App, c)() // before a vault's first copy, there was no lock to take
@@ -181,13 +189,15 @@ func (a *adding) try(ctx context.Context, c offsite.Config, wanted offsite.Addit
 }
 
 func (a *adding) addition() (wanted offsite.Addition, err error) {
-	wanted.NoLocks, wanted.Upload, wanted.OverdueAfter = a.NoLocks, a.Upload, a.OverdueAfter
+	wanted.NoLocks, wanted.Upload, wanted.OverdueAfter, wanted.Name = a.NoLocks, a.Upload, a.OverdueAfter, a.Name
 	if wanted.Address, wanted.Line, err = fromcopy.ReadAddress(a.Address, a.In); err != nil {
 		return wanted, exit.UsageError(err)
 	}
 	switch isFriend := wanted.Address.IsFriend(); {
 	case isFriend && a.NoLocks:
 		return wanted, exit.Usagef("--no-locks cannot be used with a friend, whose machine locks every copy")
+	case !isFriend && a.Name != "":
+		return wanted, exit.WithHint(fmt.Errorf("--name is for a copy at a friend, and %s is none", wanted.Address), exit.Usage, "to see the copies: holdfast offsite list")
 	case !isFriend && a.calls != callFlags{}:
 		return wanted, exit.Usagef("--listen, --announce, --host-name and --router are for a copy at a friend")
 	}
@@ -290,9 +300,10 @@ func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
 type addedMessage struct {
 	ID       string   `json:"id"`
 	Address  string   `json:"address"`
-	Locked   bool     `json:"locked"`    // the provider's locks were proved
-	Known    bool     `json:"known"`     // the vault had this copy already
-	KitLines []string `json:"kit_lines"` // to add to the recovery kit
+	Name     string   `json:"name,omitempty"` // of a friend
+	Locked   bool     `json:"locked"`         // the provider's locks were proved
+	Known    bool     `json:"known"`          // the vault had this copy already
+	KitLines []string `json:"kit_lines"`      // to add to the recovery kit
 }
 
 func (addedMessage) MessageType() string { return "offsite_added" }
@@ -308,18 +319,25 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 		a.tellCalls(r.Address)
 	}
 	if a.JSON {
-		a.Emit(addedMessage{r.ID, r.Address.String(), r.Locked, t.Known, lines})
+		a.Emit(addedMessage{r.ID, r.Address.String(), r.FriendName(), r.Locked, t.Known, lines})
 		return
+	}
+	if t.IsRenamed() {
+		a.paragraph("The copy at your friend is now called " + r.FriendName() + ".")
 	}
 	switch isFriend := r.Address.IsFriend(); {
 	case isFriend && newAddress:
-		a.paragraph("The copy at your friend has a new address" + prose.Mark(newKey, " and a new key") + ". What is there stays.")
+		a.paragraph("The copy at " + r.Place() + " has a new address" + prose.Mark(newKey, " and a new key") + ". What is there stays.")
 	case isFriend && newKey:
-		a.paragraph("The copy at your friend has a new key. What is there stays.")
+		a.paragraph("The copy at " + r.Place() + " has a new key. What is there stays.")
+		return
+	case t.IsRenamed():
 		return
 	case t.Known:
-		a.Printf("%s is a copy of this vault already.\n", r.Address)
+		a.Printf("%s is a copy of this vault already.\n", heading(a.App, r.Settings))
 		return
+	case isFriend:
+		a.tellName(r)
 	}
 	a.Printf("\nAdd these lines to your recovery kit:\n\n")
 	for _, line := range lines {

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
 )
 
 // addAsked tries again to add the copy that a gateway was started with. Its start has given the consent.
@@ -25,7 +26,7 @@ func (r *running) addAsked(ctx context.Context) error {
 		err = r.tryAsked(ctx, book, asked)
 	}
 	if err != nil {
-		return fmt.Errorf("the off-site copy %s is still not added: %w", asked.Address, err)
+		return fmt.Errorf("the off-site copy %s is still not added: %w", fromcopy.PlaceOf(asked.Address), err)
 	}
 	return nil
 }
@@ -33,7 +34,7 @@ func (r *running) addAsked(ctx context.Context) error {
 // removeAsked reports whether an address is that of a copy which is still to be added, and then gives it up.
 func removeAsked(book destination.Book, which string) (destination.Asked, bool, error) {
 	asked, found, _ := book.Asked() // a damaged note names no address
-	if address, err := parseAddress(which); !found || err != nil || !address.SamePlace(asked.Address) {
+	if address, err := remote.ParseAddress(which); !found || err != nil || !address.SamePlace(asked.Address) {
 		return asked, false, nil
 	}
 	return asked, true, book.Settle(asked.Address)

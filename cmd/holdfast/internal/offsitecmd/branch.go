@@ -63,7 +63,7 @@ func (f branchFlag) check(shared freeFlags, args []string) error {
 
 // errFork ends the run of a copy that has another branch. No backup fails for that.
 func (r *running) errFork(record destination.Record) error {
-	found := fmt.Errorf("%s %s", record.Address, health.ForkText(record.Fork, r.Clock()))
+	found := fmt.Errorf("%s %s", record.Place(), health.ForkText(record.Fork, r.Clock()))
 	return exit.WithRemedy(found, exit.Attention, health.NextForFork(record)...)
 }
 
@@ -97,7 +97,7 @@ func (r *running) answerBranch(ctx context.Context, records []destination.Record
 		}
 	}
 	if err != nil {
-		return explain(fmt.Errorf("off-site copy %s: %w", records[0].Address, err), records[0].Address)
+		return explain(ofCopy(records[0], err), records[0].Address)
 	}
 	if err := a.withCopy(ctx); err != nil || r.branch == showBranch {
 		return err

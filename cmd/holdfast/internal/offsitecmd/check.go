@@ -36,7 +36,7 @@ type checking struct {
 func checkCommand(a *cli.App) *cobra.Command {
 	k := &checking{App: a}
 	c := &cobra.Command{
-		Use: "check ADDRESS", Short: "check a copy from any machine, with a read-only key and without the words", Args: cli.Exactly(1),
+		Use: "check ADDRESS|NAME", Short: "check a copy from any machine, with a read-only key and without the words", Args: cli.Exactly(1),
 		Long: "Verifies the copy's ledger, looks for every object that its snapshots need, and\n" +
 			"samples their bytes and locks. It exits with 8 if the copy is stale, incomplete,\n" +
 			"damaged or tampered with, or if a lock ends within 30 days. Run it each week on\n" +
@@ -68,7 +68,7 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 	k.copy.Locked = !at.IsFolder() && !k.noLocks
 	reports, err := k.check(ctx, now)
 	if errors.Is(err, offsite.ErrNoCopy) {
-		return exit.WithHint(fmt.Errorf("%s: %w", at, err), exit.Attention, "check the address and --vault; if they are right, the copy is gone")
+		return exit.WithHint(fmt.Errorf("%s: %w", fromcopy.PlaceOf(at), err), exit.Attention, "check the address and --vault; if they are right, the copy is gone")
 	}
 	if errors.Is(err, remote.ErrNoCredentials) { // the usual hint is for the vault's own machine
 		return exit.WithHint(err, exit.Config, "give --key-file a file with the bucket's read-only key")
@@ -107,7 +107,7 @@ func (k *checking) check(ctx context.Context, now time.Time) ([]offsite.Report, 
 	}
 	conn, err := remote.OpenToRead(at, key, fromcopy.ReadingOptions(k.App))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", at, err)
+		return nil, fmt.Errorf("%s: %w", fromcopy.PlaceOf(at), err)
 	}
 	defer conn.Close()
 	reports, err := offsite.Check(ctx, conn, offsite.CheckOptions{Vault: k.isMeant(), Depth: depthOf(true, k.readAll), Now: now, NoLocks: !k.copy.Locked})
@@ -115,7 +115,7 @@ func (k *checking) check(ctx context.Context, now time.Time) ([]offsite.Report, 
 		k.space, err = remote.StateOf(ctx, conn)
 	}
 	if err != nil && !errors.Is(err, offsite.ErrNoCopy) {
-		err = fmt.Errorf("the check of %s did not finish: %w", at, err)
+		err = fmt.Errorf("the check of %s did not finish: %w", fromcopy.PlaceOf(at), err)
 	}
 	return reports, err
 }

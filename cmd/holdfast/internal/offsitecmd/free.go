@@ -51,7 +51,6 @@ func (r *running) freeNow(ctx context.Context, records []destination.Record) err
 	if err != nil {
 		return err
 	}
-	at := records[0].Address
 	for _, record := range records {
 		confirm := func(s offsite.Surplus) error { return r.confirmSurplus(ctx, record, s) }
 		if err = offsite.Free(ctx, r.config, record.ID, kit.Entropy.OwnerKey(), confirm); !errors.Is(err, remote.ErrAway) {
@@ -64,7 +63,7 @@ func (r *running) freeNow(ctx context.Context, records []destination.Record) err
 	case errors.Is(err, offsite.ErrNotOwner):
 		return exit.WithHint(fmt.Errorf("nothing was deleted: %w", err), exit.WrongPhrase, "give the kit of the vault whose data is to go")
 	}
-	return explain(fmt.Errorf("off-site copy %s: %w", at, err), at)
+	return explain(ofCopy(records[0], err), records[0].Address)
 }
 
 func (r *running) confirmSurplus(ctx context.Context, record destination.Record, s offsite.Surplus) error {
@@ -89,9 +88,9 @@ func (r *running) confirmSurplus(ctx context.Context, record destination.Record,
 func (r *running) printSurplus(record destination.Record, s offsite.Surplus) {
 	line := func(format string, args ...any) { r.PrintFolded("    ", "  "+fmt.Sprintf(format, args...)) }
 	if s.IsEmpty() {
-		r.PrintFolded("  ", fmt.Sprintf("%s: nothing can go early; only data that has left the vault's trash can", record.Address))
+		r.PrintFolded("  ", fmt.Sprintf("%s: nothing can go early; only data that has left the vault's trash can", heading(r.App, record.Settings)))
 	} else {
-		r.PrintFolded("  ", fmt.Sprintf("%s: this deletes for good", record.Address))
+		r.PrintFolded("  ", fmt.Sprintf("%s: this deletes for good", heading(r.App, record.Settings)))
 	}
 	if s.Objects > 0 {
 		line("%s that the vault has deleted%s", prose.FormatSize(s.Bytes), prose.Mark(len(s.Snapshots) > 0, ", and with it:"))

@@ -115,16 +115,8 @@ func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addi
 
 // allAddresses returns the addresses of every vault's copies, since each friend who calls needs a separate port.
 func allAddresses(c offsite.Config) (all []remote.Address) {
-	names, _ := c.Home.Names() // configOf has listed them
-	for _, name := range names {
-		p, err := c.Home.Load(name)
-		if err != nil {
-			continue
-		}
-		records, _ := destination.Open(c.Home, p).List() // one that cannot be read has no runs
-		for _, r := range records {
-			all = append(all, r.Address)
-		}
+	for _, r := range destination.KnownIn(c.Home) {
+		all = append(all, r.Address)
 	}
 	return all
 }
@@ -167,9 +159,12 @@ func (a *adding) tellCalls(at remote.Address) {
 
 // explainFriend is explain for a friend. It returns nil for a failure that has no words of its own there.
 func explainFriend(err error, at remote.Address) error {
-	gone := health.HintFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at)}})
+	if !at.IsFriend() {
+		return nil
+	}
+	friend := fromcopy.Known().At(at)
+	gone := health.HintFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at), Address: at, Name: friend.Name}})
 	switch {
-	case !at.IsFriend():
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithHint(err, exit.NoRight, health.HintFriendLine)
 	case errors.Is(err, remote.ErrNoCredentials), errors.Is(err, offsite.ErrNoLine):
@@ -179,7 +174,7 @@ func explainFriend(err error, at remote.Address) error {
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
 	case offsite.IsAway(err):
-		return exit.WithHint(err, exit.Network, health.HintFriendAway(at))
+		return exit.WithHint(err, exit.Network, health.HintFriendAway(friend))
 	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
 	}

@@ -20,6 +20,7 @@ import (
 type copyMessage struct {
 	ID          string    `json:"id"`
 	Address     string    `json:"address"`
+	Name        string    `json:"name,omitempty"`         // of a friend
 	Locked      bool      `json:"locked"`                 // the provider's locks were proved
 	Complete    *cli.Time `json:"complete,omitempty"`     // it has every commit up to then
 	Uncommitted bool      `json:"uncommitted"`            // it lacks, or may lack, writes to buckets that had no commit then
@@ -39,7 +40,7 @@ func (copyMessage) MessageType() string { return "offsite_copy" }
 
 func messageOf(r destination.Record, now time.Time) copyMessage {
 	m := copyMessage{
-		ID: r.ID, Address: r.Address.String(), Locked: r.Locked, Complete: cli.TimeIfSet(r.Complete), LockedUntil: cli.TimeIfSet(r.SafeUntil()),
+		ID: r.ID, Address: r.Address.String(), Name: r.FriendName(), Locked: r.Locked, Complete: cli.TimeIfSet(r.Complete), LockedUntil: cli.TimeIfSet(r.SafeUntil()),
 		Verified: cli.TimeIfSet(r.Verified), Due: cli.Time(r.Due()), Objects: r.Objects, Bytes: r.Bytes, Failure: r.Failure.Text,
 	}
 	if r.LacksWrites() {
@@ -57,7 +58,7 @@ func messageOf(r destination.Record, now time.Time) copyMessage {
 func listCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "list the copies as the last runs have left them", Args: cli.Exactly(0),
-		Long:    "Asks no provider. To look at a copy itself, run holdfast offsite check.",
+		Long:    "Asks no provider. To look at a copy itself, run holdfast offsite check.\nWith --verbose, or in a pipe, it shows a friend's address in place of his name.",
 		Example: "  holdfast offsite list",
 		RunE:    func(*cobra.Command, []string) error { return list(a) },
 	}
@@ -81,7 +82,7 @@ func list(a *cli.App) error {
 			a.Emit(messageOf(r, now))
 			continue
 		}
-		a.Printf("%.*s  %s\n", shortID, r.ID, r.Address)
+		a.Printf("%.*s  %s\n", shortID, r.ID, heading(a, r.Settings))
 		for _, line := range details(r, c.MovedFrom, now) {
 			a.PrintFolded("    ", "  "+line)
 		}

@@ -56,29 +56,25 @@ func configOf(a *cli.App) (c offsite.Config, err error) {
 	return c, err
 }
 
-func parseAddress(text string) (remote.Address, error) {
-	address, err := remote.ParseAddress(text)
-	if err != nil {
-		return address, exit.UsageError(err)
-	}
-	return address, nil
-}
+const shortID = destination.ShortID
 
-const shortID = 8
-
-// named returns the destinations at an address, or the one whose ID begins with a text. Disks may share an address.
+// named returns the destinations with a name or an address, or the one whose ID begins with a text. Disks may share an address.
 func named(all []destination.Record, text string) ([]destination.Record, error) {
-	address, err := parseAddress(text)
+	address, err := destination.Known(all).ParseAddress(text)
 	if err != nil {
-		return nil, err
+		return nil, exit.UsageError(err)
 	}
 	found := slices.DeleteFunc(slices.Clone(all), func(r destination.Record) bool {
 		return !r.Address.SamePlace(address) && (len(text) < shortID || !strings.HasPrefix(r.ID, text))
 	})
-	if len(found) == 0 {
-		return nil, exit.WithHint(fmt.Errorf("%w: %s", destination.ErrUnknown, address), exit.Usage, "to see the copies: holdfast offsite list")
+	if len(found) > 0 {
+		return found, nil
 	}
-	return found, nil
+	given := address.String()
+	if name, err := destination.ParseName(text); err == nil {
+		given = name + " (as a folder: " + given + ")"
+	}
+	return nil, exit.WithHint(fmt.Errorf("%w: %s", destination.ErrUnknown, given), exit.Usage, "to see the copies: holdfast offsite list")
 }
 
 const resendNow remedy.Kind = "offsite_resend_now"
@@ -88,6 +84,8 @@ func explain(err error, at remote.Address) error {
 	again := "holdfast offsite add " + shell.Quote(at.String())
 	switch {
 	case errors.Is(err, offsite.ErrVault), errors.As(err, new(exit.Hinted)): // its cause has its own
+	case errors.Is(err, destination.ErrName):
+		return exit.WithHint(err, exit.Usage, "nothing was changed; give another --name")
 	case errors.Is(err, offsite.ErrKeepsLosing):
 		return exit.WithRemedy(err, exit.Attention, remedy.Remedy{
 			Kind: resendNow, Text: "ask your friend to check the disk; to send it all again now", Command: remedy.Command{"offsite", "run", "--verify"},

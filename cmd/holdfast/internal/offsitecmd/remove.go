@@ -28,7 +28,7 @@ func (removedMessage) MessageType() string { return "offsite_removed" }
 
 func removeCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove ADDRESS|ID", Short: "stop updating a copy, and forget its key", Args: cli.Exactly(1),
+		Use: "remove ADDRESS|NAME|ID", Short: "stop updating a copy, and forget its key", Args: cli.Exactly(1),
 		Long:    "Deletes nothing there. The copy can still be restored from, and its locks run\nout. To go on with it later, add it again.",
 		Example: "  holdfast offsite remove /media/usb-monday",
 		RunE:    func(c *cobra.Command, args []string) error { return remove(c.Context(), a, args[0]) },
@@ -70,7 +70,7 @@ func tellRemoved(a *cli.App, h local.Home, r destination.Record) {
 		return
 	}
 	if r.Address.IsFriend() {
-		a.PrintFolded("", r.Address.String()+" is no longer updated. "+spaceText(r, allCopies(h), a.Clock()))
+		a.PrintFolded("", heading(a, r.Settings)+" is no longer updated. "+spaceText(r, destination.KnownIn(h), a.Clock()))
 		return
 	}
 	a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")
@@ -91,16 +91,4 @@ func spaceText(r destination.Record, others []destination.Record, now time.Time)
 		return "The space may also hold the copy of an earlier vault. Tell your friend when you need nothing there any more."
 	}
 	return "Your friend gets his space back with: holdfast offsite keep --end --now"
-}
-
-// allCopies returns the copies of all vaults of this machine, as far as they can be read.
-func allCopies(h local.Home) (all []destination.Record) {
-	names, _ := h.Names()
-	for _, name := range names {
-		if p, err := h.Load(name); err == nil {
-			records, _ := destination.Open(h, p).List()
-			all = append(all, records...)
-		}
-	}
-	return all
 }

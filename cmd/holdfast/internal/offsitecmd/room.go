@@ -36,7 +36,7 @@ func (r *running) warnOfShortfall() func(*offsite.Shortfall) {
 				next = health.NextForFullFriend(s.Record)[0].String()
 			}
 			r.Warn("the newest snapshot does not fit into the copy at %s: that needs about %s, and %s are free; only older snapshots are sent now; next: %s",
-				health.PlaceOf(s.Record.Address.String()), prose.FormatSize(s.Needed), prose.FormatSize(s.Free), next)
+				s.Record.Place(), prose.FormatSize(s.Needed), prose.FormatSize(s.Free), next)
 		})
 	}
 }

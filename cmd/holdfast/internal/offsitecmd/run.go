@@ -44,7 +44,7 @@ type running struct {
 func runCommand(a *cli.App) *cobra.Command {
 	r := &running{App: a}
 	c := &cobra.Command{
-		Use: "run [ADDRESS|ID]", Short: "bring the copies up to date, and renew their locks", Args: cli.Between(0, 1),
+		Use: "run [ADDRESS|NAME|ID]", Short: "bring the copies up to date, and renew their locks", Args: cli.Between(0, 1),
 		Long: "Commands that store data, jobs and gateways do this by themselves. A run first\n" +
 			"has this machine's gateway commit, and gives the vault back what it has lost.\n" +
 			"It continues where the last one stopped, passes over disks and friends that are\n" +
@@ -152,20 +152,20 @@ func (r *running) each(ctx context.Context, records []destination.Record, failed
 // noteHealing keeps what the last copy has left unhealed: an earlier one may lack what that one has.
 func (r *running) noteHealing(result offsite.Result) {
 	if result.Healed > 0 {
-		r.Warn("the vault had lost %s; put back from %s", prose.Plural(int(result.Healed), "segment"), result.Address)
+		r.Warn("the vault had lost %s; put back from %s", prose.Plural(int(result.Healed), "segment"), result.Place())
 	}
 	h := result.Healing
 	r.unhealed = nil
 	if h.Blocked == 0 {
 		return
 	}
-	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", prose.Plural(h.Blocked, "segment"), result.Address, h.Obstacle)
+	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", prose.Plural(h.Blocked, "segment"), result.Place(), h.Obstacle)
 	if r.Automatic { // the copy itself is up to date
 		r.Warn("%v", left)
 		return
 	}
 	r.unhealed = exit.WithHint(left, exit.Attention, "mend that, and run the command again; meanwhile, restore with: "+
-		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Address.String()))
+		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Argument()))
 }
 
 func (r *running) one(ctx context.Context, record destination.Record) error {
@@ -175,17 +175,17 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	}
 	switch at := record.Address; {
 	case errors.Is(err, destination.ErrBusy) && r.depth() == offsite.Weekly: // the other run need not verify
-		r.Say("%s: another holdfast is updating this copy, and will include what is new", at)
+		r.Say("%s: another holdfast is updating this copy, and will include what is new", record.Place())
 		return nil
 	case offsite.IsAway(err) && !at.IsBucket() && !r.asked:
 		r.tell(result, "away")
 		return nil
 	case errors.Is(err, offsite.ErrWiped):
-		return exit.WithHint(fmt.Errorf("off-site copy %s: %w", at, err), exit.Failed, health.HintCopyAnew(record))
+		return exit.WithHint(ofCopy(record, err), exit.Failed, health.HintCopyAnew(record))
 	case offsite.IsFull(err) && at.IsFriend():
-		return exit.WithRemedy(fmt.Errorf("off-site copy %s: %w", at, err), exit.Full, health.NextForFullFriend(result.Record)...)
+		return exit.WithRemedy(ofCopy(record, err), exit.Full, health.NextForFullFriend(result.Record)...)
 	case err != nil:
-		return explain(fmt.Errorf("off-site copy %s: %w", at, err), at)
+		return explain(ofCopy(record, err), at)
 	}
 	r.tell(result, "complete")
 	r.warnOfSpace(record, result.Record)
@@ -199,9 +199,9 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	if result.Harm == (destination.Harm{}) || !isNews {
 		return nil
 	}
-	found := fmt.Errorf("%s was found with %s, and is whole again", result.Address, health.HarmText(result.Harm))
+	found := fmt.Errorf("%s was found with %s, and is whole again", result.Place(), health.HarmText(result.Harm))
 	if result.Harm.Damaged > result.Traced && result.OnlySampled {
-		found = fmt.Errorf("%s was found with %s; that is mended, but only samples were read", result.Address, health.HarmText(result.Harm))
+		found = fmt.Errorf("%s was found with %s; that is mended, but only samples were read", result.Place(), health.HarmText(result.Harm))
 	}
 	if r.depth() == offsite.Weekly {
 		r.Warn("%v", found)
@@ -268,9 +268,9 @@ func (r *running) tell(result offsite.Result, outcome string) {
 	case r.JSON:
 		r.Emit(runMessage{messageOf(result.Record, now), outcome, result.Sent, result.SentBytes, result.Renewed, result.Deleted, result.Sampled, result.Healed})
 	case outcome == "away":
-		r.PrintFolded("  ", fmt.Sprintf("%s: %s", result.Address, awayText(result.Record, now)))
+		r.PrintFolded("  ", fmt.Sprintf("%s: %s", heading(r.App, result.Settings), awayText(result.Record, now)))
 	default:
-		r.PrintFolded("  ", fmt.Sprintf("%s: %s", result.Address, stateText(result.Record, now)))
+		r.PrintFolded("  ", fmt.Sprintf("%s: %s", heading(r.App, result.Settings), stateText(result.Record, now)))
 		r.PrintFolded("  ", "  "+workText(result.Tally))
 		if result.LacksWrites() {
 			r.PrintFolded("  ", "  "+lacksText(result.Record))

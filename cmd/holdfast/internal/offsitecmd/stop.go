@@ -14,22 +14,48 @@ import (
 
 func stopCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "stop", Short: "interrupt the runs, as before unmounting a copy's disk", Args: cli.Exactly(0),
+		Use: "stop [ADDRESS|NAME|ID]", Short: "interrupt the runs, as before unmounting a copy's disk", Args: cli.Between(0, 1),
 		Long: "Interrupts the off-site runs of all vaults, and returns when they have let go of\n" +
 			"their disks. What they have copied stays. The next backup, commit of a gateway\n" +
-			"or hourly check resumes them.",
-		Example: "  holdfast offsite stop",
-		RunE: func(c *cobra.Command, _ []string) error {
+			"or hourly check resumes them. Given a copy, it interrupts only the runs of the\n" +
+			"vaults that have it; one run serves all the copies of its vault.",
+		Example: "  holdfast offsite stop\n  holdfast offsite stop /media/usb-monday",
+		RunE: func(c *cobra.Command, args []string) error {
 			if a.CheckOnly {
 				return cli.ErrChecked
 			}
-			stopped, err := unattended.StopOffsite(c.Context(), a, 0)
+			running, err := runsFor(args)
+			if err != nil {
+				return err
+			}
+			stopped, err := unattended.StopRuns(c.Context(), a, running, 0)
 			if err == nil && !stopped {
 				a.Say("no off-site run is at work")
 			}
 			return err
 		},
 	}
+}
+
+// runsFor returns the vaults that have a run, and the copy that an argument names, if there is one.
+func runsFor(args []string) (running []destination.Book, _ error) {
+	h, err := cli.Home()
+	if err != nil {
+		return nil, err
+	}
+	if len(args) == 0 {
+		return destination.Running(h), nil
+	}
+	if _, err := named(destination.KnownIn(h), args[0]); err != nil {
+		return nil, err
+	}
+	for _, book := range destination.Running(h) {
+		records, _ := book.List() // one that cannot be read has no runs
+		if _, err := named(records, args[0]); err == nil {
+			running = append(running, book)
+		}
+	}
+	return running, nil
 }
 
 var errTimeUp = errors.New("the time of --max-time is over")

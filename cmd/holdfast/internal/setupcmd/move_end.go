@@ -140,7 +140,7 @@ func (m *mover) warnOfOldLocks() {
 	for _, r := range records {
 		if old, now := r.Former, m.Clock(); old.Vault == m.move.Old && old.LockedUntil.After(now) {
 			m.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: holdfast offsite run",
-				r.Address, health.Date(old.LockedUntil, now))
+				r.Place(), health.Date(old.LockedUntil, now))
 		}
 	}
 }

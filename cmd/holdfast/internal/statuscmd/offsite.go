@@ -31,7 +31,7 @@ func copiesJSON(all []holdings.Copy, now time.Time) (out []copyJSON) {
 
 func printCopies(a *cli.App, all []holdings.Copy, now time.Time) {
 	for _, c := range all {
-		a.PrintSentence("off-site: the copy at " + health.PlaceOf(c.Address) + " " + health.CopyText(c, now))
+		a.PrintSentence("off-site: the copy at " + c.Place() + " " + health.CopyText(c, now))
 	}
 }
 
@@ -60,14 +60,20 @@ func rescueOf(copies []holdings.Copy, loss status.Loss) rescue {
 func (r rescue) whole() bool { return r.helps && !r.best.Behind }
 
 // verdict takes the place of the nodes' own, if a copy helps.
-func (r rescue) verdict() string {
+func (r rescue) verdict(a *cli.App) string {
 	asOf := "as of " + health.Moment(r.best.AsOf, r.now)
 	if r.whole() {
-		return "every byte would survive, but only in the off-site copy, " + asOf + "; " + r.next()
+		return "every byte would survive, but only in the off-site copy, " + asOf + "; " + r.next(a)
 	}
 	return "not safe: the off-site copy would survive, " + asOf + ", and what was stored since then would be lost; next: holdfast offsite run"
 }
 
-func (r rescue) next() string {
-	return "it comes back with: holdfast recover --phrase-file KIT --offsite " + shell.Quote(r.best.Address)
+// next has no friend's name as an argument, since an empty machine does not know it.
+func (r rescue) next(a *cli.App) string {
+	const begin = "it comes back with: holdfast recover --phrase-file KIT --offsite "
+	whole := begin + shell.Quote(r.best.Address)
+	if r.best.Name == "" || a.Verbose > 0 {
+		return whole
+	}
+	return a.OutWords(whole, begin+"ADDRESS; the kit has that address of "+r.best.Name)
 }

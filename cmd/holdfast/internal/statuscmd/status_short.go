@@ -87,7 +87,8 @@ func printShort(a *cli.App, v statusView) {
 // placeLines tell of the first off-site copy, and of the holders that refuse or do not answer.
 func (v statusView) placeLines(verdict concern.Concern) (lines []string) {
 	if len(v.Copies) > 0 {
-		lines = append(lines, "off-site: "+health.CopyText(v.Copies[0], v.Now))
+		c := v.Copies[0]
+		lines = append(lines, "off-site: "+prose.Mark(c.Name != "", "the copy at "+c.Name+" ")+health.CopyText(c, v.Now))
 	}
 	refused := v.Refused()
 	if len(refused) > 0 {

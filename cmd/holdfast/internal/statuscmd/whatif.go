@@ -144,7 +144,7 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		return
 	}
 	if offsite.helps {
-		a.PrintSentence(offsite.verdict())
+		a.PrintSentence(offsite.verdict(a))
 		printCopies(a, offsite.copies, offsite.now)
 		a.Printf("without %s, the nodes would lose %s\n", strings.Join(names, ", "), whatIsLost(loss))
 		return

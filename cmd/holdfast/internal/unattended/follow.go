@@ -94,7 +94,7 @@ func endsWithCaller(a *cli.App) bool {
 func whyBehind(book destination.Book, stored, now time.Time) error {
 	records, why := book.List()
 	if asked, found, _ := book.Asked(); found { // status tells of a damaged note
-		why = fmt.Errorf("%s could not be added yet", asked.Address)
+		why = fmt.Errorf("%s could not be added yet", destination.Settings{Address: asked.Address}.Place())
 	}
 	for _, r := range slices.Backward(records) {
 		isStuck := holdings.Copy{Complete: r.Complete}.Lacks(stored) && now.Sub(stored) > usualRun
@@ -106,9 +106,9 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 		case r.Address.IsFriend() && r.Failure.Cause == destination.Away && now.Before(r.Due()): // he may be off for days
 			return nil
 		case r.Failure.Cause != "":
-			why = fmt.Errorf("the last update of %s has failed", r.Address)
+			why = fmt.Errorf("the last update of %s has failed", r.Place())
 		case isStuck:
-			why = fmt.Errorf("%s still lacks what was stored at %s", r.Address, health.Moment(stored, now))
+			why = fmt.Errorf("%s still lacks what was stored at %s", r.Place(), health.Moment(stored, now))
 		default:
 			return nil
 		}

@@ -28,11 +28,15 @@ func StopOffsite(ctx context.Context, a *cli.App, grace time.Duration) (stopped 
 	if err != nil {
 		return false, err
 	}
+	return StopRuns(ctx, a, destination.Running(h), grace)
+}
+
+// StopRuns is StopOffsite for some vaults that have a run.
+func StopRuns(ctx context.Context, a *cli.App, running []destination.Book, grace time.Duration) (stopped bool, _ error) {
 	finishing, endGrace := context.WithTimeout(ctx, grace)
 	defer endGrace()
 	stopping, cancel := context.WithTimeout(ctx, grace+local.DefaultWait)
 	defer cancel()
-	running := destination.Running(h)
 	if len(running) > 0 && grace > 0 && cli.Terminal(a.Err) {
 		a.Say("giving the off-site run %s to finish", grace)
 	}

@@ -12,6 +12,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/keptkit"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/paper"
 )
 
@@ -68,6 +70,9 @@ func notePlaces(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	for _, place := range slices.Concat(added.Disks, added.Copies) {
+		if at, err := remote.ParseAddress(place); err == nil && at.IsFriend() {
+			place = "the address of " + destination.KnownIn(h).At(at).Place()
+		}
 		a.Say("noted: your paper names %s", place)
 	}
 	a.Say("the paper lacks no disk and no copy that this machine knows")

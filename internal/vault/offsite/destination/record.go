@@ -48,6 +48,8 @@ type Settings struct {
 	Address remote.Address `json:"address"` // for a disk, where it was last seen
 	Locked  bool           `json:"locked"`  // the provider's locks were proved; otherwise root can destroy the copy
 	Added   time.Time      `json:"added"`
+	// Name is what the owner calls a friend; empty for the default. See FriendName.
+	Name string `json:"name,omitzero"`
 	// Line is the hash of the friend's line that has given the key.
 	Line string `json:"line,omitzero"`
 	// SameDisk says that the folder was on the disk of this machine's keys when it was added.

@@ -42,7 +42,8 @@ func (b Book) Stoppable(ctx context.Context) (_ context.Context, end func()) {
 	return ctx, func() { cancel(nil); watching.Wait() }
 }
 
-// Running returns the books of a home's vaults for which a run works or waits. They serve only Await and Stop.
+// Running returns the books of a home's vaults for which a run works or waits. They serve only Await, Stop, and
+// the Settings of List.
 func Running(h local.Home) (found []Book) {
 	vaults, _ := os.ReadDir(Dir(h)) // most homes have none
 	for _, vault := range vaults {
