@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -25,8 +26,13 @@ func (o *CheckOptions) SetSubset(text string) (err error) {
 		o.group, o.groups, o.ReadData = uint32(n-1), uint32(t), 1/float64(t)
 		return nil
 	}
-	o.ReadData, err = typed.ParsePercent(text)
-	if size, bad := typed.ParseSize(text); err != nil && bad == nil && size > 0 && strings.ContainsAny(text, "kKmMgGtT") {
+	if o.ReadData, err = typed.ParsePercent(text); err == nil {
+		return nil
+	}
+	size, bad := typed.ParseSize(text)
+	hasUnit := strings.ContainsFunc(text, unicode.IsLetter) // 200 is a mistaken percentage
+	isSize := bad == nil && size > 0
+	if isSize && hasUnit {
 		o.ReadData, o.bytes, err = 0, int64(size), nil
 	}
 	return err

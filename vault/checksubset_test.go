@@ -27,6 +27,12 @@ func TestSubsetGroupsCoverEachSegmentOnce(t *testing.T) {
 			t.Errorf("segment %d is in %d groups", i, n)
 		}
 	}
+	for text, want := range map[string]int64{"2G": 2 << 30, "4096B": 4096, "1PB": 1e15, "0,5 GB": 5e8} {
+		var o CheckOptions
+		if err := o.SetSubset(text); err != nil || o.bytes != want {
+			t.Errorf("%q: %d bytes, %v", text, o.bytes, err)
+		}
+	}
 	for _, text := range []string{"0/7", "8/7", "1/0", "/", "200", "0G"} {
 		if new(CheckOptions).SetSubset(text) == nil {
 			t.Errorf("%q is accepted", text)

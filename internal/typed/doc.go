@@ -8,7 +8,7 @@
 //	Plain     one code, word or number out of such a text
 //	Lines     the lines of a text, with their numbers for messages
 //	Secret    a password or key, alone or behind the name of its variable
-//	ParseSize, ParseDuration, ParseClock, Name
+//	ParseSize, ParseRate, ParseDuration, ParseClock, Name
 //	ParsePast, ParsePeriod, ParseMoment, which read what FormatTime writes
 //
 // Whatever could be meant in two ways is refused. It does not know what a text is for. It

@@ -56,8 +56,14 @@ var one = regexp.MustCompile(`^([0-9][0-9 '_]*[.,]?[0-9]*(?:e[0-9]+)?|[.,][0-9]+
 //
 // A year has 365 days and a month 31. Between others "m" is clear: months after years and
 // before weeks or days, minutes after hours and before seconds. Alone it is what the
-// caller says; so it is in 5m3h for Months. The error is ErrDuration, with what was typed and what may be.
+// caller says; so it is in 5m3h for Months. With Minutes, all that Go reads has Go's meaning, unless it is negative.
+// The error is ErrDuration, with what was typed and what may be.
 func ParseDuration(s string, m M) (time.Duration, error) {
+	d, notGo := time.ParseDuration(s)
+	isGo := notGo == nil && d >= 0
+	if m == Minutes && isGo {
+		return d, nil
+	}
 	wrong := fmt.Errorf("%w: %q (write 30d or 12h)", ErrDuration, s)
 	text := strings.ToLower(strings.TrimPrefix(strings.TrimSuffix(Plain(s), "."), "+"))
 	if text == "0" {

@@ -35,6 +35,20 @@ func (z *Size) UnmarshalTOML(v any) error {
 	return fmt.Errorf("%v is not a size: write a number of bytes, or text as \"500GB\"", v)
 }
 
+// diskRate is bytes a second: an integer, or text as typed.ParseDiskRate reads it.
+type diskRate int64
+
+// UnmarshalTOML implements toml.Unmarshaler.
+func (r *diskRate) UnmarshalTOML(v any) error {
+	text, isText := v.(string)
+	if !isText {
+		return (*Size)(r).UnmarshalTOML(v)
+	}
+	n, err := typed.ParseDiskRate(text)
+	*r = diskRate(n)
+	return err
+}
+
 // room is the size of a volume. A bare number that is less than any volume has is one whose
 // unit was forgotten. Of a quota it may be meant: see ofQuota.
 type room int64
@@ -54,8 +68,8 @@ type configText struct {
 	Capacity       room         `toml:"capacity"`
 	VaultQuota     Size         `toml:"vault_quota"`
 	DeletionBudget Size         `toml:"deletion_budget"`
-	RepairRate     Size         `toml:"repair_rate"`
-	ScrubRate      Size         `toml:"scrub_rate"`
+	RepairRate     diskRate     `toml:"repair_rate"`
+	ScrubRate      diskRate     `toml:"scrub_rate"`
 	Volumes        []volumeText `toml:"volume"`
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"holdfast/internal/typed"
 )
 
 // EnvGrace names the variable that sets Options.Grace: a duration, or "off".
@@ -22,7 +24,7 @@ func Grace() (time.Duration, error) {
 	if text == "off" {
 		return 0, nil
 	}
-	d, err := time.ParseDuration(text)
+	d, err := typed.ParseDuration(text, typed.Minutes)
 	if err != nil || d < leastGrace || d > mostGrace {
 		return 0, fmt.Errorf("%s is %.40q: give a duration from 50ms to 1m, such as 2s, or off", EnvGrace, text)
 	}
