@@ -24,7 +24,7 @@ type ResticFlags struct {
 
 func (f *ResticFlags) add(fl *pflag.FlagSet) {
 	fl.StringArrayVar(&f.IexcludeFiles, "iexclude-file", nil, "like --exclude-file, but ignore case")
-	fl.StringVar(&f.largerThan, "exclude-larger-than", "", "exclude files above this size, such as 500M")
+	cli.SizeFlag(fl, &f.largerThan, "exclude-larger-than", "", "exclude files above this size, such as 500M")
 	fl.StringArrayVar(&f.Verbatim, "files-from-verbatim", nil, "read paths from this file, each line exactly as it is")
 	fl.StringArrayVar(&f.Raw, "files-from-raw", nil, "read paths from this file, each ended by a zero byte")
 	fl.BoolVar(&f.Stdin, "stdin", false, "store standard input, under the name of --stdin-filename")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/typed"
 )
 
@@ -66,7 +65,7 @@ func (a *App) ReadJobKeys(c *cobra.Command, line []string) error {
 	a.VaultFlags(c)
 	StrictValues(c)
 	if err := c.ParseFlags(line[1:]); err != nil {
-		return exit.UsageError(err)
+		return a.FlagError(err)
 	}
 	return nil
 }

@@ -82,6 +82,9 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 		return snaps.NotInside(err, v.Snapshot)
 	}
 	write := func(w io.Writer) error { return snapshot.Dump(ctx, v, v.Snapshot.Info.Root, at, w) }
+	if n.Type != snapshot.Dir && f.archive == "zip" {
+		a.WarnNoEffect("archive", "a file is written as it is")
+	}
 	if n.Type == snapshot.Dir {
 		if f.target == "" && cli.Terminal(a.Out) {
 			return errTerminal()

@@ -58,7 +58,7 @@ func Command(a *cli.App) *cobra.Command {
 func (k *keeping) define(c *cobra.Command) {
 	f := c.Flags()
 	k.flags = f
-	f.StringVar(&k.offer, "offer", "", "disk space to offer, such as 500GB; given again, it changes the offer and withdraws a notice")
+	cli.SizeFlag(f, &k.offer, "offer", "", "disk space to offer, such as 500GB; given again, it changes the offer and withdraws a notice")
 	f.StringVar(&k.name, "name", "", "name of the space (default: the only one, or "+defaultName+")")
 	f.StringVar(&k.newName, "rename", "", "give the space this `name`; its folder stays, and so its first name works too")
 	f.Bool("new-line", false, "print a new line, and end the access of the machine that used the last one")

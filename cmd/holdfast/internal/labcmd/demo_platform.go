@@ -60,7 +60,7 @@ type platformSize struct {
 func (z *platformSize) flags(c *cobra.Command) {
 	c.Flags().IntVar(&z.merchants, "merchants", 1000, "with --platform: number of merchants")
 	c.Flags().IntVar(&z.objects, "objects", 0, "with --platform: number of objects in all (default: 20 for each merchant)")
-	c.Flags().StringVar(&z.each, "object-size", "", "with --platform: `size` of each object (default: 1KiB, or 64B above a million objects)")
+	cli.SizeFlag(c.Flags(), &z.each, "object-size", "", "with --platform: `size` of each object (default: 1KiB, or 64B above a million objects)")
 	c.Flags().IntVar(&z.active, "active", 0,
 		"with --platform: at most this many merchants upload, download and are robbed; the others only list (default: all, or 1000 above a million objects)")
 }

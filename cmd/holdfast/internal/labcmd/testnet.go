@@ -67,7 +67,7 @@ func testnetUp(a *cli.App) *cobra.Command {
 	cli.SpanFlag(c, &pace.repairAfter, "repair-after", pace.repairAfter, "how long a node may be down before its shards are rebuilt; real networks use 24h")
 	cli.SpanFlag(c, &pace.auditEvery, "audit-every", pace.auditEvery, "time between audits of each holder; real networks use 2h")
 	f.BoolVar(&show, "web", false, "also serve a web page of the network, until interrupted")
-	f.StringVar(&capacity, "capacity", "20GiB", "disk space that each node offers")
+	cli.SizeFlag(f, &capacity, "capacity", "20GiB", "disk space that each node offers")
 	return c
 }
 

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/erasure"
+	"holdfast/internal/typed"
 	"holdfast/testnet/sim"
 )
 
@@ -55,7 +56,7 @@ func simSizes(c *cobra.Command, config *sim.Config, f *simFlags) {
 	fl.IntVar(&config.Admitted, "admitted", config.Admitted, "operators that one vault admits; more are further vaults")
 	fl.StringVar(&f.code, "code", "", "erasure code K/N (default: by the number of operators of a vault)")
 	fl.IntVar(&config.Segments, "segments", config.Segments, "simulated segments per vault; each represents an equal share of the data")
-	fl.StringVar(&f.nodeData, "node-data", "1TiB", "bytes stored per node")
+	cli.SizeFlag(fl, &f.nodeData, "node-data", "1TiB", "bytes stored per node")
 	fl.Float64Var(&config.Years, "years", config.Years, "years of each history")
 	fl.IntVar(&config.Runs, "runs", config.Runs, "minimum number of vault histories, and repetitions of each cause")
 	fl.Uint64Var(&config.Seed, "seed", 0, "random seed (default: a new one for each run)")
@@ -77,7 +78,7 @@ func simCare(c *cobra.Command, config *sim.Config, f *simFlags) {
 	fl := c.Flags()
 	cli.SpanFlag(c, &config.Grace, "grace", config.Grace, "absence after which shards are rebuilt")
 	cli.SpanFlag(c, &config.Replace, "replace", config.Replace, "time until a new node takes the place of a lost one; 0: never")
-	fl.StringVar(&f.repairRate, "repair-rate", "64MiB", "bytes a second that a member reads and writes for repair; 0: no repair")
+	cli.DiskRateFlag(fl, &f.repairRate, "repair-rate", "64MiB", "bytes a second that a member reads and writes for repair; 0: no repair")
 }
 
 func (f simFlags) into(config *sim.Config) (err error) {
@@ -86,8 +87,8 @@ func (f simFlags) into(config *sim.Config) (err error) {
 			return exit.UsageError(err)
 		}
 	}
-	if config.RepairRate, err = cli.ParseSize(f.repairRate); err != nil {
-		return err
+	if config.RepairRate, err = typed.ParseDiskRate(f.repairRate); err != nil {
+		return cli.TypedError(err)
 	}
 	config.NodeData, err = cli.ParseSize(f.nodeData)
 	return err

@@ -63,7 +63,7 @@ func networkInvite(a *cli.App) *cobra.Command {
 	thisnode.DirFlag(c, &dir)
 	open.flags(c)
 	c.Flags().BoolVar(&merchant, "merchant", false, "invite a participant that stores, and runs no node")
-	c.Flags().StringVar(&quota, "quota", "", "with --merchant: how much it may store on each node, such as 50GB (default: no limit)")
+	cli.SizeFlag(c.Flags(), &quota, "quota", "", "with --merchant: how much it may store on each node, such as 50GB (default: no limit)")
 	c.Flags().StringVar(&expires, "expires", "7d", "how long the invitation lasts, such as 2d, or its last day")
 	c.Flags().BoolVar(&withdraw, "withdraw", false, "withdraw this node's unused invitations for the name, and make no new one")
 	return c

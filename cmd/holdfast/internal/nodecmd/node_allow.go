@@ -45,7 +45,7 @@ func nodeAllow(a *cli.App) *cobra.Command {
 		},
 	}
 	thisnode.DirFlag(c, &f.dir)
-	c.Flags().StringVar(&f.quota, "quota", "", "space that the vault may use on this node, such as 500GB (default: no limit)")
+	cli.SizeFlag(c.Flags(), &f.quota, "quota", "", "space that the vault may use on this node, such as 500GB (default: no limit)")
 	c.Flags().StringVar(&f.until, "until", "", "end date or duration, such as 2027-12-31 or 90d (default: no end)")
 	c.Flags().StringVar(&f.grant, "grant", "", "install this grant file, written by holdfast operator grant")
 	c.Flags().BoolVar(&f.remove, "remove", false, "take the vault off the list")

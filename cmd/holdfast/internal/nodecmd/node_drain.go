@@ -68,7 +68,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the drain, and accept new shards again")
-	c.Flags().StringVar(&downTo, "down-to", "", "move shards only until the node holds this size, such as 3TB")
+	cli.SizeFlag(c.Flags(), &downTo, "down-to", "", "move shards only until the node holds this size, such as 3TB")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "with --down-to: only say how much can move")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the drain has started")
 	c.Flags().StringVar(&verify, "verify", "", "verify this drain receipt, offline")

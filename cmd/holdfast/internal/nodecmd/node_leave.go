@@ -68,7 +68,7 @@ func nodeLeave(a *cli.App) *cobra.Command {
 	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "stay in the network, and accept new shards again")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "say what the node waits for now, and return")
-	c.Flags().StringVar(&notice, "notice", prose.FormatSpan(leaving.Notice), "how long the owners have to answer, counted from the first node leave")
+	cli.TermFlag(c.Flags(), &notice, "notice", prose.FormatSpan(leaving.Notice), "how long the owners have to answer, counted from the first node leave")
 	return c
 }
 

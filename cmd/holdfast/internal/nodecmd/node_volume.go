@@ -66,7 +66,7 @@ func volumeAdd(a *cli.App) *cobra.Command {
 	}
 	thisnode.DirFlag(c, &dir)
 	c.Flags().StringVar(&name, "name", "", "name of the volume, from a-z, 0-9 and - (default: the last part of PATH)")
-	c.Flags().StringVar(&size, "size", "", "disk space to offer, such as 4TB")
+	cli.SizeFlag(c.Flags(), &size, "size", "", "disk space to offer, such as 4TB")
 	return c
 }
 
@@ -89,7 +89,7 @@ func volumeResize(a *cli.App) *cobra.Command {
 		},
 	}
 	thisnode.DirFlag(c, &dir)
-	c.Flags().StringVar(&size, "size", "", "disk space to offer, such as 4TB")
+	cli.SizeFlag(c.Flags(), &size, "size", "", "disk space to offer, such as 4TB")
 	return c
 }
 

@@ -45,7 +45,7 @@ func operatorCertify(a *cli.App) *cobra.Command {
 	thisnode.DirFlag(c, &f.dir)
 	c.Flags().StringVar(&f.out, "out", "", "where to write the certificate")
 	c.Flags().StringVar(&f.zone, "zone", "", "the node's zone: a rack, a site, a provider (default: the zone in the request)")
-	c.Flags().StringVar(&f.life, "for", "", "validity of the certificate, such as 90d (default: one year)")
+	cli.TermFlag(c.Flags(), &f.life, "for", "", "validity of the certificate, such as 90d (default: one year)")
 	return c
 }
 

@@ -47,7 +47,7 @@ func operatorGrant(a *cli.App) *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&key, "key", "", "the operator's key file")
-	f.StringVar(&quota, "quota", "", "space that the vault may use on each node, such as 500GB; 0 for no limit")
+	cli.SizeFlag(f, &quota, "quota", "", "space that the vault may use on each node, such as 500GB; 0 for no limit")
 	f.StringVar(&until, "until", "", "end date or duration, such as 2027-12-31 or 90d (default: no end)")
 	f.StringVar(&out, "out", "", "where to write the grant")
 	return c

@@ -130,7 +130,7 @@ func tellForeign(a *cli.App, flags *pflag.FlagSet, foreign map[string]foreignFla
 		case g.refused:
 			err = exit.WithHint(fmt.Errorf("--%s is not supported: %s", f.Name, g.why), exit.Usage, "run the command without that flag")
 		default:
-			a.Warn("--%s has no effect: %s", f.Name, g.why)
+			a.WarnNoEffect(f.Name, g.why)
 		}
 	})
 	return err

@@ -93,7 +93,10 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 			case notEmptyHost, notEmptyTag:
 				refused = f.Value.Set("") != nil
 			}
-			if kind := f.Value.Type(); refused || !strings.HasPrefix(kind, "string") || c.Name() == "backup" {
+			_, isAmount := f.Value.(cli.Amount)
+			isText := isAmount || strings.HasPrefix(f.Value.Type(), "string")
+			isExempt := refused || c.Name() == "backup"
+			if isExempt || !isText {
 				return
 			}
 			if !strings.Contains(" "+strings.Join(harmless, " ")+" ", " "+f.Name+" ") {

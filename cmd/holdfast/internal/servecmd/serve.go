@@ -75,7 +75,7 @@ type process struct {
 // lasting adds the flags that a service keeps.
 func (p *process) lasting(c *cobra.Command) {
 	c.Flags().StringVar(&p.admin, "admin", "", "loopback address for health and metrics, such as 127.0.0.1:9001 (default: any port)")
-	c.Flags().StringVar(&p.cacheSize, "cache-size", "1GiB", "largest `size` of the disk cache, which keeps what was read, encrypted; 0 turns it off")
+	cli.SizeFlag(c.Flags(), &p.cacheSize, "cache-size", "1GiB", "largest `size` of the disk cache, which keeps what was read, encrypted; 0 turns it off")
 	c.Flags().StringVar(&p.monitor, "metrics-listen", "", "also serve health and metrics, and nothing else, at this `address`, such as :9002")
 	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
 	c.Flags().BoolVar(&p.standby, "standby", false, "answer 503 while the other gateway of a pair writes, and take over when it is gone")

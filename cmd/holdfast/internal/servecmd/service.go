@@ -109,7 +109,7 @@ func (in *installation) args(flags *pflag.FlagSet) (args []string) {
 	flags.Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		switch {
-		case !slices.Contains(in.kept, f.Name):
+		case !slices.Contains(in.kept, f.Name) || cli.HasNoEffect(f):
 			return
 		case in.given.repeated(f.Name) != nil:
 			values = in.given.repeated(f.Name)

@@ -102,7 +102,7 @@ func (f *flags) defineForMove(c *cobra.Command) {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file of them (default: the old vault's)")
 	f.defineVault(c)
 	for i, t := range waitingTimes {
-		fl.StringVar(&f.times[i], t.flag, "", t.meaning+" (default: the old vault's)")
+		cli.TermFlag(fl, &f.times[i], t.flag, "", t.meaning+" (default: the old vault's)")
 	}
 	f.pastFlags.Define(fl, "the old vault's")
 	f.defineFromOffsite(fl)
@@ -114,7 +114,7 @@ func (f *flags) defineForMove(c *cobra.Command) {
 
 func (f *moveFlags) define(c *cobra.Command) {
 	fl := c.Flags()
-	fl.StringVar(&f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
+	cli.TermFlag(fl, &f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
 	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time`, or newest (default: as in the last run, or newest)")
 	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
 	fl.BoolVar(&f.anyway, "switch-anyway", false, "switch even if items are lost, or newer data may exist")

@@ -43,7 +43,7 @@ const newerSnapshots = 7
 // defineTimes adds the flags for the rules that a new vault fixes.
 func (f *flags) defineTimes(fl *pflag.FlagSet) {
 	for i, t := range waitingTimes {
-		fl.StringVar(&f.times[i], t.flag, t.preset, t.meaning)
+		cli.TermFlag(fl, &f.times[i], t.flag, t.preset, t.meaning)
 	}
 	f.pastPreset = longpast.Default()
 	f.pastFlags.Define(fl, "on")

@@ -41,13 +41,10 @@ func RepairCommand(a *cli.App) *cobra.Command {
 			"Each node looks for its files for up to a minute, and sends samples; holdfast check examines all data.",
 		Example: "  holdfast repair\n  holdfast repair --timeout 1h",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if timeout < 0 {
-				return exit.Usagef("--timeout: %v is negative", timeout)
-			}
 			return runRepair(progress.WithSteps(c.Context(), a), a, timeout)
 		},
 	}
-	c.Flags().DurationVar(&timeout, "timeout", defaultRepairTimeout, "give up after this long without progress, such as 1h")
+	cli.SpanFlag(c, &timeout, "timeout", defaultRepairTimeout, "give up after this long without progress, such as 1h")
 	return c
 }
 

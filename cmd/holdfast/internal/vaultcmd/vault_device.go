@@ -56,7 +56,7 @@ func deviceAdd(a *cli.App) *cobra.Command {
 	fl := c.Flags()
 	fl.StringVar(&f.rights, "rights", "", "rights of the device: append, read, gateway or full")
 	fl.StringVar(&f.key, "device", "", "the machine's key, as holdfast vault join --request printed it; any other request is refused")
-	fl.StringVar(&f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB (default: no limit)")
+	cli.SizeFlag(fl, &f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB (default: no limit)")
 	fl.StringVar(&f.expires, "expires", "", "when its rights expire, such as 90d or 2027-12-31 (default: never)")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.invite, "invite", "", "where to write the invitation (default: FILE.invite)")

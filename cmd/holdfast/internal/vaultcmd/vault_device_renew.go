@@ -32,7 +32,7 @@ func deviceRenew(a *cli.App) *cobra.Command {
 	}
 	fl := c.Flags()
 	fl.StringVar(&f.expires, "expires", "", "when its rights expire: 1y from now, 2027-12-31, or never (default: unchanged)")
-	fl.StringVar(&f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB; 0 for no limit (default: unchanged)")
+	cli.SizeFlag(fl, &f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB; 0 for no limit (default: unchanged)")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	return c
 }

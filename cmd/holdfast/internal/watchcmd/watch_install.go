@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/notify"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
@@ -185,6 +186,7 @@ func reminderWindow(ctx context.Context, a *cli.App, place access.PlaceFlags) (t
 
 // WatchArgs gives the flags again, as they were typed.
 func WatchArgs(f WatchFlags) (args []string) {
+	f.Tell = withoutUnused(f.Tell)
 	for _, one := range []struct{ flag, value string }{
 		{"--network", f.Place.Network}, {"--exec", fromHere(f.Tell.Exec)}, {"--webhook", f.Tell.Webhook}, {"--webhook-secret-file", cli.Absolute(f.Tell.SecretFile)},
 		{"--smtp", f.Tell.SMTP}, {"--mail-from", f.Tell.MailFrom}, {"--smtp-user", f.Tell.SMTPUser}, {"--smtp-password-file", cli.Absolute(f.Tell.PasswordFile)},
@@ -210,4 +212,15 @@ func WatchArgs(f WatchFlags) (args []string) {
 		args = append(args, f.config.args()...)
 	}
 	return args
+}
+
+// withoutUnused drops the settings of routes that are not chosen, about which each run would warn.
+func withoutUnused(t notify.Config) notify.Config {
+	if len(t.Mail) == 0 {
+		t.SMTP, t.MailFrom, t.SMTPUser, t.PasswordFile = "", "", "", ""
+	}
+	if t.Webhook == "" {
+		t.SecretFile = ""
+	}
+	return t
 }

@@ -75,6 +75,18 @@ func TestInstalledWatchHasNoRelativePaths(t *testing.T) {
 	}
 }
 
+// A timer has no flag about which each of its runs would warn.
+func TestTimerHasOnlyTheChosenRoutes(t *testing.T) {
+	routes := notify.Config{Mail: []string{"a@b.test"}, SMTP: "b.test:25", SecretFile: "secret"}
+	if got := watchcmd.WatchArgs(watchcmd.WatchFlags{Tell: routes}); !slices.Equal(got, []string{"--smtp", "b.test:25", "--mail", "a@b.test"}) {
+		t.Errorf("with mail: %q", got)
+	}
+	routes = notify.Config{Webhook: "https://b.test", SMTP: "b.test:25", MailFrom: "a@b.test"}
+	if got := watchcmd.WatchArgs(watchcmd.WatchFlags{Tell: routes}); !slices.Equal(got, []string{"--webhook", "https://b.test"}) {
+		t.Errorf("with a webhook: %q", got)
+	}
+}
+
 // The command of an installed watch runs in the directory in which it was typed.
 func TestInstalledWatchFindsItsCommand(t *testing.T) {
 	if runtime.GOOS == "windows" {

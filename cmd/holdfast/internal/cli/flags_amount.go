@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/typed"
+)
+
+// Amount is the value of a flag for a size, a rate or a duration. It checks the text at once, and keeps it as it was
+// typed, so that messages can quote it. An empty text stands for a flag that is not given.
+type Amount struct {
+	text *string
+	kind string
+	read func(string) (int64, error)
+}
+
+// Type is what help calls the value.
+func (v Amount) Type() string { return v.kind }
+
+func (v Amount) String() string { return *v.text }
+
+// Set reads what was typed.
+func (v Amount) Set(text string) error {
+	if _, err := v.read(text); err != nil && text != "" {
+		return err
+	}
+	*v.text = text
+	return nil
+}
+
+// SizeFlag adds a flag whose text is for ParseSize.
+func SizeFlag(fl *pflag.FlagSet, p *string, name, value, usage string) {
+	*p = value
+	fl.Var(Amount{p, "size", func(text string) (int64, error) {
+		n, err := typed.ParseSize(text)
+		return int64(n), err
+	}}, name, usage)
+}
+
+// TermFlag adds a flag for how long something lasts, whose text is for ParseSpan: a lone "m" is refused.
+func TermFlag(fl *pflag.FlagSet, p *string, name, value, usage string) {
+	*p = value
+	fl.Var(Amount{p, "duration", func(text string) (int64, error) {
+		d, err := typed.ParseDuration(text, typed.Refused)
+		return int64(d), err
+	}}, name, usage)
+}
+
+// DiskRateFlag adds a flag whose text is for typed.ParseDiskRate.
+func DiskRateFlag(fl *pflag.FlagSet, p *string, name, value, usage string) {
+	*p = value
+	fl.Var(Amount{p, "rate", typed.ParseDiskRate}, name, usage)
+}
+
+// FlagError makes the flag library's error one of usage. The library stops at a refused value, so a later --json is
+// read here. A refused size or duration is quoted only once.
+func (a *App) FlagError(err error) error {
+	var invalid *pflag.InvalidValueError
+	if !errors.As(err, &invalid) {
+		return exit.UsageError(err)
+	}
+	if at := slices.Index(a.Args, "--json"); at >= 0 && !slices.Contains(a.Args[:at], "--") {
+		a.JSON = true
+	}
+	if isAny(err, typed.ErrSize, typed.ErrDuration) {
+		return exit.Usagef("--%s: %v", invalid.GetFlag().Name, invalid.Unwrap())
+	}
+	return exit.UsageError(err)
+}

@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// NoEffect is the rule that some flags do nothing in one use of a command. Its lists hold names of flags, with spaces
+// between them. A condition can also be NAME=VALUE, or Arguments. A flag with its default value counts as not given.
+type NoEffect struct {
+	Flags   string // that do nothing
+	With    string // if one of these is given; empty: always
+	Without string // and none of these
+	Why     string
+}
+
+// Arguments is the condition that a command has arguments.
+const Arguments = "ARGS"
+
+// Among returns the flags of a parsed command line that the rule applies to.
+func (r NoEffect) Among(line *pflag.FlagSet) []string {
+	isGiven := func(term string) bool { return lineHas(line, term) }
+	isMode := r.With == "" || slices.ContainsFunc(strings.Fields(r.With), isGiven)
+	if !isMode || slices.ContainsFunc(strings.Fields(r.Without), isGiven) {
+		return nil
+	}
+	return slices.DeleteFunc(strings.Fields(r.Flags), func(name string) bool { return !isGiven(name) })
+}
+
+func lineHas(line *pflag.FlagSet, term string) bool {
+	name, value, hasValue := strings.Cut(term, "=")
+	f := line.Lookup(name)
+	switch {
+	case term == Arguments:
+		return line.NArg() > 0
+	case f == nil || !f.Changed:
+		return false
+	case hasValue:
+		return f.Value.String() == value
+	}
+	return f.Value.String() != f.DefValue
+}
+
+// WarnOfNoEffect has a command apply the rules before it runs. They change nothing else, and the keys of a job are not
+// subject to them.
+func (a *App) WarnOfNoEffect(c *cobra.Command, rules []NoEffect) {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		for _, r := range rules {
+			for _, name := range r.Among(c.Flags()) {
+				if !HasNoEffect(c.Flag(name)) {
+					a.WarnNoEffect(name, r.Why)
+				}
+				_ = c.Flags().SetAnnotation(name, noEffectNote, []string{r.Why}) // the flag exists
+			}
+		}
+		return run(c, args)
+	}
+}
+
+const noEffectNote = "holdfast_no_effect"
+
+// HasNoEffect reports whether a rule has applied to a flag of the running command.
+func HasNoEffect(f *pflag.Flag) bool { return f.Annotations[noEffectNote] != nil }
+
+// WarnNoEffect says that a flag does nothing, and why.
+func (a *App) WarnNoEffect(flag, why string) { a.Warn("--%s has no effect: %s", flag, why) }
