@@ -1,6 +1,7 @@
 package atonce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
@@ -30,24 +32,21 @@ type Deletion struct {
 	Handover time.Time // when the skipped retention would have ended; zero if none is skipped
 
 	stakes stakes
+	freed  int64 // an estimate of the bytes on the disks; 0 if none was made
 }
 
 // Plan sorts what a person wants to delete, and finds what is at stake.
 func Plan(ctx context.Context, s *vault.Session, noun string, leave []catalog.Snapshot) (Deletion, error) {
 	d, err := sortByWaits(ctx, s, noun, leave)
 	if err == nil {
-		d.stakes = d.weigh(ctx, s)
+		d.weigh(ctx, s)
 	}
 	return d, err
 }
 
 // PlanReplaced is Plan for snapshots whose verified copies have their files and their holds.
 func PlanReplaced(ctx context.Context, s *vault.Session, leave []catalog.Snapshot) (Deletion, error) {
-	d, err := sortByWaits(ctx, s, "replaced snapshot", leave)
-	if err == nil && len(d.Going) > 0 {
-		d.stakes.addFreed(ctx, s, d)
-	}
-	return d, err
+	return sortByWaits(ctx, s, "replaced snapshot", leave)
 }
 
 func sortByWaits(ctx context.Context, s *vault.Session, noun string, leave []catalog.Snapshot) (Deletion, error) {
@@ -99,7 +98,10 @@ func (d Deletion) Announce(a *cli.App) {
 		a.Say("%s", d.stayingText())
 	}
 	if !d.Handover.IsZero() {
-		a.Say("this skips the retention, so friends can take seats only after %s", d.Handover.Local().Format(time.DateOnly))
+		a.Say("this skips the retention, so friends can %s only after %s", a.ErrWords("take seats", "form a network with you"), d.Handover.Local().Format(time.DateOnly))
+	}
+	if len(d.Going) > 0 {
+		deleting.SayWhatCopiesKeep(a)
 	}
 }
 
@@ -116,6 +118,7 @@ func (o *Owner) Delete(ctx context.Context, s *vault.Session, d Deletion, reason
 	if len(d.Going) == 0 {
 		if d.Staying == 0 {
 			o.app.Say("nothing to delete")
+			o.sayWhatStays(ctx, s, d)
 		}
 		return d.refusal()
 	}
@@ -123,6 +126,10 @@ func (o *Owner) Delete(ctx context.Context, s *vault.Session, d Deletion, reason
 	if err := o.Confirm(ctx, fmt.Sprintf("Delete %s for good? There is no undo.", prose.Plural(len(d.Going), d.Noun))); err != nil {
 		return err
 	}
+	return o.deleteAgreed(ctx, s, d, reason)
+}
+
+func (o *Owner) deleteAgreed(ctx context.Context, s *vault.Session, d Deletion, reason string) error {
 	before, err := o.erase(ctx, s)
 	if err != nil {
 		return err
@@ -135,9 +142,7 @@ func (o *Owner) Delete(ctx context.Context, s *vault.Session, d Deletion, reason
 		return err
 	}
 	o.printFreed(d, before, after)
-	if after.Trash+after.Leftovers > 0 {
-		o.app.Say("the trash and leftovers hold %s more; to free that: %s", prose.FormatSize(after.Trash+after.Leftovers), hintFree)
-	}
+	o.sayWhatStays(ctx, s, d)
 	return d.refusal()
 }
 
@@ -205,7 +210,7 @@ func carryOut(ctx context.Context, s *vault.Session, request ident.CID) error {
 	return err
 }
 
-// freedMessage is printed by store free, and by forget, bucket forget and compact with --now, when the space is back.
+// freedMessage is printed by store free, and by forget, bucket forget, compact and rewrite with --now, when the space is back.
 type freedMessage struct {
 	Deleted int   `json:"deleted"`     // snapshots or bucket commits
 	Freed   int64 `json:"freed_bytes"` // on all disks together
@@ -220,6 +225,7 @@ func (o *Owner) printFreed(d Deletion, before, after order.Report) {
 		o.app.Emit(m)
 		return
 	}
+	gained := max(0, cmp.Or(o.usedAtFirst, before.Used)-after.Used)
 	deleted := prose.Mark(m.Deleted > 0, "deleted "+prose.Plural(m.Deleted, d.Noun)+" and ")
-	o.app.Printf("%sfreed %s; the vault now takes %s\n", deleted, prose.FormatSize(m.Freed), prose.FormatSize(m.Used))
+	o.app.Printf("%sfreed %s; the vault now takes %s\n", deleted, prose.FormatSize(gained), prose.FormatSize(m.Used))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
@@ -132,6 +133,9 @@ func (w Waste) Print(a *cli.App) {
 func (o *Owner) Free(ctx context.Context, s *vault.Session, w Waste) error {
 	w.Checkpoints.Staying = 0 // Print has named them
 	w.Checkpoints.Announce(o.app)
+	if len(w.Checkpoints.Going) == 0 && len(w.Waiting) > 0 {
+		deleting.SayWhatCopiesKeep(o.app)
+	}
 	if w.Leftovers > 0 {
 		if err := s.Charters.AnnounceVoiding(ctx, func(requests.Case) bool { return true }); err != nil {
 			return err
@@ -158,7 +162,11 @@ func (o *Owner) Free(ctx context.Context, s *vault.Session, w Waste) error {
 		return exit.WithHint(fmt.Errorf("%s of leftovers stay", prose.FormatSize(after.Leftovers)), exit.Busy,
 			"a backup may be running; run the same command again when it has ended")
 	}
-	return w.Unfinished()
+	if err := w.Unfinished(); err != nil {
+		return err
+	}
+	Advise(ctx, o.app, s, o.kitFile)
+	return nil
 }
 
 func (o *Owner) emptyTrash(ctx context.Context, s *vault.Session, w Waste) (order.Report, error) {

@@ -34,6 +34,9 @@ type Owner struct {
 	store ownstore.Store
 	words seal.Entropy
 	yes   bool
+
+	kitFile     string // as typed, for the commands that are advised; empty if it is not known
+	usedAtFirst int64  // see MeasureFirst
 }
 
 // Begin reads the kit. Call it before the command uses the store: it may have to restart that.
@@ -53,7 +56,14 @@ func Begin(ctx context.Context, a *cli.App, phraseFile string, yes bool) (*Owner
 	if err := RestartOld(ctx, a); err != nil {
 		return nil, err
 	}
-	return WithWords(a, kit.Entropy, yes)
+	o, err := WithWords(a, kit.Entropy, yes)
+	return o.WithKitFile(phraseFile), err
+}
+
+// WithKitFile has the advised commands name the kit as it was typed.
+func (o *Owner) WithKitFile(path string) *Owner {
+	o.kitFile = path
+	return o
 }
 
 // WithWords is Begin for a command that has read the kit, and has called RestartOld.
@@ -99,6 +109,14 @@ func (o *Owner) Check(ctx context.Context, s *vault.Session) error {
 	return Explain(err)
 }
 
+// MeasureFirst is for a command that stores replacements before it deletes. The gain that a person is told
+// then counts from this call, and so is less the replacements.
+func (o *Owner) MeasureFirst(ctx context.Context, s *vault.Session) error {
+	r, err := o.erase(ctx, s)
+	o.usedAtFirst = r.Used
+	return err
+}
+
 // Explain adds the next step to the refusal of an order.
 func Explain(err error) error {
 	switch {
@@ -140,9 +158,7 @@ func (o *Owner) order(ctx context.Context, s *vault.Session, requests ...ident.C
 func (o *Owner) erase(ctx context.Context, s *vault.Session) (order.Report, error) {
 	r, err := o.store.Obey(ctx, s.Vault())
 	if err != nil && ctx.Err() == nil {
-		return r, exit.WithHint(fmt.Errorf("free the space: %w", err), exit.Failed, "holdfast status shows what is wrong; then run "+hintFree)
+		return r, exit.WithHint(fmt.Errorf("free the space: %w", err), exit.Failed, "holdfast status shows what is wrong; then run "+withKit(o.kitFile, "store", "free").String())
 	}
 	return r, err
 }
-
-const hintFree = "holdfast store free --phrase-file KIT"

@@ -40,16 +40,19 @@ func (k stakes) show(a *cli.App) {
 }
 
 // weigh finds the stakes of a deletion. What cannot be found out is said, and does not stop it: the store may be full.
-func (d Deletion) weigh(ctx context.Context, s *vault.Session) (k stakes) {
+func (d *Deletion) weigh(ctx context.Context, s *vault.Session) {
 	if len(d.Going) == 0 {
-		return k
+		return
 	}
 	going := d.entries()
-	k.addSources(ctx, s, d, going)
-	k.addHolds(s, d)
+	d.stakes.addSources(ctx, s, *d, going)
+	d.stakes.addHolds(s, *d)
+	d.stakes.addEndedLosses(ctx, s, going)
+	d.addFreed(ctx, s)
+}
+
+func (k *stakes) addEndedLosses(ctx context.Context, s *vault.Session, going map[ident.CID]bool) {
 	k.addLosses(ctx, s, func(l catalog.Loss) (string, bool) { return l.Last.ID(), going[l.Last.Link.CID] })
-	k.addFreed(ctx, s, d)
-	return k
 }
 
 func (d Deletion) entries() map[ident.CID]bool {
@@ -68,13 +71,14 @@ func entriesOf(trash []requests.Trashed) map[ident.CID]bool {
 	return all
 }
 
-func (k *stakes) addFreed(ctx context.Context, s *vault.Session, d Deletion) {
+func (d *Deletion) addFreed(ctx context.Context, s *vault.Session) {
 	freed, err := space.FreedBy(ctx, s.Replica, d.entries(), entriesOf(s.Requests.Trash().List(ctx)))
 	if err != nil {
-		k.warn("the space that this frees is not known: %v", err)
+		d.stakes.warn("the space that this frees is not known: %v", err)
 		return
 	}
-	k.facts = append(k.facts, "deleting "+prose.Plural(len(d.Going), d.Noun)+" frees about "+prose.FormatSize(freed)+" on the disks")
+	d.freed = freed
+	d.stakes.facts = append(d.stakes.facts, "deleting "+prose.Plural(len(d.Going), d.Noun)+" frees about "+prose.FormatSize(freed)+" on the disks")
 }
 
 // sourceOf names what a snapshot is a backup of.

@@ -11,7 +11,7 @@ import (
 
 // ForJob makes a job's backup, or only shows what it would store.
 func ForJob(ctx context.Context, outer *cli.App, j jobs.Job, dryRun bool) error {
-	return runForJob(ctx, outer.ForJob(), j, dryRun)
+	return cli.InJobKeys(j, runForJob(ctx, outer.ForJob(), j, dryRun))
 }
 
 // CheckJob checks the keys of a job's backup. It does not open the vault.
@@ -19,7 +19,7 @@ func CheckJob(ctx context.Context, outer *cli.App, j jobs.Job) error {
 	a := outer.ForJob()
 	a.CheckOnly = true
 	if err := runForJob(ctx, a, j, false); !errors.Is(err, cli.ErrChecked) {
-		return err
+		return cli.InJobKeys(j, err)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/atonce"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/alarm/newstext"
@@ -140,6 +141,9 @@ func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase str
 		return err
 	}
 	printForgotten(a, f, done)
+	if len(done.Commits) > 0 {
+		deleting.SayWhatCopiesKeep(a)
+	}
 	if f.DryRun && !a.JSON && len(done.Commits) > 0 {
 		a.Say("nothing was changed; next: run the same command with --apply")
 	}

@@ -58,7 +58,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.StringVar(&maxUnused, "max-unused", "50%", "repack a segment if more of it is unused; 100% only finishes earlier runs")
+	fl.StringVar(&maxUnused, "max-unused", fmt.Sprintf("%d%%", atonce.DefaultMaxUnused), "repack a segment if more of it is unused; 100% only finishes earlier runs")
 	fl.BoolVar(&f.Apply, "apply", false, "make the new snapshots and request the deletion of the old (default: only print the estimate)")
 	fl.BoolVarP(&dryRun, "dry-run", "n", false, "only print the estimate, which is the default")
 	fl.StringVar(&f.Reason, "reason", "replaced by compacted snapshots with the same files", "reason shown to the guardians")
@@ -74,7 +74,7 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 		return err
 	}
 	plan, err := compact.New(progress.WithSteps(ctx, a), s, maxUnused)
-	work := err == nil && f.Apply && len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
+	work := err == nil && f.Apply && hasWork(plan)
 	if err == nil && !work {
 		err = finishCompaction(ctx, a, s, plan, nil, f)
 	}
@@ -87,10 +87,19 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	return endCompaction(a, plan, err)
 }
 
+func hasWork(plan *compact.Plan) bool {
+	return len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
+}
+
+func sayNothingToRepack(ctx context.Context, a *cli.App, s *vault.Session, kitFile string) {
+	a.Say("nothing to repack on this %s", a.ErrWords("device", "machine"))
+	atonce.Advise(ctx, a, s, kitFile)
+}
+
 func endCompaction(a *cli.App, plan *compact.Plan, err error) error {
 	if err == nil && len(plan.With(carry.Unknown)) > 0 {
 		return exit.WithHint(fmt.Errorf("%s could not be read or replaced", prose.Plural(len(plan.With(carry.Unknown)), "snapshot")), exit.Unread,
-			"their segments stay; run holdfast check, then the same command again")
+			"their data stays; run holdfast check, then the same command again")
 	}
 	return a.Written(err, "free disk space and run the same command again")
 }
@@ -115,11 +124,8 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 			return err
 		})
 	})
-	if errors.Is(err, carry.ErrThin) {
-		return exit.WithHint(err, exit.Below, "nothing was deleted; run the same command again when holdfast status calls the vault safe")
-	}
 	if err != nil {
-		return err
+		return explainThin(err)
 	}
 	s, _, err := a.Synced(ctx)
 	if err != nil {
@@ -129,9 +135,17 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 	return finish(s, old)
 }
 
+// explainThin adds the next step if new snapshots lack a safe margin.
+func explainThin(err error) error {
+	if errors.Is(err, carry.ErrThin) {
+		return exit.WithHint(err, exit.Below, "nothing was deleted; run the same command again when holdfast status calls the vault safe")
+	}
+	return err
+}
+
 // finishCompaction prints the plan. With --apply it releases what earlier runs have left, and the old snapshots.
 func finishCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, old []string, f deleting.ForgetFlags) (err error) {
-	printCompaction(a, s, plan, f.Apply)
+	printCompaction(ctx, a, s, plan, f)
 	if f.Apply {
 		if err := deleting.RunLeftover(ctx, a, s); err != nil {
 			return err
@@ -152,21 +166,21 @@ func printPendingSpace(a *cli.App, p compact.Pending) {
 	case p.Until.IsZero():
 		a.Printf("later   %s of deleted snapshots are not released yet; --apply releases them, or else the next deletion\n", prose.FormatSize(p.Bytes))
 	default:
-		a.PrintHint("later   snapshots in the trash keep old segments until %s; run holdfast compact --apply again after that", typed.FormatTime(p.Until))
+		a.PrintHint("later   snapshots in the trash keep old %s until %s; run holdfast compact --apply again after that", a.OutWords("segments", "data"), typed.FormatTime(p.Until))
 	}
 }
 
-func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied bool) {
+func printCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, f deleting.ForgetFlags) {
 	for _, st := range plan.Steps {
 		printCompactStep(a, st)
 	}
 	for _, o := range plan.Others {
 		printOtherGain(a, o)
 	}
-	going := len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
+	going := hasWork(plan)
 	retained, cooling, trash := plan.Waits(s)
 	if a.JSON {
-		m := compactSummaryMessage{DryRun: !applied, gain: gainOf(plan.Gain)}
+		m := compactSummaryMessage{DryRun: !f.Apply, gain: gainOf(plan.Gain)}
 		if going {
 			m.waits = waitsOf(retained, cooling, trash)
 		}
@@ -174,17 +188,19 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 		return
 	}
 	if !going {
-		a.Say("nothing to repack on this device")
+		sayNothingToRepack(ctx, a, s, f.Phrase)
 		return
 	}
 	if plan.Segments > 0 {
-		a.Printf("repack  %s of %s in all; new IDs and a new retention period for %s\n", prose.Plural(plan.Segments, "segment"), prose.FormatSize(plan.Size), prose.Plural(plan.Snapshots, "snapshot"))
+		size := prose.FormatSize(plan.Size)
+		a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.OutWords(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
 		a.Printf("move    at least %s read, about %s sent with redundancy\n", prose.FormatSize(plan.Read), prose.FormatSize(plan.Send))
 	}
-	a.Printf("free    about %s on the nodes%s\n", prose.FormatSize(max(0, plan.Freed())), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
+	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutWords("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 	a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
-	if !applied {
+	if !f.Apply {
 		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Charter().Guardians) == 0, " --phrase-file FILE"))
+		a.SayNow()
 	}
 }
 
@@ -197,7 +213,7 @@ func printOtherGain(a *cli.App, o compact.Other) {
 	if o.Revoked {
 		next = "it is revoked, so only holdfast forget frees them"
 	}
-	a.Printf("device %s has about %s to free in %s: %s\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), prose.Plural(o.Segments, "segment"), next)
+	a.Printf("device %s has about %s to free%s: %s\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutWords(" in "+prose.Plural(o.Segments, "segment"), ""), next)
 }
 
 func printCompactStep(a *cli.App, st *compact.Step) {

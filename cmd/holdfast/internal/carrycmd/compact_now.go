@@ -7,8 +7,8 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/progress"
+	"holdfast/internal/format/prose"
 	"holdfast/vault"
-	"holdfast/vault/carry"
 	"holdfast/vault/compact"
 	"holdfast/vault/forget"
 )
@@ -25,14 +25,18 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	}
 	var plan *compact.Plan
 	if err = owner.Check(ctx, s); err == nil {
+		err = owner.MeasureFirst(ctx, s)
+	}
+	if err == nil {
 		plan, err = compact.New(progress.WithSteps(ctx, a), s, maxUnused)
+	}
+	if err == nil && !hasWork(plan) {
+		defer s.Close()
+		sayNothingToRepack(ctx, a, s, f.Phrase)
+		return endCompaction(a, plan, nil)
 	}
 	if s.Close(); err != nil {
 		return err
-	}
-	if len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) == 0 {
-		a.Say("nothing to repack on this device")
-		return endCompaction(a, plan, nil)
 	}
 	return endCompaction(a, plan, applyCompaction(ctx, a, s.Home, s.Profile.Name, plan, func(s *vault.Session, old []string) error {
 		for _, st := range plan.Steps {
@@ -45,6 +49,7 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 		if err != nil {
 			return err
 		}
+		a.Say("the new snapshots have the same files, times and holds; this frees about %s", prose.FormatSize(max(0, plan.Freed())))
 		d, err := atonce.PlanReplaced(ctx, s, choice.Leave)
 		if err != nil {
 			return err

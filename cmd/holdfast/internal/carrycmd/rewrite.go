@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/atonce"
 	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
@@ -28,6 +29,7 @@ type rewriteFlags struct {
 	carry.Selection
 	patterns backupflags.BackupFlags
 	forget   deleting.ForgetFlags
+	now      atonce.Flags
 }
 
 var (
@@ -42,11 +44,12 @@ func RewriteCommand(a *cli.App) *cobra.Command {
 		Long: "Replaces the named snapshots, or all that match, by new ones of the same time without the excluded\n" +
 			"files, and lists what else holds their content. Without --apply it only prints the list. With\n" +
 			"--apply it saves and verifies the new snapshots, then requests the deletion of the old ones as\n" +
-			"holdfast forget does. Once the request has passed, the same command carries it out.\n\n" +
+			"holdfast forget does. Once the request has passed, the same command carries it out. In a store\n" +
+			"of your own, --now with the kit asks, deletes the old ones for good, and frees the space today.\n\n" +
 			"Exit codes: 0 done; 3 some snapshots could not be read; 4 the new snapshots lack a safe margin, and\n" +
 			"nothing is deleted; 8 the content stays under another path or in another snapshot; 14 the request is\n" +
 			"waiting, or was vetoed or undone, or a hold keeps a snapshot.",
-		Example: "  holdfast rewrite --exclude /srv/shop/.env\n  holdfast rewrite --host web-01 --exclude '*.pem' --apply",
+		Example: "  holdfast rewrite --exclude /srv/shop/.env\n  holdfast rewrite --host web-01 --exclude '*.pem' --apply\n  holdfast rewrite --exclude /srv/shop/film.iso --now --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.Refs = args; len(f.forget.Reason) > ledger.MaxReason {
 				return exit.Usagef("--reason is too long: at most %d bytes", ledger.MaxReason)
@@ -63,6 +66,7 @@ func RewriteCommand(a *cli.App) *cobra.Command {
 	fl.BoolVar(&f.forget.Apply, "apply", false, "make the new snapshots and request the deletion of the old (default: only print the list)")
 	fl.StringVar(&f.forget.Reason, "reason", "rewritten without some files", "reason shown to the guardians")
 	fl.StringVar(&f.forget.Phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
+	f.now.Define(fl)
 	snaps.FilterFlags(c, &f.Filter)
 	a.LineFlags(c)
 	return c
@@ -79,11 +83,23 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 	if exclude.Empty() {
 		return exit.Usagef("name what to take out with --exclude, --iexclude or --exclude-file")
 	}
-	s, _, err := openToCarry(ctx, a, f.forget.Apply)
+	var owner *atonce.Owner
+	if f.now.Now {
+		if owner, err = atonce.Begin(ctx, a, f.forget.Phrase, f.now.Yes); err != nil {
+			return err
+		}
+	}
+	changes := f.forget.Apply || f.now.Now
+	s, _, err := openToCarry(ctx, a, changes)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+	if f.now.Now {
+		if err := owner.Check(ctx, s); err != nil {
+			return err
+		}
+	}
 	plan, err := carry.PlanRewrite(ctx, s, f.Selection, exclude)
 	if err != nil {
 		return err
@@ -92,29 +108,35 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 	for _, pattern := range exclude.Unmatched() {
 		a.Warn("the pattern %s matched nothing", pattern)
 	}
-	if f.forget.Apply {
-		err = progress.Carrying(ctx, a, s, func(b vault.Backup) error { return plan.Run(ctx, b) })
+	if f.now.Now {
+		err = rewriteNow(ctx, a, s, owner, plan, f.forget.Reason)
+	} else {
+		err = rewriteAndRequest(ctx, a, s, plan, f.forget)
 	}
-	for _, found := range plan.Findings {
-		printFinding(a, found)
-	}
-	if errors.Is(err, carry.ErrThin) {
-		return exit.WithHint(err, exit.Below, "nothing was deleted; run the same command again when holdfast status calls the vault safe")
-	}
-	if err != nil {
-		return err
-	}
-	sumUpRewrite(a, plan, f.forget.Apply)
-	if f.forget.Apply {
-		err = forgetRewritten(ctx, a, s, plan, f.forget)
-	}
-	if err == nil && (len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil) {
+	isUnread := len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil
+	if err == nil && isUnread {
 		return exit.WithHint(errNotAllRead, exit.Unread, "run holdfast check, then the same command again")
 	}
-	if err == nil && f.forget.Apply {
+	if err == nil && changes {
 		err = notRewritten(plan)
 	}
 	return a.Written(err, "free disk space and run the same command again")
+}
+
+// rewriteAndRequest prints the plan. With --apply it makes the new snapshots, and requests the deletion of the old ones.
+func rewriteAndRequest(ctx context.Context, a *cli.App, s *vault.Session, plan *carry.Rewrite, f deleting.ForgetFlags) (err error) {
+	if f.Apply {
+		err = progress.Carrying(ctx, a, s, func(b vault.Backup) error { return plan.Run(ctx, b) })
+	}
+	printFindings(a, plan)
+	if err != nil {
+		return explainThin(err)
+	}
+	sumUpRewrite(a, plan, f.Apply)
+	if !f.Apply {
+		return nil
+	}
+	return forgetReplaced(ctx, a, s, replacedIDs(plan), f)
 }
 
 // notRewritten says why the content stays in the vault, if it does.
@@ -138,12 +160,11 @@ func notRewritten(plan *carry.Rewrite) error {
 	return nil
 }
 
-func forgetRewritten(ctx context.Context, a *cli.App, s *vault.Session, plan *carry.Rewrite, f deleting.ForgetFlags) error {
-	var ids []string
+func replacedIDs(plan *carry.Rewrite) (ids []string) {
 	for _, found := range plan.With(carry.Replaced, carry.Drop) {
 		ids = append(ids, found.Snapshot.ID())
 	}
-	return forgetReplaced(ctx, a, s, ids, f)
+	return ids
 }
 
 // forgetReplaced requests the deletion of snapshots, and carries out what has passed.
@@ -162,6 +183,12 @@ func forgetReplaced(ctx context.Context, a *cli.App, s *vault.Session, ids []str
 	return cmp.Or(err, deleting.RunNamed(ctx, a, s, choice))
 }
 
+func printFindings(a *cli.App, plan *carry.Rewrite) {
+	for _, found := range plan.Findings {
+		printFinding(a, found)
+	}
+}
+
 func printFinding(a *cli.App, f *carry.Finding) {
 	snap := f.Snapshot
 	if a.JSON {
@@ -178,7 +205,7 @@ func printFinding(a *cli.App, f *carry.Finding) {
 	if f.Matches > 0 {
 		a.Printf("  %s, %s\n", prose.Plural(int(f.Files), "file"), prose.FormatSize(f.Bytes))
 	} else if f.Shares {
-		a.Printf("  shares a segment with an excluded file\n")
+		a.Printf("  %s with an excluded file\n", a.OutWords("shares a segment", "has data that is stored together"))
 	}
 	for _, p := range f.Copies {
 		a.Printf("  the same content, or a part of it, stays in %s\n", cli.FileName([]byte(p)))
@@ -194,19 +221,24 @@ func printFinding(a *cli.App, f *carry.Finding) {
 	}
 }
 
+// warnOfRemains says where the excluded data may stay.
+func warnOfRemains(a *cli.App, plan *carry.Rewrite) {
+	if plan.Unlisted != nil {
+		a.Warn("part of the index is out of reach: %v", plan.Unlisted)
+	}
+	if plan.Stays() {
+		a.Warn("the content stays in the vault, or may: exclude the other paths too, and rewrite or forget the snapshots marked holds, asked or unknown")
+	}
+	for _, name := range plan.OtherWriters() {
+		a.Warn("the next backup of device %s may keep the old data: run this command there instead, or pause its backups until they are deleted", name)
+	}
+}
+
 // sumUpRewrite says what keeps the data, and for how long.
 func sumUpRewrite(a *cli.App, plan *carry.Rewrite, applied bool) {
 	going, stays := len(plan.With(carry.Replace, carry.Replaced, carry.Drop)), plan.Stays()
 	m := rewriteSummaryMessage{DryRun: !applied, Snapshots: going, ContentStays: stays}
-	if plan.Unlisted != nil {
-		a.Warn("part of the index is out of reach: %v", plan.Unlisted)
-	}
-	if stays {
-		a.Warn("the content stays in the vault, or may: exclude the other paths too, and rewrite or forget the snapshots marked holds, asked or unknown")
-	}
-	for _, name := range plan.OtherWriters() {
-		a.Warn("the next backup of device %s may keep the old segments: run this command there instead, or pause its backups until they are deleted", name)
-	}
+	warnOfRemains(a, plan)
 	if going > 0 {
 		retained, cooling, trash := plan.Waits()
 		m.waits = waitsOf(retained, cooling, trash)
@@ -219,8 +251,11 @@ func sumUpRewrite(a *cli.App, plan *carry.Rewrite, applied bool) {
 	case going == 0 && stays:
 		a.Say("nothing can be rewritten now")
 	case going == 0:
-		a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in holdfast trash list, or share a segment with another snapshot")
+		a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in holdfast trash list, or %s with another snapshot",
+			a.ErrWords("share a segment", "are stored together"))
 	case !applied:
+		deleting.SayWhatCopiesKeep(a)
 		a.Say("%s would be replaced; nothing was changed; next: run the same command with --apply", prose.Plural(going, "snapshot"))
+		a.SayNow()
 	}
 }

@@ -44,7 +44,7 @@ func (a *App) Advised(c *cobra.Command, err error) error {
 	}
 	err = a.inOwnWords(c, a.byHoldings(c, err))
 	if s := a.lastVault.Load(); s != nil {
-		err = withNowHint(c, s, a.advise(s, err))
+		err = a.withNowHint(c, s, a.advise(s, err))
 	}
 	return a.withCopies(c, err)
 }

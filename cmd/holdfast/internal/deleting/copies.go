@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/vault/offsite/destination"
 )
 
-// SayWhatCopiesKeep says until when the off-site copies keep deleted data.
+// SayWhatCopiesKeep says until when the off-site copies keep deleted data. Call it only if something is to be deleted.
 // It is silent about its own failures: the command meets them too, or status names them.
 func SayWhatCopiesKeep(a *cli.App) {
 	h, noHome := cli.Home()
@@ -25,8 +25,8 @@ func SayWhatCopiesKeep(a *cli.App) {
 	now := a.Clock()
 	for _, r := range records {
 		until := r.KeepsUntil(now, time.Time{})
-		a.Say("the off-site copy at %s keeps what is erased here today until about %s, and what is erased later for as long%s%s", r.Address, health.Date(until, now),
-			prose.Mark(r.LongestLock.After(until), "; a held state can stay until "+health.Date(r.LongestLock, now)),
-			prose.Mark(r.Address.IsFolder(), "; a disk that is away counts from its return"))
+		a.Say("the off-site copy at %s keeps deleted data until about %s%s%s", r.Place(), health.Date(until, now),
+			prose.Mark(r.Address.IsFolder(), ", or later if its disk is away"),
+			prose.Mark(r.LongestLock.After(until), ", and held backups until "+health.Date(r.LongestLock, now)))
 	}
 }

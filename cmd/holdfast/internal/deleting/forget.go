@@ -46,7 +46,7 @@ func (f *ForgetFlags) Finish(args []string) error {
 	}
 	for _, n := range []int{f.Policy.Last, f.Policy.Hourly, f.Policy.Daily, f.Policy.Weekly, f.Policy.Monthly, f.Policy.Yearly} {
 		if n < keep.All {
-			return exit.Usagef("--keep-...: %d is not a valid count; -1 keeps all", n)
+			return exit.Usagef("%d is not a valid count of snapshots to keep; -1 keeps all", n)
 		}
 	}
 	filtered := len(f.Filter.Devices)+len(f.Filter.Hosts)+len(f.Filter.Paths)+len(f.Filter.Tags) > 0
@@ -98,8 +98,12 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 		}
 		a.Say("asked to delete %s: request %.8s, stored by %s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), prose.Plural(one.Kept, a.ErrWords("member", "operator")))
 	}
+	if len(asked) > 0 {
+		SayWhatCopiesKeep(a)
+	}
 	if errors.Is(err, requests.ErrNeedsOwner) {
-		return exit.WithHint(needsWords{err}, exit.NoRight, "add --phrase-file KIT, which starts the cooling-off period; for a nightly job, "+hintAppoint)
+		return exit.WithHint(needsWords{err}, exit.NoRight, "add --phrase-file KIT, which starts the cooling-off period"+
+			prose.Mark(!cli.NeedsNoWait(s), "; for a nightly job, "+hintAppoint))
 	}
 	if errors.Is(err, requests.ErrHeld) {
 		return exit.WithHint(err, exit.Forbidden, "nothing can delete it before then; holdfast hold list shows all holds")

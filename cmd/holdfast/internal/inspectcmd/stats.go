@@ -125,6 +125,9 @@ func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, sizes 
 	default:
 		printOverview(q.App, o)
 		sizes.print(q.App)
+		if f.wholeVault() && cli.NeedsNoWait(q.session) {
+			q.Say("to see what can be freed today: holdfast store free")
+		}
 	}
 	return nil
 }

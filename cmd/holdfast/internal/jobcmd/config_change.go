@@ -70,7 +70,7 @@ func configChange(a *cli.App) *cobra.Command {
 	fl.StringArrayVar(&ch.Include, "remove-exclude", nil, "no longer leave out this `pattern`; can be repeated")
 	fl.StringArrayVar(&ch.WithoutDump, "without-dump", nil, "accept that no job dumps the database server in this `folder`; can be repeated")
 	fl.StringVar(&ch.Schedule, "schedule", "", "the job's `times`, such as 'mon-fri 22:00'")
-	fl.StringArrayVar(&ch.keep, "keep", nil, "set a keep `rule`, such as daily=7 or hold=true; daily= removes it; can be repeated")
+	fl.StringArrayVar(&ch.keep, "keep", nil, "set a keep `rule`, such as daily=7 or hold=true; daily= removes it; can be repeated, or list rules with commas")
 	fl.String("mail", "", "mail `addresses` for alarms, with commas between them")
 	fl.String("webhook", "", "`URL` of a chat service's webhook; - reads it from standard input")
 	fl.String("smtp", "", "mail server as `HOST:PORT`")
@@ -118,7 +118,7 @@ func (ch *jobChange) read(c *cobra.Command) error {
 	if ch.Exclude, err = setup.Exclusions(ch.Exclude); err != nil {
 		return exit.Usagef("--add-exclude: %w", err)
 	}
-	for _, text := range ch.keep {
+	for _, text := range splitRules(ch.keep) {
 		rule, value, ok := strings.Cut(text, "=")
 		if !ok {
 			return exit.Usagef("--keep: %q is not a rule with its value, such as daily=7", text)
@@ -126,6 +126,20 @@ func (ch *jobChange) read(c *cobra.Command) error {
 		ch.Keep[typed.Plain(rule)] = typed.Plain(value)
 	}
 	return nil
+}
+
+// splitRules takes lists of rules apart, such as daily=7,weekly=4. A comma within a value stays, as in group-by=host,tags.
+func splitRules(lists []string) (rules []string) {
+	for _, list := range lists {
+		for i, part := range strings.Split(list, ",") {
+			if i == 0 || strings.Contains(part, "=") {
+				rules = append(rules, part)
+			} else {
+				rules[len(rules)-1] += "," + part
+			}
+		}
+	}
+	return rules
 }
 
 // drafts returns the file and its job, as they are now and with the change.

@@ -32,7 +32,7 @@ func (o *offerFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	thisnode.DirFlag(c, &o.dir)
 	f.StringVar(&o.size, "offer", "", "disk space to offer, such as 500GB")
-	f.StringSliceVar(&o.config.Listen, "listen", nil, "multiaddr to listen on (default: all addresses, at port 4710 or the next free one)")
+	f.StringSliceVar(&o.config.Listen, "listen", nil, thisnode.ListenForms+" (default: all addresses, at port 4710 or the next free one)")
 	f.StringSliceVar(&o.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
 	f.StringVar(&o.config.HostName, "host-name", "", "DNS name that follows this machine's public address when that changes")
 	f.StringVar(&o.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce, on loopback, and in networks named test-*)")
@@ -53,6 +53,9 @@ func (o *offerFlags) read(ctx context.Context, a *cli.App, network string) (offe
 	}
 	if o.config.Capacity < settings.MinCapacity {
 		return offer, exit.Usagef("--offer: %s is less than the %s that a node needs; write a size with its unit, such as 500GB", o.size, prose.FormatSize(settings.MinCapacity))
+	}
+	if o.config.Listen, err = thisnode.Multiaddrs(o.config.Listen); err != nil {
+		return offer, err
 	}
 	o.config.Network, o.config.Zone = network, typed.Name(o.config.Zone)
 	if err := cli.PlainName("--zone", o.config.Zone); err != nil {

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/network/reach"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/ownstore"
 	"holdfast/node/settings"
@@ -55,8 +56,12 @@ func (o *opening) flags(c *cobra.Command) {
 // over returns what a store has after the flags.
 func (o opening) over(l seats.Layout) (opening, error) {
 	next := opening{cmp.Or(o.listen, l.Listen, ownstore.Everywhere), cmp.Or(o.router, l.Router)}
-	if ip, err := netip.ParseAddr(next.listen); err != nil || ip.Zone() != "" {
-		return next, exit.Usagef("--listen: %q is not an IP address, such as 192.168.1.5", next.listen)
+	if o.listen != "" {
+		ip, err := storeIP(o.listen)
+		if err != nil {
+			return next, err
+		}
+		next.listen = ip.String()
 	}
 	if next.router == "off" || next.router == "" {
 		return opening{listen: next.listen}, nil
@@ -65,6 +70,22 @@ func (o opening) over(l seats.Layout) (opening, error) {
 		return next, exit.Usagef("--router: %w", err)
 	}
 	return next, nil
+}
+
+// storeIP takes the forms of any --listen, but only with port 0 or without a port: a store keeps its ports.
+func storeIP(text string) (netip.Addr, error) {
+	at, err := reach.ParseListen(text)
+	if err != nil { // a multiaddr may end after its IP address
+		at, err = reach.ParseListen(text + "/tcp/0")
+	}
+	if err != nil {
+		return netip.Addr{}, exit.Usagef("--listen: %q is not an IP address, such as 192.168.1.5", text)
+	}
+	if at.Port() != 0 {
+		return netip.Addr{}, exit.WithHint(fmt.Errorf("--listen: %q has a port, but a store keeps the ports that it has", text), exit.Usage,
+			"run the same command with --listen "+at.Addr().String())
+	}
+	return at.Addr(), nil
 }
 
 // SPEC: The seats listen on loopback until the owner invites someone.

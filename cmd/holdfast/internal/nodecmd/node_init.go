@@ -34,7 +34,7 @@ func (n *nodeFlags) add(c *cobra.Command) {
 	thisnode.DirFlag(c, &n.dir)
 	f.StringVar(&n.capacity, "capacity", "", "disk space to offer, such as 500GB")
 	f.StringVar(&n.config.Zone, "zone", custody.UnnamedZone, "name for the nodes that can fail together: a rack, a site, a provider; the default is one zone for each operator")
-	f.StringSliceVar(&n.config.Listen, "listen", []string{"/ip4/127.0.0.1/tcp/0"}, "multiaddr to listen on")
+	f.StringSliceVar(&n.config.Listen, "listen", []string{"/ip4/127.0.0.1/tcp/0"}, thisnode.ListenForms)
 	f.StringSliceVar(&n.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
 	f.StringVar(&n.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce, on loopback, and in networks named test-*)")
 	relay := f.Bool("relay", false, "relay for nodes that others cannot dial (default: only in a closed network)")
@@ -57,6 +57,9 @@ func (n *nodeFlags) read(ctx context.Context, a *cli.App) (err error) {
 		return err
 	}
 	if n.config.Capacity, err = cli.ParseSize(n.capacity); err != nil {
+		return err
+	}
+	if n.config.Listen, err = thisnode.Multiaddrs(n.config.Listen); err != nil {
 		return err
 	}
 	if n.config.Bootstrap, err = a.Addresses(n.config.Bootstrap); err != nil {

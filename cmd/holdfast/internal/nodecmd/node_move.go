@@ -62,7 +62,7 @@ func nodeMove(a *cli.App) *cobra.Command {
 	f.StringArrayVar(&m.volumes, "volume", nil, "with --to: NAME=PATH puts an extra volume on another disk there (default: within the new folder)")
 	f.StringVar(&m.program, "remote-program", usualProgram, "with --to HOST: the command that runs this program there, such as 'sudo holdfast'")
 	f.BoolVar(&m.in, "in", false, "on the new machine: check the copy, and start the node")
-	f.StringSliceVar(&m.listen, "listen", nil, "with --in: multiaddr to listen on (default: the old ones, as far as this machine has them)")
+	f.StringSliceVar(&m.listen, "listen", nil, "with --in: "+thisnode.ListenForms+" (default: the old ones, as far as this machine has them)")
 	f.StringSliceVar(&m.announce, "announce", nil, "with --in: the node's public address (multiaddr), or '' for none (default: the old one)")
 	f.BoolVar(&m.noService, "no-service", false, "with --in: neither install a service nor start the node")
 	f.BoolVar(&m.cancel, "cancel", false, "unseal the old folder, unless the keys have left it")

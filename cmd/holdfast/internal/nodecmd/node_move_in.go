@@ -42,7 +42,10 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 }
 
 // fitAddresses gives the node the addresses that were typed, or else keeps what works on this machine.
-func (m *moveFlags) fitAddresses(a *cli.App, c *settings.Config) error {
+func (m *moveFlags) fitAddresses(a *cli.App, c *settings.Config) (err error) {
+	if m.listen, err = thisnode.Multiaddrs(m.listen); err != nil {
+		return err
+	}
 	before := c.Listen
 	if c.Listen = m.listen; len(c.Listen) == 0 {
 		if c.Listen = relocate.FitListen(before); len(c.Listen) == 0 {

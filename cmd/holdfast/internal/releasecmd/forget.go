@@ -58,7 +58,11 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 			if a.CheckOnly {
 				return cli.ErrChecked
 			}
-			_, err := runForget(c.Context(), a, args, f)
+			choice, err := runForget(c.Context(), a, args, f)
+			isPreview := !f.Apply && !f.Hold
+			if err == nil && isPreview && len(choice.Leave) > 0 {
+				a.SayNow()
+			}
 			return err
 		},
 	}
@@ -129,7 +133,8 @@ func followChoice(ctx context.Context, a *cli.App, s *vault.Session, choice forg
 		unheld = holdKept(ctx, a, s, choice, !f.Apply)
 	}
 	if !f.Apply {
-		tellPreview(a, choice, f.DryRun)
+		needsKit := named && len(s.Charter().Guardians) == 0
+		tellPreview(a, choice, f.DryRun, needsKit && f.Phrase == "")
 		return nil
 	}
 	if err := deleting.AskFor(ctx, a, s, choice.Unasked(), f); err != nil {
@@ -166,8 +171,11 @@ func warnAskedVersions(ctx context.Context, a *cli.App, s *vault.Session, c forg
 }
 
 // tellPreview says that nothing was changed. A script made for restic expects otherwise, and gets a warning.
-func tellPreview(a *cli.App, c forget.Choice, dryRun bool) {
-	tell, next := a.Say, "with --apply"
+func tellPreview(a *cli.App, c forget.Choice, dryRun, lacksKit bool) {
+	if len(c.Unasked()) > 0 {
+		deleting.SayWhatCopiesKeep(a)
+	}
+	tell, next := a.Say, "with --apply"+prose.Mark(lacksKit, " --phrase-file KIT")
 	if dryRun {
 		next += " and without --dry-run"
 	} else if a.LikeRestic() {

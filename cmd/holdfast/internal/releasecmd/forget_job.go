@@ -26,11 +26,10 @@ func ReadJobRules(ctx context.Context, outer *cli.App, j jobs.Job, p local.Profi
 	r := &JobRules{app: outer.ForJob(), cmd: cli.StandIn(ctx, "forget")}
 	warnRepeated := defineForget(r.app, r.cmd, &r.flags, new(atonce.Flags))
 	if err := r.app.ReadJobKeys(r.cmd, j.Forget(p.Device.Public().String(), cli.Hostname())); err != nil {
-		return nil, err
+		return nil, cli.InJobKeys(j, err)
 	}
-	deleting.SayWhatCopiesKeep(r.app)
 	if err := r.flags.Finish(nil); err != nil {
-		return nil, err
+		return nil, cli.InJobKeys(j, err)
 	}
 	warnRepeated()
 	return r, nil

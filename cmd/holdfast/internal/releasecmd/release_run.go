@@ -2,6 +2,7 @@ package releasecmd
 
 import (
 	"fmt"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -42,13 +43,25 @@ func releaseRun(a *cli.App) *cobra.Command {
 				}
 				named[k.Request.CID()] = true
 			}
+			sayOnce := sync.OnceFunc(func() { deleting.SayWhatCopiesKeep(a) })
+			isMeant := func(k requests.Case) bool {
+				meant := named[k.Request.CID()]
+				if len(args) == 0 {
+					meant = k.State != ledger.StateCertified
+				}
+				deletes := k.Due() && k.Request.Kind != ledger.RequestCharter
+				if meant && deletes {
+					sayOnce()
+				}
+				return meant
+			}
 			if len(args) > 0 {
-				return deleting.RunAll(c.Context(), a, s, func(k requests.Case) bool { return named[k.Request.CID()] })
+				return deleting.RunAll(c.Context(), a, s, isMeant)
 			}
 			if err := deleting.RunLeftover(c.Context(), a, s); err != nil {
 				return err
 			}
-			return deleting.RunAll(c.Context(), a, s, func(k requests.Case) bool { return k.State != ledger.StateCertified })
+			return deleting.RunAll(c.Context(), a, s, isMeant)
 		},
 	}
 }

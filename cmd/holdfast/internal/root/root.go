@@ -82,7 +82,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	}
 	root.SetVersionTemplate("holdfast {{.Version}}\n")
 	root.SetHelpFunc(helpFunc(a))
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return exit.UsageError(err) })
+	root.SetFlagErrorFunc(explainFlagError)
 	f := root.PersistentFlags()
 	f.BoolVar(&a.JSON, "json", false, "print JSON lines on standard output, and nothing else")
 	f.VarPF(cli.Loudness{Quiet: &a.Quiet, Silent: &a.Twice}, "quiet", "q", "hide progress and status lines; -qq also hides the results of jobs such as backup").NoOptDefVal = "true"
@@ -103,7 +103,6 @@ func newRoot(a *cli.App) *cobra.Command {
 		a.WithAdvice(c)
 		root.AddCommand(c)
 	}
-	withOffsiteNotice(a, root)
 	addHelpAll(a, root)
 	return root
 }

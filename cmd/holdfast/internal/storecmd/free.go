@@ -17,8 +17,9 @@ func freeCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "free", Short: "erase the trash and what failed backups have left, today", Args: cli.Exactly(0),
 		Long: "Shows the trash, the leftovers of failed backups and their checkpoints. With the kit it asks, and erases\n" +
-			"them for good. No finished backup is touched: holdfast forget SNAP --now deletes those.\n\n" +
-			"It works only in a vault without guardians, whose seats are all in this store. Erasing leftovers\n" +
+			"them for good. No finished backup is touched: holdfast forget SNAP --now deletes those. It ends\n" +
+			"with what else takes space, and with the command that frees it.\n\n" +
+			"It works only in a vault without guardians that lies wholly in this store. Erasing leftovers\n" +
 			"renews the vault's rules, which voids open requests. Run it again after an interruption.",
 		Example: "  holdfast store free\n  holdfast store free --phrase-file kit.txt",
 		RunE:    onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.free(ctx, words) }),
@@ -65,7 +66,9 @@ func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFl
 	case running != nil && waste.IsEmpty():
 		return running
 	case waste.IsEmpty():
-		m.Say("nothing to free; to delete a backup today: holdfast forget SNAP --now --phrase-file KIT")
+		if !atonce.Advise(ctx, m.App, v, words.phrase) {
+			atonce.SayHowToDelete(m.App, words.phrase)
+		}
 		return nil
 	case words.kit == nil:
 		m.Say("nothing was changed; next: holdfast store free --phrase-file KIT")
@@ -75,5 +78,5 @@ func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFl
 	if err != nil {
 		return err
 	}
-	return owner.Free(ctx, v, waste)
+	return owner.WithKitFile(words.phrase).Free(ctx, v, waste)
 }
