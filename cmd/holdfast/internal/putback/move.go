@@ -1,14 +1,11 @@
 package putback
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -16,11 +13,23 @@ import (
 	"time"
 )
 
-// stageName is the folder in which a file or folder arrives from another file system.
-const stageName = ".holdfast-put-back"
+// move is one call of Move.
+type move struct {
+	widened   widened
+	filled    []filledFolder // each after those in it
+	transfers []transfer
+	stages    map[string]bool
+}
+
+// filledFolder is a folder that is moved entry by entry.
+type filledFolder struct {
+	from, to string
+	restored fs.FileInfo
+	wasThere bool
+}
 
 // Move moves a source that was restored at from to its old path, and returns the parts that stay. It replaces nothing
-// that holds data. After an error, each file is whole in one of the two places.
+// that holds data. After an error or a power cut, each file is whole in one of the two places.
 func (r Rules) Move(ctx context.Context, from, to string) ([]Left, error) {
 	if !Within(from, r.Target) {
 		return nil, ErrOddPath
@@ -28,6 +37,24 @@ func (r Rules) Move(ctx context.Context, from, to string) ([]Left, error) {
 	if err := cmp.Or(r.Check(to), checkNoLink(r.Target, from)); err != nil { // an earlier source may have brought a link
 		return nil, err
 	}
+	m := move{stages: map[string]bool{}}
+	if above := filepath.Dir(from); Within(above, r.Target) {
+		m.widened.widen(above)
+	}
+	m.widened.widenTree(from)
+	left, err := m.run(ctx, r, from, to)
+	m.dropStages()
+	movedTo := to
+	if err != nil && isVacant(to) { // an empty folder there keeps its own mode
+		movedTo = from
+	}
+	if err := cmp.Or(err, m.widened.narrow(from, movedTo)); err != nil {
+		return left, err
+	}
+	return left, flush(to)
+}
+
+func (m *move) run(ctx context.Context, r Rules, from, to string) ([]Left, error) {
 	info, err := os.Lstat(from)
 	if err != nil {
 		return nil, err
@@ -39,26 +66,29 @@ func (r Rules) Move(ctx context.Context, from, to string) ([]Left, error) {
 	if len(left) == 1 && left[0].Path == from {
 		return nil, left[0].Why
 	}
-	if err := makeParents(filepath.Dir(from), filepath.Dir(to)); err != nil {
+	if err := m.makeParents(filepath.Dir(from), filepath.Dir(to)); err != nil {
 		return nil, err
 	}
 	if here, _ := os.Getwd(); here != to {
 		_ = os.Remove(to) // it is empty; one that stays, such as a mount point, is filled entry by entry
 	}
-	if err := moveExcept(ctx, from, to, left); err != nil {
+	if err := m.moveExcept(ctx, from, to, left); err != nil {
 		return left, err
 	}
-	return left, flush(to)
+	if err := m.commit(to); err != nil {
+		return left, err
+	}
+	return left, m.finishFolders()
 }
 
 // makeParents gives the folders that are missing the owner and mode of the restored ones.
-func makeParents(from, to string) error {
+func (m *move) makeParents(from, to string) error {
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) || to == filepath.Dir(to) {
 		return err
 	}
 	info, err := os.Lstat(from)
 	if err == nil {
-		err = makeParents(filepath.Dir(from), filepath.Dir(to))
+		err = m.makeParents(filepath.Dir(from), filepath.Dir(to))
 	}
 	if err == nil {
 		err = os.Mkdir(to, 0o700)
@@ -66,23 +96,26 @@ func makeParents(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return makeLike(to, info)
+	err = makeLike(to, m.widened.modeOf(from, info), info)
+	m.widened.widen(to)
+	return err
 }
 
-func makeLike(dir string, restored fs.FileInfo) error {
+func makeLike(dir string, mode fs.FileMode, restored fs.FileInfo) error {
 	giveLike(dir, restored)
-	return errors.Join(os.Chmod(dir, restored.Mode()), os.Chtimes(dir, time.Time{}, restored.ModTime()))
+	return errors.Join(os.Chmod(dir, mode), os.Chtimes(dir, time.Time{}, restored.ModTime()))
 }
 
 // moveExcept moves a tree in one step, unless a part of it stays or its place is a folder that cannot be replaced.
-func moveExcept(ctx context.Context, from, to string, left []Left) error {
+// What goes to another file system waits for commit.
+func (m *move) moveExcept(ctx context.Context, from, to string, left []Left) error {
 	left = slices.DeleteFunc(slices.Clone(left), func(l Left) bool { return !Within(l.Path, from) })
 	there, absent := os.Lstat(to)
 	switch {
 	case len(left) == 1 && left[0].Path == from:
 		return nil
 	case absent != nil && len(left) == 0:
-		return rename(ctx, from, to)
+		return m.rename(ctx, from, to)
 	case absent == nil && !there.IsDir():
 		return ErrOccupied
 	}
@@ -99,36 +132,30 @@ func moveExcept(ctx context.Context, from, to string, left []Left) error {
 	}
 	for _, e := range entries {
 		if err == nil {
-			err = moveExcept(ctx, filepath.Join(from, e.Name()), filepath.Join(to, e.Name()), left)
+			err = m.moveExcept(ctx, filepath.Join(from, e.Name()), filepath.Join(to, e.Name()), left)
 		}
 	}
-	if err != nil {
-		return err
-	}
-	_ = os.Remove(from)                                                                // it stays if a part does
-	if err := makeLike(to, info); absent != nil || !errors.Is(err, fs.ErrPermission) { // a mount point may be another user's
-		return err
-	}
-	return nil
+	m.filled = append(m.filled, filledFolder{from, to, info, absent == nil})
+	return err
 }
 
-// rename leaves a move to another file system to mv, which keeps owners, links and attributes, and removes nothing
-// before it has copied everything. The old path appears only when it is whole.
-func rename(ctx context.Context, from, to string) error {
+func (m *move) rename(ctx context.Context, from, to string) error {
 	err := os.Rename(from, to)
 	if !errors.Is(err, syscall.EXDEV) || runtime.GOOS == "windows" {
 		return err
 	}
-	stage := filepath.Join(filepath.Dir(to), stageName)
-	if err := cmp.Or(os.RemoveAll(stage), os.Mkdir(stage, 0o700)); err != nil { // an interrupted run has left it
-		return err
+	return m.copyOver(ctx, transfer{from, to})
+}
+
+// finishFolders gives the folders that were filled the metadata of the restored ones.
+func (m *move) finishFolders() error {
+	for _, f := range m.filled {
+		_ = os.Remove(f.from) // it stays if a part does
+		err := makeLike(f.to, f.restored.Mode(), f.restored)
+		isAnothers := f.wasThere && errors.Is(err, fs.ErrPermission) // as a mount point may be
+		if err != nil && !isAnothers {
+			return err
+		}
 	}
-	staged := filepath.Join(stage, filepath.Base(to))
-	if said, err := exec.CommandContext(ctx, "mv", "--", from, staged).CombinedOutput(); err != nil {
-		return fmt.Errorf("move to the other disk: %w: %s; a part may be in %s", err, bytes.TrimSpace(said), stage)
-	}
-	if err := os.Rename(staged, to); err != nil {
-		return err
-	}
-	return os.Remove(stage)
+	return nil
 }
