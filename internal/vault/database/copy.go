@@ -20,7 +20,7 @@ var errOpened = errors.New("a program opened it during the copy")
 // readSchema fails for a database that is encrypted, even if its header is not.
 const readSchema = "SELECT count(*) FROM sqlite_schema"
 
-// copyTo makes a consistent copy. Unless a journal holds data, that is exact: it has the bytes of the file.
+// copyTo makes a consistent copy, while the lock is held. Unless a journal holds data, that is exact: it has the bytes of the file.
 func (s source) copyTo(ctx context.Context, to string) (exact bool, err error) {
 	if s.lacksIndex() {
 		return s.recoverTo(to)
@@ -30,7 +30,7 @@ func (s source) copyTo(ctx context.Context, to string) (exact bool, err error) {
 	}
 	switch err := s.Exec("BEGIN;" + readSchema); {
 	case errors.Is(err, sqlite3.READONLY_ROLLBACK):
-		if err := s.lock(ctx); err != nil { // SQLite gave it up with its error
+		if err := s.lock(ctx, s.wait); err != nil { // SQLite gave it up with its error
 			return false, err
 		}
 		return s.recoverTo(to)
@@ -81,6 +81,11 @@ func (s source) recoverTo(to string) (exact bool, err error) {
 	if s.logs() && !s.lacksIndex() {
 		return false, errOpened
 	}
+	return s.recoverCopy(to)
+}
+
+// recoverCopy has SQLite finish or undo the transactions in the journals of a duplicate.
+func (s source) recoverCopy(to string) (exact bool, _ error) {
 	if !hasDataInJournal(to) {
 		return true, nil
 	}

@@ -5,7 +5,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"slices"
 	"time"
 
 	"holdfast/internal/format/sqlitefile"
@@ -42,10 +41,6 @@ func write(path string, content io.ReaderAt) error {
 func isFile(path string) bool {
 	info, err := os.Lstat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-func hasJournal(path string) bool {
-	return slices.ContainsFunc(snapshot.JournalSuffixes(), func(suffix string) bool { return isFile(path + suffix) })
 }
 
 // hasDataInJournal reports whether a database's file alone may not be its state.

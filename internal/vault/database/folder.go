@@ -95,9 +95,10 @@ func (f *Folder) copyTo(ctx context.Context, path string, info fs.FileInfo, to s
 	}
 	src, err := openSource(ctx, path, info, wait)
 	if err != nil {
-		f.waited.CompareAndSwap(false, errors.Is(err, errLocked))
 		return false, err
 	}
 	defer src.Close()
-	return src.copyTo(ctx, to)
+	exact, err = src.copyWhenAble(ctx, to)
+	f.waited.CompareAndSwap(false, errors.Is(err, errLocked))
+	return exact, err
 }

@@ -17,7 +17,7 @@ var (
 	errReplaced = errors.New("it was replaced during the backup")
 )
 
-// source is a database with a shared lock. The library's locks belong to its own descriptor, so that
+// source is a database that is open for reading. The library's locks belong to its own descriptor, so that
 // closing another one of the same file does not drop them, as it would drop POSIX locks.
 type source struct {
 	*sqlite3.Conn
@@ -31,8 +31,8 @@ type lockedFile interface {
 	Stat() (fs.FileInfo, error)
 }
 
-// openSource locks the database before SQLite looks at it. While the lock is held no program removes its -wal and -shm,
-// so SQLite never has to make them: as root's files they would lock the program out.
+// openSource opens a database, which must be locked before SQLite looks at it. While the lock is held no program removes
+// its -wal and -shm, so SQLite never has to make them: as root's files they would lock the program out.
 func openSource(ctx context.Context, path string, info fs.FileInfo, wait time.Duration) (s source, err error) {
 	vfs.Register(readOnlyName, readOnly{vfs.Find("").(vfs.VFSFilename)})
 	if s.path, err = filepath.EvalSymlinks(path); err != nil {
@@ -51,7 +51,7 @@ func openSource(ctx context.Context, path string, info fs.FileInfo, wait time.Du
 	} else if now, failed := s.file.Stat(); failed != nil || !os.SameFile(info, now) {
 		err = errReplaced
 	} else {
-		err = errors.Join(s.BusyTimeout(wait), s.lock(ctx))
+		err = s.BusyTimeout(wait)
 	}
 	if err != nil {
 		s.Close()
@@ -61,24 +61,21 @@ func openSource(ctx context.Context, path string, info fs.FileInfo, wait time.Du
 
 // AtRest is a snapshot.ArchiveOptions.DatabaseAtRest. It takes a lock for a moment, since a program that keeps its
 // journal in memory shows an unfinished write in no other way. It does not wait, and writes nothing.
-//
-// SPEC: A database that its program keeps locked is at rest if its journal exists and holds no data.
+// A database that its program keeps locked is at rest if that keeps a journal on disk, and the journal holds no data.
 func AtRest(ctx context.Context, path string, info fs.FileInfo) bool {
 	defer catch(new(error))
 	s, err := openSource(ctx, path, info, 0)
-	if errors.Is(err, errLocked) { // a program that has a journal on disk fills it before it changes the database
-		return hasJournal(s.path) && !hasDataInJournal(s.path)
-	}
 	if err != nil {
 		return false
 	}
 	defer s.Close()
-	return !hasDataInJournal(s.path)
+	showsWrites := s.lock(ctx, 0) == nil || keepsJournal(s.path)
+	return showsWrites && !hasDataInJournal(s.path)
 }
 
 // lock asks often: a busy program leaves only short gaps between its commits.
-func (s source) lock(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, s.wait, errLocked)
+func (s source) lock(ctx context.Context, wait time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, wait, errLocked)
 	defer cancel()
 	again := time.NewTicker(time.Millisecond)
 	defer again.Stop()
