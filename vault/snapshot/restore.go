@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/system/direct"
+	"holdfast/internal/system/filetarget"
 	"holdfast/seal"
 )
 
@@ -58,6 +59,7 @@ func ParseOverwrite(s string) (Overwrite, error) {
 type RestoreOptions struct {
 	// Target is the folder to restore into; it is made if it is not there.
 	// Nothing is written outside of it, whatever the snapshot or the target say.
+	// If it is an existing file, exactly one file must be asked for, and takes its place.
 	Target string
 	// NoLink refuses a Target that is a link, with ErrTargetLink: the user did not name it.
 	NoLink bool
@@ -137,6 +139,7 @@ type RestoreOptions struct {
 
 	of    *Snapshot // set by Snapshot.Limit
 	asked *Scope    // the caller's own Paths and Omitted, where the source has replaced them
+	as    string    // the name of the one file that is restored, if the target was a file
 }
 
 // Restorer turns a tree into files.
@@ -159,6 +162,21 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if r.Options.Verify && r.Options.Check == nil {
 		return Summary{}, errors.New("restore: nothing to verify with")
 	}
+	if r.Options.NoLink || !filetarget.IsFile(r.Options.Target) {
+		return r.intoFolder(ctx, root, subpath)
+	}
+	one, file, err := r.toFile(ctx, root, subpath)
+	if err != nil {
+		return Summary{}, fmt.Errorf("restore: %w", err)
+	}
+	if file == "" {
+		return Summary{}, nil
+	}
+	return one.intoFolder(ctx, root, file)
+}
+
+// intoFolder is Restore for a target that is a folder, or is to become one.
+func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
 	n, err := Find(ctx, r.Source, root, subpath)
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: %w", err)

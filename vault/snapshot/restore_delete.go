@@ -66,19 +66,17 @@ func (r *restoring) removeSurplus(ctx context.Context, whole bool) {
 	for _, s := range r.surplus {
 		if !whole && !r.options.DryRun {
 			r.sum.Undeleted += int64(len(s.names))
-		} else if err := r.removeIn(ctx, s); err != nil {
+			continue
+		}
+		err := r.within(r.top.folder, s.at, func(in *folder) error { return r.removeIn(ctx, in, s) })
+		if err != nil {
 			r.fail(r.base+s.rel, Dir, fmt.Errorf("delete: %w", onTarget(err)))
 		}
 	}
 }
 
-// removeIn removes it from one folder, which keeps its mode and time.
-func (r *restoring) removeIn(ctx context.Context, s surplus) error {
-	in, err := r.folderAt(s.at)
-	if err != nil {
-		return err
-	}
-	defer in.release()
+// removeIn removes it from one folder, which keeps its time.
+func (r *restoring) removeIn(ctx context.Context, in *folder, s surplus) error {
 	now, err := in.self.Stat()
 	if err != nil {
 		return err
@@ -87,11 +85,7 @@ func (r *restoring) removeIn(ctx context.Context, s surplus) error {
 		return errReplaced
 	}
 	if !r.options.DryRun {
-		d := &place{run: r, was: now, opened: !r.asRoot && now.Mode().Perm()&0o700 != 0o700}
-		if d.opened {
-			_ = in.root.Chmod(".", now.Mode()|0o700) // what cannot be removed then is listed
-		}
-		defer d.giveBack(in, ".")
+		defer (&place{run: r, was: now}).giveBack(in, ".")
 	}
 	for _, name := range s.names {
 		r.remove(ctx, extra{in: in, disk: s.disk, name: name, rel: s.rel + "/" + name})
@@ -126,8 +120,12 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 		return false
 	}
 	info, err := x.in.lstat(x.name)
+	if isGone(err) {
+		return true // another program has removed it
+	}
 	if err != nil {
-		return true // somebody else has removed it
+		r.fail(path, File, fmt.Errorf("delete: %w", onTarget(err)))
+		return false
 	}
 	t, _ := typeOf(info.Mode())
 	if info.IsDir() {
@@ -150,8 +148,9 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 	return true
 }
 
-// empty removes what is in a directory.
-func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool, error) {
+// empty removes what is in a directory, which keeps its mode. A dry run changes no mode, so it takes a folder that it
+// cannot look into for one item.
+func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (all bool, err error) {
 	if id := fillSystem(new(Node), info); id.known && id.dev != x.disk.id.dev || x.in.mountedAt(x.name, false) {
 		return false, nil
 	}
@@ -159,6 +158,10 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool,
 		r.keepOwn(r.base + x.rel)
 		return false, nil
 	}
+	if r.options.DryRun && r.ownsWithout(info, listRights) && r.mayWiden(x.in, x.name, info) {
+		return true, nil
+	}
+	defer narrowAfter(r.widen(x.in, x.name, info), &err)
 	f, err := x.in.sub(x.name, info)
 	if err != nil {
 		return false, err

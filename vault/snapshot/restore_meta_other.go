@@ -51,6 +51,8 @@ func makeSpecial(_ *folder, _ string, n *Node) error {
 	return fmt.Errorf("make %s: %w", n.Type, errors.ErrUnsupported)
 }
 
+func (h handle) chmod(mode uint32) error { return h.in.root.Chmod(h.name, fileMode(int64(mode))) }
+
 func (h handle) setTime(t Time) error {
 	return h.in.root.Chtimes(h.name, t.Time(), t.Time())
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/format/backupdir"
+	"holdfast/internal/system/filetarget"
 )
 
 // targetInfo describes the target if it was there before.
@@ -21,6 +22,9 @@ func (r *Restorer) targetInfo() fs.FileInfo {
 
 // openTarget opens the folder, or returns nil in a dry run if it is not there.
 func (r *Restorer) openTarget() (*folder, error) {
+	if err := filetarget.CheckFolder(r.Options.Target); err != nil {
+		return nil, err
+	}
 	if !r.Options.DryRun {
 		if err := os.MkdirAll(r.Options.Target, 0o700); err != nil {
 			return nil, err
@@ -74,13 +78,27 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	r.alone = !r.options.DryRun && lockAlone(target.self)
 	switch {
 	case found != nil:
-		if err = top.list(); err == nil && top.node.Type == Dir && !top.keepsMeta() {
+		if err = top.list(); err != nil {
+			return err
+		}
+		mirrors := n.Type == Dir && r.options.Delete
+		if isOriginal || mirrors {
+			top.widenTarget()
+		}
+		if top.node.Type == Dir && !top.keepsMeta() {
 			top.restrict()
 		}
 	case top.node.Type == Dir && top.early(target, "."):
 		top.node = Node{}
 	}
-	return err
+	return nil
+}
+
+// widenTarget makes a read-only target writable for its owner until finishTop, as merge does for the folders in it.
+func (d *place) widenTarget() {
+	if r := d.run; !r.options.DryRun && r.ownsWithout(d.was, ownerRights) {
+		d.opened = d.folder.root.Chmod(".", d.was.Mode()|ownerRights) == nil // otherwise the files fail, and are listed
+	}
 }
 
 // inPlace reports whether the target is the very folder that was backed up.

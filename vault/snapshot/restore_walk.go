@@ -201,7 +201,7 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []Node) (
 		j.spot = spot{name: string(n.Name)}
 		return toWrite, j.gather(journals)
 	}
-	s, info, err := d.locate(string(n.Name))
+	s, info, err := d.locate(r.nameOf(n))
 	if err != nil {
 		return 0, err
 	}

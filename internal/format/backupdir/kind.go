@@ -190,7 +190,19 @@ func hasShards(dir string) bool {
 	})
 }
 
+// MayHideShards reports whether Of has to list a folder to recognize shards without a marker. It touches no disk.
+func MayHideShards(dir string) bool {
+	const levels = 4 // shards/VV/VAULT/SS
+	for range levels {
+		if filepath.Base(dir) == shardsName {
+			return true
+		}
+		dir = filepath.Dir(dir)
+	}
+	return false
+}
+
 func hasEntry(dir string, fits func(name string) bool) bool {
-	entries, _ := os.ReadDir(dir) // what cannot be listed cannot be emptied either
+	entries, _ := os.ReadDir(dir) // what cannot be listed is not emptied either: see MayHideShards
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return fits(e.Name()) })
 }

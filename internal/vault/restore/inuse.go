@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/system/filetarget"
 	"holdfast/internal/system/inuse"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -146,7 +147,7 @@ func (r *Run) findInUse(ctx context.Context, p Pass) error {
 		return err
 	}
 	o := &p.Options
-	changes := targetChanges{target: realPath(o.Target), path: p.Path, verified: o.Verify && o.Overwrite != snapshot.Never}
+	changes := targetChanges{target: realPath(o.Target), isFile: filetarget.IsFile(o.Target), path: p.Path, verified: o.Verify && o.Overwrite != snapshot.Never}
 	o.DryRun, o.Verify, o.Counters, o.Early, o.First, o.Shared = true, false, nil, nil, nil, nil
 	o.Progress = func(e snapshot.Event) {
 		if path, changed := changes.of(e); changed {
@@ -173,6 +174,7 @@ func (c *inUseCheck) note(target, path string) {
 // targetChanges reads the events of a dry run.
 type targetChanges struct {
 	target   string // absolute, and without links
+	isFile   bool   // the target is a file, and all events are of that file or its journals
 	path     string // in the snapshot
 	verified bool   // a file that seems the same may still be replaced
 }
@@ -182,6 +184,9 @@ func (c targetChanges) of(e snapshot.Event) (path string, changed bool) {
 	rel := strings.TrimPrefix(e.Path, strings.TrimSuffix(snapshot.PathIn(c.path), "/"))
 	if rel == "" && e.Type != snapshot.Dir { // a single file keeps its name
 		rel = filepath.Base(e.Path)
+	}
+	if c.isFile {
+		rel = ""
 	}
 	path = filepath.Join(c.target, rel)
 	switch {

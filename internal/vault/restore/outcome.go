@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 
+	"holdfast/internal/system/filetarget"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -105,6 +106,8 @@ func (o *Outcome) noteFailure(err error) {
 // noteKept maintains Kept. Where sources overlap, the last one decides.
 func (o *Outcome) noteKept(target string, e snapshot.Event) {
 	switch {
+	case e.Kept && filetarget.IsFile(target):
+		o.Kept = map[string]bool{target: true}
 	case e.Kept && o.Kept == nil:
 		o.Kept = map[string]bool{filepath.Join(target, e.Path): true}
 	case e.Kept:

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"holdfast/internal/system/filetarget"
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/visible"
 	"holdfast/seal"
@@ -252,6 +253,9 @@ func (r *Run) ask(ctx context.Context, look Pass) (snapshot.Overwrite, error) {
 
 // EmptyFolder reports whether there is nothing that could be replaced.
 func EmptyFolder(dir string) bool {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return !filetarget.IsFile(dir)
+	}
 	f, err := os.Open(dir)
 	if err != nil {
 		return true

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/filetarget"
 	"holdfast/vault/catalog"
 	"holdfast/vault/requests"
 	"holdfast/vault/snapshot"
@@ -100,6 +101,10 @@ func CheckBeforeUndo(snap catalog.Snapshot, path string, o snapshot.RestoreOptio
 	}
 	if err := checkDelete(snap, o); err != nil {
 		return err
+	}
+	mayBeOneFile := path != "/" || !o.Include.Empty()
+	if mayBeOneFile && filetarget.IsFile(o.Target) {
+		return nil
 	}
 	return snapshot.CheckTarget(o.Target)
 }

@@ -61,6 +61,9 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 		if err := f.offsite.Check(c.Flags()); err != nil {
 			return err
 		}
+		if err := f.restore.CheckTarget(a, f.snapshot != "" && f.snapshot != catalog.Latest); err != nil {
+			return err
+		}
 		if f.offsite.Address != "" {
 			return recoverOffsite(c.Context(), a, args, f)
 		}

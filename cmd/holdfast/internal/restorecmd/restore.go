@@ -49,6 +49,9 @@ type RestoreFlags struct {
 
 const OverwriteHelp = "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never"
 
+// TargetHelp describes --target.
+const TargetHelp = "the folder to restore into; for a single file, also an existing file to replace"
+
 func RestoreCommand(a *cli.App) *cobra.Command {
 	var f RestoreFlags
 	c := &cobra.Command{
@@ -57,6 +60,8 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
 			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
 			"that differ are fetched.\n\n" +
+			"If the target is an existing file, the one file that PATH or --include names replaces it.\n" +
+			"A target that does not exist always becomes a folder.\n\n" +
 			"\"latest\" is the newest complete snapshot of this machine. If it has none that matches\n" +
 			"and exactly one other machine has, that machine's is used; if several have, choose one with\n" +
 			"--device. latest:PATH is the newest snapshot that can contain PATH. The first line of the output\n" +
@@ -106,7 +111,7 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	snaps.FilterFlags(c, &f.filter)
 	f.WorstDayFlags(c)
 	fl, o := c.Flags(), &f.Options
-	fl.StringVarP(&o.Target, "target", "t", "", "the folder to restore into")
+	fl.StringVarP(&o.Target, "target", "t", "", TargetHelp)
 	fl.StringArrayVarP(&f.include, "include", "i", nil, "restore only what matches this pattern, beginning at PATH")
 	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
 	fl.StringVar(&f.Overwrite, "overwrite", "if-changed", OverwriteHelp)
@@ -170,6 +175,9 @@ func (f *RestoreFlags) Read(arg string) error {
 }
 
 func Restore(ctx context.Context, a *cli.App, arg string, f RestoreFlags) error {
+	if err := f.CheckTarget(a, !f.AllHosts); err != nil {
+		return err
+	}
 	s, st, err := a.SyncedToRead(ctx)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/filetarget"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -51,6 +52,8 @@ func newReport(a *cli.App, f RestoreFlags) *report {
 	switch {
 	case f.Report != "" || f.Options.DryRun: // a dry run has no --report
 		r.file = restore.ReportAt(f.Report, r.target, backupflags.HoldsSecret)
+	case filetarget.IsFile(r.target): // it has no room for a list, and the one file's failure is printed
+		r.file = restore.ReportAt("", r.target, backupflags.HoldsSecret)
 	case f.ReportAll:
 		r.file = restore.ReportIn(r.target, restore.ReportName)
 	default:

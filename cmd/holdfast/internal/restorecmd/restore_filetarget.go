@@ -1,0 +1,111 @@
+package restorecmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/backupflags"
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/system/filetarget"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/restore"
+)
+
+var errSecret = errors.New("holds recovery words, a share or a key, which a restore does not replace")
+
+// CheckTarget refuses a target that is of no use whatever the snapshot has. OneSnapshot says that a single file may be
+// meant.
+func (f *RestoreFlags) CheckTarget(a *cli.App, oneSnapshot bool) error {
+	target := f.Options.Target
+	switch {
+	case !oneSnapshot || !filetarget.IsFile(target):
+		return explainTarget(a, target, filetarget.CheckFolder(target))
+	case holdsSecret(target):
+		return explainTarget(a, target, &filetarget.Error{Path: target, Why: errSecret})
+	case isSameFile(target, f.Report):
+		return exit.Usagef("--report and --target name the same file; give the report another name")
+	}
+	return nil
+}
+
+func holdsSecret(file string) bool {
+	f, err := os.Open(file)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	text, err := typed.ReadOrPage(f, 64<<10)
+	return err == nil && backupflags.HoldsSecret(text)
+}
+
+func isSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// explainTarget adds a command that works to the refusal of a target.
+func explainTarget(a *cli.App, target string, err error) error {
+	var refused *filetarget.Error
+	if !errors.As(err, &refused) {
+		return err
+	}
+	hint := "restore into a folder: " + withTarget(a.Args, target, unusedFolder())
+	if errors.Is(err, filetarget.ErrSpecial) {
+		hint = "holdfast dump writes a file to standard output; or " + hint
+	}
+	return exit.WithHint(fmt.Errorf("nothing was restored: %w", refused), exit.Failed, hint)
+}
+
+func unusedFolder() string {
+	name := "restored"
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprint("restored-", n)
+	}
+}
+
+// withTarget returns a command line with another target.
+func withTarget(args []string, old, target string) string {
+	words := append([]string{"holdfast"}, args...)
+	for i, word := range slices.Backward(words[1:]) {
+		flag, isValue := strings.CutSuffix(word, old)
+		if flag == "" {
+			flag = words[i]
+		}
+		if isValue && slices.Contains([]string{"--target", "--target=", "-t", "-t="}, flag) {
+			words[i+1] = strings.TrimSuffix(word, old) + target
+			return shell.Words(words...)
+		}
+	}
+	return shell.Words(append(words, "--target", target)...) // the last one counts
+}
+
+// tellNewFolder says where one file has gone, if its target was new and looks like the name of such a file.
+func (r *Restoring) tellNewFolder(e restore.Ended) {
+	target, name := e.Options.Target, path.Base(e.Path)
+	hasEnding := path.Ext(name) != "" && path.Ext(name) == filepath.Ext(target)
+	hasName := filepath.Base(target) == name
+	looksLikeFile := hasEnding || hasName
+	if !r.isNewTarget || !looksLikeFile {
+		return
+	}
+	file := filepath.Join(target, name)
+	if info, err := os.Lstat(file); err != nil || info.IsDir() || e.Summary.Files != 1 {
+		return
+	}
+	next := "holdfast dump writes a file under a new name"
+	if hasName {
+		next = "to get it at the target's path, remove that folder and run: " + withTarget(r.Args, target, filepath.Dir(filepath.Clean(target)))
+	}
+	r.Say("the file is %s, because a target that does not exist becomes a folder; %s", cli.FileName(file), next)
+}
