@@ -165,14 +165,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if r.Options.NoLink || !filetarget.IsFile(r.Options.Target) {
 		return r.intoFolder(ctx, root, subpath)
 	}
-	one, file, err := r.toFile(ctx, root, subpath)
-	if err != nil {
-		return Summary{}, fmt.Errorf("restore: %w", err)
-	}
-	if file == "" {
-		return Summary{}, nil
-	}
-	return one.intoFolder(ctx, root, file)
+	return r.ontoFile(ctx, root, subpath)
 }
 
 // intoFolder is Restore for a target that is a folder, or is to become one.

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,20 +17,14 @@ import (
 //
 // SPEC: If the target is an existing file, the one file that you name replaces it.
 
-// toFile returns the restore that puts one file in the place of the target, and that file's path in the snapshot. The
-// path is empty if Include selects nothing.
-func (r *Restorer) toFile(ctx context.Context, root seal.ChunkID, subpath string) (Restorer, string, error) {
-	one := *r
+// ontoFile is Restore for a target that is a file.
+func (r *Restorer) ontoFile(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
 	n, err := Find(ctx, r.Source, root, subpath)
-	if err == nil && n.Type == Dir {
-		if subpath, err = r.onlyFile(ctx, root, subpath); subpath == "" {
-			return one, "", err
-		}
-		one.Options.Include, one.Options.Exclude = nil, nil // they begin at the folder
-		n, err = Find(ctx, r.Source, root, subpath)
-	}
 	if err != nil {
-		return one, "", err
+		return Summary{}, fmt.Errorf("restore: %w", err)
+	}
+	if n.Type == Dir {
+		return r.pickedOntoFile(ctx, root, subpath)
 	}
 	place := r.Options.Target
 	if n.Type != Symlink { // a link replaces a link, and not what that leads to
@@ -38,36 +33,41 @@ func (r *Restorer) toFile(ctx context.Context, root seal.ChunkID, subpath string
 	if errors.Is(err, fs.ErrNotExist) {
 		err = &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrDangling}
 	}
-	dir, name := filepath.Split(place) // Dir would resolve a ".." without regard to links
-	if dir == "" {
-		dir = "."
+	if err != nil {
+		return Summary{}, fmt.Errorf("restore: %w", err)
 	}
-	one.Options.Target, one.Options.as = dir, name
-	return one, subpath, err
+	dir, name := filepath.Split(place) // Dir would resolve a ".." without regard to links
+	one := *r
+	one.Options.Target, one.Options.as = cmp.Or(dir, "."), name
+	return one.intoFolder(ctx, root, subpath)
 }
 
-// onlyFile returns the path of the one file that the user has picked in a folder: by Include, or by a whole snapshot
-// that has no other source. A folder that happens to hold one file is still a folder.
-func (r *Restorer) onlyFile(ctx context.Context, root seal.ChunkID, subpath string) (string, error) {
-	files, err := r.firstFiles(ctx, root, subpath)
+// pickedOntoFile restores the one file that the user has picked in a folder: by Include, or by a whole snapshot that
+// has no other source. A folder that happens to hold one file is still a folder.
+func (r *Restorer) pickedOntoFile(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
+	files, patterns, err := r.firstFiles(ctx, root, subpath)
 	if err != nil {
-		return "", err
+		return Summary{}, err
 	}
 	include := r.Options.Include
 	if len(files) == 0 && len(include.Unmatched()) > 0 {
-		return "", nil
+		return Summary{Patterns: patterns}, nil
 	}
-	if len(files) == 1 {
-		isSource := join(subpath) == "" && pathSet(r.Options.Paths)[files[0]]
-		if isSource || !include.Empty() {
-			return files[0], nil
-		}
+	isOne := len(files) == 1
+	isSource := isOne && join(subpath) == "" && pathSet(r.Options.Paths)[files[0]]
+	isPicked := isSource || !include.Empty()
+	if !isOne || !isPicked {
+		return Summary{}, fmt.Errorf("restore: %w", &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrNotOneFile})
 	}
-	return "", &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrNotOneFile}
+	one := *r
+	one.Options.Include, one.Options.Exclude = nil, nil // they begin at the folder
+	sum, err := one.ontoFile(ctx, root, files[0])
+	sum.Patterns = patterns
+	return sum, err
 }
 
 // firstFiles returns up to two of the paths that a restore selects, without folders and without journals of databases.
-func (r *Restorer) firstFiles(ctx context.Context, root seal.ChunkID, subpath string) (files []string, _ error) {
+func (r *Restorer) firstFiles(ctx context.Context, root seal.ChunkID, subpath string) (files []string, _ Patterns, _ error) {
 	search, stop := context.WithCancel(ctx)
 	defer stop()
 	o := &r.Options
@@ -89,12 +89,12 @@ func (r *Restorer) firstFiles(ctx context.Context, root seal.ChunkID, subpath st
 	}
 	sum, err := dry.intoFolder(search, root, subpath)
 	if len(files) > 1 {
-		return files, nil
+		return files, sum.Patterns, nil
 	}
 	if err == nil && len(sum.Failures) > 0 { // the folder that cannot be read may hold more
-		err = fmt.Errorf("%s: %w", sum.Failures[0].Path, sum.Failures[0].Err)
+		err = fmt.Errorf("restore %s: %w", sum.Failures[0].Path, sum.Failures[0].Err)
 	}
-	return files, err
+	return files, sum.Patterns, err
 }
 
 // nameOf returns the name that a node which is no journal is to have in the target.

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -114,7 +115,5 @@ func (r *restoring) withinTarget(target *folder, do func(*folder) error) (err er
 
 // narrowAfter calls narrow, and keeps the first error.
 func narrowAfter(narrow func() error, err *error) {
-	if failed := narrow(); *err == nil {
-		*err = failed
-	}
+	*err = cmp.Or(*err, narrow())
 }

@@ -76,7 +76,8 @@ func TestLockedDatabaseWithoutItsJournalOnDiskIsNeverCalledSound(t *testing.T) {
 		h, path := hold(t, mode)
 		h.run(spill())
 		for _, hasLeftover := range []bool{false, true} {
-			if yesterday := time.Now().Add(-24 * time.Hour); hasLeftover {
+			if hasLeftover {
+				yesterday := time.Now().Add(-24 * time.Hour)
 				if err := errors.Join(os.WriteFile(path+"-journal", nil, 0o600), os.Chtimes(path+"-journal", yesterday, yesterday)); err != nil {
 					t.Fatal(err)
 				}

@@ -75,7 +75,7 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 	fl.StringArrayVar(&f.keys, "key", nil, "with --bucket: only the changes by the access key with this `ID` or name; can be repeated")
 	fl.BoolVar(&f.metadata, "metadata", false, "also count a change of mode, owner, time or attributes as a version")
 	fl.IntVar(&f.version, "restore", 0, "restore the version with this `number`")
-	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", "the folder to restore into")
+	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", restorecmd.TargetHelp)
 	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-changed", restorecmd.OverwriteHelp)
 	fl.BoolVar(&f.restore.OverwriteInUse, "overwrite-in-use", false, restorecmd.OverwriteInUseHelp)
 	return c
