@@ -78,7 +78,7 @@ const tellEvery = 500
 // middle of any command, and below that one's bars. A check shows its own progress.
 func (p *Parts) tellProgress(taken int) {
 	if taken > 0 && taken%tellEvery == 0 && p.Fetcher.Listed == nil {
-		p.Fetcher.Warn("the local index is being read from the nodes: %d of at most %d parts", taken, len(p.Entries))
+		p.Fetcher.Warn("the local index is being read from the %s: %d of at most %d parts", p.Fetcher.Options.Terms.Of("nodes", "disks"), taken, len(p.Entries))
 	}
 }
 

@@ -2,6 +2,7 @@ package content
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -67,12 +68,14 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 			fet.Options.Log.Debug("a holder failed", "node", node.String(), "shard", ref.String(), "error", err)
 			fet.unread.note(node, ref)
 			if errors.Is(err, shardrpc.ErrLied) || errors.Is(err, shardrpc.ErrCorrupt) {
-				fet.Warn("node %s sent corrupt data for shard %d of segment %.8s; other shards are used", node.Short(), ref.Index, ref.Segment.Hex())
+				text := fmt.Sprintf("node %s sent corrupt data for shard %d of segment %.8s; other shards are used", node.Short(), ref.Index, ref.Segment.Hex())
+				fet.Warn("%s", fet.Options.Terms.Of(text, "some data is damaged on a disk; spare data is used in its place"))
 			}
 		},
 		FalsePlace: fet.Accuse, IllCoded: fet.reportIllCoded, Stragglers: fet.Stragglers,
 		Salvaged: func(segment ident.CID) {
-			fet.Warn("segment %.8s has too few intact shards left and was rebuilt from damaged ones: run holdfast check", segment.Hex())
+			text := fmt.Sprintf("segment %.8s has too few intact shards left and was rebuilt from damaged ones: run holdfast check", segment.Hex())
+			fet.Warn("%s", fet.Options.Terms.Of(text, "some data has too few intact pieces left, and was rebuilt from damaged ones: run holdfast check"))
 		},
 	}
 }

@@ -86,7 +86,7 @@ type relisted struct {
 
 func (fet *Fetcher) newRelisted(ctx context.Context, links []history.Link) *relisted {
 	return &relisted{s: fet, list: func() (x *index.Index, missing, err error) {
-		fet.Warn("the local index lacks something that this snapshot needs; it is looked up in the ledger")
+		fet.Warn("the local index lacks something that this snapshot needs; it is looked up %s", fet.Options.Terms.Of("in the ledger", "on the disks"))
 		return fet.relist(ctx, links)
 	}}
 }

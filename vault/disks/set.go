@@ -13,12 +13,13 @@ import (
 	"sync/atomic"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
 	"holdfast/store/disk"
 )
 
 // ErrNoVolume says that no given folder holds anything of a node.
-var ErrNoVolume = errors.New("no volume of a node was found")
+var ErrNoVolume = error(terms.Error{Network: "no volume of a node was found", Disks: "no backups were found there"})
 
 const (
 	// searchDepth is how many folders below a given one a volume may be.
@@ -36,6 +37,8 @@ type Config struct {
 	From []string // nodes' folders, volumes, or folders that contain them
 	Map  *Map     // nil: damage is remembered for this run only
 	Warn func(format string, args ...any)
+	// Terms chooses the wording of the warnings. It may be nil.
+	Terms terms.Choice
 	// Failing is told of a volume at its first read error; it may be nil.
 	Failing func(dir string)
 	// Open opens a regular file for reading; nil is the system's.
@@ -132,7 +135,7 @@ func (s *Set) addFrom(ctx context.Context, given string) error {
 	case !info.IsDir():
 		return fmt.Errorf("%w: %s is not a folder", ErrNoVolume, given)
 	case !s.search(ctx, dir, 0) && !s.addHeap(ctx, dir):
-		s.cfg.Warn("%s holds no volume and no shard file", given)
+		s.cfg.Warn("%s holds %s", given, s.cfg.Terms.Of("no volume and no shard file", "no backups"))
 	}
 	return ctx.Err()
 }
@@ -199,7 +202,7 @@ func (s *Set) addVolume(dir string) {
 	}
 	s.Volumes = append(s.Volumes, v)
 	if exists(dir + partSuffix) {
-		s.cfg.Warn("the copy in %s was not finished, and may lack shards or newer snapshots; give its disk to --copy-to again", dir)
+		s.cfg.Warn("the copy in %s was not finished, and may lack %s or newer snapshots; give its disk to --copy-to again", dir, s.cfg.Terms.Of("shards", "data"))
 	}
 	if p, err := s.ReadFile(filepath.Join(dir, disk.MarkerName), maxMarker); err == nil {
 		m, _ := disk.ParseMarker(p) // a damaged marker names no node

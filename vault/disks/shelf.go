@@ -9,13 +9,14 @@ import (
 	"sync/atomic"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
 	"holdfast/store/disk"
 	"holdfast/vault/object"
 )
 
 // ErrNoDescriptor says that no file of a segment has a readable header, and the ledger does not describe it.
-var ErrNoDescriptor = errors.New("no shard of the segment is readable")
+var ErrNoDescriptor = error(terms.Error{Network: "no shard of the segment is readable", Disks: "no piece of it is readable"})
 
 // Shelf is one vault's shards on all volumes. It is safe for concurrent use.
 type Shelf struct {

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/addressbook"
 	"holdfast/p2p"
@@ -16,6 +17,8 @@ type Options struct {
 	Warn      func(string)     // told of what a person should know; may be nil
 	Bootstrap []string         // more addresses than the profile has
 
+	// Terms chooses the wording of the warnings that name the parts of a network. It may be nil.
+	Terms terms.Choice
 	// Stored is told of each snapshot and each commit of the buckets that the session has made final. It may be nil.
 	Stored func(vault ident.CID)
 

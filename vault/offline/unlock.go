@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/guardian"
@@ -18,7 +19,10 @@ var (
 	// ErrNoVault says that the disks have nothing of the vault that was named, or of any.
 	ErrNoVault = errors.New("these disks hold nothing of the vault")
 	// ErrNoCharter says that there are shards, but no copy of the charter, from which the keys follow.
-	ErrNoCharter = errors.New("no readable copy of the vault's charter is on these disks, and nothing can be decrypted without it")
+	ErrNoCharter = error(terms.Error{
+		Network: "no readable copy of the vault's charter is on these disks, and nothing can be decrypted without it",
+		Disks:   "no readable copy of the vault's rules is on these disks, and nothing can be decrypted without it",
+	})
 )
 
 // unlocked is a vault and what its keys follow from.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/format/language"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault/guardian"
@@ -22,14 +23,15 @@ var pages embed.FS
 type sheet struct {
 	Language
 	guardian.Place
-	Name     string // of the vault; may be empty
-	Addrs    []string
-	Pointer  string        // its DNS name or URL; may be empty
-	Embedded template.HTML // the text that commands read out of the saved page
-	Codes    []code
-	Words    []string // of the phrase, or the groups of a share
-	Commands []string // that recover from the disks and the copies; none if the kit names neither
-	Guardian Guardian
+	Name       string // of the vault; may be empty
+	Addrs      []string
+	Pointer    string        // its DNS name or URL; may be empty
+	Embedded   template.HTML // the text that commands read out of the saved page
+	Codes      []code
+	Words      []string // of the phrase, or the groups of a share
+	Commands   []string // that recover from the disks and the copies; none if the kit names neither
+	Guardian   Guardian
+	IsOwnStore bool // the kit is of one person's disks, so it names no nodes and no operators
 
 	Operators, Guardians names
 
@@ -50,6 +52,7 @@ func (l Language) KitPage(k local.Kit, p People) ([]byte, error) {
 	if s.Pointer = k.Pointer; s.Pointer != "" {
 		s.Addrs = chooseAddrs(k.Bootstrap, printedAddrs-pointerLines, printedBytes/printedAddrs*(printedAddrs-pointerLines))
 	}
+	s.IsOwnStore = len(k.Disks) > 0 && k.Pointer == "" && !slices.ContainsFunc(p.Operators, func(name string) bool { return !seats.IsName(name) })
 	whole := k.Text()
 	places := strings.Join(slices.Concat(k.Disks, k.Copies), "")
 	if places != "" {
@@ -129,15 +132,19 @@ func (s *sheet) List(key string) (steps []template.HTML) {
 	return steps
 }
 
-// recoverStep is the index of the kit's step that has the command for a network.
-const recoverStep = 2
+// The indexes of the kit's steps that are about a network.
+const recoverStep, bootstrapStep, disksStep = 2, 3, 6
 
 // KitSteps returns the steps of a kit. They refer to its Commands, if it has any.
 func (s *sheet) KitSteps() (steps []template.HTML, err error) {
 	if steps = s.List("kit"); len(s.Commands) > 0 {
 		steps[recoverStep], err = s.Say("places_step")
 	}
-	return steps, err
+	if err != nil || !s.IsOwnStore {
+		return steps, err
+	}
+	steps[disksStep], err = s.Say("damaged_step")
+	return slices.Delete(steps, bootstrapStep, bootstrapStep+1), err
 }
 
 // MoreAddrs is the number of addresses that are not printed.

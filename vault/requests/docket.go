@@ -57,7 +57,8 @@ func (desk *Desk) AllCases(ctx context.Context) ([]Case, error) {
 // warned passes a list on, with a warning if it may be incomplete.
 func (desk *Desk) warned(cases []Case, st poll.Standing, err error) ([]Case, poll.Standing, error) {
 	if err == nil && st.Freshness == ledger.FreshUnknown {
-		desk.Warn("%s: there may be requests that they do not know", st.Shortfall())
+		desk.Warn("%s", desk.Options.Terms.Of(st.Shortfall()+": there may be requests that they do not know",
+			"too few disks answer, so there may be more requests"))
 	} else if hidden := desk.Releases.Explained(desk.Council().Now()); err == nil && hidden != nil {
 		desk.Warn("%v", hidden)
 	}

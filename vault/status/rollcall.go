@@ -69,7 +69,8 @@ func (insp *Inspector) rollCall(samples int) rollCall {
 			return n.Certificate, err
 		},
 		lied: func(node ident.PublicKey, ref shardrpc.Ref) {
-			insp.Warn("node %s sent corrupt data for shard %d of segment %.8s", node.Short(), ref.Index, ref.Segment.Hex())
+			text := fmt.Sprintf("node %s sent corrupt data for shard %d of segment %.8s", node.Short(), ref.Index, ref.Segment.Hex())
+			insp.Warn("%s", insp.Options.Terms.Of(text, "some data is damaged on a disk"))
 		},
 	}
 }

@@ -116,10 +116,15 @@ func wasBegun(l seats.Layout, f seats.Folder) bool {
 }
 
 func (e *edit) addVolume(ctx context.Context, f seats.Folder, seat seats.Seat) error {
-	e.tell(fmt.Sprintf("adding the space of %s to %s", f.Path, seat.Name()))
+	e.tell(fmt.Sprintf("adding the space of %s to %s", f.Path, e.nameOf(seat)))
 	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
 		f.VolumeOf = seat.Number
 		e.l.Folders = append(without(e.l, f), f)
 		return e.save()
 	})
+}
+
+// nameOf is what the owner is told that a seat is.
+func (e *edit) nameOf(seat seats.Seat) string {
+	return e.Terms.Of(seat.Name(), fmt.Sprintf("part %d of the store", seat.Number))
 }

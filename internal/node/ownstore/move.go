@@ -17,7 +17,7 @@ import (
 //
 // SPEC: A seat is stopped while it is copied, and its old folder learns of the move before the copy may start.
 func (e *edit) move(ctx context.Context, seat seats.Seat, to seats.Folder) error {
-	e.tell(fmt.Sprintf("moving %s to %s", seat.Name(), to.Path))
+	e.tell(fmt.Sprintf("moving %s to %s", e.nameOf(seat), to.Path))
 	next := e.l
 	next.Seats[seat.Number-1].Folder = to.ID
 	next.Generation++

@@ -72,7 +72,7 @@ func (s Store) Replace(ctx context.Context, r Replacement, tell func(string)) er
 
 // remake gives a seat an empty node in another folder. Its operator and node keys stay, so it is the same member.
 func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) error {
-	e.tell(fmt.Sprintf("making %s anew in %s", seat.Name(), to.Path))
+	e.tell(fmt.Sprintf("making %s anew in %s", e.nameOf(seat), to.Path))
 	list, err := e.participants(e.l)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) err
 // replaceVolume carries the shards over if they are there. Otherwise the seat reports them as lost, and they are rebuilt.
 func (e *edit) replaceVolume(ctx context.Context, old, f seats.Folder) error {
 	seat := e.l.Seats[old.VolumeOf-1]
-	e.tell(fmt.Sprintf("giving %s the space of %s", seat.Name(), f.Path))
+	e.tell(fmt.Sprintf("giving %s the space of %s", e.nameOf(seat), f.Path))
 	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
 		if CheckFolder(e.l, old) == nil && exists(volumePath(old)) {
 			if err := e.copyTree(ctx, volumePath(old), volumePath(f)); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/format/terms"
 )
 
 // What can be wrong with a store, or with a folder for one.
@@ -31,6 +32,8 @@ type Store struct {
 	Home string
 	Now  func() time.Time // time.Now if nil
 	Log  *slog.Logger     // of nodes that run in this process; silent if nil
+
+	Terms terms.Choice // words what Add and Replace tell; may be nil
 
 	AcceptsOlder bool // Plan takes a folder under a new path even if it is an older copy
 }

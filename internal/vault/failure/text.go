@@ -15,13 +15,15 @@ import (
 func Text(err error) string { return Reword(err.Error(), err) }
 
 // Reword is Text for a message that quotes an error, which may be nil.
-func Reword(message string, err error) string {
+func Reword(message string, err error) string { return reword(message, err, sentenceOf) }
+
+func reword(message string, err error, sentenceOf func(error) string) string {
 	if sentence := sentenceOf(err); sentence != "" && strings.Contains(message, err.Error()) {
 		return strings.Replace(message, err.Error(), sentence, 1)
 	}
 	parts := partsOf(err)
 	for _, part := range parts[:min(len(parts), maxReworded)] {
-		message = Reword(message, part)
+		message = reword(message, part, sentenceOf)
 	}
 	return message
 }
@@ -46,12 +48,18 @@ func sentenceOf(err error) string {
 			return atNodes([]string{nodeName(peer)}, reason)
 		}
 	}
-	if parts := partsOf(err); len(parts) < 2 || !isVerdict(parts[0]) {
-		return ""
+	if s, ok := shortageOf(err); ok {
+		return s.String()
 	}
-	var s shortage
+	return ""
+}
+
+func shortageOf(err error) (s shortage, ok bool) {
+	if parts := partsOf(err); len(parts) < 2 || !isVerdict(parts[0]) {
+		return s, false
+	}
 	s.add(err)
-	return s.String()
+	return s, true
 }
 
 func isVerdict(err error) bool {
@@ -61,7 +69,7 @@ func isVerdict(err error) bool {
 // shortage is why data could not be read or stored, without the numbers of its chunks, segments and shards.
 type shortage struct {
 	verdict error // the innermost, which is the most precise
-	nodes   denial.List
+	peers   []*rpc.PeerError
 	others  []string // causes of unknown types, whole
 }
 
@@ -71,7 +79,7 @@ func (s *shortage) add(err error) {
 	case isVerdict(err):
 		s.verdict = err
 	case ofPeer:
-		s.nodes = append(s.nodes, denial.Operator{Name: nodeName(peer), Reason: reasonOf(peer)})
+		s.peers = append(s.peers, peer)
 	case leadsToKnown(err):
 		for _, part := range partsOf(err) {
 			s.add(part)
@@ -94,7 +102,11 @@ func leadsToKnown(err error) bool {
 }
 
 func (s shortage) String() string {
-	causes := prose.Gist(strings.Join(append([]string{s.nodes.ByReason(atNodes)}, s.others...), "\n"))
+	var nodes denial.List
+	for _, peer := range s.peers {
+		nodes = append(nodes, denial.Operator{Name: nodeName(peer), Reason: reasonOf(peer)})
+	}
+	causes := prose.Gist(strings.Join(append([]string{nodes.ByReason(atNodes)}, s.others...), "\n"))
 	if s.verdict == nil {
 		return causes
 	}

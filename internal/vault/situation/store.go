@@ -70,9 +70,7 @@ func Of(home string, ch ledger.Charter) Store {
 	}
 	l, err := seats.Load(home)
 	if err != nil || l.Network() != ch.Network {
-		s.Elsewhere = !slices.ContainsFunc(ch.Members, func(m ledger.Member) bool {
-			return !strings.HasPrefix(m.Zone, ch.Network+"/")
-		})
+		s.Elsewhere = IsOneStore(ch)
 		return s
 	}
 	own := slices.DeleteFunc(l.Active(), func(seat seats.Seat) bool { return !isMember(ch, l, seat) })
@@ -109,6 +107,12 @@ func OfProfile(h local.Home, ref string) Store {
 	p, _ := h.Load(name)         // a damaged profile is in no store
 	first, _ := p.FirstCharter() // likewise
 	return Of(h.Dir, first)
+}
+
+// IsOneStore reports whether all members of a charter are seats of one store. It looks at no disk.
+func IsOneStore(ch ledger.Charter) bool {
+	isOutside := func(m ledger.Member) bool { return !strings.HasPrefix(m.Zone, ch.Network+"/") }
+	return seats.IsNetwork(ch.Network) && !slices.ContainsFunc(ch.Members, isOutside)
 }
 
 func isMember(ch ledger.Charter, l seats.Layout, seat seats.Seat) bool {

@@ -50,6 +50,9 @@ func backupEnd(a *cli.App, r vault.Result) error {
 
 // awayText says what is still to be placed, and whether that happens by itself.
 func awayText(a *cli.App, r vault.Result) string {
+	if a.ErrHidesNetwork() {
+		return "some spare data is still to be written, and the snapshot is safe until then; holdfast status says what the disks need"
+	}
 	d, why := r.Durability, ""
 	switch down := r.Refused.Others(r.Silent); len(down) {
 	case 0:

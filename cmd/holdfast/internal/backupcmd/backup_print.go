@@ -21,7 +21,7 @@ func printBackup(a *cli.App, b vault.Backup, r vault.Result, took time.Duration,
 		a.Printf("snapshot %s  %s  %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSpan(took))
 		a.Printf("%s read, %s after compression, %s sent with redundancy\n", prose.FormatSize(m.BytesRead), prose.FormatSize(s.Stored), prose.FormatSize(m.BytesPlaced-m.BytesBuilt))
 		if m.BytesBuilt > 0 {
-			a.Printf("the nodes built another %s of redundancy\n", prose.FormatSize(m.BytesBuilt))
+			a.Printf("the %s built another %s of redundancy\n", a.OutTerms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
 		}
 		a.Printf("%s\n", plainlyDurable(d, a.UsesStore()))
 	} else { // scripts read these lines

@@ -74,6 +74,9 @@ type App struct {
 	// Caption stands above the progress bars of a step whose caller reports the result. Both vanish when the step ends.
 	Caption []string
 
+	outer    *App        // runs this one; may be nil
+	ownStore atomic.Bool // see SetOwnStore
+
 	reading   chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
 	toldCount atomic.Int64
 }
@@ -113,10 +116,12 @@ func Terminal(w any) bool {
 
 // Inner returns the app for a command that this one runs, with the same output.
 func (a *App) Inner(in io.Reader) *App {
-	return &App{
-		In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: a.Args, Hints: a.Hints,
+	inner := &App{
+		outer: a, In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: a.Args, Hints: a.Hints,
 		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Stored: a.Stored, Caption: a.Caption,
 	}
+	inner.ownStore.Store(a.ownStore.Load())
+	return inner
 }
 
 // ForStep returns the app for another command's work in a vault. It has no input, and follows --json and --quiet.

@@ -20,6 +20,15 @@ func PlainlyNewest(st poll.Standing) string {
 	return "; newer ones may exist: " + st.Shortfall()
 }
 
+// PlainlyNewest is the function of that name in the terms of standard error.
+func (a *App) PlainlyNewest(st poll.Standing) string {
+	text := PlainlyNewest(st)
+	if text == "" || !a.ErrHidesNetwork() {
+		return text
+	}
+	return "; " + a.NewestFound(st)
+}
+
 // NewestFound says how sure it is that no member knows a newer snapshot than this machine.
 func (a *App) NewestFound(st poll.Standing) string {
 	store := a.Situation()

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/network/addressbook"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -51,10 +52,11 @@ func findUser() {
 
 func (a *App) Options() local.Options {
 	h, _ := Home() // without a home nothing is remembered
+	choose, warn := a.sessionWarnings()
 	return local.Options{
 		Book: addressbook.Book{Dir: h.Dir, Shared: nodehost.DefaultDir()},
 		Now:  a.Now, Stored: a.Stored.Add,
-		Warn: func(text string) { a.Warn("%s", text) },
+		Warn: warn, Terms: choose,
 		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)},
 		Waits: func() {
 			a.Say("another holdfast process is writing to this vault; waiting for it, at most %s (--retry-lock)", a.Wait)
@@ -152,13 +154,18 @@ func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 		s.Close()
 		return nil, st, err
 	}
+	a.SetOwnStore(situation.IsOneStore(s.Charter())) // the sync may have brought a newer one
 	a.WarnStanding(st)
 	return s, st, nil
 }
 
 // WarnStanding says what a reader has to know about how new its view is.
 func (a *App) WarnStanding(st poll.Standing) {
-	for _, doubt := range st.Doubts() {
+	doubts := st.Doubts()
+	if len(doubts) > 0 && a.ErrHidesNetwork() {
+		doubts = []string{a.NewestFound(st)}
+	}
+	for _, doubt := range doubts {
 		a.Warn("%s", doubt)
 	}
 	if st.Clock != 0 {
@@ -166,7 +173,8 @@ func (a *App) WarnStanding(st poll.Standing) {
 		if st.Clock < 0 {
 			where = "behind"
 		}
-		a.Warn("this machine's clock is %s %s those of the vault's operators; their time is used; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where)
+		a.Warn("this machine's clock is %s %s %s; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where,
+			a.ErrTerms("those of the vault's operators; their time is used", "that of the store, whose time is used"))
 	}
 }
 
@@ -182,8 +190,9 @@ func Hostname() string {
 // ErrChecked ends a command that was only to check its flags, where it would open the vault.
 var ErrChecked = errors.New("the command line is valid")
 
-// HintsForDevice makes hints reach a vault as its device on this machine can.
+// HintsForDevice makes hints reach a vault as its device on this machine can, and chooses the terms for it.
 func (a *App) HintsForDevice(s *vault.Session) {
+	a.SetOwnStore(situation.IsOneStore(s.Charter()))
 	a.Hints.About(s.Home, s.Name(), s.Vault())
 	a.Hints.ReachedBy(func(r *VaultReach) { r.Unguarded = len(s.Charter().Guardians) == 0 })
 	if s.Rights() != ledger.Full {

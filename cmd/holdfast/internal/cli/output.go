@@ -106,7 +106,7 @@ func (a *App) Warn(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	for _, arg := range args {
 		if err, ok := arg.(error); ok {
-			text = failure.Reword(a.withoutNodes(text, err), err)
+			text = a.reword(a.withoutNodes(text, err), err)
 		}
 	}
 	a.Tell("warning: " + a.complete(failure.Shorten(prose.OneLine(text), 400)))
@@ -144,6 +144,7 @@ func (a *App) Fail(err error) int {
 	if a.Reported {
 		return e.Exit.Code
 	}
+	e.Hint = a.hintForDisks(err)
 	if more := new(MoreHint); errors.As(err, more) {
 		e.Hint += "; " + more.Text
 	}
@@ -167,8 +168,8 @@ func (a *App) Fail(err error) int {
 		a.Tell("next: " + prose.OneLine(e.Hint))
 		return e.Exit.Code
 	}
-	if a.Everyday {
-		e.Message = a.Hints.Complete(failure.Reword(exit.Explain(err).Message, err))
+	if a.Everyday || a.ErrHidesNetwork() {
+		e.Message = a.Hints.Complete(a.reword(exit.Explain(err).Message, err))
 	}
 	a.Tell("error: " + failure.Shorten(prose.OneLine(e.Message), errorRoom(e.Exit, err)))
 	a.Tell("hint: " + prose.OneLine(e.Hint))

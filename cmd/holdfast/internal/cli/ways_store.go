@@ -72,7 +72,7 @@ func (a *App) inOwnWords(c *cobra.Command, err error) error {
 	s := a.lastVault.Load()
 	if s != nil {
 		if w, _ := a.WaysOnFor(s); w.ordered != nil {
-			return exit.WithRemedy(StuckError{FolderError{"the seats on a new disk have no votes yet", err}, w}, exit.Explain(err).Exit, w.Plan()...)
+			return exit.WithRemedy(StuckError{FolderError{a.ErrTerms("the seats on a new disk have no votes yet", "the replacement of a disk is not finished"), err}, w}, exit.Explain(err).Exit, w.Plan()...)
 		}
 	}
 	err = inFolders(a.Situation(), s != nil && someAreSilent(s), err)

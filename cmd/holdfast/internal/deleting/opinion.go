@@ -1,6 +1,7 @@
 package deleting
 
 import (
+	"fmt"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/announce"
@@ -39,7 +40,8 @@ func printOpinion(a *cli.App, k requests.Case, ch ledger.Charter, m opinionMessa
 		return
 	}
 	past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
-	a.Printf("%s request %s (%s): %d of %d %s have it\n", past, k.ID()[:8], announce.ForOut(a, newstext.Subject(k)), kept, k.Members, a.OutWords("members", "operators"))
+	stored := fmt.Sprintf(": %d of %d %s have it", kept, k.Members, a.OutWords("members", "operators"))
+	a.Printf("%s request %s (%s)%s\n", past, k.ID()[:8], announce.ForOut(a, newstext.Subject(k)), a.OutTerms(stored, ""))
 	if all := newstext.Wanted(k, ch); len(all) > 0 && stance == ledger.Approve {
 		a.Say("you approved: %s; if you did not mean to, veto the request", strings.Join(all, ", "))
 	}

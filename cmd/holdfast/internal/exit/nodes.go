@@ -1,7 +1,14 @@
 package exit
 
-// NodesError is a command's own verdict whose text speaks of nodes or shards. The owner of a store reads about his
-// disks in its place.
-type NodesError string
+import (
+	"holdfast/internal/format/terms"
+)
 
-func (e NodesError) Error() string { return string(e) }
+// NodesError is a command's own verdict whose text speaks of nodes or shards. The owner of a store reads about his
+// disks in its place: of the one that is at fault, or else the wording for disks.
+type NodesError terms.Error
+
+func (e NodesError) Error() string { return e.Network }
+
+// ForDisks returns the wording for the owner of a store.
+func (e NodesError) ForDisks() string { return e.Disks }

@@ -83,12 +83,12 @@ func (c *Copy) printListed() {
 
 func (c *Copy) warnOfUnusable() {
 	if c.Unusable > 0 {
-		c.app.Warn("left out: %s of the ledger without a version that verifies; they are junk, or else damaged, and a snapshot may be missing",
-			prose.Plural(c.Unusable, "file"))
+		c.app.Warn("left out: %s of the %s without a version that verifies; they are junk, or else damaged, and a snapshot may be missing",
+			prose.Plural(c.Unusable, "file"), c.app.ErrTerms("ledger", "history"))
 	}
 	if c.Unnamed > 0 {
 		c.app.Warn("left out: %s that no entry names; they are junk, or of a newer snapshot that has not fully reached the copy",
-			prose.Plural(c.Unnamed, "segment"))
+			prose.Plural(c.Unnamed, c.app.ErrTerms("segment", "block")))
 	}
 }
 
@@ -100,7 +100,7 @@ func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 		a.Emit(downloadMessage{part, cost.Files, cost.Bytes, restored})
 		return
 	case cost.Files > 0:
-		a.Printf("to download for %s: %s in %s\n", part, prose.FormatSize(cost.Bytes), prose.Plural(int(cost.Files), "file"))
+		a.Printf("to download for %s: %s in %s\n", a.OutTerms(part, forDisks(part)), prose.FormatSize(cost.Bytes), prose.Plural(int(cost.Files), "file"))
 	case part == Data:
 		a.Printf("to download for %s: nothing\n", part)
 	}
@@ -112,8 +112,23 @@ func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 	}
 }
 
-// Data is the last part of a download.
-const Data = "the data"
+// Parts of a download, as JSON names them. Data is the last.
+const (
+	ledgerPart = "the ledger"
+	Unentered  = "the segments without an entry"
+	Data       = "the data"
+)
+
+// forDisks names a part for the owner of a store.
+func forDisks(part string) string {
+	switch part {
+	case ledgerPart:
+		return "the history"
+	case Unentered:
+		return "the data that the history lacks"
+	}
+	return part
+}
 
 // offerAsOf shows the uploads before a large ledger is downloaded. An intruder's junk could otherwise keep them
 // from view for hours, and with them the time that leaves it out.
@@ -121,7 +136,7 @@ func (c *Copy) offerAsOf(ledger download.Cost) {
 	const large = 64 << 20
 	if ledger.Bytes > large && c.AsOf.IsZero() {
 		c.PrintUploads()
-		c.app.Warn("the ledger takes %s; after a break-in much of that may be junk, which --as-of TIME leaves out", prose.FormatSize(ledger.Bytes))
+		c.app.Warn("the %s takes %s; after a break-in much of that may be junk, which --as-of TIME leaves out", c.app.ErrTerms("ledger", "history"), prose.FormatSize(ledger.Bytes))
 	}
 }
 
@@ -140,7 +155,7 @@ func (c *Copy) PrintUploads() {
 			a.Emit(uploadMessage{cli.Time(u.First), cli.Time(u.Last), u.Bytes, u.Entries, u.Deletions, u.Charters, u.Markers, u.Overwrites})
 			continue
 		}
-		a.Printf("  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u))
+		a.Printf("  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u, a.OutTerms("charter", "rule change")))
 	}
 }
 
@@ -154,8 +169,8 @@ func clockOf(at remote.Address) string {
 	return "files' dates"
 }
 
-func describe(u download.Upload) string {
-	return counted(tally{u.Entries, "commit"}, tally{u.Deletions, "deletion"}, tally{u.Charters, "charter"},
+func describe(u download.Upload, charter string) string {
+	return counted(tally{u.Entries, "commit"}, tally{u.Deletions, "deletion"}, tally{u.Charters, charter},
 		tally{u.Markers, "delete marker"}, tally{u.Overwrites, "overwrite"})
 }
 

@@ -39,7 +39,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			all = list.newest(all)
 			printSnapshotList(a, all, list)
 			snaps.TellUnmatchedFilter(c.Context(), s, f, a.Say)
-			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.ErrWords("; "+a.NewestFound(st), cli.PlainlyNewest(st)))
+			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.ErrWords("; "+a.NewestFound(st), a.PlainlyNewest(st)))
 			if s.Catalog.HasBuckets() {
 				a.Say("the vault has buckets, which are no snapshots: holdfast bucket list")
 			}

@@ -130,6 +130,9 @@ func (v vaultSizes) print(a *cli.App) {
 	a.Printf(row, "stored for", "needs", "adds", "with redundancy")
 	var all space.Part
 	for _, p := range v.Space {
+		if p.Needed+p.Bytes == 0 && a.OutHidesNetwork() {
+			continue
+		}
 		a.Printf(row, reasonText(p.Reason), prose.FormatSize(p.Needed), prose.FormatSize(p.Bytes), prose.FormatSize(p.Coded))
 		all.Bytes, all.Coded = all.Bytes+p.Bytes, all.Coded+p.Coded
 	}

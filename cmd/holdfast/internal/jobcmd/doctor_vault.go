@@ -81,6 +81,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 		return err
 	}
 	store := situation.Of(e.home.Dir, s.Charter())
+	e.a.SetOwnStore(situation.IsOneStore(s.Charter()))
 	if e.alone = store.Alone; e.alone {
 		e.seats(st, s.Charter().Quorum(), store)
 	} else {
@@ -92,7 +93,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 		return err
 	}
 	if _, enrolled := s.History.Grants[s.Device()]; !enrolled {
-		e.note(node.Bad, "grant", hintEnrolAgain, "the members do not list this device")
+		e.note(node.Bad, "grant", hintEnrolAgain, "%s not list this device", e.a.OutTerms("the members do", "the store does"))
 		return nil
 	}
 	g.Name = s.History.DeviceRef(s.Device())
@@ -169,7 +170,7 @@ func (e *examination) room(f health.Facts) {
 	}
 	switch text := health.RoomText(room); {
 	case !room.Known:
-		e.note(node.Skipped, "quota", "holdfast status", "the room cannot be measured while too few nodes take data")
+		e.note(node.Skipped, "quota", "holdfast status", "the room cannot be measured while too few %s take data", e.a.OutTerms("nodes", "disks"))
 	case !room.Low():
 		e.good("quota", "%s", text)
 	case e.alone && !room.Quota:

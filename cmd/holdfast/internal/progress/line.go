@@ -1,7 +1,6 @@
 package progress
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,7 +26,8 @@ func (p *Bar) away() string {
 	if p.line == nil || p.line.Away() == 0 {
 		return ""
 	}
-	return fmt.Sprintf("no node can be reached for %s; waiting for the network to come back", prose.FormatSpan(p.line.Away().Truncate(time.Second)))
+	span := prose.FormatSpan(p.line.Away().Truncate(time.Second))
+	return p.App.ErrTerms("no node can be reached for "+span+"; waiting for the network to come back", "the store has not answered for "+span+"; waiting")
 }
 
 // Placing is the progress shown for rows on their way to holders. A slow line takes minutes for one
@@ -53,9 +53,12 @@ func (p *Bar) tellHanging() {
 	p.hang = append(p.hang, news...)
 	p.mu.Unlock()
 	if len(news) > 0 {
-		p.Note("%s", Hangs(news))
+		p.Note("%s", p.App.ErrTerms(Hangs(news), partHangs))
 	}
 }
+
+// partHangs is Hangs for the owner of a store.
+const partHangs = "a part of the store does not answer; going on with the rest"
 
 // Hangs says who does not answer.
 func Hangs(names []string) string {

@@ -171,7 +171,7 @@ func (p *Bar) silence(all []figures) string {
 		case s.OfCopy:
 			return "the off-site copy has made no progress for " + span + "; waiting"
 		case !p.App.Offline:
-			return "no node has answered for " + span + "; waiting"
+			return p.App.ErrTerms("no node has", "the store has not") + " answered for " + span + "; waiting"
 		}
 	}
 	return ""
@@ -190,7 +190,7 @@ func (p *Bar) draw() {
 		lines = append(lines, line(s.Name, all[i], width-1))
 	}
 	if text := p.silence(all); text != "" {
-		lines = append(lines, longest(width-1, text, "nodes are silent"))
+		lines = append(lines, longest(width-1, text, p.App.ErrTerms("nodes are silent", "no answer")))
 	}
 	var b strings.Builder
 	if p.canErase() {

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -83,9 +84,9 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 		return err
 	}
 	if named == "" && d.HasBuckets() {
-		d.Say("in the snapshots and objects from put, %s; --bucket NAME inspects a bucket", todo.verdict(readData))
+		d.Say("in the snapshots and objects from put, %s; --bucket NAME inspects a bucket", todo.verdict(readData, d.ErrTerms))
 	} else {
-		d.Say("%s", todo.verdict(readData))
+		d.Say("%s", todo.verdict(readData, d.ErrTerms))
 	}
 	if f := d.Findings; named == "" && f.Damaged+f.Unexplained+f.Unclaimed > 0 {
 		d.Warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
@@ -102,14 +103,14 @@ type recoverable struct {
 }
 
 // verdict is the last line if the inspection finds no loss.
-func (r recoverable) verdict(readData bool) string {
+func (r recoverable) verdict(readData bool, choice terms.Choice) string {
 	switch {
 	case r.unfinished > 0:
-		return "the finished snapshots lack no shard, but a recovery leaves out " + prose.Plural(r.unfinished, "unfinished source") + "; --snapshot takes a partial snapshot"
+		return "the finished snapshots lack no " + choice.Of("shard", "piece") + ", but a recovery leaves out " + prose.Plural(r.unfinished, "unfinished source") + "; --snapshot takes a partial snapshot"
 	case readData:
 		return "nothing is missing; all data was read and verified"
 	}
-	return "no shard is missing; the files' data was not read, and --read-data verifies it"
+	return "no " + choice.Of("shard", "piece") + " is missing; the files' data was not read, and --read-data verifies it"
 }
 
 func (d *deadDisks) toInspect(ctx context.Context, named string) (recoverable, error) {

@@ -195,6 +195,6 @@ func (d *deadDisks) inspectBucket(ctx context.Context, t *offline.Table, name st
 	if err := d.unsearched(); err != nil {
 		return err
 	}
-	d.Say("%s", recoverable{}.verdict(true))
+	d.Say("%s", recoverable{}.verdict(true, d.ErrTerms))
 	return nil
 }

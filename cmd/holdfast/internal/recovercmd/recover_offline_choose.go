@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/terms"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
@@ -23,8 +24,9 @@ func errGap(next offline.Snapshot) error {
 }
 
 func errNewer(s offline.Signs) error {
-	return fmt.Errorf("these disks show signs of a newer snapshot, or of an interrupted backup (unreadable entries: %d, unreadable segments: %d, "+
-		"snapshots passed over: %d); add disks, or choose from --list with --snapshot", s.Entries, s.Segments, s.Snapshots)
+	const signs, next = "these disks show signs of a newer snapshot, or of an interrupted backup", "; add disks, or choose from --list with --snapshot"
+	counts := fmt.Sprintf(" (unreadable entries: %d, unreadable segments: %d, snapshots passed over: %d)", s.Entries, s.Segments, s.Snapshots)
+	return terms.Error{Network: signs + counts + next, Disks: signs + next}
 }
 
 // named finds the snapshot of SNAP[:PATH].
@@ -108,12 +110,12 @@ func (d *deadDisks) gapsOf(c offline.Choice) (all []error) {
 // tellPassed warns of what is deleted or doubtful about a choice.
 func (d *deadDisks) tellPassed(c offline.Choice) {
 	if c.Deleted {
-		d.Warn("every snapshot of this vault was deleted; the newest are taken, as far as their shards are still there")
+		d.Warn("every snapshot of this vault was deleted; the newest are taken, as far as their %s are still there", d.ErrTerms("shards", "pieces"))
 	}
 	if c.MaybeDeleted {
-		d.Warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add a member's disk")
+		d.Warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add %s disk", d.ErrTerms("a member's", "another"))
 	}
 	for _, s := range slices.DeleteFunc(slices.Clone(c.Passed), d.isArriving) {
-		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s), s.ID())
+		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s, d.ErrTerms), s.ID())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/catalog"
@@ -65,6 +67,9 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 	if err := d.find(ctx, f.from); err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(d.set.Volumes, isOfStore) { // the words alone name no network
+		a.SetOwnStore(true)
+	}
 	if err := d.checkApart(f.restore, f.copyTo); err != nil {
 		return nil, err
 	}
@@ -74,6 +79,10 @@ func openDisks(ctx context.Context, a *cli.App, args []string, f offlineFlags) (
 	}
 	d.findUnfinished(ctx, volumes)
 	return d, nil
+}
+
+func isOfStore(v *disks.Volume) bool {
+	return slices.Contains(strings.Split(filepath.ToSlash(v.Dir), "/"), seats.Subfolder)
 }
 
 // open reads the vault from the volumes that were found, and says what they have.
@@ -121,18 +130,19 @@ func offlineKey(ctx context.Context, a *cli.App, args []string, f offlineFlags) 
 	if len(args) == 0 {
 		access.WarnOfUnnamed(a, s.Shares)
 	}
+	a.SetOwnStore(seats.IsNetwork(s.Kit.Network))
 	f.plan.secrets = s
 	cfg.Shares, cfg.Entropy, cfg.Vault = s.Shares, s.Kit.Entropy, cmp.Or(cfg.Vault, s.Kit.Vault)
 	return cfg, err
 }
 
 func (d *deadDisks) find(ctx context.Context, from []string) (err error) {
-	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.Warn, Failing: d.warnOfFailing})
+	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.Warn, Terms: d.ErrTerms, Failing: d.warnOfFailing})
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return exit.WithHint(err, exit.Failed, hintDenied)
+		return exit.WithHint(err, exit.Failed, d.hintDenied())
 	case errors.Is(err, disks.ErrNoVolume):
-		return exit.WithHint(err, exit.Usage, "give --from a node's folder, or the one that has its folders `shards` and `ledger`")
+		return exit.WithHint(err, exit.Usage, d.ErrTerms("give --from a node's folder, or the one that has its folders `shards` and `ledger`", "name the folder that has holdfast-store in it; for an off-site copy, use --offsite"))
 	}
 	return err
 }
@@ -156,10 +166,13 @@ func (d *deadDisks) warnOfFailing(dir string) {
 }
 
 func (d *deadDisks) warnOfSearch(path string) {
-	d.Warn("stopped mending segments that no ledger entry names after a minute; add --search-all, or leave out a disk that you do not trust; the last was %s", cli.FileName(path))
+	d.Warn("stopped mending %s after a minute; add --search-all, or leave out a disk that you do not trust; the last was %s",
+		d.ErrTerms("segments that no ledger entry names", "data that no snapshot names"), cli.FileName(path))
 }
 
-const hintDenied = "a node's files belong to the user that ran it: run the same command as root"
+func (d *deadDisks) hintDenied() string {
+	return d.ErrTerms("a node's", "the store's") + " files belong to the user that ran it: run the same command as root"
+}
 
 // keepMap opens the map of bad blocks, and returns a folder for temporary files. A rescue system may
 // have no writable cache.
@@ -207,13 +220,14 @@ func (d *deadDisks) explainOpen(err error) error {
 	absent := errors.Is(err, offline.ErrNoVault) || errors.Is(err, offline.ErrNoCharter)
 	switch {
 	case absent && d.denied():
-		return exit.WithHint(err, exit.Failed, hintDenied)
+		return exit.WithHint(err, exit.Failed, d.hintDenied())
 	case errors.Is(err, offline.ErrNoVault):
-		return exit.WithHint(err, exit.NoVault, "give the disks of this vault's operators, or the kit of a vault that is on these")
+		return exit.WithHint(err, exit.NoVault, d.ErrTerms("give the disks of this vault's operators, or the kit of a vault that is on these", "give the disks that the kit names, or the kit of a vault that is on these"))
 	case errors.Is(err, offline.ErrRivalSecrets):
 		return exit.WithHint(err, exit.Failed, "use the words or a share code, add a disk on which the vault's rules are intact, or leave out the disks that you do not trust")
 	case errors.Is(err, offline.ErrNoCharter):
-		return exit.WithHint(err, exit.Lost, "check the words, and add the whole volume of any node that holds this vault: the vault's rules are in its folder `ledger` and in book.db")
+		return exit.WithHint(err, exit.Lost, "check the words, and add "+d.ErrTerms(
+			"the whole volume of any node that holds this vault: the vault's rules are in its folder `ledger` and in book.db", "another disk of the store"))
 	}
 	return err
 }
@@ -228,7 +242,7 @@ func (d *deadDisks) unsearched() error {
 		return nil
 	}
 	return exit.WithHint(fmt.Errorf("%s may have newer snapshots, and could not be searched in full: %w", cli.FileName(dir), fs.ErrPermission),
-		exit.Failed, hintDenied+", or give --from only the volumes that you can read")
+		exit.Failed, d.hintDenied()+", or give --from only the volumes that you can read")
 }
 
 func (d *deadDisks) close() {

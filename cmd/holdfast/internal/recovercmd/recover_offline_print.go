@@ -3,6 +3,7 @@ package recovercmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +11,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/seats"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/settings"
@@ -35,28 +38,31 @@ func (d *deadDisks) printFindings() {
 		if d.HasBuckets() {
 			content += ", and buckets"
 		}
-		if d.offsite == nil {
+		if d.offsite == nil && !d.OutHidesNetwork() {
 			content = fmt.Sprintf("%s, %d with its ledger: %s, %s", prose.Plural(len(d.set.Volumes), "volume"), f.Ledgers, prose.Plural(f.ShardFiles, "shard file"), content)
 		}
 		d.Printf("vault %s\n%s\n", d.ID, content)
 	}
 	switch {
 	case f.Members == 0:
-		d.Warn("no copy of the first charter is intact: the keys come from a damaged or later one, and no certificate can be verified")
+		d.Warn("%s", d.ErrTerms("no copy of the first charter is intact: the keys come from a damaged or later one, and no certificate can be verified",
+			"no copy of the vault's first rules is intact, so it cannot be verified which backups were finished"))
 	case f.BrokenChain:
-		d.Warn("a change of the charter cannot be verified from these disks, nor can the certificates after it")
+		d.Warn("%s", d.ErrTerms("a change of the charter cannot be verified from these disks, nor can the certificates after it",
+			"a change of the vault's rules cannot be verified from these disks, nor which backups were finished after it"))
 	}
 	if f.Unvouched {
-		d.Warn("without the first charter, guardians' key files do not prove that this is your vault: a forged disk could have supplied all of it; check the files, or use the words or a share code")
+		d.Warn("without the first %s, guardians' key files do not prove that this is your vault: a forged disk could have supplied all of it; check the files, or use the words or a share code", d.ErrTerms("charter", "rules"))
 	}
 	if f.Damaged+f.Gaps > 0 {
-		d.Warn("the ledger on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", f.Damaged, f.Gaps)
+		d.Warn("the %s on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", d.ErrTerms("ledger", "history"), f.Damaged, f.Gaps)
 	}
 	if f.Unexplained > 0 {
-		d.Warn("newer snapshots may exist: no entry here names %s with too few shards to be read; more disks may show them", prose.Plural(f.Unexplained, "segment"))
+		d.Warn("newer snapshots may exist: no entry here names %s to be read; more disks may show them",
+			d.ErrTerms(prose.Plural(f.Unexplained, "segment")+" with too few shards", "some data that has too few pieces"))
 	}
 	if f.Unclaimed > 0 {
-		d.Warn("newer snapshots may exist: no snapshot here owns %s of data, as also happens after an interrupted backup; more disks may show them", prose.Plural(f.Unclaimed, "segment"))
+		d.Warn("newer snapshots may exist: no snapshot here owns %s of data, as also happens after an interrupted backup; more disks may show them", prose.Plural(f.Unclaimed, d.ErrTerms("segment", "block")))
 	}
 	if f.Foreign > 0 {
 		d.Warn("ignored: %s that no known device of this vault has signed", prose.Plural(f.Foreign, "snapshot"))
@@ -78,28 +84,28 @@ func (d *deadDisks) printCopied(c disks.Copied, dir string) {
 }
 
 // doubt says why a snapshot is not as good as a certified one; it is empty if it is.
-func doubt(s offline.Snapshot) string {
+func doubt(s offline.Snapshot, choice terms.Choice) string {
 	switch {
 	case s.MaybeUndone:
 		return "was deleted, and the undo of that cannot be verified from these disks"
 	case s.Released:
 		return "was deleted"
 	case s.Revoked:
-		return "has no certificate, and its device was revoked or has no enrolment on these disks"
+		return choice.Of("has no certificate", "is not known to be finished") + ", and its device was revoked or has no enrolment on these disks"
 	case s.Branch.Defined():
 		return fmt.Sprintf("is of branch %.8s", s.Branch.Hex())
 	case s.Abandoned:
 		return "seems to be of a backup that failed"
 	case s.Proof == offline.Signed:
-		return "is signed by its device, but has no certificate on these disks"
+		return "is signed by its device, but " + choice.Of("has no certificate on these disks", "these disks do not show that it was finished")
 	case s.Proof == offline.NoEntry:
-		return "is signed by its device, but has no ledger entry on these disks"
+		return "is signed by its device, but " + choice.Of("has no ledger entry on these disks", "the history on these disks lacks it")
 	}
 	return ""
 }
 
 func (d *deadDisks) tellProof(snap catalog.Snapshot) {
-	if text := doubt(d.Describe(snap)); text != "" {
+	if text := doubt(d.Describe(snap), d.ErrTerms); text != "" {
 		d.Warn("snapshot %.8s %s; its files are verified as usual", snap.ID(), text)
 	}
 	if text := snap.EmptiedText(); text != "" {
@@ -111,7 +117,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 	for _, s := range d.Listed() {
 		if !d.JSON {
 			snaps.PrintSnapshot(d.App, s.Snapshot)
-			for _, text := range []string{doubt(s), d.uploadOf(s)} {
+			for _, text := range []string{doubt(s, d.OutTerms), d.uploadOf(s)} {
 				if text != "" {
 					d.Printf("          %s\n", text)
 				}
@@ -149,9 +155,9 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 		d.Warn("files that an earlier run has copied were not read again; if a disk's image has become better since, mount it at another path")
 	}
 	if d.denied() {
-		return exit.WithHint(err, exit.Failed, hintDenied)
+		return exit.WithHint(err, exit.Failed, d.hintDenied())
 	}
-	return exit.WithRemedy(err, exit.Lost, remedy.Remedy{Kind: situation.PlugIn, Text: "run the same command with more disks" + bestOf(help)},
+	return exit.WithRemedy(err, exit.Lost, remedy.Remedy{Kind: situation.PlugIn, Text: "run the same command with more disks" + d.hintedDisks(help)},
 		situation.GivingUp("recover --offline --partial writes what is left of damaged files", nil))
 }
 
@@ -177,6 +183,19 @@ func (d *deadDisks) printEarlier(ctx context.Context, incomplete []catalog.Snaps
 // maxHinted is how many operators a hint names.
 const maxHinted = 4
 
+// hintedDisks names no seats to the owner of a store, whose kit has the folders.
+func (d *deadDisks) hintedDisks(h offline.Help) string {
+	if d.ErrHidesNetwork() && areSeats(h) {
+		return ", which the kit names"
+	}
+	return bestOf(h)
+}
+
+// areSeats reports whether no other person's disk would help.
+func areSeats(h offline.Help) bool {
+	return !slices.ContainsFunc(h.Operators, func(o offline.Operator) bool { return !seats.IsName(o.Name) })
+}
+
 func bestOf(h offline.Help) string {
 	var names []string
 	for _, o := range h.Operators {
@@ -197,6 +216,12 @@ func (d *deadDisks) printHelp(h offline.Help) {
 			m.Operators = append(m.Operators, neededOperator{Name: o.Name, Operator: o.Key.String(), Segments: o.Segments, Given: o.Given})
 		}
 		d.Emit(m)
+		return
+	}
+	if d.OutHidesNetwork() && areSeats(h) {
+		if h.Segments > 0 {
+			d.Printf("some data has too few pieces on these disks\n")
+		}
 		return
 	}
 	if h.Segments > 0 {

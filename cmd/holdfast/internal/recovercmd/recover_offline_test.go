@@ -19,7 +19,7 @@ func TestFailingDiskGetsTheWholeCommand(t *testing.T) {
 }
 
 func TestVerdictNamesUnfinishedSources(t *testing.T) {
-	if got := (recoverable{unfinished: 1}).verdict(true); !strings.Contains(got, "leaves out 1 unfinished source") {
+	if got := (recoverable{unfinished: 1}).verdict(true, nil); !strings.Contains(got, "leaves out 1 unfinished source") {
 		t.Error(got)
 	}
 }

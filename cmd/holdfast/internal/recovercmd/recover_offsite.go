@@ -134,7 +134,7 @@ func (d *deadDisks) fetchOrphans(ctx context.Context) error {
 	if cost.Files == 0 {
 		return nil
 	}
-	if err := d.offsite.Announce("the segments without an entry", cost, 0); err != nil {
+	if err := d.offsite.Announce(fromcopy.Unentered, cost, 0); err != nil {
 		return err
 	}
 	if d.dry {

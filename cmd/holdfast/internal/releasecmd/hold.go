@@ -219,7 +219,7 @@ func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 		a.EmitKinds(kinds)
 	}
 	if st.Freshness != ledger.FreshProven {
-		a.Warn("too few members answered to rule out further holds")
+		a.Warn("too few %s answered to rule out further holds", a.ErrTerms("members", "disks"))
 	}
 	if accept {
 		if err := acceptLongPast(ctx, a, s); err != nil {

@@ -155,7 +155,7 @@ func printTrashed(a *cli.App, x requests.Trashed, snap catalog.Snapshot) {
 		a.Emit(m)
 		return
 	}
-	what, until := "", "too few members answered to say until when"
+	what, until := "", "too few "+a.OutTerms("members", "disks")+" answered to say until when"
 	if snap.Open {
 		what = typed.FormatTime(snap.When()) + "  " + snap.Info.Host + "  " + snaps.SourceText(snap) + "  "
 	}

@@ -26,6 +26,7 @@ func firstCommands() []firstCommand {
 	return []firstCommand{
 		{"setup", "set up nightly backups of some folders, and make the first one"},
 		{"status", "show whether your data is safe"},
+		{"run", "back up now, as the nightly job does"},
 		{"ui", "manage your data in a web browser"},
 		{"backup", "store files, folders or a stream as a snapshot"},
 		{"snapshots", "list the snapshots"},

@@ -137,7 +137,7 @@ func (s *session) planMessage() planMessage {
 		m.NewVault = s.vaultJSON()
 	}
 	if m.Store = s.storeJSON(); s.own.New {
-		m.Promise = thisstore.PromiseOf(s.own.Layout)
+		m.Promise = thisstore.PromiseOf(s.own.Layout, nil)
 	}
 	return m
 }

@@ -169,7 +169,7 @@ func (s *session) settleOperators(ctx context.Context) error {
 	l, err := seats.Load(s.home.Dir)
 	offeredLocalStore := err == nil && l.Network() == s.offer.Network && l.Listen == ""
 	if offeredLocalStore && len(s.chosen) == seats.Count {
-		s.say("It is kept in this machine's store. %s", thisstore.PromiseOf(l))
+		s.say("It is kept in this machine's store. %s", thisstore.PromiseOf(l, s.OutWords))
 		return nil
 	}
 	s.showOperators()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
@@ -44,7 +45,8 @@ func (s *session) showStore(context.Context) error {
 		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
 	}
 	if len(s.people) == 0 && !s.brief {
-		s.say("A friend can take over one seat later. More seats need guardians, or a move to a new vault.")
+		s.say("%s", s.OutWords("A friend can take over one seat later. More seats need guardians, or a move to a new vault.",
+			"A friend can hold a quarter of the store later. More needs guardians, or a move to a new vault."))
 	}
 	return nil
 }
@@ -57,9 +59,10 @@ func (s *session) showDisks() {
 	}
 	s.say("Your data will be kept on this machine, encrypted and at twice its size, in:")
 	for _, f := range s.storeJSON() {
-		s.line("  disk %d  %-7s  %s", f.Disk, prose.Plural(f.Seats, "seat"), f.Path)
+		share := s.OutWords(fmt.Sprintf("%-7s", prose.Plural(f.Seats, "seat")), fmt.Sprintf("%-9s", thisstore.Share(f.Seats)))
+		s.line("  disk %d  %s  %s", f.Disk, share, f.Path)
 	}
-	s.say("%s", thisstore.PromiseOf(s.own.Layout))
+	s.say("%s", thisstore.PromiseOf(s.own.Layout, s.OutWords))
 }
 
 const threeWays = `There are three ways to start:

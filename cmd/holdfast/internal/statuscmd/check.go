@@ -36,7 +36,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 	var all, audit bool
 	var subset string
 	c := &cobra.Command{
-		Use: "check [SNAP...]", Short: "verify the vault from the nodes, not from caches", GroupID: cli.GroupMerchant,
+		Use: "check [SNAP...]", Short: "verify the stored data itself, not what caches say of it", GroupID: cli.GroupMerchant,
 		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot and bucket.\n" +
 			"It names the files, objects, versions and IPFS roots that are lost or out of reach.\n" +
 			"With --read-data all n shards of each segment are fetched, verified and compared with each\n" +
@@ -78,11 +78,11 @@ func CheckCommand(a *cli.App) *cobra.Command {
 }
 
 var (
-	errBadShards = exit.NodesError("some shards are missing or wrong; everything can still be read")
-	errDoubtful  = exit.NodesError("some shards are missing or wrong; whether everything can be read is in doubt")
-	errReach     = exit.NodesError("some segments cannot be rebuilt from the nodes that answer now")
+	errBadShards = exit.NodesError{Network: "some shards are missing or wrong; everything can still be read", Disks: "some spare data is missing or damaged; everything can still be read"}
+	errDoubtful  = exit.NodesError{Network: "some shards are missing or wrong; whether everything can be read is in doubt", Disks: "some pieces are missing or damaged; whether everything can be read is in doubt"}
+	errReach     = exit.NodesError{Network: "some segments cannot be rebuilt from the nodes that answer now", Disks: "some data cannot be read from the disks now"}
 	errLostItems = errors.New("some data is lost; the items are listed above")
-	errGoneItems = exit.NodesError("the nodes have lost some data; the items are listed above")
+	errGoneItems = exit.NodesError{Network: "the nodes have lost some data; the items are listed above", Disks: "the disks have lost some data; the items are listed above"}
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
@@ -217,7 +217,7 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 	findings := h.Findings(now, st)
 	if !a.JSON {
 		now.Withstands = h.Operators // a repair during the check is not yet read
-		line := Headline(findings, now, ch, st)
+		line := headlineFor(a, findings, now, ch, st)
 		if store := a.Situation(); store.Alone && store.HasFault() {
 			verdict, _, _ := strings.Cut(line, ":")
 			line = verdict + ": " + store.Cause() + "; next: " + store.Next().String()
@@ -230,7 +230,11 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		a.Emit(checkMessageOf(a, h, findings, now, took))
 		return
 	}
-	a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
+	if a.OutHidesNetwork() {
+		printEffort(a, h, took)
+	} else {
+		a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
+	}
 	for _, s := range h.Broken {
 		a.Printf("snapshot %s\n", prose.Cut(prose.OneLine(s), 160))
 	}
@@ -244,12 +248,12 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		a.Printf("%s\n", snaps.ClosedLine(snap))
 	}
 	for _, s := range h.IllCoded {
-		a.Printf("segment %s was encoded incorrectly by the device that wrote it\n", s)
+		a.Printf("%s %s was encoded incorrectly by the device that wrote it\n", a.OutTerms("segment", "the data"), s)
 	}
 	for _, f := range h.False {
-		a.Printf("device %s %s: %s not where the device recorded, for example in segment %.8s\n", f.Name, prose.Short(f.Lane.String()), prose.Plural(f.Chunks, "chunk"), f.Segment.Hex())
+		a.Printf("device %s %s: %s not where the device recorded, for example in %s %.8s\n", f.Name, prose.Short(f.Lane.String()), prose.Plural(f.Chunks, "chunk"), a.OutTerms("segment", "the data"), f.Segment.Hex())
 	}
-	if h.Segments > 0 {
+	if h.Segments > 0 && !a.OutHidesNetwork() {
 		a.Printf("worst segment: %d of %d shards, any %d rebuild it\n", h.Worst, h.N, h.K)
 	}
 	a.PrintKinds("checked", h.Kinds)
@@ -264,18 +268,25 @@ func PrintBad(a *cli.App, bad []vault.BadShard) {
 	if a.LikeRestic() {
 		emit = a.EmitErr
 	}
+	store, byFolder := a.Situation(), a.OutHidesNetwork()
 	for _, b := range bad {
 		if a.JSON {
 			emit(badShardMessageOf(b))
 			continue
 		}
 		p := place{b.Name, health.Reason(b.Err)}
+		if byFolder {
+			p.name = foldersOf(store, b.Name)
+		}
 		if count[p]++; count[p] == 1 {
 			order = append(order, p)
 		}
 	}
-	store := a.Situation()
 	for _, p := range order {
+		if byFolder {
+			a.Printf("%s: %s (%s)\n", p.name, p.why, prose.Plural(count[p], "piece"))
+			continue
+		}
 		if paths := store.Holding(p.name).Paths(); store.Alone && len(paths) > 0 {
 			a.Printf("%s in %s: %s (%s)\n", p.name, prose.Some(paths), p.why, prose.Plural(count[p], "piece"))
 			continue

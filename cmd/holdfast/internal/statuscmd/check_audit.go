@@ -32,7 +32,9 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	PrintAudit(a, st, s.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:
-		return exit.WithHint(errBadData, exit.Integrity, "the holders that are named have sent wrong bytes; the network repairs that data, and holdfast status shows their progress")
+		return exit.WithHint(errBadData, exit.Integrity, a.ErrTerms(
+			"the holders that are named have sent wrong bytes; the network repairs that data, and holdfast status shows their progress",
+			"the store repairs the damaged data, and holdfast status shows the progress"))
 	case st.Report.LostCount > 0:
 		return unreadable(st, "try again when more nodes are up")
 	case st.Doubtful > 0:
@@ -58,7 +60,12 @@ func PrintAudit(a *cli.App, st status.Status, ch ledger.Charter, standing poll.S
 		return
 	}
 	findings := st.Findings(standing)
-	a.PrintSentence(Headline(findings, st, ch, standing))
+	a.PrintSentence(headlineFor(a, findings, st, ch, standing))
+	if a.OutHidesNetwork() {
+		printTroubledDisks(a, "some data is missing or damaged in", st)
+		a.Printf("took %s\n", prose.FormatSpan(took))
+		return
+	}
 	for _, h := range st.Holders {
 		what := fmt.Sprintf("lists all of %s", prose.Plural(int(h.Shards), "shard"))
 		if line := health.Trouble(h); line != "" {

@@ -28,7 +28,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 	var exitCode, verbose bool
 	var metrics string
 	c := &cobra.Command{
-		Use: "status", Short: "show whether the vault is safe, and how many operators may fail", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "status", Short: "show whether the vault is safe, and what it survives", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Says whether the vault is safe, and what needs you. It asks every operator for a signed list of\n" +
 			"what it stores, and for samples; no cached result is used. holdfast check examines all data.\n" +
 			"A terminal gets a summary; --verbose and a pipe get every detail.\n\n" +
@@ -44,6 +44,9 @@ func StatusCommand(a *cli.App) *cobra.Command {
 			"A note never changes the exit code.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
 		RunE: func(c *cobra.Command, _ []string) error {
+			if verbose {
+				a.Verbose = 1
+			}
 			return runStatus(c.Context(), a, exitCode, verbose, metrics)
 		},
 	}

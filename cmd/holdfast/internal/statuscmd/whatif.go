@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/datakind"
@@ -26,7 +27,7 @@ import (
 func WhatifCommand(a *cli.App) *cobra.Command {
 	var lose []string
 	c := &cobra.Command{
-		Use: "whatif --lose operator=NAME", Short: "show what would be lost if some disks, machines or operators failed", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "whatif --lose KIND=NAME", Short: "show what would be lost if some disks, machines or operators failed", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Shows the effect of permanently losing the given operators, zones or nodes at the same time:\n" +
 			"which segments could not be rebuilt, which snapshots or buckets need them, and whether a backup would still\n" +
 			"be possible. The holders are checked as in holdfast status, and shards that are missing now\n" +
@@ -35,7 +36,7 @@ func WhatifCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast whatif --lose disk=/mnt/a\n  holdfast whatif --lose machine=this\n" +
 			"  holdfast whatif --lose operator=acme\n  holdfast whatif --lose operator=acme --lose zone=north\n  holdfast whatif --lose node=z6Mkr9... --json",
 		RunE: func(c *cobra.Command, _ []string) error {
-			parties, err := parsePartiesToLose(lose)
+			parties, err := parsePartiesToLose(a, lose)
 			if err != nil {
 				return err
 			}
@@ -46,9 +47,11 @@ func WhatifCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func parsePartiesToLose(lose []string) ([]status.Party, error) {
+func parsePartiesToLose(a *cli.App, lose []string) ([]status.Party, error) {
 	if len(lose) == 0 {
-		return nil, exit.Usagef("--lose is needed: operator=NAME, zone=NAME or node=KEY; for a store of your own, disk=FOLDER or machine=this")
+		a.SetOwnStore(a.Situation().Alone)
+		return nil, exit.Usagef("--lose is needed: %s", a.ErrTerms(
+			"operator=NAME, zone=NAME or node=KEY; for a store of your own, disk=FOLDER or machine=this", "disk=FOLDER or machine=this"))
 	}
 	var parties []status.Party
 	for _, text := range lose {
@@ -146,10 +149,10 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	if offsite.helps {
 		a.PrintSentence(offsite.verdict(a))
 		printCopies(a, offsite.copies, offsite.now)
-		a.Printf("without %s, the nodes would lose %s\n", strings.Join(names, ", "), whatIsLost(loss))
+		a.Printf("without %s, the %s would lose %s\n", strings.Join(names, ", "), a.OutTerms("nodes", "store"), whatIsLost(loss))
 		return
 	}
-	a.PrintSentence(afterwards(loss, standing, offsite.copies))
+	a.PrintSentence(afterwards(loss, standing, offsite.copies, a.OutTerms))
 	printCopies(a, offsite.copies, offsite.now)
 	if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
 		a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
@@ -157,7 +160,9 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	if f.Verdict() == status.VerdictMissing && !f.Margin {
 		a.Printf("the margin would not be safe\n")
 	}
-	a.Printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), prose.Plural(loss.Nodes, "node"), r.Live, prose.Plural(int(r.Shards), "shard"))
+	if !a.OutHidesNetwork() {
+		a.Printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), prose.Plural(loss.Nodes, "node"), r.Live, prose.Plural(int(r.Shards), "shard"))
+	}
 	if r.Segments > 0 {
 		a.Printf("%s\n", provedSince(st))
 	}
@@ -173,14 +178,22 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	} else if doubt := st.Buckets.Doubt(); doubt != nil {
 		a.Printf("not counted: %v\n", doubt)
 	}
+	printMissingAlready(a, st)
+	printRelayed(a, st, "would be out of reach until it finds another relay")
+	a.PrintKinds("judged", loss.Kinds)
+	printOutcome(a, standing, loss)
+}
+
+func printMissingAlready(a *cli.App, st status.Status) {
+	if a.OutHidesNetwork() {
+		printTroubledDisks(a, "missing already: some data in", st)
+		return
+	}
 	for _, h := range st.Holders {
 		if line := health.Trouble(h); line != "" {
 			a.Printf("missing already: operator %s, node %s: %s\n", h.Name, h.Node.Short(), line)
 		}
 	}
-	printRelayed(a, st, "would be out of reach until it finds another relay")
-	a.PrintKinds("judged", loss.Kinds)
-	printOutcome(a, standing, loss)
 }
 
 // printOutcome says what would become of the stored data.
@@ -197,15 +210,19 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 	case r.Segments == 0:
 		a.Printf("nothing is stored yet\n")
 	case st.Doubtful > 0 && r.LostCount == 0:
-		a.Printf("%s would be in doubt: they need shards that holders list but have not proved\n", prose.Plural(st.Doubtful, "segment"))
+		a.Printf("%s\n", a.OutTerms(prose.Plural(st.Doubtful, "segment")+" would be in doubt: they need shards that holders list but have not proved",
+			"some data would be in doubt: it needs a disk that has failed a test"))
 	case r.LostCount == 0 && loss.Buckets:
 		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
+	case r.LostCount == 0 && a.OutHidesNetwork():
+		a.PrintSentence("after that loss, " + health.Margin(st))
 	case r.LostCount == 0:
 		a.PrintSentence(fmt.Sprintf("%s would survive: the worst segment has %s and needs %d; %s",
 			everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st)))
 	default:
-		a.Printf("lost: %d of %s, %s; %d of %s\n", r.LostCount, prose.Plural(r.Segments, "segment"), prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
+		segments := a.OutTerms(fmt.Sprintf("%d of %s, ", r.LostCount, prose.Plural(r.Segments, "segment")), "")
+		a.Printf("lost: %s%s; %d of %s\n", segments, prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
 }
 
@@ -223,7 +240,7 @@ func whatIsLost(loss status.Loss) string {
 }
 
 // afterwards answers in one sentence what a loss would do, and what is next.
-func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy) string {
+func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy, choice terms.Choice) string {
 	st := loss.After
 	backups := "backups would go on"
 	if st.Voters.Accept() && !st.Room.Enough() {
@@ -234,6 +251,9 @@ func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy
 	}
 	if !st.Voters.Accept() {
 		backups = fmt.Sprintf("no backup would be possible: %d of %d members would vote, and %d are needed", st.Voters.Able, st.Voters.Members, st.Voters.Quorum)
+	}
+	if !st.AcceptsBackups() {
+		backups = choice.Of(backups, "backups would stop until the disk is replaced")
 	}
 	f := st.Findings(standing)
 	switch f.Verdict() {

@@ -2,10 +2,12 @@ package storecmd
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/node/ownstore"
 )
@@ -65,6 +67,15 @@ func (m *machine) describe(ctx context.Context, f ownstore.FolderState) folderMe
 	return d
 }
 
+// partOf says how much of the store a folder holds, and whether that runs.
+func partOf(f folderMessage) string {
+	if f.VolumeOf != "" {
+		return "adds space to the store"
+	}
+	isStopped := slices.ContainsFunc(f.Seats, func(seat seatJSON) bool { return !seat.Running })
+	return "holds " + thisstore.Share(len(f.Seats)) + " of the store" + prose.Mark(isStopped, "; not running")
+}
+
 func (m *machine) print(f folderMessage) {
 	state := "MISSING"
 	if f.Present {
@@ -73,6 +84,10 @@ func (m *machine) print(f folderMessage) {
 		state = "DOES NOT ANSWER"
 	}
 	m.Printf("%s: disk %d, %s\n", f.Path, f.Disk, state)
+	if m.OutHidesNetwork() && m.layout.Listen == "" { // whoever hands seats over needs their names
+		m.Printf("  %s\n", partOf(f))
+		return
+	}
 	for _, seat := range f.Seats {
 		m.Printf("  %s is %srunning (port %d)\n", seat.Name, prose.Mark(!seat.Running, "not "), seat.Port)
 	}

@@ -42,7 +42,8 @@ func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words 
 func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.Replacement, perSeat int64) error {
 	keepsQuorum := countMembers(v.Charter(), m.layout, r.Lost) <= v.Voters().MayLose()
 	if !keepsQuorum && m.store.CheckSole(v.Charter()) != nil {
-		m.Say("too few seats keep their votes, and others have a say in the vault, so everything has to move to a new vault with a new kit")
+		m.Say("%s, and others have a say in the vault, so everything has to move to a new vault with a new kit",
+			m.ErrTerms("too few seats keep their votes", "half of the store is lost"))
 		if err := ownstore.CheckRoom(m.layout, r, perSeat); err != nil {
 			return exit.WithHint(fmt.Errorf("nothing was replaced: %w", err), exit.Full,
 				"free space there; or first move that folder to a larger disk: holdfast store replace FOLDER LARGER")
@@ -69,7 +70,7 @@ func (m *machine) checkReadable(ctx context.Context, v *vault.Session, acceptsLo
 		read = situation.ReadOffline(read.Text, paths...)
 	}
 	if needed, able := v.Charter().Coded().K, v.Voters().Able; able < needed {
-		err := fmt.Errorf("nothing was replaced: the other disks have %d of the %d seats that the data needs", able, needed)
+		err := fmt.Errorf("nothing was replaced: the other disks have %d of the %d %s that the data needs", able, needed, m.ErrTerms("seats", "parts of the store"))
 		return 0, exit.WithRemedy(err, exit.OutOfReach, append(plan, read)...)
 	}
 	st, err := v.Status(ctx, status.StatusSamples)
@@ -98,7 +99,7 @@ func (m *machine) confirmDead(ctx context.Context, r ownstore.Replacement, yes b
 	if len(r.Lost) == 0 {
 		return nil
 	}
-	m.Say("%s in %s will be given up for good, even if the disk returns", prose.Plural(len(r.Lost), "seat"), r.Old.Path)
+	m.Say("%s in %s will be given up for good, even if the disk returns", m.ErrTerms(prose.Plural(len(r.Lost), "seat"), "the data"), r.Old.Path)
 	if yes {
 		return nil
 	}

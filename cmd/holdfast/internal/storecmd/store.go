@@ -36,6 +36,8 @@ func onStore(a *cli.App, run func(ctx context.Context, m *machine, args []string
 			return err
 		}
 		if m.layout, err = m.store.Layout(); err == nil {
+			a.SetOwnStore(m.layout.Listen == "")
+			m.store.Terms = a.ErrTerms
 			err = run(c.Context(), m, args)
 		}
 		return thisstore.Explain(err)

@@ -72,11 +72,13 @@ func (m *machine) rescue(ctx context.Context, v *vault.Session, words ownerFlags
 		return cli.MoreHint{Err: err, Text: "the disk is replaced, so run the same command again to finish"}
 	}
 	m.Say("the vault goes on with the same kit, and takes backups again")
-	m.Say(rebuilding)
+	m.sayRebuilding()
 	return m.renew(ctx, v, words) // a rescue cannot name the new disks
 }
 
-const rebuilding = "the other seats now rebuild the lost data; holdfast status shows when all is there"
+func (m *machine) sayRebuilding() {
+	m.Say("%s the lost data; holdfast status shows when all is there", m.ErrTerms("the other seats now rebuild", "the store now rebuilds"))
+}
 
 func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags) error {
 	lostVotes := len(v.Voters().Lost) > 0
@@ -88,7 +90,7 @@ func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags)
 		return err
 	}
 	if !v.Voters().Accept() {
-		return exit.WithHint(errors.New("the new disk is ready, but too few other members answer to go on"), exit.Network,
+		return exit.WithHint(errors.New("the new disk is ready, but too few other "+m.ErrTerms("members", "disks")+" answer to go on"), exit.Network,
 			"bring the others back, and run the same command again; if another disk is dead, replace that one too")
 	}
 	change := charters.Change{Renew: true, Alter: func(next *ledger.Charter) error {
@@ -99,7 +101,7 @@ func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags)
 		return v.Charters.Change(ctx, words.kit.Entropy, change)
 	})
 	if err == nil && lostVotes {
-		m.Say(rebuilding)
+		m.sayRebuilding()
 	}
 	return err
 }

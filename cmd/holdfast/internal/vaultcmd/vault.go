@@ -1,6 +1,7 @@
 package vaultcmd
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -130,13 +131,13 @@ func vaultMessageOf(s *vault.Session) vaultMessage {
 
 func printVault(a *cli.App, s *vault.Session) {
 	v := vaultMessageOf(s)
-	a.Printf("vault %s   %s\nnetwork %s   created %s\n", v.Name, v.Vault, v.Network, typed.FormatTime(s.Created()))
-	a.Printf("charter %d   code %s   %d members, a quorum is %d\n", v.Charter, v.Code, len(v.Members), v.Quorum)
-	for _, m := range v.Members {
-		a.Printf("  member %-16s operator %s   zone %s\n", visible.Name(m.Name), prose.Short(m.Operator), visible.Name(m.Zone))
-	}
-	if len(v.Others) > 0 {
-		a.Printf("  also allowed to hold shards: %s\n", strings.Join(v.Others, ", "))
+	showsNetwork := !a.OutHidesNetwork() || len(v.Others) > 0
+	a.Printf("vault %s   %s\n", v.Name, v.Vault)
+	if showsNetwork {
+		printMembers(a, v, s.Created())
+	} else {
+		a.Printf("created %s\n", typed.FormatTime(s.Created()))
+		a.PrintSentence("kept in " + cmp.Or(prose.Some(a.Situation().Paths()), "the store of another machine"))
 	}
 	span := func(seconds int64) string {
 		if seconds == 0 {
@@ -151,9 +152,24 @@ func printVault(a *cli.App, s *vault.Session) {
 	if v.LongPast.On() {
 		a.Printf("long past: %s\n", v.LongPast)
 	}
-	a.Printf("%s\n", versionSettings(s.Charter()))
+	if showsNetwork {
+		a.Printf("%s\n", versionSettings(s.Charter()))
+	} else if v.StrictHolds > 0 {
+		a.Printf("strict holds of up to %s\n", span(v.StrictHolds))
+	}
 	guarding.PrintGuardians(a, s.Charter())
 	a.Printf("this machine is device %s with rights %s\n", prose.Short(v.Device), v.Rights)
+}
+
+func printMembers(a *cli.App, v vaultMessage, created time.Time) {
+	a.Printf("network %s   created %s\n", v.Network, typed.FormatTime(created))
+	a.Printf("charter %d   code %s   %d members, a quorum is %d\n", v.Charter, v.Code, len(v.Members), v.Quorum)
+	for _, m := range v.Members {
+		a.Printf("  member %-16s operator %s   zone %s\n", visible.Name(m.Name), prose.Short(m.Operator), visible.Name(m.Zone))
+	}
+	if len(v.Others) > 0 {
+		a.Printf("  also allowed to hold shards: %s\n", strings.Join(v.Others, ", "))
+	}
 }
 
 func vaultList(a *cli.App) *cobra.Command {

@@ -176,6 +176,7 @@ func drillOf(a *cli.App, plan drill.Plan) (d drill.Drill, err error) {
 	name, err := d.Home.Find(a.VaultRef())
 	if err == nil {
 		d.Profile, err = d.Home.Load(name)
+		a.SetOwnStore(a.Situation().Alone)
 	}
 	return d, err
 }

@@ -31,7 +31,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		a.Warn("shards were not sent by %s; holdfast status shows the margin", strings.Join(out.Failing, ", "))
 	}
 	if out.NotEntered != nil {
-		a.Warn("the report is not in the ledger: %v", out.NotEntered)
+		a.Warn("the report is not in the %s: %v", a.ErrTerms("ledger", "vault"), out.NotEntered)
 	}
 	if a.JSON {
 		a.Emit(drillMessageOf(plan, out))
@@ -56,7 +56,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 	sources := cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots")
 	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", sources, prose.FormatSpan(out.Estimate))
 	if out.NotEntered == nil {
-		a.Say("the signed report is in the ledger")
+		a.Say("the signed report is in the %s", a.ErrTerms("ledger", "vault"))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/remote"
@@ -41,6 +42,8 @@ type Config struct {
 	Little bool
 
 	Warn func(format string, args ...any)
+	// Terms chooses the wording of the warnings. It may be nil.
+	Terms terms.Choice
 	// Listed, if set, is called before the ledger is downloaded. Its error ends Open.
 	Listed func(c *Copy, ledger Cost) error
 }
@@ -191,7 +194,7 @@ func (c *Copy) lock(ctx context.Context) error {
 }
 
 func (c *Copy) findDisks(ctx context.Context, fetch func(ident.CID)) error {
-	set, err := disks.Find(ctx, disks.Config{From: []string{c.Dir}, Warn: c.cfg.Warn, Fetch: fetch, Distant: &c.ranges})
+	set, err := disks.Find(ctx, disks.Config{From: []string{c.Dir}, Warn: c.cfg.Warn, Terms: c.cfg.Terms, Fetch: fetch, Distant: &c.ranges})
 	if errors.Is(err, disks.ErrNoVolume) && !errors.Is(err, os.ErrPermission) {
 		return offline.ErrNoVault
 	}
