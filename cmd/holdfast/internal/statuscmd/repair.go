@@ -31,7 +31,7 @@ const (
 func RepairCommand(a *cli.App) *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
-		Use: "repair", Short: "have missing shards rebuilt now, and wait until all are there", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "repair", Short: "have missing data rebuilt now, and wait until all is there", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Asks the vault's members to audit and repair it now, and shows how many shards are still missing.\n" +
 			"The nodes do the work, and go on if you interrupt the command. They also do it without being\n" +
 			"asked, so use it to know when the next node may be restarted.\n\n" +
@@ -86,7 +86,7 @@ func runRepair(ctx context.Context, a *cli.App, timeout time.Duration) error {
 		return cmp.Or(incomplete(f), notSafe(f))
 	}
 	if !a.JSON {
-		a.Printf("nothing is missing%s\n", prose.Mark(all > 0, fmt.Sprintf(": all %d shards are there", all)))
+		a.Printf("nothing is missing%s\n", prose.Mark(all > 0 && !a.OutHidesNetwork(), fmt.Sprintf(": all %d shards are there", all)))
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (r *repairing) show(missing, all int64) {
 	if r.app.JSON {
 		r.app.Emit(repairMessage{Vault: r.session.Vault().String(), Shards: all, Missing: missing})
 	} else if missing > 0 {
-		r.app.Say("waiting for %d of %d shards", missing, all)
+		r.app.Say("waiting for %d of %d %s", missing, all, r.app.ErrTerms("shards", "pieces"))
 	}
 }
 
@@ -184,23 +184,24 @@ func (r *repairing) obstacle() error {
 	case f.Status.Report.LostCount > 0:
 		code, why = exit.OutOfReach, "some data cannot be read now"
 	case step.Kind == status.StepMakeRoom, step.Kind == status.StepMoreSpace:
-		why = "the nodes have no room for them"
+		why = r.app.ErrTerms("the nodes have no room for them", "the disks have no room for them")
 	case step.Kind == status.StepStartGateway:
 		why = "only a gateway can complete the newest writes to the buckets"
 	case step.Kind != status.StepWait && len(f.Silent()) > 0:
-		why = "there is no answer from " + prose.Some(f.Silent())
+		why = r.app.ErrTerms("there is no answer from "+prose.Some(f.Silent()), f.Store.Holding(f.Silent()...).Cause())
 	case step.Kind == status.StepWait && f.Status.Whole():
 		why = "the gateway has not completed its newest writes yet"
 		next = remedy.Plan{{Kind: health.RepairNow, Text: "restart the gateway, or wait ten minutes; then", Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait && len(r.outdated) > 0:
-		why = "the older program of " + prose.Some(r.outdated) + " repairs only after hours"
-		next = remedy.Plan{{Kind: health.RepairNow, Text: "upgrade those nodes, or wait; then", Command: remedy.Command{"repair"}}}
+		why = "the older program of " + r.app.ErrTerms(prose.Some(r.outdated), "the store") + " repairs only after hours"
+		next = remedy.Plan{{Kind: health.RepairNow, Text: r.app.ErrTerms("upgrade those nodes, or wait; then", "restart it with holdfast store stop, or wait; then"), Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait:
 		why = "repair makes no progress"
+		keepsTrying := r.app.ErrTerms("the nodes keep trying, and their logs name each failure", "the store keeps trying, and its log names each failure")
 		next = remedy.Plan{{
-			Kind: health.RepairNow, Text: "the nodes keep trying, and their logs name each failure; to wait longer", Command: remedy.Command{"repair", "--timeout", "3h"},
+			Kind: health.RepairNow, Text: keepsTrying + "; to wait longer", Command: remedy.Command{"repair", "--timeout", "3h"},
 		}}
 	}
 	missing, all := f.Status.Gaps()
-	return exit.WithRemedy(fmt.Errorf("%d of %d shards are still missing: %s", missing, all, why), code, next...)
+	return exit.WithRemedy(fmt.Errorf("%d of %d %s are still missing: %s", missing, all, r.app.ErrTerms("shards", "pieces"), why), code, next...)
 }

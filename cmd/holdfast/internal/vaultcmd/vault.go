@@ -154,8 +154,8 @@ func printVault(a *cli.App, s *vault.Session) {
 	}
 	if showsNetwork {
 		a.Printf("%s\n", versionSettings(s.Charter()))
-	} else if v.StrictHolds > 0 {
-		a.Printf("strict holds of up to %s\n", span(v.StrictHolds))
+	} else {
+		a.Printf("rules of version %d%s\n", v.Version, prose.Mark(v.StrictHolds > 0, "   strict holds of up to "+span(v.StrictHolds)))
 	}
 	guarding.PrintGuardians(a, s.Charter())
 	a.Printf("this machine is device %s with rights %s\n", prose.Short(v.Device), v.Rights)
