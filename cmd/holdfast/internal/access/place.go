@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -110,6 +111,9 @@ func Visit(ctx context.Context, a *cli.App, f PlaceFlags) (*visit.Visit, error) 
 	}
 	HintsForVisit(a, where, f)
 	v, err := Open(ctx, where)
+	if err == nil {
+		a.SetOwnStore(situation.IsOneStore(v.Charter()))
+	}
 	if key, unread := guardian.ReadKey(f.Key); err == nil && unread == nil {
 		if err := v.ReadAs(key.Approval); err != nil {
 			a.Warn("names and sizes cannot be read: %v", err)

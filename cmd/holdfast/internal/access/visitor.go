@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -100,6 +101,7 @@ func visitAsOwner(ctx context.Context, a *cli.App, f VisitorFlags) (v *visit.Vis
 	if err != nil {
 		return nil, owner, err
 	}
+	a.SetOwnStore(situation.IsOneStore(v.Charter()))
 	if err := v.ReadAs(owner); err != nil {
 		a.Warn("names and sizes cannot be read: %v", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/situation"
@@ -116,12 +117,13 @@ func (a *App) byHoldings(c *cobra.Command, err error) error {
 func inCopy(st status.Status, err error) error {
 	switch {
 	case len(st.Rescue.From) > 0:
-		text := "some data is gone from the nodes, but " + health.InCopy(st)
+		gone := terms.Error{Network: "some data is gone from the nodes", Disks: "some data is gone from the disks"}
+		text := gone.Network + ", but " + health.InCopy(st)
 		if errors.As(err, new(exit.Hinted)) { // the command has listed what failed
 			text = err.Error() + "; " + text
 		}
 		plan := append(situation.Store{}.Plan(st.NextForLoss()), remedy.Remedy{Text: "then run the same command again"})
-		return exit.WithRemedy(FolderError{text, err}, exit.OutOfReach, plan...)
+		return exit.WithRemedy(FolderError{text, errors.Join(err, gone)}, exit.OutOfReach, plan...)
 	case st.CopiesUnseen:
 		return exit.WithRemedy(err, exit.Lost, situation.UnlessElsewhere(exit.PlanOf(err))...)
 	}

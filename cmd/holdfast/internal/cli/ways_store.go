@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/situation"
@@ -72,7 +73,8 @@ func (a *App) inOwnWords(c *cobra.Command, err error) error {
 	s := a.lastVault.Load()
 	if s != nil {
 		if w, _ := a.WaysOnFor(s); w.ordered != nil {
-			return exit.WithRemedy(StuckError{FolderError{a.ErrTerms("the seats on a new disk have no votes yet", "the replacement of a disk is not finished"), err}, w}, exit.Explain(err).Exit, w.Plan()...)
+			cause := terms.Error{Network: "the seats on a new disk have no votes yet", Disks: "the replacement of a disk is not finished"}
+			return exit.WithRemedy(StuckError{FolderError{cause.Network, errors.Join(err, cause)}, w}, exit.Explain(err).Exit, w.Plan()...)
 		}
 	}
 	err = inFolders(a.Situation(), s != nil && someAreSilent(s), err)

@@ -101,5 +101,5 @@ func printCarried(a *cli.App, done requests.Carried, k requests.Case) {
 		a.Say("this request had already deleted the snapshots, and their trash period does not restart: see holdfast trash list")
 		return
 	}
-	a.Say("%s", announce.ForErr(a, "nodes keep the data until the trash period ends; to bring it back: holdfast release undo "+done.Request.Hex()[:8]))
+	a.Say("%s", announce.ForErr(a, a.ErrTerms("nodes", "the disks")+" keep the data until the trash period ends; to bring it back: holdfast release undo "+done.Request.Hex()[:8]))
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/format/terms"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 )
@@ -29,13 +30,13 @@ func Lacking() error {
 }
 
 // exitOf words the verdict, with its exit code and the next step.
-func (f *RestoreFlags) exitOf(out restore.Outcome) error {
+func (f *RestoreFlags) exitOf(out restore.Outcome, choice terms.Choice) error {
 	switch out.Verdict() {
 	case restore.NothingMatches:
 		names := strings.Join(f.moreInclude.asTyped("include", out.UnmatchedInclude), " or ")
 		return exit.WithHint(fmt.Errorf("nothing matches %s, and nothing was restored", names), exit.Usage, patternsBegin(out))
 	case restore.Lost:
-		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out))
+		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out, choice))
 	case restore.OutOfReach:
 		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, "run the same command again when more nodes are up; it continues")
 	case restore.Failed:
@@ -60,10 +61,10 @@ func (f *RestoreFlags) exitOf(out restore.Outcome) error {
 	}
 }
 
-func afterLoss(out restore.Outcome) string {
+func afterLoss(out restore.Outcome, choice terms.Choice) string {
 	switch {
 	case out.OutOfReach:
-		return "some of the files listed above are lost; run the same command again for the others when more nodes are up"
+		return "some of the files listed above are lost; run the same command again for the others when " + choice.Of("more nodes are up", "all disks are there")
 	case out.Otherwise || len(out.Kept) > 0:
 		return "some of the files listed above are lost; others failed for the reasons given, or were kept as they are; --partial writes what is left of damaged files"
 	}

@@ -27,19 +27,19 @@ func TestExitOfEveryVerdict(t *testing.T) {
 		{restore.Outcome{Renamed: 1}, exit.Unread, errRenamed},
 		{restore.Outcome{Unset: 1}, exit.Unread, errUnset},
 	} {
-		err := new(RestoreFlags).exitOf(c.out)
+		err := new(RestoreFlags).exitOf(c.out, nil)
 		if err == nil || exit.Explain(err).Exit != c.want || c.err != nil && !errors.Is(err, c.err) {
 			t.Errorf("%+v: %v", c.out, err)
 		}
 	}
-	if err := new(RestoreFlags).exitOf(restore.Outcome{}); err != nil {
+	if err := new(RestoreFlags).exitOf(restore.Outcome{}, nil); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestLossHidesNoOtherFailure(t *testing.T) {
 	for _, other := range []bool{false, true} {
-		if hint := afterLoss(restore.Outcome{Lost: true, Otherwise: other}); strings.Contains(hint, "everything else") == other {
+		if hint := afterLoss(restore.Outcome{Lost: true, Otherwise: other}, nil); strings.Contains(hint, "everything else") == other {
 			t.Errorf("other failures: %v: %s", other, hint)
 		}
 	}

@@ -75,7 +75,7 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 		TellUnread(a, e.Snapshot, e.Path, e.Options)
 	}
 	if out.Decides(err) {
-		err = r.flags.exitOf(out)
+		err = r.flags.exitOf(out, a.ErrTerms)
 	}
 	return r.report.finish(err)
 }
