@@ -12,6 +12,7 @@ import (
 // canonicalRequest is what a signature covers, apart from the path and the host, which have several spellings.
 type canonicalRequest struct {
 	request        *http.Request
+	hoisted        http.Header // has the headers that a presigned URL carries in its query
 	query, payload string
 	headers        []string
 }
@@ -26,7 +27,7 @@ func (c canonicalRequest) hash(path, host string) digest {
 		if name == "host" {
 			text = append(text, host...)
 		} else {
-			text = appendValues(text, headerValues(c.request, name))
+			text = appendValues(text, c.headerValues(name))
 		}
 		text = append(text, '\n')
 	}
@@ -38,11 +39,14 @@ func (c canonicalRequest) hash(path, host string) digest {
 }
 
 // headerValues also restores the headers that net/http or a proxy consumes.
-func headerValues(r *http.Request, name string) []string {
+func (c canonicalRequest) headerValues(name string) []string {
+	r := c.request
 	values := r.Header.Values(name)
 	switch {
 	case values != nil:
 		return values
+	case c.hoisted.Values(name) != nil:
+		return c.hoisted.Values(name)
 	case name == "content-length":
 		return []string{strconv.FormatInt(r.ContentLength, 10)}
 	case name == "transfer-encoding":

@@ -2,12 +2,9 @@ package sigv4
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-
-	"golang.org/x/net/http/httpguts"
 )
 
 const maxParameters = 256
@@ -51,36 +48,3 @@ func parseQuery(raw string) (q url.Values, canonical string, err error) {
 
 // escape percent-encodes all but the unreserved characters of RFC 3986.
 func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
-
-// hoistParameters removes the x-amz- parameters of a presigned URL from q, and returns a copy of h
-// with those that stand for headers.
-func hoistParameters(q url.Values, h http.Header) (http.Header, error) {
-	for _, name := range signatureParameters() {
-		q.Del(name)
-	}
-	// The JavaScript SDK puts the CRC of an empty body into every URL for an upload.
-	if q.Get("x-amz-checksum-crc32") == "AAAAAA==" {
-		q.Del("x-amz-checksum-crc32")
-		q.Del("x-amz-sdk-checksum-algorithm")
-	}
-	h = h.Clone()
-	for name, values := range q {
-		if !hasAmzPrefix(name) {
-			continue
-		}
-		value := strings.Join(values, ",")
-		if !validHeader(name, value) {
-			return nil, badRequest("InvalidArgument", "The parameter %.100q is not valid as a header.", name)
-		}
-		if given := h.Values(name); given != nil && strings.Join(given, ",") != value {
-			return nil, badRequest("InvalidArgument", "The parameter %.100q differs from the header of that name.", name)
-		}
-		h.Set(name, value)
-		q.Del(name)
-	}
-	return h, nil
-}
-
-func validHeader(name, value string) bool {
-	return httpguts.ValidHeaderFieldName(name) && httpguts.ValidHeaderFieldValue(value)
-}

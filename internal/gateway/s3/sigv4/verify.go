@@ -56,8 +56,8 @@ type Request struct {
 	// The caller must accept it only for an object that the path alone addresses.
 	Version2 bool
 
-	Query  url.Values  // without the x-amz- parameters of a presigned URL
-	Header http.Header // with those that stand for headers, and without the encoding aws-chunked
+	Query  url.Values  // without the parameters of a presigned URL that stand for headers
+	Header http.Header // with those, and without the encoding aws-chunked
 
 	// Body is the decoded payload. Its bytes are verified only once it has returned io.EOF.
 	// A refusal is an *Error; errors of the connection pass through.
@@ -90,7 +90,7 @@ func (v *Verifier) Verify(r *http.Request, secrets Secrets) (*Request, error) {
 		}
 		return q, q.openBody(r, nil)
 	}
-	c, err := q.readClaim(v.config.Now())
+	c, err := q.readClaim(r.Method, v.config.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func (v *Verifier) Verify(r *http.Request, secrets Secrets) (*Request, error) {
 		if err := cmp.Or(c.checkCoverage(r.Header), refuseToken(q.Header)); err != nil {
 			return nil, err
 		}
-		canonical := canonicalRequest{request: r, query: canonicalQuery, payload: q.payload(), headers: c.headers}
+		canonical := canonicalRequest{request: r, hoisted: q.Header, query: canonicalQuery, payload: q.payload(), headers: c.headers}
 		chain, err = v.authenticate(c, canonical, secrets)
 		if err != nil && !q.Presigned && r.URL.RawQuery != canonicalQuery {
 			// Older versions of curl sign the query as it is sent. Both spellings decode to the same parameters.
@@ -122,7 +122,7 @@ func (v *Verifier) Verify(r *http.Request, secrets Secrets) (*Request, error) {
 }
 
 // readClaim returns the zero claim for an anonymous request.
-func (q *Request) readClaim(now time.Time) (c claim, err error) {
+func (q *Request) readClaim(method string, now time.Time) (c claim, err error) {
 	inHeader := q.Header.Get("Authorization") != ""
 	switch {
 	case inHeader && q.Presigned:
@@ -131,7 +131,7 @@ func (q *Request) readClaim(now time.Time) (c claim, err error) {
 		c, err = headerClaim(q.Header, now)
 	case q.Presigned:
 		if c, err = queryClaim(q.Query, now); err == nil {
-			q.Header, err = hoistParameters(q.Query, q.Header)
+			err = q.hoistParameters(method)
 		}
 	}
 	return c, err

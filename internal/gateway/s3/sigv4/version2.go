@@ -14,7 +14,7 @@ import (
 )
 
 // By default, boto3 signs links and forms with version 2, even when it signs its own requests with version 4.
-// That version leaves out the host and most parameters, so a link may have only the ones that it covers.
+// That version leaves out the host and most parameters, so a link may have only the ones that it covers, and headers.
 
 const version2ID = "AWSAccessKeyId"
 
@@ -44,11 +44,11 @@ func (q *Request) verifyLink(r *http.Request, secrets Secrets, now time.Time) (e
 	case until <= now.Unix():
 		return forbidden("AccessDenied", "Request has expired")
 	}
-	// The last two only repeat headers that the request must have.
-	for _, name := range []string{version2ID, "Signature", "Expires", "content-type", "content-md5"} {
+	for _, name := range []string{version2ID, "Signature", "Expires"} {
 		q.Query.Del(name)
 	}
-	if q.Header, err = hoistParameters(q.Query, q.Header); err != nil {
+	q.Version2 = true
+	if err := q.hoistParameters(r.Method); err != nil {
 		return err
 	}
 	parameters, err := coveredParameters(q.Query)
@@ -67,7 +67,7 @@ func (q *Request) verifyLink(r *http.Request, secrets Secrets, now time.Time) (e
 	if err := authenticate2(id, signature, secrets, head+path+parameters, head+sentPath+parameters); err != nil {
 		return err
 	}
-	q.KeyID, q.Presigned, q.Version2 = id, true, true
+	q.KeyID, q.Presigned = id, true
 	return refuseToken(q.Header)
 }
 
