@@ -36,7 +36,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	g.accessKeys = c.Keys
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	fullPrefixes := &throttle{warn: g.cfg.Options.Warn}
-	advice := &hints{warn: g.cfg.Options.Warn}
+	advice := &hints{warn: g.cfg.Options.Warn, anonymous: c.Anonymous}
 	config := s3.Config{
 		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
 		IgnoreACLs:      g.cfg.OnReadDevice() && !c.Anonymous,

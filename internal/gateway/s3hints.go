@@ -12,7 +12,8 @@ const mostHints = 32
 
 // hints explains the failures that MinIO would have served, once for each bucket. It is safe for concurrent use.
 type hints struct {
-	warn func(string)
+	warn      func(string)
+	anonymous bool // the gateway serves requests without a key
 
 	mu    sync.Mutex
 	given map[[2]string]bool // by topic and bucket
@@ -22,6 +23,11 @@ func (h *hints) explain(r s3.Record) {
 	if r.RefusedOrigin != "" && h.isFirst("cors", r.Bucket) {
 		h.warn(fmt.Sprintf("no CORS rule of bucket %s allows a request of the web page at %.100q, so browsers block it; "+
 			"if that page is yours, add a rule with mc cors set, or aws s3api put-bucket-cors", r.Bucket, r.RefusedOrigin))
+	}
+	isPublished := r.Operation == "PutBucketPolicy" && r.Code == ""
+	staysPrivate := isPublished && !h.anonymous
+	if staysPrivate && h.isFirst("policy", r.Bucket) {
+		h.warn(fmt.Sprintf("bucket %s stays private in spite of its new policy; to make it public, start the gateway with --anonymous", r.Bucket))
 	}
 	if r.LeadingSlash && h.isFirst("slash", r.Bucket) {
 		h.warn(fmt.Sprintf("bucket %s has no key %.100q; MinIO drops a leading slash, and here it is part of the key; "+

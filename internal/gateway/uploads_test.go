@@ -67,3 +67,15 @@ func TestHintsAreGivenOnceAndAreLimited(t *testing.T) {
 		t.Errorf("%d hints", len(log))
 	}
 }
+
+func TestAPolicyThatOpensNothingGetsAHint(t *testing.T) {
+	for anonymous, want := range map[bool]int{false: 1, true: 0} {
+		var log []string
+		h := &hints{warn: func(text string) { log = append(log, text) }, anonymous: anonymous}
+		h.explain(s3.Record{Operation: "PutBucketPolicy", Bucket: "refused", Code: "NotImplemented"})
+		h.explain(s3.Record{Operation: "PutBucketPolicy", Bucket: "files"})
+		if len(log) != want {
+			t.Errorf("with anonymous=%v, the log has %q", anonymous, log)
+		}
+	}
+}

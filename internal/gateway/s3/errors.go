@@ -115,6 +115,9 @@ func (c *call) fail(err error) {
 		c.record.LeadingSlash = true
 		e.Message += " The key begins with a slash, which MinIO drops and this server keeps. Try it without."
 	}
+	if advice := c.adviceOnFailure(e.Code); advice != "" {
+		e.Message += " " + advice
+	}
 	c.record.Code = e.Code
 	c.record.PrefixFull = errors.Is(err, prefixquota.ErrExceeded)
 	if e.Status >= http.StatusInternalServerError {

@@ -240,6 +240,9 @@ func (c *call) serve() (err error) {
 	if err := c.identify(c.signed.KeyID); err != nil {
 		return err
 	}
+	if err := c.refuseAdminClient(); err != nil {
+		return err
+	}
 	op, err := c.route()
 	if err != nil {
 		return err

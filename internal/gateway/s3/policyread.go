@@ -50,7 +50,9 @@ func (p *policyReader) fail(err error) {
 
 func (p *policyReader) unsupported(what, value string) {
 	p.fail(refuse(http.StatusNotImplemented, "NotImplemented", "The policy is refused because of %s %.100q. "+
-		"A policy may only let everyone read or list a bucket or a prefix. Give other rights to access keys.", what, value))
+		"A policy may only let everyone read or list a bucket or a prefix. "+
+		"For public files, start the gateway with --anonymous, and allow s3:GetObject, as `mc anonymous set download ALIAS/BUCKET` does. "+
+		"For uploads, use presigned links, or make an access key with `holdfast s3 key add NAME --allow write:BUCKET`.", what, value))
 }
 
 // fields reads an object. Unlike json.Unmarshal, it drops no field that is unknown or repeated.

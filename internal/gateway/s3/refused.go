@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"fmt"
 	"net/http"
 	"regexp"
 	"slices"
@@ -39,6 +40,26 @@ func refusedFeatures() []feature {
 	}
 }
 
+const (
+	insteadOfReplication = "To keep a copy elsewhere, run `holdfast offsite add ADDRESS` on the gateway's machine."
+	insteadOfTiers       = "All objects stay in one tier, so leave out tiers and transitions."
+)
+
+// insteadOf returns what to do in place of a feature that set-up scripts often ask for, or "".
+func insteadOf(sign string) string {
+	switch sign {
+	case "notification", "events", "logging":
+		return "Buckets send no events. List them instead, or start the gateway with `--access-log FILE`, which gets a line for each request."
+	case "replication":
+		return insteadOfReplication
+	case "Transition", "NoncurrentVersionTransition":
+		return insteadOfTiers
+	case "KMSMasterKeyID":
+		return "The vault's own keys encrypt all data, so leave this setting out."
+	}
+	return ""
+}
+
 // featureOf returns the name of the refused feature that a parameter, a header or an element asks for, or "".
 func featureOf(name string) string {
 	for _, f := range refusedFeatures() {
@@ -57,7 +78,8 @@ func notImplemented(kind, name string) error {
 		name = strings.ToLower(name)
 	}
 	if f := featureOf(name); f != "" {
-		return refuse(http.StatusNotImplemented, "NotImplemented", "Not implemented: %s (the %s %.100q).", f, kind, name)
+		message := fmt.Sprintf("Not implemented: %s (the %s %.100q). %s", f, kind, name, insteadOf(name))
+		return refuse(http.StatusNotImplemented, "NotImplemented", "%s", strings.TrimSpace(message))
 	}
 	return refuse(http.StatusNotImplemented, "NotImplemented", "The %s %.100q is not implemented for this request.", kind, name)
 }
