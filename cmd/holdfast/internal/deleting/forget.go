@@ -22,7 +22,7 @@ import (
 type ForgetFlags struct {
 	Filter               catalog.Filter
 	Policy               keep.Policy
-	Within, Tags         []string
+	Tags                 []string
 	EmptyTag             bool // an empty one of tags keeps the snapshots without tags
 	Apply, Prune, DryRun bool
 	Hold                 bool
@@ -32,11 +32,6 @@ type ForgetFlags struct {
 // Finish checks the flags and completes the policy.
 func (f *ForgetFlags) Finish(args []string) error {
 	f.Apply = (f.Apply || f.Prune) && !f.DryRun
-	for _, text := range f.Within {
-		if err := (*KeepSpan)(&f.Policy.Within).Set(text); err != nil {
-			return exit.Usagef("--keep-within: %w", err)
-		}
-	}
 	for _, list := range f.Tags {
 		if names := typed.Names(list); len(names) > 0 { // an empty one is no rule, as of an unset variable
 			f.Policy.Tags = append(f.Policy.Tags, names)

@@ -31,7 +31,7 @@ type offerFlags struct {
 func (o *offerFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	thisnode.DirFlag(c, &o.dir)
-	f.StringVar(&o.size, "offer", "", "disk space to offer, such as 500GB")
+	cli.SizeFlag(f, &o.size, "offer", "", "disk space to offer, such as 500GB")
 	f.StringSliceVar(&o.config.Listen, "listen", nil, thisnode.ListenForms+" (default: all addresses, at port 4710 or the next free one)")
 	f.StringSliceVar(&o.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
 	f.StringVar(&o.config.HostName, "host-name", "", "DNS name that follows this machine's public address when that changes")

@@ -32,7 +32,7 @@ type nodeFlags struct {
 func (n *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	thisnode.DirFlag(c, &n.dir)
-	f.StringVar(&n.capacity, "capacity", "", "disk space to offer, such as 500GB")
+	cli.SizeFlag(f, &n.capacity, "capacity", "", "disk space to offer, such as 500GB")
 	f.StringVar(&n.config.Zone, "zone", custody.UnnamedZone, "name for the nodes that can fail together: a rack, a site, a provider; the default is one zone for each operator")
 	f.StringSliceVar(&n.config.Listen, "listen", []string{"/ip4/127.0.0.1/tcp/0"}, thisnode.ListenForms)
 	f.StringSliceVar(&n.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")

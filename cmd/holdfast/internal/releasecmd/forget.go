@@ -73,7 +73,6 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 func defineForget(a *cli.App, c *cobra.Command, f *deleting.ForgetFlags, now *atonce.Flags) (warnRepeated func()) {
 	fl := c.Flags()
 	KeepFlags(fl, &f.Policy)
-	fl.StringArrayVar(&f.Within, "keep-within", nil, "keep snapshots made within this `duration` before the newest one: 30d, 6m (months), 2y5m7d")
 	fl.StringArrayVar(&f.Tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
 	fl.BoolVar(&f.Hold, "hold", false, "protect from routine expiry what is kept by its time or tag")
 	fl.BoolVar(&f.Apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")

@@ -16,6 +16,7 @@ import (
 // KeepFlags are the flags that count periods, and --group-by.
 func KeepFlags(fl *pflag.FlagSet, p *keep.Policy) {
 	fl.VarP((*keepCount)(&p.Last), "keep-last", "l", "keep the last N snapshots; unlimited or -1 keeps all, in every --keep flag that takes a count")
+	fl.Var((*deleting.KeepSpan)(&p.Within), "keep-within", "keep snapshots made within this duration before the newest one: 30d, 6m (months), 2y5m7d")
 	for _, r := range []struct {
 		name, letter, period string
 		count                *int

@@ -61,10 +61,10 @@ func TestForgetRowsFollowTheirSource(t *testing.T) {
 }
 
 func TestRepeatedRuleKeepsMost(t *testing.T) {
-	f := deleting.ForgetFlags{Within: []string{"1h", "3h", "2h"}}
+	var f deleting.ForgetFlags
 	var fl pflag.FlagSet
 	releasecmd.KeepFlags(&fl, &f.Policy)
-	err := fl.Parse(strings.Fields("-l 1 -l 9 -l 0 -d unlimited -d 3 -w 3 -w -1 --keep-within-daily 5h --keep-within-daily 1h"))
+	err := fl.Parse(strings.Fields("-l 1 -l 9 -l 0 -d unlimited -d 3 -w 3 -w -1 --keep-within 1h --keep-within 3h --keep-within 2h --keep-within-daily 5h --keep-within-daily 1h"))
 	err = errors.Join(err, f.Finish(nil))
 	if p := f.Policy; err != nil || p.Last != 9 || p.Daily != keep.All || p.Weekly != keep.All || p.Within != 3*time.Hour || p.WithinDaily != 5*time.Hour {
 		t.Errorf("%+v, %v", p, err)

@@ -7,14 +7,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 )
 
 // explainFlagError answers an unknown flag with the command's flags that have a word more or less, such as --add-exclude for --exclude.
-func explainFlagError(c *cobra.Command, err error) error {
+func explainFlagError(a *cli.App, c *cobra.Command, err error) error {
 	unknown := new(pflag.NotExistError)
 	if !errors.As(err, &unknown) {
-		return exit.UsageError(err)
+		return a.FlagError(err)
 	}
 	typed := unknown.GetSpecifiedName()
 	var similar []string

@@ -82,7 +82,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	}
 	root.SetVersionTemplate("holdfast {{.Version}}\n")
 	root.SetHelpFunc(helpFunc(a))
-	root.SetFlagErrorFunc(explainFlagError)
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return explainFlagError(a, c, err) })
 	f := root.PersistentFlags()
 	f.BoolVar(&a.JSON, "json", false, "print JSON lines on standard output, and nothing else")
 	f.VarPF(cli.Loudness{Quiet: &a.Quiet, Silent: &a.Twice}, "quiet", "q", "hide progress and status lines; -qq also hides the results of jobs such as backup").NoOptDefVal = "true"
@@ -103,6 +103,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		a.WithAdvice(c)
 		root.AddCommand(c)
 	}
+	warnOfNoEffect(a, root, noEffectRules())
 	addHelpAll(a, root)
 	return root
 }
