@@ -38,6 +38,7 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	a.Args, a.Hints, a.Stored = args, &cli.HintFlags{}, &cli.Stored{}
 	root := newRoot(a)
 	withMemoryWatch(a, root)
+	withHangupRule(root)
 	if err := a.CompatFromEnvironment(); err != nil {
 		return a.Fail(err)
 	}
