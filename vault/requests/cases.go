@@ -26,6 +26,10 @@ type Case struct {
 	State ledger.CaseState
 	Why   string
 
+	// Enacted says that the charter which it asked for has come into force. Its State is then void, as that of
+	// every request under an earlier charter.
+	Enacted bool
+
 	// Overridden says that an honest member has its only veto, which does not count: it waits longer.
 	Overridden bool
 

@@ -20,6 +20,7 @@ var progress = []ledger.CaseState{ledger.StateRequested, ledger.StateCooling, le
 // else takes as many members as are needed to act, or so many that no quorum is left
 // without one of them.
 func conclude(c poll.Council, k *Case) {
+	k.Enacted = isEnacted(c.Chain, k.Request)
 	if len(k.Vetoes) > 0 && k.Says(ledger.StateVetoed) > 0 && !overridden(c, k) {
 		k.State, k.Why = ledger.StateVetoed, "vetoed by "+k.Vetoes[0].Name
 		return
@@ -71,6 +72,12 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 func isPastChange(c poll.Council, k *Case) bool {
 	_, known := c.Chain.At(k.Request.Charter)
 	return k.Request.Kind == ledger.RequestCharter && known && k.Request.Charter != c.InForce.CID()
+}
+
+// isEnacted reports whether the chain has the successor that a request asks for.
+func isEnacted(chain ledger.Chain, r ledger.Request) bool {
+	next, known := chain.At(r.Successor)
+	return known && next.Prev == r.Charter
 }
 
 // mayStillPass reports whether members that judge a request open could be part of a quorum. Liars

@@ -22,6 +22,15 @@ func (k Case) FirstSeen() time.Time {
 	return all[len(all)/2]
 }
 
+// AskedAt returns the time to show for a request. One that has ended has its own: a member that joins later, as in
+// place of a dead disk, first sees it on that day.
+func (k Case) AskedAt() time.Time {
+	if k.State.Open() {
+		return k.FirstSeen()
+	}
+	return ledger.Time(k.Request.Clock)
+}
+
 // CoolsUntil returns when enough members will have waited for the cooling-off of the
 // charter in force, by their own clocks; false while too few have begun to.
 func (k Case) CoolsUntil(ch ledger.Charter) (time.Time, bool) {

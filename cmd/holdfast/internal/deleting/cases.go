@@ -17,9 +17,9 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 		a.Emit(CaseMessageOf(k, ch))
 		return
 	}
-	why := ""
-	if k.Why != "" {
-		why = "  (" + announce.ForOut(a, k.Why) + ")"
+	state, why := StateOf(a, k)
+	if why != "" {
+		why = "  (" + announce.ForOut(a, why) + ")"
 	}
 	if all := newstext.Wanted(k, ch); len(all) > 0 {
 		why += "  changes: " + strings.Join(all, ", ")
@@ -32,6 +32,15 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 	if k.Request.Kind == ledger.RequestCharter && !k.Request.Rescues() { // a released column
 		subject = a.OutWords("a new charter", subject)
 	}
-	a.PrintFolded(UnderLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], k.State, subject,
+	a.PrintFolded(UnderLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], state, subject,
 		announce.ForOut(a, newstext.Asker(k, ch)), typed.FormatTime(ledger.Time(k.Request.Clock)), why))
+}
+
+// StateOf returns the state of a case and its reason, as they are printed. A terminal reads that a change was carried
+// out, where members, pipes and JSON call it void.
+func StateOf(a *cli.App, k requests.Case) (state, why string) {
+	if k.Enacted {
+		return a.OutWords(string(k.State), "done"), a.OutWords(k.Why, "it was carried out")
+	}
+	return string(k.State), k.Why
 }

@@ -1,6 +1,8 @@
 package releasecmd
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/access"
@@ -48,7 +50,8 @@ func releaseList(a *cli.App) *cobra.Command {
 // PrintCases prints a line for each case; without all only those that matter now.
 func PrintCases(a *cli.App, cases []requests.Case, ch ledger.Charter, all bool) {
 	open := 0
-	for _, k := range cases {
+	newestFirst := func(x, y requests.Case) int { return y.AskedAt().Compare(x.AskedAt()) }
+	for _, k := range slices.SortedStableFunc(slices.Values(cases), newestFirst) {
 		if k.State.Open() {
 			open++
 		}
@@ -101,9 +104,10 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 		a.Printf("  %s\n", change)
 	}
 	deleting.PrintFacts(a, "", k, ch, f)
-	a.Printf("state: %s", k.State)
-	if k.Why != "" {
-		a.Printf(" (%s)", k.Why)
+	state, why := deleting.StateOf(a, k)
+	a.Printf("state: %s", state)
+	if why != "" {
+		a.Printf(" (%s)", why)
 	}
 	a.Printf("\n")
 	for _, v := range k.Approvals {

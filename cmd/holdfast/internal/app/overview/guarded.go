@@ -149,7 +149,7 @@ func (g Guarded) Look(ctx context.Context) (Docket, error) {
 
 func matterOf(k requests.Case, ch ledger.Charter, own ident.PublicKey) Matter {
 	m := Matter{
-		ID: k.ID(), Kind: k.Request.Kind, State: k.State, Asked: k.FirstSeen(), ByOwner: k.Request.By == ch.Owner, Asker: k.Asker, Reason: k.Request.Reason,
+		ID: k.ID(), Kind: k.Request.Kind, State: shownState(k), Asked: k.AskedAt(), ByOwner: k.Request.By == ch.Owner, Asker: k.Asker, Reason: k.Request.Reason,
 		Approved: k.ApprovedBy(own), Unapproved: k.Unapproved, Losses: len(k.Request.Losses), Next: k.Next(ch),
 		Overridable: requests.OverrideWarning(poll.Council{InForce: ch}, k, ledger.Veto, own) != "",
 	}

@@ -3,10 +3,12 @@ package overview
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/requests"
 	"holdfast/vault/visit"
@@ -25,18 +27,27 @@ func (g *gathering) addRequests(ctx context.Context, found health.Facts) {
 			others = append(others, r)
 		}
 	}
+	slices.SortStableFunc(others, func(a, b Request) int { return b.Asked.Compare(a.Asked) })
 	g.Requests = append(g.Requests, others...)
+}
+
+// shownState calls a change of the rules that has come into force carried out, like a deletion.
+func shownState(k requests.Case) ledger.CaseState {
+	if k.Enacted {
+		return ledger.StateCertified
+	}
+	return k.State
 }
 
 func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {
 	ch := g.s.Charter()
 	r := Request{
-		ID: k.ID(), Reason: k.Request.Reason, Kind: k.Request.Kind, State: k.State, Attention: k.NeedsAttention(), Snapshots: len(k.Request.Targets),
+		ID: k.ID(), Reason: k.Request.Reason, Kind: k.Request.Kind, State: shownState(k), Attention: k.NeedsAttention(), Snapshots: len(k.Request.Targets),
 		Approvals: namesOf(k.Approvals), Vetoes: namesOf(k.Vetoes),
-		Asked: k.FirstSeen(), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Options.Now()),
+		Asked: k.AskedAt(), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Options.Now()),
 	}
-	if r.Cooled, _ = k.CoolsUntil(ch); !r.Cooled.IsZero() && k.RetainedUntil.After(r.Cooled) {
-		r.Cooled = k.RetainedUntil
+	if until, cools := k.CoolsUntil(ch); cools && k.State.Open() { // one that has ended may have waited under other rules
+		r.Cooled = slices.MaxFunc([]time.Time{until, k.RetainedUntil}, time.Time.Compare)
 	}
 	if next, ok := k.Successor(ch); ok && k.State.Open() {
 		r.Changes = visit.Changes(ch, next)
