@@ -40,7 +40,10 @@ type copyLine struct {
 	Text  string
 }
 
-func refuse(text phrase) (report, error) { return report{concern: concern{Tone: bad, Text: text}}, nil }
+func refuse(text phrase) (report, error) {
+	c, err := refusal(text)
+	return report{concern: c}, err
+}
 
 func succeed(text, next phrase) (report, error) {
 	return report{concern: concern{Tone: good, Text: text, Next: next}}, nil

@@ -49,6 +49,7 @@ func lookAtActions(t *testing.T, tag string) {
 	}
 	const v, goes, confirms, found = "vault/shop/do/", `id="go"`, `id="confirm"`, `class="finding`
 	show("welcome", bare, "start", nil, "to-create")
+	show("keep-copy", bare, "do/keep-copy?run=1", nil, goes)
 	show("create", bare, "do/create?run=1", nil, goes)
 	show("created", bare, "do/create?run=1", url.Values{"network": {"high-street"}, "name": {"bakery"}, "offer": {"500"}}, found)
 	show("mend", bare, "do/mend?run=1", url.Values{"line": {"hello"}}, "outcome bad")

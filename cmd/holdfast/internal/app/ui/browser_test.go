@@ -67,6 +67,10 @@ func TestViewsInABrowser(t *testing.T) {
 	look("node-down", down, "node", "does not answer")
 	look("jobs-empty", down, "vault/new/jobs", "No jobs")
 	look("welcome", bare, "", "Welcome")
+	if _, err := bare.keeper().Offer(t.TempDir(), "anna", 5e9); err != nil {
+		t.Fatal(err)
+	}
+	look("kept", bare, "kept", "anna")
 	look("healthy", m, "vault/shop/", safeWords)
 
 	b.Do("focus", chromedp.Focus(chromedp.CSS("#lose-0")), chromedp.KeyEvent(" "))

@@ -74,6 +74,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 	case health.JobFailed, health.JobMissed, health.JobUnknown:
 		text := say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key)
 		return []concern{{watch, text, say("next_job"), v.url + "/jobs", nil}}
+	case health.KeepRulesStuck:
+		return []concern{{toneOf(c), say("job_rules_stuck", "job", c.Key), say("as_is", "text", wholeText(c.Next)), "", nil}}
 	case health.LongPastOff:
 		return []concern{{still, say("past_off"), say("past_off_next", "command", c.Next), "", nil}}
 	case health.BucketsAlarm:

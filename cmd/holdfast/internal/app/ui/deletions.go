@@ -2,6 +2,7 @@ package ui
 
 import (
 	"net/http"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/ledger"
@@ -79,6 +80,12 @@ func stagesOf(f overview.Facts, r overview.Request) []stage {
 	if !r.UndoUntil.IsZero() {
 		all[3].Detail = say("until", "time", r.UndoUntil)
 	}
+	if r.State == ledger.StateCertified && isAtOnce(r.Asked, r.Deleted) {
+		all[2].Detail = say("stage_skipped")
+	}
+	if r.State == ledger.StateCertified && isAtOnce(r.Deleted, r.UndoUntil) {
+		all[3].Detail = say("stage_skipped")
+	}
 	if r.Kind == ledger.RequestCharter {
 		all = append(all[:3], stage{Name: say("stage_applied")})
 	}
@@ -98,6 +105,12 @@ func stagesOf(f overview.Facts, r overview.Request) []stage {
 		return append(all[:at], end)
 	}
 	return all
+}
+
+// isAtOnce reports whether a stage is known to have taken less time than the page can show.
+func isAtOnce(begun, ended time.Time) bool {
+	known := !begun.IsZero() && !ended.IsZero()
+	return known && ended.Sub(begun) < time.Minute
 }
 
 // reached returns the number of stages that are over.

@@ -6,7 +6,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
+	"strings"
 
+	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/alarm/health"
+	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/keptkit"
 )
 
@@ -25,9 +29,25 @@ func (s *Server) showKeptKit(w http.ResponseWriter, r *http.Request, v *vaultSta
 	s.serveKit(w, r, kept.Files)
 }
 
-func kitRow(v *vaultState) concern {
+// kitRow also stands for the places that a paper would lack, since the page for printing has them.
+func kitRow(v *vaultState, f overview.Facts) concern {
+	next := say("kit_about")
+	if health.Has(f.Concerns, health.KitLacksPlace) {
+		next.then = []phrase{say("kit_changed")}
+	}
 	buttons := []link{{URL: v.url + "/kit", Text: say("kit_open")}, v.button("printed")}
-	return concern{Tone: still, Text: say("kit_here"), Next: say("kit_about"), Buttons: buttons}
+	return concern{Tone: still, Text: say("kit_here"), Next: next, Buttons: buttons}
+}
+
+// paperRow names the places that the printed kit lacks. A command prints the address of a friend.
+func paperRow(places string, copies []holdings.Copy) concern {
+	next := say("kit_lacks_place_next")
+	for _, c := range copies {
+		if c.Name != "" && strings.Contains(places, c.Address) {
+			places, next = strings.ReplaceAll(places, c.Address, c.Name), say("kit_lacks_friend_next")
+		}
+	}
+	return concern{Tone: still, Text: say("kit_lacks_place", "places", places), Next: next}
 }
 
 // askedWords returns one number from each printed column. They stay the same throughout an attempt.

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/cmd/holdfast/internal/app/setup"
+	"holdfast/internal/format/seats"
 )
 
 // moveSwitches are the flags of vault move that are boxes to tick.
@@ -101,8 +102,10 @@ func previewMove(_ context.Context, o *order) (report, error) {
 		return r, nil
 	}
 	var operators, guardians []string
+	onOwnDisks := o.isAlone(o.Vault)
 	for _, op := range v.Operators {
 		if op.Chosen {
+			onOwnDisks = onOwnDisks && seats.IsName(op.Name)
 			args, operators = append(args, "--operator="+op.Key), append(operators, op.Name+" ("+op.Fingerprint+")")
 		}
 	}
@@ -113,7 +116,11 @@ func previewMove(_ context.Context, o *order) (report, error) {
 	if len(guardians) == 0 {
 		guarded = say("unguarded")
 	}
-	r.Points, r.Body = append(r.Points, say("move_operators", "names", operators), guarded), args
+	place := say("move_operators", "names", operators)
+	if onOwnDisks {
+		place = say("move_own_disks")
+	}
+	r.Points, r.Body = append(r.Points, place, guarded), args
 	for _, t := range v.Times {
 		r.Points = append(r.Points, say("move_time", "meaning", t.Meaning(), "days", t.Days()))
 	}

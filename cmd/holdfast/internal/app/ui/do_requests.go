@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -81,15 +82,25 @@ type newsEvent struct {
 	Message string `json:"message"`
 }
 
+// wordedEvent adds how a person at this machine reads the event.
+type wordedEvent struct {
+	newsEvent
+	Plain   string `json:"plain"`
+	Covered bool   `json:"covered"` // the line of another event tells of it
+}
+
 // news runs holdfast news, and reports all events but those that were previewed. They are also its Body.
 func (o *order) news(flags ...string) (report, error) {
 	var events []newsEvent
 	r := report{concern: concern{Tone: still, Text: say("news_list")}}
 	shown, _ := o.Previewed.Body.([]newsEvent)
 	out := &output{task: o.task, heard: transcript{}, each: func(kind string, line []byte) {
-		var e newsEvent
-		if kind == "news" && json.Unmarshal(line, &e) == nil && !slices.Contains(shown, e) {
-			events, r.Points = append(events, e), append(r.Points, say("as_is", "text", e.Message))
+		var e wordedEvent
+		if kind != "news" || json.Unmarshal(line, &e) != nil {
+			return
+		}
+		if !e.Covered && !slices.Contains(shown, e.newsEvent) {
+			events, r.Points = append(events, e.newsEvent), append(r.Points, say("as_is", "text", cmp.Or(e.Plain, e.Message)))
 		}
 	}}
 	errs := &output{task: o.task, heard: transcript{}}

@@ -29,6 +29,9 @@ const (
 	still tone = "still"
 )
 
+// isAlarm reports whether the state needs a person.
+func (t tone) isAlarm() bool { return t == watch || t == bad }
+
 // mark is a state in a word or two.
 type mark struct {
 	Tone tone
@@ -71,6 +74,9 @@ type frame struct {
 // render sends a whole page, or an error. Foreign text in it can neither turn nor hide what stands around it.
 func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 	v := s.voiceFor(r)
+	if s.isAboutOwnDisks(r) {
+		v = v.alone
+	}
 	f := frame{page: p, Language: v.File, Side: s.sideBar(p.Place)}
 	for _, tag := range language.Tags(files) {
 		f.Languages = append(f.Languages, s.voices[tag].File)
@@ -128,6 +134,9 @@ func (s *Server) sideBar(place string) (groups []linkGroup) {
 	machine := linkGroup{Title: say("side_machine")}
 	if s.hasNode() {
 		machine.Links = append(machine.Links, entry("/node", say("node_title"), s.nodeView(0).Mark))
+	}
+	if s.keepsCopies() {
+		machine.Links = append(machine.Links, entry("/kept", say("kept_title"), s.keptView(0).Mark))
 	}
 	machine.Links = append(machine.Links, entry("/start", say("side_start"), mark{}))
 	return append(groups, machine)

@@ -2,9 +2,12 @@ package ui
 
 import (
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/format/seats"
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
 	"holdfast/vault/visit"
@@ -246,6 +249,8 @@ func partiesOf(list, other []visit.Party, absent, namesake phrase) (all []phrase
 		name := say("as_is", "text", p.Name)
 		if p.Name == "" {
 			name = say("party_unnamed")
+		} else if seats.IsName(p.Name) {
+			name = say("store_part", "name", p.Name, "number", strings.TrimLeftFunc(p.Name, func(r rune) bool { return !unicode.IsDigit(r) }))
 		}
 		switch {
 		case slices.Contains(other, p):

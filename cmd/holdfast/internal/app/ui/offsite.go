@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/offsite/remote"
 )
@@ -20,13 +21,13 @@ func copyRows(f overview.Facts) (rows []concern) {
 		}
 		switch c.Cover() {
 		case holdings.Survives:
-			row.Tone, row.Text = good, say("offsite_survives", "address", c.Address, "time", c.AsOf)
+			row.Tone, row.Text = good, say("offsite_survives", "address", c.Place(), "time", c.AsOf)
 		case holdings.Nearby:
-			row.Text, row.Next = say("offsite_nearby", "address", c.Address, "time", c.AsOf), say("offsite_nearby_next")
+			row.Text, row.Next = say("offsite_nearby", "address", c.Place(), "time", c.AsOf), say("offsite_nearby_next")
 		case holdings.NeedsKit:
-			row.Text, row.Next = say("offsite_needs_kit", "address", c.Address, "time", c.AsOf), phrase{}
+			row.Text, row.Next = say("offsite_needs_kit", "address", c.Place(), "time", c.AsOf), phrase{}
 		case holdings.Incomplete:
-			row.Text, row.Next = say("offsite_incomplete", "address", c.Address), phrase{}
+			row.Text, row.Next = say("offsite_incomplete", "address", c.Place()), phrase{}
 		case holdings.Harmed: // it has an alarm, at the latest when it is overdue
 			continue
 		}
@@ -41,7 +42,7 @@ func offsiteRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 	if i < 0 {
 		return nil
 	}
-	address := f.Copies[i].Address
+	address := f.Copies[i].Place()
 	row := concern{Tone: toneOf(c), Next: say("offsite_alarm_next"), Buttons: []link{v.button("offsite-run")}}
 	switch c.Kind {
 	case health.OffsiteHarmed:
@@ -59,9 +60,24 @@ func offsiteRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 	return []concern{row}
 }
 
+// withFriendsNames puts the names of friends in the place of their addresses.
+func withFriendsNames(plan remedy.Plan, copies []holdings.Copy) remedy.Plan {
+	plan = slices.Clone(plan)
+	for i := range plan {
+		plan[i].Names = slices.Clone(plan[i].Names)
+		for _, c := range copies {
+			if at := slices.Index(plan[i].Names, c.Address); at >= 0 {
+				plan[i].Names[at] = c.Place()
+			}
+		}
+	}
+	return plan
+}
+
 func offsiteForm(*order) form {
 	return form{Fields: []input{
 		ask(inputText, "address", "offsite_address"),
+		ask(inputText, "name", "offsite_name").optional(),
 		ask(inputText, "access-key", "offsite_access_key").optional(),
 		ask(inputSecret, "secret-key", "offsite_secret_key").optional(),
 		ask(inputCheck, "no-locks", "offsite_no_locks").optional(),
@@ -76,7 +92,7 @@ type addedCopy struct {
 
 // addOffsite gives the command the key on its standard input.
 func addOffsite(_ context.Context, o *order) (report, error) {
-	args, key := []string{"offsite", "add", "--yes"}, ""
+	args, key := append([]string{"offsite", "add", "--yes"}, o.flags("name")...), ""
 	if o.get("access-key") != "" {
 		args = append(args, "--key-file=-")
 		key = string(remote.Credentials{AccessKey: o.get("access-key"), SecretKey: o.get("secret-key")}.Text())
@@ -90,7 +106,7 @@ func addOffsite(_ context.Context, o *order) (report, error) {
 	}
 	r := report{concern: concern{Tone: good, Text: say("offsite_added"), Next: say("offsite_added_next")}}
 	if m := decoded[addedCopy](heard, "offsite_added"); m != nil {
-		r.Lines = []copyLine{{Text: strings.Join(m.KitLines, "\n")}}
+		r.Lines = []copyLine{{say("offsite_for_kit"), strings.Join(m.KitLines, "\n")}}
 	}
 	return r, nil
 }

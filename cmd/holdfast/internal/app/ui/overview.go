@@ -141,6 +141,7 @@ func (s *Server) lossOf(v *vaultState, operators []operatorView) concern {
 	return lossConcern(a.Value, names)
 }
 
+// lossConcern is never red: the loss is only imagined.
 func lossConcern(l overview.Loss, names []string) concern {
 	c := concern{Tone: good, Text: say("loss_survives", "names", names), Next: say("loss_backups", "n", max(l.Withstands, 0))}
 	if l.Places != nil {
@@ -151,24 +152,24 @@ func lossConcern(l overview.Loss, names []string) concern {
 	}
 	switch {
 	case l.Copy != nil && l.Copy.Behind:
-		return concern{Tone: bad, Text: say("loss_copy_lacks", "names", names, "address", l.Copy.Address, "time", l.Copy.AsOf)}
+		return concern{Tone: watch, Text: say("loss_copy_lacks", "names", names, "address", l.Copy.Place(), "time", l.Copy.AsOf)}
 	case l.Copy != nil:
-		return concern{Tone: watch, Text: say("loss_only_copy", "names", names, "address", l.Copy.Address)}
+		return concern{Tone: watch, Text: say("loss_only_copy", "names", names, "address", l.Copy.Place())}
 	case l.Buckets && l.Broken == 0:
-		return concern{Tone: bad, Text: say("loss_buckets", "names", names), Next: say("loss_spread")}
+		return concern{Tone: watch, Text: say("loss_buckets", "names", names), Next: say("loss_spread")}
 	case l.Verdict == status.VerdictWrong:
-		return concern{Tone: bad, Text: say("buckets_unusable")}
+		return concern{Tone: watch, Text: say("buckets_unusable")}
 	case l.Verdict == status.VerdictLost:
-		c = concern{Tone: bad, Text: say("loss_lost", "names", names, "broken", l.Broken, "n", l.Snapshots), Next: say("loss_spread")}
+		c = concern{Tone: watch, Text: say("loss_lost", "names", names, "broken", l.Broken, "n", l.Snapshots), Next: say("loss_spread")}
 		if l.Buckets {
 			c.Next = say("loss_buckets", "names", names)
 		}
 	case l.Verdict == status.VerdictCutOff:
-		return concern{Tone: bad, Text: say("verdict_out_of_reach")}
+		return concern{Tone: watch, Text: say("verdict_out_of_reach")}
 	case l.Verdict == status.VerdictDoubtful:
-		return concern{Tone: bad, Text: say("loss_doubtful", "names", names), Next: say("next_check")}
+		return concern{Tone: watch, Text: say("loss_doubtful", "names", names), Next: say("next_check")}
 	case l.Verdict == status.VerdictDeleted:
-		return concern{Tone: bad, Text: say("verdict_deleted")}
+		return concern{Tone: watch, Text: say("verdict_deleted")}
 	case l.Unsure:
 		c.Tone, c.Text = watch, say("loss_unsure", "names", names)
 	}

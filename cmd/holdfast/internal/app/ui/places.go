@@ -42,9 +42,11 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 	row := concern{Tone: still}
 	switch {
 	case c.Kind == health.KitHere:
-		row = kitRow(v)
+		row = kitRow(v, f)
+	case c.Kind == health.KitLacksPlace && health.Has(f.Concerns, health.KitHere):
+		return []concern{} // kitRow says it
 	case c.Kind == health.KitLacksPlace:
-		row.Text, row.Next = say("kit_lacks_place", "places", c.Key), say("kit_lacks_place_next")
+		row = paperRow(c.Key, f.Copies)
 	case c.Kind == health.OneMachine && f.Places != nil:
 		row.Text, row.Next = say("one_machine", "machine", storeMachine(f.Places)), say("next_copy")
 		if f.Places.Here && len(f.Places.Disks) == 1 {

@@ -90,7 +90,7 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 		if verdict == restore.Lost {
 			store := situation.OfProfile(s.cfg.Home, v.name)
 			if plan := store.WithDisks(situation.WithCopies(store.Healing(), store.Leads())); len(plan) > 0 {
-				return withPlan(v, concern{Tone: bad, Text: say("restore_gone")}, plan)
+				return withPlan(v, concern{Tone: bad, Text: say("restore_gone")}, withFriendsNames(plan, s.know(v).Copies))
 			}
 		}
 		return restoreResult(verdict, overview.Lacks(*e.Snapshot))

@@ -14,7 +14,9 @@ import (
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/keep"
 	"holdfast/internal/vault/restore"
+	"holdfast/internal/vault/situation"
 	"holdfast/internal/webpage"
 	"holdfast/node"
 	"holdfast/vault/guardian"
@@ -54,6 +56,7 @@ type Server struct {
 	network  slot[participantsView]
 	learned  slot[[]invite.Learned]
 	invited  slot[[]invite.Invitation]
+	kept     slot[keep.Survey]
 	leaving  slot[leaving.Progress]
 	wizard   wizard
 	recovery recovery
@@ -65,6 +68,7 @@ type Server struct {
 	open    func(name string) library
 	askNode func(context.Context, string) (node.Status, error)
 
+	askStore   func(vault string) situation.Store
 	askNetwork func(context.Context) (participantsView, error)
 	askLeaving func(context.Context) (leaving.Progress, error)
 	askChanges func(ctx context.Context, vault, bucket string, span time.Duration) (overview.Changes, error)
@@ -95,6 +99,7 @@ func New(cfg Config) (*Server, error) {
 		open: func(name string) library { return overview.Vault{Home: cfg.Home, Name: name} },
 
 		askNetwork: cfg.lookAtNetwork, listWards: store.List, guarding: map[ident.CID]*wardState{},
+		askStore: func(name string) situation.Store { return situation.OfProfile(cfg.Home, name) },
 		askStored: func(ctx context.Context, name string) (overview.Stored, error) {
 			return overview.Vault{Home: cfg.Home, Name: name}.Stored(ctx)
 		},
@@ -150,6 +155,7 @@ func (s *Server) routes() http.Handler {
 	handle("GET", "/assets/{name}", serveAsset)
 	handle("POST", "/language", s.switchLanguage)
 	handle("GET", "/node", s.showNode)
+	handle("GET", "/kept", s.showKept)
 	handle("GET", "/vault/{vault}/{$}", s.inVault(s.showOverview))
 	handle("POST", "/vault/{vault}/check", s.inVault(s.checkAgain))
 	handle("GET", "/vault/{vault}/snapshots", s.inVault(s.showSnapshots))
@@ -217,6 +223,8 @@ func (s *Server) showHome(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, s.root()+"/setup", http.StatusSeeOther)
 	case s.hasNode():
 		http.Redirect(w, r, s.root()+"/node", http.StatusSeeOther)
+	case s.keepsCopies():
+		http.Redirect(w, r, s.root()+"/kept", http.StatusSeeOther)
 	default:
 		s.showStart(w, r)
 	}

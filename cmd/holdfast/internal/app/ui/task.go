@@ -120,4 +120,11 @@ func (s *Server) latest(kind string, names ...string) (last *taskView) {
 	return last
 }
 
-func refusal(text phrase) (concern, error) { return concern{Tone: bad, Text: text}, nil }
+// refusal is the result of a step that was not taken, as for a mistyped answer.
+func refusal(text phrase) (concern, error) {
+	text.refuses = true
+	return concern{Tone: bad, Text: text}, nil
+}
+
+// IsRefusal reports whether nothing was tried. That is no alarm, so it is not red.
+func (c concern) IsRefusal() bool { return c.Text.refuses }

@@ -35,10 +35,7 @@ type verdictView struct {
 
 // verdictOf puts the worst first. Only current facts without any alarm are called safe.
 func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
-	k.Store = situation.OfProfile(s.cfg.Home, v.name)
-	if k.Places != nil && k.Places.Machines != 1 { // a seat has been handed over since the first charter
-		k.Store.Alone, k.Store.Elsewhere = false, false
-	}
+	k.Store = s.storeOf(v, k.Facts)
 	all, notes := s.concernsOf(v, k.Facts)
 	data := dataConcern(v, k.Facts)
 	var view verdictView
@@ -63,16 +60,24 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	default:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_safe")}}
 	}
-	all = slices.Concat([]concern{view.concern}, all, notes)
-	for i, c := range all {
-		if k.Store.Alone {
-			all[i].Text, all[i].Next = inOwnWords(c.Text), inOwnWords(c.Next)
+	all = once(slices.Concat([]concern{view.concern}, all, notes))
+	view.concern = all[0]
+	view.Also, view.More = withFewAlarms(all[1:])
+	return view
+}
+
+// withFewAlarms leaves out the alarms beyond mostConcerns, and counts them.
+func withFewAlarms(all []concern) (kept []concern, more int) {
+	alarms := 0
+	for _, c := range all {
+		if c.Tone.isAlarm() {
+			alarms++
+		}
+		if !c.Tone.isAlarm() || alarms <= mostConcerns {
+			kept = append(kept, c)
 		}
 	}
-	all = once(all)
-	view.concern, all = all[0], all[1:]
-	view.Also, view.More = all[:min(len(all), mostConcerns)], max(len(all)-mostConcerns, 0)
-	return view
+	return kept, len(all) - len(kept)
 }
 
 // unchecked is the verdict without current facts.
@@ -97,7 +102,7 @@ func nextForUnchecked(store situation.Store, err error) phrase {
 }
 
 func dataConcern(v *vaultState, f overview.Facts) concern {
-	plan := f.Store.Plan(f.Next)
+	plan := withFriendsNames(f.Store.Plan(f.Next), f.Copies)
 	c := withPlan(v, concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0))}, plan)
 	if plan.Has(situation.KindOf(status.StepReplace)) && health.Has(f.Concerns, health.ChangeUrgent) {
 		c.Next = say("next_bring_back", "names", f.Next.Names) // the row of the change has the button

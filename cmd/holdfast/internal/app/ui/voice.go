@@ -30,6 +30,7 @@ type phrase struct {
 	Values language.Values
 
 	english string   // is shown if no language file has the key
+	refuses bool     // it says why a step was not taken
 	then    []phrase // the sentences that follow
 }
 
@@ -65,6 +66,7 @@ type wholeText string
 type voice struct {
 	language.File
 	pages map[string]*template.Template
+	alone *voice // for a vault without a network; nil in that voice itself
 }
 
 func loadVoices(root string) (map[string]*voice, error) {
@@ -75,12 +77,15 @@ func loadVoices(root string) (map[string]*voice, error) {
 		if err != nil {
 			return nil, err
 		}
-		v := &voice{f, map[string]*template.Template{}}
+		v := &voice{File: f, pages: map[string]*template.Template{}}
 		for _, path := range views {
 			name := strings.TrimSuffix(strings.TrimPrefix(path, "pages/"), ".html")
 			if v.pages[name], err = template.New(name).Funcs(v.funcs(root)).ParseFS(files, "pages/frame/*.html", path); err != nil {
 				return nil, err
 			}
+		}
+		if v.alone, err = v.inOwnWords(root); err != nil {
+			return nil, err
 		}
 		all[tag] = v
 	}
