@@ -42,5 +42,8 @@ func StateOf(a *cli.App, k requests.Case) (state, why string) {
 	if k.Enacted {
 		return a.OutWords(string(k.State), "done"), a.OutWords(k.Why, "it was carried out")
 	}
+	if k.State == ledger.StateCertified {
+		return a.OutTerms(string(k.State), "done"), k.Why
+	}
 	return string(k.State), k.Why
 }

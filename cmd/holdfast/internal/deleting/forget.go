@@ -91,7 +91,8 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 			a.Emit(requestMessage{Request: one.Request.Hex(), Kind: one.Kind, Snapshots: one.Targets, Members: one.Kept})
 			continue
 		}
-		a.Say("asked to delete %s: request %.8s, stored by %s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), prose.Plural(one.Kept, a.ErrWords("member", "operator")))
+		stored := a.ErrTerms(", stored by "+prose.Plural(one.Kept, a.ErrWords("member", "operator")), "")
+		a.Say("asked to delete %s: request %.8s%s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), stored)
 	}
 	if len(asked) > 0 {
 		SayWhatCopiesKeep(a)

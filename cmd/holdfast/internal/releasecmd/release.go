@@ -1,6 +1,7 @@
 package releasecmd
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -110,11 +111,12 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 		a.Printf(" (%s)", why)
 	}
 	a.Printf("\n")
+	keptBy := func(n int) string { return a.OutTerms(fmt.Sprintf(" (%d of %d members have it)", n, k.Members), "") }
 	for _, v := range k.Approvals {
-		a.Printf("approved by %s at %s (%d of %d members have it)\n", v.Name, typed.FormatTime(v.Time), v.Kept, k.Members)
+		a.Printf("approved by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
 	}
 	for _, v := range k.Vetoes {
-		a.Printf("vetoed by %s at %s (%d of %d members have it)\n", v.Name, typed.FormatTime(v.Time), v.Kept, k.Members)
+		a.Printf("vetoed by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
 	}
 	if until, ok := k.CoolsUntil(ch); ok && k.State.Open() {
 		a.Printf("cooling off until %s\n", typed.FormatTime(until))
@@ -122,11 +124,13 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 			a.Printf("retained until %s\n", typed.FormatTime(k.RetainedUntil))
 		}
 	}
-	for _, v := range k.Views {
-		a.Printf("  member %-16s %s  %s\n", v.Member, v.State, v.Why)
-	}
-	if k.Segments > 0 {
-		a.Printf("released: %s\n", prose.Plural(k.Segments, "segment"))
+	if !a.OutHidesNetwork() {
+		for _, v := range k.Views {
+			a.Printf("  member %-16s %s  %s\n", v.Member, v.State, v.Why)
+		}
+		if k.Segments > 0 {
+			a.Printf("released: %s\n", prose.Plural(k.Segments, "segment"))
+		}
 	}
 	if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {
 		printUnfinished(a, unfinished)
