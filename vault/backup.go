@@ -197,6 +197,7 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 	}
 	if err == nil {
 		c.census.judge(&snap)
+		c.noteIgnoreFiles(snap)
 	}
 	return snap, unread, err
 }

@@ -164,8 +164,10 @@ func pathOnDisk(path string) (string, bool) {
 }
 
 // leaveOut takes out of a part's look what only the walk has found to be left out: by a marker, a size or a mount.
+//
+// SPEC: For a sudden loss, files that an ignore file hides count as deleted.
 func (n *census) leaveOut(i int, snap *snapshot.Snapshot) {
-	scope := snapshot.Snapshot{Paths: snap.Paths, Omitted: snap.Omitted}.Scope()
+	scope := snapshot.Snapshot{Paths: snap.Paths, Omitted: snap.Omitted.WithoutIgnoreFiles()}.Scope()
 	n.looks[i].LeaveOut(func(name string) bool { return !strings.HasPrefix(name, "/") && scope.Omits(n.within[i]+name) })
 }
 

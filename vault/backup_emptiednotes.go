@@ -161,7 +161,7 @@ func (c *pathNotes) rowsBeginning(prefix []byte) filled {
 func (c *pathNotes) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	now.add(wasRead)
 	next := map[[16]byte]filled{c.begunID(): {}}
-	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted}.Scope()
+	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted.WithoutIgnoreFiles()}.Scope()
 	c.addAnyName(next, now, func(path string) bool { return meant[c.pathID(path)] || !scope.Omits(snapshot.PathIn(path)) })
 	next[c.source()], next[c.jobID()] = now, now
 	c.replaceRows(next, meant)

@@ -55,6 +55,10 @@ func (s Snapshot) bulk() int {
 	}
 	if o := i.Omitted; o != nil {
 		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers) + bulkOf(o.Mounts)
+		n += len(o.IgnoreName) + bulkOf(o.IgnoredByType)
+		for _, f := range o.IgnoreFiles {
+			n += len(f.Folder) + len(f.Patterns) + listedBulk
+		}
 	}
 	return n
 }

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"sync"
 	"time"
 
@@ -27,6 +28,9 @@ func (c *covering) add(snap Snapshot) {
 	rules := 1
 	if o := snap.Info.Omitted; o != nil {
 		rules += len(o.Exclude) + len(o.IExclude) + len(o.Markers)
+		for _, f := range o.IgnoreFiles {
+			rules += 1 + bytes.Count(f.Patterns, []byte("\n"))
+		}
 	}
 	c.sources = append(c.sources, coveringSource{sync.OnceValue(snap.Info.Scope), int64(rules), snap.height(), snap.When()})
 }

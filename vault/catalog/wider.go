@@ -21,7 +21,7 @@ func wider(all []Snapshot) (out []Snapshot) {
 		}
 		own := snap.exclusions()
 		lacks := func(rule string) bool { _, has := slices.BinarySearch(own, rule); return !has }
-		v := variant{snap.sourceKey(), snap.job(), fmt.Sprint(snap.Info.Omitted.Exclude, snap.Info.Omitted.IExclude, snap.Info.Omitted.Markers)}
+		v := variant{snap.sourceKey(), snap.job(), fmt.Sprint(snap.Info.Omitted.Exclude, snap.Info.Omitted.IExclude, snap.Info.Omitted.Markers, snap.Info.Omitted.IgnoreName)}
 		if !seen[v] && slices.ContainsFunc(last.exclusions(), lacks) {
 			out = append(out, snap)
 		}
@@ -47,11 +47,15 @@ func (s Snapshot) job() string {
 	return ""
 }
 
-// exclusions returns the patterns, markers and paths that a backup left out, sorted.
+// exclusions returns the patterns, markers, paths and name of ignore files by which a backup left something out, sorted.
 func (s Snapshot) exclusions() []string {
 	o := s.Info.Omitted
 	if o == nil {
 		return nil
 	}
-	return slices.Sorted(slices.Values(Texts(slices.Concat(o.Exclude, o.IExclude, o.Markers, o.Paths))))
+	rules := Texts(slices.Concat(o.Exclude, o.IExclude, o.Markers, o.Paths))
+	if len(o.IgnoreFiles) > 0 {
+		rules = append(rules, "\x00"+string(o.IgnoreName)) // unlike any pattern
+	}
+	return slices.Sorted(slices.Values(rules))
 }

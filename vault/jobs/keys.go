@@ -65,6 +65,8 @@ func keys() []key {
 		{name: "iexclude", form: list, backup: true, file: true},
 		// The content of a folder is left out if it has a file of this name.
 		{name: "exclude-if-present", form: list, backup: true},
+		// The name of files with patterns for their folder, by git's rules; see docs/guides/backup.md#use-ignore-files.
+		{name: "ignore-file", backup: true},
 		// Whether the content of folders with a `CACHEDIR.TAG` is left out.
 		{name: "exclude-caches", form: boolean, backup: true},
 		// Whether other file systems below the paths are left out.

@@ -130,10 +130,16 @@ func (f SeenFile) Unseen(all []News) (news []News, err error) {
 	seen := f.read()
 	if !seen.Begun {
 		seen.Begun = true
-		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open || seen.afterJoining(n) || seen.mayBeMissed(n) }))
+		seen.add(slices.DeleteFunc(slices.Clone(all), seen.staysNews))
 		err = f.write(seen)
 	}
 	return slices.DeleteFunc(slices.Clone(all), seen.has), err
+}
+
+// staysNews reports whether the first look must not pass over something. Only this machine can tell of its ignore files.
+func (s *seenNews) staysNews(n News) bool {
+	isRecent := s.afterJoining(n) || s.mayBeMissed(n)
+	return n.Open || isRecent || n.Kind == NewsIgnoreFile
 }
 
 // Add notes news as seen.

@@ -58,6 +58,8 @@ type Event struct {
 	Change Change
 	// Kept goes with Unchanged in a restore: what is there is not the snapshot's, and Overwrite spares it.
 	Kept bool
+	// Reason goes with Excluded in a backup, and names the rule for a person. It is empty for ArchiveOptions.Excludes.
+	Reason string
 }
 
 // ArchiveOptions say what to leave out and how to work. The zero value takes
@@ -76,6 +78,9 @@ type ArchiveOptions struct {
 	// except that file. A rule is a name, or a name, a colon and the bytes that
 	// the file must begin with; anything else is an ErrPattern.
 	ExcludeIfPresent []string
+	// IgnoreFile, if set, is the name of files whose patterns leave out what is in and below their folder, by git's rules.
+	// Those above a given path do not apply in it. A name with a folder is an ErrPattern.
+	IgnoreFile string
 	// Network is the one that takes the backup. If it is a store on this machine, its folders are left out.
 	Network string
 	// Home and Node are this user's HOLDFAST_HOME and node folder. The store, off-site copies and volumes that belong
@@ -181,6 +186,9 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 	if run.tags, err = tagRules(a.Options); err != nil {
 		return seal.ChunkID{}, Stats{}, nil, err
 	}
+	if run.ignores, err = newIgnoreFiles(a.Options.IgnoreFile); err != nil {
+		return seal.ChunkID{}, Stats{}, nil, err
+	}
 	ctx, run.cancel = context.WithCancelCause(ctx)
 	defer run.cancel(nil)
 	defer context.AfterFunc(ctx, run.systems.watch.Hurry)()
@@ -260,6 +268,7 @@ type archiving struct {
 	sink    Sink
 	options ArchiveOptions
 	tags    []tagRule
+	ignores *ignoreFiles // nil without options.IgnoreFile
 	owners  *owners
 	links   archivedLinks
 	unread  unreadList

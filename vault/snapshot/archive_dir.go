@@ -85,11 +85,14 @@ func (r *archiving) failDir(ctx context.Context, v *visit, err error) {
 // leaveOutMount records another file system, or one of the kernel's own, whose mount point stays empty.
 func (r *archiving) leaveOutMount(path string, foreign bool) {
 	r.omit(path)
+	reason := reasonSystem
 	if foreign {
+		reason = reasonForeign
 		r.notes.others.add(path)
 	} else {
 		r.notes.kernel.add(path)
 	}
+	r.report.tell(Event{Path: path, Type: Dir, Action: Excluded, Reason: "its content is on " + reason})
 	r.options.Exclude.leftOut(path)
 }
 
@@ -174,6 +177,9 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 		r.observeListing(f, d)
 		all = d.withLostNames(names)
 	}
+	if isOpen := answered && !tagged; isOpen && r.ignores != nil {
+		r.enterIgnoring(f, &v, d)
+	}
 	hasLost := len(all) > len(names)
 	d.noteDatabases(all)
 	for _, name := range v.src.merge(all) {
@@ -186,7 +192,7 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 		}
 		under := v.src.under(name)
 		if tagged && name != only && under == nil {
-			r.report.tell(Event{Path: d.path + "/" + name, Action: Excluded})
+			r.report.tell(Event{Path: d.path + "/" + name, Action: Excluded, Reason: "its folder has the file " + only})
 			continue
 		}
 		if hasLost && under == nil && !d.listed.entries.has(name) {

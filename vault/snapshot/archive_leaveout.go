@@ -8,11 +8,34 @@ import (
 	"holdfast/internal/system/stall"
 )
 
+// Reasons of an Event.
+const (
+	reasonBackups  = "this machine stores backups there"
+	reasonReadFrom = "the backup reads from this snapshot"
+	reasonForeign  = "another file system"
+	reasonSystem   = "the system's own file system"
+	reasonServed   = "a mount of holdfast's snapshots"
+	reasonClosed   = "only root can read it"
+)
+
+// because notes why something is left out, and returns true.
+func (v *visit) because(reason string) bool {
+	v.reason = reason
+	return true
+}
+
 // leavesOut applies the rules to something that was not given by name.
 func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 	path := v.path()
-	if v.excluded || r.leavesOutBackups(v, n.Type) || r.live.reentersSnapshot(path, id) {
+	switch {
+	case v.excluded:
 		return true
+	case v.isIgnoreFile():
+		return false
+	case r.leavesOutBackups(v, n.Type):
+		return v.because(reasonBackups)
+	case r.live.reentersSnapshot(path, id):
+		return v.because(reasonReadFrom)
 	}
 	for _, f := range r.options.Excludes {
 		own := *n // so that a walk without such rules keeps its nodes off the heap
@@ -26,15 +49,15 @@ func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 		return true
 	}
 	if r.leavesOutRuntime(v) {
-		return true
+		return v.because(reasonSystem)
 	}
 	if n.Type != Dir && r.foreign(v, id) {
 		r.notes.others.add(path)
-		return true
+		return v.because(reasonForeign)
 	}
 	if n.Type != Dir && r.isOfKernel(v, id) {
 		r.notes.kernel.add(path)
-		return true
+		return v.because(reasonSystem)
 	}
 	return false
 }
@@ -47,8 +70,10 @@ func (r *archiving) leavesOutUnseen(v *visit, err error) bool {
 	case v.excluded, r.leavesOutServed(v):
 	case r.options.OneFileSystem && v.in.self != nil && v.in.mountedAt(v.name, false):
 		r.notes.others.add(path)
+		v.reason = reasonForeign
 	case errors.Is(err, fs.ErrPermission) && ofSession(path):
 		r.notes.kernel.add(path)
+		v.reason = reasonSystem
 	default:
 		return false
 	}
@@ -62,7 +87,7 @@ func (r *archiving) leavesOutServed(v *visit) bool {
 	}
 	r.notes.kernel.add(v.path())
 	r.miss(v.path(), v.src)
-	return true
+	return v.because(reasonServed)
 }
 
 // foreign reports whether something lies on another file system than the walk. Device
@@ -87,6 +112,7 @@ func (r *archiving) leavesOutClosed(v *visit, err error) bool {
 		return false
 	}
 	r.notes.closed.add(v.path())
+	v.reason = reasonClosed
 	r.leaveOut(v, Dir)
 	return true
 }
@@ -110,5 +136,13 @@ func (r *archiving) leaveOut(v *visit, t Type) {
 	if !v.excluded {
 		r.omit(v.path())
 	}
-	r.report.tell(Event{Path: v.path(), Type: t, Action: Excluded})
+	switch {
+	case r.report.f == nil:
+		return
+	case v.marked:
+		v.reason = "its folder has a marker file"
+	case v.excluded:
+		v.reason = "pattern " + r.options.Exclude.lastMatch(v.path())
+	}
+	r.report.tell(Event{Path: v.path(), Type: t, Action: Excluded, Reason: v.reason})
 }

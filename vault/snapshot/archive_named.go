@@ -116,12 +116,15 @@ func (r *archiving) covers(path string) (real string, yes bool) {
 	return real, !r.options.Exclude.empties(stored(real))
 }
 
-// reaches reports whether a walk of its folder goes on to a path, patterns aside.
+// reaches reports whether a walk of its folder is sure to go on to a path, the patterns of Exclude aside.
 func (r *archiving) reaches(path string) bool {
 	in, name := r.systems.folder(filepath.Dir(path)), filepath.Base(path)
 	above, errAbove := r.systems.lstat(in.path)
 	info, err := in.lstat(name)
 	if err != nil || errAbove != nil || info.Mode()&fs.ModeIrregular != 0 { // junctions are not followed
+		return false
+	}
+	if r.mayIgnoreIn(in) {
 		return false
 	}
 	_, tagged := r.tagIn(in)

@@ -146,6 +146,7 @@ func (r *archiving) nextPass(given []string) *archiving {
 	next.bornBefore, next.discarded = map[loggedNumber]bool{}, map[stamps]bool{}
 	next.cancel, next.clock, next.progress, next.owners, next.maps = r.cancel, r.clock, r.progress, r.owners, r.maps
 	next.systems, next.targets.systems, next.tags, next.live = r.systems, r.systems, r.tags, r.live
+	next.ignores = r.ignores
 	next.private.Store(r.private.Load())
 	next.added.Store(r.added.Load())
 	next.vanished.Store(r.vanished.Load())

@@ -3,6 +3,8 @@ package snapshot
 import (
 	"context"
 	"io/fs"
+
+	"holdfast/internal/format/ignorefile"
 )
 
 // visit is one name that the walk has come to.
@@ -19,6 +21,9 @@ type visit struct {
 	marked   bool // its folder has a marker file
 	excluded bool // a marker or a pattern leaves it out; never true of what was given
 
+	ignored ignorefile.Verdict
+	reason  string // why another rule than a pattern leaves it out; see Event.Reason
+
 	plainPath string // its path if src is nil, which spares making that for each rule
 }
 
@@ -32,6 +37,9 @@ func (v *visit) path() string {
 
 // named reports whether the path itself was given: no rule leaves it out.
 func (v *visit) named() bool { return v.src != nil && v.src.given }
+
+// isIgnoreFile reports whether it is an ignore file that applies. No rule leaves that out.
+func (v *visit) isIgnoreFile() bool { return v.name == v.parent.ignoreFile }
 
 // nodeName is the name in the snapshot, which differs from the one in the file
 // system for a volume, and for a link that was given.
@@ -57,6 +65,10 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 	}
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))
 	v.parent.wanted = v.parent.wanted || !v.excluded
+	v.excluded = v.excluded && !v.isIgnoreFile()
+	if v.parent.ignoring != nil && r.ignoresUnseen(&v) {
+		return
+	}
 	if v.excluded && !v.marked {
 		r.noteShown(v.path())
 	}
@@ -64,7 +76,7 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		r.skip(v.path(), "", errOrder)
 	}
 	if v.excluded && v.src == nil && !r.options.Exclude.asksAbout(v.path()) { // a share whose server is away would hold us up
-		r.report.tell(Event{Path: v.path(), Action: Excluded})
+		r.leaveOut(&v, "")
 		return
 	}
 	info, err := r.examine(&v)
@@ -74,6 +86,7 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 			r.options.Exclude.leftOut(v.path())
 			r.leaveOut(&v, "")
 		case r.keepLost(ctx, &v):
+		case !isGone(err) && r.ignoresAs(&v, Dir): // a mount that refuses this user
 		case isGone(err) && (v.src == nil || v.src.inFolder() && v.in.self != nil):
 			v.parent.disturb()
 			v.parent.ghosts = append(v.parent.ghosts, v.name)
@@ -109,6 +122,9 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 	n, id, ok := r.owners.meta(v.nodeName(), info)
 	if !ok {
 		r.skip(v.path(), "", fs.ErrInvalid)
+		return
+	}
+	if r.ignoresAs(&v, n.Type) {
 		return
 	}
 	if v.named() {
@@ -166,7 +182,8 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node, id identity
 		}
 		if isVolume(target) && r.options.OneFileSystem {
 			r.notes.others.add(path)
-			r.omit(path)
+			v.reason = reasonForeign
+			r.leaveOut(&v, n.Type)
 			return
 		}
 		if isVolume(target) {

@@ -32,7 +32,24 @@ func (o ArchiveOptions) Rules() []string {
 			out = append(out, fmt.Sprint(p.fold, p.text))
 		}
 	}
+	if o.IgnoreFile != "" {
+		out = append(out, "/"+o.IgnoreFile) // no marker has a slash
+	}
 	return append(out, o.ExcludeIfPresent...)
+}
+
+// lastMatch returns the pattern that decides about a path itself, as it was given.
+func (m *Matcher) lastMatch(path string) string {
+	for _, p := range slices.Backward(m.patterns) {
+		name := path
+		if p.fold {
+			name = lower(path)
+		}
+		if p.match(split(name), true) {
+			return p.text
+		}
+	}
+	return ""
 }
 
 // leftOut notes that nothing in the folder of that path will be asked for.

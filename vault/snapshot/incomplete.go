@@ -18,7 +18,7 @@ func (s Snapshot) CheckDelete() error {
 		return fmt.Errorf("%q was empty during the backup, perhaps an unmounted disk, and would be emptied", s.Emptied[0])
 	case s.Within:
 		return errors.New("it was made from a list of files, and does not cover everything in their folders")
-	case s.Omitted != nil && s.Omitted.Truncated:
+	case s.Omitted != nil && s.Omitted.isIncomplete():
 		return errors.New("the backup excluded more paths than it could record, so excluded files cannot be told from new ones")
 	case s.Stats.Unread > int64(len(s.Unread)):
 		return fmt.Errorf("the backup could not read %d files, and did not record all their names", s.Stats.Unread)

@@ -33,6 +33,9 @@ type Notes struct {
 	// Torn are the first of the repositories, databases and maildirs that Stats.Torn counts.
 	Torn [][]byte
 
+	Ignored    int64     // files and folders that ignore files have left out, without the content of those folders
+	NotApplied []Failure // the first ignore files that could not be used
+
 	Vanished [][]byte // the first paths of those that Stats.Vanished counts
 	Closed   [][]byte // the first lost+found folders that were left out, because only root can read them
 	Stalled  []string // mounts that have left a call unanswered, by their paths in the file system
@@ -52,6 +55,10 @@ func (a *Archiver) Notes() Notes {
 			n.Unmatched = append(n.Unmatched, t.text)
 		}
 	}
+	if run.ignores != nil {
+		run.ignores.addTo(&n, run.options.IgnoreFile)
+	}
+	n.Ignored = run.notes.ignored
 	n.Backups, _ = run.notes.backups.list()
 	n.NamedBackups, _ = run.notes.namedBackups.list()
 	n.Mounts, n.More = run.notes.others.list()
@@ -75,6 +82,7 @@ type notes struct {
 	live, unshown, mixed   leftMounts
 	torn                   leftMounts
 	notListedAgain         error
+	ignored                int64 // the walk's
 
 	mu      sync.Mutex
 	changed []Failure

@@ -16,9 +16,20 @@ type Omitted struct {
 	Markers  [][]byte `cbor:"markers,omitempty"`  // as in ArchiveOptions.ExcludeIfPresent
 	// Mounts are stored folders at which a disk with data was mounted, as many as fit.
 	Mounts [][]byte `cbor:"mounts,omitempty"`
-	// Truncated is set if the record did not fit: anything may have been omitted.
+	// Truncated is set if the record did not fit: anything may have been omitted. See also Whole.
 	Truncated bool `cbor:"truncated,omitempty"`
+
+	IgnoreName  []byte       `cbor:"ignore_name,omitempty"` // as in ArchiveOptions.IgnoreFile
+	IgnoreFiles []IgnoreFile `cbor:"ignore_files,omitempty"`
+	// IgnoredByType are paths that those have left out for being a folder, or for being none. With MoreByType there are more.
+	IgnoredByType [][]byte `cbor:"ignored_by_type,omitempty"`
+	MoreByType    bool     `cbor:"more_by_type,omitempty"`
+	// Whole says that Truncated is set only for readers that do not know IgnoreFiles.
+	Whole bool `cbor:"whole,omitempty"`
 }
+
+// isIncomplete reports whether anything may have been omitted.
+func (o *Omitted) isIncomplete() bool { return o.Truncated && !o.Whole }
 
 // An Omitted holds at most maxOmitted bytes; each item counts itemCost beside its length.
 const (
@@ -34,7 +45,7 @@ type omissions struct {
 
 func (o *omissions) add(to *[][]byte, item string) {
 	if o.size += len(item) + itemCost; o.size > maxOmitted {
-		o.Truncated = true
+		o.Truncated, o.Whole = true, false
 		return
 	}
 	*to = append(*to, []byte(item))
@@ -81,6 +92,9 @@ func (a *Archiver) Omitted() *Omitted {
 		}
 	}
 	o.Truncated = run.omitted.Truncated // mounts are no omissions
+	if run.ignores != nil {
+		run.ignores.record(&o.Omitted, run.options.IgnoreFile)
+	}
 	return &o.Omitted
 }
 

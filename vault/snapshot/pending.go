@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"holdfast/internal/format/ignorefile"
 	"holdfast/seal"
 )
 
@@ -29,6 +30,9 @@ type pendingDir struct {
 	wanted  bool     // the walk's: it holds a name that is not excluded
 	filled  bool     // the walk's: it holds a file that is not empty and not left out, there or below
 	obscure bool     // the walk's: something in it could not be examined, there or below
+
+	ignoring   *ignorefile.Rules // the walk's: of the ignore files in it and above it
+	ignoreFile string            // the walk's: the name of its own, if that applies
 
 	unwritten int // the walk's: see fillLater
 

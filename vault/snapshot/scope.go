@@ -17,8 +17,9 @@ type Scope struct {
 	omitted  map[string]bool
 	exclude  *Matcher
 	markers  []tagRule
-	recorded bool // the snapshot has an Omitted
-	unsure   bool // which is truncated or invalid
+	ignoring *ignoreScope // nil without ignore files
+	recorded bool         // the snapshot has an Omitted
+	unsure   bool         // which is truncated or invalid
 }
 
 // Scope returns the scope of the backup. With Within it is that of the enclosing folders.
@@ -36,7 +37,8 @@ func newScope(paths []string, o *Omitted) Scope {
 		s.omitted = pathSet(texts(o.Paths))
 		s.exclude, badPattern = recordedMatcher(texts(o.Exclude), texts(o.IExclude))
 		s.markers, badMarker = tagRules(ArchiveOptions{ExcludeIfPresent: texts(o.Markers)})
-		s.unsure = o.Truncated || badPattern != nil || badMarker != nil
+		s.ignoring = newIgnoreScope(o)
+		s.unsure = o.isIncomplete() || badPattern != nil || badMarker != nil
 	}
 	return s
 }
@@ -49,7 +51,7 @@ func (s Scope) Covers(at string) bool {
 		case s.omitted[p] && !marker:
 			return false
 		case s.given[p]:
-			return true
+			return !s.ignores(join(at))
 		case s.exclude.matchItself(p):
 			return false
 		}

@@ -111,7 +111,9 @@ func fewNames(names []string) string {
 
 // unreadText sums up the events that can no longer be stopped; empty if there are none.
 func (f Facts) unreadText() string {
-	topics := map[news.NewsKind]string{news.NewsCharter: "rules", news.NewsEnrolled: "machines", news.NewsRevoked: "machines"}
+	topics := map[news.NewsKind]string{
+		news.NewsCharter: "rules", news.NewsEnrolled: "machines", news.NewsRevoked: "machines", news.NewsIgnoreFile: "ignore files",
+	}
 	var about []string
 	for _, n := range f.Unread {
 		if !n.Open || n.Case == nil {

@@ -35,6 +35,7 @@ type Source struct {
 	Stream            string   // its file name
 	Bytes             int64
 	Exclude, IExclude []string
+	IgnoreFile        string `json:",omitempty"`
 	Time              time.Time
 }
 
@@ -151,6 +152,7 @@ func SourceIn(s catalog.Snapshot) Source {
 	}
 	if o := info.Omitted; o != nil {
 		source.Exclude, source.IExclude = catalog.Texts(o.Exclude), catalog.Texts(o.IExclude)
+		source.IgnoreFile = string(o.IgnoreName)
 	}
 	isStream := len(source.Paths) == 1 && info.Omitted == nil && info.Stats.Files == 1
 	if isStream {
@@ -167,6 +169,9 @@ func (m *Machine) draftJobs() {
 			continue
 		}
 		keys := Keys{}.With("paths", s.Paths...).With("exclude", s.Exclude...).With("iexclude", s.IExclude...)
+		if s.IgnoreFile != "" {
+			keys = keys.With("ignore-file", s.IgnoreFile)
+		}
 		if s.Stream != "" {
 			keys = Keys{{Name: "command", Withheld: true}}.With("stdin-name", s.Stream)
 		}

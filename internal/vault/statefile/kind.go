@@ -35,6 +35,7 @@ const (
 	TrusteeLosses
 	TrusteeCensuses
 	TrusteePast
+	IgnoreFiles
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -77,6 +78,7 @@ func table() []row {
 		TrusteeLosses:    {"trustee-losses", mib, "the alarms of a read-only gateway end, and its `--always` is forgotten"},
 		TrusteeCensuses:  {"trustee-censuses", 1024 * mib, "a read-only gateway misses a sudden loss from when it was off"},
 		TrusteePast:      {"trustee-past", mib, "a read-only gateway forgets which holds it expects, and its alarms about them"},
+		IgnoreFiles:      {"ignore-files", 32 * mib, "every ignore file is news again"},
 	}
 }
 

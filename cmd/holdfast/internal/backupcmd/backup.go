@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/alarm/lossalarm"
+	"holdfast/internal/format/ignorefile"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
@@ -110,9 +111,12 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.
 	if err != nil {
 		return b, nothing, err
 	}
+	if err := ignorefile.CheckName(f.IgnoreFile); err != nil && f.IgnoreFile != "" {
+		return b, nothing, exit.Usagef("--ignore-file: %w; for one file with all patterns, use --exclude-file", err)
+	}
 	home, _ := cli.Home() // a dry run needs none
 	b.Archive = snapshot.ArchiveOptions{
-		Home: home.Dir, Node: nodehost.DefaultDir(),
+		Home: home.Dir, Node: nodehost.DefaultDir(), IgnoreFile: f.IgnoreFile,
 		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
 	}
 	if b.Archive.ReadFrom, err = backupflags.ReadFrom(f.ReadFrom, b.Paths); err != nil {

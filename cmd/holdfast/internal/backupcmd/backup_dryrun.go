@@ -22,7 +22,11 @@ var errWouldLack = errors.New("the backup would be incomplete: the sources liste
 
 // dryRun says what a backup would store, and ends with the warnings and the exit code that its sources would cause.
 func dryRun(ctx context.Context, a *cli.App, b vault.Backup) error {
-	followFiles(a, &b, true)
+	if isResticJSON := a.JSON && a.LikeRestic(); a.Verbose > 0 && !isResticJSON {
+		listPreview(a, &b)
+	} else {
+		followFiles(a, &b, true)
+	}
 	start := time.Now()
 	s, err := openForDryRun(ctx, a)
 	if err == nil {

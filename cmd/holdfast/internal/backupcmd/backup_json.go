@@ -54,7 +54,7 @@ func followFiles(a *cli.App, b *vault.Backup, dryRun bool) *currentFiles {
 				snaps.TellItem(a, e.Path, snaps.ItemMessage{Action: string(e.Change), DataSize: &e.Size})
 			}
 			if e.Action == snapshot.Excluded && a.Verbose >= 2 {
-				a.Emit(excludedMessage{e.Path, cli.PathOf(e.Path)})
+				a.Emit(excludedOf(e))
 			}
 		}
 	}

@@ -41,6 +41,12 @@ func tellNotes(a *cli.App, n snapshot.Notes) {
 	if len(n.Closed) > 0 {
 		a.Say("left out what only root can read: %s", first(snaps.PathTexts(n.Closed), len(n.Closed)))
 	}
+	if n.Ignored > 0 {
+		a.Say("ignore files have left out %s", prose.Plural(int(n.Ignored), "path"))
+	}
+	for _, f := range n.NotApplied {
+		a.Warn("the ignore file %s cannot be used, so the backup takes what it may list: %v", f.Path, f.Err)
+	}
 	if len(n.Unmatched) > 0 {
 		a.Say("%s matched nothing: %s", prose.Plural(len(n.Unmatched), "pattern"), first(n.Unmatched, len(n.Unmatched)))
 	}

@@ -18,6 +18,7 @@ type totals struct {
 	Duration float64  `json:"total_duration"` // in seconds
 	*snaps.Changes
 
+	Ignored             int64    `json:"ignored,omitempty"`         // files and folders that ignore files have left out
 	Unmatched           []string `json:"unmatched,omitempty"`       // patterns that matched nothing
 	Mounts              []string `json:"mounts_left_out,omitempty"` // by --one-file-system
 	MountsBase64        []string `json:"mounts_left_out_b64,omitempty"`
@@ -32,7 +33,7 @@ type totals struct {
 }
 
 func totalsOf(s snapshot.Stats, n snapshot.Notes, changes *snapshot.Changes) totals {
-	t := totals{Files: s.Files, Bytes: s.Bytes, Changes: snaps.ChangesOf(changes), Unmatched: n.Unmatched}
+	t := totals{Files: s.Files, Bytes: s.Bytes, Changes: snaps.ChangesOf(changes), Unmatched: n.Unmatched, Ignored: n.Ignored}
 	t.Mounts, t.MountsBase64 = cli.PathsOf(n.Mounts)
 	t.SystemMounts, t.SystemMountsBase64 = cli.PathsOf(n.Kernel)
 	t.LiveMounts, t.LiveMountsBase64 = cli.PathsOf(n.ReadLive)
@@ -131,10 +132,11 @@ type scanFinishedMessage struct {
 // MessageType implements cli.Message.
 func (scanFinishedMessage) MessageType() string { return "verbose_status" }
 
-// excludedMessage is printed by backup -vv for each item that a rule leaves out.
+// excludedMessage is printed by backup -vv, and by backup --dry-run -v, for each item that a rule leaves out.
 type excludedMessage struct {
 	Item string `json:"item"`
 	cli.Path
+	Reason string `json:"reason"` // the rule, for a person
 }
 
 // MessageType implements cli.Message.

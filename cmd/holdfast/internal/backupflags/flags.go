@@ -10,7 +10,7 @@ import (
 type BackupFlags struct {
 	Tags, Exclude, Iexclude, ExcludeFiles, IfPresent, FilesFrom []string
 	Caches, OneFS, DryRun, Force, AllowEmpty, SQLite            bool
-	Host, StdinName, Metrics                                    string
+	Host, StdinName, Metrics, IgnoreFile                        string
 	ReadFrom                                                    []string
 	Command                                                     bool
 	Order                                                       patternOrder
@@ -29,10 +29,11 @@ func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
 	f.Order.Watch(fl)
 	fl.BoolVar(&f.Caches, "exclude-caches", false, "exclude the content of folders with a CACHEDIR.TAG, such as holdfast's own cache")
 	fl.StringArrayVar(&f.IfPresent, "exclude-if-present", nil, "exclude the content of folders that contain this file; with FILE:TEXT, only if it begins with TEXT")
+	fl.StringVar(&f.IgnoreFile, "ignore-file", "", "in each folder, exclude what the file of this `name` lists, by git's rules")
 	fl.BoolVarP(&f.OneFS, "one-file-system", "x", false, "stay on the file systems of the given paths; mounts below them are listed and skipped")
 	fl.StringArrayVar(&f.FilesFrom, "files-from", nil, "read paths from this file, one per line or from find -print0; - for standard input")
 	fl.StringArrayVar(&f.ReadFrom, "read-from", nil, "read PATH from this `folder`, a snapshot of its file system; with several paths, give LIVE=SNAPSHOT")
-	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files")
+	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files; -v lists each path")
 	fl.BoolVarP(&f.Force, "force", "f", false, "read all files again, even those that seem unchanged")
 	fl.BoolVar(&f.SQLite, "sqlite", false, "store a consistent copy of each SQLite database, also while it is in use; jobs do this by default")
 	fl.BoolVar(&f.AllowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")

@@ -94,7 +94,11 @@ func (q *inquiry) warnUnlike(sides [2]past.Side) {
 
 func exclusions(s catalog.Snapshot) [][]byte {
 	if o := s.Info.Omitted; o != nil {
-		return slices.Concat(o.Exclude, o.IExclude, o.Markers)
+		rules := slices.Concat(o.Exclude, o.IExclude, o.Markers)
+		for _, f := range o.IgnoreFiles {
+			rules = append(rules, f.Folder, f.Patterns)
+		}
+		return rules
 	}
 	return nil
 }

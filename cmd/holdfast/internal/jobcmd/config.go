@@ -34,7 +34,7 @@ jobs; watch and drill read [notify].
 
 A job has paths, or a command (a list of words) with stdin-name. Other keys: schedule, tags, before,
 after, files-from, exclude, iexclude, exclude-file, exclude-caches, exclude-if-present,
-one-file-system, allow-empty, force and metrics-textfile.
+ignore-file, one-file-system, allow-empty, force and metrics-textfile.
 
 schedule takes times such as "mon-fri 03:30, 15:30", a cron expression, or a list of these.
 keep has forget's rules without "keep-", and hold. notify has the route flags of watch,

@@ -1,0 +1,66 @@
+package ignorefile
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// MaxSize is the size of the largest file, in bytes.
+const MaxSize = 64 << 10
+
+const (
+	maxLine = 1024
+	bom     = "\xef\xbb\xbf"
+)
+
+var (
+	errSize    = fmt.Errorf("it is larger than %d KiB", MaxSize>>10)
+	errLine    = fmt.Errorf("it has a pattern of more than %d bytes", maxLine)
+	errNotText = errors.New("it has a zero byte; save it as UTF-8")
+)
+
+// CheckName returns an error unless name can be that of an ignore file.
+func CheckName(name string) error {
+	isSpecial := name == "" || name == "." || name == ".."
+	if isSpecial || strings.ContainsAny(name, "/\\\x00") {
+		return fmt.Errorf("%q is not a file name without a folder, such as .backupignore", name)
+	}
+	return nil
+}
+
+// File is the patterns of one ignore file. The zero File has none.
+type File struct {
+	text   string
+	weight weight
+}
+
+// Parse reads the content of an ignore file. As in git, a malformed pattern matches nothing.
+func Parse(content []byte) (f File, _ error) {
+	if len(content) > MaxSize {
+		return File{}, errSize
+	}
+	if strings.Contains(string(content), "\x00") {
+		return File{}, errNotText
+	}
+	var patterns []string
+	for line := range strings.SplitSeq(strings.TrimPrefix(string(content), bom), "\n") {
+		if strings.Trim(strings.TrimSuffix(line, "\r"), " ") == "" || line[0] == '#' {
+			continue
+		}
+		if len(line) > maxLine {
+			return File{}, errLine
+		}
+		if !strings.HasSuffix(line, "\r\r") { // otherwise the first of them belongs to the pattern
+			line = strings.TrimSuffix(line, "\r")
+		}
+		patterns, f.weight = append(patterns, line), f.weight.plus(weightOf(line))
+	}
+	if f.text = strings.Join(patterns, "\n"); strings.HasPrefix(f.text, bom) { // this one belongs to the pattern
+		f.text = bom + f.text
+	}
+	return f, nil
+}
+
+// String returns the patterns, without comments and empty lines. Parse reads that as the same File.
+func (f File) String() string { return f.text }
