@@ -127,6 +127,9 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 		r.fail(path, File, fmt.Errorf("delete: %w", onTarget(err)))
 		return false
 	}
+	if r.scope.wouldIgnore(path, info.IsDir()) {
+		return false
+	}
 	t, _ := typeOf(info.Mode())
 	if info.IsDir() {
 		var empty bool

@@ -11,7 +11,11 @@ import (
 
 // ForJob makes a job's backup, or only shows what it would store.
 func ForJob(ctx context.Context, outer *cli.App, j jobs.Job, dryRun bool) error {
-	return cli.InJobKeys(j, runForJob(ctx, outer.ForJob(), j, dryRun))
+	a := outer.ForJob()
+	if dryRun {
+		a.Verbose = outer.Verbose
+	}
+	return cli.InJobKeys(j, runForJob(ctx, a, j, dryRun))
 }
 
 // CheckJob checks the keys of a job's backup. It does not open the vault.

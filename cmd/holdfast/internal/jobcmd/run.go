@@ -55,7 +55,8 @@ func RunCommand(a *cli.App) *cobra.Command {
 			return runNamedJob(c.Context(), a, f, args[0], runOptions{dry: dry, wait: wait, overrides: overridesOf(a, c)})
 		},
 	}
-	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump; -v lists each path")
+	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump")
+	c.Flags().CountVarP(&a.Verbose, "verbose", "v", "with --dry-run, list each path that would be taken or left out")
 	c.Flags().Bool("allow-empty", false, "accept an empty dump, and folders that held files and are now empty, in this run")
 	c.Flags().BoolVar(&finish, "finish", false, "only run the after hook, and only if the last run was killed before it; timers do this")
 	unattended.WaitFlag(c, &wait)
