@@ -68,7 +68,8 @@ func TestEachChangeOfIgnoreFilesIsNewsOnce(t *testing.T) {
 	for _, night := range [][2]string{
 		{"# none", ""}, {"1", "is new"}, {"1", ""}, {"# why\r\n1\r\n", ""}, {"2", "has changed"}, {"1", "has changed"}, {"", "no longer applies"}, {"", ""},
 	} {
-		if s.check(os.WriteFile(file, []byte(night[0]), 0o600)); night[0] == "" {
+		s.check(os.WriteFile(file, []byte(night[0]), 0o600))
+		if night[0] == "" {
 			s.check(os.Remove(file))
 		}
 		s.run(s.ignoring(".ig"))

@@ -76,7 +76,8 @@ func (r *archiving) enterIgnoring(f *folder, v *visit, d *pendingDir) {
 		r.failIgnoreFile(d.path, err)
 		r.ignores.files[d.path] = IgnoreFile{Folder: file.Folder}
 	}
-	if d.ignoring = rules; rules != nil {
+	d.ignoring = rules
+	if rules != nil {
 		d.ignoreFile = r.options.IgnoreFile
 	}
 }

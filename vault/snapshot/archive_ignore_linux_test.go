@@ -170,7 +170,8 @@ func TestOnlyAReaderOfIgnoreFilesMayDelete(t *testing.T) {
 	}
 	record, omit := s.OmitMore()
 	omit(strings.Repeat("z", maxOmitted))
-	if s.Omitted = record; s.CheckDelete() == nil {
+	s.Omitted = record
+	if s.CheckDelete() == nil {
 		t.Error("a record that has overflowed in a rewrite counts as whole")
 	}
 }

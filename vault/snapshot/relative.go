@@ -17,7 +17,8 @@ var ErrRelative = errors.New("it was imported from a backup of relative paths, a
 // MayBeRelative reports whether the tree may lie outside Paths: the snapshot may be an import, or made of one.
 // An import has no Omitted, and a rewrite gives it a truncated one.
 func (s Snapshot) MayBeRelative() bool {
-	return s.Carried != nil && (s.Omitted == nil || s.Omitted.isIncomplete()) && s.Stats.Unread == 0
+	lacksRecord := s.Omitted == nil || s.Omitted.isIncomplete()
+	return s.Carried != nil && lacksRecord && s.Stats.Unread == 0
 }
 
 // CheckLayout returns ErrRelative if a restore of sub with RestoreOptions.Delete would leave surplus files
