@@ -145,12 +145,23 @@ func copyOf(r destination.Record, kitHere bool, now time.Time) holdings.Copy {
 	return c
 }
 
+// LockText says when the earliest lock of a copy ends. One beyond the usual term gets its reason, because the next
+// backup will bring the date forward.
+func LockText(earliest, now time.Time) string {
+	const usual = destination.Promise + destination.Slack
+	text := "locked until " + Date(earliest, now)
+	if earliest.Sub(now) <= usual+destination.Day {
+		return text
+	}
+	return text + ", as it has only long-term backups; others are locked for up to " + prose.Plural(int(usual/destination.Day), "day")
+}
+
 // CopyText says what a copy survives. It begins with a verb.
 func CopyText(c holdings.Copy, now time.Time) string {
 	asOf := "as of " + Moment(c.AsOf, now)
 	locks := "not locked, so it is safe from fire, and not from root"
 	if !c.LockedUntil.IsZero() {
-		locks = "locked until " + Date(c.LockedUntil, now)
+		locks = LockText(c.LockedUntil, now)
 	}
 	switch c.Cover() {
 	case holdings.Incomplete:

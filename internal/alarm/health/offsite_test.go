@@ -35,6 +35,7 @@ func TestWhatACopyCountsFor(t *testing.T) {
 		kinds    []concern.Kind
 	}{
 		"locked":    {func(*record) {}, false, true, "survives the loss of this machine, as of 03:41 today; locked until 31 March", nil},
+		"only held": {func(r *record) { r.LockedUntil = now.Add(395 * day) }, false, true, "only long-term backups; others are locked for up to 90 days", nil},
 		"kit here":  {func(*record) {}, true, false, "counts only once the kit is printed", nil},
 		"no locks":  {func(r *record) { r.Locked = false }, false, true, "safe from fire, and not from root", nil},
 		"first run": {func(r *record) { r.Complete = time.Time{} }, false, false, "not complete yet", nil},

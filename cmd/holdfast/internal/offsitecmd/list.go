@@ -136,7 +136,7 @@ func stateText(r destination.Record, now time.Time) string {
 	}
 	locks := "not locked, so not safe from root"
 	if r.IsLocked(now) {
-		locks = "locked until " + health.Date(r.SafeUntil(), now)
+		locks = health.LockText(r.SafeUntil(), now)
 	}
 	return "complete as of " + health.Moment(r.AsOf(), now) + "; " + locks
 }
