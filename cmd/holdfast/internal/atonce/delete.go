@@ -98,7 +98,7 @@ func (d Deletion) Announce(a *cli.App) {
 		a.Say("%s", d.stayingText())
 	}
 	if !d.Handover.IsZero() {
-		a.Say("this skips the retention, so friends can %s only after %s", a.ErrWords("take seats", "form a network with you"), d.Handover.Local().Format(time.DateOnly))
+		a.Say("this skips the retention, so friends can %s only after %s", a.ErrTerms("take seats", "form a network with you"), d.Handover.Local().Format(time.DateOnly))
 	}
 	if len(d.Going) > 0 {
 		deleting.SayWhatCopiesKeep(a)

@@ -92,7 +92,7 @@ func hasWork(plan *compact.Plan) bool {
 }
 
 func sayNothingToRepack(ctx context.Context, a *cli.App, s *vault.Session, kitFile string) {
-	a.Say("nothing to repack on this %s", a.ErrWords("device", "machine"))
+	a.Say("nothing to repack on this %s", a.ErrTerms("device", "machine"))
 	atonce.Advise(ctx, a, s, kitFile)
 }
 
@@ -166,7 +166,7 @@ func printPendingSpace(a *cli.App, p compact.Pending) {
 	case p.Until.IsZero():
 		a.Printf("later   %s of deleted snapshots are not released yet; --apply releases them, or else the next deletion\n", prose.FormatSize(p.Bytes))
 	default:
-		a.PrintHint("later   snapshots in the trash keep old %s until %s; run holdfast compact --apply again after that", a.OutWords("segments", "data"), typed.FormatTime(p.Until))
+		a.PrintHint("later   snapshots in the trash keep old %s until %s; run holdfast compact --apply again after that", a.OutTerms("segments", "data"), typed.FormatTime(p.Until))
 	}
 }
 
@@ -193,10 +193,10 @@ func printCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *co
 	}
 	if plan.Segments > 0 {
 		size := prose.FormatSize(plan.Size)
-		a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.OutWords(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
+		a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.OutTerms(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
 		a.Printf("move    at least %s read, about %s sent with redundancy\n", prose.FormatSize(plan.Read), prose.FormatSize(plan.Send))
 	}
-	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutWords("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
+	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 	a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
 	if !f.Apply {
 		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Charter().Guardians) == 0, " --phrase-file FILE"))
@@ -213,7 +213,7 @@ func printOtherGain(a *cli.App, o compact.Other) {
 	if o.Revoked {
 		next = "it is revoked, so only holdfast forget frees them"
 	}
-	a.Printf("device %s has about %s to free%s: %s\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutWords(" in "+prose.Plural(o.Segments, "segment"), ""), next)
+	a.Printf("device %s has about %s to free%s: %s\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutTerms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
 }
 
 func printCompactStep(a *cli.App, st *compact.Step) {

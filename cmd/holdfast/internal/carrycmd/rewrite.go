@@ -205,7 +205,7 @@ func printFinding(a *cli.App, f *carry.Finding) {
 	if f.Matches > 0 {
 		a.Printf("  %s, %s\n", prose.Plural(int(f.Files), "file"), prose.FormatSize(f.Bytes))
 	} else if f.Shares {
-		a.Printf("  %s with an excluded file\n", a.OutWords("shares a segment", "has data that is stored together"))
+		a.Printf("  %s with an excluded file\n", a.OutTerms("shares a segment", "has data that is stored together"))
 	}
 	for _, p := range f.Copies {
 		a.Printf("  the same content, or a part of it, stays in %s\n", cli.FileName([]byte(p)))
@@ -252,7 +252,7 @@ func sumUpRewrite(a *cli.App, plan *carry.Rewrite, applied bool) {
 		a.Say("nothing can be rewritten now")
 	case going == 0:
 		a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in holdfast trash list, or %s with another snapshot",
-			a.ErrWords("share a segment", "are stored together"))
+			a.ErrTerms("share a segment", "are stored together"))
 	case !applied:
 		deleting.SayWhatCopiesKeep(a)
 		a.Say("%s would be replaced; nothing was changed; next: run the same command with --apply", prose.Plural(going, "snapshot"))
