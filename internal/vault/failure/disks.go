@@ -13,6 +13,7 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 // This file holds the wording of errors for a person who has disks and no network.
@@ -45,6 +46,8 @@ func sentinelForDisks(err error) string {
 		return "too few disks answered"
 	case poll.ErrNetwork:
 		return "the store is out of reach"
+	case status.ErrNoParty:
+		return "no disk of this vault has that name"
 	case poll.ErrFork:
 		return "a disk has data that contradicts the vault's history"
 	}

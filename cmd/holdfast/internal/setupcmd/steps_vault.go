@@ -54,7 +54,7 @@ func (s *session) create(ctx context.Context) error {
 		return err
 	}
 	if aside != "" {
-		s.Warn("an earlier run wrote a kit for a vault that no operator knows; that kit is now %s", aside)
+		s.Warn("an earlier run wrote a kit for a vault that %s; that kit is now %s", s.ErrWords("no operator knows", "was never made"), aside)
 	}
 	var copies []string
 	if s.offsite.address != "" {
