@@ -89,6 +89,18 @@ func TestTheHolderOfALinkChangesNothingThatIsSigned(t *testing.T) {
 	}
 }
 
+func TestTheHolderOfALinkCannotCutAValueAtAComma(t *testing.T) {
+	const name, source = "x-amz-copy-source", "/bucket/report,public"
+	link := javaScriptLink(2, "PUT", name, source)
+	link.Del(name)
+	r := received(newRequest("PUT", objectURL("k")+"?"+link.Encode(), ""))
+	r.Header.Add(name, "/bucket/report")
+	r.Header.Add(name, "public")
+	if got := must(at(exampleTime).Verify(r, secrets)).Header.Get(name); got != source {
+		t.Errorf("the source is %q", got)
+	}
+}
+
 func TestTheSignersTypeReplacesTheBrowsers(t *testing.T) {
 	q, err := follow("PUT", javaScriptLink(4, "PUT", "Content-Type", "image/png"), "Content-Type", "text/html")
 	if err != nil || q.Header.Get("Content-Type") != "image/png" {
