@@ -12,8 +12,10 @@ import (
 var adminKey = regexp.MustCompile(`^admin/v[0-9]+/(.+)$`)
 
 // adminCall returns the name of the call that the path has in MinIO's admin API, or "".
+// A request without a valid key is no such call, so strangers get no advice.
 func (c *call) adminCall() string {
-	if c.virtual || c.bucket != "minio" {
+	isBelowMinIO := !c.virtual && c.bucket == "minio"
+	if c.who == nil || !isBelowMinIO {
 		return ""
 	}
 	if match := adminKey.FindStringSubmatch(c.key); match != nil {
@@ -23,7 +25,8 @@ func (c *call) adminCall() string {
 }
 
 // refuseAdminClient refuses MinIO's admin library whether or not the bucket exists.
-// Otherwise a new user's secret would be stored as an object, and mc would report success. The answer gets adviceOnFailure.
+// Otherwise a new user's secret would be stored as an object, and mc would report success.
+// The advice is added to the answer by adviceOnFailure.
 func (c *call) refuseAdminClient() error {
 	if c.adminCall() != "" && strings.Contains(c.request.UserAgent(), "madmin-go/") {
 		return refuse(http.StatusNotImplemented, "NotImplemented", "This server is holdfast.")

@@ -45,6 +45,18 @@ func TestASetUpJobForMinIOIsToldWhatToDo(t *testing.T) {
 	g.advises(g.want(refused, "owner", "PUT /shop?notification", ""), "--access-log")
 }
 
+func TestAStrangerGetsNoAdviceOnTheAdminAPI(t *testing.T) {
+	g := newGateway(t, false, s3.Config{Anonymous: true}, nil)
+	for line, outcome := range map[string]string{
+		"PUT /minio/admin/v3/add-user?accessKey=app":     "403 AccessDenied",
+		"POST /minio/admin/v3/idp/builtin/policy/attach": "405 MethodNotAllowed",
+	} {
+		if got := g.want(outcome, "", line, "", adminClient).body; strings.Contains(got, "holdfast") {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+}
+
 func TestABucketNamedMinioIsAnOrdinaryOne(t *testing.T) {
 	g := newGateway(t, false, s3.Config{}, nil)
 	const path = " /minio/admin/v3/add-service-account"
