@@ -10,25 +10,22 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 )
 
-// runsUntilStopped reports whether a command, with its parsed flags, has no end of its own.
-func runsUntilStopped(c *cobra.Command) bool {
+// isService reports whether a command, with its parsed flags, is meant to run unattended until it is stopped.
+// Commands such as ui and mount are not. They open files to one person, and have to end with that person's session.
+func isService(c *cobra.Command) bool {
 	isOn := func(flag string) bool { return c.Flag(flag).Value.String() == "true" }
 	switch cli.VerbPath(c) {
-	case "serve s3", "serve ipfs", "node run", "store run", "ui", "browse", "mount", "testnet web":
+	case "serve s3", "serve ipfs", "node run", "store run":
 		return true
 	case "watch":
 		return !isOn("once")
 	case "offsite keep":
 		return isOn("serve")
-	case "testnet up":
-		return isOn("web")
-	case "demo":
-		return isOn("s3")
 	}
 	return false
 }
 
-// withHangupRule lets the commands below c that run until they are stopped survive SIGHUP, if they start without a terminal.
+// withHangupRule lets the services below c survive SIGHUP, if they start without a terminal.
 // The signal then comes from a program such as certbot or logrotate, and asks for a reload. That takes no action,
 // because a gateway notices by itself when its certificate, its keys or its access log are replaced.
 func withHangupRule(c *cobra.Command) {
@@ -40,7 +37,7 @@ func withHangupRule(c *cobra.Command) {
 		return
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if runsUntilStopped(c) && !hasTerminal() {
+		if isService(c) && !hasTerminal() {
 			discardHangups()
 		}
 		return run(c, args)

@@ -7,13 +7,12 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 )
 
-func TestWhichCommandsRunUntilStopped(t *testing.T) {
+func TestWhichCommandsAreServices(t *testing.T) {
 	for line, want := range map[string]bool{
-		"serve s3": true, "serve ipfs": true, "node run": true, "store run": true, "ui": true, "browse": true, "mount": true,
+		"serve s3": true, "serve ipfs": true, "node run": true, "store run": true,
 		"watch": true, "watch --once": false, "watch test": false,
 		"offsite keep --serve": true, "offsite keep": false,
-		"testnet web": true, "testnet up --web": true, "testnet up": false,
-		"demo --s3": true, "demo": false,
+		"ui": false, "browse": false, "mount": false, "testnet web": false, "demo --s3": false,
 		"backup": false, "run": false, "restore": false,
 	} {
 		c, flags, err := newRoot(&cli.App{}).Find(strings.Fields(line))
@@ -23,7 +22,7 @@ func TestWhichCommandsRunUntilStopped(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
-		if got := runsUntilStopped(c); got != want {
+		if got := isService(c); got != want {
 			t.Errorf("%s: %v, want %v", line, got, want)
 		}
 	}
