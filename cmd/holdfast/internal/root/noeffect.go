@@ -46,7 +46,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"backup": {
 			{Flags: "metrics-textfile", With: "dry-run", Why: "a dry run writes no metrics"},
 			{
-				Flags: "exclude iexclude exclude-file iexclude-file exclude-caches exclude-if-present exclude-larger-than one-file-system force sqlite read-concurrency",
+				Flags: "exclude iexclude exclude-file iexclude-file exclude-caches exclude-if-present exclude-larger-than ignore-file one-file-system force sqlite read-concurrency",
 				With:  "stdin stdin-name from-command stdin-from-command", Why: "a stream is stored as it is",
 			},
 		},
@@ -93,6 +93,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		},
 		"run": {
 			{Flags: "wait-for-network", With: "dry-run", Why: "a dry run does not wait"},
+			{Flags: "verbose", Without: "dry-run", Why: "only a dry run lists its paths"},
 			{Flags: "wait-for-network allow-empty", With: "finish", Why: "--finish makes no backup"},
 		},
 		"s3 pair export":     {{Flags: "device", Without: "phrase-file", Why: "only --phrase-file enrols a device"}},
