@@ -19,7 +19,7 @@ func warnOfNoEffect(a *cli.App, c *cobra.Command, rules map[string][]cli.NoEffec
 }
 
 // noEffectRules lists, by command, the flags that are accepted and do nothing. Three kinds are left out:
-//   - what scripts pass to every command, such as --yes and --retry-lock;
+//   - what scripts pass to every command, such as --yes, --verbose and --retry-lock;
 //   - what says where a vault or a node is, since hints add that;
 //   - what asks for something that happens anyway, or only describes the run that a preview shows.
 func noEffectRules() map[string][]cli.NoEffect {
@@ -93,7 +93,6 @@ func noEffectRules() map[string][]cli.NoEffect {
 		},
 		"run": {
 			{Flags: "wait-for-network", With: "dry-run", Why: "a dry run does not wait"},
-			{Flags: "verbose", Without: "dry-run", Why: "only a dry run lists its paths"},
 			{Flags: "wait-for-network allow-empty", With: "finish", Why: "--finish makes no backup"},
 		},
 		"s3 pair export":     {{Flags: "device", Without: "phrase-file", Why: "only --phrase-file enrols a device"}},
