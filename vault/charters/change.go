@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/recorded"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/holders"
@@ -325,6 +326,7 @@ func (chg *Changer) plan(ctx context.Context, next ledger.Charter) Planned {
 // enact takes a successor through freeze, votes and acks. When the owner's lane moves
 // meanwhile it begins again.
 func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned) error {
+	recorded.Note(chg.Home.VaultDir(chg.Profile.Name), p.next.CID())
 	var failed error
 	for round := range maxRounds {
 		begun, limit := time.Now(), chg.transferLimit(round)

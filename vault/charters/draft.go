@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/recorded"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
@@ -274,6 +275,7 @@ func (chg *Changer) askFor(ctx context.Context, owner ident.PrivateKey, successo
 	if err != nil {
 		return ident.CID{}, err
 	}
+	recorded.Note(chg.Home.VaultDir(chg.Profile.Name), signed.CID())
 	_, err = chg.Council().Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Request(ctx, chg.Vault(), signed, successor) })
 	return signed.CID(), err
 }

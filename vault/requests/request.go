@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/recorded"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
@@ -113,6 +114,9 @@ func (desk *Desk) ask(ctx context.Context, kind ledger.RequestKind, targets []id
 	signed, err := ledger.SignRequest(key, r)
 	if err != nil {
 		return Asked{}, err
+	}
+	if kind != ledger.RequestExpiry || !owner.IsZero() { // a job's expiry is news only if it is suspect
+		recorded.Note(desk.Home.VaultDir(desk.Profile.Name), signed.CID())
 	}
 	kept, err := c.Tell(ctx, func(ctx context.Context, m poll.Seat) error {
 		return m.Request(ctx, desk.Vault(), signed, ident.Signed{})

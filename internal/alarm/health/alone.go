@@ -56,17 +56,43 @@ func (f Facts) inOwnWords(c concern.Concern) concern.Concern {
 	case HistoryMissing:
 		c.Subject = notKnown + "the store's folders show less of " + vault + " than this machine has seen before"
 	case OperatorAway:
-		c.Subject = vault + " lacks its " + c.Key + ": " + f.Store.Holding(c.Key).Cause()
+		c.Subject = "part of " + vault + " is out of reach: " + f.Store.Holding(c.Key).Cause()
+	case HistoryWithheld:
+		c.Subject = "some of the vault's history cannot be read from " + prose.Some(f.Store.Holding(f.Standing.Unproved...).Paths())
 	case OperatorTrouble:
 		c.Subject = "some spare data is missing or damaged in " + prose.Some(f.Store.Holding(f.troubled()...).Paths())
 	case BucketsAlarm:
-		if alarm := f.Status.Buckets.Alarm(); f.Store.HasFault() && (alarm == bucketview.Thin || alarm == bucketview.Unchecked) {
-			c.Subject, c.Next = "the newest writes to the buckets are at risk: "+f.Store.Cause(), f.Store.Next().String()
-		}
+		return f.bucketsInOwnWords(c)
 	case VotesLost:
 		c.Subject = f.unfinishedDisks()
 	}
 	return c
+}
+
+func (f Facts) bucketsInOwnWords(c concern.Concern) concern.Concern {
+	switch alarm := f.Status.Buckets.Alarm(); {
+	case alarm != bucketview.Thin && alarm != bucketview.Unchecked:
+	case f.Store.HasFault():
+		c.Subject, c.Next = "the newest writes to the buckets are at risk: "+f.Store.Cause(), f.Store.Next().String()
+	case alarm == bucketview.Unchecked:
+		c.Next = hintSeeDisks
+	default:
+		c.Subject = "the newest writes to the buckets are not on enough disks"
+		if b := f.Status.Buckets; b.Running || !b.Restartable {
+			c.Next = hintSeeDisks
+		}
+	}
+	return c
+}
+
+const hintSeeDisks = "to see the disks: holdfast store list"
+
+// either chooses between the words for a network and those for a lone owner.
+func (f Facts) either(network, disks string) string {
+	if f.Store.Alone || f.Store.Elsewhere {
+		return disks
+	}
+	return network
 }
 
 // whySilent is the verdict of a lone owner's vault in which too few seats answer.

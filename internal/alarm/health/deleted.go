@@ -16,7 +16,7 @@ func (f Facts) allDeleted(afresh string) concern.Concern {
 	case !f.Status.InTrash():
 		c.Subject += ", and none can be brought back: " + WhoDeleted(f.Status.Deleted)
 	case last.Unknown:
-		c.Subject += "; too few operators answered to say whether they can be brought back"
+		c.Subject += "; too few " + f.either("operators", "disks") + " answered to say whether they can be brought back"
 		c.Next = "holdfast trash list"
 	default:
 		c.Next = fmt.Sprintf("until %s this brings back %s: holdfast trash undo %.8s",

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/longpast"
 	"holdfast/internal/vault/loss"
+	"holdfast/internal/vault/recorded"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
@@ -71,6 +72,7 @@ type Facts struct {
 
 	Unchecked map[Part]error // why a part may be incomplete
 
+	own     recorded.Set
 	emptied []catalog.Snapshot // whose emptied paths are open losses
 	news    []loss.News        // only routes get it
 }

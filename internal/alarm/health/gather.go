@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/vault/advice"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/keptkit"
+	"holdfast/internal/vault/recorded"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault"
@@ -54,6 +55,7 @@ func (f *Facts) addRequests(ctx context.Context, s *vault.Session) error {
 		s.Warn("%v", err)
 	}
 	f.Cases, f.Events, f.Unread = cases, events, append([]news.News{}, unread...)
+	f.own = recorded.Load(s.Home.VaultDir(s.Name()))
 	return cmp.Or(heard.Enough(), s.Releases.Explained(s.Council().Now()), doubt)
 }
 

@@ -30,8 +30,8 @@ func (f Facts) ofKeepRules() (all []concern.Concern) {
 		for _, id := range s.Stranded[:min(len(s.Stranded), most)] {
 			next += fmt.Sprintf(" %.8s", id)
 		}
-		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or operators",
-			s.Name, prose.Plural(len(s.Stranded), "snapshot"))
+		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or %s",
+			s.Name, prose.Plural(len(s.Stranded), "snapshot"), f.either("operators", "disks"))
 		next += " --apply --phrase-file KIT; the job's next run then ends this alarm"
 		if s.Reconfigured {
 			next = "the job's settings have changed since, so first let its present rules decide: holdfast run " + s.Name

@@ -14,7 +14,7 @@ import (
 // chance to notice it.
 func (f Facts) ofRequests() (all []concern.Concern) {
 	for _, k := range f.OpenCases() {
-		c := critical(RequestOpen, k.ID(), newstext.Asked(k, f.Charter)+"; "+newstext.WaitsFor(k, f.Charter), newstext.Veto(k, f.Charter))
+		c := critical(RequestOpen, k.ID(), f.Voice().Asked(k, f.Charter)+"; "+f.Voice().WaitsFor(k, f.Charter), newstext.Veto(k, f.Charter))
 		c.Next += newstext.HowToComplete(k)
 		if !k.NeedsAttention() {
 			c.Kind, c.Severity = ExpiryOpen, concern.Note
@@ -28,7 +28,7 @@ func (f Facts) ofRequests() (all []concern.Concern) {
 			continue
 		}
 		listed[[2]string{string(kind), n.Case.ID()}] = true
-		all = append(all, critical(kind, n.Case.ID(), newstext.WhatHappened(n), newstext.Stop(n)+"; if it is intended: holdfast news --seen"))
+		all = append(all, critical(kind, n.Case.ID(), f.Voice().WhatHappened(n), newstext.Stop(n)+"; if it is intended: holdfast news --seen"))
 	}
 	return all
 }

@@ -83,7 +83,8 @@ func (f Facts) explain(cause error) (why, next string) {
 		}
 		return why, plan.String()
 	case !errors.Is(cause, poll.ErrNetwork):
-		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), "fix that cause, then: holdfast watch --once"
+		text := f.either(failure.Text(cause), failure.RewordForDisks(cause.Error(), cause))
+		return failure.Shorten(prose.Gist(text), 300), "fix that cause, then: holdfast watch --once"
 	case denial.In(cause):
 		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(remedy.Remedy{Text: denial.Next(cause)})
 	case f.Standing.Answers == 0:

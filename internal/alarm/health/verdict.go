@@ -99,9 +99,9 @@ func (f Facts) unreadable(next string) concern.Concern {
 		c.Wait = waitIf(f.awaitsAnswers())
 		return c
 	case st.Gone > 0 && !st.IsLost():
-		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, "the nodes")+", but "+InCopy(st), next)
+		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+", but "+InCopy(st), next)
 	case st.Gone > 0 && st.CopiesUnseen, len(st.Rescue.Leads) > len(f.Copies): // some copy was not counted
-		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, "the nodes")+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), next)
+		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), next)
 	}
 	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), next)
 }

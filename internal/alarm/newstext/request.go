@@ -46,17 +46,31 @@ func Veto(k requests.Case, ch ledger.Charter) string {
 	case len(ch.Guardians) > 0:
 		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8]
 	case k.OnlyOwnerVetoes(ch):
-		return "the owner can veto until it is carried out: holdfast release veto " + k.ID()[:8] + " --phrase-file FILE"
+		return "the owner can veto until it is carried out: " + vetoCommand(k, ch)
 	}
-	return "the owner and every device with full rights can veto until it is carried out: holdfast release veto " + k.ID()[:8]
+	return "the owner and every device with full rights can veto until it is carried out: " + vetoCommand(k, ch)
+}
+
+// vetoCommand is for a vault without guardians.
+func vetoCommand(k requests.Case, ch ledger.Charter) string {
+	return "holdfast release veto " + k.ID()[:8] + prose.Mark(k.OnlyOwnerVetoes(ch), " --phrase-file FILE")
 }
 
 // Asked says who asks for what, and how far that has come.
 func Asked(k requests.Case, ch ledger.Charter) string {
-	if k.Request.Kind == ledger.RequestCharter && k.State == ledger.StateVoid && k.Request.Charter != ch.CID() {
+	if isOutdated(k, ch) {
 		// What it would have changed is not known any more. An upgrade ends so once all guardians have confirmed.
 		return fmt.Sprintf("%s asked for new rules; request %s has ended, because the vault's rules have changed since", Asker(k, ch), k.ID()[:8])
 	}
+	return fmt.Sprintf("%s asks to %s; request %s is %s", Asker(k, ch), wish(k, ch), k.ID()[:8], k.State)
+}
+
+func isOutdated(k requests.Case, ch ledger.Charter) bool {
+	return k.Request.Kind == ledger.RequestCharter && k.State == ledger.StateVoid && k.Request.Charter != ch.CID()
+}
+
+// wish says what a request asks for. It begins with a verb.
+func wish(k requests.Case, ch ledger.Charter) string {
 	what := "delete " + prose.Plural(len(k.Request.Targets), "snapshot")
 	if k.Request.Kind == ledger.RequestCharter {
 		what = purpose(k, ch)
@@ -67,7 +81,7 @@ func Asked(k requests.Case, ch ledger.Charter) string {
 	if n := len(k.Request.Losses); n > 0 {
 		what = fmt.Sprintf("continue without the votes that %d operators report as lost", n)
 	}
-	return fmt.Sprintf("%s asks to %s; request %s is %s", Asker(k, ch), what, k.ID()[:8], k.State)
+	return what
 }
 
 // purpose says what a request for a charter asks for. Some changes wait although they take nothing away.
@@ -82,13 +96,17 @@ func purpose(k requests.Case, ch ledger.Charter) string {
 	return "change the vault's rules"
 }
 
+func lowersProtection(ch, next ledger.Charter) bool {
+	fewer := membersBeyond(next, ch) < membersBeyond(ch, next) || next.Operators() < ch.Operators()
+	thinner := next.Coded().Share(next.Operators()) > ch.Coded().Share(ch.Operators())
+	// With the successor as the base, Lowers leaves out how many members change.
+	return fewer || thinner || next.Roster != ch.Roster || len(ledger.Lowers(next, ch, next)) > 0
+}
+
 func purposeOf(ch, next ledger.Charter) string {
 	joins, leaves := membersBeyond(next, ch), membersBeyond(ch, next)
-	fewer := joins < leaves || next.Operators() < ch.Operators()
-	thinner := next.Coded().Share(next.Operators()) > ch.Coded().Share(ch.Operators())
 	switch {
-	// With the successor as the base, Lowers leaves out how many members change.
-	case fewer || thinner || next.Roster != ch.Roster || len(ledger.Lowers(next, ch, next)) > 0:
+	case lowersProtection(ch, next):
 		return "lower the vault's protection"
 	case leaves > 0:
 		return "replace " + prose.Plural(leaves, "voting operator")

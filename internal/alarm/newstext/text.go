@@ -17,16 +17,7 @@ import (
 )
 
 // NewsText says in one sentence what has happened, and what can be done about it.
-func NewsText(n news.News) string {
-	if n.Text != "" {
-		return n.Text
-	}
-	text := WhatHappened(n)
-	if next := NextStep(n); next != "" {
-		text += "; " + next
-	}
-	return text
-}
+func NewsText(n news.News) string { return Voice{}.Text(n) }
 
 func WhatHappened(n news.News) string {
 	switch n.Kind {
@@ -40,7 +31,7 @@ func WhatHappened(n news.News) string {
 	what := fmt.Sprintf("request %s (%s)", n.Case.ID()[:8], Subject(*n.Case))
 	switch n.Kind {
 	case news.NewsRequest:
-		if n.Enacted > 0 && !n.Open { // members call it void, since the charter under which it was made has ended
+		if wasEnacted(n) {
 			return fmt.Sprintf("%s asked for rule set %d; request %s was carried out", Asker(*n.Case, n.Charter), n.Enacted, n.Case.ID()[:8])
 		}
 		return Asked(*n.Case, n.Charter)
@@ -49,11 +40,7 @@ func WhatHappened(n news.News) string {
 	case news.NewsVeto:
 		return n.Who + " has vetoed " + what
 	case news.NewsVoid:
-		why := "the vault's rules have changed"
-		if n.Case.Request.Charter == n.Charter.CID() {
-			why = "the operators no longer accept it, as when its device's rights have changed"
-		}
-		return what + " is void, because " + why + "; it will not be carried out, and a new request needs new approvals"
+		return voided(n, "the operators no longer accept it")
 	case news.NewsUndone:
 		return what + " was carried out, then undone"
 	case news.NewsRelease:
@@ -68,6 +55,19 @@ func WhatHappened(n news.News) string {
 		return fmt.Sprintf("LAST LOOK: %s can be carried out from %s on", what, typed.FormatTime(n.Until))
 	}
 	return what + " is " + string(n.Case.State)
+}
+
+// wasEnacted reports whether a request has brought its charter into force. Members call it void, since the charter
+// under which it was made has ended.
+func wasEnacted(n news.News) bool { return n.Enacted > 0 && !n.Open }
+
+// voided words a request that is void. Refusal is the reason if the rules are still the same.
+func voided(n news.News, refusal string) string {
+	why := "the vault's rules have changed"
+	if n.Case.Request.Charter == n.Charter.CID() {
+		why = refusal + ", as when its device's rights have changed"
+	}
+	return fmt.Sprintf("request %.8s (%s) is void, because %s; it will not be carried out, and a new request needs new approvals", n.Case.ID(), Subject(*n.Case), why)
 }
 
 func named(what, name string) string {
@@ -100,7 +100,19 @@ func Stop(n news.News) string {
 }
 
 // changes lists what one charter has that the one before had not, and the other way round.
-func changes(before, after ledger.Charter) (all []string) {
+func changes(before, after ledger.Charter) []string {
+	if all := differences(before, after); len(all) > 0 {
+		return all
+	}
+	voters := "operators'"
+	if !slices.ContainsFunc(after.Members, func(m ledger.Member) bool { return !seats.IsName(m.Name) }) {
+		voters = "seats'"
+	}
+	return []string{"it changes nothing but the " + voters + " vote keys"}
+}
+
+// differences leaves out the vote keys, which are new in each charter.
+func differences(before, after ledger.Charter) (all []string) {
 	all = slices.Concat(memberChanges(before, after), guardianChanges(before, after), versionChanges(before, after))
 	if before.Threshold != after.Threshold {
 		all = append(all, fmt.Sprintf("%d guardians have to approve, not %d", after.Threshold, before.Threshold))
@@ -132,13 +144,6 @@ func changes(before, after ledger.Charter) (all []string) {
 	}
 	if before.Recipient != after.Recipient {
 		all = append(all, "new data is encrypted with a new key")
-	}
-	if len(all) == 0 { // each charter has new vote keys
-		voters := "operators'"
-		if !slices.ContainsFunc(after.Members, func(m ledger.Member) bool { return !seats.IsName(m.Name) }) {
-			voters = "seats'"
-		}
-		all = append(all, "it changes nothing but the "+voters+" vote keys")
 	}
 	return all
 }

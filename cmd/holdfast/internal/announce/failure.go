@@ -39,7 +39,7 @@ func TellNewsDespite(ctx context.Context, a *cli.App, s *vault.Session, metrics 
 		told = TellNews(ctx, a, s)
 	case !errors.Is(failure, poll.ErrNetwork):
 		list, sure := unseenByVisit(ctx, a, s)
-		showNews(a, list)
+		showNews(a, s, list)
 		if sure || AnyOpen(list) {
 			told = list
 		}

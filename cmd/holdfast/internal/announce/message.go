@@ -18,6 +18,9 @@ type NewsMessage struct {
 	Time    *cli.Time     `json:"time,omitzero"`
 	Until   *cli.Time     `json:"until,omitzero"` // when a request may be carried out, or a deletion becomes final
 	Request string        `json:"request,omitempty"`
+
+	Plain   string `json:"plain,omitempty"`   // only from news: the event as a person at this machine reads it
+	Covered bool   `json:"covered,omitempty"` // only from news: it is this machine's own, and another event's plain tells of it
 }
 
 func (NewsMessage) MessageType() string { return "news" }

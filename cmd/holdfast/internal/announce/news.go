@@ -1,6 +1,7 @@
 package announce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,7 @@ func TellNews(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 		a.Warn("%v", err)
 	}
 	told = WithVisitorsNews(ctx, a, s, told)
-	TellUnread(a, told)
+	TellUnread(a, s, told)
 	unsure := errors.Is(err, news.ErrDeadlines) || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
 	if unsure && !AnyOpen(told) {
 		return nil
@@ -45,8 +46,8 @@ func TellNews(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 }
 
 // TellUnread shows news that are not acknowledged, and how to acknowledge them.
-func TellUnread(a *cli.App, unread []news.News) {
-	showNews(a, unread)
+func TellUnread(a *cli.App, s *vault.Session, unread []news.News) {
+	showNews(a, s, unread)
 	if len(unread) > 0 {
 		a.Say("next: holdfast news --seen, after you have read the news")
 	}
@@ -56,17 +57,33 @@ func AnyOpen(list []news.News) bool {
 	return slices.ContainsFunc(list, func(n news.News) bool { return n.Open })
 }
 
-// showNews writes the first news to standard error.
-func showNews(a *cli.App, list []news.News) {
-	for i, n := range list {
+// showNews writes the first news to standard error. What this machine has done never crowds out as urgent an event.
+func showNews(a *cli.App, s *vault.Session, list []news.News) {
+	lines := LinesFor(a, a.Err, s, list)
+	if slices.ContainsFunc(lines, func(l newstext.Line) bool { return l.IsOwn }) {
+		slices.SortStableFunc(lines, func(x, y newstext.Line) int {
+			return cmp.Or(falseFirst(!x.Open, !y.Open), falseFirst(x.IsOwn, y.IsOwn))
+		})
+	}
+	for i, line := range lines {
 		if a.JSON {
-			a.EmitErr(MessageOf(n))
+			a.EmitErr(MessageOf(line.News))
 			continue
 		}
 		if i == mostNews {
-			cli.Writef(a.Err, "news: and %d more\n", len(list)-mostNews)
+			cli.Writef(a.Err, "news: and %d more\n", len(lines)-mostNews)
 			break
 		}
-		a.Tell("news: " + a.Hints.Complete(ForErr(a, newstext.NewsText(n))))
+		a.Tell("news: " + a.Hints.Complete(ForErr(a, line.Text)))
 	}
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
 }

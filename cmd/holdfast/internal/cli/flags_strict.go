@@ -20,7 +20,7 @@ func StrictValues(c *cobra.Command) {
 // neverEmpty are the flags that choose or limit something. An empty value, as of a variable that
 // is not set in a script, would choose everything, or leave the limit out.
 var neverEmpty = []string{
-	"revoke", "device", "host", "path", "tag", "include", "exclude", "lose", "only",
+	"revoke", "device", "host", "path", "tag", "include", "exclude", "lose", "only", "rename",
 	"add", "remove", "add-path", "remove-path", "keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "add-guardian", "replace-guardian", "words", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "strict-holds", "rights", "quota", "expires", "until", "for", "grant", "out",

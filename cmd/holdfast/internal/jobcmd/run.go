@@ -167,7 +167,7 @@ func (runMessage) MessageType() string { return "job" }
 // recordRun does the work as a run of the job, and sends its alarm and those of the other jobs.
 func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r jobs.Recording) error {
 	defer shell.OutliveOutput()()
-	r.Describe, r.Warn = failureText, func(err error) { a.Warn("job %s: %v", s.Name, err) }
+	r.Describe, r.Warn = describeFailure(a), func(err error) { a.Warn("job %s: %v", s.Name, err) }
 	r.Now = a.Clock
 	r.Tell = func(ctx context.Context, s jobs.State) error {
 		if health.OnlyEmptied(s) {

@@ -65,14 +65,34 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 	return s
 }
 
+// describeFailure returns failureText for the vault of a run.
+func describeFailure(a *cli.App) func(error) string {
+	return func(failed error) string {
+		store := a.Situation()
+		return failureText(failed, store.Alone || store.Elsewhere)
+	}
+}
+
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
-func failureText(failed error) string {
-	e := exit.Explain(failed)
-	text, subject := failure.Shorten(prose.Gist(failure.Reword(e.Message, failed)), 2000), subjectOf(e.Exit)
+// The owner of a store reads of its disks.
+func failureText(failed error, isStore bool) string {
+	e, reword := exit.Explain(failed), failure.Reword
+	subject, unreached := subjectOf(e.Exit), "the vault's operators cannot be reached"
+	if isStore {
+		reword, unreached = failure.RewordForDisks, "the store cannot be reached"
+	}
+	namesCause := errors.As(failed, new(cli.FolderError)) || denial.In(failed)
+	lacksDisks := isStore && e.Exit == exit.Network && !namesCause
+	if lacksDisks {
+		subject, e.Hint = "too few disks can take a backup now", "see what they need with holdfast status"
+	}
+	text := failure.Shorten(prose.Gist(reword(e.Message, failed)), 2000)
 	switch {
 	case errors.As(failed, new(cli.FolderError)): // it names the cause
 	case errors.Is(failed, poll.ErrNetwork) && errors.Is(failed, p2p.ErrUnreachable) && !denial.In(failed): // the run's log has the addresses that were tried
-		text = "the vault's operators cannot be reached"
+		text = unreached
+	case lacksDisks: // the run's log has each step that has failed
+		text = subject
 	case subject != "":
 		text = subject + "; " + text
 	}

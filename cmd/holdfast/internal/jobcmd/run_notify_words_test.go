@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/vault/situation"
 	"holdfast/p2p"
 	"holdfast/vault/poll"
 )
@@ -22,8 +23,11 @@ func TestFailureIsWordedForTheOwner(t *testing.T) {
 		"too few of the vault's operators can take a backup": errors.Join(lost...),
 		"the dump has failed":                                errors.New("the dump has failed"),
 	} {
-		if text := failureText(err); !strings.HasPrefix(text, begin) || len(text) > 300 {
+		if text := failureText(err, false); !strings.HasPrefix(text, begin) || len(text) > 300 {
 			t.Errorf("%q", text)
+		}
+		if text := failureText(err, true); situation.SpeaksOfNetwork(text) {
+			t.Errorf("the owner of a store reads %q", text)
 		}
 	}
 }

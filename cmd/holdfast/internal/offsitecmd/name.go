@@ -3,6 +3,8 @@ package offsitecmd
 import (
 	"fmt"
 
+	"github.com/spf13/cobra"
+
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/vault/offsite/destination"
 )
@@ -13,6 +15,18 @@ func heading(a *cli.App, s destination.Settings) string {
 		return s.Address.String()
 	}
 	return a.OutWords(s.Address.String(), s.Place())
+}
+
+// withVerbose gives a command the flag that heading obeys.
+func withVerbose(a *cli.App, c *cobra.Command) *cobra.Command {
+	verbose, run := c.Flags().Bool("verbose", false, "show a friend's address in place of his name"), c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if *verbose {
+			a.Verbose = 1
+		}
+		return run(c, args)
+	}
+	return c
 }
 
 // ofCopy says which copy has failed.

@@ -30,7 +30,7 @@ func Command(a *cli.App) *cobra.Command {
 			"destroy it for 60 days. To restore from it, see holdfast recover --offsite.",
 		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday\n  holdfast offsite list",
 	}
-	c.AddCommand(addCommand(a), runCommand(a), stopCommand(a), listCommand(a), removeCommand(a), checkCommand(a))
+	c.AddCommand(addCommand(a), runCommand(a), stopCommand(a), withVerbose(a, listCommand(a)), removeCommand(a), checkCommand(a))
 	return cli.Group(c)
 }
 

@@ -152,20 +152,24 @@ func (r *running) each(ctx context.Context, records []destination.Record, failed
 // noteHealing keeps what the last copy has left unhealed: an earlier one may lack what that one has.
 func (r *running) noteHealing(result offsite.Result) {
 	if result.Healed > 0 {
-		r.Warn("the vault had lost %s; put back from %s", prose.Plural(int(result.Healed), "segment"), result.Place())
+		r.Warn("the vault had lost %s; put back from %s", r.lostText(int(result.Healed)), result.Place())
 	}
 	h := result.Healing
 	r.unhealed = nil
 	if h.Blocked == 0 {
 		return
 	}
-	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", prose.Plural(h.Blocked, "segment"), result.Place(), h.Obstacle)
+	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", r.lostText(h.Blocked), result.Place(), h.Obstacle)
 	if r.Automatic { // the copy itself is up to date
 		r.Warn("%v", left)
 		return
 	}
 	r.unhealed = exit.WithHint(left, exit.Attention, "mend that, and run the command again; meanwhile, restore with: "+
 		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Argument()))
+}
+
+func (r *running) lostText(segments int) string {
+	return r.ErrTerms(prose.Plural(segments, "segment"), "some data")
 }
 
 func (r *running) one(ctx context.Context, record destination.Record) error {
@@ -190,7 +194,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	r.tell(result, "complete")
 	r.warnOfSpace(record, result.Record)
 	if result.Unserved > 0 {
-		r.Warn("no member has the proof of %s, so the copy keeps their data", prose.Plural(int(result.Unserved), "deletion"))
+		r.Warn("no %s has the proof of %s, so the copy keeps their data", r.ErrTerms("member", "disk"), prose.Plural(int(result.Unserved), "deletion"))
 	}
 	if result.Fork.IsOpen() {
 		return r.errFork(result.Record)

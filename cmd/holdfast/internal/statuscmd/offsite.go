@@ -70,10 +70,9 @@ func (r rescue) verdict(a *cli.App) string {
 
 // next has no friend's name as an argument, since an empty machine does not know it.
 func (r rescue) next(a *cli.App) string {
-	const begin = "it comes back with: holdfast recover --phrase-file KIT --offsite "
-	whole := begin + shell.Quote(r.best.Address)
-	if r.best.Name == "" || a.Verbose > 0 {
-		return whole
+	address := shell.Quote(r.best.Address)
+	if r.best.Name != "" {
+		address = a.OutWords(address, "ADDRESS; the kit has that address of "+r.best.Name)
 	}
-	return a.OutWords(whole, begin+"ADDRESS; the kit has that address of "+r.best.Name)
+	return "it comes back with: holdfast recover --phrase-file KIT --offsite " + address
 }

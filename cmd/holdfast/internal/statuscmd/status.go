@@ -119,7 +119,7 @@ func printStatus(ctx context.Context, a *cli.App, s *vault.Session, v statusView
 	warnSources(a, v.Sources, v.Status.Asked)
 	a.PrintEvidence(v.Evidence)
 	failed := vaulttext.PrintBounds(ctx, a, s)
-	announce.TellUnread(a, v.Unread)
+	announce.TellUnread(a, s, v.Unread)
 	return failed
 }
 

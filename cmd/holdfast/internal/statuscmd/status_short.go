@@ -56,7 +56,7 @@ func printShort(a *cli.App, v statusView) {
 		case c.NeedsPerson():
 			alarms = append(alarms, lay("ATTENTION: ", plain(c))...)
 		default:
-			calm = append(calm, fold(noteLine(plain(c)), "  ")...)
+			calm = append(calm, fold(noteLine(plain(v.asListed(c))), "  ")...)
 		}
 	}
 	if v.Verdict().Safe() {
@@ -117,6 +117,14 @@ func (v statusView) consequences() (lines []string) {
 		}
 	}
 	return lines
+}
+
+// asListed counts unread events as holdfast news lists them.
+func (v statusView) asListed(c concern.Concern) concern.Concern {
+	if c.Kind == health.UnreadEvents {
+		c.Subject = cmp.Or(v.UnreadLines(), c.Subject)
+	}
+	return c
 }
 
 // plain puts a concern about a request into a beginner's words.

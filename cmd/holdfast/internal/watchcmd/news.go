@@ -17,15 +17,20 @@ import (
 )
 
 func NewsCommand(a *cli.App) *cobra.Command {
-	var all, seen bool
+	var all, seen, verbose bool
 	c := &cobra.Command{
 		Use: "news", Short: "list changes to the vault: rules, devices, requests, deletions", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Lists the events in the vault that have not been acknowledged on this machine. backup, snapshots\n" +
 			"and status also show them, until you run holdfast news --seen. Events that can still be vetoed\n" +
 			"or undone come first, and are shown once more before their deadline. holdfast watch forwards\n" +
-			"them.",
+			"them.\n\n" +
+			"On a terminal, each deletion or change that a command on this machine has made has one short\n" +
+			"line. --verbose lists all of its events.",
 		Example: "  holdfast news\n  holdfast news --seen",
 		RunE: func(c *cobra.Command, _ []string) error {
+			if verbose {
+				a.Verbose = 1
+			}
 			s, standing, err := announce.SyncedOrNews(c.Context(), a, a.Options(), "")
 			if err != nil {
 				return err
@@ -46,7 +51,7 @@ func NewsCommand(a *cli.App) *cobra.Command {
 				ends, _ = s.News.Unseen(ends) // News has reported a file that cannot be written
 			}
 			list = append(list, ends...)
-			printNews(a, list, errors.Join(err, standing.Enough(), heard.Enough()) == nil)
+			printNews(a, s, list, errors.Join(err, standing.Enough(), heard.Enough()) == nil)
 			if errors.Is(err, news.ErrDeadlines) {
 				a.Warn("%v", err)
 			} else if err != nil {
@@ -63,6 +68,7 @@ func NewsCommand(a *cli.App) *cobra.Command {
 	}
 	c.Flags().BoolVar(&all, "all", false, "also list acknowledged events")
 	c.Flags().BoolVar(&seen, "seen", false, "acknowledge the listed events")
+	c.Flags().BoolVar(&verbose, "verbose", false, "list each event in full, as a pipe gets it")
 	return c
 }
 
@@ -76,15 +82,33 @@ func returns(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 	return all
 }
 
-func printNews(a *cli.App, list []news.News, complete bool) {
-	for _, n := range list {
-		if a.JSON {
-			a.Emit(announce.MessageOf(n))
-			continue
+func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {
+	if a.JSON {
+		emitNews(a, announce.VoiceOf(s), list)
+		return
+	}
+	for _, line := range announce.LinesFor(a, a.Out, s, list) {
+		text := a.Hints.Complete(line.Text)
+		if announce.IsForPerson(a, a.Out) {
+			a.PrintFolded("  ", announce.NewsTime(line.News)+"  "+announce.Plain(text))
+		} else {
+			a.Printf("%s  %s\n", announce.NewsTime(line.News), text)
 		}
-		a.Printf("%s  %s\n", announce.NewsTime(n), a.Hints.Complete(newstext.NewsText(n)))
 	}
 	if len(list) == 0 {
-		a.Say("no news%s", prose.Mark(!complete, " so far, but too few operators answered to be sure"))
+		a.Say("no news%s", prose.Mark(!complete, " so far, but too few "+a.ErrTerms("operators", "disks")+" answered to be sure"))
+	}
+}
+
+// emitNews prints every event, whether it has a line or not.
+func emitNews(a *cli.App, voice newstext.Voice, list []news.News) {
+	plain := map[string]string{}
+	for _, line := range voice.Lines(list) {
+		plain[line.ID] = announce.Plain(line.Text)
+	}
+	for _, n := range list {
+		m := announce.MessageOf(n)
+		m.Plain, m.Covered = plain[n.ID], plain[n.ID] == ""
+		a.Emit(m)
 	}
 }

@@ -210,7 +210,7 @@ func (w *watcher) pass(ctx context.Context, began time.Time, f health.Facts, uns
 	printed := map[string]bool{}
 	if unseen == nil || len(all) > 0 {
 		failed = errors.Join(deliver(w.passed, all, routes, func(r notify.Route, n news.News) error {
-			m := w.message(n)
+			m := w.message(f, n)
 			if !printed[n.ID] {
 				w.print(n, m)
 			}
@@ -261,19 +261,23 @@ func undelivered(failed error) error {
 }
 
 // message is what is passed on. Its reader may have to act from a machine that does not know the vault.
-func (w *watcher) message(n news.News) forwardedMessage {
+func (w *watcher) message(f health.Facts, n news.News) forwardedMessage {
 	m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: unattended.OriginOf(w.vault.String())}
+	m.Message, m.text = w.withAdvice(n, m.Message), w.withAdvice(n, f.Voice().Text(n))
+	return m
+}
+
+func (w *watcher) withAdvice(n news.News, text string) string {
 	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
-		m.Message = w.forAnyMachine(m.Message)
+		text = w.forAnyMachine(text)
 	}
 	if n.Kind == news.NewsEnrolled || n.Kind == news.NewsRequest && n.Open && n.Case != nil && n.Case.Request.By == n.Charter.Owner {
-		m.Message += "; that took the recovery words, so if the owner did not do it, they are stolen, and the way out is: " + health.HintMove
+		text += "; that took the recovery words, so if the owner did not do it, they are stolen, and the way out is: " + health.HintMove
 	}
 	if n.Kind == news.NewsBacklog {
-		m.Message += "; list the requests: holdfast guardian requests" + w.where
+		text += "; list the requests: holdfast guardian requests" + w.where
 	}
-	m.Message = w.Hints.Complete(m.Message)
-	return m
+	return w.Hints.Complete(text)
 }
 
 func (w *watcher) print(n news.News, m forwardedMessage) {
@@ -281,5 +285,9 @@ func (w *watcher) print(n news.News, m forwardedMessage) {
 		w.Emit(m)
 		return
 	}
-	w.Printf("%s  %s\n", announce.NewsTime(n), m.Message)
+	text := m.Message
+	if announce.IsForPerson(w.App, w.Out) {
+		text = m.text
+	}
+	w.Printf("%s  %s\n", announce.NewsTime(n), text)
 }

@@ -97,7 +97,7 @@ func (w *watcher) noticeMessage(f health.Facts, n concern.Notice) (forwardedMess
 		text = who + ": " + text
 	}
 	id := fmt.Sprintf("%s/%s/%d", kind, ident.SumRaw([]byte(n.Key)).Hex()[:16], w.now().UnixMilli())
-	m := w.message(news.News{
+	m := w.message(f, news.News{
 		ID: id, Kind: news.NewsKind(kind), Time: w.now(), Who: who, Charter: f.Charter, Open: !n.Over && n.NeedsPerson(), Text: text,
 	})
 	m.Severity = n.Severity

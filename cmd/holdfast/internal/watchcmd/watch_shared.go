@@ -1,6 +1,7 @@
 package watchcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,12 +37,14 @@ type forwardedMessage struct {
 	Job string `json:"job,omitempty"` // whose backup has found the event
 
 	Severity concern.Severity `json:"severity,omitempty"` // of a concern: critical, warning or note
+
+	text string // Message for a person, who may know only disks; empty if it is the same
 }
 
 func (forwardedMessage) MessageType() string { return "news" }
 
 func (m forwardedMessage) wrapped() notify.Message {
-	return m.Wrap(string(m.Kind), m.Open, m.Message, m)
+	return m.Wrap(string(m.Kind), m.Open, cmp.Or(m.text, m.Message), m)
 }
 
 // share sends the result of a look on routes of holdfast.toml.
@@ -53,7 +56,7 @@ func (w *watcher) share(ctx context.Context, routes []notify.Route, began time.T
 		if unseen != nil && len(all) == 0 {
 			return nil
 		}
-		return deliver(w.passed+record, all, routes, func(r notify.Route, n news.News) error { return r.Send(ctx, w.message(n).wrapped()) })
+		return deliver(w.passed+record, all, routes, func(r notify.Route, n news.News) error { return r.Send(ctx, w.message(f, n).wrapped()) })
 	}
 	return errors.Join(
 		w.noteLook(w.passed+sharedNews, unseen), send(sharedNews, f.Events), send(sharedEnds, endNews(f)),

@@ -1,0 +1,28 @@
+package announce
+
+import (
+	"io"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/alarm/newstext"
+	"holdfast/internal/vault/recorded"
+	"holdfast/internal/vault/situation"
+	"holdfast/vault"
+	"holdfast/vault/news"
+)
+
+// VoiceOf words a vault's news for a person at this machine.
+func VoiceOf(s *vault.Session) newstext.Voice {
+	return newstext.Voice{Store: situation.Of(s.Home.Dir, s.Charter()), Own: recorded.Load(s.Home.VaultDir(s.Name()))}
+}
+
+// IsForPerson reports whether a stream gets news in a person's words. JSON, a pipe and --verbose get each event in full.
+func IsForPerson(a *cli.App, w io.Writer) bool { return cli.Terminal(w) && !a.JSON && a.Verbose == 0 }
+
+// LinesFor returns the lines that a stream gets.
+func LinesFor(a *cli.App, w io.Writer, s *vault.Session, list []news.News) []newstext.Line {
+	if len(list) == 0 || !IsForPerson(a, w) {
+		return newstext.Voice{}.Lines(list)
+	}
+	return VoiceOf(s).Lines(list)
+}
