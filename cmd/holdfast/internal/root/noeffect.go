@@ -18,6 +18,16 @@ func warnOfNoEffect(a *cli.App, c *cobra.Command, rules map[string][]cli.NoEffec
 	}
 }
 
+// exceptInUnits returns rules that spare installed timers and services, which are known by a flag that they pass.
+// Release 1.3.0 has written flags without effect into them, and each start would warn.
+func exceptInUnits(rules []cli.NoEffect, unitFlag string) []cli.NoEffect {
+	spared := slices.Clone(rules)
+	for i := range spared {
+		spared[i].Without += " " + unitFlag
+	}
+	return spared
+}
+
 // noEffectRules lists, by command, the flags that are accepted and do nothing. Three kinds are left out:
 //   - what scripts pass to every command, such as --yes, --verbose and --retry-lock;
 //   - what says where a vault or a node is, since hints add that;
@@ -98,12 +108,13 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"s3 pair export":     {{Flags: "device", Without: "phrase-file", Why: "only --phrase-file enrols a device"}},
 		"s3 service install": s3Gateway,
 		"schedule install":   {{Flags: "user wait-for-network", With: "scheduler=none", Why: "--scheduler none installs no timer"}},
-		"serve s3":           s3Gateway,
+		"serve s3":           exceptInUnits(s3Gateway, "no-first-key"),
 		"setup": {
 			roomCheck,
 			{Flags: "user wait-for-network", With: "no-schedule", Why: "--no-schedule installs no timer"},
-			{Flags: mailServer, With: "yes no-notify webhook exec", Without: "mail", Why: "it is only for --mail"},
-			{Flags: "webhook-secret-file", With: "yes no-notify mail exec", Without: "webhook", Why: "it is only for --webhook"},
+			// These are saved beside any route, and they complete the routes of a lost machine.
+			{Flags: mailServer, With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --mail"},
+			{Flags: "webhook-secret-file", With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --webhook"},
 		},
 		"snapshots": {
 			{Flags: "last", With: "latest", Why: "--latest gives the number"},
@@ -125,7 +136,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		},
 		"vault move":    {roomCheck},
 		"vault paper":   {{Flags: "pointer language", With: "noted printed", Why: "no page is written"}},
-		"watch":         slices.Concat(watching, []cli.NoEffect{{Flags: "every", With: "once", Why: "--once makes one check"}}),
+		"watch":         slices.Concat(exceptInUnits(watching, "wait-for-network"), []cli.NoEffect{{Flags: "every", With: "once", Why: "--once makes one check"}}),
 		"watch install": watching,
 		"watch test":    watching,
 	}

@@ -67,6 +67,34 @@ func TestFlagWithEffectIsSilent(t *testing.T) {
 	}
 }
 
+// Setup gives the flags of routes to a lost machine's routes, and release 1.3.0 has copied all flags into its units.
+func TestNoEffectSparesResumedRoutesAndUnits(t *testing.T) {
+	for _, c := range []struct{ line, sparedBy string }{
+		{"setup --yes --smtp-user anna --smtp-password-file secret", "--resume reviewed.toml"},
+		{"setup --yes --webhook-secret-file secret", "--resume reviewed.toml"},
+		{"setup --yes --smtp mail.test:587", "--exec true"},
+		{"watch --once --exec true --smtp mail.test:587", "--wait-for-network 7m30s"},
+		{"serve s3 --ipfs-max-depth=9", "--no-first-key"},
+	} {
+		if !hasIdleFlag(t, c.line) || hasIdleFlag(t, c.line+" "+c.sparedBy) {
+			t.Errorf("%s must warn, but not with %s", c.line, c.sparedBy)
+		}
+	}
+}
+
+// hasIdleFlag reports whether a command line would warn. It does not run the command.
+func hasIdleFlag(t *testing.T, line string) bool {
+	t.Helper()
+	c, args, err := newRoot(&cli.App{}).Find(strings.Fields(line))
+	if err == nil {
+		err = c.ParseFlags(args)
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", line, err)
+	}
+	return slices.ContainsFunc(noEffectRules()[cli.VerbPath(c)], func(r cli.NoEffect) bool { return len(r.Among(c.Flags())) > 0 })
+}
+
 func TestNoEffectIsJSONWithJSON(t *testing.T) {
 	_, out, errs := runWithoutVault(t, "restore latest -t x --dry-run --verify --json")
 	if strings.Contains(out, "no effect") || !strings.Contains(errs, "--verify has no effect") {
