@@ -71,7 +71,7 @@ func table() []row {
 		Retired:          {"retired", 256 * mib, "backups may keep segments that `compact` or `rewrite` was to free"},
 		RewriteTraces:    {"rewrite-traces", 64 * mib, "`rewrite` no longer finds the content that earlier runs have left"},
 		Seen:             {"seen", 64 * mib, "open news are shown again, and those that are over are not shown"},
-		Recorded:         {"recorded", mib, "the news of what this machine has done are as long as another machine's"},
+		Recorded:         {"recorded", mib, "this machine's own news are shown in full"},
 		Declined:         {"declined", mib, "`status` and `vault change --follow-network` propose again the operators that were declined there"},
 		AccessKeys:       {"s3-keys.toml", mib, "S3 clients are refused, and the next `serve s3` makes a new first key"},
 		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},
