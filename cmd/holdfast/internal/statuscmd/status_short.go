@@ -91,7 +91,13 @@ func (v statusView) placeLines(verdict concern.Concern) (lines []string) {
 		lines = append(lines, "off-site: "+prose.Mark(c.Name != "", "the copy at "+c.Name+" ")+health.CopyText(c, v.Now))
 	}
 	refused := v.Refused()
-	if len(refused) > 0 {
+	if len(refused) > 0 && v.Store.Alone {
+		var names []string
+		for _, seat := range refused {
+			names = append(names, seat.Name)
+		}
+		lines = append(lines, "the store cannot use "+foldersOf(v.Store, names...)+" now; for the reason: "+health.HintVerbose)
+	} else if len(refused) > 0 {
 		lines = append(lines, refused.String())
 	}
 	if names := refused.Others(v.Silent()); len(names) > 0 && !v.Store.Alone {
