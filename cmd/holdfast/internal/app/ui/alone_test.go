@@ -26,7 +26,7 @@ var (
 	networkWords = regexp.MustCompile(`(?i)\b(seats?|operators?|members?|charters?|quorum|certificates?|lanes?|segments?|shards?|nodes?|ledger)\b` +
 		`|席位|运营方|成员|章程|法定人数|证书|分段|分片|节点|账本`)
 	// What is folded under "Technical details" is the page's --verbose.
-	unshown = regexp.MustCompile(`(?s)<details id="(cause|trouble)".*?</details>|<code.*?</code>|<[^>]*>`)
+	unshown = regexp.MustCompile(`(?s)<details id="(cause|trouble|output-\d+)".*?</details>|<code.*?</code>|<[^>]*>`)
 	labels  = regexp.MustCompile(`aria-label="([^"]*)"`)
 )
 
@@ -53,7 +53,11 @@ func TestNoPageOfALoneOwnerSpeaksOfANetwork(t *testing.T) {
 	troubled.facts.Requests[0].Changes = []visit.Change{{Rule: visit.RuleMembers, Unit: visit.Parties, Before: seat}}
 	dead.dead.Store(true)
 	names := []string{"well", "troubled", "new", "dead"}
-	m := newMachine(t, names, onOwnDisks(healthy()), troubled, onOwnDisks(empty()), dead).withStore(situation.Store{Alone: true}).withStored().serve()
+	m := newMachine(t, names, onOwnDisks(healthy()), troubled, onOwnDisks(empty()), dead).withStore(situation.Store{Alone: true}).withStored()
+	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n")
+	failed := taskView{Title: say("job_run"), Started: noon, Result: concern{Tone: bad, Text: say("job_run_failed")}, Lines: []string{"too few operators answer"}}
+	m.tasks[taskKey{"job", "nightly"}] = &task{view: failed}
+	m.serve().until("vault/well/jobs", "too few operators answer")
 	pages := []string{"start", "recover", "kept", "do/alone?run=1", "do/keep-copy?run=1"}
 	for _, name := range names {
 		m.until("vault/"+name+"/", map[bool]string{true: errDead.Error(), false: "Checked"}[name == "dead"])
@@ -156,4 +160,12 @@ func TestNewsIsShownInPlainWords(t *testing.T) {
 		t.Errorf("it says %q", words)
 	}
 	m.step(page, confirmation(preview), "The events are acknowledged")
+}
+
+func TestTheVerdictsStepIsNotRepeated(t *testing.T) {
+	plugIn := func(disk string) phrase { return say("next_plug_in", "names", disk) }
+	rows := once([]concern{{Text: say("verdict_missing"), Next: plugIn("/a")}, {Text: say("unseen_trash"), Next: plugIn("/a")}, {Next: plugIn("/b")}})
+	if len(rows) != 3 || rows[1].Next.Key != "" || rows[2].Next.Key == "" {
+		t.Errorf("%+v", rows)
+	}
 }

@@ -150,9 +150,11 @@ func withPlan(v *vaultState, c concern, plan remedy.Plan) concern {
 // once shows each sentence and each button only once, and "There is nothing to do" only if it stands alone.
 func once(rows []concern) (kept []concern) {
 	said, offered := map[string]bool{}, map[string]bool{}
-	for _, c := range rows {
+	for i, c := range rows {
 		text := fmt.Sprint(c.Text, c.Next, c.Buttons)
-		if c.Next.Key == "next_none" && len(rows) > 1 {
+		isIdle := c.Next.Key == "next_none" && len(rows) > 1
+		repeatsFirst := i > 0 && fmt.Sprint(c.Next) == fmt.Sprint(rows[0].Next)
+		if isIdle || repeatsFirst {
 			c.Next = phrase{}
 		}
 		if c.Buttons = unseenButtons(c.Buttons, offered); !said[text] {
