@@ -16,7 +16,8 @@ import (
 
 // This file holds the rule for a database whose program does not give up its lock. Files that do not change while they
 // are read are what a crash at that moment would leave, and SQLite recovers the last commit from those. That needs a
-// journal on disk: with one in memory, nothing shows whether the file holds half of a transaction.
+// journal on disk: with one in memory, nothing shows whether the file holds half of a transaction, unless the program
+// has never written to it.
 //
 // SPEC: A locked database is copied with its journal, if neither changes meanwhile.
 
@@ -39,7 +40,7 @@ func (s source) copyWhenAble(ctx context.Context, to string) (exact bool, _ erro
 		}
 		now := s.states()
 		hasRested := now.equal(before) || time.Since(lastWrite(s.path)) > pause
-		if hasRested && keepsJournal(s.path) {
+		if hasRested && s.isRecoverable() {
 			if exact, err := s.copyIdle(to, now); !errors.Is(err, errWritten) {
 				return exact, err
 			}
@@ -128,6 +129,24 @@ func (f fileStates) equal(other fileStates) bool {
 		}
 		return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 	})
+}
+
+// isRecoverable reports whether the files of a locked database lead to its last commit.
+func (s source) isRecoverable() bool { return keepsJournal(s.path) || s.isOlderThanLockHolder() }
+
+// isOlderThanLockHolder reports whether the last write came before the start of the program that has the lock.
+// A transaction that changes nothing takes the lock, and makes no journal.
+func (s source) isOlderThanLockHolder() bool {
+	started, isKnown := lockHolderStart(s.file)
+	info, err := s.file.Stat()
+	if !isKnown || err != nil {
+		return false
+	}
+	lag := 20 * time.Millisecond                                   // of a time stamp behind the clock
+	if info.ModTime().Nanosecond()%int(10*time.Millisecond) == 0 { // the file system rounds it
+		lag = 2 * time.Second
+	}
+	return info.ModTime().Add(lag).Before(started)
 }
 
 // keepsJournal reports whether a database's program writes to a journal on disk before it changes the database. Each

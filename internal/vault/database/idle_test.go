@@ -24,12 +24,22 @@ type holder struct {
 
 // hold returns a database with four rows, of which the holder has added two.
 func hold(t *testing.T, mode string) (holder, string) {
+	h, path := startHolder(t)
+	h.run("PRAGMA journal_mode=" + mode + ";" + sale)
+	return h, path
+}
+
+// startHolder returns a database with two rows, which was last written a day before its holder started.
+func startHolder(t *testing.T) (holder, string) {
 	program, err := exec.LookPath("sqlite3")
 	if err != nil {
 		t.Skip("it needs the program sqlite3")
 	}
 	c, path := open(t, "delete")
 	c.Close()
+	if err := os.Chtimes(path, time.Time{}, time.Now().Add(-24*time.Hour)); err != nil {
+		t.Fatal(err)
+	}
 	var complaints bytes.Buffer
 	cmd := exec.Command(program, "-bail", path)
 	cmd.Stderr = &complaints
@@ -43,7 +53,7 @@ func hold(t *testing.T, mode string) (holder, string) {
 			t.Error(err, complaints.String())
 		}
 	})
-	h.run("PRAGMA locking_mode=exclusive; PRAGMA journal_mode=" + mode + ";" + sale)
+	h.run("PRAGMA locking_mode=exclusive;")
 	return h, path
 }
 

@@ -61,7 +61,7 @@ func openSource(ctx context.Context, path string, info fs.FileInfo, wait time.Du
 
 // AtRest is a snapshot.ArchiveOptions.DatabaseAtRest. It takes a lock for a moment, since a program that keeps its
 // journal in memory shows an unfinished write in no other way. It does not wait, and writes nothing.
-// A database that its program keeps locked is at rest if that keeps a journal on disk, and the journal holds no data.
+// A database that its program keeps locked is at rest if it is recoverable, and no journal holds data.
 func AtRest(ctx context.Context, path string, info fs.FileInfo) bool {
 	defer catch(new(error))
 	s, err := openSource(ctx, path, info, 0)
@@ -69,7 +69,7 @@ func AtRest(ctx context.Context, path string, info fs.FileInfo) bool {
 		return false
 	}
 	defer s.Close()
-	showsWrites := s.lock(ctx, 0) == nil || keepsJournal(s.path)
+	showsWrites := s.lock(ctx, 0) == nil || s.isRecoverable()
 	return showsWrites && !hasDataInJournal(s.path)
 }
 

@@ -1,0 +1,25 @@
+package database_test
+
+import (
+	"maps"
+	"os"
+	"testing"
+
+	"holdfast/internal/vault/database"
+)
+
+func TestLockedDatabaseNeedsNoJournalUntilItsProgramWrites(t *testing.T) {
+	h, path := startHolder(t)
+	h.run("PRAGMA journal_mode=memory; BEGIN EXCLUSIVE; COMMIT;")
+	before := filesBeside(path)
+	if !database.AtRest(t.Context(), path, must(os.Stat(path))) {
+		t.Error("it is not at rest")
+	}
+	if rows := rowsInCopy(t, path); rows != 2 || !maps.Equal(before, filesBeside(path)) {
+		t.Errorf("the copy has %d rows, or the files have changed", rows)
+	}
+	h.run(spill())
+	if database.AtRest(t.Context(), path, must(os.Stat(path))) {
+		t.Error("half of a transaction is at rest")
+	}
+}
