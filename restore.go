@@ -54,6 +54,7 @@ type Report struct {
 }
 
 // Restore writes a snapshot into the folder target, and nothing outside of it. Options may be nil.
+// For a single file, target can also be a file to replace, or a new path with the same name or extension.
 // The report is valid also with an error. After an interruption the same call continues.
 func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptions) (report Report, err error) {
 	o = cmp.Or(o, &RestoreOptions{})

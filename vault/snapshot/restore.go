@@ -59,7 +59,8 @@ func ParseOverwrite(s string) (Overwrite, error) {
 type RestoreOptions struct {
 	// Target is the folder to restore into; it is made if it is not there.
 	// Nothing is written outside of it, whatever the snapshot or the target say.
-	// If it is an existing file, exactly one file must be asked for, and takes its place.
+	// If it is an existing file, exactly one file must be asked for, and takes its place. A single file also gets
+	// a new path that has its name or its extension, unless that path ends with a separator.
 	Target string
 	// NoLink refuses a Target that is a link, with ErrTargetLink: the user did not name it.
 	NoLink bool
@@ -139,7 +140,7 @@ type RestoreOptions struct {
 
 	of    *Snapshot // set by Snapshot.Limit
 	asked *Scope    // the caller's own Paths and Omitted, where the source has replaced them
-	as    string    // the name of the one file that is restored, if the target was a file
+	as    string    // the name of the one file that is restored, if the target was its path
 }
 
 // Restorer turns a tree into files.
@@ -162,10 +163,14 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if r.Options.Verify && r.Options.Check == nil {
 		return Summary{}, errors.New("restore: nothing to verify with")
 	}
-	if r.Options.NoLink || !filetarget.IsFile(r.Options.Target) {
-		return r.intoFolder(ctx, root, subpath)
+	switch {
+	case r.Options.NoLink:
+	case filetarget.IsFile(r.Options.Target):
+		return r.ontoFile(ctx, root, subpath)
+	case filetarget.NewName(r.Options.Target) != "":
+		return r.toNewPath(ctx, root, subpath)
 	}
-	return r.ontoFile(ctx, root, subpath)
+	return r.intoFolder(ctx, root, subpath)
 }
 
 // intoFolder is Restore for a target that is a folder, or is to become one.

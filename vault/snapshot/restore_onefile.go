@@ -7,15 +7,16 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"holdfast/internal/system/filetarget"
 	"holdfast/seal"
 )
 
-// This file holds the rule for a target that is a file. The restore goes into that file's folder, and the one file that
-// was asked for takes the target's name there. So all rules for replacing a file hold.
+// This file holds the rule for a target that is a file's path. The restore goes into that path's folder, and the one file
+// that was asked for takes the target's name there. So all rules for replacing a file hold.
 //
-// SPEC: If the target is an existing file, the one file that you name replaces it.
+// SPEC: For a single file, the target can be a file to replace, or a new path with the same name or extension.
 
 // ontoFile is Restore for a target that is a file.
 func (r *Restorer) ontoFile(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
@@ -36,32 +37,86 @@ func (r *Restorer) ontoFile(ctx context.Context, root seal.ChunkID, subpath stri
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: %w", err)
 	}
+	return r.toPath(ctx, root, subpath, place)
+}
+
+// toPath restores one file, and gives it the path place.
+func (r *Restorer) toPath(ctx context.Context, root seal.ChunkID, file, place string) (Summary, error) {
 	dir, name := filepath.Split(place) // Dir would resolve a ".." without regard to links
 	one := *r
 	one.Options.Target, one.Options.as = cmp.Or(dir, "."), name
-	return one.intoFolder(ctx, root, subpath)
+	return one.intoFolder(ctx, root, file)
 }
 
-// pickedOntoFile restores the one file that the user has picked in a folder: by Include, or by a whole snapshot that
-// has no other source. A folder that happens to hold one file is still a folder.
+// toNewPath is Restore for a target that does not exist. It becomes a folder unless it is the path of a single file.
+func (r *Restorer) toNewPath(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
+	n, err := Find(ctx, r.Source, root, subpath)
+	if err != nil {
+		return Summary{}, fmt.Errorf("restore: %w", err)
+	}
+	target := r.Options.Target
+	if n.Type != Dir && filetarget.IsPathOf(target, string(n.Name)) {
+		return r.toPath(ctx, root, subpath, target)
+	}
+	if n.Type != Dir || !r.mayPickFor(target, subpath) {
+		return r.intoFolder(ctx, root, subpath)
+	}
+	files, patterns, err := r.firstFiles(ctx, root, subpath)
+	isOne := err == nil && r.isPicked(files, subpath) // a restore into a folder lists what cannot be read
+	if !isOne || !filetarget.IsPathOf(target, files[0]) {
+		return r.intoFolder(ctx, root, subpath)
+	}
+	sum, err := r.withoutPatterns().toPath(ctx, root, files[0], target)
+	sum.Patterns = patterns
+	return sum, err
+}
+
+// mayPickFor reports whether the options may pick a file that fits a new target. It saves most restores a second walk.
+func (r *Restorer) mayPickFor(target, subpath string) bool {
+	o, name := &r.Options, filetarget.NewName(target)
+	if o.Include.Empty() {
+		fits := func(source string) bool { return filetarget.IsPathOf(target, source) }
+		return join(subpath) == "" && slices.ContainsFunc(o.Paths, fits)
+	}
+	return filetarget.HasExtension(name) || slices.ContainsFunc(o.Include.patterns, func(p pattern) bool {
+		p.elements, p.anchored, p.stars = p.elements[len(p.elements)-1:], false, false
+		if p.fold {
+			return p.match([]string{lower(name)}, true)
+		}
+		return p.match([]string{name}, true)
+	})
+}
+
+// isPicked reports whether the user has picked one file in a folder: by Include, or by a whole snapshot that has no
+// other source. A folder that happens to hold one file is still a folder.
+func (r *Restorer) isPicked(files []string, subpath string) bool {
+	if len(files) != 1 {
+		return false
+	}
+	isSource := join(subpath) == "" && pathSet(r.Options.Paths)[files[0]]
+	return isSource || !r.Options.Include.Empty()
+}
+
+// withoutPatterns returns a Restorer for the file that was picked. The patterns begin at its folder, and would miss it.
+func (r *Restorer) withoutPatterns() *Restorer {
+	one := *r
+	one.Options.Include, one.Options.Exclude = nil, nil
+	return &one
+}
+
+// pickedOntoFile is ontoFile for a subpath that is a folder.
 func (r *Restorer) pickedOntoFile(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
 	files, patterns, err := r.firstFiles(ctx, root, subpath)
 	if err != nil {
 		return Summary{}, err
 	}
-	include := r.Options.Include
-	if len(files) == 0 && len(include.Unmatched()) > 0 {
+	if len(files) == 0 && len(r.Options.Include.Unmatched()) > 0 {
 		return Summary{Patterns: patterns}, nil
 	}
-	isOne := len(files) == 1
-	isSource := isOne && join(subpath) == "" && pathSet(r.Options.Paths)[files[0]]
-	isPicked := isSource || !include.Empty()
-	if !isOne || !isPicked {
+	if !r.isPicked(files, subpath) {
 		return Summary{}, fmt.Errorf("restore: %w", &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrNotOneFile})
 	}
-	one := *r
-	one.Options.Include, one.Options.Exclude = nil, nil // they begin at the folder
-	sum, err := one.ontoFile(ctx, root, files[0])
+	sum, err := r.withoutPatterns().ontoFile(ctx, root, files[0])
 	sum.Patterns = patterns
 	return sum, err
 }

@@ -72,8 +72,60 @@ func TestTargetsThatCannotTakeAFile(t *testing.T) {
 		}
 	}
 	wantFile(t, dir+"/file", "mine")
-	restore(t, m, root, "/note", RestoreOptions{Target: dir + "/new.txt"})
-	wantFile(t, dir+"/new.txt/note", "stored")
+}
+
+func TestNewTargetIsAFilesPathIfItHasItsNameOrExtension(t *testing.T) {
+	m := newMemStore()
+	folder := func(name string, files ...string) Node {
+		var nodes []Node
+		for _, file := range files {
+			nodes = append(nodes, m.file(t, file, []byte("stored")))
+		}
+		return Node{Name: []byte(name), Type: Dir, Mode: 0o755, Tree: m.tree(t, nodes...)}
+	}
+	root := m.tree(t, folder("a", "note", "odd.", "x.csv", "y.csv"), folder("b.txt", "b.txt"))
+	for _, c := range []struct {
+		path, target, want string
+		o                  RestoreOptions
+	}{
+		{path: "/a/x.csv", target: "x.csv", want: "x.csv"},
+		{path: "/a/x.csv", target: "gone/old.csv", want: "gone/old.csv"},
+		{path: "/a/note", target: "note", want: "note"},
+		{path: "/a/note", target: "note", want: "note/note", o: RestoreOptions{NoLink: true}},
+		{path: "/a/x.csv", target: "x.csv/", want: "x.csv/x.csv"},
+		{path: "/a/x.csv", target: "x.csv/.", want: "x.csv/x.csv"},
+		{path: "/a/x.csv", target: "x.old", want: "x.old/x.csv"},
+		{path: "/a/note", target: "back", want: "back/note"},
+		{path: "/a/odd.", target: "back.", want: "back./odd."},
+		{path: "/b.txt", target: "b.txt", want: "b.txt/b.txt"},
+		{target: "old.csv", want: "old.csv", o: RestoreOptions{Include: matcher(t, "x.*")}},
+		{target: "note", want: "note", o: RestoreOptions{Include: matcher(t, "/a/no*")}},
+		{target: "x.csv", want: "x.csv/a/x.csv", o: RestoreOptions{Include: matcher(t, "*.csv")}},
+		{target: "x.old", want: "x.old/a/x.csv", o: RestoreOptions{Include: matcher(t, "x.csv")}},
+		{target: "c.txt", want: "c.txt", o: RestoreOptions{Paths: []string{"/b.txt/b.txt"}, Exclude: matcher(t, "/a")}},
+	} {
+		dir := t.TempDir()
+		c.o.Target, c.o.DryRun = dir+"/"+c.target, true
+		restore(t, m, root, c.path, c.o)
+		if names := listDir(t, dir); len(names) > 0 {
+			t.Errorf("a dry run to %s has made %q", c.target, names)
+		}
+		c.o.DryRun = false
+		for range 2 { // the same command continues
+			restore(t, m, root, c.path, c.o)
+			wantFile(t, dir+"/"+c.want, "stored")
+		}
+	}
+}
+
+func TestJournalOfADeletedDatabaseIsSetAside(t *testing.T) {
+	m, dir := newMemStore(), t.TempDir()
+	root := m.tree(t, m.file(t, "till.db", []byte(databasePage("stored"))))
+	putFile(t, dir+"/old.db-wal", walStart+"mine")
+	restore(t, m, root, "/till.db", RestoreOptions{Target: dir + "/old.db"})
+	if got := listDir(t, dir); !slices.Equal(got, []string{"old.db", "old.db-wal.before-restore"}) {
+		t.Errorf("the folder has %q", got)
+	}
 }
 
 func TestLinkReplacesALinkAndNotItsFile(t *testing.T) {

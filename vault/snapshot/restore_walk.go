@@ -198,7 +198,7 @@ const (
 func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []Node) (verdict, error) {
 	d, n := j.dir, &j.node
 	if d.folder == nil {
-		j.spot = spot{name: string(n.Name)}
+		j.spot = spot{name: r.nameOf(n)}
 		return toWrite, j.gather(journals)
 	}
 	s, info, err := d.locate(r.nameOf(n))

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -38,9 +39,33 @@ func IsFile(target string) bool {
 	return info.Mode().IsRegular()
 }
 
+// IsPathOf reports whether a target is the path that a file gets if it is restored alone. That is an existing file, or a
+// new name that is the file's own or has its extension. File is a path in a snapshot.
+func IsPathOf(target, file string) bool {
+	name := NewName(target)
+	if name == "" {
+		return IsFile(target)
+	}
+	hasSameExtension := HasExtension(name) && path.Ext(name) == path.Ext(file)
+	return hasSameExtension || name == path.Base(file)
+}
+
+// NewName returns the last name in a target that does not exist. It is empty if the target exists, or is written as a folder.
+func NewName(target string) string {
+	_, name := filepath.Split(target)
+	isDots := name == "." || name == ".."
+	if _, err := os.Lstat(target); isDots || !os.IsNotExist(err) {
+		return ""
+	}
+	return name
+}
+
+// HasExtension reports whether something follows the last dot of a name.
+func HasExtension(name string) bool { return len(path.Ext(name)) > 1 }
+
 // isStream reports whether a path names an open descriptor, behind which may be a log that must not be replaced.
-func isStream(path string) bool {
-	dir := filepath.ToSlash(filepath.Dir(path))
+func isStream(target string) bool {
+	dir := filepath.ToSlash(filepath.Dir(target))
 	isOfProcess := strings.HasPrefix(dir, "/proc/") && strings.HasSuffix(dir, "/fd")
 	return dir == "/dev" || dir == "/dev/fd" || isOfProcess
 }
@@ -48,24 +73,24 @@ func isStream(path string) bool {
 // CheckFolder returns an Error if something that is no folder is at a target, or above it. Other obstacles show when
 // the folder is made.
 func CheckFolder(target string) error {
-	path := target
+	at := target
 	for {
-		if _, err := os.Lstat(path); err == nil {
+		if _, err := os.Lstat(at); err == nil {
 			break
 		}
-		above, _ := filepath.Split(path) // Dir would resolve a ".." without regard to links
-		if above = strings.TrimRight(above, `/`+string(filepath.Separator)); above == "" || above == path {
+		above, _ := filepath.Split(at) // Dir would resolve a ".." without regard to links
+		if above = strings.TrimRight(above, `/`+string(filepath.Separator)); above == "" || above == at {
 			return nil
 		}
-		path = above
+		at = above
 	}
-	switch info, err := os.Stat(path); {
+	switch info, err := os.Stat(at); {
 	case os.IsNotExist(err):
-		return &Error{path, ErrDangling}
+		return &Error{at, ErrDangling}
 	case err != nil || info.IsDir():
 		return nil
-	case IsFile(path):
-		return &Error{path, ErrNotFolder}
+	case IsFile(at):
+		return &Error{at, ErrNotFolder}
 	}
-	return &Error{path, ErrSpecial}
+	return &Error{at, ErrSpecial}
 }

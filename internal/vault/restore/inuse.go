@@ -147,7 +147,8 @@ func (r *Run) findInUse(ctx context.Context, p Pass) error {
 		return err
 	}
 	o := &p.Options
-	changes := targetChanges{target: realPath(o.Target), isFile: filetarget.IsFile(o.Target), path: p.Path, verified: o.Verify && o.Overwrite != snapshot.Never}
+	changes := targetChanges{target: realPath(o.Target), path: p.Path, verified: o.Verify && o.Overwrite != snapshot.Never}
+	changes.isFile = filetarget.IsFile(o.Target) || r.inUse.isDeletedFile(changes.target)
 	o.DryRun, o.Verify, o.Counters, o.Early, o.First, o.Shared = true, false, nil, nil, nil, nil
 	o.Progress = func(e snapshot.Event) {
 		if path, changed := changes.of(e); changed {
@@ -157,6 +158,15 @@ func (r *Run) findInUse(ctx context.Context, p Pass) error {
 	_, err = p.run(ctx)
 	r.inUse.checked[p.key()] = err == nil
 	return err
+}
+
+// isDeletedFile reports whether a program still uses a deleted SQLite database that had this path.
+func (c *inUseCheck) isDeletedFile(path string) bool {
+	if filetarget.NewName(path) == "" {
+		return false
+	}
+	db, found := c.finder.Of(path)
+	return found && db.Product == inuse.SQLite
 }
 
 func (c *inUseCheck) note(target, path string) {
@@ -174,7 +184,7 @@ func (c *inUseCheck) note(target, path string) {
 // targetChanges reads the events of a dry run.
 type targetChanges struct {
 	target   string // absolute, and without links
-	isFile   bool   // the target is a file, and all events are of that file or its journals
+	isFile   bool   // the target is a file's path, and all events are of that file or its journals
 	path     string // in the snapshot
 	verified bool   // a file that seems the same may still be replaced
 }

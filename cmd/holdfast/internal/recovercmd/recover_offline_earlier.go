@@ -5,11 +5,13 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/system/filetarget"
 	"holdfast/internal/system/shell"
 )
 
 // commandFor returns a recovery's command line for another snapshot; it is empty if the line restores nothing.
 // The snapshot gets a folder of its own in the target, which may hold parts of the one that has failed.
+// A single file keeps the path that it was given.
 func commandFor(args []string, id string) string {
 	words, target, chosen := []string{"holdfast"}, "", id
 	for i := 0; i < len(args); i++ {
@@ -33,5 +35,8 @@ func commandFor(args []string, id string) string {
 	if target == "" {
 		return ""
 	}
-	return strings.Join(append(words, "--snapshot", shell.Quote(chosen), "--target", shell.Quote(filepath.Join(target, id))), " ")
+	if _, sub := snaps.SplitRef(chosen); !filetarget.IsPathOf(target, sub) {
+		target = filepath.Join(target, id)
+	}
+	return strings.Join(append(words, "--snapshot", shell.Quote(chosen), "--target", shell.Quote(target)), " ")
 }

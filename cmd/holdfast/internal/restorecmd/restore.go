@@ -50,7 +50,7 @@ type RestoreFlags struct {
 const OverwriteHelp = "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never"
 
 // TargetHelp describes --target.
-const TargetHelp = "the folder to restore into; for a single file, also an existing file to replace"
+const TargetHelp = "the folder to restore into; for a single file, also its path"
 
 func RestoreCommand(a *cli.App) *cobra.Command {
 	var f RestoreFlags
@@ -60,8 +60,8 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
 			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
 			"that differ are fetched.\n\n" +
-			"If the target is an existing file, the one file that PATH or --include names replaces it.\n" +
-			"A target that does not exist always becomes a folder.\n\n" +
+			"For a single file, the target can be a file, or a new path with that file's name or extension.\n" +
+			"End a new path with / to get a folder.\n\n" +
 			"\"latest\" is the newest complete snapshot of this machine. If it has none that matches\n" +
 			"and exactly one other machine has, that machine's is used; if several have, choose one with\n" +
 			"--device. latest:PATH is the newest snapshot that can contain PATH. The first line of the output\n" +

@@ -90,7 +90,6 @@ func (r *Restoring) tellEnded(e restore.Ended) {
 		TellUnread(r.App, e.Snapshot, e.Path, e.Options)
 		tellLink(r.App, e.Snapshot, e.Path, e.Summary.Link)
 		r.printRestore(e)
-		r.tellNewFolder(e)
 	}
 }
 

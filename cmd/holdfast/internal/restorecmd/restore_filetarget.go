@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,7 +13,6 @@ import (
 	"holdfast/internal/system/filetarget"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
-	"holdfast/internal/vault/restore"
 )
 
 var errSecret = errors.New("holds recovery words, a share or a key, which a restore does not replace")
@@ -25,12 +22,12 @@ var errSecret = errors.New("holds recovery words, a share or a key, which a rest
 func (f *RestoreFlags) CheckTarget(a *cli.App, oneSnapshot bool) error {
 	target := f.Options.Target
 	switch {
+	case f.Report != "" && isSameFile(target, f.Report):
+		return exit.Usagef("--report and --target name the same file; give the report another name")
 	case !oneSnapshot || !filetarget.IsFile(target):
 		return explainTarget(a, target, filetarget.CheckFolder(target))
 	case holdsSecret(target):
 		return explainTarget(a, target, &filetarget.Error{Path: target, Why: errSecret})
-	case isSameFile(target, f.Report):
-		return exit.Usagef("--report and --target name the same file; give the report another name")
 	}
 	return nil
 }
@@ -48,7 +45,10 @@ func holdsSecret(file string) bool {
 func isSameFile(a, b string) bool {
 	infoA, errA := os.Stat(a)
 	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+	if errA != nil || errB != nil {
+		return cli.Absolute(a) == cli.Absolute(b)
+	}
+	return os.SameFile(infoA, infoB)
 }
 
 // explainTarget adds a command that works to the refusal of a target.
@@ -88,24 +88,4 @@ func withTarget(args []string, old, target string) string {
 		}
 	}
 	return shell.Words(append(words, "--target", target)...) // the last one counts
-}
-
-// tellNewFolder says where one file has gone, if its target was new and looks like the name of such a file.
-func (r *Restoring) tellNewFolder(e restore.Ended) {
-	target, name := e.Options.Target, path.Base(e.Path)
-	hasEnding := path.Ext(name) != "" && path.Ext(name) == filepath.Ext(target)
-	hasName := filepath.Base(target) == name
-	looksLikeFile := hasEnding || hasName
-	if !r.isNewTarget || !looksLikeFile {
-		return
-	}
-	file := filepath.Join(target, name)
-	if info, err := os.Lstat(file); err != nil || info.IsDir() || e.Summary.Files != 1 {
-		return
-	}
-	next := "holdfast dump writes a file under a new name"
-	if hasName {
-		next = "to get it at the target's path, remove that folder and run: " + withTarget(r.Args, target, filepath.Dir(filepath.Clean(target)))
-	}
-	r.Say("the file is %s, because a target that does not exist becomes a folder; %s", cli.FileName(file), next)
 }

@@ -52,8 +52,6 @@ func newReport(a *cli.App, f RestoreFlags) *report {
 	switch {
 	case f.Report != "" || f.Options.DryRun: // a dry run has no --report
 		r.file = restore.ReportAt(f.Report, r.target, backupflags.HoldsSecret)
-	case filetarget.IsFile(r.target): // it has no room for a list, and the one file's failure is printed
-		r.file = restore.ReportAt("", r.target, backupflags.HoldsSecret)
 	case f.ReportAll:
 		r.file = restore.ReportIn(r.target, restore.ReportName)
 	default:
@@ -112,6 +110,9 @@ func (r *report) item(state fileState, e restore.Item) {
 	r.states[state]++
 	gaps := damageOf(e.Err)
 	if r.onlyMissing && gaps == nil && state != stateLost && state != stateOutOfReach {
+		return
+	}
+	if r.onlyMissing && filetarget.IsPathOf(r.target, e.Path) { // the list would need a folder in the file's place
 		return
 	}
 	m := reportFileMessage{State: state, Path: cli.PathOf(cmp.Or(e.Path, "/")), Type: e.Type, SnapshotID: snapshotID(e.Snapshot), Target: e.Target, damage: gaps}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -42,8 +41,6 @@ type Restoring struct {
 	room     neededRoom
 	asked    bool // the user was asked about newer files
 
-	isNewTarget bool // it did not exist before this run
-
 	successors map[ident.CID]successor // see findSuccessors
 
 	// unselected are the snapshots of which --include has selected nothing. What they lack is told after
@@ -54,8 +51,6 @@ type Restoring struct {
 // RestoreFrom runs do, which calls Hosts or Single, and ends with the report and the exit code.
 func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restoring) error) error {
 	r := &Restoring{App: a, RestoreSource: src, flags: f, report: newReport(a, f), room: neededRoom{}}
-	_, absent := os.Lstat(f.Options.Target)
-	r.isNewTarget = absent != nil
 	if err := r.report.begin(); err != nil {
 		return err
 	}
