@@ -19,6 +19,7 @@ type awaited struct {
 }
 
 // awaitReturns lists the files of the open losses. A loss whose snapshots cannot be read stays open.
+// So does one whose earlier snapshot was rewritten: that may lack the lost files, and all that it has would seem to be back.
 func (n *census) awaitReturns(ctx context.Context) {
 	if n.note.Stream { // the census knows only its size
 		return
@@ -26,7 +27,8 @@ func (n *census) awaitReturns(ctx context.Context) {
 	for _, l := range n.accepted.Open(n.note.Losses) {
 		part := slices.IndexFunc(n.note.Parts, func(p censusPart) bool { return string(p.Path) == string(l.Path) })
 		before, err := n.catalog().VersionOf(ctx, n.Device(), n.source(), l.Before)
-		if part < 0 || err != nil || !before.Open {
+		isWhole := err == nil && before.Open && before.Rewrites() == 0
+		if part < 0 || !isWhole {
 			continue
 		}
 		after := func(see func(loss.Item)) error {

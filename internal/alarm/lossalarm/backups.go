@@ -39,12 +39,16 @@ func InSource(l catalog.Loss) concern.Concern {
 		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s --only %s", name, l.ID())
 		return c
 	}
-	c.Subject = what + "; " + keeping(fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), l.Kept, l.Change.Size())
+	state, back := fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), "bring it back"
+	c.Subject = what + "; " + keeping(state, l.Kept, l.Change.Size())
+	if l.Last.Rewrites() > 0 {
+		c.Subject, back = what+"; files were taken out of "+state+", so it may lack the lost ones", "bring back what is left"
+	}
 	if last, newest := l.Last.Link.Entry, l.Newest.Link.Entry; last.Lane == newest.Lane && last.Source == newest.Source {
 		name = l.Last.ID() // it stays the same while the alarm lasts
 	}
-	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; "+
-		"after that, or if this was intended: holdfast loss accept %.8s", l.Last.ID(), name)
+	c.Next = fmt.Sprintf("%s with: holdfast restore %.8s --target DIR; "+
+		"after that, or if this was intended: holdfast loss accept %.8s", back, l.Last.ID(), name)
 	if !l.Last.Open { // this device may not read
 		c.Next = fmt.Sprintf("on a machine that may read, bring it back with: holdfast restore %.8s --target DIR; "+
 			"after that, or if this was intended, run on this machine: holdfast loss accept %.8[1]s", l.Last.ID())

@@ -24,6 +24,7 @@ type SuddenLoss struct {
 	Host             string
 	Paths            []string
 	Snapshot, Inside string // the ID of that state, and the path in it
+	Rewritten        bool   // files were taken out of that state
 	Newest           string // the ID of the source's newest snapshot
 }
 
@@ -44,7 +45,7 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	for _, l := range losses {
 		one := SuddenLoss{
 			Key: lossalarm.InSource(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()),
-			Inside: "/", Newest: l.Newest.ID(),
+			Inside: "/", Newest: l.Newest.ID(), Rewritten: l.Last.Rewrites() > 0,
 		}
 		if len(l.Path) > 0 {
 			one.Paths = []string{string(l.Path)}

@@ -40,8 +40,13 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	if l.Before.IsZero() {
 		return []concern{row}
 	}
-	if row.Next = say("sudden_expires", "time", l.Before); l.Kept {
+	switch {
+	case l.Rewritten:
+		row.Next = say("sudden_rewritten", "time", l.Before)
+	case l.Kept:
 		row.Next = say("sudden_kept", "time", l.Before)
+	default:
+		row.Next = say("sudden_expires", "time", l.Before)
 	}
 	back := v.url + "/restore?" + url.Values{"snapshot": {l.Snapshot}, "path": {l.Inside}}.Encode()
 	if l.OnlyMissing {
