@@ -12,6 +12,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/compact"
 )
 
 // This file holds the order in which an owner is led to the space that he can have today.
@@ -27,6 +28,8 @@ type adviser struct {
 	app     *cli.App
 	session *vault.Session
 	kitFile string
+	// isMeasured says that the command has just found nothing to repack at the lowest limit.
+	isMeasured bool
 
 	used      int64    // by the vault, on all disks together
 	obstacles []string // why some deleted data cannot be freed today
@@ -37,12 +40,21 @@ type adviser struct {
 //
 // SPEC: It ends with what still takes space, and the next command.
 func Advise(ctx context.Context, a *cli.App, s *vault.Session, kitFile string) bool {
+	return (&adviser{app: a, session: s, kitFile: kitFile}).advise(ctx)
+}
+
+// AdviseAfterCompact is Advise for a compaction that has found nothing to repack at a limit between 0 and 1.
+func AdviseAfterCompact(ctx context.Context, a *cli.App, s *vault.Session, kitFile string, maxUnused float64) {
+	(&adviser{app: a, session: s, kitFile: kitFile, isMeasured: maxUnused <= compact.LeastUnused}).advise(ctx)
+}
+
+func (v *adviser) advise(ctx context.Context) bool {
+	a := v.app
 	isUnread := a.Quiet || a.JSON
-	if isUnread || !cli.NeedsNoWait(s) {
+	if isUnread || !cli.NeedsNoWait(v.session) {
 		return false
 	}
-	v := &adviser{app: a, session: s, kitFile: kitFile}
-	for _, step := range []func(context.Context) (bool, error){v.waste, v.requested, v.repackable, v.largeFile} {
+	for _, step := range []func(context.Context) (bool, error){v.waste, v.requested, v.tooLargeToSearch, v.repackable, v.largeFile} {
 		advised, err := step(ctx)
 		if err != nil && ctx.Err() == nil {
 			a.Warn("it is not known whether more space can be freed: %v", err)
@@ -72,6 +84,7 @@ func (v *adviser) waste(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	size := w.Trash + w.Leftovers + w.Checkpoints.freed
+	w.stakes.show(v.app)
 	v.app.Say("the trash and unfinished backups still take %s; next: %v", prose.FormatSize(size), withKit(v.kitFile, "store", "free"))
 	return true, nil
 }
@@ -94,6 +107,8 @@ func (v *adviser) requested(ctx context.Context) (bool, error) {
 	for _, snap := range d.Going[:min(len(d.Going), mostListed)] {
 		args = append(args, snap.ID()[:8])
 	}
+	d.stakes.addEndedLosses(ctx, v.session, d.entries())
+	d.stakes.show(v.app)
 	v.app.Say("the deletion of %s is requested and still waits; to finish it today, without undo: %v",
 		prose.Plural(len(d.Going), "snapshot"), withKit(v.kitFile, append(args, "--now")...))
 	return true, nil
@@ -120,6 +135,10 @@ func (v *adviser) lackOfRoom(send int64) string {
 func SayHowToDelete(a *cli.App, kitFile string) {
 	a.Say("nothing to free: the backups use all the space, as holdfast stats shows")
 	a.Say("to delete a backup today: %v", withKit(kitFile, "forget", "SNAP", "--now"))
+	sayHowToRewrite(a, kitFile)
+}
+
+func sayHowToRewrite(a *cli.App, kitFile string) {
 	a.Say("to take a large file or folder out of all backups: %v", rewriteCommand(kitFile, "PATH"))
 }
 

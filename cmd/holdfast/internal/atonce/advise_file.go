@@ -1,13 +1,14 @@
 package atonce
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"slices"
 	"strings"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/visible"
 	"holdfast/seal"
 	"holdfast/vault"
@@ -37,15 +38,27 @@ func (v *adviser) largeFile(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	search := fileSearch{session: v.session, least: max(worthFreeing, v.used/largeShare), trees: map[seal.ChunkID]bool{}, contents: map[[sha256.Size]byte]bool{}}
-	path, size, err := search.largestOnlyIn(ctx, d.Going, newest)
-	if err != nil || path == "" {
+	file, err := search.largestOnlyIn(ctx, d.Going, newest, all)
+	if err != nil || file.path == "" {
 		return false, err
 	}
-	if lack := v.lackOfRoom(min(mostMoved, max(0, v.used-size))); lack != "" {
+	v.warnOfLosses(ctx)
+	if lack := v.lackOfRoom(min(mostMoved, max(0, v.used-file.size))); lack != "" {
 		v.app.Say("taking a file out of backups may first need up to %s; deleting a whole backup needs none", lack)
 	}
-	v.app.Say("only older backups still have %s, a file of %s; if you need no backup of it, next: %v", path, prose.FormatSize(size), rewriteCommand(v.kitFile, path))
+	v.app.Say("only older backups still have %s, a file of %s; they may be its only copy", shell.Quote(file.path), prose.FormatSize(file.size))
+	v.app.Say("if you are sure that you will never need it, erase it for good: %v", rewriteCommand(v.kitFile, file.path))
 	return true, nil
+}
+
+// warnOfLosses precedes the name of a file that is gone from its source: an accident or a thief may have deleted it.
+func (v *adviser) warnOfLosses(ctx context.Context) {
+	losses, err := v.session.Losses(ctx)
+	if err != nil {
+		v.app.Warn("it is not known whether this concerns a sudden loss: %v", err)
+	} else if len(losses) > 0 {
+		v.app.Warn("an alarm about a sudden loss is open; restore what you did not mean to delete before you erase anything; see holdfast loss list")
+	}
 }
 
 // splitNewest returns the newest complete snapshot of each source, and the others that can be read.
@@ -75,28 +88,23 @@ type largeFile struct {
 	size int64
 }
 
-// largestOnlyIn returns an empty path if it finds none.
-func (f fileSearch) largestOnlyIn(ctx context.Context, older, newest []catalog.Snapshot) (path string, size int64, _ error) {
+// largestOnlyIn returns an empty path if it finds none among the largest few.
+func (f fileSearch) largestOnlyIn(ctx context.Context, older, newest, all []catalog.Snapshot) (largeFile, error) {
 	if _, err := f.unmet(ctx, newest); err != nil {
-		return "", 0, err
+		return largeFile{}, err
 	}
 	files, err := f.unmet(ctx, older)
 	if err != nil {
-		return "", 0, err
+		return largeFile{}, err
 	}
-	for _, file := range files {
-		if file.size <= size || !isOwnPattern(file.path) {
-			continue
-		}
-		isPresent, err := f.anyHas(ctx, newest, file.path)
-		if err != nil {
-			return "", 0, err
-		}
-		if !isPresent {
-			path, size = file.path, file.size
+	files = slices.DeleteFunc(files, func(file largeFile) bool { return !isPlainPattern(file.path) })
+	slices.SortStableFunc(files, func(a, b largeFile) int { return cmp.Compare(b.size, a.size) })
+	for _, file := range files[:min(len(files), mostListed)] {
+		if isAlone, err := f.matchesAlone(ctx, file.path, older, all); isAlone || err != nil {
+			return file, err
 		}
 	}
-	return path, size, nil
+	return largeFile{}, nil
 }
 
 // unmet returns the large files of some snapshots whose content no earlier call has met.
@@ -117,38 +125,54 @@ func (f fileSearch) unmet(ctx context.Context, snaps []catalog.Snapshot) (files 
 		return nil
 	}
 	for _, snap := range snaps {
-		if err := f.walk(ctx, snap, "/", visit); err != nil {
+		if err := f.walk(ctx, snap, visit); err != nil {
 			return nil, err
 		}
 	}
 	return files, nil
 }
 
-var errFound = errors.New("the path exists")
-
-func (f fileSearch) anyHas(ctx context.Context, snaps []catalog.Snapshot, path string) (bool, error) {
-	for _, snap := range snaps {
-		switch err := f.walk(ctx, snap, path, func(string, *snapshot.Node) error { return errFound }); {
-		case errors.Is(err, errFound):
-			return true, nil
-		case !errors.Is(err, snapshot.ErrNotFound):
+// matchesAlone reports whether a path, as a pattern, takes nothing out of all snapshots but that file of the older ones.
+// It could also match a folder, a name that looks the same, or the file of another machine.
+func (f fileSearch) matchesAlone(ctx context.Context, path string, older, all []catalog.Snapshot) (bool, error) {
+	pattern, err := snapshot.Excluding([]string{path}, nil)
+	if err != nil {
+		return false, err
+	}
+	isOlder := Deletion{Going: older}.entries()
+	hasOthers := false
+	for _, snap := range all {
+		if !snap.Open {
+			continue
+		}
+		err := f.walk(ctx, snap, func(at string, n *snapshot.Node) error {
+			isMeant := at == path && n.Type == snapshot.File && isOlder[snap.Link.CID]
+			if !isMeant && pattern.Excludes(at) {
+				hasOthers = true
+			}
+			if n.Type == snapshot.Dir && !pattern.Below(at) {
+				return snapshot.SkipDir
+			}
+			return nil
+		})
+		if err != nil || hasOthers {
 			return false, err
 		}
 	}
-	return false, nil
+	return pattern.Excludes(path), nil
 }
 
-func (f fileSearch) walk(ctx context.Context, snap catalog.Snapshot, path string, visit func(string, *snapshot.Node) error) error {
+func (f fileSearch) walk(ctx context.Context, snap catalog.Snapshot, visit func(string, *snapshot.Node) error) error {
 	view, err := f.session.Catalog.Read(ctx, snap, nil)
 	if err != nil {
 		return err
 	}
 	defer view.Close()
-	return snapshot.Walk(ctx, view, snap.Info.Root, path, visit)
+	return snapshot.Walk(ctx, view, snap.Info.Root, "/", visit)
 }
 
-// isOwnPattern reports whether a path, printed as the value of --exclude, selects itself and nothing else.
-func isOwnPattern(path string) bool {
+// isPlainPattern reports whether a path can be printed as the value of --exclude, and has no wildcard.
+func isPlainPattern(path string) bool {
 	isPlain := visible.Text(path) == path && strings.TrimSpace(path) == path
 	return isPlain && !strings.ContainsAny(path, "*?[\\'\n\t")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/format/prose"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -34,5 +35,19 @@ func (o *Owner) DeleteRewritten(ctx context.Context, s *vault.Session, old []cat
 	if len(d.Going) == 0 {
 		return d.refusal()
 	}
-	return o.deleteAgreed(ctx, s, d, reason)
+	if err := o.deleteAgreed(ctx, s, d, reason); err != nil {
+		return err
+	}
+	o.warnOfRewrittenLosses(ctx, s)
+	return nil
+}
+
+// warnOfRewrittenLosses shows the alarms that only the person can end, since their files may be gone for good.
+func (o *Owner) warnOfRewrittenLosses(ctx context.Context, s *vault.Session) {
+	losses, _ := s.Losses(ctx) // AgreeToRewrite has warned if they cannot be read
+	for _, l := range losses {
+		if l.Last.Rewrites() > 0 {
+			o.app.Warn("%s", lossalarm.InSource(l))
+		}
+	}
 }

@@ -78,6 +78,9 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	if err == nil && !work {
 		err = finishCompaction(ctx, a, s, plan, nil, f)
 	}
+	if err == nil && !hasWork(plan) {
+		sayNothingToRepack(ctx, a, s, f.Phrase, maxUnused)
+	}
 	s.Close()
 	if work {
 		err = applyCompaction(ctx, a, s.Home, s.Profile.Name, plan, func(s *vault.Session, old []string) error {
@@ -91,9 +94,9 @@ func hasWork(plan *compact.Plan) bool {
 	return len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
 }
 
-func sayNothingToRepack(ctx context.Context, a *cli.App, s *vault.Session, kitFile string) {
+func sayNothingToRepack(ctx context.Context, a *cli.App, s *vault.Session, kitFile string, maxUnused float64) {
 	a.Say("nothing to repack on this %s", a.ErrTerms("device", "machine"))
-	atonce.Advise(ctx, a, s, kitFile)
+	atonce.AdviseAfterCompact(ctx, a, s, kitFile, maxUnused)
 }
 
 func endCompaction(a *cli.App, plan *compact.Plan, err error) error {
@@ -145,7 +148,7 @@ func explainThin(err error) error {
 
 // finishCompaction prints the plan. With --apply it releases what earlier runs have left, and the old snapshots.
 func finishCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, old []string, f deleting.ForgetFlags) (err error) {
-	printCompaction(ctx, a, s, plan, f)
+	printCompaction(a, s, plan, f.Apply)
 	if f.Apply {
 		if err := deleting.RunLeftover(ctx, a, s); err != nil {
 			return err
@@ -170,7 +173,7 @@ func printPendingSpace(a *cli.App, p compact.Pending) {
 	}
 }
 
-func printCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, f deleting.ForgetFlags) {
+func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied bool) {
 	for _, st := range plan.Steps {
 		printCompactStep(a, st)
 	}
@@ -180,7 +183,7 @@ func printCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *co
 	going := hasWork(plan)
 	retained, cooling, trash := plan.Waits(s)
 	if a.JSON {
-		m := compactSummaryMessage{DryRun: !f.Apply, gain: gainOf(plan.Gain)}
+		m := compactSummaryMessage{DryRun: !applied, gain: gainOf(plan.Gain)}
 		if going {
 			m.waits = waitsOf(retained, cooling, trash)
 		}
@@ -188,7 +191,6 @@ func printCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *co
 		return
 	}
 	if !going {
-		sayNothingToRepack(ctx, a, s, f.Phrase)
 		return
 	}
 	if plan.Segments > 0 {
@@ -198,7 +200,7 @@ func printCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *co
 	}
 	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 	a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
-	if !f.Apply {
+	if !applied {
 		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Charter().Guardians) == 0, " --phrase-file FILE"))
 		a.SayNow()
 	}

@@ -32,7 +32,7 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	}
 	if err == nil && !hasWork(plan) {
 		defer s.Close()
-		sayNothingToRepack(ctx, a, s, f.Phrase)
+		sayNothingToRepack(ctx, a, s, f.Phrase, maxUnused)
 		return endCompaction(a, plan, nil)
 	}
 	if s.Close(); err != nil {

@@ -1,0 +1,38 @@
+package atonce
+
+import (
+	"context"
+
+	"holdfast/vault/catalog"
+)
+
+// This file holds how much a command may read for advice that nobody has asked for.
+
+// The cost of a search is counted in entries of folders.
+const (
+	mostSearched  = 100_000
+	snapshotCost  = 200     // of opening one
+	bytesPerEntry = 1 << 20 // of the vault's space: its chunks are looked up
+)
+
+// tooLargeToSearch keeps the later steps from reading the trees of a large vault, and names the command that reads them.
+func (v *adviser) tooLargeToSearch(ctx context.Context) (bool, error) {
+	all, err := v.session.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+	if err != nil || len(all) == 0 {
+		return false, err
+	}
+	cost := v.used / bytesPerEntry
+	for _, snap := range all {
+		stats := snap.Info.Stats
+		cost += snapshotCost + min(stats.Files, mostSearched) + min(stats.Dirs, mostSearched) + min(stats.Others, mostSearched)
+	}
+	if cost <= mostSearched {
+		return false, nil
+	}
+	if !v.isMeasured {
+		v.app.Say("deleted data may be stored together with data that stays; to measure it, which can take a while: holdfast compact --max-unused %d%%",
+			int(leastMaxUnused))
+	}
+	sayHowToRewrite(v.app, v.kitFile)
+	return true, nil
+}
