@@ -22,6 +22,6 @@ func ForkText(f destination.Fork, now time.Time) string {
 func NextForFork(r destination.Record) remedy.Plan {
 	return remedy.Plan{{
 		Kind: SeeBranch, Text: "look at them, and then keep or reject them",
-		Command: remedy.Command{"offsite", "run", r.Selector(), "--other-branch", "show", "--phrase-file", "KIT"},
+		Command: remedy.Command{"offsite", "run", fmt.Sprintf("%.8s", r.ID), "--other-branch", "show", "--phrase-file", "KIT"},
 	}}
 }

@@ -3,7 +3,6 @@ package health
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"holdfast/internal/concern"
@@ -22,12 +21,12 @@ const (
 	HintFriendClock = "find out whose clock is wrong, and set it; then: " + hintCopyNow
 )
 
-// HintFriendAway is the step for a friend who has not been reached for long.
-func HintFriendAway(friend destination.Settings) string {
+// HintFriendAway is the step for a friend who has not been reached for long. The argument names him in a command.
+func HintFriendAway(at remote.Address, argument string) string {
 	const first = "ask your friend to switch the machine on; "
-	if _, isCalled := friend.Address.Calls(); isCalled {
+	if _, isCalled := at.Calls(); isCalled {
 		return first + "if this machine's address has changed, this prints a new line for his calls: holdfast offsite add " +
-			shell.Quote(friend.Argument()) + " --router " + routerOf(friend.Address)
+			shell.Quote(argument) + " --router " + routerOf(at)
 	}
 	return first + "if its address has changed, ask for the line of holdfast offsite keep --address-line, and run: holdfast offsite add LINE"
 }
@@ -53,8 +52,7 @@ func OfSpace(r destination.Record) []concern.Concern {
 	}
 	all := ofRoom(r)
 	if found := r.Space.FoundAt; found.IsFriend() {
-		_, ways, _ := strings.Cut(found.String(), "@")
-		take := remedy.Remedy{Kind: TakeAddress, Text: "get the new lines for the kit", Command: remedy.Command{"offsite", "add", r.FriendName() + "@" + ways}}
+		take := remedy.Remedy{Kind: TakeAddress, Text: "get the new lines for the kit", Command: remedy.Command{"offsite", "add", found.String()}}
 		c := note(OffsiteMoved, "the kit's address of "+r.Place()+" no longer works; backups reach him at "+found.Host(),
 			take.String()+"; "+HintFriendHostName)
 		c.Key = r.ID
@@ -70,9 +68,9 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 		whose = "this machine's"
 	}
 	c := warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer: it is off, or "+whose+" address has changed",
-		HintFriendAway(r.Settings))
+		HintFriendAway(r.Address, r.Address.String()))
 	if r.AwayPatience() == destination.FriendPatience {
-		c.Next += "; if it is often off: holdfast offsite add " + shell.Quote(r.Argument()) + " --overdue-after 17d --no-copy"
+		c.Next += "; if it is often off: holdfast offsite add " + shell.Quote(r.Address.String()) + " --overdue-after 17d --no-copy"
 	}
 	if r.Attempt.Before(r.Due()) || now.Sub(r.Failure.Since) < concern.Patience {
 		return absence(c)
@@ -83,7 +81,7 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 // HintFriendGone is the step for a copy that a friend no longer keeps, or soon will not.
 func HintFriendGone(r destination.Record) string {
 	return fmt.Sprintf("ask your friend about it; if he keeps this space after all: %s; otherwise add another copy, "+
-		"and then: holdfast offsite remove %s", hintCopyNow, r.Selector())
+		"and then: holdfast offsite remove %.8s", hintCopyNow, r.ID)
 }
 
 // ofFriend reports whether a trouble has words of its own at a friend.

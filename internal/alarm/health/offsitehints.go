@@ -34,7 +34,7 @@ func NextForHarm(r destination.Record) remedy.Plan {
 // endOfHarm returns the remedy that ends the alarm. For a download it says what that costs.
 func endOfHarm(r destination.Record) remedy.Remedy {
 	verify := remedy.Command{"offsite", "run", "--verify"}
-	readAll := remedy.Command{"offsite", "run", "--read-all", r.Argument()}
+	readAll := remedy.Command{"offsite", "run", "--read-all", r.Address.String()}
 	switch {
 	case r.Harm.Damaged == 0:
 		return remedy.Remedy{Kind: VerifyCopy, Text: "to mend the copy and end this alarm", Command: verify}
@@ -51,7 +51,7 @@ func endOfHarm(r destination.Record) remedy.Remedy {
 // nextForUnread returns the remedy for a copy whose samples or rotation have fallen behind.
 func nextForUnread(r destination.Record) remedy.Plan {
 	if r.Address.IsFolder() {
-		readAll := remedy.Command{"offsite", "run", "--read-all", r.Argument()}
+		readAll := remedy.Command{"offsite", "run", "--read-all", r.Address.String()}
 		return remedy.Plan{{Kind: ReadWholeCopy, Text: "leave its disk plugged in until this ends", Command: readAll}}
 	}
 	return remedy.Plan{{Kind: VerifyCopy, Text: "let one verification finish", Command: remedy.Command{"offsite", "run", "--verify"}}}

@@ -60,7 +60,7 @@ func NextForFullFriend(r destination.Record) remedy.Plan {
 		remedy.Remedy{Kind: DropUploads, Destroys: true, Text: "after a break-in he can drop the junk",
 			Command: remedy.Command{"offsite", "keep", "--drop-after", "TIME"}},
 		remedy.Remedy{Kind: FreeAtFriend, Destroys: true, Text: "to see what the copy can give up",
-			Command: remedy.Command{"offsite", "run", r.Selector(), "--free-now", "--phrase-file", "KIT"}})
+			Command: remedy.Command{"offsite", "run", fmt.Sprintf("%.8s", r.ID), "--free-now", "--phrase-file", "KIT"}})
 }
 
 // noRoomHint is the next step for a copy that has no room.

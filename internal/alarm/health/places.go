@@ -66,14 +66,9 @@ func notOnPaper(s *vault.Session) []string {
 }
 
 func (f Facts) kitLacksPlace() concern.Concern {
-	places, next := slices.Clone(f.NotOnPaper), "write it there, then: holdfast vault paper --noted"
-	for _, c := range f.Copies {
-		if i := slices.Index(places, c.Address); i >= 0 && c.Name != "" {
-			places[i], next = "the address of "+c.Name, "copy it from holdfast offsite list --verbose, then: holdfast vault paper --noted"
-		}
-	}
-	c := note(KitLacksPlace, "the paper kit lacks "+strings.Join(places, ", "), next)
-	c.Key = strings.Join(f.NotOnPaper, ", ")
+	places := strings.Join(f.NotOnPaper, ", ")
+	c := note(KitLacksPlace, "the paper kit lacks "+places, "write it there, then: holdfast vault paper --noted")
+	c.Key = places
 	return c
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -137,13 +138,43 @@ func (v Voice) ownText(n news.News) string {
 	case v.isAboutDisks(n):
 		return who + "gave the store new keys, as for a replaced disk" + v.disksInUse()
 	case n.Kind == news.NewsCharter:
-		return who + "changed the rules: " + strings.Join(v.changes(n.Before, n.Charter), ", ")
+		return withNext(who+"changed the rules: "+strings.Join(v.changes(n.Before, n.Charter), ", "), undoOfTerms(n.Before, n.Charter))
 	case n.Kind == news.NewsRelease && !n.Case.PartlyUndone:
 		return withNext(fmt.Sprintf("%sdeleted %s (request %.8s)", who, Subject(*n.Case), n.Case.ID()), ownUndo(n))
 	case n.Kind == news.NewsRequest && n.Open:
 		return withNext(who+"asked to "+v.wish(*n.Case, n.Charter), ownVeto(n))
 	}
 	return v.Text(n)
+}
+
+// undoOfTerms is the step that brings back the times that a charter has weakened. It is empty if there are none.
+func undoOfTerms(before, after ledger.Charter) string {
+	var flags string
+	restore := func(flag string, was, is time.Duration) {
+		if is < was {
+			flags += " --" + flag + " " + exactSpan(was)
+		}
+	}
+	was, is := before.Terms(), after.Terms()
+	restore("retention", was.Retention, is.Retention)
+	restore("cooling-off", was.Cooling, is.Cooling)
+	restore("trash", was.Trash, is.Trash)
+	if after.StrictHolds > before.StrictHolds {
+		flags += " --strict-holds " + exactSpan(time.Duration(before.StrictHolds)*time.Second)
+	}
+	if flags == "" {
+		return ""
+	}
+	return "to bring back the earlier times: holdfast vault change" + flags + " --phrase-file KIT"
+}
+
+// exactSpan writes a duration as a flag takes it.
+func exactSpan(d time.Duration) string {
+	const day = 24 * time.Hour
+	if d%day == 0 {
+		return fmt.Sprintf("%dd", d/day)
+	}
+	return d.String()
 }
 
 func ownUndo(n news.News) string {

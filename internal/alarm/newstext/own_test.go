@@ -160,3 +160,14 @@ func (s story) check(t *rapid.T, n news.News, lines []Line, full string) {
 		t.Fatalf("%s speaks of a network: %+v", n.ID, lines[slices.IndexFunc(lines, says)].Text)
 	}
 }
+
+func TestUndoNamesOnlyWhatWasShortened(t *testing.T) {
+	before, after := storeCharter(), storeCharter()
+	after.Trash = 7 * 86400
+	if step := undoOfTerms(before, after); !strings.HasSuffix(step, "holdfast vault change --trash 30d --phrase-file KIT") {
+		t.Errorf("a shorter time in the trash gives %q", step)
+	}
+	if step := undoOfTerms(after, before); step != "" {
+		t.Errorf("a longer time in the trash gives %q", step)
+	}
+}

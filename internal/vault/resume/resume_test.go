@@ -31,7 +31,7 @@ func FuzzReview(f *testing.F) {
 		want := settings.Settings{
 			Jobs:       []settings.Job{{Name: "a", Keys: settings.Keys{}.With("paths", value).With("sqlite", value).With("keep.last", value)}},
 			Notify:     settings.Keys{{Name: "notify.exec", Withheld: true, Values: []string{"mail"}}}.With("notify.smtp", value),
-			Copies:     []settings.Copy{{Address: value, Locked: true, Upload: 5}},
+			Copies:     []settings.Copy{{Address: value, Name: value, Locked: true, Upload: 5}},
 			AccessKeys: []settings.AccessKey{{Name: value, Rights: []string{value}}},
 		}
 		text := Text(ItemsOf(want))

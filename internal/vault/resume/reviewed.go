@@ -28,6 +28,7 @@ type reviewedFile struct {
 	Notify map[string]any            `toml:"notify"`
 	Copies []struct {
 		Address      string `toml:"address"`
+		Name         string `toml:"name"`
 		Locked       bool   `toml:"locked"`
 		KeyFile      string `toml:"key-file"`
 		Upload       int64  `toml:"upload-bytes-per-second"`
@@ -75,7 +76,7 @@ func ParseReviewed(text string) (r Reviewed, err error) {
 	}
 	r.KeyFiles = map[string]string{}
 	for _, c := range f.Copies {
-		r.Copies = append(r.Copies, settings.Copy{Address: c.Address, Locked: c.Locked, Upload: c.Upload, OverdueAfter: c.OverdueAfter})
+		r.Copies = append(r.Copies, settings.Copy{Address: c.Address, Name: c.Name, Locked: c.Locked, Upload: c.Upload, OverdueAfter: c.OverdueAfter})
 		r.KeyFiles[c.Address] = c.KeyFile
 	}
 	for _, k := range f.AccessKeys {

@@ -42,6 +42,9 @@ func (item Item) Lines() (lines []string) {
 	for _, c := range item.Copies {
 		add("[[copies]]")
 		add("address = %s", quote(c.Address))
+		if c.Name != "" {
+			add("name = %s", quote(c.Name))
+		}
 		add("locked = %t", c.Locked)
 		if c.Upload != 0 {
 			add("upload-bytes-per-second = %d", c.Upload)

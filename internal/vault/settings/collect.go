@@ -168,6 +168,7 @@ func (s *Settings) addCopies(h local.Home, vault string) error {
 	for _, r := range all {
 		s.Copies = append(s.Copies, Copy{
 			ID: r.ID, Address: r.Address.String(), Locked: r.Locked, Upload: r.Upload, OverdueAfter: int64(r.OverdueAfter / time.Second),
+			Name: r.Name,
 		})
 	}
 	return err

@@ -44,6 +44,7 @@ type Copy struct {
 	Locked       bool   `cbor:"locked,omitempty"`
 	Upload       int64  `cbor:"upload,omitempty"`        // limit in bytes per second
 	OverdueAfter int64  `cbor:"overdue_after,omitempty"` // seconds
+	Name         string `cbor:"name,omitempty"`          // that the owner has given to a friend
 }
 
 // AccessKey is an S3 access key, without its ID and its secret.

@@ -57,7 +57,7 @@ func AnyOpen(list []news.News) bool {
 	return slices.ContainsFunc(list, func(n news.News) bool { return n.Open })
 }
 
-// showNews writes the first news to standard error. What this machine has done never crowds out as urgent an event.
+// showNews writes the first news to standard error. Open events come first, and then those of other machines.
 func showNews(a *cli.App, s *vault.Session, list []news.News) {
 	lines := LinesFor(a, a.Err, s, list)
 	if slices.ContainsFunc(lines, func(l newstext.Line) bool { return l.IsOwn }) {

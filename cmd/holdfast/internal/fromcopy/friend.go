@@ -41,9 +41,12 @@ func PlaceOf(at remote.Address) string { return Known().At(at).Place() }
 // or - for a line on standard input. The Line is zero for an address.
 func ReadAddress(given string, stdin io.Reader) (remote.Address, offsite.Line, error) {
 	info, err := os.Stat(given)
-	isFile := err == nil && !info.IsDir()
+	isFile, isFolder := err == nil && !info.IsDir(), err == nil && info.IsDir()
 	if given != "-" && !isFile && !remote.IsLine(given) {
 		at, err := Known().ParseAddress(given)
+		if isFolder && at.IsFriend() {
+			return remote.Address{}, offsite.Line{}, destination.AlsoFolder(given)
+		}
 		return at, offsite.Line{}, err
 	}
 	text, err := readGiven(given, stdin)

@@ -46,7 +46,7 @@ func (a *answering) branchWithBuckets() string {
 
 // waysToKeep has a choice for buckets, since two histories of them cannot be joined.
 func (a *answering) waysToKeep() remedy.Plan {
-	address, id := a.record.Argument(), a.branchWithBuckets()
+	address, id := a.record.Address.String(), a.branchWithBuckets()
 	if id == "" {
 		return remedy.Plan{{Kind: keepTheBranch, Text: "if they are yours, carry them back into the vault", Command: a.commandFor(keepBranch)}}
 	}

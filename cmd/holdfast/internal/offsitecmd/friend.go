@@ -162,8 +162,7 @@ func explainFriend(err error, at remote.Address) error {
 	if !at.IsFriend() {
 		return nil
 	}
-	friend := fromcopy.Known().At(at)
-	gone := health.HintFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at), Address: at, Name: friend.Name}})
+	gone := health.HintFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at)}})
 	switch {
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithHint(err, exit.NoRight, health.HintFriendLine)
@@ -174,7 +173,7 @@ func explainFriend(err error, at remote.Address) error {
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
 	case offsite.IsAway(err):
-		return exit.WithHint(err, exit.Network, health.HintFriendAway(friend))
+		return exit.WithHint(err, exit.Network, health.HintFriendAway(at, fromcopy.Known().At(at).Argument()))
 	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
 	}

@@ -57,7 +57,7 @@ func configOf(a *cli.App) (c offsite.Config, err error) {
 	return c, err
 }
 
-const shortID = destination.ShortID
+const shortID = 8
 
 // named returns the destinations with a name or an address, or the one whose ID begins with a text. Disks may share an address.
 func named(all []destination.Record, text string) ([]destination.Record, error) {

@@ -165,7 +165,7 @@ func (r *running) noteHealing(result offsite.Result) {
 		return
 	}
 	r.unhealed = exit.WithHint(left, exit.Attention, "mend that, and run the command again; meanwhile, restore with: "+
-		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Argument()))
+		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Address.String()))
 }
 
 func (r *running) lostText(segments int) string {

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/accesskeys"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/settings"
@@ -261,6 +262,9 @@ func (s *session) resumeCopy(ctx context.Context, old settings.Copy) error {
 	}
 	o := wanted.options()
 	o.Yes = s.reviewedFile != "" // it says that the copy has locks
+	if address.IsFriend() {
+		o.Name = s.resumedName(address, old.Name)
+	}
 	// The settings may be forged, so their numbers pass the checks of the flags.
 	if old.Upload > 0 {
 		o.Upload = new(int64)
@@ -275,4 +279,14 @@ func (s *session) resumeCopy(ctx context.Context, old settings.Copy) error {
 		}
 	}
 	return s.addCopy(ctx, o)
+}
+
+// resumedName returns the name that a friend had, or none if it is invalid, or taken. The copy matters more than its name.
+func (s *session) resumedName(friend remote.Address, old string) string {
+	known := destination.KnownIn(s.home)
+	name, err := known.NameFor(known.At(friend), old)
+	if err != nil {
+		return ""
+	}
+	return name
 }

@@ -7,6 +7,8 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/status"
 )
 
@@ -31,8 +33,17 @@ func copiesJSON(all []holdings.Copy, now time.Time) (out []copyJSON) {
 
 func printCopies(a *cli.App, all []holdings.Copy, now time.Time) {
 	for _, c := range all {
-		a.PrintSentence("off-site: the copy at " + c.Place() + " " + health.CopyText(c, now))
+		a.PrintSentence("off-site: the copy at " + a.OutWords(unnamedPlace(c), c.Place()) + " " + health.CopyText(c, now))
 	}
+}
+
+// unnamedPlace names a copy for a pipe, which gets a friend's host.
+func unnamedPlace(c holdings.Copy) string {
+	at, err := remote.ParseAddress(c.Address)
+	if err != nil || !at.IsFriend() {
+		return c.Address
+	}
+	return destination.Settings{Address: at}.Place()
 }
 
 // recoverableFrom lists the addresses of the copies that have, or may have, data that the nodes have lost.

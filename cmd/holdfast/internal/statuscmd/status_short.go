@@ -54,9 +54,9 @@ func printShort(a *cli.App, v statusView) {
 		switch {
 		case c == verdict, c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
 		case c.NeedsPerson():
-			alarms = append(alarms, lay("ATTENTION: ", plain(c))...)
+			alarms = append(alarms, lay("ATTENTION: ", plain(v.WithNames(c)))...)
 		default:
-			calm = append(calm, fold(noteLine(plain(v.asListed(c))), "  ")...)
+			calm = append(calm, fold(noteLine(plain(v.WithNames(v.asListed(c)))), "  ")...)
 		}
 	}
 	if v.Verdict().Safe() {

@@ -20,9 +20,6 @@ import (
 var ErrName = errors.New("a friend cannot have that name")
 
 const (
-	// ShortID is how many digits of its ID name a destination.
-	ShortID = 8
-
 	defaultPrefix = "friend-"
 	defaultDigits = 4
 )
@@ -72,14 +69,6 @@ func (s Settings) Argument() string {
 	return s.Address.String()
 }
 
-// Selector is Argument for a command that needs exactly one copy. Disks may share an address.
-func (s Settings) Selector() string {
-	if name := s.FriendName(); name != "" {
-		return name
-	}
-	return fmt.Sprintf("%.*s", ShortID, s.ID)
-}
-
 // IsCalled reports whether a text is the name of this copy at a friend.
 func (s Settings) IsCalled(text string) bool {
 	name, err := ParseName(text)
@@ -116,6 +105,8 @@ func (k Known) ParseAddress(text string) (remote.Address, error) {
 	switch {
 	case i < 0:
 		return remote.ParseAddress(text)
+	case k.hasFolder(text):
+		return remote.Address{}, AlsoFolder(text)
 	case k.isTaken(name, k[i].Address):
 		return remote.Address{}, fmt.Errorf("several friends are called %s; give the address from the kit", k[i].FriendName())
 	case hasWays:
@@ -123,6 +114,17 @@ func (k Known) ParseAddress(text string) (remote.Address, error) {
 		return remote.ParseAddress(space + "@" + ways)
 	}
 	return k[i].Address, nil
+}
+
+// hasFolder reports whether a text is the path of a copy's folder. Its disk may be unplugged.
+func (k Known) hasFolder(text string) bool {
+	at, err := remote.ParseAddress(text)
+	return err == nil && slices.ContainsFunc(k, func(r Record) bool { return r.Address.SamePlace(at) })
+}
+
+// AlsoFolder is the refusal of an argument that could mean a friend or a folder.
+func AlsoFolder(text string) error {
+	return fmt.Errorf("%s names a friend and a folder; for the folder, give ./%[1]s; for the friend, give the address from holdfast offsite list --verbose", text)
 }
 
 // isTaken reports whether a name is that of another space than the one at an address.
