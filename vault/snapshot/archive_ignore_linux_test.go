@@ -104,6 +104,16 @@ func TestIgnoreFilesBeyondTheRecordHideNothing(t *testing.T) {
 	}
 }
 
+func TestAFolderThatWaitsToBeWrittenHoldsNoPatterns(t *testing.T) {
+	d := newPendingDir(newArchiving(newMemStore(), ArchiveOptions{}), nil, Node{})
+	d.ignoring = new(ignorefile.Rules)
+	d.reserve(t.Context()) // a file that is still being read
+	d.leave(t.Context())
+	if d.ignoring != nil {
+		t.Error("they are still in memory")
+	}
+}
+
 func TestIgnoreFileNeedsAName(t *testing.T) {
 	a := Archiver{Options: ArchiveOptions{IgnoreFile: "a/.ig"}}
 	if _, _, _, err := a.Paths(t.Context(), []string{t.TempDir()}); !errors.Is(err, ErrPattern) {

@@ -158,6 +158,7 @@ func (d *pendingDir) drop(ctx context.Context, s *slot) { d.settle(ctx, s, Node{
 // leave says that the walk has seen the whole directory.
 func (d *pendingDir) leave(ctx context.Context) {
 	d.earlier = nil
+	d.ignoring = nil // compiled patterns can take megabytes, and hundreds of directories may wait for one slow file
 	if d.slot != nil {
 		d.run.enterWindow(ctx)
 	}

@@ -3,6 +3,7 @@ package ignorefile
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -31,8 +32,9 @@ func CheckName(name string) error {
 
 // File is the patterns of one ignore file. The zero File has none.
 type File struct {
-	text   string
-	weight weight
+	text       string
+	forLibrary string // the same patterns, and those of keptBelow
+	weight     weight
 }
 
 // Parse reads the content of an ignore file. As in git, a malformed pattern matches nothing.
@@ -43,7 +45,7 @@ func Parse(content []byte) (f File, _ error) {
 	if strings.Contains(string(content), "\x00") {
 		return File{}, errNotText
 	}
-	var patterns []string
+	var patterns, forLibrary []string
 	for line := range strings.SplitSeq(strings.TrimPrefix(string(content), bom), "\n") {
 		if strings.Trim(strings.TrimSuffix(line, "\r"), " ") == "" || line[0] == '#' {
 			continue
@@ -54,12 +56,36 @@ func Parse(content []byte) (f File, _ error) {
 		if !strings.HasSuffix(line, "\r\r") { // otherwise the first of them belongs to the pattern
 			line = strings.TrimSuffix(line, "\r")
 		}
-		patterns, f.weight = append(patterns, line), f.weight.plus(weightOf(line))
+		patterns = append(patterns, line)
+		forLibrary = append(append(forLibrary, line), keptBelow(line)...)
 	}
-	if f.text = strings.Join(patterns, "\n"); strings.HasPrefix(f.text, bom) { // this one belongs to the pattern
-		f.text = bom + f.text
+	for _, pattern := range forLibrary {
+		f.weight = f.weight.plus(weightOf(pattern))
 	}
+	f.text, f.forLibrary = join(patterns), join(forLibrary)
 	return f, nil
+}
+
+// join returns the content of a file with these patterns.
+func join(patterns []string) string {
+	text := strings.Join(patterns, "\n")
+	if strings.HasPrefix(text, bom) { // this one belongs to the first pattern
+		return bom + text
+	}
+	return text
+}
+
+// starsAfterName matches an exception whose first wildcard is ** at the end of a name, such as !/src**.
+var starsAfterName = regexp.MustCompile(`^(![^*?[\\]*[^*?[\\/])\*\*+(/.*)? *$`)
+
+// keptBelow returns the second pattern that such an exception needs, if it has a slash before its end.
+// Git 2.39 lets those stars match slashes too. The library does not, and would hide what that git keeps.
+func keptBelow(pattern string) []string {
+	parts := starsAfterName.FindStringSubmatch(pattern)
+	if parts == nil || !strings.Contains(strings.TrimRight(pattern, "/ "), "/") {
+		return nil
+	}
+	return []string{parts[1] + "*/**" + parts[2]}
 }
 
 // String returns the patterns, without comments and empty lines. Parse reads that as the same File.

@@ -24,6 +24,21 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestAnExceptionWithStarsAfterANameKeepsWhatIsBelow(t *testing.T) {
+	for exception, isKept := range map[string]bool{
+		"!/src**": true, "!/sr***  ": true, "!src/sub**": true, "!src**/*.go": true,
+		"!src**": false, "!src**/": false, "!/src*": false, "!/s?c**": false, "!src**/*.o": false, "!/src**\n*.go": false,
+	} {
+		r, err := new(Rules).With("/srv", parse(t, "*\n!*/\n"+exception))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v, err := r.Match("/srv/src/sub/a.go"); err != nil || v.AsFile.Ignores() == isKept {
+			t.Errorf("%q: %+v, %v", exception, v, err)
+		}
+	}
+}
+
 func TestLimitsOfOneFile(t *testing.T) {
 	for text, want := range map[string]error{
 		strings.Repeat("#", MaxSize): nil, strings.Repeat("#", MaxSize+1): errSize,
@@ -74,7 +89,7 @@ func TestCostlyMatchesAreRefused(t *testing.T) {
 
 // The recorded form of a file has the same patterns, and the short cut for files gives the library's answer.
 func FuzzRecordedPatternsMatchAlike(f *testing.F) {
-	for _, text := range []string{"*.o\n!a.o\n", bom + "build/\r\n", "#\n" + bom + "a\r\r\n", "*\n!*/\n", "a/**/[[:digit:]] \n"} {
+	for _, text := range []string{"*.o\n!a.o\n", bom + "build/\r\n", "#\n" + bom + "a\r\r\n", "*\n!*/\n", "*\n!/bu**", "a/**/[[:digit:]] \n"} {
 		f.Add(text, "build")
 	}
 	f.Fuzz(func(t *testing.T, text, name string) {

@@ -46,7 +46,7 @@ func (r *Rules) With(folder string, f File) (*Rules, error) {
 		return nil, errTooMany
 	}
 	for _, p := range next.files {
-		next.matcher.AddPatternsWithSource([]byte(p.file.text), next.relative(p.folder), p.folder)
+		next.matcher.AddPatternsWithSource([]byte(p.file.forLibrary), next.relative(p.folder), p.folder)
 	}
 	return next, nil
 }

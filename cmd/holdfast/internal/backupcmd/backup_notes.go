@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/visible"
 	"holdfast/vault/snapshot"
 )
 
@@ -45,7 +46,7 @@ func tellNotes(a *cli.App, n snapshot.Notes) {
 		a.Say("ignore files have left out %s", prose.Plural(int(n.Ignored), "path"))
 	}
 	for _, f := range n.NotApplied {
-		a.Warn("the ignore file %s cannot be used, so the backup takes what it may list: %v", f.Path, f.Err)
+		a.Warn("the ignore file %s cannot be used, so the backup takes what it may list: %v", visible.Name(f.Path), f.Err)
 	}
 	if len(n.Unmatched) > 0 {
 		a.Say("%s matched nothing: %s", prose.Plural(len(n.Unmatched), "pattern"), first(n.Unmatched, len(n.Unmatched)))

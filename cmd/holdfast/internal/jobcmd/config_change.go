@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/ignorefile"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
@@ -39,10 +40,11 @@ func (changeMessage) MessageType() string { return "config_change" }
 // jobChange is one run of config change.
 type jobChange struct {
 	setup.Change
-	a      *cli.App
-	keep   []string
-	timers unattended.Flags // for a job that has no timer yet
-	book   jobs.Book
+	a            *cli.App
+	keep         []string
+	noIgnoreFile bool
+	timers       unattended.Flags // for a job that has no timer yet
+	book         jobs.Book
 }
 
 func configChange(a *cli.App) *cobra.Command {
@@ -68,6 +70,8 @@ func configChange(a *cli.App) *cobra.Command {
 	fl.StringArrayVar(&ch.Remove, "remove-path", nil, "no longer back up this `path`; can be repeated")
 	fl.StringArrayVar(&ch.Exclude, "add-exclude", nil, "leave out this `pattern`, as backup --exclude does; can be repeated")
 	fl.StringArrayVar(&ch.Include, "remove-exclude", nil, "no longer leave out this `pattern`; can be repeated")
+	fl.String("ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
+	fl.BoolVar(&ch.noIgnoreFile, "no-ignore-file", false, "no longer apply ignore files")
 	fl.StringArrayVar(&ch.WithoutDump, "without-dump", nil, "accept that no job dumps the database server in this `folder`; can be repeated")
 	fl.StringVar(&ch.Schedule, "schedule", "", "the job's `times`, such as 'mon-fri 22:00'")
 	fl.StringArrayVar(&ch.keep, "keep", nil, "set a keep `rule`, such as daily=7 or hold=true; daily= removes it; can be repeated, or list rules with commas")
@@ -118,12 +122,31 @@ func (ch *jobChange) read(c *cobra.Command) error {
 	if ch.Exclude, err = setup.Exclusions(ch.Exclude); err != nil {
 		return exit.Usagef("--add-exclude: %w", err)
 	}
+	if err := ch.readIgnoreFile(given("ignore-file", typed.Trim)); err != nil {
+		return err
+	}
 	for _, text := range splitRules(ch.keep) {
 		rule, value, ok := strings.Cut(text, "=")
 		if !ok {
 			return exit.Usagef("--keep: %q is not a rule with its value, such as daily=7", text)
 		}
 		ch.Keep[typed.Plain(rule)] = typed.Plain(value)
+	}
+	return nil
+}
+
+// readIgnoreFile takes the value of --ignore-file, which is nil without that flag.
+func (ch *jobChange) readIgnoreFile(name *string) error {
+	switch {
+	case ch.noIgnoreFile && name != nil:
+		return exit.Usagef("--ignore-file and --no-ignore-file exclude each other")
+	case ch.noIgnoreFile:
+		ch.IgnoreFile = new("")
+	case name != nil:
+		if err := ignorefile.CheckName(*name); err != nil {
+			return exit.Usagef("--ignore-file: %w", err)
+		}
+		ch.IgnoreFile = name
 	}
 	return nil
 }

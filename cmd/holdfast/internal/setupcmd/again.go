@@ -10,13 +10,17 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/ignorefile"
 	"holdfast/vault/jobs"
 )
 
 // This file holds what a repeated setup changes in the jobs that exist.
 
-// readExclusions checks the patterns of --exclude, and makes them mean the same in a job as in this folder.
+// readExclusions checks --ignore-file and --exclude, and makes the patterns mean the same in a job as in this folder.
 func (s *session) readExclusions() (err error) {
+	if err := ignorefile.CheckName(s.ignoreFile); err != nil && s.ignoreFile != "" {
+		return exit.Usagef("--ignore-file: %w", err)
+	}
 	if s.exclude, err = setup.Exclusions(s.exclude); err != nil {
 		return exit.Usagef("--exclude: %w", err)
 	}
@@ -36,6 +40,10 @@ func (s *session) changesFor(j jobs.Job) (change setup.Change, effects []string)
 				change.Exclude = append(change.Exclude, pattern)
 				effects = append(effects, "leaves out "+pattern)
 			}
+		}
+		if s.ignoreFile != "" && s.ignoreFile != j.Value("ignore-file") {
+			change.IgnoreFile = &s.ignoreFile
+			effects = append(effects, "applies ignore files named "+s.ignoreFile)
 		}
 	}
 	if s.given("schedule") && !isSchedule(s.schedule, j.Schedule) {

@@ -69,7 +69,11 @@ func (s *session) isAboutToBeMade(item resume.Item) bool {
 	planned := settings.Settings{Notify: settings.RoutesOf(s.tell)}
 	if s.needsJob() {
 		j := s.newJob()
-		planned.Jobs = []settings.Job{{Keys: s.defaultKeys().With("paths", j.Paths...).With("exclude", j.Exclude...)}}
+		keys := s.defaultKeys().With("paths", j.Paths...).With("exclude", j.Exclude...)
+		if j.IgnoreFile != "" {
+			keys = keys.With("ignore-file", j.IgnoreFile)
+		}
+		planned.Jobs = []settings.Job{{Keys: keys}}
 	}
 	return item.IsDoneBy(planned, s.answeredKeys()...)
 }

@@ -31,6 +31,7 @@ type flags struct {
 	name, kit, phrase, language, schedule   string
 	bootstrap, operators, guardians, revoke []string
 	exclude, leave, skip                    []string
+	ignoreFile                              string
 	threshold                               int
 	times                                   [len(waitingTimes)]string
 	strictLimit                             time.Duration
@@ -77,7 +78,7 @@ func Command(a *cli.App) *cobra.Command {
 			"the backups, makes the first one, and schedules a weekly test of restoring.\n\n" +
 			threeWays + "\n\n" +
 			"Every question has a flag, and --yes takes the defaults. Run it again after an interruption:\n" +
-			"it does only what is missing, and applies --exclude and --schedule to the jobs of the paths.\n" +
+			"it does only what is missing, and applies exclusions and --schedule to the jobs of the paths.\n" +
 			"With --phrase-file, a recovered or new machine goes on backing up into the kit's vault, and\n" +
 			"setup offers to revoke the old one. With --from-offsite it first makes a new vault with a new kit\n" +
 			"from an off-site copy, as holdfast vault move does.\n\n" +
@@ -110,6 +111,7 @@ func (f *flags) define(c *cobra.Command) {
 	f.store.Flag(c, "start alone, and keep the backups in this `folder`; repeat for up to 4 disks")
 	fl.BoolVar(&f.startOver, "start-over", false, "the store's disks are dead: begin a new vault in --store, and keep the jobs")
 	fl.StringArrayVar(&f.exclude, "exclude", nil, "leave out this `pattern`: *.tmp anywhere, /srv/tmp from the root; can be repeated")
+	fl.StringVar(&f.ignoreFile, "ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
 	fl.StringVar(&f.name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
 	f.defineVault(c)

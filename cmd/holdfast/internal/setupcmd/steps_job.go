@@ -157,6 +157,7 @@ func (s *session) jobBase() jobs.NewJob {
 func (s *session) newJob() jobs.NewJob {
 	j := s.jobBase()
 	j.Name, j.Paths, j.Exclude = setup.NameAfter(s.unlisted.Paths[0], s.nameTaken), s.unlisted.Paths, slices.Concat(s.unlisted.Exclude, s.exclude)
+	j.IgnoreFile = s.ignoreFile
 	return j
 }
 

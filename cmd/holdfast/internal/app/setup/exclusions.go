@@ -82,3 +82,13 @@ func (c Change) excludeEdits(j jobs.Job, h local.Home, own []string) ([]jobs.Edi
 	}
 	return []jobs.Edit{{Job: j.Name, Key: "exclude", Values: append([]string{}, written...)}}, nil
 }
+
+func (c Change) ignoreFileEdits(j jobs.Job) []jobs.Edit {
+	switch {
+	case c.IgnoreFile == nil || *c.IgnoreFile == j.Value("ignore-file"):
+		return nil
+	case *c.IgnoreFile == "":
+		return []jobs.Edit{{Job: j.Name, Key: "ignore-file"}}
+	}
+	return []jobs.Edit{{Job: j.Name, Key: "ignore-file", Values: []string{*c.IgnoreFile}}}
+}
