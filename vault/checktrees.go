@@ -60,7 +60,7 @@ func (s *Session) checkTrees(ctx context.Context, h *Health) error {
 		missing = append(missing, absent...)
 	}
 	if h.walk.End(); len(missing) > 0 {
-		s.Warn("part of the index is out of reach: %v", errors.Join(missing...))
+		s.Warn("part of the index is out of reach%s", s.Options.Terms.Of(fmt.Sprintf(": %v", errors.Join(missing...)), ""))
 	}
 	return nil
 }

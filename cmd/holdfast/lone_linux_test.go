@@ -37,6 +37,7 @@ func TestLoneOwner(t *testing.T) {
 	o.losesDisk()
 	o.losesData()
 	o.losesMachine()
+	o.losesFolders()
 }
 
 func (o *loneOwner) setsUp() {
@@ -128,6 +129,19 @@ func (o *loneOwner) losesMachine() {
 	o.types("recover --phrase-file kit --offline --store b --target from-one", "too few")
 	o.types("recover --phrase-file kit --offline --from shop --target from-none", "no backups")
 	o.types("recover --phrase-file kit --store b --store c --store d --store e --target from-all", "restored 1 file")
+}
+
+// losesFolders loses the metadata too, so that a snapshot cannot even be listed.
+func (o *loneOwner) losesFolders() {
+	o.types("store stop", "stopped")
+	shards, err := filepath.Glob(filepath.Join(o.dir, "[b-e]/*/*/volume/shards/*/*/*"))
+	o.check(err)
+	for _, path := range append(shards, filepath.Join(o.dir, o.home+"-cache")) {
+		o.check(os.RemoveAll(path))
+	}
+	o.types("ls latest", "error")
+	o.types("restore latest --target nothing", "error")
+	o.types("check", "not safe")
 }
 
 // loneOwner runs the program in a folder of his own.

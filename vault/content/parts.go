@@ -130,7 +130,7 @@ func (fet *Fetcher) newWantedParts(ctx context.Context, p Parts) *wantedParts {
 	w.take = func() error {
 		absent, err := p.Take(ctx, len(p.Entries)-w.left)
 		if err = errors.Join(absent, err); err != nil && ctx.Err() == nil {
-			fet.Warn("part of the index is out of reach: %v", err)
+			fet.Warn("part of the index is out of reach%s", fet.Options.Terms.Of(": "+err.Error(), ""))
 			if w.failed == nil || errors.Is(err, object.ErrOutOfReach) {
 				w.failed = err
 			}

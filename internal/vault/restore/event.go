@@ -73,7 +73,10 @@ type Wider struct{ Snapshot catalog.Snapshot }
 type Trashed struct{ Snapshots []catalog.Snapshot }
 
 // SourceFailed says in a sentence that one source was not restored, and that the others go on.
-type SourceFailed struct{ Text string }
+type SourceFailed struct {
+	Text string
+	Err  error // that the text quotes; may be nil
+}
 
 // Conflict names a path on which a snapshot and a newer source disagree.
 type Conflict struct {

@@ -43,7 +43,15 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	if !o.DryRun { // its early passes have put nothing in place
 		hosts = early
 	}
-	warn := func(format string, args ...any) { r.tell(SourceFailed{fmt.Sprintf(format, args...)}) }
+	warn := func(format string, args ...any) {
+		failed := SourceFailed{Text: fmt.Sprintf(format, args...)}
+		for _, arg := range args {
+			if err, ok := arg.(error); ok {
+				failed.Err = err
+			}
+		}
+		r.tell(failed)
+	}
 	err = hosts.Restore(ctx, o, warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		r.tell(Begun{snap, o.Target})
 		r.out.Emptied = r.out.Emptied || snap.Info.EmptiedIn("/", o)

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
@@ -30,15 +31,15 @@ func (r *Restoring) tell(e restore.Event) {
 	case restore.PassedOver:
 		why := passedOver(e)
 		r.Warn("not restored: %v", why)
-		failure := snapshot.Event{Type: snapshot.Dir, Action: snapshot.Failed, Err: why}
-		r.report.item(stateOf(failure), restore.Item{Snapshot: e.Snapshot, Target: r.flags.Options.Target, Event: failure})
+		failed := snapshot.Event{Type: snapshot.Dir, Action: snapshot.Failed, Err: why}
+		r.report.item(stateOf(failed), restore.Item{Snapshot: e.Snapshot, Target: r.flags.Options.Target, Event: failed})
 	case restore.Wider:
 		r.Warn("the newest backup of %s of host %s excludes files that snapshot %.8s of %s may have; they are not restored: restore that one into another folder",
 			snaps.SourceText(e.Snapshot), e.Snapshot.Info.Host, e.Snapshot.ID(), typed.FormatTime(e.Snapshot.When()))
 	case restore.Trashed:
 		r.tellTrashed(e.Snapshots)
 	case restore.SourceFailed:
-		r.Warn("%s", e.Text)
+		r.Warn("%s", r.ErrTerms(e.Text, failure.RewordForDisks(e.Text, e.Err)))
 	case restore.Conflict:
 		r.Warn("check %s of snapshot %.8s: %v", cli.FileName(e.Path), e.Snapshot.ID(), e.Why)
 	case restore.Uncompared:

@@ -236,7 +236,8 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
 	}
 	for _, s := range h.Broken {
-		a.Printf("snapshot %s\n", prose.Cut(prose.OneLine(s), 160))
+		id, _, _ := strings.Cut(s, ":")
+		a.Printf("snapshot %s\n", a.OutTerms(prose.Cut(prose.OneLine(s), 160), id+" cannot be read completely"))
 	}
 	if h.BucketErr != nil {
 		a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
