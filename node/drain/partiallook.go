@@ -86,7 +86,8 @@ const roomLimit = 5 * time.Second
 func (g *Giver) askRoom(ctx context.Context, v *vaultPlan, self ident.PublicKey) {
 	v.room = fan.Map(v.up, nodesAtOnce, func(n p2p.Node) int64 {
 		node := n.Certificate.Node
-		if v.obstacle != "" || n.Space == 0 || node == self || v.drains[node].Active {
+		isTaker := n.Space != 0 && node != self && !v.drains[node].Active
+		if v.obstacle != "" || !isTaker {
 			return 0
 		}
 		room, err := g.Room(ctx, v.chain, node)

@@ -95,7 +95,8 @@ func (s *session) receive(ctx context.Context, buffer *[]byte, size int64, r io.
 // SPEC: An append must leave room to close all unclosed logs, and 2 MiB for the commit.
 func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logstore.Load) error {
 	isRemoved := more.Files > 0 && !s.stillAdmitted(p)
-	if !s.admitted || isRemoved || !s.Policy.TakesShards() || s.Policy.Evicted(s.vault) {
+	isWelcome := s.admitted && !isRemoved && !s.Policy.Evicted(s.vault)
+	if !isWelcome || !s.Policy.TakesShards() {
 		return logs.ErrLeaving
 	}
 	own, all := p.Logs.Unclosed(s.vault)

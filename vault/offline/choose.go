@@ -61,7 +61,8 @@ func previousOf(snap catalog.Snapshot, all []catalog.Snapshot) (previous ident.C
 		e := s.Link.Entry
 		isBackup := s.Open && s.Info.Carried == nil && !s.Info.Partial
 		isEarlier := e.Lane == own.Lane && e.Source == own.Source && e.Height < own.Height
-		if snap.Info.Carried == nil && isBackup && isEarlier && e.Height > height {
+		precedes := snap.Info.Carried == nil && isBackup && isEarlier
+		if precedes && e.Height > height {
 			previous, height = s.Link.CID, e.Height
 		}
 	}

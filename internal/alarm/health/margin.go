@@ -73,7 +73,9 @@ func (f Facts) goneOperators() (names []string) {
 // replacementInNetwork words a step that replaces a member whom a closed network's list has given up. It is empty for
 // any other step.
 func (f Facts) replacementInNetwork(s status.Step) string {
-	if s.Kind != status.StepReplace || len(s.Names) == 0 || len(s.Folders) > 0 || f.Store.Alone {
+	replacesMember := s.Kind == status.StepReplace && len(s.Names) > 0
+	isOfDisks := len(s.Folders) > 0 || f.Store.Alone
+	if !replacesMember || isOfDisks {
 		return ""
 	}
 	i := slices.IndexFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew && i.Name == s.Names[0] })
@@ -97,7 +99,9 @@ func (f Facts) ofReplacements() []concern.Concern {
 	if f.Readiness == advice.NeedsSpare && f.dueRequest().Request != "" {
 		return nil // the spare operator is requested, and ofNetwork names the last step
 	}
-	if f.Readiness == advice.Ready || isBeingMended || f.Moves.Folder != "" || f.Status.Places != nil {
+	isOldVault := f.Moves.Folder != ""
+	replacesMembers := !isOldVault && f.Status.Places == nil
+	if f.Readiness == advice.Ready || isBeingMended || !replacesMembers {
 		return nil
 	}
 	return []concern.Concern{ofReadiness(f.Readiness, f.Charter, f.Closed, requests.PendingFor(f.Cases, f.Charter))}

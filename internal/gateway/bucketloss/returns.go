@@ -91,7 +91,8 @@ func (w *Watch) mayBeBack() (losses []loss.InBucket, looked tablestore.Version) 
 	losses = slices.DeleteFunc(slices.Clone(w.book.Losses), func(l loss.InBucket) bool {
 		b := w.buckets[l.Bucket]
 		isJudged := b != nil && b.changed != nil && !b.touched
-		return l.Expired || !w.refilled[l.Bucket] || !isJudged || b.resting || b.Tracker.InEvent()
+		isCalm := isJudged && !b.resting && !b.Tracker.InEvent()
+		return l.Expired || !w.refilled[l.Bucket] || !isCalm
 	})
 	for _, l := range losses {
 		delete(w.refilled, l.Bucket)

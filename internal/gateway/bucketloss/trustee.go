@@ -143,7 +143,8 @@ func (t *Trustee) enter(ctx context.Context, s *tablestore.Store, found []findin
 			*since = t.goBack(ctx, s, time.UnixMilli(*since), states{f.bucket: f.Sudden.Had}, deadline).UnixMilli()
 		}
 		overtakes := slices.ContainsFunc(t.book.Losses, func(l loss.InBucket) bool { return l.IsOvertaken(f.bucket, f.Verdict) })
-		if f.Sudden != nil || f.Restored || f.News.Count > 0 || overtakes {
+		hasFindings := f.Sudden != nil || f.Restored || f.News.Count > 0
+		if hasFindings || overtakes {
 			t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Enter(f.bucket, f.Verdict) })
 		}
 		t.unsaved = true

@@ -29,8 +29,9 @@ func admit(dir string, h hello) (*arrival, error) {
 		return nil, err
 	}
 	cert, _, _ := identity.ReadCertificate(dir) // it only chooses between two refusals
+	isSameNode := h.Folder != "" && cert.Node.String() == h.Node
 	switch {
-	case a.hasKeys() && h.Folder != "" && cert.Node.String() == h.Node && !identity.IsSealed(dir):
+	case a.hasKeys() && isSameNode && !identity.IsSealed(dir):
 		return nil, fmt.Errorf("%w to %s", ErrArrived, dir)
 	case a.hasKeys():
 		return nil, fmt.Errorf("%w: %s holds a node", ErrOccupied, dir)

@@ -98,7 +98,9 @@ func (e entry) stays() bool {
 // check refuses what no sender lists.
 func (e entry) check() error {
 	_, err := filepath.Localize(e.Name)
-	if err != nil || e.Name == "." || e.Size < 0 || e.Size > settings.MaxCapacity || e.stays() {
+	hasLocalName := err == nil && e.Name != "."
+	hasPossibleSize := e.Size >= 0 && e.Size <= settings.MaxCapacity
+	if !hasLocalName || !hasPossibleSize || e.stays() {
 		return fmt.Errorf("%w: it lists the file %q", ErrStream, e.Name)
 	}
 	return nil

@@ -160,7 +160,9 @@ func wanted(entries []entry, lacks []byte) (files, keys []entry) {
 func (s *Sender) sendAll(ctx context.Context, from source, files []entry) (unread int, _ error) {
 	for _, e := range files {
 		err := s.sendFile(ctx, from.pathOf(e), e.Size)
-		if errors.As(err, new(*os.PathError)) && !errors.Is(err, ErrCut) && e.isBulk() && !errors.Is(err, os.ErrPermission) {
+		isOfFile := errors.As(err, new(*os.PathError)) && !errors.Is(err, ErrCut)
+		isDamaged := isOfFile && !errors.Is(err, os.ErrPermission)
+		if isDamaged && e.isBulk() {
 			unread++
 			err = s.stream.writeChunk(withdrawn, nil)
 		}

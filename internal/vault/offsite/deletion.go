@@ -58,7 +58,9 @@ func (m *mirror) hasRelease(id ident.CID) bool {
 // letGo deletes what has waited for 60 days. If they may begin, they do for the releases that the destination has learnt.
 func (m *mirror) letGo(ctx context.Context, freed map[layout.Object]ident.CID, learnt func(ident.CID) bool, mayBegin bool) error {
 	for o, release := range freed {
-		if it := m.inv.get(o); it != nil && it.Released.IsZero() && mayBegin && learnt(release) {
+		it := m.inv.get(o)
+		isNotWaiting := it != nil && it.Released.IsZero()
+		if isNotWaiting && mayBegin && learnt(release) {
 			it.Released = m.now()
 			m.inv.put(o, it)
 		}

@@ -29,7 +29,8 @@ var errUnsaved = errors.New("note the state of the copy on this machine")
 func (m *mirror) storeReleases(ctx context.Context, p *plan, spared map[ident.CID]bool) error {
 	var ballast []layout.Object
 	for o, it := range m.inv.all() {
-		if o.IsParity() && !m.isWanted(o) && m.mayDelete() && !spared[o.ID] && m.now().After(it.Locked) {
+		isNeedless := o.IsParity() && !m.isWanted(o) && !spared[o.ID]
+		if isNeedless && m.mayDelete() && m.now().After(it.Locked) {
 			ballast = append(ballast, o)
 		}
 	}

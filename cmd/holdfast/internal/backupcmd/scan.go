@@ -95,8 +95,8 @@ func (s *scan) totals() snapshot.Stats {
 func (s *scan) bytes() int64 { return s.totals().Bytes }
 func (s *scan) files() int64 { return s.totals().Files }
 
-// patience is how long a backup takes before its end is worth a walk of its own: a
-// second before somebody's eyes, or a program's; in a pipe, before the first line.
+// patience is how long a backup runs before a separate walk counts its files. That is a second on a terminal and
+// with JSON. In a pipe, that walk begins before the first line of progress is due.
 func patience(a *cli.App) time.Duration {
 	if a.JSON || cli.Terminal(a.Err) {
 		return time.Second

@@ -56,7 +56,9 @@ func (p Command) start(ctx context.Context) error {
 	case s.State == node.StateAway:
 		return exit.WithHint(errors.New("the node has announced an absence"), exit.Failed, "end it first: holdfast node resume")
 	}
-	if d := s.PartialDrain; d != nil && !d.Done && d.DownTo == p.size && !p.DryRun {
+	d := s.PartialDrain
+	isUnderWay := d != nil && !d.Done && d.DownTo == p.size
+	if isUnderWay && !p.DryRun {
 		return p.follow(ctx, d.Since)
 	}
 	f, err := node.ForecastDrain(ctx, p.Dir, p.size)

@@ -166,8 +166,10 @@ func (p *Bar) silence(all []figures) string {
 	}
 	for i, s := range p.stages {
 		f := all[i]
+		transfersBytes := s.Name != "read" && s.Unit == ""
+		hasStalled := f.done < f.total && f.still >= silentAfter
 		switch span := prose.FormatSpan(f.still.Truncate(time.Second)); {
-		case s.Name == "read" || s.Unit != "" || f.done >= f.total || f.still < silentAfter:
+		case !transfersBytes || !hasStalled:
 		case s.OfCopy:
 			return "the off-site copy has made no progress for " + span + "; waiting"
 		case !p.App.Offline:

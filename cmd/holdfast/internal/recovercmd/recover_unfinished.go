@@ -62,7 +62,8 @@ func (d *deadDisks) signsOfLoss(c offline.Choice) offline.Signs {
 // judgeUnfinished leaves a listing and a named snapshot their results, and a failure of another cause its own.
 func (d *deadDisks) judgeUnfinished(f offlineFlags, err error) error {
 	isAsked := f.list || f.namesSnapshot()
-	if !d.unfinished.LacksNewest() || isAsked || errors.Is(err, errPlanned) || errors.Is(err, context.Canceled) {
+	endedEarly := errors.Is(err, errPlanned) || errors.Is(err, context.Canceled)
+	if !d.unfinished.LacksNewest() || isAsked || endedEarly {
 		return err
 	}
 	switch {

@@ -47,7 +47,9 @@ func (l *listing) unfinished(vault ident.CID, note firstupload.Note) (u Unfinish
 	u.Awaited = awaited
 	for id, s := range l.vaults {
 		last := s.lastEntry()
-		if id != vault && s.hasCharter() && !last.IsZero() && !s.first.After(own.first) {
+		hasBackups := s.hasCharter() && !last.IsZero()
+		isEarlier := id != vault && !s.first.After(own.first)
+		if hasBackups && isEarlier {
 			u.Earlier = append(u.Earlier, EarlierVault{id, last})
 		}
 	}
