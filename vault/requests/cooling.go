@@ -10,7 +10,20 @@ import (
 // This file holds the rule of when a request's cooling-off ends, by the times that members name.
 
 // FirstSeen returns when a member first saw the request: the middle one's word, or without any the request's own.
-func (k Case) FirstSeen() time.Time {
+func (k Case) FirstSeen() time.Time { return k.seenAfter(len(k.Views) / 2) }
+
+// AskedAt returns the time to show for a request. A member that joins later, as in place of a dead disk, first sees
+// an ended request on that day. So the earliest time counts that an honest member vouches for. The request's own
+// time does not, since a thief can backdate it.
+func (k Case) AskedAt() time.Time {
+	if k.State.Open() {
+		return k.FirstSeen()
+	}
+	return k.seenAfter(k.liars())
+}
+
+// seenAfter returns when the request was seen by the member that came after so many others, or else by the last.
+func (k Case) seenAfter(others int) time.Time {
 	if len(k.Views) == 0 {
 		return ledger.Time(k.Request.Clock)
 	}
@@ -19,16 +32,7 @@ func (k Case) FirstSeen() time.Time {
 		all = append(all, v.First)
 	}
 	slices.SortFunc(all, time.Time.Compare)
-	return all[len(all)/2]
-}
-
-// AskedAt returns the time to show for a request. One that has ended has its own: a member that joins later, as in
-// place of a dead disk, first sees it on that day.
-func (k Case) AskedAt() time.Time {
-	if k.State.Open() {
-		return k.FirstSeen()
-	}
-	return ledger.Time(k.Request.Clock)
+	return all[min(others, len(all)-1)]
 }
 
 // CoolsUntil returns when enough members will have waited for the cooling-off of the

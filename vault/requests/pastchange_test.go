@@ -56,11 +56,23 @@ func TestOnlyTheChangeThatCameIntoForceIsEnacted(t *testing.T) {
 func TestANewMemberDoesNotRedateAPastRequest(t *testing.T) {
 	asked := ledgertest.Start()
 	later := asked.AddDate(0, 1, 0)
-	k := Case{Request: ledger.Request{Clock: ledger.Millis(asked)}, Views: []CaseView{{First: asked}, {First: later}}}
+	k := Case{Members: 4, Views: []CaseView{{First: later}, {First: asked}, {First: later}, {First: asked}}}
 	for state, want := range map[ledger.CaseState]time.Time{ledger.StateCertified: asked, ledger.StateVoid: asked, ledger.StateCooling: later} {
 		k.State = state
 		if !k.AskedAt().Equal(want) {
 			t.Errorf("%s: asked at %s, not %s", state, k.AskedAt(), want)
+		}
+	}
+}
+
+func TestAThiefAndALiarCannotBackdateARequest(t *testing.T) {
+	asked := ledgertest.Start()
+	claimed := asked.AddDate(0, -2, 0)
+	k := Case{Request: ledger.Request{Clock: ledger.Millis(claimed)}, Members: 4, Views: []CaseView{{First: claimed}, {First: asked}, {First: asked}}}
+	for _, state := range []ledger.CaseState{ledger.StateCooling, ledger.StateCertified, ledger.StateVetoed, ledger.StateVoid} {
+		k.State = state
+		if !k.AskedAt().Equal(asked) {
+			t.Errorf("%s: asked at %s, not %s", state, k.AskedAt(), asked)
 		}
 	}
 }

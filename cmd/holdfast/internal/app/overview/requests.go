@@ -39,12 +39,20 @@ func shownState(k requests.Case) ledger.CaseState {
 	return k.State
 }
 
+// askedAt is never after the deletion. Members name a later time once those that first saw the request are replaced.
+func askedAt(k requests.Case, d requests.Deletion) time.Time {
+	if d.At.IsZero() || !k.AskedAt().After(d.At) {
+		return k.AskedAt()
+	}
+	return slices.MinFunc([]time.Time{ledger.Time(k.Request.Clock), d.At}, time.Time.Compare)
+}
+
 func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {
 	ch := g.s.Charter()
 	r := Request{
 		ID: k.ID(), Reason: k.Request.Reason, Kind: k.Request.Kind, State: shownState(k), Attention: k.NeedsAttention(), Snapshots: len(k.Request.Targets),
 		Approvals: namesOf(k.Approvals), Vetoes: namesOf(k.Vetoes),
-		Asked: k.AskedAt(), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Options.Now()),
+		Asked: askedAt(k, d), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Options.Now()),
 	}
 	if until, cools := k.CoolsUntil(ch); cools && k.State.Open() { // one that has ended may have waited under other rules
 		r.Cooled = slices.MaxFunc([]time.Time{until, k.RetainedUntil}, time.Time.Compare)
