@@ -3,6 +3,7 @@
 package ui
 
 import (
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
@@ -71,5 +72,24 @@ func TestAFriendAppearsByName(t *testing.T) {
 	body := newMachine(t, []string{"shop"}, f).serve().until("vault/shop/", "refuses its key")
 	if strings.Contains(body, key) || strings.Count(body, "ben</bdi>") != 4 {
 		t.Error(body)
+	}
+}
+
+func TestOnlyThesePagesMakeALine(t *testing.T) {
+	m := newMachine(t, nil).standIn(prints(`{"message_type":"keep_line","line":"hfinv1xyz"}`)).serve()
+	form := url.Values{"name": {"--end=<i>"}, "sure": {"yes"}, "folder": {"/mnt/big"}, "offer": {"5"}}
+	for _, page := range []string{"do/keep-copy?run=1", "do/keep-line?run=1"} {
+		unknown, _ := m.ask("POST", strings.Replace(m.url, m.root(), "", 1)+page, form)
+		foreign, _ := m.ask("POST", m.url+page, form, "Sec-Fetch-Site", "cross-site")
+		if unknown.StatusCode != http.StatusNotFound || foreign.StatusCode != http.StatusForbidden {
+			t.Errorf("%s: %s without the secret, %s from another site", page, unknown.Status, foreign.Status)
+		}
+	}
+	if body := m.step("do/keep-line?run=1", form, "hfinv1xyz"); strings.Contains(body, "--end=<i>") {
+		t.Errorf("the name has become markup:\n%s", body)
+	}
+	m.ran("offsite keep --name=--end=<i> --new-line")
+	if _, body := m.ask("GET", m.url+"do/keep-line?run=2", nil); strings.Contains(body, "hfinv1xyz") {
+		t.Error("another visit shows the line")
 	}
 }

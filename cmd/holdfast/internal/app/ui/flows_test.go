@@ -53,6 +53,14 @@ func TestRecoveryIsHonestAndKeepsTheWordsSecret(t *testing.T) {
 	}
 }
 
+func TestRecoveryLeadsToOwnDisksAndToACopy(t *testing.T) {
+	m := newMachine(t, nil).standIn(prints(`{"message_type":"recover","name":"shop","freshness":"proven"}`)).serve()
+	m.until("recover", "--offsite")
+	m.ask("POST", m.url+"recover", url.Values{"kit": {someWords}, "disks": {"/mnt/a\r\n\"/mnt/b\"\r\n"}, "target": {"/back"}})
+	m.until("recover", "are back")
+	m.ran("recover --target=/back --phrase-file=- --store=/mnt/a --store=/mnt/b")
+}
+
 func TestBadInputStartsNothing(t *testing.T) {
 	for _, c := range []struct {
 		step             setupStep
@@ -64,7 +72,8 @@ func TestBadInputStartsNothing(t *testing.T) {
 		{stepFolders, "setup", "setup/folders", "whole path", url.Values{"paths": {"--no-guardians"}}},
 		{"", "recover", "recover/line", "not one whole line", nil},
 		{"", "recover", "recover/guardians", "More guardians", url.Values{"target": {t.TempDir()}}},
-		{"", "recover", "recover", "whole path", url.Values{"kit": {"abandon"}, "target": {"here"}}},
+		{"", "recover", "recover", "Type the whole path", url.Values{"kit": {"abandon"}, "target": {"here"}}},
+		{"", "recover", "recover", "Type the whole path", url.Values{"kit": {"abandon"}, "disks": {"abandon ability"}, "target": {t.TempDir()}}},
 		{"", "recover", "recover", "a file that exists", url.Values{"file": {"abandon ability"}, "target": {t.TempDir()}}},
 		{stepOperators, "setup", "setup/operators", "Tick the operators", url.Values{"operator": {"not offered"}}},
 	} {

@@ -105,6 +105,7 @@ func (s *Server) addHelper(w http.ResponseWriter, r *http.Request) {
 // recoverByKit gives the words to the command on its standard input.
 func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
 	target, kit, file, place := field(r, "target"), r.PostFormValue("kit"), strings.Trim(field(r, "file"), `"`), field(r, "place")
+	disks := pathsIn(r.PostFormValue("disks"))
 	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
 		args := []string{"--phrase-file=-"}
 		if strings.TrimSpace(kit) == "" {
@@ -112,6 +113,12 @@ func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
 				return refusal(say("recover_no_kit"))
 			}
 			args[0] = "--phrase-file=" + file
+		}
+		for _, disk := range disks {
+			if !filepath.IsAbs(disk) {
+				return refusal(say("restore_relative"))
+			}
+			args = append(args, "--store="+disk)
 		}
 		switch {
 		case len(strings.Fields(place)) > 1:
