@@ -53,7 +53,7 @@ const (
 	maxDraft = ledger.MaxBody + mib // a body and its entry
 )
 
-// table is indexed by Kind. A test compares it with docs/reference/local-files.md.
+// table is indexed by Kind. A test compares it with docs/spec/durability.md.
 func table() []row {
 	return []row{
 		Heads:            {HeadsName, mib, "members can show an older history than this machine has seen, unnoticed"},
@@ -71,7 +71,7 @@ func table() []row {
 		Retired:          {"retired", 256 * mib, "backups may keep segments that `compact` or `rewrite` was to free"},
 		RewriteTraces:    {"rewrite-traces", 64 * mib, "`rewrite` no longer finds the content that earlier runs have left"},
 		Seen:             {"seen", 64 * mib, "open news are shown again, and those that are over are not shown"},
-		Recorded:         {"recorded", mib, "this machine's own news are shown in full"},
+		Recorded:         {"recorded", mib, "news of this machine's own commands is shown in full"},
 		Declined:         {"declined", mib, "`status` and `vault change --follow-network` propose again the operators that were declined there"},
 		AccessKeys:       {"s3-keys.toml", mib, "S3 clients are refused, and the next `serve s3` makes a new first key"},
 		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},

@@ -47,7 +47,7 @@ func TestUnreadableFileIsFound(t *testing.T) {
 }
 
 func TestDocsHaveTheTable(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/local-files.md")
+	page, err := os.ReadFile("../../../docs/spec/durability.md")
 	if err != nil {
 		t.Fatal(err)
 	}
