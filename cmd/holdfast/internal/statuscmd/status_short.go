@@ -53,8 +53,12 @@ func printShort(a *cli.App, v statusView) {
 	for _, c := range v.concerns {
 		switch {
 		case c == verdict, c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
+		case c.Kind == health.KitLacksPlace && v.KitHere: // printing the kit mends both
 		case c.NeedsPerson():
 			alarms = append(alarms, lay("ATTENTION: ", plain(v.WithNames(c)))...)
+		case c.Kind == health.KitHere && len(v.NotOnPaper) > 0:
+			c.Subject = "the newest kit may be only here"
+			calm = append(calm, fold(noteLine(c), "  ")...)
 		default:
 			calm = append(calm, fold(noteLine(plain(v.WithNames(v.asListed(c)))), "  ")...)
 		}

@@ -40,7 +40,11 @@ func TestHealthyStatusIsShort(t *testing.T) {
 			if len(v.Status.Sites.Zones) > 0 { // the verdict on sites takes a second line
 				required++
 			}
-			if wide || len(lines) > max(shortLines, required) || !calm || !strings.Contains(flat, flaw.Text) {
+			text := flaw.Text
+			if flaw.Kind == health.KitLacksPlace && v.KitHere {
+				text = "the newest kit"
+			}
+			if wide || len(lines) > max(shortLines, required) || !calm || !strings.Contains(flat, text) {
 				t.Errorf("with %q it ends with %v:\n%s", flaw.Text, v.end(true), strings.Join(lines, "\n"))
 			}
 		}
@@ -68,5 +72,13 @@ func TestStatusHidesNoConcern(t *testing.T) {
 		if err := v.end(true); (err == nil) != (health.ExitCode.Omits(c) != "") {
 			t.Errorf("%s ends with %v", c.Kind, err)
 		}
+	}
+}
+
+func TestAKitThatIsNotPrintedLacksNoPlace(t *testing.T) {
+	f := healthtest.Healthy()
+	f.KitHere, f.NotOnPaper = true, []string{"/mnt/b"}
+	if _, flat := shortOf(t, viewOf(f)); strings.Count(flat, "holdfast vault paper") != 1 || !strings.Contains(flat, "the newest kit") {
+		t.Error(flat)
 	}
 }
