@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/diskspace"
 	"holdfast/node"
 	"holdfast/store/health"
 )
@@ -24,11 +26,20 @@ func (s Store) noteFailure(seat seats.Seat, err error) {
 	}
 	if s.failureOf(seat) != err.Error() {
 		s.log().Error("a seat cannot start", "seat", seat.Name(), "error", err)
-		_ = seats.NoteFailure(s.Home, seat, err) // without it, commands wait longer
+		unwritten := seats.NoteFailure(s.Home, seat, err) // without it, commands wait longer
+		if unwritten != nil && diskspace.IsFull(err) {
+			_ = os.WriteFile(seats.FailureFile(s.Home, seat), nil, 0o600) // an empty file needs no block
+		}
 	}
 }
 
-func (s Store) failureOf(seat seats.Seat) string { return seats.Failure(s.Home, seat) }
+// failureOf returns why a seat does not start. An empty note means that the disk had no room for the reason.
+func (s Store) failureOf(seat seats.Seat) string {
+	if note, err := os.Lstat(seats.FailureFile(s.Home, seat)); err == nil && note.Size() == 0 {
+		return "the disk is full"
+	}
+	return seats.Failure(s.Home, seat)
+}
 
 // Check returns nil if a seat's node runs and serves, and else why not.
 func (s Store) Check(ctx context.Context, l seats.Layout, seat seats.Seat) error {

@@ -17,6 +17,8 @@ func (s Store) Next() remedy.Plan {
 		return s.fromCopy()
 	case s.Elsewhere:
 		return only(GoToStore, "switch that machine on, in the same network as this one, and run {command} there", remedy.Command{"status"})
+	case !s.HasFault() && s.IsExhausted():
+		return freeDisk(s.exhausted()...)
 	case !s.HasFault():
 		log := filepath.Join(seats.HomeDir(s.home), "log")
 		return only(RestartStore, "restart it with {command}, and try again; the log is "+log+", or that of its service", remedy.Command{"store", "stop"})
@@ -41,7 +43,7 @@ func (s Store) forFault(f Folder) remedy.Plan {
 		return append(only(CheckCable, "check the cable or the server of "+f.Path, nil, f.Path), s.ifDead("if the disk is broken"))
 	case Failing:
 		if f.IsFull {
-			return only(FreeDisk, "free space there by deleting other files, but none of the store's, and try again", nil, f.Path)
+			return freeDisk(f.Path)
 		}
 		last := s.ifDead("if the disk is broken")
 		if last.Kind == ReadDisks {
@@ -55,6 +57,10 @@ func (s Store) forFault(f Folder) remedy.Plan {
 		plan = append(plan, only(UseNewPath, "if it has another path now", TakeUp("DIR"), missing...)...)
 	}
 	return append(plan, s.ifDead("if it is dead"))
+}
+
+func freeDisk(paths ...string) remedy.Plan {
+	return only(FreeDisk, "free space there by deleting other files, but none of the store's, and try again", nil, paths...)
 }
 
 func plugIn(paths []string) remedy.Plan {

@@ -42,6 +42,8 @@ func (s Store) forOwnStore(step status.Step) remedy.Plan {
 		return nil
 	case is(status.StepBringBack, status.StepReplace, status.StepAddServer, status.StepRetry, status.StepCertify), s.HasFault() && is(status.StepMoreSpace, status.StepWait):
 		return s.Next()
+	case is(status.StepWait) && s.IsExhausted():
+		return s.MakeRoom()
 	case is(status.StepWait):
 		return only(AwaitRebuild, "leave the store running while it rebuilds the data, then", remedy.Command{"status"})
 	case is(status.StepMoreSpace):

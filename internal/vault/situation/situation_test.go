@@ -61,7 +61,7 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", "store stop --remove-service"},
 		{fails(syscall.EACCES), "no permission", "the user who made the store"},
 		{fails(syscall.EROFS), "read-only file system", "correct that"},
-		{fails(syscall.ENOSPC), "cannot be used", "free space there"},
+		{fails(syscall.ENOSPC), "is full", "free space there"},
 		{fails(errors.New("the file 'permission denied' is damaged")), "is damaged", "correct that"},
 	} {
 		home, l, ch := twoDisks(t)
@@ -77,6 +77,21 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		if !namesAll || SpeaksOfNetwork(said) {
 			t.Errorf("%q, and not %q with %q", said, c.cause, c.next)
 		}
+	}
+}
+
+func TestAFullDiskIsNeitherRestartedNorAwaited(t *testing.T) {
+	home, l, ch := twoDisks(t)
+	s, full := Of(home, ch), l.Folders[1].Path
+	s.Folders[1].isExhausted = true
+	if s.Cause() != "the disk with "+full+" is full" || !s.Next().Has(FreeDisk) {
+		t.Errorf("a silent store: %s; %s", s.Cause(), s.Next())
+	}
+	if plan := s.Plan(status.Step{Kind: status.StepWait}); !plan.Has(SeeDeletable) || plan.Has(AwaitRebuild) {
+		t.Errorf("missing data: %s", plan)
+	}
+	if other := s.Holding("seat-1"); !other.Next().Has(RestartStore) {
+		t.Errorf("a silent seat on the other disk: %s", other.Next())
 	}
 }
 

@@ -43,7 +43,11 @@ type Folder struct {
 	FoundAt []string // where a Missing one is mounted now; several are copies of each other
 
 	homes, emptied []string // the Seats that have their own folders there, and those of them whose files are gone
+	isExhausted    bool     // Free is below workingRoom
 }
+
+// workingRoom is the free space below which a seat may fail to start, or to record a deletion.
+const workingRoom = 8 << 20
 
 // Store is the part of this machine's store that one vault uses. It has no Folders if the vault uses none.
 type Store struct {
@@ -129,6 +133,7 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 	}
 	gauge := seats.Gauge{Disk: diskspace.Measure(f.Dir())}
 	found.Free, found.Reserved = gauge.Free, gauge.Reserved()
+	found.isExhausted = gauge.Free < workingRoom
 	if slices.Contains(seats.Unseen(home), f.ID) {
 		found.Fault = Hidden
 		return found
@@ -182,6 +187,13 @@ func (s Store) Faulty() []Folder {
 
 // HasFault reports whether any folder does not work.
 func (s Store) HasFault() bool { return len(s.Faulty()) > 0 }
+
+// IsExhausted reports whether a disk is too full even for the store's own records. Its folder may have no Fault.
+func (s Store) IsExhausted() bool { return len(s.exhausted()) > 0 }
+
+func (s Store) exhausted() []string {
+	return pathsOf(slices.DeleteFunc(slices.Clone(s.Folders), func(f Folder) bool { return !f.isExhausted }))
+}
 
 // Holding returns the store with only the folders of some seats.
 func (s Store) Holding(names ...string) Store {

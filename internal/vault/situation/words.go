@@ -37,15 +37,27 @@ func (s Store) Cause() string {
 		case Hung:
 			causes = append(causes, "the disk with "+f.Path+" does not answer")
 		case Failing:
-			causes = append(causes, f.Path+" cannot be used: "+prose.Cut(prose.OneLine(f.Why), 200))
+			causes = append(causes, f.failure())
 		case Missing:
 		}
+	}
+	if len(causes) == 0 && s.IsExhausted() {
+		return diskIsFull(s.exhausted()...)
 	}
 	if len(causes) == 0 {
 		return "the store in " + prose.Some(s.Paths()) + " does not answer"
 	}
 	return strings.Join(causes, "; ")
 }
+
+func (f Folder) failure() string {
+	if f.IsFull {
+		return diskIsFull(f.Path)
+	}
+	return f.Path + " cannot be used: " + prose.Cut(prose.OneLine(f.Why), 200)
+}
+
+func diskIsFull(paths ...string) string { return "the disk with " + prose.Some(paths) + " is full" }
 
 func (s Store) with(fault Fault) []Folder {
 	return slices.DeleteFunc(s.Faulty(), func(f Folder) bool { return f.Fault != fault })

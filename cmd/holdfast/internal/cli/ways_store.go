@@ -107,6 +107,7 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	isFull := errors.Is(err, object.ErrFull) || errors.Is(err, holders.ErrNoRoom)
 	own := exit.PlanOf(err)
 	isOfVault := !chosen || own.Has(exit.NodesReturn) || isCausedByNodes(err)
+	cannotWork := store.IsExhausted() && e.Exit == exit.Network
 	var cause string
 	var next remedy.Plan
 	switch {
@@ -120,9 +121,9 @@ func inFolders(store situation.Store, silent bool, err error) error {
 		cause, next = store.Full(), store.MakeRoom()
 	case store.Elsewhere && !silent && !errors.Is(err, poll.ErrNetwork):
 		return err
-	case store.Elsewhere, store.HasFault(), silent && !isFull, errors.As(err, new(*denial.Error)) && !isFull:
+	case store.Elsewhere, store.HasFault(), cannotWork, silent && !isFull, errors.As(err, new(*denial.Error)) && !isFull:
 		cause, next = store.Unreachable(err)
-	case isFull:
+	case isFull, e.Exit == exit.Below && store.IsExhausted():
 		cause, next = store.Full(), store.MakeRoom()
 	case e.Exit == exit.Below:
 		cause, next = "the store has yet to rebuild it", store.Plan(status.Step{Kind: status.StepWait})
@@ -137,7 +138,10 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	if e.Exit == exit.Below {
 		return exit.WithRemedy(FolderError{"everything can be read, but spare data is missing: " + cause, err}, e.Exit, next...)
 	}
-	return exit.WithRemedy(FolderError{withCause(err, cause), err}, e.Exit, next...)
+	if !cannotWork { // a seat that cannot write tells only of an internal error
+		cause = withCause(err, cause)
+	}
+	return exit.WithRemedy(FolderError{cause, err}, e.Exit, next...)
 }
 
 // isCausedByNodes tells a failure of the vault's nodes from that of another machine, such as a friend's.

@@ -17,10 +17,11 @@ import (
 
 // headlineFor is Headline in the words of the command's reader.
 func headlineFor(a *cli.App, f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
-	if !a.OutHidesNetwork() {
+	store := a.Situation()
+	hasNoOneToAsk := store.Alone && f.Verdict() == status.VerdictNoBackups
+	if !a.OutHidesNetwork() && !hasNoOneToAsk {
 		return Headline(f, st, ch, standing)
 	}
-	store := a.Situation()
 	next := func(step status.Step) string { return "; next: " + store.Plan(step).String() }
 	switch f.Verdict() {
 	case status.VerdictSafe, status.VerdictEmpty, status.VerdictDeleted, status.VerdictWrong:
