@@ -40,6 +40,7 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 	}
 	for i, t := range waitingTimes {
 		m.times[i] = cmp.Or(m.times[i], fmt.Sprintf("%ds", was[i]/time.Second))
+		t.least = 0 // checkTimes follows once the new vault's network is known
 		if _, err := t.parse(m.times[i]); err != nil {
 			return 0, exit.Usagef("--%s: %w", t.flag, err)
 		}
@@ -80,6 +81,9 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 		m.addrs = s.Addresses
 	}
 	if err := m.survey(ctx); err != nil { // an earlier kit must not make it wait for operators that are gone
+		return err
+	}
+	if err := m.checkTimes(); err != nil {
 		return err
 	}
 	m.written = m.move.Kit()

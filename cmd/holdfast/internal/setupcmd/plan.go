@@ -117,13 +117,8 @@ func (s *session) checkFlags(ctx context.Context) error {
 	if err := errors.Join(s.tell.Check(), s.tell.CheckFiles()); err != nil {
 		return exit.UsageError(err)
 	}
-	if err := cmp.Or(s.pastFlags.Check(), s.offsite.check(s.churn)); err != nil {
+	if err := cmp.Or(s.pastFlags.Check(), s.offsite.check(s.churn), s.checkTimes()); err != nil {
 		return err
-	}
-	for i, t := range waitingTimes {
-		if _, err := t.parse(s.times[i]); err != nil {
-			return exit.Usagef("--%s: %w", t.flag, err)
-		}
 	}
 	if s.noSchedule {
 		return nil

@@ -71,7 +71,7 @@ func (s *session) decide(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := s.checkAnswerable(); err != nil {
+	if err := cmp.Or(s.checkTimes(), s.checkAnswerable()); err != nil {
 		return err
 	}
 	s.servers = setup.FindServers(ctx, s.sources)

@@ -2,13 +2,14 @@ package setupcmd
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/longpast"
@@ -19,7 +20,7 @@ import (
 // waitingTime is one of the times that a new vault fixes.
 type waitingTime struct {
 	flag, preset, meaning string
-	most                  time.Duration
+	least, most           time.Duration
 }
 
 // The indexes of waitingTimes.
@@ -31,10 +32,10 @@ const (
 )
 
 var waitingTimes = [...]waitingTime{
-	retention: {"retention", "30d", "no snapshot can be deleted before this age", ledger.MostRetention},
-	cooling:   {"cooling-off", "14d", "a request to delete waits this long, and can be stopped", ledger.MostCooling},
-	trash:     {"trash", "7d", "a deleted snapshot can be brought back from the trash", ledger.MostTrash},
-	expiry:    {"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", ledger.MostRetention},
+	retention: {"retention", "30d", "no snapshot can be deleted before this age", 0, ledger.MostRetention},
+	cooling:   {"cooling-off", "14d", "a request to delete waits this long, and can be stopped", ledger.LeastCooling, ledger.MostCooling},
+	trash:     {"trash", "7d", "a deleted snapshot can be brought back from the trash", 0, ledger.MostTrash},
+	expiry:    {"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", 0, ledger.MostRetention},
 }
 
 // newerSnapshots is how many newer snapshots routine expiry leaves.
@@ -67,15 +68,37 @@ func (l *strictLimit) Set(text string) error {
 
 func (t waitingTime) parse(text string) (time.Duration, error) {
 	d, err := cli.ParseSpan(text)
-	if err == nil && d > t.most {
-		err = errors.New("at most " + days(t.most) + " are possible")
+	isInRange := t.least <= d && d <= t.most
+	if err == nil && !isInRange {
+		err = fmt.Errorf("%s is out of range; choose from %s to %s", text, days(t.least), days(t.most))
 	}
 	return d, err
 }
 
+// checkTime refuses a value that the new vault cannot have. Test networks have no least time, so that bound waits until
+// the network is known.
+func (s *session) checkTime(t waitingTime, text string) error {
+	network := s.offer.Network
+	isUnknown := network == "" && !s.onStore()
+	if isUnknown || strings.HasPrefix(network, "test-") {
+		t.least = 0
+	}
+	_, err := t.parse(text)
+	return err
+}
+
+func (s *session) checkTimes() error {
+	for i, t := range waitingTimes {
+		if err := s.checkTime(t, s.times[i]); err != nil {
+			return exit.Usagef("--%s: %w", t.flag, err)
+		}
+	}
+	return nil
+}
+
 // span returns a waiting time that has been checked.
 func (s *session) span(i int) time.Duration {
-	d, _ := waitingTimes[i].parse(s.times[i])
+	d, _ := cli.ParseSpan(s.times[i])
 	return d
 }
 
@@ -167,10 +190,7 @@ func (s *session) askTimes(ctx context.Context) error {
 			return err
 		}
 		for i, t := range waitingTimes {
-			err := s.ask(ctx, "  "+t.meaning, &s.times[i], func(text string) error {
-				_, err := t.parse(text)
-				return err
-			})
+			err := s.ask(ctx, "  "+t.meaning, &s.times[i], func(text string) error { return s.checkTime(t, text) })
 			if err != nil {
 				return err
 			}
