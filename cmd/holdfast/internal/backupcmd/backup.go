@@ -34,7 +34,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup PATH...", Short: "store files, folders or a stream as a snapshot", GroupID: cli.GroupMerchant,
 		Long: "Reads the paths and stores what is new. The backup is reported as \"durable\" only when its\n" +
-			"data is on the operators' disks, and enough of them have confirmed the snapshot.\n\n" +
+			"data is on the disks, and enough of the vault's nodes have confirmed the snapshot.\n\n" +
 			"At least every 5 minutes or 4 GiB it saves a checkpoint: a snapshot, marked partial, of all\n" +
 			"files finished so far. After any interruption the same command continues from the checkpoint,\n" +
 			"without reading or sending those files again. Ctrl-C saves a last checkpoint if 64 MiB or more\n" +

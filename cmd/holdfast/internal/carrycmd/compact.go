@@ -29,8 +29,8 @@ func CompactCommand(a *cli.App) *cobra.Command {
 	var maxUnused string
 	var dryRun bool
 	c := &cobra.Command{
-		Use: "compact", Short: "free the space of mostly unused segments", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
-		Long: "Finds this device's segments that deleted snapshots have left mostly unused. Without --apply it only\n" +
+		Use: "compact", Short: "free the space that deleted snapshots still take", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Long: "Finds this machine's packs of data that deleted snapshots have left mostly unused. Without --apply it only\n" +
 			"prints what repacking them would bring. With --apply it stores their remaining data again, replaces\n" +
 			"the snapshots that use them by equal ones with new IDs, verifies these, and requests the deletion of\n" +
 			"the old ones as holdfast forget does. It pauses for backups. The same command continues after an\n" +
@@ -58,7 +58,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.StringVar(&maxUnused, "max-unused", fmt.Sprintf("%d%%", atonce.DefaultMaxUnused), "repack a segment if more of it is unused; 100% only finishes earlier runs")
+	fl.StringVar(&maxUnused, "max-unused", fmt.Sprintf("%d%%", atonce.DefaultMaxUnused), "rewrite a pack if more of it is unused; 100% only finishes earlier runs")
 	fl.BoolVar(&f.Apply, "apply", false, "make the new snapshots and request the deletion of the old (default: only print the estimate)")
 	fl.BoolVarP(&dryRun, "dry-run", "n", false, "only print the estimate, which is the default")
 	fl.StringVar(&f.Reason, "reason", "replaced by compacted snapshots with the same files", "reason shown to the guardians")

@@ -29,7 +29,7 @@ func StatsCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "stats [SNAP...]", Short: "show what takes the space, and which folders grow", GroupID: cli.GroupMerchant,
 		Long: "Measures all snapshots, or those named. \"alone\" is the stored data that no other snapshot uses.\n" +
-			"Deleting the snapshot may free less, because nodes erase only whole segments. Growth compares\n" +
+			"Deleting the snapshot may free less, because data is erased only in whole packs. Growth compares\n" +
 			"the first and the last chosen snapshot of each source.\n\n" +
 			"Without snapshots or filters, it also shows what objects, buckets, holds, a key rotation and the\n" +
 			"past of the buckets keep.",

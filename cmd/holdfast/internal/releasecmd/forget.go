@@ -35,8 +35,8 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 		Long: "Name the snapshots to delete, or choose with --keep-* which to keep. Keep rules apply to each\n" +
 			"machine, host and set of paths separately, or as --group-by says. Each of these sources always\n" +
 			"keeps its newest complete snapshot that is not empty.\n\n" +
-			"Without --apply the command only prints a list. With --apply it sends a request to\n" +
-			"the operators. Snapshots that routine expiry covers, and no hold, are deleted at once. The others\n" +
+			"Without --apply the command only prints a list. With --apply it requests the\n" +
+			"deletion. Snapshots that routine expiry covers, and no hold, are deleted at once. The others\n" +
 			"wait for the guardians' approval and the cooling-off period, and any guardian can veto. Once the\n" +
 			"request has passed, the same command or holdfast release run carries it out.\n\n" +
 			"With --keep-* the command can run every night: it requests only what may be deleted now, carries\n" +

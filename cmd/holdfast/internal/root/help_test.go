@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/clitest"
@@ -43,6 +44,34 @@ func TestBeginnersHelp(t *testing.T) {
 	for _, c := range newRoot(a).Commands() {
 		if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
 			t.Errorf("the whole help lacks %s", c.Name())
+		}
+	}
+}
+
+func TestEverydayHelpUsesPlainWords(t *testing.T) {
+	jargon := regexp.MustCompile(`(?i)\b(seat|operator|member|charter|segment|shard)s?\b`)
+	ofNetworks := regexp.MustCompile(`network|handed over`)
+	a, _, _ := clitest.New()
+	var commands []*cobra.Command
+	for _, c := range newRoot(a).Commands() {
+		if slices.Contains(strings.Fields("setup run backup snapshots restore status check repair forget compact stats store offsite"), c.Name()) {
+			commands = append(append(commands, c), c.Commands()...)
+		}
+	}
+	for _, c := range commands {
+		if ofNetworks.MatchString(c.Short) {
+			continue
+		}
+		sentences := append(strings.Split(c.Long, ". "), c.Short)
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !strings.Contains(f.Name, "operator") {
+				sentences = append(sentences, f.Usage)
+			}
+		})
+		for _, sentence := range sentences {
+			if jargon.MatchString(sentence) && !ofNetworks.MatchString(sentence) {
+				t.Errorf("%s: %s", c.CommandPath(), sentence)
+			}
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (f *flags) define(c *cobra.Command) {
 	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
 	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")
 	f.timers.Add(c, unattended.Schedulers)
-	fl.Lookup("dry-run").Usage = "only show the operators, the waiting times and the defaults"
+	fl.Lookup("dry-run").Usage = "only show where the data would go, the waiting times and the defaults"
 	unattended.RouteFlags(c, &f.tell)
 	fl.BoolVar(&f.noNotify, "no-notify", false, "tell no one when a backup fails")
 	jobcmd.ConfigFlag(c)

@@ -37,13 +37,13 @@ func CheckCommand(a *cli.App) *cobra.Command {
 	var subset string
 	c := &cobra.Command{
 		Use: "check [SNAP...]", Short: "verify the stored data itself, not what caches say of it", GroupID: cli.GroupMerchant,
-		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot and bucket.\n" +
+		Long: "Looks for every piece of the data and, if this machine has read rights, walks every snapshot and bucket.\n" +
 			"It names the files, objects, versions and IPFS roots that are lost or out of reach.\n" +
-			"With --read-data all n shards of each segment are fetched, verified and compared with each\n" +
+			"With --read-data all pieces, spare ones included, are fetched, verified and compared with each\n" +
 			"other, and a device with read rights decrypts every chunk. A device that has recorded false\n" +
 			"chunk locations is reported. Named snapshots must exist; the whole vault is checked all the same.\n\n" +
-			"--audit runs the same check as the members' audits and needs no read rights: each holder signs a\n" +
-			"list of its shards and proves 459 random samples. This detects the loss of 1 % of its shards\n" +
+			"--audit runs the same check as the nodes' own audits and needs no read rights: each node signs a\n" +
+			"list of its pieces and proves 459 random samples. This detects the loss of 1 % of its pieces\n" +
 			"with a probability of 99 %.",
 		Example: "  holdfast check\n  holdfast check --audit\n  holdfast check --read-data\n  holdfast check --read-data-subset 5%",
 		RunE: func(c *cobra.Command, refs []string) error {
@@ -71,8 +71,8 @@ func CheckCommand(a *cli.App) *cobra.Command {
 			return check(progress.WithSteps(c.Context(), a), a, o, refs)
 		},
 	}
-	c.Flags().BoolVar(&audit, "audit", false, "have every holder prove random samples of what it holds")
-	c.Flags().BoolVar(&all, "read-data", false, "read and verify all shards")
+	c.Flags().BoolVar(&audit, "audit", false, "have every node prove random samples of what it holds")
+	c.Flags().BoolVar(&all, "read-data", false, "read and verify all data")
 	c.Flags().StringVar(&subset, "read-data-subset", "", "read and verify a percentage (5%), a size (2G), or one of several fixed groups (2/7)")
 	return c
 }

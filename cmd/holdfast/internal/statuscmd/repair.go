@@ -32,12 +32,12 @@ func RepairCommand(a *cli.App) *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
 		Use: "repair", Short: "have missing data rebuilt now, and wait until all is there", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
-		Long: "Asks the vault's members to audit and repair it now, and shows how many shards are still missing.\n" +
+		Long: "Has the vault checked and repaired now, and shows how many pieces of data are still missing.\n" +
 			"The nodes do the work, and go on if you interrupt the command. They also do it without being\n" +
 			"asked, so use it to know when the next node may be restarted.\n\n" +
 			"Exits with 0 only when nothing is missing. Otherwise it names the obstacle, and exits with 4,\n" +
 			"or with 21 if data cannot be read. It waits 30 seconds for a node that is away or full.\n" +
-			"The shards of a silent node are rebuilt only after its grace, which is a day by default.\n" +
+			"The data of a silent node is rebuilt only after its grace, which is a day by default.\n" +
 			"Each node looks for its files for up to a minute, and sends samples; holdfast check examines all data.",
 		Example: "  holdfast repair\n  holdfast repair --timeout 1h",
 		RunE: func(c *cobra.Command, _ []string) error {

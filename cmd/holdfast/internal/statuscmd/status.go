@@ -29,17 +29,17 @@ func StatusCommand(a *cli.App) *cobra.Command {
 	var metrics string
 	c := &cobra.Command{
 		Use: "status", Short: "show whether the vault is safe, and what it survives", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
-		Long: "Says whether the vault is safe, and what needs you. It asks every operator for a signed list of\n" +
-			"what it stores, and for samples; no cached result is used. holdfast check examines all data.\n" +
+		Long: "Says whether the vault is safe, and what needs you. It asks for a signed list of what each\n" +
+			"disk or machine stores, and for samples; no cached result is used. holdfast check examines all data.\n" +
 			"A terminal gets a summary; --verbose and a pipe get every detail.\n\n" +
-			"The vault is safe if every byte can be read, enough operators may still fail, the newest\n" +
-			"snapshot is known, and the next backup is possible. An operator that fails a sample does not\n" +
-			"count. Data from before more operators joined survives fewer failures, and is safe only while\n" +
+			"The vault is safe if every byte can be read, enough spare data is there, the newest\n" +
+			"snapshot is known, and the next backup is possible. A disk or machine that fails a sample does not\n" +
+			"count. In a network, data from before more operators joined survives fewer failures, and is safe only while\n" +
 			"none of it is missing. In a store of your own, a missing part must not make data depend on one disk.\n\n" +
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
 			"lower protection is waiting, a deletion can be undone and is not acknowledged, a source is\n" +
-			"overdue by its usual backup interval, a drill or job has failed or is overdue, a change of\n" +
-			"operators is urgent, writes to buckets have no commit after a day, a gateway or a sudden loss needs\n" +
+			"overdue by its usual backup interval, a drill or job has failed or is overdue, a change of a\n" +
+			"network's operators is urgent, writes to buckets have no commit after a day, a gateway or a sudden loss needs\n" +
 			"you, a disk of your own store will be full within a month, or one of these cannot be checked.\n" +
 			"A note never changes the exit code.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
@@ -51,7 +51,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 8 if the vault needs attention")
-	c.Flags().BoolVar(&verbose, "verbose", false, "show every detail, and list every operator and source")
+	c.Flags().BoolVar(&verbose, "verbose", false, "show every detail, and list every source and every place with data")
 	c.Flags().StringVar(&metrics, "metrics-textfile", "", "write safety and last-backup metrics to this file, for the Prometheus textfile collector")
 	return c
 }

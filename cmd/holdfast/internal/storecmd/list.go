@@ -34,7 +34,7 @@ type seatJSON struct {
 
 func listCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "list the store's folders and seats, without starting them", Args: cli.Exactly(0),
+		Use: "list", Short: "list the store's folders and their state, without starting it", Args: cli.Exactly(0),
 		Example: "  holdfast store list",
 		RunE:    onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.list(ctx) }),
 	}

@@ -20,10 +20,10 @@ func replaceCommand(a *cli.App) *cobra.Command {
 	var words ownerFlags
 	c := &cobra.Command{
 		Use: "replace OLD NEW", Short: "replace a disk of the store, dead or working", Args: cli.Exactly(2),
-		Long: "Seats that still work are moved to NEW. Those of a dead disk are made anew, which needs the kit, and the\n" +
-			"other seats rebuild their data. The vault and the kit stay. Only if two seats are dead in a vault with\n" +
-			"guardians or other operators does everything move to a new vault.\n\n" +
-			"A seat goes to another disk of the store if that keeps what the data survives, or gives more room.\n" +
+		Long: "The store's parts that still work are moved to NEW. Those of a dead disk are made anew, which needs the kit, and the\n" +
+			"other parts rebuild their data. The vault and the kit stay. Only if two of the four parts are dead in a vault with\n" +
+			"guardians, or in a network, does everything move to a new vault.\n\n" +
+			"A part goes to another disk of the store if that keeps what the data survives, or gives more room.\n" +
 			"NEW may be the same path as OLD, with a new disk. To go on without a new disk, name a folder that the store\n" +
 			"has already. The dead folder is never used again, and never wiped. Run the command again after an interruption.",
 		Example: "  holdfast store replace /mnt/b /mnt/c --phrase-file kit.txt\n  holdfast store replace /mnt/b /mnt/a --phrase-file kit.txt",

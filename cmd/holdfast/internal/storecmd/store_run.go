@@ -18,7 +18,7 @@ func runCommand(a *cli.App) *cobra.Command {
 	var onDemand bool
 	c := &cobra.Command{
 		Use: "run", Short: "run the store's nodes in the foreground", Args: cli.Exactly(0),
-		Long: "Runs all seats whose disks are there, and picks up the others when they come. The service that setup\n" +
+		Long: "Runs all parts of the store whose disks are there, and picks up the others when they come. The service that setup\n" +
 			"installs runs this command. Without one, any command that needs the nodes starts it in the background.",
 		Example: "  holdfast store run",
 		RunE: onStore(a, func(ctx context.Context, m *machine, _ []string) error {

@@ -28,7 +28,7 @@ type Flags struct {
 // Add adds the flags to a command. Schedulers lists the values of --scheduler for its help.
 func (f *Flags) Add(c *cobra.Command, schedulers string) {
 	f.AddForService(c, schedulers)
-	cli.SpanFlag(c, &f.Wait, waitFlag, NetworkWait, "how long each scheduled run waits for the vault's members to answer; 0s for not at all")
+	cli.SpanFlag(c, &f.Wait, waitFlag, NetworkWait, "how long each scheduled run waits for the vault's machines to answer; 0s for not at all")
 }
 
 // AddForService adds those of the flags that a service has too.
@@ -59,7 +59,7 @@ func UserFlag(c *cobra.Command, user *bool) {
 
 // WaitFlag adds the flag by which a timer's command waits.
 func WaitFlag(c *cobra.Command, wait *time.Duration) {
-	cli.SpanFlag(c, wait, waitFlag, 0, "first wait up to this long for the vault's members to answer, such as 10m; timers set it")
+	cli.SpanFlag(c, wait, waitFlag, 0, "first wait up to this long for the vault's machines to answer, such as 10m; timers set it")
 	c.Flags().Lookup(waitFlag).DefValue = "" // or help shows 0s
 }
 
