@@ -48,7 +48,7 @@ func (o *loneOwner) setsUp() {
 	o.check(err)
 	o.reads("the kit's page", markup.ReplaceAllString(string(page), " "))
 	o.writes("shop/orders")
-	o.types("run shop", "succeeded")
+	o.types("run", "job shop succeeded")
 	o.writes("shop/orders")
 	o.types("backup shop", "durable")
 	o.types("offsite add copy --no-locks", "copy")
@@ -87,6 +87,15 @@ func (o *loneOwner) deletes() {
 	o.types("release show "+request, "1 snapshot")
 	o.types("release veto "+request+" --phrase-file kit", "vetoed")
 	o.types("forget "+second+" --now --phrase-file kit --yes", "deleted 1 snapshot")
+	o.writes("shop/film")
+	o.types("run shop", "succeeded")
+	rewrite := "rewrite --exclude film --now --phrase-file kit --yes"
+	o.types(rewrite, "turn this store into a network", "holdfast config change shop --add-exclude film")
+	o.types("config change shop --add-exclude film", "is changed")
+	o.types("backup shop", "durable")
+	if strings.Contains(o.types(rewrite, "deleted 1 replaced snapshot"), "config change") {
+		o.Error("rewrite advises an exclusion that the job has")
+	}
 	o.types("release list --all", "done")
 	o.types("trash list", "trash")
 	o.types("compact", "")
@@ -107,6 +116,9 @@ func (o *loneOwner) losesDisk() {
 	}
 	o.types("whatif --lose machine=this", "missing")
 	o.types("store replace a d --phrase-file kit --yes", "same kit")
+	if strings.Contains(o.types("status", "job shop FAILED", "disks work again", "next: holdfast run shop"), "plug in") {
+		o.Error("status asks for the disk that has been replaced")
+	}
 	o.types("repair", "nothing is missing")
 	o.types("run shop", "succeeded")
 	o.types("store add e --phrase-file kit --yes", "has room")
@@ -125,7 +137,7 @@ func (o *loneOwner) losesData() {
 func (o *loneOwner) losesMachine() {
 	o.types("store stop", "stopped")
 	o.home = "new-machine"
-	o.types("recover --phrase-file kit --offsite copy --target from-copy", "restored 1 file")
+	o.types("recover --phrase-file kit --offsite copy --target from-copy", "restored 1 file", "the files are in from-copy/", "it already has files")
 	o.types("recover --phrase-file kit --offline --store b --target from-one", "too few")
 	o.types("recover --phrase-file kit --offline --from shop --target from-none", "no backups")
 	o.types("recover --phrase-file kit --store b --store c --store d --store e --target from-all", "restored 1 file")
@@ -192,14 +204,20 @@ func (o *loneOwner) onTerminal(line string) string {
 }
 
 // types runs a command line. What it must show proves that the owner is in the state that the test means.
-func (o *loneOwner) types(line, shows string) {
+// It returns what was shown, on one line.
+func (o *loneOwner) types(line string, shows ...string) string {
 	o.Helper()
 	shown := o.onTerminal(line)
 	o.Logf("$ holdfast %s\n%s", line, shown)
-	if !strings.Contains(shown, shows) || strings.Contains(shown, "unknown flag") {
-		o.Errorf("holdfast %s does not show %q", line, shows)
+	flat := strings.Join(strings.Fields(shown), " ")
+	for _, part := range shows {
+		isShown := strings.Contains(shown, part) || strings.Contains(flat, part)
+		if !isShown || strings.Contains(shown, "unknown flag") {
+			o.Errorf("holdfast %s does not show %q", line, part)
+		}
 	}
 	o.reads("holdfast "+line, shown)
+	return flat
 }
 
 func (o *loneOwner) reads(source, text string) {

@@ -69,6 +69,7 @@ type Runs struct {
 	Started, Ended, Succeeded time.Time
 	Open                      bool   // the run that started last has recorded no end
 	Error                     string // of the run that ended last; empty after a success
+	DiskAdvice                string `json:",omitempty"` // the end of Error, if that says how to mend a disk of this machine's store
 }
 
 func (b Book) read(job, file string, v any) error {

@@ -30,6 +30,8 @@ type Recording struct {
 	Tell     func(context.Context, State) error // sends the state's alarm, if it has a new one
 	Warn     func(error)                        // is told of what could not be stored or sent
 	Now      func() time.Time                   // time.Now if nil
+
+	DiskAdvice func(error) string // finds Runs.DiskAdvice for a failure of Work; may be nil
 }
 
 // Record does the work as a run of a job, and returns the job's new state and the work's error. A failure is
@@ -60,6 +62,10 @@ func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
 	warn(r.Tell(ctx, before)) // a killed run, which this one would hide
 	failed := unlessPanic(r.Work)
 	s.Now, s.Unread = now(), nil
+	run.runs.DiskAdvice = ""
+	if failed != nil && r.DiskAdvice != nil {
+		run.runs.DiskAdvice = Redact(r.DiskAdvice(failed))
+	}
 	switch {
 	case failed != nil:
 		s.Runs, err = run.End(s.Now, r.Describe(failed))

@@ -14,6 +14,8 @@ type Cover struct {
 	Since  time.Time // of the oldest held state; zero if there is none
 	Newest time.Time // data that was stored later may be in no held state
 	Next   time.Time // when the next hold falls due; until then only the alarm protects that data
+
+	IsYearly bool // the rule holds no months
 }
 
 // Next returns when the next hold falls due. The rule must be on.
@@ -52,6 +54,7 @@ func (s *Survey) Cover(ctx context.Context) (c Cover, _ error) {
 		}
 	}
 	c.Newest, c.Next = earlier(lagging, latest), s.rule.Next(s.now)
+	c.IsYearly = s.rule.Monthly == 0
 	return c, nil
 }
 

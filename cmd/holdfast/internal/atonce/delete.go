@@ -98,7 +98,9 @@ func (d Deletion) Announce(a *cli.App) {
 		a.Say("%s", d.stayingText())
 	}
 	if !d.Handover.IsZero() {
-		a.Say("this skips the retention, so friends can %s only after %s", a.ErrTerms("take seats", "form a network with you"), d.Handover.Local().Format(time.DateOnly))
+		cost := a.ErrTerms("this skips the retention, so friends can take seats only after",
+			"if you plan to turn this store into a network, that must then wait until")
+		a.Say("%s %s", cost, d.Handover.Local().Format(time.DateOnly))
 	}
 	if len(d.Going) > 0 {
 		deleting.SayWhatCopiesKeep(a)

@@ -113,6 +113,9 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 	} else {
 		err = rewriteAndRequest(ctx, a, s, plan, f.forget)
 	}
+	if changes && a.ErrHidesNetwork() {
+		adviseExcluding(a, s, plan, f.patterns)
+	}
 	isUnread := len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil
 	if err == nil && isUnread {
 		return exit.WithHint(errNotAllRead, exit.Unread, "run holdfast check, then the same command again")

@@ -32,11 +32,11 @@ func RunCommand(a *cli.App) *cobra.Command {
 	var dry, finish bool
 	var wait time.Duration
 	c := &cobra.Command{
-		Use: "run JOB", Short: "run a job of holdfast.toml", GroupID: cli.GroupMerchant, Args: cli.Exactly(1),
+		Use: "run [JOB]", Short: "run a job of holdfast.toml", GroupID: cli.GroupMerchant, Args: cli.Between(0, 1),
 		Long: "Runs the job's before hook, its backup, its after hook and, if these succeeded, its keep rules.\n" +
 			"A failure is sent to the job's notify routes, and shows in holdfast status until a run succeeds.\n" +
 			"The vault's requests to delete and other news are sent after the run, and its off-site copies follow.\n" +
-			"holdfast config --help describes the file.\n\n" +
+			"A file's only job needs no name. holdfast config --help describes the file.\n\n" +
 			"The exit code is that of backup or forget; 1 for a hook or the timeout, 11 if the job is\n" +
 			"already running, 65 for a mistake in the file.",
 		Example: "  holdfast run shop\n  holdfast run shop --dry-run",
@@ -49,10 +49,14 @@ func RunCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if finish {
-				return finishJob(c.Context(), a, f.book, f.Config, args[0])
+			name, err := chooseJob(f.Config, args)
+			if err != nil {
+				return err
 			}
-			return runNamedJob(c.Context(), a, f, args[0], runOptions{dry: dry, wait: wait, overrides: overridesOf(a, c)})
+			if finish {
+				return finishJob(c.Context(), a, f.book, f.Config, name)
+			}
+			return runNamedJob(c.Context(), a, f, name, runOptions{dry: dry, wait: wait, overrides: overridesOf(a, c)})
 		},
 	}
 	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump")
@@ -63,6 +67,28 @@ func RunCommand(a *cli.App) *cobra.Command {
 	ConfigFlag(c)
 	a.LineFlags(c)
 	return c
+}
+
+// chooseJob returns the name that was typed, or else that of the file's only job.
+func chooseJob(file string, args []string) (string, error) {
+	if len(args) > 0 {
+		return args[0], nil
+	}
+	all, err := LoadJobs(file, nil)
+	if err != nil {
+		return "", err
+	}
+	var names []string
+	for _, j := range all {
+		names = append(names, j.Name)
+	}
+	switch len(names) {
+	case 0:
+		return "", exit.WithHint(fmt.Errorf("%s has no job", file), exit.Usage, "make one with holdfast setup PATH")
+	case 1:
+		return names[0], nil
+	}
+	return "", exit.WithHint(fmt.Errorf("there are several jobs: %s", strings.Join(names, ", ")), exit.Usage, "name one of them: holdfast run "+names[0])
 }
 
 // runOptions are the flags of run.
@@ -168,7 +194,7 @@ func (runMessage) MessageType() string { return "job" }
 func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r jobs.Recording) error {
 	defer shell.OutliveOutput()()
 	r.Describe, r.Warn = describeFailure(a), func(err error) { a.Warn("job %s: %v", s.Name, err) }
-	r.Now = a.Clock
+	r.Now, r.DiskAdvice = a.Clock, findDiskAdvice(a)
 	r.Tell = func(ctx context.Context, s jobs.State) error {
 		if health.OnlyEmptied(s) {
 			_ = forwardNews(ctx, a, book, s) // a route that misses the loss gets the job's alarm

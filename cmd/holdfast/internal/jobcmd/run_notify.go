@@ -105,12 +105,25 @@ func failureText(failed error, isStore bool) string {
 			text += "; " + cause
 		}
 	}
+	return text + adviceText(failed, e.Hint)
+}
+
+// adviceText ends failureText with what must be done before another run can succeed. It may be empty.
+func adviceText(failed error, hint string) string {
 	if stuck := (cli.StuckError{}); errors.As(failed, &stuck) {
-		text += "; " + stuck.Plan().String()
-	} else if subject != "" { // running the job again does not help before this
-		text += "; first: " + e.Hint
+		return "; " + stuck.Plan().String()
 	}
-	return text
+	return prose.Mark(subjectOf(exit.Explain(failed).Exit) != "", "; first: "+hint)
+}
+
+// findDiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
+func findDiskAdvice(a *cli.App) func(error) string {
+	return func(failed error) string {
+		if !errors.As(failed, new(cli.FolderError)) || !a.Situation().HasFault() {
+			return ""
+		}
+		return adviceText(failed, exit.Explain(failed).Hint)
+	}
 }
 
 // subjectOf says in the owner's words why a run has failed, where its error names only a step of a protocol.

@@ -47,7 +47,7 @@ func (s *session) showRulesBriefly() {
 		s.say("The vault also keeps %s. Deleted or changed data takes space for that long.", past)
 	}
 	if len(s.people) == 0 {
-		s.say("Without guardians, friends can later hold only a quarter of the store.")
+		s.say("If you later form a network, moving most of the store to it needs guardians.")
 	}
 }
 

@@ -105,7 +105,7 @@ func TestFirstSetupFitsOneScreen(t *testing.T) {
 		t.Errorf("%d lines; want one screen that names the kit once", n)
 	}
 	inOrder := []string{
-		"bad sectors", "never lower", "30 days", "14 days", "7 days", "90 days", "13 months", "a quarter of the store", "Create the vault",
+		"bad sectors", "never lower", "30 days", "14 days", "7 days", "90 days", "13 months", "If you later form a network", "Create the vault",
 		"daily 03:30", s.files + " is saved", "Setup is complete", "1. Print the kit", "--printed", "2. Fire", "3. To be told",
 	}
 	for _, part := range inOrder {

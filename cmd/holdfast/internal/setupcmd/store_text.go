@@ -46,7 +46,7 @@ func (s *session) showStore(context.Context) error {
 	}
 	if len(s.people) == 0 && !s.brief {
 		s.say("%s", s.OutWords("A friend can take over one seat later. More seats need guardians, or a move to a new vault.",
-			"A friend can hold a quarter of the store later. More needs guardians, or a move to a new vault."))
+			"If you later form a network, it can take a quarter of the store. More needs guardians, or a move to a new vault."))
 	}
 	return nil
 }

@@ -10,22 +10,26 @@ import (
 // utcDay names a day as the long past counts it.
 func utcDay(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// longPastSummary fits into one row. It is empty while the long past is off or unknown.
-func longPastSummary(c longpast.Cover) string {
+// longPastRow returns a label and a text that fit into one row. Both are empty while the long past is off or unknown.
+func longPastRow(c longpast.Cover) [2]string {
+	label := "monthly"
+	if c.IsYearly {
+		label = "yearly"
+	}
 	switch {
 	case c.Next.IsZero():
-		return ""
+		return [2]string{}
 	case c.Since.IsZero():
-		return "nothing is held yet; all data relies on the alarm"
+		return [2]string{label, "no backup has been set aside yet"}
 	}
-	return "since " + utcDay(c.Since) + "; new data relies on the alarm until " + utcDay(c.Next)
+	return [2]string{label, "backups kept since " + utcDay(c.Since) + "; the next is set aside on " + utcDay(c.Next)}
 }
 
 func printLongPast(a *cli.App, c longpast.Cover) {
 	switch {
 	case c.Next.IsZero():
 	case c.Since.IsZero():
-		a.PrintSentence("long past: " + longPastSummary(c))
+		a.PrintSentence("long past: nothing is held yet; all data relies on the alarm")
 	default:
 		a.PrintSentence("long past: protects the data since " + utcDay(c.Since) + "; what is younger than the held state of " +
 			utcDay(c.Newest) + " relies on the alarm until " + utcDay(c.Next))

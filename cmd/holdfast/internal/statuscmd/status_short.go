@@ -55,7 +55,7 @@ func printShort(a *cli.App, v statusView) {
 		case c == verdict, c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
 		case c.Kind == health.KitLacksPlace && v.KitHere: // printing the kit mends both
 		case c.NeedsPerson():
-			alarms = append(alarms, lay("ATTENTION: ", plain(v.WithNames(c)))...)
+			alarms = append(alarms, lay("ATTENTION: ", plain(v.WithNames(v.WithoutStaleAdvice(c))))...)
 		case c.Kind == health.KitHere && len(v.NotOnPaper) > 0:
 			c.Subject = "the newest kit may be only here"
 			calm = append(calm, fold(noteLine(c), "  ")...)
@@ -166,7 +166,7 @@ func noteLine(c concern.Concern) string {
 func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
 	for _, row := range [][2]string{
 		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.Status.Buckets)},
-		{"long past", longPastSummary(v.LongPast)},
+		longPastRow(v.LongPast),
 		{"guardians", v.guardianSummary()}, {"room", v.roomSummary()}, {"operators", v.operatorSummary()},
 		{"stored", placesSummary(v.Status.Places)}, {"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
 	} {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
@@ -13,6 +14,9 @@ import (
 	"holdfast/internal/alarm/health/healthtest"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/longpast"
+	"holdfast/internal/vault/situation"
 )
 
 func shortOf(t *testing.T, v statusView) (lines []string, flat string) {
@@ -71,6 +75,41 @@ func TestStatusHidesNoConcern(t *testing.T) {
 		}
 		if err := v.end(true); (err == nil) != (health.ExitCode.Omits(c) != "") {
 			t.Errorf("%s ends with %v", c.Kind, err)
+		}
+	}
+}
+
+func TestPlacesThatTheKitLacksAreJoinedWithAnd(t *testing.T) {
+	f := healthtest.Healthy()
+	f.NotOnPaper, f.Copies = []string{"/mnt/b", "friend:key@host"}, []holdings.Copy{{Name: "ben", Address: "friend:key@host"}}
+	if _, flat := shortOf(t, viewOf(f)); !strings.Contains(flat, "lacks /mnt/b and the address of ben; write them there") {
+		t.Error(flat)
+	}
+}
+
+func TestLongPastIsShownAsBackupsThatAreSetAside(t *testing.T) {
+	since, next := time.Date(2026, 3, 4, 0, 0, 0, 0, time.UTC), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	for want, cover := range map[string]longpast.Cover{
+		"monthly: backups kept since 2026-03-04; the next is set aside on 2027-01-01": {Since: since, Next: next},
+		"yearly: no backup has been set aside yet":                                    {Next: next, IsYearly: true},
+	} {
+		f := healthtest.Healthy()
+		f.LongPast = cover
+		if _, flat := shortOf(t, viewOf(f)); !strings.Contains(flat, want) {
+			t.Errorf("no %q in %s", want, flat)
+		}
+	}
+}
+
+func TestAdviceForADiskEndsWithItsFault(t *testing.T) {
+	for fault, want := range map[situation.Fault]string{
+		situation.Missing: "no disk; a hook failed; try the cable", "": "no disk; a hook failed; the store's disks work again",
+	} {
+		f := healthtest.Healthy()
+		f.Store = situation.Store{Alone: true, Folders: []situation.Folder{{Path: "/mnt/b", Fault: fault}}}
+		f.Jobs[0].Error, f.Jobs[0].DiskAdvice = "no disk; a hook failed; try the cable", "; try the cable"
+		if _, flat := shortOf(t, viewOf(f)); !strings.Contains(flat, want) {
+			t.Errorf("no %q in %s", want, flat)
 		}
 	}
 }
