@@ -1,8 +1,6 @@
 package announce
 
 import (
-	"io"
-
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/vault/recorded"
@@ -17,11 +15,11 @@ func VoiceOf(s *vault.Session) newstext.Voice {
 }
 
 // IsForPerson reports whether a stream gets news in a person's words. JSON, a pipe and --verbose get each event in full.
-func IsForPerson(a *cli.App, w io.Writer) bool { return cli.Terminal(w) && !a.JSON && a.Verbose == 0 }
+func IsForPerson(a *cli.App, isTerminal bool) bool { return isTerminal && !a.JSON && a.Verbose == 0 }
 
 // LinesFor returns the lines that a stream gets.
-func LinesFor(a *cli.App, w io.Writer, s *vault.Session, list []news.News) []newstext.Line {
-	if len(list) == 0 || !IsForPerson(a, w) {
+func LinesFor(a *cli.App, isTerminal bool, s *vault.Session, list []news.News) []newstext.Line {
+	if len(list) == 0 || !IsForPerson(a, isTerminal) {
 		return newstext.Voice{}.Lines(list)
 	}
 	return VoiceOf(s).Lines(list)

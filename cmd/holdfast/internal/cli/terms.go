@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"io"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,14 +23,12 @@ func (a *App) SetOwnStore(isOwn bool) {
 }
 
 // OutHidesNetwork reports whether results speak only of disks and data.
-func (a *App) OutHidesNetwork() bool { return a.hidesNetwork(a.Out) }
+func (a *App) OutHidesNetwork() bool { return a.hidesNetwork() && Terminal(a.Out) }
 
 // ErrHidesNetwork is OutHidesNetwork for status lines, warnings, errors and hints.
-func (a *App) ErrHidesNetwork() bool { return a.hidesNetwork(a.Err) }
+func (a *App) ErrHidesNetwork() bool { return a.hidesNetwork() && Terminal(a.Err) }
 
-func (a *App) hidesNetwork(w io.Writer) bool {
-	return a.ownStore.Load() && !a.wantsDetails() && Terminal(w)
-}
+func (a *App) hidesNetwork() bool { return a.ownStore.Load() && !a.wantsDetails() }
 
 func (a *App) wantsDetails() bool {
 	if a.JSON || a.Verbose > 0 {
@@ -41,13 +38,17 @@ func (a *App) wantsDetails() bool {
 }
 
 // OutTerms chooses the wording of a result.
-func (a *App) OutTerms(network, disks string) string { return a.terms(a.Out, network, disks) }
+func (a *App) OutTerms(network, disks string) string {
+	return chooseTerms(a.OutHidesNetwork(), network, disks)
+}
 
 // ErrTerms chooses the wording of a status line, a warning, an error or a hint.
-func (a *App) ErrTerms(network, disks string) string { return a.terms(a.Err, network, disks) }
+func (a *App) ErrTerms(network, disks string) string {
+	return chooseTerms(a.ErrHidesNetwork(), network, disks)
+}
 
-func (a *App) terms(w io.Writer, network, disks string) string {
-	if a.hidesNetwork(w) {
+func chooseTerms(hidesNetwork bool, network, disks string) string {
+	if hidesNetwork {
 		return disks
 	}
 	return network

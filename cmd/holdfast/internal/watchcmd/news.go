@@ -87,9 +87,10 @@ func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {
 		emitNews(a, announce.VoiceOf(s), list)
 		return
 	}
-	for _, line := range announce.LinesFor(a, a.Out, s, list) {
+	isTerminal := cli.Terminal(a.Out)
+	for _, line := range announce.LinesFor(a, isTerminal, s, list) {
 		text := a.Hints.Complete(line.Text)
-		if announce.IsForPerson(a, a.Out) {
+		if announce.IsForPerson(a, isTerminal) {
 			a.PrintFolded("  ", announce.NewsTime(line.News)+"  "+announce.Plain(text))
 		} else {
 			a.Printf("%s  %s\n", announce.NewsTime(line.News), text)

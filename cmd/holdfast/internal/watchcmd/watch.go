@@ -286,7 +286,7 @@ func (w *watcher) print(n news.News, m forwardedMessage) {
 		return
 	}
 	text := m.Message
-	if announce.IsForPerson(w.App, w.Out) {
+	if announce.IsForPerson(w.App, cli.Terminal(w.Out)) {
 		text = m.text
 	}
 	w.Printf("%s  %s\n", announce.NewsTime(n), text)
