@@ -79,7 +79,7 @@ func CheckFolder(target string) error {
 			break
 		}
 		above, _ := filepath.Split(at) // Dir would resolve a ".." without regard to links
-		if above = strings.TrimRight(above, `/`+string(filepath.Separator)); above == "" || above == at {
+		if above = strings.TrimRightFunc(above, isSeparator); above == "" || above == at {
 			return nil
 		}
 		at = above
@@ -94,3 +94,5 @@ func CheckFolder(target string) error {
 	}
 	return &Error{at, ErrSpecial}
 }
+
+func isSeparator(r rune) bool { return r == '/' || r == filepath.Separator }

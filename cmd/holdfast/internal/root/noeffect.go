@@ -32,6 +32,8 @@ func exceptInUnits(rules []cli.NoEffect, unitFlag string) []cli.NoEffect {
 //   - what scripts pass to every command, such as --yes, --verbose and --retry-lock;
 //   - what says where a vault or a node is, since hints add that;
 //   - what asks for something that happens anyway, or only describes the run that a preview shows.
+//
+//nolint:funlen // it is one table
 func noEffectRules() map[string][]cli.NoEffect {
 	const (
 		mailServer = "smtp smtp-user smtp-password-file mail-from"
