@@ -100,7 +100,8 @@ func lowersProtection(ch, next ledger.Charter) bool {
 	fewer := membersBeyond(next, ch) < membersBeyond(ch, next) || next.Operators() < ch.Operators()
 	thinner := next.Coded().Share(next.Operators()) > ch.Coded().Share(ch.Operators())
 	// With the successor as the base, Lowers leaves out how many members change.
-	return fewer || thinner || next.Roster != ch.Roster || len(ledger.Lowers(next, ch, next)) > 0
+	weakensRules := next.Roster != ch.Roster || len(ledger.Lowers(next, ch, next)) > 0
+	return fewer || thinner || weakensRules
 }
 
 func purposeOf(ch, next ledger.Charter) string {
