@@ -92,7 +92,7 @@ func (l *Look) judge(gone []*member, share float64) []*member {
 // encryption of a small place. They stay the smaller part, since some files change all the time.
 func (l *Look) areMany(gone []*member) bool {
 	names := map[uint64]bool{}
-	for _, m := range slices.Concat(gone, where(l.in(young), l.hasSettledName)) {
+	for _, m := range slices.Concat(gone, where(l.in(young), l.mayHaveSettledName)) {
 		names[m.Name] = true
 	}
 	return len(gone) >= manyItems || len(names) >= manyItems && 2*len(gone) > len(names)
@@ -121,6 +121,9 @@ func (l *Look) measureLife() {
 
 func (l *Look) hasSettledName(m *member) bool    { return m.Born <= l.bornBy }
 func (l *Look) hasSettledContent(m *member) bool { return m.Written <= l.writtenBy }
+
+// mayHaveSettledName includes the objects that the first look has found, whose names may be older than their dates.
+func (l *Look) mayHaveSettledName(m *member) bool { return l.hasSettledName(m) || m.Born < l.Began }
 
 func (l *Look) isRoutine(m *member, age time.Duration) bool {
 	return !m.Spared && !m.Old && age < l.Lessons.routineIn(m.Home)

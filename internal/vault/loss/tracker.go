@@ -21,6 +21,8 @@ type Tracker struct {
 	Awaited int      `cbor:"awaited,omitempty"` // how many members must return for the last loss to count as restored
 	States  []census `cbor:"states,omitempty"`  // left by an earlier release
 
+	Began int64 `cbor:"began,omitempty" json:",omitempty"` // the time of a writer's first look at a bucket
+
 	members []*member
 	odds    [2]odds
 	losing  bool // the last loss goes on
