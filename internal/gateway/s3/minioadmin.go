@@ -3,6 +3,7 @@ package s3
 import (
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -50,7 +51,7 @@ func adminAdvice(name string) string {
 		return verdict + "To " + purpose + ", run `" + command + "` on the gateway's machine or in its container."
 	}
 	has := func(word string) bool { return strings.Contains(name, word) }
-	isAboutKeys := has("user") || has("account") || has("access-key") || has("group") || has("polic")
+	isAboutKeys := slices.ContainsFunc([]string{"user", "account", "access-key", "group", "polic"}, has)
 	switch {
 	case has("quota"):
 		return onGateway("set a quota", "holdfast bucket quota BUCKET SIZE")

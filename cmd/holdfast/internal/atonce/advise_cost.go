@@ -6,7 +6,7 @@ import (
 	"holdfast/vault/catalog"
 )
 
-// This file holds how much a command may read for advice that nobody has asked for.
+// This file holds the limit on what a command reads for its advice on space.
 
 // The cost of a search is counted in entries of folders.
 const (
