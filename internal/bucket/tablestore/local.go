@@ -185,8 +185,9 @@ func (l *local) update(f func(*bolt.Tx, *saved) error) error {
 			if err := l.mayHold(s.Rows); err != nil {
 				return err
 			}
-			disposable := !s.Complete || l.scratch // such a file is not used after a crash
-			l.db.NoSync, l.db.NoGrowSync = disposable, disposable
+			if err := l.chooseFlushing(s); err != nil {
+				return err
+			}
 			p, err := wire.Encode(s)
 			if err != nil {
 				return err
@@ -200,6 +201,19 @@ func (l *local) update(f func(*bolt.Tx, *saved) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.saved.Store(&s)
+	return nil
+}
+
+// chooseFlushing decides whether the transaction that leads to the next state is flushed. The load is flushed before
+// the copy is called complete: bbolt reuses pages, so an old header on the disk could point to the new state.
+func (l *local) chooseFlushing(next saved) error {
+	disposable := !next.Complete || l.scratch // such a file is not used after a crash
+	if l.db.NoSync && !disposable {
+		if err := l.db.Sync(); err != nil {
+			return err
+		}
+	}
+	l.db.NoSync, l.db.NoGrowSync = disposable, disposable
 	return nil
 }
 

@@ -1,7 +1,9 @@
 package tablestore
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -51,4 +53,41 @@ func TestPowerCutLeavesNoFalseLocalCopy(t *testing.T) {
 			})
 		}))
 	})
+}
+
+// Which pages bbolt reuses is a matter of chance, so the test above meets a false header only now and then.
+// This one holds the cause: no page may call the copy complete before the whole load is on the disk.
+func TestPowerCutKeepsTheLoadBeforeItIsCalledComplete(t *testing.T) {
+	const loaded = 2
+	const completeInCBOR = "complete\xf5"
+	disk := powercut.New(t)
+	path := filepath.Join(disk.Dir, "table.db")
+	r, err := openReplica(nil, path)
+	check(t, err)
+	disk.FlushAll()
+	for i := range loaded {
+		r.putRow(t, fmt.Sprint(i), 5000)
+		check(t, r.local.save())
+	}
+	check(t, r.local.set(func(s *saved) { s.Complete = true }))
+	check(t, r.local.discard())
+
+	claims := 0
+	disk.EachCut(t, func(powercut.Cut) {
+		content, err := os.ReadFile(path)
+		check(t, err)
+		if !bytes.Contains(content, []byte(completeInCBOR)) {
+			return
+		}
+		claims++
+		l := &local{path: path}
+		defer l.discard()
+		check(t, l.guard(l.open))
+		if number := l.saved.Load().Mark.Number; number != loaded {
+			t.Errorf("a page calls the copy complete, and the copy is at transaction %d of %d", number, loaded)
+		}
+	})
+	if claims == 0 {
+		t.Error("no cut has left a page that calls the copy complete")
+	}
 }
