@@ -30,7 +30,7 @@ func (q *Request) hoistParameters(method string) error {
 	if err != nil {
 		return err
 	}
-	q.Header = withJoinedAmzHeaders(q.Header)
+	q.Header = q.Header.Clone()
 	for name := range linked {
 		value, sent := linked.Get(name), q.Header.Values(name)
 		switch {
@@ -46,18 +46,6 @@ func (q *Request) hoistParameters(method string) error {
 		q.Header.Set(name, value)
 	}
 	return nil
-}
-
-// withJoinedAmzHeaders returns a copy of h in which each x-amz- header has one value, as the signature sees it.
-// Otherwise the holder of a link could send "a,b" as two headers, and only "a" would count.
-func withJoinedAmzHeaders(h http.Header) http.Header {
-	h = h.Clone()
-	for name, values := range h {
-		if hasAmzPrefix(name) {
-			h[name] = []string{strings.Join(values, ",")}
-		}
-	}
-	return h
 }
 
 // cutHeaderParameters returns one value for each header. It drops the parameters of the signature.

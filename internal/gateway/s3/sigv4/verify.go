@@ -78,6 +78,34 @@ func (q *Request) Trailer(name string) string {
 // Verify checks the signature in a request's header or URL, and accepts a request without any as anonymous.
 // It neither changes r nor reads its body. The error is an *Error.
 func (v *Verifier) Verify(r *http.Request, secrets Secrets) (*Request, error) {
+	q, err := v.verify(r, secrets)
+	if err != nil {
+		return nil, err
+	}
+	q.Header = withJoinedAmzHeaders(q.Header)
+	return q, nil
+}
+
+// withJoinedAmzHeaders gives each x-amz- header one value, as the signature sees it, and leaves h as it is.
+// Otherwise the holder of a signed request could send "a,b" as two headers, and only "a" would count.
+func withJoinedAmzHeaders(h http.Header) http.Header {
+	var joined http.Header
+	for name, values := range h {
+		if len(values) < 2 || !hasAmzPrefix(name) {
+			continue
+		}
+		if joined == nil {
+			joined = h.Clone()
+		}
+		joined[name] = []string{strings.Join(values, ",")}
+	}
+	if joined == nil {
+		return h
+	}
+	return joined
+}
+
+func (v *Verifier) verify(r *http.Request, secrets Secrets) (*Request, error) {
 	query, canonicalQuery, err := parseQuery(r.URL.RawQuery)
 	if err != nil {
 		return nil, err

@@ -97,6 +97,19 @@ func TestHeadersThatNeedCare(t *testing.T) {
 	wantCode(t, err, "400 InvalidRequest")
 }
 
+// An application may sign the headers of a request, and let a browser send it.
+func TestTheHolderOfSignedHeadersCannotCutAValueAtAComma(t *testing.T) {
+	const name, source = "X-Amz-Copy-Source", "/bucket/report,public"
+	r := awsSigned(newRequest("PUT", objectURL("k"), "", name, source), unsignedPayload)
+	r.Header[name] = strings.Split(source, ",")
+	if got := must(at(exampleTime).Verify(r, secrets)).Header.Get(name); got != source {
+		t.Errorf("the source is %q", got)
+	}
+	if len(r.Header[name]) != 2 {
+		t.Errorf("the request was changed, and has %q", r.Header[name])
+	}
+}
+
 func TestPathSignedAsSent(t *testing.T) {
 	_, _, err := serve(at(exampleTime), awsSigned(newRequest("GET", "http://s3.test/bucket/a=b%2fc+d", ""), hashOf("")))
 	wantCode(t, err, "")
