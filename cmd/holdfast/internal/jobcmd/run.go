@@ -38,18 +38,14 @@ func RunCommand(a *cli.App) *cobra.Command {
 			"The vault's requests to delete and other news are sent after the run, and its off-site copies follow.\n" +
 			"A file's only job needs no name. holdfast config --help describes the file.\n\n" +
 			"The exit code is that of backup or forget; 1 for a hook or the timeout, 11 if the job is\n" +
-			"already running, 65 for a mistake in the file.",
+			"already running, 65 for a mistake in the file, and 64 if no job is named and none can be chosen.",
 		Example: "  holdfast run shop\n  holdfast run shop --dry-run",
 		RunE: func(c *cobra.Command, args []string) error {
 			a.Silent = a.Twice
 			if finish && dry {
 				return exit.Usagef("--finish and --dry-run exclude each other")
 			}
-			f, err := FindJobs(c)
-			if err != nil {
-				return err
-			}
-			name, err := chooseJob(f.Config, args)
+			f, name, err := chooseJob(c, args)
 			if err != nil {
 				return err
 			}
@@ -70,10 +66,22 @@ func RunCommand(a *cli.App) *cobra.Command {
 }
 
 // chooseJob returns the name that was typed, or else that of the file's only job.
-func chooseJob(file string, args []string) (string, error) {
+// A missing name that the file cannot supply is a usage error, whatever the cause.
+func chooseJob(c *cobra.Command, args []string) (f jobFiles, name string, err error) {
+	f, err = FindJobs(c)
 	if len(args) > 0 {
-		return args[0], nil
+		return f, args[0], err
 	}
+	if err == nil {
+		name, err = onlyJob(f.Config)
+	}
+	if err != nil {
+		return f, "", exit.WithHint(err, exit.Usage, exit.Explain(err).Hint)
+	}
+	return f, name, nil
+}
+
+func onlyJob(file string) (string, error) {
 	all, err := LoadJobs(file, nil)
 	if err != nil {
 		return "", err
