@@ -40,8 +40,7 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 	}
 	for i, t := range waitingTimes {
 		m.times[i] = cmp.Or(m.times[i], fmt.Sprintf("%ds", was[i]/time.Second))
-		t.least = 0 // checkTimes follows once the new vault's network is known
-		if _, err := t.parse(m.times[i]); err != nil {
+		if _, err := t.within.Parse(m.times[i], true); err != nil { // newVault applies the lower bound
 			return 0, exit.Usagef("--%s: %w", t.flag, err)
 		}
 	}
@@ -74,6 +73,9 @@ func (m *mover) warnOfLateFlags() {
 // newVault puts setup's questions, and creates the vault.
 func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	m.start, m.kit = startNew, cmp.Or(cli.Absolute(m.kit), m.move.KitFile())
+	if err := m.checkTimes(); err != nil { // before a store is made, or the old one is set aside
+		return err
+	}
 	if err := m.makeNewStore(ctx); err != nil {
 		return err
 	}
@@ -83,7 +85,7 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	if err := m.survey(ctx); err != nil { // an earlier kit must not make it wait for operators that are gone
 		return err
 	}
-	if err := m.checkTimes(); err != nil {
+	if err := m.checkTimes(); err != nil { // the survey has found the network
 		return err
 	}
 	m.written = m.move.Kit()

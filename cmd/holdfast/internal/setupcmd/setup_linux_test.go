@@ -52,7 +52,7 @@ func refusals(s *street) {
 	s.says(64, "already exists", s.args("--kit", s.Path("taken.txt"))...)
 	s.says(64, "--schedule", s.args("--schedule", "")...)
 	s.says(64, "no operator", s.args("--operator", "stranger")...)
-	s.says(64, "--cooling-off: 61d is out of range; choose from 0 days to 60 days", s.args("--cooling-off", "61d")...)
+	s.says(64, "--cooling-off: 61d is out of range; choose from 3 days to 60 days", s.args("--cooling-off", "61d")...)
 	s.says(20, "--allow-few-operators", s.args("--operator", s.Net.OperatorOf("node-1"), "--operator", s.Net.OperatorOf("node-2"))...)
 	out, _ := s.Run(0, s.args("--dry-run")...)
 	s.Has(out, `"start":"new"`, `"founder":true`, `"invited_by":"`+s.Net.OperatorOf("node-1"), `"own":true`, `"flag":"retention","value":"30d"`, `"schedule":"daily 03:30"`)

@@ -215,6 +215,9 @@ func (s *session) makeGatewayVault(ctx context.Context) error {
 		if s.churn && s.span(retention) > 0 { // the vault would lose the long past, and not be one that churns
 			return exit.Usagef("--churn and --retention exclude each other")
 		}
+		if err := s.checkTimes(); err != nil {
+			return err
+		}
 		if err := s.checkFirstStart(ctx); err != nil {
 			return err
 		}

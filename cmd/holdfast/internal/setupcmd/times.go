@@ -2,7 +2,6 @@ package setupcmd
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -20,7 +19,7 @@ import (
 // waitingTime is one of the times that a new vault fixes.
 type waitingTime struct {
 	flag, preset, meaning string
-	least, most           time.Duration
+	within                vaultcmd.TimeRange
 }
 
 // The indexes of waitingTimes.
@@ -32,10 +31,10 @@ const (
 )
 
 var waitingTimes = [...]waitingTime{
-	retention: {"retention", "30d", "no snapshot can be deleted before this age", 0, ledger.MostRetention},
-	cooling:   {"cooling-off", "14d", "a request to delete waits this long, and can be stopped", ledger.LeastCooling, ledger.MostCooling},
-	trash:     {"trash", "7d", "a deleted snapshot can be brought back from the trash", 0, ledger.MostTrash},
-	expiry:    {"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", 0, ledger.MostRetention},
+	retention: {"retention", "30d", "no snapshot can be deleted before this age", vaultcmd.TimeRange{Most: ledger.MostRetention}},
+	cooling:   {"cooling-off", "14d", "a request to delete waits this long, and can be stopped", vaultcmd.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling}},
+	trash:     {"trash", "7d", "a deleted snapshot can be brought back from the trash", vaultcmd.TimeRange{Most: ledger.MostTrash}},
+	expiry:    {"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", vaultcmd.TimeRange{Most: ledger.MostRetention}},
 }
 
 // newerSnapshots is how many newer snapshots routine expiry leaves.
@@ -61,29 +60,18 @@ func (l *strictLimit) String() string { return prose.Mark(*l != 0, days(time.Dur
 
 // Set reads what was typed.
 func (l *strictLimit) Set(text string) error {
-	d, err := waitingTime{most: ledger.MostStrictHolds}.parse(text)
+	d, err := vaultcmd.TimeRange{Most: ledger.MostStrictHolds}.Parse(text, false)
 	*l = strictLimit(d)
 	return err
 }
 
-func (t waitingTime) parse(text string) (time.Duration, error) {
-	d, err := cli.ParseSpan(text)
-	isInRange := t.least <= d && d <= t.most
-	if err == nil && !isInRange {
-		err = fmt.Errorf("%s is out of range; choose from %s to %s", text, days(t.least), days(t.most))
-	}
-	return d, err
-}
-
-// checkTime refuses a value that the new vault cannot have. Test networks have no least time, so that bound waits until
-// the network is known.
+// checkTime refuses a value that a new vault cannot have. The lower bound applies once it is known that a vault will be
+// made, and in which network. A vault that exists takes no time from the flags.
 func (s *session) checkTime(t waitingTime, text string) error {
-	network := s.offer.Network
-	isUnknown := network == "" && !s.onStore()
-	if isUnknown || strings.HasPrefix(network, "test-") {
-		t.least = 0
-	}
-	_, err := t.parse(text)
+	isInStore := s.onStore() || len(s.store) > 0
+	isUnknown := s.offer.Network == "" && !isInStore
+	hasNoLeast := isUnknown || vaultcmd.AllowsShortTimes(s.offer.Network)
+	_, err := t.within.Parse(text, hasNoLeast || s.start != startNew)
 	return err
 }
 

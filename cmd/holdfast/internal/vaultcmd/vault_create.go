@@ -131,6 +131,9 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 	if c.Expiry, err = f.expiry(); err != nil {
 		return c, err
 	}
+	if err = f.checkTimes(true); err != nil { // the lower bound waits until the plan names the network
+		return c, err
+	}
 	if f.operators != "" {
 		if c.Operators, err = cli.ReadOperators(f.operators); err != nil {
 			return c, err
@@ -187,8 +190,11 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	if err := inClosedNetwork(ctx, h, &c); err != nil {
 		return err
 	}
-	if !f.yes {
-		c.Confirm = func(p vault.Plan) error { return confirmPlan(a, p) }
+	c.Confirm = func(p vault.Plan) error {
+		if err := f.checkTimes(AllowsShortTimes(p.Network)); err != nil || f.yes {
+			return err
+		}
+		return confirmPlan(a, p)
 	}
 	var kit local.Kit
 	c.KeepKit = func(k local.Kit) error {
