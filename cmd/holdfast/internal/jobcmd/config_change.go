@@ -196,6 +196,7 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 	if err := checkJob(ctx, ch.a, ch.book, j[1]); err != nil {
 		return unchanged(err)
 	}
+	ch.warnOfIdleExclusions(j[1])
 	m := changeMessage{Job: name, File: file, Excluded: []string{}, Untold: []string{}}
 	for _, pattern := range j[1].Written("exclude") {
 		if !slices.Contains(j[0].Written("exclude"), pattern) && !slices.Contains(ch.Exclude, pattern) {
@@ -228,6 +229,21 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 	ch.print(m)
 	return nil
 }
+
+// warnOfIdleExclusions names the flags that leave out files, if the job has none.
+func (ch *jobChange) warnOfIdleExclusions(j jobs.Job) {
+	if j.Value("command") == "" {
+		return
+	}
+	if len(ch.Exclude) > 0 {
+		ch.a.WarnNoEffect("add-exclude", storesStream(j))
+	}
+	if ch.IgnoreFile != nil && *ch.IgnoreFile != "" {
+		ch.a.WarnNoEffect("ignore-file", storesStream(j))
+	}
+}
+
+func storesStream(j jobs.Job) string { return "job " + j.Name + " stores a command's output as it is" }
 
 // switchRoutes tests the new routes, and then tells the old ones. One of these may be dead, and the reason for the change.
 //

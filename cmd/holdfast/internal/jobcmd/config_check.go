@@ -47,6 +47,9 @@ func configCheck(a *cli.App) *cobra.Command {
 				if s, _ := book.State(j.Name, a.Clock()); err == nil {
 					warnUninstalled(a, j, s)
 				}
+				if j.Value("command") != "" && j.Value("ignore-file") != "" {
+					a.Warn("the key ignore-file has no effect: %s", storesStream(j))
+				}
 				if failed = errors.Join(failed, err); a.JSON {
 					a.Emit(checkMessage{j.Name, j.File, err == nil})
 				} else if err == nil {

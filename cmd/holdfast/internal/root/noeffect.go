@@ -100,7 +100,10 @@ func noEffectRules() map[string][]cli.NoEffect {
 			{Flags: "partial report", With: "dry-run", Why: "a dry run restores nothing"},
 		},
 		"restore": {
-			{Flags: "verify", With: "dry-run", Why: "a dry run compares no file's content"},
+			{
+				Flags: "verify", With: "dry-run", On: "the listed changes",
+				Why: "a dry run compares no file's content; the flag counts only in the check for databases in use",
+			},
 			{Flags: "sparse partial", With: "dry-run", Why: "a dry run writes no file"},
 		},
 		"run": {

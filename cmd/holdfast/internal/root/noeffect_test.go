@@ -29,7 +29,6 @@ func runWithoutVault(t *testing.T, line string) (code int, out, errs string) {
 func TestFlagWithoutEffectWarns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for line, flag := range map[string]string{
-		"restore latest -t x --dry-run":  "--verify",
 		"restore latest -t x -n --quiet": "--sparse",
 		"backup --stdin-name dump":       "--exclude=*.tmp",
 		"ls latest --ncdu":               "--human-readable", // two rules apply
@@ -47,6 +46,17 @@ func TestFlagWithoutEffectWarns(t *testing.T) {
 		if strings.Count(errs, "warning: "+name+" has no effect: ") != 1 {
 			t.Errorf("%s %s: %s", line, flag, errs)
 		}
+	}
+}
+
+// With --verify, a file that seems unchanged may be replaced. So the preview counts its database as one that is changed.
+func TestVerifyInADryRunWarnsOnlyOfWhatItLeavesAlone(t *testing.T) {
+	t.Chdir(t.TempDir())
+	code, _, _ := runWithoutVault(t, "restore latest -t x --dry-run")
+	codeWith, _, errs := runWithoutVault(t, "restore latest -t x --dry-run --verify")
+	isExact := strings.Contains(errs, "warning: --verify has no effect on the listed changes: ") && strings.Contains(errs, "databases in use")
+	if code != codeWith || !isExact {
+		t.Errorf("exit code %d, and %d without the flag: %s", codeWith, code, errs)
 	}
 }
 
