@@ -252,7 +252,9 @@ func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step fu
 			t.silent[m.Node] = !late && errors.Is(err, members.ErrSilent) && !slices.Contains(t.spoke, m.Node)
 			t.Log.Debug("not caught up with a member", "member", m.Name, "vault", t.vault.String(), "reason", err)
 		}
-		t.Lost.NoteSilence(voter, t.silent[m.Node])
+		if t.silent[m.Node] { // only the answer about its heads ends a silence
+			t.Lost.NoteSilence(voter, true)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ package catchup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,51 +98,53 @@ func (p countingPeer) Body(ctx context.Context, vault, body ident.CID) ([]byte, 
 	return p.Peer.Body(ctx, vault, body)
 }
 
-// deafPeer is a member that does not answer.
-type deafPeer struct{}
+// deafPeer is a member that does not answer, or only with a refusal.
+type deafPeer struct{ refusal error }
 
-func (deafPeer) Heads(context.Context, ident.CID, [16]byte) (ident.Signed, error) {
-	return ident.Signed{}, nodetest.ErrNoAnswer
+func (p deafPeer) err() error { return cmp.Or(p.refusal, nodetest.ErrNoAnswer) }
+
+func (p deafPeer) Heads(context.Context, ident.CID, [16]byte) (ident.Signed, error) {
+	return ident.Signed{}, p.err()
 }
 
-func (deafPeer) Links(context.Context, ident.CID, ident.PublicKey, int64, int) ([][]byte, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Links(context.Context, ident.CID, ident.PublicKey, int64, int) ([][]byte, error) {
+	return nil, p.err()
 }
 
-func (deafPeer) Body(context.Context, ident.CID, ident.CID) ([]byte, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Body(context.Context, ident.CID, ident.CID) ([]byte, error) {
+	return nil, p.err()
 }
 
-func (deafPeer) Released(context.Context, ident.CID, int64, int) ([][]byte, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Released(context.Context, ident.CID, int64, int) ([][]byte, error) {
+	return nil, p.err()
 }
 
-func (deafPeer) Cases(context.Context, ident.CID, ident.CID) ([][]byte, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Cases(context.Context, ident.CID, ident.CID) ([][]byte, error) {
+	return nil, p.err()
 }
 
-func (deafPeer) Undo(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
-	return ident.Signed{}, nodetest.ErrNoAnswer
+func (p deafPeer) Undo(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
+	return ident.Signed{}, p.err()
 }
 
-func (deafPeer) Standing(context.Context, ident.CID, [16]byte, []ident.CID) (ident.Signed, error) {
-	return ident.Signed{}, nodetest.ErrNoAnswer
+func (p deafPeer) Standing(context.Context, ident.CID, [16]byte, []ident.CID) (ident.Signed, error) {
+	return ident.Signed{}, p.err()
 }
 
-func (deafPeer) Confirmations(context.Context, ident.CID) ([]ident.Signed, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Confirmations(context.Context, ident.CID) ([]ident.Signed, error) {
+	return nil, p.err()
 }
 
-func (deafPeer) Drills(context.Context, ident.CID) ([]ident.Signed, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Drills(context.Context, ident.CID) ([]ident.Signed, error) {
+	return nil, p.err()
 }
 
-func (deafPeer) Moves(context.Context, ident.CID, ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error) {
-	return nil, ledger.MovesCursor{}, nodetest.ErrNoAnswer
+func (p deafPeer) Moves(context.Context, ident.CID, ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error) {
+	return nil, ledger.MovesCursor{}, p.err()
 }
 
-func (deafPeer) Placements(context.Context, ident.CID, []ident.CID) ([]ledgerrpc.Placement, error) {
-	return nil, nodetest.ErrNoAnswer
+func (p deafPeer) Placements(context.Context, ident.CID, []ident.CID) ([]ledgerrpc.Placement, error) {
+	return nil, p.err()
 }
 
 // A member that was away comes to the same lanes, and takes nothing twice.

@@ -15,7 +15,7 @@ type LostVotes struct {
 	mu   sync.Mutex
 	said map[Voter]int // how often in a row
 
-	silent map[Voter]bool // did not answer when last asked
+	silent map[Voter]bool // see IsSilent
 }
 
 // Voter is a member by its vote key: with another one it votes again.
@@ -29,7 +29,7 @@ type Voter struct {
 const certainLoss = 2
 
 // Note takes in how a member answered when it was asked for its heads. It reports whether
-// the member should be asked again soon to be sure.
+// the member should be asked again soon to be sure. A silence ends once it is known whether the member votes.
 func (l *LostVotes) Note(at Voter, err error) (again bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -42,12 +42,15 @@ func (l *LostVotes) Note(at Voter, err error) (again bool) {
 	case errors.Is(err, ledgerrpc.ErrForgotten):
 		again = l.said[at] == 0 // it may not know yet that it has another key
 		l.said[at] = certainLoss
-		return again
 	case errors.Is(err, ledgerrpc.ErrUnknownVault), errors.Is(err, ledger.ErrNotMember):
-		l.said[at]++
-		return l.said[at] < certainLoss
+		if l.said[at]++; l.said[at] < certainLoss {
+			return true
+		}
+	default:
+		return false
 	}
-	return false
+	delete(l.silent, at)
+	return again
 }
 
 // Has reports whether a member has lost its votes.
@@ -57,7 +60,7 @@ func (l *LostVotes) Has(at Voter) bool {
 	return l.said[at] >= certainLoss
 }
 
-// NoteSilence takes in whether a member has answered at all. A nil LostVotes notes nothing.
+// NoteSilence takes in that a member has not answered, or is known to be unchanged. A nil LostVotes notes nothing.
 func (l *LostVotes) NoteSilence(at Voter, silent bool) {
 	if l == nil {
 		return
@@ -74,7 +77,7 @@ func (l *LostVotes) NoteSilence(at Voter, silent bool) {
 	l.silent[at] = true
 }
 
-// IsSilent reports whether a member did not answer when it was last asked.
+// IsSilent reports whether a member has not answered, and has not shown since whether it votes.
 func (l *LostVotes) IsSilent(at Voter) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
