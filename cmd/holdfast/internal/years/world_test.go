@@ -258,12 +258,28 @@ func (w *world) call(names []string) {
 	defer cancel()
 	for _, name := range names {
 		cost := w.measure()
-		called, err := w.rounds.Call(ctx, name)
+		called, err := w.callOnceStarted(ctx, name)
 		if called == 0 && w.day == 0 {
 			w.fail(harness, "no loop has the name %q", name)
 		}
 		if c := cost(); err != nil || called == 0 || c.isNotable() {
 			w.trace("round %q of %d loops [%s]: %v", name, called, c, err)
+		}
+	}
+}
+
+// callOnceStarted waits for a loop of that name on the first day. A node answers before all its loops have started.
+func (w *world) callOnceStarted(ctx context.Context, name string) (called int, err error) {
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		if called, err = w.rounds.Call(ctx, name); called > 0 || w.day > 0 {
+			return called, err
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return 0, ctx.Err()
 		}
 	}
 }
