@@ -56,7 +56,7 @@ func (c contacts) findings() (f margin.Findings) {
 		case h.State != ledger.HolderOK && !isBack(h):
 			noteDown(h.Node, h.Down+h.Excused >= c.grace)
 		default:
-			audited[h.Node] = c.now.Sub(h.Asked) < c.grace
+			audited[h.Node] = h.Shards > 0 && c.now.Sub(h.Asked) < c.grace // an empty disk passes an audit of nothing
 			continue
 		}
 		audited[h.Node] = true
@@ -68,9 +68,9 @@ func (c contacts) findings() (f margin.Findings) {
 	vault := c.charter.ID()
 	for _, m := range c.charter.Members {
 		voter := members.Voter{Vault: vault, Vote: m.Vote}
-		isSilent := !audited[m.Node] && c.isSilent(voter) // audits ask only members that hold shards
+		isSilent := c.isSilent(voter)
 		since := c.silences.since(voter, isSilent, c.now)
-		if isSilent {
+		if isSilent && !audited[m.Node] {
 			noteDown(m.Node, c.now.Sub(since) >= c.grace)
 		}
 	}
@@ -96,7 +96,7 @@ func (c contacts) sinceAudit(h audit.Holder) time.Duration {
 // isBack reports whether a holder serves although the absence that it has announced is not over.
 func isBack(h audit.Holder) bool { return h.State == ledger.HolderAway && h.Down+h.Excused == 0 }
 
-// silences remembers since when members that are not audited have not answered. The zero value is empty.
+// silences remembers since when members have not answered. The zero value is empty.
 type silences struct {
 	mu    sync.Mutex
 	begun map[members.Voter]time.Time

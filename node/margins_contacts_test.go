@@ -63,6 +63,21 @@ func TestASilentMemberWithoutShardsCountsAsLost(t *testing.T) {
 	wantDown(t, "when it answers again", c, 0, 0)
 }
 
+func TestAnAuditOfNothingEndsNoSilence(t *testing.T) {
+	t.Parallel()
+	c := firstOfFour(4)
+	c.isConnected = func(ident.PublicKey) bool { return true }
+	c.isSilent = func(v members.Voter) bool { return v.Vote == c.charter.Members[3].Vote }
+	dead := &c.holders[3]
+	dead.State, dead.FailedSince = ledger.HolderFailed, c.now
+	wantDown(t, "at first", c, 1, 0)
+	c.now = c.now.Add(c.grace)
+	dead.State, dead.Asked = ledger.HolderOK, c.now
+	wantDown(t, "when it has proved its shards", c, 0, 0)
+	dead.Shards = 0
+	wantDown(t, "when it has had none to prove", c, 1, 1)
+}
+
 func TestALeavingMemberCountsItselfAtOnce(t *testing.T) {
 	t.Parallel()
 	c := firstOfFour(4)
