@@ -190,11 +190,15 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	if err := inClosedNetwork(ctx, h, &c); err != nil {
 		return err
 	}
+	confirm := c.Confirm
+	if !f.yes {
+		confirm = func(p vault.Plan) error { return confirmPlan(a, p) }
+	}
 	c.Confirm = func(p vault.Plan) error {
-		if err := f.checkTimes(AllowsShortTimes(p.Network)); err != nil || f.yes {
+		if err := f.checkTimes(AllowsShortTimes(p.Network)); err != nil || confirm == nil {
 			return err
 		}
-		return confirmPlan(a, p)
+		return confirm(p)
 	}
 	var kit local.Kit
 	c.KeepKit = func(k local.Kit) error {
