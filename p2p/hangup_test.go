@@ -1,11 +1,11 @@
 package p2p
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
+	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/dev/effort"
 )
@@ -14,7 +14,7 @@ import (
 func TestHangingUpAfterTheHandshakeLeaksNoSlot(t *testing.T) {
 	effort.Slow(t)
 	h, r := start(t), newRogue(t)
-	addr := slices.DeleteFunc(h.host.Network().ListenAddresses(), isCircuit)[0]
+	addr := ma.FilterAddrs(h.host.Network().ListenAddresses(), isTCP)[0]
 	tcp := r.Network().(*swarm.Swarm).TransportForDialing(addr)
 	for range 400 {
 		c, err := tcp.Dial(t.Context(), addr, h.host.ID())
