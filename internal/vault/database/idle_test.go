@@ -110,7 +110,7 @@ func TestLockedDatabaseIsNeverCopiedInTheMiddleOfAWrite(t *testing.T) {
 			const batch = 30
 			for round := range 3 {
 				fmt.Fprintln(h.in, strings.Repeat(sale+"\n", batch))
-				for _, suffix := range []string{"", "-wal", "-journal"} {
+				for _, suffix := range []string{"-wal", "-journal", ""} { // a journal that is older than its database is a leftover
 					_ = os.Chtimes(path+suffix, time.Time{}, time.Unix(1e9, 0)) // one of the journals is absent
 				}
 				if rows := rowsInCopy(t, path); rows%2 != 0 || rows < 4+2*batch*round {
