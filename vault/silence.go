@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
 )
@@ -24,9 +25,10 @@ const checkPatience = 5 * time.Second
 // checkReader is a reader for Check, which ends with the context.
 func (s *Session) checkReader(ctx context.Context) *object.Reader {
 	q := &silence{nodes: map[ident.PublicKey]error{}}
-	return s.Content.ReaderOver(nil, func(node ident.PublicKey) shardrpc.Holder {
+	reach := func(node ident.PublicKey) shardrpc.Holder {
 		return patient{s.Holder(node), node, q, func() bool { return ctx.Err() != nil }}
-	})
+	}
+	return s.Content.ReaderOver(nil, returning.In(s.Releases, s.Options.Now).Awaiting(reach))
 }
 
 // patient is a holder that is asked no more once it has not answered.

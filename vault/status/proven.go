@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/holdings"
+	"holdfast/ledger/custody"
 )
 
 // This file tells a loss from an absence. Shards are lost if their holder answers and cannot show them. They are
@@ -54,10 +55,19 @@ func (h HolderStatus) notShown() holdings.Knowledge {
 	return holdings.Gone
 }
 
-func (h HolderStatus) noteLacking(held *holdings.Holdings) {
+func (st *Status) noteLacking(h HolderStatus) {
 	for _, sh := range h.lacking() {
-		held.NoteShard(sh, h.notShown())
+		st.noteNotShown(h, sh)
 	}
+}
+
+// noteNotShown never calls a shard gone that may still be on its way back from the holder's trash.
+func (st *Status) noteNotShown(h HolderStatus, sh custody.Shard) {
+	knowledge := h.notShown()
+	if st.returning.Has(sh.Segment) {
+		knowledge = holdings.Unknown
+	}
+	st.held.NoteShard(sh, knowledge)
 }
 
 // weighProven says what would be left of a weighed status if every absent holder came back whole.

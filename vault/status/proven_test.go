@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/advice"
+	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/poll"
@@ -53,6 +54,21 @@ func TestGoneIsWhatNoReturnBringsBack(t *testing.T) {
 	}
 	if steps[StepListLost] == 0 || steps[StepBringBack] == 0 {
 		t.Errorf("the search found only %v", steps)
+	}
+}
+
+func TestWhatAnUndoBringsBackIsNotGone(t *testing.T) {
+	b := newRollBed(t, 3)
+	b.returning = returning.Of(map[ident.CID]time.Time{b.ref(0, 0).Segment: time.Now().Add(-time.Minute)}, time.Now)
+	for segment, wantGone := range []int{0, 1} {
+		for i := range 4 {
+			b.shelf(i).gone[b.ref(segment, i)] = true
+		}
+		st := b.status(StatusSamples)
+		st.weighProven()
+		if st.Gone != wantGone || st.Findings(proven).Verdict().Safe() {
+			t.Errorf("without %d segments, %d are gone, and the verdict is %s", segment+1, st.Gone, st.Findings(proven).Verdict())
+		}
 	}
 }
 

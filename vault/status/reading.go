@@ -88,7 +88,7 @@ func (insp *Inspector) weighReading(st *Status, m *custody.Map, r *Reading) {
 		if !vouched[h.holder] {
 			searched = nil // it may have served the search
 		}
-		h.noteLacking(st.held)
+		st.noteLacking(*h)
 	}
 	allRead := r.Full
 	for s := range m.All() {
@@ -100,7 +100,7 @@ func (insp *Inspector) weighReading(st *Status, m *custody.Map, r *Reading) {
 			switch seen, asked := r.at(sh, h.Node); {
 			case seen.Good && vouched[number]:
 			case asked && !seen.Good:
-				st.held.NoteShard(sh, h.notShown())
+				st.noteNotShown(*h, sh)
 			case h.knowledge() != holdings.Proved:
 				st.held.NoteShard(sh, h.knowledge())
 			default:

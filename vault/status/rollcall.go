@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/internal/vault/steps"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -54,16 +55,19 @@ type rollCall struct {
 	descriptors func(ctx context.Context, segments []ident.CID) (map[ident.CID]erasure.Descriptor, error)
 	pause       func(ctx context.Context) // before a holder that is busy is asked again
 	everyFile   bool                      // see lookForFiles
+	returning   returning.Segments
 }
 
 // rollCall is the session's own, which asks each holder for so many groups.
 func (insp *Inspector) rollCall(samples int) rollCall {
+	undone := returning.In(insp.Releases, insp.Options.Now)
+	reach := undone.Awaiting(insp.Holder)
 	return rollCall{
-		vault: insp.Vault(), samples: samples, pause: pauseBusy,
+		vault: insp.Vault(), samples: samples, pause: pauseBusy, returning: undone,
 		descriptors: func(ctx context.Context, ids []ident.CID) (map[ident.CID]erasure.Descriptor, error) {
 			return segments.Descriptors(ctx, insp.Replica, ids)
 		},
-		shelf: func(node ident.PublicKey) shelf { return insp.Holder(node) },
+		shelf: func(node ident.PublicKey) shelf { return reach(node) },
 		certificate: func(ctx context.Context, node ident.PublicKey) (ledger.NodeCertificate, error) {
 			n, err := insp.Host.Node(ctx, node)
 			return n.Certificate, err

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
@@ -27,6 +28,7 @@ type rollBed struct {
 	accused []shardrpc.Ref
 
 	everyFile bool
+	returning returning.Segments
 }
 
 // fakeShelf says that it has what the map says, but for what a test took away.

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/sites"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -94,6 +95,8 @@ type Status struct {
 	gone    map[ident.PublicKey]bool // nodes whose loss is imagined
 	charter ledger.Charter
 	servers servers
+
+	returning returning.Segments // of which a missing shard proves no loss yet
 
 	irreplaceable bool // see Step
 }
@@ -256,6 +259,7 @@ func (insp *Inspector) statusBy(ctx context.Context, call rollCall, r *Reading) 
 // askHolders asks all holders, and the members for their audits. The status has yet to be weighed.
 func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, call rollCall) (Status, error) {
 	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Limited: insp.Limited()}
+	st.returning = call.returning
 	insp.countVoters(&st, nil)
 	st.Buckets = bucketview.Inspect(ctx, insp.Replica)
 	audits := make(chan []ledger.AuditReport, 1)
@@ -289,7 +293,7 @@ func (insp *Inspector) takeRolls(st *Status, m *custody.Map, rolls []roll, repor
 		h := insp.holderStatus(m, r, reports)
 		st.Holders = append(st.Holders, h)
 		st.held.NoteHolder(h.holder, h.knowledge())
-		h.noteLacking(st.held)
+		st.noteLacking(h)
 	}
 	slices.SortFunc(st.Holders, func(a, b HolderStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Node.Compare(b.Node))

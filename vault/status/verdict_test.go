@@ -22,7 +22,7 @@ func (b *rollBed) status(samples int, reports ...ledger.AuditReport) Status {
 	v := ledgertest.NewVault("verdict", 4)
 	s := inspect(&replica.Replica{History: history.New("")})
 	s.VoteAs(v.Charter)
-	st := Status{charter: v.Charter, Voters: replica.Voters{Members: 4, Quorum: 3, Able: 4}}
+	st := Status{charter: v.Charter, Voters: replica.Voters{Members: 4, Quorum: 3, Able: 4}, returning: b.returning}
 	s.takeRolls(&st, b.m, b.call(samples), reports)
 	s.weigh(&st)
 	return st

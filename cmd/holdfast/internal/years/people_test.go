@@ -105,6 +105,9 @@ func (w *world) toNextSunday() int { return 7 - w.day%7 }
 func (w *world) runErrands() (ran bool) {
 	for ; ; ran = true {
 		i := slices.IndexFunc(w.errands, func(e errand) bool { return e.day <= w.day })
+		if i < 0 && ran { // nodes do this within a second, and the clock is about to jump by hours
+			w.call([]string{"follow releases"})
+		}
 		if i < 0 {
 			return ran
 		}
