@@ -57,6 +57,8 @@ type Health struct {
 	reading status.Reading
 	sights  map[string][]status.Seen // see share
 	walk    *steps.Step              // counts what checkTrees has listed and looked up
+
+	isIndexAway bool // a part of the index of the lane that is being walked is out of reach, and may come back
 }
 
 // BadShard is a shard that its holder does not have, or has in another form.

@@ -36,6 +36,9 @@ type namer struct {
 }
 
 func (n *namer) name(ctx context.Context, path string, failure error) {
+	if n.health.isIndexAway && errors.Is(failure, object.ErrUnknownChunk) {
+		failure = object.ErrOutOfReach
+	}
 	lost := errors.Is(failure, object.ErrLost) || !outOfReach(failure)
 	d := datakind.Damage{Kind: n.snap.Kind(), Snapshot: n.snap.ID(), Name: path, Lost: lost}
 	if d.Kind == datakind.Objects {

@@ -47,7 +47,7 @@ func (s *Session) checkTrees(ctx context.Context, h *Health) error {
 	if len(h.Closed) > 0 {
 		h.Kinds.Leave("this machine cannot open them", datakind.Snapshots)
 	}
-	v := s.Content.Reader(nil)
+	v := s.Content.ReaderOver(nil, s.awaitingUndos(s.Holder))
 	defer v.Close()
 	h.walk = steps.Begin(ctx, "walk", "item", 0)
 	var missing []error
@@ -73,6 +73,7 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ide
 	s.FetchBodies(ctx, links)
 	p := content.Parts{Fetcher: s.Content, To: s.Content.Listed.Index, Reader: v, Entries: content.SnapshotsOf(links)}
 	walked := trees{}
+	h.isIndexAway = false
 	for i, e := range p.Entries {
 		absent, err := p.Take(ctx, i)
 		if err != nil {
@@ -80,6 +81,7 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ide
 		}
 		if h.walk.Add(1); absent != nil {
 			missing = append(missing, absent)
+			h.isIndexAway = h.isIndexAway || errors.Is(absent, object.ErrOutOfReach)
 		}
 		snap, ok := open[e.CID]
 		if !ok || !e.IsSnapshot() {
