@@ -70,7 +70,8 @@ func printShort(a *cli.App, v statusView) {
 		calm = append(calm, fold("margin:    "+v.Margin.Margin.String(), strings.Repeat(" ", 11))...)
 	}
 	rows := v.summary(a.Hints)
-	for _, row := range rows[:min(len(rows), max(shortLines-1-len(calm), 0))] {
+	shown := max(shortLines-1-len(calm), min(len(v.Sources), 1)) // no note hides the time of the last backup
+	for _, row := range rows[:min(len(rows), shown)] {
 		calm = append(calm, strings.TrimRight(prose.Fit(row, width), " "))
 	}
 	for _, row := range v.spaceRows() {

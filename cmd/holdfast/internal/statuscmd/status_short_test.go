@@ -40,7 +40,7 @@ func TestHealthyStatusIsShort(t *testing.T) {
 			lines, flat := shortOf(t, v)
 			wide := slices.ContainsFunc(lines, func(line string) bool { return prose.Columns(line) > cli.DefaultWidth })
 			calm := strings.HasPrefix(flat, "safe: ") && clitest.Jargon(flat) == nil && v.end(true) == nil
-			required := len(v.concerns) + 2
+			required := len(v.concerns) + 3 // the verdict, the last backup and the hint
 			if len(v.Status.Sites.Zones) > 0 { // the verdict on sites takes a second line
 				required++
 			}
@@ -52,6 +52,17 @@ func TestHealthyStatusIsShort(t *testing.T) {
 				t.Errorf("with %q it ends with %v:\n%s", flaw.Text, v.end(true), strings.Join(lines, "\n"))
 			}
 		}
+	}
+}
+
+func TestNotesDoNotHideTheLastBackup(t *testing.T) {
+	facts := healthtest.Healthy()
+	for _, flaw := range healthtest.Notes() {
+		flaw.Spoil(&facts)
+	}
+	lines, flat := shortOf(t, viewOf(facts))
+	if len(lines) <= shortLines || !strings.Contains(flat, " backup: ") {
+		t.Errorf("the status with all notes is:\n%s", strings.Join(lines, "\n"))
 	}
 }
 
