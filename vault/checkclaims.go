@@ -30,7 +30,7 @@ func (s *Session) checkClaims(ctx context.Context, part float64, h *Health) erro
 }
 
 func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part float64, h *Health) error {
-	cfg := s.Content.ReaderConfig(nil, s.awaitingUndos(s.Holder))
+	cfg := s.Content.ReaderConfig(nil, s.Holder)
 	// A read that fails in this machine's index has checked nothing, and says nothing about the lane.
 	var failed atomic.Pointer[error]
 	note := func(err error) error {

@@ -47,7 +47,7 @@ func (s *Session) checkTrees(ctx context.Context, h *Health) error {
 	if len(h.Closed) > 0 {
 		h.Kinds.Leave("this machine cannot open them", datakind.Snapshots)
 	}
-	v := s.Content.ReaderOver(nil, s.awaitingUndos(s.Holder))
+	v := s.Content.Reader(nil)
 	defer v.Close()
 	h.walk = steps.Begin(ctx, "walk", "item", 0)
 	var missing []error

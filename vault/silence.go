@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
 )
@@ -28,12 +27,7 @@ func (s *Session) checkReader(ctx context.Context) *object.Reader {
 	reach := func(node ident.PublicKey) shardrpc.Holder {
 		return patient{s.Holder(node), node, q, func() bool { return ctx.Err() != nil }}
 	}
-	return s.Content.ReaderOver(nil, s.awaitingUndos(reach))
-}
-
-// awaitingUndos returns a way to the holders on which no shard counts as lost while an undo brings it back.
-func (s *Session) awaitingUndos(reach func(ident.PublicKey) shardrpc.Holder) func(ident.PublicKey) shardrpc.Holder {
-	return returning.In(s.Releases, s.Options.Now).Awaiting(reach)
+	return s.Content.ReaderOver(nil, reach)
 }
 
 // patient is a holder that is asked no more once it has not answered.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/object"
@@ -59,6 +60,7 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 			Keys: fet.Profile.Keys, Identities: fet.identities(), Places: x.Places, Counters: counters, FalsePlace: fet.Accuse,
 		})
 	}
+	holder = returning.In(fet.Releases, fet.Options.Now).Awaiting(holder)
 	return object.ReaderConfig{
 		Keys: fet.Profile.Keys, Identities: fet.identities(),
 		Places: x.Places, Locate: func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) },

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"
@@ -49,7 +48,7 @@ func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Coun
 	defer fet.ledger.Unlock()
 	e := l.Entry
 	again := fet.newRelisted(ctx, fet.History.Lanes[e.Lane][:min(e.Height, fet.History.Height(e.Lane))])
-	cfg := fet.ReaderConfig(count, returning.In(fet.Releases, fet.Options.Now).Awaiting(fet.Holder))
+	cfg := fet.ReaderConfig(count, fet.Holder)
 	cfg.Places, cfg.Locate, cfg.Rest = again.places, again.locate, again.rest
 	cfg.Unlisted = again.unlisted
 	named, wanted, err := fet.partsOf(ctx, l)

@@ -33,8 +33,8 @@ func Of(undone map[ident.CID]time.Time, now func() time.Time) Segments { return 
 
 // Has reports whether a holder that lacks a shard of the segment may yet bring it back.
 func (s Segments) Has(segment ident.CID) bool {
-	_, isUndone := s.undone[segment]
-	return isUndone
+	at, isUndone := s.undone[segment]
+	return isUndone && s.now().Sub(at) < returnLimit // a gateway or a mount keeps its reader for long
 }
 
 // isAwaited reports whether the segment's undo is so recent that a reader asks again.
@@ -45,10 +45,15 @@ func (s Segments) isAwaited(segment ident.CID) bool {
 
 // Awaiting returns a way to the holders that waits for these segments.
 func (s Segments) Awaiting(reach func(ident.PublicKey) shardrpc.Holder) func(ident.PublicKey) shardrpc.Holder {
+	return func(node ident.PublicKey) shardrpc.Holder { return s.Await(reach(node)) }
+}
+
+// Await is Awaiting for one holder.
+func (s Segments) Await(h shardrpc.Holder) shardrpc.Holder {
 	if len(s.undone) == 0 {
-		return reach
+		return h
 	}
-	return func(node ident.PublicKey) shardrpc.Holder { return holder{reach(node), s} }
+	return holder{h, s}
 }
 
 // holder may still have shards in its trash.
@@ -68,12 +73,12 @@ func (h holder) Range(ctx context.Context, ref shardrpc.Ref, want ident.CID, siz
 }
 
 func (h holder) read(ctx context.Context, ref shardrpc.Ref, ask func() ([]byte, error)) ([]byte, error) {
-	for {
+	for waited := time.Duration(0); ; waited += returnEvery {
 		p, err := ask()
 		if !h.returning.Has(ref.Segment) || !errors.Is(err, shardrpc.ErrNotFound) {
 			return p, err
 		}
-		if !h.returning.isAwaited(ref.Segment) {
+		if waited >= returnWait || !h.returning.isAwaited(ref.Segment) {
 			return nil, fmt.Errorf("%w: the shard is not back from its trash yet", shardrpc.ErrInternal)
 		}
 		if err := pause(ctx); err != nil {

@@ -38,6 +38,25 @@ func TestShardOnItsWayBack(t *testing.T) {
 	}
 }
 
+func TestAReaderThatStaysOpenNamesALossAfterTheLimit(t *testing.T) {
+	back := shardrpc.Ref{Segment: ident.SumDagCBOR([]byte("undone"))}
+	undone := time.Now()
+	now := undone
+	h := holder{returning: Of(map[ident.CID]time.Time{back.Segment: undone}, func() time.Time { return now })}
+	for _, c := range []struct {
+		after time.Duration
+		want  error
+	}{{0, shardrpc.ErrInternal}, {returnLimit - time.Second, shardrpc.ErrInternal}, {returnLimit, shardrpc.ErrNotFound}} {
+		synctest.Test(t, func(t *testing.T) {
+			now = undone.Add(c.after) // and stands still during the read
+			_, err := h.read(t.Context(), back, func() ([]byte, error) { return nil, shardrpc.ErrNotFound })
+			if !errors.Is(err, c.want) {
+				t.Errorf("%v after the undo: %v, want %v", c.after, err, c.want)
+			}
+		})
+	}
+}
+
 // lateHolder has its shards from some time on.
 type lateHolder struct {
 	shardrpc.Holder

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -21,8 +22,9 @@ type reached struct {
 	logs   logs.Holder
 }
 
-// renewAccess takes in the replica's charter and grant.
+// renewAccess takes in the replica's charter, grant and recent undos.
 func (l *Ledger) renewAccess() {
+	l.undone.Store(new(returning.In(l.rep.Releases, l.now)))
 	next := &access{charter: l.rep.Chain().Current().CID(), credential: shardrpc.Shown(l.rep.Chain().Charters())}
 	next.credential.Grant = l.rep.Profile.Grant
 	if a := l.access.Load(); a == nil || a.charter != next.charter || a.credential.Grant.CID() != next.credential.Grant.CID() {
@@ -41,4 +43,6 @@ func (l *Ledger) reach(node ident.PublicKey) reached {
 	return r
 }
 
-func (l *Ledger) holder(node ident.PublicKey) shardrpc.Holder { return l.reach(node).shards }
+func (l *Ledger) holder(node ident.PublicKey) shardrpc.Holder {
+	return l.undone.Load().Await(l.reach(node).shards)
+}

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
@@ -26,6 +27,7 @@ type Ledger struct {
 	vault  ident.CID
 	shards *shardrpc.Client
 	access atomic.Pointer[access]
+	undone atomic.Pointer[returning.Segments]
 	now    func() time.Time
 	places places
 	rows   *object.Reader
