@@ -13,6 +13,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/returning"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
@@ -66,7 +67,8 @@ func (h *healer) healSome(ctx context.Context, some []placedSegment) error {
 	if err = cmp.Or(err, standing.Enough()); err != nil {
 		return err
 	}
-	some = slices.DeleteFunc(some, func(s placedSegment) bool { return h.session.Releases.Segments[s.CID] })
+	undone := returning.In(h.session.Releases, h.session.Options.Now) // their holders may still have them in the trash
+	some = slices.DeleteFunc(some, func(s placedSegment) bool { return h.session.Releases.Segments[s.CID] || undone.Has(s.CID) })
 	if err := describe(ctx, h.session, some); err != nil {
 		return err
 	}

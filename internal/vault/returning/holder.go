@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/releases"
 )
@@ -16,6 +17,9 @@ const (
 	returnLimit = 2 * time.Hour    // other holders ask for undos at least once an hour
 	returnEvery = 250 * time.Millisecond
 )
+
+// errNotBack is a refusal, because the holder has answered: neither it nor the line is at fault.
+var errNotBack error = &rpc.Refusal{Number: 1, Err: fmt.Errorf("%w: the shard is not back from its trash yet", shardrpc.ErrInternal)}
 
 // Segments are those that holders may still have in their trash. The zero value has none.
 type Segments struct {
@@ -79,7 +83,7 @@ func (h holder) read(ctx context.Context, ref shardrpc.Ref, ask func() ([]byte, 
 			return p, err
 		}
 		if waited >= returnWait || !h.returning.isAwaited(ref.Segment) {
-			return nil, fmt.Errorf("%w: the shard is not back from its trash yet", shardrpc.ErrInternal)
+			return nil, errNotBack
 		}
 		if err := pause(ctx); err != nil {
 			return nil, err

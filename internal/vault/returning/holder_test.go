@@ -46,7 +46,7 @@ func TestAReaderThatStaysOpenNamesALossAfterTheLimit(t *testing.T) {
 	for _, c := range []struct {
 		after time.Duration
 		want  error
-	}{{0, shardrpc.ErrInternal}, {returnLimit - time.Second, shardrpc.ErrInternal}, {returnLimit, shardrpc.ErrNotFound}} {
+	}{{0, errNotBack}, {returnLimit - time.Second, errNotBack}, {returnLimit, shardrpc.ErrNotFound}} {
 		synctest.Test(t, func(t *testing.T) {
 			now = undone.Add(c.after) // and stands still during the read
 			_, err := h.read(t.Context(), back, func() ([]byte, error) { return nil, shardrpc.ErrNotFound })
