@@ -40,7 +40,7 @@ func TestHealthyStatusIsShort(t *testing.T) {
 			lines, flat := shortOf(t, v)
 			wide := slices.ContainsFunc(lines, func(line string) bool { return prose.Columns(line) > cli.DefaultWidth })
 			calm := strings.HasPrefix(flat, "safe: ") && clitest.Jargon(flat) == nil && v.end(true) == nil
-			required := len(v.concerns) + 3 // the verdict, the last backup and the hint
+			required := len(v.concerns) + 3    // the verdict, the last backup and the hint
 			if len(v.Status.Sites.Zones) > 0 { // the verdict on sites takes a second line
 				required++
 			}
