@@ -126,7 +126,7 @@ func (w *world) awaitLoops(names ...string) {
 
 func (w *world) awaitWrites() {
 	if w.commit(); w.gateway != nil {
-		w.gateway.await(&w.gateway.writable, "the gateway takes no writes after the renewal")
+		w.gateway.await(&w.gateway.writable, "the gateway takes no writes after the change")
 	}
 }
 

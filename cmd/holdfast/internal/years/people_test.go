@@ -526,9 +526,11 @@ func (w *world) followNetwork() {
 
 // bringBack calls an operator. If that one is gone for good, the owner takes the other way that the message names.
 func (w *world) bringBack(_ message, words []string) {
-	name := must(w.net.Targets("operator=" + words[1]))[0]
+	if w.down[must(w.net.Targets("operator=" + words[1]))[0]] != forever {
+		return
+	}
+	tookWrites := w.gateway != nil && w.gateway.writable.Load()
 	switch {
-	case w.down[name] != forever:
 	case strings.Contains(words[2], "the change needs guardians, which"):
 		w.changeGuardians()
 	case strings.Contains(words[2], "have another operator invited"):
@@ -542,5 +544,8 @@ func (w *world) bringBack(_ message, words []string) {
 		w.invite()
 		all := w.running()
 		w.types("vault change --yes --phrase-file KIT --replace " + words[1] + "=" + w.net.OperatorOf(all[len(all)-1]))
+	}
+	if tookWrites { // a gateway that stumbles over new members tries again in real time, and the clock is about to jump
+		w.awaitWrites()
 	}
 }
