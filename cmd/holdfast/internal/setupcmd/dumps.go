@@ -75,9 +75,12 @@ func (s *session) endNotesOf(dir string) {
 	}
 }
 
+// serversWithoutJob looks at all processes of the machine, so tests replace it.
+var serversWithoutJob = setup.ServersWithoutJob
+
 // nameOtherServers names the database servers of this machine that no job dumps. It connects to none of them.
 func (s *session) nameOtherServers() {
-	for _, server := range setup.ServersWithoutJob(s.draft.Jobs, s.servers) {
+	for _, server := range serversWithoutJob(s.draft.Jobs, s.servers) {
 		place := "on this machine"
 		if server.Dir != "" {
 			place = "in " + server.Dir

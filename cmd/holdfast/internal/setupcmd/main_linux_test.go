@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/root"
+	"holdfast/cmd/holdfast/internal/setupcmd"
 	"holdfast/cmd/holdfast/internal/shoptest"
 	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
@@ -25,6 +26,7 @@ import (
 // TestMain puts this test program on the PATH as holdfast.
 func TestMain(m *testing.M) {
 	effort.Patient()
+	setupcmd.IgnoreOtherServers()
 	// A store's service starts this file under its own name. Running the tests there would start a further service.
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		os.Exit(root.Main())
