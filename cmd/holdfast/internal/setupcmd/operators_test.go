@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
+	"holdfast/vault/jobs"
 )
 
 func TestNamedOperatorIsNotLeftOut(t *testing.T) {
@@ -27,4 +28,9 @@ func TestNamedOperatorIsNotLeftOut(t *testing.T) {
 	if err := s.checkEnough(len(s.chosen)); err == nil || exit.Explain(err).Exit != exit.Network || !strings.Contains(err.Error(), "grocer") {
 		t.Errorf("without grocer: %v", err)
 	}
+}
+
+// IgnoreOtherServers hides the database servers that other tests, or the developer, run on this machine.
+func IgnoreOtherServers() {
+	serversWithoutJob = func([]jobs.Job, []setup.Server) []setup.Server { return nil }
 }
