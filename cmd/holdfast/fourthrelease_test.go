@@ -3,7 +3,6 @@
 package main
 
 import (
-	"context"
 	"encoding/csv"
 	"net/http"
 	"strings"
@@ -12,12 +11,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/testnet"
-	"holdfast/vault"
-	"holdfast/vault/local"
 )
 
 // TestFourthReleaseOpensWhole opens all that vault/testdata/release-4.md describes: with the cache that the
@@ -41,19 +36,7 @@ type fourthRelease struct{ unpackedRelease }
 
 func openFourthRelease(t *testing.T, cache string) fourthRelease {
 	r := fourthRelease{unpackRelease(t, "release-4.tar.zst", time.Date(2026, 12, 30, 23, 23, 0, 0, time.UTC))}
-	net, err := testnet.Reopen(t.Context(), testnet.Config{Dir: r.Path("net"), Clock: func(string) func() time.Time { return r.now }})
-	r.Must(err)
-	t.Cleanup(func() { r.Must(net.Down(context.Background())) })
-
-	home := local.Home{Dir: r.Path("till", "home"), Cache: r.Path("till", cache)}
-	t.Setenv(cli.EnvHome, home.Dir)
-	t.Setenv(cli.EnvCache, home.Cache)
-	// The nodes have new ports, which the machine learns in this session.
-	s, err := vault.Open(t.Context(), home, "shop", local.Options{Now: r.now, Bootstrap: net.Bootstrap()})
-	r.Must(err)
-	defer s.Close()
-	_, err = s.Sync(t.Context())
-	r.Must(err)
+	r.startNetwork(cache)
 	return r
 }
 

@@ -23,6 +23,9 @@ import (
 	"holdfast/cmd/holdfast/internal/shoptest"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
+	"holdfast/testnet"
+	"holdfast/vault"
+	"holdfast/vault/local"
 	"holdfast/vault/vaulttest"
 )
 
@@ -53,6 +56,23 @@ func (r unpackedRelease) startStore(then, cache string) {
 	nodes := &ownstore.Demand{Store: ownstore.Store{Home: home, Now: r.now}}
 	r.Cleanup(nodes.Close)
 	r.Must(nodes.Await(r.Context()))
+}
+
+// startNetwork becomes the machine "till", and runs the nodes in the folder "net".
+func (r unpackedRelease) startNetwork(cache string) {
+	net, err := testnet.Reopen(r.Context(), testnet.Config{Dir: r.Path("net"), Clock: func(string) func() time.Time { return r.now }})
+	r.Must(err)
+	r.Cleanup(func() { r.Must(net.Down(context.Background())) })
+
+	home := local.Home{Dir: r.Path("till", "home"), Cache: r.Path("till", cache)}
+	r.Setenv(cli.EnvHome, home.Dir)
+	r.Setenv(cli.EnvCache, home.Cache)
+	// The nodes have new ports, which the machine learns in this session.
+	s, err := vault.Open(r.Context(), home, "shop", local.Options{Now: r.now, Bootstrap: net.Bootstrap()})
+	r.Must(err)
+	defer s.Close()
+	_, err = s.Sync(r.Context())
+	r.Must(err)
 }
 
 func (r unpackedRelease) wantNumbered(dir string, count int, format string) {
