@@ -1,0 +1,36 @@
+package linkguard
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+)
+
+// ErrForeignLink says that a path has a link which root does not follow. The error that wraps it
+// names the link, its owner and where it leads.
+var ErrForeignLink = errors.New("root follows another user's link only to what that user owns")
+
+// OpenFile is os.OpenFile under the rule. A file that is refused is neither created nor truncated.
+func OpenFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
+	if os.Geteuid() != 0 {
+		return os.OpenFile(path, flag, perm)
+	}
+	return openFile(path, flag, perm)
+}
+
+// OpenRoot is os.OpenRoot under the rule. The rule covers the way to the folder. The methods of the
+// Root follow any link that stays inside it, so open a folder below it by its whole path.
+func OpenRoot(path string) (*os.Root, error) {
+	if os.Geteuid() != 0 {
+		return os.OpenRoot(path)
+	}
+	return openRoot(path)
+}
+
+// MkdirAll is os.MkdirAll under the rule. It also refuses a folder that exists behind a refused link.
+func MkdirAll(path string, perm fs.FileMode) error {
+	if os.Geteuid() != 0 {
+		return os.MkdirAll(path, perm)
+	}
+	return mkdirAll(path, perm)
+}
