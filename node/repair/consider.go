@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -20,8 +19,8 @@ type concern struct {
 
 	handover []Place // the offered row of a whole segment, and its taker
 
-	completes bool          // none of the rows to rebuild has ever had a holder
-	behind    time.Duration // if so, how long this steward leaves it to others
+	completes bool // none of the rows to rebuild has ever had a holder
+	part      part
 }
 
 // kept returns a concern that stays as it is when the planner looks at other segments.
@@ -33,18 +32,9 @@ func (c concern) kept() concern {
 	return c
 }
 
-// compare orders concerns, the most endangered first. After a long absence the turns of all stewards have come,
-// so each begins with its own part of the completions.
-func (c concern) compare(d concern) int {
-	return cmp.Or(cmp.Compare(c.life, d.life), cmp.Compare(rank(c.move), rank(d.move)), cmp.Compare(c.behind, d.behind), c.segment.CID.Compare(d.segment.CID))
-}
+func (c concern) compare(d concern) int { return c.priority().compare(d.priority()) }
 
-func rank(move bool) int {
-	if move {
-		return 1
-	}
-	return 0
-}
+func (c concern) priority() priority { return priority{c.life, c.move, c.part, c.segment.CID} }
 
 // urgent is a heap with the least endangered segment on top.
 type urgent []concern
@@ -85,7 +75,6 @@ func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
 	switch {
 	case rebuild && room && onlyUnplaced(s, f.lost):
 		c.completes = true
-		c.behind, _ = p.wait(c)
 	case rebuild && room:
 	case len(f.leaving) > 0 && p.room(s, f.leaving):
 		c.move = true
@@ -171,7 +160,7 @@ func (o *Outlook) count(s custody.Segment, f finding) {
 
 // task says who gets which row from where.
 func (p *planner) task(c concern) Task {
-	t := Task{Segment: c.segment, Life: c.life, Move: c.move}
+	t := Task{Segment: c.segment, Life: c.life, Move: c.move, part: c.part}
 	if c.handover != nil {
 		t.To, t.Offered = c.handover, true
 		t.From, t.Sure = p.sources(c, t.To)

@@ -18,7 +18,9 @@ func Plan(v View, limit int) ([]Task, Outlook) {
 		if !ok || limit < 1 {
 			continue
 		}
-		if len(found) == limit && c.compare(found[0]) > 0 || !p.acts(c) {
+		c.part = p.partOf(c)
+		isBeyondLimit := len(found) == limit && c.compare(found[0]) > 0
+		if isBeyondLimit || !p.acts(c) {
 			continue
 		}
 		if len(found) == limit {

@@ -111,6 +111,8 @@ type Task struct {
 	Life    time.Duration
 	Move    bool // the rows are copied from their holders; else rebuilt from any k
 	Offered bool // it is a move for a partial drain
+
+	part part
 }
 
 // Place is a row and a node.

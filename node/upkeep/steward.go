@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -192,7 +191,7 @@ func (w *Steward) runOnce(ctx context.Context) error {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrPaused) {
 		w.Log.Warn("cannot check all vaults for repair now", "error", err)
 	}
-	slices.SortStableFunc(jobs, func(a, b repair.Job) int { return cmp.Compare(a.Life/time.Second, b.Life/time.Second) })
+	slices.SortStableFunc(jobs, func(a, b repair.Job) int { return a.Compare(b.Task) })
 	if jobs = w.apart(ctx, jobs); len(jobs) > 0 {
 		w.work(ctx, w.crew, jobs)
 	}
