@@ -13,7 +13,6 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
-	"holdfast/internal/vault/returning"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
@@ -67,8 +66,7 @@ func (h *healer) healSome(ctx context.Context, some []placedSegment) error {
 	if err = cmp.Or(err, standing.Enough()); err != nil {
 		return err
 	}
-	undone := returning.In(h.session.Releases, h.session.Options.Now) // their holders may still have them in the trash
-	some = slices.DeleteFunc(some, func(s placedSegment) bool { return h.session.Releases.Segments[s.CID] || undone.Has(s.CID) })
+	some = slices.DeleteFunc(some, func(s placedSegment) bool { return h.session.Releases.Segments[s.CID] })
 	if err := describe(ctx, h.session, some); err != nil {
 		return err
 	}
@@ -167,6 +165,9 @@ func (h *healer) put(ctx context.Context, s placedSegment, row int, content []by
 func (h *healer) note(id ident.CID, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.shelves.undone.Has(id) && !errors.Is(err, errBeyond) {
+		h.found.Undone++
+	}
 	switch f := &h.found; {
 	case err == nil:
 		f.Healed++

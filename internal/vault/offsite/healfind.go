@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
@@ -28,10 +29,11 @@ type shelves struct {
 	session *vault.Session
 	custody *custody.Map
 	silent  []atomic.Bool // by holder; it is asked nothing more
+	undone  returning.Segments
 }
 
 func newShelves(session *vault.Session, m *custody.Map) *shelves {
-	v := &shelves{session, m, make([]atomic.Bool, len(m.Holders()))}
+	v := &shelves{session, m, make([]atomic.Bool, len(m.Holders())), returning.In(session.Releases, session.Options.Now)}
 	for _, answer := range session.Heard() {
 		for _, number := range m.Of(answer.Member.Node) {
 			v.silent[number].Store(answer.Err != nil)
@@ -140,12 +142,14 @@ func (v *shelves) ask(ctx context.Context, ids []ident.CID) (all []placedSegment
 }
 
 // askHolder halves a question that fails at a disk, since one bad sector fails all of it.
+//
+// SPEC: Right after an undo a run waits for the holders, as a restore does. It then heals what they still lack.
 func (v *shelves) askHolder(ctx context.Context, number int, refs []shardrpc.Ref, states []*shardState) {
 	if len(refs) == 0 || v.silent[number].Load() {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, poll.WriteLimit)
-	has, err := v.session.Holder(v.node(number)).Has(limited, refs)
+	has, err := v.undone.Await(v.session.Holder(v.node(number))).Has(limited, refs)
 	cancel()
 	switch half := len(refs) / 2; {
 	case err == nil:

@@ -151,15 +151,19 @@ func (r *running) each(ctx context.Context, records []destination.Record, failed
 
 // noteHealing keeps what the last copy has left unhealed: an earlier one may lack what that one has.
 func (r *running) noteHealing(result offsite.Result) {
-	if result.Healed > 0 {
-		r.Warn("the vault had lost %s; put back from %s", r.lostText(int(result.Healed)), result.Place())
-	}
 	h := result.Healing
+	had, has := "the vault had lost", "the vault has lost"
+	if !h.ProvesLoss() {
+		had, has = "the undo had not brought back", "the undo has not brought back"
+	}
+	if result.Healed > 0 {
+		r.Warn("%s %s; put back from %s", had, r.lostText(int(result.Healed)), result.Place())
+	}
 	r.unhealed = nil
 	if h.Blocked == 0 {
 		return
 	}
-	left := fmt.Errorf("the vault has lost %s, which cannot be put back from %s: %s", r.lostText(h.Blocked), result.Place(), h.Obstacle)
+	left := fmt.Errorf("%s %s, which cannot be put back from %s: %s", has, r.lostText(h.Blocked), result.Place(), h.Obstacle)
 	if r.Automatic { // the copy itself is up to date
 		r.Warn("%v", left)
 		return

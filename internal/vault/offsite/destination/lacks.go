@@ -44,4 +44,9 @@ type Healing struct {
 
 	Blocked  int    `json:"blocked,omitzero"`  // the copy may have them, but they could not be put back
 	Obstacle string `json:"obstacle,omitzero"` // why not
+
+	Undone int `json:"undone,omitzero"` // of Healed and Blocked, those that a recent undo may have left in the holders' trash
 }
+
+// ProvesLoss reports whether the holders have lost some of the healed or blocked segments, and are not only late with an undo.
+func (h Healing) ProvesLoss() bool { return h.Undone == 0 || h.Undone < h.Healed+h.Blocked }
