@@ -75,9 +75,14 @@ func (b *board) look(now time.Time) concern.Look {
 // report gives all concerns of a kind that stand now. Without any it says that the kind was checked, and has
 // ended. It does not wait for a route.
 func (g *Gateway) report(kind concern.Kind, all ...concern.Concern) {
+	g.reportWith(func(c concern.Concern) { g.warn("%s", c) }, kind, all)
+}
+
+// reportWith is report for a caller that logs the new concerns itself.
+func (g *Gateway) reportWith(log func(concern.Concern), kind concern.Kind, all []concern.Concern) {
 	fresh, changed := g.board.set(kind, all)
 	for _, c := range fresh {
-		g.warn("%s", c)
+		log(c)
 	}
 	if changed && slices.Contains(bucketview.GatewayKinds(), kind) {
 		g.saveReport(false)
@@ -93,6 +98,9 @@ func (g *Gateway) loadReport() {
 	for _, c := range r.Concerns {
 		if c.Kind == bucketview.GatewayQuota {
 			g.refusals.note(c.Key, time.Time{})
+		}
+		if c.Kind == bucketview.GatewayPublic {
+			g.wasPublic = append(g.wasPublic, c.Key)
 		}
 	}
 	g.telling = g.newTelling()

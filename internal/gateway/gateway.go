@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/publicacl"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/failure"
@@ -77,6 +78,8 @@ type Gateway struct {
 	tasks   []anyTask
 
 	accessKeys func() *accesskeys.Set // nil without a door for S3
+	public     *publicacl.Search      // nil unless that door serves requests without a key
+	wasPublic  []string               // the buckets that the last gateway of the profile has named as public
 
 	store    atomic.Pointer[bucketvault.Store]  // nil until it has opened
 	why      atomic.Pointer[string]             // the store has not opened
@@ -214,6 +217,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	g.work.Go("read back", func(ctx context.Context) error {
 		return every(ctx, "read lost data again", readBackEvery, func() { g.readBack(ctx, s.Vault) }, bg.AtOnce())
 	})
+	g.work.Go("public", func(ctx context.Context) error { return g.watchPublic(ctx, s) })
 	if g.cfg.trustee {
 		g.work.Go("long past", func(ctx context.Context) error { return g.checkLongPast(ctx, s) })
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/publicacl"
 	"holdfast/internal/gateway/s3"
 )
 
@@ -34,6 +35,9 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		c.Keys = w.Current
 	}
 	g.accessKeys = c.Keys
+	if c.Anonymous {
+		g.public = publicacl.New()
+	}
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	fullPrefixes := &throttle{warn: g.cfg.Options.Warn}
 	advice := &hints{warn: g.cfg.Options.Warn, anonymous: c.Anonymous}
@@ -46,6 +50,9 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 			g.meters.count(r)
 			g.noteLoss(r.Err)
 			advice.explain(r)
+			if c.Anonymous {
+				g.public.Observe(r)
+			}
 			if r.PrefixFull {
 				fullPrefixes.tell(fmt.Sprintf("an upload did not fit the quota of %q", r.Bucket+"/"+bucket.TopPrefix(r.Key)))
 			} else if r.Code == s3.QuotaExceeded {

@@ -13,7 +13,7 @@ import (
 func tasks() []anyTask {
 	return []anyTask{
 		ListBuckets(), MeasureBucket(), ShowQuota(), SetQuota(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
-		CreateBucket(),
+		CreateBucket(), IgnorePublicACLs(),
 		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 		selective(PlanRewind()), selective(Rewind()),
 		CompactHeld(), Erase(), ShowPrefixQuota(), SetPrefixQuota(), HasObjects(), commitWrites(),

@@ -136,6 +136,7 @@ func (c *call) checkGrants(acl bucket.ACL, s bucket.Settings) error {
 	if len(acl.Grants) > maxGrants {
 		return invalidArgument("An ACL may have %d grants.", maxGrants)
 	}
+	c.record.PublicACL = acl.Public()
 	if s.BlockPublic && acl.Public() {
 		return refuse(http.StatusForbidden, "AccessDenied", "This bucket blocks public ACLs.")
 	}

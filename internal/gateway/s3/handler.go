@@ -66,6 +66,7 @@ type Record struct {
 	Err       error // the cause of a status from 500 on, or of an abort
 
 	PrefixFull    bool   // the quota that has refused it is that of a prefix
+	PublicACL     bool   // it has asked for an ACL with a grant to a group
 	LeadingSlash  bool   // it has read a missing key that begins with a slash
 	RefusedOrigin string // foreign text: the web page that no CORS rule of an existing bucket allows
 }

@@ -135,6 +135,8 @@ func (c *call) putVersioning() error {
 	return err
 }
 
+const publicAccessRoot = "PublicAccessBlockConfiguration"
+
 // publicAccessBlock is the document PublicAccess. The bucket's settings repeat its two flags about ACLs.
 type publicAccessBlock struct{ BlockPublicAcls, IgnorePublicAcls, BlockPublicPolicy, RestrictPublicBuckets bool }
 
@@ -148,12 +150,11 @@ func blockOf(b *bucket.Bucket) (block publicAccessBlock, err error) {
 }
 
 func (c *call) putPublicAccess() error {
-	const root = "PublicAccessBlockConfiguration"
 	var block publicAccessBlock
-	if err := c.readSettings(root, maxSettingsXML, &block); err != nil {
+	if err := c.readSettings(publicAccessRoot, maxSettingsXML, &block); err != nil {
 		return err
 	}
-	text, err := encodeXML(root, block)
+	text, err := encodeXML(publicAccessRoot, block)
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ const (
 	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
 	GatewayUploads     concern.Kind = "gateway_uploads"     // old unfinished uploads take space
+	GatewayPublic      concern.Kind = "gateway_public"      // ACLs make objects public, and no policy does
 
 	// GatewayLost says that the nodes have lost data. It ends without a message to the routes.
 	GatewayLost concern.Kind = "gateway_lost"
@@ -41,7 +42,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast, GatewayUploads,
+		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast, GatewayUploads, GatewayPublic,
 	}
 }
 
@@ -91,7 +92,9 @@ func (r GatewayReport) Save(h local.Home, name string) error {
 // GatewayConcerns returns what the gateway on this machine has last reported. It uses no network.
 func GatewayConcerns(h local.Home, name string, now time.Time) ([]concern.Concern, error) {
 	r, err := ReadGatewayReport(h, name)
-	r.Concerns = slices.DeleteFunc(r.Concerns, func(c concern.Concern) bool { return r.Stopped && c.Kind == GatewayChanged })
+	if r.Stopped {
+		r.Concerns = slices.DeleteFunc(r.Concerns, func(c concern.Concern) bool { return c.Kind == GatewayChanged || c.Kind == GatewayPublic })
+	}
 	for i, c := range r.Concerns {
 		if r.Stopped {
 			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " +
