@@ -60,7 +60,8 @@ type RestoreOptions struct {
 	// Target is the folder to restore into; it is made if it is not there.
 	// Nothing is written outside of it, whatever the snapshot or the target say.
 	// If it is an existing file, exactly one file must be asked for, and takes its place. A single file also gets
-	// a new path that has its name or its extension, unless that path ends with a separator.
+	// a new path that has its name or its extension, unless that path ends with a separator. A file that Include
+	// picks replaces only one of its own name. A link in the file's place gives way only to Always, or to a link.
 	Target string
 	// NoLink refuses a Target that is a link, with ErrTargetLink: the user did not name it.
 	NoLink bool
@@ -167,6 +168,8 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	case r.Options.NoLink:
 	case filetarget.IsFile(r.Options.Target):
 		return r.ontoFile(ctx, root, subpath)
+	case filetarget.IsLink(r.Options.Target):
+		return r.ontoLinkedFolder(ctx, root, subpath)
 	case filetarget.NewName(r.Options.Target) != "":
 		return r.toNewPath(ctx, root, subpath)
 	}
@@ -187,7 +190,7 @@ func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath st
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: %w", err)
 	}
-	found := r.targetInfo()
+	found, missing := r.targetInfo(), r.missingFolders(ctx, root, subpath, n)
 	target, err := r.openTarget()
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: open target: %w", err)
@@ -214,7 +217,9 @@ func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath st
 	if n.Type == Dir { // the target stands for it
 		run.noteChanged(run.base, n)
 	}
+	run.beginFolders(missing)
 	err = run.all(ctx, n, journals)
+	run.finishFolders(missing)
 	if found == nil && target != nil && (!r.Options.Include.Empty() || r.Options.First != nil) && run.count.untouched() {
 		os.Remove(r.Options.Target) // it was made for nothing; what is in it keeps it
 	}

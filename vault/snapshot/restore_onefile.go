@@ -3,9 +3,9 @@ package snapshot
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
+	"os"
+	"path"
 	"path/filepath"
 	"slices"
 
@@ -18,7 +18,7 @@ import (
 //
 // SPEC: For a single file, the target can be a file to replace, or a new path with the same name or extension.
 
-// ontoFile is Restore for a target that is a file.
+// ontoFile is Restore for a target that is a file, or a link in a file's place. It follows no link there.
 func (r *Restorer) ontoFile(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
 	n, err := Find(ctx, r.Source, root, subpath)
 	if err != nil {
@@ -27,17 +27,36 @@ func (r *Restorer) ontoFile(ctx context.Context, root seal.ChunkID, subpath stri
 	if n.Type == Dir {
 		return r.pickedOntoFile(ctx, root, subpath)
 	}
-	place := r.Options.Target
-	if n.Type != Symlink { // a link replaces a link, and not what that leads to
-		place, err = filepath.EvalSymlinks(place)
+	target := r.Options.Target
+	replacesLink := n.Type == Symlink || r.Options.Overwrite == Always
+	if filetarget.IsLink(target) && !replacesLink {
+		return Summary{}, fmt.Errorf("restore: %w", &filetarget.Error{Path: target, Why: filetarget.ErrLink})
 	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrDangling}
+	return r.toPath(ctx, root, subpath, target)
+}
+
+// ontoLinkedFolder is Restore for a target that is a link to a folder. It stands for that folder, unless it has taken
+// the place of the very file that is restored.
+func (r *Restorer) ontoLinkedFolder(ctx context.Context, root seal.ChunkID, subpath string) (Summary, error) {
+	dir, name := filepath.Split(r.Options.Target)
+	for _, folder := range pathsInSnapshot(cmp.Or(dir, ".")) {
+		if own := folder + "/" + name; r.isOnlyFile(ctx, root, subpath, own) {
+			return r.ontoFile(ctx, root, subpath)
+		}
 	}
-	if err != nil {
-		return Summary{}, fmt.Errorf("restore: %w", err)
+	return r.intoFolder(ctx, root, subpath)
+}
+
+// isOnlyFile reports whether the restore is of one file, which has a certain path in the snapshot.
+func (r *Restorer) isOnlyFile(ctx context.Context, root seal.ChunkID, subpath, file string) bool {
+	if n, err := Find(ctx, r.Source, root, file); err != nil || n.Type == Dir {
+		return false
 	}
-	return r.toPath(ctx, root, subpath, place)
+	if join(subpath) == file {
+		return true
+	}
+	files, _, err := r.firstFiles(ctx, root, subpath)
+	return err == nil && r.isPicked(files, subpath) && files[0] == file
 }
 
 // toPath restores one file, and gives it the path place.
@@ -116,9 +135,38 @@ func (r *Restorer) pickedOntoFile(ctx context.Context, root seal.ChunkID, subpat
 	if !r.isPicked(files, subpath) {
 		return Summary{}, fmt.Errorf("restore: %w", &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrNotOneFile})
 	}
+	if !r.pickReplaces(files[0]) {
+		return Summary{}, fmt.Errorf("restore: %w", &filetarget.Error{Path: r.Options.Target, Why: filetarget.ErrOtherName})
+	}
 	sum, err := r.withoutPatterns().ontoFile(ctx, root, files[0])
 	sum.Patterns = patterns
 	return sum, err
+}
+
+// pickReplaces reports whether a file that was picked may replace the target. The user has not named that file, and
+// may take the target for a folder.
+//
+// SPEC: A file that `--include` picks replaces only one of its own name.
+func (r *Restorer) pickReplaces(file string) bool {
+	o, name := &r.Options, filepath.Base(r.Options.Target)
+	if name == path.Base(file) {
+		return true
+	}
+	if !filetarget.Fits(name, file) {
+		return false
+	}
+	return o.Include.Empty() || r.hasBegun(name)
+}
+
+// hasBegun reports whether the target is what an early pass or an unfinished restore has written.
+func (r *Restorer) hasBegun(name string) bool {
+	if early := r.Options.Early; early != nil {
+		if _, came := early.find("/"+name, r.Options.Turn); came {
+			return true
+		}
+	}
+	info, err := os.Lstat(r.Options.Target)
+	return err == nil && isIncomplete(info)
 }
 
 // firstFiles returns up to two of the paths that a restore selects, without folders and without journals of databases.
@@ -158,4 +206,13 @@ func (r *restoring) nameOf(n *Node) string {
 		return r.options.as
 	}
 	return string(n.Name)
+}
+
+// differsUnderOtherName reports whether a file that seems the same has other content. The size and time of a file with
+// another name prove nothing, so it is read, even in a dry run.
+func (r *restoring) differsUnderOtherName(ctx context.Context, j *restoreJob) bool {
+	if j.node.Type != File || r.nameOf(r.wanted) == string(r.wanted.Name) {
+		return false
+	}
+	return r.options.Check == nil || r.verifyFound(ctx, j, &r.buf) != nil
 }

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -33,7 +34,8 @@ type Summary struct {
 	Unset []Unset
 
 	// Newer counts files that were changed after the snapshot's and replaced, or with
-	// IfNewer left; NewerPath is the first of them.
+	// IfNewer left; NewerPath is the first of them, by its path in the snapshot. If a single
+	// file is restored, it is the path on the disk.
 	Newer     int64
 	NewerPath string
 
@@ -118,9 +120,14 @@ func (r *restoring) miss(path, what string, err error) {
 
 // countNewer counts the newer file in a job's place, once that is replaced or left on purpose. A failure counts nothing.
 func (r *restoring) countNewer(j *restoreJob) {
-	if j.overNewer {
-		j.overNewer = false
+	if !j.overNewer {
+		return
+	}
+	j.overNewer = false
+	if r.wanted.Type == Dir {
 		r.newer(j.path())
+	} else {
+		r.newer(filepath.Join(r.options.Target, j.spot.name))
 	}
 }
 

@@ -104,16 +104,19 @@ func (d *place) widenTarget() {
 // inPlace reports whether the target is the very folder that was backed up.
 func (r *restoring) inPlace() bool { return slices.Contains(r.targetPaths(), r.base) }
 
-// targetPaths returns where the target would be in a snapshot of this machine: as it was named,
-// and without links.
-func (r *restoring) targetPaths() []string {
-	abs, err := filepath.Abs(r.options.Target)
+// targetPaths returns where the target would be in a snapshot of this machine.
+func (r *restoring) targetPaths() []string { return pathsInSnapshot(r.options.Target) }
+
+// pathsInSnapshot returns where a path would be in a snapshot of this machine: as it was named, and without the links
+// in as much of it as exists.
+func pathsInSnapshot(path string) []string {
+	abs, err := filepath.Abs(path)
 	if err != nil {
 		return nil
 	}
-	out := []string{sourcePath(abs)}
-	if real, err := filepath.EvalSymlinks(abs); err == nil {
-		out = append(out, sourcePath(real))
+	out, nearest := []string{sourcePath(abs)}, nearestExisting(abs)
+	if real, err := filepath.EvalSymlinks(nearest); err == nil {
+		out = append(out, sourcePath(filepath.Join(real, abs[len(nearest):])))
 	}
 	return out
 }

@@ -248,7 +248,7 @@ func (r *restoring) judgeFound(ctx context.Context, j *restoreJob, info fs.FileI
 			return toWrite, nil
 		}
 		return 0, fmt.Errorf("%w: a directory", ErrInTheWay)
-	case r.options.Overwrite != Always && d.looksSame(s.name, n, info):
+	case r.options.Overwrite != Always && d.looksSame(s.name, n, info) && !r.differsUnderOtherName(ctx, j):
 		return toKeep, nil
 	case j.placed != nil:
 		return toWrite, nil
@@ -265,7 +265,7 @@ func (r *restoring) judgeFound(ctx context.Context, j *restoreJob, info fs.FileI
 
 // compare tells whether something that stays in any case is the snapshot's.
 func (r *restoring) compare(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
-	if !j.dir.looksSame(j.spot.name, &j.node, info) {
+	if !j.dir.looksSame(j.spot.name, &j.node, info) || r.differsUnderOtherName(ctx, j) {
 		return toSpare, nil
 	}
 	if !r.options.Verify || r.options.DryRun || j.node.Type != File {

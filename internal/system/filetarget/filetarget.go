@@ -16,6 +16,8 @@ var (
 	ErrNotFolder  = errors.New("is a file, where a folder is needed")
 	ErrSpecial    = errors.New("is a device, a pipe or a socket, which a restore does not replace")
 	ErrDangling   = errors.New("is a link to something that does not exist")
+	ErrLink       = errors.New("is a link, and a restored file is not written through one")
+	ErrOtherName  = errors.New("is a file with another name than the one that was picked")
 )
 
 // Error refuses a target. It is also a syscall.ENOTDIR.
@@ -39,6 +41,20 @@ func IsFile(target string) bool {
 	return info.Mode().IsRegular()
 }
 
+// IsLink reports whether a target is a symbolic link, and is not written as a folder.
+func IsLink(target string) bool {
+	info, err := os.Lstat(target)
+	return err == nil && info.Mode()&os.ModeSymlink != 0 && !isStream(target)
+}
+
+// AsFolder returns a target in the form that is never a file's path.
+func AsFolder(target string) string {
+	if _, name := filepath.Split(target); name == "" {
+		return target
+	}
+	return target + string(filepath.Separator)
+}
+
 // IsPathOf reports whether a target is the path that a file gets if it is restored alone. That is an existing file, or a
 // new name that is the file's own or has its extension. File is a path in a snapshot.
 func IsPathOf(target, file string) bool {
@@ -46,6 +62,11 @@ func IsPathOf(target, file string) bool {
 	if name == "" {
 		return IsFile(target)
 	}
+	return Fits(name, file)
+}
+
+// Fits reports whether a name is a file's own, or has its extension. File is a path in a snapshot.
+func Fits(name, file string) bool {
 	hasSameExtension := HasExtension(name) && path.Ext(name) == path.Ext(file)
 	return hasSameExtension || name == path.Base(file)
 }

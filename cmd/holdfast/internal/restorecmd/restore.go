@@ -42,6 +42,7 @@ type RestoreFlags struct {
 
 	moreInclude, moreExclude morePatterns
 	byName                   bool
+	isFolder                 bool // the target is never a file's path
 
 	// Before may refuse a restore of all hosts before it has read any file's data. It may be nil.
 	Before func(context.Context, restore.Source, catalog.AllHosts) error
@@ -61,7 +62,8 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
 			"that differ are fetched.\n\n" +
 			"For a single file, the target can be a file, or a new path with that file's name or extension.\n" +
-			"End a new path with / to get a folder.\n\n" +
+			"End a new path with / to get a folder. A file that --include picks replaces only one of its own\n" +
+			"name. A link in the file's place is never followed; --overwrite always replaces it.\n\n" +
 			"\"latest\" is the newest complete snapshot of this machine. If it has none that matches\n" +
 			"and exactly one other machine has, that machine's is used; if several have, choose one with\n" +
 			"--device. latest:PATH is the newest snapshot that can contain PATH. The first line of the output\n" +

@@ -24,12 +24,20 @@ func (f *RestoreFlags) CheckTarget(a *cli.App, oneSnapshot bool) error {
 	switch {
 	case f.Report != "" && isSameFile(target, f.Report):
 		return exit.Usagef("--report and --target name the same file; give the report another name")
-	case !oneSnapshot || !filetarget.IsFile(target):
+	case !oneSnapshot || f.isFolder || !filetarget.IsFile(target):
 		return explainTarget(a, target, filetarget.CheckFolder(target))
 	case holdsSecret(target):
 		return explainTarget(a, target, &filetarget.Error{Path: target, Why: errSecret})
 	}
 	return nil
+}
+
+// target returns the target in the form that a restore takes.
+func (f *RestoreFlags) target() string {
+	if f.isFolder {
+		return filetarget.AsFolder(f.Options.Target)
+	}
+	return f.Options.Target
 }
 
 func holdsSecret(file string) bool {
@@ -58,8 +66,13 @@ func explainTarget(a *cli.App, target string, err error) error {
 		return err
 	}
 	hint := "restore into a folder: " + withTarget(a.Args, target, unusedFolder())
-	if errors.Is(err, filetarget.ErrSpecial) {
+	switch {
+	case errors.Is(err, filetarget.ErrSpecial):
 		hint = "holdfast dump writes a file to standard output; or " + hint
+	case errors.Is(err, filetarget.ErrOtherName):
+		hint = "to replace it, name the file as SNAP:FILE; or " + hint
+	case errors.Is(err, filetarget.ErrLink):
+		hint = "--overwrite always replaces the link with the file; or " + hint
 	}
 	return exit.WithHint(fmt.Errorf("nothing was restored: %w", refused), exit.Failed, hint)
 }

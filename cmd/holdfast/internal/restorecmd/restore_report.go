@@ -36,7 +36,8 @@ const (
 type report struct {
 	app    *cli.App
 	file   *restore.Report
-	target string
+	target string // as it was typed
+	given  string // see RestoreFlags.target
 
 	onlyMissing bool     // the file is made when data is missing, and lists only that
 	whole       bool     // it is a recovery, and names its snapshots
@@ -48,7 +49,7 @@ type report struct {
 
 // newReport chooses the report of a restore: the file of --report, or one in the target.
 func newReport(a *cli.App, f RestoreFlags) *report {
-	r := &report{app: a, target: f.Options.Target, whole: f.ReportAll, states: map[fileState]int64{}}
+	r := &report{app: a, target: f.Options.Target, given: f.target(), whole: f.ReportAll, states: map[fileState]int64{}}
 	switch {
 	case f.Report != "" || f.Options.DryRun: // a dry run has no --report
 		r.file = restore.ReportAt(f.Report, r.target, backupflags.HoldsSecret)
@@ -112,10 +113,10 @@ func (r *report) item(state fileState, e restore.Item) {
 	if r.onlyMissing && gaps == nil && state != stateLost && state != stateOutOfReach {
 		return
 	}
-	if r.onlyMissing && filetarget.IsPathOf(r.target, e.Path) { // the list would need a folder in the file's place
+	if r.onlyMissing && filetarget.IsPathOf(r.given, e.Path) { // the list would need a folder in the file's place
 		return
 	}
-	m := reportFileMessage{State: state, Path: cli.PathOf(cmp.Or(e.Path, "/")), Type: e.Type, SnapshotID: snapshotID(e.Snapshot), Target: e.Target, damage: gaps}
+	m := reportFileMessage{State: state, Path: cli.PathOf(cmp.Or(e.Path, "/")), Type: e.Type, SnapshotID: snapshotID(e.Snapshot), Target: r.asTyped(e.Target), damage: gaps}
 	if e.Err != nil {
 		text := prose.OneLine(e.Err.Error())
 		m.Error = &text
@@ -123,6 +124,14 @@ func (r *report) item(state fileState, e restore.Item) {
 		m.Size = &size
 	}
 	r.write(m)
+}
+
+// asTyped returns the target of an event in the user's spelling.
+func (r *report) asTyped(target string) string {
+	if target == r.given {
+		return r.target
+	}
+	return target
 }
 
 // stateOf returns nothing for an event that is not reported. A folder is reported only if it fails.
@@ -151,7 +160,7 @@ func (r *report) ended(e restore.Ended) {
 	if r.onlyMissing {
 		return
 	}
-	id, target := snapshotID(e.Snapshot), e.Options.Target
+	id, target := snapshotID(e.Snapshot), r.asTyped(e.Options.Target)
 	for _, x := range e.Summary.Renames {
 		r.write(reportRenamedMessage{cli.PathOf(x.Path), x.Name, id, target})
 	}

@@ -43,6 +43,7 @@ func (f *RestoreFlags) readRestic(a *cli.App) error {
 		return exit.Usagef("give only one of --numeric-ids and --ownership-by-name")
 	}
 	if a.LikeRestic() {
+		f.isFolder = true
 		if f.Options.NumericIDs = !f.byName; !f.Chosen {
 			f.Overwrite, f.Chosen = "always", true
 		}

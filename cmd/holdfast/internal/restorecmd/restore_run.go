@@ -55,7 +55,7 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 		return err
 	}
 	cfg := restore.Config{Options: f.Options, OverwriteChosen: f.Chosen, First: f.passes, Earlier: r.report.earlier, Tell: r.tell, Watch: r.showProgress}
-	cfg.OverwriteInUse = f.OverwriteInUse
+	cfg.Options.Target, cfg.OverwriteInUse = f.target(), f.OverwriteInUse
 	if !a.JSON && cli.Terminal(a.In) && cli.Terminal(a.Err) {
 		cfg.Ask = r.askNewer
 	}
