@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/pinned"
 	"holdfast/vault/local"
 )
 
@@ -50,13 +52,13 @@ func (d Drill) openWorkspace(ctx context.Context) (*workspace, error) {
 func (w *workspace) makeScratch(parent string) (string, error) {
 	dir, err := filepath.Abs(filepath.Join(parent, scratchPrefix+strings.ToLower(rand.Text()[:12])))
 	if err == nil {
-		err = os.MkdirAll(parent, 0o700)
+		err = linkguard.MkdirAll(parent, 0o700)
 	}
 	if err == nil {
 		err = w.writeNote(append(w.noted(), dir))
 	}
 	if err == nil {
-		err = os.Mkdir(dir, 0o700)
+		err = pinned.Mkdir(dir)
 	}
 	return dir, err
 }

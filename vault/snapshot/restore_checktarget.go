@@ -3,6 +3,8 @@ package snapshot
 import (
 	"fmt"
 	"os"
+
+	"holdfast/internal/system/pinned"
 )
 
 // CheckTarget returns an error if a restore could neither open nor create the folder. It does not
@@ -16,11 +18,13 @@ func CheckTarget(target string) error {
 
 func checkTarget(target string) error {
 	if nearest := nearestExisting(target); nearest != target {
-		probe, err := os.MkdirTemp(nearest, ".holdfast-")
-		if err != nil {
-			return err
-		}
-		return os.Remove(probe)
+		return pinned.Folder(nearest, func(dir string) error {
+			probe, err := os.MkdirTemp(dir, ".holdfast-")
+			if err != nil {
+				return err
+			}
+			return os.Remove(probe)
+		})
 	}
 	f, err := (&Restorer{Options: RestoreOptions{Target: target}}).openTarget()
 	if err == nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"strings"
 	"sync"
 )
 
@@ -157,8 +156,7 @@ func oneFile(a, b fs.FileInfo) bool {
 
 func (r *restoring) makeLink(j *restoreJob) error {
 	temp := r.tempName()
-	at := strings.TrimPrefix(j.dir.at+"/"+temp, "/")
-	if err := r.top.folder.root.Link(j.link.first[1:], at); err != nil {
+	if err := r.hardLink(j.link.first, j.dir, temp); err != nil {
 		return onTarget(err)
 	}
 	defer j.dir.folder.root.Remove(temp) // it is there still if both were one file already

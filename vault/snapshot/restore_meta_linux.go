@@ -2,8 +2,10 @@ package snapshot
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -183,6 +185,21 @@ func makeSpecial(in *folder, name string, n *Node) error {
 		return fmt.Errorf("make %s: %w", n.Type, err)
 	}
 	return nil
+}
+
+// hardLink gives the file at a path in the target a further name. It follows no link on the way to either.
+func (r *restoring) hardLink(first string, in *place, name string) error {
+	dir, file := path.Split(first)
+	from, err := r.folderAt(strings.TrimSuffix(dir, "/"))
+	if err != nil {
+		return err
+	}
+	defer from.release()
+	for {
+		if err := unix.Linkat(int(from.self.Fd()), file, int(in.folder.self.Fd()), name, 0); !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
 }
 
 // dropCache makes what is read next come from the disk, as far as it has been

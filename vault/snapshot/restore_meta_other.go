@@ -51,6 +51,11 @@ func makeSpecial(_ *folder, _ string, n *Node) error {
 	return fmt.Errorf("make %s: %w", n.Type, errors.ErrUnsupported)
 }
 
+// hardLink gives the file at a path in the target a further name.
+func (r *restoring) hardLink(first string, in *place, name string) error {
+	return r.top.folder.root.Link(first[1:], (in.at + "/" + name)[1:])
+}
+
 func (h handle) chmod(mode uint32) error { return h.in.root.Chmod(h.name, fileMode(int64(mode))) }
 
 func (h handle) setTime(t Time) error {

@@ -67,7 +67,7 @@ func (r *restoring) finishFolders(made []ownFolder) {
 
 // use calls do with the opened folder, unless a link has taken its place.
 func (f ownFolder) use(do func(handle)) error {
-	opened, err := openFolder(f.path)
+	opened, err := openToWrite(f.path)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/format/backupdir"
 	"holdfast/internal/system/filetarget"
+	"holdfast/internal/system/linkguard"
 )
 
 // targetInfo describes the target if it was there before.
@@ -26,11 +27,11 @@ func (r *Restorer) openTarget() (*folder, error) {
 		return nil, err
 	}
 	if !r.Options.DryRun {
-		if err := os.MkdirAll(r.Options.Target, 0o700); err != nil {
+		if err := linkguard.MkdirAll(r.Options.Target, 0o700); err != nil {
 			return nil, err
 		}
 	}
-	f, err := openFolder(r.Options.Target)
+	f, err := openToWrite(r.Options.Target)
 	if r.Options.DryRun && os.IsNotExist(err) {
 		return nil, nil
 	}
@@ -39,6 +40,15 @@ func (r *Restorer) openTarget() (*folder, error) {
 		return nil, fmt.Errorf("%q: %w", f.path, ErrTargetLink)
 	}
 	return f, err
+}
+
+// openToWrite is openFolder under the rule for the links that root follows. Below that folder a restore follows none.
+func openToWrite(path string) (*folder, error) {
+	root, err := linkguard.OpenRoot(path)
+	if err != nil {
+		return nil, err
+	}
+	return newFolder(root, path)
 }
 
 // isAtPath reports whether the open folder is what has its name, and not what that leads to.

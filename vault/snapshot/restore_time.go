@@ -4,8 +4,8 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 )
@@ -107,16 +107,26 @@ func setLateTime(in *folder, f restoredFile) error {
 	return handle{in: in, name: f.name}.setTime(f.mtime)
 }
 
-// folderAt opens a folder of the target by its path in it.
+// folderAt opens a folder of the target by its path in it. It follows no link that has taken a folder's place.
 func (r *restoring) folderAt(at string) (*folder, error) {
-	if at == "" {
-		return r.top.folder.retain(), nil
+	in := r.top.folder.retain()
+	for _, name := range strings.Split(at, "/")[1:] {
+		next, err := in.subByName(name)
+		in.release()
+		if err != nil {
+			return nil, err
+		}
+		in = next
 	}
-	root, err := r.top.folder.root.OpenRoot(path.Clean(at)[1:])
+	return in, nil
+}
+
+func (f *folder) subByName(name string) (*folder, error) {
+	info, err := f.lstat(name)
 	if err != nil {
 		return nil, err
 	}
-	return newFolder(root, r.top.folder.path+at)
+	return f.sub(name, info)
 }
 
 // isUnfinished reports whether a restore was interrupted before a file's data was on the

@@ -6,14 +6,20 @@ import (
 	"os"
 
 	"holdfast/internal/system/direct"
+	"holdfast/internal/system/pinned"
 )
 
 // Files from largeSize on go past the page cache. Their buffers keep the source going during a flush.
 const largeSize, largeBuffers = 16 << 20, 6
 
 // WriteStream makes what fill writes, about size bytes, the whole content of path. Its promise is that of Commit.
-// It first removes what killed writers of the same path have left.
+// It first removes what killed writers of the same path have left. A link at path is replaced, and package linkguard
+// judges those above it.
 func WriteStream(path string, size int64, fill func(io.Writer) error) error {
+	return pinned.At(path, func(path string) error { return writeStream(path, size, fill) })
+}
+
+func writeStream(path string, size int64, fill func(io.Writer) error) error {
 	removeAbandoned(path)
 	t, err := Create(path)
 	if err != nil {

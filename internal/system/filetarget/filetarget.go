@@ -1,6 +1,7 @@
 package filetarget
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Why a target cannot be used. Each completes a sentence that begins with the path.
@@ -114,6 +117,19 @@ func CheckFolder(target string) error {
 		return &Error{at, ErrNotFolder}
 	}
 	return &Error{at, ErrSpecial}
+}
+
+// CheckLinks returns a linkguard.ErrForeignLink if root may not write to a folder, which need not exist. It serves an
+// early refusal: a writer still opens the folder under the rule.
+func CheckLinks(dir string) error {
+	root, err := linkguard.OpenRoot(cmp.Or(dir, "."))
+	if err == nil {
+		return root.Close()
+	}
+	if errors.Is(err, linkguard.ErrForeignLink) {
+		return err
+	}
+	return nil
 }
 
 func isSeparator(r rune) bool { return r == '/' || r == filepath.Separator }

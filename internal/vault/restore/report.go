@@ -7,6 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/pinned"
 )
 
 // Names of reports in the target. No host's folder begins with a dot, and Delete spares their prefix.
@@ -61,7 +64,7 @@ func (r *Report) Start() error {
 		return nil
 	}
 	if r.waiting = false; r.inTarget {
-		os.Remove(r.Path) // if it stays, open fails
+		_ = pinned.Remove(r.Path) // if it stays, open fails
 		return nil
 	}
 	if r.err = r.stepAside(); r.err == nil {
@@ -76,15 +79,15 @@ func isDescriptor(path string) bool {
 }
 
 func (r *Report) open() {
-	flags := os.O_WRONLY | os.O_CREATE | os.O_TRUNC
+	open, flags := linkguard.OpenFile, os.O_WRONLY|os.O_CREATE|os.O_TRUNC
 	if isDescriptor(r.Path) {
-		flags = os.O_WRONLY | os.O_APPEND
+		open, flags = os.OpenFile, os.O_WRONLY|os.O_APPEND
 	}
 	if r.inTarget {
 		flags |= os.O_EXCL
-		os.MkdirAll(filepath.Dir(r.Path), 0o700) // if it fails, so does OpenFile
+		_ = linkguard.MkdirAll(filepath.Dir(r.Path), 0o700) // if it fails, so does OpenFile
 	}
-	if r.file, r.err = os.OpenFile(r.Path, flags, 0o600); r.err == nil {
+	if r.file, r.err = open(r.Path, flags, 0o600); r.err == nil {
 		r.out = bufio.NewWriter(r.file)
 	}
 }

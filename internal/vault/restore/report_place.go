@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/pinned"
 	"holdfast/internal/typed"
 	"holdfast/vault/snapshot"
 )
@@ -19,12 +21,12 @@ func (r *Report) stepAside() error {
 	if err != nil || final == "" {
 		return err
 	}
-	if err := os.Remove(final); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := pinned.Remove(final); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	dir, name := filepath.Split(final)
 	r.final, r.Path, r.inTarget = final, dir+snapshot.ReportPrefix+name, true
-	os.Remove(r.Path) // if it stays, open fails
+	_ = pinned.Remove(r.Path) // if it stays, open fails
 	return nil
 }
 
@@ -36,7 +38,7 @@ func (r *Report) checkReplaceable() error {
 	if final, err := r.placeInTarget(); err != nil || final != "" {
 		return err
 	}
-	f, err := os.OpenFile(r.Path, os.O_WRONLY, 0)
+	f, err := linkguard.OpenFile(r.Path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
@@ -57,6 +59,9 @@ func (r *Report) placeInTarget() (string, error) {
 	if errors.Is(err, fs.ErrNotExist) { // not made here: only a new target gets the metadata of PATH
 		return "", fmt.Errorf("the folder %s does not exist yet; name a file in an existing folder", dir)
 	}
+	if err == nil {
+		err = checkWay(dir, real)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -68,6 +73,20 @@ func (r *Report) placeInTarget() (string, error) {
 	}
 	final := filepath.Join(real, name)
 	return final, checkIsReport(final)
+}
+
+// checkWay judges the links that have led from a folder's path to its real one, in which no later step can see them.
+func checkWay(dir, real string) error {
+	return pinned.Folder(dir, func(judged string) error {
+		opened, err := os.Stat(judged)
+		if err != nil {
+			return err
+		}
+		if found, err := os.Stat(real); err != nil || !os.SameFile(opened, found) {
+			return fmt.Errorf("the folder %s was replaced while it was opened", dir)
+		}
+		return nil
+	})
 }
 
 // liesIn reports whether an absolute path is a folder or passes through it.
@@ -144,7 +163,7 @@ func (r *Report) takeName() error {
 	if _, err := os.Lstat(r.final); err == nil {
 		return fmt.Errorf("%s is a restored file, so the report stays in %s", r.final, r.Path)
 	}
-	if err := os.Rename(r.Path, r.final); err != nil {
+	if err := pinned.Rename(r.Path, r.final); err != nil {
 		return err
 	}
 	r.Path = r.final

@@ -11,9 +11,12 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"holdfast/internal/system/pinned"
 )
 
-// move is one call of Move.
+// move is one call of Move. Another user may put a link in a folder's place after the checks, so each change goes
+// through package pinned.
 type move struct {
 	widened   widened
 	filled    []filledFolder // each after those in it
@@ -70,7 +73,7 @@ func (m *move) run(ctx context.Context, r Rules, from, to string) ([]Left, error
 		return nil, err
 	}
 	if here, _ := os.Getwd(); here != to {
-		_ = os.Remove(to) // it is empty; one that stays, such as a mount point, is filled entry by entry
+		_ = pinned.Remove(to) // it is empty; one that stays, such as a mount point, is filled entry by entry
 	}
 	if err := m.moveExcept(ctx, from, to, left); err != nil {
 		return left, err
@@ -91,7 +94,7 @@ func (m *move) makeParents(from, to string) error {
 		err = m.makeParents(filepath.Dir(from), filepath.Dir(to))
 	}
 	if err == nil {
-		err = os.Mkdir(to, 0o700)
+		err = pinned.Mkdir(to)
 	}
 	if err != nil {
 		return err
@@ -102,8 +105,10 @@ func (m *move) makeParents(from, to string) error {
 }
 
 func makeLike(dir string, mode fs.FileMode, restored fs.FileInfo) error {
-	giveLike(dir, restored)
-	return errors.Join(os.Chmod(dir, mode), os.Chtimes(dir, time.Time{}, restored.ModTime()))
+	return pinned.Folder(dir, func(dir string) error {
+		giveLike(dir, restored)
+		return errors.Join(os.Chmod(dir, mode), os.Chtimes(dir, time.Time{}, restored.ModTime()))
+	})
 }
 
 // moveExcept moves a tree in one step, unless a part of it stays or its place is a folder that cannot be replaced.
@@ -128,7 +133,7 @@ func (m *move) moveExcept(ctx context.Context, from, to string, left []Left) err
 	}
 	entries, err := os.ReadDir(from)
 	if err == nil && absent != nil {
-		err = os.Mkdir(to, 0o700)
+		err = pinned.Mkdir(to)
 	}
 	for _, e := range entries {
 		if err == nil {
@@ -140,7 +145,7 @@ func (m *move) moveExcept(ctx context.Context, from, to string, left []Left) err
 }
 
 func (m *move) rename(ctx context.Context, from, to string) error {
-	err := os.Rename(from, to)
+	err := pinned.Rename(from, to)
 	if !errors.Is(err, syscall.EXDEV) || runtime.GOOS == "windows" {
 		return err
 	}
@@ -150,7 +155,7 @@ func (m *move) rename(ctx context.Context, from, to string) error {
 // finishFolders gives the folders that were filled the metadata of the restored ones.
 func (m *move) finishFolders() error {
 	for _, f := range m.filled {
-		_ = os.Remove(f.from) // it stays if a part does
+		_ = pinned.Remove(f.from) // it stays if a part does
 		err := makeLike(f.to, f.restored.Mode(), f.restored)
 		isAnothers := f.wasThere && errors.Is(err, fs.ErrPermission) // as a mount point may be
 		if err != nil && !isAnothers {

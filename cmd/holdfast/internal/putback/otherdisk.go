@@ -12,6 +12,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"holdfast/internal/system/pinned"
 )
 
 // stageName is the folder in which a file or folder arrives from another file system. It never holds the only copy.
@@ -27,16 +29,29 @@ func (t transfer) staged() string { return filepath.Join(t.stage(), filepath.Bas
 func (m *move) copyOver(ctx context.Context, t transfer) error {
 	if stage := t.stage(); !m.stages[stage] {
 		m.stages[stage] = true
-		if err := cmp.Or(removeTree(stage), os.Mkdir(stage, 0o700)); err != nil { // an interrupted run has left it
+		if err := cmp.Or(removeTree(stage), pinned.Mkdir(stage)); err != nil { // an interrupted run has left it
 			return err
 		}
 	}
-	said, err := exec.CommandContext(ctx, "cp", "-a", "--", t.from, t.staged()).CombinedOutput()
-	// cp also fails on a disk that keeps no owners or modes, such as a stick or a share.
-	if err != nil && !t.hasAllData(ctx) {
-		return fmt.Errorf("copy to the other disk: %w: %s", err, bytes.TrimSpace(said))
+	if err := pinned.Folder(t.stage(), func(stage string) error { return t.copyInto(ctx, stage) }); err != nil {
+		return fmt.Errorf("copy to the other disk: %w", err)
 	}
 	m.transfers = append(m.transfers, t)
+	return nil
+}
+
+// copyInto runs cp in the stage. It follows links on its way, so no other user may be able to write there.
+func (t transfer) copyInto(ctx context.Context, stage string) error {
+	if err := checkPrivate(stage); err != nil {
+		return err
+	}
+	cp := exec.CommandContext(ctx, "cp", "-a", "--", t.from, "./"+filepath.Base(t.to))
+	cp.Dir = stage
+	said, err := cp.CombinedOutput()
+	// cp also fails on a disk that keeps no owners or modes, such as a stick or a share.
+	if err != nil && !t.hasAllData(ctx) {
+		return fmt.Errorf("%w: %s", err, bytes.TrimSpace(said))
+	}
 	return nil
 }
 
@@ -49,7 +64,7 @@ func (m *move) commit(top string) error {
 		return err
 	}
 	for _, t := range m.transfers {
-		if err := os.Rename(t.staged(), t.to); err != nil {
+		if err := pinned.Rename(t.staged(), t.to); err != nil {
 			return err
 		}
 	}
@@ -58,7 +73,7 @@ func (m *move) commit(top string) error {
 		return err
 	}
 	for _, t := range m.transfers {
-		if err := os.RemoveAll(t.from); err != nil {
+		if err := pinned.At(t.from, os.RemoveAll); err != nil {
 			return fmt.Errorf("it was copied to its old path, but cannot be removed below the target: %w", err)
 		}
 	}

@@ -9,3 +9,5 @@ func giveLike(string, fs.FileInfo) {}
 
 // mayFill leaves it to the move to find that out.
 func mayFill(string) bool { return true }
+
+func checkPrivate(string) error { return nil }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"holdfast/internal/system/pinned"
 )
 
 // ownerRights are what it takes to move a folder, or what is in it.
@@ -64,7 +66,7 @@ func (w widened) narrow(from, to string) (err error) {
 // removeTree also removes read-only folders.
 func removeTree(top string) error {
 	new(widened).widenTree(top)
-	return os.RemoveAll(top)
+	return pinned.At(top, os.RemoveAll)
 }
 
 // modeOf returns the mode that a folder had before it was widened.

@@ -20,6 +20,7 @@ import (
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/dag"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
 	"holdfast/vault/snapshot"
@@ -90,7 +91,7 @@ func (d *deadDisks) restoreRoots(ctx context.Context, t *offline.Table, f offlin
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(f.restore.Options.Target, 0o700); err != nil {
+	if err := linkguard.MkdirAll(f.restore.Options.Target, 0o700); err != nil {
 		return err
 	}
 	slices.SortStableFunc(all, func(a, b roots.Root) int { return rank(a, f.restore.First) - rank(b, f.restore.First) })
@@ -116,9 +117,18 @@ func (d *deadDisks) restoreRoots(ctx context.Context, t *offline.Table, f offlin
 		d.Say("next: holdfast import car FILE, or ipfs dag import FILE")
 	}
 	if f.restore.Report != "" {
-		err = os.WriteFile(f.restore.Report, report.Bytes(), 0o600)
+		err = writeReport(f.restore.Report, report.Bytes())
 	}
 	return errors.Join(err, d.endRoots(t, sum.Complete == sum.Roots))
+}
+
+func writeReport(path string, lines []byte) error {
+	file, err := linkguard.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(lines)
+	return errors.Join(err, file.Close())
 }
 
 // findRoots may return bucket.ErrNoBucket.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/system/filetarget"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
@@ -25,11 +27,19 @@ func (f *RestoreFlags) CheckTarget(a *cli.App, oneSnapshot bool) error {
 	case f.Report != "" && isSameFile(target, f.Report):
 		return exit.Usagef("--report and --target name the same file; give the report another name")
 	case !oneSnapshot || f.isFolder || !filetarget.IsFile(target):
-		return explainTarget(a, target, filetarget.CheckFolder(target))
+		return explainTarget(a, target, checkFolder(target))
 	case holdsSecret(target):
 		return explainTarget(a, target, &filetarget.Error{Path: target, Why: errSecret})
 	}
-	return nil
+	dir, _ := filepath.Split(target)
+	return explainTarget(a, target, filetarget.CheckLinks(dir))
+}
+
+func checkFolder(target string) error {
+	if err := filetarget.CheckFolder(target); err != nil || target == "" {
+		return err
+	}
+	return filetarget.CheckLinks(target)
 }
 
 // target returns the target in the form that a restore takes.
@@ -62,11 +72,15 @@ func isSameFile(a, b string) bool {
 // explainTarget adds a command that works to the refusal of a target.
 func explainTarget(a *cli.App, target string, err error) error {
 	var refused *filetarget.Error
-	if !errors.As(err, &refused) {
+	if errors.As(err, &refused) {
+		err = refused
+	} else if !errors.Is(err, linkguard.ErrForeignLink) {
 		return err
 	}
 	hint := "restore into a folder: " + withTarget(a.Args, target, unusedFolder())
 	switch {
+	case refused == nil:
+		return exit.WithHint(fmt.Errorf("the target was refused: %w", err), exit.Failed, "if you trust that link, name the folder that it leads to; or "+hint)
 	case errors.Is(err, filetarget.ErrSpecial):
 		hint = "holdfast dump writes a file to standard output; or " + hint
 	case errors.Is(err, filetarget.ErrOtherName):
@@ -74,7 +88,7 @@ func explainTarget(a *cli.App, target string, err error) error {
 	case errors.Is(err, filetarget.ErrLink):
 		hint = "--overwrite always replaces the link with the file; or " + hint
 	}
-	return exit.WithHint(fmt.Errorf("nothing was restored: %w", refused), exit.Failed, hint)
+	return exit.WithHint(fmt.Errorf("nothing was restored: %w", err), exit.Failed, hint)
 }
 
 func unusedFolder() string {

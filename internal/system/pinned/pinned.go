@@ -1,0 +1,74 @@
+package pinned
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"holdfast/internal/system/linkguard"
+)
+
+// Folder calls do with a path for the folder dir. That path is valid during the call, in this process and as the
+// working folder of a child. A user other than root gets dir itself.
+func Folder(dir string, do func(dir string) error) error {
+	if os.Geteuid() != 0 {
+		return do(dir)
+	}
+	root, err := linkguard.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	opened, err := root.Open(".")
+	if err != nil {
+		return err
+	}
+	defer opened.Close()
+	alias := fmt.Sprintf("/proc/self/fd/%d", opened.Fd())
+	if _, err := os.Stat(alias); err != nil {
+		return do(dir)
+	}
+	if err = do(alias); err != nil && strings.Contains(err.Error(), alias+"/") {
+		return aliasError{err, alias + "/", strings.TrimSuffix(dir, "/") + "/"}
+	}
+	return err
+}
+
+// At calls do with another form of path, in which the folder is pinned. The last name is not judged, so do must not
+// follow a link there.
+func At(path string, do func(path string) error) error {
+	dir, name := filepath.Split(path) // Dir would resolve a ".." without regard to links
+	dir = cmp.Or(dir, ".")
+	return Folder(dir, func(opened string) error {
+		if opened == dir {
+			return do(path)
+		}
+		return do(opened + "/" + name)
+	})
+}
+
+// Mkdir is os.Mkdir for a folder that only its owner can enter.
+func Mkdir(path string) error {
+	return At(path, func(path string) error { return os.Mkdir(path, 0o700) })
+}
+
+// Remove is os.Remove.
+func Remove(path string) error { return At(path, os.Remove) }
+
+// Rename is os.Rename.
+func Rename(from, to string) error {
+	return At(from, func(from string) error {
+		return At(to, func(to string) error { return os.Rename(from, to) })
+	})
+}
+
+// aliasError names a folder as the caller knows it.
+type aliasError struct {
+	err        error
+	alias, dir string
+}
+
+func (e aliasError) Error() string { return strings.ReplaceAll(e.err.Error(), e.alias, e.dir) }
+func (e aliasError) Unwrap() error { return e.err }
