@@ -154,6 +154,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.config, err = settings.ReadConfig(n.dir); err != nil {
 		return err
 	}
+	n.probes = volume.NewProbes(n.log)
+	n.probes.MakeRoomToStart(n.dir)
 	if n.unlock, err = settings.LockFolder(n.dir); err != nil {
 		return err
 	}
@@ -176,7 +178,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	n.policy.Renew = func(cert ident.Signed) error { return n.host.Renew(cert) }
 	n.meters = metrics.New(n.registry, Version())
-	n.volumes, n.probes = settings.NewVolumeList(n.dir, n.config), volume.NewProbes(n.log)
+	n.volumes = settings.NewVolumeList(n.dir, n.config)
 	if n.written, err = settings.Watch(filepath.Join(n.dir, settings.ConfigName), func(string) (settings.Config, error) { return settings.ReadConfig(n.dir) }, n.log); err != nil {
 		return err
 	}

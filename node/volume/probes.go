@@ -37,6 +37,8 @@ const (
 	FirstProbe = 2 * time.Second
 	// openPatience is how long a disk may take for a small write before its volume is opened.
 	openPatience = 5 * time.Second
+	// inodesToStart is enough for the files that a starting node makes.
+	inodesToStart = 8
 )
 
 // NewProbes returns probes that know of no fault yet.
@@ -52,9 +54,7 @@ func (v *Probes) of(dir string) *health.Probe {
 	p := v.probes[dir]
 	if p == nil {
 		p = health.NewProbe(func() error {
-			if FreeOnDisk(dir) < health.ReserveSize { // a small write may still fit, but no database can grow
-				v.giveUpReserve(dir)
-			}
+			v.relieve(dir)
 			return health.WriteSmall(filepath.Join(dir, "tmp"))
 		})
 		v.probes[dir] = p
@@ -112,6 +112,19 @@ func (v *Probes) try(dir string, wait time.Duration) error {
 		return err
 	}
 	return v.of(dir).Try(wait)
+}
+
+// MakeRoomToStart gives up the main volume's reserve if its disk is full. A node calls it before its first write
+// to its folder, which usually lies on that disk.
+func (v *Probes) MakeRoomToStart(nodeDir string) {
+	v.relieve(filepath.Join(nodeDir, settings.VolumeName))
+}
+
+// relieve gives up the reserve of a volume on which a small write may still fit, but no database can grow.
+func (v *Probes) relieve(dir string) {
+	if FreeOnDisk(dir) < health.ReserveSize || InodesOnDisk(dir) < inodesToStart {
+		v.giveUpReserve(dir)
+	}
 }
 
 // giveUpReserve removes the reserve of a volume, and reports whether there was one.

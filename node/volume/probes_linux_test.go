@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"holdfast/node/settings"
 	"holdfast/store/health"
 )
 
@@ -62,6 +63,32 @@ func TestNearlyFullDiskGivesUpItsReserve(t *testing.T) {
 	must(t, probes.ready(dir))
 	if free := FreeOnDisk(dir); free < health.ReserveSize {
 		t.Errorf("%d bytes are free", free)
+	}
+}
+
+func TestAStartFreesTheReserveOnlyOfAFullDisk(t *testing.T) {
+	for name, fill := range map[string]func(dir string){
+		"bytes": func(dir string) {
+			must(t, os.WriteFile(filepath.Join(dir, "foreign"), make([]byte, FreeOnDisk(dir)), 0o600))
+		},
+		"inodes": func(dir string) {
+			for i := range InodesOnDisk(dir) {
+				must(t, os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), nil, 0o600))
+			}
+		},
+	} {
+		dir, probes := smallDisk(t)
+		must(t, os.Symlink(".", filepath.Join(dir, settings.VolumeName)))
+		before := FreeOnDisk(dir)
+		probes.MakeRoomToStart(dir)
+		if FreeOnDisk(dir) != before {
+			t.Error("a disk with room has lost its reserve")
+		}
+		fill(dir)
+		probes.MakeRoomToStart(dir)
+		if err := os.WriteFile(filepath.Join(dir, "admin"), []byte("address"), 0o600); err != nil {
+			t.Errorf("without free %s: %v", name, err)
+		}
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/system/diskwait"
 	"holdfast/node"
 	"holdfast/node/settings"
+	"holdfast/node/volume"
 )
 
 // retryAfter is the pause after a seat has failed to start.
@@ -134,6 +135,8 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 	if isHeld(nodeLock(l, seat)) { // another home's process runs it
 		return nil
 	}
+	log := s.log().With("seat", seat.Name())
+	volume.NewProbes(log).MakeRoomToStart(l.NodeDir(seat)) // a new port or configuration is written before the node opens
 	if tryListen(loopback, seat.Port) != nil {
 		return s.leavePort(ctx, l, seat)
 	}
@@ -146,7 +149,6 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 	if err := s.configure(ctx, l, seat); err != nil {
 		return err
 	}
-	log := s.log().With("seat", seat.Name())
 	ctx, cancel := context.WithCancel(ondemand.With(ctx, nil))
 	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{Now: s.Now, Log: log, Home: s.Home, Orders: s.ordersOf(l, seat), Accounts: r.accounts, LocalSockets: true})
 	if err != nil {
