@@ -251,3 +251,27 @@ func TestPowerCutKeepsAFolderThatIsMadeAgain(t *testing.T) {
 	}
 	p.power.WantFlushed(t, "making the trash again")
 }
+
+// A put is killed after it has named its shard, and before it has flushed the folder. The next start lists that
+// shard, so a power cut must no longer take it away.
+func TestAShardFoundAfterACrashSurvivesAPowerCut(t *testing.T) {
+	p, s := newPowerShelf(t), segment(t, 1000, 1)
+	p.change(s, 0, nothing, present)
+	crash(t, p.Disk)
+	hints, path := names(t, p.at.tmp()), p.at.shard(s.Key(v, 0))
+	if len(hints) != 1 {
+		t.Fatalf("the put has left the hints %v", hints)
+	}
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	p.power.FlushAll()
+	if err := os.Link(filepath.Join(p.at.tmp(), filepath.Base(hints[0])), path); err != nil {
+		t.Fatal(err)
+	}
+
+	crash(t, mustOpen(t, powerConfig(p.power.Dir)))
+	after := mustOpen(t, powerConfig(p.power.Image(t, powercut.Cut{Step: p.power.Now(), Keep: powercut.Nothing})))
+	mustRead(t, after, s, s.Key(v, 0))
+	wantBooks(t, after)
+}
