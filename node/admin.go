@@ -171,6 +171,10 @@ func (n *Node) serveCanStop(w http.ResponseWriter, r *http.Request) {
 		}
 		without = append(without, vault)
 	}
+	// The hellos that announce an absence also bring back those of the others. The announcement outlives the request.
+	if err := n.policy.Reload(context.WithoutCancel(r.Context())); err != nil {
+		n.log.Warn("cannot reload the policy files", "error", err)
+	}
 	report, err := n.stop.Check(r.Context(), without...)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

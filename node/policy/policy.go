@@ -42,6 +42,8 @@ type Policy struct {
 
 	emptied atomic.Bool // it drains, and is empty or about to say so: see node/drain/opencommits.go
 
+	reloading sync.Mutex // is held until a change has been announced
+
 	mu      sync.Mutex
 	shown   certificate
 	unshown error // why the one in the folder is not shown
@@ -96,8 +98,10 @@ func ReadAdmission(path string) (Roster, error) {
 }
 
 // Reload takes up what has changed. What is announced changes by itself too, when an
-// absence ends.
+// absence ends. When it returns, the other nodes have been told, also of what another call has taken up.
 func (o *Policy) Reload(ctx context.Context) error {
+	o.reloading.Lock()
+	defer o.reloading.Unlock()
 	o.roster.Reload()
 	o.allowed.Reload()
 	o.granted.Reload()
