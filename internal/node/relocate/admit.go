@@ -1,11 +1,11 @@
 package relocate
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -56,21 +56,25 @@ func (a *arrival) place(wanted map[string]string) error {
 	before := a.Volumes
 	a.Volumes = map[string]string{}
 	for name, path := range wanted {
-		old, known := before[name]
-		if path == "" {
-			path = old
+		a.Volumes[name] = cmp.Or(path, before[name])
+	}
+	if err := a.checkVolumes(); err != nil {
+		return err
+	}
+	for name, path := range a.Volumes {
+		if old, known := before[name]; known && path == old {
+			refused := a.checkNoted(name)
+			if refused == nil {
+				continue
+			}
+			if wanted[name] == "" {
+				return refused
+			}
 		}
-		a.Volumes[name] = path
-		v := settings.VolumeConfig{Name: name, Path: a.pathOf(name), Capacity: 1, ID: fmt.Sprintf("%032d", 0)}
-		if err := v.Check(); err != nil {
-			return fmt.Errorf("volume %q needs a plain name and an absolute path, not %q", name, path)
-		}
-		if known && path == old {
-			continue
-		}
-		if err := checkEmpty(v.Path); err != nil {
+		if err := checkEmpty(a.pathOf(name)); err != nil {
 			return err
 		}
+		a.fresh = append(a.fresh, name)
 	}
 	for name := range a.Volumes {
 		for _, other := range a.volumes() {
@@ -82,8 +86,16 @@ func (a *arrival) place(wanted map[string]string) error {
 	return nil
 }
 
+// checkNoted refuses a volume for which only move.json vouches, unless the node's user owns it.
+func (a *arrival) checkNoted(volume string) error {
+	if a.Volumes[volume] == "" {
+		return nil
+	}
+	return a.user.checkVolume(a.Volumes[volume])
+}
+
 func checkEmpty(dir string, allowed ...string) error {
-	entries, err := os.ReadDir(dir)
+	entries, err := readFolder(openGuarded, dir)
 	for _, e := range entries {
 		if e.Name() != "lost+found" && !slices.Contains(allowed, e.Name()) && !atomicfile.IsTemp(e) {
 			return fmt.Errorf("%w: %s is in the way", ErrOccupied, filepath.Join(dir, e.Name()))

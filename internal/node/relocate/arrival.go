@@ -9,8 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -34,20 +36,39 @@ type arrival struct {
 	Complete bool              `json:"complete"` // all of the manifest has arrived
 
 	dir   string
+	user  *nodeUser
+	fresh []string            // the volumes that the sender has named just now, and that were empty
 	roots map[string]*os.Root // of the folder and of each volume
 }
 
 // readArrival returns one without an ID if no move has begun.
 func readArrival(dir string) (*arrival, error) {
-	a := &arrival{dir: dir}
-	text, err := settings.ReadOptional(filepath.Join(dir, arrivalName), maxLine)
-	if err == nil && text != nil {
+	user, err := userOf(dir)
+	if err != nil {
+		return nil, err
+	}
+	a := &arrival{dir: dir, user: user}
+	text, err := readGuarded(filepath.Join(dir, arrivalName), maxLine)
+	if err == nil {
 		err = json.Unmarshal(text, a)
 	}
-	if err != nil {
+	if err == nil {
+		err = a.checkVolumes()
+	}
+	if unlessMissing(err) != nil {
 		return nil, fmt.Errorf("read %s: %w", filepath.Join(dir, arrivalName), err)
 	}
 	return a, nil
+}
+
+func (a *arrival) checkVolumes() error {
+	for name, path := range a.Volumes {
+		v := settings.VolumeConfig{Name: name, Path: a.pathOf(name), Capacity: 1, ID: fmt.Sprintf("%032d", 0)}
+		if name == settings.MainVolume || v.Check() != nil {
+			return fmt.Errorf("volume %q needs a plain name and an absolute path, not %q", name, path)
+		}
+	}
+	return nil
 }
 
 func (a *arrival) save() error {
@@ -83,13 +104,33 @@ func (a *arrival) volumes() []string {
 func (a *arrival) openRoots() error {
 	a.roots = map[string]*os.Root{}
 	for _, volume := range a.volumes() {
-		root, err := os.OpenRoot(a.pathOf(volume))
+		root, err := linkguard.OpenRoot(a.pathOf(volume))
 		if err != nil {
 			return err
 		}
 		a.roots[volume] = root
+		if a.Volumes[volume] == "" {
+			continue
+		}
+		if err := a.claim(volume, root); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// claim gives the node's user a volume that the sender has just named, and refuses any other that is not that user's.
+func (a *arrival) claim(volume string, root *os.Root) error {
+	if slices.Contains(a.fresh, volume) {
+		if err := a.user.takeAll(root); err != nil {
+			return err
+		}
+	}
+	info, err := root.Stat(".")
+	if err != nil {
+		return err
+	}
+	return a.user.checkOwns(a.pathOf(volume), info)
 }
 
 func (a *arrival) closeRoots() {
@@ -137,7 +178,7 @@ func (a *arrival) restage(ctx context.Context) error {
 }
 
 func (a *arrival) readManifest() ([]entry, error) {
-	f, err := os.Open(filepath.Join(a.dir, manifestName))
+	f, err := openGuarded(filepath.Join(a.dir, manifestName))
 	if err != nil {
 		return nil, err
 	}

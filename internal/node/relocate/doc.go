@@ -1,5 +1,6 @@
 // Package relocate moves a node to another folder or machine, with its keys, votes and shards. It knows nothing of
-// services, of ssh or of other nodes: its two ends talk over any stream. It stands on identity and settings.
+// services, of ssh or of other nodes: its two ends talk over any stream. It stands on identity, settings
+// and linkguard.
 //
 // SPEC: A vote key runs in one place, with all its promises.
 //

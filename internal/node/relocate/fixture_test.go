@@ -156,9 +156,12 @@ func (m move) run(t testing.TB) error {
 		done <- errors.Join(Receive(m.receiver, m.to, requests, m.receiver), requests.Close(), replies.Close())
 	}()
 	defer func() { _ = errors.Join(out.Close(), <-done, in.Close()) }()
-	s, err := Connect(m.from, m.volumes, in, m.sender)
+	s, err := Connect(m.sender, m.from, m.volumes, in, m.sender)
 	if err == nil {
 		_, err = s.Copy(m.sender)
+	}
+	if err == nil && m.out {
+		err = s.Check(m.sender)
 	}
 	if err == nil && m.out {
 		_, err = s.Finish(m.sender)

@@ -11,8 +11,11 @@ import (
 // portsTried keeps a machine's nodes close enough to find each other behind one router.
 const portsTried = 16
 
-// FitListen returns valid addresses of node.toml as this machine can listen on them. An IP address that it lacks
-// becomes all of its addresses, and a port that is taken becomes the next free one. It leaves out what nothing mends.
+// FitListen returns valid addresses of node.toml as this machine can listen on them. A port that is taken becomes
+// the next free one. It leaves out a family of addresses that this machine lacks, such as IPv6. If this machine
+// lacks a particular IP address, it returns nothing: only the operator knows which address may take its place.
+//
+// SPEC: A moved node listens on no other IP address than before, unless `--listen` names it.
 func FitListen(listen []string) (fitted []string) {
 	for _, addr := range listen {
 		parts := strings.Split(addr, "/") // "", ip4, HOST, tcp, PORT
@@ -22,8 +25,10 @@ func FitListen(listen []string) (fitted []string) {
 			fitted = append(fitted, addr)
 			continue
 		}
-		if !canListen(family, host, 0) {
-			host = map[string]string{"ip4": "0.0.0.0", "ip6": "::"}[family]
+		ip := net.ParseIP(host)
+		isOfOneMachine := !ip.IsUnspecified() && !ip.IsLoopback()
+		if isOfOneMachine && !canListen(family, host, 0) {
+			return nil
 		}
 		for port := first; port < first+portsTried; port++ {
 			if canListen(family, host, port) {

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"holdfast/internal/system/diskspace"
 )
 
 // link connects a sender to a receiver. The sender's end stays open until the test ends or calls hangUp.
@@ -28,7 +30,7 @@ func link(t *testing.T, from, to string) (s *Sender, hangUp func()) {
 		_ = in.Close()
 	}
 	t.Cleanup(hangUp)
-	s, err = Connect(from, nil, in, out)
+	s, err = Connect(t.Context(), from, nil, in, out)
 	must(t, err)
 	return s, hangUp
 }
@@ -92,4 +94,13 @@ func TestOtherUsersCanPassThroughTheParentsOfANewVolume(t *testing.T) {
 			t.Errorf("%s has the mode %v, want %v", path, got.Mode(), want.Mode())
 		}
 	}
+}
+
+func TestTheFirstCopyNeedsTheRoomForTheLast(t *testing.T) {
+	top, old := room(t)
+	log := filepath.Join(old, "volume/logs/lane/0")
+	must(t, os.Truncate(log, diskspace.Free(top)+1<<34)) // it is sparse
+	m := moveOut(old, filepath.Join(top, "new"))
+	m.out = false
+	wantError(t, m.run(t), ErrNoRoom)
 }

@@ -177,7 +177,7 @@ func TestAShardThatCannotBeReadKeepsNoOtherFileBack(t *testing.T) {
 	if unread, err := s.sendAll(t.Context(), from, files); unread != 1 || err != nil {
 		t.Fatal(unread, err)
 	}
-	r := receiver{&arrival{dir: filepath.Join(top, "new")}, newStream(&wire, nil), s.buffer}
+	r := receiver{&arrival{dir: filepath.Join(top, "new")}, newStream(&wire, nil), s.buffer, nil}
 	put(t, "", r.dir, "volume/shards/bb/other")
 	defer r.closeRoots()
 	must(t, r.openRoots())
@@ -213,6 +213,19 @@ func TestFitListenLeavesATakenPort(t *testing.T) {
 	must(t, l.Close())
 	if slices.Contains(got, taken) || !slices.Contains(got, "/ip4/127.0.0.1/tcp/0") {
 		t.Errorf("got %q", got)
+	}
+}
+
+// No machine has the addresses for documentation that stand for the old machine's here.
+func TestFitListenGuessesNoAddress(t *testing.T) {
+	for _, listen := range [][]string{
+		{"/ip4/203.0.113.77/tcp/4710"},
+		{"/ip6/2001:db8::77/tcp/4710"},
+		{"/ip4/127.0.0.1/tcp/0", "/ip4/203.0.113.77/tcp/4710"},
+	} {
+		if got := FitListen(listen); len(got) > 0 {
+			t.Errorf("%q has become %q", listen, got)
+		}
 	}
 }
 

@@ -1,13 +1,16 @@
 package relocate
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
+
+	"github.com/zeebo/blake3"
 
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/owner"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 	"holdfast/store/disk"
@@ -24,7 +27,8 @@ var (
 	ErrDiffers    = errors.New("the copy differs from the sealed folder")
 )
 
-// Open lets the node that has arrived in dir run there. Adjust fits its settings to this machine.
+// Open lets the node that has arrived in dir run there. Adjust fits its settings to this machine, and may
+// give the folder to the user that will run the node.
 // Open can be repeated, and does nothing to a node that it has opened before.
 func Open(ctx context.Context, dir string, adjust func(*settings.Config) error) (err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
@@ -75,6 +79,7 @@ func checkOpened(dir string) error {
 }
 
 func (a *arrival) open(ctx context.Context, adjust func(*settings.Config) error) error {
+	defer a.closeRoots()
 	main := a.pathOf(settings.MainVolume)
 	return steps(ctx,
 		func() error { return a.restage(ctx) },
@@ -86,9 +91,8 @@ func (a *arrival) open(ctx context.Context, adjust func(*settings.Config) error)
 		func() error { return rename(a.dir, identity.KeysName+stagedSuffix, identity.KeysName) })
 }
 
-// compare reads all but the shards, of which it checks the names, sizes and times.
+// compare reads all but the shards, of which it checks the names, sizes and times. It leaves the roots open.
 func (a *arrival) compare(ctx context.Context) error {
-	defer a.closeRoots()
 	entries, err := a.readManifest()
 	if err != nil {
 		return fmt.Errorf("%w: %s is missing or damaged", ErrDiffers, filepath.Join(a.dir, manifestName))
@@ -110,7 +114,7 @@ func (a *arrival) compare(ctx context.Context) error {
 // configure writes node.toml with this machine's paths, and keeps the operator's comments.
 func (a *arrival) configure(ctx context.Context, adjust func(*settings.Config) error) error {
 	path := filepath.Join(a.dir, settings.ConfigName)
-	text, err := settings.ReadFile(path+stagedSuffix, maxChunk)
+	text, err := a.stagedConfig()
 	if err != nil {
 		return err
 	}
@@ -132,14 +136,32 @@ func (a *arrival) configure(ctx context.Context, adjust func(*settings.Config) e
 		func() error { return settings.WriteConfig(a.dir, c) })
 }
 
-// handToOwner gives what root has received to the user that runs the node.
+// stagedConfig returns the node.toml that has arrived, and no other file that was put in its place.
+func (a *arrival) stagedConfig() ([]byte, error) {
+	path := filepath.Join(a.dir, settings.ConfigName+stagedSuffix)
+	entries, err := a.readManifest()
+	if err != nil {
+		return nil, err
+	}
+	text, err := readGuarded(path, maxChunk)
+	if err != nil {
+		return nil, err
+	}
+	digest := blake3.Sum256(text)
+	if !slices.ContainsFunc(entries, func(e entry) bool { return bytes.Equal(e.Digest, digest[:]) }) {
+		return nil, fmt.Errorf("%w: %s", ErrDiffers, path)
+	}
+	return text, nil
+}
+
+// handToOwner gives what root has received to the user that owns the folder now, in the volumes as compare has opened them.
 func (a *arrival) handToOwner() error {
+	user, err := userOf(a.dir)
+	if err != nil {
+		return err
+	}
 	for _, volume := range a.volumes() {
-		path, err := filepath.EvalSymlinks(a.pathOf(volume))
-		if err == nil {
-			err = owner.Hand(path, a.dir)
-		}
-		if err != nil {
+		if err := user.takeAll(a.roots[volume]); err != nil {
 			return err
 		}
 	}

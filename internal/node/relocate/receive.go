@@ -64,7 +64,7 @@ func receive(ctx context.Context, dir string, s stream, hangUp func()) (err erro
 	if err := a.begin(ctx); err != nil {
 		return err
 	}
-	r := receiver{a, s, make([]byte, maxChunk)}
+	r := receiver{a, s, make([]byte, maxChunk), h.Rest}
 	for err = s.answer(reply{Folder: a.ID}); err == nil; err = r.pass(ctx) {
 		if _, ended := s.r.Peek(1); ended != nil {
 			return nil
@@ -77,6 +77,7 @@ type receiver struct {
 	*arrival
 	stream stream
 	buffer []byte
+	rest   map[string]int64 // see hello
 }
 
 func (r receiver) pass(ctx context.Context) error {
@@ -94,7 +95,7 @@ func (r receiver) pass(ctx context.Context) error {
 	files, keys := wanted(entries, lacks)
 	listed := keysOf(entries)
 	return steps(ctx,
-		func() error { return r.checkRoom(files) },
+		func() error { return r.checkRoom(whole, files) },
 		func() error { return r.stream.answer(reply{}, lacks...) },
 		func() error { return r.storeAll(ctx, files, listed) },
 		func() error { return r.stream.answer(reply{}) },
@@ -154,9 +155,15 @@ func (r receiver) prune(whole bool, entries []entry) error {
 	return r.writeManifest(entries)
 }
 
-// checkRoom adds up the volumes that lie in the node's folder, and so on one disk.
-func (r receiver) checkRoom(files []entry) error {
+// checkRoom adds up the volumes that lie in the node's folder, and so on one disk. The first copy also needs the
+// room for the last one.
+func (r receiver) checkRoom(whole bool, files []entry) error {
 	byVolume, needs := map[string]int64{}, map[string]int64{}
+	for volume, size := range r.rest {
+		if !whole && r.roots[volume] != nil {
+			byVolume[volume] = min(max(size, 0), settings.MaxCapacity)
+		}
+	}
 	for _, e := range files {
 		byVolume[e.Volume] = min(byVolume[e.Volume]+e.Size, settings.MaxCapacity)
 	}

@@ -40,7 +40,7 @@ func releasedTo(dir string) (string, error) {
 	if !identity.IsSealed(dir) || !exists(dir, releaseName) {
 		return "", nil
 	}
-	text, err := settings.ReadFile(filepath.Join(dir, releaseName), maxLine)
+	text, err := readGuarded(filepath.Join(dir, releaseName), maxLine)
 	if id := strings.TrimSpace(string(text)); id != "" {
 		return id, err
 	}
@@ -83,7 +83,7 @@ func rename(dir, from, to string) error {
 	if !exists(dir, from) {
 		return nil
 	}
-	if err := atomicfile.Rename(filepath.Join(dir, from), filepath.Join(dir, to)); err != nil {
+	if err := inGuarded(dir, func(root *os.Root) error { return atomicfile.RenameIn(root, from, to) }); err != nil {
 		return err
 	}
 	return syncDir(dir)
@@ -91,7 +91,7 @@ func rename(dir, from, to string) error {
 
 // remove durably removes a file of a folder, if it is there.
 func remove(dir, name string) error {
-	if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := inGuarded(dir, func(root *os.Root) error { return root.Remove(name) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return syncDir(dir)

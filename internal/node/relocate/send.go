@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/system/linkguard"
+	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
 
@@ -31,7 +33,8 @@ type Copied struct {
 }
 
 // Connect greets a [Receive] at the other end of a stream. Volumes has the paths that extra volumes get there.
-func Connect(dir string, volumes map[string]string, r io.Reader, w io.Writer) (*Sender, error) {
+// It returns ErrUncopyable for what the last copy could not take along.
+func Connect(ctx context.Context, dir string, volumes map[string]string, r io.Reader, w io.Writer) (*Sender, error) {
 	from, err := readSource(dir)
 	if err != nil {
 		return nil, err
@@ -50,6 +53,9 @@ func Connect(dir string, volumes map[string]string, r io.Reader, w io.Writer) (*
 	if h.Folder, err = releasedTo(dir); err != nil {
 		return nil, err
 	}
+	if h.Rest, err = from.sizeOfRest(ctx); err != nil {
+		return nil, err
+	}
 	s := &Sender{dir: dir, stream: newStream(r, w), buffer: make([]byte, maxChunk)}
 	_ = writeLine(s.stream.w, h) // await reports a failure
 	greeted, err := s.stream.await()
@@ -57,6 +63,19 @@ func Connect(dir string, volumes map[string]string, r io.Reader, w io.Writer) (*
 		err = ErrStream
 	}
 	return s, err
+}
+
+// sizeOfRest returns the bytes of each volume that only the last copy has; nothing if that may have begun.
+func (s source) sizeOfRest(ctx context.Context) (map[string]int64, error) {
+	if identity.IsSealed(s.dir) {
+		return nil, nil
+	}
+	entries, err := s.list(ctx, scope{rest: true})
+	sizes := map[string]int64{}
+	for _, e := range entries {
+		sizes[e.Volume] += e.Size
+	}
+	return sizes, err
 }
 
 // CheckApart refuses new paths on this machine that lie within the node's folder or its volumes.
@@ -83,6 +102,21 @@ func within(path, top string) bool {
 // Copy sends the shards that the new folder lacks, and neither keys nor votes. The node may run meanwhile.
 func (s *Sender) Copy(ctx context.Context) (Copied, error) { return s.send(ctx, false) }
 
+// Check reads all that Finish will send beyond the shards, and changes nothing. The node may run meanwhile.
+//
+// SPEC: Before the node stops, the move has read every file of the last copy, and the new machine has confirmed the room for them.
+func (s *Sender) Check(ctx context.Context) error {
+	from, err := readSource(s.dir)
+	if err != nil || identity.IsSealed(s.dir) {
+		return err
+	}
+	if _, err := identity.ReadKeys(s.dir); err != nil {
+		return err
+	}
+	_, err = from.list(ctx, scope{rest: true, digests: true})
+	return err
+}
+
 // Finish seals the folder and sends all the rest. It returns settings.ErrRunning while the node runs.
 // It can be repeated until the new folder is opened, and then mends what differs there.
 func (s *Sender) Finish(ctx context.Context) (c Copied, err error) {
@@ -102,7 +136,7 @@ func (s *Sender) send(ctx context.Context, whole bool) (c Copied, err error) {
 	if err != nil {
 		return c, err
 	}
-	entries, err := from.list(ctx, whole)
+	entries, err := from.list(ctx, scope{shards: true, rest: whole, digests: true})
 	if err != nil {
 		return c, err
 	}
@@ -159,10 +193,10 @@ func wanted(entries []entry, lacks []byte) (files, keys []entry) {
 // sendAll returns when the files are on the new folder's disk. A shard that cannot be read keeps back no other file.
 func (s *Sender) sendAll(ctx context.Context, from source, files []entry) (unread int, _ error) {
 	for _, e := range files {
-		err := s.sendFile(ctx, from.pathOf(e), e.Size)
+		err := s.sendFile(ctx, from, e)
 		isOfFile := errors.As(err, new(*os.PathError)) && !errors.Is(err, ErrCut)
-		isDamaged := isOfFile && !errors.Is(err, os.ErrPermission)
-		if isDamaged && e.isBulk() {
+		isRefused := errors.Is(err, os.ErrPermission) || errors.Is(err, linkguard.ErrForeignLink)
+		if isOfFile && !isRefused && e.isBulk() {
 			unread++
 			err = s.stream.writeChunk(withdrawn, nil)
 		}
@@ -177,8 +211,9 @@ func (s *Sender) sendAll(ctx context.Context, from source, files []entry) (unrea
 	return unread, err
 }
 
-func (s *Sender) sendFile(ctx context.Context, path string, size int64) error {
-	f, err := os.Open(path)
+func (s *Sender) sendFile(ctx context.Context, from source, e entry) error {
+	path, size := from.pathOf(e), e.Size
+	f, err := from.user.open(path)
 	if err != nil {
 		return err
 	}

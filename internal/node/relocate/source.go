@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"holdfast/internal/format/seats"
@@ -22,9 +23,14 @@ import (
 // ErrSeat refuses a node that belongs to a store, which knows where its seats are.
 var ErrSeat = errors.New("this node is a seat of a store")
 
+// ErrUncopyable says that the old folder has an entry that a move cannot take along.
+var ErrUncopyable = errors.New("a file of the node cannot be copied")
+
 // source is the folder that a node leaves.
 type source struct {
 	dir   string
+	user  *nodeUser
+	keys  string // the name that the folder of keys has now
 	cert  ledger.NodeCertificate
 	paths map[string]string // of the folder and of each volume
 }
@@ -41,7 +47,13 @@ func readSource(dir string) (s source, err error) {
 	if exists(filepath.Dir(dir), seats.FileName) {
 		return s, fmt.Errorf("%w: %s", ErrSeat, dir)
 	}
-	s = source{dir: dir, paths: map[string]string{inFolder: dir}}
+	s = source{dir: dir, keys: identity.KeysName, paths: map[string]string{inFolder: dir}}
+	if identity.IsSealed(dir) {
+		s.keys = identity.SealedKeysName
+	}
+	if s.user, err = userOf(dir); err != nil {
+		return s, err
+	}
 	if s.cert, _, err = identity.ReadCertificate(dir); err != nil {
 		return s, err
 	}
@@ -59,65 +71,92 @@ func readSource(dir string) (s source, err error) {
 
 func (s source) pathOf(e entry) string {
 	if e.isKey() {
-		return filepath.Join(s.dir, e.renamed(identity.SealedKeysName))
+		return filepath.Join(s.dir, e.renamed(s.keys))
 	}
 	return filepath.Join(s.paths[e.Volume], filepath.FromSlash(e.Name))
 }
 
-// list returns the shards, or with whole everything of a sealed folder. A folder comes before its entries.
-func (s source) list(ctx context.Context, whole bool) ([]entry, error) {
-	l := lister{source: s, whole: whole}
-	for _, path := range s.paths {
-		info, err := os.Stat(path)
-		if err != nil {
-			return nil, err
-		}
-		l.volumes = append(l.volumes, info)
-	}
-	for _, volume := range slices.Sorted(maps.Keys(s.paths)) {
-		if err := l.addBelow(ctx, entry{Volume: volume}); err != nil {
-			return nil, err
-		}
-	}
-	if whole {
-		if err := l.add(ctx, entry{Name: identity.KeysName}); err != nil {
-			return nil, err
-		}
+// A scope is what a list has. The node may run meanwhile, unless it has both the shards and the rest.
+type scope struct{ shards, rest, digests bool }
+
+func (s scope) isWhole() bool { return s.shards && s.rest }
+
+// list puts a folder before its entries. It opens all but the shards, so that it fails where their copy would.
+func (s source) list(ctx context.Context, of scope) ([]entry, error) {
+	l := lister{source: s, scope: of}
+	if err := l.addAll(ctx); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUncopyable, err)
 	}
 	return l.entries, nil
 }
 
 type lister struct {
 	source
-	whole   bool
+	scope
 	volumes []fs.FileInfo
 	entries []entry
 }
 
-func (l *lister) addBelow(ctx context.Context, folder entry) error {
-	found, err := os.ReadDir(l.pathOf(folder))
-	if err != nil {
-		return l.unlessGone(err)
+func (l *lister) addAll(ctx context.Context) error {
+	for _, path := range l.paths {
+		info, err := os.Stat(path)
+		if err != nil {
+			return err
+		}
+		l.volumes = append(l.volumes, info)
 	}
+	for _, volume := range slices.Sorted(maps.Keys(l.paths)) {
+		if err := l.addBelow(ctx, entry{Volume: volume}); err != nil {
+			return err
+		}
+	}
+	if !l.rest {
+		return nil
+	}
+	return l.add(ctx, entry{Name: identity.KeysName})
+}
+
+func (l *lister) addBelow(ctx context.Context, folder entry) error {
+	found, err := readFolder(l.user.open, l.pathOf(folder))
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(found, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	for _, f := range found {
 		e := entry{Volume: folder.Volume, Name: path.Join(folder.Name, f.Name())}
-		isWanted := l.whole || e.isBulk()
-		if !isWanted || e.stays() || e.key() == (key{inFolder, identity.KeysName}) {
+		if !l.wants(e) {
 			continue
 		}
-		if err := l.add(ctx, e); err != nil {
+		if err := l.add(ctx, e); err != nil && !l.isDeleted(err) {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
+func (l *lister) wants(e entry) bool {
+	switch {
+	case e.stays(), e.key() == key{inFolder, identity.KeysName}:
+		return false
+	case e.isBulk():
+		return l.shards
+	}
+	return l.rest
+}
+
+// isDeleted reports whether an error is about what a running node has just deleted.
+func (l *lister) isDeleted(err error) bool {
+	return !l.isWhole() && errors.Is(err, fs.ErrNotExist)
+}
+
 // add follows links, since the new machine does not have what they lead to.
 func (l *lister) add(ctx context.Context, e entry) error {
 	info, err := os.Stat(l.pathOf(e))
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && isLink(l.pathOf(e)):
+		return fmt.Errorf("the link %s leads nowhere", l.pathOf(e))
 	case err != nil:
-		return l.unlessGone(err)
+		return err
 	case !utf8.ValidString(e.Name):
 		return fmt.Errorf("the name %q is not UTF-8", l.pathOf(e))
 	case slices.ContainsFunc(l.volumes, func(v fs.FileInfo) bool { return os.SameFile(v, info) }):
@@ -130,17 +169,28 @@ func (l *lister) add(ctx context.Context, e entry) error {
 		return nil
 	}
 	e.Size, e.Time, e.Exec = info.Size(), info.ModTime().UnixNano(), info.Mode()&0o100 != 0
-	if !e.isBulk() {
-		e.Digest, err = digestOf(ctx, os.Open, l.pathOf(e))
+	if e.Digest, err = l.read(ctx, e); err == nil {
+		l.entries = append(l.entries, e)
 	}
-	l.entries = append(l.entries, e)
 	return err
 }
 
-// unlessGone passes over what a running node has just deleted.
-func (l *lister) unlessGone(err error) error {
-	if !l.whole && errors.Is(err, fs.ErrNotExist) {
-		return nil
+// read returns the digest of a file, if it needs one.
+func (l *lister) read(ctx context.Context, e entry) ([]byte, error) {
+	switch {
+	case e.isBulk():
+		return nil, nil
+	case l.digests:
+		return digestOf(ctx, l.user.open, l.pathOf(e))
 	}
-	return err
+	f, err := l.user.open(l.pathOf(e))
+	if err != nil {
+		return nil, err
+	}
+	return nil, f.Close()
+}
+
+func isLink(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }

@@ -24,7 +24,7 @@ var ErrAsked = errors.New("the node is moving to another machine")
 // Stop asks the node in dir to end, and waits for that. It returns settings.ErrRunning if ctx ends first.
 func Stop(ctx context.Context, dir string) error {
 	path := filepath.Join(dir, stopName)
-	defer os.Remove(path) // or the node's next start does
+	defer removeStop(dir) // or the node's next start does
 	for {
 		unlock, err := settings.LockFolder(dir)
 		if err == nil {
@@ -46,12 +46,17 @@ func Stop(ctx context.Context, dir string) error {
 	}
 }
 
+func removeStop(dir string) {
+	folder, name := filepath.Split(filepath.Join(dir, stopName))
+	_ = inGuarded(folder, func(root *os.Root) error { return root.Remove(name) }) // there is usually none
+}
+
 // UntilAsked returns a context for the node in dir, which ends with the cause ErrAsked when [Stop] is called.
 func UntilAsked(ctx context.Context, dir string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	path := filepath.Join(dir, stopName)
-	_ = os.Remove(path) // a move that was killed has left it
-	go func() {         // it is not waited for, since a disk can hang
+	removeStop(dir) // a move that was killed has left it
+	go func() {     // it is not waited for, since a disk can hang
 		for ctx.Err() == nil {
 			select {
 			case <-ctx.Done():

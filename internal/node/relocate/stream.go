@@ -48,6 +48,9 @@ type hello struct {
 	Node    string            `json:"node"`
 	Volumes map[string]string `json:"volumes"` // the path wanted for each extra volume; empty for the usual one
 	Folder  string            `json:"folder"`  // the ID of the folder for which the keys have left, if they have
+
+	// Rest is how many bytes of each volume the last copy will add to the shards. Either end may not know this field.
+	Rest map[string]int64 `json:"rest,omitempty"`
 }
 
 type pass struct {
@@ -67,7 +70,7 @@ type refusal string
 func (r refusal) Error() string { return string(r) }
 
 func (r refusal) Is(target error) bool {
-	known := []error{ErrOccupied, ErrNoRoom, ErrReleased, ErrArrived}
+	known := []error{ErrOccupied, ErrNoRoom, ErrReleased, ErrArrived, ErrForeignVolume}
 	return slices.Contains(known, target) && strings.HasPrefix(string(r), target.Error())
 }
 

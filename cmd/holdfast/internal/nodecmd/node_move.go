@@ -62,7 +62,7 @@ func nodeMove(a *cli.App) *cobra.Command {
 	f.StringArrayVar(&m.volumes, "volume", nil, "with --to: NAME=PATH puts an extra volume on another disk there (default: within the new folder)")
 	f.StringVar(&m.program, "remote-program", usualProgram, "with --to HOST: the command that runs this program there, such as 'sudo holdfast'")
 	f.BoolVar(&m.in, "in", false, "on the new machine: check the copy, and start the node")
-	f.StringSliceVar(&m.listen, "listen", nil, "with --in: "+thisnode.ListenForms+" (default: the old ones, as far as this machine has them)")
+	f.StringSliceVar(&m.listen, "listen", nil, "with --in: "+thisnode.ListenForms+" (default: the old ones, if this machine has them)")
 	f.StringSliceVar(&m.announce, "announce", nil, "with --in: the node's public address (multiaddr), or '' for none (default: the old one)")
 	f.BoolVar(&m.noService, "no-service", false, "with --in: neither install a service nor start the node")
 	f.BoolVar(&m.cancel, "cancel", false, "unseal the old folder, unless the keys have left it")
@@ -146,6 +146,8 @@ func explainMove(err error) error {
 		return exit.WithHint(err, exit.Failed, "if it was copied to another folder, name that with --dir; otherwise, "+again)
 	case errors.Is(err, relocate.ErrNoMove):
 		return exit.WithHint(err, exit.Usage, "--in is for the new machine, with the new folder as --dir; a move begins on the old one: holdfast node move --to HOST")
+	case errors.Is(err, relocate.ErrForeignVolume):
+		return exit.WithHint(err, exit.Failed, "if that folder is meant for this node, give it to the owner of the node's folder with chown, and run the same command again")
 	case errors.Is(err, relocate.ErrDiffers):
 		return exit.WithHint(err, exit.Integrity, again)
 	case errors.Is(err, relocate.ErrSeat):
@@ -154,6 +156,8 @@ func explainMove(err error) error {
 		return exit.WithHint(err, exit.Failed, "mount its disk; holdfast node doctor says what to do if that is lost")
 	case errors.Is(err, context.Canceled):
 		return exit.WithHint(err, exit.Interrupted, "run the same command again; it goes on where it has stopped")
+	case errors.Is(err, relocate.ErrUncopyable), errors.Is(err, relocate.ErrPrivate):
+		return exit.WithHint(err, exit.Failed, "take it out of the node's folder, or mend it if the node needs it; then run the same command again")
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/relocate"
 	"holdfast/node/policy"
@@ -18,10 +19,13 @@ import (
 
 // moveIn runs the step on the new machine.
 func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
-	if err := nodehost.HandOver(m.dir); err != nil {
-		return err
+	adjust := func(c *settings.Config) error {
+		if err := m.fitAddresses(a, c); err != nil {
+			return err
+		}
+		return nodehost.HandOver(m.dir) // no sooner, because Open trusts the notes in a folder of root's
 	}
-	if err := relocate.Open(ctx, m.dir, func(c *settings.Config) error { return m.fitAddresses(a, c) }); err != nil {
+	if err := relocate.Open(ctx, m.dir, adjust); err != nil {
 		return err
 	}
 	if err := policy.Resume(m.dir); err != nil {
@@ -50,7 +54,8 @@ func (m *moveFlags) fitAddresses(a *cli.App, c *settings.Config) (err error) {
 	if c.Listen = m.listen; len(c.Listen) == 0 {
 		if c.Listen = relocate.FitListen(before); len(c.Listen) == 0 {
 			return exit.WithHint(errors.New("this machine cannot listen on "+strings.Join(before, ", ")), exit.Config,
-				"name another address: holdfast node move --in --listen /ip4/0.0.0.0/tcp/4710")
+				"name the address of this machine at which the other nodes should reach it: holdfast node move --in --listen IP:PORT"+
+					prose.Mark(m.noService, " --no-service"))
 		}
 		if !slices.Equal(c.Listen, before) {
 			a.Say("the node now listens on %s", strings.Join(c.Listen, ", "))

@@ -38,6 +38,9 @@ func (m *moveFlags) moveOut(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
+	if t.host != "" {
+		t.options = sshOptions(ctx, t.host)
+	}
 	link, err := t.dial(ctx, a, m.dir)
 	if err != nil {
 		return err
@@ -67,7 +70,7 @@ func (m *moveFlags) moveOut(ctx context.Context, a *cli.App) error {
 
 // send copies the shards first also with --out, so that little is left for the time in which the node is down.
 func (m *moveFlags) send(ctx context.Context, a *cli.App, t moveTarget, link moveLink) (relocate.Copied, error) {
-	sender, err := relocate.Connect(m.dir, t.volumes, link.in, link.out)
+	sender, err := relocate.Connect(ctx, m.dir, t.volumes, link.in, link.out)
 	if err != nil {
 		return relocate.Copied{}, err
 	}
@@ -80,6 +83,9 @@ func (m *moveFlags) send(ctx context.Context, a *cli.App, t moveTarget, link mov
 	}
 	first, err := sender.Copy(ctx)
 	if err != nil || !m.out {
+		return first, err
+	}
+	if err := sender.Check(ctx); err != nil {
 		return first, err
 	}
 	if err := m.stopNode(ctx, a); err != nil {
@@ -95,18 +101,11 @@ func (m *moveFlags) send(ctx context.Context, a *cli.App, t moveTarget, link mov
 
 // stopNode announces an absence, and ends the node and its service.
 func (m *moveFlags) stopNode(ctx context.Context, a *cli.App) error {
-	if _, err := node.Ask(ctx, m.dir); !errors.Is(err, node.ErrNotRunning) {
-		if !m.force {
-			if report, err := node.CanStop(ctx, m.dir); err != nil || !report.Can {
-				return exit.WithHint(errors.Join(errCannotStop, err), exit.CannotStop,
-					"holdfast node can-stop says why; if backups may pause until the node runs again: "+m.outCommand()+" --force")
-			}
-		}
+	if s, err := node.Ask(ctx, m.dir); !errors.Is(err, node.ErrNotRunning) {
 		_ = site.Site{Dir: m.dir}.ProveNeighbours(ctx) // node doctor tells a node that finds no other what to do
-		if err := policy.Pause(m.dir, a.Clock().Add(moveAbsence), "moving to another machine", a.Clock()); err != nil {
+		if err := m.announceMove(ctx, movingNode{dir: m.dir, now: a.Clock}, s.State == node.StateAway); err != nil {
 			return err
 		}
-		_ = node.Await(ctx, m.dir, takenWithin, func(s node.Status) bool { return s.State == node.StateAway }) // the move does without
 	}
 	service, err := thisnode.ServiceOf(m.dir, os.Geteuid() != 0)
 	if err != nil {
@@ -125,6 +124,56 @@ func (m *moveFlags) stopNode(ctx context.Context, a *cli.App) error {
 	}
 	return err
 }
+
+// announceMove returns nil if the node may stop. A refused move leaves an absence that was announced before as it is.
+func (m *moveFlags) announceMove(ctx context.Context, n movingNode, isAway bool) (err error) {
+	switch {
+	case m.force:
+		if err := n.Announce(ctx); !errors.Is(err, errUnannounced) {
+			return err
+		}
+		return nil
+	case isAway:
+		if err = n.CanStop(ctx); err == nil {
+			err = n.Announce(ctx)
+		}
+	default:
+		err = relocate.TakeTurn(ctx, n)
+	}
+	if errors.Is(err, errCannotStop) || errors.Is(err, errUnannounced) {
+		return exit.WithHint(err, exit.CannotStop,
+			"holdfast node can-stop says why; if backups may pause until the node runs again: "+m.outCommand()+" --force")
+	}
+	return err
+}
+
+var errUnannounced = errors.New("the node has not announced its absence")
+
+// movingNode is the relocate.Presence of the node that runs in dir.
+type movingNode struct {
+	dir string
+	now func() time.Time
+}
+
+func (n movingNode) CanStop(ctx context.Context) error {
+	if report, err := node.CanStop(ctx, n.dir); err != nil || !report.Can {
+		return errors.Join(errCannotStop, err)
+	}
+	return nil
+}
+
+func (n movingNode) Announce(ctx context.Context) error {
+	if err := policy.Pause(n.dir, n.now().Add(moveAbsence), "moving to another machine", n.now()); err != nil {
+		return err
+	}
+	isAway := func(s node.Status) bool { return s.State == node.StateAway || s.State == node.StatePaused }
+	if err := node.Await(ctx, n.dir, takenWithin, isAway); err != nil {
+		return fmt.Errorf("%w: %w", errUnannounced, err)
+	}
+	return nil
+}
+
+func (n movingNode) Withdraw() error { return policy.Resume(n.dir) }
 
 // outCommand needs no --volume, since the new folder has noted the paths.
 func (m *moveFlags) outCommand() string {

@@ -26,6 +26,7 @@ type moveTarget struct {
 	host    string // empty for a folder of this machine
 	dir     string // empty for the usual folder of the host's user
 	program string
+	options []string // of ssh
 	volumes map[string]string
 }
 
@@ -77,7 +78,31 @@ func (t moveTarget) moveIn() string {
 	if words := strings.Fields(line); shell.Words(words...) != line { // it must survive two shells
 		line = shell.Quote(line)
 	}
-	return "ssh " + shell.Quote(t.host) + " " + line
+	return "ssh " + shell.Words(t.sshArgs()...) + " " + line
+}
+
+func (t moveTarget) sshArgs(command ...string) []string {
+	return slices.Concat(t.options, []string{t.host}, command)
+}
+
+// sshOptions overrides what ssh's configuration has for logins to a host: a terminal would alter the stream, and
+// RemoteCommand allows no other command. It adds nothing else, since older clients and wrappers may lack an option.
+func sshOptions(ctx context.Context, host string) (options []string) {
+	show := exec.CommandContext(ctx, "ssh", "-G", host)
+	show.WaitDelay = time.Second
+	config, err := show.Output()
+	if err != nil {
+		return nil // the connection reports any fault that matters
+	}
+	for line := range strings.Lines(string(config)) {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); {
+		case key == "requesttty" && value == "force":
+			options = append(options, "-T")
+		case key == "remotecommand":
+			options = append(options, "-o", "RemoteCommand=none")
+		}
+	}
+	return options
 }
 
 // moveLink is a stream to the new folder's end of a move.
@@ -97,7 +122,7 @@ func (t moveTarget) dial(ctx context.Context, a *cli.App, from string) (l moveLi
 		}
 		return receiveHere(ctx, t.dir)
 	}
-	ssh := exec.CommandContext(ctx, "ssh", t.host, t.command("--receive"))
+	ssh := exec.CommandContext(ctx, "ssh", t.sshArgs(t.command("--receive"))...)
 	ssh.Stderr, ssh.WaitDelay, l.wait = a.Err, time.Second, ssh.Wait
 	if l.out, err = ssh.StdinPipe(); err != nil {
 		return l, err
