@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"os"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/p2p/admit"
 	"holdfast/internal/p2p/conn"
+	"holdfast/internal/pace"
 	"holdfast/p2p/rpc"
 )
 
@@ -122,6 +124,24 @@ func (s *stream) Moved() int64 {
 		return 0
 	}
 	return s.conn.Moved()
+}
+
+var _ pace.Connection = (*stream)(nil)
+
+// IsNear implements pace.Connection.
+func (s *stream) IsNear() bool {
+	c := s.Conn()
+	own, isIP := endpoint(c.LocalMultiaddr())
+	toItself := isIP && !admit.IsRelayed(c) && isAt(c.RemoteMultiaddr(), own.Addr())
+	return toItself || isOverLoopback(c)
+}
+
+// Idle implements pace.Connection.
+func (s *stream) Idle() (sending, receiving time.Duration) {
+	if s.conn == nil {
+		return math.MaxInt64, math.MaxInt64
+	}
+	return s.conn.SinceBulk(), s.conn.Silent()
 }
 
 // Superseded reports whether a new stream would take a better way: a direct connection in place of a circuit,

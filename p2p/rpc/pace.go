@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync/atomic"
 	"time"
+
+	"holdfast/internal/pace"
 )
 
 // Conveyor is a stream that knows how much its connection has moved, for all streams
@@ -101,6 +103,7 @@ type pacedWriter struct {
 	moves   *moves
 
 	progress *atomic.Int64 // counts whole strides; may be nil
+	meter    *pace.Meter   // of the present request; may be nil
 }
 
 func (w *pacedWriter) Write(p []byte) (int, error) {
@@ -114,6 +117,7 @@ func (w *pacedWriter) Write(p []byte) (int, error) {
 		w.written = true
 		n, err := w.stream.Write(p[done:min(len(p), done+w.left)])
 		done += n
+		w.meter.Sent(n)
 		if w.left -= n; w.left <= 0 && w.progress != nil {
 			w.progress.Add(1)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 )
 
 // Pool keeps the streams to one peer for one protocol and one greeting. It is safe
@@ -127,6 +128,8 @@ func (t *ticket) do(ctx context.Context, f func(c *Call) error) error {
 // the call after that. Stale says that the stream was closed by the peer before.
 func (t *ticket) run(ctx context.Context, c *Call, f func(c *Call) error) (stale bool, err error) {
 	stop := context.AfterFunc(ctx, c.stream.Reset)
+	c.out.meter = pace.Of(ctx)
+	c.out.meter.Open(c.stream)
 	err = f(c)
 	stale = err != nil && c.stale(err)
 	if !stop() {

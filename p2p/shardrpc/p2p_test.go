@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
@@ -130,4 +131,25 @@ func TestNodeGoesAway(t *testing.T) {
 	if _, err := h.Info(t.Context()); !errors.Is(err, p2p.ErrUnreachable) {
 		t.Error(err)
 	}
+}
+
+// Puts, gets and ranges report their bytes to the meter of their context, and a node on loopback is not far.
+func TestProgressOverP2P(t *testing.T) {
+	s, b := shardrpctest.NewSegment(t, erasure.Code{K: 1, N: 2}, 1<<20, 1), memory()
+	b.Shelf = shelf()
+	h, ref, size := overP2P(t, b, ident.SumDagCBOR([]byte("vault"))), shardrpc.Ref{Segment: s.Name()}, s.Parsed.RowSize()
+	check := func(verb string, m *pace.Meter, err error) {
+		t.Helper()
+		if err != nil || m.Bytes() < size || m.Bytes() > size*21/20 || m.IsFar() {
+			t.Errorf("%s: %d bytes of %d were reported, far: %v, %v", verb, m.Bytes(), size, m.IsFar(), err)
+		}
+	}
+	ctx, m := pace.StartUpload(t.Context(), size)
+	check("put", m, h.Put(ctx, shardrpc.Nonce{}, 0, s.Descriptor, s.Rows[0]))
+	ctx, m = pace.StartDownload(t.Context(), size)
+	_, err := h.Get(ctx, ref, s.Parsed.Shards[0], size, nil)
+	check("get", m, err)
+	ctx, m = pace.StartDownload(t.Context(), size)
+	_, err = h.Range(ctx, ref, s.Parsed.Shards[0], size, 0, size, nil)
+	check("range", m, err)
 }

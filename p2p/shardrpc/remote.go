@@ -12,6 +12,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
 	"holdfast/store"
@@ -84,7 +85,7 @@ func (h remote) Get(ctx context.Context, ref Ref, want ident.CID, size int64, ds
 			return fmt.Errorf("%w: %d bytes instead of %d", ErrLied, a.Size, size)
 		}
 		dst = slices.Grow(dst[:0], int(size))[:size]
-		return receive(c, dst, want)
+		return receive(c, payloadOf(ctx, c), dst, want)
 	})
 	if err != nil {
 		return nil, err
@@ -92,13 +93,16 @@ func (h remote) Get(ctx context.Context, ref Ref, want ident.CID, size int64, ds
 	return dst, nil
 }
 
+// payloadOf returns the raw bytes behind an answer. They are the progress of a download.
+func payloadOf(ctx context.Context, c *rpc.Call) io.Reader { return pace.Of(ctx).Reader(c.Raw()) }
+
 // hashPiece is how much is hashed at least at a time, while it is in the processor's
 // cache. Whole ones are hashed without a copy.
 const hashPiece = 64 << 10
 
 // receive fills dst with the payload that want names.
-func receive(c *rpc.Call, dst []byte, want ident.CID) error {
-	r, h := c.Raw(), blake3.New()
+func receive(c *rpc.Call, r io.Reader, dst []byte, want ident.CID) error {
+	h := blake3.New()
 	hashed := 0
 	for at := 0; at < len(dst); {
 		n, err := r.Read(dst[at:])
@@ -135,13 +139,13 @@ func (h remote) Range(ctx context.Context, ref Ref, want ident.CID, size, off, n
 		// SPEC: A requester that has not asked for `bare` MUST ignore it in the answer.
 		if m.Bare && a.Bare {
 			dst = slices.Grow(dst[:0], int(n))[:n]
-			if _, err := io.ReadFull(c.Raw(), dst); err != nil {
+			if _, err := io.ReadFull(payloadOf(ctx, c), dst); err != nil {
 				return c.Fault(err)
 			}
 			return nil
 		}
 		out := bytes.NewBuffer(slices.Grow(dst[:0], int(n)))
-		switch err := slice.Verify(out, c.Raw()); {
+		switch err := slice.Verify(out, payloadOf(ctx, c)); {
 		case errors.Is(err, store.ErrCorrupt):
 			return fmt.Errorf("%w (%v)", ErrLied, err)
 		case err != nil:

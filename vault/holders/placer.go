@@ -176,13 +176,18 @@ func (p *Placer) Spare(segment, shard int, failed map[ident.PublicKey]bool) (ide
 	if placed == nil {
 		return ident.PublicKey{}, false
 	}
-	left := slices.Clone(p.Candidates)
+	left, present := slices.Clone(p.Candidates), placed[shard]
 	for i, c := range left {
-		if failed[c.Node] {
+		if failed[c.Node] || i == present {
 			left[i].Space = 0
 		}
 	}
 	placed[shard] = best(placement.Spares(p.seed, segment, p.code, left, placed, shard))
+	isOnlySlow := present != placement.None && !failed[p.Candidates[present].Node]
+	if placed[shard] == placement.None && isOnlySlow {
+		placed[shard] = present
+		return ident.PublicKey{}, false
+	}
 	if placed[shard] == placement.None && p.mayExceedZone(placed) {
 		placed[shard] = best(placement.SparesInAnyZone(p.seed, segment, p.code, left, placed, shard))
 	}

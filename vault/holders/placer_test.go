@@ -90,3 +90,19 @@ func TestRefusingZoneRefusesNoBackup(t *testing.T) {
 		t.Errorf("%d shards are placed, %d are needed", shardsIn(placed), s.MinShards())
 	}
 }
+
+// A node that is only slow keeps its place if there is no spare. It would otherwise get a second shard of the segment.
+func TestSlowNodeWithoutASpareKeepsItsShard(t *testing.T) {
+	s, nodes := twoZones(t)
+	p := s.NewPlacer([16]byte{1}, nodes)
+	placed, err := p.Place(0)
+	if err != nil || shardsIn(placed) != 8 {
+		t.Fatalf("%d shards are placed, %v", shardsIn(placed), err)
+	}
+	if _, ok := p.Spare(0, 0, nil); ok {
+		t.Error("a slow node has a spare, although all operators hold a shard")
+	}
+	if spare, _ := p.Spare(0, 1, map[ident.PublicKey]bool{placed[1]: true}); spare == placed[0] {
+		t.Error("the slow node gets a second shard")
+	}
+}

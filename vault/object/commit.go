@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 )
@@ -171,8 +171,8 @@ func (w *Writer) receipts(ctx context.Context, batch *batch, segments []CommitSe
 	return receipts, w.strike(segments, receipts, reasons)
 }
 
-// ask asks all holders at once. Once half of them have answered, it loses patience
-// with the others, and soon if all of those have failed before.
+// ask asks all holders at once. Once half of them have answered, it gives up the others
+// if they hang, and soon if all of those have failed before.
 func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey][]Held, segments []CommitSegment) (receipts map[ident.PublicKey]ident.Signed, reasons []error) {
 	type answer struct {
 		node    ident.PublicKey
@@ -183,7 +183,10 @@ func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey
 	defer stop(nil)
 	answers, round := make(chan answer), w.cfg.Stragglers.Begin()
 	defer round.End()
+	waiting, uploads := map[ident.PublicKey]*pace.Meter{}, w.uploads(len(held))
 	for node, shards := range held {
+		ctx, meter := pace.StartUpload(ctx, 0)
+		waiting[node] = meter
 		go func() {
 			ctx, done := ctx, func() {}
 			if len(shards) <= fewShards {
@@ -195,27 +198,46 @@ func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey
 		}()
 	}
 	receipts = map[ident.PublicKey]ident.Signed{}
-	late := time.AfterFunc(time.Hour, func() {
-		if w.cfg.Line.InReach(ctx) {
-			stop(errStalled)
-		} // else each of them says so, and waits for the line
-	})
+	late := time.NewTimer(time.Hour)
 	defer late.Stop()
-	waiting := maps.Clone(held)
-	for range held {
-		a := <-answers
-		if delete(waiting, a.node); a.err != nil {
-			reasons = append(reasons, a.err)
-			continue
-		}
-		if receipts[a.node] = a.receipt; 2*len(receipts) >= len(held) {
-			late.Reset(w.receiptPatience(batch, waiting))
-		}
-		if !slices.ContainsFunc(segments, func(s CommitSegment) bool { return s.covered(receipts) < w.cfg.Enough }) {
-			round.Suffice()
+	for len(waiting) > 0 {
+		select {
+		case <-late.C:
+			if again := untilAllHang(uploads, waiting); again > 0 {
+				late.Reset(again)
+			} else if w.cfg.Line.InReach(ctx) { // else each of them says so, and waits for the line
+				stop(errStalled)
+			}
+		case a := <-answers:
+			sent := waiting[a.node].Finish()
+			delete(waiting, a.node)
+			if a.err != nil {
+				reasons = append(reasons, a.err)
+				continue
+			}
+			receipts[a.node] = a.receipt
+			uploads.Succeeded(sent)
+			if 2*len(receipts) >= len(held) {
+				uploads.Patience = w.receiptPatience(batch, waiting)
+				late.Reset(uploads.Patience)
+			}
+			if !slices.ContainsFunc(segments, func(s CommitSegment) bool { return s.covered(receipts) < w.cfg.Enough }) {
+				round.Suffice()
+			}
 		}
 	}
 	return receipts, reasons
+}
+
+// untilAllHang returns when to look at some requests again; 0 if they all hang. A request may wait behind the rows
+// of a later commit.
+func untilAllHang(uploads *pace.Uploads, waiting map[ident.PublicKey]*pace.Meter) time.Duration {
+	for _, meter := range waiting {
+		if verdict, again := uploads.Judge(meter); verdict != pace.Hangs {
+			return again
+		}
+	}
+	return 0
 }
 
 // covered counts the shards whose holders have given receipts.
@@ -235,7 +257,7 @@ const fewShards = 4
 // secondLook is how long a holder that was given up may take to prove that it is well.
 const secondLook = 2 * time.Second
 
-func (w *Writer) receiptPatience(batch *batch, waiting map[ident.PublicKey][]Held) time.Duration {
+func (w *Writer) receiptPatience(batch *batch, waiting map[ident.PublicKey]*pace.Meter) time.Duration {
 	for node := range waiting {
 		if !batch.targets.gone(node) {
 			return w.cfg.Patience

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
@@ -24,19 +24,13 @@ type delivery struct {
 	asked  chan struct{} // closed when those that have refused before have answered
 
 	mu      sync.Mutex
-	flights []flight // of shard i
-}
-
-// flight is one row's way to one holder.
-type flight struct {
-	begun  time.Time
-	cancel context.CancelCauseFunc // nil when it is not under way
+	flights []*flight // of shard i; nil while it is not under way
 }
 
 type outcome struct {
 	shard int
 	node  ident.PublicKey
-	took  time.Duration
+	sent  pace.Finish
 	err   error
 	first bool // its holder was asked before the others
 }
@@ -83,7 +77,7 @@ func (w *Writer) deliverOnce(ctx context.Context, s *segment) ([]ident.PublicKey
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := &delivery{w: w, s: s, flights: make([]flight, n), asked: make(chan struct{})}
+	d := &delivery{w: w, s: s, flights: make([]*flight, n), asked: make(chan struct{})}
 	d.stages = d.stage(ctx, nodes)
 	d.round = w.cfg.Stragglers.Begin()
 	defer d.round.End()
@@ -114,14 +108,13 @@ func (w *Writer) deliverOnce(ctx context.Context, s *segment) ([]ident.PublicKey
 	return holders, err
 }
 
-// collect waits for all rows. Once half of them have arrived, it loses patience
-// with those that are far behind.
+// collect waits for all rows. Once half of them have arrived, it reviews the others.
 func (d *delivery) collect(ctx context.Context, cancel context.CancelCauseFunc, outcomes <-chan outcome, before int) ([]ident.PublicKey, error) {
 	n := len(d.s.rows)
 	holders := make([]ident.PublicKey, n)
 	var reasons []error
 	var fatal error
-	var half time.Duration // what the slowest of the faster half took
+	uploads := d.w.uploads(n)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	<-timer.C
@@ -146,66 +139,18 @@ func (d *delivery) collect(ctx context.Context, cancel context.CancelCauseFunc, 
 			if settled-len(reasons) >= d.w.cfg.Enough {
 				d.round.Suffice()
 			}
-			if arrived := settled - len(reasons); arrived <= max(1, n/2) {
-				half = max(half, o.took)
-			}
-			if settled-len(reasons) >= max(1, n/2) {
-				timer.Reset(d.giveUp(half))
+			uploads.Succeeded(o.sent)
+			if uploads.HasPace() {
+				timer.Reset(0)
 			}
 		case <-timer.C:
-			if d.isLate(half) && !d.w.cfg.Line.InReach(ctx) {
-				d.restart()
-			}
-			timer.Reset(d.giveUp(half))
+			timer.Reset(d.review(ctx, uploads))
 		}
 	}
 	if fatal != nil {
 		return nil, fatal
 	}
 	return holders, nil
-}
-
-// allowed is how long a flight may last where the slowest of the faster half took that long.
-func (d *delivery) allowed(half time.Duration) time.Duration { return d.w.cfg.Patience + 2*half }
-
-// isLate reports whether a flight has lasted too long.
-func (d *delivery) isLate(half time.Duration) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return slices.ContainsFunc(d.flights, func(f flight) bool {
-		return f.cancel != nil && time.Since(f.begun) >= d.allowed(half)
-	})
-}
-
-// restart lets all flights begin now, where no holder could be reached until now.
-func (d *delivery) restart() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for i := range d.flights {
-		d.flights[i].begun = time.Now()
-	}
-}
-
-// giveUp cancels the flights that have lasted too long, and returns when to look
-// again.
-func (d *delivery) giveUp(half time.Duration) time.Duration {
-	allowed := d.allowed(half)
-	next := allowed
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for i, f := range d.flights {
-		if f.cancel == nil {
-			continue
-		}
-		left := allowed - time.Since(f.begun)
-		if left <= 0 {
-			f.cancel(errStalled)
-			d.flights[i].cancel = nil
-			continue
-		}
-		next = min(next, left)
-	}
-	return next
 }
 
 // tooFew makes the error of a segment that found too few holders.
@@ -232,7 +177,7 @@ func (d *delivery) row(ctx context.Context, shard int, node ident.PublicKey) out
 	}
 	o := d.shard(ctx, shard, node)
 	d.stages.note(o)
-	o.took = d.stages.shared(o.took)
+	o.sent.Took = d.stages.shared(o.sent.Took)
 	return o
 }
 
@@ -249,15 +194,20 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 	node, ok := d.s.batch.targets.usable(d.s.number, shard, node)
 	var excused excuses
 	for ok {
-		var took time.Duration
+		var sent pace.Finish
 		strikes := d.s.batch.targets.strikesOf(node)
-		if took, err = d.send(ctx, shard, node); err == nil {
+		if sent, err = d.send(ctx, shard, node); err == nil {
 			d.placed(shard, node)
-			return outcome{shard: shard, node: node, took: took}
+			return outcome{shard: shard, node: node, sent: sent}
 		}
 		d.stages.note(outcome{shard: shard, err: err})
 		if ctx.Err() != nil {
 			break
+		}
+		var over takenOver
+		if errors.As(err, &over) {
+			node = over.spare
+			continue
 		}
 		if excused.wasAway(ctx, d.w.cfg.Line, err) {
 			continue
@@ -279,56 +229,46 @@ func (d *delivery) nameOperator(err error) {
 	}
 }
 
-// send is one attempt, or a few while the holder is busy. It says how long the last one took.
-func (d *delivery) send(ctx context.Context, shard int, node ident.PublicKey) (time.Duration, error) {
+// send is one attempt, or a few while the holder is busy. It says how the last one went.
+func (d *delivery) send(ctx context.Context, shard int, node ident.PublicKey) (pace.Finish, error) {
 	const attempts, pause = 5, 50 * time.Millisecond
 	for i := 0; ; i++ {
-		took, err := d.attempt(ctx, shard, node)
+		sent, err := d.attempt(ctx, shard, node)
 		if !errors.Is(err, shardrpc.ErrBusy) || i == attempts-1 {
-			return took, err
+			return sent, err
 		}
 		select {
 		case <-time.After(pause << i):
 		case <-ctx.Done():
-			return took, err
+			return sent, err
 		}
 	}
 }
 
 // attempt waits for the row's turn, and sends it.
-func (d *delivery) attempt(ctx context.Context, shard int, node ident.PublicKey) (time.Duration, error) {
+func (d *delivery) attempt(ctx context.Context, shard int, node ident.PublicKey) (pace.Finish, error) {
 	row := d.s.rows[shard]
 	leave, err := d.w.flow.enter(ctx, len(row))
 	if err != nil {
-		return 0, err
+		return pace.Finish{}, err
 	}
 	defer func() { leave(err == nil) }()
 	ctx, done := d.round.Ask(ctx, node)
 	defer done()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	begun := time.Now()
-	d.setFlight(shard, flight{begun, cancel})
-	defer d.setFlight(shard, flight{})
+	ctx, meter := pace.StartUpload(ctx, int64(len(row)))
+	f := &flight{node: node, meter: meter, cancel: cancel}
+	d.setFlight(shard, f)
 	err = d.w.cfg.Holder(node).Put(ctx, d.s.batch.Nonce, shard, d.s.descriptor, row)
-	if cause := context.Cause(ctx); err != nil && !errors.Is(err, cause) && (errors.Is(cause, errStalled) || errors.Is(cause, straggler.ErrPassedOver)) {
+	d.setFlight(shard, nil)
+	cause := context.Cause(ctx)
+	wasGivenUp := errors.Is(cause, errStalled) || errors.Is(cause, straggler.ErrPassedOver)
+	switch {
+	case !f.spare.IsZero(): // the placer counts the shard as the spare's, even if it has just arrived
+		err = takenOver{f.spare}
+	case err != nil && wasGivenUp && !errors.Is(err, cause):
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
-	return time.Since(begun), err
-}
-
-// age returns how long a row has been under way; 0 if it is not.
-func (d *delivery) age(shard int) time.Duration {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if f := d.flights[shard]; f.cancel != nil {
-		return time.Since(f.begun)
-	}
-	return 0
-}
-
-func (d *delivery) setFlight(shard int, f flight) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.flights[shard] = f
+	return meter.Finish(), err
 }

@@ -3,6 +3,7 @@ package object
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 
 	"holdfast/internal/ident"
@@ -17,7 +18,8 @@ type Placer interface {
 	Place(segment int) ([]ident.PublicKey, error)
 	// Spare returns another node for a shard whose node has failed, and false if
 	// there is none. Failed are all nodes that have failed so far; it is not to be
-	// kept. A spare counts as the shard's node from then on.
+	// kept. A spare counts as the shard's node from then on. If the shard's node is not
+	// among the failed, it is only slow, and stays the shard's node where there is no spare.
 	Spare(segment, shard int, failed map[ident.PublicKey]bool) (ident.PublicKey, bool)
 }
 
@@ -28,8 +30,13 @@ const maxStrikes = 2
 // errNobody says that the placer had no node for a shard.
 var errNobody = errors.New("no node to hold the shard")
 
-// errStalled says that a holder is far behind the others.
+// errStalled says that a holder has stopped taking a row, or gives no receipt.
 var errStalled = errors.New("the holder makes no progress")
+
+// takenOver is how a slow upload ends when a spare gets its row.
+type takenOver struct{ spare ident.PublicKey }
+
+func (takenOver) Error() string { return "a spare takes the shard over" }
 
 // targets asks the placer, and remembers how the nodes behave.
 type targets struct {
@@ -39,10 +46,14 @@ type targets struct {
 	strikes map[ident.PublicKey]int
 	failed  map[ident.PublicKey]bool
 	reasons map[ident.PublicKey]error // of those that have failed
+	slow    map[ident.PublicKey]bool  // get only rows for which there is no spare
 }
 
 func newTargets(p Placer) *targets {
-	return &targets{placer: p, strikes: map[ident.PublicKey]int{}, failed: map[ident.PublicKey]bool{}, reasons: map[ident.PublicKey]error{}}
+	return &targets{
+		placer: p, strikes: map[ident.PublicKey]int{}, failed: map[ident.PublicKey]bool{},
+		reasons: map[ident.PublicKey]error{}, slow: map[ident.PublicKey]bool{},
+	}
 }
 
 // nobody says that there is no node for a shard, and why the one that was chosen for it gets
@@ -62,14 +73,43 @@ func (t *targets) place(segment int) ([]ident.PublicKey, error) {
 	return t.placer.Place(segment)
 }
 
-// usable returns the node itself, or a spare if it has failed before.
+// usable returns the node itself, or a spare if it has failed or was slow before.
 func (t *targets) usable(segment, shard int, node ident.PublicKey) (ident.PublicKey, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !node.IsZero() && !t.failed[node] {
-		return node, true
+	if node.IsZero() || t.failed[node] {
+		return t.spare(segment, shard)
 	}
-	return t.spare(segment, shard)
+	if t.slow[node] {
+		if spare, ok := t.fasterSpare(segment, shard, node); ok {
+			return spare, true
+		}
+	}
+	return node, true
+}
+
+// relieve returns the spare that takes a shard over from a slow node. Without one, that node keeps the shard.
+func (t *targets) relieve(segment, shard int, node ident.PublicKey) (ident.PublicKey, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.slow[node] = true
+	return t.fasterSpare(segment, shard, node)
+}
+
+// fasterSpare returns a spare that has neither failed nor been slow. The caller holds the lock.
+func (t *targets) fasterSpare(segment, shard int, node ident.PublicKey) (ident.PublicKey, bool) {
+	unwanted := maps.Clone(t.failed)
+	maps.Copy(unwanted, t.slow)
+	delete(unwanted, node)
+	spare, ok := t.placer.Spare(segment, shard, unwanted)
+	return spare, ok && !spare.IsZero() && spare != node && !unwanted[spare]
+}
+
+// hangs reports whether a node was given up in this commit because it had stopped taking a row.
+func (t *targets) hangs(node ident.PublicKey) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return errors.Is(t.reasons[node], errStalled)
 }
 
 // recall gives holders that were passed over another chance, if wanted says so, and reports whether there is one.

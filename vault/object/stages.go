@@ -28,6 +28,7 @@ type stages struct {
 	mu      sync.Mutex
 	arrived map[int]bool  // rows of sources
 	took    time.Duration // by the slowest of them
+	far     bool          // one of them is on another machine
 }
 
 // sourceLook is how often the sources' rows are looked at.
@@ -84,18 +85,34 @@ func (s *stages) watch(ctx context.Context) {
 	}
 }
 
-// sourceIsLate shuns a source that is far behind another.
+// sourceIsLate shuns a source that is far behind another. If only sources on this machine are ahead, it shuns
+// those instead: they set no pace, and builders would read their rows over this machine's uplink.
 func (s *stages) sourceIsLate() (late bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, from := range s.sources {
-		if s.d.age(from.Row) >= s.up.late(s.took) {
-			if late = true; s.took > 0 {
-				s.up.shun(from.Node)
-			}
+		meter := s.d.meterOf(from.Row)
+		if meter.Age() < s.up.late(s.took) {
+			continue
+		}
+		late = true
+		switch {
+		case meter.IsFar() && !s.far:
+			s.shunArrived()
+		case s.took > 0:
+			s.up.shun(from.Node)
 		}
 	}
 	return late
+}
+
+// shunArrived is for a caller that holds the lock.
+func (s *stages) shunArrived() {
+	for _, from := range s.sources {
+		if s.arrived[from.Row] {
+			s.up.shun(from.Node)
+		}
+	}
 }
 
 // note is told how an attempt to send a row, or all of them, has ended.
@@ -113,7 +130,8 @@ func (s *stages) note(o outcome) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.arrived[o.shard], s.took = true, max(s.took, o.took, 1)
+	s.arrived[o.shard], s.took = true, max(s.took, o.sent.Took, 1)
+	s.far = s.far || o.sent.Far
 	if len(s.arrived) == len(s.sources) {
 		rows := int64(len(s.sources) * len(s.d.s.rows[0]))
 		s.up.measured(max(rows, s.d.w.cfg.Line.Sent()-s.sent), time.Since(s.begun), s.took)

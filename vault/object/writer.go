@@ -57,8 +57,8 @@ type WriterConfig struct {
 	Enough int
 	// InFlight is how many segments are on their way at once; 0 is 2, or 1 where memory is tight.
 	InFlight int
-	// Patience is how long the last holders of a segment may take beyond twice the
-	// time that the faster half took, before they are replaced; 0 is 15 seconds.
+	// Patience is how long the last holders of a segment may take beyond twice the time that the faster half took;
+	// 0 is 15 seconds. After that, one that has stopped is given up, and a slow one is replaced if there is a spare.
 	Patience time.Duration
 }
 

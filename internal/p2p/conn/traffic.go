@@ -139,6 +139,7 @@ type Metered struct {
 
 	taken atomic.Int64 // bytes that the system has taken since the connection was idle
 	last  atomic.Int64 // when, as time since traffic.begun
+	bulk  atomic.Int64 // the same for a write of at least bulkWrite bytes
 	moved atomic.Int64 // these, and those that it has brought
 	heard atomic.Int64 // when it has brought bytes last, as traffic.heard
 
@@ -151,6 +152,14 @@ func (m *Metered) Moved() int64 { return m.moved.Load() }
 
 // Silent returns how long nothing has come over the connection.
 func (m *Metered) Silent() time.Duration { return since(&m.heard) }
+
+// bulkWrite is longer than a greeting or an acknowledgement, which also go to a node that takes no data.
+const bulkWrite = 8 << 10
+
+// SinceBulk returns how long the system has taken no bulk data for the connection.
+func (m *Metered) SinceBulk() time.Duration {
+	return time.Since(m.traffic.begun) - time.Duration(m.bulk.Load())
+}
 
 func (m *Metered) Close() error {
 	m.shut()
@@ -210,6 +219,9 @@ func (m *Metered) count(n int) {
 	m.life.send(n)
 	cmp.Or(m.parent, m).moved.Add(int64(n))
 	now := int64(time.Since(m.traffic.begun))
+	if n >= bulkWrite {
+		cmp.Or(m.parent, m).bulk.Store(now)
+	}
 	if now-m.last.Swap(now) > int64(drained) {
 		m.taken.Store(0)
 	}
