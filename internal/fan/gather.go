@@ -19,8 +19,6 @@ type Gathering[S, R any] struct {
 
 	// Late delivers a value each time that a request is late. That request goes on, and its answer still counts.
 	Late <-chan time.Time
-	// Spare reports whether a late request may be doubled while so many are running or answered. Nil allows it.
-	Spare func(held int) bool
 }
 
 // Run reports whether the answers suffice, and returns the failures before that. Every Fetch has ended when it returns.
@@ -45,10 +43,8 @@ func (g Gathering[S, R]) Run(ctx context.Context) (enough bool, failures []error
 	for askUpTo(g.First); running > 0; {
 		select {
 		case <-g.Late:
-			if g.Spare == nil || g.Spare(asked-len(failures)) {
-				late++
-				askUpTo(g.Needed + len(failures) + late)
-			}
+			late++
+			askUpTo(g.Needed + len(failures) + late)
 		case a := <-answers:
 			running--
 			if a.err == nil && g.Take(a.from, a.value) {

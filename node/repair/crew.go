@@ -12,6 +12,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 )
@@ -84,6 +85,7 @@ type Crew struct {
 	memory rowRoom
 	slots  chan struct{}
 	rows   buffers
+	trials pace.Trials
 
 	patient bool // it waits much longer for rows than Limit
 
@@ -180,7 +182,7 @@ func (c *Crew) acquire(ctx context.Context, size int64, soon <-chan struct{}) er
 }
 
 // footprint is how many bytes of rows a task holds at once: k to rebuild from, and those
-// that are made of them. One more, asked for when another was slow, is seldom there.
+// that are made of them. One more is there only during a trial.
 func (t Task) footprint() int64 {
 	rows := len(t.To) + len(t.Unread)
 	if !t.Move {

@@ -5,54 +5,34 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
 )
 
-// hedgeAfter is how long nothing may come before one more holder is asked.
-const hedgeAfter = 3 * time.Second
-
-// extraSources is how many more than 2k rows are asked for at once, if they fit into memory. That is all
-// of a usual code; an invented vault may have hundreds of slow sources.
-const extraSources = 4
-
 // gather fetches any k rows, each compared with the descriptor, into rows, which is
-// empty. Where one fails or is slow another is asked for. The caller gives the buffers
+// empty. A source that fails or is slow is replaced. The caller gives the buffers
 // back, also after an error.
 func (c *Crew) gather(ctx context.Context, j Job, d erasure.Descriptor, rows [][]byte) error {
-	k, have := d.Code().K, 0
-	most := k + int(max(min(c.Memory/d.RowSize(), int64(k+extraSources)), 1))
-	var waiting atomic.Int32 // for this crew's own budget: no holder is slow by that
-	slow := time.NewTicker(hedgeAfter)
-	defer slow.Stop()
-	enough, failures := fan.Gathering[Place, []byte]{
-		Sources: c.order(j), First: k, Needed: k,
-		Late: slow.C, Spare: func(held int) bool { return waiting.Load() == 0 && held < most },
-		Fetch: func(ctx context.Context, from Place) ([]byte, error) {
-			defer slow.Reset(hedgeAfter)
-			waiting.Add(1)
-			err := c.budget.spend(ctx, d.RowSize())
-			if waiting.Add(-1); err != nil {
-				return nil, err
-			}
-			return c.fetch(ctx, j, d, from)
-		},
-		Take: func(from Place, data []byte) bool {
-			if have < k {
-				rows[from.Row], have = data, have+1
-			} else {
-				c.rows.put(data)
-			}
-			return have == k
-		},
-	}.Run(ctx)
-	if !enough {
-		return fmt.Errorf("%w: %d of %d: %w", ErrSources, have, k, errors.Join(failures...))
+	sources := c.order(j)
+	g := pace.Gathering{Needed: d.Code().K, Size: d.RowSize(), Trials: &c.trials}
+	for _, from := range sources {
+		g.Sources = append(g.Sources, from.Node)
+	}
+	g.Fetch = func(ctx context.Context, source int) error {
+		resume := pace.Of(ctx).Pause()
+		err := c.budget.spend(ctx, d.RowSize())
+		resume()
+		if err == nil {
+			rows[sources[source].Row], err = c.fetch(ctx, j, d, sources[source])
+		}
+		return err
+	}
+	if have, failures := g.Run(ctx); have < g.Needed {
+		return fmt.Errorf("%w: %d of %d: %w", ErrSources, have, g.Needed, errors.Join(append(failures, ctx.Err())...))
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func TestWideCodesFillNoMemory(t *testing.T) {
 			j, config := h.job(s, c.lost), s.crew().Config
 			config.Memory = 4 * j.Segment.RowSize
 			NewCrew(config).Work(t.Context(), []Job{j}, never())
-			if most := h.most.Load(); most < 3 || most > 5 {
+			if most := h.most.Load(); most < 2 || most > 5 {
 				t.Errorf("with %d lost rows, %d are in memory for 4", c.lost, most)
 			}
 		})

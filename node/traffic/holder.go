@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/node/audit"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -63,7 +64,10 @@ func (t *Throttle) Send(ctx context.Context, vault ident.CID, c Class, size int6
 
 // Get implements shardrpc.Holder.
 func (l Holder) Get(ctx context.Context, ref shardrpc.Ref, want ident.CID, size int64, dst []byte) ([]byte, error) {
-	if err := l.Throttle.Down.pay(ctx, l.Class, size); err != nil {
+	resume := pace.Of(ctx).Pause()
+	err := l.Throttle.Down.pay(ctx, l.Class, size)
+	resume()
+	if err != nil {
 		return nil, err
 	}
 	row, err := l.Holder.Get(ctx, ref, want, size, dst)

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
@@ -151,7 +152,7 @@ const slowest = 16 << 10
 const patience = 3 * time.Second
 
 // read runs a read within its time, and notes how it went. One that was not waited for is
-// tried again later, if it was slow.
+// tried again later, if it was slower than a holder may be.
 func (n noted) read(ctx context.Context, ref shardrpc.Ref, size int64, f func(ctx context.Context) ([]byte, error)) ([]byte, error) {
 	within, cancel := context.WithTimeout(ctx, time.Minute+time.Duration(size/slowest)*time.Second)
 	defer cancel()
@@ -163,7 +164,7 @@ func (n noted) read(ctx context.Context, ref shardrpc.Ref, size int64, f func(ct
 		if isRefusal(err) && n.unread.withheld(at, n.unread.after/copyPart) {
 			n.went(ctx, false)
 		}
-	case time.Since(begun) >= patience:
+	case time.Since(begun) >= patience && pace.Of(ctx).Rate() < slowest:
 		n.unread.name(ident.PublicKey{}, at)
 	}
 	return p, err
