@@ -20,8 +20,8 @@
 // # Files
 //
 //   - Writing: writer, cutters, store, packer, small, tree, batch, commit.
-//   - Uploading: placer, place, deliver, flow, refusals.
+//   - Uploading: placer, place, deliver, flight, flow, refusals.
 //   - Reading: reader, plan, chunks, chunk, file, open, cache, ahead, kept.
-//   - Downloading: whole, stripes, ranges, gather, pace, health, salvage, trailerless, check.
+//   - Downloading: whole, stripes, ranges, gather, download, health, salvage, trailerless, check.
 //   - Shared: meta, location, pool, big_*, line, counters.
 package object

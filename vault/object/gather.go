@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
+	"holdfast/internal/pace"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
@@ -13,33 +15,37 @@ import (
 // errLate says that an answer was given up for another row's.
 var errLate = errors.New("the holder is slower than others")
 
+// errNoFaster says that a row's holder has lost its trial. That is not held against it.
+var errNoFaster = errors.New("the holder is no faster than another")
+
 // gathering fills k slots with k different rows of a segment, from as many holders
-// at once. A slot whose holder fails or is late gets the next row that is left. A
-// late one is given up only for a row that was not tried yet; when none is left,
+// at once. A slot whose holder fails or falls silent gets the next row that is left; a holder that is
+// only slow must first lose a trial. Either is given up only for a row that was not tried yet; when none is left,
 // those that were late, or failed in a way that may pass, get a second chance.
 type gathering struct {
 	r     *Reader
 	t     *target
-	pace  *pace
+	pace  *pace.Answers
 	size  int64 // of each answer
 	aside int   // rows that the caller asks for itself, and adds to a shortage
 	flow  *flow // unless nil, each request waits for its turn in it
-	fetch func(ctx context.Context, slot, row int) error
+	fetch func(ctx context.Context, slot, row int, dst []byte) error
 
 	mu     sync.Mutex
 	spare  []int // rows that were not tried yet, best first
 	again  []int // rows that may be tried a second time
 	second map[int]bool
-	rows   []int // by slot
+	trial  chan struct{} // closed when the loser of the present trial can be asked again; nil without a trial
+	rows   []int         // by slot
 	short  shortage
 	open   int  // slots that are still being filled
 	failed bool // one of the others has stayed empty
 }
 
 // gather returns which row is in which slot. First names the row that each slot
-// begins with, or -1 for none in particular; fetch brings a row to a slot, and has
+// begins with, or -1 for none in particular; fetch brings a row for a slot to dst, and has
 // ended when it returns. All that was started has ended when gather returns.
-func (g *gathering) gather(ctx context.Context, first []int) ([]int, error) {
+func (g *gathering) gather(ctx context.Context, first []int, slots [][]byte) ([]int, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	g.rows, g.second, g.short.t = make([]int, len(first)), map[int]bool{}, g.t
@@ -52,7 +58,7 @@ func (g *gathering) gather(ctx context.Context, first []int) ([]int, error) {
 	var group sync.WaitGroup
 	for slot, row := range first {
 		group.Go(func() {
-			if g.ends(g.fill(ctx, slot, row)) {
+			if g.ends(g.fill(ctx, slot, row, slots[slot])) {
 				cancel(ErrOutOfReach)
 			}
 		})
@@ -78,7 +84,7 @@ func (g *gathering) ends(filled bool) bool {
 }
 
 // fill tries rows until one is in the slot, and returns false if none is left.
-func (g *gathering) fill(ctx context.Context, slot, row int) bool {
+func (g *gathering) fill(ctx context.Context, slot, row int, dst []byte) bool {
 	for ctx.Err() == nil {
 		ok := row >= 0
 		if !ok {
@@ -86,7 +92,7 @@ func (g *gathering) fill(ctx context.Context, slot, row int) bool {
 				return false
 			}
 		}
-		if g.try(ctx, slot, row) {
+		if g.try(ctx, slot, row, dst) {
 			return true
 		}
 		row = -1
@@ -94,9 +100,16 @@ func (g *gathering) fill(ctx context.Context, slot, row int) bool {
 	return true
 }
 
+// next returns the row to try next. The last one may be in a trial, whose end is then waited for.
 func (g *gathering) next() (int, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	for g.trial != nil && len(g.spare) == 0 {
+		over := g.trial
+		g.mu.Unlock()
+		<-over
+		g.mu.Lock()
+	}
 	from := &g.spare
 	if len(*from) == 0 {
 		from = &g.again
@@ -109,57 +122,101 @@ func (g *gathering) next() (int, bool) {
 	return row, true
 }
 
-func (g *gathering) hasSpare() bool {
+// mayGiveUp reports whether there is another row to take the place of a late one.
+func (g *gathering) mayGiveUp(row int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return len(g.spare) > 0
+	hasSpare := len(g.spare) > 0 || g.trial != nil
+	return hasSpare && !g.second[row]
 }
 
-func (g *gathering) try(ctx context.Context, slot, row int) bool {
-	attempt, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	fetch := func() (err error) {
-		if g.flow != nil {
-			leave, stopped := g.flow.enter(attempt, int(g.size))
-			if stopped != nil {
-				return stopped
+// try reports whether a row, or one that has outrun it, is in the slot.
+func (g *gathering) try(ctx context.Context, slot, row int, dst []byte) bool {
+	q := g.ask(ctx, &download{slot: slot, row: row, dst: dst, flow: g.flow})
+	for {
+		select {
+		case <-q.slow:
+			q = g.challenge(ctx, q, dst)
+		case <-q.done:
+			if q.err != nil {
+				g.settle(ctx, q)
+				return false
 			}
-			defer func() { leave(err == nil) }()
-		}
-		if g.hasSpare() {
-			late := func() {
-				if g.hasSpare() && othersAnswer(attempt, g.r.cfg.Line) {
-					cancel(errLate)
-				}
+			if &q.dst[0] != &dst[0] {
+				copy(dst, q.dst)
 			}
-			defer g.pace.watch(g.size, 1, late)()
-			defer g.r.whenHung(g.t, row, g.size, late)()
+			g.r.health.succeeded(g.t.node(q.row))
+			g.mu.Lock()
+			g.rows[slot] = q.row
+			g.mu.Unlock()
+			return true
 		}
-		return g.fetch(attempt, slot, row)
 	}
-	err := fetch()
-	var excused excuses
-	for excused.wasAway(attempt, g.r.cfg.Line, err) {
-		err = fetch()
+}
+
+// challenge gives a spare row a trial against a slow download, if one may begin. It returns the download that goes on.
+func (g *gathering) challenge(ctx context.Context, slow *download, slot []byte) *download {
+	var challenger *download
+	won := g.pace.Try(slow.progress, func() (pace.Download, bool) {
+		row, ok := g.beginTrial()
+		if !ok {
+			return pace.Download{}, false
+		}
+		dst := slot
+		if &slow.dst[0] == &slot[0] {
+			dst = make([]byte, len(slot))
+		}
+		challenger = g.ask(ctx, &download{slot: slow.slot, row: row, dst: dst})
+		return challenger.progress, true
+	})
+	if challenger == nil {
+		return slow
 	}
-	if err != nil && ctx.Err() != nil {
-		return false // somebody else's failure, or the caller's wish
+	defer g.endTrial()
+	if won {
+		slow.end(errLate)
+		g.settle(ctx, slow)
+		return challenger
 	}
-	node := g.t.node(row)
-	if err == nil {
-		g.r.health.succeeded(node)
+	challenger.end(errNoFaster)
+	g.settle(ctx, challenger)
+	return slow
+}
+
+// beginTrial takes a spare row. If there is one, the caller calls endTrial.
+func (g *gathering) beginTrial() (row int, ok bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.spare) == 0 || g.trial != nil {
+		return 0, false
+	}
+	row, g.spare, g.trial = g.spare[0], g.spare[1:], make(chan struct{})
+	return row, true
+}
+
+func (g *gathering) endTrial() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	close(g.trial)
+	g.trial = nil
+}
+
+// settle takes in a download that has ended, and whose row is in no slot.
+func (g *gathering) settle(ctx context.Context, q *download) {
+	node, isLate := g.t.node(q.row), errors.Is(q.cause, errLate)
+	switch {
+	case ctx.Err() != nil: // another slot's failure, or the caller's wish
+	case q.err == nil || errors.Is(q.cause, errNoFaster):
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.rows[slot] = row
-		return true
+		g.spare = append(slices.Clip(g.spare), q.row)
+	default:
+		g.r.health.failed(node)
+		if !isLate {
+			g.r.fault(node, g.t.ref(q.row), q.err)
+		}
+		g.note(q.row, q.err, isLate)
 	}
-	g.r.health.failed(node)
-	isLate := errors.Is(context.Cause(attempt), errLate)
-	if !isLate {
-		g.r.fault(node, g.t.ref(row), err)
-	}
-	g.note(row, err, isLate)
-	return false
 }
 
 // note decides whether a row is worth a second try.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"holdfast/internal/pace"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
@@ -43,7 +44,7 @@ func onTheWay(err error) bool {
 
 // othersAnswer reports whether the line is in use, or any node answers: only then is a
 // holder late that does not.
-func othersAnswer(ctx context.Context, l Line) bool { return l.Silent() < still || l.InReach(ctx) }
+func othersAnswer(ctx context.Context, l Line) bool { return l.Silent() < pace.Still || l.InReach(ctx) }
 
 // excuses is how often requests of one kind have failed because of the line, and not of
 // their holders.

@@ -2,87 +2,10 @@ package object
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"holdfast/erasure"
 )
-
-func TestPaceGrowsWithLength(t *testing.T) {
-	p := pace{least: 50 * time.Millisecond, first: time.Second, extra: newAllowance()}
-	if got := p.limit(1 << 20); got != time.Second {
-		t.Errorf("nothing known: %v", got)
-	}
-	p.took(1<<20, 100*time.Millisecond)
-	for n, want := range map[int64]time.Duration{
-		1 << 20: 300 * time.Millisecond, 4 << 20: 1200 * time.Millisecond, 100: 300 * time.Millisecond,
-	} {
-		if got := p.limit(n); got != want {
-			t.Errorf("%d bytes: %v, want %v", n, got, want)
-		}
-	}
-	for range 100 {
-		p.took(100, time.Millisecond)
-	}
-	if got := p.limit(100); got != p.least {
-		t.Errorf("short answers: %v", got)
-	}
-	if got := p.limit(1 << 20); got != 300*time.Millisecond {
-		t.Errorf("long ones are judged by short ones: %v", got)
-	}
-}
-
-func TestAllowance(t *testing.T) {
-	a := newAllowance()
-	spent := 0
-	for a.spend(1) {
-		spent++
-	}
-	if spent != allowanceMost {
-		t.Errorf("%d in hand", spent)
-	}
-	for range 1000 {
-		a.earn()
-		if a.spend(1) {
-			spent++
-		}
-	}
-	if spent != allowanceMost+100 {
-		t.Errorf("%d more requests for 1000", spent-allowanceMost)
-	}
-}
-
-// A watched request is late by what others take while it is under way, and not before
-// there is an allowance for another, or a second has passed.
-func TestWatch(t *testing.T) {
-	lateAfter := func(p *pace, others time.Duration) time.Duration {
-		begun, late := time.Now(), make(chan time.Duration, 1)
-		stop := p.watch(1<<20, 1, func() { late <- time.Since(begun) })
-		defer stop()
-		if others > 0 {
-			time.Sleep(others)
-			p.took(1<<20, others)
-		}
-		return <-late
-	}
-	synctest.Test(t, func(t *testing.T) {
-		p := pace{least: 50 * time.Millisecond, first: time.Second, extra: newAllowance()}
-		if got := lateAfter(&p, 0); got != time.Second {
-			t.Errorf("nothing known: %v", got)
-		}
-		if got := lateAfter(&p, 5*time.Millisecond); got != 50*time.Millisecond {
-			t.Errorf("others took 5 ms: %v", got)
-		}
-		for p.extra.spend(1) {
-		}
-		if got := lateAfter(&p, 0); got < time.Second || got > time.Second+p.least {
-			t.Errorf("nothing to spend: %v", got)
-		}
-		stop := p.watch(1<<20, 1, func() { t.Error("late although it was stopped") })
-		stop()
-		time.Sleep(time.Minute)
-	})
-}
 
 // One holder that answers late does not set the pace, by ranges or whole: others are
 // asked, a few times, and then it is passed over.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"holdfast/internal/pace"
 )
 
 // maxPiece bounds one range that is asked of a holder.
@@ -85,11 +87,12 @@ func (r *Reader) pieceFromHolders(ctx context.Context, t *target, p piece) error
 func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 	direct, stopDirect := context.WithCancel(ctx)
 	defer stopDirect()
+	direct, meter := pace.StartDownload(direct, int64(len(p.dst)))
 	answer := make(chan error, 1)
 	go func() { answer <- r.fetchPiece(direct, t, p) }()
 	late := make(chan struct{})
 	giveUp := sync.OnceFunc(func() { close(late) })
-	defer r.rangePace.watch(int64(len(p.dst)), int64(t.k()), giveUp)()
+	defer r.rangePace.Watch(meter, pace.Late{Cost: int64(t.k()), Replace: giveUp})()
 	defer r.whenHung(t, p.row, int64(len(p.dst)), giveUp)()
 	select {
 	case err := <-answer:
@@ -159,7 +162,7 @@ func (r *Reader) fetchColumns(ctx context.Context, t *target, row int, off int64
 	if &p[0] != &dst[0] {
 		copy(dst, p)
 	}
-	r.rangePace.took(n, time.Since(begun))
+	r.rangePace.Took(n, pace.Finish{Took: time.Since(begun), Far: pace.Of(ctx).IsFar()})
 	r.cfg.Counters.Fetched.Add(n)
 	return nil
 }
@@ -175,11 +178,11 @@ func (r *Reader) rebuildPiece(ctx context.Context, t *target, p piece) error {
 	for i := range slots {
 		slots[i] = make([]byte, len(p.dst))
 	}
-	g := &gathering{r: r, t: t, pace: &r.rangePace, size: int64(len(p.dst)), spare: spare, aside: 1}
-	g.fetch = func(ctx context.Context, slot, row int) error {
-		return r.fetchColumns(ctx, t, row, p.off, slots[slot])
+	g := &gathering{r: r, t: t, pace: r.rangePace, size: int64(len(p.dst)), spare: spare, aside: 1}
+	g.fetch = func(ctx context.Context, _, row int, dst []byte) error {
+		return r.fetchColumns(ctx, t, row, p.off, dst)
 	}
-	rows, err := g.gather(ctx, first)
+	rows, err := g.gather(ctx, first, slots)
 	if err != nil {
 		return r.salvagePiece(ctx, t, p, err)
 	}

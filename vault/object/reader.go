@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
@@ -83,9 +84,6 @@ const (
 	defaultHedge = 50 * time.Millisecond
 	// rowPatience is how much longer a whole row may take than a range, at least.
 	rowPatience = 4
-	// firstHedge is how long is waited while it is not known what is usual, and by
-	// whoever has used up what hedging may cost.
-	firstHedge = time.Second
 	// wholeLimit is the longest segment that is fetched whole: a full one.
 	wholeLimit = 32 << 20
 	maxPadding = 255 // of its k rows
@@ -106,8 +104,8 @@ type Reader struct {
 	cfg       ReaderConfig
 	coders    coders
 	health    *health
-	rowPace   pace
-	rangePace pace
+	rowPace   *pace.Answers
+	rangePace *pace.Answers
 	cache     *cache
 	short     *cache // of segments up to shortLimit
 	chunks    *pool
@@ -152,11 +150,11 @@ func NewReader(cfg ReaderConfig) *Reader {
 	}
 	cfg.fillCallbacks()
 	ctx, stop := context.WithCancelCause(context.Background())
-	extra, coming := newAllowance(), &arrivals{received: cfg.Line.Received}
+	reads := pace.NewReads(cfg.Line.Received)
 	r := &Reader{
 		cfg: cfg, health: newHealth(),
-		rowPace:   pace{least: hedgeRows, first: firstHedge, extra: extra, arrivals: coming},
-		rangePace: pace{least: cfg.Hedge, first: firstHedge, extra: extra, arrivals: coming},
+		rowPace:   reads.Answers(hedgeRows),
+		rangePace: reads.Answers(cfg.Hedge),
 		chunks:    newPool(plainSize, sizes.chunks),
 		done:      ctx.Done(),
 		stop:      stop,

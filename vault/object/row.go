@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -61,7 +62,8 @@ func (r *Reader) ReadUnproven(ctx context.Context, segment ident.CID, row int, o
 		r.health.failed(t.node(row)) // until it answers
 		late()
 	})
-	defer r.rangePace.watch(int64(len(dst)), int64(t.k()), isLate)()
+	ctx, meter := pace.StartDownload(ctx, int64(len(dst)))
+	defer r.rangePace.Watch(meter, pace.Late{Cost: int64(t.k()), Replace: isLate})()
 	defer r.whenHung(t, row, int64(len(dst)), isLate)()
 	return r.fetchPiece(ctx, t, piece{row, off, dst[:len(dst):len(dst)]})
 }

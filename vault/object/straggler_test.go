@@ -8,6 +8,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 )
@@ -139,7 +140,7 @@ func TestReaderPassesOverHoldersThatBeginToHang(t *testing.T) {
 		b.finish(w)
 		hanging := deaf{b.key(0), b.key(1)} // no answer tells the reader what is usual
 		r := b.reader(func(cfg *ReaderConfig) {
-			cfg.Stragglers = straggler.New(hanging, firstHedge/10)
+			cfg.Stragglers = straggler.New(hanging, pace.FirstLimit/10)
 			cfg.Holder = func(node ident.PublicKey) shardrpc.Holder {
 				if slices.Contains(hanging, node) {
 					return mute{b.net.Holder(node)}
@@ -149,7 +150,7 @@ func TestReaderPassesOverHoldersThatBeginToHang(t *testing.T) {
 		})
 		begun := time.Now()
 		b.mustLoad(r, content, data)
-		if took := time.Since(begun); took < firstHedge/10 || took > firstHedge/2 {
+		if took := time.Since(begun); took < pace.FirstLimit/10 || took > pace.FirstLimit/2 {
 			t.Errorf("the read took %v", took)
 		}
 	})

@@ -110,12 +110,14 @@ func (s *striping) stripe(ctx context.Context, c span) error {
 		answered[slot] = sync.OnceFunc(func() { s.r.stripes.answered(s.t.node(row)) })
 		defer answered[slot]()
 	}
-	g := &gathering{r: s.r, t: s.t, pace: &s.r.rangePace, size: c.to - c.from, spare: spare, flow: &s.r.flow}
-	g.fetch = func(ctx context.Context, slot, row int) error {
-		defer answered[slot]()
-		return s.r.fetchColumns(ctx, s.t, row, c.from, slotOf(s.buf, slot, s.t.row)[c.from:c.to:c.to])
+	g := &gathering{r: s.r, t: s.t, pace: s.r.rangePace, size: c.to - c.from, spare: spare, flow: &s.r.flow}
+	g.fetch = func(ctx context.Context, slot, row int, dst []byte) error {
+		if row == first[slot] {
+			defer answered[slot]()
+		}
+		return s.r.fetchColumns(ctx, s.t, row, c.from, dst)
 	}
-	rows, err := g.gather(ctx, first)
+	rows, err := g.gather(ctx, first, s.t.slots(s.buf, c))
 	if err != nil {
 		return err
 	}

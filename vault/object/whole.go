@@ -10,6 +10,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/system/memory"
 )
 
@@ -53,14 +54,12 @@ func (r *Reader) wholeFromHolders(ctx context.Context, t *target, buf []byte) er
 // fetchRows fetches k rows, each slot's first choice or a spare, and decodes what is
 // missing among the data rows.
 func (r *Reader) fetchRows(ctx context.Context, t *target, buf []byte, first, spare []int) error {
-	g := &gathering{r: r, t: t, pace: &r.rowPace, size: t.row, spare: spare}
+	g := &gathering{r: r, t: t, pace: r.rowPace, size: t.row, spare: spare}
 	if t.ahead {
 		g.flow = &r.flow
 	}
-	g.fetch = func(ctx context.Context, slot, row int) error {
-		return r.fetchRow(ctx, t, row, slotOf(buf, slot, t.row))
-	}
-	rows, err := g.gather(ctx, first)
+	g.fetch = func(ctx context.Context, _, row int, dst []byte) error { return r.fetchRow(ctx, t, row, dst) }
+	rows, err := g.gather(ctx, first, t.slots(buf, span{0, t.row}))
 	if err != nil {
 		return r.salvageWhole(ctx, t, buf, err)
 	}
@@ -73,6 +72,15 @@ func (r *Reader) fetchRows(ctx context.Context, t *target, buf []byte, first, sp
 
 func slotOf(buf []byte, slot int, row int64) []byte {
 	return buf[int64(slot)*row : int64(slot+1)*row : int64(slot+1)*row]
+}
+
+// slots returns some columns of each of a buffer's k rows.
+func (t *target) slots(buf []byte, c span) [][]byte {
+	slots := make([][]byte, t.k())
+	for slot := range slots {
+		slots[slot] = slotOf(buf, slot, t.row)[c.from:c.to:c.to]
+	}
+	return slots
 }
 
 // candidates returns the row that each slot begins with, its own if its holder is
@@ -115,7 +123,7 @@ func (r *Reader) fetchRow(ctx context.Context, t *target, row int, dst []byte) e
 	if &p[0] != &dst[0] {
 		copy(dst, p)
 	}
-	r.rowPace.took(t.row, time.Since(begun))
+	r.rowPace.Took(t.row, pace.Finish{Took: time.Since(begun), Far: pace.Of(ctx).IsFar()})
 	r.cfg.Counters.Fetched.Add(t.row)
 	return nil
 }

@@ -1,4 +1,4 @@
-package object
+package pace
 
 import (
 	"sync"
@@ -26,8 +26,8 @@ type share struct {
 	over bool
 }
 
-// still is how long nothing may come before a line counts as idle.
-const still = time.Second
+// Still is how long nothing may come before a line counts as idle.
+const Still = time.Second
 
 // begin enters a request for n bytes. The caller ends it. Nil counts nothing.
 func (a *arrivals) begin(n int64) *share {
@@ -51,7 +51,7 @@ func (s *share) waits() bool {
 		s.seen, s.at = now, time.Now()
 	}
 	s.owed = max(s.owed, s.of.owed.Load())
-	return s.seen-s.from < s.owed*3/2 && !s.at.IsZero() && time.Since(s.at) < still
+	return s.seen-s.from < s.owed*3/2 && !s.at.IsZero() && time.Since(s.at) < Still
 }
 
 func (s *share) end() {

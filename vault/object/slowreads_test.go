@@ -1,0 +1,62 @@
+package object
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/erasure"
+)
+
+// restore stores a segment, reads it whole over the shop's line, and returns how long that took.
+func (s *shopLine) restore(t *testing.T, size int) time.Duration {
+	w := s.b.writer()
+	s.b.store(w, noise(size, 1))
+	segment := s.b.finish(w).Segments[0].CID
+	want, err := s.b.reader().Whole(t.Context(), segment)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, begun := s.b.reader(func(c *ReaderConfig) { c.Hedge, c.Line, c.Holder = 0, s, s.holders() }), time.Now()
+	if got, err := r.Whole(t.Context(), segment); err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("the segment has not come back: %v", err)
+	}
+	return time.Since(begun)
+}
+
+// Holders that are equally slow keep their downloads beside the shop's own node, in whole rows and in stripes.
+func TestOwnNodeSetsNoPaceForReads(t *testing.T) {
+	for _, size := range []int{2_000_000, 12_000_000} {
+		for _, rate := range []int64{mbit / 2, 2 * mbit, 10 * mbit} {
+			bubble(t, func(t *testing.T) {
+				s := newBed(t, erasure.Code{K: 2, N: 5}, 0).shop(true, fastLink, slices.Repeat([]int64{rate}, 5)...)
+				took := s.restore(t, size)
+				oneTrial := min(3*rate, 1<<20) + 64<<10
+				alone := time.Duration(size/2) * time.Second / time.Duration(rate)
+				if s.Received() > int64(size)+oneTrial || took > alone*11/10 {
+					t.Errorf("%d bytes at %d a second: %d came in %v", size, rate, s.Received(), took)
+				}
+			})
+		}
+	}
+}
+
+// Whichever holders drip or hang, a read succeeds long before they would have sent their rows, and blames none.
+func TestReadReplacesSeededLiars(t *testing.T) {
+	for seed := range uint64(16) {
+		bubble(t, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 108))
+			b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
+			s := b.shop(false, fastLink, slices.Repeat([]int64{100 * mbit}, 8)...)
+			s.links[random.IntN(8)].Lines[0].Rate = dripRate
+			for range 2 {
+				s.links[random.IntN(8)].HangsAt = 1 + random.Int64N(400_000)
+			}
+			if took := s.restore(t, []int{4_000_000, 6_000_000}[seed%2]); took > 15*time.Second || len(b.faults) > 0 {
+				t.Errorf("seed %d: the read took %v, with the faults %v", seed, took, b.faults)
+			}
+		})
+	}
+}
