@@ -19,6 +19,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/sockets"
 	"holdfast/internal/webpage"
 	"holdfast/node/settings"
 )
@@ -31,11 +32,11 @@ type admin struct {
 	key      string // that a change has to show
 }
 
-func listenAdmin(dir, addr string) (*admin, error) {
+func listenAdmin(ctx context.Context, dir, addr string) (*admin, error) {
 	if err := settings.CheckAdmin(addr); err != nil {
 		return nil, err
 	}
-	l, err := net.Listen("tcp", addr)
+	l, err := sockets.Listen(ctx, "tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("open admin listener: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/node/settings"
 	"holdfast/store/disk"
 )
@@ -107,7 +108,7 @@ func adminPost(ctx context.Context, dir, path string, body any) ([]byte, error) 
 		return nil, fmt.Errorf("ask node: %w", err)
 	}
 	req.Header.Set(changeHeader, at.Change)
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: changeTimeout}
+	client := http.Client{Transport: &http.Transport{DialContext: sockets.Dial, DisableKeepAlives: true}, Timeout: changeTimeout}
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, noAnswer(ctx, dir, err)

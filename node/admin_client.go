@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 	"holdfast/node/drain"
 	"holdfast/node/settings"
 )
@@ -151,7 +152,7 @@ func adminGetWithin(ctx context.Context, dir, path string, within time.Duration)
 	if err != nil {
 		return nil, fmt.Errorf("ask node: %w", err)
 	}
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: within}
+	client := http.Client{Transport: &http.Transport{DialContext: sockets.Dial, DisableKeepAlives: true}, Timeout: within}
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, noAnswer(ctx, dir, err)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 	"holdfast/node/peers"
 	"holdfast/node/settings"
 	"holdfast/p2p"
@@ -92,11 +93,10 @@ func examinePorts(c settings.Config, stopped bool) Finding {
 
 // tryPort opens the address that a key of node.toml names, and closes it again.
 func tryPort(key, addr string) Finding {
-	l, err := net.Listen("tcp", addr)
+	err := sockets.Try(sockets.System{}, "tcp", addr)
 	change := "change `" + key + "` in node.toml"
 	switch {
 	case err == nil:
-		l.Close()
 		return good(checkPorts, "%s is free", addr)
 	case errors.Is(err, syscall.EADDRINUSE):
 		return bad(checkPorts, "stop that program, or "+change, "another program listens on %s, so the node cannot start", addr)

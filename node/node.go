@@ -184,7 +184,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	n.throttle, n.usage = traffic.NewThrottle(n.config.Limits, n.now), usage.NewMeter(n.dir)
 	n.throttle.Tally = n.usage
-	if n.admin, err = listenAdmin(n.dir, n.config.Admin); err != nil {
+	if n.admin, err = listenAdmin(ctx, n.dir, n.config.Admin); err != nil {
 		return err
 	}
 	n.safety = newSafety(n.now)
@@ -225,7 +225,8 @@ const (
 // shutdown.
 func (n *Node) Run(ctx context.Context) error {
 	n.log.Info("node starts", "node", p2p.PeerID(n.keys.Cert.Node), "operator", n.keys.Cert.Name, "network", n.keys.Cert.Network, "addrs", n.host.Addrs())
-	g := &bg.Group{Log: n.log, Rounds: bg.RoundsOf(ctx)}
+	g := &bg.Group{Log: n.log}
+	g.Inherit(ctx)
 	loop := func(name string, every time.Duration, f func(ctx context.Context) error) {
 		g.Go(name, bg.NewLoop(name, every, f, bg.Log(n.log)).Run)
 	}

@@ -27,10 +27,12 @@ import (
 
 	"holdfast/internal/p2p/admit"
 	"holdfast/internal/p2p/conn"
+	"holdfast/internal/system/sockets"
 )
 
 // parts are what a libp2p host is made of.
 type parts struct {
+	machine  sockets.Machine
 	key      crypto.PrivKey
 	security sec.SecureTransport
 	muxers   []tptu.StreamMuxer
@@ -38,7 +40,7 @@ type parts struct {
 	addrs    basichost.AddrsFactory  // nil announces the listening addresses
 	known    func(peer.ID) bool      // whose addresses are never forgotten for room; nil keeps all that are heard
 	dial     time.Duration
-	dialer   tcp.ContextDialer     // nil dials from any port
+	dialer   tcp.ContextDialer
 	metrics  prometheus.Registerer // nil for none
 	early    bool                  // see conn.Early
 }
@@ -62,7 +64,7 @@ type assembly struct {
 // assemble starts a libp2p host that speaks TCP and listens nowhere yet. It does not call libp2p.New,
 // which links QUIC, WebRTC and a dependency injector into the program even where none of them is used.
 func assemble(p parts) (*assembled, error) {
-	open, endDials := context.WithCancel(context.Background())
+	open, endDials := context.WithCancel(sockets.On(context.Background(), p.machine))
 	a := assembly{parts: p, open: open}
 	h, err := a.host()
 	if err != nil {
@@ -149,25 +151,21 @@ func (a *assembly) swarm(bus event.Bus) (*swarm.Swarm, error) {
 	return sw, nil
 }
 
-// addTCP listens without SO_REUSEPORT, so that a second process on a node's port fails.
 func (a *assembly) addTCP(sw *swarm.Swarm) (transport.Upgrader, error) {
 	upgrader, err := tptu.New([]sec.SecureTransport{a.security}, a.muxers, nil, sw.ResourceManager(), a.gater)
 	if err != nil {
 		return nil, err
 	}
-	opts := []tcp.Option{tcp.DisableReuseport(), tcp.WithConnectionTimeout(a.dial)}
-	if a.dialer != nil {
-		opts = append(opts, tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return a.dialer, nil }))
-	}
+	dialer := tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return a.dialer, nil })
 	overTCP := upgrader
 	if a.early {
 		overTCP = conn.Early(upgrader)
 	}
-	direct, err := tcp.NewTCPTransport(overTCP, sw.ResourceManager(), nil, opts...)
+	direct, err := tcp.NewTCPTransport(overTCP, sw.ResourceManager(), nil, dialer, tcp.WithConnectionTimeout(a.dial))
 	if err != nil {
 		return nil, err
 	}
-	return upgrader, sw.AddTransport(endingTCP{direct, a.open})
+	return upgrader, sw.AddTransport(machineTCP{direct, overTCP, a.open})
 }
 
 // declareReachable keeps libp2p from probing: package wayin of the node finds out whether others can dial it.

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 	"holdfast/ledger"
 	"holdfast/p2p/gateway"
 )
@@ -82,6 +83,7 @@ type Config struct {
 // settings is a Config that has been checked and read.
 type settings struct {
 	Config
+	machine   sockets.Machine
 	listen    []ma.Multiaddr
 	announce  []ma.Multiaddr
 	bootstrap []peer.AddrInfo

@@ -17,6 +17,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 )
 
 // This file holds the rule of when a node counts as one that others can dial.
@@ -119,7 +120,7 @@ func (h *Host) whereIs(ctx context.Context, p peer.ID, node ident.PublicKey, in 
 	}
 	own, elsewhere := h.interfaces(), false
 	for _, a := range known {
-		for _, to := range resolve(ctx, a) {
+		for _, to := range h.resolve(ctx, a) {
 			if slices.Contains(out, to) || familyOf(to.Addr())&in == 0 {
 				continue
 			}
@@ -142,17 +143,17 @@ func (h *Host) whereIs(ctx context.Context, p peer.ID, node ident.PublicKey, in 
 }
 
 // resolve returns where an address leads; nowhere if it is a name that nobody knows now.
-func resolve(ctx context.Context, a ma.Multiaddr) (out []netip.AddrPort) {
+func (h *Host) resolve(ctx context.Context, a ma.Multiaddr) (out []netip.AddrPort) {
 	if to, isIP := endpoint(a); isIP {
 		return []netip.AddrPort{to}
 	}
 	family := map[int]string{ma.P_DNS: "ip", ma.P_DNS4: "ip4", ma.P_DNS6: "ip6"}[a[0].Protocol().Code]
-	found, err := net.DefaultResolver.LookupNetIP(ctx, family, a[0].Value())
+	found, err := h.machine.Lookup(ctx, family, a[0].Value())
 	if err != nil {
 		return nil
 	}
 	for _, ip := range found[:min(len(found), maxAddrs)] {
-		out = append(out, netip.AddrPortFrom(ip.Unmap(), tcpPort(a)))
+		out = append(out, netip.AddrPortFrom(ip, tcpPort(a)))
 	}
 	return out
 }
@@ -169,18 +170,12 @@ func hasFamily(own []netip.Addr, to netip.Addr) bool {
 	})
 }
 
-// interfaceAddrs lists this machine's addresses.
-func interfaceAddrs() (out []netip.Addr) {
-	all, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil
+// addrsOf returns a function that lists a machine's addresses; none if they cannot be read.
+func addrsOf(m sockets.Machine) func() []netip.Addr {
+	return func() []netip.Addr {
+		all, _ := m.Addrs()
+		return all
 	}
-	for _, a := range all {
-		if p, err := netip.ParsePrefix(a.String()); err == nil {
-			out = append(out, p.Addr().Unmap())
-		}
-	}
-	return out
 }
 
 // proofs remembers of peers whether they could be dialled when that was tried last.

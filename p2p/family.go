@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-netroute"
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 )
 
 // This file holds in which address families a node can be dialled, and how it is found in the others.
@@ -74,17 +74,11 @@ func (h *Host) SetClosed(closed Families) {
 	h.own.closed = closed
 }
 
-// defaultRoutes returns the addresses from which this machine gets to the internet, one of each family at most.
-// It looks up addresses for documentation in the routing table, and sends nothing.
-func defaultRoutes() (from []netip.Addr) {
-	table, err := netroute.New()
-	if err != nil {
-		return nil
-	}
-	for _, to := range []string{"192.0.2.1", "2001:db8::1"} {
-		_, _, source, _ := table.Route(netip.MustParseAddr(to).AsSlice()) // without a route there is no source
-		if ip, ok := netip.AddrFromSlice(source); ok && scopeOf(ip) > linkLocal {
-			from = append(from, ip.Unmap())
+// defaultRoutes returns the addresses from which a machine gets to the internet, one of each family at most.
+func defaultRoutes(m sockets.Machine) (from []netip.Addr) {
+	for _, route := range m.DefaultRoutes() {
+		if route.Source.IsValid() && scopeOf(route.Source) > linkLocal {
+			from = append(from, route.Source)
 		}
 	}
 	return from

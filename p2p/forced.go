@@ -6,9 +6,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
-	"github.com/libp2p/go-libp2p/core/transport"
-	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
-	ma "github.com/multiformats/go-multiaddr"
 )
 
 // This file holds how a host closes safely during a dial that must not use a relay. libp2p sorts the
@@ -42,20 +39,4 @@ func (a *assembled) Close() error {
 	a.endDials()
 	a.forced.wait()
 	return a.BasicHost.Close()
-}
-
-// endingTCP is the TCP transport, with dials that fail once a context has ended.
-type endingTCP struct {
-	*tcp.TcpTransport
-	open context.Context
-}
-
-// DialWithUpdates implements transport.DialUpdater, which libp2p prefers to Dial.
-func (t endingTCP) DialWithUpdates(
-	ctx context.Context, a ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate,
-) (transport.CapableConn, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(t.open, cancel)()
-	return t.TcpTransport.DialWithUpdates(ctx, a, p, updates)
 }

@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/p2p/admit"
 	"holdfast/internal/p2p/conn"
 	machine "holdfast/internal/system/memory"
+	"holdfast/internal/system/sockets"
 	"holdfast/p2p/rpc"
 )
 
@@ -86,15 +87,16 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.machine = sockets.Of(ctx)
 	nodes := newDirectory()
 	dials := newDialGuard(nodes, t)
 	moved := conn.NewTraffic(s.Rates.Up, s.Rates.Down)
 	if s.isEager() {
 		moved.KeepLives()
 	}
-	own := newOwnAddrs(s.announce, dials)
+	own := newOwnAddrs(s.machine, s.announce, dials)
 	if own.name = s.HostName; s.isNode() {
-		own.routes = defaultRoutes()
+		own.routes = defaultRoutes(s.machine)
 	}
 	key, err := identity(s.Key)
 	if err != nil {
@@ -110,12 +112,12 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 	}
 	h := &Host{
 		settings: s, timing: t, host: transport, cert: s.Certificate, traffic: moved, runID: 1 + rand.Int64N(1<<31),
-		interfaces: interfaceAddrs, own: own, prover: prover, neighbourhood: newNeighbourhood(), reservations: newReservations(),
+		interfaces: own.interfaces, own: own, prover: prover, neighbourhood: newNeighbourhood(), reservations: newReservations(),
 		nodes: nodes, dials: dials, news: newSignal(), lost: make(chan struct{}, 1), publisher: newPublisher(), memory: newMemory(),
 		handlers: make(map[string]network.StreamHandler), protected: make(map[peer.ID]ident.PublicKey),
 	}
 	h.shelf = newShelf(maxStored, machine.Pick(8<<20, 16<<20, maxStoredBytes), placeOf(transport.ID()), h.ownerOf)
-	h.alive, h.die = context.WithCancel(context.Background())
+	h.alive, h.die = context.WithCancel(sockets.On(context.Background(), s.machine))
 	transport.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConnect, DisconnectedF: h.onDisconnect})
 	if err := openHost(h, transport); err != nil {
 		return nil, errors.Join(err, h.Close())

@@ -1,20 +1,21 @@
 package p2p
 
 import (
-	"net"
 	"net/netip"
+
+	"holdfast/internal/system/sockets"
 )
 
 // MayName reports whether an address may be dialled that a client at another address has named.
 // The zero client counts as a public one. This machine's own addresses count as loopback.
 func MayName(client, addr netip.Addr) bool {
-	own, err := net.InterfaceAddrs()
+	own, err := sockets.System{}.Addrs()
 	if err != nil {
 		return false
 	}
 	judge := func(ip netip.Addr) scope {
 		for _, a := range own {
-			if p, err := netip.ParsePrefix(a.String()); err == nil && unwrap(p.Addr()) == unwrap(ip) {
+			if unwrap(a) == unwrap(ip) {
 				return loopback
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 )
 
 // This file holds the rule of which addresses a host tells whom.
@@ -52,9 +53,9 @@ const observedFor = 15 * time.Minute
 // maxTied bounds the observed addresses of one family that are told.
 const maxTied = 3
 
-func newOwnAddrs(announce []ma.Multiaddr, dials *dialGuard) *ownAddrs {
+func newOwnAddrs(m sockets.Machine, announce []ma.Multiaddr, dials *dialGuard) *ownAddrs {
 	return &ownAddrs{
-		announce: announce, dials: dials, interfaces: interfaceAddrs, now: time.Now,
+		announce: announce, dials: dials, interfaces: addrsOf(m), now: time.Now,
 		observed: make(map[ident.PublicKey]map[bool]observation),
 	}
 }

@@ -9,11 +9,13 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 	ma "github.com/multiformats/go-multiaddr"
+
+	"holdfast/internal/system/sockets"
 )
 
 // ownAt is what a host with these addresses of its own tells, at a time that the test sets.
 func ownAt(now *time.Time, interfaces ...string) *ownAddrs {
-	o := newOwnAddrs(nil, guardAt(now))
+	o := newOwnAddrs(sockets.System{}, nil, guardAt(now))
 	o.now = func() time.Time { return *now }
 	o.interfaces = func() (out []netip.Addr) {
 		for _, ip := range interfaces {

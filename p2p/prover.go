@@ -13,6 +13,7 @@ import (
 	"github.com/multiformats/go-multistream"
 
 	"holdfast/internal/p2p/conn"
+	"holdfast/internal/system/sockets"
 )
 
 // prover finds out whether a peer answers at an address, without a connection that lasts. The
@@ -32,7 +33,7 @@ func (h *Host) dialFresh(ctx context.Context, p peer.ID, at netip.AddrPort) erro
 	if h.alive.Err() != nil {
 		return ErrClosed
 	}
-	c, err := (&net.Dialer{Timeout: h.timing.prove}).DialContext(ctx, "tcp", at.String())
+	c, err := h.machine.Dial(ctx, "tcp", at.String(), sockets.Dialer{Timeout: h.timing.prove})
 	if err != nil {
 		return err
 	}

@@ -172,7 +172,7 @@ func (h *Host) watchOwnAddrs() {
 	way := func() string { return fmt.Sprint(h.direct(), h.own.closedIn(), h.relays()) }
 	var told attempt
 	for last := way(); h.sleep(h.timing.look()); {
-		h.own.route(defaultRoutes())
+		h.own.route(defaultRoutes(h.machine))
 		if now := way(); now != last && !time.Now().Before(told.next) {
 			last, told = now, told.after(time.Now(), h.timing)
 			absent := slices.DeleteFunc(h.drawn(), h.isConnected)

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
-	"github.com/libp2p/go-reuseport"
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/p2p/admit"
+	"holdfast/internal/system/sockets"
 )
 
 // This file holds the local port of a host's outgoing connections. A hole can be punched only from a port
@@ -60,7 +60,7 @@ func (p *punchPort) DialContext(ctx context.Context, family, address string) (ne
 			return c, err
 		}
 	}
-	return new(net.Dialer).DialContext(ctx, family, address)
+	return sockets.Dial(ctx, family, address)
 }
 
 // isLocalFailure reports whether another local port may do better: this one is taken, or already
@@ -70,8 +70,7 @@ func isLocalFailure(err error) bool {
 }
 
 func (p *punchPort) dial(ctx context.Context, family string, to netip.AddrPort) (net.Conn, error) {
-	d := net.Dialer{LocalAddr: &net.TCPAddr{Port: int(p.number)}, Control: reuseport.Control}
-	return d.DialContext(ctx, family, to.String())
+	return sockets.Dialer{Port: p.number}.DialContext(ctx, family, to.String())
 }
 
 // punch connects to an address that a peer has offered. libp2p also passes the peer's other addresses.

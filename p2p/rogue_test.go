@@ -20,6 +20,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
@@ -52,7 +53,7 @@ func rogueAt(t testing.TB, key ident.PrivateKey, listen string) *rogue {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := assemble(parts{key: id, security: security, muxers: muxers, dial: time.Minute})
+	h, err := assemble(parts{machine: sockets.System{}, dialer: sockets.Dialer{}, key: id, security: security, muxers: muxers, dial: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

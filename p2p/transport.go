@@ -54,7 +54,7 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 		return nil, fmt.Errorf("start network: %w", err)
 	}
 	h, err := assemble(parts{
-		key: key, security: conn.Secure(below, moved), muxers: muxers,
+		machine: s.machine, key: key, security: conn.Secure(below, moved), muxers: muxers,
 		gater: guard, addrs: own.forAll, dial: t.dial, dialer: guard.port, metrics: s.Registerer, early: s.isEager(),
 		known: func(p peer.ID) bool {
 			e := guard.known(p)

@@ -11,6 +11,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/sockets"
 	"holdfast/ledger"
 )
 
@@ -133,7 +134,7 @@ func TestNodesMoveToTheirOwnRelays(t *testing.T) {
 
 // A node that is open in one family is reached in the other through a relay that has both.
 func TestRelayForTheOtherFamily(t *testing.T) {
-	if !slices.Contains(interfaceAddrs(), netip.IPv6Loopback()) {
+	if !slices.Contains(addrsOf(sockets.System{})(), netip.IPv6Loopback()) {
 		t.Skip("needs IPv6 on loopback")
 	}
 	const four, six = "/ip4/127.0.0.1/tcp/0", "/ip6/::1/tcp/0"

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/node"
 )
 
@@ -20,7 +21,7 @@ func (n *Network) Readyz(ctx context.Context, name string) (text string, ready b
 	if err != nil {
 		return "", false, err
 	}
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	client := http.Client{Transport: &http.Transport{DialContext: sockets.Dial, DisableKeepAlives: true}}
 	answer, err := client.Do(r)
 	if err != nil {
 		return "", false, err

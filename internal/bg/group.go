@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"holdfast/internal/system/sockets"
 )
 
 // Group owns goroutines: each has a name, and all of them end with Close. The zero
@@ -15,8 +17,9 @@ import (
 type Group struct {
 	// Log is told of goroutines that fail; nil is slog.Default.
 	Log *slog.Logger
-	// Rounds learns of the loops that the goroutines run; it may be nil.
-	Rounds *Rounds
+
+	rounds  *Rounds
+	machine sockets.Machine
 
 	mu     sync.Mutex
 	tasks  map[*task]struct{}
@@ -28,10 +31,13 @@ type task struct {
 	cancel context.CancelFunc
 }
 
+// Inherit gives the group's goroutines the Rounds and the machine of a context. It must precede Go.
+func (g *Group) Inherit(ctx context.Context) { g.rounds, g.machine = RoundsOf(ctx), sockets.Of(ctx) }
+
 // Go runs f in a goroutine. Its context ends with Close. An error of f, other than
 // context.Canceled, is logged. After Close, f is not run, and Go returns false.
 func (g *Group) Go(name string, f func(ctx context.Context) error) bool {
-	ctx, cancel := context.WithCancel(WithRounds(context.Background(), g.Rounds))
+	ctx, cancel := context.WithCancel(WithRounds(sockets.On(context.Background(), g.machine), g.rounds))
 	t := &task{name, cancel}
 	if !g.add(t) {
 		cancel()

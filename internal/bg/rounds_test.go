@@ -14,7 +14,8 @@ import (
 func TestRoundsCallTheLoopsThatRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rounds, broken := &bg.Rounds{}, errors.New("broken")
-		g := &bg.Group{Rounds: rounds}
+		g := &bg.Group{}
+		g.Inherit(bg.WithRounds(t.Context(), rounds))
 		for _, name := range []string{"audit", "audit", "repair"} {
 			g.Go(name, bg.NewLoop(name, time.Hour, func(context.Context) error { return broken }, bg.Log(slog.New(slog.DiscardHandler))).Run)
 		}

@@ -15,6 +15,7 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/sockets"
 )
 
 // A task is a POST to taskPath+NAME with the token. The request's body is one frame with the arguments, and then
@@ -124,7 +125,7 @@ func (c *Client) call(ctx context.Context, name string, args []byte, streams Str
 	broken := func(err error) error {
 		return cmp.Or(ctx.Err(), input.failure(), fmt.Errorf("%w: %w", ErrBrokenOff, err))
 	}
-	response, err := (&http.Transport{DisableKeepAlives: true, DisableCompression: true, WriteBufferSize: 64 << 10}).RoundTrip(r)
+	response, err := (&http.Transport{DialContext: sockets.Dial, DisableKeepAlives: true, DisableCompression: true, WriteBufferSize: 64 << 10}).RoundTrip(r)
 	if err != nil {
 		return end, broken(err)
 	}

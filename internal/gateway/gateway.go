@@ -110,7 +110,8 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 		return nil, err
 	}
 	g := &Gateway{cfg: c, unlock: func() {}, tasks: tasks(), failed: make(chan error, 1)}
-	g.work.Log, g.work.Rounds = slog.New(slog.DiscardHandler), bg.RoundsOf(ctx)
+	g.work.Log = slog.New(slog.DiscardHandler)
+	g.work.Inherit(ctx)
 	g.notOpen("the gateway is starting")
 	if !c.ReadOnly {
 		var running *place

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/sockets"
 	"holdfast/internal/webpage"
 )
 
@@ -71,7 +72,7 @@ func Listen(ctx context.Context, a Address, warn func(string)) (*Listener, error
 	if port, ok := strings.CutPrefix(strings.ToLower(at), "localhost:"); ok { // a resolver could name any address
 		at = "127.0.0.1:" + port
 	}
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", at)
+	l, err := sockets.Listen(ctx, "tcp", at)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrListen, err)
 	}

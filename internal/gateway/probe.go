@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/vault/local"
 )
 
@@ -44,7 +45,7 @@ func probe(ctx context.Context, url string) error {
 		return err
 	}
 	// The certificate is for other names. Nothing secret is sent, and only the status is read.
-	response, err := (&http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}).RoundTrip(r)
+	response, err := (&http.Transport{DialContext: sockets.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}).RoundTrip(r)
 	if err != nil {
 		return err
 	}

@@ -122,7 +122,7 @@ func (r *run) awaitChange(ctx context.Context) Settings {
 }
 
 func (r *run) listen(ctx context.Context) error {
-	l, err := reach.Listen(r.settings.Reach, r.Log)
+	l, err := reach.Listen(ctx, r.settings.Reach, r.Log)
 	if err != nil {
 		r.report(func(told *Report) {
 			if told.Failure != err.Error() {

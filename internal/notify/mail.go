@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/wneessen/go-mail"
+
+	"holdfast/internal/system/sockets"
 )
 
 // serverLimit is how many bytes a mail server may send in one session.
@@ -60,7 +62,7 @@ func (c Config) sendMail(ctx context.Context, to string, l Letter) error {
 	if err != nil {
 		return err
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", net.JoinHostPort(s.host, s.port))
+	conn, err := sockets.Dial(ctx, "tcp", net.JoinHostPort(s.host, s.port))
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/internal/visible"
 )
 
@@ -97,7 +98,7 @@ func exchange(ctx context.Context, method string, q request) (answer, error) {
 	if method == http.MethodPost {
 		r.Header.Set("Content-Type", kind)
 	}
-	got, err := (&http.Client{CheckRedirect: withMessage}).Do(r)
+	got, err := (&http.Client{Transport: sockets.WebTransport(), CheckRedirect: withMessage}).Do(r)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err
 	}

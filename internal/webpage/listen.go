@@ -12,6 +12,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"holdfast/internal/system/sockets"
 )
 
 // ErrAddress refuses an address that other machines could reach.
@@ -23,7 +25,7 @@ func Listen(ctx context.Context, address string) (net.Listener, error) {
 	if err != nil || !at.Addr().IsLoopback() {
 		return nil, fmt.Errorf("%q is %w", address, ErrAddress)
 	}
-	return new(net.ListenConfig).Listen(ctx, "tcp", at.String())
+	return sockets.Listen(ctx, "tcp", at.String())
 }
 
 // Serve answers until ctx ends, and then breaks off the answers that are running.

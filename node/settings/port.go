@@ -5,6 +5,8 @@ import (
 	"net"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/system/sockets"
 )
 
 const (
@@ -47,9 +49,5 @@ func ipVersion(host string) string {
 }
 
 func tryPort(host string, port int) error {
-	l, err := net.Listen("tcp"+ipVersion(host), net.JoinHostPort(host, strconv.Itoa(port)))
-	if err != nil {
-		return err
-	}
-	return l.Close()
+	return sockets.Try(sockets.System{}, "tcp"+ipVersion(host), net.JoinHostPort(host, strconv.Itoa(port)))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"time"
@@ -20,6 +19,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/p2p"
 )
 
@@ -65,7 +65,8 @@ func newTransport(key crypto.PrivKey) (*tcp.TcpTransport, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tcp.NewTCPTransport(up, nil, nil, tcp.DisableReuseport())
+	dialer := tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return sockets.Dialer{}, nil })
+	return tcp.NewTCPTransport(up, nil, nil, tcp.DisableReuseport(), dialer)
 }
 
 // dial tries all addresses at once, and keeps the first connection.
@@ -115,7 +116,7 @@ var ErrScope = errors.New("it is not dialled, because it is more private than th
 
 // dialAt dials the very addresses that it has judged, so a name cannot change its meaning in between.
 func (p *Peer) dialAt(ctx context.Context, t *tcp.TcpTransport, addr ma.Multiaddr) (transport.CapableConn, error) {
-	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", addr[0].Value())
+	ips, err := sockets.Of(ctx).Lookup(ctx, "ip", addr[0].Value())
 	if err == nil {
 		err = ErrScope
 	}
@@ -123,7 +124,7 @@ func (p *Peer) dialAt(ctx context.Context, t *tcp.TcpTransport, addr ma.Multiadd
 	for _, ip := range ips[:min(len(ips), maxPerName)] {
 		var host ma.Multiaddr
 		var conn transport.CapableConn
-		if host, err = manet.FromIP(ip.Unmap().AsSlice()); err != nil {
+		if host, err = manet.FromIP(ip.AsSlice()); err != nil {
 			continue
 		}
 		if conn, err = t.Dial(ctx, append(host, addr[1]), p.id); err == nil {

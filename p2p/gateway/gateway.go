@@ -13,6 +13,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"holdfast/internal/system/sockets"
 )
 
 // Auto has Find look for the router.
@@ -64,6 +66,8 @@ func Find(ctx context.Context, where string) (Gateway, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case !sockets.IsReal(ctx):
+		return nil, ErrNone
 	case at == nil:
 		return search(ctx)
 	case at.Scheme == "natpmp":

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	natpmp "github.com/jackpal/go-nat-pmp"
-	"github.com/libp2p/go-netroute"
+
+	"holdfast/internal/system/sockets"
 )
 
 // pmp is a router that speaks NAT-PMP.
@@ -19,17 +20,12 @@ const pmpPatience = 3 * time.Second
 
 // searchPMP asks the router by which this machine gets to the internet.
 func searchPMP(ctx context.Context) (Gateway, error) {
-	routes, err := netroute.New()
-	if err != nil {
-		return nil, oneLine(err)
+	for _, route := range sockets.Of(ctx).DefaultRoutes() {
+		if route.Router.Is4() {
+			return newPMP(ctx, route.Router.AsSlice())
+		}
 	}
-	// Linux routes 0.0.0.0 to loopback, so an address for documentation stands for the
-	// internet. Nothing is sent to it.
-	_, at, _, err := routes.Route(net.IPv4(192, 0, 2, 1))
-	if err != nil || at == nil {
-		return nil, fmt.Errorf("%w: this machine has no default route", ErrNone)
-	}
-	return newPMP(ctx, at)
+	return nil, fmt.Errorf("%w: this machine has no default route", ErrNone)
 }
 
 // newPMP returns the router at an address if it answers.

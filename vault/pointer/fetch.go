@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"holdfast/internal/system/sockets"
 )
 
 // Limits of one lookup.
@@ -82,7 +84,7 @@ func (p Place) read(ctx context.Context, dns Resolver) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: maxAnswer}
+	transport := &http.Transport{DialContext: sockets.Dial, ForceAttemptHTTP2: true, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: maxAnswer}
 	resp, err := (&http.Client{Transport: transport, CheckRedirect: mayFollow}).Do(req)
 	if err != nil {
 		return "", err

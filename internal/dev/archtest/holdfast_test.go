@@ -76,7 +76,10 @@ func TestArchitecture(t *testing.T) {
 // libp2p is known below p2p alone.
 func TestLibp2pStaysBelowP2P(t *testing.T) {
 	eachSystem(t, func(t *testing.T, goos string) {
-		for _, pkg := range graph(t, goos).Importers("github.com/libp2p/", module+"/p2p", module+"/internal/p2p") {
+		below := []string{module + "/p2p", module + "/internal/p2p"}
+		// Two libraries for routes and ports have the same maker, and know nothing of libp2p.
+		importers := graph(t, goos).Importers("github.com/libp2p/", append(below, module+"/internal/system/sockets")...)
+		for _, pkg := range append(importers, graph(t, goos).Importers("github.com/libp2p/go-libp2p", below...)...) {
 			t.Errorf("%s imports libp2p", pkg)
 		}
 	})

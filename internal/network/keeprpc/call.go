@@ -86,7 +86,7 @@ func (c *Client) awaitCall(ctx context.Context) (*direct.Channel, error) {
 
 func (c *Client) listen(ctx context.Context) (net.Listener, error) {
 	for {
-		l, err := reach.Listen(reach.Config{Listen: c.config.Calls.Listen}, nil)
+		l, err := reach.Listen(ctx, reach.Config{Listen: c.config.Calls.Listen}, nil)
 		if err == nil {
 			return l, nil
 		}

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/p2p/direct"
+	"holdfast/internal/system/sockets"
 )
 
 // ClientConfig says who asks which friend for which space.
@@ -104,7 +105,7 @@ func (c *Client) Skew(ctx context.Context) (time.Duration, error) {
 }
 
 func (c *Client) connection(ctx context.Context) (*connection, error) {
-	a, err := c.attempt()
+	a, err := c.attempt(sockets.Of(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +117,7 @@ func (c *Client) connection(ctx context.Context) (*connection, error) {
 	}
 }
 
-func (c *Client) attempt() (*attempt, error) {
+func (c *Client) attempt(m sockets.Machine) (*attempt, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -128,7 +129,7 @@ func (c *Client) attempt() (*attempt, error) {
 	a := &attempt{done: make(chan struct{})}
 	c.current = a
 	c.start(func(ctx context.Context) {
-		a.connection, a.err = c.connect(ctx)
+		a.connection, a.err = c.connect(sockets.On(ctx, m))
 		close(a.done)
 		if a.err == nil {
 			a.connection.watch(ctx)

@@ -6,7 +6,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"syscall"
+
+	"holdfast/internal/system/sockets"
 )
 
 // This file holds the rule that keeps a peer from directing this machine into its own network.
@@ -31,8 +32,7 @@ func Beside(typed, announced []Endpoint) (added []Endpoint) {
 
 // Dial connects by TCP. It judges a name by the addresses that it resolves to.
 func (e Endpoint) Dial(ctx context.Context) (net.Conn, error) {
-	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return e.admit(resolved) }}
-	return d.DialContext(ctx, "tcp", e.String())
+	return sockets.Dialer{Admit: e.admit}.DialContext(ctx, "tcp", e.String())
 }
 
 func (e Endpoint) admit(resolved string) error {
@@ -57,11 +57,8 @@ func MayChange(endpoints []Endpoint) bool {
 
 // Here returns a Config that listens on all addresses if this machine does not have the one that it names.
 func (c Config) Here() Config {
-	probe, err := listenAt(netip.AddrPortFrom(c.Listen.Addr(), 0))
-	if err != nil {
+	if sockets.Try(sockets.System{}, "tcp", netip.AddrPortFrom(c.Listen.Addr(), 0).String()) != nil {
 		c.Listen = netip.AddrPortFrom(netip.IPv4Unspecified(), c.Listen.Port())
-		return c
 	}
-	_ = probe.Close() // nothing has used it
 	return c
 }

@@ -3,12 +3,12 @@ package reach
 import (
 	"cmp"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/p2p/gateway"
 )
 
@@ -94,21 +94,12 @@ func firstFree(ip netip.Addr, first uint16, taken []uint16) (_ netip.AddrPort, e
 			continue
 		}
 		tried++
-		var l net.Listener
-		if l, err = listenAt(netip.AddrPortFrom(ip, port)); err == nil {
-			return netip.AddrPortFrom(ip, port), l.Close()
+		at := netip.AddrPortFrom(ip, port)
+		if err = sockets.Try(sockets.System{}, "tcp", at.String()); err == nil {
+			return at, nil
 		}
 	}
 	return netip.AddrPort{}, fmt.Errorf("find a free port from %d on: %w", first, err)
-}
-
-// listenAt takes both versions of IP for an unspecified address.
-func listenAt(at netip.AddrPort) (net.Listener, error) {
-	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at))
-	if err != nil {
-		return nil, err
-	}
-	return l, nil
 }
 
 // Continuing returns c with the port of an earlier, complete Config, and with its address and router unless c has its own.

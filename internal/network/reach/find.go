@@ -5,6 +5,8 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+
+	"holdfast/internal/system/sockets"
 )
 
 // maxOwn limits the endpoints that come from interfaces, since a person may have to type them from a kit.
@@ -20,7 +22,7 @@ type Found struct {
 // Find returns the endpoints of a complete Config. It asks the router for the port, which takes some seconds.
 func Find(ctx context.Context, c Config) (f Found) {
 	port := c.Listen.Port()
-	own := ownEndpoints(c.Listen)
+	own := ownEndpoints(sockets.Of(ctx), c.Listen)
 	if c.AsksRouter() {
 		var outside netip.AddrPort
 		if outside, f.Router = (&forwarder{config: c}).ask(ctx); f.Router == nil {
@@ -50,10 +52,10 @@ func farthestFirst(all []Endpoint) []Endpoint {
 }
 
 // ownEndpoints returns loopback only for a machine that has nothing else.
-func ownEndpoints(listen netip.AddrPort) (all []Endpoint) {
+func ownEndpoints(m sockets.Machine, listen netip.AddrPort) (all []Endpoint) {
 	ips := []netip.Addr{listen.Addr()}
 	if listen.Addr().IsUnspecified() {
-		ips = interfaceAddrs()
+		ips = interfaceAddrs(m)
 	}
 	for _, ip := range ips {
 		if e, err := endpointAt(ip.String(), listen.Port()); err == nil {

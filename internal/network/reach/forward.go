@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/p2p/gateway"
 )
 
@@ -101,8 +102,8 @@ func (f *Forwarding) Close() {
 }
 
 // Listen listens where a complete Config says, and keeps the port forwarded until the listener is closed. The log may be nil.
-func Listen(c Config, log *slog.Logger) (net.Listener, error) {
-	l, err := listenAt(c.Listen)
+func Listen(ctx context.Context, c Config, log *slog.Logger) (net.Listener, error) {
+	l, err := sockets.Listen(ctx, "tcp", c.Listen.String()) // an unspecified address takes both versions of IP
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,11 @@
 package reach
 
 import (
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
+
+	"holdfast/internal/system/sockets"
 )
 
 // This file holds the rule of which of its own addresses a machine announces.
@@ -13,21 +14,17 @@ import (
 const subnetBits = 64
 
 // interfaceAddrs leaves out the bridges of containers, and all but one address of IPv6.
-func interfaceAddrs() (all []netip.Addr) {
-	interfaces, _ := net.Interfaces() // without any, the machine is reached on loopback
-	unfit := unfitAddrs()
+func interfaceAddrs(m sockets.Machine) (all []netip.Addr) {
 	var six netip.Addr
-	for _, in := range interfaces {
+	for _, in := range m.Interfaces() {
 		isBridge := slices.ContainsFunc([]string{"docker", "podman", "virbr", "br-"}, func(p string) bool { return strings.HasPrefix(in.Name, p) })
-		if in.Flags&net.FlagUp == 0 || isBridge {
+		if isBridge {
 			continue
 		}
-		addrs, _ := in.Addrs()
 		var sixes []netip.Addr
-		for _, a := range addrs {
-			prefix, _ := netip.ParsePrefix(a.String())
-			switch ip := prefix.Addr(); {
-			case !ip.IsGlobalUnicast(), slices.Contains(unfit, ip):
+		for _, ip := range in.Addrs {
+			switch {
+			case !ip.IsGlobalUnicast():
 			case ip.Is4():
 				all = append(all, ip)
 			default:

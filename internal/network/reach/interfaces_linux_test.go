@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"holdfast/internal/system/sockets"
 )
 
 func TestAnnouncedAddressFollowsThePrefix(t *testing.T) {
@@ -43,7 +45,7 @@ func TestAnnouncedAddressFollowsThePrefix(t *testing.T) {
 		{"a prefix that is deprecated from the start", "add 2001:db8:c::1/64 preferred_lft 0", "2001:db8:b::1"},
 	} {
 		ip("address " + step.command + " dev lan")
-		if got, want := fmt.Sprint(interfaceAddrs()), "["+strings.TrimSpace("192.0.2.1 "+step.want)+"]"; got != want {
+		if got, want := fmt.Sprint(interfaceAddrs(sockets.System{})), "["+strings.TrimSpace("192.0.2.1 "+step.want)+"]"; got != want {
 			t.Errorf("%s: %s, want %s", step.event, got, want)
 		}
 	}

@@ -93,7 +93,7 @@ func TestPortIsForwardedWhileItIsOpen(t *testing.T) {
 	if err != nil || c.Listen.Port() < busy.Port()+2 {
 		t.Fatalf("%+v beside %s: %v", c, busy, err)
 	}
-	l, err := Listen(c, nil)
+	l, err := Listen(t.Context(), c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/ondemand"
+	"holdfast/internal/system/sockets"
 	"holdfast/p2p"
 )
 
@@ -47,11 +48,7 @@ func listenOf(l seats.Layout, seat seats.Seat) []string {
 }
 
 func tryListen(ip string, port int) error {
-	listener, err := net.Listen("tcp", net.JoinHostPort(ip, strconv.Itoa(port)))
-	if err != nil {
-		return err
-	}
-	return listener.Close()
+	return sockets.Try(sockets.System{}, "tcp", net.JoinHostPort(ip, strconv.Itoa(port)))
 }
 
 func freePort(l seats.Layout) (port int, err error) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -18,6 +17,7 @@ import (
 
 	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/sockets"
 	"holdfast/s3key"
 )
 
@@ -162,7 +162,7 @@ func (d *platformDay) serve(ctx context.Context, machine, flags string, awaited 
 
 // openRoute gives the trustee a webhook on loopback, which passes on the first alarm of a loss. It closes when ctx ends.
 func (d *platformDay) openRoute(ctx context.Context) error {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	l, err := sockets.Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}

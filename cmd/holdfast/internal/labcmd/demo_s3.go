@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/servecmd"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/system/sockets"
 	"holdfast/testnet"
 )
 
@@ -79,7 +79,7 @@ func (s *story) startForS3(ctx context.Context, m demoS3Message) error {
 
 // freeOrAny returns an address of loopback, or one with any port if another program has it.
 func freeOrAny(ctx context.Context, address string) string {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	l, err := sockets.Listen(ctx, "tcp", address)
 	if err != nil || l.Close() != nil {
 		return "127.0.0.1:0"
 	}

@@ -2,7 +2,6 @@ package nodecmd
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/system/sockets"
 	"holdfast/internal/typed"
 	"holdfast/p2p"
 )
@@ -115,10 +115,14 @@ func printHostName(ctx context.Context, a *cli.App, name string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	if found, err := net.DefaultResolver.LookupHost(ctx, name); err != nil {
+	if found, err := sockets.Of(ctx).Lookup(ctx, "ip", name); err != nil {
 		a.Warn("%s leads nowhere yet; check its spelling, and the service that keeps it up to date", name)
 	} else {
-		a.Say("it leads to %s now, which must be this machine's public address", strings.Join(found, ", "))
+		var addrs []string
+		for _, ip := range found {
+			addrs = append(addrs, ip.String())
+		}
+		a.Say("it leads to %s now, which must be this machine's public address", strings.Join(addrs, ", "))
 	}
 	a.Say("kits that were printed earlier lack the name; to print one again: holdfast vault paper --phrase-file KIT")
 }

@@ -18,12 +18,16 @@ import (
 
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/system/sockets"
 )
 
 const (
 	maxRedirects = 3
 	rawAtOnce    = 8
 )
+
+// web keeps the connections to gateways between requests.
+var web = sockets.WebTransport()
 
 var errAbsent = errors.New("the gateway lacks the block")
 
@@ -137,7 +141,7 @@ func (o *Origin) get(ctx context.Context, c cid.Cid, format string, read func(io
 		return err
 	}
 	req.Header.Set("Accept", "application/vnd.ipld."+format)
-	resp, err := (&http.Client{CheckRedirect: sameHost}).Do(req)
+	resp, err := (&http.Client{Transport: web, CheckRedirect: sameHost}).Do(req)
 	if err != nil {
 		// The URL is left out: it may hold a credential, and the pin's owner reads this.
 		return cmp.Or(context.Cause(ctx), errors.Unwrap(err), err)

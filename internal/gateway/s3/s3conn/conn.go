@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/s3key"
 )
 
@@ -40,7 +41,7 @@ type Conn struct {
 
 // Dial connects to HOST:PORT. The connection is closed when ctx ends.
 func Dial(ctx context.Context, addr string, key s3key.Key) (*Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	conn, err := sockets.Dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

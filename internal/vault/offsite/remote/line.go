@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"holdfast/internal/system/sockets"
 )
 
 const (
@@ -28,7 +30,7 @@ type line struct {
 func newLine(roots *x509.CertPool, o Options) *line {
 	connect := o.Dial
 	if connect == nil {
-		connect = (&net.Dialer{Timeout: dialLimit}).DialContext
+		connect = sockets.Dialer{Timeout: dialLimit}.DialContext
 	}
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := connect(ctx, network, address)

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/node/join"
 	"holdfast/internal/node/keeper"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/system/sockets"
 	"holdfast/internal/typed"
 	"holdfast/node"
 	"holdfast/node/identity"
@@ -133,7 +134,7 @@ func (s Site) enter(ctx context.Context, name string, o Offer, admit admission) 
 	if again {
 		n, err = s.admitAgain(name, o.Config.Network, admit)
 	} else {
-		n, err = s.admitNew(identity.DraftConfig{Dir: s.Dir, OperatorKey: key, Name: name, Config: o.Config, Now: o.now}, admit)
+		n, err = s.admitNew(sockets.Of(ctx), identity.DraftConfig{Dir: s.Dir, OperatorKey: key, Name: name, Config: o.Config, Now: o.now}, admit)
 	}
 	if err != nil {
 		return e, err
@@ -150,7 +151,7 @@ func (s Site) enter(ctx context.Context, name string, o Offer, admit admission) 
 	return e, err
 }
 
-func (s Site) admitNew(c identity.DraftConfig, admit admission) (n *pass.Network, err error) {
+func (s Site) admitNew(m sockets.Machine, c identity.DraftConfig, admit admission) (n *pass.Network, err error) {
 	if c.Config.Capacity, err = fitDisk(s.Dir, c.Config.Capacity); err != nil {
 		return nil, err
 	}
@@ -158,7 +159,7 @@ func (s Site) admitNew(c identity.DraftConfig, admit admission) (n *pass.Network
 	if err != nil {
 		return nil, err
 	}
-	if err = checkPorts(d.Config.Listen); err == nil {
+	if err = checkPorts(m, d.Config.Listen); err == nil {
 		n, err = admit(join.Node{Dir: s.Dir, Key: d.Node, Cert: d.Signed, Save: func(bootstrap []string) error {
 			d.Config.Bootstrap = bootstrap
 			return d.Commit()

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"holdfast/internal/system/sockets"
 	"holdfast/node/settings"
 	"holdfast/node/volume"
 )
@@ -46,18 +47,14 @@ func fit(offer, free int64) (capacity int64, ok bool) {
 }
 
 // checkPorts tries addresses that settings.Config.Validate has accepted.
-func checkPorts(listen []string) error {
+func checkPorts(m sockets.Machine, listen []string) error {
 	for _, a := range listen {
 		parts := strings.Split(a, "/")
 		version, isIP := strings.CutPrefix(parts[1], "ip")
 		if !isIP {
 			continue
 		}
-		l, err := net.Listen("tcp"+version, net.JoinHostPort(parts[2], parts[4]))
-		if err == nil {
-			err = l.Close()
-		}
-		if err != nil {
+		if err := sockets.Try(m, "tcp"+version, net.JoinHostPort(parts[2], parts[4])); err != nil {
 			return fmt.Errorf("%w: %w", ErrListen, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package reach
+package sockets
 
 import (
 	"net/netip"

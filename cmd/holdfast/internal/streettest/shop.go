@@ -1,0 +1,131 @@
+package streettest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/cmd/holdfast/internal/root"
+	"holdfast/internal/dev/virtualnet"
+	"holdfast/internal/node/nodehost"
+	"holdfast/node"
+	"holdfast/vault/local"
+)
+
+// Shop is one machine with its user's folders, and perhaps a node.
+type Shop struct {
+	Name    string
+	Machine *virtualnet.Machine
+	Line    virtualnet.Line // with which it was added
+	Dir     string
+
+	street   *Street
+	stopNode func() // nil unless the node runs
+}
+
+// Path returns a path in the shop's folder.
+func (s *Shop) Path(name ...string) string { return filepath.Join(s.Dir, filepath.Join(name...)) }
+
+// Home returns the folders of the shop's user.
+func (s *Shop) Home() local.Home { return local.Home{Dir: s.Path("home"), Cache: s.Path("cache")} }
+
+// NodeDir returns the folder of the shop's node.
+func (s *Shop) NodeDir() string { return s.Path("node") }
+
+// Context returns a context for work on the shop's machine.
+func (s *Shop) Context() context.Context { return s.Machine.Context(s.street.Context()) }
+
+// Result is how a command has ended.
+type Result struct {
+	Code     int
+	Out, Err string
+	Took     time.Duration
+}
+
+// Try types a command. Commands find their folders through the environment of the process, so only one shop can
+// type at a time. Shops that work at once use the library, with Home.
+func (s *Shop) Try(ctx context.Context, args ...string) Result {
+	for name, value := range map[string]string{
+		"HOME": s.Dir, local.EnvHome: s.Home().Dir, local.EnvCache: s.Home().Cache, nodehost.EnvDir: s.NodeDir(),
+	} {
+		if os.Getenv(name) != value {
+			s.street.Setenv(name, value)
+		}
+	}
+	a, out, errs := clitest.New()
+	a.Grace = local.Grace
+	began := time.Now()
+	code := root.Execute(s.Machine.Context(ctx), args, a)
+	return Result{Code: code, Out: out.String(), Err: errs.String(), Took: time.Since(began)}
+}
+
+// Run types a command, and ends the story unless it exits with 0.
+func (s *Shop) Run(args ...string) Result {
+	s.street.Helper()
+	r := s.Try(s.street.Context(), args...)
+	if r.Code != 0 {
+		s.street.Fatalf("%s: %q exits with %d after %v\n%s%s", s.Name, args, r.Code, r.Took, r.Out, r.Err)
+	}
+	return r
+}
+
+// Join enters the network of another shop, and starts the node.
+func (s *Shop) Join(inviter *Shop, offer string) {
+	s.street.Helper()
+	s.enter(offer, "join", strings.TrimSpace(inviter.Run("network", "invite", s.Name).Out))
+}
+
+func (s *Shop) enter(offer string, how ...string) {
+	s.street.Helper()
+	listen := fmt.Sprintf("/ip4/%s/tcp/4710", s.Machine.Addr())
+	s.Run(append([]string{"network"}, append(how, "--offer", offer, "--listen", listen, "--router", "off", "--no-service")...)...)
+	s.StartNode()
+}
+
+// StartNode runs the node of NodeDir, which adds to the file node.log in the shop's folder.
+func (s *Shop) StartNode() {
+	s.street.Helper()
+	log, err := os.OpenFile(s.Path("node.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	s.street.Must(err)
+	ctx, cancel := context.WithCancel(s.Context())
+	n, err := node.Open(ctx, s.NodeDir(), node.Options{Log: slog.New(slog.NewTextHandler(log, nil)), Home: s.Home().Dir})
+	ended := make(chan error, 1)
+	s.stopNode = func() {
+		cancel()
+		if err == nil {
+			err = <-ended
+		}
+		if err := errors.Join(err, log.Close()); err != nil {
+			s.street.Errorf("the node of %s: %v", s.Name, err)
+		}
+	}
+	s.street.Must(err)
+	go func() { ended <- n.Run(ctx) }()
+}
+
+// StopNode stops the node in good order, if it runs.
+func (s *Shop) StopNode() {
+	if s.stopNode != nil {
+		s.stopNode()
+		s.stopNode = nil
+	}
+}
+
+// PowerOff ends the node without a word to others. Their packets get no answer until PowerOn.
+func (s *Shop) PowerOff() {
+	s.Machine.SetCut(true)
+	s.StopNode()
+}
+
+// PowerOn starts the machine and its node again.
+func (s *Shop) PowerOn() {
+	s.Machine.Reset()
+	s.Machine.SetCut(false)
+	s.StartNode()
+}
