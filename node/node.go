@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/addressbook"
 	"holdfast/internal/node/diskshare"
@@ -119,8 +119,8 @@ type Node struct {
 	drains      *bg.Loop // of volumes
 
 	accounts  *diskshare.Accounts
-	examining sync.Mutex
-	obeying   sync.Mutex
+	examining fan.LongLock
+	obeying   fan.LongLock
 
 	stopping atomic.Bool
 	doubted  atomic.Bool // the log has been told that the clock is in doubt

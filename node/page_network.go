@@ -2,9 +2,9 @@ package node
 
 import (
 	"context"
-	"sync"
 	"time"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/overview"
 )
@@ -23,7 +23,7 @@ type participants struct {
 
 // participantsForPage returns a function that is safe for concurrent use.
 func (n *Node) participantsForPage() func(context.Context) participants {
-	var mu sync.Mutex
+	var mu fan.LongLock
 	var reports []networkrpc.Report
 	var asked time.Time
 	return func(ctx context.Context) participants {

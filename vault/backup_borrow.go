@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/history"
@@ -37,7 +38,7 @@ type borrower struct {
 	dedup  *dedup
 	reader *object.Reader // nil unless this run borrows more
 
-	mu       sync.Mutex                                 // held while a segment is verified
+	mu       fan.LongLock                               // held while a segment is verified
 	verified map[ident.CID]map[seal.ChunkID]index.Place // by segment, the chunks that are not borrowed yet; none if it has failed
 }
 

@@ -1,6 +1,6 @@
 // Package fan calls one function for many items at the same time, and waits for every call that it has
 // started. Only a Gathering knows contexts and errors: elsewhere the function watches its own, and returns them
-// as part of its result. It stands on the standard library.
+// as part of its result. A LongLock lets such calls take turns. It stands on the standard library.
 package fan
 
 import (

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/book"
@@ -26,7 +27,7 @@ type Revocations struct {
 	loop     *bg.Loop
 	networks *members.Scheduler
 	limit    time.Duration // pullLimit, but for tests
-	keeping  sync.Mutex    // a check may run beside a visit
+	keeping  fan.LongLock  // a check may run beside a visit
 
 	mu sync.Mutex
 	overdue

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/book"
@@ -33,7 +34,7 @@ type Follower struct {
 	networks *members.Scheduler
 	most     int // releases of an unlisted vault that are followed at once
 
-	erasing  sync.Mutex   // one vault's shards at a time: they share a budget
+	erasing  fan.LongLock // one vault's shards at a time: they share a budget
 	visiting sync.RWMutex // shared by the loop's visits, which Obey keeps out
 
 	mu      sync.Mutex

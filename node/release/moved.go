@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/members"
@@ -33,7 +34,7 @@ type MovedSweeper struct {
 	loop *bg.Loop
 
 	networks *members.Scheduler
-	erasing  sync.Mutex // one shard at a time: vaults share a budget
+	erasing  fan.LongLock // one shard at a time: vaults share a budget
 
 	mu     sync.Mutex
 	review time.Time // when the trash is looked at next

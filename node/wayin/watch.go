@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
 )
@@ -56,7 +57,7 @@ type Watch struct {
 	Config
 	Loop *bg.Loop
 
-	asking sync.Mutex // one question at a time
+	asking fan.LongLock // one question at a time
 
 	mu    sync.Mutex
 	last  Report    // what was said last

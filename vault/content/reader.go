@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
@@ -26,7 +26,7 @@ type Fetcher struct {
 
 	// ledger is held while Open or a Stored looks into the replica, which may fetch and keep
 	// bodies: several snapshots can be open and read at once.
-	ledger sync.Mutex
+	ledger fan.LongLock
 
 	kept    *keptSegments // see keptCopies
 	hanging hanging

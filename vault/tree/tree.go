@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/fan"
 	"holdfast/internal/system/memory"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
@@ -67,7 +67,7 @@ type Tree struct {
 	objects *cache[*treeObject]
 	chunks  *cache[[]byte]
 
-	refreshing sync.Mutex
+	refreshing fan.LongLock
 }
 
 // New lists the snapshots. The caller closes the Tree.

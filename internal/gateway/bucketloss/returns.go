@@ -3,12 +3,12 @@ package bucketloss
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/roots"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/fan"
 	"holdfast/internal/vault/loss"
 )
 
@@ -25,7 +25,7 @@ const (
 
 // returnSearch compares buckets with their past. It runs without the Watch's lock, so that no rewind waits for it.
 type returnSearch struct {
-	mu      sync.Mutex
+	mu      fan.LongLock
 	missing map[stretch]*comparison
 	next    time.Time
 }

@@ -4,19 +4,19 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/longpast"
 )
 
 // monthly is what a Keeper remembers of the long past. The ledger has all that must survive a restart.
 type monthly struct {
-	mu     sync.Mutex
+	mu     fan.LongLock
 	month  time.Time // nothing more is due in this month under rule
 	rule   longpast.Rule
 	passed map[ident.CID]bool // commits that do not count as a month's first state

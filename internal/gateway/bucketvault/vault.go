@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/commits"
 	"holdfast/internal/vault/failure"
@@ -37,7 +38,7 @@ type Vault struct {
 	zones   sync.Map     // of each node, by its key
 	waiting atomic.Int64 // changes of the ledger that wait for another command
 
-	mu      sync.Mutex // held while session is used
+	mu      fan.LongLock // held while session is used
 	session *vault.Session
 	refused error // by the last Sync
 }

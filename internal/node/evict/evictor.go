@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/jsonfile"
 	"holdfast/ledger"
@@ -42,7 +43,7 @@ type Evictor struct {
 	Config
 
 	// acting is held while a record changes, and while shards move on its strength.
-	acting   sync.Mutex
+	acting   fan.LongLock
 	counted  time.Duration // Running, when time was last counted
 	restored bool          // the trash has no shard of an eviction that was taken back
 

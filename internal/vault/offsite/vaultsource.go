@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"sync"
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/firstupload"
@@ -36,7 +36,7 @@ type vaultSource struct {
 
 	charters branch.Charters // see plan.Charters
 
-	ledger sync.Mutex // the replica serves one goroutine at a time
+	ledger fan.LongLock // the replica serves one goroutine at a time
 }
 
 func (v *vaultSource) close() {

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	standstillLook  = 2 * time.Second
-	standstillLooks = 60
-	// idleBytes is what the watch itself may allocate between two looks.
-	idleBytes = 16 << 10
+	standstillLook  = time.Second
+	standstillLooks = 5
+	// idleBytes is what a process without work may allocate between two looks.
+	idleBytes = 256 << 10
 )
 
 // watchForStandstill ends the process if virtual time stands still. That happens when one goroutine waits for a
@@ -22,34 +22,45 @@ func watchForStandstill() (stop func()) {
 	stopped := make(chan struct{})
 	var watch sync.WaitGroup
 	watch.Go(func() {
-		allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
-		var last uint64
-		for idle := 0; idle < standstillLooks; {
+		buffer, before := make([]byte, 32<<20), allocated()
+		var stuck []byte
+		for looks := 0; looks < standstillLooks; {
 			select {
 			case <-stopped:
 				return
 			case <-time.After(standstillLook):
 			}
-			metrics.Read(allocated)
-			now := allocated[0].Value.Uint64()
-			if idle++; now-last > idleBytes {
-				idle = 0
+			stuck = nil
+			if allocated()-before < idleBytes {
+				stuck = waitingForLocks(buffer[:runtime.Stack(buffer, true)])
 			}
-			last = now
+			if looks++; len(stuck) == 0 {
+				looks = 0
+			}
+			before = allocated()
 		}
-		panic(fmt.Sprintf("virtual time stands still; these goroutines keep it from passing:\n\n%s", restless()))
+		panic(fmt.Sprintf("virtual time stands still; make this lock a fan.LongLock:\n\n%s", stuck))
 	})
 	return func() { close(stopped); watch.Wait() }
 }
 
-// restless returns the stacks of the goroutines under virtual time whose wait synctest does not count as rest.
-func restless() []byte {
-	all := make([]byte, 64<<20)
+func allocated() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// waitingForLocks returns the stacks of the goroutines under virtual time that wait for a mutex, if all others rest.
+func waitingForLocks(stacks []byte) []byte {
 	var found [][]byte
-	for stack := range bytes.SplitSeq(all[:runtime.Stack(all, true)], []byte("\n\n")) {
+	for stack := range bytes.SplitSeq(stacks, []byte("\n\n")) {
 		state, _, _ := bytes.Cut(stack, []byte("\n"))
-		if bytes.Contains(state, []byte("synctest bubble")) && !bytes.Contains(state, []byte("durable")) {
+		switch {
+		case !bytes.Contains(state, []byte("synctest bubble")), bytes.Contains(state, []byte("durable")):
+		case bytes.Contains(state, []byte("Mutex")):
 			found = append(found, stack)
+		default:
+			return nil
 		}
 	}
 	return bytes.Join(found, []byte("\n\n"))

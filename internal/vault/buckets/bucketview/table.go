@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/buckettree"
 	"holdfast/internal/vault/buckets/commits"
@@ -41,7 +41,7 @@ type Table struct {
 	writer string // the name of its device
 	below  string // the objects whose keys lack this prefix were not loaded
 
-	opening sync.Mutex
+	opening fan.LongLock
 	locked  *locked.Set // nil until Locked is called
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/returning"
 	"holdfast/p2p/shardrpc"
@@ -43,7 +44,7 @@ var (
 // used, and not by the callers of the methods. It may be nil if nothing else uses the replica meanwhile.
 func New(rep *replica.Replica, using sync.Locker) *Ledger {
 	if using == nil {
-		using = new(sync.Mutex)
+		using = new(fan.LongLock)
 	}
 	l := &Ledger{using: using, rep: rep, grants: grants{}, vault: rep.Vault(), shards: rep.ShardClient, now: rep.Options.Now}
 	l.places.cacheDir = rep.History.Dir
