@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/system/sockets"
 )
 
 // portsTried keeps a machine's nodes close enough to find each other behind one router.
@@ -41,6 +43,5 @@ func FitListen(listen []string) (fitted []string) {
 }
 
 func canListen(family, host string, port int) bool {
-	l, err := net.Listen("tcp"+strings.TrimPrefix(family, "ip"), net.JoinHostPort(host, strconv.Itoa(port)))
-	return err == nil && l.Close() == nil
+	return sockets.Try(sockets.System{}, "tcp"+strings.TrimPrefix(family, "ip"), net.JoinHostPort(host, strconv.Itoa(port))) == nil
 }
