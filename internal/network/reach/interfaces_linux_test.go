@@ -50,7 +50,8 @@ func TestAnnouncedAddressFollowsThePrefix(t *testing.T) {
 		}
 	}
 	temporary := strings.Fields(ip("-oneline -6 address show dev lan temporary"))
-	if len(temporary) < 4 || !strings.Contains(fmt.Sprint(unfitAddrs()), strings.TrimSuffix(temporary[3], "/64")) {
-		t.Errorf("%v are left out, and the temporary address is %q", unfitAddrs(), temporary)
+	lasting := fmt.Sprint(sockets.System{}.Interfaces())
+	if len(temporary) < 4 || strings.Contains(lasting, strings.TrimSuffix(temporary[3], "/64")) {
+		t.Errorf("the interfaces are %s, and the temporary address is %q", lasting, temporary)
 	}
 }
