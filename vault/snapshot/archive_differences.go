@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"crypto/sha256"
 	"slices"
 	"strings"
 )
@@ -40,6 +41,17 @@ type version struct {
 	number   loggedNumber
 	mtime    Time
 	size     int64
+	content  contentSum
+}
+
+// contentSum is the same for files with the same data. It is zero for all that has no data.
+type contentSum [sha256.Size]byte
+
+func contentSumOf(n *Node) contentSum {
+	if n.Type != File || n.Size == 0 {
+		return contentSum{}
+	}
+	return sha256.Sum256(slices.Concat(n.Content, n.List))
 }
 
 // fileKey tells files apart. It has the mtime only where numbers may repeat, as on some shares.
@@ -100,7 +112,7 @@ func versionOf(c *logCursor, n *Node) version {
 	if n == nil {
 		return version{}
 	}
-	return version{true, n.Type == Dir, n.Inode != 0, c.number(), n.MTime, n.Size}
+	return version{true, n.Type == Dir, n.Inode != 0, c.number(), n.MTime, n.Size, contentSumOf(n)}
 }
 
 // enterAt is logCursor.enter for the node that the cursor has come to, which may be nil. The result holds no part.
@@ -191,6 +203,22 @@ func (d *entryPair) hasLeft() bool { return d.isLeaf(d.earlier) && d.isOther() }
 
 // hasCome reports whether the later file was not under this name before.
 func (d *entryPair) hasCome() bool { return d.isLeaf(d.later) && !d.isLost && d.isOther() }
+
+// isDeleted reports whether the name had a file, and has nothing now.
+func (d *entryPair) isDeleted() bool {
+	return d.earlier.exists && !d.earlier.isFolder && !d.later.exists
+}
+
+// top returns the name itself, or the outermost folder around it that only one reading has.
+func (d *entryPair) top() *entryPair {
+	for d.in.earlier == nil || d.in.later == nil {
+		d = d.in.entry
+	}
+	return d
+}
+
+// isInSet reports whether the name is part of a fileSet. One that has come or gone as a whole does not count.
+func (d *entryPair) isInSet() bool { return d.top().in.kind != noSet }
 
 func (d *entryPair) isOther() bool {
 	if d.isLost {

@@ -38,6 +38,9 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 	case r.wasMovedHere(&j.node, old) || r.mayReread(j):
 		return false
 	default:
+		if isOther := j.slot.number != j.earlierNumber; isOther && j.dir.set == nil {
+			r.dropsNewFile = true
+		}
 		j.dir.mark()
 	}
 	j.dir.noteKept(v.nodeName())

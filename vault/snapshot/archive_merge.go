@@ -8,13 +8,28 @@ import (
 // This file ends a later pass. It takes back whatever would make the snapshot worse than the pass before has left it.
 // The walk cannot decide that: it learns only at the end of a folder whether that was at rest, and only at its own end
 // where a file has gone.
+//
+// For example, pass 1 reads the folders archive and inbox at rest. A program then copies inbox/scan to archive/0002,
+// adds a line to the large file archive/catalogue, and deletes inbox/scan. Pass 2 does not read the catalogue again:
+//
+//	         pass 1          pass 2                 result
+//	archive  old catalogue   old catalogue, 0002    old catalogue
+//	inbox    scan            nothing                scan
+//
+// The archive never was as pass 2 has it, so keepRested makes it fall back to pass 1. That drops the new file 0002,
+// which may be a copy of any file that pass 2 has found deleted. So the scan counts as moved, and keepAllMoved makes
+// the inbox fall back too.
 
 // merger chooses between the readings of a pass and of the pass before.
 type merger struct {
 	run       *archiving
 	left      map[loggedNumber][]*entryPair
-	came      map[fileKey]bool
+	came      map[fileKey]version
 	unchecked []*entryPair // files that have left their names, and may be saved nowhere
+
+	deleted     []*entryPair                // files to check again when the first new file is dropped
+	deletedWith map[contentSum][]*entryPair // the same, to check again when a copy of them is dropped
+	savedCopies map[contentSum]bool         // of the files that have come, unless one with that content is dropped
 }
 
 // merge corrects the tree and the counts of a later pass whose walk has ended.
@@ -25,7 +40,8 @@ func (r *archiving) merge(ctx context.Context) error {
 	before := r.earlier
 	root := &folderPair{earlier: before.log.open(before.root.logged, nil), later: r.log.open(r.root.logged, nil)}
 	root.compare()
-	m := merger{run: r, left: map[loggedNumber][]*entryPair{}, came: map[fileKey]bool{}}
+	m := merger{run: r, left: map[loggedNumber][]*entryPair{}, came: map[fileKey]version{}}
+	m.deletedWith, m.savedCopies = map[contentSum][]*entryPair{}, map[contentSum]bool{}
 	root.each(m.index)
 	m.keepRested(root)
 	m.keepAllMoved()
@@ -62,8 +78,13 @@ func (m *merger) index(d *entryPair) {
 		m.left[d.earlier.number] = append(m.left[d.earlier.number], d)
 		m.unchecked = append(m.unchecked, d)
 	}
+	if d.isDeleted() {
+		m.deleted = append(m.deleted, d)
+		m.deletedWith[d.earlier.content] = append(m.deletedWith[d.earlier.content], d)
+	}
 	if d.hasCome() {
-		m.came[d.later.key()] = true
+		m.came[d.later.key()] = d.later
+		m.savedCopies[d.later.content] = d.later.content != contentSum{}
 	}
 }
 
@@ -91,13 +112,54 @@ func (m *merger) keepAllMoved() {
 	for len(m.unchecked) > 0 {
 		d := m.unchecked[0]
 		m.unchecked = m.unchecked[1:]
-		if d.isLost || m.isSaved(d) {
-			continue
-		}
-		if wasSeen := m.wasPassedOver(d); wasSeen || m.mayHaveEscaped(d) {
-			m.keepFirstName(d, wasSeen)
+		switch {
+		case d.isLost:
+		case m.wasPassedOver(d), m.mayHaveBeenCopied(d):
+			m.keepFirstName(d, true)
+		case !m.isSaved(d) && m.mayHaveEscaped(d):
+			m.keepFirstName(d, false)
 		}
 	}
+}
+
+// SPEC: If a new file is dropped, each file that the same pass found deleted counts as moved to it, provided that its folder had rested.
+func (m *merger) mayHaveBeenCopied(d *entryPair) bool {
+	if !m.run.dropsNewFile || !d.isDeleted() || d.isInSet() || m.savedCopies[d.earlier.content] {
+		return false
+	}
+	wasRenamed := m.isSameFile(d.earlier, m.came[d.earlier.key()])
+	return !wasRenamed && m.run.earlier.hasRested(d.in.earlier)
+}
+
+// recheckDeleted has keepAllMoved look again at the files that a dropped one may be a copy of.
+func (m *merger) recheckDeleted(dropped *entryPair) {
+	if content := dropped.later.content; m.savedCopies[content] {
+		delete(m.savedCopies, content)
+		m.unchecked = append(m.unchecked, m.deletedWith[content]...)
+	}
+	if !m.run.dropsNewFile && m.isNewFile(dropped) {
+		m.run.dropsNewFile = true
+		m.unchecked = append(m.unchecked, m.deleted...)
+	}
+}
+
+// isNewFile reports whether a file that has come is neither renamed nor admissible, so that no other rule keeps it.
+func (m *merger) isNewFile(d *entryPair) bool {
+	if d.later.isFolder || d.isJournal || d.isInSet() {
+		return false
+	}
+	left := m.left[d.later.number]
+	wasRenamed := len(left) > 0 && m.isSameFile(left[0].earlier, d.later)
+	return !wasRenamed && !m.isAdmissible(d)
+}
+
+// isSameFile does not go by the number alone, because a new file often gets that of a deleted one.
+func (m *merger) isSameFile(earlier, later version) bool {
+	if !later.exists || earlier.number != later.number {
+		return false
+	}
+	isUnwritten := earlier.mtime == later.mtime && earlier.size == later.size
+	return isUnwritten || m.run.bornBefore[later.number]
 }
 
 // rotationSuffix is what the name of a log's old part adds: a number or a date, and perhaps a compressor's extension.
@@ -118,7 +180,8 @@ func (m *merger) keepRotated(d *entryPair) {
 	}
 }
 
-// keepFirstName gives a name its earlier file. WasSeen says that the pass has met that file elsewhere.
+// keepFirstName gives a name its earlier file. WasSeen says that the pass has met that file elsewhere, or a
+// possible copy of it.
 func (m *merger) keepFirstName(d *entryPair, wasSeen bool) {
 	if d.result != laterReading {
 		return
@@ -144,7 +207,9 @@ func (m *merger) keepFirstName(d *entryPair, wasSeen bool) {
 }
 
 // isSaved reports whether the result has the earlier file under each of its new names, and there is one.
-func (m *merger) isSaved(d *entryPair) bool { return m.came[d.earlier.key()] && !m.wasPassedOver(d) }
+func (m *merger) isSaved(d *entryPair) bool {
+	return m.came[d.earlier.key()].exists && !m.wasPassedOver(d)
+}
 
 // wasPassedOver reports whether the pass has met the earlier file under a name that does not get it.
 func (m *merger) wasPassedOver(d *entryPair) bool {
@@ -170,25 +235,27 @@ func (m *merger) isOld(v version) bool {
 // admitUnread adds to a folder that falls back the files that were moved into it before a pass had read them.
 // They would be missing otherwise.
 func (m *merger) admitUnread(d *entryPair) {
-	isDropped := d.result == earlierReading && d.hasCome() && !d.isJournal
-	if !isDropped || m.left[d.later.number] != nil || !m.isOld(d.later) {
+	if d.result != earlierReading || !m.isAdmissible(d) {
 		return
 	}
 	for d.in.kind.holdsOwnFiles() && d.in.earlier == nil { // a repository or a database comes as a whole
 		d = d.in.entry
 	}
-	top := d
-	for top.in.earlier == nil {
-		top = top.in.entry
-	}
-	if top.earlier.exists || top.in.kind.holdsOwnFiles() {
-		return
-	}
+	top := d.top()
 	d.sub.each(func(below *entryPair) { below.take(laterReading) })
 	for at := d; at != top; at = at.in.entry {
 		at.take(laterReading)
 	}
 	top.take(laterReading)
+}
+
+// isAdmissible reports whether an older file, which no earlier pass has read, has come to a free name.
+func (m *merger) isAdmissible(d *entryPair) bool {
+	if !d.hasCome() || d.isJournal || m.left[d.later.number] != nil || !m.isOld(d.later) {
+		return false
+	}
+	top := d.top()
+	return !top.earlier.exists && !top.in.kind.holdsOwnFiles()
 }
 
 // dropSecondName drops a name that the walk has kept for its files, if all are saved under other names.
@@ -240,6 +307,7 @@ func (m *merger) choose(d *entryPair, result reading) {
 		if _, isKnown := m.run.passedOver.Swap(d.later.number, true); !isKnown { // many names may have one number
 			m.unchecked = append(m.unchecked, m.left[d.later.number]...)
 		}
+		m.recheckDeleted(d)
 	}
 	if d.sub != nil {
 		m.chooseInside(d.sub, result)

@@ -156,6 +156,108 @@ func TestALogWhoseCopyIsSavedIsEmptied(t *testing.T) {
 	s.want("a/log= a/log.1=copy")
 }
 
+func (s *changingSource) remove(name string) { must(s.T, os.RemoveAll(s.dir+"/"+name)) }
+
+func TestAFileIsKeptUntilItsCopyIsSaved(t *testing.T) {
+	for how, change := range map[string]func(s *changingSource){
+		"copied":                    func(s *changingSource) { s.write("db/sub/new", "copy"); s.remove("in/box/scan") },
+		"packed with its folder":    func(s *changingSource) { s.write("db/in.tar", "copy"); s.remove("in") },
+		"edited and moved":          func(s *changingSource) { s.replace("in/box/scan", "edit"); s.move("in/box/scan", "db/new") },
+		"edited and moved onto one": func(s *changingSource) { s.replace("in/box/scan", "edit"); s.move("in/box/scan", "db/old") },
+		"moved onto one":            func(s *changingSource) { s.move("in/box/scan", "db/old") },
+		"too large for its new name": func(s *changingSource) {
+			s.replace("db/old", "a large copy")
+			s.remove("in/box/scan")
+		},
+		"a new file has its number": func(s *changingSource) {
+			s.write("db/new", "copy")
+			s.remove("in/box/scan")
+			s.write("in/box/next", "next")
+		},
+		"its folder returns as a whole": func(s *changingSource) {
+			s.write("db/new", "copy")
+			s.write("in/list", "done")
+			s.remove("in/box/scan")
+		},
+	} {
+		for _, passes := range []int{2, maxPasses} {
+			t.Run(fmt.Sprint(how, " ", passes), func(t *testing.T) {
+				s := newChangingSource(t, "db/old", "db/table", "in/box/scan", "in/list")
+				s.archiver.limits.passes = passes
+				s.run(func() { s.write("db/table", "too large"); change(s) })
+				s.want("db/old=db/old db/table=db/table in/box/scan=in/box/scan in/list=in/list")
+			})
+		}
+	}
+}
+
+// replace gives a name a new file, as sed -i does.
+func (s *changingSource) replace(name, text string) { s.write("fresh", text); s.move("fresh", name) }
+
+func TestARepositoryThatIsPackedAndDeletedIsKeptWhole(t *testing.T) {
+	s := newChangingSource(t, "db/table", "kv/CURRENT", "kv/LOCK")
+	s.run(func() {
+		s.write("db/table", "too large")
+		s.write("db/kv.tar", "copy")
+		s.remove("kv")
+	})
+	s.want("db/table=db/table kv/CURRENT=kv/CURRENT kv/LOCK=kv/LOCK")
+}
+
+func TestADeletedFileStaysOutIfNoCopyOfItCanBeDropped(t *testing.T) {
+	const maildir = " a/cur/1 a/new/1 a/tmp/1"
+	for how, c := range map[string]struct {
+		files, deleted, added string
+		change                func(s *changingSource)
+	}{
+		"nothing is new":    {"db/table", "in/job", "", func(*changingSource) {}},
+		"its copy is saved": {"db/table", "in/job", "b/new=copy", func(s *changingSource) { s.write("b/new", "copy") }},
+		"an exact copy is saved": {"db/table", "in/job", "b/done=in/job", func(s *changingSource) {
+			s.write("b/done", "in/job")
+			s.write("db/new", "new")
+		}},
+		"a journal is new":   {"db/table db/x", "in/job", "", func(s *changingSource) { s.write("db/x-journal", "new") }},
+		"a set has grown":    {"db/table db/CURRENT db/LOCK", "in/job", "", func(s *changingSource) { s.write("db/new", "new") }},
+		"a file was renamed": {"db/table db/x", "in/job", "", func(s *changingSource) { s.move("db/x", "db/y") }},
+		"it was in a set":    {"db/table in/CURRENT in/LOCK", "in/1", "", func(s *changingSource) { s.write("db/new", "new") }},
+		"it was a mail":      {"db/table" + maildir, "a/cur/2", "", func(s *changingSource) { s.write("db/new", "new") }},
+	} {
+		t.Run(how, func(t *testing.T) {
+			s := newChangingSource(t, append(strings.Fields(c.files), c.deleted)...)
+			s.archiver.limits.bytes = 0
+			s.run(func() { s.write("db/table", strings.Repeat("too large", 10)); c.change(s); s.remove(c.deleted) })
+			want := c.added
+			for name := range strings.FieldsSeq(c.files) {
+				want += " " + name + "=" + name
+			}
+			s.want(want)
+		})
+	}
+}
+
+func TestAFileIsKeptIfItsExactCopyIsDroppedInTurn(t *testing.T) {
+	s := newChangingSource(t, "a/job", "b/scan", "db/table")
+	s.run(func() {
+		s.write("db/table", "too large")
+		s.write("db/new", "b/scan")
+		s.write("b/new", "a/job")
+		s.remove("a/job")
+		s.remove("b/scan")
+	})
+	s.want("a/job=a/job b/scan=b/scan db/table=db/table")
+}
+
+func TestADeletedJournalDoesNotCountAsCopied(t *testing.T) {
+	s := newChangingSource(t, "db/table", "in/x", "in/x-journal")
+	s.run(func() {
+		s.write("db/table", "too large")
+		s.write("db/new", "new")
+		s.write("in/x", "done")
+		s.remove("in/x-journal")
+	})
+	s.want("db/table=db/table in/x=done")
+}
+
 func TestADatabaseThatIsMovedIntoAFolderThatFallsBackIsKeptWhole(t *testing.T) {
 	for from, want := range map[string]string{
 		"a": "a/kv/CURRENT=a/kv/CURRENT a/kv/LOCK=a/kv/LOCK",

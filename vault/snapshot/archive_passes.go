@@ -55,6 +55,7 @@ type pass struct {
 	missesMoves   atomic.Bool           // a name may have left its folder ahead of the walk, so a file may have got past it
 	passedOver    sync.Map              // the loggedNumber of each file that is not saved, because its name keeps the earlier reading
 	unsavedCopies sync.Map              // the name of each log with an old part that is not saved
+	dropsNewFile  bool                  // the walk's, then the merger's: a file that is not saved may be the copy of a deleted one
 	bornBefore    map[loggedNumber]bool // the walk's: see noteBirth
 	discarded     map[stamps]bool       // of what this pass has read and the merger has replaced; the next pass may see them again
 }

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"time"
 )
@@ -13,7 +14,7 @@ import (
 type restJudge struct {
 	history []modelState
 	visits  []*folderVisit
-	moved   []string       // the names that were moved away
+	moved   []string       // the names that were moved away or deleted
 	read    map[int]string // the files of the first pass by their numbers
 
 	passStart int // in the history
@@ -168,8 +169,37 @@ func (w *seededWriter) holds(s storedTree, folder string, state modelState, last
 func (w *seededWriter) wantReadFiles(s storedTree) {
 	for p, item := range w.now {
 		first, wasRead := w.rests.read[item.number]
-		if wasRead && w.moves[item.number] <= 1 && !s.has(item.number) {
+		if wasRead && w.moves[item.number] <= 1 && w.copied[item.number] == nil && !s.has(item.number) {
 			w.t.Errorf("%s was read as %s, and is missing after %d passes", p, first, w.passes)
 		}
 	}
+}
+
+// wantCopiedFiles checks the invariant for copies: a file that the first pass has read in a folder at rest is stored,
+// if it was copied to a free name and deleted, the copy still exists, and no other file has taken its first name.
+func (w *seededWriter) wantCopiedFiles(s storedTree) {
+	for p, item := range w.now {
+		from := w.copied[item.number]
+		if len(from) != 1 || w.moves[item.number] > 0 || s.has(item.number) {
+			continue
+		}
+		if w.wasReadAtRest(from[0], item.number) && !w.rests.hasHadOther(from[0], item.number) {
+			w.t.Errorf("%s was copied to %s, and is missing after %d passes", from[0], p, w.passes)
+		}
+	}
+}
+
+// wasReadAtRest reports whether the first pass has read a file in a folder that rested, and that is still in its place.
+func (w *seededWriter) wasReadAtRest(file string, number int) bool {
+	return slices.ContainsFunc(w.rests.visits, func(v *folderVisit) bool {
+		items := w.rests.history[v.from].items
+		hasFile := v.folder == path.Dir(file) && items[file].number == number
+		return v.pass == 1 && hasFile && w.rests.hasRested(v) && w.now[v.folder] == items[v.folder]
+	})
+}
+
+func (j *restJudge) hasHadOther(name string, number int) bool {
+	return slices.ContainsFunc(j.history, func(s modelState) bool {
+		return s.items[name].number != 0 && s.items[name].number != number
+	})
 }

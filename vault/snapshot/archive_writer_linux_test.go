@@ -40,6 +40,8 @@ type seededWriter struct {
 
 	replacing map[int]bool // the files that were moved onto a name that another has had
 
+	copied map[int][]string // by number, the names from which a file was copied before it was deleted there
+
 	passes  int
 	atStart map[string]modelItem // of the latest pass
 
@@ -52,7 +54,7 @@ func newSeededWriter(t *testing.T, seed uint64) *seededWriter {
 	w := &seededWriter{t: t, top: t.TempDir() + "/top", random: rand.New(rand.NewPCG(seed, 2))}
 	needLocalDisk(t, path.Dir(w.top))
 	w.now, w.moves = map[string]modelItem{}, map[int]int{}
-	w.replacing = map[int]bool{}
+	w.replacing, w.copied = map[int]bool{}, map[int][]string{}
 	w.makeFolder(w.top)
 	for range 8 {
 		w.makeFolder(w.newPath())
@@ -162,6 +164,23 @@ func (w *seededWriter) move(from, to string) {
 	w.record(to)
 }
 
+// remove deletes a file, which may then count as moved.
+func (w *seededWriter) remove(file string) {
+	w.check(os.Remove(file))
+	delete(w.now, file)
+	w.rests.moved = append(w.rests.moved, file)
+	w.record(file)
+}
+
+// importFile copies a file beside a catalogue, adds to the catalogue, and deletes the original.
+func (w *seededWriter) importFile(file, catalogue string) {
+	item, list := w.now[file], w.now[catalogue]
+	w.write(path.Join(path.Dir(catalogue), path.Base(w.newPath())), item)
+	w.write(catalogue, modelItem{list.number, list.text + strings.Repeat("-", largeFile)})
+	w.copied[item.number] = append(w.copied[item.number], file)
+	w.remove(file)
+}
+
 // step is called between the backup's calls.
 func (w *seededWriter) step() {
 	w.mu.Lock()
@@ -174,7 +193,7 @@ func (w *seededWriter) step() {
 	if w.pauses {
 		defer func() { awaitStampsAfter(systemTime()) }()
 	}
-	switch item := w.now[file]; w.random.IntN(11) {
+	switch item := w.now[file]; w.random.IntN(15) {
 	case 0:
 		w.create(w.newPath())
 	case 1:
@@ -182,9 +201,7 @@ func (w *seededWriter) step() {
 	case 2: // the size stays
 		w.write(file, modelItem{item.number, item.text[:len(item.text)-1] + string(rune('A'+w.left))})
 	case 3:
-		w.check(os.Remove(file))
-		delete(w.now, file)
-		w.record(file)
+		w.remove(file)
 	case 4:
 		w.move(file, w.pick(false))
 	case 5:
@@ -196,6 +213,8 @@ func (w *seededWriter) step() {
 		w.create(file)
 	case 8, 9:
 		w.rotate(file)
+	case 10, 11, 12, 13:
+		w.importFile(file, w.pick(false))
 	default:
 		w.move(file, w.newPath())
 	}
@@ -283,7 +302,7 @@ func (w *seededWriter) hasStayed(folder string) bool {
 func (w *seededWriter) wantMovedFiles(s storedTree, lastOld int) {
 	for p, item := range w.now {
 		isWanted := item.text != "" && item.number <= lastOld && w.moves[item.number] <= 1 && !w.replacing[item.number]
-		if isWanted && !s.has(item.number) {
+		if isWanted && w.copied[item.number] == nil && !s.has(item.number) {
 			w.t.Errorf("%s is missing after %d passes", p, w.passes)
 		}
 	}
@@ -307,6 +326,7 @@ func TestASnapshotIsOneMomentOrNamesTheException(t *testing.T) {
 			w.wantMovedFiles(stored, lastOld)
 			w.wantRestedFolders(stored, lastOld)
 			w.wantReadFiles(stored)
+			w.wantCopiedFiles(stored)
 			if w.passes > changes+1 || stats.Torn > 0 || len(a.Notes().Mixed) != len(stored.marked) {
 				t.Errorf("%d passes for %d changes; %q are named, and %v marked", w.passes, changes, a.Notes().Mixed, stored.marked)
 			}
