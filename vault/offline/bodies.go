@@ -3,6 +3,7 @@ package offline
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
 	"slices"
 
 	"holdfast/internal/ident"
@@ -53,6 +54,17 @@ func (b *bodies) add(entry ident.CID, segments []ledger.Segment) {
 func (b *bodies) has(segment ident.CID) bool {
 	_, ok := b.of[tagOf(segment)]
 	return ok
+}
+
+// segments yields all that an entry introduces, in no order.
+func (b *bodies) segments() iter.Seq[ident.CID] {
+	return func(yield func(ident.CID) bool) {
+		for _, at := range b.of {
+			if !yield(ident.SumDagCBOR(b.descriptors[at.entry][at.start:at.end])) {
+				return
+			}
+		}
+	}
 }
 
 // introducer returns the entry that has introduced a segment, or nil.

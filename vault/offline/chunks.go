@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,13 +34,15 @@ type chunkIndex struct {
 	// These read under the context of Open: object.ReaderConfig's lookups have none.
 	addCommit      func(commit) error
 	addDirectories func()
+	addDirectory   func(segment ident.CID) error
 
 	crowded atomic.Bool // a chunk that was looked up has as many places as a lane may have
 
 	mu      sync.Mutex
-	waiting []commit // oldest first
-	again   []commit // the dated ones, oldest first: read once more if false claims may have pushed theirs out
-	scanned bool     // or not yet allowed
+	waiting []commit    // oldest first
+	again   []commit    // the dated ones, oldest first: read once more if false claims may have pushed theirs out
+	scanned bool        // or not yet allowed
+	distant []ident.CID // the unlisted segments of a copy that are not on the disks yet; the last is read first
 	listed  map[segmentTag]bool
 	failure error // of x
 
@@ -57,6 +60,7 @@ func newChunkIndex(ctx context.Context, v *Vault, x *index.Index) *chunkIndex {
 	c := &chunkIndex{v: v, x: x, reader: object.NewReader(cfg), scanned: true, listed: map[segmentTag]bool{}, folders: map[ident.CID]int{}}
 	c.addCommit = func(of commit) error { return c.readPart(ctx, of) }
 	c.addDirectories = func() { c.readDirectories(ctx) }
+	c.addDirectory = func(segment ident.CID) error { return c.readDirectory(ctx, segment) }
 	return c
 }
 
@@ -111,6 +115,10 @@ func (c *chunkIndex) more() bool {
 	case !c.scanned:
 		c.scanned = true
 		c.addDirectories()
+	case len(c.distant) > 0:
+		next := c.distant[len(c.distant)-1]
+		c.distant = c.distant[:len(c.distant)-1]
+		c.note(next, c.addDirectory(next))
 	case len(c.again) > 0 && c.crowded.Load():
 		next := c.again[len(c.again)-1]
 		c.again = c.again[:len(c.again)-1]
@@ -167,12 +175,30 @@ func (c *chunkIndex) add(name ident.CID, of commit, part seal.Index) error {
 	return err
 }
 
+// readDirectories reads those of the unlisted segments on the disks. A download brings further segments only when
+// they are read, so their directories wait until a chunk is not found.
+//
+// SPEC: If an index part is damaged, the directories of its segments are read, also of those that are not downloaded.
 func (c *chunkIndex) readDirectories(ctx context.Context) {
+	isUnlisted := func(segment ident.CID) bool { return !c.listed[tagOf(segment)] && !c.v.isOfBuckets(segment) }
+	read := map[segmentTag]bool{}
 	for segment := range c.v.shelf.Survey(ctx) {
-		if !c.listed[tagOf(segment)] && !c.v.isOfBuckets(segment) {
+		if isUnlisted(segment) {
+			read[tagOf(segment)] = true
 			c.note(segment, c.readDirectory(ctx, segment))
 		}
 	}
+	if !c.v.cfg.Offsite {
+		return
+	}
+	for segment := range c.v.bodies.segments() {
+		if isUnlisted(segment) && !read[tagOf(segment)] {
+			c.distant = append(c.distant, segment)
+		}
+	}
+	slices.SortFunc(c.distant, func(a, b ident.CID) int {
+		return cmp.Or(first(c.v.released[tagOf(a)], c.v.released[tagOf(b)]), a.Compare(b))
+	})
 }
 
 // readDirectory indexes the section that a segment begins with.
