@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -65,9 +66,15 @@ func TestARecoveryPassesOverAnEntryWithoutData(t *testing.T) {
 	s.run(s.id)
 	hollow := s.backup(s.Merchant, dir, 1000)
 	s.backup(s.Merchant, t.TempDir(), 1000)
-	newest := layout.Object{Kind: layout.Entry, ID: s.backup(s.Merchant, dir, 1000)}
+	s.backup(s.Merchant, dir, 1000)
+	var isFull atomic.Bool // from that entry on, so the newest snapshot brings no shard
 	s.bucket.Before = func(r remotetest.Request, name string) error {
-		if r == remotetest.Put && name == newest.Name(s.Kit.Vault) {
+		_, o, _ := layout.Parse(name)
+		switch {
+		case r != remotetest.Put:
+		case o.Kind == layout.Entry && o.ID == hollow:
+			isFull.Store(true)
+		case o.Kind == layout.Shard && isFull.Load():
 			return syscall.ENOSPC
 		}
 		return nil

@@ -25,7 +25,6 @@ type Flags struct {
 	OtherBranch string // a move.Answer
 
 	NoRoomCheck bool // see CheckRoom
-	Little      bool // see download.Config
 
 	name string // of the flag that sets Address
 }

@@ -55,17 +55,17 @@ func (c *Copy) printListed() {
 	a := c.app
 	all, ignored := c.Total()
 	switch {
-	case a.JSON && !c.HasListedAll(): // its counts would be false
 	case a.JSON:
 		a.Emit(copyMessage{
 			Address: c.Address.String(), Vault: c.Vault.String(), AsOf: cli.TimeIfSet(c.AsOf), LastUpload: cli.TimeIfSet(all.Last),
 			Bytes: all.Bytes, Markers: all.Markers, Overwrites: all.Overwrites, InPlace: c.IsInPlace(), Folder: c.Dir,
 		})
 	case all.Last.IsZero():
-	case !c.HasListedAll():
-		a.Printf("off-site copy: last upload %s\n", typed.FormatTime(all.Last))
 	default:
 		a.Printf("off-site copy: %s, last upload %s\n", prose.FormatSize(all.Bytes), typed.FormatTime(all.Last))
+	}
+	if !c.AsOf.IsZero() { // a time without an offset is local, and this machine may be in another zone than its owner thinks
+		a.Say("--as-of leaves out all that was uploaded after %s", typed.FormatTime(c.AsOf))
 	}
 	if ignored.Markers+ignored.Overwrites > 0 {
 		a.Warn("ignored: %s, the first of %s; if an intruder made them, snapshots and deletions may be his too: "+

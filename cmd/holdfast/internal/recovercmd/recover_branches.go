@@ -34,7 +34,7 @@ func (d *deadDisks) judgeBranches(f offlineFlags, err error) error {
 	}
 	for _, b := range d.Fork.All {
 		if b.Open && err == nil {
-			return exit.WithHint(errors.New("the newest branch is restored, but another has changes that it lacks"), exit.Attention, hint(b.Newest().CID().Hex()))
+			return exit.WithHint(fmt.Errorf("the newest branch %s, but another has changes that it lacks", f.restored()), exit.Attention, hint(b.Newest().CID().Hex()))
 		}
 	}
 	return err

@@ -1,19 +1,21 @@
 package recovercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/format/terms"
 	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -23,8 +25,10 @@ import (
 
 var errMissing = errors.New("not everything can be restored from these disks; what is missing is listed above")
 
+const allRead = "nothing is missing; all data was read and verified"
+
 func recoverMissing(a *cli.App) *cobra.Command {
-	f, readData := offlineFlags{recoverFlags: &recoverFlags{plan: &plan{App: a}}}, false
+	f, readData := offlineFlags{recoverFlags: &recoverFlags{plan: &plan{App: a}}, inspects: true}, false
 	c := &cobra.Command{
 		Use: "missing [VAULT] --from DIR... --phrase-file FILE | --share FILE --share FILE", Short: "list what some disks lack, and which operators' disks would help", Args: cli.Between(0, 1),
 		Long: "Lists the paths that recover --offline cannot restore from these disks, and the operators who were\n" +
@@ -42,16 +46,12 @@ func recoverMissing(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer d.close()
-			if ctx := c.Context(); f.bucket != "" {
-				err = d.withBucket(ctx, f, func(t *offline.Table) error { return d.inspectBucket(ctx, t, f.bucket) })
-			} else {
-				err = d.missing(ctx, f.snapshot, readData)
-			}
-			return a.Written(err, "free disk space and run the same command again")
+			return a.Written(d.missing(c.Context(), f, readData), "free disk space and run the same command again")
 		},
 	}
 	f.sourceFlags(c)
 	fl := c.Flags()
+	f.offsite.AddBranch(fl)
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringArrayVar(&f.shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
 	fl.BoolVar(&readData, "read-data", false, "read and verify all data")
@@ -59,8 +59,43 @@ func recoverMissing(a *cli.App) *cobra.Command {
 	return c
 }
 
-func (d *deadDisks) missing(ctx context.Context, named string, readData bool) error {
-	todo, err := d.toInspect(ctx, named)
+// missing chooses and judges as a recovery with the same flags does.
+//
+// SPEC: `recover missing` exits with 0 only if the recovery that it describes would find nothing missing.
+func (d *deadDisks) missing(ctx context.Context, f offlineFlags, readData bool) error {
+	if !f.namesSnapshot() {
+		d.passOverArriving()
+	}
+	if f.bucket != "" {
+		err := d.judge(f, d.withBucket(ctx, f, func(t *offline.Table) error { return d.inspectBucket(ctx, t, f.bucket) }))
+		if err == nil {
+			d.Say("%s", allRead)
+		}
+		return err
+	}
+	if err := d.judge(f, d.inspectChosen(ctx, f, readData)); err != nil {
+		return err
+	}
+	verdict := "no " + d.ErrTerms("shard", "piece") + " is missing; the files' data was not read, and --read-data verifies it"
+	if readData {
+		verdict = allRead
+	}
+	if f.snapshot == "" && d.HasBuckets() {
+		d.Say("in the snapshots and objects from put, %s; --bucket NAME inspects a bucket", verdict)
+	} else {
+		d.Say("%s", verdict)
+	}
+	if found := d.Findings; !f.namesSnapshot() && found.Damaged+found.Unexplained+found.Unclaimed > 0 {
+		d.Warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
+	}
+	return nil
+}
+
+func (d *deadDisks) inspectChosen(ctx context.Context, f offlineFlags, readData bool) error {
+	todo, err := d.toInspect(ctx, f)
+	for _, doubt := range todo.doubts {
+		d.Warn("%v", doubt)
+	}
 	if errors.Is(err, object.ErrLost) {
 		return d.lost(ctx, nil, err)
 	}
@@ -68,73 +103,72 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 		return err
 	}
 	var incomplete []catalog.Snapshot
+	isLost := len(todo.doubts) > 0
 	for _, snap := range todo.snaps {
 		whole, err := d.inspect(ctx, snap, todo.sub, readData)
 		if err != nil {
 			return d.NotInside(ctx, err, snap, todo.sub)
 		}
-		if todo.lost = todo.lost || !whole; !whole && snap.Kind() == datakind.Snapshots { // an object has no earlier snapshot
+		isLost = isLost || !whole
+		if !whole && snap.Kind() == datakind.Snapshots { // an object has no earlier snapshot
 			incomplete = append(incomplete, snap)
 		}
 	}
-	if todo.lost {
+	switch {
+	case isLost:
 		return d.lost(ctx, incomplete, errMissing)
+	case f.namesSnapshot():
+		return nil
 	}
-	if err := d.unsearched(); err != nil && named == "" {
-		return err
-	}
-	if named == "" && d.HasBuckets() {
-		d.Say("in the snapshots and objects from put, %s; --bucket NAME inspects a bucket", todo.verdict(readData, d.ErrTerms))
-	} else {
-		d.Say("%s", todo.verdict(readData, d.ErrTerms))
-	}
-	if f := d.Findings; named == "" && f.Damaged+f.Unexplained+f.Unclaimed > 0 {
-		d.Warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
-	}
-	return nil
+	return cmp.Or(d.unsearched(), todo.leftOut(d.ErrTerms("shard", "piece")))
 }
 
 // recoverable is what a recovery from disks would restore.
 type recoverable struct {
-	snaps      []catalog.Snapshot
-	sub        string
-	lost       bool // the disks may lack the newest snapshot of a source
-	unfinished int  // sources that have only a partial snapshot
+	snaps   []catalog.Snapshot
+	sub     string
+	doubts  []error // why the disks may lack the newest snapshot of a source
+	skipped int     // snapshots that are partial, or of another job
 }
 
-// verdict is the last line if the inspection finds no loss.
-func (r recoverable) verdict(readData bool, choice terms.Choice) string {
+// leftOut returns an error if a recovery would lack files, although the disks have every part of what it takes.
+func (r recoverable) leftOut(part string) error {
+	isEmptied := func(s catalog.Snapshot) bool { return s.Info.EmptiedIn(r.sub, snapshot.RestoreOptions{}) }
 	switch {
-	case r.unfinished > 0:
-		return "the finished snapshots lack no " + choice.Of("shard", "piece") + ", but a recovery leaves out " + prose.Plural(r.unfinished, "unfinished source") + "; --snapshot takes a partial snapshot"
-	case readData:
-		return "nothing is missing; all data was read and verified"
+	case r.skipped > 0:
+		return exit.WithHint(fmt.Errorf("no %s is missing, but a recovery leaves out %s", part, prose.Plural(r.skipped, "snapshot")),
+			exit.Unread, "the warnings name them, and --snapshot ID takes one")
+	case slices.ContainsFunc(r.snaps, isEmptied):
+		return exit.WithHint(fmt.Errorf("no %s is missing, but a source was empty when its latest snapshot was made", part),
+			exit.Unread, "recover --list shows the earlier snapshots, and --snapshot ID takes one")
 	}
-	return "no " + choice.Of("shard", "piece") + " is missing; the files' data was not read, and --read-data verifies it"
+	return nil
 }
 
-func (d *deadDisks) toInspect(ctx context.Context, named string) (recoverable, error) {
-	if named != "" {
-		snap, sub, err := d.named(named)
-		return recoverable{snaps: []catalog.Snapshot{snap}, sub: sub}, err
+func (d *deadDisks) toInspect(ctx context.Context, f offlineFlags) (recoverable, error) {
+	if f.snapshot != "" {
+		snap, sub, err := d.named(f.snapshot)
+		todo := recoverable{snaps: []catalog.Snapshot{snap}, sub: sub}
+		if err == nil && !f.namesSnapshot() {
+			todo.doubts = d.doubtsOfLatest(snap, catalog.Filter{Holds: sub})
+		}
+		return todo, err
 	}
 	c, err := d.newest(ctx, true)
-	for _, s := range c.Lost {
-		d.Warn("%v", errSnapshotLost(s))
-	}
-	for _, s := range c.AfterGap {
-		d.Warn("%v", errGap(s))
-	}
-	if c.Newer.Any() {
-		d.Warn("%v", errNewer(c.Newer))
-	}
+	todo := recoverable{snaps: slices.Concat(c.Snapshots(), d.Objects()), sub: "/", doubts: d.absentOf(c), skipped: len(c.Unfinished)}
 	for _, s := range c.Closed {
-		d.Warn("%v", errSnapshotLost(d.Describe(s)))
+		todo.doubts = append(todo.doubts, errSnapshotLost(d.Describe(s)))
 	}
 	for _, s := range c.Unfinished {
 		d.Warn("not inspected: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", s.Info.Host, snaps.SourceText(s), s.ID())
 	}
-	return recoverable{slices.Concat(c.Snapshots(), d.Objects()), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0 || c.Newer.Any(), len(c.Unfinished)}, err
+	for _, s := range c.Wider {
+		if c.OfAnotherJob(s) {
+			todo.skipped++
+			d.Warn("not inspected: snapshot %.8s of host %s, %s, is of another job on the same source", s.ID(), s.Info.Host, snaps.SourceText(s))
+		}
+	}
+	return todo, err
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {

@@ -38,6 +38,7 @@ type offlineFlags struct {
 	time               time.Time // of at
 	offsite            fromcopy.Flags
 	dry                bool
+	inspects           bool // the command is recover missing
 }
 
 // withOffline gives the recover command its other source, the disks of dead nodes.
@@ -189,9 +190,22 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer d.close()
-	err = d.judgeUnfinished(f, d.judgeBranches(f, d.recover(ctx, f)))
+	err = d.judge(f, d.recover(ctx, f))
 	f.plan.printNext(f.plan.newVaultSteps())
 	return err
+}
+
+// judge adds to a result what the copy as a whole lacks, or has in another branch.
+func (d *deadDisks) judge(f offlineFlags, err error) error {
+	return d.judgeUnfinished(f, d.judgeBranches(f, err))
+}
+
+// restored returns the words for what the command does with the data that is there.
+func (f offlineFlags) restored() string {
+	if f.inspects {
+		return "can be restored"
+	}
+	return "is restored"
 }
 
 // recover does what the flags ask for.
@@ -260,9 +274,7 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 	d.tellProof(snap)
 	ref, _ := snaps.SplitRef(arg)
 	if ref == catalog.Latest {
-		_, choice, _ := d.Latest(catalog.Filter{Holds: sub}) // named has succeeded
-		d.tellPassed(choice)
-		for _, doubt := range d.doubtsOf(choice, snap) {
+		for _, doubt := range d.doubtsOfLatest(snap, catalog.Filter{Holds: sub}) {
 			r.Run.Lose(catalog.Snapshot{}, doubt)
 		}
 	}

@@ -192,9 +192,5 @@ func (d *deadDisks) inspectBucket(ctx context.Context, t *offline.Table, name st
 	if t.Doubt != nil || !tally.Whole() {
 		return errMissing
 	}
-	if err := d.unsearched(); err != nil {
-		return err
-	}
-	d.Say("%s", recoverable{}.verdict(true, d.ErrTerms))
-	return nil
+	return d.unsearched()
 }

@@ -78,6 +78,13 @@ func (d *deadDisks) newest(ctx context.Context, withObjects bool) (offline.Choic
 	return c, fmt.Errorf("no snapshot can be read from these disks: %w", object.ErrLost)
 }
 
+// doubtsOfLatest says what was passed over for the latest snapshot that a filter matches, and returns doubtsOf it.
+func (d *deadDisks) doubtsOfLatest(taken catalog.Snapshot, f catalog.Filter) []error {
+	_, choice, _ := d.Latest(f) // it has chosen that snapshot before
+	d.tellPassed(choice)
+	return d.doubtsOf(choice, taken)
+}
+
 // doubtsOf returns the signs that the disks have lost a later snapshot than the one that was taken as the latest.
 func (d *deadDisks) doubtsOf(c offline.Choice, taken catalog.Snapshot) (all []error) {
 	for _, snap := range c.Closed {

@@ -221,8 +221,5 @@ func (d *deadDisks) inspectRoots(ctx context.Context, t *offline.Table) error {
 		}
 	}
 	d.printTally(inspectedMessage{Bucket: roots.Bucket, Proof: t.Commit.Proof, DataRead: true}, tally)
-	if err = d.endRoots(t, tally.Whole()); err == nil {
-		d.Say("%s", recoverable{}.verdict(true, d.ErrTerms))
-	}
-	return err
+	return d.endRoots(t, tally.Whole())
 }

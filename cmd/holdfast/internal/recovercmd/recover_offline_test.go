@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
 )
 
 func TestFailingDiskGetsTheWholeCommand(t *testing.T) {
@@ -18,8 +21,19 @@ func TestFailingDiskGetsTheWholeCommand(t *testing.T) {
 	}
 }
 
-func TestVerdictNamesUnfinishedSources(t *testing.T) {
-	if got := (recoverable{unfinished: 1}).verdict(true, nil); !strings.Contains(got, "leaves out 1 unfinished source") {
-		t.Error(got)
+func TestInspectionFailsWhereARecoveryLeavesFilesOut(t *testing.T) {
+	emptied := []catalog.Snapshot{{Info: snapshot.Snapshot{Emptied: [][]byte{[]byte("/srv/shop")}}}}
+	for name, c := range map[string]struct {
+		recoverable
+		fails bool
+	}{
+		"an unfinished source":   {recoverable{sub: "/", skipped: 1}, true},
+		"an emptied source":      {recoverable{snaps: emptied, sub: "/"}, true},
+		"a path beside that one": {recoverable{snaps: emptied, sub: "/srv/letters"}, false},
+	} {
+		err := c.leftOut("shard")
+		if fails := err != nil && exit.Explain(err).Exit == exit.Unread; fails != c.fails {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

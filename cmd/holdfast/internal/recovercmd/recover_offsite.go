@@ -11,7 +11,6 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/room"
-	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -70,8 +69,6 @@ func recoverOffsite(ctx context.Context, a *cli.App, args []string, f offlineFla
 	if err := f.checkOffsite(); err != nil {
 		return err
 	}
-	_, sub := snaps.SplitRef(f.snapshot)
-	f.offsite.Little = sub != "/" && !a.JSON // the message offsite_copy counts the shards too
 	d, key, ctx, err := openCopy(ctx, a, args, f)
 	if err != nil {
 		return err
@@ -118,7 +115,7 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 		return err
 	}
 	defer d.close()
-	return d.judgeUnfinished(f, d.judgeBranches(f, d.recover(ctx, f)))
+	return d.judge(f, d.recover(ctx, f))
 }
 
 func (d *deadDisks) openVault(ctx context.Context, cfg offline.Config, f offlineFlags) error {

@@ -68,14 +68,12 @@ func (d *deadDisks) judgeUnfinished(f offlineFlags, err error) error {
 	}
 	switch {
 	case err == nil:
-		return d.errUnfinished(f, restoredOlder)
+		return d.errUnfinished(f, "what has arrived "+f.restored()+", but the newest backups are missing")
 	case d.isAbsent(f, err):
 		return d.errUnfinished(f, "nothing was restored")
 	}
 	return err
 }
-
-const restoredOlder = "what has arrived is restored, but the newest backups are missing"
 
 // isAbsent reports whether a recovery has failed because nothing of the wanted kind has arrived.
 func (d *deadDisks) isAbsent(f offlineFlags, err error) bool {

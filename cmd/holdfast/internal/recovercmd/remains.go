@@ -78,7 +78,6 @@ func (r *Remains) read(ctx context.Context, use func(context.Context, inspectcmd
 		}
 	} else {
 		var key offline.Config
-		f.offsite.Little = true
 		if d, key, ctx, err = openCopy(ctx, a, r.vault(), f); err != nil {
 			return err
 		}
@@ -133,6 +132,9 @@ func (d *deadDisks) Candidates(f catalog.Filter) []catalog.Snapshot {
 	_, choice, _ := d.Latest(f) // a search needs no latest snapshot
 	d.tellPassed(choice)
 	d.noteDoubts(d.absentOf(choice))
+	if d.HasBuckets() {
+		d.Warn("the vault's buckets were not searched; holdfast recover --bucket NAME restores one; to list them, run: %s", d.Listing)
+	}
 	return catalog.Matching(d.Kept(), f)
 }
 

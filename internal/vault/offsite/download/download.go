@@ -38,8 +38,6 @@ type Config struct {
 	// Key has the vault's ID, its secret, or both.
 	Key   offline.Config
 	Limit int64 // bytes per second; 0 for none
-	// Little says that only folders or one path will be read. The shards of a large copy are then not all listed.
-	Little bool
 
 	Warn func(format string, args ...any)
 	// Terms chooses the wording of the warnings. It may be nil.
@@ -111,7 +109,7 @@ func Open(ctx context.Context, cfg Config) (_ *Copy, _ context.Context, err erro
 
 // openInPlace goes on where a failing disk cannot be listed: only the upload times depend on that.
 func (c *Copy) openInPlace(ctx context.Context) (err error) {
-	if c.listing, err = c.list(ctx); err != nil && ctx.Err() == nil {
+	if c.listing, err = list(ctx, c.cfg.Store, c.cfg.AsOf); err != nil && ctx.Err() == nil {
 		c.cfg.Warn("not all of the copy can be listed: %v", err)
 	}
 	if err := c.identify(ctx); err != nil {
@@ -124,7 +122,7 @@ func (c *Copy) openInPlace(ctx context.Context) (err error) {
 }
 
 func (c *Copy) download(ctx context.Context) (err error) {
-	if c.listing, err = c.list(ctx); err != nil {
+	if c.listing, err = list(ctx, c.cfg.Store, c.cfg.AsOf); err != nil {
 		return fmt.Errorf("list the copy: %w", err)
 	}
 	vaults, err := c.candidates(c.Vault)
@@ -155,9 +153,6 @@ func (c *Copy) download(ctx context.Context) (err error) {
 	if err := c.takeBranches(ctx, checks[c.Vault]); err != nil {
 		return err
 	}
-	if err := c.settleShards(ctx); err != nil {
-		return err
-	}
 	if err := c.takeNamed(ctx, checks[c.Vault]); err != nil {
 		return err
 	}
@@ -168,7 +163,11 @@ func (c *Copy) download(ctx context.Context) (err error) {
 		return err
 	}
 	c.ranges.open(ctx, c)
-	return c.findDisks(ctx, func(id ident.CID) { c.endOn(ctx, c.fetch(ctx, id)) })
+	if err := c.findDisks(ctx, func(id ident.CID) { c.endOn(ctx, c.fetch(ctx, id)) }); err != nil {
+		return err
+	}
+	err = c.findNewestOrphans(ctx)
+	return cmp.Or(c.Failure(), err)
 }
 
 // endOn takes the result of a request that a reader has caused. An error ends the Copy's context: see Failure.

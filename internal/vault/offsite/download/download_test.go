@@ -192,6 +192,7 @@ func TestDownload(t *testing.T) {
 	t.Run("one bad block in each file", h.badBlockInEachFile)
 	t.Run("a flipped bit", h.flippedBit)
 	t.Run("a damaged entry", h.damagedEntry)
+	t.Run("the newest entry is absent", h.absentNewestEntry)
 	t.Run("a later damaged shard", h.laterDamagedShard)
 }
 
@@ -399,5 +400,38 @@ func (h history) laterDamagedShard(t *testing.T) {
 		if (len(trash) > 0) != asOf.IsZero() {
 			t.Errorf("as of %v, the trash has %q", asOf, trash)
 		}
+	}
+}
+
+// The invariant: without Tuesday's entry, a recovery takes Tuesday if all of its shards are there, and otherwise Monday
+// without a sign of loss. Every subset of those shards is tried, in one folder.
+func (h history) absentNewestEntry(t *testing.T) {
+	tuesday := slices.DeleteFunc(h.second.shards(), func(name string) bool { return h.first[name] != nil })
+	dir, all := t.TempDir(), 1<<len(tuesday)-1
+	for subset := all; subset >= 0; subset-- {
+		part := h
+		part.second = maps.Clone(h.first)
+		for i, name := range tuesday {
+			if subset>>i&1 == 1 {
+				part.second[name] = h.second[name]
+			}
+		}
+		want, file := 1, "a"
+		if subset == all {
+			want, file = 2, "b"
+		}
+		c, ctx, err := h.open(t, part.bucket(t, nil), dir, time.Time{})
+		must(t, err)
+		must(t, c.Fetch(ctx, c.Orphans()))
+		v, err := offline.Open(ctx, offline.Config{Disks: c.Disks, Entropy: h.kit.Entropy, Offsite: true, Scratch: t.TempDir()})
+		must(t, err)
+		choice, err := v.Newest(ctx)
+		must(t, err)
+		leavesOut := subset != 0 && subset != all
+		if len(v.Snapshots) != want || choice.Newer.Any() || (c.Unnamed > 0) != leavesOut {
+			t.Errorf("shards %b: %d snapshots, signs %+v, %d unnamed segments", subset, len(v.Snapshots), choice.Newer, c.Unnamed)
+		}
+		must(t, errors.Join(v.Close(), h.dump(ctx, t, c, file, nil)))
+		c.Close()
 	}
 }

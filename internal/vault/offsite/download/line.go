@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -44,19 +43,14 @@ func (l *line) open(store remote.Store, bytesPerSecond int64) {
 }
 
 // with calls use with the content of a version, unless that is gone or shorter than the listing said.
-func (l *line) with(ctx context.Context, name string, v version, use func([]byte) error) (err error) {
+func (l *line) with(ctx context.Context, name string, v version, use func([]byte) error) error {
 	weight := min(v.size, lineRoom())
 	if err := l.memory.Acquire(ctx, weight); err != nil {
 		return err
 	}
 	defer l.memory.Release(weight)
 	content := make([]byte, v.size)
-	for range attempts {
-		if err = l.read(ctx, remote.Version{Name: name, ID: v.id, Size: v.size}, 0, remote.ToEnd, content); !errors.Is(err, errBrokenOff) {
-			break
-		}
-	}
-	switch {
+	switch err := l.read(ctx, remote.Version{Name: name, ID: v.id, Size: v.size}, 0, remote.ToEnd, content); {
 	case errors.Is(err, remote.ErrNotFound):
 		return nil
 	case err != nil:
@@ -67,8 +61,7 @@ func (l *line) with(ctx context.Context, name string, v version, use func([]byte
 
 // hurriedIfSpared returns the context in which an object is read. One whose spare can replace all of it is not waited for.
 func (c *Copy) hurriedIfSpared(ctx context.Context, vault ident.CID, o layout.Object, size int64) context.Context {
-	replaces := func(spare version) bool { return spare.size >= size }
-	if o.Spare || !slices.ContainsFunc(c.of(vault).versionsOf(o.AsSpare()), replaces) {
+	if o.Spare || !c.of(vault).hasFullSpare(o, size) {
 		return ctx
 	}
 	return remote.InHaste(ctx)
@@ -84,9 +77,22 @@ func warnOfGaps(warn func(format string, args ...any)) func(cause error) {
 	}
 }
 
+// isOfCopy reports whether a read has failed for a reason that is not its object's. A refusal may be of one version alone.
+func isOfCopy(err error) bool { return remote.IsGeneral(err) && !errors.Is(err, remote.ErrRefused) }
+
 var errBrokenOff = errors.New("the transfer broke off")
 
-func (l *line) read(ctx context.Context, v remote.Version, offset, length int64, dst []byte) error {
+// read fills dst from an offset of a version on.
+func (l *line) read(ctx context.Context, v remote.Version, offset, length int64, dst []byte) (err error) {
+	for range attempts {
+		if err = l.readOnce(ctx, v, offset, length, dst); !errors.Is(err, errBrokenOff) {
+			break
+		}
+	}
+	return err
+}
+
+func (l *line) readOnce(ctx context.Context, v remote.Version, offset, length int64, dst []byte) error {
 	r, err := l.store.Get(ctx, v, offset, length)
 	if err != nil {
 		return err

@@ -44,28 +44,23 @@ type stored struct {
 	later    map[layout.Object]version   // see leaveOut
 	markers  []int64                     // when delete markers were added
 	first    time.Time                   // of all uploads, also those that are left out
-	shards   *shardFolders               // nil unless versions lacks the shards
 }
 
 // listing is what the copy had at a time. Delete markers hide nothing in it.
 type listing struct {
 	vaults map[ident.CID]*stored
 	count  int // of the versions
-
-	isOfLedgers bool // the shards were not listed
 }
 
 // list returns what it has found so far with an error.
+//
+// SPEC: Every command lists the whole copy, since only that shows an intruder's marks and the segments of a lost entry.
 func list(ctx context.Context, store remote.Store, asOf time.Time) (*listing, error) {
 	l := &listing{vaults: map[ident.CID]*stored{}}
-	return l, l.addFolder(ctx, store, "", asOf)
-}
-
-func (l *listing) addFolder(ctx context.Context, store remote.Store, folder string, asOf time.Time) error {
 	defer l.finish(asOf)
-	for v, err := range store.List(ctx, folder) {
+	for v, err := range store.List(ctx, "") {
 		if err != nil {
-			return err
+			return l, err
 		}
 		vault, object, ok := layout.Parse(v.Name)
 		if !ok {
@@ -79,10 +74,10 @@ func (l *listing) addFolder(ctx context.Context, store remote.Store, folder stri
 			l.vaults[vault] = s
 		}
 		if l.count += s.add(object, v, asOf); l.count > maxVersions {
-			return errCrowded
+			return l, errCrowded
 		}
 	}
-	return nil
+	return l, nil
 }
 
 // add returns how many versions it has kept.
@@ -129,17 +124,23 @@ func (s *stored) hasCharter() bool {
 	return s.lists(layout.Object{Kind: layout.Charter, Number: 1})
 }
 
-// versionsOf returns those of an object, oldest first. For a shard it may have to ask the copy.
-func (s *stored) versionsOf(o layout.Object) []version {
-	if o.Kind == layout.Shard && s.shards != nil {
-		return s.shards.versionsOf(o)
-	}
-	return s.versions[o]
-}
-
 // lists reports whether there is a version of an object, or of its spare.
 func (s *stored) lists(o layout.Object) bool {
-	return len(s.versionsOf(o))+len(s.versionsOf(o.AsSpare())) > 0
+	return len(s.versions[o])+len(s.versions[o.AsSpare()]) > 0
+}
+
+// oldestOfSize returns the oldest version of an object that has a length.
+func (s *stored) oldestOfSize(o layout.Object, size int64) (_ version, found bool) {
+	i := slices.IndexFunc(s.versions[o], func(v version) bool { return v.size == size })
+	if i < 0 {
+		return version{}, false
+	}
+	return s.versions[o][i], true
+}
+
+// hasFullSpare reports whether a spare is long enough to replace all of an object of some length.
+func (s *stored) hasFullSpare(o layout.Object, size int64) bool {
+	return slices.ContainsFunc(s.versions[o.AsSpare()], func(spare version) bool { return spare.size >= size })
 }
 
 // candidates returns the vault that is named, or else the oldest vaults of the copy.

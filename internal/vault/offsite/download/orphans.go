@@ -23,12 +23,7 @@ func (c *Copy) Orphans() []ident.CID { return c.orphans }
 
 // findOrphans is called when the ledger is complete.
 func (c *Copy) findOrphans(ctx context.Context) error {
-	unnamed := map[ident.CID][]layout.Object{}
-	for o := range c.of(c.Vault).versions {
-		if o.Kind == layout.Shard && !o.Spare && c.segments[o.ID] == nil {
-			unnamed[o.ID] = append(unnamed[o.ID], o)
-		}
-	}
+	unnamed := c.unnamed()
 	if !c.mayLackEntry() {
 		c.Unnamed = len(unnamed)
 		return nil
@@ -44,6 +39,17 @@ func (c *Copy) findOrphans(ctx context.Context) error {
 	})
 	c.Unnamed = len(unnamed) - len(c.orphans)
 	return err
+}
+
+// unnamed returns the listed rows of the segments that are not among Segments.
+func (c *Copy) unnamed() map[ident.CID][]layout.Object {
+	all := map[ident.CID][]layout.Object{}
+	for o := range c.of(c.Vault).versions {
+		if o.Kind == layout.Shard && !o.Spare && c.segments[o.ID] == nil {
+			all[o.ID] = append(all[o.ID], o)
+		}
+	}
+	return all
 }
 
 // mayLackEntry reports whether an entry is listed and does not verify, or is absent below a later one.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync/atomic"
 
 	"holdfast/erasure"
@@ -19,28 +18,26 @@ import (
 
 // This file reads parts of segments from the copy, and decides when that is cheaper than their download.
 
-const (
-	// rangesOverhead is about what a segment's header, two outboards and the rounding to groups add to its ranges.
-	rangesOverhead = 3 * store.GroupSize
-	// folderListings is about what the listings cost that a whole segment needs in a large copy.
-	folderListings = 1 << 20
-)
+// rangesOverhead is about what a segment's header, two outboards and the rounding to groups add to its ranges.
+const rangesOverhead = 3 * store.GroupSize
 
 // ranges is the disks.Distant of a Copy.
 type ranges struct {
-	copy    *Copy
-	enabled atomic.Bool
-	blocks  blocks
+	copy      *Copy
+	enabled   atomic.Bool
+	isIgnored atomic.Bool // the server has answered a range with the whole object
+	blocks    blocks
 
 	// These use the context of Open, since a block that one reader fetches serves the others too.
-	get func(v remote.Version, offset int64, dst []byte) error
+	get func(o layout.Object, v remote.Version, offset int64, dst []byte) error
 	end func(error)
 }
 
+// SPEC: A range is waited for as long as its whole shard would be.
 func (r *ranges) open(ctx context.Context, c *Copy) {
 	r.copy = c
-	r.get = func(v remote.Version, offset int64, dst []byte) error {
-		return c.line.read(remote.InHaste(ctx), v, offset, int64(len(dst)), dst)
+	r.get = func(o layout.Object, v remote.Version, offset int64, dst []byte) error {
+		return c.line.read(remote.OnlyRanges(c.hurriedIfSpared(ctx, c.Vault, o, v.Size)), v, offset, int64(len(dst)), dst)
 	}
 	r.end = func(err error) { c.endOn(ctx, fmt.Errorf("download from the copy: %w", err)) }
 }
@@ -60,8 +57,7 @@ func (c *Copy) Plan(needs *offline.Needs) (whole []ident.CID, inRanges Cost) {
 		s := c.segments[id]
 		size := int64(s.rows) * s.fileSize
 		part := min(size, needs.In(id)+rangesOverhead+2*store.OutboardSize(s.fileSize))
-		isBelowListings := c.isOfLedgers && size < folderListings
-		if part < size/2 || isBelowListings {
+		if part < size/2 {
 			inRanges.Files, inRanges.Bytes = inRanges.Files+1, inRanges.Bytes+part
 		} else {
 			whole = append(whole, id)
@@ -72,7 +68,7 @@ func (c *Copy) Plan(needs *offline.Needs) (whole []ident.CID, inRanges Cost) {
 
 // ByRanges implements disks.Distant.
 func (r *ranges) ByRanges(id ident.CID) bool {
-	if !r.enabled.Load() {
+	if !r.enabled.Load() || r.isIgnored.Load() {
 		return false
 	}
 	s := r.copy.segments[id]
@@ -84,32 +80,27 @@ func (r *ranges) ByRanges(id ident.CID) bool {
 	return !s.fetched && len(r.copy.lacking(id)) > 0
 }
 
-// ReadRange implements disks.Distant. Where the shards are not listed, it first tries the version that the name stands for.
+// ReadRange implements disks.Distant.
 func (r *ranges) ReadRange(id ident.CID, d erasure.Descriptor, row int, off int64, dst []byte) bool {
 	c, o := r.copy, layout.Object{Kind: layout.Shard, ID: id, Number: row}
-	size := c.segments[id].fileSize
-	reads := func(v version) bool {
-		file := shardFile{r, remote.Version{Name: o.Name(c.Vault), ID: v.id, Size: size}, d.RowSize()}
-		err := file.readVerified(d.Shards[row], off, dst)
-		if remote.IsGeneral(err) && !errors.Is(err, remote.ErrRefused) { // a key may be allowed to read only versions
-			r.end(err)
-		}
-		return err == nil
+	v, found := c.of(c.Vault).oldestOfSize(o, c.segments[id].fileSize)
+	if !found {
+		return false
 	}
-	if c.isOfLedgers && !c.segments[id].isCovered.Load() {
-		if reads(version{}) {
-			return true
-		}
-		c.segments[id].isCovered.Store(true)
+	err := shardFile{r, o, v.named(o.Name(c.Vault)), d.RowSize()}.readVerified(d.Shards[row], off, dst)
+	switch {
+	case errors.Is(err, remote.ErrNoRanges):
+		r.isIgnored.Store(true)
+	case isOfCopy(err):
+		r.end(err)
 	}
-	versions := c.of(c.Vault).versionsOf(o)
-	oldest := slices.IndexFunc(versions, func(v version) bool { return v.size == size })
-	return oldest >= 0 && reads(versions[oldest])
+	return err == nil
 }
 
 // shardFile is a version of a shard in the copy.
 type shardFile struct {
 	ranges  *ranges
+	object  layout.Object
 	version remote.Version
 	row     int64 // the length of its payload
 }
@@ -141,7 +132,9 @@ func (f shardFile) readVerified(root ident.CID, off int64, dst []byte) error {
 // read returns n bytes from an offset, which counts from the start of the payload.
 func (f shardFile) read(off, n int64) ([]byte, error) {
 	length := f.row + store.OutboardSize(f.row)
-	get := func(off int64, dst []byte) error { return f.ranges.get(f.version, f.version.Size-length+off, dst) }
+	get := func(off int64, dst []byte) error {
+		return f.ranges.get(f.object, f.version, f.version.Size-length+off, dst)
+	}
 	return f.ranges.blocks.read(blockFile{f.version, length, get}, off, n)
 }
 

@@ -8,13 +8,17 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/vault/clienttest"
@@ -22,13 +26,14 @@ import (
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/offsite/remote/remotetest"
+	"holdfast/store/disk"
 	"holdfast/vault/catalog"
 	"holdfast/vault/offline"
 	"holdfast/vault/snapshot"
 )
 
 const (
-	nights    = 20 // make a ledger that is too long for all shards to be listed
+	nights    = 20
 	manyFiles = 16_000
 )
 
@@ -61,22 +66,13 @@ func newMonth(t *testing.T) history {
 type smallRead struct {
 	bytes, announced int64
 	wholeShards      int
-	listed           []string // folders
+	markers          int
 }
 
 // readLatest reads a file as a recovery of latest:PATH does. It fails the test if it gets other bytes than were stored.
-func (h history) readLatest(t *testing.T, b *bucket, file string) (cost smallRead, _ error) {
-	var mu sync.Mutex
-	b.After = func(r remotetest.Request, name string) error {
-		mu.Lock()
-		defer mu.Unlock()
-		if r == remotetest.List {
-			cost.listed = append(cost.listed, name)
-		}
-		return nil
-	}
+func (h history) readLatest(t *testing.T, b remote.Store, file string) (cost smallRead, _ error) {
 	key := offline.Config{Entropy: h.kit.Entropy, Offsite: true, Scratch: t.TempDir()}
-	c, ctx, err := download.Open(t.Context(), download.Config{Store: b, Dir: t.TempDir(), Key: key, Warn: t.Logf, Little: true})
+	c, ctx, err := download.Open(t.Context(), download.Config{Store: b, Dir: t.TempDir(), Key: key, Warn: t.Logf})
 	must(t, err)
 	defer c.Close()
 	ledger := c.Received()
@@ -106,6 +102,8 @@ func (h history) readLatest(t *testing.T, b *bucket, file string) (cost smallRea
 		}
 	}
 	cost.bytes = c.Received() - ledger
+	all, _ := c.Total()
+	cost.markers = all.Markers
 	return cost, errors.Join(err, c.Failure())
 }
 
@@ -117,8 +115,11 @@ func TestSmallReads(t *testing.T) {
 	t.Run("a large file takes its segment", h.largeFileTakesItsSegment)
 	t.Run("damage and junk", h.damageAndJunk)
 	t.Run("delete markers", h.markersCostNoSegment)
-	t.Run("a lost entry", h.lostEntryListsAll)
+	t.Run("a lost entry", h.lostEntryCostsNoFile)
 	t.Run("a broken line is no loss", h.brokenLineEndsRanges)
+	t.Run("an outage of one object is waited out", h.rangesOutlastAnOutage)
+	t.Run("a server that ignores ranges", h.ignoredRangesEnd)
+	t.Run("a damaged index", h.damagedIndexCostsNoFile)
 }
 
 // The first backup's index part alone has 832,000 bytes.
@@ -127,11 +128,12 @@ func (h history) smallFileTakesRanges(t *testing.T) {
 		cost, err := h.readLatest(t, h.bucket(t, nil), file)
 		must(t, err)
 		t.Logf("%s: %+v", file, cost)
-		if cost.bytes > 700_000 || cost.wholeShards > 0 || cost.bytes > cost.announced {
-			t.Errorf("%s took %+v", file, cost)
+		ownShards := 0
+		if strings.HasSuffix(file, "photo") { // it fills its night's data segment
+			ownShards = 2
 		}
-		if slices.ContainsFunc(cost.listed, func(folder string) bool { return folder == "" || strings.HasPrefix(folder, "shards/") }) {
-			t.Errorf("%s has listed %q", file, cost.listed)
+		if cost.bytes > 700_000 || cost.wholeShards != ownShards || cost.bytes > cost.announced {
+			t.Errorf("%s took %+v", file, cost)
 		}
 	}
 }
@@ -174,7 +176,9 @@ func (h history) damageAndJunk(t *testing.T) {
 		}
 		cost, err := h.readLatest(t, b, []string{"old/13/013", "3/photo"}[seed%2])
 		must(t, err)
-		mended += cost.wholeShards
+		if seed%2 == 0 { // the photo's segment is downloaded whole anyway
+			mended += cost.wholeShards
+		}
 	}
 	if mended == 0 {
 		t.Error("no range has met the damage")
@@ -183,18 +187,17 @@ func (h history) damageAndJunk(t *testing.T) {
 
 func (h history) markersCostNoSegment(t *testing.T) {
 	b := h.bucket(t, nil)
-	for name := range h.first {
+	for _, name := range h.first.shards() {
 		must(t, b.Delete(t.Context(), remote.Version{Name: name})) // adds a delete marker
 	}
 	cost, err := h.readLatest(t, b, "old/13/013")
 	must(t, err)
-	if cost.wholeShards > 0 {
+	if cost.wholeShards > 0 || cost.markers != len(h.first.shards()) {
 		t.Errorf("it took %+v", cost)
 	}
 }
 
-// Only a listing of the shards shows the segments of a night whose entry is lost.
-func (h history) lostEntryListsAll(t *testing.T) {
+func (h history) lostEntryCostsNoFile(t *testing.T) {
 	c, ctx, err := h.open(t, h.bucket(t, nil), t.TempDir(), monday.Add(day))
 	must(t, err)
 	defer c.Close()
@@ -206,11 +209,8 @@ func (h history) lostEntryListsAll(t *testing.T) {
 	delete(h.first, entry.Name(h.kit.Vault))
 	delete(h.first, entry.AsSpare().Name(h.kit.Vault))
 	h.second = h.first
-	cost, err := h.readLatest(t, h.bucket(t, nil), "7/photo")
+	_, err = h.readLatest(t, h.bucket(t, nil), "7/photo")
 	must(t, err)
-	if !slices.Contains(cost.listed, "") {
-		t.Errorf("it has listed only %q", cost.listed)
-	}
 }
 
 func (h history) brokenLineEndsRanges(t *testing.T) {
@@ -224,4 +224,106 @@ func (h history) brokenLineEndsRanges(t *testing.T) {
 	if _, err := h.readLatest(t, b, "7/photo"); !errors.Is(err, remote.ErrAway) {
 		t.Errorf("the read ends with %v", err)
 	}
+}
+
+// served puts the copy behind an S3 server with a front.
+func (h history) served(t *testing.T, front func(*remotetest.Server) remotetest.Front) remote.Store {
+	m := remotetest.NewMemory(time.Now)
+	for name, content := range h.first {
+		_, err := m.Put(t.Context(), name, content, time.Time{})
+		must(t, err)
+	}
+	s := remotetest.NewServer(t, m, httptest.NewServer)
+	s.SetFront(front(s))
+	at, err := remote.ParseAddress("s3:http://" + remotetest.Host + "/" + remotetest.Bucket)
+	must(t, err)
+	conn, err := s.Open(at, remote.Credentials{AccessKey: "key", SecretKey: "secret"}, remote.Options{})
+	must(t, err)
+	t.Cleanup(func() { must(t, conn.Close()) })
+	return conn
+}
+
+func isShardDownload(r *http.Request) bool {
+	return remotetest.IsDownload(r) && strings.HasPrefix(remotetest.KeyOf(r), "shards/")
+}
+
+// The first shard that is asked for fails for almost five minutes, and has no spare.
+func (h history) rangesOutlastAnOutage(t *testing.T) {
+	h.first = h.first.withoutSpares()
+	var failing string
+	var refused atomic.Int64
+	store := h.served(t, func(s *remotetest.Server) remotetest.Front {
+		return remotetest.When(func(r *http.Request) bool {
+			if failing == "" && isShardDownload(r) {
+				failing = remotetest.KeyOf(r)
+			}
+			fails := isShardDownload(r) && remotetest.KeyOf(r) == failing && s.Clock.Elapsed() < 280*time.Second
+			if fails {
+				refused.Add(1)
+			}
+			return fails
+		}, remotetest.Refusal(500, "InternalError", ""))
+	})
+	cost, err := h.readLatest(t, store, "old/13/013")
+	must(t, err)
+	if refused.Load() == 0 || cost.wholeShards > 0 {
+		t.Errorf("after %d refusals it took %+v", refused.Load(), cost)
+	}
+}
+
+// Each range would cost all that precedes it. So only the first few are asked for, and each shard once.
+func (h history) ignoredRangesEnd(t *testing.T) {
+	var ranges atomic.Int64
+	store := h.served(t, func(*remotetest.Server) remotetest.Front {
+		return remotetest.When(isShardDownload, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			if r.Header.Get("Range") != "" {
+				ranges.Add(1)
+			}
+			r.Header.Del("Range")
+			next.ServeHTTP(w, r)
+		})
+	})
+	_, err := h.readLatest(t, store, "old/13/013")
+	must(t, err)
+	if n := ranges.Load(); n == 0 || n > 2 {
+		t.Errorf("%d ranges were asked for", n)
+	}
+}
+
+// Half of the first backup's index part is lost, and there are no spares. Its folders and its data are intact.
+func (h history) damagedIndexCostsNoFile(t *testing.T) {
+	c, ctx, err := h.open(t, h.bucket(t, nil), t.TempDir(), time.Time{})
+	must(t, err)
+	defer c.Close()
+	v, err := offline.Open(ctx, offline.Config{Disks: c.Disks, Entropy: h.kit.Entropy, Offsite: true, Scratch: t.TempDir()})
+	must(t, err)
+	defer v.Close()
+	src, meta := v.Read(nil), v.Metadata()[0]
+	defer src.Close()
+	parts, err := src.Parts(ctx, meta)
+	must(t, err)
+	h.first = h.first.withoutSpares()
+	name := func(row int64) string {
+		return layout.Object{Kind: layout.Shard, ID: meta, Number: int(row)}.Name(h.kit.Vault)
+	}
+	encoded, err := disk.HeaderDescriptor(h.first[name(0)])
+	must(t, err)
+	d, err := erasure.ParseDescriptor(encoded)
+	must(t, err)
+	for row := range int64(d.K) {
+		content := bytes.Clone(h.first[name(row)])
+		payload, start := content[disk.PayloadOffset(encoded):][:d.RowSize()], row*d.RowSize()
+		within := func(at int64) int64 { return min(max(at-start, 0), d.RowSize()) }
+		clear(payload[within(parts.A+parts.B/4):within(parts.A+parts.B*3/4)])
+		h.first[name(row)] = content
+	}
+	h.second = h.first
+	for _, file := range []string{"old/41/100", "old/film"} {
+		_, err := h.readLatest(t, h.bucket(t, nil), file)
+		must(t, err)
+	}
+	whole, ctx, err := h.open(t, h.bucket(t, nil), t.TempDir(), time.Time{})
+	must(t, err)
+	defer whole.Close()
+	must(t, h.dump(ctx, t, whole, "old/41/100", nil))
 }

@@ -1,13 +1,11 @@
 package download
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"holdfast/internal/format/parity"
 	"holdfast/internal/ident"
@@ -21,8 +19,6 @@ import (
 type segment struct {
 	rows     int   // k: the copy has only the data rows
 	fileSize int64 // of each of their shard files
-
-	isCovered atomic.Bool // a name of its shards has led to junk or a delete marker
 
 	mu      sync.Mutex // held while it is fetched
 	fetched bool
@@ -39,7 +35,7 @@ func (c *Copy) Segments() []ident.CID {
 
 // Lists reports whether the copy still has a version of a segment's first row.
 func (c *Copy) Lists(segment ident.CID) bool {
-	return len(c.of(c.Vault).versionsOf(layout.Object{Kind: layout.Shard, ID: segment})) > 0
+	return len(c.of(c.Vault).versions[layout.Object{Kind: layout.Shard, ID: segment}]) > 0
 }
 
 // Awaits reports whether a segment is still to be fetched, and the copy lists all of its rows with their right lengths.
@@ -49,8 +45,7 @@ func (c *Copy) Awaits(id ident.CID) bool {
 		return false
 	}
 	for row := range s.rows {
-		versions := c.of(c.Vault).versionsOf(layout.Object{Kind: layout.Shard, ID: id, Number: row})
-		if !slices.ContainsFunc(versions, func(v version) bool { return v.size == s.fileSize }) {
+		if _, found := c.of(c.Vault).oldestOfSize(layout.Object{Kind: layout.Shard, ID: id, Number: row}, s.fileSize); !found {
 			return false
 		}
 	}
@@ -64,8 +59,7 @@ func (c *Copy) lacking(id ident.CID) (rows []layout.Object) {
 	s := c.segments[id]
 	for row := 0; s != nil && row < s.rows; row++ {
 		o := layout.Object{Kind: layout.Shard, ID: id, Number: row}
-		mayHave := c.isOfLedgers || c.of(c.Vault).lists(o)
-		if mayHave && !c.has(c.Vault, o) {
+		if c.of(c.Vault).lists(o) && !c.has(c.Vault, o) {
 			rows = append(rows, o)
 		}
 	}
@@ -118,7 +112,6 @@ func (c *Copy) fetch(ctx context.Context, id ident.CID) error {
 		return nil
 	}
 	err := forAll(ctx, c.lacking(id), func(ctx context.Context, o layout.Object) error { return c.takeShard(ctx, o, s.fileSize) })
-	err = cmp.Or(c.Failure(), err) // the shards' folder may not have been listed
 	s.fetched = err == nil
 	return err
 }
@@ -127,7 +120,7 @@ func (c *Copy) fetch(ctx context.Context, id ident.CID) error {
 // the oldest goes into the volume's trash. Readers take what is intact in it, and a later run tries again.
 func (c *Copy) takeShard(ctx context.Context, o layout.Object, size int64) error {
 	name, taken := o.Name(c.Vault), false
-	for i, v := range c.of(c.Vault).versionsOf(o) {
+	for i, v := range c.of(c.Vault).versions[o] {
 		if mayBeCut := i == 0 && v.size > 0 && v.size < size; v.size != size && !mayBeCut {
 			continue
 		}
@@ -150,7 +143,7 @@ func (c *Copy) takeShard(ctx context.Context, o layout.Object, size int64) error
 // mendShard tries each version of a shard's parity on what is in the trash, which may be nothing.
 func (c *Copy) mendShard(ctx context.Context, o layout.Object, size int64) error {
 	taken := false
-	for _, v := range c.of(c.Vault).versionsOf(o.AsSpare()) {
+	for _, v := range c.of(c.Vault).versions[o.AsSpare()] {
 		if v.size > parity.Limit(size) {
 			continue
 		}

@@ -2,7 +2,6 @@ package download
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -53,7 +52,7 @@ func (c *Copy) markTwins(ctx context.Context) error {
 		for i := 1; i < len(versions); i++ {
 			name := object.Name(c.Vault)
 			same, err := twins.Are(ctx, versions[0].named(name), versions[i].named(name))
-			if remote.IsGeneral(err) && !errors.Is(err, remote.ErrRefused) { // a refusal of the key meets the next download too
+			if isOfCopy(err) { // a refusal of the key meets the next download too
 				return fmt.Errorf("download from the copy: %w", err)
 			}
 			versions[i].twin = same

@@ -151,7 +151,7 @@ func (b *bucket) Get(ctx context.Context, v Version, offset, length int64) (io.R
 		refused, err := readRefusal(answer)
 		return nil, cmp.Or(err, refused.explain(b.at, q))
 	}
-	return rangeOf(answer, offset, length)
+	return rangeOf(ctx, answer, offset, length)
 }
 
 // isObject does not take an error under status 200 for a damaged object.
@@ -165,9 +165,20 @@ func isObject(answer *http.Response, v Version) bool {
 	return !isOther && !strings.Contains(answer.Header.Get("Content-Type"), "xml")
 }
 
+type onlyRangesKey struct{}
+
+// OnlyRanges returns a context whose reads fail with ErrNoRanges where they would download all that precedes their range.
+func OnlyRanges(ctx context.Context) context.Context {
+	return context.WithValue(ctx, onlyRangesKey{}, true)
+}
+
 // rangeOf also copes with a server that ignores the range.
-func rangeOf(answer *http.Response, offset, length int64) (io.ReadCloser, error) {
+func rangeOf(ctx context.Context, answer *http.Response, offset, length int64) (io.ReadCloser, error) {
 	if answer.StatusCode != http.StatusPartialContent && answer.Header.Get("Content-Range") == "" {
+		if offset > 0 && ctx.Value(onlyRangesKey{}) != nil {
+			answer.Body.Close()
+			return nil, ErrNoRanges
+		}
 		if _, err := io.CopyN(io.Discard, answer.Body, offset); err != nil && err != io.EOF {
 			answer.Body.Close()
 			return nil, err

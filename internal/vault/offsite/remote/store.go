@@ -27,6 +27,7 @@ var (
 	ErrArchived    = errors.New("the object is in an archive class") // so it must be restored before it is read
 	ErrCertificate = errors.New("the provider's certificate is not trusted")
 	ErrNoVersions  = errors.New("the provider does not list the versions of this locked bucket")
+	ErrNoRanges    = errors.New("the server answers a range with the whole object") // see OnlyRanges
 	ErrAnswer      = errors.New("the provider's answer is not understood")
 
 	// ErrSession is not ErrRefused, which may be about one object or one right.
