@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -66,7 +67,7 @@ func JobNext(s jobs.State) string {
 // JobText says in one sentence how a job's last run ended, and when the next one is due.
 func JobText(s jobs.State) string {
 	at := func(t time.Time) string { return typed.FormatTime(t) }
-	text := "job " + s.Name
+	text := "job " + cmp.Or(s.Name, "without a name")
 	switch s.Result() {
 	case jobs.Unknown:
 		return text + " cannot be checked: " + prose.OneLine(s.Unread.Error())

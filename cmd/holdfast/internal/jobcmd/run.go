@@ -47,6 +47,9 @@ func RunCommand(a *cli.App) *cobra.Command {
 			}
 			f, name, err := chooseJob(c, args)
 			if err != nil {
+				if isReal := !dry && !finish; isReal && f.Config != "" {
+					tellUnchosen(c.Context(), a, f, err)
+				}
 				return err
 			}
 			if finish {
