@@ -121,6 +121,9 @@ func (f *folder) readIgnoreFile(name string) (none ignorefile.File, _ error) {
 	}
 	defer file.close()
 	content, err := io.ReadAll(io.NewSectionReader(file, 0, ignorefile.MaxSize+1))
+	if err == nil {
+		err = ignorefile.CheckLineEnds(content)
+	}
 	if err != nil {
 		return none, err
 	}

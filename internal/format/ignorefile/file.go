@@ -19,6 +19,7 @@ var (
 	errSize    = fmt.Errorf("it is larger than %d KiB", MaxSize>>10)
 	errLine    = fmt.Errorf("it has a pattern of more than %d bytes", maxLine)
 	errNotText = errors.New("it has a zero byte; save it as UTF-8")
+	errLineEnd = errors.New("its lines end with CR alone; save it with LF or CRLF line ends")
 )
 
 // CheckName returns an error unless name can be that of an ignore file.
@@ -26,6 +27,16 @@ func CheckName(name string) error {
 	isSpecial := name == "" || name == "." || name == ".."
 	if isSpecial || strings.ContainsAny(name, "/\\\x00") {
 		return fmt.Errorf("%q is not a file name without a folder, such as .backupignore", name)
+	}
+	return nil
+}
+
+// CheckLineEnds returns an error for content whose lines are separated by CR alone. Parse reads that as one line, as
+// git does. It must go on doing so, because snapshots have recorded such lines.
+func CheckLineEnds(content []byte) error {
+	text := strings.Trim(string(content), "\r\n")
+	if strings.Contains(text, "\r") && !strings.Contains(text, "\n") {
+		return errLineEnd
 	}
 	return nil
 }

@@ -24,6 +24,18 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestLinesThatEndWithCRAloneAreNoticed(t *testing.T) {
+	for text, isRefused := range map[string]bool{
+		"*.o\r*.a": true, "# built\r*.o\r": true, "*.o\r*.a\r\n": true,
+		"": false, "*.o\r": false, "*.o\r\n*.a\r\n": false, "Icon\r\r\n": false, "Icon[\r]\n*.o\n": false,
+	} {
+		if err := CheckLineEnds([]byte(text)); (err != nil) != isRefused {
+			t.Errorf("%q: %v", text, err)
+		}
+		parse(t, text)
+	}
+}
+
 func TestAnExceptionWithStarsAfterANameKeepsWhatIsBelow(t *testing.T) {
 	for exception, isKept := range map[string]bool{
 		"!/src**": true, "!/sr***  ": true, "!src/sub**": true, "!src**/*.go": true,

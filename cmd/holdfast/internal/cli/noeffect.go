@@ -73,3 +73,37 @@ func HasNoEffect(f *pflag.Flag) bool { return f.Annotations[noEffectNote] != nil
 
 // WarnNoEffect says that a flag does nothing, and why.
 func (a *App) WarnNoEffect(flag, why string) { a.Warn("--%s has no effect: %s", flag, why) }
+
+// WarnOfRepeats has a command, and those below it, warn of each value of a flag that a later one replaces.
+// It is for a flag that takes one value, although it looks as if it could be repeated.
+func (a *App) WarnOfRepeats(c *cobra.Command, name string) {
+	for _, sub := range c.Commands() {
+		a.WarnOfRepeats(sub, name)
+	}
+	f := c.Flags().Lookup(name)
+	if f == nil {
+		return
+	}
+	value, run := &repeated{Value: f.Value}, c.RunE
+	f.Value = value
+	c.RunE = func(c *cobra.Command, args []string) error {
+		for _, given := range value.given {
+			if last := value.String(); given != last {
+				a.Warn("--%s %q has no effect: only the last one counts, which is %q", name, given, last)
+			}
+		}
+		return run(c, args)
+	}
+}
+
+// repeated is the value of a flag that remembers all that was typed for it.
+type repeated struct {
+	pflag.Value
+	given []string
+}
+
+// Set reads what was typed.
+func (f *repeated) Set(text string) error {
+	f.given = append(f.given, text)
+	return f.Value.Set(text)
+}

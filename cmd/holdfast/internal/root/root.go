@@ -98,6 +98,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	)
 	for _, c := range commands(a) {
 		strictFamily(c)
+		a.WarnOfRepeats(c, "ignore-file")
 		cli.StrictValues(c)
 		acceptRestic(a, c)
 		attachCompletion(a, c)
