@@ -339,3 +339,52 @@ func TestASnapshotIsOneMomentOrNamesTheException(t *testing.T) {
 		})
 	}
 }
+
+// Random changes seldom come after both folders of an import have rested. Here they come as each pass ends.
+func TestACopiedAndDeletedFileIsInTheSnapshot(t *testing.T) {
+	for seed := range *writers / 2 {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			w, m := newSeededWriter(t, seed), newMemStore()
+			last := w.top + "/z"
+			log := last + "/log"
+			w.makeFolder(last)
+			w.create(log)
+			w.left, w.limits = 0, &passLimits{passes: 2 + w.random.IntN(3), fileSize: largeFile, bytes: 1 << 20}
+			lastOld := w.numbers
+			var unread sync.WaitGroup // files of the first pass
+			var first sync.Map
+			for p, item := range w.now {
+				if item.text != "" && p != log {
+					unread.Add(1)
+					first.Store(p, true)
+				}
+			}
+			a := Archiver{Sink: m, Options: w.options(), limits: w.limits}
+			a.Options.Stored = func(p string, n *Node) {
+				w.noteStored(m, p, n)
+				if _, isFirst := first.LoadAndDelete(p); isFirst {
+					unread.Done()
+				}
+			}
+			a.Options.Excludes = append(a.Options.Excludes, inEachPass(last, func(int) {
+				unread.Wait()
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				for range 1 + w.random.IntN(3) {
+					w.importFile(w.pick(false), w.pick(false))
+				}
+				if item, exists := w.now[log]; exists { // a folder that changes under the walk would keep all deleted files
+					w.write(log, modelItem{item.number, item.text + "a"})
+				}
+				awaitStampsAfter(systemTime())
+			})...)
+			awaitStampsAfter(systemTime())
+			root, _, _, err := a.Paths(t.Context(), []string{path.Dir(w.top)})
+			must(t, err)
+			stored := w.read(m, root)
+			w.wantOneMoment(stored)
+			w.wantRestedFolders(stored, lastOld)
+			w.wantCopiedFiles(stored)
+		})
+	}
+}
