@@ -100,8 +100,11 @@ func (m *Meter) add(n int) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.last = time.Now()
 	m.bytes += int64(n)
+	if m.upload && m.bytes <= window { // a stream takes these from a node that hangs too, also after each new try
+		return
+	}
+	m.last = time.Now()
 	if m.last.Sub(m.old.at) >= recent {
 		m.older, m.old = m.old, sample{m.last, m.bytes}
 	}
