@@ -13,5 +13,6 @@
 //   - Where the system lets users make hard links to the files of others, a file with several names counts
 //     as a link if users can write to its folder. It must then belong to the folder's owner.
 //
-// For a user other than root, and on Windows, every function is that of package os.
+// For a user other than root, and on Windows, every function is that of package os. The program
+// changes files through this package alone, which a test in internal/dev/archtest checks.
 package linkguard

@@ -1,14 +1,23 @@
 package linkguard
 
 import (
-	"errors"
 	"io/fs"
 	"os"
+	"syscall"
 )
 
 // ErrForeignLink says that a path has a link which root does not follow. The error that wraps it
-// names the link, its owner and where it leads.
-var ErrForeignLink = errors.New("root follows another user's link only to what that user owns")
+// names the link, its owner and where it leads. It is also syscall.EACCES, as the kernel's refusal of a
+// link is, so no caller takes it for damage.
+var ErrForeignLink error = refusal("root follows another user's link only to what that user owns")
+
+// errReplaced says that a name stood for different files within one walk.
+var errReplaced error = refusal("it was replaced while it was opened")
+
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+func (refusal) Unwrap() error   { return syscall.EACCES }
 
 // OpenFile is os.OpenFile under the rule. A file that is refused is neither created nor truncated.
 func OpenFile(path string, flag int, perm fs.FileMode) (*os.File, error) {

@@ -11,9 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// errReplaced says that a name stood for different files within one walk.
-var errReplaced = errors.New("it was replaced while it was opened")
-
 func openFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	w := walk{hardLinksProtected: hardLinksProtected}
 	return w.openFile(path, flag, perm)
