@@ -19,6 +19,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/sockets"
 	"holdfast/internal/webpage"
 	"holdfast/node/settings"
@@ -71,7 +72,7 @@ func (a *admin) close() error {
 	if errors.Is(err, net.ErrClosed) {
 		err = nil
 	}
-	gone := os.Remove(a.path)
+	gone := linkguard.Remove(a.path)
 	if errors.Is(gone, fs.ErrNotExist) {
 		gone = nil
 	}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
 
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/store/disk"
@@ -138,11 +138,11 @@ func examineFsync(ctx context.Context, folder string) Finding {
 
 // probe writes one small file and removes it.
 func probe(folder string) (took time.Duration, err error) {
-	f, err := os.CreateTemp(filepath.Join(folder, "tmp"), "doctor-*.tmp")
+	f, err := linkguard.CreateTemp(filepath.Join(folder, "tmp"), "doctor-*.tmp")
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
+	defer func() { err = errors.Join(err, f.Close(), linkguard.Remove(f.Name())) }()
 	if _, err := f.Write(make([]byte, probeSize)); err != nil {
 		return 0, err
 	}

@@ -1,9 +1,9 @@
 package vault
 
 import (
-	"os"
 	"sync"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 )
@@ -78,7 +78,7 @@ func (n *sourceNotes) edit(change func(*notesContent)) error {
 		return err
 	}
 	for kind := range c.separateFiles() {
-		_ = os.Remove(kind.In(n.dir).Path) // most often there is none
+		_ = linkguard.Remove(kind.In(n.dir).Path) // most often there is none
 	}
 	return nil
 }

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"maps"
 	mathrand "math/rand/v2"
-	"os"
 	"slices"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
@@ -206,7 +206,7 @@ func (n *newVault) make(ctx context.Context) error {
 		err = n.home.Save(n.profile)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(n.home.VaultDir(n.Name)))
+		return errors.Join(err, linkguard.RemoveAll(n.home.VaultDir(n.Name)))
 	}
 	return nil
 }

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 )
@@ -34,16 +34,20 @@ var (
 func TokenFile(vaultDir string) string { return filepath.Join(vaultDir, "ipfs-tokens.toml") }
 
 // Load reads a file of keys. A missing file has none, but a link to one is ErrDangling.
-func Load(path string) (*Set, error) {
-	data, err := read(path)
+func Load(path string) (*Set, error) { return load(path, typed.ReadFile) }
+
+type fileReader func(path string, limit int64) ([]byte, error)
+
+func load(path string, readFile fileReader) (*Set, error) {
+	data, err := read(path, readFile)
 	if err != nil {
 		return nil, err
 	}
 	return parse(path, data)
 }
 
-func read(path string) ([]byte, error) {
-	data, err := typed.ReadFile(path, maxFile)
+func read(path string, readFile fileReader) ([]byte, error) {
+	data, err := readFile(path, maxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		if target, failed := os.Readlink(path); failed == nil {
 			err = fmt.Errorf("%s: %w: %s", path, ErrDangling, target)
@@ -99,15 +103,18 @@ func Remove(ctx context.Context, path, nameOrID string) (removed Key, err error)
 // update replaces the file in one step that survives a crash. It waits for other writers until ctx ends,
 // and never replaces a file that it cannot read. It changes the target of a link, which another gateway may share.
 func update(ctx context.Context, path string, now time.Time, change func(*Set) ([]Key, error)) error {
-	if target, err := filepath.EvalSymlinks(path); err == nil {
+	switch target, err := linkguard.EvalSymlinks(path); {
+	case err == nil:
 		path = target
+	case errors.Is(err, linkguard.ErrForeignLink):
+		return fmt.Errorf("write access keys: %w", err)
 	}
 	lock, err := lockFor(ctx, path)
 	if err != nil {
 		return fmt.Errorf("lock access keys: %w", err)
 	}
 	defer lock.Close()
-	s, err := Load(path)
+	s, err := load(path, typed.ReadToCopy)
 	if err != nil {
 		return err
 	}
@@ -128,11 +135,11 @@ func update(ctx context.Context, path string, now time.Time, change func(*Set) (
 	return atomicfile.WriteOwned(path, data, 0o600)
 }
 
-func lockFor(ctx context.Context, path string) (*flock.Flock, error) {
+func lockFor(ctx context.Context, path string) (*lockfile.Lock, error) {
 	if err := owner.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
 	}
-	lock := flock.New(path+".lock", flock.SetPermissions(0o600), flock.SetFlag(os.O_CREATE|os.O_RDONLY|owner.NoFollow))
+	lock := lockfile.NewWith(path+".lock", owner.NoFollow, 0o600)
 	if _, err := lock.TryLockContext(ctx, lockRetry); err != nil {
 		return nil, err
 	}

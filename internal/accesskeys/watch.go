@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/keyfile"
+	"holdfast/internal/typed"
 )
 
 // ErrExposed is a warning: the keys work, but other users of the machine can read them.
@@ -65,7 +66,7 @@ func unchanged(a, b fs.FileInfo) bool {
 func (w *Watcher) reload() error {
 	now := time.Now()
 	info, statErr := os.Stat(w.path)
-	data, err := read(w.path)
+	data, err := read(w.path, typed.ReadFile)
 	w.settled = nil
 	if err != nil {
 		w.set = nil

@@ -5,16 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/typed"
 )
 
@@ -146,10 +145,10 @@ func (told record) of(r Route) notify.Reminders {
 
 // lock keeps other processes from the file. If that fails, the caller goes on without it.
 func (t *Teller) lock(ctx context.Context) (unlock func()) {
-	_ = os.MkdirAll(filepath.Dir(t.File), 0o700) // save reports the failure
+	_ = linkguard.MkdirAll(filepath.Dir(t.File), 0o700) // save reports the failure
 	ctx, cancel := context.WithTimeout(ctx, lockPatience)
 	defer cancel()
-	lock := flock.New(t.File + ".lock")
+	lock := lockfile.New(t.File + ".lock")
 	_, _ = lock.TryLockContext(ctx, lockRetry)
 	return func() { _ = lock.Close() }
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/internal/webpage"
 	"holdfast/vault/local"
@@ -70,7 +71,7 @@ func (g *Gateway) withdraw() error {
 func (c Config) placeFile() string { return c.Home.GatewayFile(c.Name) }
 
 func (c Config) removePlace() error {
-	if err := os.Remove(c.placeFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(c.placeFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("close control channel: %w", err)
 	}
 	return nil

@@ -1,13 +1,13 @@
 package keep
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/node/clock"
 )
@@ -85,7 +85,7 @@ func (c *Clock) Remember() error {
 		return nil
 	}
 	c.passed = passed
-	if err := os.MkdirAll(filepath.Dir(c.file), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(c.file), 0o700); err != nil {
 		return err
 	}
 	return atomicfile.WriteOwned(c.file, []byte(passed.UTC().Format(time.RFC3339)+"\n"), 0o600)

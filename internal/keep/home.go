@@ -11,11 +11,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/ident"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/typed"
 )
 
@@ -105,7 +104,7 @@ func (h Home) Change(change func(*Settings) error) error {
 	if err := atomicfile.MkdirAll(h.dir(), 0o700); err != nil {
 		return err
 	}
-	lock := flock.New(h.File("settings.lock"))
+	lock := lockfile.New(h.File("settings.lock"))
 	if err := lock.Lock(); err != nil {
 		return err
 	}

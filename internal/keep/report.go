@@ -11,6 +11,8 @@ import (
 
 	"holdfast/internal/network/reach"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/typed"
 )
 
@@ -50,14 +52,14 @@ func (h Home) Service() (r Report, runs bool) {
 func (h Home) becomeService(ctx context.Context) (release func(), _ error) {
 	waiting, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	lock := flock.New(h.File(runningName))
+	lock := lockfile.New(h.File(runningName))
 	switch _, err := lock.TryLockContext(waiting, 20*time.Millisecond); {
 	case errors.Is(err, context.DeadlineExceeded):
 		return nil, ErrRunning
 	case err != nil:
 		return nil, err
 	}
-	_ = os.Remove(h.File(reportName)) // there may be none
+	_ = linkguard.Remove(h.File(reportName)) // there may be none
 	return func() { _ = lock.Close() }, nil
 }
 

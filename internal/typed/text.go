@@ -10,6 +10,8 @@ import (
 	"os"
 	"strings"
 	"unicode/utf16"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // What can be wrong with a file that should be a text.
@@ -20,8 +22,16 @@ var (
 
 // ReadFile reads a file of at most limit bytes. The error is ErrLong if it has more, and
 // ErrNotText for a document or a picture.
-func ReadFile(path string, limit int64) ([]byte, error) {
-	f, err := os.Open(path)
+func ReadFile(path string, limit int64) ([]byte, error) { return readFile(os.Open, path, limit) }
+
+// ReadToCopy is ReadFile for content that is then written where another user may read it. Root reads it by the
+// rule of package linkguard.
+func ReadToCopy(path string, limit int64) ([]byte, error) {
+	return readFile(linkguard.Open, path, limit)
+}
+
+func readFile(open func(string) (*os.File, error), path string, limit int64) ([]byte, error) {
+	f, err := open(path)
 	if err != nil {
 		return nil, err
 	}

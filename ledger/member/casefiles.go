@@ -3,10 +3,10 @@ package member
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
@@ -90,10 +90,10 @@ func (d dirs) readOpinion(id ident.CID, stance ledger.Stance) (ident.Signed, err
 // database is rebuilt, and is too old to pass then.
 func (v *vault) removeCase(c ledger.Case) {
 	request := c.Asked().CID()
-	err := os.Remove(v.dirs.requestPath(request))
+	err := linkguard.Remove(v.dirs.requestPath(request))
 	for stance, list := range opinionsOf(c) {
 		for _, s := range list {
-			err = errors.Join(err, os.Remove(v.dirs.opinionPath(s.CID(), stance)))
+			err = errors.Join(err, linkguard.Remove(v.dirs.opinionPath(s.CID(), stance)))
 		}
 	}
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
@@ -179,7 +180,7 @@ func (v *vault) tidyConfirmations() {
 	}))
 	for i := 0; err == nil && i < len(files); i++ {
 		if path := filepath.Join(v.dirs.confirmation, files[i].Name()); !kept[path] {
-			err = os.Remove(path)
+			err = linkguard.Remove(path)
 		}
 	}
 	if err != nil {

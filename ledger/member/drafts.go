@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 )
 
@@ -42,7 +42,7 @@ func (x index) voidFile(id ident.CID, r record) {
 func (v *vault) removeFiles(entries []ident.CID) {
 	for _, id := range entries {
 		for _, path := range []string{v.dirs.entryPath(id), v.dirs.certPath(id)} {
-			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := linkguard.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				v.store.cfg.Log.Warn("cannot remove the file of a void entry", "vault", v.id, "error", err)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
@@ -81,7 +82,7 @@ func (v *vault) roomForDrill(device ident.PublicKey) error {
 	}
 	for _, path := range paths {
 		if _, r, err := v.readDrill(path); err != nil || v.mayDrill(r.By) != nil {
-			return os.Remove(path)
+			return linkguard.Remove(path)
 		}
 	}
 	return fmt.Errorf("drill report of %s: %w: %d devices have one", device, ledger.ErrTooLarge, len(paths))

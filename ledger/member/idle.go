@@ -2,12 +2,12 @@ package member
 
 import (
 	"errors"
-	"os"
 
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 )
 
@@ -104,7 +104,7 @@ func (s *Store) forget(v *vault) error {
 	delete(s.vaults, v.id)
 	v.dirs.account.close()
 	s.cfg.Log.Info("removed a vault that never stored anything", "vault", v.id)
-	return errors.Join(s.dropKeysOf(v.inForce()), os.RemoveAll(v.dirs.root), atomicfile.SyncDir(s.cfg.Dir))
+	return errors.Join(s.dropKeysOf(v.inForce()), linkguard.RemoveAll(v.dirs.root), atomicfile.SyncDir(s.cfg.Dir))
 }
 
 // dropKeysOf destroys the vote key that was made for a charter.

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
@@ -243,7 +244,7 @@ func finishRemoval(path string) (gone bool, err error) {
 	if err != nil || len(p) > 0 && p[0] != 0 {
 		return false, err
 	}
-	return true, errors.Join(os.Remove(path), atomicfile.SyncDir(filepath.Dir(path)))
+	return true, errors.Join(linkguard.Remove(path), atomicfile.SyncDir(filepath.Dir(path)))
 }
 
 // remove destroys a key's file. The caller holds the lock.

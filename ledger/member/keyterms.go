@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
@@ -57,7 +57,7 @@ func (r *keyring) withTerms(k voteKey) (voteKey, error) {
 // removeBeside removes the mark and the terms of a key that is destroyed.
 func removeBeside(path string) error {
 	for _, suffix := range []string{markSuffix, termsSuffix} {
-		if err := os.Remove(path + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(path + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

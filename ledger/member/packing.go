@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // This file holds which files are packed, and in what order: the pack is flushed, then the index names
@@ -219,7 +220,7 @@ func (v *vault) finishPack(number int64) error {
 		return err
 	}
 	for _, name := range copies {
-		if err := os.Remove(v.dirs.loosePath(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := linkguard.Remove(v.dirs.loosePath(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}

@@ -5,11 +5,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 )
 
@@ -125,7 +125,7 @@ func (v *vault) addPlacement(l ledger.Placement, r ledger.Receipt, c ledger.Node
 		return err
 	}
 	for _, old := range gone {
-		if err := os.Remove(v.dirs.placementPath(old)); err != nil {
+		if err := linkguard.Remove(v.dirs.placementPath(old)); err != nil {
 			v.store.cfg.Log.Warn("cannot remove a placement", "vault", v.id, "receipt", old, "error", err)
 		}
 	}

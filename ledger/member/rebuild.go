@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 )
 
@@ -37,7 +38,7 @@ func Rebuild(cfg Config) (Rebuilt, error) {
 		return Rebuilt{}, err
 	}
 	path := filepath.Join(cfg.Dir, rebuildName)
-	if err := os.RemoveAll(path); err != nil {
+	if err := linkguard.RemoveAll(path); err != nil {
 		return Rebuilt{}, fmt.Errorf("rebuild member: %w", err)
 	}
 	s, err := openDatabase(cfg, path)
@@ -57,7 +58,7 @@ func Rebuild(cfg Config) (Rebuilt, error) {
 		err = atomicfile.SyncDir(cfg.Dir)
 	}
 	if err != nil {
-		return Rebuilt{}, errors.Join(fmt.Errorf("rebuild member: %w", err), os.RemoveAll(path))
+		return Rebuilt{}, errors.Join(fmt.Errorf("rebuild member: %w", err), linkguard.RemoveAll(path))
 	}
 	return b.found, nil
 }

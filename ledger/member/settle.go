@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -250,7 +251,7 @@ func flushCopy(path string, p []byte) error {
 	if err != nil || !bytes.Equal(was, p) {
 		flags |= os.O_CREATE | os.O_TRUNC
 	}
-	f, err := os.OpenFile(path, flags, 0o600)
+	f, err := linkguard.OpenFile(path, flags, 0o600)
 	if err != nil {
 		return err
 	}

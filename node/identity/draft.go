@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/settings"
@@ -153,13 +154,13 @@ func (d *Draft) Discard() (err error) {
 	}
 	for _, path := range made {
 		if info, gone := os.Lstat(path); gone == nil && path != lock && (!info.IsDir() || path == filepath.Join(d.dir, settings.VolumeName)) {
-			err = errors.Join(err, os.RemoveAll(path))
+			err = errors.Join(err, linkguard.RemoveAll(path))
 		}
 	}
 	err = errors.Join(err, d.Keep())
 	for _, path := range made {
 		if info, gone := os.Lstat(path); gone == nil && (path == lock || info.IsDir()) {
-			_ = os.Remove(path) // it fails for a folder that is not empty
+			_ = linkguard.Remove(path) // it fails for a folder that is not empty
 		}
 	}
 	return err

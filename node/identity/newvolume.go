@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 	"holdfast/store/disk"
@@ -78,7 +79,7 @@ func retire(dir string, old ledger.NodeCertificate) error {
 	case vote.Public() != old.Vote:
 		return nil
 	}
-	return os.Rename(path, fmt.Sprintf("%s%s%d", path, retiredMark, old.Serial))
+	return linkguard.Rename(path, fmt.Sprintf("%s%s%d", path, retiredMark, old.Serial))
 }
 
 // retiredMark stands between the name of a vote key's file and the serial of its last

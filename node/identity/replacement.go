@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
 	"holdfast/node/settings"
@@ -40,7 +41,7 @@ func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {
 		return keepShards, nil
 	}
 	if errors.Is(err, disk.ErrMarker) {
-		err = os.Remove(filepath.Join(volume, disk.MarkerName)) // nothing stands behind it
+		err = linkguard.Remove(filepath.Join(volume, disk.MarkerName)) // nothing stands behind it
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +70,7 @@ func keepShards(dir string, node, vote ident.PublicKey, now time.Time) error {
 	}
 	ledgers := filepath.Join(dir, settings.LedgerName)
 	if holdsAny(ledgers) {
-		if err := os.Rename(ledgers, fmt.Sprintf("%s.lost-%d", ledgers, now.Unix())); err != nil {
+		if err := linkguard.Rename(ledgers, fmt.Sprintf("%s.lost-%d", ledgers, now.Unix())); err != nil {
 			return err
 		}
 	}
@@ -80,7 +81,7 @@ func keepShards(dir string, node, vote ident.PublicKey, now time.Time) error {
 	if err := disk.Remark(dir, marker); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(dir, settings.LedgerMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(filepath.Join(dir, settings.LedgerMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return atomicfile.SyncDirIfAble(dir)

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/p2p/mailrpc"
 )
@@ -109,7 +110,7 @@ func (m *Mailer) saveFile(guardian ident.PublicKey) (err error) {
 	case guardian.IsZero():
 		p, err = json.Marshal(m.shared)
 	case a == nil:
-		if err = os.Remove(m.path(guardian)); errors.Is(err, fs.ErrNotExist) {
+		if err = linkguard.Remove(m.path(guardian)); errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		return err
@@ -117,7 +118,7 @@ func (m *Mailer) saveFile(guardian ident.PublicKey) (err error) {
 		a.Guardian, a.Address, a.Confirmed = guardian.String(), a.address.Bytes(), a.confirmed.Bytes()
 		p, err = json.Marshal(a)
 	}
-	if err = errors.Join(err, os.MkdirAll(filepath.Join(m.Dir, Folder), 0o700), atomicfile.SyncDirIfAble(m.Dir)); err != nil {
+	if err = errors.Join(err, linkguard.MkdirAll(filepath.Join(m.Dir, Folder), 0o700), atomicfile.SyncDirIfAble(m.Dir)); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(m.path(guardian), p, 0o600)

@@ -3,11 +3,9 @@ package settings
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
-	"github.com/gofrs/flock"
-
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/owner"
 )
 
@@ -24,7 +22,7 @@ func LockFolder(dir string) (unlock func() error, err error) {
 	if err := owner.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("lock node: %w", err)
 	}
-	l := flock.New(path, flock.SetPermissions(0o600), flock.SetFlag(os.O_CREATE|os.O_RDONLY|owner.NoFollow))
+	l := lockfile.NewWith(path, owner.NoFollow, 0o600)
 	ok, err := l.TryLock()
 	if err != nil {
 		return nil, fmt.Errorf("lock node: %w", err)

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/direct"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -36,19 +37,19 @@ func (osFiles) create(path string) (file, error) {
 	return &direct.File{File: f}, nil
 }
 
-func (osFiles) link(from, to string) error   { return os.Link(from, to) }
+func (osFiles) link(from, to string) error   { return linkguard.Link(from, to) }
 func (osFiles) rename(from, to string) error { return atomicfile.Rename(from, to) }
-func (osFiles) remove(path string) error     { return os.Remove(path) }
+func (osFiles) remove(path string) error     { return linkguard.Remove(path) }
 func (osFiles) mkdir(path string) error      { return owner.Mkdir(path, 0o700) }
 func (osFiles) syncDir(path string) error    { return atomicfile.SyncDir(path) }
 
 func createPlain(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := linkguard.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	if err := owner.Give(f, path); err != nil {
-		return nil, errors.Join(err, f.Close(), os.Remove(path))
+		return nil, errors.Join(err, f.Close(), linkguard.Remove(path))
 	}
 	return f, nil
 }

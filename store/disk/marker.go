@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 )
@@ -117,7 +118,7 @@ func create(at layout, m Marker) error {
 			return err
 		}
 	}
-	if err := os.Remove(at.index()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(at.index()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err := createIndex(at.index()); err != nil {

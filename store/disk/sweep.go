@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 )
 
@@ -25,7 +26,7 @@ func (d *Disk) sweep(ctx context.Context) error {
 		path := filepath.Join(d.at.tmp(), e.Name())
 		key, ok := hintedKey(path)
 		if !ok {
-			if err := os.RemoveAll(path); err != nil {
+			if err := linkguard.RemoveAll(path); err != nil {
 				return err
 			}
 			continue

@@ -2,9 +2,10 @@ package health
 
 import (
 	"errors"
-	"os"
 	"sync"
 	"time"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Patience is how long a small write may take before the disk counts as standing still. A
@@ -91,7 +92,7 @@ const probeSize = 4 << 10
 // WriteSmall writes a small file in a folder, waits until it is on the disk, and removes it. A
 // folder that is not there is no fault of a disk: nothing is made in its place.
 func WriteSmall(folder string) error {
-	f, err := os.CreateTemp(folder, "health-*.tmp")
+	f, err := linkguard.CreateTemp(folder, "health-*.tmp")
 	if err != nil {
 		return err
 	}
@@ -99,5 +100,5 @@ func WriteSmall(folder string) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	return errors.Join(err, f.Close(), os.Remove(f.Name()))
+	return errors.Join(err, f.Close(), linkguard.Remove(f.Name()))
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -41,8 +42,8 @@ func KeepReserve(dir string) error {
 		if _, err := os.Lstat(path); err == nil {
 			continue
 		}
-		if err := errors.Join(os.WriteFile(path, noise, 0o600), owner.Take(path)); err != nil {
-			return errors.Join(err, os.Remove(path))
+		if err := errors.Join(linkguard.WriteFile(path, noise, 0o600), owner.Take(path)); err != nil {
+			return errors.Join(err, linkguard.Remove(path))
 		}
 	}
 	return nil
@@ -52,7 +53,7 @@ func KeepReserve(dir string) error {
 // is in a folder of that name stays.
 func UseReserve(dir string) (freed bool, err error) {
 	for i := range reserveFiles {
-		gone := os.Remove(filepath.Join(dir, ReserveName, strconv.Itoa(i)))
+		gone := linkguard.Remove(filepath.Join(dir, ReserveName, strconv.Itoa(i)))
 		freed = freed || gone == nil
 		if !errors.Is(gone, fs.ErrNotExist) {
 			err = errors.Join(err, gone)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -85,9 +86,9 @@ func (k *keptSegments) open(segment ident.CID, flag int, length int64) *os.File 
 		return nil
 	}
 	if now := time.Now(); now.Sub(info.ModTime()).Abs() > keptTouch {
-		_ = os.Chtimes(path, now, now) // at worst it is fetched again
+		_ = linkguard.Touch(path, now) // at worst it is fetched again
 	}
-	f, _ := os.OpenFile(path, flag, 0)
+	f, _ := linkguard.OpenFile(path, flag, 0)
 	return f
 }
 
@@ -103,7 +104,7 @@ func (k *keptSegments) Load(segment ident.CID, p []byte) bool {
 }
 
 // Drop implements object.Kept.
-func (k *keptSegments) Drop(segment ident.CID) { os.Remove(k.path(segment)) }
+func (k *keptSegments) Drop(segment ident.CID) { linkguard.Remove(k.path(segment)) }
 
 // Save implements object.Kept.
 func (k *keptSegments) Save(segment ident.CID, p []byte) {
@@ -121,7 +122,7 @@ func (k *keptSegments) Save(segment ident.CID, p []byte) {
 // used longest ago, until a quarter of the room is free.
 func (k *keptSegments) trim(more int64) {
 	k.trimmed, k.size = true, 0
-	_ = os.MkdirAll(k.dir, 0o700) // without it nothing is kept
+	_ = linkguard.MkdirAll(k.dir, 0o700) // without it nothing is kept
 	names, _ := os.ReadDir(k.dir)
 	var files []fs.FileInfo
 	for _, name := range names {
@@ -139,7 +140,7 @@ func (k *keptSegments) trim(more int64) {
 		if k.size+more <= k.room/4*3 {
 			break
 		}
-		os.Remove(filepath.Join(k.dir, info.Name()))
+		linkguard.Remove(filepath.Join(k.dir, info.Name()))
 		k.size -= max(info.Size(), keptLeast)
 	}
 }

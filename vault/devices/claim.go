@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -121,7 +121,7 @@ func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Pro
 	defer release()
 	out, err := enter(ctx, h, c, p)
 	if err != nil {
-		return out, errors.Join(err, os.RemoveAll(h.VaultDir(p.Name)))
+		return out, errors.Join(err, linkguard.RemoveAll(h.VaultDir(p.Name)))
 	}
 	return out, nil
 }

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/p2p"
 	"holdfast/seal"
 	"holdfast/vault/local"
@@ -71,7 +71,7 @@ func joinProfile(ctx context.Context, h local.Home, p local.Profile, o local.Opt
 	saved := false // from then on the profile has the only copy of the keys that is sure to stay
 	defer func() {
 		if err != nil && !saved {
-			err = errors.Join(err, os.RemoveAll(h.VaultDir(p.Name)))
+			err = errors.Join(err, linkguard.RemoveAll(h.VaultDir(p.Name)))
 		}
 	}()
 	s, err := replica.Connect(ctx, h, p, o)

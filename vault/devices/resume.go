@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"holdfast/internal/accesskeys"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
@@ -56,12 +56,12 @@ func endAccessKeys(h local.Home, name string, warn func(string)) error {
 		{h.AccessKeyFile(name), "holdfast s3 key add NAME"}, {accesskeys.TokenFile(h.VaultDir(name)), "holdfast ipfs token add NAME"},
 	} {
 		if _, err := os.Readlink(s.file); err == nil { // a new pair would link to the same secrets again
-			target, err := filepath.EvalSymlinks(s.file)
-			if err == nil && os.Remove(s.file) == nil {
+			target, err := linkguard.EvalSymlinks(s.file)
+			if err == nil && linkguard.Remove(s.file) == nil {
 				s.file = target
 			}
 		}
-		if err := os.Rename(s.file, s.file+".revoked"); err == nil {
+		if err := linkguard.Rename(s.file, s.file+".revoked"); err == nil {
 			warn(fmt.Sprintf("the secrets in %s.revoked no longer work, since they lay beside the revoked key; make new ones: %s", s.file, s.command))
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("end the secrets of the revoked device: %w", err)

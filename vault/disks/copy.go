@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store/disk"
 )
 
@@ -99,7 +100,7 @@ func (c *copier) marked(ctx context.Context, v *Volume, to string, vaults []iden
 	if err := flushFolders(to); err != nil {
 		return err
 	}
-	if err := os.Remove(to + partSuffix); err != nil {
+	if err := linkguard.Remove(to + partSuffix); err != nil {
 		return err
 	}
 	return atomicfile.SyncDirIfAble(filepath.Dir(to))
@@ -263,20 +264,20 @@ func (c *copier) unopened(to string, cause error) error {
 	if c.Damaged++; errors.Is(cause, errUnfit) || exists(to) {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	return os.WriteFile(to, nil, 0o600)
+	return linkguard.WriteFile(to, nil, 0o600)
 }
 
 func keepDate(f *Careful, to string) {
 	if info, err := f.file.Stat(); err == nil {
-		_ = os.Chtimes(to, info.ModTime(), info.ModTime()) // without its date a shard only seems newer
+		_ = linkguard.Touch(to, info.ModTime()) // without its date a shard only seems newer
 	}
 }
 
 func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
 	resumed := exists(to + partSuffix)
@@ -285,7 +286,7 @@ func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) 
 			return err
 		}
 	}
-	out, err := os.OpenFile(to+partSuffix, os.O_WRONLY|os.O_CREATE, 0o600)
+	out, err := linkguard.OpenFile(to+partSuffix, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
@@ -337,7 +338,7 @@ func extend(out *os.File, p []byte, end int64) error {
 
 // patch reads again the blocks that have zeros in a copy: the fault may have been a cable's, or a power cut.
 func (c *copier) patch(ctx context.Context, f *Careful, size int64, to string) error {
-	out, err := os.OpenFile(to, os.O_RDWR, 0)
+	out, err := linkguard.OpenFile(to, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
@@ -361,5 +362,5 @@ func (c *copier) patch(ctx context.Context, f *Careful, size int64, to string) e
 	if err := cmp.Or(err, out.Sync(), out.Close()); err != nil || !whole {
 		return err
 	}
-	return os.Remove(to + holesSuffix)
+	return linkguard.Remove(to + holesSuffix)
 }

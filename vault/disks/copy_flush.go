@@ -3,11 +3,11 @@ package disks
 import (
 	"bytes"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 const sectorSize = 512
@@ -24,7 +24,7 @@ func mayLackData(block []byte) bool {
 
 // mark makes an empty file durably, so that no crash leaves a copy without the sign that it is incomplete.
 func mark(path string) error {
-	if err := os.WriteFile(path, nil, 0o600); err != nil {
+	if err := linkguard.WriteFile(path, nil, 0o600); err != nil {
 		return err
 	}
 	return atomicfile.SyncDirIfAble(filepath.Dir(path))

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 // This file spares a volume after its first read error: it is read block by block, so that an error names
@@ -45,7 +46,7 @@ func (s *Set) Close() {
 	defer s.spared.mu.Unlock()
 	if f := s.spared.spool; f != nil {
 		f.Close()
-		os.Remove(f.Name())
+		linkguard.Remove(f.Name())
 	}
 }
 
@@ -134,8 +135,8 @@ func (c *Careful) keepRun(p []byte, off int64) {
 // keep replaces the oldest block. One that cannot be kept is read from its disk again. The caller holds s.mu.
 func (s *spared) keep(id blockID, p []byte) {
 	if s.dir != "" {
-		if f, err := os.CreateTemp(s.dir, "blocks-"); err == nil {
-			os.Remove(f.Name()) // where the system allows it, so that a crash leaves nothing
+		if f, err := linkguard.CreateTemp(s.dir, "blocks-"); err == nil {
+			linkguard.Remove(f.Name()) // where the system allows it, so that a crash leaves nothing
 			s.spool, s.slots, s.ring = f, map[blockID]int{}, make([]blockID, maxSpooled)
 		}
 		s.dir = ""

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Map records the blocks that a disk could not read and the files that failed verification, so that
@@ -48,10 +50,10 @@ const (
 // Keep reads the map at a path, and appends to it what is noted, also before the call.
 // A line that a crash has cut is skipped. It is called before the map is shared.
 func (m *Map) Keep(path string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
+	f, err := linkguard.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/system/keyfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/local"
 )
 
@@ -49,15 +50,15 @@ func Exposures(h local.Home, name string) (found []Exposure, err error) {
 // TryCache creates a cache folder if it is missing, tries a write, and returns the size of its files.
 // It fails if a folder in it cannot be read, as after a run under sudo.
 func TryCache(dir string) (size int64, err error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
-	f, err := os.CreateTemp(dir, ".doctor-*")
+	f, err := linkguard.CreateTemp(dir, ".doctor-*")
 	if err != nil {
 		return 0, err
 	}
 	_, err = f.Write(make([]byte, 4096))
-	if err = errors.Join(err, f.Close(), os.Remove(f.Name())); err != nil {
+	if err = errors.Join(err, f.Close(), linkguard.Remove(f.Name())); err != nil {
 		return 0, err
 	}
 	err = filepath.WalkDir(dir+string(filepath.Separator), func(_ string, e fs.DirEntry, err error) error {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/database"
 	"holdfast/vault/snapshot"
 )
@@ -49,11 +50,11 @@ func (r *reading) checkDatabase(ctx context.Context, v view, path string, write 
 }
 
 func (r *reading) checkCopy(ctx context.Context, write func(to string) error) error {
-	dir, err := os.MkdirTemp(r.workspace, "database-")
+	dir, err := linkguard.MkdirTemp(r.workspace, "database-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer linkguard.RemoveAll(dir)
 	if err := write(filepath.Join(dir, "db")); err != nil {
 		return err
 	}
@@ -91,7 +92,7 @@ func (r *reading) checkStored(ctx context.Context, v view, path string) {
 // fetchDatabase writes a database of the snapshot, with the journals that were stored beside it.
 func fetchDatabase(ctx context.Context, v view, path, to string) error {
 	for _, suffix := range append(snapshot.JournalSuffixes(), "") {
-		f, err := os.Create(to + suffix)
+		f, err := linkguard.OpenFile(to+suffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
 		if err != nil {
 			return err
 		}

@@ -3,9 +3,9 @@ package drill
 import (
 	"context"
 	"errors"
-	"os"
 	"time"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -29,7 +29,7 @@ func (d Drill) connectAsGuardians(ctx context.Context, w *workspace, o local.Opt
 		return nil, err
 	}
 	h := local.Home{Dir: w.dir, Cache: w.dir}
-	if err := os.MkdirAll(h.VaultDir(p.Name), 0o700); err != nil {
+	if err := linkguard.MkdirAll(h.VaultDir(p.Name), 0o700); err != nil {
 		return nil, err
 	}
 	return replica.Connect(ctx, h, p, o)

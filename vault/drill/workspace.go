@@ -33,7 +33,7 @@ func (d Drill) openWorkspace(ctx context.Context) (*workspace, error) {
 	name := "drill-" + cmp.Or(d.Profile.Name, "-")
 	base := filepath.Join(d.Home.Dir, "drills", name)
 	w := &workspace{dir: filepath.Join(d.Home.Cache, name), note: base + ".scratch"}
-	err := os.MkdirAll(filepath.Dir(base), 0o700)
+	err := linkguard.MkdirAll(filepath.Dir(base), 0o700)
 	if err == nil {
 		w.unlock, err = local.LockFile(ctx, base+".lock", d.Profile.Name, d.Options)
 	}
@@ -41,7 +41,7 @@ func (d Drill) openWorkspace(ctx context.Context) (*workspace, error) {
 		return nil, err
 	}
 	d.warnOf(w.removeScratch())
-	if err := cmp.Or(os.RemoveAll(w.dir), os.MkdirAll(w.dir, 0o700)); err != nil {
+	if err := cmp.Or(linkguard.RemoveAll(w.dir), linkguard.MkdirAll(w.dir, 0o700)); err != nil {
 		w.unlock()
 		return nil, fmt.Errorf("make an empty cache: %w", err)
 	}
@@ -65,7 +65,7 @@ func (w *workspace) makeScratch(parent string) (string, error) {
 
 func (w *workspace) close() error {
 	defer w.unlock()
-	return errors.Join(w.removeScratch(), os.RemoveAll(w.dir))
+	return errors.Join(w.removeScratch(), linkguard.RemoveAll(w.dir))
 }
 
 func (w *workspace) noted() []string {
@@ -95,7 +95,7 @@ func (w *workspace) removeScratch() (failed error) {
 	if failed != nil {
 		return errors.Join(failed, w.writeNote(dirs))
 	}
-	return os.Remove(w.note)
+	return linkguard.Remove(w.note)
 }
 
 // removeTree is os.RemoveAll for a tree with folders that their owner cannot write or enter. It
@@ -104,19 +104,19 @@ func removeTree(dir string) error {
 	if mount := mountIn(dir); mount != "" {
 		return fmt.Errorf("%s is still mounted; unmount it and remove the folder", mount)
 	}
-	if os.RemoveAll(dir) == nil {
+	if linkguard.RemoveAll(dir) == nil {
 		return nil
 	}
 	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
-		return os.RemoveAll(dir)
+		return linkguard.RemoveAll(dir)
 	}
-	root, err := os.OpenRoot(dir)
+	root, err := linkguard.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
 	openUp(root, ".")
-	return os.RemoveAll(dir)
+	return linkguard.RemoveAll(dir)
 }
 
 // openUp gives the owner all rights on a folder and those in it. What fails shows when they are removed.

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/local"
@@ -46,7 +47,7 @@ func logPath(h local.Home, p local.Profile) string {
 // while a drill runs.
 func Open(ctx context.Context, h local.Home, p local.Profile, o local.Options) (*Log, error) {
 	l := &Log{path: logPath(h, p), vault: p.Vault, device: p.Device}
-	err := os.MkdirAll(filepath.Dir(l.path), 0o700)
+	err := linkguard.MkdirAll(filepath.Dir(l.path), 0o700)
 	if err == nil {
 		l.unlock, err = local.LockFile(ctx, l.path+".lock", p.Name, o)
 	}

@@ -3,11 +3,11 @@ package guardian
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
 
@@ -34,7 +34,7 @@ func Places(text []byte) []Place {
 // in the file stays. It returns when that survives a crash; if it fails, the file is as it
 // was.
 func Remember(path string, place Place) error {
-	path, err := filepath.EvalSymlinks(path)
+	path, err := linkguard.EvalSymlinks(path)
 	if err != nil {
 		return fmt.Errorf("write guardian's key: %w", err)
 	}

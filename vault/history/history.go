@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/index"
@@ -134,7 +135,7 @@ func (h *History) Add(l Link) {
 func (h *History) Cut(lane ident.PublicKey, keep int64) {
 	for _, l := range h.Above(lane, keep) {
 		delete(h.Introduced.Entries, l.CID)
-		os.Remove(h.linkPath(lane, l.Entry.Height))
+		linkguard.Remove(h.linkPath(lane, l.Entry.Height))
 	}
 	h.Lanes[lane] = h.Lanes[lane][:keep:keep]
 	h.Unwritten += SummaryEvery
@@ -155,7 +156,7 @@ func (h *History) linkPath(lane ident.PublicKey, height int64) string {
 
 // CacheLink writes a link to the cache. A failure costs a download later, no more.
 func (h *History) CacheLink(e ledger.Entry, encoded []byte) {
-	if os.MkdirAll(h.laneDir(e.Lane), 0o700) == nil {
+	if linkguard.MkdirAll(h.laneDir(e.Lane), 0o700) == nil {
 		local.WriteCache(h.linkPath(e.Lane, e.Height), encoded)
 	}
 }
@@ -201,7 +202,7 @@ func (h *History) CachedBody(l Link) ([]byte, bool) {
 // CacheBody writes a body to the cache. A failure only costs a download later.
 func (h *History) CacheBody(l Link, p []byte) {
 	path := h.BodyPath(l)
-	if os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+	if linkguard.MkdirAll(filepath.Dir(path), 0o700) == nil {
 		local.WriteCache(path, p)
 	}
 }

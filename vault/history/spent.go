@@ -1,9 +1,8 @@
 package history
 
 import (
-	"os"
-
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 )
 
@@ -65,7 +64,7 @@ func (h *History) Shed(deleted func(entry ident.CID) bool, released map[ident.CI
 			case !known || !deleted(l.CID):
 			case !newest && in.Besides(released) == 0:
 				delete(h.Introduced.Entries, l.CID)
-				os.Remove(h.BodyPath(*l))
+				linkguard.Remove(h.BodyPath(*l))
 			default:
 				in.traced = false
 				h.Introduced.Entries[l.CID] = in

@@ -4,12 +4,12 @@ import (
 	"crypto/subtle"
 	"encoding/binary"
 	"errors"
-	"os"
 	"path/filepath"
 
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/index"
@@ -259,7 +259,7 @@ func (h *History) Save(device ident.PrivateKey, chain ledger.Chain) error {
 		return err
 	}
 	copy(p, summaryTag(device, chain.ID(), p[tagSize:]))
-	if err := os.MkdirAll(h.Dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(h.Dir, 0o700); err != nil {
 		return err
 	}
 	local.WriteCache(filepath.Join(h.Dir, SummaryName), p)

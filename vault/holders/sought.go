@@ -2,13 +2,13 @@ package holders
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -64,7 +64,7 @@ func (s *Selector) keepContacts(q p2p.Search, found []p2p.Node) {
 	same := next.At == s.Contacts.At && next.Waited == s.Contacts.Waited && slices.Equal(next.Nodes, s.Contacts.Nodes)
 	s.Contacts = next
 	path := s.Home.ContactsPath(s.Vault())
-	if p, err := wire.Encode(next); err == nil && !same && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+	if p, err := wire.Encode(next); err == nil && !same && linkguard.MkdirAll(filepath.Dir(path), 0o700) == nil {
 		local.WriteCache(path, p)
 	}
 }

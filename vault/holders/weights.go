@@ -2,12 +2,12 @@ package holders
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/placement"
@@ -108,7 +108,7 @@ func (s *Selector) learnWeights(ctx context.Context, fresh time.Duration) {
 		return
 	}
 	s.Weights = heard
-	if p, err := wire.Encode(s.Weights); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+	if p, err := wire.Encode(s.Weights); err == nil && linkguard.MkdirAll(filepath.Dir(path), 0o700) == nil {
 		local.WriteTagged(path, key, p)
 	}
 }

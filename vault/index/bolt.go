@@ -17,6 +17,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mapped"
 )
 
@@ -46,7 +47,7 @@ func openFile(path string, key [32]byte, wait time.Duration) (f *file, err error
 			FreelistType: bolt.FreelistMapType,
 			NoStatistics: true,
 			OpenFile: func(path string, flag int, perm os.FileMode) (_ *os.File, err error) {
-				opened, err = os.OpenFile(path, flag, perm)
+				opened, err = linkguard.OpenFile(path, flag, perm)
 				return opened, err
 			},
 		})
@@ -191,7 +192,7 @@ func (f *file) close() error {
 	}
 	err = errors.Join(err, f.db.Close())
 	if f.dir != "" {
-		os.RemoveAll(f.dir)
+		linkguard.RemoveAll(f.dir)
 	}
 	return err
 }

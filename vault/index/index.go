@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 )
 
 // formatVersion is the version of the tables. An index of another one is begun anew, but
@@ -56,7 +57,7 @@ func newIndex(db database, lane ident.PublicKey) *Index {
 // has it open is ErrBusy.
 func Open(c Config) (*Index, error) {
 	dir := filepath.Join(c.Dir, c.Vault.Hex())
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open index: %w", err)
 	}
 	if c.Wait == 0 {
@@ -65,7 +66,7 @@ func Open(c Config) (*Index, error) {
 	path := filepath.Join(dir, "index.db")
 	x, err := open(path, c)
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, errUnusable) {
-		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := linkguard.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("open index: %w", err)
 		}
 		x, err = open(path, c)
@@ -93,15 +94,15 @@ func open(path string, c Config) (*Index, error) {
 // config, and in memory where there is no room.
 func Temporary(c Config) *Index {
 	dir := filepath.Join(c.Dir, c.Vault.Hex())
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(dir, 0o700); err != nil {
 		return Mem(c.Lane)
 	}
-	dir, err := os.MkdirTemp(dir, "listed-")
+	dir, err := linkguard.MkdirTemp(dir, "listed-")
 	if err != nil {
 		return Mem(c.Lane)
 	}
 	f, err := openFile(filepath.Join(dir, "index.db"), c.Key, c.Wait)
-	os.RemoveAll(dir) // most systems keep a file for those who have it open
+	linkguard.RemoveAll(dir) // most systems keep a file for those who have it open
 	if err != nil {
 		return Mem(c.Lane)
 	}

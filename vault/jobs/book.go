@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/system/jsonfile"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/memory"
 )
 
@@ -88,7 +88,7 @@ func (b Book) read(job, file string, v any) error {
 }
 
 func (b Book) write(job, file string, v any) error {
-	if err := os.MkdirAll(filepath.Join(b.dir, job), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Join(b.dir, job), 0o700); err != nil {
 		return err
 	}
 	return jsonfile.Save(jsonfile.File{Path: filepath.Join(b.dir, job, file)}, v)
@@ -125,7 +125,7 @@ func (b Book) SetStranded(job string, ids []string) error {
 	if len(ids) > 0 {
 		return b.write(job, strandedFile, ids)
 	}
-	if err := os.Remove(filepath.Join(b.dir, job, strandedFile)); !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(filepath.Join(b.dir, job, strandedFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -134,20 +134,22 @@ func (b Book) SetStranded(job string, ids []string) error {
 // Remove drops a job's records, and so its alarms. The locks stay: a run may hold them.
 func (b Book) Remove(job string) (failed error) {
 	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, lateFile, retryFile, afterDueFile, logFile, setupFile} {
-		if err := os.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}
 	}
 	return failed
 }
 
-func (b Book) lock(job string) *flock.Flock { return flock.New(filepath.Join(b.dir, job, lockFile)) }
+func (b Book) lock(job string) *lockfile.Lock {
+	return lockfile.New(filepath.Join(b.dir, job, lockFile))
+}
 
 // Run is a run that has begun. The system frees its lock when the process ends, which is how a killed one shows.
 type Run struct {
 	book Book
 	job  string
-	lock *flock.Flock
+	lock *lockfile.Lock
 	runs Runs
 
 	before Runs // the record that Begin found
@@ -157,14 +159,14 @@ type Run struct {
 // must stop neither the backup nor its alarm.
 func (b Book) Begin(job string, now time.Time) (*Run, error) {
 	r := &Run{book: b, job: job, lock: b.lock(job)}
-	noFolder := os.MkdirAll(filepath.Join(b.dir, job), 0o700)
+	noFolder := linkguard.MkdirAll(filepath.Join(b.dir, job), 0o700)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second) // Look holds the lock for a moment
 	defer cancel()
 	_, noLock := r.lock.TryLockContext(ctx, 20*time.Millisecond)
 	if errors.Is(noLock, context.DeadlineExceeded) {
 		return nil, ErrRunning
 	}
-	_ = os.Remove(b.afterDue(job)) // an earlier run may have left it
+	_ = linkguard.Remove(b.afterDue(job)) // an earlier run may have left it
 	unread := b.read(job, runsFile, &r.runs)
 	if r.runs.Open {
 		b.closeKilled(job, &r.runs)

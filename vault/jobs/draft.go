@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 
 	"holdfast/internal/notify"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
@@ -112,7 +112,7 @@ func (d Draft) with(text string) (_ Draft, err error) {
 // Save replaces the file at once. A link stays a link, and the file keeps its owner and mode.
 func (d Draft) Save() error {
 	path, mode := d.File, fs.FileMode(0o600)
-	if target, err := filepath.EvalSymlinks(path); err == nil {
+	if target, err := linkguard.EvalSymlinks(path); err == nil { // WriteOwned reports a refused link
 		path = target
 	}
 	if info, err := os.Stat(path); err == nil {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
 )
 
@@ -42,12 +43,12 @@ func (b Book) Perform(ctx context.Context, j Job, w Work) error {
 	if j.Value("after") != "" {
 		var undo *shell.Undo
 		ctx, undo = shell.Owe(ctx, shell.Hook{Text: j.Value("after"), Env: j.afterEnv(Failed)})
-		_ = os.WriteFile(b.afterDue(j.Name), nil, 0o600) // it matters only if this process and the standby are killed
+		_ = linkguard.WriteFile(b.afterDue(j.Name), nil, 0o600) // it matters only if this process and the standby are killed
 		h.before = func(ctx context.Context, text string, env []string) error {
 			return undo.Do(ctx, shell.Hook{Text: text, Env: env})
 		}
 		h.after = func(ctx context.Context, _ string, env []string) error {
-			defer os.Remove(b.afterDue(j.Name))
+			defer linkguard.Remove(b.afterDue(j.Name))
 			return undo.Run(ctx, env)
 		}
 	}
@@ -87,5 +88,5 @@ func (b Book) Finish(ctx context.Context, job string, load func() (Job, error)) 
 	if err := hookError(ctx, "after", undo.Run(ctx, j.afterEnv(Failed))); err != nil {
 		return true, AfterError{err}
 	}
-	return true, os.Remove(b.afterDue(job))
+	return true, linkguard.Remove(b.afterDue(job))
 }

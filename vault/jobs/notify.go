@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
@@ -89,7 +90,7 @@ func (b Book) Shared(file string) (Setup, error) {
 	// The record is only a reserve: the routes work without it.
 	s := Setup{File: file, Notify: n}
 	if !n.Config().HasRoute() {
-		_ = os.Remove(filepath.Join(b.dir, record))
+		_ = linkguard.Remove(filepath.Join(b.dir, record))
 	} else if !reflect.DeepEqual(s, last) {
 		_ = b.write("", record, s)
 	}

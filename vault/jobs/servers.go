@@ -3,8 +3,9 @@ package jobs
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
+
+	"holdfast/internal/system/linkguard"
 )
 
 const undumpedFile = "undumped.json"
@@ -22,7 +23,7 @@ func (b Book) SetUndumped(job string, servers []Server) error {
 	if len(servers) > 0 {
 		return b.write(job, undumpedFile, servers)
 	}
-	if err := os.Remove(filepath.Join(b.dir, job, undumpedFile)); !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(filepath.Join(b.dir, job, undumpedFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 )
 
@@ -25,7 +26,7 @@ func (h Home) SetAside(name string, aside bool) error {
 	if aside {
 		return file.Save(nil)
 	}
-	if err := os.Remove(file.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(file.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return atomicfile.SyncDir(h.VaultDir(name))
@@ -36,7 +37,7 @@ func (h Home) Rename(from, to string) error {
 	if _, err := h.FreeName(to); err != nil {
 		return err
 	}
-	if err := os.Rename(h.VaultDir(from), h.VaultDir(to)); err != nil {
+	if err := linkguard.Rename(h.VaultDir(from), h.VaultDir(to)); err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(h.vaults())

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 )
 
@@ -28,8 +29,8 @@ func WriteCache(path string, p []byte) {
 		return
 	}
 	tmp := path + ".tmp" + strconv.Itoa(os.Getpid())
-	if os.WriteFile(tmp, p, 0o600) != nil || atomicfile.Rename(tmp, path) != nil {
-		os.Remove(tmp)
+	if linkguard.WriteFile(tmp, p, 0o600) != nil || atomicfile.Rename(tmp, path) != nil {
+		linkguard.Remove(tmp)
 	}
 }
 

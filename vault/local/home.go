@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
 
@@ -149,7 +150,7 @@ func (h Home) Reserve(name string) error {
 	if err := atomicfile.MkdirAll(h.vaults(), 0o700); err != nil {
 		return fmt.Errorf("make profile folder: %w", err)
 	}
-	err := os.Mkdir(h.VaultDir(name), 0o700)
+	err := linkguard.Mkdir(h.VaultDir(name), 0o700)
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("%w: %s", ErrExists, name)
 	}

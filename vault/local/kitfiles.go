@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 var (
@@ -69,7 +70,7 @@ func (f *KitFiles) Write(k Kit) error {
 }
 
 func (f *KitFiles) create(path, text string) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := linkguard.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%s %w", path, ErrFileExists)
 	}
@@ -96,7 +97,7 @@ func WriteNew(path string, content []byte) error {
 // Remove removes what Write created. The kit of a vault that was not made would open nothing.
 func (f *KitFiles) Remove() (errs error) {
 	for _, path := range f.written {
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = errors.Join(errs, err)
 		}
 	}

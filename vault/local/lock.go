@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/gofrs/flock"
+	"holdfast/internal/system/lockfile"
 )
 
 // lockEvery is how often a writer that waits looks whether the other one is done.
@@ -16,7 +16,7 @@ const lockEvery = 200 * time.Millisecond
 // Lock keeps a second writer on this machine away from a device's lane. While another one has it or keeps the
 // turn, it waits as long as the options say, or for one that yields. A writer that was killed holds no lock.
 func (h Home) Lock(ctx context.Context, name string, o Options) (unlock func(), err error) {
-	l := flock.New(filepath.Join(h.VaultDir(name), "lock"))
+	l := lockfile.New(filepath.Join(h.VaultDir(name), "lock"))
 	try := func() (bool, error) {
 		if !h.mayWrite(name) {
 			return false, nil
@@ -40,7 +40,7 @@ func (h Home) Lock(ctx context.Context, name string, o Options) (unlock func(), 
 
 // LockFile is Lock with any file. Name is the vault's, for errors.
 func LockFile(ctx context.Context, path, name string, o Options) (unlock func(), err error) {
-	l := flock.New(path)
+	l := lockfile.New(path)
 	if err := awaitLock(ctx, name, o, l.TryLock); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 )
 
@@ -42,7 +43,7 @@ func (h Home) Hold(ctx context.Context, name string) (release func(), err error)
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(h.vaults(), 0o700); err != nil {
+	if err := linkguard.MkdirAll(h.vaults(), 0o700); err != nil {
 		return nil, fmt.Errorf("make profile folder: %w", err)
 	}
 	release, err = LockFile(ctx, filepath.Join(h.vaults(), "."+name+".lock"), name, Options{})
@@ -54,9 +55,9 @@ func (h Home) Hold(ctx context.Context, name string) (release func(), err error)
 	}
 	if files, ok := h.unfinished(name); ok { // what stays makes Reserve fail
 		for _, e := range files {
-			os.Remove(filepath.Join(h.VaultDir(name), e.Name()))
+			linkguard.Remove(filepath.Join(h.VaultDir(name), e.Name()))
 		}
-		os.Remove(h.VaultDir(name))
+		linkguard.Remove(h.VaultDir(name))
 	}
 	if err := h.Reserve(name); err != nil {
 		release()

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/gofrs/flock"
+	"holdfast/internal/system/lockfile"
 )
 
 // A long job lets other writers go first. Both signals are file locks, so a killed process leaves none behind.
@@ -52,7 +52,7 @@ func (h Home) Yielding(ctx context.Context, name string, o Options, turn func(co
 
 // awaitWanted returns true once some writer waits, or none does; false if ctx ends first.
 func (h Home) awaitWanted(ctx context.Context, name string, wanted bool) bool {
-	l := flock.New(filepath.Join(h.VaultDir(name), wantedName))
+	l := lockfile.New(filepath.Join(h.VaultDir(name), wantedName))
 	for ctx.Err() == nil {
 		free, err := l.TryLock()
 		l.Unlock()
@@ -69,7 +69,7 @@ func (h Home) awaitWanted(ctx context.Context, name string, wanted bool) bool {
 
 // askForTurn makes a yielding job pause until done is called, and returns options that wait for that.
 func (h Home) askForTurn(ctx context.Context, name string, o Options) (_ Options, done func()) {
-	job, wanted := flock.New(filepath.Join(h.VaultDir(name), yieldsName)), flock.New(filepath.Join(h.VaultDir(name), wantedName))
+	job, wanted := lockfile.New(filepath.Join(h.VaultDir(name), yieldsName)), lockfile.New(filepath.Join(h.VaultDir(name), wantedName))
 	done = func() { wanted.Unlock() }
 	absent, err := job.TryRLock()
 	job.Unlock()

@@ -14,6 +14,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/tree"
 )
 
@@ -28,7 +29,7 @@ func Serve(ctx context.Context, t *tree.Tree, dir string, o Options) error {
 		err = CheckFolder(dir)
 	}
 	if err == nil {
-		dir, err = filepath.EvalSymlinks(dir) // fusermount unmounts no link
+		dir, err = linkguard.EvalSymlinks(dir) // fusermount unmounts no link
 	}
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -211,7 +212,7 @@ func (f SeenFile) write(s *seenNews) error {
 	}
 	p, err := wire.Encode(s)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(string(f)), 0o700)
+		err = linkguard.MkdirAll(filepath.Dir(string(f)), 0o700)
 	}
 	if err == nil {
 		err = statefile.Seen.At(string(f)).Save(p)

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/content"
 	"holdfast/vault/snapshot"
 )
@@ -28,7 +29,7 @@ type Written struct {
 // WriteObjects writes each of Objects into a folder, as a file that is named by its CID. Only a whole file with
 // that CID gets its name, so a repeated call passes over those that are there. The error is one of this machine.
 func (v *Vault) WriteObjects(ctx context.Context, dir string) (w Written, err error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(dir, 0o700); err != nil {
 		return w, err
 	}
 	src, done := v.Read(nil), map[ident.CID]bool{}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/branch"
 	"holdfast/ledger"
 	"holdfast/vault/disks"
@@ -91,7 +91,7 @@ func ReadLedger(ctx context.Context, set *disks.Set, vault ident.CID, first iden
 // The vault can be read until ctx ends. A lane ends below its first entry that is absent.
 func (l *Ledger) Replica(ctx context.Context, index int, h local.Home, p local.Profile, o local.Options) (_ *replica.Replica, unused Unused, _ error) {
 	v := &Vault{ID: l.v.ID, cfg: l.v.cfg, Fork: l.Fork.Take(index), charters: charters{chain: l.Fork.All[index].Chain}}
-	if err := os.MkdirAll(h.CacheDir(v.ID), 0o700); err != nil {
+	if err := linkguard.MkdirAll(h.CacheDir(v.ID), 0o700); err != nil {
 		return nil, unused, err
 	}
 	cache, count := history.New(h.CacheDir(v.ID)), l.damaged

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -81,7 +82,7 @@ func (a *archive) save(dir string) (names []ident.CID) {
 	wrote := false
 	for _, p := range a.pieces {
 		name := p.name.Hex()
-		if !others[name] && os.MkdirAll(dir, 0o700) == nil {
+		if !others[name] && linkguard.MkdirAll(dir, 0o700) == nil {
 			local.WriteCache(filepath.Join(dir, name), p.rows)
 			wrote = true
 		}
@@ -90,7 +91,7 @@ func (a *archive) save(dir string) (names []ident.CID) {
 	}
 	for name := range others {
 		if wrote {
-			os.Remove(filepath.Join(dir, name))
+			linkguard.Remove(filepath.Join(dir, name))
 		}
 	}
 	return names
@@ -102,7 +103,7 @@ func (a *archive) load(dir string, names []ident.CID) bool {
 		path := filepath.Join(dir, name.Hex())
 		p, err := local.ReadLimited(path, pieceLimit)
 		if err != nil || ident.SumRaw(p) != name {
-			os.Remove(path)
+			linkguard.Remove(path)
 			return false
 		}
 		a.pieces = append(a.pieces, piece{name, p})

@@ -1,10 +1,10 @@
 package releases
 
 import (
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/local"
@@ -93,7 +93,7 @@ func (r *Set) restore(c releasedFile, charters CharterBy) bool {
 
 // Save writes the file. A failure costs a download later, no more.
 func (r *Set) Save() {
-	if os.MkdirAll(filepath.Dir(r.path), 0o700) != nil {
+	if linkguard.MkdirAll(filepath.Dir(r.path), 0o700) != nil {
 		return
 	}
 	f := releasesFile{

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/history"
@@ -59,7 +59,7 @@ func KnownCharters(h local.Home, p local.Profile) (ledger.Chain, error) {
 
 // keepChain writes the newest charters to the cache. A failure costs a download later.
 func keepChain(dir string, chain ledger.Chain, known int) {
-	if os.MkdirAll(filepath.Join(dir, charterName), 0o700) != nil {
+	if linkguard.MkdirAll(filepath.Join(dir, charterName), 0o700) != nil {
 		return
 	}
 	for i, l := range chain.Successions()[known-1:] {

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -72,7 +73,7 @@ func (rep *Replica) Drafted(lane ident.PublicKey) ledger.Entry {
 func (rep *Replica) DropDraft(lane ident.PublicKey) error { return removeDraft(rep.DraftPath(lane)) }
 
 func removeDraft(path string) error {
-	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := linkguard.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/statefile"
 	"holdfast/ledger"
 	"holdfast/vault/history"
@@ -130,7 +131,7 @@ func (rep *Replica) CountAsSigned(entries ...ident.CID) error {
 	for _, id := range entries {
 		text = append(text, "\n"+signedLine(id)...)
 	}
-	f, err := os.OpenFile(rep.signedFile().Path, os.O_WRONLY|os.O_APPEND, 0)
+	f, err := linkguard.OpenFile(rep.signedFile().Path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
 	}

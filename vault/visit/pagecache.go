@@ -2,9 +2,9 @@ package visit
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
@@ -41,7 +41,7 @@ func (v *Visit) cachedPage(d *descent, dated func(history.Link) bool) []history.
 }
 
 func (v *Visit) cachePage(d *descent, page [][]byte) {
-	if v.cache == "" || os.MkdirAll(v.cache, 0o700) != nil {
+	if v.cache == "" || linkguard.MkdirAll(v.cache, 0o700) != nil {
 		return
 	}
 	if p, err := wire.Encode(page); err == nil && len(p) <= maxCachedPage {

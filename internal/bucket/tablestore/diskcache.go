@@ -6,10 +6,10 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/ringfile"
 )
 
@@ -28,7 +28,7 @@ func (s *Store) openDiskCache() {
 	if s.cfg.CacheSize >= ringfile.MinSize {
 		s.disk, err = ringfile.Open(path, s.cfg.CacheSize)
 	} else if s.cfg.CacheSize < 0 {
-		err = os.Remove(path)
+		err = linkguard.Remove(path)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn("the disk cache cannot be used, so reads go to the nodes", "error", err)

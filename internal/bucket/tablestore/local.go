@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 )
 
@@ -71,7 +71,8 @@ func openLocal(path string) (*local, error) {
 }
 
 func (l *local) open() (err error) {
-	if l.db, err = bolt.Open(l.path, 0o600, &bolt.Options{Timeout: time.Second, FreelistType: bolt.FreelistMapType}); err != nil {
+	options := bolt.Options{Timeout: time.Second, FreelistType: bolt.FreelistMapType, OpenFile: linkguard.OpenFile}
+	if l.db, err = bolt.Open(l.path, 0o600, &options); err != nil {
 		return err
 	}
 	s := saved{V: localVersion}
@@ -103,7 +104,7 @@ func (l *local) reset() error {
 	defer l.mu.Unlock()
 	l.saved.Store(&saved{})
 	_ = l.discard() // its content is not wanted
-	if err := os.Remove(l.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(l.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	l.damaged.Store(false)
@@ -124,7 +125,7 @@ func (l *local) close() error {
 		err = l.save()
 	}
 	if err = errors.Join(err, l.discard()); l.damaged.Load() || l.scratch {
-		return os.Remove(l.path)
+		return linkguard.Remove(l.path)
 	}
 	return err
 }

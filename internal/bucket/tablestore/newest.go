@@ -3,7 +3,6 @@ package tablestore
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 )
 
 // glanceTime is how long a command that only looks waits for holders that it can do without.
@@ -81,11 +81,11 @@ func OpenFrom(ctx context.Context, c Commits, open OpenLogs, dir string) (*Snaps
 // withSnapshot asks the members, and returns the Snapshot that fill has filled.
 func withSnapshot(ctx context.Context, c Commits, dir string, fill func(*Snapshot, election) error) (_ *Snapshot, err error) {
 	s := &Snapshot{}
-	if s.dir, err = os.MkdirTemp(dir, "holdfast-table-"); err != nil {
+	if s.dir, err = linkguard.MkdirTemp(dir, "holdfast-table-"); err != nil {
 		return nil, err
 	}
 	if s.replica, err = openReplica(c, filepath.Join(s.dir, "table.db")); err != nil {
-		return nil, errors.Join(err, os.RemoveAll(s.dir))
+		return nil, errors.Join(err, linkguard.RemoveAll(s.dir))
 	}
 	s.local.scratch = true
 	defer func() {
@@ -122,7 +122,7 @@ func (s *Snapshot) Segment(log uint64) (segment ident.CID, open bool) {
 }
 
 // Close removes the Snapshot's files.
-func (s *Snapshot) Close() error { return errors.Join(s.local.discard(), os.RemoveAll(s.dir)) }
+func (s *Snapshot) Close() error { return errors.Join(s.local.discard(), linkguard.RemoveAll(s.dir)) }
 
 // Report is what the ledger and the holders say about the table. The holders' part is their claim.
 type Report struct {

@@ -3,7 +3,6 @@ package tablestore
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/linkguard"
 )
 
 // pastDir is the folder, in that of a Store, for its Snapshots.
@@ -127,7 +127,7 @@ func (s *Store) At(ctx context.Context, at time.Time, only table.Selection) (*Sn
 // Scratch returns a folder for temporary files, which the next start empties.
 func (s *Store) Scratch() (string, error) {
 	dir := filepath.Join(s.cfg.Dir, pastDir)
-	return dir, os.MkdirAll(dir, 0o700)
+	return dir, linkguard.MkdirAll(dir, 0o700)
 }
 
 // replay follows the chain from a starting commit to a time. It never leaves that commit's epoch:

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"os"
 	"slices"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/system/linkguard"
 )
 
 // Sorted keeps any number of rows in a temporary file. It must be closed.
@@ -19,7 +19,7 @@ type Sorted struct {
 
 // NewSorted makes its file in dir, or among the temporary files if that is empty.
 func NewSorted(dir string) (*Sorted, error) {
-	f, err := os.CreateTemp(dir, "holdfast-changes-")
+	f, err := linkguard.CreateTemp(dir, "holdfast-changes-")
 	if err != nil {
 		return nil, err
 	}

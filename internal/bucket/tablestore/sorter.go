@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 	"slices"
+
+	"holdfast/internal/system/linkguard"
 )
 
 const (
@@ -39,13 +41,13 @@ type sortPart struct {
 
 // newSorter overwrites the file that a killed process may have left.
 func newSorter(path string, memory int) (*sorter, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := linkguard.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	return &sorter{file: f, memory: memory}, err
 }
 
 func (s *sorter) close() {
 	_ = s.file.Close() // its content is not wanted
-	_ = os.Remove(s.file.Name())
+	_ = linkguard.Remove(s.file.Name())
 }
 
 // add copies a change.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 )
 
 // ErrNoState says that an entry is no state of the table, or was released.
@@ -74,7 +74,7 @@ func OpenState(ctx context.Context, commits Commits, entry ident.CID, dir string
 // StateOf is OpenState, with the Snapshot's files in the Store's folder.
 func (s *Store) StateOf(ctx context.Context, entry ident.CID) (*Snapshot, error) {
 	dir := filepath.Join(s.cfg.Dir, pastDir)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	return OpenState(ctx, s.ledger, entry, dir)

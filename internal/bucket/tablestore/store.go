@@ -7,17 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 )
 
 const (
@@ -71,7 +70,7 @@ type Store struct {
 	cfg     Config
 	ledger  Ledger
 	log     *slog.Logger
-	lock    *flock.Flock
+	lock    *lockfile.Lock
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	unsaved chan struct{}
@@ -153,10 +152,10 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 }
 
 func (s *Store) openDir() error {
-	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return err
 	}
-	s.lock = flock.New(filepath.Join(s.cfg.Dir, "lock"))
+	s.lock = lockfile.New(filepath.Join(s.cfg.Dir, "lock"))
 	locked, err := s.lock.TryLock()
 	if err != nil {
 		return err
@@ -164,7 +163,7 @@ func (s *Store) openDir() error {
 	if !locked {
 		return fmt.Errorf("%w: %s is in use", ErrLocked, s.cfg.Dir)
 	}
-	_ = os.RemoveAll(filepath.Join(s.cfg.Dir, pastDir)) // what a killed process has left only takes room
+	_ = linkguard.RemoveAll(filepath.Join(s.cfg.Dir, pastDir)) // what a killed process has left only takes room
 	if s.replica, err = openReplica(s.ledger, filepath.Join(s.cfg.Dir, "table.db")); err != nil {
 		return errors.Join(err, s.lock.Unlock())
 	}

@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"syscall"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
 
@@ -55,7 +55,7 @@ func NoteFailure(home string, s Seat, failure error) error {
 	var cause Cause
 	switch {
 	case failure == nil:
-		return errors.Join(os.RemoveAll(FailureFile(home, s)), os.RemoveAll(causeFile(home, s)))
+		return errors.Join(linkguard.RemoveAll(FailureFile(home, s)), linkguard.RemoveAll(causeFile(home, s)))
 	case errors.Is(failure, fs.ErrPermission):
 		cause = NoAccess
 	case errors.Is(failure, syscall.ENOSPC):
@@ -80,7 +80,7 @@ func Unseen(home string) (ids []string) {
 func NoteUnseen(home string, ids []string) error {
 	path := filepath.Join(HomeDir(home), unseenName)
 	if len(ids) == 0 {
-		return os.RemoveAll(path)
+		return linkguard.RemoveAll(path)
 	}
 	text, err := json.Marshal(ids)
 	if err != nil {

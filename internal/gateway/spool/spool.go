@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 const (
@@ -34,10 +35,10 @@ type Spool struct {
 
 // Sweep makes a folder for spools, and removes the files that a killed process has left there. Spools in use keep their bytes.
 func Sweep(dir string) {
-	_ = os.MkdirAll(dir, 0o700)
+	_ = linkguard.MkdirAll(dir, 0o700)
 	left, _ := os.ReadDir(dir)
 	for _, file := range left {
-		_ = os.Remove(filepath.Join(dir, file.Name()))
+		_ = linkguard.Remove(filepath.Join(dir, file.Name()))
 	}
 }
 
@@ -86,10 +87,10 @@ func nonce(block int64) []byte {
 // save moves the full tail to the file. An attempt that is repeated seals the same bytes, so a nonce has one plaintext.
 func (s *Spool) save() (err error) {
 	if s.file == nil {
-		if s.file, err = os.CreateTemp(s.Dir, "spool-"); err != nil {
+		if s.file, err = linkguard.CreateTemp(s.Dir, "spool-"); err != nil {
 			return err
 		}
-		_ = os.Remove(s.file.Name()) // Windows refuses this until the file is closed
+		_ = linkguard.Remove(s.file.Name()) // Windows refuses this until the file is closed
 		var key [32]byte
 		_, _ = rand.Read(key[:])          // it never fails
 		block, _ := aes.NewCipher(key[:]) // only other sizes are refused
@@ -130,7 +131,7 @@ func (s *Spool) WriteTo(w io.Writer) (n int64, err error) {
 func (s *Spool) Close() {
 	if s.file != nil {
 		_ = s.file.Close()
-		_ = os.Remove(s.file.Name())
+		_ = linkguard.Remove(s.file.Name())
 	}
 	*s = Spool{Dir: s.Dir}
 }

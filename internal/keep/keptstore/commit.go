@@ -10,10 +10,10 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/gofrs/flock"
 	"go.etcd.io/bbolt"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/mapped"
 )
 
@@ -56,7 +56,7 @@ func (s *Store) commit(batch []*change) error {
 		return err
 	}
 	defer root.Close()
-	lock := flock.New(filepath.Join(s.dir, lockName))
+	lock := lockfile.New(filepath.Join(s.dir, lockName))
 	if err := lock.Lock(); err != nil {
 		return err
 	}

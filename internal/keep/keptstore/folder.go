@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/format/kept"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // This file holds the rule of where a store is: in a folder whose marker has its ID. Only Create makes that folder,
@@ -69,7 +70,7 @@ func (s *Store) Create() error {
 
 // open returns the folder, which cannot be unmounted until it is closed.
 func (s *Store) open() (*os.Root, error) {
-	root, err := os.OpenRoot(s.dir)
+	root, err := linkguard.OpenRoot(s.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrAbsent
 	}
@@ -102,10 +103,10 @@ func (s *Store) Destroy() error {
 	if err = errors.Join(err, root.Close()); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(s.dir, kept.Marker)); err != nil {
+	if err := linkguard.Remove(filepath.Join(s.dir, kept.Marker)); err != nil {
 		return err
 	}
-	_ = os.Remove(s.dir) // a mount point stays, and is empty
+	_ = linkguard.Remove(s.dir) // a mount point stays, and is empty
 	return nil
 }
 

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
@@ -98,7 +98,7 @@ func change(dir string, edit func(contents) (_ contents, changed bool)) error {
 	defer unlock()
 	left, _ := filepath.Glob(filepath.Join(dir, "."+Name+".*.tmp")) // by killed writers; they do no harm
 	for _, tmp := range left {
-		_ = os.Remove(tmp)
+		_ = linkguard.Remove(tmp)
 	}
 	next, _ := edit(read(dir))
 	p, err := next.encode()
@@ -110,14 +110,14 @@ func change(dir string, edit func(contents) (_ contents, changed bool)) error {
 
 // lock waits for a lock file. One that root makes in a service's folder belongs to the service.
 func lock(path string) (unlock func(), err error) {
-	if f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600); err == nil {
+	if f, err := linkguard.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600); err == nil {
 		if err := errors.Join(f.Close(), owner.Take(path)); err != nil {
 			return nil, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
 	defer cancel()
-	l := flock.New(path)
+	l := lockfile.New(path)
 	if _, err := l.TryLockContext(ctx, lockEvery); err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}

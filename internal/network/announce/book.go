@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
@@ -83,7 +84,7 @@ func (b Book) Hear(role Role, cards [][]byte) error {
 // Forget removes the cards of a role that has ended.
 func (b Book) Forget(role Role) error {
 	for _, prefix := range []string{ownPrefix, heardPrefix} {
-		if err := os.Remove(filepath.Join(b.dir, prefix+string(role))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(filepath.Join(b.dir, prefix+string(role))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

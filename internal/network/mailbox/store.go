@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 )
@@ -77,7 +78,7 @@ func Open(dir string, now func() time.Time, doubt func() error) (*Store, error) 
 		case err == nil && path == s.path(f.Letter.CID()):
 			s.entries = append(s.entries, entry{f.Letter.CID(), l.Slot, l.Expires, f.Subnet})
 		case err == nil || errors.Is(err, ErrLetter):
-			failed = errors.Join(failed, os.Remove(path))
+			failed = errors.Join(failed, linkguard.Remove(path))
 		default:
 			failed = errors.Join(failed, err)
 		}
@@ -143,7 +144,7 @@ func (s *Store) Put(signed ident.Signed, subnet string) error {
 func (s *Store) write(signed ident.Signed, subnet string) error {
 	p, err := wire.Encode(letterFile{fileVersion, subnet, signed})
 	if err == nil {
-		err = os.MkdirAll(s.dir, 0o700)
+		err = linkguard.MkdirAll(s.dir, 0o700)
 	}
 	if err == nil {
 		err = atomicfile.SyncDir(filepath.Dir(s.dir))
@@ -183,7 +184,7 @@ func (s *Store) sweep() {
 		if e.expires > now {
 			return false
 		}
-		err := os.Remove(s.path(e.id))
+		err := linkguard.Remove(s.path(e.id))
 		return err == nil || errors.Is(err, fs.ErrNotExist)
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
+	"holdfast/internal/system/linkguard"
 )
 
 // Pending is a pass that no list is known to name yet. It is on disk before an inviter sees it,
@@ -55,7 +56,7 @@ func (p *Pending) Discard() {
 		return
 	}
 	for _, path := range append([]string{filepath.Join(p.home, Folder, pendingName)}, p.created...) {
-		_ = os.Remove(path) // a folder that another program has used meanwhile stays
+		_ = linkguard.Remove(path) // a folder that another program has used meanwhile stays
 	}
 }
 
@@ -70,6 +71,6 @@ func (p *Pending) Finish(l *network.List, participant ident.PublicKey, addrs []s
 	if err := write(p.home, passName, p.file); err != nil {
 		return nil, err
 	}
-	_ = os.Remove(filepath.Join(p.home, Folder, pendingName)) // the pass goes before it
+	_ = linkguard.Remove(filepath.Join(p.home, Folder, pendingName)) // the pass goes before it
 	return n, nil
 }

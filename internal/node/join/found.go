@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/keeper"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/settings"
 )
 
@@ -93,9 +94,9 @@ func (n Node) save(l *network.List, bootstrap []string) error {
 		err = n.Save(bootstrap)
 	}
 	if err != nil && had == nil {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(n.Dir, keeper.Folder)))
+		err = errors.Join(err, linkguard.RemoveAll(filepath.Join(n.Dir, keeper.Folder)))
 		if missing != nil {
-			_ = os.Remove(n.Dir) // it stays if Save has left something there
+			_ = linkguard.Remove(n.Dir) // it stays if Save has left something there
 		}
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // Admit judges whether the logs may take more space. It may be asked more than once, and must call no method
@@ -158,12 +159,12 @@ func (l *lane) openToAppend(e *entry) (*os.File, error) {
 		return nil, err
 	}
 	if e.size > 0 {
-		return os.OpenFile(l.path(e.fileName()), os.O_RDWR, 0)
+		return linkguard.OpenFile(l.path(e.fileName()), os.O_RDWR, 0)
 	}
 	if err := l.guard(); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(l.path(e.fileName()), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := linkguard.OpenFile(l.path(e.fileName()), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 )
 
@@ -48,11 +49,11 @@ func (s *Store) Take(ctx context.Context, vault ident.CID, h Handover, r io.Read
 	if err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(l.dir, tempPrefix)
+	temp, err := linkguard.CreateTemp(l.dir, tempPrefix)
 	if err != nil {
 		return unwritable(err)
 	}
-	defer os.Remove(temp.Name()) // or the next Open does
+	defer linkguard.Remove(temp.Name()) // or the next Open does
 	if err := errors.Join(receive(temp, h, r), temp.Close()); err != nil {
 		return err
 	}
@@ -110,7 +111,7 @@ func (l *lane) place(h Handover, temp string) error {
 	giver := giverName(h.Name, h.Giver)
 	err := l.mark(l.path(giver))
 	if err == nil {
-		err = os.Rename(temp, l.path(h.Name.String()))
+		err = linkguard.Rename(temp, l.path(h.Name.String()))
 	}
 	if err == nil {
 		err = atomicfile.SyncDir(l.dir)

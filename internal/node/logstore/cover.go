@@ -3,12 +3,12 @@ package logstore
 import (
 	"cmp"
 	"errors"
-	"os"
 	"slices"
 
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 )
 
@@ -120,7 +120,7 @@ func (s *Store) Cover(c Closing) error {
 		if err := l.root(); err != nil {
 			return err
 		}
-		if err := os.Rename(closed, stub); err != nil {
+		if err := linkguard.Rename(closed, stub); err != nil {
 			return err
 		}
 		err := atomicfile.SyncDir(l.dir)
@@ -128,7 +128,7 @@ func (s *Store) Cover(c Closing) error {
 			err = l.remove(e.fileName())
 		}
 		if err != nil {
-			return errors.Join(err, os.Rename(stub, closed))
+			return errors.Join(err, linkguard.Rename(stub, closed))
 		}
 		l.set(e, to)
 		for _, older := range before.closings[:i] {

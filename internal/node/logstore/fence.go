@@ -2,11 +2,11 @@ package logstore
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 )
 
 // Fence ends the epochs of a lane up to one.
@@ -46,7 +46,7 @@ func (l *lane) raise(dir, prefix string, number *uint64, to uint64) error {
 	if err := l.mark(filepath.Join(dir, numberName(prefix, to))); err != nil {
 		return err
 	}
-	_ = os.Remove(filepath.Join(dir, numberName(prefix, *number))) // the highest counts
+	_ = linkguard.Remove(filepath.Join(dir, numberName(prefix, *number))) // the highest counts
 	*number = to
 	return nil
 }

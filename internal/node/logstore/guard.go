@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // guardText is for the operator, to whom an older program names this file.
@@ -29,7 +30,7 @@ func (l *lane) guard() error {
 	if err := l.mark(l.guardPath()); err != nil {
 		return err
 	}
-	_ = os.WriteFile(l.guardPath(), []byte(guardText), 0o600) // an empty guard serves too
+	_ = linkguard.WriteFile(l.guardPath(), []byte(guardText), 0o600) // an empty guard serves too
 	l.guarded = true
 	return nil
 }
@@ -50,7 +51,7 @@ func (s *Store) Stop(ctx context.Context) error {
 	}
 	for _, l := range lanes {
 		l.guarded = false
-		if err := os.Remove(l.guardPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(l.guardPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -91,17 +92,17 @@ func (l *lane) removeGap(ctx context.Context, e *entry) error {
 	if err != nil {
 		return err
 	}
-	temp, err := os.CreateTemp(l.dir, tempPrefix)
+	temp, err := linkguard.CreateTemp(l.dir, tempPrefix)
 	if err != nil {
 		return errors.Join(err, log.Close())
 	}
-	defer os.Remove(temp.Name()) // or the next Open does
+	defer linkguard.Remove(temp.Name()) // or the next Open does
 	if err := errors.Join(log.Copy(temp, 0, log.Size), log.Close(), temp.Sync(), temp.Close()); err != nil {
 		return err
 	}
 	withGap, to := e.fileName(), *e
 	to.layout, to.digest = logs.Layout{}, nil
-	if err := errors.Join(os.Rename(temp.Name(), l.path(to.fileName())), atomicfile.SyncDir(l.dir)); err != nil {
+	if err := errors.Join(linkguard.Rename(temp.Name(), l.path(to.fileName())), atomicfile.SyncDir(l.dir)); err != nil {
 		return err
 	}
 	l.set(e, to)

@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 )
 
@@ -121,14 +122,14 @@ func (l *lane) linkSteps(e *entry, header, tail []byte, path string) []func() er
 		func() error { return l.nameFinalSize(e) },
 		func() error { return atomicfile.SyncDir(l.dir) },
 		func() error { return l.writeEnds(e, header, tail) },
-		func() error { return os.Link(l.path(e.fileName()), path) },
+		func() error { return linkguard.Link(l.path(e.fileName()), path) },
 	}
 }
 
 func (l *lane) nameFinalSize(e *entry) error {
 	to := *e
 	to.layout.Final = e.size
-	if err := os.Rename(l.path(e.fileName()), l.path(to.fileName())); err != nil {
+	if err := linkguard.Rename(l.path(e.fileName()), l.path(to.fileName())); err != nil {
 		return err
 	}
 	l.set(e, to)
@@ -136,7 +137,7 @@ func (l *lane) nameFinalSize(e *entry) error {
 }
 
 func (l *lane) writeEnds(e *entry, header, tail []byte) error {
-	f, err := os.OpenFile(l.path(e.fileName()), os.O_WRONLY, 0)
+	f, err := linkguard.OpenFile(l.path(e.fileName()), os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}

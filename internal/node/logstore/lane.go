@@ -3,7 +3,6 @@ package logstore
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // lane is one lane's folder. Its lock is held across a write and its flush, which orders appends, fences and listings.
@@ -151,7 +151,7 @@ func (l *lane) root() error {
 		return nil
 	}
 	for _, dir := range []string{l.store.config.Dir, filepath.Dir(l.dir), l.dir} {
-		if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		if err := linkguard.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 		if err := atomicfile.SyncDir(filepath.Dir(dir)); err != nil {
@@ -176,7 +176,7 @@ func (l *lane) mark(path string) error {
 
 // remove takes a file away that need not be there. A crash may bring it back.
 func (l *lane) remove(name string) error {
-	if err := os.Remove(l.path(name)); !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(l.path(name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

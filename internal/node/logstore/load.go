@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 )
 
@@ -141,7 +142,7 @@ func (l *lane) rebuild(n logs.Name, r remains) (e entry, err error) {
 		c.covers = covered && i == first
 		e.closings = append(e.closings, c)
 		if right := closingName(&e, c); right != name {
-			err = errors.Join(err, os.Rename(l.path(name), l.path(right)))
+			err = errors.Join(err, linkguard.Rename(l.path(name), l.path(right)))
 		}
 	}
 	if r.data.size == 0 && (e.size == 0 || !e.giver.IsZero()) {

@@ -3,11 +3,11 @@ package logstore
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 )
 
 // This file holds how a full disk gets the room to close its logs. A shed log is not covered: it is listed, read and
@@ -29,7 +29,7 @@ func (s *Store) Shed(ctx context.Context, c Closing) error {
 		if err := l.mark(l.path(shedName(e.name))); err != nil {
 			return unwritable(err)
 		}
-		if err := os.Remove(l.path(e.fileName())); err != nil {
+		if err := linkguard.Remove(l.path(e.fileName())); err != nil {
 			return errors.Join(err, l.remove(shedName(e.name)))
 		}
 		to := *e

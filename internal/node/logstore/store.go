@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/direct"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 )
 
@@ -169,7 +170,7 @@ func (s *Store) addLane(id laneID) *lane {
 
 // touch makes an empty file. Flushing its folder makes it durable.
 func touch(path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	f, err := linkguard.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return fmt.Errorf("make marker: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
 )
@@ -111,9 +112,8 @@ func IsPackaged(dir string) bool { return Installed() && canonical(dir) == canon
 
 // HandOver gives the package's folder to the package's user if root has made it anew. It leaves other folders alone.
 func HandOver(dir string) error {
-	dir = canonical(dir)
 	u := packageUser()
-	if uid, ok := owner.Of(dir); u == nil || !ok || uid != 0 || !IsPackaged(dir) {
+	if uid, ok := owner.Of(canonical(dir)); u == nil || !ok || uid != 0 || !IsPackaged(dir) {
 		return nil
 	}
 	if _, err := os.Lstat(adminUnit); err == nil { // it may name another user
@@ -124,10 +124,15 @@ func HandOver(dir string) error {
 	if err := errors.Join(badUser, badGroup); err != nil {
 		return err
 	}
-	if err := os.Chown(dir, uid, gid); err != nil {
+	folder, err := linkguard.OpenRoot(PackageDir) // not dir, which may lead elsewhere by now
+	if err != nil {
 		return err
 	}
-	return owner.Hand(dir, dir)
+	defer folder.Close()
+	if err := folder.Chown(".", uid, gid); err != nil {
+		return err
+	}
+	return owner.Hand(canonical(PackageDir), canonical(PackageDir))
 }
 
 // IsTemporary reports whether a program lies where it may be gone after a reboot, as that of go run does.

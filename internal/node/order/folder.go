@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
 
@@ -21,7 +22,7 @@ const (
 // Place puts an order's file into a node's folder, for good. It is on the disk when Place returns nil.
 func Place(nodeDir string, file []byte) error {
 	dir := filepath.Join(nodeDir, folderName)
-	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := linkguard.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	if err := atomicfile.SyncDir(nodeDir); err != nil {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/linkguard"
 )
 
 // Addition says what one more folder is to hold.
@@ -96,7 +96,7 @@ func (e *edit) admit(path string, leaving seats.Folder) (seats.Folder, error) {
 		return f, err
 	}
 	if wasBegun(e.l, f) {
-		if err := os.RemoveAll(f.Dir()); err != nil {
+		if err := linkguard.RemoveAll(f.Dir()); err != nil {
 			return f, err
 		}
 	}

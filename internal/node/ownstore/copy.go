@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/settings"
 )
 
@@ -29,7 +29,7 @@ func (e *edit) copyTree(ctx context.Context, from, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.RemoveAll(to); err != nil {
+	if err := linkguard.RemoveAll(to); err != nil {
 		return err
 	}
 	if free := diskspace.Free(filepath.Dir(to)); free < size+leastRoom {
@@ -37,7 +37,7 @@ func (e *edit) copyTree(ctx context.Context, from, to string) error {
 	}
 	var c copier
 	if err := c.copyDir(ctx, from, to); err != nil {
-		return errors.Join(err, os.RemoveAll(to))
+		return errors.Join(err, linkguard.RemoveAll(to))
 	}
 	if c.damaged > 0 {
 		e.tell(fmt.Sprintf("bad sectors have damaged %s in %s; to have that found and mended soon: holdfast check --read-data", prose.Plural(c.damaged, "file"), from))
@@ -78,7 +78,7 @@ func (c *copier) copyDir(ctx context.Context, from, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.Mkdir(to, 0o700); err != nil {
+	if err := linkguard.Mkdir(to, 0o700); err != nil {
 		return err
 	}
 	for _, entry := range entries {
@@ -101,7 +101,7 @@ func (c *copier) copyDir(ctx context.Context, from, to string) error {
 
 // copyFile keeps the file's time, by which a node may judge its age.
 func (c *copier) copyFile(from, to string) error {
-	source, err := os.Open(from)
+	source, err := linkguard.Open(from)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (c *copier) copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	target, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	target, err := linkguard.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -119,5 +119,5 @@ func (c *copier) copyFile(from, to string) error {
 		c.damaged++
 		err = salvage(target, source, info.Size())
 	}
-	return errors.Join(err, target.Sync(), target.Close(), os.Chtimes(to, time.Time{}, info.ModTime()))
+	return errors.Join(err, target.Sync(), target.Close(), linkguard.Touch(to, info.ModTime()))
 }

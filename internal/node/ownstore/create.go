@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
@@ -61,7 +62,7 @@ func hasRun(f seats.Folder) bool {
 // create returns the layout whose commit finishes the store.
 func (s Store) create(l seats.Layout) (_ seats.Layout, err error) {
 	for _, f := range s.unfinished().Folders {
-		if err := os.RemoveAll(f.Dir()); err != nil {
+		if err := linkguard.RemoveAll(f.Dir()); err != nil {
 			return l, err
 		}
 	}

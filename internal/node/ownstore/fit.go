@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mapped"
 	"holdfast/internal/system/mounts"
 	"holdfast/node/settings"
@@ -72,11 +73,11 @@ func checkDisk(path string) error {
 }
 
 func tryWriting(dir string) error {
-	trial, err := os.MkdirTemp(dir, ".holdfast-trial-")
+	trial, err := linkguard.MkdirTemp(dir, ".holdfast-trial-")
 	if err != nil {
 		return fmt.Errorf("this user cannot write in %s: %w", dir, cmp.Or(errors.Unwrap(err), err))
 	}
-	return cmp.Or(onlyUnmappable(mapped.Try(trial)), os.Remove(trial))
+	return cmp.Or(onlyUnmappable(mapped.Try(trial)), linkguard.Remove(trial))
 }
 
 // onlyUnmappable leaves every other failure to the first real file, whose error names it.

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/diskwait"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/node/settings"
 )
@@ -93,10 +94,10 @@ func mayShare(b mounts.Backing, path string) bool {
 
 // furnish makes a new folder, with the keys from which any seat can be remade.
 func (s Store) furnish(l seats.Layout, f seats.Folder) error {
-	if err := os.MkdirAll(f.Dir(), 0o700); err != nil {
+	if err := linkguard.MkdirAll(f.Dir(), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(f.Mark(), nil, 0o600); err != nil {
+	if err := linkguard.WriteFile(f.Mark(), nil, 0o600); err != nil {
 		return err
 	}
 	if err := writeLayout(l, f); err != nil {

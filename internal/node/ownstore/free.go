@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node"
 	"holdfast/node/settings"
 )
@@ -30,9 +30,9 @@ func (s Store) Free(ctx context.Context, l seats.Layout, seat seats.Seat) error 
 			return err
 		}
 	}
-	err := os.RemoveAll(filepath.Join(l.NodeDir(seat), settings.VolumeName))
+	err := linkguard.RemoveAll(filepath.Join(l.NodeDir(seat), settings.VolumeName))
 	for _, f := range volumeFolders(l, seat) {
-		err = errors.Join(err, os.RemoveAll(volumePath(f)))
+		err = errors.Join(err, linkguard.RemoveAll(volumePath(f)))
 	}
 	return err
 }

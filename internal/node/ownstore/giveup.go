@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/holdings"
 )
 
@@ -85,7 +86,7 @@ func (s Store) GiveUp(ctx context.Context, before func(formerHome string) error)
 }
 
 func moveIfThere(from, to string) error {
-	if err := os.Rename(from, to); errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Rename(from, to); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err

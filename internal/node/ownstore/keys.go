@@ -1,12 +1,12 @@
 package ownstore
 
 import (
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/identity"
 )
 
@@ -42,7 +42,7 @@ func (s Store) key(k keyFile) (ident.PrivateKey, error) {
 }
 
 func (s Store) makeKeys() error {
-	if err := os.RemoveAll(s.file(keysName)); err != nil { // those of an unfinished store
+	if err := linkguard.RemoveAll(s.file(keysName)); err != nil { // those of an unfinished store
 		return err
 	}
 	for _, k := range allKeys() {
@@ -67,11 +67,11 @@ func (k keyFile) copy(fromDir, toFile string) error {
 	if _, _, err := identity.ReadKeyFile(k.in(fromDir), k.kind); err != nil {
 		return err
 	}
-	text, err := os.ReadFile(k.in(fromDir))
+	text, err := linkguard.ReadFile(k.in(fromDir))
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(toFile), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(toFile), 0o700); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(toFile, text, 0o600)

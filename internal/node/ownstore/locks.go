@@ -10,6 +10,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/lockfile"
 	"holdfast/node/settings"
 )
 
@@ -33,13 +34,13 @@ func pauseLock(seat seats.Seat) string { return seat.Name() + ".pause" }
 
 // lock takes a lock for this caller alone. The error may be ErrBusy.
 func (s Store) lock(ctx context.Context, name string, wait time.Duration) (unlock func(), err error) {
-	file := flock.New(s.file(name))
+	file := lockfile.New(s.file(name))
 	return func() { _ = file.Close() }, await(ctx, wait, file.TryLock) // closing ends the lock in any case
 }
 
 // share takes a lock together with others.
 func (s Store) share(ctx context.Context, name string) (unlock func(), err error) {
-	file := flock.New(s.file(name))
+	file := lockfile.New(s.file(name))
 	return func() { _ = file.Close() }, await(ctx, patience, file.TryRLock)
 }
 

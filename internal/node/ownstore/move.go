@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
@@ -54,10 +54,10 @@ func (e *edit) removeMoved() (err error) {
 			}
 			left := filepath.Join(f.Dir(), seat.Name())
 			if votesAlike(left, e.l.NodeDir(seat)) {
-				err = errors.Join(err, os.Rename(left, left+".moved"))
+				err = errors.Join(err, linkguard.Rename(left, left+".moved"))
 			}
 			if exists(left + ".moved") {
-				err = errors.Join(err, os.RemoveAll(left+".moved"), atomicfile.SyncDir(f.Dir()))
+				err = errors.Join(err, linkguard.RemoveAll(left+".moved"), atomicfile.SyncDir(f.Dir()))
 			}
 		}
 	}

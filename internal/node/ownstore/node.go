@@ -2,11 +2,11 @@ package ownstore
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"time"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
@@ -52,8 +52,8 @@ func (s Store) certify(l seats.Layout, seat seats.Seat) error {
 		return err
 	}
 	file := filepath.Join(dir, "certificate.new")
-	defer os.Remove(file)
-	if err := os.WriteFile(file, text, 0o600); err != nil {
+	defer linkguard.Remove(file)
+	if err := linkguard.WriteFile(file, text, 0o600); err != nil {
 		return err
 	}
 	_, err = identity.Install(dir, file, s.now())

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/keeper"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // Replacement says which folder is to take another's place.
@@ -84,11 +84,11 @@ func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) err
 		e.l.Losses = append(e.l.Losses, randomID(8))
 		dir := e.l.NodeDir(seat)
 		if exists(dir) { // from an interrupted move; it may have the last copy of some shards
-			if err := os.Rename(dir, dir+".unused-"+randomID(4)); err != nil {
+			if err := linkguard.Rename(dir, dir+".unused-"+randomID(4)); err != nil {
 				return err
 			}
 		}
-		_ = os.Remove(e.stampFile(seat)) // there may be none
+		_ = linkguard.Remove(e.stampFile(seat)) // there may be none
 		if err := e.makeNode(e.l, seat); err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func (e *edit) removeKeys(old seats.Folder) error {
 	if CheckFolder(e.l, old) != nil {
 		return nil
 	}
-	return errors.Join(os.RemoveAll(filepath.Join(old.Dir(), keysName)), atomicfile.SyncDir(old.Dir()))
+	return errors.Join(linkguard.RemoveAll(filepath.Join(old.Dir(), keysName)), atomicfile.SyncDir(old.Dir()))
 }
 
 // drop takes a folder without active seats out of the layout.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/seats"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -83,7 +84,7 @@ func (s Store) Stop(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	_ = os.WriteFile(s.file(restName), nil, 0o600) // without it, a timer may start the nodes sooner
+	_ = linkguard.WriteFile(s.file(restName), nil, 0o600) // without it, a timer may start the nodes sooner
 	return await(ctx, patience/2, func() (bool, error) { return !s.Runs(), nil })
 }
 
@@ -100,7 +101,7 @@ func (s Store) Rests() bool {
 	return err == nil && time.Since(info.ModTime()).Abs() < restLimit && !s.Runs()
 }
 
-func (s Store) endRest() { _ = os.Remove(s.file(restName)) } // there is usually none
+func (s Store) endRest() { _ = linkguard.Remove(s.file(restName)) } // there is usually none
 
 // checkUser keeps root from leaving files among the shards that the store's user cannot open.
 func (s Store) checkUser() error {

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
 )
 
@@ -15,9 +16,9 @@ const logLimit = 8 << 20
 func (s Store) spawn(command []string) error {
 	path := s.file("log")
 	if info, err := os.Stat(path); err == nil && info.Size() > logLimit {
-		_ = os.Rename(path, path+".old") // or else it grows on
+		_ = linkguard.Rename(path, path+".old") // or else it grows on
 	}
-	log, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	log, err := linkguard.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}

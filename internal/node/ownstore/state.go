@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node"
 	"holdfast/store/health"
 )
@@ -28,7 +29,7 @@ func (s Store) noteFailure(seat seats.Seat, err error) {
 		s.log().Error("a seat cannot start", "seat", seat.Name(), "error", err)
 		unwritten := seats.NoteFailure(s.Home, seat, err) // without it, commands wait longer
 		if unwritten != nil && diskspace.IsFull(err) {
-			_ = os.WriteFile(seats.FailureFile(s.Home, seat), nil, 0o600) // an empty file needs no block
+			_ = linkguard.WriteFile(seats.FailureFile(s.Home, seat), nil, 0o600) // an empty file needs no block
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -158,7 +159,7 @@ func (f folder) tidy(keep Month) error {
 	}
 	for _, m := range all[:max(0, len(all)-keptMonths)] {
 		if m != keep {
-			err = errors.Join(err, os.RemoveAll(f.path(m)), os.RemoveAll(f.path(m)+damagedSuffix))
+			err = errors.Join(err, linkguard.RemoveAll(f.path(m)), linkguard.RemoveAll(f.path(m)+damagedSuffix))
 		}
 	}
 	return errors.Join(err, atomicfile.RemoveTemp(string(f)))

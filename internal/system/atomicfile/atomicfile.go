@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -37,7 +38,7 @@ func create(path string, perm fs.FileMode) (*File, error) {
 	if err := isFile(path); err != nil {
 		return nil, fmt.Errorf("create file: %w", err)
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), tempPrefix+filepath.Base(path)+".*"+tempSuffix)
+	f, err := linkguard.CreateTemp(filepath.Dir(path), tempPrefix+filepath.Base(path)+".*"+tempSuffix)
 	if err != nil {
 		return nil, fmt.Errorf("create file: %w", err)
 	}
@@ -78,7 +79,7 @@ func (t *File) Commit() error {
 	}
 	if err != nil {
 		// The error that matters is the first one.
-		_ = os.Remove(f.Name())
+		_ = linkguard.Remove(f.Name())
 		return fmt.Errorf("commit file: %w", err)
 	}
 	return unlessUnable(SyncDir(filepath.Dir(t.path)))
@@ -100,7 +101,7 @@ func (t *File) Abort() error {
 	}
 	f := t.f
 	t.f = nil
-	return errors.Join(f.Close(), os.Remove(f.Name()))
+	return errors.Join(f.Close(), linkguard.Remove(f.Name()))
 }
 
 // WriteFile makes data the whole content of path, which is created with exactly
@@ -122,17 +123,31 @@ func (t *File) finish(data []byte) error {
 }
 
 // WriteOwned is WriteFile for the folders of a service: what root writes there belongs to whom
-// the old file or the folder belongs, as package owner says.
+// the old file or the folder belongs, as package owner says. It does not replace a link that
+// package linkguard refuses, because the new content may have been read through that link.
 func WriteOwned(path string, data []byte, perm fs.FileMode) error {
-	t, err := create(path, perm)
+	t, err := createOwned(path, perm)
 	if err != nil {
 		return err
 	}
+	return t.finish(data)
+}
+
+func createOwned(path string, perm fs.FileMode) (*File, error) {
+	if _, err := os.Readlink(path); err == nil {
+		if _, err := linkguard.EvalSymlinks(path); errors.Is(err, linkguard.ErrForeignLink) {
+			return nil, fmt.Errorf("write file: %w", err)
+		}
+	}
+	t, err := create(path, perm)
+	if err != nil {
+		return nil, err
+	}
 	if err := owner.Give(t.f, path); err != nil {
 		t.Abort()
-		return fmt.Errorf("write file: %w", err)
+		return nil, fmt.Errorf("write file: %w", err)
 	}
-	return t.finish(data)
+	return t, nil
 }
 
 // RemoveTemp removes what interrupted writers have left in a folder. The caller
@@ -147,7 +162,7 @@ func RemoveTemp(dir string) error {
 		if !IsTemp(e) {
 			continue
 		}
-		if err := os.Remove(filepath.Join(dir, e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(filepath.Join(dir, e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, fmt.Errorf("remove temporary file: %w", err))
 		}
 	}
@@ -163,7 +178,7 @@ func IsTemp(e fs.DirEntry) bool {
 // one that is not there is no error. What a file system or a disk keeps of old blocks is
 // out of reach. After a crash in between the file begins with a zero.
 func Destroy(path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	f, err := linkguard.OpenFile(path, os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -174,7 +189,7 @@ func Destroy(path string) error {
 	if err == nil {
 		_, err = f.Write(make([]byte, info.Size()))
 	}
-	if err := errors.Join(err, f.Sync(), f.Close(), os.Remove(path)); err != nil {
+	if err := errors.Join(err, f.Sync(), f.Close(), linkguard.Remove(path)); err != nil {
 		return fmt.Errorf("destroy file: %w", err)
 	}
 	return SyncDir(filepath.Dir(path))

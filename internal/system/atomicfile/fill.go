@@ -4,20 +4,15 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-
-	"holdfast/internal/system/owner"
 )
 
 // FillOwned is WriteOwned for content that is too large to be held in memory.
 func FillOwned(path string, fill func(io.Writer) error, perm fs.FileMode) error {
-	t, err := create(path, perm)
+	t, err := createOwned(path, perm)
 	if err != nil {
 		return err
 	}
 	defer t.Abort()
-	if err := owner.Give(t.f, path); err != nil {
-		return fmt.Errorf("write file: %w", err)
-	}
 	if err := fill(t); err != nil {
 		return fmt.Errorf("write file: %w", err)
 	}

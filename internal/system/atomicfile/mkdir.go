@@ -3,17 +3,17 @@ package atomicfile
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"syscall"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
 // MkdirAll is os.MkdirAll that returns when the folder will survive a crash. It costs a flush for each
 // part of the path, so it is for rare writes, such as that of a key.
 func MkdirAll(path string, perm fs.FileMode) error {
-	if err := os.MkdirAll(path, perm); err != nil {
+	if err := linkguard.MkdirAll(path, perm); err != nil {
 		return err
 	}
 	return SyncAbove(path)

@@ -2,9 +2,13 @@
 
 package atomicfile
 
-import "os"
+import (
+	"os"
 
-func rename(from, to string) error { return os.Rename(from, to) }
+	"holdfast/internal/system/linkguard"
+)
+
+func rename(from, to string) error { return linkguard.Rename(from, to) }
 
 // despiteReaders tries once: an open file is no obstacle here.
 func despiteReaders(try func() error, _ func() (os.FileInfo, error)) error { return try() }

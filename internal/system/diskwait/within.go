@@ -11,6 +11,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
@@ -101,7 +102,7 @@ func (n note) isHeld() bool {
 	if free, err := file.TryLock(); free || err != nil {
 		return false
 	}
-	_ = os.Chtimes(string(n), time.Now(), time.Now()) // or else a later process waits anew
+	_ = linkguard.Touch(string(n), time.Now()) // or else a later process waits anew
 	return true
 }
 
@@ -125,7 +126,7 @@ func (n note) holdUntil(ended <-chan struct{}, began time.Time) time.Time {
 	}
 	since := n.since(began)
 	_ = owner.Mkdir(filepath.Dir(string(n)), 0o700) // it may exist
-	if os.WriteFile(string(n), strconv.AppendInt(nil, since.UnixMilli(), 10), 0o600) != nil {
+	if linkguard.WriteFile(string(n), strconv.AppendInt(nil, since.UnixMilli(), 10), 0o600) != nil {
 		return since
 	}
 	_ = owner.Take(string(n)) // or else the home's user cannot share it
@@ -134,7 +135,7 @@ func (n note) holdUntil(ended <-chan struct{}, began time.Time) time.Time {
 		defer file.Close()
 		_ = file.RLock() // without it, others find out for themselves
 		<-ended
-		_ = os.Remove(string(n)) // another call may have done that
+		_ = linkguard.Remove(string(n)) // another call may have done that
 	}()
 	return since
 }

@@ -9,9 +9,8 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/typed"
 )
 
@@ -37,12 +36,12 @@ const lockRetry = 50 * time.Millisecond
 
 // Load reads the record. With an error, it returns the zero record.
 func Load[T any](f File) (T, error) {
-	record, _, err := load[T](f)
+	record, _, err := load[T](f, typed.ReadFile)
 	return record, err
 }
 
-func load[T any](f File) (record T, stored []byte, err error) {
-	stored, err = typed.ReadFile(f.Path, f.Limit)
+func load[T any](f File, read func(string, int64) ([]byte, error)) (record T, stored []byte, err error) {
+	stored, err = read(f.Path, f.Limit)
 	if err == nil {
 		err = json.Unmarshal(stored, &record)
 	}
@@ -70,11 +69,11 @@ func Update[T any](ctx context.Context, f File, change func(*T)) (record T, err 
 	if f.LockWait > 0 {
 		limited, cancel := context.WithTimeout(ctx, f.LockWait)
 		defer cancel()
-		lock := flock.New(f.Path + ".lock")
+		lock := lockfile.New(f.Path + ".lock")
 		defer lock.Close()
 		_, err = lock.TryLockContext(limited, lockRetry)
 	}
-	record, stored, damage := load[T](f)
+	record, stored, damage := load[T](f, typed.ReadToCopy)
 	change(&record)
 	if err == nil {
 		err = saveIfChanged(f, record, stored)

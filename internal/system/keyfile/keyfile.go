@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Guard is what keeps others on a machine from reading a file.
@@ -35,11 +37,11 @@ func Of(path string) (Guard, fs.FileMode, error) {
 // inventsModes reports whether a new file in a folder, made for its owner alone, is shown
 // with another mode: so do shares and drivers for disks of other systems.
 func inventsModes(dir string) bool {
-	f, err := os.CreateTemp(dir, ".holdfast-mode-*")
+	f, err := linkguard.CreateTemp(dir, ".holdfast-mode-*")
 	if err != nil {
 		return false
 	}
-	defer os.Remove(f.Name())
+	defer linkguard.Remove(f.Name())
 	defer f.Close()
 	info, err := f.Stat()
 	return err == nil && info.Mode().Perm()&0o077 != 0

@@ -2,10 +2,11 @@ package keyfile
 
 import (
 	"io/fs"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Tighten takes all rights from the group and from others, for a file, or for a folder and what lies at most depth
@@ -37,5 +38,5 @@ func tightenOne(name string, e fs.DirEntry) (wasPublic bool) {
 	if !mode.IsRegular() && !mode.IsDir() {
 		return false
 	}
-	return os.Chmod(name, mode&^0o077) == nil && mode.IsRegular() && mode&0o004 != 0
+	return linkguard.Chmod(name, mode&^0o077) == nil && mode.IsRegular() && mode&0o004 != 0
 }

@@ -30,6 +30,12 @@ func NewWith(path string, flag int, perm fs.FileMode) *Lock {
 // Path returns the path of the lock's file.
 func (l *Lock) Path() string { return l.file.Path() }
 
+// Lock takes the lock for this caller alone, and waits for it without a limit.
+func (l *Lock) Lock() error {
+	_, err := l.try(func() (bool, error) { return true, l.file.Lock() })
+	return err
+}
+
 // TryLock takes the lock for this caller alone, and reports false if another has it.
 func (l *Lock) TryLock() (bool, error) { return l.try(l.file.TryLock) }
 

@@ -19,6 +19,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
 
@@ -41,7 +42,11 @@ func OpenWhole(path string, options bbolt.Options) (*DB, error) { return open(pa
 func open(path string, options bbolt.Options, all bool) (db *DB, err error) {
 	var file *os.File
 	options.OpenFile = func(path string, flag int, perm fs.FileMode) (f *os.File, err error) {
-		if file, err = os.OpenFile(path, flag, perm); err != nil {
+		if flag == os.O_RDONLY {
+			file, err = os.Open(path)
+			return file, err
+		}
+		if file, err = linkguard.OpenFile(path, flag, perm); err != nil {
 			return nil, err
 		}
 		if info, err := file.Stat(); err == nil && info.Size() == 0 {

@@ -7,15 +7,17 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Try returns ErrUnmappable if no database can be opened in a folder for that reason. It leaves nothing there.
 func Try(dir string) error {
-	f, err := os.CreateTemp(dir, "map-")
+	f, err := linkguard.CreateTemp(dir, "map-")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name())
+	defer linkguard.Remove(f.Name())
 	defer f.Close()
 	memory, err := unix.Mmap(int(f.Fd()), 0, os.Getpagesize(), unix.PROT_READ, unix.MAP_SHARED)
 	if errors.Is(err, unix.ENODEV) {

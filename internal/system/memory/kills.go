@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // This file holds the rule of how a kill for memory becomes known. A process keeps a locked note while it works. A note
@@ -49,12 +51,12 @@ func (n Notes) Begin(command string, now time.Time) (end func(), err error) {
 		return func() {}, nil
 	}
 	path := filepath.Join(n.Dir, notePrefix+rand.Text())
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644) // the folder's owner reads the notes of root too
+	f, err := linkguard.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644) // the folder's owner reads the notes of root too
 	if err != nil {
 		return nil, err
 	}
 	lock := lockOf(path)
-	end = func() { _ = os.Remove(path); _ = lock.Close() } // a note that stays is judged, and removed, later
+	end = func() { _ = linkguard.Remove(path); _ = lock.Close() } // a note that stays is judged, and removed, later
 	// The lock comes first: an empty note is left alone.
 	if err = lock.Lock(); err == nil {
 		err = json.NewEncoder(f).Encode(note{Kill{Command: command, Started: now}, mark})
@@ -131,10 +133,10 @@ func (n note) save() {
 		return
 	}
 	next := filepath.Join(filepath.Dir(n.File), notePrefix+rand.Text())
-	if os.WriteFile(next, text, 0o644) != nil || os.Rename(next, n.File) != nil {
-		_ = os.Remove(next)
+	if linkguard.WriteFile(next, text, 0o644) != nil || linkguard.Rename(next, n.File) != nil {
+		_ = linkguard.Remove(next)
 	}
 }
 
 // Forget removes a kill from its folder, if this user may.
-func (k Kill) Forget() { _ = os.Remove(k.File) }
+func (k Kill) Forget() { _ = linkguard.Remove(k.File) }

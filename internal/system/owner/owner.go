@@ -5,11 +5,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // Mkdir is os.Mkdir for the owner of the folder that it is made in.
 func Mkdir(path string, perm fs.FileMode) error {
-	if err := os.Mkdir(path, perm); err != nil {
+	if err := linkguard.Mkdir(path, perm); err != nil {
 		return err
 	}
 	return Take(path)
@@ -18,7 +20,7 @@ func Mkdir(path string, perm fs.FileMode) error {
 // MkdirAll is os.MkdirAll for the owner of the last folder that is there.
 func MkdirAll(path string, perm fs.FileMode) error {
 	if fi, err := os.Stat(path); err == nil && fi.IsDir() {
-		return nil
+		return linkguard.MkdirAll(path, perm) // it makes nothing, and judges the way
 	}
 	if parent := filepath.Dir(path); parent != path {
 		if err := MkdirAll(parent, perm); err != nil {

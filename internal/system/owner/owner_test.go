@@ -3,9 +3,12 @@
 package owner
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"holdfast/internal/system/linkguard"
 )
 
 const somebody = 12345
@@ -46,7 +49,11 @@ func TestHand(t *testing.T) {
 		t.Errorf("for root: %d", uid)
 	}
 	must(t, os.Chown(home, somebody, somebody))
+	must(t, os.Symlink(t.TempDir(), filepath.Join(disk, "link")))
 	must(t, Hand(disk, home))
+	if uid, _, _ := of(filepath.Join(disk, "link")); uid != 0 {
+		t.Errorf("root's link was given to %d", uid)
+	}
 	for _, name := range []string{".", "a", "a/b"} {
 		if uid, _, _ := of(filepath.Join(disk, name)); uid != somebody {
 			t.Errorf("%s belongs to %d", name, uid)
@@ -102,24 +109,31 @@ func TestLinksGiveNothingAway(t *testing.T) {
 	must(t, os.Chown(his, somebody, somebody))
 	folder := link("run", system)
 
-	must(t, Mkdir(filepath.Join(folder, "made"), 0o700))
+	refused := func(err error) {
+		t.Helper()
+		if !errors.Is(err, linkguard.ErrForeignLink) {
+			t.Errorf("the link was not refused: %v", err)
+		}
+	}
+	refused(Mkdir(filepath.Join(folder, "made"), 0o700))
+	refused(MkdirAll(folder, 0o700))
+	refused(Hand(folder, his))
 	must(t, os.WriteFile(filepath.Join(folder, "lock"), nil, 0o600))
-	must(t, Take(filepath.Join(folder, "lock")))
-	give := func(open, path string) {
+	refused(Take(filepath.Join(folder, "lock")))
+	give := func(open, path string) error {
 		f, err := os.Create(open)
 		must(t, err)
-		must(t, Give(f, path))
-		must(t, f.Close())
+		return errors.Join(Give(f, path), f.Close())
 	}
-	give(filepath.Join(folder, "new.tmp"), filepath.Join(folder, "new"))
+	refused(give(filepath.Join(folder, "new.tmp"), filepath.Join(folder, "new")))
 	must(t, os.WriteFile(filepath.Join(system, "secret"), nil, 0o600))
 	for _, name := range []string{"secret", "fresh"} {
 		path := link(name, filepath.Join(system, name))
-		give(path, path)
+		must(t, give(path, path))
 	}
 	must(t, os.Link(filepath.Join(system, "secret"), filepath.Join(his, "hard")))
 	must(t, Hand(his, his))
-	for _, name := range []string{"made", "lock", "new.tmp", "secret", "fresh"} {
+	for _, name := range []string{".", "lock", "new.tmp", "secret", "fresh"} {
 		if uid, _, ok := of(filepath.Join(system, name)); !ok || uid != 0 {
 			t.Errorf("%s was given to %d by a link", name, uid)
 		}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"holdfast/internal/system/linkguard"
 )
 
 // NoFollow has a file opened only if no link stands in its place.
@@ -44,7 +46,7 @@ func Take(path string) error {
 // there. So the folder is opened, and the file has to be in it. Where the system lets root give
 // nothing away, as in some containers and on disks of the network, it stays root's.
 func give(f *os.File, like string) error {
-	folder, err := os.OpenRoot(filepath.Dir(f.Name()))
+	folder, err := linkguard.OpenRoot(filepath.Dir(f.Name()))
 	if err != nil {
 		return err
 	}
@@ -66,7 +68,8 @@ func give(f *os.File, like string) error {
 	return nil
 }
 
-// Hand gives a new folder, with all that is in it and is root's, to the owner of another one.
+// Hand gives a new folder, with the files and folders in it that are root's, to the owner of another one.
+// Root's links stay root's, so that root goes on following them.
 func Hand(folder, like string) error {
 	if os.Geteuid() != 0 {
 		return nil
@@ -76,25 +79,59 @@ func Hand(folder, like string) error {
 		return nil
 	}
 	// The new owner may put links there meanwhile: a Root does not leave the folder by them.
-	root, err := reach(folder)
-	if root == nil || err != nil {
+	root, err := linkguard.OpenRoot(folder)
+	if err != nil {
 		return err
 	}
 	defer root.Close()
-	return fs.WalkDir(root.FS(), ".", func(name string, _ fs.DirEntry, err error) error {
-		if err != nil {
+	if direct, err := isReached(root, folder); err != nil || !direct {
+		return err
+	}
+	return fs.WalkDir(root.FS(), ".", func(name string, e fs.DirEntry, err error) error {
+		isSpecial := err == nil && !e.IsDir() && !e.Type().IsRegular()
+		if err != nil || isSpecial {
 			return err
 		}
-		if fi, err := root.Lstat(name); err != nil || !ofRoot(fi) || !single(fi) {
-			return err
-		}
-		_ = root.Lchown(name, uid, gid) // see give
-		return nil
+		return handOne(root, name, uid, gid)
 	})
 }
 
-// reach opens a folder by a path on which others than root may have put links: by none of them is a
-// folder left that is theirs. It returns nil where one leads out.
+// handOne changes the owner of the opened file, so that its name cannot be swapped after it was judged.
+func handOne(root *os.Root, name string, uid, gid int) error {
+	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	opened, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	there, err := root.Lstat(name)
+	if err == nil && os.SameFile(opened, there) && ofRoot(there) && single(there) {
+		_ = f.Chown(uid, gid) // see give
+	}
+	return err
+}
+
+// isReached reports whether reach finds the folder that is open. To give a whole folder away is held to more than
+// the rule of package linkguard, because the owner of a folder can rename even root's links in it.
+func isReached(root *os.Root, folder string) (bool, error) {
+	reached, err := reach(folder)
+	if reached == nil || err != nil {
+		return false, err
+	}
+	defer reached.Close()
+	got, err := reached.Stat(".")
+	if err != nil {
+		return false, err
+	}
+	want, err := root.Stat(".")
+	return err == nil && os.SameFile(got, want), err
+}
+
+// reach opens a folder by a path that leaves no folder of another user's by a link, whoever made the link.
+// It returns nil where one leads out.
 func reach(folder string) (*os.Root, error) {
 	path, err := filepath.Abs(folder)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 // The file has a header, a hash table and the ring. A position counts all bytes that were ever put.
@@ -45,7 +46,7 @@ func Open(path string, size int64) (*Cache, error) { return openFile(path, size,
 func OpenDense(path string, size int64) (*Cache, error) { return openFile(path, size, denseShare) }
 
 func openFile(path string, size int64, share uint64) (*Cache, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := linkguard.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"holdfast/internal/system/linkguard"
 )
 
 type launchd struct{}
@@ -107,7 +109,7 @@ func (launchd) install(ctx context.Context, t Timer, files []File) error {
 	if loaded && files[0].isWritten() {
 		return nil
 	}
-	if err := os.MkdirAll(t.Dir, 0o700); err != nil { // for the log
+	if err := linkguard.MkdirAll(t.Dir, 0o700); err != nil { // for the log
 		return err
 	}
 	if loaded {

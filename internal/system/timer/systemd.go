@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"holdfast/internal/system/linkguard"
 )
 
 type systemd struct{}
@@ -146,7 +148,7 @@ func forgetLastStart(ctx context.Context, t Timer) {
 		home, _ := os.UserHomeDir() // without it there is no such file
 		data = cmp.Or(os.Getenv("XDG_DATA_HOME"), filepath.Join(home, ".local", "share"))
 	}
-	_ = os.Remove(filepath.Join(data, "systemd", "timers", "stamp-"+t.Name+".timer")) // clean has usually done that
+	_ = linkguard.Remove(filepath.Join(data, "systemd", "timers", "stamp-"+t.Name+".timer")) // clean has usually done that
 }
 
 // remove removes the units also if systemd does not answer.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/shell"
 )
@@ -79,10 +80,10 @@ func staysWithoutManager(ctx context.Context, user bool) bool {
 // enableOnDisk does what systemctl enable does, for a systemd that starts later.
 func enableOnDisk(unit, target string) error {
 	link := wantsLink(unit, target)
-	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(link), 0o755); err != nil {
 		return err
 	}
-	if err := os.Symlink(unit, link); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := linkguard.Symlink(unit, link); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return atomicfile.SyncAbove(link)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 // ErrInexpressible says that a scheduler has no way to write a timer. Nothing was changed.
@@ -82,7 +83,7 @@ func exists(path string) bool {
 func removeFiles(paths ...string) (failed error) {
 	for _, path := range paths {
 		if exists(path) {
-			failed = errors.Join(failed, os.Remove(path))
+			failed = errors.Join(failed, linkguard.Remove(path))
 		}
 	}
 	return failed

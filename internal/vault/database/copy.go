@@ -12,6 +12,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 // errOpened says that a program opened a database while its files were copied as those of a closed one.
@@ -50,7 +51,7 @@ func (s source) copyExactly(to string) bool {
 	}
 	err := write(to, s.file)
 	if err != nil {
-		_ = os.Remove(to) // there may be none
+		_ = linkguard.Remove(to) // there may be none
 	}
 	return err == nil
 }

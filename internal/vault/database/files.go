@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/format/sqlitefile"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/snapshot"
 )
 
@@ -30,7 +31,7 @@ func Duplicate(db io.ReaderAt, path, to string) error {
 }
 
 func write(path string, content io.ReaderAt) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := linkguard.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

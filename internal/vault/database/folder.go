@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 // Folder is a private folder for copies, which one backup uses at a time.
@@ -26,7 +27,7 @@ type Folder struct {
 }
 
 // Clear removes the folder, with what a killed backup has left there.
-func (f *Folder) Clear() error { return os.RemoveAll(f.Path) }
+func (f *Folder) Clear() error { return linkguard.RemoveAll(f.Path) }
 
 // Copy is a snapshot.ArchiveOptions.CopyDatabase. A program with a rollback journal cannot commit while the copy is made.
 // Where the system allows it, the copy has no name when it is returned, so that a kill leaves nothing behind.
@@ -36,7 +37,7 @@ func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copie
 		room.Lock()
 		var dir string
 		if copied, dir, err = f.openCopy(ctx, path, info); err == nil {
-			return copied, func() { copied.Close(); os.RemoveAll(dir); room.Unlock() }, nil
+			return copied, func() { copied.Close(); linkguard.RemoveAll(dir); room.Unlock() }, nil
 		}
 		room.Unlock()
 		if !errors.Is(err, syscall.ENOSPC) {
@@ -48,13 +49,13 @@ func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copie
 
 // openCopy makes a copy in a new folder, which Windows keeps until the copy is closed.
 func (f *Folder) openCopy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, dir string, err error) {
-	if err = os.MkdirAll(f.Path, 0o700); err == nil {
-		dir, err = os.MkdirTemp(f.Path, "")
+	if err = linkguard.MkdirAll(f.Path, 0o700); err == nil {
+		dir, err = linkguard.MkdirTemp(f.Path, "")
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	defer os.RemoveAll(dir)
+	defer linkguard.RemoveAll(dir)
 	if err := diskspace.Allow(dir, info.Size()); err != nil {
 		return nil, "", err
 	}
@@ -62,7 +63,7 @@ func (f *Folder) openCopy(ctx context.Context, path string, info fs.FileInfo) (c
 	written := lastWrite(path)
 	exact, err := f.copyTo(ctx, path, info, to)
 	if errors.Is(err, errOpened) {
-		if err = errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err == nil {
+		if err = errors.Join(linkguard.RemoveAll(dir), linkguard.Mkdir(dir, 0o700)); err == nil {
 			exact, err = f.copyTo(ctx, path, info, to)
 		}
 	}

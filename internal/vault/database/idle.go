@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/snapshot"
 )
 
@@ -66,7 +67,7 @@ func (s source) copyIdle(to string, before fileStates) (exact bool, err error) {
 	}
 	if err != nil {
 		for _, suffix := range append(snapshot.JournalSuffixes(), "-shm", "") {
-			_ = os.Remove(to + suffix) // there may be none
+			_ = linkguard.Remove(to + suffix) // there may be none
 		}
 	}
 	return exact, err

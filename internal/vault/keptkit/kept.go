@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/typed"
 	"holdfast/vault/local"
@@ -111,7 +112,7 @@ func (k Kept) Remove(answers map[int]string) error {
 	}
 	removable := k.Removable()
 	for _, file := range removable {
-		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove kit: %w", err)
 		}
 	}

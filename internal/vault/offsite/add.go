@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/network/announce"
 	"holdfast/internal/network/keeprpc"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -291,7 +292,7 @@ func (t *Trial) Accept(ctx context.Context) error {
 }
 
 func (t *Trial) markFolder(ctx context.Context) error {
-	if err := os.Mkdir(t.Record.Address.Folder(), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := linkguard.Mkdir(t.Record.Address.Folder(), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	conn, err := t.c.connect(t.Record.Address, remote.Credentials{}, 0)

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/layout"
@@ -208,7 +208,7 @@ func (v *vaultSource) entry(ctx context.Context, l history.Link) ([]byte, error)
 		return nil, err
 	}
 	if h := v.session.History; v.session.Releases.IsForgotten(l.CID) && !h.IsRead(l.CID) {
-		os.Remove(h.BodyPath(l)) // only the copy needs it, and nothing else would take it out of the cache
+		linkguard.Remove(h.BodyPath(l)) // only the copy needs it, and nothing else would take it out of the cache
 	}
 	return link.Encode()
 }

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/jsonfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
@@ -67,7 +68,7 @@ func (b Book) Load() (Record, error) {
 
 // Update changes the record. One that cannot be read is begun anew.
 func (b Book) Update(change func(*Record)) error {
-	if err := os.MkdirAll(Dir(b.Home), 0o700); err != nil {
+	if err := linkguard.MkdirAll(Dir(b.Home), 0o700); err != nil {
 		return err
 	}
 	_, err := jsonfile.Update(context.Background(), b.stored(), change) // without a lock, nothing waits

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault/jobs"
 )
@@ -131,7 +132,7 @@ func (b Book) WriteReview(host string, items []Item) (file string, err error) {
 		if file, err = filepath.Abs(filepath.Join(Dir(b.Home), name+".toml")); err != nil {
 			return "", err
 		}
-		f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		f, err := linkguard.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if errors.Is(err, fs.ErrExist) {
 			continue
 		}

@@ -2,12 +2,12 @@ package access
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/system/linkguard"
 	"holdfast/p2p"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
@@ -27,8 +27,8 @@ func Open(ctx context.Context, where lookup.Lookup) (*visit.Visit, error) {
 	before := slices.DeleteFunc(strings.Fields(string(text)), func(a string) bool { return p2p.CheckAddress(a) != nil })
 	where.Bootstrap, where.Options = slices.Concat(where.Bootstrap, before), h.WithBook(where.Options)
 	v, err := visit.OpenGuarded(ctx, where, guardian.StoreIn(h.Dir))
-	if err == nil && os.MkdirAll(h.Dir, 0o700) == nil {
-		_ = os.Remove(visited) // if it stays, it is read again
+	if err == nil && linkguard.MkdirAll(h.Dir, 0o700) == nil {
+		_ = linkguard.Remove(visited) // if it stays, it is read again
 	}
 	return v, err
 }

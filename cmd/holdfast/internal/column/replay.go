@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 const (
@@ -62,10 +63,10 @@ func (r *Replay) keep(p []byte) (err error) {
 	case r.read > maxPiped:
 		return fmt.Errorf("it has more than %d MiB", maxPiped>>20)
 	case r.rest == nil:
-		if r.rest, err = os.CreateTemp("", "holdfast-list-"); err != nil {
+		if r.rest, err = linkguard.CreateTemp("", "holdfast-list-"); err != nil {
 			return err
 		}
-		_ = os.Remove(r.rest.Name()) // so that a killed process leaves nothing; on Windows, Close does it
+		_ = linkguard.Remove(r.rest.Name()) // so that a killed process leaves nothing; on Windows, Close does it
 	}
 	_, err = diskspace.Sparing(r.rest).Write(p)
 	return err
@@ -86,6 +87,6 @@ func (r *Replay) Again() io.Reader {
 func (r *Replay) Close() {
 	if r.rest != nil {
 		_ = r.rest.Close()
-		_ = os.Remove(r.rest.Name())
+		_ = linkguard.Remove(r.rest.Name())
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"syscall"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/reach"
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/download"
 	"holdfast/internal/vault/offsite/remote"
@@ -204,5 +204,5 @@ func (c *Copy) Discard() error {
 	if c.IsInPlace() {
 		return nil
 	}
-	return os.RemoveAll(c.Dir)
+	return linkguard.RemoveAll(c.Dir)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/BurntSushi/toml"
@@ -16,6 +15,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
@@ -54,7 +54,7 @@ func (k *keeping) saveRoutes(ctx context.Context) error {
 		return err
 	}
 	path := k.home.File(routesName)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
 	return atomicfile.WriteOwned(path, text, 0o600)

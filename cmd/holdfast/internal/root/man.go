@@ -2,7 +2,6 @@ package root
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/system/linkguard"
 )
 
 // manMessage is printed by man when the pages are written.
@@ -40,7 +40,7 @@ func manCommand(a *cli.App) *cobra.Command {
 
 // writeManual changes the texts of root, which is of no use afterwards.
 func writeManual(root *cobra.Command, dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := linkguard.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	root.InitDefaultCompletionCmd()

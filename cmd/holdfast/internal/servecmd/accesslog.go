@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/s3"
+	"holdfast/internal/system/linkguard"
 )
 
 // maxLogged limits each foreign text in a line. It is that of an object's key.
@@ -84,7 +85,7 @@ func (l *accessLog) open() error {
 }
 
 func (l *accessLog) reopen() error {
-	f, err := os.OpenFile(l.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	f, err := linkguard.OpenFile(l.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}

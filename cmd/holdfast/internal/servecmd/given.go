@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/gateway"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
 
@@ -122,11 +123,11 @@ func linkKeys(file, own string) error {
 	case target == file:
 		return nil
 	case err == nil:
-		if err := os.Remove(own); err != nil {
+		if err := linkguard.Remove(own); err != nil {
 			return err
 		}
 	case !errors.Is(err, fs.ErrNotExist):
 		return exit.WithHint(fmt.Errorf("%s already has access keys", own), exit.Usage, "move those that you need into "+file+", and remove that file")
 	}
-	return os.Symlink(file, own)
+	return linkguard.Symlink(file, own)
 }

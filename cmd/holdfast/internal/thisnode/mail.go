@@ -96,7 +96,7 @@ func (m *Mail) Save(dir string) error {
 		return err
 	}
 	if c.Notify = m.Over(c.Notify); m.server.PasswordFile != "" {
-		password, err := typed.ReadFile(m.server.PasswordFile, 64<<10)
+		password, err := typed.ReadToCopy(m.server.PasswordFile, 64<<10)
 		if err == nil {
 			err = atomicfile.WriteOwned(filepath.Join(dir, passwordName), password, 0o600)
 		}

@@ -3,7 +3,6 @@ package unattended
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/timer"
 )
 
@@ -90,7 +90,7 @@ func AwaitService(ctx context.Context, done func() bool) bool {
 // RemoveProgramCopy removes the program that a service has run in place of a temporary one.
 func RemoveProgramCopy(s timer.Service) {
 	if own := programCopy(s); own != s.Args[0] {
-		_ = os.Remove(own) // there is usually none
+		_ = linkguard.Remove(own) // there is usually none
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/format/armour"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -181,7 +182,7 @@ func (f pairFlags) linkKeys(own string) error {
 		return nil
 	}
 	shared := cli.Absolute(f.keys)
-	mine, err := os.ReadFile(own)
+	mine, err := linkguard.ReadFile(own)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -197,8 +198,8 @@ func (f pairFlags) linkKeys(own string) error {
 		_, err = accesskeys.Load(shared)
 	}
 	if err == nil {
-		_ = os.Remove(own) // a file that stays makes the link fail
-		err = os.Symlink(shared, own)
+		_ = linkguard.Remove(own) // a file that stays makes the link fail
+		err = linkguard.Symlink(shared, own)
 	}
 	if err != nil {
 		return exit.WithHint(fmt.Errorf("--keys %s: %w", f.keys, err), exit.Config, "fix that, and repeat the command without --phrase-file")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/drill"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -69,19 +69,19 @@ func drillFromCopy(ctx context.Context, a *cli.App, plan drill.Plan, f fromcopy.
 
 // emptyFolder removes what a killed drill has left there, and keeps other drills away until remove is called.
 func emptyFolder(ctx context.Context, dir string, d drill.Drill) (remove func(), _ error) {
-	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
 		return nil, err
 	}
 	unlock, err := local.LockFile(ctx, dir+".lock", d.Profile.Name, d.Options)
 	if err != nil {
 		return nil, err
 	}
-	if err := os.RemoveAll(dir); err != nil {
+	if err := linkguard.RemoveAll(dir); err != nil {
 		unlock()
 		return nil, err
 	}
 	return func() {
-		_ = os.RemoveAll(dir) // the next drill removes what stays
+		_ = linkguard.RemoveAll(dir) // the next drill removes what stays
 		unlock()
 	}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/news"
 )
 
@@ -84,7 +85,7 @@ func (w *watcher) adoptBlind(ctx context.Context, marker string, routes []concer
 	}
 	told := []concern.Concern{{Kind: health.Blind, Severity: concern.Critical}}
 	if w.teller.Tell(ctx, mute, concern.Look{Time: info.ModTime(), Concerns: told, Judged: func(concern.Kind) bool { return false }}) == nil {
-		_ = os.Remove(marker) // otherwise it is taken over again
+		_ = linkguard.Remove(marker) // otherwise it is taken over again
 	}
 }
 

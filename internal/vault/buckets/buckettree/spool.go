@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 // spool is an append-only temporary file whose end is in memory. A small one never reaches the disk.
@@ -42,10 +43,10 @@ func (s *spool) finish() (err error) {
 
 func (s *spool) flush() (err error) {
 	if s.file == nil {
-		if s.file, err = os.CreateTemp(s.dir, "holdfast-bucket-"); err != nil {
+		if s.file, err = linkguard.CreateTemp(s.dir, "holdfast-bucket-"); err != nil {
 			return fmt.Errorf("make a temporary list of the objects: %w", err)
 		}
-		_ = os.Remove(s.file.Name()) // where the system allows it, so that a crash leaves nothing
+		_ = linkguard.Remove(s.file.Name()) // where the system allows it, so that a crash leaves nothing
 	}
 	if _, err := diskspace.Sparing(s.file).Write(s.tail); err != nil {
 		return fmt.Errorf("write the temporary list of the objects: %w", err)
@@ -69,6 +70,6 @@ func (s *spool) ReadAt(p []byte, at int64) (n int, err error) {
 
 func (s *spool) close() {
 	if s.file != nil && !errors.Is(s.file.Close(), os.ErrClosed) {
-		_ = os.Remove(s.file.Name()) // Windows has kept it
+		_ = linkguard.Remove(s.file.Name()) // Windows has kept it
 	}
 }

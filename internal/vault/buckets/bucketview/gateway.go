@@ -3,12 +3,12 @@ package bucketview
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"slices"
 	"time"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/system/jsonfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/commits"
@@ -81,7 +81,7 @@ func ReadGatewayReport(h local.Home, name string) (GatewayReport, error) {
 // Save replaces the report. One with nothing to say leaves no file.
 func (r GatewayReport) Save(h local.Home, name string) error {
 	if len(r.Concerns)+len(r.Lost) == 0 && r.Unheld.IsZero() {
-		if err := os.Remove(h.GatewayReportFile(name)); !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(h.GatewayReportFile(name)); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		return nil

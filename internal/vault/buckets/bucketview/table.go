@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/buckets/buckettree"
 	"holdfast/internal/vault/buckets/commits"
 	"holdfast/seal"
@@ -75,13 +76,13 @@ func OpenWith(ctx context.Context, rep *replica.Replica, st poll.Standing, open 
 // workFolder returns where copies of the table are kept: in the cache or, if that cannot be written, "".
 func workFolder(rep *replica.Replica) string {
 	dir := filepath.Join(rep.Home.CacheDir(rep.Vault()), "buckets", "views")
-	if os.MkdirAll(dir, 0o700) != nil {
+	if linkguard.MkdirAll(dir, 0o700) != nil {
 		return ""
 	}
 	leftovers, _ := os.ReadDir(dir) // they only take space
 	for _, e := range leftovers {
 		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > leftoverAge {
-			_ = os.RemoveAll(filepath.Join(dir, e.Name())) // a mount that still runs keeps its open files
+			_ = linkguard.RemoveAll(filepath.Join(dir, e.Name())) // a mount that still runs keeps its open files
 		}
 	}
 	return dir

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/local"
 )
@@ -74,7 +74,7 @@ func (b Book) Settle(at remote.Address) error {
 	if a, _, _ := b.Asked(); !a.Address.SamePlace(at) { // a damaged note stays, and is an alarm
 		return nil
 	}
-	if err := os.Remove(b.path(askedFile, "")); !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(b.path(askedFile, "")); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/ledger"
 	"holdfast/vault/local"
@@ -158,7 +159,7 @@ func (b Book) SaveCredentials(id string, c remote.Credentials) error {
 // Remove forgets a destination and destroys its key. The copy stays.
 func (b Book) Remove(id string) error {
 	for _, suffix := range []string{recordSuffix, inventorySuffix, wantedSuffix} {
-		if err := os.Remove(b.path(id, suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := linkguard.Remove(b.path(id, suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -5,8 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/gofrs/flock"
-
+	"holdfast/internal/system/lockfile"
 	"holdfast/vault/local"
 )
 
@@ -37,7 +36,7 @@ func (b Book) Stored() time.Time {
 // Background waits until no run is at work, and keeps the others waiting until end is called. It calls queued once it has
 // its place. The error is ErrBusy if another run in the background waits already, and so will do the work.
 func (b Book) Background(ctx context.Context, queued func()) (end func(), _ error) {
-	waiting := flock.New(b.path(waitingLock, ""))
+	waiting := lockfile.New(b.path(waitingLock, ""))
 	taken, err := waiting.TryLock()
 	if err != nil {
 		return nil, err
@@ -47,7 +46,7 @@ func (b Book) Background(ctx context.Context, queued func()) (end func(), _ erro
 		return nil, ErrBusy
 	}
 	defer waiting.Unlock()
-	working := flock.New(b.path(workingLock, ""))
+	working := lockfile.New(b.path(workingLock, ""))
 	if _, err := working.TryLockContext(ctx, lockRetry); err != nil {
 		return nil, err
 	}
@@ -57,7 +56,7 @@ func (b Book) Background(ctx context.Context, queued func()) (end func(), _ erro
 // Foreground waits for a run in the background, and keeps the next one waiting until end is called. It calls waits if
 // there is one. When ctx ends it goes on without the lock, as it does after any error: the turns still protect the copies.
 func (b Book) Foreground(ctx context.Context, waits func()) (end func()) {
-	working := flock.New(b.path(workingLock, ""))
+	working := lockfile.New(b.path(workingLock, ""))
 	if _, absent := os.Stat(b.dir); absent != nil {
 		return func() {}
 	}

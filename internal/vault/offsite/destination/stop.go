@@ -10,6 +10,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"holdfast/internal/system/lockfile"
 	"holdfast/vault/local"
 )
 
@@ -69,7 +70,7 @@ func (b Book) Await(ctx context.Context) bool {
 // Stop interrupts all runs, and returns when they have let go of their copies. The error is ErrBusy if ctx ends first.
 func (b Book) Stop(ctx context.Context) error {
 	const readable = 0o644 // root may be the first to stop a user's run
-	request := flock.New(b.path(stopLock, ""), flock.SetPermissions(readable))
+	request := lockfile.NewWith(b.path(stopLock, ""), 0, readable)
 	defer request.Close()
 	if _, err := request.TryLockContext(ctx, lockRetry); err != nil && ctx.Err() == nil {
 		return err

@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/gofrs/flock"
-
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/owner"
 	"holdfast/vault/local"
 )
@@ -41,7 +41,7 @@ func (b Book) tryTurn(id string) (end func(), err error) {
 	if err := owner.MkdirAll(b.dir, 0o700); err != nil {
 		return nil, err
 	}
-	lock := flock.New(b.path(id, lockSuffix))
+	lock := lockfile.New(b.path(id, lockSuffix))
 	switch taken, err := lock.TryLock(); {
 	case err != nil:
 		return nil, err
@@ -55,12 +55,12 @@ func (b Book) tryTurn(id string) (end func(), err error) {
 // once more when it is done, so no commit is left behind. The error is then ErrBusy.
 func (b Book) Request(ctx context.Context, id string, update func() error) error {
 	wanted := b.path(id, wantedSuffix)
-	if err := os.WriteFile(wanted, nil, 0o600); err != nil {
+	if err := linkguard.WriteFile(wanted, nil, 0o600); err != nil {
 		return err
 	}
 	end, err := b.Turn(ctx, id)
 	for err == nil {
-		if err = os.Remove(wanted); err == nil || errors.Is(err, os.ErrNotExist) {
+		if err = linkguard.Remove(wanted); err == nil || errors.Is(err, os.ErrNotExist) {
 			err = update()
 		}
 		end()

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/seal"
@@ -179,7 +180,7 @@ func (c *Copy) endOn(ctx context.Context, err error) {
 }
 
 func (c *Copy) lock(ctx context.Context) error {
-	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
+	if err := linkguard.MkdirAll(c.Dir, 0o700); err != nil {
 		return err
 	}
 	unlock, err := local.LockFile(ctx, filepath.Join(c.Dir, "lock"), "download", local.Options{})

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite/layout"
 )
 
@@ -51,7 +52,7 @@ func (c *Copy) setAsideOthers() error {
 			return err
 		}
 		if atomicfile.IsTemp(e) {
-			return os.Remove(path)
+			return linkguard.Remove(path)
 		}
 		below, _ := filepath.Rel(c.Dir, path) // it is below
 		name := filepath.ToSlash(below)
@@ -80,15 +81,15 @@ func (c *Copy) belongs(o layout.Object) bool {
 }
 
 func rename(from, to string) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	return os.Rename(from, to)
+	return linkguard.Rename(from, to)
 }
 
 // write gives a file its name only when it is whole and durable, so a later run need not verify a shard again.
 func write(path string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := linkguard.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(path, content, 0o600)

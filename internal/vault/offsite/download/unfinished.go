@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/offsite/remote"
 )
@@ -101,7 +102,7 @@ func (c *Copy) keepNote() error {
 	if len(c.Unfinished().Awaited) > 0 {
 		return write(path, c.note.File)
 	}
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 )
 
 const (
@@ -31,20 +32,26 @@ const (
 // makes writes fail: they never land in the empty mount point.
 type folder struct {
 	root     *os.Root
+	refused  error // why root may not change the folder; it may still read a copy there
 	throttle throttle
 	tidy     sync.Once
 	durable  sync.Map // of the folders whose own names are flushed
 }
 
 func openFolder(dir string, o Options) (Conn, error) {
-	root, err := os.OpenRoot(dir)
+	var refused error
+	root, err := linkguard.OpenRoot(dir)
+	if errors.Is(err, linkguard.ErrForeignLink) {
+		refused = err
+		root, err = os.OpenRoot(dir)
+	}
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrAway, err)
 	}
-	return &folder{root: root, throttle: newThrottle(o.Upload)}, nil
+	return &folder{root: root, refused: refused, throttle: newThrottle(o.Upload)}, nil
 }
 
 func (f *folder) Close() error { return f.root.Close() }
@@ -52,6 +59,9 @@ func (f *folder) Close() error { return f.root.Close() }
 func (f *folder) Put(ctx context.Context, name string, content []byte, lockUntil time.Time) (Version, error) {
 	if !lockUntil.IsZero() {
 		return Version{}, ErrNoLocks
+	}
+	if f.refused != nil {
+		return Version{}, f.refused
 	}
 	f.tidy.Do(f.removeOldParts)
 	part := path.Join(partFolder, rand.Text())
@@ -183,6 +193,9 @@ func (f *folder) LockedUntil(context.Context, Version) (time.Time, error) { retu
 func (f *folder) Lock(context.Context, Version, time.Time) error { return ErrNoLocks }
 
 func (f *folder) Delete(_ context.Context, v Version) error {
+	if f.refused != nil {
+		return f.refused
+	}
 	if err := f.root.Remove(v.Name); !isAbsent(err) {
 		return err
 	}

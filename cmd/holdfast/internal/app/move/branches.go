@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/offsite/destination"
@@ -50,7 +50,7 @@ func ReadBranches(ctx context.Context, c *download.Copy, first ident.Signed) (Br
 // so that carried snapshots continue its series. That session's members and files learn nothing of the branch.
 func (b Branches) With(ctx context.Context, index int, like *vault.Session, do func(*vault.Session) error) error {
 	scratch := filepath.Join(like.Home.CacheDir(b.copy.Vault), "branch")
-	defer os.RemoveAll(scratch)
+	defer linkguard.RemoveAll(scratch)
 	p, chain := like.Profile, b.Fork.All[index].Chain
 	p.Transient = true
 	readers := []local.Profile{p}
@@ -80,7 +80,7 @@ func (b Branches) With(ctx context.Context, index int, like *vault.Session, do f
 
 // open empties the home's cache, and fills it with a branch.
 func (b Branches) open(ctx context.Context, index int, h local.Home, p local.Profile, o local.Options) (*vault.Session, offline.Unused, error) {
-	if err := cmp.Or(os.RemoveAll(h.Cache), os.MkdirAll(h.VaultDir(p.Name), 0o700)); err != nil {
+	if err := cmp.Or(linkguard.RemoveAll(h.Cache), linkguard.MkdirAll(h.VaultDir(p.Name), 0o700)); err != nil {
 		return nil, offline.Unused{}, err
 	}
 	rep, unused, err := b.Replica(ctx, index, h, p, o)

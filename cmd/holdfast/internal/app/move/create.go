@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/app/invite"
 	"holdfast/cmd/holdfast/internal/app/setup"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/guardian"
@@ -109,7 +109,7 @@ func (m *Move) Create(ctx context.Context, c vault.CreateOptions, kitFile string
 func (m *Move) renameOldCards(p local.Profile) error {
 	charter, err := p.FirstCharter()
 	for _, card := range m.Kit().Cards(m.Name, charter) {
-		err = errors.Join(err, os.Rename(card, fmt.Sprintf("%s.old-%.8s", card, m.Old.Hex())))
+		err = errors.Join(err, linkguard.Rename(card, fmt.Sprintf("%s.old-%.8s", card, m.Old.Hex())))
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/oldvault"
 	"holdfast/vault/local"
 )
@@ -86,7 +87,7 @@ func readNote(path string) (n Note, err error) {
 func (m *Move) save() error {
 	text, err := json.Marshal(m.Note)
 	if err == nil {
-		err = os.MkdirAll(noteDir(m.Home), 0o700)
+		err = linkguard.MkdirAll(noteDir(m.Home), 0o700)
 	}
 	if err == nil {
 		err = atomicfile.WriteFile(filepath.Join(noteDir(m.Home), m.Name+".json"), text, 0o600)

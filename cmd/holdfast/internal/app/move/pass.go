@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/datakind"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -248,10 +248,10 @@ func (p *pass) readBack(ctx context.Context) error {
 	p.Step("reading the copy back")
 	h := p.Home
 	h.Cache = filepath.Join(h.CacheDir(p.New), "read-back")
-	if err := os.RemoveAll(h.Cache); err != nil {
+	if err := linkguard.RemoveAll(h.Cache); err != nil {
 		return err
 	}
-	defer os.RemoveAll(h.Cache)
+	defer linkguard.RemoveAll(h.Cache)
 	s, err := vault.Open(ctx, h, p.Target(), p.Options)
 	if err != nil {
 		return err

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/branch"
 	"holdfast/internal/vault/buckets/bucketview"
@@ -94,7 +94,7 @@ func (s *source) close() {
 	}
 	_ = s.Close() // it has written caches only
 	if s.scratch != "" {
-		_ = os.RemoveAll(s.scratch) // the next pass removes what stays
+		_ = linkguard.RemoveAll(s.scratch) // the next pass removes what stays
 	}
 }
 

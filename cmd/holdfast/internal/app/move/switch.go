@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/vault/oldvault"
 	"holdfast/vault/jobs"
@@ -72,7 +72,7 @@ func (m *Move) copyAccessKeys() error {
 	tokenFile := func(name string) string { return accesskeys.TokenFile(m.Home.VaultDir(name)) }
 	for _, fileOf := range []func(string) string{m.Home.AccessKeyFile, tokenFile} {
 		for _, name := range m.profiles() {
-			text, err := os.ReadFile(fileOf(name))
+			text, err := linkguard.ReadFile(fileOf(name))
 			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
@@ -112,7 +112,7 @@ func (m *Move) switchRecords() (undone []string) {
 	}
 	// With the record of what the routes were told, the new vault's next check ends the alarms that the move has answered.
 	told := func(vault ident.CID) string { return string(news.Watched(m.Home, vault)) + "-told" }
-	err := os.Rename(told(m.Old), told(m.New))
+	err := linkguard.Rename(told(m.Old), told(m.New))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		undone = append(undone, fmt.Sprintf("the routes will not hear that the old vault's alarms have ended: %v", err))
 	}

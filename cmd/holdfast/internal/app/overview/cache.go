@@ -12,6 +12,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/local"
 )
 
@@ -33,7 +34,7 @@ func cacheCipher(p local.Profile) cipher.AEAD {
 func (v Vault) keep(p local.Profile, f Facts) error {
 	plain, err := json.Marshal(f)
 	dir := v.Home.CacheDir(p.Vault)
-	if err := cmp.Or(err, os.MkdirAll(dir, 0o700)); err != nil {
+	if err := cmp.Or(err, linkguard.MkdirAll(dir, 0o700)); err != nil {
 		return err
 	}
 	return atomicfile.WriteFile(filepath.Join(dir, cacheName), cacheCipher(p).Seal(nil, nil, plain, nil), 0o600)

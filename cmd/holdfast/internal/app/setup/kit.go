@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -34,7 +35,7 @@ func KitDir(h local.Home) string { return keptkit.Dir(h) }
 
 // Lock keeps a second set-up of this machine away. The error may be local.ErrBusy.
 func Lock(ctx context.Context, h local.Home) (unlock func(), err error) {
-	if err := os.MkdirAll(KitDir(h), 0o700); err != nil {
+	if err := linkguard.MkdirAll(KitDir(h), 0o700); err != nil {
 		return nil, err
 	}
 	if unlock, err = local.LockFile(ctx, filepath.Join(KitDir(h), ".lock"), "setup", local.Options{}); err != nil {
@@ -101,7 +102,7 @@ func (w Written) SetAside() (string, error) {
 	if err := local.Absent(aside); err != nil {
 		return "", err
 	}
-	return aside, os.Rename(w.File, aside)
+	return aside, linkguard.Rename(w.File, aside)
 }
 
 // isBlank reports whether a file is empty, as one whose writer was killed after it had taken the name.
@@ -114,7 +115,7 @@ func removeBlank(file string) error {
 	if !isBlank(file) {
 		return nil
 	}
-	return os.Remove(file)
+	return linkguard.Remove(file)
 }
 
 // Create makes this machine's first vault, under Lock. The kit stays after an error: nodes may know its vault.
@@ -176,7 +177,7 @@ func writeMissing(write func() (string, error)) error {
 	if !isBlank(file) {
 		return nil
 	}
-	if err := os.Remove(file); err != nil {
+	if err := linkguard.Remove(file); err != nil {
 		return err
 	}
 	_, err = write()

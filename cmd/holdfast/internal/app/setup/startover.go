@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -13,6 +12,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/vault/local"
@@ -50,7 +50,7 @@ func StartOver(ctx context.Context, h local.Home, s ownstore.Store) error {
 			return err
 		}
 		for _, name := range []string{"vaults", "moves", filepath.Join(filepath.Base(KitDir(h)), noteName)} {
-			if err := os.Rename(filepath.Join(h.Dir, name), filepath.Join(former, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := linkguard.Rename(filepath.Join(h.Dir, name), filepath.Join(former, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
@@ -88,7 +88,7 @@ func (p Predecessor) HandKeysTo(h local.Home, name string) error {
 		p.Home.AccessKeyFile(p.Name):                  h.AccessKeyFile(name),
 		accesskeys.TokenFile(p.Home.VaultDir(p.Name)): accesskeys.TokenFile(h.VaultDir(name)),
 	} {
-		text, err := os.ReadFile(from)
+		text, err := linkguard.ReadFile(from)
 		if errors.Is(err, fs.ErrNotExist) || local.Absent(to) != nil {
 			continue
 		}

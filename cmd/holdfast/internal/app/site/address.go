@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"holdfast/internal/network/addressbook"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/system/linkguard"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -149,7 +149,7 @@ func (s Site) Mend(ctx context.Context, moved ident.PublicKey, addrs, ofVaults [
 	if m.Operator == "" {
 		return m, fmt.Errorf("the node in the line is %w: only its relay answers", p2p.ErrUnreachable)
 	}
-	if err := os.MkdirAll(s.Home, 0o700); err != nil {
+	if err := linkguard.MkdirAll(s.Home, 0o700); err != nil {
 		return m, err
 	}
 	if err := (addressbook.Book{Dir: s.Home}).Note(m.Network, nil, met); err != nil || !s.hasNode() {

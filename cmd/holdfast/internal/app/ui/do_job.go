@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/notify"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/jobs"
 )
 
@@ -246,7 +247,7 @@ func (o *order) dropUnusedPasswords(files ...string) {
 		name := filepath.Base(file)
 		if own := filepath.Join(o.cfg.Home.Dir, name); err == nil && file == own && strings.HasPrefix(name, passwordFiles) &&
 			len(name) == len(passwordFiles)+8 && !strings.Contains(strings.ReplaceAll(string(text), "\x00", ""), name) { // UTF-16 has zeros
-			_ = os.Remove(file) // only its owner can read it
+			_ = linkguard.Remove(file) // only its owner can read it
 		}
 	}
 }

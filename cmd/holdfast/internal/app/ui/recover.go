@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/invite"
 	"holdfast/internal/fan"
 	"holdfast/internal/network/invitation"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 )
@@ -142,15 +143,15 @@ func isAddressLine(text string) bool {
 func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
 	target := field(r, "target")
 	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
-		dir, err := os.MkdirTemp("", "holdfast-lines-")
+		dir, err := linkguard.MkdirTemp("", "holdfast-lines-")
 		if err != nil {
 			return concern{}, err
 		}
-		defer os.RemoveAll(dir)
+		defer linkguard.RemoveAll(dir)
 		var args []string
 		for i, l := range slices.DeleteFunc(s.recovery.all(), func(l helperLine) bool { return !l.Arrived }) {
 			file := filepath.Join(dir, fmt.Sprint(i))
-			if err := os.WriteFile(file, []byte(l.line), 0o600); err != nil {
+			if err := linkguard.WriteFile(file, []byte(l.line), 0o600); err != nil {
 				return concern{}, err
 			}
 			args = append(args, "--guardian="+file)
