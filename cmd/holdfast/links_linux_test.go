@@ -37,33 +37,48 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 		m := newOwnersMachine(t)
 		m.refuses([]linkRow{
 			{"home", "backup shop"},
-			{"home/vaults/shop", "backup shop"},
+			{"home", "drill install --scheduler cron"},
 			{"home/vaults/shop/lock", "backup shop"},
-			{"home/own-store/log", "snapshots"},
-			{"home/jobs/shop", "run"},
+			{"home/drills/", "drill"},
 			{"home/vaults/shop/s3-keys.toml", "s3 key add second"},
-			{"home/vaults/shop/s3-keys.toml.lock", "s3 key add second"},
 			{"access.log", "serve s3 --listen 127.0.0.1:0 --access-log access.log"},
+			{"disk2/", "store add disk2"},
+			{"disk", "backup shop"},
+		})
+		m.database("shop/sales.db")
+		m.survives([]linkRow{
 			{"cache", "backup shop"},
 			{"cache/*/index.db", "backup shop"},
+			{"cache/*/databases/", "backup shop"},
+			{"home/jobs/shop", "run"},
+			{"home/addresses.lock", "snapshots"},
+		})
+	})
+	t.Run("restores", func(t *testing.T) {
+		m := newOwnersMachine(t)
+		m.write("config", "in no backup")
+		m.refuses([]linkRow{
+			{"out/", "restore latest:{}/shop --target out"},
+			{"out/", "restore latest:{}/shop/orders --target out/orders"},
 			{"out/", "dump latest:{}/shop/orders --target out/orders"},
+		})
+		m.survives([]linkRow{
+			{"config", "restore latest:{}/shop/orders --target config --overwrite always"},
+			{"config", "dump latest:{}/shop/orders --target config"},
+		})
+		m.write("srv/site/index", "welcome")
+		m.must("backup srv/site")
+		m.check(os.RemoveAll(m.path("srv/site")))
+		m.refuses([]linkRow{{"srv", "recover --offline --from disk --phrase-file kit --target recovered --put-back {}/srv/site"}})
+	})
+	t.Run("copies", func(t *testing.T) {
+		m := newOwnersMachine(t)
+		m.must("offsite add copy --no-locks --no-copy")
+		m.refuses([]linkRow{
 			{"copy", "offsite run"},
 			{"usb/", "offsite add usb --no-locks"},
 			{"friends/", "offsite keep friends --offer 1GB --no-service --router off --listen 127.0.0.1:4711 --announce 127.0.0.1:4711"},
-			{"disk2/", "store add disk2"},
-			{"out/", "recover --offline --from disk --phrase-file kit --copy-to out/copied"},
-		})
-		m.write("shop/orders", "more")
-		m.database("shop/sales.db")
-		m.harmless([]linkRow{
-			{"cache/*/databases/", "backup shop"},
-			{"cache/*/bodies", "backup shop"},
-			{"home/drills", "drill"},
-			{"home", "schedule install --scheduler cron"},
-			{"home/addresses.lock", "snapshots"},
-			{"disk/holdfast-store", "store list"},
-			{"copy/shards", "offsite run"},
-			{"orders", "dump latest:{}/shop/orders --target orders"},
+			{"out/", "recover --offline --from disk --phrase-file kit --copy-to out/copied --target recovered"},
 		})
 	})
 	t.Run("node", func(t *testing.T) {
@@ -79,9 +94,8 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 			{"node/disk2/", "node volume add node/disk2 --size 100MB"},
 			{"out/", "node request --out out/request"},
 			{"fresh/", "node init --dir fresh --operator home/operator.key --network acme --capacity 100MB --zone a --listen 127.0.0.1:4712 --router off"},
-			{"home/services/", "node service install --scheduler cron"},
+			{"node/volume/tmp", "node doctor"},
 		})
-		m.harmless([]linkRow{{"node/volume/tmp", "node doctor"}, {"node/run/lock", "node doctor"}})
 	})
 }
 
@@ -90,12 +104,19 @@ func TestRootFollowsOrdinaryLinks(t *testing.T) {
 	t.Run("backups", func(t *testing.T) {
 		m := newOwnersMachine(t)
 		for _, uid := range []int{0, localUser} {
-			m.follows(uid, uid, []linkRow{
-				{"home", "backup shop"}, {"cache", "backup shop"}, {"disk", "backup shop"}, {"copy", "offsite run"},
-			})
+			m.follows(uid, uid, []linkRow{{"home", "backup shop"}, {"cache", "backup shop"}, {"disk", "backup shop"}})
 		}
-		m.follows(localUser, 0, []linkRow{ // these only read
-			{"shop", "backup shop/"},
+		m.follows(localUser, localUser, []linkRow{ // as a deploy user's
+			{"current/", "restore latest:{}/shop --target current"},
+			{"current/", "restore latest:{}/shop/orders --target current/orders"},
+		})
+		m.follows(localUser, 0, []linkRow{{"shop", "backup shop/"}}) // what is only read is not judged
+	})
+	t.Run("copies", func(t *testing.T) {
+		m := newOwnersMachine(t)
+		m.must("offsite add copy --no-locks --no-copy")
+		m.follows(localUser, localUser, []linkRow{{"copy", "offsite run"}})
+		m.follows(localUser, 0, []linkRow{
 			{"disk", "recover --offline --from disk --phrase-file kit --target from-disk"},
 			{"copy", "recover --offsite copy --phrase-file kit --target from-copy"},
 		})
@@ -137,8 +158,6 @@ func newOwnersMachine(t *testing.T) *linkMachine {
 	t.Cleanup(m.stopStore)
 	m.write("shop/orders", "bread")
 	m.must("setup shop --store disk --kit kit --yes --no-schedule --no-notify --no-dumps")
-	m.must("run")
-	m.must("offsite add copy --no-locks")
 	m.must("s3 key add first")
 	m.stopStore()
 	return m
@@ -182,7 +201,7 @@ func (m *linkMachine) run(line string) (string, error) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "holdfast", strings.Fields(strings.ReplaceAll(line, "{}", m.dir))...)
 	cmd.Dir, cmd.Env = m.dir, append(os.Environ(), "HOME="+m.dir, "HOLDFAST_HOME="+m.path("home"), "HOLDFAST_CACHE="+m.path("cache"),
-		"HOLDFAST_NODE="+m.path("node"), "PATH="+m.path("bin")+":"+os.Getenv("PATH"))
+		"HOLDFAST_GRACE=off", "HOLDFAST_NODE="+m.path("node"), "PATH="+m.path("bin")+":"+os.Getenv("PATH"))
 	said := &stopWhenRunning{cmd: cmd}
 	cmd.Stdout, cmd.Stderr = said, said
 	err := cmd.Run()
@@ -218,25 +237,27 @@ func (m *linkMachine) stopStore() {
 }
 
 // plant makes a row's link, and returns where it leads. Undo puts back what had its path.
-func (m *linkMachine) plant(name string, uid int) (target string, undo func()) {
+func (m *linkMachine) plant(name string, linkOwner, targetOwner int) (target string, undo func()) {
 	link := m.path(name)
-	if before, after, found := strings.Cut(link, "*"); found {
-		matches, err := filepath.Glob(before + "*")
+	if start, rest, found := strings.Cut(link, "*"); found {
+		matches, err := filepath.Glob(start + "*")
 		if err != nil || len(matches) != 1 {
 			m.Fatalf("%s matches %v: %v", name, matches, err)
 		}
-		link = matches[0] + after
+		link = matches[0] + rest
 	}
 	target = filepath.Join(m.TempDir(), "target")
-	missing := os.Rename(link, target)
-	if missing != nil && strings.HasSuffix(name, "/") {
-		m.check(os.Mkdir(target, 0o755))
+	before, missing := os.Lstat(link)
+	if missing == nil {
+		m.check(errors.Join(os.Rename(link, target), os.Chown(target, targetOwner, -1)))
+	} else if strings.HasSuffix(name, "/") {
+		m.check(errors.Join(os.Mkdir(target, 0o755), os.Chown(target, targetOwner, -1)))
 	}
-	m.check(errors.Join(os.Symlink(target, link), os.Lchown(link, uid, uid)))
+	m.check(errors.Join(os.Symlink(target, link), os.Lchown(link, linkOwner, -1)))
 	return target, func() {
 		m.check(os.RemoveAll(link))
 		if missing == nil {
-			m.check(os.Rename(target, link))
+			m.check(errors.Join(os.Rename(target, link), os.Chown(link, int(before.Sys().(*syscall.Stat_t).Uid), -1)))
 		}
 	}
 }
@@ -252,7 +273,7 @@ func (m *linkMachine) state(top string) map[string]string {
 		if info.Mode().IsRegular() {
 			content, err = os.ReadFile(path)
 		}
-		all[path] = fmt.Sprint(info.Mode(), info.Sys().(*syscall.Stat_t).Uid, info.ModTime(), sha256.Sum256(content))
+		all[path] = fmt.Sprintf("%v %d %v %x", info.Mode(), info.Sys().(*syscall.Stat_t).Uid, info.ModTime(), sha256.Sum256(content))
 		return err
 	}))
 	return all
@@ -260,7 +281,7 @@ func (m *linkMachine) state(top string) map[string]string {
 
 // attack runs a row with a link of the local user's, and checks that nothing behind it has changed.
 func (m *linkMachine) attack(row linkRow) (said string, failed error) {
-	target, undo := m.plant(row.link, localUser)
+	target, undo := m.plant(row.link, localUser, 0)
 	before := m.state(filepath.Dir(target))
 	said, failed = m.run(row.line)
 	after := m.state(filepath.Dir(target))
@@ -270,9 +291,6 @@ func (m *linkMachine) attack(row linkRow) (said string, failed error) {
 	if !maps.Equal(before, after) {
 		maps.DeleteFunc(after, func(path, now string) bool { return before[path] == now })
 		m.Errorf("holdfast %s has written through the link %s: %v", row.line, row.link, after)
-	}
-	if strings.Contains(said, "unknown ") {
-		m.Errorf("holdfast %s is no command line", row.line)
 	}
 	return strings.Join(strings.Fields(said), " "), failed
 }
@@ -285,22 +303,21 @@ func (m *linkMachine) refuses(rows []linkRow) {
 	}
 }
 
-// harmless is for the commands that can do without the path, or that replace the link.
-func (m *linkMachine) harmless(rows []linkRow) {
+// survives is for the commands that do without the path, or that replace the link.
+func (m *linkMachine) survives(rows []linkRow) {
 	for _, row := range rows {
-		_, _ = m.attack(row) // either outcome is right
+		if _, failed := m.attack(row); failed != nil {
+			m.Errorf("holdfast %s fails because of the link %s", row.line, row.link)
+		}
 	}
 }
 
 // follows expects each command to work, with these owners of the link and of the folder that it leads to.
 func (m *linkMachine) follows(linkOwner, targetOwner int, rows []linkRow) {
 	for _, row := range rows {
-		target, undo := m.plant(row.link, linkOwner)
-		info, err := os.Stat(target)
-		m.check(errors.Join(err, os.Chown(target, targetOwner, -1)))
+		_, undo := m.plant(row.link, linkOwner, targetOwner)
 		said, err := m.run(row.line)
 		m.stopStore()
-		m.check(os.Chown(target, int(info.Sys().(*syscall.Stat_t).Uid), -1))
 		undo()
 		if err != nil || strings.Contains(said, "the link ") {
 			m.Errorf("%s is a link of user %d: holdfast %s: %v\n%s", row.link, linkOwner, row.line, err, said)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -153,7 +154,7 @@ func (b builder) makeDisk(path string) (disk.VolumeID, error) {
 		return m.Volume, err
 	}
 	err = disk.Create(path, m)
-	if errors.Is(err, fs.ErrPermission) {
+	if linkguard.IsDenied(err) {
 		return m.Volume, fmt.Errorf("the user that the node runs as may not write there: give %s to that user (chown): %w", path, err)
 	}
 	if err == nil {

@@ -14,14 +14,13 @@ var unguarded = regexp.MustCompile(`\bos\.(OpenFile|Create|CreateTemp|WriteFile|
 
 // mayBeUnguarded lists the beginnings of the paths whose code may use such calls.
 var mayBeUnguarded = []string{
-	"internal/system/linkguard/", "internal/system/lockfile/",
+	"internal/system/linkguard/", "internal/system/lockfile/", "internal/system/pinned/",
 	// These are tests, tools and demonstrations, which work in folders of their own.
 	"internal/dev/", "testnet/", "cmd/holdfast/internal/years/", "cmd/holdfast/internal/labcmd/", "internal/bucket/tablestore/memvault/",
 	// This opens /dev/fuse.
 	"vault/mount/available.go",
 	// These judge a folder once, and then work inside it.
-	"vault/snapshot/", "internal/system/filetarget/", "cmd/holdfast/internal/putback/", "cmd/holdfast/internal/restorecmd/",
-	"internal/node/relocate/", "cmd/holdfast/internal/nodecmd/node_move",
+	"vault/snapshot/", "cmd/holdfast/internal/putback/", "internal/node/relocate/",
 }
 
 // Root must follow no link that another user has planted, so the program changes files through package linkguard.

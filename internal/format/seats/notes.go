@@ -3,7 +3,6 @@ package seats
 import (
 	"encoding/json"
 	"errors"
-	"io/fs"
 	"path/filepath"
 	"syscall"
 
@@ -56,7 +55,7 @@ func NoteFailure(home string, s Seat, failure error) error {
 	switch {
 	case failure == nil:
 		return errors.Join(linkguard.RemoveAll(FailureFile(home, s)), linkguard.RemoveAll(causeFile(home, s)))
-	case errors.Is(failure, fs.ErrPermission):
+	case linkguard.IsDenied(failure):
 		cause = NoAccess
 	case errors.Is(failure, syscall.ENOSPC):
 		cause = NoRoom

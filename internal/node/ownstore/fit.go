@@ -69,10 +69,14 @@ func checkDisk(path string) error {
 	case diskspace.Free(dir) < leastRoom:
 		return fmt.Errorf("it has %s free, and needs %s", prose.FormatSize(diskspace.Free(dir)), prose.FormatSize(leastRoom))
 	}
-	return tryWriting(dir)
+	return tryWriting(path)
 }
 
+// tryWriting tries a folder, or its parent if it is still to be made. The path keeps its links, so that they are judged.
 func tryWriting(dir string) error {
+	if !exists(dir) {
+		dir = filepath.Dir(filepath.Clean(dir))
+	}
 	trial, err := linkguard.MkdirTemp(dir, ".holdfast-trial-")
 	if err != nil {
 		return fmt.Errorf("this user cannot write in %s: %w", dir, cmp.Or(errors.Unwrap(err), err))

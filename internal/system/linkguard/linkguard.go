@@ -1,6 +1,7 @@
 package linkguard
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"syscall"
@@ -10,6 +11,12 @@ import (
 // names the link, its owner and where it leads. It is also syscall.EACCES, as the kernel's refusal of a
 // link is, so no caller takes it for damage.
 var ErrForeignLink error = refusal("root follows another user's link only to what that user owns")
+
+// IsDenied reports whether an error is a lack of permissions, and not a refused link. Advice to change an owner
+// suits only the former: for a link, it would have root give the link's target away.
+func IsDenied(err error) bool {
+	return errors.Is(err, fs.ErrPermission) && !errors.Is(err, ErrForeignLink)
+}
 
 // errReplaced says that a name stood for different files within one walk.
 var errReplaced error = refusal("it was replaced while it was opened")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault"
 )
 
@@ -138,6 +139,9 @@ func explainCause(err error) explained {
 	var h Hinted
 	if errors.As(err, &h) {
 		return explained{h.exit, err.Error(), h.hint, nil}
+	}
+	if errors.Is(err, linkguard.ErrForeignLink) {
+		return explained{Failed, err.Error(), "remove the link; or, if you trust where it leads, give the link itself to root with chown -h root LINK", nil}
 	}
 	if e, ok := explainNode(err); ok {
 		return e

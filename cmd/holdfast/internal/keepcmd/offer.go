@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"regexp"
 	"slices"
 
@@ -14,6 +13,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/keep"
 	"holdfast/internal/network/invitation"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"
 )
@@ -79,7 +79,7 @@ func (k *keeping) offerSpace(offer int64) (s keep.Space, err error) {
 	} else {
 		err = k.changeOffer(s, offer)
 	}
-	if errors.Is(err, fs.ErrPermission) {
+	if linkguard.IsDenied(err) {
 		return s, exit.WithHint(err, exit.Usage, "give this user access to that folder, as with chown, or name another")
 	}
 	if err != nil {

@@ -3,7 +3,6 @@ package networkcmd
 import (
 	"context"
 	"errors"
-	"io/fs"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/notify"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -140,7 +140,7 @@ func refused(err error) error {
 		return exit.WithHint(err, exit.Config, "name the operator's key file with --operator; for a new operator, move that file away or set another HOLDFAST_HOME")
 	case errors.Is(err, settings.ErrConfig):
 		return exit.UsageError(err)
-	case errors.Is(err, fs.ErrPermission):
+	case linkguard.IsDenied(err):
 		return exit.WithHint(err, exit.Failed, "run the command as a user that may write there, or name another folder with --dir")
 	}
 	return err

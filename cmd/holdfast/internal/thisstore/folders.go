@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
 	"holdfast/internal/system/diskwait"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault/local"
 )
@@ -152,7 +152,7 @@ func explain(err error) error {
 	switch {
 	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, ownstore.ErrAbsent):
 		return exit.WithHint(err, exit.Config, "nothing was written there; mount the disk; or, if none belongs there, make a folder in it and name that")
-	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, ownstore.ErrUnfit) && linkguard.IsDenied(err):
 		return exit.WithHint(err, exit.Usage, "nothing was written there; give this user access to that folder, as with chown, or run the command as its owner")
 	case errors.Is(err, ownstore.ErrUnfit):
 		return exit.WithHint(err, exit.Usage, "nothing was written there; correct that, or name another folder")
