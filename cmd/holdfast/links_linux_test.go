@@ -69,7 +69,9 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 		m.write("srv/site/index", "welcome")
 		m.must("backup srv/site")
 		m.check(os.RemoveAll(m.path("srv/site")))
-		m.refuses([]linkRow{{"srv", "recover --offline --from disk --phrase-file kit --target recovered --put-back {}/srv/site"}})
+		m.refusesWith("a link could lead elsewhere", []linkRow{
+			{"srv", "recover --offline --from disk --phrase-file kit --target recovered --put-back {}/srv/site"},
+		})
 	})
 	t.Run("copies", func(t *testing.T) {
 		m := newOwnersMachine(t)
@@ -87,8 +89,6 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 			{"node", "node pause --until 6h"},
 			{"node/run", "node pause --until 6h"},
 			{"node/run", "node run"},
-			{"node/volume", "node run"},
-			{"node/volume/index.db", "node run"},
 			{"node/node.toml", "node hostname localhost"},
 			{"node/node.toml", "node mail --off"},
 			{"node/disk2/", "node volume add node/disk2 --size 100MB"},
@@ -96,6 +96,7 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 			{"fresh/", "node init --dir fresh --operator home/operator.key --network acme --capacity 100MB --zone a --listen 127.0.0.1:4712 --router off"},
 			{"node/volume/tmp", "node doctor"},
 		})
+		m.survives([]linkRow{{"node/volume", "node run"}, {"node/volume/index.db", "node run"}}) // it pauses the volume
 	})
 }
 
@@ -295,9 +296,11 @@ func (m *linkMachine) attack(row linkRow) (said string, failed error) {
 	return strings.Join(strings.Fields(said), " "), failed
 }
 
-func (m *linkMachine) refuses(rows []linkRow) {
+func (m *linkMachine) refuses(rows []linkRow) { m.refusesWith(linkguard.ErrForeignLink.Error(), rows) }
+
+func (m *linkMachine) refusesWith(reason string, rows []linkRow) {
 	for _, row := range rows {
-		if said, failed := m.attack(row); failed == nil || !strings.Contains(said, linkguard.ErrForeignLink.Error()) {
+		if said, failed := m.attack(row); failed == nil || !strings.Contains(said, reason) {
 			m.Errorf("holdfast %s does not refuse the link %s", row.line, row.link)
 		}
 	}
