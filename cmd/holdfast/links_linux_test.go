@@ -97,6 +97,13 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 			{"node/volume/tmp", "node doctor"},
 		})
 		m.survives([]linkRow{{"node/volume", "node run"}, {"node/volume/index.db", "node run"}}) // it pauses the volume
+		m.write("node/notes", "only for root")
+		m.refuses([]linkRow{{"node/notes", "node move --to {}/moved --out"}})
+		m.check(os.Remove(m.path("node/notes")))
+		m.refuses([]linkRow{
+			{"node/volume", "node move --to {}/moved --out"},
+			{"new/", "node move --to {}/new/node --out"},
+		})
 	})
 }
 
@@ -124,6 +131,9 @@ func TestRootFollowsOrdinaryLinks(t *testing.T) {
 	})
 	t.Run("node", func(t *testing.T) {
 		m := newOperatorsMachine(t)
+		for _, uid := range []int{0, localUser} {
+			m.follows(uid, localUser, []linkRow{{"node/volume", "node move --to {}/moved"}})
+		}
 		for _, uid := range []int{0, localUser} {
 			m.follows(uid, localUser, []linkRow{
 				{"node", "node pause --until 6h"},

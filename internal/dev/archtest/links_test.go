@@ -20,7 +20,7 @@ var mayBeUnguarded = []string{
 	// This opens /dev/fuse.
 	"vault/mount/available.go",
 	// These judge a folder once, and then work inside it.
-	"vault/snapshot/", "cmd/holdfast/internal/putback/", "internal/node/relocate/",
+	"vault/snapshot/", "cmd/holdfast/internal/putback/",
 }
 
 // Root must follow no link that another user has planted, so the program changes files through package linkguard.

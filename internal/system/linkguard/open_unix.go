@@ -28,7 +28,10 @@ func (w *walk) openFile(path string, flag int, perm fs.FileMode) (*os.File, erro
 	}
 	info, err := f.Stat()
 	if err == nil && info.Mode().IsRegular() {
-		err = f.Truncate(0)
+		// To truncate a new file would be a second change, which a flush of its folder does not cover.
+		if isNew := w.wasMissing && info.Size() == 0; !isNew {
+			err = f.Truncate(0)
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())

@@ -20,6 +20,7 @@ type walk struct {
 	flag               int    // for the file at the end
 	mode               uint32 // for what is created
 	followed           int    // the number of links so far
+	wasMissing         bool   // no file had the last name before it was opened
 	hardLinksProtected func() bool
 }
 
@@ -127,6 +128,7 @@ func (w *walk) file(start folder, path string, via []link) (int, error) {
 	}
 	defer at.close()
 	st, err := statAt(at.fd, name, unix.AT_SYMLINK_NOFOLLOW)
+	w.wasMissing = errors.Is(err, unix.ENOENT)
 	const exclusive = unix.O_CREAT | unix.O_EXCL
 	follows := w.flag&unix.O_NOFOLLOW == 0 && w.flag&exclusive != exclusive
 	if err != nil || !isLink(st) || !follows {
