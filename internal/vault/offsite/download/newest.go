@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/ledger"
@@ -147,11 +147,11 @@ type unentered struct {
 }
 
 func (c *Copy) readUnentered(ctx context.Context) (found unentered, err error) {
-	scratch, err := os.MkdirTemp(c.Dir, "scratch-")
+	scratch, err := linkguard.MkdirTemp(c.Dir, "scratch-")
 	if err != nil {
 		return found, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+	defer func() { err = errors.Join(err, linkguard.RemoveAll(scratch)) }()
 	c.ranges.enabled.Store(true)
 	defer c.ranges.enabled.Store(false)
 	v, err := offline.Open(ctx, offline.Config{
