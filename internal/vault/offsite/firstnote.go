@@ -3,12 +3,12 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/firstupload"
+	"holdfast/internal/vault/offsite/layout"
 )
 
 // This file holds when a run writes the note of a first upload, and when it withdraws it.
@@ -45,13 +45,13 @@ func (m *mirror) newestToCome(p *plan) (all []ident.CID) {
 	return all[:min(len(all), firstupload.MaxEntries)]
 }
 
-// noteFirstUpload leaves the note of an earlier run in place, so an upload of many runs adds one version.
+// noteFirstUpload comes before any other upload of a run.
 func (m *mirror) noteFirstUpload(ctx context.Context, p *plan) error {
 	if p.Signer == nil || !m.isFirstUpload(p) {
 		return nil
 	}
 	entries := m.newestToCome(p)
-	if len(entries) == 0 || p.Signer.HasOpenNote(ctx, m.store) {
+	if len(entries) == 0 {
 		return nil
 	}
 	if err := m.storeNote(ctx, p, entries); !IsFull(err) { // a name that is crowded with junk must not stop the upload
@@ -60,27 +60,36 @@ func (m *mirror) noteFirstUpload(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// withdrawNote ends a first upload. The note would otherwise outlast an entry that is lost later, or that a vault
-// which was set back never sends. A failure does no other harm, so it is no failure of the run.
+// withdrawNote is for a complete copy. The note would otherwise outlast an entry that is lost later, or that a vault
+// which was set back never sends. A failure costs no more than a warning in a recovery, so it is no failure of the run.
+//
+// SPEC: Where another vault lies at the same place, a complete copy keeps a note without `entries`.
 func (m *mirror) withdrawNote(ctx context.Context, p *plan) {
 	if p.Signer == nil {
 		return
 	}
-	if !m.record.Locked && firstupload.Remove(ctx, m.store, m.inv.vault) == nil {
+	isAlone := m.isOnlyVault(ctx)
+	if isAlone && !m.record.Locked && firstupload.Remove(ctx, m.store, m.inv.vault) == nil {
 		return
 	}
-	if p.Signer.HasOpenNote(ctx, m.store) {
+	if !isAlone || p.Signer.HasOpenNote(ctx, m.store) {
 		_ = m.storeNote(ctx, p, nil)
 	}
 }
 
+// isOnlyVault reports whether the place has no other vault's ledger. In doubt it is false.
+func (m *mirror) isOnlyVault(ctx context.Context) bool {
+	for v, err := range m.store.List(ctx, layout.Ledgers) {
+		if err != nil {
+			return false
+		}
+		if vault, _, ok := layout.Parse(v.Name); ok && vault != m.inv.vault {
+			return false
+		}
+	}
+	return true
+}
+
 func (m *mirror) storeNote(ctx context.Context, p *plan, entries []ident.CID) error {
-	file, err := p.Signer.Sign(entries)
-	if err == nil {
-		_, err = m.store.Put(ctx, firstupload.Name(m.inv.vault), file, m.lockFor(time.Time{}))
-	}
-	if err != nil {
-		return fmt.Errorf("store the note of the first upload: %w", err)
-	}
-	return nil
+	return p.Signer.Store(ctx, m.store, entries, m.lockFor(time.Time{}))
 }

@@ -95,7 +95,7 @@ func TestTheNoteOutlastsAnIntruderButNotItsUpload(t *testing.T) {
 	s, dir := newShop(t), t.TempDir()
 	vault := s.config.Profile.Vault
 	s.backup(s.job, dir, 1000)
-	if s.runWithPuts(3) == nil {
+	if s.runWithPuts(4) == nil {
 		t.Fatal("the run was not cut short")
 	}
 	if err := s.bucket.Delete(t.Context(), s.versionsOfNote()[0]); !errors.Is(err, remote.ErrLocked) {
@@ -106,8 +106,10 @@ func TestTheNoteOutlastsAnIntruderButNotItsUpload(t *testing.T) {
 	must(t, err)
 	for range 40 {
 		s.clock.Jump(time.Second)
-		_, err = s.bucket.Put(t.Context(), firstupload.Name(vault), forged, time.Time{})
-		must(t, err)
+		for _, name := range []string{firstupload.Name(vault), firstupload.SpareName(vault)} {
+			_, err = s.bucket.Put(t.Context(), name, forged, time.Time{})
+			must(t, err)
+		}
 	}
 	if is, _ := s.unfinished(); !is {
 		t.Fatal("forged notes hide the real one")

@@ -41,6 +41,7 @@ type mirror struct {
 
 	wanted *wantedSet // nil while the vault is away
 
+	hasListed  bool            // the run has listed the copy
 	hasReadAll bool            // the run has verified every byte
 	found      int64           // see remote.SpaceState.Found
 	doubted    []layout.Object // see askWitness
@@ -134,7 +135,8 @@ func (m *mirror) storeMissing(ctx context.Context, p *plan, isNewest bool) (lost
 	if lost, err = m.uploadWhatFits(ctx, p); err != nil {
 		return lost, err
 	}
-	if isFirst && isNewest {
+	checksNote := isFirst || m.hasListed || m.isAsked
+	if checksNote && isNewest {
 		m.withdrawNote(ctx, p)
 	}
 	if m.inv.Whole = true; lost == nil && isNewest {

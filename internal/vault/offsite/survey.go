@@ -41,6 +41,7 @@ func (m *mirror) survey(ctx context.Context, p *plan, depth Depth) (verification
 	isKnown := m.inv.Listed && m.inv.Spares && m.inv.Found == m.found
 	if isDue || !isKnown {
 		v.failure = m.list(ctx, p)
+		m.hasListed = v.failure == nil
 	}
 	switch {
 	case v.failure == nil:

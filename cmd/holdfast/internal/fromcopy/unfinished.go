@@ -41,18 +41,28 @@ func (u Unfinished) LacksNewest() bool { return len(u.Awaited) > 0 }
 
 // Print warns before anything long begins.
 func (u Unfinished) Print(a *cli.App, place string) {
+	if len(u.InDoubt) > 0 {
+		a.Warn("the newest backups may be missing: the note that says whether the first upload to this copy has finished is absent or damaged")
+		nameEarlier(a, u.InDoubt)
+	}
 	if !u.LacksNewest() {
 		return
 	}
 	a.Warn("%v, so its newest backups are missing", firstupload.ErrUnfinished)
-	m := unfinishedMessage{Address: place, Earlier: []earlierVault{}}
-	for _, v := range u.Earlier[:min(len(u.Earlier), maxEarlier)] {
-		m.Earlier = append(m.Earlier, earlierVault{v.ID.String(), cli.Time(v.Last)})
-		a.Warn("an earlier vault is at the same place, and its kit may restore more: %s, last upload %s", v.ID, typed.FormatTime(v.Last))
-	}
+	m := unfinishedMessage{Address: place, Earlier: nameEarlier(a, u.Earlier)}
 	if a.JSON {
 		a.Emit(m)
 	}
+}
+
+// nameEarlier warns of the first few vaults, and returns those.
+func nameEarlier(a *cli.App, all []download.EarlierVault) []earlierVault {
+	named := []earlierVault{}
+	for _, v := range all[:min(len(all), maxEarlier)] {
+		named = append(named, earlierVault{v.ID.String(), cli.Time(v.Last)})
+		a.Warn("an earlier vault is at the same place, and its kit may restore more: %s, last upload %s", v.ID, typed.FormatTime(v.Last))
+	}
+	return named
 }
 
 // Err returns nil unless the copy LacksNewest. Done says what the command has done with the rest.

@@ -27,9 +27,10 @@ func (d *deadDisks) findUnfinished(ctx context.Context, volumes []*disks.Volume)
 			d.Warn("cannot tell whether the first upload to %s has finished: %v", v.Dir, err)
 		}
 		u.Awaited = slices.DeleteFunc(u.Awaited, isOnDisks)
-		if len(u.Awaited) > 0 {
-			d.unfinished = fromcopy.Unfinished{Unfinished: u, Address: v.Dir}
-			d.unfinished.Print(d.App, v.Dir)
+		found := fromcopy.Unfinished{Unfinished: u, Address: v.Dir}
+		found.Print(d.App, v.Dir)
+		if found.LacksNewest() {
+			d.unfinished = found
 			return
 		}
 	}

@@ -12,15 +12,18 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/offsite/firstupload"
+	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 )
 
 // This file tells whether a vault's first upload has finished, and which vaults came before and after it.
 
-// Unfinished describes a first upload that has not brought its newest snapshots. It is zero for any other copy.
+// Unfinished describes a first upload that has not brought its newest snapshots, or may not have. It is zero for any other copy.
 type Unfinished struct {
 	Awaited []ident.CID    // the entries that the note names, and the copy lacks
 	Earlier []EarlierVault // at the same place, the last written first
+	// InDoubt has the earlier vaults in the place of Earlier, if the copy has no valid note to tell how the upload has ended.
+	InDoubt []EarlierVault
 }
 
 // EarlierVault is a vault whose copy began before another's. Its kit may restore more.
@@ -39,28 +42,44 @@ type Successor struct {
 // Unfinished is called after Open has returned.
 func (c *Copy) Unfinished() Unfinished { return c.unfinished(c.Vault, c.note) }
 
-func (l *listing) unfinished(vault ident.CID, note firstupload.Note) (u Unfinished) {
-	own := l.of(vault)
-	awaited := note.Awaited(own.lists)
-	if len(awaited) == 0 {
-		return u
+// SPEC: If an earlier vault lies at the same place and neither name has a valid note, a recovery warns and names that vault.
+func (l *listing) unfinished(vault ident.CID, note firstupload.Note) Unfinished {
+	if !note.Exists {
+		return Unfinished{InDoubt: l.earlierThan(vault)}
 	}
-	u.Awaited = awaited
+	if awaited := note.Awaited(l.of(vault).lists); len(awaited) > 0 {
+		return Unfinished{Awaited: awaited, Earlier: l.earlierThan(vault)}
+	}
+	return Unfinished{}
+}
+
+func (l *listing) earlierThan(vault ident.CID) (all []EarlierVault) {
+	own := l.of(vault)
 	for id, s := range l.vaults {
 		last := s.lastEntry()
 		hasBackups := s.hasCharter() && !last.IsZero()
 		isEarlier := id != vault && !s.first.After(own.first)
 		if hasBackups && isEarlier {
-			u.Earlier = append(u.Earlier, EarlierVault{id, last})
+			all = append(all, EarlierVault{id, last})
 		}
 	}
-	slices.SortFunc(u.Earlier, func(a, b EarlierVault) int { return b.Last.Compare(a.Last) })
-	return u
+	slices.SortFunc(all, func(a, b EarlierVault) int { return b.Last.Compare(a.Last) })
+	return all
 }
 
-// UnfinishedIn is Copy.Unfinished for a folder that is read as a volume. It lists the folder only if that has a note.
+// UnfinishedIn is Copy.Unfinished for a folder that is read as a volume. It lists the folder only if that is a copy,
+// and has an open note, or several vaults and no note.
 func UnfinishedIn(ctx context.Context, dir string, vault ident.CID) (Unfinished, error) {
-	if _, absent := os.Lstat(filepath.Join(dir, filepath.FromSlash(firstupload.Name(vault)))); absent != nil {
+	has := func(name string) bool {
+		_, absent := os.Lstat(filepath.Join(dir, filepath.FromSlash(name)))
+		return absent == nil
+	}
+	if !has(layout.Marker) && !has(layout.Probes) {
+		return Unfinished{}, nil
+	}
+	vaults, _ := os.ReadDir(filepath.Join(dir, layout.Ledgers)) // the recovery reports a ledger that cannot be read
+	isShared := len(vaults) > 1 && has(layout.LedgerOf(vault))
+	if !isShared && !has(firstupload.Name(vault)) && !has(firstupload.SpareName(vault)) {
 		return Unfinished{}, nil
 	}
 	at, err := remote.ParseAddress(dir)
@@ -73,7 +92,8 @@ func UnfinishedIn(ctx context.Context, dir string, vault ident.CID) (Unfinished,
 	}
 	defer conn.Close()
 	note, err := firstupload.Read(ctx, conn, vault, time.Time{})
-	if err != nil || len(note.Entries) == 0 {
+	hasFinished := note.Exists && len(note.Entries) == 0
+	if err != nil || hasFinished {
 		return Unfinished{}, err
 	}
 	l, err := list(ctx, conn, time.Time{})

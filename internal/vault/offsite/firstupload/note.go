@@ -29,9 +29,16 @@ var ErrUnfinished = errors.New("the first upload to this copy has not finished")
 var errTooLarge = errors.New("the note of a first upload is too large")
 
 // Name returns the name of a vault's note. It has the form of a probe's, which every friend's machine accepts.
-func Name(vault ident.CID) string {
+func Name(vault ident.CID) string { return nameFor("holdfast first upload ", vault) }
+
+// SpareName returns the name of the note's spare, which has the same form.
+func SpareName(vault ident.CID) string { return nameFor("holdfast first upload spare ", vault) }
+
+func namesOf(vault ident.CID) []string { return []string{Name(vault), SpareName(vault)} }
+
+func nameFor(purpose string, vault ident.CID) string {
 	const letters = 26
-	sum := sha256.Sum256([]byte("holdfast first upload " + vault.Hex()))
+	sum := sha256.Sum256([]byte(purpose + vault.Hex()))
 	return layout.Probes + "holdfast-" + base32.StdEncoding.EncodeToString(sum[:])[:letters]
 }
 
@@ -66,7 +73,12 @@ func (s Signer) Sign(entries []ident.CID) ([]byte, error) {
 type Note struct {
 	File    []byte
 	Entries []ident.CID
+	// Exists is also true if the copy got its note only after the time that was asked for.
+	Exists bool
 }
+
+// isOpen reports whether the note announces an upload, and not its end.
+func (n Note) isOpen() bool { return len(n.Entries) > 0 }
 
 // parse accepts a note only from a device that the vault's owner has granted.
 func parse(file []byte, vault ident.CID, owner ident.PublicKey) (Note, error) {
@@ -88,7 +100,7 @@ func parse(file []byte, vault ident.CID, owner ident.PublicKey) (Note, error) {
 	if err := signed.Verify(grant.Device, label, vault); err != nil {
 		return Note{}, err
 	}
-	return Note{File: file, Entries: said.Entries}, nil
+	return Note{File: file, Entries: said.Entries, Exists: true}, nil
 }
 
 // Awaited returns the note's entries that a copy has neither as a file nor as a spare.

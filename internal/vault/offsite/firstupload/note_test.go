@@ -33,6 +33,9 @@ func TestTheNameIsThatOfAProbe(t *testing.T) {
 	if !regexp.MustCompile(`^probe/holdfast-[A-Z2-7]{26}$`).MatchString(name) || name != "probe/holdfast-AFMKWOI4W6GWLZJWREEJRU6TRO" {
 		t.Fatal(name)
 	}
+	if spare := SpareName(ident.NewCID(ident.DagCBOR, [ident.HashSize]byte{1})); spare != "probe/holdfast-X7OOWNXGC55NOLFZQ65YSDVKAE" {
+		t.Fatal(spare)
+	}
 }
 
 // Only the signed bytes parse, and only for their vault and owner.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -21,25 +22,42 @@ const maxTried = 32
 // Read returns a vault's note as the copy had it at a time, which is zero for now. It needs no key of the vault.
 // A note that is damaged or forged counts as none.
 //
-// SPEC: A reader takes the newest version that verifies.
+// SPEC: Of each name, a reader takes the newest version that verifies.
 func Read(ctx context.Context, s remote.Store, vault ident.CID, asOf time.Time) (Note, error) {
-	all, err := versionsOf(ctx, s, Name(vault), asOf)
-	if err != nil || len(all) == 0 {
-		return Note{}, err
+	owner := sync.OnceValues(func() (ident.PublicKey, error) { return ownerOf(ctx, s, vault) })
+	note, err := readEither(ctx, s, vault, asOf, owner)
+	if err != nil || note.Exists || asOf.IsZero() {
+		return note, err
 	}
-	owner, err := ownerOf(ctx, s, vault)
-	if err != nil || owner.IsZero() {
-		return Note{}, err
-	}
-	return newestOf(ctx, s, all, vault, owner)
+	later, err := readEither(ctx, s, vault, time.Time{}, owner)
+	return Note{Exists: later.Exists}, err
 }
 
-// HasOpenNote reports whether a copy has a note with entries. Unlike Read, it needs no charter there.
-// A note that cannot be read counts as none.
-func (s Signer) HasOpenNote(ctx context.Context, store remote.Store) bool {
-	all, _ := versionsOf(ctx, store, Name(s.Vault), time.Time{})
-	note, _ := newestOf(ctx, store, all, s.Vault, s.Owner)
-	return len(note.Entries) > 0
+// readEither asks for the owner only if the copy has a file of either name.
+//
+// SPEC: It prefers a note with entries to one without, and otherwise the note to its spare.
+func readEither(ctx context.Context, s remote.Store, vault ident.CID, asOf time.Time, owner func() (ident.PublicKey, error)) (found Note, _ error) {
+	for _, name := range namesOf(vault) {
+		all, err := versionsOf(ctx, s, name, asOf)
+		if err != nil {
+			return Note{}, err
+		}
+		if len(all) == 0 {
+			continue
+		}
+		key, err := owner()
+		if err != nil || key.IsZero() {
+			return Note{}, err
+		}
+		note, err := newestOf(ctx, s, all, vault, key)
+		if err != nil || note.isOpen() {
+			return note, err
+		}
+		if !found.Exists {
+			found = note
+		}
+	}
+	return found, nil
 }
 
 func newestOf(ctx context.Context, s remote.Store, all []remote.Version, vault ident.CID, owner ident.PublicKey) (Note, error) {
@@ -53,20 +71,6 @@ func newestOf(ctx context.Context, s remote.Store, all []remote.Version, vault i
 		}
 	}
 	return Note{}, nil
-}
-
-// Remove deletes a vault's note from a copy without locks.
-func Remove(ctx context.Context, s remote.Store, vault ident.CID) error {
-	all, err := versionsOf(ctx, s, Name(vault), time.Time{})
-	if err != nil {
-		return err
-	}
-	for _, v := range all {
-		if err := s.Delete(ctx, v); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // versionsOf returns at most maxTried versions of a name, oldest first.
