@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"holdfast/internal/vault/loss"
@@ -42,8 +43,10 @@ func (n *census) readLast(ctx context.Context, hasNotes bool) error {
 			err = n.recountVersion(ctx, last, id, parts)
 		case last.Link.CID.Defined():
 			err = n.replay(ctx, last, parts)
-		case !hasNotes:
-			err = n.recountRelated(ctx, parts)
+		case hasNotes:
+			err = n.recountHandedOn(ctx, parts, hasNotes)
+		default:
+			err = errors.Join(n.recountRelated(ctx, parts), n.recountHandedOn(ctx, parts, hasNotes))
 		}
 		if err != nil {
 			return err
@@ -168,7 +171,7 @@ func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
 		return err
 	}
 	defer trees.Close()
-	return snapshot.Walk(ctx, trees, last.Info.Root, "/", func(path string, node *snapshot.Node) error {
+	return n.walkAsNow(ctx, trees, last, func(path string, node *snapshot.Node) error {
 		switch {
 		case node.Type == snapshot.File && n.stays(path):
 			n.add(path, node)

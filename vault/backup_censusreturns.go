@@ -54,7 +54,7 @@ func (n *census) listing(ctx context.Context, snap catalog.Snapshot, part int) l
 			return err
 		}
 		defer trees.Close()
-		return snapshot.Walk(ctx, trees, snap.Info.Root, "/", func(path string, node *snapshot.Node) error {
+		return n.walkAsNow(ctx, trees, snap, func(path string, node *snapshot.Node) error {
 			if node.Type == snapshot.File && n.partOf(path) == part {
 				see(n.itemOf(part, path, node))
 			}

@@ -143,14 +143,30 @@ func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link, field fu
 }
 
 // VersionOf returns the snapshot with an ID or, if that is deleted, its newest replacement. Without either it is not Open.
-// The source is searched for an ID that is not of this vault. Any other may be of another source, as a Predecessor is.
+// An ID of this vault may be of another source, as a Predecessor is. For any other ID the source is searched first, and
+// then the device's other sources: a move keeps the copies of a replaced machine's snapshots apart.
 func (cat *Catalog) VersionOf(ctx context.Context, lane ident.PublicKey, source [16]byte, original string) (Snapshot, error) {
-	named := func(l history.Link) bool { return l.CID.Hex() == original }
 	for _, other := range cat.DeviceLanes() {
-		if i := slices.IndexFunc(cat.History.Lanes[other], named); i >= 0 {
-			lane, source = other, cat.History.Lanes[other][i].Entry.Source
+		if i := slices.IndexFunc(cat.History.Lanes[other], func(l history.Link) bool { return l.CID.Hex() == original }); i >= 0 {
+			return cat.versionIn(ctx, other, cat.History.Lanes[other][i].Entry.Source, original)
 		}
 	}
+	sources := [][16]byte{source}
+	for _, links := range cat.bySource(lane) {
+		if other := links[0].Entry.Source; other != source {
+			sources = append(sources, other)
+		}
+	}
+	for _, one := range sources {
+		if snap, err := cat.versionIn(ctx, lane, one, original); err != nil || snap.Open {
+			return snap, err
+		}
+	}
+	return Snapshot{}, nil
+}
+
+func (cat *Catalog) versionIn(ctx context.Context, lane ident.PublicKey, source [16]byte, original string) (Snapshot, error) {
+	named := func(l history.Link) bool { return l.CID.Hex() == original }
 	live, err := cat.ownLinks(lane, source)
 	if err != nil {
 		return Snapshot{}, err
@@ -163,7 +179,8 @@ func (cat *Catalog) VersionOf(ctx context.Context, lane ident.PublicKey, source 
 		if err != nil {
 			return Snapshot{}, err
 		}
-		if snap.Open && !snap.Info.Partial && (named(l) || snap.Original() == original || snap.Info.CarriedFrom() == original) {
+		isVersion := named(l) || snap.Original() == original || snap.Info.CarriedFrom() == original
+		if snap.Open && !snap.Info.Partial && isVersion {
 			err = cat.ProveTime(ctx, &snap.Link)
 			return snap, err
 		}

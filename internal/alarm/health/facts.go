@@ -66,6 +66,7 @@ type Facts struct {
 	Jobs       []jobs.State  // of this machine
 	CatchingUp []string      // the jobs that are late, and may still make up for that
 	NotResumed []resume.Pending
+	Idle       []resume.Idle
 
 	Reported []concern.Concern // by other packages; see sources.go
 	Asked    []concern.Kind    // the kinds for which Reported is complete

@@ -122,6 +122,7 @@ func (f *Facts) addLocal(h local.Home, now time.Time) {
 		}
 	}
 	f.NotResumed, _ = resume.Book{Home: h, Vault: f.Name}.Pending() // the next setup mends a damaged record
+	f.Idle, _ = resume.Book{Home: h, Vault: f.Name}.Idle()
 	f.readDisks(h, now)
 	f.readSources(h, now)
 }

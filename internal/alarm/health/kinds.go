@@ -54,8 +54,9 @@ const (
 	NarrowSpread    concern.Kind = "narrow_spread"
 	ChangeDue       concern.Kind = "change_due"
 	UnreadEvents    concern.Kind = "unread_events"
-	DumpMissing     concern.Kind = "dump_missing" // a job stores the files of a running database server
-	NotResumed      concern.Kind = "not_resumed"  // a lost machine did something that this one has neither resumed nor declined
+	DumpMissing     concern.Kind = "dump_missing"  // a job stores the files of a running database server
+	NotResumed      concern.Kind = "not_resumed"   // a lost machine did something that this one has neither resumed nor declined
+	NotScheduled    concern.Kind = "not_scheduled" // nothing starts a job that had a schedule on a lost machine
 
 	ReplacementsSpent concern.Kind = "replacements_spent" // the words alone can replace no further member
 

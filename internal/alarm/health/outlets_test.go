@@ -62,6 +62,7 @@ const matrix = `
 	disk_filling       x    x    x      now
 	dump_missing       -    x    -      once
 	not_resumed        -    x    -      -
+	not_scheduled      -    x    -      -
 	kit_here           -    x    -      -
 	kit_lacks_place    -    x    -      -
 	one_machine        -    x    -      -

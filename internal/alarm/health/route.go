@@ -71,7 +71,7 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 	switch kind {
 	case bucketview.GatewayLost: // it lapses, and nothing has come back
 		return false
-	case Blind, DumpMissing, NotResumed, KeepRulesStuck:
+	case Blind, DumpMissing, NotResumed, NotScheduled, KeepRulesStuck:
 		return true
 	case JobFailed, JobMissed, JobUnknown: // a run that has only begun may yet fail
 		return !slices.ContainsFunc(f.Jobs, func(s jobs.State) bool { return s.Open })

@@ -3,6 +3,7 @@ package loss
 import (
 	"encoding/binary"
 	"slices"
+	"time"
 )
 
 // census is how earlier releases remembered a state. The first look is compared with it, so that an upgrade hides no wipe.
@@ -10,6 +11,11 @@ type census struct {
 	Time   int64  `cbor:"time"`
 	Tally  Tally  `cbor:"tally"`
 	Sample []byte `cbor:"sample"` // entries of 16 bytes that begin with a fingerprint
+}
+
+// OfSize returns a Tracker that knows only the size of a state. Its first look finds a loss if that is Emptied or Shrunk.
+func OfSize(size Tally, at time.Time) Tracker {
+	return Tracker{States: []census{{Time: at.UnixMilli(), Tally: size}}}
 }
 
 func (c census) contents() (all Contents) {

@@ -34,6 +34,8 @@ type Source struct {
 	Paths             []string // none for a stream
 	Stream            string   // its file name
 	Bytes             int64
+	Files             int64  `json:",omitempty"`
+	Original          string `json:",omitempty"` // as catalog.Snapshot.Original
 	Exclude, IExclude []string
 	IgnoreFile        string `json:",omitempty"`
 	Time              time.Time
@@ -144,7 +146,7 @@ func sourcesOf(snaps []catalog.Snapshot) (all []Source) {
 // SourceIn says what a snapshot has stored.
 func SourceIn(s catalog.Snapshot) Source {
 	info := s.Info
-	source := Source{Paths: catalog.Texts(info.Paths), Bytes: info.Stats.Bytes, Time: s.When()}
+	source := Source{Paths: catalog.Texts(info.Paths), Bytes: info.Stats.Bytes, Files: info.Stats.Files, Original: s.Original(), Time: s.When()}
 	for _, tag := range info.Tags {
 		if name, ok := jobs.NameInTag(tag); ok {
 			source.Job = name

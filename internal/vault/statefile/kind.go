@@ -37,6 +37,7 @@ const (
 	TrusteeCensuses
 	TrusteePast
 	IgnoreFiles
+	Handover
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -81,6 +82,7 @@ func table() []row {
 		TrusteeCensuses:  {"trustee-censuses", 1024 * mib, "a read-only gateway misses a sudden loss from when it was off"},
 		TrusteePast:      {"trustee-past", mib, "a read-only gateway forgets which holds it expects, and its alarms about them"},
 		IgnoreFiles:      {"ignore-files", 32 * mib, "every ignore file is news again"},
+		Handover:         {"handover", 64 * mib, "the first backup after a move or a recovery may not notice a sudden loss"},
 	}
 }
 

@@ -97,7 +97,10 @@ func (s *session) conclude(err error) error {
 	} else {
 		s.line("")
 	}
-	if err == nil && !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == todoNotResumed || t.Kind == todoNoJob }) {
+	isOpen := func(t todoJSON) bool {
+		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss
+	}
+	if err == nil && !slices.ContainsFunc(s.left, isOpen) {
 		s.say("Setup is complete. To check on your backups: holdfast status")
 	} else {
 		s.say("Setup is NOT complete.")

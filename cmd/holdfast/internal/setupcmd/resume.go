@@ -11,9 +11,11 @@ import (
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/handover"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault"
@@ -26,6 +28,7 @@ const (
 	resumeStepName = "resume"
 	todoNotResumed = "not_resumed"
 	todoNoJob      = "no_job"
+	todoSuddenLoss = "sudden_loss"
 	declineAll     = "all"
 )
 
@@ -39,7 +42,7 @@ type resumeFlags struct {
 func (f *resumeFlags) defineResume(fl *pflag.FlagSet) {
 	fl.StringVar(&f.reviewedFile, "resume", "", "accept the lost machine's settings in this `file`, which you have reviewed")
 	fl.BoolVar(&f.takeOver, "take-over", false, "the old machine is gone for good; without this or its revocation, nothing is resumed")
-	fl.StringArrayVar(&f.decline, "decline", nil, "do not resume this `item`: job:NAME, routes, copy:ADDRESS, key:NAME or all; can be repeated")
+	fl.StringArrayVar(&f.decline, "decline", nil, "do not resume this `item`: job:NAME, routes, copy:ADDRESS, key:NAME or all; also schedule:JOB; can be repeated")
 	fl.StringArrayVar(&f.smaller, "accept-smaller", nil, "store the dump of this file `name` although it is smaller than the lost machine's last")
 }
 
@@ -181,6 +184,43 @@ func (s *session) resumeStep(ctx context.Context) error {
 	return nil
 }
 
+// handOnStep has the first backups compared with the last ones of the machines that this one replaces in their vault.
+// It leaves what a move or an earlier run has handed on.
+func (s *session) handOnStep() {
+	if earlier, _ := handover.Load(s.home.VaultDir(s.name)); len(earlier.Backups) > 0 { // a damaged record is replaced
+		return
+	}
+	record, _ := s.lostBook().Load() // recallStep has reported that
+	var replaced []settings.Machine
+	for _, l := range record.Machines {
+		if l.IsGone() || s.wasReader || len(s.store) > 0 {
+			replaced = append(replaced, l.Machine)
+		}
+	}
+	if err := s.lostBook().HandOn(replaced, s.now()); err != nil {
+		s.failed(resumeStepName, "The first backups are NOT compared with the lost machine's", err)
+	}
+}
+
+// nameLosses lists among what is still to do the folders whose first backup lacks the lost machine's files.
+func (s *session) nameLosses(ctx context.Context) {
+	if !s.saved || !resume.Any(s.home) {
+		return
+	}
+	v, err := s.part().Open(ctx)
+	if err != nil {
+		return // each backup has warned of its own loss
+	}
+	defer v.Close()
+	if _, err := v.Sync(ctx); err != nil {
+		return
+	}
+	losses, _ := lossalarm.OfBackups(ctx, v)
+	for _, c := range losses {
+		s.todo(todoSuddenLoss, "Files are missing from the newest snapshot, which is the one that a recovery takes: "+c.Subject+". Next, "+c.Next)
+	}
+}
+
 func (s *session) acceptSmaller() error {
 	for _, name := range s.smaller {
 		waited, err := s.lostBook().AcceptDump(name)
@@ -211,6 +251,11 @@ func (s *session) applyFlags(r *resume.Record) {
 		l.MoveTo(s.sources.Paths)
 		l.Revoked = l.Revoked || slices.Contains(s.revoked, l.Device)
 		l.Replaced = l.Replaced || s.takeOver && len(r.Machines) == 1
+		for _, j := range s.jobsOfVault() {
+			if id := resume.ScheduleID(j.Name); slices.Contains(s.decline, id) {
+				l.Done = resume.Union(l.Done, []string{id})
+			}
+		}
 		for _, item := range resume.ItemsOf(l.Settings) {
 			isDeclined := slices.Contains(s.decline, item.ID) || slices.Contains(s.decline, declineAll)
 			if isDeclined || item.ID == resume.Routes && s.noNotify {

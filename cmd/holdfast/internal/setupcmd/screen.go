@@ -72,7 +72,7 @@ func urgency(kind string) int {
 		return 0
 	}
 	switch kind {
-	case "start_scheduler", "run_job", "test_notify", "dump", todoNoJob, todoNotResumed, "review":
+	case "start_scheduler", "run_job", "test_notify", "dump", todoNoJob, todoNotResumed, todoSuddenLoss, "review":
 		return 0
 	case "print_kit", "delete_kit":
 		return 1

@@ -33,6 +33,7 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if err := s.resumeAndAsk(ctx); err != nil {
 		return err
 	}
+	s.handOnStep()
 	if err := s.asScheduled(func() error { return s.notifyStep(ctx) }); err != nil {
 		return err
 	}
@@ -52,6 +53,7 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	book := jobs.OpenBook(s.home.Dir)
 	timed := s.scheduleStep(ctx, book, all)
 	err = s.backupStep(ctx, book, all)
+	s.nameLosses(ctx)
 	s.succeedStep(ctx)
 	err = errors.Join(err, s.resumeCopies(ctx))
 	if s.saved && len(all) > 0 {

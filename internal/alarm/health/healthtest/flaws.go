@@ -166,6 +166,9 @@ func Notes() []Flaw {
 		{health.NotResumed, "not resumed from web1: job orders", func(f *health.Facts) {
 			f.NotResumed = []resume.Pending{{Machine: "web1", Items: []resume.Item{{ID: "job:orders", Title: "job orders"}}}}
 		}},
+		{health.NotScheduled, "nothing starts job orders", func(f *health.Facts) {
+			f.Idle = []resume.Idle{{Job: "orders", Machine: "web1", Before: jobs.Hourly(30)}}
+		}},
 		{health.NarrowSpread, "spread too narrowly", func(f *health.Facts) { f.Status.LawCount = 1 }},
 		{health.ChangeDue, health.HintFollow, func(f *health.Facts) {
 			f.Closed, f.Due = true, append(f.Due, follow.Item{Operator: follow.Operator{Name: "books"}, Kind: follow.Arrives})

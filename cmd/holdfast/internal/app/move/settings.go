@@ -3,6 +3,7 @@ package move
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -12,15 +13,26 @@ import (
 	"holdfast/internal/vault/settings"
 )
 
-// noteSettings keeps what the old vault's machines did, if this machine is none of them. The new vault lacks the settings
-// that bucket commits and deleted snapshots have carried.
+// noteSettings hands the last backups on to the new vault. It also keeps what the old vault's machines did, if this
+// machine is none of them. The new vault lacks the settings that bucket commits and deleted snapshots have carried.
 func (m *Move) noteSettings(ctx context.Context, from *source) error {
-	if from.Rights().CanAppend() || m.Stage == Moved {
+	if m.Stage == Moved {
 		return nil
 	}
 	found, err := settings.Read(ctx, from.Catalog, time.Time{})
-	if err == nil && len(found) > 0 {
+	switch {
+	case err != nil && from.Rights().CanAppend():
+		from.Warn("a first backup with other paths may not notice a sudden loss: %v", err)
+		return ctx.Err()
+	case err != nil:
+	case from.Rights().CanAppend(): // the other machines go on with their own backups
+		host, _ := os.Hostname() // without it the device decides alone
+		found = slices.DeleteFunc(found, func(one settings.Machine) bool { return one.Device != from.Device() && one.Host != host })
+	case len(found) > 0:
 		err = resume.Book{Home: m.Home, Vault: m.Name}.Remember(m.withOwnCopy(found))
+	}
+	if err == nil {
+		err = resume.Book{Home: m.Home, Vault: m.Target()}.HandOn(found, from.Options.Now())
 	}
 	if err != nil {
 		return fmt.Errorf("note the settings of the old vault's machines: %w", err)

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/status"
@@ -57,6 +58,7 @@ type Facts struct {
 	Losses          []SuddenLoss
 	Relayed, Relays []string      // operators that depend on relays, and those of the relays
 	Entrance        string        // the operator of the only open node, if it has no host name
+	Idle            []resume.Idle // jobs that ran by themselves on a lost machine
 	LostVotes       int           // members that have lost their votes
 	NextForVotes    status.Step   // what gives them new ones
 	Unseen          []health.Part // what could not be checked, and so may hide an alarm

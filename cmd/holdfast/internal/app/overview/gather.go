@@ -83,7 +83,7 @@ func (g *gathering) addData(found health.Facts) {
 func (g *gathering) addConcerns(found health.Facts) {
 	g.Concerns = found.Concerns()
 	g.Relayed, g.Relays = found.Relayed()
-	g.Entrance = found.Status.Reach.Entrance
+	g.Entrance, g.Idle = found.Status.Reach.Entrance, found.Idle
 	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)
 	for _, e := range found.Ends {
 		names := &g.Ending

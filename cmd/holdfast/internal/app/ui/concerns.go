@@ -109,6 +109,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 	case health.NotResumed:
 		machine, items, _ := strings.Cut(c.Key, "/")
 		return []concern{{still, say("not_resumed", "machine", machine, "items", items), say("next_resume", "command", c.Next), "", nil}}
+	case health.NotScheduled:
+		return []concern{{still, say("not_scheduled", "job", c.Key), say("next_schedule", "command", health.HintSchedule(f.Idle, c.Key)), "", nil}}
 	case health.ZoneNeeded:
 		return []concern{{still, say("zone_needed", "names", c.Key), say("next_status"), "", nil}}
 	case health.KitOutdated:

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/network/invitation"
 	"holdfast/ledger"
 )
@@ -125,6 +126,9 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 		return report{concern: result}, nil
 	}
 	o.forgetVault(o.Vault)
+	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(lossalarm.SuddenLoss) }) {
+		return report{concern: concern{Tone: watch, Text: say("setup_after_loss")}, Body: todoView{Todo: end.Todo}}, nil
+	}
 	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(health.NotResumed) }) {
 		return report{concern: concern{Tone: watch, Text: say("setup_not_resumed")}, Body: todoView{Todo: end.Todo}}, nil
 	}
