@@ -292,7 +292,7 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 		}
 		if err == nil {
 			cat.warnForeign(snap)
-			cat.warnLoss(ctx, snap)
+			cat.WarnLoss(ctx, snap)
 		}
 		snap.newer = cat.Doubt()
 		return snap, err

@@ -212,13 +212,17 @@ func (cat *Catalog) LastBackup(ctx context.Context, lane ident.PublicKey, source
 	return *last, nil
 }
 
-// warnLoss tells that a snapshot, which was taken for being the newest, follows a sudden loss. WarnEmptied tells of emptied paths.
-func (cat *Catalog) warnLoss(ctx context.Context, snap Snapshot) {
+// WarnLoss tells that a snapshot, which was taken for being the newest, follows a sudden loss. WarnEmptied tells of emptied paths.
+func (cat *Catalog) WarnLoss(ctx context.Context, snap Snapshot) {
 	if len(snap.Info.Losses) == 0 {
 		return
 	}
 	accepted, _ := cat.Acceptance(ctx, snap.Link.Entry.Lane, snap.Link.Entry.Source) // in doubt it warns
 	if open := accepted.Open(snap.Info.Losses); len(open) > 0 && !open[0].Emptied {
-		cat.Warn("snapshot %.8s was made after a sudden loss of data; the last one before that is %.8s", snap.ID(), open[0].Before)
+		before := open[0].Before
+		if last, err := cat.VersionOf(ctx, snap.Link.Entry.Lane, snap.Link.Entry.Source, before); err == nil && last.Open {
+			before = last.ID() // a move or a rewrite has given it another ID
+		}
+		cat.Warn("snapshot %.8s was made after a sudden loss of data; the last one before that is %.8s", snap.ID(), before)
 	}
 }

@@ -111,6 +111,7 @@ func (d *deadDisks) tellProof(snap catalog.Snapshot) {
 	if text := snap.EmptiedText(); text != "" {
 		d.Warn("%s; earlier ones do: see --list", text)
 	}
+	d.tellLoss(snap)
 }
 
 func (d *deadDisks) printList(ctx context.Context, at time.Time) error {

@@ -197,7 +197,11 @@ func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 	if err := f.setTime(s.Options.Now()); err != nil { // by the members' clocks
 		return err
 	}
-	src := RestoreSource{Source: restore.FromCatalog(s.Catalog), network: s, standing: st, Opened: s.Catalog.WarnEmptied}
+	src := RestoreSource{Source: restore.FromCatalog(s.Catalog), network: s, standing: st}
+	src.Opened = func(snap catalog.Snapshot) {
+		s.Catalog.WarnEmptied(snap)
+		s.Catalog.WarnLoss(ctx, snap)
+	}
 	src.Machines = func() []settings.Machine {
 		all, _ := settings.Read(ctx, s.Catalog, f.filter.At) // they only mark a replaced machine
 		return all
