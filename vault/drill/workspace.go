@@ -14,7 +14,6 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/system/pinned"
 	"holdfast/vault/local"
 )
 
@@ -58,7 +57,7 @@ func (w *workspace) makeScratch(parent string) (string, error) {
 		err = w.writeNote(append(w.noted(), dir))
 	}
 	if err == nil {
-		err = pinned.Mkdir(dir)
+		err = linkguard.Mkdir(dir, 0o700)
 	}
 	return dir, err
 }

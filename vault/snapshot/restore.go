@@ -18,7 +18,7 @@ import (
 
 	"holdfast/internal/system/direct"
 	"holdfast/internal/system/filetarget"
-	"holdfast/internal/system/pinned"
+	"holdfast/internal/system/linkguard"
 	"holdfast/seal"
 )
 
@@ -222,7 +222,7 @@ func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath st
 	err = run.all(ctx, n, journals)
 	run.finishFolders(missing)
 	if found == nil && target != nil && (!r.Options.Include.Empty() || r.Options.First != nil) && run.count.untouched() {
-		_ = pinned.Remove(strings.TrimRight(r.Options.Target, "/")) // it was made for nothing; what is in it keeps it
+		_ = linkguard.Remove(strings.TrimRight(r.Options.Target, "/")) // it was made for nothing; what is in it keeps it
 	}
 	run.endEarly()
 	run.src, run.copies.files, run.search = nil, nil, olderSearch{} // Early may keep the run

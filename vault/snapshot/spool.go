@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/linkguard"
 )
 
 // spoolMemory is how much a spool holds before it needs a file.
@@ -53,10 +54,10 @@ func (s *spool) add(p []byte) spooled {
 
 func (s *spool) flush() (err error) {
 	if s.file == nil {
-		if s.file, err = os.CreateTemp(s.dir, "folders-"); err != nil {
+		if s.file, err = linkguard.CreateTemp(s.dir, "folders-"); err != nil {
 			return err
 		}
-		_ = os.Remove(s.file.Name()) // where an open file keeps its name, close removes it
+		_ = linkguard.Remove(s.file.Name()) // where an open file keeps its name, close removes it
 		var key [32]byte
 		_, _ = rand.Read(key[:])            // it never fails
 		s.cipher, _ = aes.NewCipher(key[:]) // only other sizes are refused
@@ -106,7 +107,7 @@ func (s *spool) close() {
 	defer s.mu.Unlock()
 	if s.file != nil {
 		s.file.Close()
-		_ = os.Remove(s.file.Name()) // flush has removed it, except on Windows
+		_ = linkguard.Remove(s.file.Name()) // flush has removed it, except on Windows
 	}
 	s.file, s.newest = nil, nil
 }

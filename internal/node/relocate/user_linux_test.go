@@ -142,7 +142,7 @@ func TestRootCopiesNothingThroughAPlantedLink(t *testing.T) {
 	for name, to := range map[string]string{
 		"old/notes": "root", "old/x": "root/private", "old/keys/x": "root/private", "old/volume/ledger": "root/ledger",
 		"old/volume/shards/bb/0": "root/private", "disk/shards": "root/shards", "old/run": "root",
-		"new": "root/empty", "new/volume": "root/empty",
+		"new": "root/empty", "new/volume": "root/empty", "new/run": "root",
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := machineOfService(t)

@@ -49,21 +49,6 @@ func At(path string, do func(path string) error) error {
 	})
 }
 
-// Mkdir is os.Mkdir for a folder that only its owner can enter.
-func Mkdir(path string) error {
-	return At(path, func(path string) error { return os.Mkdir(path, 0o700) })
-}
-
-// Remove is os.Remove.
-func Remove(path string) error { return At(path, os.Remove) }
-
-// Rename is os.Rename.
-func Rename(from, to string) error {
-	return At(from, func(from string) error {
-		return At(to, func(to string) error { return os.Rename(from, to) })
-	})
-}
-
 // aliasError names a folder as the caller knows it.
 type aliasError struct {
 	err        error

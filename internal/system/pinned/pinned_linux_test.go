@@ -15,7 +15,7 @@ func TestFolderStaysWhenALinkTakesItsName(t *testing.T) {
 		t.Skip("only root pins folders")
 	}
 	dir, outside := t.TempDir(), t.TempDir()
-	if err := Mkdir(dir + "/site"); err != nil {
+	if err := os.Mkdir(dir+"/site", 0o700); err != nil {
 		t.Fatal(err)
 	}
 	err := At(dir+"/site/new", func(path string) error {
@@ -25,16 +25,14 @@ func TestFolderStaysWhenALinkTakesItsName(t *testing.T) {
 	if _, absent := os.Stat(dir + "/moved/new"); err != nil || absent != nil {
 		t.Errorf("the opened folder has not got the new name: %v, %v", err, absent)
 	}
-	for _, err := range []error{Mkdir(dir + "/site/new"), Remove(dir + "/site/new"), Rename(dir+"/moved/new", dir+"/site/new")} {
-		if !errors.Is(err, linkguard.ErrForeignLink) {
-			t.Errorf("another user's link to root's folder: %v", err)
-		}
+	if err := At(dir+"/site/new", os.Remove); !errors.Is(err, linkguard.ErrForeignLink) {
+		t.Errorf("another user's link to root's folder: %v", err)
 	}
 }
 
 func TestErrorsNameTheCallersPath(t *testing.T) {
-	from, to := t.TempDir()+"/absent", t.TempDir()+"/new"
-	if err := Rename(from, to); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), from+" "+to) {
+	path := t.TempDir() + "/absent"
+	if err := At(path, os.Remove); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), path) {
 		t.Error(err)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/system/pinned"
 )
 
 // Names of reports in the target. No host's folder begins with a dot, and Delete spares their prefix.
@@ -64,7 +63,7 @@ func (r *Report) Start() error {
 		return nil
 	}
 	if r.waiting = false; r.inTarget {
-		_ = pinned.Remove(r.Path) // if it stays, open fails
+		_ = linkguard.Remove(r.Path) // if it stays, open fails
 		return nil
 	}
 	if r.err = r.stepAside(); r.err == nil {

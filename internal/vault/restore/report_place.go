@@ -21,12 +21,12 @@ func (r *Report) stepAside() error {
 	if err != nil || final == "" {
 		return err
 	}
-	if err := pinned.Remove(final); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(final); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	dir, name := filepath.Split(final)
 	r.final, r.Path, r.inTarget = final, dir+snapshot.ReportPrefix+name, true
-	_ = pinned.Remove(r.Path) // if it stays, open fails
+	_ = linkguard.Remove(r.Path) // if it stays, open fails
 	return nil
 }
 
@@ -163,7 +163,7 @@ func (r *Report) takeName() error {
 	if _, err := os.Lstat(r.final); err == nil {
 		return fmt.Errorf("%s is a restored file, so the report stays in %s", r.final, r.Path)
 	}
-	if err := pinned.Rename(r.Path, r.final); err != nil {
+	if err := linkguard.Rename(r.Path, r.final); err != nil {
 		return err
 	}
 	r.Path = r.final

@@ -12,11 +12,12 @@ import (
 	"syscall"
 	"time"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/pinned"
 )
 
 // move is one call of Move. Another user may put a link in a folder's place after the checks, so each change goes
-// through package pinned.
+// through package linkguard.
 type move struct {
 	widened   widened
 	filled    []filledFolder // each after those in it
@@ -73,7 +74,7 @@ func (m *move) run(ctx context.Context, r Rules, from, to string) ([]Left, error
 		return nil, err
 	}
 	if here, _ := os.Getwd(); here != to {
-		_ = pinned.Remove(to) // it is empty; one that stays, such as a mount point, is filled entry by entry
+		_ = linkguard.Remove(to) // it is empty; one that stays, such as a mount point, is filled entry by entry
 	}
 	if err := m.moveExcept(ctx, from, to, left); err != nil {
 		return left, err
@@ -94,7 +95,7 @@ func (m *move) makeParents(from, to string) error {
 		err = m.makeParents(filepath.Dir(from), filepath.Dir(to))
 	}
 	if err == nil {
-		err = pinned.Mkdir(to)
+		err = linkguard.Mkdir(to, 0o700)
 	}
 	if err != nil {
 		return err
@@ -133,7 +134,7 @@ func (m *move) moveExcept(ctx context.Context, from, to string, left []Left) err
 	}
 	entries, err := os.ReadDir(from)
 	if err == nil && absent != nil {
-		err = pinned.Mkdir(to)
+		err = linkguard.Mkdir(to, 0o700)
 	}
 	for _, e := range entries {
 		if err == nil {
@@ -145,7 +146,7 @@ func (m *move) moveExcept(ctx context.Context, from, to string, left []Left) err
 }
 
 func (m *move) rename(ctx context.Context, from, to string) error {
-	err := pinned.Rename(from, to)
+	err := linkguard.Rename(from, to)
 	if !errors.Is(err, syscall.EXDEV) || runtime.GOOS == "windows" {
 		return err
 	}
@@ -155,7 +156,7 @@ func (m *move) rename(ctx context.Context, from, to string) error {
 // finishFolders gives the folders that were filled the metadata of the restored ones.
 func (m *move) finishFolders() error {
 	for _, f := range m.filled {
-		_ = pinned.Remove(f.from) // it stays if a part does
+		_ = linkguard.Remove(f.from) // it stays if a part does
 		err := makeLike(f.to, f.restored.Mode(), f.restored)
 		isAnothers := f.wasThere && errors.Is(err, fs.ErrPermission) // as a mount point may be
 		if err != nil && !isAnothers {

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/pinned"
 )
 
@@ -29,7 +30,7 @@ func (t transfer) staged() string { return filepath.Join(t.stage(), filepath.Bas
 func (m *move) copyOver(ctx context.Context, t transfer) error {
 	if stage := t.stage(); !m.stages[stage] {
 		m.stages[stage] = true
-		if err := cmp.Or(removeTree(stage), pinned.Mkdir(stage)); err != nil { // an interrupted run has left it
+		if err := cmp.Or(removeTree(stage), linkguard.Mkdir(stage, 0o700)); err != nil { // an interrupted run has left it
 			return err
 		}
 	}
@@ -64,7 +65,7 @@ func (m *move) commit(top string) error {
 		return err
 	}
 	for _, t := range m.transfers {
-		if err := pinned.Rename(t.staged(), t.to); err != nil {
+		if err := linkguard.Rename(t.staged(), t.to); err != nil {
 			return err
 		}
 	}
@@ -73,7 +74,7 @@ func (m *move) commit(top string) error {
 		return err
 	}
 	for _, t := range m.transfers {
-		if err := pinned.At(t.from, os.RemoveAll); err != nil {
+		if err := linkguard.RemoveAll(t.from); err != nil {
 			return fmt.Errorf("it was copied to its old path, but cannot be removed below the target: %w", err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/system/pinned"
+	"holdfast/internal/system/linkguard"
 )
 
 // ownerRights are what it takes to move a folder, or what is in it.
@@ -66,7 +66,7 @@ func (w widened) narrow(from, to string) (err error) {
 // removeTree also removes read-only folders.
 func removeTree(top string) error {
 	new(widened).widenTree(top)
-	return pinned.At(top, os.RemoveAll)
+	return linkguard.RemoveAll(top)
 }
 
 // modeOf returns the mode that a folder had before it was widened.

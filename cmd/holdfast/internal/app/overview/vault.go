@@ -12,7 +12,6 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/system/pinned"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/restore"
@@ -190,7 +189,7 @@ func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error
 }
 
 func (r Restoring) run(ctx context.Context, src restore.Source, snap catalog.Snapshot) (restore.Verdict, error) {
-	if err := cmp.Or(linkguard.MkdirAll(filepath.Dir(r.Target), 0o700), pinned.Mkdir(r.Target)); err != nil {
+	if err := cmp.Or(linkguard.MkdirAll(filepath.Dir(r.Target), 0o700), linkguard.Mkdir(r.Target, 0o700)); err != nil {
 		return restore.Failed, fmt.Errorf("make a new folder: %w", err)
 	}
 	run := restore.New(src, restore.Config{
