@@ -58,8 +58,9 @@ func (c *conn) count() {
 	if isBusy == c.isCounted {
 		return
 	}
+	c.isCounted = isBusy
 	change := -1
-	if c.isCounted = isBusy; isBusy {
+	if isBusy {
 		change = 1
 	}
 	c.machine.up.flows += change

@@ -48,7 +48,8 @@ func (l *link) pass(size int) time.Time {
 	if now := time.Now(); l.free.Before(now) {
 		l.free = now
 	}
-	if l.carried += int64(size); l.rate > 0 {
+	l.carried += int64(size)
+	if l.rate > 0 {
 		l.free = l.free.Add(time.Duration(int64(size) * int64(time.Second) / l.rate))
 	}
 	return l.free

@@ -34,7 +34,8 @@ func watchForStandstill() (stop func()) {
 			if allocated()-before < idleBytes {
 				stuck = waitingForLocks(buffer[:runtime.Stack(buffer, true)])
 			}
-			if looks++; len(stuck) == 0 {
+			looks++
+			if len(stuck) == 0 {
 				looks = 0
 			}
 			before = allocated()
