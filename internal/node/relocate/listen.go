@@ -42,6 +42,23 @@ func FitListen(listen []string) (fitted []string) {
 	return slices.Compact(fitted)
 }
 
+// KeepHosts replaces each value of --listen that is only a port by the old addresses at that port. Elsewhere, a port
+// alone stands for all of a machine's addresses.
+func KeepHosts(typed, old []string) (all []string) {
+	for _, text := range typed {
+		port, err := strconv.ParseUint(strings.TrimPrefix(text, ":"), 10, 16)
+		if err != nil {
+			all = append(all, text)
+			continue
+		}
+		for _, addr := range old {
+			host, _, _ := strings.Cut(addr, "/tcp/")
+			all = append(all, fmt.Sprintf("%s/tcp/%d", host, port))
+		}
+	}
+	return slices.Compact(all)
+}
+
 func canListen(family, host string, port int) bool {
 	return sockets.Try(sockets.System{}, "tcp"+strings.TrimPrefix(family, "ip"), net.JoinHostPort(host, strconv.Itoa(port))) == nil
 }

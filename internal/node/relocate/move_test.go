@@ -216,6 +216,13 @@ func TestFitListenLeavesATakenPort(t *testing.T) {
 	}
 }
 
+func TestAPortAloneKeepsTheOldHosts(t *testing.T) {
+	got := KeepHosts([]string{"4800", "127.0.0.2:4801", ":4802"}, []string{"/ip4/127.0.0.1/tcp/4710"})
+	if want := []string{"/ip4/127.0.0.1/tcp/4800", "127.0.0.2:4801", "/ip4/127.0.0.1/tcp/4802"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // No machine has the addresses for documentation that stand for the old machine's here.
 func TestFitListenGuessesNoAddress(t *testing.T) {
 	for _, listen := range [][]string{

@@ -47,7 +47,7 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 
 // fitAddresses gives the node the addresses that were typed, or else keeps what works on this machine.
 func (m *moveFlags) fitAddresses(a *cli.App, c *settings.Config) (err error) {
-	if m.listen, err = thisnode.Multiaddrs(m.listen); err != nil {
+	if m.listen, err = thisnode.Multiaddrs(relocate.KeepHosts(m.listen, c.Listen)); err != nil {
 		return err
 	}
 	before := c.Listen
