@@ -25,7 +25,7 @@ const (
 	StepBringBack    StepKind = "bring_back"    // Names
 	StepReplace      StepKind = "replace"       // bring back Names, or put other operators in their place
 	StepAddServer    StepKind = "add_server"    // bring back servers of Names that have no vote, or add others
-	StepWait         StepKind = "wait"          // for the members to repair
+	StepWait         StepKind = "wait"          // for the members to repair, or for a running gateway to commit
 	StepBackupAgain  StepKind = "backup_again"  // the members' ledgers were full
 	StepChangeCode   StepKind = "change_code"   // to Code
 	StepCertify      StepKind = "certify"       // Names must renew their certificates
@@ -204,6 +204,8 @@ func (st Status) nextForLogs(standing poll.Standing) Step {
 		return st.BringBack(standing.Silent)
 	case running && len(st.full()) > 0:
 		return st.makeRoom(st.full())
+	case running: // it commits them by itself
+		return Step{Kind: StepWait}
 	}
 	return Step{Kind: StepStartGateway}
 }

@@ -35,10 +35,7 @@ func (st Status) Gaps() (missing, all int64) {
 // a holder's grace.
 func (st Status) NextForGaps(standing poll.Standing) Step {
 	if st.Whole() {
-		if step := st.nextForLogs(standing); step.Kind != StepStartGateway || st.Buckets == nil || !st.Buckets.Running {
-			return step
-		}
-		return Step{Kind: StepWait} // for the gateway
+		return st.nextForLogs(standing)
 	}
 	step := st.NextForShards(st.charter, standing)
 	inGrace := st.namesOf(func(h HolderStatus) bool {
