@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"holdfast/internal/remedy"
 )
 
 // Kind says what sort of thing is wrong. It is the kind of a message on a route, so a released one keeps its
@@ -40,6 +42,26 @@ type Concern struct {
 	Daily bool `json:"-"`
 	// Occasion is that of a notify.Condition. It is empty for a fault that simply lasts.
 	Occasion string `json:"-"`
+
+	plan *remedy.Plan // what Next words; nil for a step that has only words. The pointer keeps a concern comparable.
+}
+
+// With returns the concern with some remedies as its next step.
+func (c Concern) With(remedies ...remedy.Remedy) Concern {
+	plan := remedy.Plan(remedies).Ordered()
+	c.Next, c.plan = plan.String(), &plan
+	return c
+}
+
+// Plan returns the remedies that Next words. A step that has only words, or was reworded, is one remedy without a kind.
+func (c Concern) Plan() remedy.Plan {
+	switch {
+	case c.Next == "":
+		return nil
+	case c.plan != nil && c.plan.String() == c.Next:
+		return slices.Clone(*c.plan)
+	}
+	return remedy.Plan{{Text: c.Next}}
 }
 
 // nextSeparator stands between a subject and its next step.

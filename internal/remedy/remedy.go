@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -33,6 +34,12 @@ func (r Remedy) String() string {
 		return r.Text + r.Command.String()
 	}
 	return r.Text + ": " + r.Command.String()
+}
+
+// After returns the remedy with some words before its own.
+func (r Remedy) After(words string) Remedy {
+	r.Text = words + cmp.Or(r.Text, Here)
+	return r
 }
 
 // Command is the arguments of this program, unquoted. A word in capitals, such as KIT, is for the reader to fill in.

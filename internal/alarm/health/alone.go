@@ -73,7 +73,8 @@ func (f Facts) bucketsInOwnWords(c concern.Concern) concern.Concern {
 	switch alarm := f.Status.Buckets.Alarm(); {
 	case alarm != bucketview.Thin && alarm != bucketview.Unchecked:
 	case f.Store.HasFault():
-		c.Subject, c.Next = "the newest writes to the buckets are at risk: "+f.Store.Cause(), f.Store.Next().String()
+		c.Subject = "the newest writes to the buckets are at risk: " + f.Store.Cause()
+		return c.With(f.Store.Next()...)
 	case alarm == bucketview.Unchecked:
 		c.Next = hintSeeDisks
 	default:

@@ -3,9 +3,16 @@ package health
 import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/failure"
 	"holdfast/vault/status"
+)
+
+// The remedies for writes that no commit has.
+const (
+	AwaitCommit  remedy.Kind = "await_commit"
+	ServeWithout remedy.Kind = "serve_without"
 )
 
 func (f Facts) ofBuckets() []concern.Concern {
@@ -20,7 +27,7 @@ func (f Facts) ofBuckets() []concern.Concern {
 
 // OfBuckets words the alarm of the buckets, if they have one.
 func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
-	c = critical(BucketsAlarm, "", "", StepText(status.Step{Kind: status.StepStartGateway}))
+	c = critical(BucketsAlarm, "", "", "").With(Facts{}.planFor(status.Step{Kind: status.StepStartGateway})...)
 	switch b.Alarm() {
 	case bucketview.Unusable:
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"
@@ -29,15 +36,20 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 		c.Subject, c.Next = "cannot check the buckets: "+failure.Shorten(prose.Gist(failure.Text(b.Err)), 200), hintRetry
 	case bucketview.Thin:
 		c.Subject = "the newest writes to the buckets are not on enough operators that answer"
-		if b.Running || !b.Restartable {
-			c.Next = "bring back the nodes that are away; if one is gone for good, and enough operators are left: " +
-				"holdfast serve s3 --without OPERATOR"
+		switch {
+		case b.Running && b.Restartable && len(b.Unheard) == 0:
+			c = c.With(remedy.Remedy{Kind: AwaitCommit, Text: "give the gateway on " + b.Writer + " time to commit them; if this lasts, its log gives the reason"})
+		case b.Running, !b.Restartable:
+			c = c.With(remedy.Remedy{
+				Kind: ServeWithout, Text: "bring back the nodes that are away; if one is gone for good, and enough operators are left",
+				Command: remedy.Command{"serve", "s3", "--without", "OPERATOR"},
+			})
 		}
 	case bucketview.Old:
 		c.Subject = prose.FormatSize(b.Uncommitted) +
 			" written to the buckets has waited for a commit for more than a day, and is neither audited nor repaired"
 		if b.Running {
-			c.Next = "see why the gateway on " + b.Writer + " cannot commit: its log gives the reason"
+			c = c.With(remedy.Remedy{Kind: AwaitCommit, Text: "see why the gateway on " + b.Writer + " cannot commit: its log gives the reason"})
 		}
 	}
 	return c, c.Subject != ""

@@ -5,13 +5,14 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/requests"
 )
 
 // allDeleted words the verdict of a vault whose snapshots were all deleted. Afresh is the step if none can come back.
-func (f Facts) allDeleted(afresh string) concern.Concern {
-	c, last := critical(AllDeleted, "", notSafe+"every snapshot was deleted", afresh), f.Status.Deleted[0]
+func (f Facts) allDeleted(afresh remedy.Plan) concern.Concern {
+	c, last := critical(AllDeleted, "", notSafe+"every snapshot was deleted", "").With(afresh...), f.Status.Deleted[0]
 	switch {
 	case !f.Status.InTrash():
 		c.Subject += ", and none can be brought back: " + WhoDeleted(f.Status.Deleted)

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 )
@@ -17,35 +19,36 @@ func departureText(names []string) string {
 
 // departureNext is the owner's one next command when operators leave. Operators are named by
 // their keys, since any operator can choose any name.
-func departureNext(e holders.End, ch ledger.Charter) string {
+func departureNext(e holders.End, ch ledger.Charter) remedy.Remedy {
 	r := e.Remedy
 	_, seat := ch.Member(e.Key)
 	var clauses, flags []string
 	for _, s := range r.Steps {
 		clauses, flags = append(clauses, remedyText(s)), append(flags, remedyFlags(s)...)
 	}
-	find, command := "find another operator", "holdfast vault change "+strings.Join(flags, " ")+" --phrase-file KIT"
+	find, command := "find another operator", situation.ChangeVault(flags...)
 	switch {
 	case r.Closed:
-		find, command, clauses = "have another operator invited", HintFollow, nil
+		find, command, clauses = "have another operator invited", FollowNetwork(), nil
 	case len(r.Steps) == 0 && seat:
-		command = "holdfast vault change --replace " + e.Key.String() + "=NEW --phrase-file KIT"
+		command = situation.ChangeVault("--replace", e.Key.String()+"=NEW")
 	case len(r.Steps) == 0:
-		command = "holdfast vault change --admit NEW --phrase-file KIT"
+		command = situation.ChangeVault("--admit", "NEW")
 	}
+	last := ownerRuns(command)
 	switch {
 	case len(r.Steps) == 0 && r.Unguarded:
-		return "the vault cannot do without it: " + find + "; also, " + NextWhileWaiting(ch, r.Pending, command)
+		return afterInvitation("the vault cannot do without it: "+find+"; also, ", NextWhileWaiting(ch, r.Pending, command))
 	case len(r.Steps) == 0:
-		return "the vault cannot do without it: " + find + ", then the owner runs: " + command
+		return afterInvitation("the vault cannot do without it: "+find+", then ", last)
 	case r.Unguarded:
 		return NextWhileWaiting(ch, r.Pending, command)
 	case r.Waits && len(ch.Guardians) > 0:
-		return strings.Join(append(clauses, NextWhileWaiting(ch, r.Pending, command)), "; ")
+		last = NextWhileWaiting(ch, r.Pending, command)
 	case r.Waits:
 		clauses = append(clauses, "the change is a request that has to wait, and the same command completes it")
 	}
-	return strings.Join(append(clauses, "the owner runs: "+command), "; ")
+	return last.After(strings.Join(append(clauses, ""), "; "))
 }
 
 func remedyText(s holders.Step) string {

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
@@ -14,7 +15,7 @@ import (
 
 func (f Facts) ofEnds() (all []concern.Concern) {
 	for _, n := range NoticesOf(f.Ends) {
-		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), n.Next(f.Charter))
+		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), "").With(n.remedy(f.Charter))
 		switch n[0].Kind {
 		case holders.EndDeparture:
 			c.Kind = OperatorLeaving
@@ -74,10 +75,17 @@ func (n EndNotice) Text() string {
 }
 
 // Next is the one command that renews.
-func (n EndNotice) Next(ch ledger.Charter) string {
-	switch {
-	case n[0].Kind == holders.EndDeparture:
+func (n EndNotice) Next(ch ledger.Charter) string { return n.remedy(ch).String() }
+
+func (n EndNotice) remedy(ch ledger.Charter) remedy.Remedy {
+	if n[0].Kind == holders.EndDeparture {
 		return departureNext(n[0], ch)
+	}
+	return remedy.Remedy{Text: n.renewal(ch)}
+}
+
+func (n EndNotice) renewal(ch ledger.Charter) string {
+	switch {
 	case n[0].Kind == holders.EndEviction:
 		return evictionNext(n[0], ch)
 	case n[0].Kind == holders.EndCertificate:

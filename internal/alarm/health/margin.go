@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/margin"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/advice"
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/situation"
@@ -35,7 +36,7 @@ func (f Facts) ofMargin() []concern.Concern {
 		c.Severity = concern.Critical
 	}
 	if !f.Visitor {
-		c.Next = f.nextForMargin()
+		c = c.With(f.nextForMargin()...)
 	}
 	return []concern.Concern{c}
 }
@@ -45,19 +46,21 @@ func NextForGuardian(r margin.Report) string {
 	return "tell the vault's owner to run " + r.Mend.Command()
 }
 
-func (f Facts) nextForMargin() string {
+func (f Facts) nextForMargin() remedy.Plan {
 	if len(f.Status.Voters.Lost) > 0 {
-		return "the owner runs: " + f.StepText(f.Status.NextForVotes(f.Standing))
+		plan := f.planFor(f.Status.NextForVotes(f.Standing)).Ordered()
+		plan[0] = plan[0].After("the owner runs: ")
+		return plan
 	}
 	if gone := f.goneOperators(); len(gone) > 0 {
-		return f.StepText(f.Status.BringBackOrReplace(gone))
+		return f.planFor(f.Status.BringBackOrReplace(gone))
 	}
 	for _, n := range NoticesOf(f.Ends) {
 		if n[0].Kind == holders.EndDeparture || n[0].Kind == holders.EndEviction {
-			return n.Next(f.Charter)
+			return remedy.Plan{n.remedy(f.Charter)}
 		}
 	}
-	return HintVerbose
+	return remedy.Plan{{Text: HintVerbose}}
 }
 
 // goneOperators names the operators with a server that has been down for longer than the grace.
@@ -70,27 +73,27 @@ func (f Facts) goneOperators() (names []string) {
 	return slices.Compact(names)
 }
 
-// replacementInNetwork words a step that replaces a member whom a closed network's list has given up. It is empty for
+// replacementInNetwork carries out a step that replaces a member whom a closed network's list has given up. It is nil for
 // any other step.
-func (f Facts) replacementInNetwork(s status.Step) string {
+func (f Facts) replacementInNetwork(s status.Step) remedy.Plan {
 	replacesMember := s.Kind == status.StepReplace && len(s.Names) > 0
 	isOfDisks := len(s.Folders) > 0 || f.Store.Alone
 	if !replacesMember || isOfDisks {
-		return ""
+		return nil
 	}
 	i := slices.IndexFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew && i.Name == s.Names[0] })
 	if i < 0 {
-		return ""
+		return nil
 	}
-	item, way := f.Due[i], "the owner runs: "+HintFollow
+	item, way := f.Due[i], ownerRuns(FollowNetwork())
 	needsGuardians := s.Irreplaceable && item.NoSuccessor
 	if item.Waits || needsGuardians {
-		way = NextWhileWaiting(f.Charter, requests.PendingFor(f.Cases, f.Charter, item.Key), HintFollow)
+		way = NextWhileWaiting(f.Charter, requests.PendingFor(f.Cases, f.Charter, item.Key), FollowNetwork())
 	}
 	if item.NoSuccessor {
-		way = "have another operator invited, then " + way
+		way = afterInvitation("have another operator invited, then ", way)
 	}
-	return situation.IfGoneForGood(s) + way
+	return remedy.Plan{situation.Revive(s), way.After(situation.IfGoneForGood(s))}
 }
 
 // ofReplacements tells of the next loss before it has happened.
@@ -123,7 +126,9 @@ func ofReadiness(r advice.Readiness, ch ledger.Charter, closed bool, pending hol
 			"keep every server's keys saved, since a server that is rebuilt from them needs no replacement; to allow another, which takes "+wait+
 				", the owner invites two or more guardians with holdfast guardian invite NAME, and then runs: "+HintAppoint)
 	case r == advice.NeedsSpare && closed:
-		return note(ReplacementsSpent, subject, "to have that wait now, have a spare operator invited, then the owner runs: "+HintFollow)
+		return note(ReplacementsSpent, subject, "").With(remedy.Remedy{
+			Kind: InviteSpare, Text: "to have that wait now, have a spare operator invited, then the owner runs", Command: FollowNetwork(),
+		})
 	case r == advice.NeedsSpare:
 		return note(ReplacementsSpent, subject, "to have that wait now, find a spare operator, then the owner runs: "+
 			situation.ChangeVault("--admit", "NEW").String())

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/follow"
 	"holdfast/vault/holders"
 	"holdfast/vault/requests"
@@ -20,7 +21,7 @@ func (f Facts) ofNetwork() []concern.Concern {
 		return nil
 	case f.Urgent():
 		next, kit := f.nextToFollow()
-		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), next)}
+		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), "").With(next...)}
 	case len(f.Due) > 0 && requests.PendingFor(f.Cases, f.Charter).Appoints != nil: // it would void that request
 		return nil
 	case f.Moves.Folder != "": // an old vault needs no newcomers
@@ -28,17 +29,17 @@ func (f Facts) ofNetwork() []concern.Concern {
 	case f.holdsBackHandover(): // ofPlaces names a copy, or a move
 		return nil
 	case len(f.Due) > 0:
-		return []concern.Concern{note(ChangeDue, "a change is due", f.nextWhenDue())}
+		return []concern.Concern{note(ChangeDue, "a change is due", "").With(f.nextWhenDue())}
 	}
 	return nil
 }
 
 // nextWhenDue is the step for a change that can wait. Once it is requested, the kit is of no use until its last step.
-func (f Facts) nextWhenDue() string {
+func (f Facts) nextWhenDue() remedy.Remedy {
 	if p := f.dueRequest(); p.Request != "" {
-		return NextWhileWaiting(f.Charter, p, HintFollow)
+		return NextWhileWaiting(f.Charter, p, FollowNetwork())
 	}
-	return HintFollow
+	return remedy.Remedy{Kind: ChangeOperators, Command: FollowNetwork()}
 }
 
 // dueRequest returns the owner's open request for what is due; zero if there is none.
@@ -51,32 +52,32 @@ func (f Facts) dueRequest() holders.Pending {
 }
 
 // nextToFollow is the step for an urgent change. Kit reports that the owner can take it now.
-func (f Facts) nextToFollow() (next string, kit bool) {
+func (f Facts) nextToFollow() (next remedy.Plan, kit bool) {
 	if !f.Status.Voters.Accept() { // no change passes without a quorum
-		return f.StepText(f.Status.NextForBackups(f.Standing)), true
+		return f.planFor(f.Status.NextForBackups(f.Standing)), true
 	}
 	needsMoreThanKeys := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew })
 	if !needsMoreThanKeys { // the alarms of owners, operators and guardians then name the same command
-		return f.StepText(f.Status.NextForVotes(f.Standing)), true
+		return f.planFor(f.Status.NextForVotes(f.Standing)), true
 	}
 	if gone := f.goneOperators(); len(gone) > 0 && len(f.Status.Voters.Lost) == 0 {
-		if next := f.replacementInNetwork(f.Status.BringBackOrReplace(gone)); next != "" {
+		if next := f.replacementInNetwork(f.Status.BringBackOrReplace(gone)); next != nil {
 			return next, false // the server may come back, or be rebuilt
 		}
 	}
 	i := slices.IndexFunc(f.Ends, func(e holders.End) bool { return e.Kind == holders.EndDeparture && len(e.Remedy.Steps) == 0 })
 	if i >= 0 && !slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Leaves }) {
-		return departureNext(f.Ends[i], f.Charter), false // no operator can take over yet
+		return remedy.Plan{departureNext(f.Ends[i], f.Charter)}, false // no operator can take over yet
 	}
 	var waiting []ident.PublicKey
 	for _, i := range f.Due {
 		if i.Urgent && !i.Waits {
-			return HintFollow, true
+			return remedy.Plan{{Kind: ChangeOperators, Command: FollowNetwork()}}, true
 		}
 		waiting = append(waiting, i.Key)
 	}
 	p := requests.PendingFor(f.Cases, f.Charter, waiting...)
-	return NextWhileWaiting(f.Charter, p, HintFollow), p.Request == "" || p.Passed
+	return remedy.Plan{NextWhileWaiting(f.Charter, p, FollowNetwork())}, p.Request == "" || p.Passed
 }
 
 // Urgent reports whether what is due is worth fetching the kit.

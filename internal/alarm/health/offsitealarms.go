@@ -8,8 +8,10 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/local"
 )
 
@@ -25,6 +27,11 @@ const (
 )
 
 const hintCopyNow = "holdfast offsite run"
+
+func copyNow() remedy.Command { return remedy.Command{"offsite", "run"} }
+
+// SeeProvider is the remedy for a bucket that is gone, or refuses its key.
+const SeeProvider remedy.Kind = "see_provider"
 
 // OffsiteKinds lists them.
 func OffsiteKinds() []concern.Kind {
@@ -65,21 +72,22 @@ func HintCopyAnew(r destination.Record) string {
 }
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
-	subject, address := "the off-site copy at "+r.Place(), shell.Quote(r.Address.String())
+	subject := "the off-site copy at " + r.Place()
 	if t == destination.Forked {
-		return critical(OffsiteForked, r.ID, subject+" "+ForkText(r.Fork, now), NextForFork(r).String())
+		return critical(OffsiteForked, r.ID, subject+" "+ForkText(r.Fork, now), "").With(NextForFork(r)...)
 	}
 	if c, differs := ofFriend(r, t, now); differs {
 		return c
 	}
 	switch t {
 	case destination.Harmed:
-		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), NextForHarm(r).String())
+		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), "").With(NextForHarm(r)...)
 	case destination.Unread:
-		return absence(warning(OffsiteStale, r.ID, subject+" may have unseen damage, since runs end before they have read it", nextForUnread(r).String()))
+		return absence(warning(OffsiteStale, r.ID, subject+" may have unseen damage, since runs end before they have read it", "").With(nextForUnread(r)...))
 	case destination.KeyRefused:
-		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text,
-			"make a new key at the provider, then: holdfast offsite add "+address+" --key-file FILE")
+		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text, "").With(remedy.Remedy{
+			Kind: SeeProvider, Text: "make a new key at the provider, then", Command: remedy.Command{"offsite", "add", r.Address.String(), "--key-file", "FILE"},
+		})
 	case destination.LockRunsOut:
 		ends := "end on " + Date(r.LockedUntil, now) + ", and root on this machine can destroy it from then on"
 		if !r.LockedUntil.After(now) {
@@ -91,11 +99,15 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
 		}
 		if r.Full && r.Failure.Cause == destination.OtherCause {
-			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, noRoomHint(r))
+			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "").With(nextForNoRoom(r)...)
 		}
 		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
 	}
-	return absence(warning(OffsiteStale, r.ID, subject+staleText(r, now), prose.Mark(r.Address.IsFolder(), "plug in its disk, then: ")+hintCopyNow))
+	stale := absence(warning(OffsiteStale, r.ID, subject+staleText(r, now), hintCopyNow))
+	if r.Address.IsFolder() {
+		return stale.With(remedy.Remedy{Kind: situation.PlugIn, Text: "plug in its disk, then", Command: copyNow()})
+	}
+	return stale
 }
 
 // absence marks a concern that the next run ends, as on a machine that has been off.

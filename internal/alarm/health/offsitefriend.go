@@ -8,32 +8,50 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 )
 
 // This file words the concerns about a copy at a friend, where they differ from a bucket's. Most steps are his.
 
-// The next steps for a copy at a friend.
+// The remedies for a copy at a friend.
 const (
-	HintFriendLine  = "ask your friend for the line of holdfast offsite keep --new-line, which cuts off any machine that used his last line; then: holdfast offsite add LINE"
-	HintFriendClock = "find out whose clock is wrong, and set it; then: " + hintCopyNow
+	AskForNewLine     remedy.Kind = "ask_for_new_line"
+	AskForAddressLine remedy.Kind = "ask_for_address_line"
+	SendNewLine       remedy.Kind = "send_new_line" // for a friend whose machine calls this one
+	SetClock          remedy.Kind = "set_clock"
+	SwitchOn          remedy.Kind = "switch_on"
+	AllowLongerAway   remedy.Kind = "allow_longer_away"
+	AskToKeep         remedy.Kind = "ask_to_keep"
+	ReplaceCopy       remedy.Kind = "replace_copy"
 )
 
-// HintFriendAway is the step for a friend who has not been reached for long. The argument names him in a command.
-func HintFriendAway(at remote.Address, argument string) string {
-	const first = "ask your friend to switch the machine on; "
-	if _, isCalled := at.Calls(); isCalled {
-		return first + "if this machine's address has changed, this prints a new line for his calls: holdfast offsite add " +
-			shell.Quote(argument) + " --router " + routerOf(at)
+// NextForFriendLine is the step for a line that opens the space no more.
+func NextForFriendLine() remedy.Remedy {
+	return remedy.Remedy{
+		Kind: AskForNewLine, Command: remedy.Command{"offsite", "add", "LINE"},
+		Text: "ask your friend for the line of holdfast offsite keep --new-line, which cuts off any machine that used his last line; then",
 	}
-	return first + "if its address has changed, ask for the line of holdfast offsite keep --address-line, and run: holdfast offsite add LINE"
 }
 
-func routerOf(at remote.Address) string {
-	calls, _ := at.Calls()
-	return shell.Quote(cmp.Or(calls.Router, "off"))
+// NextForFriendClock is the step for clocks that differ too much.
+func NextForFriendClock() remedy.Remedy {
+	return remedy.Remedy{Kind: SetClock, Text: "find out whose clock is wrong, and set it; then", Command: copyNow()}
+}
+
+// NextForFriendAway is the step for a friend who has not been reached for long. The argument names him in a command.
+func NextForFriendAway(at remote.Address, argument string) remedy.Plan {
+	first := remedy.Remedy{Kind: SwitchOn, Text: "ask your friend to switch the machine on"}
+	if calls, isCalled := at.Calls(); isCalled {
+		return remedy.Plan{first, {
+			Kind: SendNewLine, Text: "if this machine's address has changed, this prints a new line for his calls",
+			Command: remedy.Command{"offsite", "add", argument, "--router", cmp.Or(calls.Router, "off")},
+		}}
+	}
+	return remedy.Plan{first, {
+		Kind: AskForAddressLine, Text: "if its address has changed, ask for the line of holdfast offsite keep --address-line, and run",
+		Command: remedy.Command{"offsite", "add", "LINE"},
+	}}
 }
 
 // HintFriendHostName is the step that keeps a friend's address valid.
@@ -68,9 +86,11 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 		whose = "this machine's"
 	}
 	c := warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer: it is off, or "+whose+" address has changed",
-		HintFriendAway(r.Address, r.Address.String()))
+		"").With(NextForFriendAway(r.Address, r.Address.String())...)
 	if r.AwayPatience() == destination.FriendPatience {
-		c.Next += "; if it is often off: holdfast offsite add " + shell.Quote(r.Address.String()) + " --overdue-after 17d --no-copy"
+		c = c.With(append(c.Plan(), remedy.Remedy{
+			Kind: AllowLongerAway, Text: "if it is often off", Command: remedy.Command{"offsite", "add", r.Address.String(), "--overdue-after", "17d", "--no-copy"},
+		})...)
 	}
 	if r.Attempt.Before(r.Due()) || now.Sub(r.Failure.Since) < concern.Patience {
 		return absence(c)
@@ -78,10 +98,12 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 	return c
 }
 
-// HintFriendGone is the step for a copy that a friend no longer keeps, or soon will not.
-func HintFriendGone(r destination.Record) string {
-	return fmt.Sprintf("ask your friend about it; if he keeps this space after all: %s; otherwise add another copy, "+
-		"and then: holdfast offsite remove %.8s", hintCopyNow, r.ID)
+// NextForFriendGone is the step for a copy that a friend no longer keeps, or soon will not.
+func NextForFriendGone(r destination.Record) remedy.Plan {
+	return remedy.Plan{
+		{Kind: AskToKeep, Text: "ask your friend about it; if he keeps this space after all", Command: copyNow()},
+		{Kind: ReplaceCopy, Text: "otherwise add another copy, and then", Command: remedy.Command{"offsite", "remove", fmt.Sprintf("%.8s", r.ID)}},
+	}
 }
 
 // ofFriend reports whether a trouble has words of its own at a friend.
@@ -90,16 +112,16 @@ func ofFriend(r destination.Record, t destination.Trouble, now time.Time) (_ con
 	switch {
 	case !r.Address.IsFriend():
 	case t == destination.KeyRefused:
-		return critical(OffsiteRefused, r.ID, subject+" gets no new data and no new locks: "+r.Failure.Text, HintFriendLine), true
+		return critical(OffsiteRefused, r.ID, subject+" gets no new data and no new locks: "+r.Failure.Text, "").With(NextForFriendLine()), true
 	case t == destination.Failing && (r.IsGone() || r.HasEnded(now)):
 		why := r.Failure.Text
 		if !r.IsGone() {
 			why = "your friend's notice has run out"
 		}
-		return critical(OffsiteFailing, r.ID, subject+" cannot be relied on: "+why, HintFriendGone(r)), true
+		return critical(OffsiteFailing, r.ID, subject+" cannot be relied on: "+why, "").With(NextForFriendGone(r)...), true
 	case t == destination.Failing && !r.Ends.IsZero():
 		return warning(OffsiteFailing, r.ID, "your friend has given notice: "+subject+" gets no new data, and is deleted on "+Date(r.Ends, now),
-			HintFriendGone(r)), true
+			"").With(NextForFriendGone(r)...), true
 	case t == destination.Overdue && isAway:
 		return ofUnreached(r, subject, now), true
 	}

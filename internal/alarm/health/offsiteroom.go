@@ -63,12 +63,12 @@ func NextForFullFriend(r destination.Record) remedy.Plan {
 			Command: remedy.Command{"offsite", "run", fmt.Sprintf("%.8s", r.ID), "--free-now", "--phrase-file", "KIT"}})
 }
 
-// noRoomHint is the next step for a copy that has no room.
-func noRoomHint(r destination.Record) string {
+// nextForNoRoom is the next step for a copy that has no room.
+func nextForNoRoom(r destination.Record) remedy.Plan {
 	if r.Address.IsFriend() {
-		return NextForFullFriend(r).String()
+		return NextForFullFriend(r)
 	}
-	return NextForFullDisk(r.Address).String()
+	return NextForFullDisk(r.Address)
 }
 
 // ofRoom warns of a friend's space before it is full.
@@ -79,11 +79,11 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 	s, place := r.Space, r.Place()
 	if s.IsNearlyFull() {
 		subject := fmt.Sprintf("the space at %s is nearly full: %s of %s are used", place, prose.FormatSize(s.Used), prose.FormatSize(s.Limit))
-		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, destination.WithSecond(r.Counted()))).String()))
+		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, "").With(moreRoom(s, max(s.Used, destination.WithSecond(r.Counted())))...))
 	}
 	if destination.LacksRoomForSecond(r.Counted(), s.Offer) {
 		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs room for a second copy",
-			AskForOffer(destination.WithSecond(r.Counted())).String())
+			"").With(AskForOffer(destination.WithSecond(r.Counted())))
 		c.Key = r.ID
 		all = append(all, c)
 	}

@@ -17,7 +17,8 @@ func (f Facts) ofVotes() []concern.Concern {
 	if len(v.Lost) == 0 {
 		return nil
 	}
-	return []concern.Concern{f.inOwnWords(warning(VotesLost, "", v.Names()+"; "+UntilStuck(v), f.StepText(f.Status.NextForVotes(f.Standing))))}
+	c := warning(VotesLost, "", v.Names()+"; "+UntilStuck(v), "").With(f.planFor(f.Status.NextForVotes(f.Standing))...)
+	return []concern.Concern{f.inOwnWords(c)}
 }
 
 // ofOperators lists the operators that do not do their part. The others make up for that, so a route hears of it
@@ -25,12 +26,12 @@ func (f Facts) ofVotes() []concern.Concern {
 func (f Facts) ofOperators() (all []concern.Concern) {
 	for _, name := range f.Silent() {
 		if !slices.ContainsFunc(f.Status.Voters.Lost, func(m replica.LostMember) bool { return m.Name == name }) {
-			next := f.StepText(f.Status.BringBackOrReplace([]string{name}))
+			next := f.planFor(f.Status.BringBackOrReplace([]string{name}))
 			fault := "does not answer"
 			if refused := f.Refused().Among(name); len(refused) > 0 {
 				fault = "answers but refuses: " + refused[0].Reason
 			}
-			all = append(all, warning(OperatorAway, name, "operator "+name+" of vault "+f.Name+" "+fault, next))
+			all = append(all, warning(OperatorAway, name, "operator "+name+" of vault "+f.Name+" "+fault, "").With(next...))
 		}
 	}
 	if names := f.Standing.Unproved; len(names) > 0 {

@@ -70,7 +70,7 @@ func (f Facts) reportedWithRelief() []concern.Concern {
 	all := slices.Clone(f.Reported)
 	for i, c := range all {
 		if c.Kind == bucketview.GatewayFull && c.Next != "" {
-			all[i].Next = withPartialDrains(f.Status.Capacity, remedy.Plan{{Text: c.Next}}).String()
+			all[i] = c.With(withPartialDrains(f.Status.Capacity, c.Plan())...)
 		}
 	}
 	return all

@@ -12,7 +12,7 @@ const RoomLow concern.Kind = "room_low"
 
 // The ways to more room in a network.
 const (
-	AddServer  remedy.Kind = "add_server"
+	AddServer  remedy.Kind = "add_capacity"
 	HandOver   remedy.Kind = "hand_over"
 	AwaitSpace remedy.Kind = "await_space"
 	RaiseQuota remedy.Kind = "raise_quota"
@@ -60,7 +60,7 @@ func (f Facts) ofRoom() []concern.Concern {
 	if !f.ShowsRoom() || !room.Low() || !f.Status.Room.Enough() {
 		return nil
 	}
-	c := warning(RoomLow, "", "the vault is nearly full: "+RoomText(room), NextForRoom(room).String())
+	c := warning(RoomLow, "", "the vault is nearly full: "+RoomText(room), "").With(NextForRoom(room)...)
 	c.Wait = waitIf(len(f.Silent()) > 0)
 	return []concern.Concern{c}
 }

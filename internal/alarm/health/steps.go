@@ -1,9 +1,9 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
 
+	"holdfast/internal/remedy"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
@@ -19,8 +19,14 @@ const (
 func StepText(s status.Step) string { return Facts{}.StepText(s) }
 
 // StepText words a step for this vault.
-func (f Facts) StepText(s status.Step) string {
-	return cmp.Or(f.replacementInNetwork(s), f.withRelief(s, f.Store.Plan(s)).String())
+func (f Facts) StepText(s status.Step) string { return f.planFor(s).String() }
+
+// planFor returns the remedies that carry out a step in this vault.
+func (f Facts) planFor(s status.Step) remedy.Plan {
+	if plan := f.replacementInNetwork(s); plan != nil {
+		return plan
+	}
+	return f.withRelief(s, f.Store.Plan(s))
 }
 
 // UntilStuck says how many more members may lose their votes.

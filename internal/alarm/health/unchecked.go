@@ -51,7 +51,7 @@ func (f Facts) ofUnchecked() []concern.Concern {
 		return nil
 	}
 	why, next := f.explain(cause)
-	c := warning(Blind, "", fmt.Sprintf("cannot check %s in vault %s: %s", strings.Join(parts, ", nor "), f.Name, why), next)
+	c := warning(Blind, "", fmt.Sprintf("cannot check %s in vault %s: %s", strings.Join(parts, ", nor "), f.Name, why), "").With(next...)
 	if f.Unchecked[PartRequests] != nil {
 		c.Severity = concern.Critical
 		if !f.hasData() {
@@ -65,32 +65,32 @@ func (f Facts) ofUnchecked() []concern.Concern {
 // hintNetwork is the step when no operator may have answered.
 const hintNetwork = "check this machine's network, and ask the operators whether their nodes run; then: holdfast watch --once"
 
-// orCopies words the remedies for a vault that cannot be read.
-func (f Facts) orCopies(plan ...remedy.Remedy) string {
-	return situation.WithCopies(plan, f.Store.Leads()).String()
+// orCopies returns the remedies for a vault that cannot be read.
+func (f Facts) orCopies(plan ...remedy.Remedy) remedy.Plan {
+	return situation.WithCopies(plan, f.Store.Leads())
 }
 
 // explain says in the owner's words why a check has failed, and what to do.
-func (f Facts) explain(cause error) (why, next string) {
+func (f Facts) explain(cause error) (why string, next remedy.Plan) {
 	switch {
 	case errors.Is(cause, replica.ErrNoRight):
 		return "this machine was revoked, or its grant has ended",
-			"holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
+			remedy.Plan{{Text: "holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"}}
 	case f.Store.Alone && f.Store.HasFault(), (f.Store.Alone || f.Store.Elsewhere) && errors.Is(cause, poll.ErrNetwork):
 		why, plan := f.Store.Unreachable(cause)
 		if f.Standing.Answers == 0 {
 			return why, f.orCopies(plan...)
 		}
-		return why, plan.String()
+		return why, plan
 	case !errors.Is(cause, poll.ErrNetwork):
 		text := f.either(failure.Text(cause), failure.RewordForDisks(cause.Error(), cause))
-		return failure.Shorten(prose.Gist(text), 300), "fix that cause, then: holdfast watch --once"
+		return failure.Shorten(prose.Gist(text), 300), remedy.Plan{{Text: "fix that cause, then: holdfast watch --once"}}
 	case denial.In(cause):
 		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(remedy.Remedy{Text: denial.Next(cause)})
 	case f.Standing.Answers == 0:
 		return "too few of its operators answer", f.orCopies(remedy.Remedy{Text: hintNetwork + f.WatchFlags})
 	case len(f.Standing.Silent) > 0:
-		return "too few of its operators answer", f.StepText(f.Status.BringBack(f.Standing.Silent))
+		return "too few of its operators answer", f.planFor(f.Status.BringBack(f.Standing.Silent))
 	}
-	return "too few of its operators answer", hintRetry
+	return "too few of its operators answer", remedy.Plan{{Text: hintRetry}}
 }

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/failure"
@@ -58,7 +59,8 @@ func (f Facts) damagedFolders() []string {
 
 func (f Facts) headline() concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
-	c := concern.Concern{Next: f.StepText(st.Next(f.Standing))}
+	next := f.planFor(st.Next(f.Standing))
+	c := concern.Concern{}.With(next...)
 	switch f.Verdict() {
 	case status.VerdictSafe:
 		return concern.Concern{Subject: SafeLabel(st) + vault + " is whole; " + Margin(st)}
@@ -67,18 +69,18 @@ func (f Facts) headline() concern.Concern {
 	case status.VerdictEmpty:
 		c.Subject = "nothing is stored yet in " + vault
 	case status.VerdictUnknown:
-		return f.unknown(c.Next)
+		return f.unknown(next)
 	case status.VerdictDeleted:
-		return f.allDeleted(c.Next)
+		return f.allDeleted(next)
 	case status.VerdictLost:
-		return f.unreadable(c.Next)
+		return f.unreadable(next)
 	case status.VerdictMissing:
-		return f.atRisk(c.Next)
+		return f.atRisk(next)
 	case status.VerdictNoBackups:
-		c = critical(NoBackups, "", notSafe+f.whyNoBackups(), c.Next)
+		c = critical(NoBackups, "", notSafe+f.whyNoBackups(), "").With(next...)
 		c.Wait = waitIf(f.awaitsAnswers() && st.Voters.MayLose() >= 0 || st.Frozen > 0)
 	default:
-		c = critical(DataDamaged, "", notSafe+"some data of "+vault+" may be damaged", c.Next)
+		c = critical(DataDamaged, "", notSafe+"some data of "+vault+" may be damaged", "").With(next...)
 		c.Wait = waitIf(f.Verdict() == status.VerdictDoubtful && f.awaitsAnswers() && !st.Depleted)
 	}
 	return c
@@ -90,20 +92,20 @@ func (f Facts) awaitsAnswers() bool {
 }
 
 // unreadable tells data that is lost from data that is out of reach, or is only in a copy.
-func (f Facts) unreadable(next string) concern.Concern {
+func (f Facts) unreadable(next remedy.Plan) concern.Concern {
 	st, data := f.Status, notSafe+"some data of vault "+f.Name
 	from := f.goneFrom()
 	switch {
 	case st.Gone == 0 && (f.awaitsAnswers() || st.Report.LostCount > 0):
-		c := critical(DataOutOfReach, "", data+" cannot be read now", next)
+		c := critical(DataOutOfReach, "", data+" cannot be read now", "").With(next...)
 		c.Wait = waitIf(f.awaitsAnswers())
 		return c
 	case st.Gone > 0 && !st.IsLost():
-		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+", but "+InCopy(st), next)
+		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+", but "+InCopy(st), "").With(next...)
 	case st.Gone > 0 && st.CopiesUnseen, len(st.Rescue.Leads) > len(f.Copies): // some copy was not counted
-		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), next)
+		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), "").With(next...)
 	}
-	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), next)
+	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), "").With(next...)
 }
 
 // goneFrom names the places that answer, and have lost shards; empty if there are none.
@@ -129,13 +131,13 @@ func InCopy(st status.Status) string {
 	return "the off-site copy at " + r.From[0].Place() + has + prose.Mark(isPart, " some of") + " it"
 }
 
-func (f Facts) atRisk(next string) concern.Concern {
+func (f Facts) atRisk(next remedy.Plan) concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
 	text := "all of " + vault + " can be read, but too much spare data is missing; " + Margin(st)
 	if doubt := st.Buckets.Doubt(); doubt != nil {
 		text = vault + " lacks spare data, and " + failure.Text(doubt)
 	}
-	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible"), next)
+	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible"), "").With(next...)
 	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups() && !f.lacksRoom()))
 	return c
 }
@@ -153,9 +155,9 @@ func (f Facts) whyNoBackups() string {
 	return RefusesBackups(f.Status)
 }
 
-func (f Facts) unknown(next string) concern.Concern {
+func (f Facts) unknown(next remedy.Plan) concern.Concern {
 	findings := f.Status.Findings(f.Standing)
-	c := critical(Blind, "", "", next)
+	c := critical(Blind, "", "", "").With(next...)
 	c.Wait = concern.Patience
 	switch {
 	case DoubtsBuckets(findings):
@@ -178,7 +180,7 @@ func (f Facts) unknown(next string) concern.Concern {
 // bucketsHidden is the lasting verdict of a device that may not read. It must not hide that backups have stopped.
 func (f Facts) bucketsHidden(c concern.Concern) concern.Concern {
 	if f.Status.AcceptsBackups() {
-		return warning(BucketsHidden, "", c.Subject, c.Next)
+		return warning(BucketsHidden, "", c.Subject, "").With(c.Plan()...)
 	}
 	c.Kind, c.Wait = NoBackups, waitIf(f.awaitsAnswers())
 	return c

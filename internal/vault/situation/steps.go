@@ -108,12 +108,16 @@ func Where(servers []status.Server) string {
 	return prose.Mark(len(hosts) > 0, " ("+prose.Some(hosts)+")")
 }
 
-// IfGoneForGood begins the words of a step that replaces a member. It first names the ways that spend no replacement.
-func IfGoneForGood(s status.Step) string {
-	rebuild := remedy.Command{"node", "resume", "--new-volume", "--operator", "FILE"}
-	return bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + rebuild.String() +
-		"; if " + toReplace(s) + " is gone for good, "
+// Revive returns the ways to a member that spend no replacement. Its command rebuilds a server from its saved keys.
+func Revive(s status.Step) remedy.Remedy {
+	return remedy.Remedy{
+		Kind: KindOf(status.StepBringBack), Names: s.Names, Command: remedy.NewVolume("").Command,
+		Text: bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + remedy.Here,
+	}
 }
+
+// IfGoneForGood begins the words of a step that replaces a member. It follows Revive.
+func IfGoneForGood(s status.Step) string { return "if " + toReplace(s) + " is gone for good, " }
 
 func toReplace(s status.Step) string {
 	if len(s.Names) == 0 {
@@ -124,8 +128,9 @@ func toReplace(s status.Step) string {
 
 // orReplace ends with the way to another operator that this vault allows.
 func orReplace(s status.Step) (string, remedy.Command) {
+	first := Revive(s).String() + "; " + IfGoneForGood(s)
 	if s.Irreplaceable {
-		return IfGoneForGood(s) + "the owner runs {command}, since this vault refuses to replace it", remedy.Command{"vault", "move"}
+		return first + "the owner runs {command}, since this vault refuses to replace it", remedy.Command{"vault", "move"}
 	}
-	return IfGoneForGood(s) + "the owner runs", ChangeVault("--replace", toReplace(s)+"=NEW")
+	return first + "the owner runs", ChangeVault("--replace", toReplace(s)+"=NEW")
 }

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
+	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/format/terms"
@@ -20,6 +21,14 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/status"
 )
+
+// Outcome is what a command has reported as wrong, with the remedies that its hints word. A caller in the same
+// process reads it after the command has ended.
+type Outcome struct {
+	Verdict  concern.Concern   // the first line of status
+	Concerns []concern.Concern // of status
+	Failure  error             // see exit.PlanOf
+}
 
 // WithAdvice gives the failures of a command, and of all below it, the hints that depend on the state
 // of the vault that it opened last. Causes has those that depend on the error alone.

@@ -49,6 +49,8 @@ type App struct {
 	ListRead bool // a list has used up standard input
 	Reported bool // an exit code was chosen and said by the verb itself
 
+	Outcome Outcome // what the command has reported
+
 	Listing string // if not empty, warnings and hints name this command in place of holdfast snapshots, which needs the nodes
 
 	CheckOnly bool // stop before the vault is opened: see ErrChecked

@@ -139,6 +139,7 @@ func (a *App) Buffered(run func()) {
 
 // Fail says what went wrong in two lines, and returns the exit code.
 func (a *App) Fail(err error) int {
+	a.Outcome.Failure = err
 	e := exit.Explain(err)
 	e.Exit.Code = a.exitCode(e.Exit)
 	if a.Reported {

@@ -158,7 +158,7 @@ func ExplainReading(err error, at remote.Address) error {
 	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Config, "ask the friend what holdfast offsite keep shows; if the copy is gone, use another one")
 	case errors.Is(err, remote.ErrClock):
-		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
+		return exit.WithRemedy(err, exit.Clock, health.NextForFriendClock())
 	}
 	return nil
 }

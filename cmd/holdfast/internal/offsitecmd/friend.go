@@ -61,10 +61,10 @@ func (a *adding) completeFriend(ctx context.Context, c offsite.Config, wanted *o
 		wanted.Line, err = a.askLine(ctx, wanted.Address)
 	}
 	if err != nil {
-		return exit.WithHint(err, exit.Usage, health.HintFriendLine)
+		return exit.WithRemedy(err, exit.Usage, health.NextForFriendLine())
 	}
 	if wanted.Line.Reads() {
-		return exit.WithHint(errors.New("that line only lets a copy be read"), exit.Usage, health.HintFriendLine)
+		return exit.WithRemedy(errors.New("that line only lets a copy be read"), exit.Usage, health.NextForFriendLine())
 	}
 	if wanted.Line.Text != "" { // it has his newest address
 		wanted.Address = wanted.Line.Address
@@ -162,18 +162,18 @@ func explainFriend(err error, at remote.Address) error {
 	if !at.IsFriend() {
 		return nil
 	}
-	gone := health.HintFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at)}})
+	gone := health.NextForFriendGone(destination.Record{Settings: destination.Settings{ID: offsite.IDOf(at)}})
 	switch {
 	case errors.Is(err, remote.ErrRefused):
-		return exit.WithHint(err, exit.NoRight, health.HintFriendLine)
+		return exit.WithRemedy(err, exit.NoRight, health.NextForFriendLine())
 	case errors.Is(err, remote.ErrNoCredentials), errors.Is(err, offsite.ErrNoLine):
-		return exit.WithHint(err, exit.Config, health.HintFriendLine)
+		return exit.WithRemedy(err, exit.Config, health.NextForFriendLine())
 	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrNotice), remote.IsDiskless(err):
-		return exit.WithHint(err, exit.Config, gone)
+		return exit.WithRemedy(err, exit.Config, gone...)
 	case errors.Is(err, remote.ErrClock):
-		return exit.WithHint(err, exit.Clock, health.HintFriendClock)
+		return exit.WithRemedy(err, exit.Clock, health.NextForFriendClock())
 	case offsite.IsAway(err):
-		return exit.WithHint(err, exit.Network, health.HintFriendAway(at, fromcopy.Known().At(at).Argument()))
+		return exit.WithRemedy(err, exit.Network, health.NextForFriendAway(at, fromcopy.Known().At(at).Argument())...)
 	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
 		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
 	}

@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/local"
 )
 
@@ -96,17 +97,17 @@ func explain(err error, at remote.Address) error {
 	case fromcopy.ExplainProvider(err) != nil:
 		return fromcopy.ExplainProvider(err)
 	case errors.Is(err, remote.ErrRefused):
-		return exit.WithHint(err, exit.NoRight, "check the key and its rights at the provider, then give it with --key-file")
+		return exit.WithRemedy(err, exit.NoRight, remedy.Remedy{Kind: health.SeeProvider, Text: "check the key and its rights at the provider, then give it with --key-file"})
 	case errors.Is(err, remote.ErrNoCredentials):
 		return exit.WithHint(err, exit.Config, "give the key: "+again+" --key-file FILE")
 	case errors.Is(err, remote.ErrNoBucket):
-		return exit.WithHint(err, exit.Config, "check the address, or make the bucket at the provider, with object lock enabled")
+		return exit.WithRemedy(err, exit.Config, remedy.Remedy{Kind: health.SeeProvider, Text: "check the address, or make the bucket at the provider, with object lock enabled"})
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithHint(err, exit.Clock, "set this machine's clock, and run the command again")
 	case errors.Is(err, remote.ErrAway) && !at.IsFolder():
 		return exit.WithHint(err, exit.Network, "check the address and this machine's connection, or try again later")
 	case errors.Is(err, remote.ErrAway), errors.Is(err, offsite.ErrUnmounted):
-		return exit.WithHint(err, exit.Failed, "plug in the disk and mount it, then run the command again")
+		return exit.WithRemedy(err, exit.Failed, remedy.Remedy{Kind: situation.PlugIn, Text: "plug in the disk and mount it, then run the command again"})
 	case errors.Is(err, offsite.ErrInVolume):
 		return exit.WithHint(err, exit.Usage, "give a folder on another disk")
 	case errors.Is(err, offsite.ErrNameTaken):

@@ -75,6 +75,7 @@ func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics 
 		f.Unread = announce.WithVisitorsNews(ctx, a, s, f.Unread)
 	}
 	view := viewOf(f)
+	a.Outcome.Verdict, a.Outcome.Concerns = f.Headline(), view.concerns
 	view.space = space.OfDisks(ctx, s.Home.Dir, f.Disks)
 	failed := printStatus(ctx, a, s, view, verbose)
 	if metrics != "" {

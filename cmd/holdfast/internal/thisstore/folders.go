@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/node/ownstore"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/situation"
@@ -160,7 +161,8 @@ func explain(err error) error {
 		return exit.WithHint(err, exit.Config, "nothing was changed; use only the folders of one side here; "+
 			"to read the other, run holdfast recover --store DIR with another "+cli.EnvHome)
 	case errors.Is(err, ownstore.ErrAbsent), errors.Is(err, ownstore.ErrSuperseded):
-		return exit.WithHint(err, exit.Network, "mount the disk, and run the command again; if it is dead: holdfast store replace OLD NEW --phrase-file KIT")
+		return exit.WithRemedy(err, exit.Network, remedy.Remedy{Kind: situation.PlugIn, Text: "mount the disk, and run the command again"},
+			situation.Replace("if it is dead", "OLD", "NEW"))
 	case errors.Is(err, diskwait.ErrHung):
 		return exit.WithHint(err, exit.Network, "check that disk's cable or its server, and run the command again")
 	case errors.Is(err, ownstore.ErrForeign):

@@ -121,7 +121,7 @@ func (r *following) pending(ctx context.Context) holders.Pending {
 }
 
 func (r *following) nextWithoutGuardians(ctx context.Context) string {
-	next := health.NextWhileWaiting(r.session.Charter(), r.pending(ctx), health.HintFollow)
+	next := health.NextWhileWaiting(r.session.Charter(), r.pending(ctx), health.FollowNetwork()).String()
 	isRefusedNewcomer := func(s follow.Step) bool { return s.Kind == follow.Arrives && s.Outcome == follow.NeedsGuardians }
 	if slices.ContainsFunc(r.plan().Steps, isRefusedNewcomer) {
 		next += "; " + health.NextForOwnServer().String()
