@@ -15,8 +15,8 @@ import (
 type status struct {
 	Safe           bool
 	Verdict        string
-	AcceptsBackups bool `json:"accepts_backups"`
-	Concerns       []struct{ Kind, Severity, Subject, Next string }
+	AcceptsBackups bool                                             `json:"accepts_backups"`
+	Concerns       []struct{ Kind, Severity, Subject, Next string } // only for the log
 	Offsite        []struct {
 		Address, Text         string
 		Survives, Uncommitted bool

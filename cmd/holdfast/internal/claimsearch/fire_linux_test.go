@@ -67,7 +67,7 @@ func (w *world) startAgain(c *offsite) {
 	first := w.newInvoice()
 	from, done := c.open()
 	r := w.succeed(w.run(slices.Concat(
-		[]string{"setup", w.shop(), "--store", w.newStoreDisk().at, "--phrase-file", w.kit(), "--from-offsite"}, from[1:], answers("setup"))...))
+		[]string{"setup", w.shop(), "--store", w.newStoreDisk().at, "--phrase-file", w.kit(), "--from-offsite"}, from[1:], answers([]string{"setup"}))...))
 	done()
 	w.acknowledge(first)
 	w.switchOn()

@@ -28,7 +28,7 @@ func (t trial) askHeir() {
 		if r.code == 0 || r.code == exit.Unread.Code {
 			continue
 		}
-		saving := acceptsLoss.Split(troubleOf(t.world, r).hint, 2)[0]
+		saving := acceptsLoss.Split(r.reported.Failure.Plan.String(), 2)[0]
 		for _, c := range t.offsite {
 			t.followToCopy(heir, target, saving, c)
 		}

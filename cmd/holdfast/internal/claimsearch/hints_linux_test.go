@@ -9,6 +9,10 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/internal/remedy"
+	"holdfast/internal/vault/situation"
 )
 
 const (
@@ -17,42 +21,18 @@ const (
 	mostRounds  = 12 // of three hours each; a silent holder gets a day
 )
 
-// trouble is what the owner reads. The zero value is none.
-type trouble struct{ subject, hint string }
-
-func (t trouble) String() string { return t.subject + "; next: " + t.hint }
-
-// advice is one kind of step that a hint can name. Follow reports false if the owner cannot take it. Otherwise it
-// returns the result of the command that it has run, if any.
-type advice struct {
-	pattern string
-	follow  func(w *world, t trouble, match []string) (result, bool)
+// trouble is what the owner reads, and the command that has printed it. The zero value is none.
+type trouble struct {
+	clitest.Advice
+	args []string
 }
 
-// allAdvice is in the order in which the owner tries it: what is harmless comes first.
-func allAdvice() []advice {
-	return []advice{
-		{`holdfast offsite run (\S+) --other-branch show`, (*world).keepBranch},
-		{`plug in|mount the disk|bring back|at the provider|gone for good|when more (nodes|operators)`, (*world).bringBack},
-		{`ask your friend to switch the machine on`, ofKeeper((*keeper).switchOn)},
-		{`line of holdfast offsite keep (--address-line|--new-line).* holdfast offsite add LINE`, ofKeeper((*keeper).sendLine)},
-		{`more room: holdfast offsite keep --offer`, ofKeeper((*keeper).offerMore)},
-		{`whose clock is wrong, and set it; then: (holdfast offsite run)`, ofKeeper((*keeper).setClock)},
-		{`if he keeps this space after all: (holdfast offsite run)`, ofKeeper((*keeper).replaceDisk)},
-		{`add another copy, and then: (holdfast offsite remove.*)`, ofKeeper((*keeper).giveUp)},
-		{`read-only`, (*world).remount},
-		{`delete other files|make room there|free space there|for more space`, (*world).deleteFilms},
-		{`while it rebuilds|time to repair`, (*world).wait},
-		{`run holdfast serve s3`, (*world).commitWrites},
-		{`delete the damaged snapshots`, (*world).deleteDamaged},
-		{`(\S+) is in the way; move it aside, or delete it`, (*world).deleteFolder},
-		{`another path now: (holdfast store add DIR)`, (*world).typeIfMoved},
-		{`(holdfast (?:offsite (?:run|add|remove)|check|backup).*)`, (*world).typeIn},
-		{`gone for good: (holdfast vault move.*)`, (*world).typeIn},
-		{`use it (?:t?here): (holdfast store add.*)`, (*world).typeIn},
-		{`(holdfast (?:store replace|setup|vault change|vault move).*)`, (*world).typeIn},
-		{`(holdfast store add.*)`, (*world).typeIn},
-	}
+func (t trouble) exists() bool { return t.Subject != "" }
+
+// step is one remedy for a trouble.
+type step struct {
+	remedy.Remedy
+	trouble trouble
 }
 
 // printedCommand matches a command with its flags, placeholders, IDs and addresses, and the words that join it to another one.
@@ -60,10 +40,11 @@ var printedCommand = regexp.MustCompile(`^holdfast ((?:offsite|store|vault) [a-z
 	`((?: (?:--vault [\w-]+|--[a-z-]+|[A-Z]{3,}\b|[0-9a-f]{8}\b|friend-[0-9a-f]+\b|'?(?:/|s3:|friend:)[^\s;,']*[^\s;,'.:]'?))*)( && |; then: )?`)
 
 // answers returns the flags that stand for the owner's answers on a terminal.
-func answers(verb string) []string {
-	switch verb {
-	case "setup":
+func answers(args []string) []string {
+	if args[0] == "setup" {
 		return []string{"--yes", "--no-schedule", "--no-notify"}
+	}
+	switch strings.Join(args[:min(2, len(args))], " ") {
 	case "store add", "store replace", "vault change", "vault move", "offsite add":
 		return []string{"--yes"}
 	}
@@ -75,8 +56,10 @@ func (w *world) followHints(readable []*item) bool {
 	w.logf("== the owner follows the hints")
 	w.owed = readable
 	seen := map[string]int{}
-	for t, steps := w.trouble(), 0; t != (trouble{}); steps++ {
-		if seen[t.hint]++; seen[t.hint] > mostRepeats || steps == mostSteps {
+	for t, steps := w.trouble(), 0; t.exists(); steps++ {
+		hint := t.Plan.String()
+		seen[hint]++
+		if seen[hint] > mostRepeats || steps == mostSteps {
 			w.found("the hints do not end the trouble: %s", t)
 			return false
 		}
@@ -87,7 +70,7 @@ func (w *world) followHints(readable []*item) bool {
 			return false
 		}
 		w.followSuggestions(w.heard[min(before, len(w.heard)):]...)
-		if t = troubleOf(w, r); t == (trouble{}) {
+		if t = troubleOf(r); !t.exists() {
 			t = w.trouble()
 		}
 	}
@@ -98,25 +81,28 @@ func (w *world) followHints(readable []*item) bool {
 	return true
 }
 
+// follow takes the first step that the owner can take.
 func (w *world) follow(t trouble) (result, bool) {
-	for _, a := range allAdvice() {
-		if match := regexp.MustCompile(a.pattern).FindStringSubmatch(t.String()); match != nil {
-			if r, followed := a.follow(w, t, match); followed {
-				return r, true
+	all := ways()
+	all[""] = firstOf((*world).remount, (*world).typeNamed, (*world).askStatus)
+	for _, r := range t.Plan {
+		if take := all[r.Kind]; take != nil {
+			if ended, followed := take(w, step{r, t}); followed {
+				return ended, true
 			}
 		}
 	}
-	w.found("the hint is unknown, or names no step that the owner can take: %s", t)
+	w.found("the hint names no step that the owner can take: %s", t)
 	return result{}, false
 }
 
 // trouble returns the first thing that is wrong with the status, a backup or the copies.
 func (w *world) trouble() trouble {
-	if t := w.troubleOfStatus(); t != (trouble{}) {
+	if t := w.troubleOfStatus(); t.exists() {
 		return t
 	}
 	if _, saved := w.backUp(); saved.code != 0 {
-		return troubleOf(w, saved)
+		return troubleOf(saved)
 	}
 	if len(w.offsite) == 0 {
 		return trouble{}
@@ -125,41 +111,31 @@ func (w *world) trouble() trouble {
 	if k := w.keeper(); k != nil && r.code == 0 && !strings.Contains(r.text(), k.known+": complete as of") {
 		r = w.run("offsite", "run", k.known) // a friend who is away fails only a run that names him
 	}
-	return troubleOf(w, r)
+	return troubleOf(r)
 }
 
 func (w *world) troubleOfStatus() trouble {
 	w.switchOn()
 	st, r := w.status()
-	if r.code == 0 && st.Verdict == "safe" {
+	switch {
+	case r.code == 0 && st.Verdict == "safe":
 		return trouble{}
-	} else if r.code == 0 { // spare data is missing, and only the text has a next step
-		line, _, _ := strings.Cut(w.run("status").out, "\n")
-		subject, hint, _ := strings.Cut(line, "; next: ")
-		if hint == "" && strings.Contains(line, "every byte is there") { // it was repaired just now
-			return trouble{}
-		}
-		return trouble{subject, hint}
+	case r.code == 0: // spare data is missing, which is no concern
+		return trouble{r.reported.Verdict, r.args}
+	case len(r.reported.Concerns) > 0:
+		return trouble{r.reported.Concerns[0], r.args}
 	}
-	if len(st.Concerns) > 0 {
-		return trouble{st.Concerns[0].Subject, st.Concerns[0].Next}
-	}
-	return troubleOf(w, r)
+	return troubleOf(r)
 }
 
-// troubleOf returns the error of a command with its hint.
-func troubleOf(w *world, r result) trouble {
+// troubleOf returns the error of a command with its remedies.
+func troubleOf(r result) trouble {
 	if r.code == 0 {
 		return trouble{}
 	}
-	for _, m := range messages[struct {
-		Error struct{ Message, Hint string }
-	}](w, r, "exit_error") {
-		return trouble{m.Error.Message, m.Error.Hint}
-	}
-	said := strings.Join(strings.Fields(r.said), " ")
-	subject, hint, _ := strings.Cut(said[max(0, strings.LastIndex(said, "error: ")):], " hint: ")
-	return trouble{fmt.Sprintf("%s ends with %d: %s", r.args[0], r.code, subject), hint}
+	t := trouble{r.reported.Failure, r.args}
+	t.Subject = fmt.Sprintf("%s ends with %d: %s", r.args[0], r.code, cmp.Or(t.Subject, r.text()))
+	return t
 }
 
 func (w *world) places() (all []place) {
@@ -173,8 +149,8 @@ func (w *world) places() (all []place) {
 }
 
 // bringBack returns what is away and named. If nothing is named, it returns all that is away.
-func (w *world) bringBack(t trouble, _ []string) (result, bool) {
-	meant := those(w.places(), func(p place) bool { return strings.Contains(t.String(), p.name()) })
+func (w *world) bringBack(s step) (result, bool) {
+	meant := those(w.places(), func(p place) bool { return strings.Contains(s.trouble.String(), p.name()) })
 	if len(meant) == 0 {
 		meant = w.places()
 	}
@@ -187,8 +163,8 @@ func (w *world) bringBack(t trouble, _ []string) (result, bool) {
 	return result{}, len(meant) > 0
 }
 
-func (w *world) remount(t trouble, _ []string) (result, bool) {
-	meant := those(w.after().holders, func(d *disk) bool { return d.isReadOnly && strings.Contains(t.String(), d.at) })
+func (w *world) remount(s step) (result, bool) {
+	meant := those(w.after().holders, func(d *disk) bool { return d.isReadOnly && strings.Contains(s.trouble.String(), d.at) })
 	for _, d := range meant {
 		w.switchOff()
 		d.setReadOnly(false)
@@ -196,32 +172,33 @@ func (w *world) remount(t trouble, _ []string) (result, bool) {
 	return result{}, len(meant) > 0
 }
 
-func (w *world) deleteFilms(t trouble, _ []string) (result, bool) {
-	if w.keepsFilms && regexp.MustCompile(`holdfast store (add|replace)`).MatchString(t.hint) {
+func (w *world) deleteFilms(s step) (result, bool) {
+	if w.keepsFilms && s.trouble.Plan.Has(situation.AddDisk, situation.LargerDisk, situation.MakeRoomOnDisk) {
 		return result{}, false
 	}
 	w.switchOff()
 	return result{}, len(those(w.holders, (*disk).deleteFilms)) > 0
 }
 
-func (w *world) wait(t trouble, match []string) (result, bool) {
+func (w *world) wait(s step) (result, bool) {
 	w.switchOn()
 	for range mostRounds {
-		if w.passHours(); !strings.Contains(w.troubleOfStatus().hint, match[0]) {
+		w.passHours()
+		if !w.troubleOfStatus().Plan.Has(s.Kind) {
 			return result{}, true
 		}
 	}
-	w.found("waiting does not help: %s", t)
+	w.found("waiting does not help: %s", s.trouble)
 	w.isOver = true
 	return result{}, true
 }
 
-func (w *world) commitWrites(trouble, []string) (result, bool) {
+func (w *world) commitWrites(step) (result, bool) {
 	return w.withGateway(syscall.SIGTERM, func(string) {}), true
 }
 
 // deleteDamaged ends the story where friends have seats, since a deletion then takes weeks.
-func (w *world) deleteDamaged(trouble, []string) (result, bool) {
+func (w *world) deleteDamaged(step) (result, bool) {
 	var ids []string
 	for _, d := range messages[damage](w, w.run("check", "--read-data", "--json"), "damage") {
 		if slices.ContainsFunc(w.owed, func(it *item) bool { return strings.HasSuffix(d.Path, it.name) }) {
@@ -238,36 +215,82 @@ func (w *world) deleteDamaged(trouble, []string) (result, bool) {
 	return w.run(slices.Concat([]string{"forget"}, ids, []string{"--now", "--yes", "--phrase-file", w.kit()})...), true
 }
 
-func (w *world) deleteFolder(_ trouble, match []string) (result, bool) {
-	w.found("the hints end in the advice to delete %s, which the store needs", match[1])
-	w.isOver = true
-	return result{}, true
+// giveUp adds the flag by which a command goes on without some data. Otherwise it deletes what is lost.
+func (w *world) giveUp(s step) (result, bool) {
+	switch typed := remedy.Command(s.trouble.args); {
+	case s.Command != nil:
+		return w.typeIn(s)
+	case typed[0] == "store":
+		return w.typeCommand(s.trouble, typed.With("--accept-loss")), true
+	case typed[0] == "vault":
+		return w.typeCommand(s.trouble, typed.With("--switch-anyway")), true
+	}
+	return w.deleteDamaged(s)
 }
 
-// typeIn runs a command as it is printed, and those that are joined to it.
-func (w *world) typeIn(t trouble, match []string) (r result, followed bool) {
-	for text := match[1]; r.code == 0; {
+// listLost is for an owner who has no other machine. It leaves a hint that gives the data up to its later steps.
+func (w *world) listLost(s step) (result, bool) {
+	if s.trouble.Plan.Has(situation.GiveUp) {
+		return result{}, false
+	}
+	return w.deleteDamaged(s)
+}
+
+// askStatus follows the advice of status, where the hint of another command has nothing else.
+func (w *world) askStatus(s step) (result, bool) {
+	return result{}, s.trouble.args[0] != "status" && strings.Contains(s.String(), "holdfast status")
+}
+
+// typeIn runs the command of a step, and those of the later steps of its kind.
+func (w *world) typeIn(s step) (r result, followed bool) {
+	for _, same := range s.trouble.Plan {
+		if same.Kind == s.Kind && same.Command != nil && r.code == 0 {
+			r, followed = w.typeCommand(s.trouble, same.Command), true
+		}
+	}
+	return r, followed
+}
+
+// mendingCommand finds a command that can end a trouble.
+var mendingCommand = regexp.MustCompile(`holdfast (offsite (run|add|remove)|check|repair|backup|store (replace|add)|setup|vault (change|move))\b.*`)
+
+// typeNamed is for a step that has only words.
+func (w *world) typeNamed(s step) (result, bool) {
+	return w.typeLine(s.trouble, mendingCommand.FindString(s.Text))
+}
+
+// typeLine runs the command with which a text begins, and those that are joined to it.
+func (w *world) typeLine(t trouble, text string) (r result, followed bool) {
+	for r.code == 0 {
 		m := printedCommand.FindStringSubmatch(text)
 		if m == nil {
 			break
 		}
-		args := strings.Fields(strings.ReplaceAll(m[1]+m[2], "'", ""))
-		for i, word := range args {
-			args[i] = w.fillIn(word, t)
-		}
-		if w.switchOn(); m[1] == "backup" {
-			_, r = w.backUp()
-		} else {
-			r = w.run(append(args, answers(m[1])...)...)
-		}
-		if followed, text = true, text[len(m[0]):]; m[3] == "" {
+		r, followed = w.typeCommand(t, strings.Fields(strings.ReplaceAll(m[1]+m[2], "'", ""))), true
+		if m[3] == "" {
 			break
 		}
+		text = text[len(m[0]):]
+	}
+	return r, followed
+}
+
+// typeCommand fills in a command, and runs it.
+func (w *world) typeCommand(t trouble, command remedy.Command) (r result) {
+	var args []string
+	for _, word := range command {
+		args = append(args, w.fillIn(word, t))
+	}
+	w.switchOn()
+	if args[0] == "backup" {
+		_, r = w.backUp()
+	} else {
+		r = w.run(append(args, answers(args)...)...)
 	}
 	if r.code == 0 {
 		w.discardUnused()
 	}
-	return r, followed
+	return r
 }
 
 // movedIn returns the disks that a trouble names by a path which they no longer have.
@@ -275,11 +298,12 @@ func (w *world) movedIn(t trouble) []*disk {
 	return those(w.after().holders, func(d *disk) bool { return d.former != "" && strings.Contains(t.String(), d.former) })
 }
 
-func (w *world) typeIfMoved(t trouble, match []string) (result, bool) {
-	if len(w.movedIn(t)) == 0 {
+// useNewPath is of use only if a disk has come up elsewhere.
+func (w *world) useNewPath(s step) (result, bool) {
+	if slices.Contains(s.Command, "DIR") && len(w.movedIn(s.trouble)) == 0 {
 		return result{}, false
 	}
-	return w.typeIn(t, match)
+	return w.typeIn(s)
 }
 
 // fillIn replaces a placeholder. For a folder, the owner names a disk that has come up elsewhere, and otherwise buys one.

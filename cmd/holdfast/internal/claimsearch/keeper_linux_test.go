@@ -163,18 +163,18 @@ func (k *keeper) move() {
 	k.whileOff(func() { k.run("--listen", k.listen()) })
 }
 
-// ofKeeper makes an advice of what the owner asks of the friend.
-func ofKeeper(follow func(k *keeper, t trouble, match []string) (result, bool)) func(*world, trouble, []string) (result, bool) {
-	return func(w *world, t trouble, match []string) (result, bool) {
+// ofKeeper makes a way of what the owner asks of the friend.
+func ofKeeper(follow func(*keeper, step) (result, bool)) way {
+	return func(w *world, s step) (result, bool) {
 		if w.keeper() == nil {
 			return result{}, false
 		}
 		w.switchOn()
-		return follow(w.keeper(), t, match)
+		return follow(w.keeper(), s)
 	}
 }
 
-func (k *keeper) switchOn(trouble, []string) (result, bool) {
+func (k *keeper) switchOn(step) (result, bool) {
 	if k.whereabouts() == present {
 		return result{}, false
 	}
@@ -182,28 +182,30 @@ func (k *keeper) switchOn(trouble, []string) (result, bool) {
 	return result{}, true
 }
 
-// sendLine gives the owner the line of a flag, which she adds.
-func (k *keeper) sendLine(_ trouble, match []string) (result, bool) {
-	k.comeBack()
-	line := k.run(match[1])
-	k.learn(line)
-	return k.w.run("offsite", "add", line), true
+// sendsLine gives the owner the line of a flag, which she adds.
+func sendsLine(flag string) way {
+	return ofKeeper(func(k *keeper, _ step) (result, bool) {
+		k.comeBack()
+		line := k.run(flag)
+		k.learn(line)
+		return k.w.run("offsite", "add", line), true
+	})
 }
 
 // offerMore ends with the copy's next run.
-func (k *keeper) offerMore(trouble, []string) (result, bool) {
+func (k *keeper) offerMore(step) (result, bool) {
 	k.comeBack()
 	k.run(k.disk.at, "--offer", roomyOffer)
 	return k.w.run("offsite", "run"), true
 }
 
-func (k *keeper) setClock(t trouble, match []string) (result, bool) {
+func (k *keeper) setClock(s step) (result, bool) {
 	k.whileOff(func() { k.ahead = 0 })
-	return k.w.typeIn(t, match)
+	return k.w.typeIn(s)
 }
 
 // replaceDisk follows the hint that the friend's own machine gives him.
-func (k *keeper) replaceDisk(t trouble, match []string) (result, bool) {
+func (k *keeper) replaceDisk(s step) (result, bool) {
 	if k.isEnding {
 		return result{}, false
 	}
@@ -213,11 +215,11 @@ func (k *keeper) replaceDisk(t trouble, match []string) (result, bool) {
 	}
 	k.disk = k.w.newDisk(k.w.path(k.machine, k.w.fresh("new")))
 	k.run(k.disk.at, "--move-here", "--yes")
-	return k.w.typeIn(t, match)
+	return k.w.typeIn(s)
 }
 
 // giveUp adds a disk in the place of a friend who has ended the space.
-func (k *keeper) giveUp(t trouble, match []string) (result, bool) {
+func (k *keeper) giveUp(s step) (result, bool) {
 	w := k.w
 	if !k.isEnding {
 		return result{}, false
@@ -226,5 +228,5 @@ func (k *keeper) giveUp(t trouble, match []string) (result, bool) {
 		return r, true
 	}
 	w.offsite = slices.DeleteFunc(w.offsite, func(c *offsite) bool { return c.place == place(k) })
-	return w.typeIn(t, match)
+	return w.typeIn(s)
 }

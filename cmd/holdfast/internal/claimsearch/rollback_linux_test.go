@@ -83,12 +83,11 @@ func (w *world) survivesRollback() bool {
 }
 
 // keepBranch looks at the other branch, and takes the step that is printed for one's own backups.
-func (w *world) keepBranch(_ trouble, match []string) (result, bool) {
-	w.switchOn()
-	command := []string{"offsite", "run", match[1], "--other-branch"}
-	shown := w.run(slices.Concat(command, []string{"show", "--phrase-file", w.kit()})...)
-	if !strings.Contains(shown.text(), strings.Join(command, " ")+" keep --phrase-file KIT") {
+func (w *world) keepBranch(s step) (result, bool) {
+	shown, _ := w.typeIn(s)
+	keep := s.Command[:slices.Index(s.Command, "show")].With("keep", "--phrase-file", "KIT")
+	if !strings.Contains(shown.text(), keep.String()) {
 		return shown, shown.code != 0
 	}
-	return w.run(append(command, "keep", "--phrase-file", w.kit())...), true
+	return w.typeCommand(s.trouble, keep), true
 }

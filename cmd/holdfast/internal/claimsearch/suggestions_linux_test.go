@@ -22,7 +22,7 @@ func allSuggestions() []suggestion {
 	return []suggestion{
 		{`--other-branch`, nil}, // keepBranch makes that choice
 		{`^holdfast offsite keep .*--end`, (*world).typeAtKeeper},
-		{`^holdfast (config change|offsite (run|check|remove)|check|store (list|free)|vault move --late)\b`, (*world).typeSuggested},
+		{`^holdfast (config change|offsite (run|check|remove)|check|repair|store (list|free)|vault move --late)\b`, (*world).typeSuggested},
 		{`^holdfast (status|snapshots|news|doctor|drill|run|vault paper)\b`, nil},             // they are routine, or need a printer
 		{`^holdfast (offsite (add|keep)|store add|s3 key add|network|guardian|setup)\b`, nil}, // they need more disks, people or answers
 		{`^holdfast recover\b`, nil}, // it is for the kit, and the judge has its own
@@ -78,7 +78,7 @@ func (w *world) holdings() map[string][]*item {
 }
 
 func (w *world) typeSuggested(command string) {
-	if r, _ := w.typeIn(trouble{}, []string{command, command}); r.code == usageError {
+	if r, _ := w.typeLine(trouble{}, command); r.code == usageError {
 		w.found("a suggested command does not work as printed: %s", r)
 	}
 }

@@ -109,6 +109,7 @@ type result struct {
 	args      []string
 	code      int
 	out, said string
+	reported  clitest.Reported
 }
 
 // text joins the lines, since sentences may be folded.
@@ -141,7 +142,8 @@ func (w *world) runOn(machine string, args ...string) result {
 	var out, said bytes.Buffer
 	a := &cli.App{In: strings.NewReader(""), Out: clitest.Locked(&out), Err: clitest.Locked(&said), Now: w.now, Wait: cli.Span(time.Minute)}
 	began, used := time.Now(), cpuTime()
-	r := result{args, root.Execute(ctx, args, a), out.String(), said.String()}
+	code := root.Execute(ctx, args, a)
+	r := result{args, code, out.String(), said.String(), clitest.ReportedBy(a)}
 	shown := 1500
 	if machine != laptop && r.code == 0 {
 		shown = 0

@@ -1,2 +1,2 @@
-// Package clitest has streams, terminals and servers for the tests of commands. Only tests import it.
+// Package clitest has streams, terminals and servers for the tests of commands, and reads their advice. Only tests import it.
 package clitest

@@ -11,6 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 )
 
 // This file holds the people of the five years. An alarm makes one look at the status three days later, and do what that prints.
@@ -36,39 +40,46 @@ func (n *network) everyone() []person {
 	return all
 }
 
-// hint is a concern of status, or an alert of node status.
-type hint struct {
-	kind, text, next string
-	urgent           bool
-}
+// hint is a concern of status, or an alert of node status. The kind of an alert is its category.
+type hint struct{ clitest.Advice }
 
-func (h hint) String() string { return h.kind + ": " + h.text + "; next: " + h.next }
+func (h hint) String() string { return string(h.Kind) + ": " + h.Advice.String() }
 
 func (n *network) look(p person) (all []hint) {
-	var status struct {
-		Concerns []struct{ Kind, Severity, Subject, Next string }
-		Alerts   []struct{ Category, Severity, Text, Hint string }
-	}
-	out := n.status.out
 	if p.at != nil {
-		out = n.run(p.at.machine, "node", "status", "--json").out
-	} else if out == "" {
-		out = n.run(n.shop, "status", "--json").out
+		all = n.alertsOf(p.at)
+	} else {
+		all = n.ownersConcerns()
 	}
-	for line := range strings.Lines(out) {
+	for _, h := range all {
+		n.trace("%s reads %s", p, h)
+	}
+	return all
+}
+
+func (n *network) ownersConcerns() (all []hint) {
+	status := n.status
+	if status.out == "" {
+		status = n.run(n.shop, "status", "--json")
+	}
+	for _, c := range status.reported.Concerns {
+		all = append(all, hint{c})
+	}
+	return all
+}
+
+func (n *network) alertsOf(s *server) (all []hint) {
+	var status struct {
+		Alerts []struct{ Category, Severity, Text, Hint string }
+	}
+	for line := range strings.Lines(n.run(s.machine, "node", "status", "--json").out) {
 		_ = json.Unmarshal([]byte(line), &status) // other messages need not fit
-	}
-	for _, c := range status.Concerns {
-		all = append(all, hint{c.Kind, c.Subject, c.Next, c.Severity != "note"})
 	}
 	for _, a := range status.Alerts {
 		if a.Category == "space" && strings.Contains(n.status.out, `"room_low"`) {
 			continue // the owner will ask for what the vault needs
 		}
-		all = append(all, hint{a.Category, a.Text, a.Hint, a.Severity != "info"})
-	}
-	for _, h := range all {
-		n.trace("%s reads %s", p, h)
+		all = append(all, hint{clitest.Advice{Kind: concern.Kind(a.Category), Subject: a.Text, Urgent: a.Severity != "info", Plan: remedy.Plan{{Text: a.Hint}}}})
 	}
 	return all
 }
@@ -110,13 +121,13 @@ func (n *network) willLook(p person) {
 			return
 		}
 		for _, h := range n.look(p) {
-			step := n.stepFor(h)
-			if step == nil && h.urgent {
-				n.fail(advice, "%s does not know what to do about %s", p, h)
+			a := n.actFor(p, h)
+			if a == nil && h.Urgent {
+				n.fail(advice, "%s can take no step of %s", p, h)
 			}
-			if step.isAction() {
+			if a.isAction() {
 				n.noteAct(p, h)
-				n.counting(n.tallyOf(step), func() { step.take(p, h) })
+				n.counting(n.tallyOf(a), a.do)
 				n.willLook(p)
 				return
 			}
@@ -134,59 +145,10 @@ func (n *network) noteAct(p person, h hint) {
 	}
 }
 
-// remedy is a printed step that the people understand.
-type remedy struct {
-	pattern string
-	follow  func(p person, words []string) // nil if it is to wait
-	upkeep  bool                           // the vault is whole without it
-}
-
-// isAction is false for a step that is to wait, and for nil.
-func (r *remedy) isAction() bool { return r != nil && r.follow != nil }
-
-func (r *remedy) take(p person, h hint) {
-	if r.isAction() {
-		r.follow(p, regexp.MustCompile(r.pattern).FindStringSubmatch(h.String()))
-	}
-}
-
-func (n *network) stepFor(h hint) *remedy {
-	for _, r := range n.remedies() {
-		if regexp.MustCompile(r.pattern).MatchString(h.String()) {
-			return &r
-		}
-	}
-	return nil
-}
-
-const askToDrain = `ask ([\w, ]+) to hand data to an emptier server: holdfast (node drain --down-to [\w.]+)`
-
-func (n *network) remedies() []remedy {
-	typeIt := func(_ person, words []string) { n.ownerTypes(words[1]) }
-	return []remedy{
-		{pattern: `holdfast (forget ` + command + `)`, follow: typeIt, upkeep: true},
-		{pattern: `if it is intended, the owner completes it: holdfast (` + command + `)`, follow: typeIt},
-		{pattern: `^deletion_unread.*if it is intended: holdfast (news --seen)`, follow: typeIt, upkeep: true},
-		{pattern: `print a new one: holdfast (vault paper --phrase-file KIT --page) FILE`, follow: n.printKit, upkeep: true},
-		{pattern: `^keys_unconfirmed.*holdfast guardian confirm`, follow: func(person, []string) { n.confirmGuardians() }, upkeep: true},
-		{pattern: `^bucket_loss: bucket tax was emptied.*if this was intended: holdfast (` + command + `)`, follow: typeIt, upkeep: true},
-		{pattern: `^request_open|^deadline_near|holdfast guardian approve|the last step is due on`},
-		{pattern: `holdfast status --verbose|time to repair|^room_low.*next: wait until the partial drain`},
-		{pattern: `holdfast (node volume drain main)`, follow: func(p person, words []string) { n.do(p.at.machine, strings.Fields(words[1])...) }},
-		{pattern: `have a spare operator invited, then the owner runs: holdfast (` + command + `)`, follow: n.prepare, upkeep: true},
-		{pattern: `next: ask ([\w, ]+) for a larger quota, another server or another disk: holdfast node volume add DIR --size SIZE`, follow: n.makeRoom},
-		{pattern: askToDrain + `.*`, follow: n.handOver},
-		{pattern: `raise the capacity or add a volume`, follow: n.addDisk},
-		{pattern: `tell the vault\S+ owner`}, // who has an alarm too
-		{pattern: `bring back (\S+) \(at [^)]+\); if its disks are lost.*holdfast (node resume --new-volume --operator) FILE; if \S+ is gone for good, (.*)`, follow: n.bringBack},
-		{pattern: `have another operator invited`, follow: func(person, []string) { n.inviteOne() }},
-		{pattern: `holdfast (vault change (?:--renew|--follow-network) ` + command + `)`, follow: typeIt},
-	}
-}
-
 // ownerTypes answers the command's questions with yes. The owner calls the guardians if it waits for them.
-func (n *network) ownerTypes(line string) {
-	args := strings.Fields(strings.NewReplacer("KIT", n.kit, "'", "").Replace(line))
+func (n *network) ownerTypes(command remedy.Command) {
+	line := strings.Join(command, " ")
+	args := strings.Fields(strings.ReplaceAll(line, "KIT", n.kit))
 	isChange := strings.HasPrefix(line, "vault change")
 	if isChange {
 		args = append(args, "--yes")
@@ -211,10 +173,10 @@ func (n *network) ownerTypes(line string) {
 }
 
 // printKit makes a new paper. From then on, a recovery has only the addresses that are on it.
-func (n *network) printKit(_ person, words []string) {
+func (n *network) printKit(command remedy.Command) {
 	page := filepath.Join(n.fresh("paper"), "kit.html")
 	check(os.Mkdir(filepath.Dir(page), 0o700))
-	n.ownerTypes(words[1] + " " + page)
+	n.ownerTypes(command[:slices.Index(command, "FILE")].With(page))
 	address := regexp.MustCompile(`bootstrap: [\w/.]+\n?`)
 	kit := address.ReplaceAllString(string(must(os.ReadFile(n.kit))), "")
 	for _, line := range address.FindAllString(string(must(os.ReadFile(page))), -1) {
@@ -238,27 +200,12 @@ func (n *network) callGuardians(request string) {
 	})
 }
 
-// bringBack revives the server that is down if its keys were saved, and otherwise takes the step that is named last.
-func (n *network) bringBack(p person, words []string) {
-	s, otherwise := n.current.server, hint{next: words[3]}
-	switch step := n.stepFor(otherwise); {
-	case words[1] != s.operator:
-		n.fail(advice, "%s is down, and the hint names %s", s.name, words[1])
-	case s.saved != "":
-		n.reviveServer(s, words[2])
-	case step == nil:
-		n.fail(advice, "%s does not know how to %s", p, otherwise.next)
-	default:
-		step.take(p, otherwise)
-	}
-}
-
 // prepare has a spare shop join, unless there is one, and admits it.
-func (n *network) prepare(_ person, words []string) {
+func (n *network) prepare(r remedy.Remedy) {
 	if !slices.ContainsFunc(n.up(), func(s *server) bool { return !slices.Contains(n.members, s.key) }) {
 		n.addShop()
 	}
-	n.ownerTypes(words[1])
+	n.ownerTypes(r.Command)
 }
 
 func (n *network) addShop() *server {
@@ -279,39 +226,37 @@ func (n *network) inviteOne() {
 }
 
 // makeRoom has the named shops add a disk. The administrator adds a server.
-func (n *network) makeRoom(_ person, words []string) {
-	for name := range strings.SplitSeq(words[1], ", ") {
+func (n *network) makeRoom(r remedy.Remedy) {
+	for _, name := range r.Names {
 		if n.savesKeys {
 			n.addServer(filepath.Base(n.fresh(name)), name)
 		} else {
-			n.addDisk(person{n.server(name)}, nil)
+			n.addDisk(n.server(name))
 		}
 	}
 }
 
-func (n *network) addDisk(p person, _ []string) {
-	n.do(p.at.machine, "node", "volume", "add", n.fresh(filepath.Join(filepath.Base(p.at.machine), "disk")), "--size", "1GB")
+func (n *network) addDisk(s *server) {
+	n.do(s.machine, "node", "volume", "add", n.fresh(filepath.Join(filepath.Base(s.machine), "disk")), "--size", "1GB")
 }
 
 // handOver starts the drains. An operator whose node has nothing to move takes the hint's second way.
-func (n *network) handOver(_ person, words []string) {
-	for _, clause := range regexp.MustCompile(askToDrain).FindAllStringSubmatch(words[0], -1) {
-		for name := range strings.SplitSeq(clause[1], ", ") {
-			s := n.server(name)
-			if strings.HasPrefix(n.do(s.machine, append(strings.Fields(clause[2]), "--no-wait")...).out, "nothing has to move") {
-				n.addDisk(person{s}, nil)
-			}
+func (n *network) handOver(r remedy.Remedy) {
+	for _, name := range r.Names {
+		s := n.server(name)
+		if strings.HasPrefix(n.do(s.machine, r.Command.With("--no-wait")...).out, "nothing has to move") {
+			n.addDisk(s)
 		}
 	}
 }
 
 // reviveServer gives a dead server's saved keys to a new machine, which takes over its address.
-func (n *network) reviveServer(s *server, resume string) {
-	dead := s.machine
+func (n *network) reviveServer(s *server) {
+	dead, resume := s.machine, remedy.NewVolume("").Command
 	s.machine = n.fresh(s.name)
 	n.hosts[s.machine] = n.hosts[dead]
 	n.copies(`mkdir -p "$2" && cp -a "$1" "$2/home"`, s.saved, s.machine)
-	n.do(s.machine, append(strings.Fields(resume), filepath.Join(s.machine, "home", "operator.key"))...)
+	n.do(s.machine, resume[:slices.Index(resume, "FILE")].With(filepath.Join(s.machine, "home", "operator.key"))...)
 	n.installService(s)
 	s.forgot = true
 	n.saveKeys(s)

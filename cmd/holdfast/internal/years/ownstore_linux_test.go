@@ -180,7 +180,8 @@ func (h *household) run(machine string, args ...string) result {
 	h.must(os.Setenv(cli.EnvCache, h.path(machine, "cache")))
 	var out, said bytes.Buffer
 	a := &cli.App{In: strings.NewReader(""), Out: clitest.Locked(&out), Err: clitest.Locked(&said), Now: h.now, Wait: cli.Span(time.Minute)}
-	r := result{root.Execute(h.t.Context(), args, a), out.String(), said.String()}
+	code := root.Execute(h.t.Context(), args, a)
+	r := result{code: code, out: out.String(), said: said.String()}
 	h.t.Logf("%s %s$ %s: %.700s", h.now().Format(time.DateOnly), machine, strings.Join(args, " "), r)
 	return r
 }

@@ -325,11 +325,11 @@ func (n *network) leftOf(r *replacement) string {
 	var left []string
 	for _, p := range n.everyone() {
 		for _, h := range n.look(p) {
-			step := n.stepFor(h)
-			if h.urgent || step != nil {
+			a := n.actFor(p, h)
+			if h.Urgent || a != nil {
 				left = append(left, p.String()+" reads "+h.String())
 			}
-			if !h.urgent && step.isAction() { // a note sends no alarm
+			if !h.Urgent && a.isAction() { // a note sends no alarm
 				n.willLook(p)
 			}
 		}

@@ -37,8 +37,8 @@ func (n *network) counting(t *tally, f func()) {
 	n.tally = &tally{}
 }
 
-func (n *network) tallyOf(step *remedy) *tally {
-	if step.upkeep || n.current.isMended {
+func (n *network) tallyOf(a *act) *tally {
+	if a.upkeep || n.current.isMended {
 		return &n.current.upkeep
 	}
 	return &n.current.effort

@@ -157,6 +157,7 @@ func (w *world) write(path, content string) {
 type result struct {
 	code      int
 	out, said string
+	reported  clitest.Reported
 }
 
 func (r result) String() string {
@@ -178,7 +179,8 @@ func (w *world) run(machine string, args ...string) result {
 	w.typed = append(w.typed, args)
 	a, cost := w.app(machine), w.measure()
 	a.Out, a.Err = clitest.Locked(&out), clitest.Locked(&said)
-	r := result{root.Execute(ctx, args, a), out.String(), said.String()}
+	code := root.Execute(ctx, args, a)
+	r := result{code, out.String(), said.String(), clitest.ReportedBy(a)}
 	w.trace("%s$ %s [%s]: %.1500s", filepath.Base(machine), strings.Join(args, " "), cost(), r)
 	return r
 }
