@@ -25,6 +25,7 @@ func allSuggestions() []suggestion {
 		{`^holdfast (config change|offsite (run|check|remove)|check|repair|store (list|free)|vault move --late)\b`, (*world).typeSuggested},
 		{`^holdfast (status|snapshots|news|doctor|drill|run|vault paper)\b`, nil},             // they are routine, or need a printer
 		{`^holdfast (offsite (add|keep)|store add|s3 key add|network|guardian|setup)\b`, nil}, // they need more disks, people or answers
+		{`^holdfast rewrite\b`, nil}, // the owner has no file to take out
 		{`^holdfast recover\b`, nil}, // it is for the kit, and the judge has its own
 	}
 }
