@@ -2,6 +2,7 @@ package concern
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -43,23 +44,26 @@ type Concern struct {
 	// Occasion is that of a notify.Condition. It is empty for a fault that simply lasts.
 	Occasion string `json:"-"`
 
-	plan *remedy.Plan // what Next words; nil for a step that has only words. The pointer keeps a concern comparable.
+	// plan is what Next words, as JSON, so that equal concerns compare as equal. It is empty for a step that has only words.
+	plan string
 }
 
 // With returns the concern with some remedies as its next step.
 func (c Concern) With(remedies ...remedy.Remedy) Concern {
 	plan := remedy.Plan(remedies).Ordered()
-	c.Next, c.plan = plan.String(), &plan
+	encoded, _ := json.Marshal(plan) // it has only strings and flags
+	c.Next, c.plan = plan.String(), string(encoded)
 	return c
 }
 
 // Plan returns the remedies that Next words. A step that has only words, or was reworded, is one remedy without a kind.
 func (c Concern) Plan() remedy.Plan {
+	var plan remedy.Plan
 	switch {
 	case c.Next == "":
 		return nil
-	case c.plan != nil && c.plan.String() == c.Next:
-		return slices.Clone(*c.plan)
+	case json.Unmarshal([]byte(c.plan), &plan) == nil && plan.String() == c.Next:
+		return plan
 	}
 	return remedy.Plan{{Text: c.Next}}
 }

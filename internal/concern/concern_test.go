@@ -11,6 +11,9 @@ func TestThePlanIsWhatTheNextStepWords(t *testing.T) {
 	if c.Next != "plug it in; then: holdfast repair" || !c.Plan().Has("heal") {
 		t.Errorf("%q has the plan %#v", c.Next, c.Plan())
 	}
+	if again := (Concern{}).With(c.Plan()...); again != c {
+		t.Errorf("%#v differs from %#v", again, c)
+	}
 	c.Next = "call the operator"
 	if plan := c.Plan(); plan.Has("plug_in", "heal") || plan.String() != c.Next {
 		t.Errorf("%q has the plan %#v", c.Next, plan)
