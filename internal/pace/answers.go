@@ -199,12 +199,13 @@ func (r *Reads) Try(slow Download, start func() (Download, bool)) (won bool) {
 		return false
 	}
 	defer r.onTrial.Store(false)
-	if !r.trials.begin(slow.Node) {
+	at := slow.Meter.read()
+	if !r.trials.begin(slow.Node, at.idle >= trialTime) {
 		return false
 	}
 	withstood := false
 	defer func() { r.trials.end(slow.Node, withstood) }()
-	if !r.affords(1, slow.Meter.read()) {
+	if !r.affords(1, at) {
 		return false
 	}
 	if challenger, ok := start(); ok {

@@ -26,7 +26,7 @@ type Gathering struct {
 func (g Gathering) Run(ctx context.Context) (have int, failures []error) {
 	r := &gatherer{Gathering: g, ends: make(chan *fetch)}
 	for i := range g.Sources {
-		r.waiting = append(r.waiting, &source{index: i})
+		r.waiting = append(r.waiting, &source{index: i, bar: trialTime})
 	}
 	look := time.NewTicker(trialLook)
 	defer look.Stop()
@@ -45,7 +45,7 @@ type gatherer struct {
 	Gathering
 	ends chan *fetch
 
-	waiting  []*source // that can be asked, the next one first
+	waiting  []*source // that can be asked, in the order of their trials
 	running  []*fetch
 	ending   int // fetches that were ended, and have not returned yet
 	have     int
@@ -59,8 +59,20 @@ type gatherer struct {
 type source struct {
 	index int
 	asked int
-	needs time.Duration // for a whole download, at its rate when it was replaced; 0 if it never was
+	bar   time.Duration // it challenges only a fetch that needs longer
 }
+
+const (
+	barFactor  = 4
+	barRate    = 125_000   // bytes a second: the smallest line that repair is made for
+	highestBar = time.Hour // a source that reaches it is asked only in place of one that has failed
+)
+
+// replaced raises the bar of a source whose fetch is thrown away after so many bytes. A pause thus keeps no source
+// from replacing one that drips, and a liar cannot displace an honest source again and again.
+//
+// SPEC: Each time that a holder is replaced, this bar rises fourfold, plus the time that its discarded bytes take at 1 Mbit/s.
+func (s *source) replaced(bytes int64) { s.bar = barFactor*s.bar + timeFor(bytes, barRate) }
 
 type fetch struct {
 	*source
@@ -79,7 +91,7 @@ func (g *gatherer) steer(ctx context.Context) {
 		return
 	}
 	for g.have+len(g.running) < g.Needed && len(g.waiting) > 0 {
-		g.ask(ctx, 0)
+		g.ask(ctx, g.best())
 	}
 	if g.have+len(g.running) <= g.Needed {
 		g.endTrial(false) // a failure has settled it
@@ -95,6 +107,13 @@ func (g *gatherer) steer(ctx context.Context) {
 	case g.ending == 0:
 		g.challenge(ctx)
 	}
+}
+
+// best returns the position of the waiting source that has cost the least.
+//
+// SPEC: A holder that has stalled is asked last for that segment.
+func (g *gatherer) best() int {
+	return slices.Index(g.waiting, slices.MinFunc(g.waiting, func(a, b *source) int { return cmp.Compare(a.bar, b.bar) }))
 }
 
 // ask starts a fetch from the waiting source at that position.
@@ -119,8 +138,6 @@ func (g *gatherer) end(f *fetch) {
 }
 
 // ended takes in a fetch that has returned.
-//
-// SPEC: A holder that has stalled is asked last for that segment.
 func (g *gatherer) ended(f *fetch) {
 	wasEnded := !slices.Contains(g.running, f)
 	if !wasEnded {
@@ -132,7 +149,6 @@ func (g *gatherer) ended(f *fetch) {
 		g.have++
 	case wasEnded:
 		g.waiting = append(g.waiting, f.source)
-		slices.SortStableFunc(g.waiting, func(a, b *source) int { return cmp.Compare(a.needs, b.needs) })
 	default:
 		g.failures = append(g.failures, f.err)
 	}
@@ -150,25 +166,21 @@ func (g *gatherer) slowest() (last *fetch, at reading) {
 	return last, at
 }
 
-// challenge begins a trial if one is due. A source that was replaced must promise to be faster: a liar could
-// otherwise displace an honest source again and again.
+// challenge begins a trial if one is due. The sources take turns, so that a slow one hides no other.
 //
 // SPEC: The first trial begins after three seconds. After one that changed nothing, the next waits 30 seconds.
 // ... A holder that sends no byte for three seconds starts one at once.
 func (g *gatherer) challenge(ctx context.Context) {
 	last, r := g.slowest()
-	if len(g.waiting) == 0 {
-		return
+	next := slices.IndexFunc(g.waiting, func(s *source) bool { return s.bar < min(r.left(), highestBar) })
+	isDue := r.age >= trialTime && !time.Now().Before(g.rest)
+	switch {
+	case next < 0:
+	case r.isSilent():
+		g.challenger = g.ask(ctx, g.best())
+	case isDue && g.Trials.begin(g.Sources[last.index], false):
+		g.challenger, g.challenged = g.ask(ctx, next), last.source
 	}
-	if !r.isSilent() {
-		isDue := r.age >= trialTime && !time.Now().Before(g.rest)
-		canGain := r.left() > max(trialTime, g.waiting[0].needs)
-		if !isDue || !canGain || !g.Trials.begin(g.Sources[last.index]) {
-			return
-		}
-		g.challenged = last.source
-	}
-	g.challenger = g.ask(ctx, 0)
 }
 
 // decide ends a trial whose time is up. Two sources that are both silent at their second try may only be slow to
@@ -185,7 +197,7 @@ func (g *gatherer) decide() {
 	isFirstSilence := r.isSilent() && last.asked == 1
 	switch {
 	case hasFinished || tried.left() < r.left() || isFirstSilence:
-		last.needs = timeFor(g.Size, last.meter.Rate())
+		last.replaced(r.bytes)
 		g.end(last)
 		g.endTrial(false)
 	case tried.isSilent() && challenger.asked == 1:

@@ -163,3 +163,53 @@ func TestSourcesThatBeginLateAreWaitedFor(t *testing.T) {
 		})
 	}
 }
+
+// An honest source is asked again after its pauses, however many slow ones have taken its place.
+func TestSourceThatPausedReplacesASlowOne(t *testing.T) {
+	for name, c := range map[string]struct {
+		pauses []int64 // after how many bytes each of its first fetches stops
+		others []int64 // their rates
+		most   time.Duration
+	}{
+		"at the beginning":    {[]int64{1}, []int64{drip}, 10 * time.Second},
+		"near the end":        {[]int64{rowSize - 1}, []int64{drip}, 10 * time.Second},
+		"beside a slow line":  {[]int64{1}, []int64{2 * mbit}, 10 * time.Second},
+		"also in its trial":   {[]int64{1, 1}, []int64{drip}, 45 * time.Second},
+		"again and again":     {[]int64{4 << 20, 4 << 20}, []int64{drip}, 45 * time.Second},
+		"beside two drippers": {[]int64{1}, []int64{drip, drip / 4 * 3}, 45 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			pauses := c.pauses
+			g := pace.Gathering{Needed: 1, Size: rowSize, Trials: new(pace.Trials)}
+			for i := range 1 + len(c.others) {
+				g.Sources = append(g.Sources, ident.PublicKey{byte(i)})
+			}
+			g.Fetch = func(ctx context.Context, source int) error {
+				if source > 0 {
+					return link(c.others[source-1]).Download(ctx, rowSize)
+				}
+				honest := link(100 * mbit)
+				if len(pauses) > 0 {
+					honest.HangsAt, pauses = pauses[0], pauses[1:]
+				}
+				return honest.Download(ctx, rowSize)
+			}
+			begun := time.Now()
+			if have, failures := g.Run(t.Context()); have != 1 || time.Since(begun) > c.most {
+				t.Errorf("%s: %d rows after %v: %v", name, have, time.Since(begun), failures)
+			}
+		})
+	}
+}
+
+func TestSourcesThatAllStallAreLeftToTheirDeadlines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := pace.Gathering{Sources: make([]ident.PublicKey, 2), Needed: 1, Size: rowSize, Trials: new(pace.Trials)}
+		g.Fetch = func(ctx context.Context, _ int) error { return hanging(100*mbit, 2<<20).Download(ctx, rowSize) }
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+		defer cancel()
+		if _, failures := g.Run(ctx); len(failures) != 2 || ctx.Err() != nil {
+			t.Errorf("the failures are %v; the context has %v", failures, ctx.Err())
+		}
+	})
+}

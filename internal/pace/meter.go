@@ -22,6 +22,8 @@ type Connection interface {
 	IsNear() bool
 	// Idle returns how long the system has taken no bulk data for the node, and how long nothing has come from it.
 	Idle() (sending, receiving time.Duration)
+	// Moved returns how many bytes the connection has sent and received.
+	Moved() int64
 }
 
 // Meter is the progress of one transfer. A nil Meter takes reports, and shows no progress.
@@ -35,8 +37,25 @@ type Meter struct {
 	bytes       int64
 	older, old  sample // the rate goes by the older one
 	conn        Connection
-	far         bool // it has a stream to another machine
+	moved       int64 // what conn had moved at last, or when the stream was opened
+	far         bool  // it goes over the network, and its node is not known to be on this machine
 	paused      bool
+	queue       *queue    // in which it waits; may be nil
+	admitted    time.Time // when it has left one
+}
+
+// queue is what a download knows of its node while it waits for a stream.
+type queue struct {
+	served func() int64
+	seen   int64
+	heard  time.Time // when served was last found to grow
+}
+
+func (q *queue) lastHeard() time.Time {
+	if now := q.served(); now != q.seen {
+		q.seen, q.heard = now, time.Now()
+	}
+	return q.heard
 }
 
 type sample struct {
@@ -67,6 +86,38 @@ func Of(ctx context.Context) *Meter {
 	return m
 }
 
+// Dial reports that the transfer goes over the network. Its node counts as far until Open knows better.
+func (m *Meter) Dial() {
+	if m == nil {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.far = true
+}
+
+// Queue reports that a download waits for a stream behind other requests to its node. Served grows whenever the node
+// answers those. If it has, the download's time starts anew with leave.
+//
+// SPEC: A download that waits for a stream is silent only if its holder answers no other request either.
+func (m *Meter) Queue(served func() int64) (leave func()) {
+	if m == nil || m.upload {
+		return func() {}
+	}
+	before := served()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.queue = &queue{served: served, seen: before}
+	return func() {
+		if served() != before {
+			m.Restart()
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.queue, m.admitted = nil, time.Now()
+	}
+}
+
 // Open reports that the transfer begins, or begins again, on a stream. That may be a Connection.
 func (m *Meter) Open(stream io.Writer) {
 	if m == nil {
@@ -78,6 +129,15 @@ func (m *Meter) Open(stream io.Writer) {
 	defer m.mu.Unlock()
 	m.conn, m.far, m.bytes = conn, !near, 0
 	m.older, m.old = sample{at: m.begun}, sample{at: m.begun}
+	m.moved = m.connMoved()
+}
+
+// connMoved is for a caller that holds the lock.
+func (m *Meter) connMoved() int64 {
+	if m.conn == nil {
+		return 0
+	}
+	return m.conn.Moved()
 }
 
 // Sent reports that the stream has taken n more bytes. They may still be in this machine's buffers.
@@ -104,7 +164,7 @@ func (m *Meter) add(n int) {
 	if m.upload && m.bytes <= window { // a stream takes these from a node that hangs too, also after each new try
 		return
 	}
-	m.last = time.Now()
+	m.last, m.moved = time.Now(), m.connMoved()
 	if m.last.Sub(m.old.at) >= recent {
 		m.older, m.old = m.old, sample{m.last, m.bytes}
 	}
@@ -149,7 +209,7 @@ func (m *Meter) Restart() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now()
-	m.begun, m.last, m.paused = now, now, false
+	m.begun, m.last, m.moved, m.paused = now, now, m.connMoved(), false
 	m.older, m.old = sample{now, m.bytes}, sample{now, m.bytes}
 }
 
@@ -159,15 +219,20 @@ func (m *Meter) Age() time.Duration { return m.read().age }
 // Bytes returns how many bytes were reported.
 func (m *Meter) Bytes() int64 { return m.read().bytes }
 
-// IsFar reports whether the transfer is known to be with another machine.
+// IsFar reports whether the transfer counts as one with another machine.
 func (m *Meter) IsFar() bool { return m.read().far }
 
-// Rate returns how many bytes a second have come lately; 0 if the node has fallen silent.
+// Rate returns how many bytes a second have come lately; 0 if the node has fallen silent. It is infinite for a download
+// that has just left this machine's queue, since its node has had no time to be slow.
 func (m *Meter) Rate() float64 {
-	if r := m.read(); !r.isSilent() {
-		return r.rate
+	r := m.read()
+	switch {
+	case r.justAdmitted:
+		return math.Inf(1)
+	case r.isSilent():
+		return 0
 	}
-	return 0
+	return r.rate
 }
 
 // reading is a meter at one moment.
@@ -176,7 +241,9 @@ type reading struct {
 	age, idle          time.Duration // since it began, and since its own bytes moved
 	sending, receiving time.Duration // how long its connection has been idle; at most idle
 	rate               float64       // bytes a second
+	moved              int64         // by its connection while it was idle
 	far, paused        bool
+	justAdmitted       bool
 }
 
 func (m *Meter) read() reading {
@@ -193,6 +260,10 @@ func (m *Meter) read() reading {
 		sending, receiving := m.conn.Idle()
 		r.sending, r.receiving = min(r.idle, sending), min(r.idle, receiving)
 	}
+	if m.queue != nil {
+		r.receiving = min(r.receiving, time.Since(m.queue.lastHeard()))
+	}
+	r.moved, r.justAdmitted = m.connMoved()-m.moved, now.Sub(m.admitted) < trialTime
 	return r
 }
 

@@ -30,12 +30,15 @@ type Trials struct {
 }
 
 // begin reports whether a download from a node may be challenged now. If so, the caller calls end.
-func (t *Trials) begin(node ident.PublicKey) bool {
+// The node's rest does not protect a download that is stuck.
+func (t *Trials) begin(node ident.PublicKey, stuck bool) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
 	maps.DeleteFunc(t.next, func(_ ident.PublicKey, at time.Time) bool { return !at.IsZero() && !now.Before(at) })
-	if _, spared := t.next[node]; spared {
+	until, spared := t.next[node]
+	yields := stuck && !until.IsZero()
+	if spared && !yields {
 		return false
 	}
 	if t.next == nil {

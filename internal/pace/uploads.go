@@ -78,8 +78,7 @@ func (u *Uploads) Judge(m *Meter) (_ Verdict, again time.Duration) {
 	if due := u.Patience + 2*others - r.age; due > 0 {
 		return Keeps, min(due, uploadLook)
 	}
-	// What moves on the connection counts for as long as this upload's bytes can be part of it.
-	idle := max(r.sending, r.idle-timeFor(r.bytes+u.Queued, leastRate))
+	idle := r.idle - r.carried(r.bytes+u.Queued)
 	due := u.Patience + 2*(r.age-idle) - r.age
 	mayBeInBuffers := !applies && idle < u.Patience+timeFor(min(r.bytes, socketBuffer), leastRate)
 	switch {
@@ -91,6 +90,18 @@ func (u *Uploads) Judge(m *Meter) (_ Verdict, again time.Duration) {
 		return Behind, min(due, uploadLook)
 	}
 	return Keeps, min(due, uploadLook)
+}
+
+// carried returns how long after an upload's own progress its connection took to move so many more bytes, or has
+// been sending if it has moved fewer.
+//
+// SPEC: Other traffic on the connection counts as progress only until the upload's bytes, and 4 MiB ahead of them, can have passed.
+func (r reading) carried(bytes int64) time.Duration {
+	busy := r.idle - r.sending
+	if r.moved > bytes {
+		busy = time.Duration(float64(busy) * float64(bytes) / float64(r.moved))
+	}
+	return min(busy, timeFor(bytes, leastRate))
 }
 
 // leftToDeliver returns how long an upload still needs. Bytes that may be in buffers are not delivered.

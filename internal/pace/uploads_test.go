@@ -25,3 +25,37 @@ func TestBytesInBuffersAreNoProgress(t *testing.T) {
 		})
 	}
 }
+
+// busy is a connection that carries other transfers all the time.
+type busy struct {
+	io.Writer
+	since time.Time
+	rate  float64 // bytes a second
+}
+
+func (busy) IsNear() bool                             { return false }
+func (busy) Idle() (sending, receiving time.Duration) { return 0, 0 }
+func (b busy) Moved() int64                           { return int64(time.Since(b.since).Seconds() * b.rate) }
+
+// A request without an answer may wait behind what was queued before it, and behind nothing else.
+func TestOtherTrafficIsProgressOnlyForWhatWasQueued(t *testing.T) {
+	const patience, queued = 15 * time.Second, 4 << 20
+	for _, rate := range []float64{16 << 10, 300 << 10, 100 << 20} {
+		for _, size := range []int{0, 2 * window} {
+			synctest.Test(t, func(t *testing.T) {
+				u := Uploads{Count: 2, Patience: patience, Queued: queued}
+				u.Succeeded(Finish{Far: true})
+				_, m := StartUpload(t.Context(), int64(size))
+				m.Open(busy{since: time.Now().Add(-time.Hour), rate: rate})
+				m.Sent(size)
+				for verdict, again := u.Judge(m); verdict != Hangs; verdict, again = u.Judge(m) {
+					time.Sleep(again)
+				}
+				want := patience + 2*timeFor(int64(size+queued), rate)
+				if (m.Age() - want).Abs() > uploadLook {
+					t.Errorf("%d bytes at %.0f a second hang after %v, not %v", size, rate, m.Age(), want)
+				}
+			})
+		}
+	}
+}

@@ -70,6 +70,7 @@ func isBusy(err error) bool { return errors.Is(err, ErrBusy) }
 // the context's cause. Every request may be repeated: f runs again if an idle stream turns out to be
 // closed, if the peer has no room for a stream, and if it is busy while this host has other requests open there.
 func (p *Pool) Do(ctx context.Context, f func(c *Call) error) error {
+	pace.Of(ctx).Dial()
 	var refused error // of the last try; the queue does not excuse a peer that has seen the request
 	for try := 0; ; try++ {
 		t, err := p.enter(ctx, try > 0)

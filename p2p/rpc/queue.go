@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 )
 
 // This file holds the one rule of how much a program asks of a peer at once.
@@ -102,6 +103,7 @@ func (p *Pool) enter(ctx context.Context, refused bool) (*ticket, error) {
 	if !waits {
 		return t, nil
 	}
+	defer pace.Of(ctx).Queue(q.progress.Load)()
 	err := t.wait(ctx)
 	if err != nil {
 		t.leave(err)

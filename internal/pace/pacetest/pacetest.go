@@ -53,6 +53,7 @@ type Link struct {
 
 	Begun, Ended atomic.Int64 // transfers; those that their caller has ended
 	sent, heard  atomic.Int64 // when, in Unix nanoseconds
+	moved        atomic.Int64
 }
 
 // stream is a transfer's stream, as far as a meter looks at it.
@@ -62,6 +63,8 @@ type stream struct {
 }
 
 func (s stream) IsNear() bool { return s.link.Near }
+
+func (s stream) Moved() int64 { return s.link.moved.Load() }
 
 func (s stream) Idle() (sending, receiving time.Duration) {
 	return time.Since(time.Unix(0, s.link.sent.Load())), time.Since(time.Unix(0, s.link.heard.Load()))
@@ -111,6 +114,7 @@ func (l *Link) carry(ctx context.Context, n int64, passed func(before, some int6
 		if !time.Now().Before(due) {
 			return rpc.ErrTimeout
 		}
+		l.moved.Add(some)
 		passed(at, some)
 	}
 	return nil
