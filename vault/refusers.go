@@ -3,7 +3,6 @@ package vault
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/vault/object"
 )
 
@@ -29,7 +29,7 @@ const refusersName = "refusers"
 
 func (s *Session) refusers() object.Refusals {
 	r := &refusers{path: filepath.Join(s.Home.CacheDir(s.Vault()), refusersName), nodes: map[string]int{}}
-	text, _ := os.ReadFile(r.path) // a cache
+	text, _ := linkguard.ReadFile(r.path) // a cache
 	for line := range strings.Lines(string(text)) {
 		node, size, _ := strings.Cut(strings.TrimSpace(line), " ")
 		r.nodes[node], _ = strconv.Atoi(size) // 0 where earlier versions wrote none

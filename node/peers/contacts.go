@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/atomicfile"
-	"holdfast/node/settings"
+	"holdfast/internal/typed"
 	"holdfast/p2p"
 )
 
@@ -33,7 +33,7 @@ type Contacts struct {
 // ReadContacts reads the file. One that is not there, or cannot be read, says nothing.
 func ReadContacts(dir string) (*Contacts, error) {
 	c := &Contacts{path: filepath.Join(dir, contactsName)}
-	text, err := settings.ReadFile(c.path, contactsLimit)
+	text, err := typed.ReadToCopy(c.path, contactsLimit)
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			err = nil

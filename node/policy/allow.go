@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -59,7 +60,20 @@ type allowLine struct {
 
 // readAllowances reads allow.toml. A file that is not there holds none.
 func readAllowances(path string) (allowances, error) {
-	text, err := settings.ReadOptional(path, allowLimit)
+	return readAllowancesWith(settings.ReadOptional, path)
+}
+
+// readToRewrite is settings.ReadOptional for a text that root may then hand to the node's user.
+func readToRewrite(path string, limit int64) ([]byte, error) {
+	text, err := typed.ReadToCopy(path, limit)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return text, err
+}
+
+func readAllowancesWith(read func(string, int64) ([]byte, error), path string) (allowances, error) {
+	text, err := read(path, allowLimit)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrAllow, err)
 	}
@@ -117,7 +131,7 @@ func (a allowances) write(dir string) error {
 		return err
 	}
 	text := allowHead + after
-	if old, err := settings.ReadOptional(path, allowLimit); err == nil && len(old) > 0 {
+	if old, err := readToRewrite(path, allowLimit); err == nil && len(old) > 0 {
 		if was, err := parseAllowances(typed.Text(old)); err == nil {
 			before, _ := was.text() // as it was encoded above
 			kept := settings.MergeTOML(typed.Text(old), before, after, "vault")
@@ -157,7 +171,7 @@ func changeAllowances(dir string, change func(a allowances)) error {
 	if _, err := settings.ReadConfig(dir); err != nil {
 		return err
 	}
-	a, err := readAllowances(filepath.Join(dir, allowName))
+	a, err := readAllowancesWith(readToRewrite, filepath.Join(dir, allowName))
 	if err == nil {
 		change(a)
 		err = a.write(dir)

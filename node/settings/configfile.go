@@ -131,7 +131,7 @@ func (c Config) text() (string, error) {
 // changed is written anew: comments and the order of keys are the operator's.
 func WriteConfig(dir string, c Config) error {
 	path := filepath.Join(dir, ConfigName)
-	old, err := ReadFile(path, configLimit)
+	old, err := typed.ReadToCopy(path, configLimit)
 	if errors.Is(err, fs.ErrNotExist) {
 		old, err = nil, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/vault/local"
@@ -79,7 +80,7 @@ func union(lists ...[]string) (all []string) {
 func paperNote(h local.Home, id ident.CID) string { return filepath.Join(h.Dir, "paper-"+id.Hex()) }
 
 func onPaper(h local.Home, id ident.CID) []string {
-	note, _ := local.ReadLimited(paperNote(h, id), fileLimit) // without it, the paper is taken to name no place
+	note, _ := typed.ReadToCopy(paperNote(h, id), fileLimit) // without it, the paper is taken to name no place
 	return strings.Split(string(note), "\n")
 }
 
