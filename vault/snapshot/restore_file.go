@@ -90,7 +90,7 @@ func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool
 // have written a file that is to run with special rights.
 func (r *restoring) unsafeToKeep(j *restoreJob, info fs.FileInfo) bool {
 	var now Node
-	if fillSystem(&now, info).links < 2 && !r.grantsRights(&j.node) {
+	if fillSystem(&now, info).links < 2 && !r.grantsRights(&j.node) && !r.isExposedLink(j) {
 		return false
 	}
 	uid, gid := r.owners.of(&j.node)
@@ -132,6 +132,9 @@ func (r *restoring) keep(j *restoreJob) error {
 		return onTarget(err)
 	}
 	defer h.close()
+	if r.isExposedLink(j) { // isSame has found its owner right; another link may have the name by now
+		h.keepsOwner = true
+	}
 	if !r.grantsRights(&j.node) { // isSame has found its metadata right; another file may have the name by now
 		r.setMeta(h, &j.node, j.path())
 	}
@@ -149,17 +152,14 @@ func (r *restoring) write(ctx context.Context, j *restoreJob, buf *[]byte) error
 	case File:
 		err = r.writeFile(ctx, j, &temp, buf)
 	case Symlink:
-		if err = onTarget(in.root.Symlink(string(j.node.Target), temp)); err != nil {
-			err = fmt.Errorf("make symbolic link: %w", err)
-		}
+		err = r.writeSymlink(j, temp)
 	default:
-		err = onTarget(makeSpecial(in, temp, &j.node))
+		if err = onTarget(makeSpecial(in, temp, &j.node)); err == nil {
+			err = r.setMetaOf(j, in, temp)
+		}
 	}
 	if damage := (*Damage)(nil); errors.As(err, &damage) {
 		return r.keepDamaged(ctx, j, temp, damage)
-	}
-	if err == nil && j.node.Type != File {
-		err = r.setMetaOf(j, temp)
 	}
 	if err == nil {
 		err = r.rename(j, temp)
@@ -174,8 +174,8 @@ func (r *restoring) write(ctx context.Context, j *restoreJob, buf *[]byte) error
 	return nil
 }
 
-func (r *restoring) setMetaOf(j *restoreJob, temp string) error {
-	h, err := openHandle(j.dir.folder, temp, j.node.Type)
+func (r *restoring) setMetaOf(j *restoreJob, in *folder, temp string) error {
+	h, err := openHandle(in, temp, j.node.Type)
 	if err != nil {
 		return onTarget(err)
 	}

@@ -20,6 +20,8 @@ type handle struct {
 	name string
 	file *os.File // a file or directory; or with bare set, only a reference
 	bare bool     // opened with O_PATH: reachable through /proc alone
+
+	keepsOwner bool // another user may have put it there
 }
 
 // openHandle refers to something by name, without following or opening it.
@@ -56,11 +58,13 @@ func (h handle) proc() string { return fmt.Sprintf("/proc/self/fd/%d", h.fd()) }
 func (r *restoring) applyMeta(h handle, n *Node, note func(what string, err error)) {
 	uid, gid := r.owners.of(n)
 	var owned bool
-	if r.asRoot {
+	switch {
+	case h.keepsOwner:
+	case r.asRoot:
 		err := unix.Fchownat(h.fd(), "", int(uid), int(gid), unix.AT_EMPTY_PATH)
 		owned = err == nil
 		note("owner", err)
-	} else {
+	default:
 		owned = h.setGroup(gid) && uid == int64(os.Geteuid())
 	}
 	if n.Type != Symlink {

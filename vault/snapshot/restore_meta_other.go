@@ -13,21 +13,68 @@ type handle struct {
 	in   *folder
 	name string
 	file *os.File // nil if it is known by name alone
+
+	keepsOwner bool // another user may have put it there, so nothing of it is changed
 }
 
-func openHandle(in *folder, name string, _ Type) (handle, error) {
-	return handle{in: in, name: name}, nil
+// openHandle opens a file or a folder for root, so that nobody can slip another thing under its name. Other
+// users go by name, since they may not open all that they own.
+func openHandle(in *folder, name string, t Type) (handle, error) {
+	h := handle{in: in, name: name}
+	if os.Geteuid() != 0 || t == Symlink {
+		return h, nil
+	}
+	exposed := !isRootsAlone(in.self)
+	if t != File && t != Dir {
+		h.keepsOwner = exposed
+		return h, nil
+	}
+	file, err := in.open(name)
+	if err != nil {
+		return handle{}, err
+	}
+	opened, err := file.Stat()
+	if err != nil {
+		return handle{}, errors.Join(err, file.Close())
+	}
+	named, err := in.lstat(name) // after the opening, because a planted name may be removed at once
+	if err != nil {
+		return handle{}, errors.Join(err, file.Close())
+	}
+	if now, ok := typeOf(named.Mode()); !ok || now != t || !os.SameFile(opened, named) {
+		return handle{}, errors.Join(errReplaced, file.Close())
+	}
+	h.file = file
+	h.keepsOwner = exposed && t == File && fillSystem(new(Node), named).links > 1
+	return h, nil
 }
 
-func (h handle) close() {}
+func (h handle) close() {
+	if h.file != nil {
+		_ = h.file.Close() // nothing was written through it
+	}
+}
+
+// byFile reports whether owner and mode are set on the opened file.
+func (h handle) byFile() bool { return h.file != nil && os.Geteuid() == 0 }
+
+func (h handle) chown(uid, gid int) error {
+	if h.byFile() {
+		return h.file.Chown(uid, gid)
+	}
+	return h.in.root.Lchown(h.name, uid, gid)
+}
 
 // applyMeta sets group, mode and time, and as root the owner. What else a node says is kept
 // on Linux alone. Note gets each result.
 func (r *restoring) applyMeta(h handle, n *Node, note func(what string, err error)) {
+	if h.keepsOwner {
+		return
+	}
 	uid, gid := r.owners.of(n)
 	var owned bool
 	if r.asRoot {
-		err := h.in.root.Lchown(h.name, int(uid), int(gid))
+		err := h.chown(int(uid), int(gid))
 		owned = err == nil
 		note("owner", err)
 	} else {
@@ -40,7 +87,7 @@ func (r *restoring) applyMeta(h handle, n *Node, note func(what string, err erro
 	if !owned && n.Type != Dir {
 		bits &^= 0o6000
 	}
-	note("mode", h.in.root.Chmod(h.name, fileMode(bits)))
+	note("mode", h.chmod(uint32(bits)))
 	note("time", h.setTime(n.MTime))
 }
 
@@ -56,7 +103,12 @@ func (r *restoring) hardLink(first string, in *place, name string) error {
 	return r.top.folder.root.Link(first[1:], (in.at + "/" + name)[1:])
 }
 
-func (h handle) chmod(mode uint32) error { return h.in.root.Chmod(h.name, fileMode(int64(mode))) }
+func (h handle) chmod(mode uint32) error {
+	if h.byFile() {
+		return h.file.Chmod(fileMode(int64(mode)))
+	}
+	return h.in.root.Chmod(h.name, fileMode(int64(mode)))
+}
 
 func (h handle) setTime(t Time) error {
 	return h.in.root.Chtimes(h.name, t.Time(), t.Time())

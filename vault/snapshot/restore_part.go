@@ -162,7 +162,7 @@ func (d *place) dropTemps() {
 	i, _ := slices.BinarySearch(d.before.names, tempPrefix)
 	for ; i < len(d.before.names) && strings.HasPrefix(d.before.names[i], tempPrefix); i++ {
 		if name := d.before.names[i]; isTemp(name) {
-			d.folder.root.Remove(name)
+			d.folder.removeTemp(name)
 		}
 	}
 }
