@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/health"
@@ -47,6 +48,8 @@ func CauseOf(why error) string {
 		return "its marker file is damaged"
 	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
 		return "too many files are open"
+	case errors.Is(why, linkguard.ErrForeignLink):
+		return "its path has another user's link, which root does not follow"
 	}
 	switch kindOf(why) {
 	case health.Still:
@@ -94,6 +97,8 @@ func AdviceOn(why error) string {
 			remedy.NewVolume("if they are lost too, stop it and run"))
 	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
 		return "raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself"
+	case errors.Is(why, linkguard.ErrForeignLink):
+		return "check where the link leads; if you trust that, give the link itself to root with chown -h root LINK"
 	}
 	switch kindOf(why) {
 	case health.Still:
