@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -94,10 +95,13 @@ func (a *arrival) checkNoted(volume string) error {
 	return a.user.checkVolume(a.Volumes[volume])
 }
 
+// isContent reports whether an entry keeps a folder from counting as empty.
+func isContent(e fs.DirEntry) bool { return e.Name() != "lost+found" && !atomicfile.IsTemp(e) }
+
 func checkEmpty(dir string, allowed ...string) error {
 	entries, err := readFolder(openGuarded, dir)
 	for _, e := range entries {
-		if e.Name() != "lost+found" && !slices.Contains(allowed, e.Name()) && !atomicfile.IsTemp(e) {
+		if isContent(e) && !slices.Contains(allowed, e.Name()) {
 			return fmt.Errorf("%w: %s is in the way", ErrOccupied, filepath.Join(dir, e.Name()))
 		}
 	}

@@ -109,9 +109,6 @@ func (a *arrival) openRoots() error {
 			return err
 		}
 		a.roots[volume] = root
-		if a.Volumes[volume] == "" {
-			continue
-		}
 		if err := a.claim(volume, root); err != nil {
 			return err
 		}
@@ -119,10 +116,14 @@ func (a *arrival) openRoots() error {
 	return nil
 }
 
-// claim gives the node's user a volume that the sender has just named, and refuses any other that is not that user's.
+// claim gives the node's user an empty volume that is in its usual place, or that the sender has just named. It
+// refuses a volume elsewhere that is not that user's.
 func (a *arrival) claim(volume string, root *os.Root) error {
+	if a.Volumes[volume] == "" {
+		return a.user.takeEmpty(root, ".")
+	}
 	if slices.Contains(a.fresh, volume) {
-		if err := a.user.takeAll(root); err != nil {
+		if err := a.user.takeEmpty(root, "."); err != nil {
 			return err
 		}
 	}

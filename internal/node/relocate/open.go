@@ -155,7 +155,11 @@ func (a *arrival) stagedConfig() ([]byte, error) {
 }
 
 // handToOwner gives what root has received to the user that owns the folder now, in the volumes as compare has opened them.
+// A user who owned it before could choose the volumes and the list, so he gets each file as it is received, and none here.
 func (a *arrival) handToOwner() error {
+	if a.user != nil {
+		return a.checkHanded()
+	}
 	user, err := userOf(a.dir)
 	if err != nil {
 		return err
@@ -163,6 +167,29 @@ func (a *arrival) handToOwner() error {
 	for _, volume := range a.volumes() {
 		if err := user.takeAll(a.roots[volume]); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkHanded refuses a node that could not read its files, as when its folder has changed hands during the move.
+func (a *arrival) checkHanded() error {
+	entries, err := a.readManifest()
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		root := a.roots[e.Volume]
+		if root == nil {
+			return fmt.Errorf("%w: %s", ErrDiffers, filepath.Join(a.dir, manifestName))
+		}
+		info, err := root.Lstat(e.stored())
+		if err != nil {
+			return err
+		}
+		if !a.user.mayRead(info) {
+			return fmt.Errorf("the node's user may not read %s; if %s holds only this node's files, give it to that user with chown -R, and run the same command again",
+				filepath.Join(a.pathOf(e.Volume), e.stored()), a.pathOf(e.Volume))
 		}
 	}
 	return nil

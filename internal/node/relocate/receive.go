@@ -121,13 +121,15 @@ func (r receiver) prepare(ctx context.Context, whole bool, entries []entry) (lac
 	lacks = make([]byte, len(entries))
 	for i, e := range entries {
 		root := r.roots[e.Volume]
-		if e.isAt(ctx, root) {
-			continue
+		if !e.isAt(ctx, root) {
+			lacks[i] = 1
+			err = steps(ctx, func() error { return root.RemoveAll(e.stored()) })
+			if err == nil && e.Dir {
+				err = root.Mkdir(e.stored(), e.mode())
+			}
 		}
-		lacks[i] = 1
-		err := steps(ctx, func() error { return root.RemoveAll(e.stored()) })
 		if err == nil && e.Dir {
-			err = root.Mkdir(e.stored(), e.mode())
+			err = r.user.takeEmpty(root, e.stored())
 		}
 		if err != nil {
 			return nil, err
@@ -220,6 +222,7 @@ func (r receiver) store(ctx context.Context, e entry) (stored bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	r.user.takeNew(f)
 	w := io.Writer(f)
 	if !e.isBulk() {
 		w = io.MultiWriter(f, h)

@@ -265,3 +265,33 @@ func TestAFolderThatChangesHandsTakesItsVolumesAlong(t *testing.T) {
 		}
 	})
 }
+
+func TestAResumedMoveHandsOverOnlyWhatItHasBrought(t *testing.T) {
+	m := machineOfService(t)
+	first := moveOut(m.at("old"), m.at("new"))
+	first.out = false
+	must(t, first.run(t))
+	must(t, os.Mkdir(m.at("his"), 0o700))
+	m.give("his")
+	put(t, secret, m.top, "his/roots/private")
+	put(t, secret, m.top, "new/private")
+	m.plant("new/volume", "his")
+	must(t, m.out())
+	must(t, m.in())
+	for name, want := range map[string]uint32{"his/roots": 0, "his/roots/private": 0, "new/private": 0, "his/ledger": service, "his/ledger/votes": service} {
+		info, err := os.Lstat(m.at(name))
+		if must(t, err); statOf(info).Uid != want {
+			t.Errorf("%s belongs to %d, want %d", name, statOf(info).Uid, want)
+		}
+	}
+}
+
+func TestANodeThatCouldNotReadItsFilesIsNotOpened(t *testing.T) {
+	m := machineOfService(t)
+	must(t, os.Chown(m.at("new"), 0, 0))
+	must(t, m.out())
+	must(t, os.Chown(m.at("new"), service, service))
+	m.refuses(m.in, nil)
+	m.give("new")
+	must(t, m.in())
+}

@@ -16,3 +16,7 @@ func (*nodeUser) owns(fs.FileInfo) bool { return true }
 func (*nodeUser) mayRead(fs.FileInfo) bool { return true }
 
 func (*nodeUser) takeAll(*os.Root) error { return nil }
+
+func (*nodeUser) takeNew(*os.File) {}
+
+func (*nodeUser) takeEmpty(*os.Root, string) error { return nil }

@@ -53,6 +53,34 @@ func (u *nodeUser) takeAll(root *os.Root) error {
 	})
 }
 
+// takeNew gives the user a file that root has just created.
+func (u *nodeUser) takeNew(f *os.File) {
+	if u != nil {
+		_ = f.Chown(u.uid, u.gid) // checkHanded finds what root could not give away
+	}
+}
+
+// takeEmpty gives the user a folder of root's, if the opened folder has nothing in it.
+func (u *nodeUser) takeEmpty(root *os.Root, name string) error {
+	if u == nil {
+		return nil
+	}
+	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil || statOf(info).Uid != 0 {
+		return err
+	}
+	entries, err := f.ReadDir(-1)
+	if err == nil && !slices.ContainsFunc(entries, isContent) {
+		u.takeNew(f)
+	}
+	return err
+}
+
 // take judges the opened file. It leaves one with several names, since the user may have made a hard link.
 func (u *nodeUser) take(root *os.Root, name string) error {
 	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
