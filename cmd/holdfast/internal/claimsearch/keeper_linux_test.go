@@ -192,6 +192,22 @@ func sendsLine(flag string) way {
 	})
 }
 
+// giveAddressLine repeats the command that could not read the copy, with the friend's new line in place of his address.
+func (k *keeper) giveAddressLine(s step) (result, bool) {
+	args := slices.Clone(s.trouble.args)
+	at := slices.Index(args, "--from-offsite")
+	if at < 0 {
+		return result{}, false
+	}
+	args[at+1] = k.run("--address-line")
+	k.learn(args[at+1])
+	r := k.w.run(args...)
+	if r.code == 0 {
+		k.w.discardUnused()
+	}
+	return r, true
+}
+
 // offerMore ends with the copy's next run.
 func (k *keeper) offerMore(step) (result, bool) {
 	k.comeBack()

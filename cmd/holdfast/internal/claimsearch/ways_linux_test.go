@@ -55,6 +55,7 @@ func ways() map[remedy.Kind]way {
 	add(ofKeeper((*keeper).switchOn), "switch_on")
 	add(sendsLine("--new-line"), "ask_for_new_line")
 	add(sendsLine("--address-line"), "ask_for_address_line")
+	add(ofKeeper((*keeper).giveAddressLine), "give_address_line")
 	add(ofKeeper((*keeper).offerMore), "offer_more")
 	add(ofKeeper((*keeper).setClock), "set_clock")
 	add(ofKeeper((*keeper).replaceDisk), "ask_to_keep")

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
@@ -22,6 +23,9 @@ import (
 	"holdfast/seal"
 	"holdfast/vault/local"
 )
+
+// giveAddressLine is the remedy that reads a copy at a friend's new address.
+const giveAddressLine remedy.Kind = "give_address_line"
 
 // This file has what all commands that reach a friend, or read his disk, have in common.
 
@@ -149,10 +153,13 @@ func ExplainReading(err error, at remote.Address) error {
 	switch {
 	case !at.IsFriend():
 	case offsite.IsAway(err):
-		return exit.WithHint(err, exit.Network, "ask the friend to switch the machine on, and run the same command again; "+
-			"if his machine "+prose.Mark(isCalled, "calls another address")+prose.Mark(!isCalled, "cannot be dialled")+", a recovery with --call-at HOST:PORT prints a line for him; "+
-			"if its address has changed, give the line of his holdfast offsite keep --address-line; "+
-			"if the connection keeps breaking after a theft of the kit, give that of his holdfast offsite keep --read-line; or give the folder on his disk, carried over")
+		return exit.WithRemedy(err, exit.Network,
+			remedy.Remedy{Kind: health.SwitchOn, Text: "ask the friend to switch the machine on, and run the same command again"},
+			remedy.Remedy{Text: "if his machine " + prose.Mark(isCalled, "calls another address") + prose.Mark(!isCalled, "cannot be dialled") +
+				", a recovery with --call-at HOST:PORT prints a line for him"},
+			remedy.Remedy{Kind: giveAddressLine, Text: "if its address has changed, give the line of his holdfast offsite keep --address-line"},
+			remedy.Remedy{Text: "if the connection keeps breaking after a theft of the kit, give that of his holdfast offsite keep --read-line; " +
+				"or give the folder on his disk, carried over"})
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him, so try the old kit too")
 	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):

@@ -84,7 +84,7 @@ func (n *network) reactions() map[remedy.Kind]reaction {
 	add(nil, "from_copy", "fetch_copy", "other_copy", "read_copy", "read_travelled", "see_provider", "find_intruder", "verify_copy", "read_whole_copy",
 		"offsite_resend_now", "room_for_copy", "free_in_copy", "see_branch", "restore_from_branch", "keep_branch", "move_to_branch", "reject_branch",
 		"take_address", "ask_for_new_line", "ask_for_address_line", "send_new_line", "set_clock", "switch_on", "allow_longer_away", "ask_to_keep",
-		"replace_copy", "offer_more", "free_friend_disk", "carry_disk", "drop_uploads", "free_at_friend", "keep_ring_owner", "keep_check_now")
+		"give_address_line", "replace_copy", "offer_more", "free_friend_disk", "carry_disk", "drop_uploads", "free_at_friend", "keep_ring_owner", "keep_check_now")
 	return all
 }
 
