@@ -75,6 +75,9 @@ func (c *conn) Write(p []byte) (written int, err error) {
 			return written, failure("write", c.broken)
 		}
 		taken := min(len(p)-written, c.room())
+		if len(p) <= tinyWrite {
+			taken = len(p)
+		}
 		c.unsent.Write(p[written : written+taken])
 		c.send()
 		if written += taken; written == len(p) {

@@ -13,6 +13,7 @@ const (
 	minBuffer   = 64 << 10
 	maxBuffer   = 4 << 20
 	maxBurst    = 44 * segmentSize
+	tinyWrite   = 32 // bytes that a full buffer still adds to its last packet, such as the closing record of TLS
 
 	firstRetry = 200 * time.Millisecond
 	lastRetry  = 2 * time.Minute

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/sec"
@@ -53,16 +54,34 @@ func (t *tlsChannel) open(ctx context.Context, c net.Conn, p peer.ID, shake func
 	if relayed {
 		t.traffic.addCircuit(s.RemotePublicKey(), metered)
 	}
-	return &tlsConn{s, below}, nil
+	return &tlsConn{SecureConn: s, below: below}, nil
 }
 
 // tlsConn sends all records of one Write together.
 type tlsConn struct {
 	sec.SecureConn
 	below *batched
+
+	writes atomic.Int32 // that are under way
+	closed atomic.Bool
+}
+
+// Close interrupts a write, as crypto/tls does. That cannot see a batch which waits for a full line,
+// and would queue its last record behind it.
+func (c *tlsConn) Close() error {
+	c.closed.Store(true)
+	if c.writes.Load() > 0 {
+		return c.below.Close()
+	}
+	return c.SecureConn.Close()
 }
 
 func (c *tlsConn) Write(p []byte) (int, error) {
+	c.writes.Add(1)
+	defer c.writes.Add(-1)
+	if c.closed.Load() {
+		return 0, net.ErrClosed
+	}
 	c.below.hold()
 	n, err := c.SecureConn.Write(p)
 	if sent := c.below.release(); err == nil && sent != nil {
