@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/loss"
 )
@@ -26,7 +27,7 @@ type Watch struct {
 	flushes      *bg.Loop
 	returns      returnSearch
 
-	mu      sync.Mutex
+	mu      fan.LongLock
 	changed sync.Cond // of mu; a pause or its reason has ended
 	paused  bool      // a look has let go of mu
 	lookout           // without buckets until the table was read
