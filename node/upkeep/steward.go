@@ -35,6 +35,7 @@ type Steward struct {
 	loop     *bg.Loop
 	networks *members.Scheduler
 	slowWork slowWork
+	audit    func(vault ident.CID) // has it audited soon; nil without an Auditor
 
 	counters counters
 	disputes disputes
@@ -47,6 +48,8 @@ type Steward struct {
 	leastSpace     map[target]int64             // that seats have announced since they were last tried
 	queues         map[ident.CID]*queue         // by vault
 	settling       map[ident.CID]time.Time      // vaults that are only surveyed, until then
+	failedMoves    map[segmentOf][]repair.Place // segments that were given up in a move, with its sources
+	auditedUnder   map[ident.CID]ident.CID      // by vault: the last charter under which a failed move has started an audit
 	jobs           []repair.Job                 // that were found, and are not begun
 }
 
@@ -159,7 +162,8 @@ func NewSteward(config StewardConfig) *Steward {
 	w.networks = members.NewScheduler(w.Volume, w.Log)
 	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]slowNetwork{}}
 	w.slowWork.crew.Report, w.slowWork.last = w.reportSlow, map[ident.CID][]repair.Job{}
-	w.leastSpace = map[target]int64{}
+	w.leastSpace, w.failedMoves = map[target]int64{}, map[segmentOf][]repair.Place{}
+	w.auditedUnder = map[ident.CID]ident.CID{}
 	w.settling = map[ident.CID]time.Time{}
 	w.loop = bg.NewLoop("repair", w.every(), w.runOnce, bg.Jitter(w.every()/4), bg.Log(w.Log))
 	return w
@@ -272,6 +276,7 @@ func (w *Steward) settle(at segmentOf, r repair.Result) {
 	if r.Slow && r.Err != nil {
 		w.queue(at.vault).failedSlowly = w.Now()
 	}
+	delete(w.failedMoves, at)
 	var failed *repair.TargetError
 	switch {
 	case r.Err == nil:
@@ -282,6 +287,9 @@ func (w *Steward) settle(at segmentOf, r repair.Result) {
 		w.pauseOperator(at.vault, r, failed.Node, pause)
 	default:
 		w.segmentBackoff[at] = until
+		if r.Move {
+			w.failedMoves[at] = r.From
+		}
 	}
 }
 
@@ -297,6 +305,7 @@ func (w *Steward) forget(vaults []ident.CID) {
 	}
 	maps.DeleteFunc(w.waits, func(v ident.CID, _ *waits) bool { return gone(v) })
 	maps.DeleteFunc(w.leastSpace, func(at target, _ int64) bool { return gone(at.vault) })
+	maps.DeleteFunc(w.auditedUnder, func(v, _ ident.CID) bool { return gone(v) })
 	maps.DeleteFunc(w.queues, func(v ident.CID, _ *queue) bool { return gone(v) })
 	maps.DeleteFunc(w.slowWork.last, func(v ident.CID, _ []repair.Job) bool { return gone(v) })
 	maps.DeleteFunc(w.operatorPause, func(at operatorIn, p operatorPause) bool {
@@ -308,6 +317,7 @@ func (w *Steward) forget(vaults []ident.CID) {
 			delete(w.segmentBackoff, at)
 		}
 	}
+	maps.DeleteFunc(w.failedMoves, func(at segmentOf, _ []repair.Place) bool { return w.segmentBackoff[at].IsZero() })
 	for at, until := range w.targetBackoff {
 		if !now.Before(until) {
 			delete(w.targetBackoff, at)
