@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/signer"
@@ -34,9 +35,10 @@ func (s *Shop) Serve(flags ...string) *Gateway {
 	ctx, cancel := context.WithCancel(s.Context())
 	g := &Gateway{shop: s, cancel: cancel, ended: make(chan Result, 1)}
 	go func() { g.ended <- s.Try(ctx, append([]string{"serve", "s3", "--listen", gatewayAt}, flags...)...) }()
+	s.street.gateways = append(s.street.gateways, g)
 	s.street.Await("the gateway of "+s.Name, time.Second, 10*time.Minute, func() bool {
 		if len(g.ended) > 0 {
-			s.street.Fatalf("the gateway has ended: %+v", <-g.ended)
+			s.street.Fatalf("the gateway has ended: %+v", g.Stop())
 		}
 		status, _, _ := g.Try(http.MethodGet, "/", nil) // an error has the status 0
 		return status == http.StatusOK
@@ -74,5 +76,6 @@ func (g *Gateway) Do(method, path string, body []byte) []byte {
 // Stop ends the gateway as Ctrl-C does.
 func (g *Gateway) Stop() Result {
 	g.cancel()
+	g.shop.street.gateways = slices.DeleteFunc(g.shop.street.gateways, func(other *Gateway) bool { return other == g })
 	return <-g.ended
 }

@@ -26,6 +26,7 @@ type Shop struct {
 	Dir     string
 
 	street   *Street
+	node     *node.Node
 	stopNode func() // nil unless the node runs
 }
 
@@ -106,8 +107,15 @@ func (s *Shop) StartNode() {
 		}
 	}
 	s.street.Must(err)
+	s.node = n
 	go func() { ended <- n.Run(ctx) }()
 }
+
+// HasNode reports whether the shop's node runs.
+func (s *Shop) HasNode() bool { return s.stopNode != nil }
+
+// NodeStatus returns what the running node says of itself, also while its machine hangs.
+func (s *Shop) NodeStatus() node.Status { return s.node.Status(s.Context()) }
 
 // StopNode stops the node in good order, if it runs.
 func (s *Shop) StopNode() {

@@ -20,6 +20,8 @@ type Street struct {
 	Net   *virtualnet.Network
 	Shops []*Shop
 	Dir   string
+
+	gateways []*Gateway // that run
 }
 
 // Play runs a story in virtual time. A process can play only one, because libraries keep channels and timers in
@@ -47,8 +49,13 @@ func startSignalLoop() {
 	signal.Stop(caught)
 }
 
-// close stops all nodes, and lets the last timers of libraries run out.
+// close stops all gateways and nodes, and lets the last timers of libraries run out.
 func (s *Street) close() {
+	for len(s.gateways) > 0 {
+		if ended := s.gateways[0].Stop(); s.Failed() {
+			s.Logf("a gateway has printed:\n%.4000s", ended.Err)
+		}
+	}
 	for _, shop := range s.Shops {
 		shop.Machine.SetHangs(false)
 		shop.StopNode()

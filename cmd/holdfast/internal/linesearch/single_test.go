@@ -1,0 +1,49 @@
+//go:build slow
+
+package linesearch
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/streettest"
+	"holdfast/internal/dev/virtualnet"
+)
+
+var uplink = flag.Int64("mbit", 10, "the uplinks of TestMeasured, in Mbit/s")
+
+// TestMeasured gives the figures of docs/reference/measured.md. Its lines are those of tc tbf with a latency of 300 ms.
+func TestMeasured(t *testing.T) {
+	line := virtualnet.Line{Up: *uplink * virtualnet.Mbit, Down: 1000 * virtualnet.Mbit, Queue: 300 * time.Millisecond}
+	repair := operation{name: "repair", run: func(w *world) load {
+		w.quickly(func() { w.backUp() })
+		w.welcome()
+		dead := w.Shops[w.shops-1]
+		return w.rebuild(dead, []string{"--replace", dead.Name + "=" + w.newcomer.NodeStatus().Operator})
+	}}
+	playOne(t, operation{name: "backup", run: (*world).backUp}, story{shops: 3, files: 24 * mb}, line)
+	playOne(t, repair, story{shops: 5, files: 32 * mb}, line)
+}
+
+// The gateway's pings wait behind its records here, for longer than its lease.
+func TestALargePutOutlastsTheLease(t *testing.T) {
+	line := virtualnet.Line{Up: 3 * virtualnet.Mbit / 2, Down: 10 * virtualnet.Mbit, Delay: 10 * time.Millisecond}
+	playOne(t, operation{name: "put", run: (*world).put}, story{shops: 5, object: 9 * mb}, line)
+}
+
+// playOne plays one operation among shops with equal lines, in its own process.
+func playOne(t *testing.T, op operation, drawn story, line virtualnet.Line) {
+	only := "-test.run=^" + t.Name() + "$/^" + op.name + "$"
+	t.Run(op.name, func(t *testing.T) {
+		if os.Getenv(envPlays) == "" {
+			playApart(t, only, fmt.Sprint("-mbit=", *uplink))
+			return
+		}
+		drawn.lines = slices.Repeat([]virtualnet.Line{line}, drawn.shops+1)
+		streettest.Play(t, 1, func(s *streettest.Street) { newWorld(s, drawn).perform(op) })
+	})
+}
