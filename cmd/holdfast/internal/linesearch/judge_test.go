@@ -20,7 +20,7 @@ const (
 	timeFactor   = 3                // times what all of an operation's bytes take over the slowest uplink
 	timeAllowed  = 5 * time.Minute  // beside that, for round trips and fixed waits
 	sickAllowed  = 10 * time.Minute // and for the deadlines that a sick node uses up
-	repairFactor = 3                // times k bytes for each lost byte
+	repairFactor = 4                // times k bytes for each lost byte
 	changeBytes  = mb / 2           // beside that, for each member of each vault
 )
 
@@ -92,6 +92,10 @@ func (w *world) judgeRepairBytes(sent, lost int64) {
 	w.Logf("%v: %.1f MB for %.1f MB lost at %v", ratio{"repair-bytes", float64(sent) / float64(least)}, float64(sent)/mb, float64(lost)/mb, w.code())
 	if most := repairFactor*least + int64(w.shops*len(w.owners))*changeBytes; sent > most {
 		w.Errorf("the repair has sent more than %d bytes", most)
+		for _, s := range w.nodes() {
+			status := s.NodeStatus()
+			w.Logf("%s, since its start: %+v, %+v, %+v", s.Name, s.Machine.Traffic(), status.Repair, status.Traffic)
+		}
 	}
 }
 

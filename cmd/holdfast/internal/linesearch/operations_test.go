@@ -246,15 +246,15 @@ func (w *world) repair() load {
 	if w.canReplaceMember() {
 		change = []string{"--replace", dead.Name + "=" + w.newcomer.NodeStatus().Operator}
 	}
-	l := w.rebuild(dead, change)
+	l := w.rebuild(dead, dead.PowerOff, change)
 	w.quickly(func() { w.command(w.owner, nil, "check", "--read-data") })
 	return l
 }
 
-// rebuild switches a shop off, and waits until the newcomer has its shards.
-func (w *world) rebuild(dead *shop, change []string) load {
+// rebuild ends a node with die, and waits until the newcomer has its shards.
+func (w *world) rebuild(dead *shop, die func(), change []string) load {
 	lost, shards := w.heldBy(dead, w.owners...)
-	dead.PowerOff()
+	die()
 	w.excused[dead] = true
 	sources := w.held(w.owners...)
 	delete(sources, w.newcomer)

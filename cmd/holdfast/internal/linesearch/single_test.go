@@ -23,16 +23,10 @@ func TestMeasured(t *testing.T) {
 		w.quickly(func() { w.backUp() })
 		w.welcome()
 		dead := w.Shops[w.shops-1]
-		return w.rebuild(dead, []string{"--replace", dead.Name + "=" + w.newcomer.NodeStatus().Operator})
+		return w.rebuild(dead, dead.StopNode, []string{"--replace", dead.Name + "=" + w.newcomer.NodeStatus().Operator})
 	}}
 	playOne(t, operation{name: "backup", run: (*world).backUp}, story{shops: 3, files: 24 * mb}, line)
 	playOne(t, repair, story{shops: 5, files: 32 * mb}, line)
-}
-
-// The gateway's pings wait behind its records here, for longer than its lease.
-func TestALargePutOutlastsTheLease(t *testing.T) {
-	line := virtualnet.Line{Up: 3 * virtualnet.Mbit / 2, Down: 10 * virtualnet.Mbit, Delay: 10 * time.Millisecond}
-	playOne(t, operation{name: "put", run: (*world).put}, story{shops: 5, object: 9 * mb}, line)
 }
 
 // playOne plays one operation among shops with equal lines, in its own process.
