@@ -64,7 +64,7 @@ func (c Config) publicConcerns(buckets []string) (all []concern.Concern) {
 	}
 	for _, name := range buckets {
 		next := fmt.Sprintf("if that is meant, give the bucket a public policy; if not, close it%s, "+
-			"which breaks unsigned links to those objects and all other access by a public ACL: holdfast bucket create %s --ignore-public-acls%s", where, name, vault)
+			"which breaks unsigned links to those objects and all other access by a public ACL: holdfast bucket create %s --ignore-public-acls", where, name) + vault
 		if !c.At.IsZero() {
 			next = "if that is not meant, serve this past state without --anonymous, which breaks all unsigned links"
 		}
