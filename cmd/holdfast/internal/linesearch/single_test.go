@@ -14,11 +14,23 @@ import (
 	"holdfast/internal/dev/virtualnet"
 )
 
-var uplink = flag.Int64("mbit", 10, "the uplinks of TestMeasured, in Mbit/s")
+var uplink = flag.Int64("mbit", 0, "the uplinks of TestMeasured, in Mbit/s; without it, that test does not run")
 
-// TestMeasured gives the figures of docs/reference/measured.md. Its lines are those of tc tbf with a latency of 300 ms.
+// shaped returns the line of tc tbf with a latency of 300 ms.
+func shaped(mbit int64) virtualnet.Line {
+	return virtualnet.Line{Up: mbit * virtualnet.Mbit, Down: 1000 * virtualnet.Mbit, Queue: 300 * time.Millisecond}
+}
+
+func TestThreeShopsBackUpOverASlowLine(t *testing.T) {
+	playOne(t, operation{name: "backup", run: (*world).backUp}, story{shops: 3, files: 24 * mb}, shaped(10))
+}
+
+// TestMeasured gives the figures of docs/reference/measured.md.
 func TestMeasured(t *testing.T) {
-	line := virtualnet.Line{Up: *uplink * virtualnet.Mbit, Down: 1000 * virtualnet.Mbit, Queue: 300 * time.Millisecond}
+	if *uplink == 0 {
+		t.Skip("it needs -mbit")
+	}
+	line := shaped(*uplink)
 	repair := operation{name: "repair", run: func(w *world) load {
 		w.quickly(func() { w.backUp() })
 		w.welcome()
