@@ -14,8 +14,9 @@ func (d *deadDisks) tellLoss(snap catalog.Snapshot) {
 		return
 	}
 	const warning = "snapshot %.8s was made after a sudden loss of data"
-	listed := d.Listed()
-	if i := slices.IndexFunc(listed, func(s offline.Snapshot) bool { return s.Original() == open[0].Before }); i >= 0 {
+	listed, before := d.Listed(), open[0].Before
+	isBefore := func(s offline.Snapshot) bool { return s.ID() == before || s.Original() == before }
+	if i := slices.IndexFunc(listed, isBefore); i >= 0 {
 		d.Warn(warning+"; for the last one before that, recover into another folder with --snapshot %.8s", snap.ID(), listed[i].ID())
 	} else {
 		d.Warn(warning+"; for earlier ones, see --list", snap.ID())
