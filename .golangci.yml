@@ -32,10 +32,13 @@ linters:
     depguard:
       rules:
         network:
-          files: ["!**/p2p/**"]
+          files: ["!**/p2p/**", "!**/internal/system/sockets/**"]
           deny:
             - pkg: github.com/libp2p
               desc: libp2p is known below p2p alone
+        sockets: # the libraries for routes and ports have the same maker, and know nothing of libp2p
+          files: ["**/internal/system/sockets/**"]
+          allow: [$gostd, github.com/libp2p/go-netroute, github.com/libp2p/go-reuseport]
 
   exclusions:
     rules:

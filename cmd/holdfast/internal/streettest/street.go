@@ -35,12 +35,15 @@ func Play(t *testing.T, seed uint64, story func(*Street)) {
 	start := time.Now().AddDate(0, 0, 2).Truncate(24 * time.Hour)
 	defer watchForStandstill()()
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(start))
+		pass(time.Until(start))
 		s := &Street{T: t, Net: virtualnet.New(seed), Dir: dir}
 		defer s.close()
 		story(s)
 	})
 }
+
+// pass lets virtual time pass.
+func pass(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // under synctest, no real time passes
 
 // startSignalLoop starts the goroutines of os/signal under the real clock. They never rest in a way that synctest sees.
 func startSignalLoop() {
@@ -52,7 +55,8 @@ func startSignalLoop() {
 // close stops all gateways and nodes, and lets the last timers of libraries run out.
 func (s *Street) close() {
 	for len(s.gateways) > 0 {
-		if ended := s.gateways[0].Stop(); s.Failed() {
+		ended := s.gateways[0].Stop()
+		if s.Failed() {
 			s.Logf("a gateway has printed:\n%.4000s", ended.Err)
 		}
 	}
@@ -60,7 +64,7 @@ func (s *Street) close() {
 		shop.Machine.SetHangs(false)
 		shop.StopNode()
 	}
-	time.Sleep(time.Hour)
+	pass(time.Hour)
 }
 
 // Add connects an empty machine.
@@ -94,7 +98,7 @@ func (s *Street) Await(what string, step, limit time.Duration, holds func() bool
 		if time.Since(began) > limit {
 			s.Fatalf("waited %v in vain for %s", limit, what)
 		}
-		time.Sleep(step)
+		pass(step)
 	}
 	return time.Since(began)
 }

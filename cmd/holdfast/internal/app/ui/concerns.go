@@ -106,11 +106,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		job, folder, _ := strings.Cut(c.Key, "/")
 		dismiss := "holdfast config change " + job + " --without-dump " + shell.Quote(folder)
 		return []concern{{still, say("dump_missing", "folder", folder), say("next_dump", "command", dismiss), "", nil}}
-	case health.NotResumed:
-		machine, items, _ := strings.Cut(c.Key, "/")
-		return []concern{{still, say("not_resumed", "machine", machine, "items", items), say("next_resume", "command", c.Next), "", nil}}
-	case health.NotScheduled:
-		return []concern{{still, say("not_scheduled", "job", c.Key), say("next_schedule", "command", health.HintSchedule(f.Idle, c.Key)), "", nil}}
+	case health.NotResumed, health.NotScheduled:
+		return []concern{resumeRow(f, c)}
 	case health.ZoneNeeded:
 		return []concern{{still, say("zone_needed", "names", c.Key), say("next_status"), "", nil}}
 	case health.KitOutdated:
@@ -119,6 +116,15 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}
 	return rows
+}
+
+// resumeRow words what a lost machine did, and this one does not do yet.
+func resumeRow(f overview.Facts, c overview.Concern) concern {
+	if c.Kind == health.NotScheduled {
+		return concern{still, say("not_scheduled", "job", c.Key), say("next_schedule", "command", health.HintSchedule(f.Idle, c.Key)), "", nil}
+	}
+	machine, items, _ := strings.Cut(c.Key, "/")
+	return concern{still, say("not_resumed", "machine", machine, "items", items), say("next_resume", "command", c.Next), "", nil}
 }
 
 // operatorRowsOf words what has happened to operators. What a closed network makes due is one row, whatever else it causes.
