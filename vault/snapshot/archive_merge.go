@@ -124,7 +124,10 @@ func (m *merger) keepAllMoved() {
 
 // SPEC: If a new file is dropped, each file that the same pass found deleted counts as moved to it, provided that its folder had rested.
 func (m *merger) mayHaveBeenCopied(d *entryPair) bool {
-	if !m.run.dropsNewFile || !d.isDeleted() || d.isInSet() || m.savedCopies[d.earlier.content] {
+	if !m.run.dropsNewFile || !d.isDeleted() {
+		return false
+	}
+	if hasSavedCopy := m.savedCopies[d.earlier.content]; hasSavedCopy || d.isInSet() {
 		return false
 	}
 	wasRenamed := m.isSameFile(d.earlier, m.came[d.earlier.key()])
@@ -251,7 +254,8 @@ func (m *merger) admitUnread(d *entryPair) {
 
 // isAdmissible reports whether an older file, which no earlier pass has read, has come to a free name.
 func (m *merger) isAdmissible(d *entryPair) bool {
-	if !d.hasCome() || d.isJournal || m.left[d.later.number] != nil || !m.isOld(d.later) {
+	isUnread := d.hasCome() && m.left[d.later.number] == nil
+	if !isUnread || d.isJournal || !m.isOld(d.later) {
 		return false
 	}
 	top := d.top()

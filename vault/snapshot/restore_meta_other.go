@@ -17,7 +17,7 @@ type handle struct {
 	keepsOwner bool // another user may have put it there, so nothing of it is changed
 }
 
-// openHandle opens a file or a folder for root, so that nobody can slip another thing under its name. Other
+// openHandle opens a file or a folder for root, so that no other user can put another file in its place. Other
 // users go by name, since they may not open all that they own.
 func openHandle(in *folder, name string, t Type) (handle, error) {
 	h := handle{in: in, name: name}
