@@ -80,7 +80,7 @@ func (l *Look) judge(gone []*member, share float64) []*member {
 	isProbe := l.Live && len(lost) == 1 && counted.isTiny() && lost[0].age() < probeTime
 	switch {
 	case l.after.Items == 0 && !isProbe,
-		counted.sampled.Items >= manyItems && max(byNumber, bySize) >= share,
+		l.count(lost) >= manyItems && max(byNumber, bySize) >= share,
 		counted.sampled.Bytes >= manyBytes && bySize >= share,
 		counted.sampled.Bytes >= leastBytes && bySize > 2.0/3:
 		return lost
@@ -95,7 +95,9 @@ func (l *Look) areMany(gone []*member) bool {
 	for _, m := range slices.Concat(gone, where(l.in(young), l.mayHaveSettledName)) {
 		names[m.Name] = true
 	}
-	return len(gone) >= manyItems || len(names) >= manyItems && 2*len(gone) > len(names)
+	items := l.count(gone)
+	isFilledUp := len(names) >= manyItems && 2*items > len(names)
+	return items >= manyItems || isFilledUp
 }
 
 // suddenLoss returns the members whose loss raises an alarm, if there are any. At a trustee the loss of half is never routine.

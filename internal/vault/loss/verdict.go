@@ -140,6 +140,7 @@ func (l *Look) stateBefore(lost []*member) Mark {
 }
 
 func (l *Look) remember() {
+	l.thinVersions()
 	limit(l.in(young, routine))
 	limit(l.in(told))
 	limit(l.in(shrinking))
