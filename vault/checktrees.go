@@ -117,6 +117,9 @@ type treeWalk struct {
 }
 
 func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, walked trees, h *Health) error {
+	if len(h.short) == 0 && s.isWhole(ctx, v, snap, walked, h) {
+		return nil
+	}
 	w := treeWalk{namer: namer{session: s, health: h, snap: snap}, source: v, walked: walked, again: trees{}}
 	if w.above = []seal.ChunkID{snap.Info.Root}; !w.first(snap.Info.Root) {
 		return nil

@@ -130,3 +130,40 @@ func TestDamageIsNamedInEverySnapshotThatSharesIt(t *testing.T) {
 		t.Errorf("named %+v, and read a whole folder %d times", h.Damaged, shelf.read[whole])
 	}
 }
+
+// The quick walk passes no snapshot whose one chunk is unknown, in a segment that is let go, or only in another lane.
+func TestOneBadChunkAmongManyIsFound(t *testing.T) {
+	t.Parallel()
+	own, other := ident.PublicKey{1}, ident.PublicKey{2}
+	chunk := func(i int) seal.ChunkID { return blake3.Sum256(fmt.Append(nil, i)) }
+	const whole, released, borrowed, unknown = 0, 50, 51, 52
+	listed := &content.Listing{Index: index.Mem(own), Held: map[ident.CID]bool{}}
+	for i := range unknown {
+		segment, lane := ident.SumRaw(fmt.Append(nil, i)), own
+		listed.Held[segment] = i != released
+		if i == borrowed {
+			lane = other
+		}
+		part := seal.Index{Segments: []seal.IndexSegment{{Segment: segment}}, Chunks: []seal.IndexChunk{{Row: seal.Row{ID: chunk(i), Stored: 1, Plain: 1}}}}
+		if err := listed.AddCommit(segment, lane, segment, part); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for last, missing := range map[int]int64{whole: 0, released: 1, borrowed: 1, unknown: 1} {
+		shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}
+		var files []snapshot.Node
+		for i := range released {
+			row := snapshot.Row{ID: chunk(i), Length: 1}
+			if i == released/2 {
+				row.ID = chunk(last)
+			}
+			files = append(files, snapshot.Node{Name: fmt.Appendf(nil, "%02d", i), Type: snapshot.File, Size: 1, Content: snapshot.AppendRow(nil, row)})
+		}
+		snap := catalog.Snapshot{Info: snapshot.Snapshot{Root: shelf.keep(t, files...)}}
+		snap.Link.Entry.Lane = own
+		s, h := &Session{Content: &content.Fetcher{Listed: listed}}, Health{Kinds: datakind.NewReport(), named: map[fileOfLane]int{}}
+		if err := s.checkTree(t.Context(), shelf, snap, trees{}, &h); err != nil || h.Missing != missing || h.Chunks != released {
+			t.Errorf("with chunk %d, %d of %d chunks are missing: %v", last, h.Missing, h.Chunks, err)
+		}
+	}
+}

@@ -24,18 +24,19 @@ type counter struct {
 	borrowed map[ident.CID]*extents // by the other lane's segment
 	recent   []uint64               // beginnings of IDs that were counted; it only spares the index
 	waiting  []seal.ChunkID         // data chunks of the present snapshot that are not counted yet
+	atOnce   int                    // how many may wait
 	step     *steps.Step
 }
 
 func newCounter(ctx context.Context, u *usage, s *vault.Session) *counter {
 	recent := min(1<<10*(len(u.segments)+1), mostRecent)
-	return &counter{u, s, map[seal.ChunkID]bool{}, map[ident.CID]*extents{}, make([]uint64, recent), nil, steps.Begin(ctx, "measure", "chunk", 0)}
+	return &counter{
+		usage: u, s: s, entered: map[seal.ChunkID]bool{}, borrowed: map[ident.CID]*extents{},
+		recent: make([]uint64, recent), atOnce: index.ManyAtOnce(), step: steps.Begin(ctx, "measure", "chunk", 0),
+	}
 }
 
-const (
-	mostRecent    = 1 << 20
-	countedAtOnce = 1 << 10
-)
+const mostRecent = 1 << 20
 
 func (c *counter) snapshot(ctx context.Context, st *Step) error {
 	body, err := segments.SnapshotBody(ctx, c.s.Replica, st.Snapshot.Link)
@@ -63,7 +64,7 @@ func (c *counter) chunk(kind seal.Kind, id seal.ChunkID) error {
 		return c.count(kind, []seal.ChunkID{id})
 	}
 	c.waiting = append(c.waiting, id)
-	if len(c.waiting) < countedAtOnce {
+	if len(c.waiting) < c.atOnce {
 		return nil
 	}
 	return c.countWaiting()
@@ -83,12 +84,8 @@ func (c *counter) slotOf(id seal.ChunkID) (slot *uint64, mark uint64) {
 
 // count takes only the newest copy of each chunk, so what an interrupted run has sent is not planned again.
 func (c *counter) count(kind seal.Kind, ids []seal.ChunkID) error {
-	places, err := c.s.Index.PlacesAll(kind, ids)
-	if err != nil {
-		return err
-	}
-	for i, id := range ids {
-		seg, at, err := c.newest(kind, id, places[i])
+	return c.s.Index.EachPlaces(kind, ids, func(id seal.ChunkID, places []index.Place) error {
+		seg, at, err := c.newest(kind, id, places)
 		if err != nil {
 			return err
 		}
@@ -98,8 +95,8 @@ func (c *counter) count(kind seal.Kind, ids []seal.ChunkID) error {
 			seg.live, seg.chunks = seg.live+int64(at.Row.Stored), seg.chunks+1
 			c.step.Add(1)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // newest returns the segment that a chunk counts for, and where the chunk is stored.

@@ -18,8 +18,9 @@ func TestALongRunIsReadPastTheMapping(t *testing.T) {
 	look := func() (found int, mapped int64) {
 		must(t, x.view(func(in tx) {
 			r, before := getRuns(in)[0], in.(*boltTx).gets
+			c := x.newCursor(in, r)
 			for i := 0; i < len(chunks); i += 50 {
-				if s := x.findIn(in, r, chunkKey(seal.KindData, hashed(i))); len(s) == 1 && s[0].offset == uint32(i*10) {
+				if s := c.appendSpots(nil, in, chunkKey(seal.KindData, hashed(i))); len(s) == 1 && s[0].offset == uint32(i*10) {
 					found++
 				}
 			}

@@ -51,7 +51,7 @@ func (x *Index) Own(kind seal.Kind, id seal.ChunkID, lane ident.PublicKey) (Plac
 func (x *Index) OwnAll(kind seal.Kind, ids []seal.ChunkID, lane ident.PublicKey) []Place {
 	places := make([]Place, len(ids))
 	err := x.view(func(t tx) {
-		f := finder{x: x, t: t, runs: getRuns(t), frames: map[uint64]frame{}}
+		f := x.newFinder(t)
 		for i, id := range ids {
 			places[i], _ = x.own(f.find(kind, id), lane)
 		}
@@ -138,72 +138,6 @@ type candidate struct {
 // find returns the places of a chunk in complete commits, newest first.
 func (x *Index) find(kind seal.Kind, id seal.ChunkID) ([]candidate, error) {
 	var found []candidate
-	err := x.view(func(t tx) {
-		f := finder{x: x, t: t, runs: getRuns(t)}
-		found = f.find(kind, id)
-	})
+	err := x.view(func(t tx) { found = x.newFinder(t).find(kind, id) })
 	return found, err
-}
-
-// finder looks chunks up in one transaction. With frames it reads each claim once: a
-// commit has many chunks in few segments.
-type finder struct {
-	x      *Index
-	t      tx
-	runs   []run
-	frames map[uint64]frame // may be nil
-}
-
-// frame is a claim, if it is of a complete commit.
-type frame struct {
-	claim
-	valid bool
-}
-
-func (f *finder) find(kind seal.Kind, id seal.ChunkID) []candidate {
-	list := f.x.spotsOf(f.t, f.runs, kind, id)
-	found := make([]candidate, 0, len(list))
-	for i := len(list) - 1; i >= 0; i-- {
-		s := list[i]
-		c := f.frame(s.claim)
-		if !c.valid {
-			continue
-		}
-		row := seal.Row{ID: id, Offset: s.offset, Stored: s.stored, Plain: s.plain, Kind: kind, Coding: s.coding}
-		place := Place{Segment: c.segment, Lane: c.lane, Header: c.header, Sealed: c.sealed, Row: row}
-		if newer := rank(found, c.lane); newer < MaxPlaces {
-			found = append(found, candidate{place, c.entry, newer})
-		}
-	}
-	return found
-}
-
-func (f *finder) frame(number uint64) frame {
-	if c, ok := f.frames[number]; ok {
-		return c
-	}
-	c := readFrame(f.t, number)
-	if f.frames != nil {
-		f.frames[number] = c
-	}
-	return c
-}
-
-func readFrame(t tx, number uint64) frame {
-	c, ok := getClaim(t, number)
-	if !ok {
-		return frame{}
-	}
-	p, ok := getProgress(t, c.entry)
-	return frame{c, ok && p.done && number-p.base < uint64(p.count)}
-}
-
-func rank(found []candidate, lane ident.PublicKey) int {
-	n := 0
-	for _, f := range found {
-		if f.Lane == lane {
-			n++
-		}
-	}
-	return n
 }

@@ -3,8 +3,6 @@ package index
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
-	"sort"
 	"strconv"
 	"sync"
 
@@ -127,47 +125,4 @@ func (x *Index) head(t tx, r run) *runHead {
 	}
 	x.heads.Store(r.number, h)
 	return h
-}
-
-// findIn returns the spots that a run has of a chunk, the oldest first.
-func (x *Index) findIn(t tx, r run, key string) []spot {
-	h := x.head(t, r)
-	if h.blocks() == 0 || !h.filter.has(key) {
-		return nil
-	}
-	want := []byte(key)
-	// Rows of one chunk may begin in the block before the first that begins with it.
-	first := sort.Search(h.blocks(), func(i int) bool { return bytes.Compare(h.fence(i), want) >= 0 })
-	var found []spot
-	for i := max(first-1, 0); i < h.blocks() && bytes.Compare(h.fence(i), want) <= 0; i++ {
-		found = append(found, spotsIn(h.block(t, r, i), want)...)
-	}
-	return found
-}
-
-// spotsIn returns the spots of a chunk in a block.
-func spotsIn(block, key []byte) []spot {
-	row := func(i int) []byte { return block[i*rowSize : (i+1)*rowSize] }
-	n := len(block) / rowSize
-	var found []spot
-	for i := sort.Search(n, func(i int) bool { return bytes.Compare(row(i)[:keySize], key) >= 0 }); i < n && bytes.Equal(row(i)[:keySize], key); i++ {
-		found = append(found, decodeSpots(row(i)[keySize:])...)
-	}
-	return found
-}
-
-// spotsOf returns all spots of a chunk, the oldest first.
-func (x *Index) spotsOf(t tx, runs []run, kind seal.Kind, id seal.ChunkID) []spot {
-	key := chunkKey(kind, id)
-	var all []spot
-	for _, r := range runs {
-		all = append(all, x.findIn(t, r, key)...)
-	}
-	p, _ := get(t, tableChunks, key)
-	for _, s := range decodeSpots(p) {
-		if !slices.ContainsFunc(all, func(o spot) bool { return o.claim == s.claim && o.offset == s.offset }) {
-			all = append(all, s)
-		}
-	}
-	return all
 }
