@@ -135,7 +135,7 @@ func TestFriendPage(t *testing.T) {
 	line := ben.read("line.txt")
 	anna.write("line.txt", line)
 	atBen := friendAddress(t, anna.types(friendPage, "holdfast offsite add line.txt\n"))
-	anna.types(friendPage, "holdfast offsite list")
+	shows(t, anna.types(friendPage, "holdfast offsite list"), "complete as of")
 	shows(t, ben.types(friendPage, "holdfast offsite keep\n"), "anna:", "the last backup arrived")
 	atAnna := pairByCalls(t, friendPage, anna, ben)
 
