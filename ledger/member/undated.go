@@ -10,18 +10,20 @@ import (
 	"holdfast/ledger"
 )
 
-// This file holds the rule of when a member has first seen an entry. It votes for backups while its
-// clock is in doubt, but a retention that is dated by a clock set back would end early.
+// This file decides from when a member counts the retention of an entry: from when it first saw the entry.
+// A member still votes for backups while it doubts its own clock, but it must not record that clock's time.
+// For example, a clock that is a year behind would date today's backup last year. Once the clock is corrected,
+// a retention of 30 days would seem to be over. So such an entry stays undated until the clock is trusted again.
 //
 // SPEC: An entry that arrives while the clock is in doubt counts as first seen once the clock is trusted.
 
-// undated is record.Seen until then.
+// undated is the value of record.Seen, and of other start times, until the clock is trusted.
 const undated = ledger.Never
 
 // dateStep is how many entries are dated in one transaction.
 const dateStep = 4096
 
-// firstSight returns the time in ms, or undated while the clock is in doubt.
+// firstSight returns the time to record for something that arrives now: in ms, or undated while the clock is in doubt.
 func (s *Store) firstSight() int64 {
 	now := ledger.Millis(s.cfg.Now())
 	if s.cfg.Doubt() != nil {
@@ -38,9 +40,10 @@ func orNow(at int64, now time.Time) int64 {
 	return at
 }
 
-// DateEntries starts the retention of the entries that arrived while the clock was in doubt, unless
-// it still is, does the same for undo deadlines and overrides, and corrects a vault's beginning that was dated by a
-// clock ahead. Open calls it, and the node has to call it regularly.
+// DateEntries gives the present time to everything that was left undated, which starts its wait: the retention of
+// entries, the trash time of releases, and the waits of requests. It also corrects a vault's start times that lie
+// in the future because the clock was ahead. It does nothing while the clock is still in doubt.
+// Open calls it, and the node must call it regularly.
 func (s *Store) DateEntries() (err error) {
 	for _, id := range s.All() {
 		v, failed := s.vault(id)
@@ -77,7 +80,7 @@ func (v *vault) dateEntries() error {
 	}
 }
 
-// date sets the first sight of undated entries. Some may have been dropped meanwhile.
+// date records now as the time at which these undated entries were first seen. It skips those that were dropped meanwhile.
 func (x index) date(keys [][]byte, now int64) error {
 	for _, k := range keys {
 		id, err := ident.CIDFromBytes(k)
@@ -96,7 +99,7 @@ func (x index) date(keys [][]byte, now int64) error {
 	return nil
 }
 
-// dateCases starts the waits that opine has left undated.
+// dateCases starts the wait of each request that reached enough approvals while the clock was in doubt.
 func (x index) dateCases(now int64) error {
 	requests, err := x.requests()
 	if err != nil {

@@ -13,22 +13,26 @@ import (
 	"holdfast/node/volume"
 )
 
-// undoer is a member that is asked to take a release back, and what it knows of it.
+// An undo takes back a release, which is the deletion of snapshots. A client asks each member for its word, a
+// signed statement that the member has undone the release. A quorum of words is the undo's certificate.
+// This file finishes the undos that a client has left half done. For example, with four members, the client
+// may die after two have given their word. Either of those two then asks the others, and makes the certificate.
+
+// undoer is another member. Undo asks for its word, and Standing for the state that it has of some releases.
 type undoer interface {
 	Undo(ctx context.Context, vault ident.CID, undo ident.Signed) (ident.Signed, error)
 	Standing(ctx context.Context, vault ident.CID, nonce [16]byte, releases []ident.CID) (ident.Signed, error)
 }
 
-// undos carries on what a client has left half done: an undo for which this member has given
-// its word, and which no quorum has certified. What was asked for is signed, so any member
-// may bring it to the others.
+// undos tries to finish each undo for which this member has given its word, and which has no certificate yet.
+// The client's request is signed, so any member may pass it on to the others.
 func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
 	var open []member.Undoing
 	err := t.Volume.Use(ctx, func(p *volume.Stores) (err error) {
 		open, err = p.Member.Undoing(t.vault)
 		return err
 	})
-	// Any number may stay open for good, and the time may run out: none must always come last.
+	// Any number of undos may stay open for ever, and ctx may end first. A random order gives each one its turn.
 	rand.Shuffle(len(open), func(i, j int) { open[i], open[j] = open[j], open[i] })
 	for _, u := range open {
 		if ctx.Err() != nil {
@@ -43,8 +47,9 @@ func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
 	}
 }
 
-// undo has one certified, or settled if that cannot be any more. While it is neither, the shards
-// that holders keep are looked after.
+// undo makes the certificate of one undo if a quorum gives its word. If enough members say that it is too late to
+// undo, the release becomes final here too. Otherwise the undo stays open, and audits and repair of its shards
+// resume once a quorum reports the release as undone.
 func (t *vaultPull) undo(ctx context.Context, charter ledger.Charter, u member.Undoing) error {
 	cert, _, err := ledger.NewUndoCertificate(u.Release, t.words(ctx, charter, u), charter)
 	if err == nil {
@@ -74,8 +79,8 @@ func (t *vaultPull) undo(ctx context.Context, charter ledger.Charter, u member.U
 	})
 }
 
-// standings asks the other members about one release, until enough of them report it undone. A liar can
-// bring a release for each segment, and must not be waited for with each.
+// standings asks the other members for the state of one release, and stops once enough of them report it undone.
+// A dishonest member can bring a release for each segment, so waiting for its answer each time would take too long.
 func (t *vaultPull) standings(ctx context.Context, charter ledger.Charter, release ident.CID, nonce [16]byte, enough int) (out []ident.Signed) {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
@@ -97,7 +102,7 @@ func (t *vaultPull) standings(ctx context.Context, charter ledger.Charter, relea
 	return out
 }
 
-// words asks all members for their words, this one among them.
+// words asks every member, including this one, to undo the release, and returns their signed words.
 func (t *vaultPull) words(ctx context.Context, charter ledger.Charter, u member.Undoing) (words []ident.Signed) {
 	if u.Undo.IsZero() {
 		return nil

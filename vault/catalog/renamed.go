@@ -9,13 +9,15 @@ import (
 	"holdfast/vault/history"
 )
 
-// This file holds the rule of when a machine has another name than before, as after a change of
-// its host name, in a container that gets a new one each time, or where each network calls it
-// otherwise. What it backs up stays the same source. A machine that backs up others, by --host, has
-// several given names side by side, and machines that share a profile, as containers can, several of their own.
+// This file decides whether backups under different host names come from one machine, and so form one series.
+// For example, a laptop backs up /home as "anna" until March, and as "anna-2" from then on. That is one series, and
+// "anna" must not be reported as overdue. The same happens in a container that gets a new name at each start.
+//
+// Two cases look similar, but are separate series. One device may back up several machines with --host. And several
+// containers may share one device's profile, each under its own name. In both, the names are in use at the same time.
 
-// renamed reports whether one device had several host names, one after another. What this machine
-// cannot open tells none.
+// renamed reports whether a device has used several host names, and never two of them in the same period.
+// Snapshots that this machine cannot decrypt have no known host name, and are ignored.
 func renamed(all []Source) bool {
 	type span struct{ from, to time.Time }
 	names := map[string]span{}
@@ -45,9 +47,10 @@ func renamed(all []Source) bool {
 	return len(spans) > 1
 }
 
-// joinNames puts the backups of each set of paths together, oldest first, whatever the device called
-// itself, or was called if it was renamed. Lists of files stay apart: several may be in the same folders.
-// So do machines that share the profile.
+// joinNames merges the backups of the same paths under different host names into one series, oldest first.
+// Names that the machine took from its system are merged, unless machines that share the profile use them side by
+// side. Names from --host are merged only if renamed is true. Backups of a list of files are never merged, because
+// different lists may lie in the same folders.
 func joinNames(all []Source, links [][]history.Link, renamed bool) (joined [][]history.Link) {
 	at, shared := map[string]int{}, sharedPaths(all, links)
 	for i, src := range all {
@@ -72,7 +75,7 @@ func joinNames(all []Source, links [][]history.Link, renamed bool) (joined [][]h
 	return joined
 }
 
-// sharedPaths returns the sets of paths that machines with names of their own back up side by side.
+// sharedPaths returns the sets of paths that several machines back up in the same period, each under its own host name.
 func sharedPaths(all []Source, links [][]history.Link) map[string]bool {
 	shared, times := map[string]bool{}, map[string]map[string][]time.Time{} // by paths and host
 	for i, src := range all {
@@ -94,9 +97,12 @@ func sharedPaths(all []Source, links [][]history.Link) map[string]bool {
 	return shared
 }
 
-// sideBySide reports whether most of the last backups under one name came soon before or after one
-// under the other: within a quarter of the usual pauses of both. Those of one machine are a whole
-// pause apart, whatever it is called. It goes by the name that has ended first, and stays true then.
+// sideBySide reports whether two series of backup times come from two machines. That is so if at least half of the
+// last backups in one series lie close to a backup in the other: within a quarter of the pause between backups.
+//
+// For example, nightly backups at 03:30 and at 03:35 come from two machines. A single machine whose name keeps
+// changing still backs up once a night, so its backups under the two names are a whole day apart.
+// The series that ends first is the one examined, so the answer does not change as the other goes on.
 func sideBySide(a, b []time.Time) bool {
 	if a[len(a)-1].After(b[len(b)-1]) {
 		a, b = b, a

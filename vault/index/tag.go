@@ -11,11 +11,14 @@ import (
 	"holdfast/internal/ident"
 )
 
-// Every record ends in a tag over its table's name, its key and its value, under a key of
-// this device: who can write to the cache can take a record away or bring an old one back,
-// and not make one. What the records say of chunks, segments and entries never changes, so
-// an old one costs time and no more. A record whose tag is wrong counts as absent, and has
-// the file begun anew the next time.
+// tagSize is the length of the tag that ends every record of the index. The tag is a message authentication code
+// over the record's table, key and value, made with a key of this device.
+//
+// The index is a cache, which an attacker may be able to write to. Without tags, he could add a record that says
+// "chunk X is stored already", and the next backup would leave X out. With tags, he can only delete a record, or put
+// an old one back. Both only cost time, because the facts about chunks, segments and entries never change.
+//
+// A record with a wrong tag counts as absent, and the index file is rebuilt when it is next opened.
 const tagSize = 16
 
 // tagger makes tags. It is safe for concurrent use.
@@ -53,7 +56,7 @@ func (t *tagger) sum(p []byte, table, key string, value []byte) []byte {
 	return h.Sum(p)
 }
 
-// open returns the value of a record, if it is whole.
+// open returns the value of the stored record p, and false if p is nil or its tag is wrong.
 func (t *tagger) open(table, key string, p []byte) ([]byte, bool) {
 	if p == nil {
 		return nil, false
@@ -67,15 +70,15 @@ func (t *tagger) open(table, key string, p []byte) ([]byte, bool) {
 	return p[:n], true
 }
 
-// seal returns the record of a value.
+// seal returns the record to store for a value: the value, followed by its tag.
 func (t *tagger) seal(table, key string, value []byte) []byte {
 	p := append(make([]byte, 0, len(value)+32), value...)
 	return t.sum(p, table, key, value)[:len(value)+tagSize]
 }
 
-// base is the number of an entry's first claim. It follows from the entry, so that a number
-// never stands for two things; nobody who does not have the key finds two entries with
-// numbers that meet.
+// base returns the number of an entry's first claim; its further claims are numbered base+1, base+2 and so on.
+// The number is a keyed hash of the entry's CID, so it has the same meaning in an old record as in a new one.
+// An attacker without the key cannot find two entries whose numbers overlap.
 func (t *tagger) base(entry ident.CID) uint64 {
 	var sum [32]byte
 	return binary.LittleEndian.Uint64(t.sum(sum[:0], tableClaims, string(entry.Bytes()), nil))

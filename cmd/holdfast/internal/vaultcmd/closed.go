@@ -21,8 +21,11 @@ import (
 
 func siteOf(h local.Home) site.Site { return site.Site{Home: h.Dir, Dir: nodehost.DefaultDir()} }
 
-// inClosedNetwork gives a new vault the addresses and current operators of this machine's closed network,
-// unless the flags name others, or another network.
+// inClosedNetwork fills in the addresses and operators of a new vault from the closed network that this machine
+// has joined. So after "network join", "vault create shop" needs neither --bootstrap nor --operator.
+//
+// Values that the user gave are kept. Nothing is filled in if the flags name another network, or if --bootstrap
+// names no node of this one. Without a joined network, a missing --bootstrap is a usage error.
 func inClosedNetwork(ctx context.Context, h local.Home, c *vault.CreateOptions) error {
 	own, err := pass.Open(h.Dir)
 	switch given := len(c.Bootstrap) > 0; {
@@ -51,7 +54,8 @@ func inClosedNetwork(ctx context.Context, h local.Home, c *vault.CreateOptions) 
 	return nil
 }
 
-// maxFirstAddrs keeps the kit short: it gets the members' addresses besides.
+// maxFirstAddrs limits the bootstrap addresses of a new vault. They are printed on the kit, which also lists
+// the members' addresses, and should stay short.
 const maxFirstAddrs = 4
 
 func namesNodeOf(l *network.List, addrs []string) bool {
@@ -60,8 +64,12 @@ func namesNodeOf(l *network.List, addrs []string) bool {
 	})
 }
 
-// Inherit claims a vault that this machine has joined with the words, if it was claimed by an earlier self of
-// the machine's participant. The enrolment stands whatever comes of it.
+// Inherit records in the closed network that a vault belongs to this machine's participant. It is called after
+// the machine has joined the vault with the recovery words, and site.Inherits decides whether that is right.
+//
+// For example, the bakery loses its machine and is invited again, which makes it a new participant of the same
+// name. Its vault is still listed under the old participant, until Inherit claims it for the new one.
+// A failure is only a warning, because the machine has joined the vault either way.
 func Inherit(ctx context.Context, a *cli.App, h local.Home, networkName string, owner ident.PrivateKey) {
 	if own, err := pass.Open(h.Dir); err != nil || own.Name != networkName || own.Self.IsZero() {
 		return
