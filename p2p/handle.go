@@ -65,7 +65,7 @@ func (h *Host) limited(g *admit.Gate, deadline time.Duration, f func(context.Con
 			s.Reset()
 			return
 		}
-		serve(ctx, &stream{Stream: s, remote: key}, func(ctx context.Context, st Stream) {
+		serve(ctx, &stream{Stream: s, remote: key, sender: h.senderFor(s)}, func(ctx context.Context, st Stream) {
 			f(ctx, st)
 			leave()
 		})

@@ -45,10 +45,20 @@ type stream struct {
 	remote ident.PublicKey
 	conn   *conn.Metered // of a stream that this host has opened; nil if it is not known
 	opener *Host         // likewise
+	sender *conn.Sender  // may be nil
 }
 
 func (s *stream) Remote() ident.PublicKey { return s.remote }
-func (s *stream) Reset()                  { s.Stream.Reset() }
+
+func (s *stream) Reset() {
+	s.sender.End()
+	s.Stream.Reset()
+}
+
+func (s *stream) SetWriteDeadline(t time.Time) error {
+	defer s.sender.SetDeadline(t)
+	return s.Stream.SetWriteDeadline(t)
+}
 
 func (s *stream) Read(p []byte) (int, error) {
 	n, err := s.Stream.Read(p)
@@ -59,7 +69,7 @@ func (s *stream) Read(p []byte) (int, error) {
 }
 
 func (s *stream) Write(p []byte) (int, error) {
-	n, err := s.Stream.Write(p)
+	n, err := s.sender.Write(s.Stream, p)
 	return n, s.failure("write", err)
 }
 
@@ -111,7 +121,15 @@ func (h *Host) Open(ctx context.Context, node ident.PublicKey, protocol string) 
 	if err != nil {
 		return nil, fmt.Errorf("open stream to %s: %w", node.Short(), openFailure(ctx, err))
 	}
-	return &stream{s, node, h.traffic.Over(s.Conn()), h}, nil
+	return &stream{s, node, h.traffic.Over(s.Conn()), h, h.senderFor(s)}, nil
+}
+
+// senderFor returns nil for a stream over loopback, which has no slow line and may move to a socket.
+func (h *Host) senderFor(s network.Stream) *conn.Sender {
+	if isOverLoopback(s.Conn()) {
+		return nil
+	}
+	return h.traffic.Over(s.Conn()).Sender()
 }
 
 // Queues returns the queues in which the requests of all clients over this host wait.
@@ -127,6 +145,14 @@ func (s *stream) Moved() int64 {
 }
 
 var _ pace.Connection = (*stream)(nil)
+
+// Written implements pace.Connection.
+func (s *stream) Written() int64 {
+	if s.conn == nil {
+		return 0
+	}
+	return s.conn.Written()
+}
 
 // IsNear implements pace.Connection.
 func (s *stream) IsNear() bool {

@@ -24,6 +24,8 @@ type Connection interface {
 	Idle() (sending, receiving time.Duration)
 	// Moved returns how many bytes the connection has sent and received.
 	Moved() int64
+	// Written returns how many of these the system has taken for sending.
+	Written() int64
 }
 
 // Meter is the progress of one transfer. A nil Meter takes reports, and shows no progress.
@@ -37,7 +39,8 @@ type Meter struct {
 	bytes       int64
 	older, old  sample // the rate goes by the older one
 	conn        Connection
-	moved       int64 // what conn had moved at last, or when the stream was opened
+	moved       int64 // what conn had moved when the stream was opened
+	written     int64 // what had been written to it at last, or then
 	far         bool  // it goes over the network, and its node is not known to be on this machine
 	paused      bool
 	queue       *queue    // in which it waits; may be nil
@@ -129,15 +132,17 @@ func (m *Meter) Open(stream io.Writer) {
 	defer m.mu.Unlock()
 	m.conn, m.far, m.bytes = conn, !near, 0
 	m.older, m.old = sample{at: m.begun}, sample{at: m.begun}
-	m.moved = m.connMoved()
+	if m.written = m.connWritten(); known {
+		m.moved = conn.Moved()
+	}
 }
 
-// connMoved is for a caller that holds the lock.
-func (m *Meter) connMoved() int64 {
+// connWritten is for a caller that holds the lock.
+func (m *Meter) connWritten() int64 {
 	if m.conn == nil {
 		return 0
 	}
-	return m.conn.Moved()
+	return m.conn.Written()
 }
 
 // Sent reports that the stream has taken n more bytes. They may still be in this machine's buffers.
@@ -164,7 +169,7 @@ func (m *Meter) add(n int) {
 	if m.upload && m.bytes <= window { // a stream takes these from a node that hangs too, also after each new try
 		return
 	}
-	m.last, m.moved = time.Now(), m.connMoved()
+	m.last, m.written = time.Now(), m.connWritten()
 	if m.last.Sub(m.old.at) >= recent {
 		m.older, m.old = m.old, sample{m.last, m.bytes}
 	}
@@ -209,7 +214,7 @@ func (m *Meter) Restart() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now()
-	m.begun, m.last, m.moved, m.paused = now, now, m.connMoved(), false
+	m.begun, m.last, m.written, m.paused = now, now, m.connWritten(), false
 	m.older, m.old = sample{now, m.bytes}, sample{now, m.bytes}
 }
 
@@ -218,6 +223,12 @@ func (m *Meter) Age() time.Duration { return m.read().age }
 
 // Bytes returns how many bytes were reported.
 func (m *Meter) Bytes() int64 { return m.read().bytes }
+
+// IsSilent reports whether nothing has come from the node of a download for three seconds.
+func (m *Meter) IsSilent() bool {
+	r := m.read()
+	return r.isSilent() && !r.paused
+}
 
 // IsFar reports whether the transfer counts as one with another machine.
 func (m *Meter) IsFar() bool { return m.read().far }
@@ -241,7 +252,8 @@ type reading struct {
 	age, idle          time.Duration // since it began, and since its own bytes moved
 	sending, receiving time.Duration // how long its connection has been idle; at most idle
 	rate               float64       // bytes a second
-	moved              int64         // by its connection while it was idle
+	moved              int64         // by its connection since its stream was opened
+	written            int64         // to its connection while it was idle
 	far, paused        bool
 	justAdmitted       bool
 }
@@ -259,11 +271,12 @@ func (m *Meter) read() reading {
 	if m.conn != nil {
 		sending, receiving := m.conn.Idle()
 		r.sending, r.receiving = min(r.idle, sending), min(r.idle, receiving)
+		r.moved = m.conn.Moved() - m.moved
 	}
 	if m.queue != nil {
 		r.receiving = min(r.receiving, time.Since(m.queue.lastHeard()))
 	}
-	r.moved, r.justAdmitted = m.connMoved()-m.moved, now.Sub(m.admitted) < trialTime
+	r.written, r.justAdmitted = m.connWritten()-m.written, now.Sub(m.admitted) < trialTime
 	return r
 }
 

@@ -92,14 +92,14 @@ func (u *Uploads) Judge(m *Meter) (_ Verdict, again time.Duration) {
 	return Keeps, min(due, uploadLook)
 }
 
-// carried returns how long after an upload's own progress its connection took to move so many more bytes, or has
-// been sending if it has moved fewer.
+// carried returns how long after an upload's own progress its connection took to send so many more bytes, or has
+// been sending if it has sent fewer.
 //
-// SPEC: Other traffic on the connection counts as progress only until the upload's bytes, and 4 MiB ahead of them, can have passed.
+// SPEC: Other uploads on the connection count as progress only until the upload's bytes, and 4 MiB ahead of them, can have passed.
 func (r reading) carried(bytes int64) time.Duration {
 	busy := r.idle - r.sending
-	if r.moved > bytes {
-		busy = time.Duration(float64(busy) * float64(bytes) / float64(r.moved))
+	if r.written > bytes {
+		busy = time.Duration(float64(busy) * float64(bytes) / float64(r.written))
 	}
 	return min(busy, timeFor(bytes, leastRate))
 }

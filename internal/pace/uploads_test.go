@@ -30,14 +30,16 @@ func TestBytesInBuffersAreNoProgress(t *testing.T) {
 type busy struct {
 	io.Writer
 	since time.Time
-	rate  float64 // bytes a second
+	rate  float64 // bytes a second that it sends
+	down  float64 // and receives
 }
 
 func (busy) IsNear() bool                             { return false }
 func (busy) Idle() (sending, receiving time.Duration) { return 0, 0 }
-func (b busy) Moved() int64                           { return int64(time.Since(b.since).Seconds() * b.rate) }
+func (b busy) Written() int64                         { return int64(time.Since(b.since).Seconds() * b.rate) }
+func (b busy) Moved() int64                           { return b.Written() + int64(time.Since(b.since).Seconds()*b.down) }
 
-// A request without an answer may wait behind what was queued before it, and behind nothing else.
+// A request without an answer may wait behind what was queued before it, and behind nothing else. Downloads do not count.
 func TestOtherTrafficIsProgressOnlyForWhatWasQueued(t *testing.T) {
 	const patience, queued = 15 * time.Second, 4 << 20
 	for _, rate := range []float64{16 << 10, 300 << 10, 100 << 20} {
@@ -46,7 +48,7 @@ func TestOtherTrafficIsProgressOnlyForWhatWasQueued(t *testing.T) {
 				u := Uploads{Count: 2, Patience: patience, Queued: queued}
 				u.Succeeded(Finish{Far: true})
 				_, m := StartUpload(t.Context(), int64(size))
-				m.Open(busy{since: time.Now().Add(-time.Hour), rate: rate})
+				m.Open(busy{since: time.Now().Add(-time.Hour), rate: rate, down: 1 << 20})
 				m.Sent(size)
 				for verdict, again := u.Judge(m); verdict != Hangs; verdict, again = u.Judge(m) {
 					time.Sleep(again)

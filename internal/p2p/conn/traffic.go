@@ -140,8 +140,11 @@ type Metered struct {
 	taken atomic.Int64 // bytes that the system has taken since the connection was idle
 	last  atomic.Int64 // when, as time since traffic.begun
 	bulk  atomic.Int64 // the same for a write of at least bulkWrite bytes
+	wrote atomic.Int64 // all bytes that the system has taken
 	moved atomic.Int64 // these, and those that it has brought
 	heard atomic.Int64 // when it has brought bytes last, as traffic.heard
+
+	backlog backlog
 
 	mu       sync.Mutex
 	patience time.Duration // of writes, as the last deadline left it; 0 is for ever
@@ -149,6 +152,9 @@ type Metered struct {
 
 // Moved returns how many bytes the connection has sent and received.
 func (m *Metered) Moved() int64 { return m.moved.Load() }
+
+// Written returns how many bytes the system has taken for sending.
+func (m *Metered) Written() int64 { return m.wrote.Load() }
 
 // Silent returns how long nothing has come over the connection.
 func (m *Metered) Silent() time.Duration { return since(&m.heard) }
@@ -191,6 +197,8 @@ func (m *Metered) Read(p []byte) (int, error) {
 }
 
 func (m *Metered) Write(p []byte) (done int, err error) {
+	m.backlog.beginWrite()
+	defer m.backlog.endWrite()
 	if m.traffic.up == nil {
 		n, err := m.Conn.Write(p)
 		m.count(n)
@@ -217,7 +225,9 @@ func (m *Metered) Write(p []byte) (done int, err error) {
 func (m *Metered) count(n int) {
 	m.traffic.written.Add(int64(n))
 	m.life.send(n)
+	m.backlog.take(n)
 	cmp.Or(m.parent, m).moved.Add(int64(n))
+	cmp.Or(m.parent, m).wrote.Add(int64(n))
 	now := int64(time.Since(m.traffic.begun))
 	if n >= bulkWrite {
 		cmp.Or(m.parent, m).bulk.Store(now)

@@ -54,6 +54,7 @@ type Link struct {
 	Begun, Ended atomic.Int64 // transfers; those that their caller has ended
 	sent, heard  atomic.Int64 // when, in Unix nanoseconds
 	moved        atomic.Int64
+	written      atomic.Int64
 }
 
 // stream is a transfer's stream, as far as a meter looks at it.
@@ -65,6 +66,8 @@ type stream struct {
 func (s stream) IsNear() bool { return s.link.Near }
 
 func (s stream) Moved() int64 { return s.link.moved.Load() }
+
+func (s stream) Written() int64 { return s.link.written.Load() }
 
 func (s stream) Idle() (sending, receiving time.Duration) {
 	return time.Since(time.Unix(0, s.link.sent.Load())), time.Since(time.Unix(0, s.link.heard.Load()))
@@ -86,6 +89,7 @@ func (l *Link) Upload(ctx context.Context, n int64) error {
 	meter.Open(stream{link: l})
 	meter.Sent(int(min(n, window)))
 	return l.carry(ctx, n, func(before, some int64) {
+		l.written.Add(some)
 		meter.Sent(int(max(min(some, n-window-before), 0)))
 		if before+socket < n {
 			l.sent.Store(time.Now().UnixNano())
