@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 )
 
 const (
@@ -108,13 +109,13 @@ func (c *Closer) call(ctx context.Context, node ident.PublicKey, bytes int64, f 
 	if !c.usable(node) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeFor(bytes)+2*callTime)
+	ctx, request := pace.StartRequest(ctx, bytes, timeFor(bytes)+2*callTime)
 	var watching sync.WaitGroup
 	if c.Silent != nil {
-		watching.Go(func() { c.awaitSilence(ctx, node); cancel() })
+		watching.Go(func() { c.awaitSilence(ctx, node); request.End() })
 	}
 	err := f(ctx, c.Holders(node))
-	cancel()
+	request.End()
 	watching.Wait()
 	if err != nil && !errors.Is(err, logs.ErrDiverged) && !errors.Is(err, logs.ErrNotFound) {
 		c.Skip(node)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/logs"
+	"holdfast/internal/pace"
 )
 
 // appendCall is one append in flight.
@@ -110,10 +111,13 @@ func (w *Writer) start(ctx context.Context, q *queue, c *appendCall) {
 		}
 	}
 	name := logs.Name{Lane: w.cfg.Key.Public(), Epoch: w.cfg.Epoch, Number: first.log.number, Row: q.row}
+	ctx, request := pace.StartRequest(ctx, int64(len(p)), timeFor(int64(len(p)))+callTime)
+	w.mu.Lock()
+	q.sending = request
+	w.mu.Unlock()
 	w.running.Go(func() {
 		defer close(c.done)
-		ctx, cancel := context.WithTimeout(ctx, timeFor(int64(len(p)))+callTime)
-		defer cancel()
+		defer request.End()
 		c.err = q.holder.Append(ctx, name, first.offset, p)
 		if c.took = time.Since(c.sent); c.err == nil && copied {
 			Recycle(p)

@@ -9,6 +9,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 )
 
 const (
@@ -24,27 +25,28 @@ const (
 func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 	query := w.pingQuery()
 	for wait := time.Duration(0); q.awaitPing(ctx, wait); {
+		sent := time.Now()
+		asking, request := pace.StartRequest(ctx, 0, Lease)
 		w.mu.Lock()
 		taken := q.taken
-		query.Writer = !w.givesWay(b)
+		query.Writer, q.asking = !w.givesWay(b), request
 		w.mu.Unlock()
-		sent := time.Now()
-		asking, cancel := context.WithTimeout(ctx, Lease)
 		listing, err := q.holder.List(asking, query)
-		cancel()
 		if err != nil {
+			request.End()
 			wait = Ping / 2
 			continue
 		}
 		took := time.Since(sent)
 		wait = Ping - took
 		w.mu.Lock()
+		request.End() // under the lock, so that the holder never seems silent in between
 		q.trip = min(q.trip, took)
 		if query.Writer {
 			q.noteRoom(taken, listing.Room)
 		}
 		// SPEC: Such a call renews no lease, because a successor would not wait for it.
-		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced && query.Writer {
+		if q.heard, q.fenced = time.Now(), listing.Fenced >= w.cfg.Epoch; !q.fenced && query.Writer {
 			w.confirm(b, q, sent)
 		}
 		w.reviewNeeds()
@@ -71,14 +73,18 @@ func (w *Writer) givesWay(b *bench) bool {
 	return w.cfg.GivesWay && lapsed && !b.Enough(func(row int) bool { return b.queues[row].answers() })
 }
 
-func (q *queue) answers() bool { return time.Since(q.heard) < Lease }
+// answers reports whether the holder is there. That renews no lease: on a slow line, a ping waits behind the records.
+//
+// SPEC: A holder **answers** for ten seconds after its last answer, and while a question to it is carried.
+func (q *queue) answers() bool { return time.Since(q.heard) < Lease || q.asking.IsCarried() }
 
 // confirm notes that a holder had no fence at some time after sent. The lock is held.
 //
 // SPEC: A view is **fresh** while enough rows have shown no fence in answer to a call that was sent in the last ten seconds.
 func (w *Writer) confirm(b *bench, q *queue, sent time.Time) {
+	q.heard = time.Now()
 	if sent.After(q.confirmed) {
-		q.heard, q.confirmed = sent, sent
+		q.confirmed = sent
 	}
 	for _, o := range b.queues {
 		until := o.confirmed.Add(Lease)
@@ -102,6 +108,22 @@ func (w *Writer) AwaitFresh(ctx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	_ = w.await(ctx, w.Fresh) // Fresh tells the caller
+}
+
+// Confirm returns nil once Fresh is true. It returns ErrStalled if that takes longer than a lease, or if writes stall.
+func (w *Writer) Confirm(ctx context.Context) error {
+	if w.Fresh() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, Lease)
+	defer cancel()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_ = w.await(ctx, func() bool { return w.Fresh() || w.Refusal() != nil }) // Fresh decides
+	if !w.Fresh() {
+		return ErrStalled
+	}
+	return nil
 }
 
 // Refusal returns what a write would be refused with now: ErrStalled, logs.ErrFull, ErrClosed or nil.
@@ -128,11 +150,15 @@ func (w *Writer) review() {
 	w.broadcast()
 }
 
+// obstacle returns why writes are refused. A lease that has run out is no reason by itself, since the holders enforce the fence.
+//
+// SPEC: Writes need no lease: a record is acknowledged only when enough rows have taken it, and a fenced holder takes none.
 func (w *Writer) obstacle() error {
 	if w.failure != nil {
 		return w.failure
 	}
-	if time.Since(*w.lease.Load()) > Ping {
+	serves := func(row int) bool { return w.bench.queues[row].answers() && !w.bench.queues[row].fenced }
+	if time.Since(*w.lease.Load()) > Ping && !w.bench.Enough(serves) {
 		return ErrStalled
 	}
 	waited := time.Since(w.progress)
@@ -147,12 +173,20 @@ func (w *Writer) obstacle() error {
 		})
 	}
 	switch {
-	case b.log.bench.Enough(b.isOn), could(nil) && waited < timeFor(recordSize(b.log.Code, b.sealed)+joinedAppend/4):
+	case b.log.bench.Enough(b.isOnItsWay), could(nil) && waited < timeFor(recordSize(b.log.Code, b.sealed)+joinedAppend/4):
 		return nil
 	case !could(nil) && could(logs.ErrFull):
 		return logs.ErrFull
 	}
 	return ErrStalled
+}
+
+// isOnItsWay reports whether a holder has its row of a record in flight, or is being sent it. An append has its own time limit.
+func (b *Batch) isOnItsWay(row int) bool {
+	q := b.log.bench.queues[row]
+	isNext := len(q.pieces) > 0 && q.pieces[0].log == b.log && q.pieces[0].offset == int64(b.Offset)
+	isSent := isNext && q.failing == nil
+	return b.isOn(row) || isSent
 }
 
 // Status is how a Writer is doing.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/logs"
+	"holdfast/internal/pace"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 	slowRate = 32 << 10         // bytes a second that a holder is expected to move at least
 )
 
-// timeFor returns how long a call that moves so many bytes may take.
+// timeFor returns how long a call that moves so many bytes may take, unless it is still carried.
 func timeFor(bytes int64) time.Duration {
 	return callTime + time.Duration(bytes/slowRate)*time.Second
 }
@@ -51,9 +52,11 @@ type queue struct {
 
 	speed
 	pieces    []piece
-	failing   error     // of the last append
-	heard     time.Time // when the last answered call was sent
-	confirmed time.Time // when the last call was sent that showed no fence
+	failing   error         // of the last append
+	asking    *pace.Request // the last ping; nil before the first
+	sending   *pace.Request // the last append; likewise
+	heard     time.Time     // when the last answer came
+	confirmed time.Time     // when the last call was sent that showed no fence
 	fenced    bool
 	late      bool // a record has waited for it in vain, and it has not caught up since
 
@@ -161,17 +164,21 @@ func (q *queue) drop(l *openLog) {
 }
 
 // Ended returns the logs before a position that EndLog has returned, once the holders that answer have their
-// rows or some seconds have passed.
+// rows or have made no progress for some seconds. A row that is late is put, which sends all of it again.
+//
+// SPEC: A commit waits for a holder's queue until no append has been carried for five seconds.
 func (w *Writer) Ended(ctx context.Context, end Position) (ended []*Log) {
-	ctx, cancel := context.WithTimeout(ctx, callTime/2)
-	defer cancel()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	busy := func(q *queue) bool {
 		return q.answers() && q.failing == nil && len(q.pieces) > 0 && q.pieces[0].log.number < end.Log
 	}
-	_ = w.await(ctx, func() bool { // a row that is late is put
-		return !slices.ContainsFunc(w.benches, func(b *bench) bool { return slices.ContainsFunc(b.queues, busy) })
+	moved := time.Now()
+	_ = w.await(ctx, func() bool { // the watch wakes it each second
+		if w.anyQueue(func(q *queue) bool { return busy(q) && q.sending.IsCarried() }) {
+			moved = time.Now()
+		}
+		return !w.anyQueue(busy) || time.Since(moved) >= callTime/2 || w.failure != nil
 	})
 	for _, l := range w.logs {
 		if l.number < end.Log {
@@ -179,6 +186,11 @@ func (w *Writer) Ended(ctx context.Context, end Position) (ended []*Log) {
 		}
 	}
 	return ended
+}
+
+// anyQueue reports whether something is true of a queue of any seating. The lock is held.
+func (w *Writer) anyQueue(is func(*queue) bool) bool {
+	return slices.ContainsFunc(w.benches, func(b *bench) bool { return slices.ContainsFunc(b.queues, is) })
 }
 
 // Forget lets go of the logs before a position, which a commit has made segments, and of seats that are no longer used.

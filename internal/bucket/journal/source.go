@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/logs"
+	"holdfast/internal/pace"
 )
 
 // Source finds the rows of one epoch's logs: at holders, in segments, or in files.
@@ -58,8 +59,8 @@ func (r Row) read(ctx context.Context, offset, size int64) ([]byte, error) {
 // reading returns the Read of a file at a holder.
 func reading(h logs.Holder, name logs.Name) func(context.Context, int64, int64) ([]byte, error) {
 	return func(ctx context.Context, offset, size int64) ([]byte, error) {
-		ctx, cancel := context.WithTimeout(ctx, timeFor(size))
-		defer cancel()
+		ctx, request := pace.StartRequest(ctx, size, timeFor(size))
+		defer request.End()
 		return h.Read(ctx, name, offset, size)
 	}
 }

@@ -85,7 +85,7 @@ func (e *epoch) transact(ctx context.Context, kind journal.Room, date dating, ch
 	switch {
 	case err != nil:
 		return refused(err)
-	case !wrote && !e.journal.Fresh(): // a successor may have changed what it has read
+	case !wrote && e.journal.Confirm(ctx) != nil: // a successor may have changed what it has read
 		return refused(journal.ErrStalled)
 	}
 	return refusal

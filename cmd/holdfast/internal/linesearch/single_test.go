@@ -25,6 +25,10 @@ func TestThreeShopsBackUpOverASlowLine(t *testing.T) {
 	playOne(t, operation{name: "backup", run: (*world).backUp}, story{shops: 3, files: 24 * mb}, shaped(10))
 }
 
+func TestALargeObjectIsPutOverASlowLine(t *testing.T) {
+	playOne(t, operation{name: "put", run: (*world).put}, story{shops: 8, object: 9 * mb}, shaped(1))
+}
+
 // TestMeasured gives the figures of docs/reference/measured.md.
 func TestMeasured(t *testing.T) {
 	if *uplink == 0 {

@@ -160,6 +160,7 @@ func (w *world) close() {
 	if *keepLogs == "" {
 		return
 	}
+	w.Must(os.MkdirAll(*keepLogs, 0o700))
 	for _, s := range w.Shops {
 		if log, err := os.ReadFile(s.Path("node.log")); err == nil {
 			w.Must(os.WriteFile(filepath.Join(*keepLogs, fmt.Sprintf("%d-%s.log", w.seed, s.Name)), log, 0o600))

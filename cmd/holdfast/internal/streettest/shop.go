@@ -95,7 +95,7 @@ func (s *Shop) StartNode() {
 	log, err := os.OpenFile(s.Path("node.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	s.street.Must(err)
 	ctx, cancel := context.WithCancel(s.Context())
-	n, err := node.Open(ctx, s.NodeDir(), node.Options{Log: slog.New(slog.NewTextHandler(log, nil)), Home: s.Home().Dir})
+	n, err := node.Open(ctx, s.NodeDir(), node.Options{Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})), Home: s.Home().Dir})
 	ended := make(chan error, 1)
 	s.stopNode = func() {
 		cancel()

@@ -162,6 +162,10 @@ type holder struct {
 }
 
 func (h holder) call(ctx context.Context, method string, effect func() error) error {
+	return h.client.overLine(ctx, func() error { return h.arrive(ctx, method, effect) })
+}
+
+func (h holder) arrive(ctx context.Context, method string, effect func() error) error {
 	for {
 		var changed chan struct{}
 		err := h.client.call(ctx, method, func() error {

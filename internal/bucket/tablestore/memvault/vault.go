@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"holdfast/erasure"
@@ -181,6 +182,7 @@ func (v *Vault) node(key ident.PublicKey) *Node {
 
 // Client is one process of a device. It implements tablestore.Ledger.
 type Client struct {
+	delay  atomic.Int64 // see Throttle
 	vault  *Vault
 	Device ident.PrivateKey
 
