@@ -180,7 +180,21 @@ func (p *planner) task(c concern) Task {
 		t.Spare = append(t.Spare, Place{row, p.holders[c.segment.Held[row]].Node})
 	}
 	t.Back, t.Unread = p.back(c.segment, t.To)
+	t.Others = p.standIns(c, t.To)
 	return t
+}
+
+// standIns lists the rows from which a move from a removed holder can be rebuilt instead.
+func (p *planner) standIns(c concern, to []Place) (from []Place) {
+	s := c.segment
+	isRemoved := func(at Place) bool { return p.condition[s.Held[at.Row]].Removed }
+	if !c.move || p.ill(s) || len(c.finding.live) < s.Code.K || !slices.ContainsFunc(to, isRemoved) {
+		return nil
+	}
+	for _, row := range c.finding.live {
+		from = append(from, Place{row, p.holders[s.Held[row]].Node})
+	}
+	return from
 }
 
 // back lists the rows that go back to the node that has lost them, and those of them that it withholds.

@@ -185,8 +185,11 @@ func (c *Crew) acquire(ctx context.Context, size int64, soon <-chan struct{}) er
 // that are made of them. One more is there only during a trial.
 func (t Task) footprint() int64 {
 	rows := len(t.To) + len(t.Unread)
-	if !t.Move {
+	if !t.Move || len(t.Others) > 0 {
 		rows += t.Segment.Code.K
+	}
+	if len(t.Others) > 0 {
+		rows += len(t.To)
 	}
 	return int64(rows) * t.Segment.RowSize
 }
@@ -196,6 +199,9 @@ func (t Task) footprint() int64 {
 //
 // SPEC: rebuilds it within 80 MiB of memory
 func (t Task) within(memory int64) Task {
+	if t.footprint() > memory {
+		t.Others = nil // the copy may still fit
+	}
 	for len(t.To) > 1 && t.footprint() > memory {
 		left := t.To[rand.IntN(len(t.To))].Row
 		t.To = slices.DeleteFunc(slices.Clone(t.To), func(p Place) bool { return p.Row == left })

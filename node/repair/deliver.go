@@ -11,6 +11,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -62,17 +63,24 @@ func (c *Crew) there(ctx context.Context, j Job, d erasure.Descriptor) (arrived,
 
 // obtain fills the rows that are to be brought, and returns those that it has.
 func (c *Crew) obtain(ctx context.Context, j Job, d erasure.Descriptor, rows [][]byte, todo []Place) ([]Place, error) {
+	if len(j.Others) > 0 {
+		return c.copiedOrRebuilt(ctx, j, d, rows, todo)
+	}
 	if j.Move {
 		return c.copied(ctx, j, d, rows, todo)
 	}
-	want := make([]int, len(todo))
-	for i, to := range todo {
-		want[i] = to.Row
-	}
-	if err := c.rebuild(ctx, j, d, rows, want); err != nil {
+	if err := c.rebuild(ctx, j, d, rows, rowsOf(todo)); err != nil {
 		return nil, err
 	}
 	return todo, nil
+}
+
+func rowsOf(places []Place) []int {
+	rows := make([]int, len(places))
+	for i, p := range places {
+		rows[i] = p.Row
+	}
+	return rows
 }
 
 // copied fetches each row that is to be moved from its holder. One that cannot be had keeps
@@ -80,7 +88,9 @@ func (c *Crew) obtain(ctx context.Context, j Job, d erasure.Descriptor, rows [][
 func (c *Crew) copied(ctx context.Context, j Job, d erasure.Descriptor, rows [][]byte, todo []Place) (had []Place, err error) {
 	for _, to := range todo {
 		from := j.From[slices.IndexFunc(j.From, func(p Place) bool { return p.Row == to.Row })]
+		resume := pace.Of(ctx).Pause()
 		failed := c.budget.spend(ctx, d.RowSize())
+		resume()
 		if failed == nil {
 			rows[to.Row], failed = c.fetch(ctx, j, d, from)
 		}

@@ -106,6 +106,7 @@ type Task struct {
 	From    []Place // rows that are there, those to be asked first before the others; at least k with Spare, or the same rows as To in a move
 	Sure    int     // so many of From, the first ones, are of holders that answer
 	Spare   []Place // unproved rows of failed holders, where fewer than k others are there
+	Others  []Place // rows to rebuild from in a move from a removed holder; at least k, or none
 	Back    []int   // rows of To that go back to the node that has lost them
 	Unread  []int   // rows of Back that could not be read from it
 	Life    time.Duration

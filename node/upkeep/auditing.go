@@ -67,9 +67,6 @@ const auditStagger = 10 * time.Second
 // NewAuditor returns an Auditor that is idle until Run is called.
 func NewAuditor(config AuditorConfig, c settings.Config) *Auditor {
 	a := &Auditor{AuditorConfig: config}
-	if a.Steward != nil {
-		a.Steward.audit = a.Hurry
-	}
 	every := c.AuditEvery.Or(audit.DefaultEvery)
 	samples := c.AuditSamples
 	if samples == 0 {

@@ -43,6 +43,7 @@ func (w *Steward) note(vault ident.CID, out repair.Outlook, tasks int) {
 
 // began counts a job that is worked on from now on.
 func (w *Steward) began(j repair.Job) {
+	w.Log.Debug("repair begins", "vault", j.Charter().ID().String(), "segment", j.Segment.CID.String(), "moved", j.Move, "bytes", j.Segment.RowSize)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.queue(j.Charter().ID()).active++

@@ -3,7 +3,6 @@
 package upkeep
 
 import (
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -161,39 +160,6 @@ func TestRemovedHolderIsNotWaitedFor(t *testing.T) {
 			if rows := repair.NewJudge(v).Left(segment, ident.PublicKey{}); len(rows) != 1 {
 				t.Errorf("with %d reports, rows %v may get a new holder", len(who.finds), rows)
 			}
-		}
-	}
-}
-
-// A steward may try to copy from a dead holder before its audit of that holder has timed out.
-func TestFailedMoveDoesNotDelayTheRebuilding(t *testing.T) {
-	t.Parallel()
-	b, w, _ := newStewardAmong(t, 5)
-	b.Commit(1)
-	s := &survey{Steward: w}
-	in, err := s.read(t.Context(), b.Vault.ID())
-	must(t, err)
-	v, at := s.view(in), segmentOf{vault: b.Vault.ID()}
-	from := []repair.Place{{Node: in.custody.Holders()[0].Node}}
-	audits := 0
-	w.audit = func(ident.CID) { audits++ }
-	for _, c := range []struct {
-		move   bool
-		source repair.Condition
-		paused bool
-		audits int // so far
-	}{
-		{true, repair.Condition{Removed: true, Silent: time.Minute}, false, 0},
-		{true, repair.Condition{Silent: time.Minute}, true, 0},
-		{false, repair.Condition{Removed: true, Silent: time.Minute}, true, 0},
-		{true, repair.Condition{Removed: true}, true, 1},
-		{true, repair.Condition{Removed: true}, true, 1},
-	} {
-		w.settle(at, repair.Result{Job: repair.Job{Task: repair.Task{Move: c.move, From: from}}, Err: os.ErrDeadlineExceeded})
-		v.Condition = func(int) repair.Condition { return c.source }
-		w.reviewFailedMoves(b.Vault.Charter, &v)
-		if paused := w.segmentBackedOff(at); paused != c.paused || audits != c.audits {
-			t.Errorf("%+v: paused: %v, after %d audits", c, paused, audits)
 		}
 	}
 }

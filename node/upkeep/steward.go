@@ -35,7 +35,6 @@ type Steward struct {
 	loop     *bg.Loop
 	networks *members.Scheduler
 	slowWork slowWork
-	audit    func(vault ident.CID) // has it audited soon; nil without an Auditor
 
 	counters counters
 	disputes disputes
@@ -48,8 +47,8 @@ type Steward struct {
 	leastSpace     map[target]int64             // that seats have announced since they were last tried
 	queues         map[ident.CID]*queue         // by vault
 	settling       map[ident.CID]time.Time      // vaults that are only surveyed, until then
-	failedMoves    map[segmentOf][]repair.Place // segments that were given up in a move, with its sources
-	auditedUnder   map[ident.CID]ident.CID      // by vault: the last charter under which a failed move has started an audit
+	failures       map[segmentOf]failure        // of segments that have failed lately
+	owed           []owedReceipt                // to members, the oldest first
 	jobs           []repair.Job                 // that were found, and are not begun
 }
 
@@ -146,9 +145,10 @@ const (
 
 	// retryPart is what part of the grace a segment, or a new holder, is left alone after
 	// it has failed.
-	retryPart = 10
-	retryMin  = time.Second
-	retryMax  = 10 * time.Minute
+	retryPart  = 10
+	retryMin   = time.Second
+	retryMax   = 10 * time.Minute
+	retryFirst = 30 * time.Second // for a segment, which may have met only a short outage
 )
 
 // NewSteward returns a Steward that is idle until Run is called.
@@ -162,8 +162,7 @@ func NewSteward(config StewardConfig) *Steward {
 	w.networks = members.NewScheduler(w.Volume, w.Log)
 	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]slowNetwork{}}
 	w.slowWork.crew.Report, w.slowWork.last = w.reportSlow, map[ident.CID][]repair.Job{}
-	w.leastSpace, w.failedMoves = map[target]int64{}, map[segmentOf][]repair.Place{}
-	w.auditedUnder = map[ident.CID]ident.CID{}
+	w.leastSpace, w.failures = map[target]int64{}, map[segmentOf]failure{}
 	w.settling = map[ident.CID]time.Time{}
 	w.loop = bg.NewLoop("repair", w.every(), w.runOnce, bg.Jitter(w.every()/4), bg.Log(w.Log))
 	return w
@@ -198,6 +197,8 @@ func (w *Steward) runOnce(ctx context.Context) error {
 	slices.SortStableFunc(jobs, func(a, b repair.Job) int { return a.Compare(b.Task) })
 	if jobs = w.apart(ctx, jobs); len(jobs) > 0 {
 		w.work(ctx, w.crew, jobs)
+	} else {
+		w.offerAgain(ctx, w.offerTo)
 	}
 	return nil
 }
@@ -276,7 +277,6 @@ func (w *Steward) settle(at segmentOf, r repair.Result) {
 	if r.Slow && r.Err != nil {
 		w.queue(at.vault).failedSlowly = w.Now()
 	}
-	delete(w.failedMoves, at)
 	var failed *repair.TargetError
 	switch {
 	case r.Err == nil:
@@ -286,11 +286,27 @@ func (w *Steward) settle(at segmentOf, r repair.Result) {
 		w.targetBackoff[target{at.vault, failed.Node}] = until
 		w.pauseOperator(at.vault, r, failed.Node, pause)
 	default:
-		w.segmentBackoff[at] = until
-		if r.Move {
-			w.failedMoves[at] = r.From
-		}
+		w.segmentBackoff[at] = w.Now().Add(w.pauseAfter(at, r, pause))
 	}
+}
+
+// failure is the last one of a segment.
+type failure struct {
+	at    time.Time
+	pause time.Duration // that has followed it
+}
+
+// pauseAfter notes a failure, and returns how long its segment is left alone. The caller holds the lock.
+//
+// SPEC: After any other failure, the segment waits for 30 seconds. That doubles with each failure, up to ten minutes.
+// ... A slow failure costs the ten minutes at once.
+func (w *Steward) pauseAfter(at segmentOf, r repair.Result, longest time.Duration) time.Duration {
+	pause := min(max(2*w.failures[at].pause, retryFirst), longest)
+	if r.Slow {
+		pause = longest
+	}
+	w.failures[at] = failure{w.Now(), pause}
+	return pause
 }
 
 // forget drops what is remembered of vaults other than these, which are sorted, and of failures whose
@@ -305,7 +321,6 @@ func (w *Steward) forget(vaults []ident.CID) {
 	}
 	maps.DeleteFunc(w.waits, func(v ident.CID, _ *waits) bool { return gone(v) })
 	maps.DeleteFunc(w.leastSpace, func(at target, _ int64) bool { return gone(at.vault) })
-	maps.DeleteFunc(w.auditedUnder, func(v, _ ident.CID) bool { return gone(v) })
 	maps.DeleteFunc(w.queues, func(v ident.CID, _ *queue) bool { return gone(v) })
 	maps.DeleteFunc(w.slowWork.last, func(v ident.CID, _ []repair.Job) bool { return gone(v) })
 	maps.DeleteFunc(w.operatorPause, func(at operatorIn, p operatorPause) bool {
@@ -317,7 +332,7 @@ func (w *Steward) forget(vaults []ident.CID) {
 			delete(w.segmentBackoff, at)
 		}
 	}
-	maps.DeleteFunc(w.failedMoves, func(at segmentOf, _ []repair.Place) bool { return w.segmentBackoff[at].IsZero() })
+	maps.DeleteFunc(w.failures, func(_ segmentOf, f failure) bool { return now.Sub(f.at) > f.pause+retryMax })
 	for at, until := range w.targetBackoff {
 		if !now.Before(until) {
 			delete(w.targetBackoff, at)

@@ -96,7 +96,6 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	if err := s.confirm(ctx, &v, in); err != nil {
 		return nil, err
 	}
-	s.reviewFailedMoves(charter, &v)
 	memory := s.remember(vault, &v)
 	tasks, out := repair.Plan(v, s.most())
 	memory.end()

@@ -145,10 +145,23 @@ func (v *repairVault) AddPlacement(ctx context.Context, p ledger.Placement) (hav
 		}
 		return struct{}{}, err
 	})
+	if have > 0 {
+		v.oweOthers(pl, answers)
+	}
 	if kept.Load() > 0 {
 		err = fmt.Errorf("%w: %d members do not agree that the shards are lost", ledger.ErrReceipt, kept.Load())
 	}
 	return have + len(answers), v.alive - int(kept.Load()), err
+}
+
+// oweOthers remembers the members that have not taken a placement, also those that were not found.
+func (v *repairVault) oweOthers(pl ledgerrpc.Placement, taken []members.Answer[struct{}]) {
+	for _, m := range v.Charter().Members {
+		hasIt := slices.ContainsFunc(taken, func(a members.Answer[struct{}]) bool { return a.Member.Node == m.Node })
+		if !hasIt && m.Node != v.Keys.Cert.Node {
+			v.owe(owedReceipt{vault: v.chain.ID(), node: m.Node, placement: pl})
+		}
+	}
 }
 
 // faultyReceipt reports whether the ledger refused a receipt for what its signer wrote in it: the
