@@ -24,7 +24,27 @@ const (
 // UploadID is 16 bytes: the number of the transaction that began the upload, and random ones.
 type UploadID string
 
-const uploadIDSize = 16
+const (
+	uploadIDSize = 16
+	// onlyNewEnding takes the place of the last random bytes in the ID of an upload that must replace no object.
+	// The row of an upload has no room for that condition, since earlier releases refuse a longer one.
+	onlyNewEnding = "\xffnew"
+)
+
+func newUploadID(transaction uint64, onlyNew bool) UploadID {
+	var id [uploadIDSize]byte
+	binary.BigEndian.PutUint64(id[:], transaction)
+	rand.Read(id[8:])
+	ending := id[uploadIDSize-len(onlyNewEnding):]
+	if onlyNew {
+		copy(ending, onlyNewEnding)
+	} else if string(ending) == onlyNewEnding {
+		clear(ending)
+	}
+	return UploadID(id[:])
+}
+
+func (id UploadID) isOnlyNew() bool { return strings.HasSuffix(string(id), onlyNewEnding) }
 
 // String returns the ID as clients see it.
 func (id UploadID) String() string { return hex.EncodeToString([]byte(id)) }
@@ -45,6 +65,8 @@ type Upload struct {
 	Began time.Time
 	Kind  checksum.Kind // that every part must have, if any
 	Type  checksum.Type
+	// OnlyNew makes Begin and Complete fail with ErrCondition if the key has an object.
+	OnlyNew bool
 	Attributes
 }
 
@@ -64,10 +86,10 @@ func (e *Editor) Begin(u *Upload) error {
 	if err := e.Admits(u.Lock); err != nil {
 		return err
 	}
-	var id [uploadIDSize]byte
-	binary.BigEndian.PutUint64(id[:], e.tx.Number())
-	rand.Read(id[8:])
-	u.ID, u.Began = UploadID(id[:]), e.Now()
+	if err := e.checkOnlyNew(u); err != nil {
+		return err
+	}
+	u.ID, u.Began = newUploadID(e.tx.Number(), u.OnlyNew), e.Now()
 	value := newEncoder()
 	value.time(u.Began)
 	value.number(uint64(u.Kind))
@@ -77,10 +99,23 @@ func (e *Editor) Begin(u *Upload) error {
 	return nil
 }
 
+// SPEC: An upload whose ID ends in `ff6e6577` was begun with `If-None-Match: *`. It is neither begun nor completed while its key has an object.
+func (b *Bucket) checkOnlyNew(u *Upload) error {
+	if !u.OnlyNew {
+		return nil
+	}
+	latest, err := b.latest(u.Key)
+	if err == nil && latest != nil && !latest.Marker {
+		return ErrCondition
+	}
+	return err
+}
+
 func (b *Bucket) decodeUpload(row table.Row) (*Upload, error) {
 	rest, d := b.rest(row), newDecoder(row)
 	u := &Upload{Key: unescape(rest), ID: UploadID(rest[max(0, len(rest)-uploadIDSize):])}
 	u.Began, u.Kind, u.Type, u.Attributes = d.time(), d.kind(), checksum.Type(d.upTo(uint64(checksum.Composite))), d.attributes()
+	u.OnlyNew = u.ID.isOnlyNew()
 	return u, d.end(row)
 }
 
@@ -147,6 +182,9 @@ func (e *Editor) Complete(key string, id UploadID, choices []Choice, c Condition
 	if errors.Is(err, ErrNoUpload) {
 		return e.completed(key, id, choices)
 	} else if err != nil {
+		return nil, err
+	}
+	if err := e.checkOnlyNew(u); err != nil {
 		return nil, err
 	}
 	parts, unused, err := e.choose(id, choices)

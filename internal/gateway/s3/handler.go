@@ -232,6 +232,9 @@ func (c *call) serve() (err error) {
 	if err := c.shareWithOrigin(); err != nil {
 		return err
 	}
+	if c.asksForToken() {
+		return c.refuseToken()
+	}
 	if c.signed, err = c.verifier.Verify(&c.request, c.keys); err != nil {
 		return err
 	}

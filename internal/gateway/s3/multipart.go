@@ -18,7 +18,7 @@ func (c *call) beginUpload() error {
 	if err != nil {
 		return err
 	}
-	u := &bucket.Upload{Key: c.key, Attributes: a}
+	u := &bucket.Upload{Key: c.key, Attributes: a, OnlyNew: c.header("If-None-Match") == "*"}
 	if u.Kind, err = checksum.ParseKind(c.header("X-Amz-Checksum-Algorithm")); err != nil {
 		return err
 	}

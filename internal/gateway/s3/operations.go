@@ -16,7 +16,7 @@ const (
 	onObject
 )
 
-type traits uint8
+type traits uint16
 
 const (
 	public       traits = 1 << iota // anonymous requests may ask, if the gateway allows them
@@ -25,6 +25,8 @@ const (
 	matches                         // honours If-Match
 	noneMatches                     // honours If-None-Match
 	locks                           // honours the headers of object lock
+	onlyNew                         // honours If-None-Match with the value *
+	uploads                         // a link to it may carry parameters that mean nothing to an upload
 	anyParameter                    // ignores unknown parameters, which links use to get past caches
 )
 
@@ -67,11 +69,11 @@ func objectOperations() []operation {
 		{"PutObjectRetention", put, onObject, "retention", version, 0, (*call).putRetention},
 		{"PutObjectLegalHold", put, onObject, "legal-hold", version, 0, (*call).putLegalHold},
 		{"UploadPartCopy", put, onObject, "uploadId", " partNumber ", copies, (*call).copyPart},
-		{"UploadPart", put, onObject, "uploadId", " partNumber ", 0, (*call).putPart},
+		{"UploadPart", put, onObject, "uploadId", " partNumber ", uploads, (*call).putPart},
 		{"CopyObject", put, onObject, "", "", copies | conditional | locks, (*call).copyObject},
-		{"PutObject", put, onObject, "", "", conditional | locks, (*call).putObject},
-		{"CreateMultipartUpload", post, onObject, "uploads", "", locks, (*call).beginUpload},
-		{"CompleteMultipartUpload", post, onObject, "uploadId", "", conditional, (*call).completeUpload},
+		{"PutObject", put, onObject, "", "", uploads | conditional | locks, (*call).putObject},
+		{"CreateMultipartUpload", post, onObject, "uploads", "", uploads | onlyNew | locks, (*call).beginUpload},
+		{"CompleteMultipartUpload", post, onObject, "uploadId", "", uploads | conditional, (*call).completeUpload},
 		{"DeleteObjectTagging", del, onObject, "tagging", version, 0, (*call).deleteObjectTags},
 		{"AbortMultipartUpload", del, onObject, "uploadId", "", 0, (*call).abortUpload},
 		{"DeleteObject", del, onObject, "", version, matches, (*call).deleteObject},

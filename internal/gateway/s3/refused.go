@@ -95,10 +95,28 @@ func (c *call) ignores(op *operation, name, value string) bool {
 		return false
 	case strings.HasPrefix(name, "x-"): // S3 leaves these to the client's own logs
 		return true
+	case op.traits&uploads != 0 && c.signed.Presigned: // version 2 admits no other names, since it does not sign them
+		return strings.HasPrefix(name, "response-") || !c.isNameOfS3(name)
 	case op.traits&anyParameter != 0: // without a value, a name of S3 asks for something other than the content
 		return value != "" || featureOf(name) == "" && !slices.ContainsFunc(c.operations, func(o operation) bool { return o.selector == name })
 	}
 	return (op.method == http.MethodGet || op.method == http.MethodHead) && hint.MatchString(name)
+}
+
+// isNameOfS3 reports whether a parameter selects or steers any operation or refused feature, in any letter case.
+// An upload that ignored it could overwrite an object with a part or a setting.
+func (c *call) isNameOfS3(name string) bool {
+	names := "content-range metadataInventoryTable metadataJournalTable"
+	for _, f := range refusedFeatures() {
+		names += " " + f.signs
+	}
+	for _, op := range c.operations {
+		names += " " + op.selector
+		if op.target == onObject {
+			names += op.parameters
+		}
+	}
+	return slices.ContainsFunc(strings.Fields(names), func(known string) bool { return strings.EqualFold(known, name) })
 }
 
 func (c *call) checkParameters(op *operation) error {
@@ -163,7 +181,8 @@ func (c *call) checkHeaders(h http.Header, t traits) error {
 		case name == "If-Match":
 			ok = t&matches != 0
 		case name == "If-None-Match":
-			ok = t&noneMatches != 0
+			isForNewKey := t&onlyNew != 0 && slices.Equal(values, []string{"*"})
+			ok = t&noneMatches != 0 || isForNewKey
 		case name == "If-Unmodified-Since", name == "Content-Range":
 			ok = false
 		case strings.HasPrefix(name, "X-Amz-If-Match-"):

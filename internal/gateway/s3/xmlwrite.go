@@ -27,7 +27,9 @@ type document struct {
 	path []string // the open elements
 }
 
-func newDocument(root string) *document {
+func newDocument(root string) *document { return newDocumentIn(namespace, root) }
+
+func newDocumentIn(namespace, root string) *document {
 	d := &document{text: append(make([]byte, 0, 512), xmlDeclaration...)}
 	d.openWith(root, ` xmlns="`+namespace+`"`)
 	return d
