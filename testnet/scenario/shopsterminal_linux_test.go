@@ -62,7 +62,7 @@ func (s *sitting) try(ctx context.Context, m *till, args []string) answer {
 	return m.answer(args, c.ProcessState, out)
 }
 
-// converse reads until the program has ended. A question gets yes where that must be typed, the words where
+// converse reads until the program has ended. A question gets yes or match where that must be typed, the words where
 // it hides what is typed, and otherwise Enter.
 func (s *sitting) converse(screen io.ReadWriter, words string) string {
 	var out string
@@ -80,6 +80,8 @@ func (s *sitting) converse(screen io.ReadWriter, words string) string {
 		case strings.HasSuffix(out, "(nothing is shown):\r\n"):
 			fmt.Fprintln(screen, words)
 		case !strings.HasSuffix(question, ": "):
+		case strings.Contains(question, "Type match"):
+			fmt.Fprintln(screen, "match")
 		case strings.Contains(question, "Type yes"):
 			fmt.Fprintln(screen, "yes")
 		default:

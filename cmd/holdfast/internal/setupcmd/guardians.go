@@ -20,7 +20,7 @@ func (s *session) machine() invite.Machine { return invite.Machine{Home: s.home,
 func (s *session) askGuardians(ctx context.Context) ([]guardian.Public, error) {
 	earlier := s.machine().Invited()
 	if len(earlier) > 0 {
-		s.say("\nInvited so far: %s. Type all names for this vault, or only Enter to be asked about each.", strings.Join(earlier, ", "))
+		s.say("\nInvited so far: %s. Type all names for this vault, or only Enter to be asked about these.", strings.Join(earlier, ", "))
 	}
 	names, files, err := s.askWhom(ctx)
 	if err == nil && len(names) == 0 {
@@ -63,6 +63,11 @@ func (s *session) askWhom(ctx context.Context) (names []string, files []guardian
 
 // askAboutEach returns those of the earlier invited whom the owner wants for this vault.
 func (s *session) askAboutEach(ctx context.Context, earlier []string) (names []string, _ error) {
+	if s.summarizes && len(earlier) > 1 {
+		if all, err := s.confirm(ctx, "Make all of them guardians of this vault? (n asks about each)"); all || err != nil {
+			return earlier, err
+		}
+	}
 	for _, name := range earlier {
 		yes, err := s.confirm(ctx, "Make "+name+" a guardian of this vault?")
 		if err != nil {

@@ -107,7 +107,6 @@ type line struct {
 // may be late. It returns the output of all runs.
 func (s *street) patiently(code int, args ...string) (out, errs string) {
 	s.Helper()
-	const unanswered = 20
 	for end := time.Now().Add(4 * time.Minute); ; {
 		a, stdout, stderr := clitest.New()
 		a.Now = func() time.Time { return time.Now().Add(s.Ahead) }

@@ -93,15 +93,32 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 		return exit.WithHint(err, exit.Usage, "name another file with --kit")
 	}
 	m.say("\nThe new vault:")
+	m.replaced = &s.Charter
 	for _, settle := range []func(context.Context) error{
-		m.settleOperators, func(ctx context.Context) error { return m.keepGuardians(ctx, s.Charter) }, m.settleKit,
+		m.settleOperators, func(ctx context.Context) error { return m.settleOldGuardians(ctx, s.Charter) }, m.settleKit,
 	} {
 		if err := settle(ctx); err != nil {
 			return err
 		}
 	}
 	limit, _ := m.rulesFor(s) // review has checked the flags
-	guarded := len(m.people) > 0 && (s.Charter.GuardedMembers || len(s.Charter.Guardians) == 0)
+	if err := m.confirmRules(ctx, s.Charter, limit); err != nil {
+		return err
+	}
+	return m.createVault(ctx, s.Charter, limit, m.guardsOperators(s.Charter))
+}
+
+// guardsOperators reports whether the new vault's guardians approve each new operator.
+func (m *mover) guardsOperators(old ledger.Charter) bool {
+	return len(m.people) > 0 && (old.GuardedMembers || len(old.Guardians) == 0)
+}
+
+// confirmRules is the last question. Limit is how far ahead a strict hold may end.
+func (m *mover) confirmRules(ctx context.Context, old ledger.Charter, limit time.Duration) error {
+	if m.summarizes {
+		return m.confirmMove(ctx, old, limit)
+	}
+	guarded := m.guardsOperators(old)
 	m.showRules(limit, guarded)
 	if m.JSON {
 		m.Emit(moveVaultMessage{*m.vaultJSON(), int64(limit / time.Second), guarded})
@@ -109,10 +126,18 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	if m.timers.Dry {
 		return errPlanned
 	}
-	if err := m.agree(ctx, "Create the new vault with these rules, and carry everything into it?"); err != nil {
-		return err
+	return m.agree(ctx, "Create the new vault with these rules, and carry everything into it?")
+}
+
+// settleOldGuardians leaves it to the summary to confirm the old vault's guardians, if this machine can keep them all.
+func (m *mover) settleOldGuardians(ctx context.Context, old ledger.Charter) error {
+	known, unknown := m.move.Guardians(old)
+	hasFlags := len(m.guardians) > 0 || m.noGuardians || m.threshold != 0
+	if !m.summarizes || hasFlags || len(unknown) > 0 {
+		return m.keepGuardians(ctx, old)
 	}
-	return m.createVault(ctx, s.Charter, limit, guarded)
+	m.people, m.threshold = known, int(old.Threshold)
+	return nil
 }
 
 // keepGuardians offers the old vault's guardians, and never drops one without being told to.
@@ -155,9 +180,7 @@ func isNewTo(old ledger.Charter) func(guardian.Public) bool {
 
 func (m *mover) showRules(limit time.Duration, guarded bool) {
 	m.say("\nThese rules are the old vault's, except where a flag sets them. If the words were stolen, a thief may have changed them:")
-	for i, t := range waitingTimes {
-		m.line("  %9s  %s", days(m.span(i)), t.meaning)
-	}
+	m.showTimeRows()
 	m.line("  %9s  a strict hold may end this far ahead; 0: there are none", days(limit))
 	if guarded {
 		m.line("  the guardians approve every new operator")

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/app/site"
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
@@ -93,11 +94,22 @@ func (s *session) origin(op setup.Operator) string {
 	return own + "invited by " + visible.Name(op.Inviters[0].Label)
 }
 
+// newMark stands beside a key that the vault before a move did not have.
+const newMark = "NEW"
+
+func (s *session) isNewKey(op setup.Operator) bool {
+	return s.replaced != nil && !s.replaced.Admits(op.Key)
+}
+
 func (s *session) showOperators() {
 	s.say("Network %s has %s. Each stores a part of your vault, and none can read it. Compare their fingerprints with them, by telephone or in person.",
 		s.offer.Network, prose.Plural(len(s.offer.Operators), "operator"))
 	for _, op := range s.offer.Operators {
-		s.line("%s", strings.TrimRight(fmt.Sprintf("  %-16s %s  %s", visible.Name(op.Name), op.Key.Short(), s.origin(op)), " "))
+		notes := strings.TrimSpace(s.origin(op) + prose.Mark(s.isNewKey(op), "  "+newMark))
+		s.line("%s", strings.TrimRight(fmt.Sprintf("  %-16s %s  %s", visible.Name(op.Name), op.Key.Short(), notes), " "))
+	}
+	if slices.ContainsFunc(s.offer.Operators, s.isNewKey) {
+		s.say("%s marks a key that is not known from the old vault, even if its name is.", newMark)
 	}
 	if !s.offer.Closed {
 		s.say("This network is open: anyone can join it, under any name.")
@@ -109,16 +121,70 @@ func (s *session) showOperators() {
 	}
 }
 
-func (s *session) askOperators(ctx context.Context) error {
-	var kept []setup.Operator
-	for _, op := range s.chosen {
-		ok, err := s.confirm(ctx, fmt.Sprintf("Store with %s (%s)?", visible.Name(op.Name), op.Key.Short()))
+const (
+	// matchWord confirms the fingerprints. It is not yes, because a script at a terminal may have a yes, a no or an
+	// empty line for each operator. No such answer may confirm them all, or go on to a later question.
+	matchWord = "match"
+	// mostMisses is how many other answers end the command, so that such a script does not wait for ever.
+	mostMisses = 3
+)
+
+var errUnconfirmed = exit.WithHint(errors.New("no vault was created, because the fingerprints were not confirmed"), exit.Usage,
+	"compare them, run the same command again, and type "+matchWord+"; a script adds --yes, and --operator with each fingerprint")
+
+// confirmOperators asks once about all chosen operators. After some were left out, it asks again about the others.
+//
+// SPEC: Enter confirms no fingerprint.
+func (s *session) confirmOperators(ctx context.Context) error {
+	for misses := 0; misses < mostMisses; {
+		s.showChosen()
+		var answer string
+		err := s.ask(ctx, "Type "+matchWord+" if all fingerprints match, or the names to leave out", &answer, func(string) error { return nil })
 		if err != nil {
 			return err
 		}
-		if ok {
-			kept = append(kept, op)
+		if isOneOf(answer, matchWord) {
+			s.summarizes = true
+			return nil
 		}
+		if refused := s.leaveOut(answer); refused != nil {
+			misses++
+			cli.Writef(s.Err, "  %s\n", visible.Text(prose.OneLine(refused.Error())))
+		} else if err := s.checkEnough(len(s.chosen)); err != nil {
+			return err
+		}
+	}
+	return errUnconfirmed
+}
+
+// showChosen says what the word would confirm, unless that is plain from the list.
+func (s *session) showChosen() {
+	if len(s.chosen) < len(s.offer.Operators) {
+		s.say("Chosen: %s.", namesOf(s.chosen))
+	}
+	for _, op := range s.chosen {
+		if isOneOf(op.Name, matchWord) {
+			s.say("To leave out the operator that is called %s, type its fingerprint.", matchWord)
+		}
+	}
+}
+
+// leaveOut takes the operators that an answer names from the chosen. It changes nothing if one of them is unknown.
+func (s *session) leaveOut(answer string) error {
+	refs := strings.Fields(strings.ReplaceAll(answer, ",", " "))
+	if len(refs) == 0 || isYes(answer) || isNo(answer) {
+		return errors.New("compare each fingerprint with its operator, and then type the word " + matchWord)
+	}
+	if _, err := s.offer.Find(answer); err == nil { // a name may have spaces
+		refs = []string{answer}
+	}
+	kept := slices.Clone(s.chosen)
+	for _, ref := range refs {
+		named, err := s.offer.Find(ref)
+		if err != nil {
+			return err
+		}
+		kept = slices.DeleteFunc(kept, func(op setup.Operator) bool { return op.Key == named.Key })
 	}
 	s.chosen = kept
 	return nil

@@ -62,6 +62,7 @@ type plan struct {
 	first     ident.Signed // the charter of an unfinished vault
 	offer     setup.Offer
 	chosen    []setup.Operator
+	replaced  *ledger.Charter // of the vault that a move leaves; nil in setup
 }
 
 // read checks the paths, the flags and the files that they name. It asks no node.

@@ -182,7 +182,7 @@ func (s *session) settleOperators(ctx context.Context) error {
 	}
 	if !s.puts("operators") {
 		s.say("Chosen: %s.", namesOf(s.chosen))
-	} else if err := s.askOperators(ctx); err != nil {
+	} else if err := s.confirmOperators(ctx); err != nil {
 		return err
 	}
 	if err := s.checkEnough(len(s.chosen)); err != nil {
@@ -254,16 +254,26 @@ func (s *session) settleKit(ctx context.Context) error {
 		}
 		return nil
 	}
+	if s.summarizes && s.checkNewKit(s.kit) == nil {
+		return nil
+	}
 	s.say("\nThe kit opens the vault on any machine. You will print it and delete its files.")
+	return s.askKit(ctx)
+}
+
+func (s *session) askKit(ctx context.Context) error {
 	err := s.ask(ctx, "Write it to", &s.kit, func(text string) error { return s.checkNewKit(typedPath(text)) })
 	s.kit = typedPath(s.kit)
 	return err
 }
 
 func (s *session) settleSchedule(ctx context.Context) error {
+	if s.summarizes {
+		return nil
+	}
 	if s.puts("schedule") {
 		s.line("")
-		return s.ask(ctx, "When is this machine on, to back up?", &s.schedule, checkSchedule)
+		return s.askSchedule(ctx)
 	}
 	if s.timers.Dry && s.needsJob() && !s.noSchedule {
 		s.say("Backups would run %s.", s.schedule)
@@ -271,6 +281,10 @@ func (s *session) settleSchedule(ctx context.Context) error {
 		s.say("Backups will run %s; --schedule sets another time.", s.schedule)
 	}
 	return nil
+}
+
+func (s *session) askSchedule(ctx context.Context) error {
+	return s.ask(ctx, "When is this machine on, to back up?", &s.schedule, checkSchedule)
 }
 
 func (s *session) settleNotify(ctx context.Context) error {
@@ -322,6 +336,9 @@ func (s *session) askMailServer(ctx context.Context) error {
 }
 
 func (s *session) settleTimes(ctx context.Context) error {
+	if s.summarizes {
+		return s.confirmSetup(ctx)
+	}
 	if s.puts("times") {
 		return s.askTimes(ctx)
 	}

@@ -37,17 +37,13 @@ func isRoutine(step string, st state) bool {
 
 // showRulesBriefly shows all that a new vault fixes.
 func (s *session) showRulesBriefly() {
-	if len(s.people) > 0 {
-		s.say("You can raise these waiting times later. Lowering one needs the guardians:")
-	} else {
-		s.say("Without guardians, you can raise these waiting times, but never lower them:")
-	}
+	s.say("%s", s.timesText())
 	s.showTimeRows()
 	if past := s.longPast(); past.On() {
-		s.say("The vault also keeps %s. Deleted or changed data takes space for that long.", past)
+		s.say("The vault also keeps %s. Deleted or changed files take space for that long.", backupsOf(past))
 	}
 	if len(s.people) == 0 {
-		s.say("If you later form a network, moving most of the store to it needs guardians.")
+		s.say("Moving most of the store into a network needs guardians: people you trust.")
 	}
 }
 

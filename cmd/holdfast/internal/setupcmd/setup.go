@@ -155,9 +155,10 @@ type session struct {
 	report
 	resumption
 
-	brief     bool              // see fitsOneScreen
-	typedKey  fromcopy.TypedKey // of --from-offsite
-	copyLacks error             // see mover.errUnfinished
+	summarizes bool              // a person has confirmed the operators, so one summary settles most other questions
+	brief      bool              // see fitsOneScreen
+	typedKey   fromcopy.TypedKey // of --from-offsite
+	copyLacks  error             // see mover.errUnfinished
 }
 
 func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }

@@ -34,6 +34,7 @@ func TestSetup(t *testing.T) {
 	t.Run("whole", func(t *testing.T) { whole(t, s.at(t, "node-2")) })
 	t.Run("failing parts", func(t *testing.T) { failingParts(s.at(t, "node-3")) })
 	t.Run("terminal", func(t *testing.T) { onTerminal(t, s) })
+	t.Run("old scripts", func(t *testing.T) { answersOfOldScripts(t, s) })
 	t.Run("beginner", func(t *testing.T) { beginner(t, s.at(t, "node-4")) })
 	t.Run("papers", func(t *testing.T) { papersComeFirst(s.at(t, "node-2")) })
 	t.Run("lingering", func(t *testing.T) { withoutLingering(s.at(t, "node-3")) })
@@ -133,47 +134,63 @@ func failingParts(s *street) {
 	s.does("notify schedule drill", 0, "--exec", "true")
 }
 
-// typed runs setup on a terminal. The answers fit only if all five operators can be chosen; otherwise it ends the input.
-func (s *street) typed(t *testing.T, answers string) (code int, text string) {
+// typed runs a command on a terminal, and types all answers at its first question. They fit only if no operator is
+// late; otherwise it ends the input.
+func (s *street) typed(t *testing.T, answers string, args ...string) (code int, text string) {
 	ends := strings.Repeat("\x04", 20) // a question that was not expected fails, and does not wait
 	screen, program := clitest.NewTerminal(t)
 	shown := make(chan string)
 	go func() {
 		r := bufio.NewReader(screen)
 		var before string
-		for err := error(nil); err == nil && !strings.Contains(before, "Store with"); {
+		for err := error(nil); err == nil && !firstQuestion.MatchString(before); {
 			var more string
-			more, err = r.ReadString('?')
+			more, err = r.ReadString(':')
 			before += more
 		}
-		if strings.Contains(before, "left out") {
+		if strings.Contains(before, "is left out") {
 			answers = ""
 		}
 		_, _ = io.WriteString(screen, answers+ends) // the program may have ended
 		rest, _ := io.ReadAll(r)                    // it ends with an error when the other side is closed
 		shown <- before + string(rest)
 	}()
-	code = root.Execute(t.Context(), []string{"setup", s.files, "--scheduler", "cron"}, &cli.App{In: program, Out: program, Err: program})
+	code = root.Execute(t.Context(), args, &cli.App{In: program, Out: program, Err: program})
 	s.Must(program.Close())
 	return code, <-shown
 }
 
-func onTerminal(t *testing.T, outside *street) {
-	var s *street
-	code, text := -1, ""
-	for tries := 0; code != 0 && tries < 10; tries++ { // on a starved machine, an operator may be late at any step
-		if s != nil {
-			s.Must(os.RemoveAll(s.home))
+var firstQuestion = regexp.MustCompile(`(to leave out|Enter to go on):$`)
+
+// typedAt runs setup on a new machine with a node's pass, until it succeeds: on a starved machine, an operator may be late at any step.
+func (s *street) typedAt(t *testing.T, node, answers string, more ...string) (m *street, text string) {
+	code := -1
+	for tries := 0; code != 0 && tries < 10; tries++ {
+		if m != nil {
+			m.Must(os.RemoveAll(m.home))
 		}
-		s = outside.at(t, "node-4")
-		code, text = s.typed(t, "perhaps\n\n\n\n\nn\n"+"\n"+s.files+"/kit\n\n"+"soon\nmon-fri 22:00\n"+"\n"+"n\n45d\n\n\n\n\n")
+		m = s.at(t, node)
+		code, text = m.typed(t, answers, append([]string{"setup", m.files, "--scheduler", "cron"}, more...)...)
 	}
+	if code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, text)
+	}
+	return m, text
+}
+
+// onTerminal leaves an operator out, and changes each item of the summary.
+func onTerminal(t *testing.T, outside *street) {
+	operators := "\nstranger\n" + outside.Net.OperatorOf("node-5") + "\nmatch\n"
+	kit, schedule := "1\n"+outside.files+"/kit\n"+outside.Path("changed-kit.txt")+"\n", "2\nsoon\nmon-fri 22:00\n"
+	past, times := "3\n9999\n6\n0\n", "4\n45d\n\n\n\n"
+	s, text := outside.typedAt(t, "node-4", operators+"\n\n"+"5\n"+schedule+past+times+kit+"\n")
 	own := regexp.MustCompile(`(?m)^(warning|holdfast): .*`).ReplaceAllString(text, "") // a backup may speak of slow nodes
-	if word := regexp.MustCompile(`(?i)\b(charter|member|quorum|shard|segment|erasure|lane|device)`).FindString(own); code != 0 || word != "" {
-		t.Fatalf("exit code %d, word %q:\n%s", code, word, text)
+	if word := regexp.MustCompile(`(?i)\b(charter|member|quorum|shard|segment|erasure|lane|device)`).FindString(own); word != "" {
+		t.Fatalf("word %q:\n%s", word, text)
 	}
-	s.Has(text, "type yes or no", "invited by", "with 4 operators", "never lower", "replace only 1 operator", "must not lie", "No one will be told", "mon-fri 22:00.", "shop-kit.html")
+	s.Has(text, "type the word match", "no operator", "from 1 to 4", "invited by", "with 4 operators", "never lower", "replace only 1 operator", "must not lie", "No one will be told", "mon-fri 22:00.", "changed-kit.html")
 	s.says(0, "retention 45d", "vault", "show")
+	s.says(0, `"long_past":{"monthly":6,"yearly":0`, "vault", "show", "--json")
 }
 
 // killedAfterEachStep kills the program as soon as it has done a step. The kill lands anywhere in the next ones.
@@ -271,4 +288,15 @@ func tooFew(s *street) {
 	s.Has(errs, s.Net.OperatorOf("node-4"), s.Net.OperatorOf("node-5"), "cannot be reached", "--allow-few-operators")
 	s.says(0, "one dishonest operator", "setup", s.files, "--dry-run", "--allow-few-operators", "--no-schedule")
 	unreachableIsNotDeclined(s)
+}
+
+func TestAlarmCommandIsTriedWithATimersVariables(t *testing.T) {
+	s := newStreet(t).at(t, "node-2")
+	t.Setenv("CHAT_TOKEN", "secret")
+	t.Setenv("PGUSER", "anna")
+	s.does("vault kit !notify job schedule backup drill", 8, "--exec", "printenv CHAT_TOKEN")
+	s.does("notify", 0, "--exec", "printenv PGUSER")
+	if os.Getenv("CHAT_TOKEN") != "secret" {
+		t.Error("the shell's variables have not come back")
+	}
 }

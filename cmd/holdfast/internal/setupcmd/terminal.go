@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -67,14 +68,18 @@ func (s *session) confirm(ctx context.Context, question string) (yes bool, err e
 
 func (s *session) confirmOr(ctx context.Context, question, answer string) (yes bool, err error) {
 	err = s.ask(ctx, question, &answer, func(text string) error {
-		switch strings.ToLower(typed.Plain(text)) {
-		case "y", "yes":
-			yes = true
-		case "n", "no":
-		default:
+		if yes = isYes(text); !yes && !isNo(text) {
 			return errors.New("type yes or no")
 		}
 		return nil
 	})
 	return yes, err
+}
+
+func isYes(answer string) bool { return isOneOf(answer, "y", "yes") }
+
+func isNo(answer string) bool { return isOneOf(answer, "n", "no") }
+
+func isOneOf(answer string, words ...string) bool {
+	return slices.Contains(words, strings.ToLower(typed.Plain(answer)))
 }

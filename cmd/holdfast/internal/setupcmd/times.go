@@ -2,6 +2,7 @@ package setupcmd
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -18,8 +19,10 @@ import (
 
 // waitingTime is one of the times that a new vault fixes.
 type waitingTime struct {
-	flag, preset, meaning string
-	within                vaultcmd.TimeRange
+	flag, preset string
+	meaning      string // in the help and in JSON
+	plain        string // in the questions
+	within       vaultcmd.TimeRange
 }
 
 // The indexes of waitingTimes.
@@ -31,10 +34,22 @@ const (
 )
 
 var waitingTimes = [...]waitingTime{
-	retention: {"retention", "30d", "no snapshot can be deleted before this age", vaultcmd.TimeRange{Most: ledger.MostRetention}},
-	cooling:   {"cooling-off", "14d", "a request to delete waits this long, and can be stopped", vaultcmd.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling}},
-	trash:     {"trash", "7d", "a deleted snapshot can be brought back from the trash", vaultcmd.TimeRange{Most: ledger.MostTrash}},
-	expiry:    {"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", vaultcmd.TimeRange{Most: ledger.MostRetention}},
+	retention: {
+		"retention", "30d", "no snapshot can be deleted before this age", "no backup can be deleted before it is this old",
+		vaultcmd.TimeRange{Most: ledger.MostRetention},
+	},
+	cooling: {
+		"cooling-off", "14d", "a request to delete waits this long, and can be stopped", "a deletion waits this long, so that you can stop it",
+		vaultcmd.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling},
+	},
+	trash: {
+		"trash", "7d", "a deleted snapshot can be brought back from the trash", "a deleted backup can be brought back for this long",
+		vaultcmd.TimeRange{Most: ledger.MostTrash},
+	},
+	expiry: {
+		"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", "older backups are thinned out automatically; 0: never",
+		vaultcmd.TimeRange{Most: ledger.MostRetention},
+	},
 }
 
 // newerSnapshots is how many newer snapshots routine expiry leaves.
@@ -155,33 +170,62 @@ func (s *session) showTimes() {
 		return
 	}
 	s.say("\n%s", vaultcmd.LongPastText(s.longPast()))
-	s.say("\nThe waiting times protect your snapshots from a thief or a mistake:")
+	s.say("\n%s", s.timesText())
 	s.showTimeRows()
-	if len(s.people) > 0 {
-		s.say("You can raise them later. Lowering one needs the guardians.")
-		return
+}
+
+// timesText stands above the waiting times. The setup of a store has not asked about guardians, so it does not name them here.
+func (s *session) timesText() string {
+	const purpose = "These waiting times protect your backups from a thief or a mistake. You can raise them later"
+	switch {
+	case len(s.people) > 0:
+		return purpose + ". Lowering one needs the guardians:"
+	case s.onStore():
+		return "Waiting times protect your backups. On your own, you can only raise them later:"
 	}
-	s.say("You can raise them later. Without guardians you can never lower them.")
+	return purpose + ", but without guardians you can never lower them:"
+}
+
+func (s *session) timeRows() (rows []string) {
+	for i, t := range waitingTimes {
+		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.span(i)), t.plain))
+	}
+	return rows
 }
 
 func (s *session) showTimeRows() {
-	for i, t := range waitingTimes {
-		s.line("  %9s  %s", days(s.span(i)), t.meaning)
+	for _, row := range s.timeRows() {
+		s.line("   %s", row)
 	}
 }
 
-// askTimes is the last question: yes creates the vault.
+// backupsOf says what a long past keeps, to an owner of backups.
+func backupsOf(past longpast.Rule) string {
+	return strings.Replace(past.String(), "state", "backup", 1)
+}
+
+// askTimes is the last question where there is no summary: yes creates the vault.
 func (s *session) askTimes(ctx context.Context) error {
 	for {
 		s.showTimes()
 		if ok, err := s.confirm(ctx, "Create the vault with these times? (n changes them)"); ok || err != nil {
 			return err
 		}
-		for i, t := range waitingTimes {
-			err := s.ask(ctx, "  "+t.meaning, &s.times[i], func(text string) error { return s.checkTime(t, text) })
-			if err != nil {
-				return err
-			}
+		if err := s.changeTimes(ctx); err != nil {
+			return err
 		}
 	}
+}
+
+func (s *session) changeTimes(ctx context.Context) error {
+	const day = 24 * time.Hour
+	for i, t := range waitingTimes {
+		if d := s.span(i); d > 0 && d%day == 0 { // a move has the old vault's times in seconds
+			s.times[i] = fmt.Sprintf("%dd", d/day)
+		}
+		if err := s.ask(ctx, "  "+t.plain, &s.times[i], func(text string) error { return s.checkTime(t, text) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
