@@ -105,7 +105,7 @@ func (s *session) showOperators() {
 	s.say("Network %s has %s. Each stores a part of your vault, and none can read it. Compare their fingerprints with them, by telephone or in person.",
 		s.offer.Network, prose.Plural(len(s.offer.Operators), "operator"))
 	for _, op := range s.offer.Operators {
-		notes := strings.TrimSpace(s.origin(op) + prose.Mark(s.isNewKey(op), "  "+newMark))
+		notes := strings.TrimSpace(s.origin(op) + prose.Mark(s.isNewKey(op), "  "+newMark) + prose.Mark(op.Obstacle != "", "  (left out)"))
 		s.line("%s", strings.TrimRight(fmt.Sprintf("  %-16s %s  %s", visible.Name(op.Name), op.Key.Short(), notes), " "))
 	}
 	if slices.ContainsFunc(s.offer.Operators, s.isNewKey) {
@@ -175,12 +175,12 @@ func (s *session) leaveOut(answer string) error {
 	if len(refs) == 0 || isYes(answer) || isNo(answer) {
 		return errors.New("compare each fingerprint with its operator, and then type the word " + matchWord)
 	}
-	if _, err := s.offer.Find(answer); err == nil { // a name may have spaces
+	if _, err := s.findOperator(answer); err == nil { // a name may have spaces
 		refs = []string{answer}
 	}
 	kept := slices.Clone(s.chosen)
 	for _, ref := range refs {
-		named, err := s.offer.Find(ref)
+		named, err := s.findOperator(ref)
 		if err != nil {
 			return err
 		}
@@ -188,6 +188,14 @@ func (s *session) leaveOut(answer string) error {
 	}
 	s.chosen = kept
 	return nil
+}
+
+// findOperator prefers the chosen: a shop that has joined again has the name of its lost machine.
+func (s *session) findOperator(ref string) (setup.Operator, error) {
+	if op, err := (setup.Offer{Operators: s.chosen}).Find(ref); err == nil {
+		return op, nil
+	}
+	return s.offer.Find(ref)
 }
 
 // checkEnough refuses to go on without an operator that --operator names, since the first charter is hard to change.

@@ -30,6 +30,29 @@ func TestNamedOperatorIsNotLeftOut(t *testing.T) {
 	}
 }
 
+func TestOperatorsAreLeftOutByNameOrFingerprint(t *testing.T) {
+	var all []setup.Operator
+	for i, name := range []string{"bakery", "books", "corner shop", "grocer", "grocer"} { // the last is a lost machine
+		all = append(all, setup.Operator{Key: ident.PublicKey{byte(i + 1)}, Name: name})
+	}
+	const everyone = "bakery, books, corner shop, grocer"
+	for answer, want := range map[string]string{
+		"grocer":                       "bakery, books, corner shop",
+		"corner shop":                  "bakery, books, grocer",
+		"books, " + all[0].Key.Short(): "corner shop, grocer",
+		"books stranger":               everyone,
+		"":                             everyone,
+		"yes":                          everyone,
+	} {
+		var s session
+		s.offer.Operators, s.chosen = all, all[:4]
+		err := s.leaveOut(answer)
+		if got := namesOf(s.chosen); got != want || (err != nil) != (want == everyone) {
+			t.Errorf("%q leaves %s: %v", answer, got, err)
+		}
+	}
+}
+
 // IgnoreOtherServers hides the database servers that other tests, or the developer, run on this machine.
 func IgnoreOtherServers() {
 	serversWithoutJob = func([]jobs.Job, []setup.Server) []setup.Server { return nil }
