@@ -20,8 +20,8 @@ import (
 // waitingTime is one of the times that a new vault fixes.
 type waitingTime struct {
 	flag, preset string
-	meaning      string // in the help and in JSON
-	plain        string // in the questions
+	meaning      string // in the help, in JSON and in a pipe
+	plain        string // for a person at a terminal
 	within       vaultcmd.TimeRange
 }
 
@@ -188,7 +188,11 @@ func (s *session) timesText() string {
 
 func (s *session) timeRows() (rows []string) {
 	for i, t := range waitingTimes {
-		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.span(i)), t.plain))
+		text := t.meaning
+		if cli.Terminal(s.Out) {
+			text = t.plain
+		}
+		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.span(i)), text))
 	}
 	return rows
 }
