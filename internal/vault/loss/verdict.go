@@ -86,7 +86,7 @@ func (l *Look) Finish() (v Verdict) {
 }
 
 func (l *Look) tell(lost []*member) *Sudden {
-	since := l.stateBefore(l.lastEdits(lost))
+	since := l.stateBefore(l.lastWhole(l.lastEdits(lost)))
 	gone := sum(where(l.in(missing, young, routine), func(m *member) bool { return m.wasThere(since.Time) }))
 	s := &Sudden{Since: since, Had: l.ContentsAt(since.Time), Last: l.Time, Found: l.now, Change: Change{
 		Before: since.Tally, After: l.after,

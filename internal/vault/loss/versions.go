@@ -36,19 +36,51 @@ func versionsByKind(gone []*member) map[kindOfVersion][]*member {
 	return kinds
 }
 
-// thinVersions keeps a busy name from filling the tracker. Its first and last versions stay, since an alarm may have to
-// name their states. So do its largest, which show a cut that takes several steps.
+// lastWhole leaves one of the cut versions of each name. Going back further would lose the work since then.
+//
+// SPEC: Of a name that was cut, that is the last version with seven eighths of its largest size.
+func (l *Look) lastWhole(lost []*member) []*member {
+	if l.Strict {
+		return lost
+	}
+	cuts := where(lost, func(m *member) bool { return m.Fate == cut })
+	largest, last := map[uint64]int64{}, map[uint64]*member{}
+	for _, m := range cuts {
+		largest[m.Name] = max(largest[m.Name], m.Size)
+	}
+	for _, m := range cuts {
+		isWhole := float64(m.Size) >= (1-suddenShare)*float64(largest[m.Name])
+		isLater := last[m.Name] == nil || m.Seen > last[m.Name].Seen
+		if isWhole && isLater {
+			last[m.Name] = m
+		}
+	}
+	return where(lost, func(m *member) bool { return m.Fate != cut || m == last[m.Name] })
+}
+
+// thinVersions keeps a busy name from filling the tracker. It drops the versions that the next one lacks least of, so
+// each step of a cut stays known. The first and the last stay too.
 func (l *Look) thinVersions() {
 	if l.Strict {
 		return
 	}
 	for _, versions := range versionsByKind(l.in(missing)) {
 		slices.SortFunc(versions, func(a, b *member) int { return cmp.Compare(a.Seen, b.Seen) })
-		kept := Shorten(slices.Clone(versions), manyItems, func(m *member) int64 { return m.Size })
-		for _, m := range versions {
-			if !slices.Contains(kept, m) {
-				m.State = dropped
-			}
+		for len(versions) > manyItems {
+			i := leastMissed(versions)
+			versions[i].State = dropped
+			versions = slices.Delete(versions, i, i+1)
 		}
 	}
+}
+
+func leastMissed(versions []*member) int {
+	growth := func(i int) float64 { return float64(versions[i+1].Size+1) / float64(versions[i].Size+1) }
+	best := 1
+	for i := 2; i < len(versions)-1; i++ {
+		if growth(i) > growth(best) {
+			best = i
+		}
+	}
+	return best
 }

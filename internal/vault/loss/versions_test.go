@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"holdfast/internal/dev/seeded"
 )
 
 // sell gives some databases a new and slightly larger version before each of some looks.
@@ -78,8 +80,29 @@ func TestABusyDatabaseThatShrinksSlowlyIsLost(t *testing.T) {
 			p.put("till-0.db", p.random.Uint64(), size)
 			p.pass(time.Hour)
 		}
-		if p.alarms == 0 || p.book.Losses[0].Change.Before.Bytes < 45<<20 {
+		if p.alarms == 0 || p.book.Losses[0].Change.Before.Bytes < 50<<20/8*7 {
 			p.Errorf("%+v", p.book.Losses)
 		}
 	})
+}
+
+// Law: however long a database has grown, rested or wavered, the alarm for a cut in steps names the last state before it.
+func TestACutInStepsNamesTheLastWholeDatabase(t *testing.T) {
+	for round := range uint64(200) {
+		p := newPlace(t, round%2 == 0, seeded.Seed(t)+round)
+		size, trend, noise := int64(50<<20), int64(p.between(-1, 1))*4096, p.between(0, 1)*100_000
+		write := func(size int64) { p.put("till.db", p.random.Uint64(), size); p.pass(time.Hour) }
+		for range p.between(1, 130) {
+			size += trend
+			write(size + int64(p.between(0, noise)))
+		}
+		good := SecondBefore(p.tracker.Time)
+		for steps := 0; len(p.book.Losses) == 0 && steps < 9; steps++ {
+			size = size * int64(p.between(5, 70)) / 100
+			write(size)
+		}
+		if len(p.book.Losses) != 1 || p.book.Losses[0].Since != good {
+			t.Fatalf("round %d: the losses are %+v, want one since %d", round, p.book.Losses, good)
+		}
+	}
 }
