@@ -68,7 +68,7 @@ type alarms struct {
 func (n *Node) alerts(s Status) []Alert {
 	agreed := clock.Corrected(n.now(), s.othersAhead())
 	list := slices.Concat(
-		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s), ofEntrance(s),
+		ofState(s), ofDisk(s), ofKeptRoom(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s), ofEntrance(s),
 		ofSegments(s), ofVotes(s), ofMargins(s, n.hostsOf, n.now()), ofLimits(s), ofQuota(n.config.VaultQuota),
 		n.ofEvictions(n.now()), n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
 	)
@@ -195,7 +195,10 @@ func ofDisk(s Status) (list []Alert) {
 			}
 			list = append(list, one)
 		}
-		list = append(list, ofSpace(v, s.Volumes)...)
+		for _, one := range ofSpace(v, s.Volumes) {
+			one.Text += largestUserClause(s)
+			list = append(list, one)
+		}
 	}
 	return list
 }

@@ -289,3 +289,25 @@ func TestDoctorWarnsOfFewInodes(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsAboutSpaceNameTheLargestUser(t *testing.T) {
+	t.Parallel()
+	const gb = 1 << 30
+	for name, c := range map[string]struct {
+		free, left int64
+		warns      bool
+	}{
+		"there is room":           {30 * gb, 20 * gb, false},
+		"the kept room is near":   {12 * gb, 2 * gb, true},
+		"the node is nearly full": {2 * gb, 0, true},
+		"its vault is allowed":    {12 * gb, math.MaxInt64, false},
+	} {
+		main := volume.Status{Name: settings.MainVolume, State: volume.StateServing, Capacity: 100 * gb, Used: 100*gb - c.free, Free: c.free, DiskFree: 500 * gb}
+		s := Status{Capacity: 100 * gb, Free: c.free, Volumes: []volume.Status{main}, largest: policy.LargestUser{Label: "cafe", Bytes: 60 * gb, Left: c.left}}
+		alerts := append(ofDisk(s), ofKeptRoom(s)...)
+		names := len(alerts) == 1 && strings.Contains(alerts[0].Text, "cafe uses the most")
+		if names != c.warns || len(alerts) > 1 {
+			t.Errorf("%s: %+v", name, alerts)
+		}
+	}
+}

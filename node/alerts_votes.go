@@ -66,6 +66,9 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 		one.Text += fmt.Sprintf(" in %d vaults", len(vaults))
 		one.Hint = "tell the vaults' owners: " + renew + ". holdfast node status --json --dir DIR marks these vaults with \"voters\""
 	}
+	if worst.Report != nil && worst.LacksQuorum() {
+		one.Hint = "too few operators answer for new vote keys; tell the vault's owner to run holdfast status"
+	}
 	one.Text += fmt.Sprintf(": %d of %d operators of vault %s have lost their votes (%s), and ",
 		len(v.Lost), v.Members, worst.Vault, strings.Join(v.Lost, ", "))
 	if v.MayLose() < 0 {

@@ -95,6 +95,7 @@ type Status struct {
 	Audits   AuditStatus        `json:"audits"`
 	Scrub    volume.ScrubStatus `json:"scrub"`
 
+	largest  policy.LargestUser
 	doubt    error        // behind Doubt
 	wayIn    wayin.Report // behind Reach
 	why      error        // behind Reason, of a paused node
@@ -239,6 +240,7 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		t := p.Board.Totals()
 		s.Audits = AuditStatus{t.Holders, t.Suspect, t.Gone, t.Missing, t.Issued, t.Passed, t.Failed, t.Timeouts}
 		s.Vaults = n.safety.vaults(p, n.policy, n.marginOf)
+		s.largest = n.policy.LargestUser(ctx, p)
 		s.Limits = limitsOf(p, s.Vaults)
 		addVoters(&n.lostVotes, p, s.Vaults)
 		addVersions(p, s.Vaults)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/seal"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
@@ -24,6 +25,9 @@ func (s *Session) Backup(ctx context.Context, b Backup) (Result, error) {
 	s.recallClosing()
 	s.avoidRetired()
 	b.source = b.objectSource()
+	if b.freesSpace() {
+		ctx = freeing.Mark(ctx)
+	}
 	if b.Stream != nil {
 		s.leavePassed(ctx)
 	}

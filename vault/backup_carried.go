@@ -105,3 +105,12 @@ func (s *subject) countsAsNewer(ctx context.Context, snap snapshot.Snapshot) boo
 	}
 	return true
 }
+
+// freesSpace reports whether a backup replaces a snapshot so that data can be deleted.
+func (b Backup) freesSpace() bool {
+	if b.Carry == nil || b.Carry.Info.Carried == nil {
+		return false
+	}
+	why := b.Carry.Info.Carried.Why
+	return why == snapshot.Compacted || why == snapshot.Rewritten
+}

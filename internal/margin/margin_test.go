@@ -59,6 +59,7 @@ func TestLevelsAndCommands(t *testing.T) {
 		"whole":                {five, Findings{}, Report{Margin{2, 4}, Whole, ""}},
 		"a restart":            {five, Findings{Now: down(five, 0)}, Report{Margin{1, 3}, Whole, ""}},
 		"one is gone":          {five, lasting(down(five, 0)), Report{Margin{1, 3}, Critical, Follow}},
+		"one gone, one off":    {five, Findings{Now: down(five, 0, 1), Lasting: down(five, 0), Closed: true}, Report{Margin{0, 2}, Critical, Await}},
 		"three are gone":       {five, lasting(down(five, 0, 1, 2)), Report{Margin{0, 1}, Critical, Move}},
 		"two leave":            {five, lasting(Losses{Leaving: five.nodes(0, 1)}), Report{Margin{0, 2}, Critical, Follow}},
 		"one evicts":           {five, lasting(Losses{Evicting: five.nodes(0)}), Report{Margin{1, 3}, Critical, AskStatus}},

@@ -29,6 +29,7 @@ const (
 	AskStatus Mend = "status" // only the owner's machine can choose the step
 	Follow    Mend = "follow" // replace members as the closed network's list allows
 	Renew     Mend = "renew"  // give members new vote keys
+	Await     Mend = "await"  // too few members answer for a change, but some may return
 	Move      Mend = "move"   // too few members are left to change the vault
 )
 
@@ -53,6 +54,9 @@ type Report struct {
 	Mend  Mend  `json:"-"`
 }
 
+// LacksQuorum reports whether no change of the vault can pass before some nodes return.
+func (r Report) LacksQuorum() bool { return r.Mend == Await || r.Mend == Move }
+
 // Findings are the losses that an owner or a node has found.
 type Findings struct {
 	Now     Losses
@@ -65,6 +69,9 @@ type Findings struct {
 // SPEC: A number that has been reduced for longer than the grace is a warning.
 func (v Vault) Judge(f Findings) Report {
 	r := Report{Margin: v.After(f.Now), Level: Whole}
+	if v.awaitsAnswers(f.Now) {
+		r.Mend = Await
+	}
 	hasLosses := len(f.Lasting.Nodes()) > 0 || f.Lasting.Shards != nil
 	if !hasLosses || v.Custody.Len() == 0 || v.IsOneStore() {
 		return r
@@ -97,12 +104,20 @@ func (v Vault) mend(f Findings) Mend {
 	switch {
 	case v.membersWithout(l.Down) < v.Charter.Quorum():
 		return Move
+	case v.awaitsAnswers(f.Now):
+		return Await
 	case len(l.Voteless) > 0:
 		return Renew
 	case f.Closed && v.membersWithout(slices.Concat(l.Down, l.Leaving)) < members:
 		return Follow
 	}
 	return AskStatus
+}
+
+// awaitsAnswers reports whether no change can pass before nodes return. A rescue needs no quorum.
+func (v Vault) awaitsAnswers(now Losses) bool {
+	needsRescue := v.membersWithout(now.Voteless) < v.Charter.Quorum()
+	return !needsRescue && v.membersWithout(slices.Concat(now.Down, now.Voteless)) < v.Charter.Quorum()
 }
 
 // IsOneStore reports whether all members are seats of one person's store. Its margin is told in disks.

@@ -63,6 +63,20 @@ func (l *List) Operators() []Participant {
 	return slices.DeleteFunc(l.Participants(), func(p Participant) bool { return !p.Votes() })
 }
 
+// Users returns the participants that are not removed, and whose claim of some owner counts.
+func (l *List) Users() (users []Participant) {
+	claims := map[*Participant]bool{}
+	for _, p := range l.byOwner {
+		claims[p] = true
+	}
+	for _, p := range l.participants {
+		if claims[p] && p.State != Removed {
+			users = append(users, *p)
+		}
+	}
+	return users
+}
+
 // Nodes returns the nodes of all operators that are not removed.
 func (l *List) Nodes() (out []ident.PublicKey) {
 	for _, p := range l.participants {

@@ -70,6 +70,17 @@ func NewBenchAt(t testing.TB, dir string, members int) *Bench {
 // NewBenchOf makes the node of one of a vault's members.
 func NewBenchOf(t testing.TB, dir string, v *ledgertest.Vault, member int) *Bench {
 	t.Helper()
+	return newBench(t, dir, v, member, Capacity)
+}
+
+// NewSizedBench is NewBench with another capacity.
+func NewSizedBench(t testing.TB, members int, capacity int64) *Bench {
+	t.Helper()
+	return newBench(t, t.TempDir(), ledgertest.NewVault("bench", members), 0, capacity)
+}
+
+func newBench(t testing.TB, dir string, v *ledgertest.Vault, member int, capacity int64) *Bench {
+	t.Helper()
 	b := &Bench{T: t, Vault: v, Me: v.Members[member], Clock: NewClock()}
 	b.Home, b.Log, b.Registry = dir, slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	b.Keys = identity.Keyring{Node: b.Me.Node, Vote: b.Me.Vote, Cert: Verified(t, b.Me.Certificate), Signed: b.Me.Certificate}
@@ -80,7 +91,7 @@ func NewBenchOf(t testing.TB, dir string, v *ledgertest.Vault, member int) *Benc
 	}
 	var err error
 	b.Volume, err = volume.Open(t.Context(), volume.Config{
-		Dir: dir, Keys: b.Keys, Volumes: settings.NewVolumeList(dir, settings.Config{Capacity: Capacity}),
+		Dir: dir, Keys: b.Keys, Volumes: settings.NewVolumeList(dir, settings.Config{Capacity: capacity}),
 		Audits: audit.Rules{Every: audit.DefaultEvery, RepairAfter: audit.DefaultRepair, Vetting: audit.RealVetting, Now: b.Clock.Now},
 		Doubt:  mustWatch(t, dir, b.Clock.Now).Doubt, Meters: b.Meters, Now: b.Clock.Now, Stopwatch: b.Clock.Now, Log: b.Log,
 	})

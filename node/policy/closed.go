@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"sync"
@@ -15,7 +16,7 @@ import (
 	"holdfast/p2p/shardrpc"
 )
 
-// This file holds all that follows on a node from the list of a closed network.
+// This file holds what follows on a node from the list of a closed network, except for the kept room.
 //
 // SPEC: The list decides which nodes may connect, and who may put new data on a node. It never decides
 // who reads, votes, recovers, changes a charter or deletes.
@@ -32,12 +33,16 @@ type closed struct {
 
 	mu     sync.Mutex
 	owners map[ident.CID]ident.PublicKey // a cache
-	coming map[ident.PublicKey]int64     // bytes of puts that have begun, by merchant
+	coming map[ident.PublicKey]int64     // bytes of puts that have begun, by participant
+
+	beforeFreeing map[ident.PublicKey]int64 // what a participant used when it began to free space
 }
 
 // Follow makes this a node of a closed network. It is called before the node serves.
 func (o *Policy) Follow(p Participants) {
-	o.closed = &closed{Participants: p, owners: map[ident.CID]ident.PublicKey{}, coming: map[ident.PublicKey]int64{}}
+	o.closed = &closed{
+		Participants: p, owners: map[ident.CID]ident.PublicKey{}, coming: map[ident.PublicKey]int64{}, beforeFreeing: map[ident.PublicKey]int64{},
+	}
 	o.NoteNamed(nil)
 }
 
@@ -95,78 +100,112 @@ const (
 	spareShards = 4096
 )
 
-// Reserve judges a put that adds bytes to a vault, and counts them until release is called. Steward is
-// the node that repairs; zero for a device.
-func (o *Policy) Reserve(p *volume.Stores, charter ledger.Charter, steward ident.PublicKey, size int64) (release func(), err error) {
+// Write is a put or an append that adds bytes to a vault.
+type Write struct {
+	Steward ident.PublicKey // the node that repairs; zero for a device
+	Use     Use
+	Size    int64
+}
+
+// Reserve judges a write, and counts its bytes until release is called.
+func (o *Policy) Reserve(ctx context.Context, p *volume.Stores, charter ledger.Charter, w Write) (release func(), err error) {
 	if !o.decides(charter.ID()) {
 		return func() {}, nil
 	}
 	l := o.closed.List()
-	if l == nil && steward.IsZero() {
+	if l == nil && w.Steward.IsZero() {
 		return nil, fmt.Errorf("%w: %v", shardrpc.ErrForbidden, o.closed.Err())
 	}
 	if l == nil {
 		return func() {}, nil
 	}
 	payer, claimed := l.OfOwner(charter.Owner)
-	by, listed := l.OfNode(steward)
+	by, listed := l.OfNode(w.Steward)
 	// SPEC: Without such a claim, only this node and the nodes of operators that are not removed may repair.
-	vouched := listed && by.State != network.Removed || steward == o.Certificate().Node
+	vouched := listed && by.State != network.Removed || w.Steward == o.Certificate().Node
 	switch {
 	case !claimed && !vouched:
 		return nil, shardrpc.ErrUnclaimed
 	case payer.State == network.Removed && !vouched:
 		return nil, shardrpc.ErrRemoved
-	case payer.Quota == 0:
-		return func() {}, nil
-	case !steward.IsZero():
-		payer.Quota = 2*min(payer.Quota, 1<<61) + repairMargin
 	}
-	return o.closed.reserve(p, l, payer, size)
+	return o.closed.reserve(ctx, p, l, payer, w)
 }
 
-// Left returns what the quota of a vault's merchant leaves to its devices, and reserves nothing.
-func (o *Policy) Left(p *volume.Stores, charter ledger.Charter) int64 {
+// Left is what the list leaves to a vault's devices. A field is math.MaxInt64 where there is no limit.
+type Left struct {
+	Quota   int64 // of its merchant's quota
+	NewData int64 // before the kept room
+	Freeing int64 // the same for writes that free space
+}
+
+// Left reserves nothing.
+func (o *Policy) Left(ctx context.Context, p *volume.Stores, charter ledger.Charter) Left {
+	left := Left{math.MaxInt64, math.MaxInt64, math.MaxInt64}
 	if !o.decides(charter.ID()) {
-		return math.MaxInt64
+		return left
 	}
 	l := o.closed.List()
 	if l == nil {
-		return 0
+		return Left{}
 	}
-	payer, _ := l.OfOwner(charter.Owner)
-	if payer.Quota == 0 {
-		return math.MaxInt64
-	}
-	o.closed.mu.Lock()
-	defer o.closed.mu.Unlock()
-	return payer.Quota - o.closed.usage(p, l, payer).Bytes
-}
-
-// usage sums up a merchant's vaults. The caller holds the lock.
-func (c *closed) usage(p *volume.Stores, l *network.List, payer network.Participant) (all book.Usage) {
-	for vault, u := range p.Book.VaultUsage() {
-		if other, _ := l.OfOwner(c.ownerOf(p, vault)); other.Key == payer.Key {
-			all.Bytes, all.Shards = all.Bytes+u.Bytes, all.Shards+u.Shards
-		}
-	}
-	return all
-}
-
-// SPEC: A merchant's quota counts all its vaults on one node together.
-func (c *closed) reserve(p *volume.Stores, l *network.List, payer network.Participant, size int64) (release func(), err error) {
+	c := o.closed
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := c.usage(p, l, payer)
-	if used := all.Bytes + c.coming[payer.Key]; size > payer.Quota-used || all.Shards >= spareShards+payer.Quota/blockSize {
-		return nil, fmt.Errorf("%w: %q uses %d of its %d bytes on this node", shardrpc.ErrMerchantQuota, payer.Name, used, payer.Quota)
+	payer, _ := l.OfOwner(charter.Owner)
+	if payer.Quota > 0 {
+		left.Quota = payer.Quota - c.usage(p, l)[payer.Key].Bytes
 	}
-	c.coming[payer.Key] += size
+	s := c.measure(ctx, p, l)
+	left.NewData, left.Freeing = s.left(payer, NewData, 0), s.left(payer, Freeing, c.borrowed(s, payer.Key))
+	return left
+}
+
+// usage sums up each participant's vaults. The caller holds the lock.
+func (c *closed) usage(p *volume.Stores, l *network.List) map[ident.PublicKey]book.Usage {
+	byPayer := map[ident.PublicKey]book.Usage{}
+	for vault, u := range p.Book.VaultUsage() {
+		payer, _ := l.OfOwner(c.ownerOf(p, vault))
+		all := byPayer[payer.Key]
+		all.Bytes, all.Shards = all.Bytes+u.Bytes, all.Shards+u.Shards
+		byPayer[payer.Key] = all
+	}
+	return byPayer
+}
+
+func (c *closed) reserve(ctx context.Context, p *volume.Stores, l *network.List, payer network.Participant, w Write) (release func(), err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.checkQuota(p, l, payer, w); err != nil {
+		return nil, err
+	}
+	if err := c.checkKeptRoom(c.measure(ctx, p, l), payer, w.Use, w.Size); err != nil {
+		return nil, err
+	}
+	c.coming[payer.Key] += w.Size
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.coming[payer.Key] -= size
+		c.coming[payer.Key] -= w.Size
 	}, nil
+}
+
+// checkQuota judges a merchant's write. The caller holds the lock.
+//
+// SPEC: A merchant's quota counts all its vaults on one node together.
+func (c *closed) checkQuota(p *volume.Stores, l *network.List, payer network.Participant, w Write) error {
+	quota := payer.Quota
+	if quota == 0 {
+		return nil
+	}
+	if !w.Steward.IsZero() {
+		quota = 2*min(quota, 1<<61) + repairMargin
+	}
+	all := c.usage(p, l)[payer.Key]
+	if used := all.Bytes + c.coming[payer.Key]; w.Size > quota-used || all.Shards >= spareShards+quota/blockSize {
+		return fmt.Errorf("%w: %q uses %d of its %d bytes on this node", shardrpc.ErrMerchantQuota, payer.Name, used, quota)
+	}
+	return nil
 }
 
 // OwnerOf returns the owner of a vault on a closed node; zero if its charter cannot be read.

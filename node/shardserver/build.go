@@ -55,7 +55,7 @@ func (s *session) Build(ctx context.Context, order shardrpc.Build) error {
 	var chain ledger.Chain
 	var end func(stored bool)
 	err = s.use(ctx, func(p *volume.Stores) (err error) {
-		if chain, err = s.mayBuild(p, order.Nonce, key, d.RowSize()); err != nil {
+		if chain, err = s.mayBuild(ctx, p, order.Nonce, key, d.RowSize()); err != nil {
 			return err
 		}
 		end, err = s.Building.ration.begin(s.peer, key, s.Now)
@@ -80,7 +80,7 @@ func (s *session) notBuilt(key store.Key, cause error) error {
 }
 
 // mayBuild refuses what a put would refuse, before anything is fetched. It returns this member's charters.
-func (s *session) mayBuild(p *volume.Stores, nonce shardrpc.Nonce, key store.Key, size int64) (ledger.Chain, error) {
+func (s *session) mayBuild(ctx context.Context, p *volume.Stores, nonce shardrpc.Nonce, key store.Key, size int64) (ledger.Chain, error) {
 	if err := errors.Join(s.writer(nonce), notErased(p, key)); err != nil {
 		return ledger.Chain{}, err
 	}
@@ -91,7 +91,7 @@ func (s *session) mayBuild(p *volume.Stores, nonce shardrpc.Nonce, key store.Key
 	if _, member := chain.Current().MemberByNode(s.Keys.Cert.Node); !member {
 		return chain, shardrpc.ErrNotBuilt
 	}
-	release, err := s.reserveNew(p, size, true, diskshare.Backup)
+	release, err := s.reserveNew(ctx, p, size, true, diskshare.Backup)
 	if err != nil {
 		return chain, err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/node/diskshare"
@@ -46,7 +47,7 @@ func (s *session) CloseLog(ctx context.Context, n logs.Name, request logs.Closin
 			return err
 		}
 		first, undo := p.Logs.Exempt(s.vault, n)
-		release, err := s.reserveForClose(p, c, first)
+		release, err := s.reserveForClose(ctx, p, c, first)
 		if err != nil {
 			undo()
 			return err
@@ -66,7 +67,7 @@ func (s *session) CloseLog(ctx context.Context, n logs.Name, request logs.Closin
 // reserveForClose lets a full or leaving node make the shard without which its log would stay for ever.
 //
 // SPEC: The first close of a log is exempt from quotas, drains and admission.
-func (s *session) reserveForClose(p *volume.Stores, c closing, first bool) (release func(), err error) {
+func (s *session) reserveForClose(ctx context.Context, p *volume.Stores, c closing, first bool) (release func(), err error) {
 	r, known, err := p.Book.Get(c.key)
 	switch {
 	case err != nil:
@@ -76,7 +77,7 @@ func (s *session) reserveForClose(p *volume.Stores, c closing, first bool) (rele
 	case !s.admitted || !s.Policy.TakesShards():
 		return nil, logs.ErrLeaving
 	}
-	return s.reserve(p, c.key, c.rowSize, diskshare.Append)
+	return s.reserve(freeing.Mark(ctx), p, c.key, c.rowSize, diskshare.Append) // no deletion counts without its commit
 }
 
 // closeLog stores the shard, and notes it if it begins with the whole log.

@@ -70,5 +70,5 @@ func (s *session) reserveForCopy(ctx context.Context, p *volume.Stores, size int
 	if err := p.RoomForLog(ctx, size, 0); err != nil {
 		return nil, err
 	}
-	return s.reserveNew(p, size, true, diskshare.Repair)
+	return s.reserveNew(ctx, p, size, true, diskshare.Repair)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/node/diskshare"
@@ -103,7 +104,11 @@ func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logsto
 	if err := p.RoomForLog(ctx, more.Bytes, all+more.Bytes+commitRoom); err != nil {
 		return err
 	}
-	release, err := s.reserveNew(p, own+2*more.Bytes+commitRoom, more.Files > 0, diskshare.Append)
+	needed := own + 2*more.Bytes
+	if !freeing.Marked(ctx) { // else the commit's room would use up what a small node grants for deletions
+		needed += commitRoom
+	}
+	release, err := s.reserveNew(ctx, p, needed, more.Files > 0, diskshare.Append)
 	if err != nil {
 		return err
 	}
@@ -114,14 +119,18 @@ func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logsto
 	return s.keepVault(p)
 }
 
-// roomForAppends returns how many bytes admitAppend would take. It reserves nothing, so it makes no put fail.
-func (s *session) roomForAppends(ctx context.Context, p *volume.Stores) int64 {
+// roomForAppends returns how many bytes admitAppend would take, and how many more if they free space.
+// It reserves nothing, so it makes no put fail.
+func (s *session) roomForAppends(ctx context.Context, p *volume.Stores) (room, forFreeing int64) {
 	own, all := p.Logs.Unclosed(s.vault)
-	free := s.withinQuota(p, s.Policy.Left(p, s.charter))
+	left := s.Policy.Left(ctx, p, s.charter)
+	free := s.withinQuota(p, left.Quota)
 	if quota := s.grant().Quota; quota > 0 {
 		free = min(free, quota-p.Book.Used(s.vault, s.peer).Bytes)
 	}
-	return max(0, min((free-own-commitRoom)/2, p.RoomForAppends(ctx, all+commitRoom)))
+	most := min((free-own-commitRoom)/2, p.RoomForAppends(ctx, all+commitRoom))
+	room = max(0, min(most, (left.NewData-own-commitRoom)/2))
+	return room, max(0, min(most, (left.Freeing-own)/2)-room)
 }
 
 // stillAdmitted looks for later charters than the session began with: a writer's streams never rest.
@@ -179,7 +188,7 @@ func (s *session) ListLogs(ctx context.Context, q logs.Query) (l logs.Listing, e
 		_ = p.CoverLogs(ctx, s.vault, p.Certified) // the background tries again, and reports
 		q.Writer = q.Writer && q.From.Lane == s.peer
 		if l = p.Logs.List(s.vault, q); q.Writer {
-			l.Room = s.roomForAppends(ctx, p)
+			l.Room, l.ForFreeing = s.roomForAppends(ctx, p)
 		}
 		return nil
 	})

@@ -1,13 +1,18 @@
 package shardserver
 
 import (
+	"context"
+
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/node/diskshare"
+	"holdfast/node/policy"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 )
 
-// This file holds which room a shard may take on a disk that the seats of a store share.
+// This file holds which room a shard may take on a disk that the seats of a store share, and of the room that
+// a closed network keeps.
 
 // purposeOfPut lets the metadata of a bucket commit in as far as the logs that it covers.
 func (s *session) purposeOfPut(p *volume.Stores, nonce shardrpc.Nonce, size int64) diskshare.Purpose {
@@ -27,4 +32,18 @@ func purposeOfClose(first bool) diskshare.Purpose {
 		return diskshare.Close
 	}
 	return diskshare.Append
+}
+
+// write describes new bytes to the policy.
+//
+// SPEC: Only a device with the right `gateway` or `full` frees space.
+func (s *session) write(ctx context.Context, size int64, purpose diskshare.Purpose) policy.Write {
+	if s.steward() {
+		return policy.Write{Steward: s.peer, Use: policy.Repair, Size: size}
+	}
+	frees := freeing.Marked(ctx) || purpose == diskshare.Close
+	if frees && s.grant().Rights.CanWriteBuckets() {
+		return policy.Write{Use: policy.Freeing, Size: size}
+	}
+	return policy.Write{Use: policy.NewData, Size: size}
 }

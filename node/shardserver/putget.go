@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/metrics"
+	"holdfast/node/policy"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -53,7 +54,7 @@ func (s *session) put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 		}
 		purpose := s.purposeOfPut(p, nonce, size)
 		ctx := diskshare.For(ctx, purpose)
-		release, err := s.reserve(p, key, size, purpose)
+		release, err := s.reserve(ctx, p, key, size, purpose)
 		if err != nil {
 			return err
 		}
@@ -148,7 +149,7 @@ func recalled(ctx context.Context, p *volume.Stores, key store.Key) error {
 
 // reserve sets a part of the quotas aside. What is put again takes nothing, and is taken
 // whatever the operator has said since.
-func (s *session) reserve(p *volume.Stores, key store.Key, size int64, purpose diskshare.Purpose) (release func(), err error) {
+func (s *session) reserve(ctx context.Context, p *volume.Stores, key store.Key, size int64, purpose diskshare.Purpose) (release func(), err error) {
 	of := book.Account{Vault: s.vault, Device: s.device()}
 	r, known, err := p.Book.Get(key)
 	if err != nil {
@@ -157,11 +158,11 @@ func (s *session) reserve(p *volume.Stores, key store.Key, size int64, purpose d
 	if known && (s.steward() || r.Device == s.peer) {
 		return p.Book.Reserve(of, 0, s.grant().Quota, 0)
 	}
-	return s.reserveNew(p, size, !known, purpose)
+	return s.reserveNew(ctx, p, size, !known, purpose)
 }
 
 // reserveNew sets size bytes of the quotas aside, for a file that is new or for one that is here.
-func (s *session) reserveNew(p *volume.Stores, size int64, newFile bool, purpose diskshare.Purpose) (release func(), err error) {
+func (s *session) reserveNew(ctx context.Context, p *volume.Stores, size int64, newFile bool, purpose diskshare.Purpose) (release func(), err error) {
 	of := book.Account{Vault: s.vault, Device: s.device()}
 	most, err := s.Policy.Quota(s.vault)
 	if err == nil && newFile {
@@ -170,16 +171,12 @@ func (s *session) reserveNew(p *volume.Stores, size int64, newFile bool, purpose
 	if err != nil {
 		return nil, err
 	}
-	return s.reserveInNetwork(p, size, func() (func(), error) { return p.Book.Reserve(of, size, s.grant().Quota, most) })
+	return s.reserveInNetwork(ctx, p, s.write(ctx, size, purpose), func() (func(), error) { return p.Book.Reserve(of, size, s.grant().Quota, most) })
 }
 
 // reserveInNetwork adds the verdict of a closed network's list to a reservation in the book.
-func (s *session) reserveInNetwork(p *volume.Stores, size int64, inBook func() (func(), error)) (release func(), err error) {
-	var steward ident.PublicKey
-	if s.steward() {
-		steward = s.peer
-	}
-	outer, err := s.Policy.Reserve(p, s.charter, steward, size)
+func (s *session) reserveInNetwork(ctx context.Context, p *volume.Stores, w policy.Write, inBook func() (func(), error)) (release func(), err error) {
+	outer, err := s.Policy.Reserve(ctx, p, s.charter, w)
 	if err != nil {
 		return nil, err
 	}
@@ -339,8 +336,10 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 	}
 	err = s.use(ctx, func(p *volume.Stores) error {
 		u, err := p.Shelf.Usage(ctx)
+		left := s.Policy.Left(ctx, p, s.charter)
+		free := max(0, min(s.free(ctx, p), left.Quota))
 		info = shardrpc.Info{
-			Capacity: u.Capacity, Free: max(0, min(s.free(ctx, p), s.Policy.Left(p, s.charter))), Quota: s.grant().Quota,
+			Capacity: u.Capacity, Free: min(free, left.NewData), Kept: max(0, free-left.NewData), Quota: s.grant().Quota,
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
 			Until: s.Policy.Until(s.vault), Eviction: s.Policy.Eviction(s.vault),
 		}

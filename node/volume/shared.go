@@ -74,6 +74,9 @@ func (v *Volume) limit(p *Stores, c *disk.Config) {
 	}
 }
 
+// IsSeat reports whether the node is a seat of its owner's store.
+func (p *Stores) IsSeat() bool { return p.shares.of(p.dir) != nil }
+
 // unclosed is safe to call while the stores are being opened.
 func (p *Stores) unclosed() int64 {
 	logs := p.openedLogs.Load()

@@ -104,6 +104,14 @@ func (v *Volume) Free() (free int64) {
 	return free
 }
 
+// Space returns what the volumes can hold, which is less than their offer on too small a disk, and how much of that is free.
+// It does not count the puts that have begun.
+func (p *Stores) Space(ctx context.Context) (capacity, free int64) {
+	u, _ := p.Shelf.Usage(ctx) // a volume that fails has no space
+	free = p.Shelf.Unfilled(ctx)
+	return min(u.Capacity, u.Used+p.logged.Load()+besideShards(p.dir)+free), free
+}
+
 // InodesOnDisk returns how many files the file system of path can still take; a very large
 // number if it has no such limit, or does not say.
 func InodesOnDisk(path string) int64 {

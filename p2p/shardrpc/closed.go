@@ -7,6 +7,7 @@ var (
 	ErrUnclaimed     error = &narrowed{1, ErrForbidden, "this network is closed, and no participant has claimed the vault"}
 	ErrRemoved       error = &narrowed{2, ErrForbidden, "the vault's participant was removed from the network"}
 	ErrMerchantQuota error = &narrowed{3, ErrQuota, "the merchant's quota is used up"}
+	ErrKeptRoom      error = &narrowed{4, ErrQuota, "the rest of the node is kept for participants that use less"}
 )
 
 // narrowed is one cause of a refusal. Its number is the refusal's `about`.
@@ -31,7 +32,7 @@ func packCause(err error) []byte {
 // unpackCause yields the plain refusal for a cause that this program does not know.
 func unpackCause(refusal error) func([]byte) (error, error) {
 	return func(about []byte) (error, error) {
-		for _, cause := range []error{ErrUnclaimed, ErrRemoved, ErrMerchantQuota} {
+		for _, cause := range []error{ErrUnclaimed, ErrRemoved, ErrMerchantQuota, ErrKeptRoom} {
 			if errors.Is(cause, refusal) && string(packCause(cause)) == string(about) {
 				return cause, nil
 			}

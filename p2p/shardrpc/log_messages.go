@@ -51,6 +51,8 @@ type spanRequest struct {
 	Log logName `cbor:"log"`
 	Off uint64  `cbor:"off"`
 	N   uint64  `cbor:"n"`
+
+	Frees bool `cbor:"frees,omitempty"` // of an append
 }
 
 func (m spanRequest) check() error {
@@ -90,12 +92,13 @@ type logsRequest struct {
 
 // logsAnswer is followed by an array of logFile.
 type logsAnswer struct {
-	Status uint64   `cbor:"status"`
-	More   bool     `cbor:"more,omitempty"`
-	Fenced uint64   `cbor:"fenced"`
-	Silent int64    `cbor:"silent"`
-	Room   int64    `cbor:"room,omitempty"`
-	Parts  []uint64 `cbor:"parts"`
+	Status  uint64   `cbor:"status"`
+	More    bool     `cbor:"more,omitempty"`
+	Fenced  uint64   `cbor:"fenced"`
+	Silent  int64    `cbor:"silent"`
+	Room    int64    `cbor:"room,omitempty"`
+	Freeing int64    `cbor:"freeing,omitempty"`
+	Parts   []uint64 `cbor:"parts"`
 }
 
 type logFile struct {

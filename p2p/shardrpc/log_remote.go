@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
@@ -50,7 +51,7 @@ func (h remoteLogs) send(ctx context.Context, m spanRequest, p []byte) error {
 
 // Append implements logs.Holder.
 func (h remoteLogs) Append(ctx context.Context, n logs.Name, offset int64, p []byte) error {
-	return h.send(ctx, spanRequest{Op: opAppend, Log: nameOf(n), Off: uint64(offset), N: uint64(len(p))}, p)
+	return h.send(ctx, spanRequest{Op: opAppend, Log: nameOf(n), Off: uint64(offset), N: uint64(len(p)), Frees: freeing.Marked(ctx)}, p)
 }
 
 func (h remoteLogs) handover(ctx context.Context, n logs.Name, file []byte) error {
@@ -86,7 +87,7 @@ func (h remoteLogs) List(ctx context.Context, q logs.Query) (l logs.Listing, err
 		if a.More && len(files) == 0 {
 			return fmt.Errorf("%w: an empty page is not the last", rpc.ErrProtocol)
 		}
-		l = logs.Listing{Files: files, More: a.More, Fenced: a.Fenced, Silent: a.Silent, Room: a.Room}
+		l = logs.Listing{Files: files, More: a.More, Fenced: a.Fenced, Silent: a.Silent, Room: a.Room, ForFreeing: a.Freeing}
 		return nil
 	})
 	return l, err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
@@ -57,6 +58,9 @@ func receiveLog(ctx context.Context, x *rpc.Exchange, s LogSession, request []by
 	m, err := parseSpan(request)
 	if err != nil {
 		return err
+	}
+	if m.Frees {
+		ctx = freeing.Mark(ctx)
 	}
 	if err := x.Expect(logBounds, m.N); err != nil {
 		return err
@@ -119,7 +123,7 @@ func (v *visit) listLogs(ctx context.Context, x *rpc.Exchange, s LogSession, req
 	if err != nil {
 		return err
 	}
-	return x.Answer(logsAnswer{More: l.More, Fenced: l.Fenced, Silent: l.Silent, Room: l.Room, Parts: []uint64{uint64(len(p))}}, p)
+	return x.Answer(logsAnswer{More: l.More, Fenced: l.Fenced, Silent: l.Silent, Room: l.Room, Freeing: l.ForFreeing, Parts: []uint64{uint64(len(p))}}, p)
 }
 
 func readLog(ctx context.Context, x *rpc.Exchange, s LogSession, request []byte) error {

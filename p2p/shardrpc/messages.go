@@ -61,6 +61,7 @@ type putRequest struct {
 	Nonce      Nonce  `cbor:"nonce"`
 	Index      uint64 `cbor:"index"`
 	Descriptor []byte `cbor:"d"`
+	Frees      bool   `cbor:"frees,omitempty"`
 }
 
 type getRequest struct {
@@ -130,6 +131,7 @@ type infoAnswer struct {
 	Status   uint64  `cbor:"status"`
 	Capacity uint64  `cbor:"capacity"`
 	Free     uint64  `cbor:"free"`
+	Kept     uint64  `cbor:"kept,omitempty"`
 	Used     uint64  `cbor:"used,omitempty"`
 	Quota    uint64  `cbor:"quota,omitempty"`
 	Network  string  `cbor:"network"`
@@ -224,11 +226,11 @@ func greeting(vault ident.CID, c Credential) ([][]byte, error) {
 func (a infoAnswer) info(devices int) (Info, error) {
 	const most = 1<<63 - 1
 	negative := slices.ContainsFunc(a.Charged, func(n int64) bool { return n < 0 })
-	if max(a.Capacity, a.Free, a.Used, a.Quota) > most || negative || len(a.Charged) != devices || len(a.Network) > ledger.MaxNetwork || !networkName(a.Network) {
+	if max(a.Capacity, a.Free, a.Kept, a.Used, a.Quota) > most || negative || len(a.Charged) != devices || len(a.Network) > ledger.MaxNetwork || !networkName(a.Network) {
 		return Info{}, fmt.Errorf("%w: no info of a node", rpc.ErrProtocol)
 	}
 	info := Info{
-		Capacity: int64(a.Capacity), Free: int64(a.Free), Used: int64(a.Used), Quota: int64(a.Quota),
+		Capacity: int64(a.Capacity), Free: int64(a.Free), Kept: int64(a.Kept), Used: int64(a.Used), Quota: int64(a.Quota),
 		Charged: a.Charged, Network: a.Network, Clock: time.UnixMilli(a.Clock), Eviction: a.Eviction,
 	}
 	if a.Until > 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
@@ -114,6 +115,9 @@ func (v *visit) put(ctx context.Context, x *rpc.Exchange, request []byte) error 
 	}
 	if err := x.Expect(rowBounds, size); err != nil {
 		return err
+	}
+	if m.Frees {
+		ctx = freeing.Mark(ctx)
 	}
 	if err := v.session.Put(ctx, m.Nonce, int(m.Index), m.Descriptor, x.Row()); err != nil {
 		return err
@@ -256,7 +260,7 @@ func (v *visit) info(ctx context.Context, x *rpc.Exchange, request []byte) error
 	}
 	return x.Answer(infoAnswer{
 		Charged:  i.Charged,
-		Capacity: uint64(max(0, i.Capacity)), Free: uint64(max(0, i.Free)),
+		Capacity: uint64(max(0, i.Capacity)), Free: uint64(max(0, i.Free)), Kept: uint64(max(0, i.Kept)),
 		Used: uint64(max(0, i.Used)), Quota: uint64(max(0, i.Quota)),
 		Network: i.Network, Clock: i.Clock.UnixMilli(), Until: max(0, i.Until.UnixMilli()), Eviction: i.Eviction,
 	})

@@ -188,6 +188,16 @@ func (p *Pool) Room(ctx context.Context) (n int64) {
 	return n
 }
 
+// Unfilled is Room for a caller that counts the puts under way itself.
+func (p *Pool) Unfilled(ctx context.Context) (n int64) {
+	for _, at := range p.places() {
+		if !at.draining {
+			n += max(0, at.unfilled(ctx))
+		}
+	}
+	return n
+}
+
 // State is how a volume of a pool is.
 type State struct {
 	Name     string

@@ -182,7 +182,10 @@ func (l places) byFreeSpace(ctx context.Context) {
 }
 
 // free is what can still be put on a volume, nothing if that cannot be found out.
-func (at place) free(ctx context.Context) (n int64) {
+func (at place) free(ctx context.Context) int64 { return at.unfilled(ctx) - at.coming.Load() }
+
+// unfilled is free without regard to the puts that have begun.
+func (at place) unfilled(ctx context.Context) (n int64) {
 	_ = at.ask(func(s Shelf) error {
 		u, err := s.Usage(ctx)
 		if err != nil {
@@ -192,7 +195,6 @@ func (at place) free(ctx context.Context) (n int64) {
 		if at.Free != nil {
 			n = min(n, at.Free(u))
 		}
-		n -= at.coming.Load()
 		return nil
 	})
 	return n

@@ -1,6 +1,7 @@
 package charters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,11 +28,12 @@ type Changer struct {
 	Reviewer      VoidReviewer  // is shown the requests that a change voids; nil for warnings
 
 	announced *announced
+	freezes   freezeTally // of the change that is being enacted
 }
 
 // New returns the Changer of an open vault.
 func New(rep *replica.Replica, r *requests.Desk) *Changer {
-	return &Changer{Replica: rep, requests: r, TransferLimit: 2 * poll.WriteLimit}
+	return &Changer{Replica: rep, requests: r, TransferLimit: 2 * poll.WriteLimit, freezes: freezeTally{}}
 }
 
 // Change is what to change in a vault's charter. Every change gives the members new
@@ -181,6 +183,9 @@ func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	if err == nil && p.Signed.IsZero() {
 		err = chg.CheckView()
 	}
+	if errors.Is(err, ErrNoneRenewed) { // its advice is another change
+		err = cmp.Or(chg.CheckKnownQuorum(ctx), err)
+	}
 	if err != nil || p.Signed.IsZero() {
 		return Changed{Done: err == nil, Request: p.request, Lowers: p.lowers, Unusable: unusable}, err
 	}
@@ -194,10 +199,7 @@ func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	if err := chg.hasPassed(ctx, p); err != nil {
 		return out, err
 	}
-	if err := chg.checkNewMembers(ctx, p.next); err != nil {
-		return out, err
-	}
-	if err := chg.checkFewerMembers(ctx, p.next); err != nil {
+	if err := chg.checkMembers(ctx, p.next); err != nil {
 		return out, err
 	}
 	if err := chg.AnnounceVoiding(ctx, chg.voidedBy(p.next)); err != nil {
@@ -214,6 +216,17 @@ func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Chang
 		return out, err
 	}
 	return out, chg.checkBack(ctx)
+}
+
+// checkMembers refuses a successor that too few of the present or future members could vote for.
+func (chg *Changer) checkMembers(ctx context.Context, next ledger.Charter) error {
+	if err := chg.CheckKnownQuorum(ctx); err != nil {
+		return err
+	}
+	if err := chg.checkNewMembers(ctx, next); err != nil {
+		return err
+	}
+	return chg.checkFewerMembers(ctx, next)
 }
 
 // Planned is a successor on its way.
@@ -323,9 +336,22 @@ func (chg *Changer) plan(ctx context.Context, next ledger.Charter) Planned {
 	return Planned{next: next, waiting: w, waits: w.Waits(), lowers: w.Why()}
 }
 
-// enact takes a successor through freeze, votes and acks. When the owner's lane moves
-// meanwhile it begins again.
+// enact brings a successor into force, if a quorum answers. Every change but a rescue freezes members only here.
 func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned) error {
+	if err := chg.CheckQuorum(ctx); err != nil {
+		return err
+	}
+	clear(chg.freezes)
+	err := chg.freezeAndAppend(ctx, owner, p)
+	if err == nil || chg.Charter().CID() != p.next.Prev { // any successor ends the freezes
+		return err
+	}
+	return chg.freezes.explain(err, chg.Charter())
+}
+
+// freezeAndAppend takes a successor through freeze, votes and acks. When the owner's lane moves
+// meanwhile it begins again.
+func (chg *Changer) freezeAndAppend(ctx context.Context, owner ident.PrivateKey, p Planned) error {
 	recorded.Note(chg.Home.VaultDir(chg.Profile.Name), p.next.CID())
 	var failed error
 	for round := range maxRounds {

@@ -91,6 +91,7 @@ func (chg *Changer) askFreezes(ctx context.Context, successor ident.Signed) ([]p
 		}
 		return frozen{signed: signed, freeze: f}, err
 	})
+	chg.freezes.note(answers)
 	if have := poll.Succeeded(answers); have < quorum {
 		return nil, poll.TooFew(answers, have, quorum)
 	}

@@ -32,6 +32,8 @@ type End struct {
 	Over bool
 
 	Remedy *Remedy // of a departure; all departures of a vault share one
+
+	NoQuorum bool // too few members answer for a change of the vault
 }
 
 // NewEnd returns an end as seen at now, and whether notice of it is due.

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strings"
@@ -33,6 +35,10 @@ type LostMember struct {
 
 // Accept reports whether enough members vote for a new entry to be final now.
 func (v Voters) Accept() bool { return v.Able >= v.Quorum }
+
+// LacksAnswers reports whether no ordinary change can pass before silent members return. A vault that has lost too
+// many votes needs a rescue instead.
+func (v Voters) LacksAnswers() bool { return !v.Accept() && v.MayLose() >= 0 }
 
 // MayLose returns how many more members may lose their votes while a quorum is left,
 // those that are silent counted as ones that come back. Below 0 none is left.
@@ -94,6 +100,44 @@ func (rep *Replica) WarnLost() error {
 	if err := v.Check(); err != nil || len(v.Lost) == 0 {
 		return err
 	}
-	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes: holdfast vault change --renew --phrase-file KIT gives them new keys", v.Names(), v.Members-v.Quorum+1, v.Members)
+	next := ": holdfast vault change --renew --phrase-file KIT gives them new keys"
+	if v.LacksAnswers() {
+		next = "; first bring back the operators that do not answer"
+	}
+	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes%s", v.Names(), v.Members-v.Quorum+1, v.Members, next)
 	return nil
 }
+
+// AskQuorum fails with poll.ErrNoQuorum unless a quorum signs its heads now, under the charter in force.
+func (rep *Replica) AskQuorum(ctx context.Context) error {
+	var nonce [16]byte
+	if _, err := rand.Read(nonce[:]); err != nil {
+		return err
+	}
+	quorum := rep.charter.Quorum()
+	answers := poll.Gather(ctx, rep.charter.Members, poll.Wait{Enough: quorum, Limit: poll.WriteLimit}, func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
+		return rep.headsOf(ctx, m, nonce)
+	})
+	if have := poll.Succeeded(answers); have < quorum {
+		return poll.TooFew(answers, have, quorum)
+	}
+	return nil
+}
+
+// Frozen counts the members that answered the last Sync, and vote for no backup until a change is completed.
+// It leaves out the nodes that are gone.
+func (rep *Replica) Frozen(gone map[ident.PublicKey]bool) (count int) {
+	_, changing := rep.CertifiedSuccessor()
+	for _, a := range rep.heard {
+		answers := a.Err == nil && !gone[a.Member.Node]
+		saysSo := a.Value.Frozen && a.Value.Charter == rep.charter.CID()
+		isFrozen := changing || saysSo
+		if answers && isFrozen {
+			count++
+		}
+	}
+	return count
+}
+
+// StoppedBy reports whether so many frozen members leave too few others for a backup, even if all of these answer.
+func (v Voters) StoppedBy(frozen int) bool { return frozen > 0 && v.Members-frozen < v.Quorum }

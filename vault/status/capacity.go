@@ -19,6 +19,7 @@ type Capacity struct {
 
 	LimitedBy []string // the operators at which more space would help, the one with the least first
 	Quota     bool     // at all of these, the limit is this device's quota
+	Kept      bool     // some of these keep their last room for participants that use less
 
 	Relief      []Relief // partial drains that would give room; looked for only when the room is low
 	Returning   []string // operators of LimitedBy whose partial drains have yet to free their space
@@ -68,7 +69,9 @@ func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
 		}
 		info := st.spaces[nodeOf(n)]
 		c.Quota = c.Quota && leftOf(info) < info.Free
+		c.Kept = c.Kept || info.Kept > 0
 	}
+	c.Kept = c.Kept && !c.Quota
 	if c.Quota {
 		code := st.charter.Coded()
 		c.Used = 0

@@ -40,6 +40,9 @@ func (insp *Inspector) endsWith(ctx context.Context, allowances []holders.End, n
 			all = append(all, e)
 		}
 	}
+	for i := range all {
+		all[i].NoQuorum = len(insp.Heard()) > 0 && !insp.Voters().Accept()
+	}
 	return holders.Earliest(all)
 }
 

@@ -62,13 +62,15 @@ type Step struct {
 	Irreplaceable bool `json:",omitzero"`
 	// Voteless are the members that have lost their votes, for StepRenewVotes and StepMove.
 	Voteless []string `json:",omitzero"`
+	// ThenFinish says that an unfinished change will still stop backups when Names are back.
+	ThenFinish bool `json:",omitzero"`
 	// Leads are the copies to name before data is called lost.
 	Leads []holdings.Lead `json:",omitzero"`
 }
 
 // BringBack returns the step for silent operators. One that is cut off with its relays can do nothing about it.
 func (st Status) BringBack(silent []string) Step {
-	s := Step{Kind: StepBringBack}
+	s := Step{Kind: StepBringBack, ThenFinish: !st.HasQuorum() && st.StoppedByChange()}
 	for _, name := range silent {
 		i := slices.IndexFunc(st.Reach.Stranded, func(r Relayed) bool { return r.Name == name })
 		if i < 0 {
@@ -87,6 +89,7 @@ func (st Status) BringBack(silent []string) Step {
 // BringBackOrReplace returns the step for silent operators that the vault needs in the long run.
 func (st Status) BringBackOrReplace(silent []string) Step {
 	if s := st.BringBack(silent); len(s.Relays) > 0 || !st.Voters.Accept() { // no change passes without a quorum
+		s.ThenFinish = false // the verdict says that
 		return s
 	}
 	return st.replacement(silent)
@@ -146,7 +149,7 @@ func (st Status) NextForBackups(standing poll.Standing) Step {
 		return Step{Kind: StepCertify, Names: st.Room.Expired}
 	case st.Voters.Accept() && len(standing.Silent) == 0:
 		return Step{Kind: StepMoreSpace, Irreplaceable: st.irreplaceable}
-	case !st.Voters.Accept() && st.Voters.Able+st.Frozen >= st.Voters.Quorum:
+	case st.awaitsFinish():
 		return Step{Kind: StepFinishChange}
 	case len(st.Voters.Lost) > 0:
 		return st.NextForVotes(standing)
@@ -176,12 +179,15 @@ func (st Status) NextForVotes(standing poll.Standing) Step {
 // NextForShards returns what brings missing shards back.
 func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	away, stuck := st.Away(ch)
+	lacksQuorum := standing.Answers < ch.Quorum() || !st.HasQuorum()
 	switch {
 	case st.Gone > 0:
 		return st.NextForLoss()
+	case st.awaitsFinish() && st.Report.LostCount == 0:
+		return Step{Kind: StepFinishChange}
 	case len(st.Voters.Lost) > 0 && !st.Voters.Accept() && st.Report.LostCount == 0:
 		return st.NextForVotes(standing)
-	case standing.Answers < ch.Quorum() && len(standing.Silent) > 0:
+	case lacksQuorum && len(standing.Silent) > 0:
 		return st.BringBack(standing.Silent)
 	case st.Report.LostCount > 0 && len(st.Absent()) > 0:
 		return st.BringBack(st.Absent())

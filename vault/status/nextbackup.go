@@ -17,16 +17,21 @@ const minRoom = 4 << 10
 
 // countVoters notes who would vote for the next backup without some nodes. A frozen member answers, and would not.
 func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
-	st.Voters, st.Frozen = insp.VotersWithout(gone), 0
-	_, changing := insp.CertifiedSuccessor()
-	for _, a := range insp.Heard() {
-		if a.Err == nil && !gone[a.Member.Node] && (changing || a.Value.Frozen && a.Value.Charter == insp.Charter().CID()) {
-			st.Frozen++
-		}
-	}
+	st.Voters, st.Frozen = insp.VotersWithout(gone), insp.Frozen(gone)
 	st.Voters.Able -= st.Frozen
 	st.irreplaceable = advice.RefusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
 }
+
+// HasQuorum reports whether enough members answer for a change of the charter. Frozen ones count.
+func (st Status) HasQuorum() bool { return st.Voters.Able+st.Frozen >= st.Voters.Quorum }
+
+// StoppedByChange reports whether an unfinished change stops backups now, or would when the silent members return.
+func (st Status) StoppedByChange() bool {
+	return st.awaitsFinish() || st.Voters.StoppedBy(st.Frozen)
+}
+
+// awaitsFinish reports whether the votes of frozen members are all that a backup lacks.
+func (st Status) awaitsFinish() bool { return !st.Voters.Accept() && st.HasQuorum() }
 
 // withinQuotas returns the nodes, each with the space that it has left for this vault and device.
 // A node that does not answer keeps the space that it has announced.

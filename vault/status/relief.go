@@ -143,7 +143,7 @@ func (e *evening) drains(st *Status, full []p2p.Node) (all []Relief) {
 	for _, n := range full {
 		info := st.spaces[nodeOf(n)]
 		if given := e.given[nodeOf(n)]; given > 0 {
-			all = append(all, Relief{Name: st.nameOfNode(n), DownTo: max(info.Capacity-info.Free-given, 0)})
+			all = append(all, Relief{Name: st.nameOfNode(n), DownTo: max(info.Capacity-info.Free-info.Kept-given, 0)})
 		}
 	}
 	return all

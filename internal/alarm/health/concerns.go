@@ -14,6 +14,7 @@ func (f Facts) Concerns() []concern.Concern {
 	if f.hasData() {
 		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.ofReplacements(), f.notes())
 	}
+	all = f.withoutIdleChanges(all)
 	concern.Sort(all)
 	return all
 }

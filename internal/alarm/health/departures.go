@@ -20,6 +20,9 @@ func departureText(names []string) string {
 // departureNext is the owner's one next command when operators leave. Operators are named by
 // their keys, since any operator can choose any name.
 func departureNext(e holders.End, ch ledger.Charter) remedy.Remedy {
+	if e.NoQuorum {
+		return quorumFirst()
+	}
 	r := e.Remedy
 	_, seat := ch.Member(e.Key)
 	var clauses, flags []string

@@ -25,6 +25,9 @@ func evictionNext(first holders.End, ch ledger.Charter) string {
 	if !first.Over {
 		return "any new backup or commit cancels the notice; if none can be made, ask the operator to run: " + cancel
 	}
+	if first.NoQuorum {
+		return "ask the operator at once to run: " + cancel
+	}
 	change := "--remove-operator " + first.Key.String()
 	if _, hasSeat := ch.Member(first.Key); hasSeat {
 		change = "--replace " + first.Key.String() + "=NEW " + change

@@ -90,6 +90,9 @@ func Visit(ctx context.Context, h local.Home, v *visit.Visit, now time.Time) Fac
 	drills, unsure := v.Drills(ctx, h)
 	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, slices.Concat(v.Ends(), v.Departures(ctx), v.Evictions(ctx))
 	f.Margin = v.Margin(ctx)
+	for i := range f.Ends {
+		f.Ends[i].NoQuorum = f.Margin.LacksQuorum()
+	}
 	f.Note(PartRequests, doubt)
 	f.Note(PartDrills, unsure)
 	return f

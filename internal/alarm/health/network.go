@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/vault/follow"
 	"holdfast/vault/holders"
 	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 // ofNetwork says what a closed network asks of the charter.
@@ -54,7 +55,8 @@ func (f Facts) dueRequest() holders.Pending {
 // nextToFollow is the step for an urgent change. Kit reports that the owner can take it now.
 func (f Facts) nextToFollow() (next remedy.Plan, kit bool) {
 	if !f.Status.Voters.Accept() { // no change passes without a quorum
-		return f.planFor(f.Status.NextForBackups(f.Standing)), true
+		step := f.Status.NextForBackups(f.Standing)
+		return f.planFor(step), step.Kind != status.StepBringBack
 	}
 	needsMoreThanKeys := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew })
 	if !needsMoreThanKeys { // the alarms of owners, operators and guardians then name the same command

@@ -62,6 +62,9 @@ func (f Facts) withRelief(s status.Step, plan remedy.Plan) remedy.Plan {
 	if s.Kind != status.StepMoreSpace && s.Kind != status.StepMakeRoom {
 		return plan
 	}
+	if f.Status.Capacity.Kept && !f.Store.Alone {
+		return f.NextForRoom()
+	}
 	return withPartialDrains(f.Status.Capacity, plan)
 }
 

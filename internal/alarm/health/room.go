@@ -4,6 +4,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/remedy"
+	"holdfast/internal/vault/situation"
 	"holdfast/vault/status"
 )
 
@@ -18,6 +19,8 @@ const (
 	RaiseQuota remedy.Kind = "raise_quota"
 )
 
+const keptForOthers = "the rest is kept for participants that use less"
+
 // RoomText says how much room is left, and what limits it.
 func RoomText(c status.Capacity) string {
 	limit := prose.Some(c.LimitedBy)
@@ -28,7 +31,7 @@ func RoomText(c status.Capacity) string {
 	if c.Bytes == 0 {
 		amount = "nothing left for new data with full redundancy"
 	}
-	return amount + prose.Mark(limit != "", ", limited by "+limit)
+	return amount + prose.Mark(limit != "", ", limited by "+limit) + prose.Mark(c.Kept && c.Low(), "; "+keptForOthers)
 }
 
 // NextForRoom returns what gives a vault in a network more room.
@@ -37,10 +40,23 @@ func NextForRoom(c status.Capacity) remedy.Plan {
 		renew := remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}
 		return remedy.Plan{{Kind: RaiseQuota, Text: "ask the owner for a larger quota", Command: renew}}
 	}
+	more := " for a larger quota, another server or another disk"
+	if c.Kept {
+		more = " for another server or another disk"
+	}
 	return withPartialDrains(c, remedy.Plan{{
 		Kind: AddServer, Names: c.LimitedBy, Command: remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"},
-		Text: "ask " + prose.Some(c.LimitedBy) + " for a larger quota, another server or another disk",
+		Text: "ask " + prose.Some(c.LimitedBy) + more,
 	}})
+}
+
+// NextForRoom adds the ways past the kept room to the plan of the function with this name.
+func (f Facts) NextForRoom() remedy.Plan {
+	plan := NextForRoom(f.Status.Capacity)
+	if f.Status.Capacity.Kept {
+		plan = append(plan, situation.BesideKeptRoom(f.Vault.String())...)
+	}
+	return plan
 }
 
 // NextForOwnServer is the way to more servers that needs no change of the vault.
@@ -60,7 +76,7 @@ func (f Facts) ofRoom() []concern.Concern {
 	if !f.ShowsRoom() || !room.Low() || !f.Status.Room.Enough() {
 		return nil
 	}
-	c := warning(RoomLow, "", "the vault is nearly full: "+RoomText(room), "").With(NextForRoom(room)...)
+	c := warning(RoomLow, "", "the vault is nearly full: "+RoomText(room), "").With(f.NextForRoom()...)
 	c.Wait = waitIf(len(f.Silent()) > 0)
 	return []concern.Concern{c}
 }

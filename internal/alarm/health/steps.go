@@ -49,8 +49,12 @@ func RefusesBackups(st status.Status) string {
 		return fmt.Sprintf("no backup is possible: %v", st.Room.Code)
 	case st.OnlyLimited():
 		return "operators refused this device's last backup for lack of room for its records"
+	case v.Accept() && st.Capacity.Kept:
+		return "no backup is possible now: the vault has used up its room, and " + keptForOthers
 	case v.Accept():
 		return "no backup is possible now: too many nodes are full, or take no data"
+	case st.StoppedByChange():
+		return "no backup is possible now: backups are stopped because a change of the vault was interrupted"
 	default:
 		return fmt.Sprintf("no backup is possible now: %d of %d operators vote, and %d are needed", v.Able, v.Members, v.Quorum)
 	}

@@ -137,7 +137,8 @@ func (f Facts) atRisk(next remedy.Plan) concern.Concern {
 	if doubt := st.Buckets.Doubt(); doubt != nil {
 		text = vault + " lacks spare data, and " + failure.Text(doubt)
 	}
-	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible"), "").With(next...)
+	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible")+
+		prose.Mark(st.StoppedByChange(), ", because a change of the vault was interrupted"), "").With(next...)
 	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups() && !f.lacksRoom()))
 	return c
 }
@@ -150,7 +151,7 @@ func (f Facts) lacksRoom() bool {
 
 func (f Facts) whyNoBackups() string {
 	if st := f.Status; st.Next(f.Standing).Kind == status.StepMoreSpace {
-		return "no backup is possible now, because the operators have no room left for vault " + f.Name
+		return "no backup is possible now, because the operators have no room left for vault " + f.Name + prose.Mark(st.Capacity.Kept, "; "+keptForOthers)
 	}
 	return RefusesBackups(f.Status)
 }

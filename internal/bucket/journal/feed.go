@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/pace"
 )
@@ -19,6 +20,8 @@ type appendCall struct {
 	done chan struct{} // closed when the rest is set
 	took time.Duration
 	err  error
+
+	frees bool
 }
 
 func (c *appendCall) end() int64 {
@@ -97,7 +100,7 @@ func (w *Writer) nextAppend(q *queue, calls []*appendCall, alarm *time.Timer) *a
 		alarm.Reset(wait)
 		return nil
 	}
-	return &appendCall{pieces: slices.Clone(q.pieces[flying:n]), sent: time.Now(), early: flying > 0, done: make(chan struct{})}
+	return &appendCall{pieces: slices.Clone(q.pieces[flying:n]), sent: time.Now(), early: flying > 0, done: make(chan struct{}), frees: w.onlyFrees(q)}
 }
 
 // start sends an append. An early one gets a copy of the bytes: its pieces may be sent again and recycled before it returns.
@@ -111,6 +114,9 @@ func (w *Writer) start(ctx context.Context, q *queue, c *appendCall) {
 		}
 	}
 	name := logs.Name{Lane: w.cfg.Key.Public(), Epoch: w.cfg.Epoch, Number: first.log.number, Row: q.row}
+	if c.frees {
+		ctx = freeing.Mark(ctx)
+	}
 	ctx, request := pace.StartRequest(ctx, int64(len(p)), timeFor(int64(len(p)))+callTime)
 	w.mu.Lock()
 	q.sending = request

@@ -43,7 +43,7 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 		request.End() // under the lock, so that the holder never seems silent in between
 		q.trip = min(q.trip, took)
 		if query.Writer {
-			q.noteRoom(taken, listing.Room)
+			q.noteRoom(taken, listing)
 		}
 		// SPEC: Such a call renews no lease, because a successor would not wait for it.
 		if q.heard, q.fenced = time.Now(), listing.Fenced >= w.cfg.Epoch; !q.fenced && query.Writer {

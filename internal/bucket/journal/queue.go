@@ -62,6 +62,7 @@ type queue struct {
 
 	taken, limit int64 // the bytes that it has flushed, and up to how many it has room
 	askAt        int64 // when taken reaches this, the holder is asked for its room early
+	forFreeing   int64 // its room beyond limit, for writes that free space
 }
 
 // piece is one row of one record, with its header.
@@ -125,6 +126,7 @@ func (w *Writer) inherit(q *queue, seat Seat) {
 	if row := slices.Index(w.bench.Seats, seat); row >= 0 {
 		old := w.bench.queues[row]
 		q.speed, q.heard, q.limit = old.speed, old.heard, w.roomAt(w.bench, row)
+		q.forFreeing = old.forFreeing
 	}
 }
 

@@ -1,5 +1,7 @@
 package journal
 
+import "holdfast/internal/format/logs"
+
 // This file holds the rule by which full holders can still be emptied or rewound. Space returns only after deletions and
 // commits, which are records too, and a record that a holder refuses holds up all later ones.
 
@@ -29,6 +31,9 @@ const (
 func (r Room) least() int64 {
 	return [RoomForVital]int64{4 << 20, 2 << 20, 3 << 19, 5 << 18, 1 << 20}[r]
 }
+
+// frees reports whether a kind of write may use the room that holders have only for freeing space.
+func (r Room) frees() bool { return r >= RoomForCompaction }
 
 // Reserve is how many bytes, before coding, each kind of write leaves free.
 type Reserve [RoomForVital]int64
@@ -66,7 +71,7 @@ func (w *Writer) room() Room {
 // SPEC: A write is refused unless enough holders would still have room for the reserve.
 func (w *Writer) lacks(r Room) bool {
 	b := w.bench
-	return r != RoomForVital && !b.Enough(w.haveRoom(b, w.left(r)+w.batch.need()/int64(b.K))) && b.answers()
+	return r != RoomForVital && !b.Enough(w.haveRoom(b, r, w.left(r)+w.batch.need()/int64(b.K))) && b.answers()
 }
 
 // left returns the room that a kind of write leaves at each holder. The lock is held.
@@ -82,14 +87,14 @@ func (b *bench) answers() bool {
 func (w *Writer) Spare(r Room) int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return max(w.commonRoom()-w.left(r), 0) * int64(w.bench.K)
+	return max(w.commonRoom(r)-w.left(r), 0) * int64(w.bench.K)
 }
 
-// commonRoom returns the most room that enough holders have. The lock is held.
-func (w *Writer) commonRoom() (most int64) {
+// commonRoom returns the most room that enough holders have for a kind of write. The lock is held.
+func (w *Writer) commonRoom(r Room) (most int64) {
 	b := w.bench
 	for row := range b.queues {
-		if each := w.roomAt(b, row); b.Enough(w.haveRoom(b, each)) {
+		if each := w.roomFor(r, b, row); b.Enough(w.haveRoom(b, r, each)) {
 			most = max(most, each)
 		}
 	}
@@ -103,7 +108,7 @@ func (w *Writer) Needs() int64 { return w.needs.Load() }
 // reviewNeeds counts twice what is missing, since a holder keeps as much as an open log free for closing it. The lock is held.
 func (w *Writer) reviewNeeds() {
 	if b := w.bench; b.answers() {
-		w.needs.Store(2 * max(w.left(RoomForCompaction)+w.extent().Largest/int64(b.K)-w.commonRoom(), 0))
+		w.needs.Store(2 * max(w.left(RoomForCompaction)+w.extent().Largest/int64(b.K)-w.commonRoom(RoomForCompaction), 0))
 	}
 }
 
@@ -115,13 +120,26 @@ func (w *Writer) logLimit() int64 {
 	if !w.bench.answers() {
 		return logSize
 	}
-	return min(logSize, max(leastLogSize, w.commonRoom()*int64(w.bench.K)/8))
+	return min(logSize, max(leastLogSize, w.commonRoom(RoomForContent)*int64(w.bench.K)/8))
 }
 
-// haveRoom selects the seats that answer and have room for some bytes.
-func (w *Writer) haveRoom(b *bench, bytes int64) func(row int) bool {
-	return func(row int) bool { return w.roomAt(b, row) >= bytes && b.queues[row].answers() }
+// haveRoom selects the seats that answer and have room for some bytes of a kind of write.
+func (w *Writer) haveRoom(b *bench, r Room, bytes int64) func(row int) bool {
+	return func(row int) bool { return w.roomFor(r, b, row) >= bytes && b.queues[row].answers() }
 }
+
+// roomFor is roomAt for one kind of write.
+func (w *Writer) roomFor(r Room, b *bench, row int) int64 {
+	if r.frees() {
+		return w.roomAt(b, row) + b.queues[row].forFreeing
+	}
+	return w.roomAt(b, row)
+}
+
+// onlyFrees reports whether appends to a holder say that they free space. The lock is held.
+//
+// SPEC: While content is refused, the writer's appends say that they free space.
+func (w *Writer) onlyFrees(q *queue) bool { return q.forFreeing > 0 && w.tight() }
 
 // roomAt returns the room that a seat will have left when it has all records so far.
 func (w *Writer) roomAt(b *bench, row int) int64 {
@@ -135,8 +153,9 @@ func (w *Writer) roomAt(b *bench, row int) int64 {
 }
 
 // noteRoom takes in the room that a holder had when it had taken so many bytes. The lock is held.
-func (q *queue) noteRoom(taken, room int64) {
-	room = min(max(room, 0), mostRoom)
+func (q *queue) noteRoom(taken int64, l logs.Listing) {
+	room := min(max(l.Room, 0), mostRoom)
+	q.forFreeing = min(max(l.ForFreeing, 0), mostRoom)
 	q.limit, q.askAt = taken+room, taken+max(room/trustedShare, leastTrusted)
 	q.askIfRoomIsStale()
 }

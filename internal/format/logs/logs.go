@@ -64,6 +64,8 @@ type Listing struct {
 	Fenced uint64 // the highest epoch of the lane that has ended here
 	Silent int64  // milliseconds since the lane's writer last appended or asked; negative if it has not since the node started
 	Room   int64  // how many more bytes the lane could append now; only for a Writer
+
+	ForFreeing int64 // how many bytes beyond Room it could append to free space
 }
 
 // Closing makes a shard of a log. The shard's payload is the log's first Size bytes, then Suffix.

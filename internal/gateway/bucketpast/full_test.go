@@ -223,6 +223,32 @@ func TestAFullBucketCanBeEmptiedInBatches(t *testing.T) {
 	})
 }
 
+// Other participants have grown, so the vault has no room left but what the nodes keep for them.
+func TestABucketAtTheKeptRoomCanBeEmptied(t *testing.T) {
+	effort.Slow(t)
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		for i := range 12 {
+			w.put(fmt.Sprint(i), noise(512<<10))
+		}
+		w.commit()
+		for _, n := range w.memory.Nodes {
+			n.Keep(24 << 20)
+		}
+		w.limit(1 << 20)
+		owner := &crowd{world: w, keySize: 16}
+		if err := owner.add(1); !errors.Is(err, table.ErrFull) {
+			t.Errorf("a new object: %v", err)
+		}
+		w.stop()
+		w.start()
+		w.remove("0", "1", "2", "3", "4", "5", "6", "7", "8")
+		w.commit()
+		if done := w.upkeep().Compacted; done.Logs != 1 || w.count() != 3 {
+			t.Errorf("%d objects are left, and compacted: %+v", w.count(), done)
+		}
+	})
+}
+
 // Copies that find no room would be garbage until they expire.
 func TestCompactionLeavesRoomForUploads(t *testing.T) {
 	effort.Slow(t)

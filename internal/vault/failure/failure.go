@@ -12,6 +12,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
@@ -54,7 +55,7 @@ func Kinds() []Kind {
 		{ErrFull, []error{snapshot.ErrFull, object.ErrFull, shardrpc.ErrQuota, syscall.ENOSPC}},
 		{ErrIntegrity, []error{catalog.ErrIllSealed, catalog.ErrIntegrity, replica.ErrOtherHead, poll.ErrFork, object.ErrIllCoded, object.ErrUnreadable}},
 		{ErrNetwork, []error{
-			object.ErrTooFewHolders, replica.ErrVotesLost, ledger.ErrFrozen, holders.ErrCertificates,
+			object.ErrTooFewHolders, replica.ErrVotesLost, ledger.ErrFrozen, charters.ErrUnfinished, holders.ErrCertificates,
 			poll.ErrTooFewNodes, poll.ErrNoQuorum, poll.ErrUnsure, poll.ErrNetwork, p2p.ErrUnreachable,
 		}},
 		{ErrInvalid, []error{

@@ -38,6 +38,8 @@ const (
 const (
 	Delete = remedy.Kind("delete")  // stored data, for room
 	GiveUp = remedy.Kind("give_up") // data that cannot be read
+
+	AllowVault = remedy.Kind("allow_vault") // an operator exempts it from the kept room
 )
 
 // KindOf returns the kind of the remedy that carries out a step in a network.

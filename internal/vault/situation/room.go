@@ -6,7 +6,7 @@ import (
 	"holdfast/internal/vault/seating"
 )
 
-// This file holds the remedies for a store that is full.
+// This file holds the remedies for a store that is full, and for a vault that has reached the kept room of a network.
 
 // MakeRoom returns them for backups. The first command only shows what could be deleted.
 func (s Store) MakeRoom() remedy.Plan {
@@ -40,4 +40,15 @@ func LargerDisks(s seating.Store) (plan remedy.Plan) {
 		text = "then"
 	}
 	return plan
+}
+
+// BesideKeptRoom returns the alternatives to a further disk for a vault that has reached the room which nodes keep for others.
+func BesideKeptRoom(vault string) remedy.Plan {
+	return remedy.Plan{
+		{Kind: AllowVault, Text: "or ask the operators to let this vault use the kept room", Command: remedy.Command{"node", "allow", vault}},
+		{
+			Kind: Delete, Text: "or delete snapshots with {command}, and then run holdfast compact", Destroys: true,
+			Command: remedy.Command{"forget", "SNAP", "--apply"},
+		},
+	}
 }

@@ -86,7 +86,12 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepWait:
 		return "give the network time to repair, or hasten it", remedy.Command{"repair"}
 	}
-	return bringBack(s), nil
+	return bringBack(s) + prose.Mark(s.ThenFinish, "; "+ThenFinish()), nil
+}
+
+// ThenFinish follows the words that bring operators back, in a vault that an unfinished change has stopped too.
+func ThenFinish() string {
+	return "backups are stopped by an interrupted change too, so when they are back, the owner runs: " + ChangeVault("--renew").String()
 }
 
 func bringBack(s status.Step) string {

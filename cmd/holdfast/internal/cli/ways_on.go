@@ -28,6 +28,7 @@ type waysOn struct {
 	Ways   []Way
 
 	ordered remedy.Command // set if the one way is a rescue that need not wait
+	frozen  bool           // an unfinished change will still stop backups when the silent ones are back
 }
 
 // Way is one way to get backups going again in a vault without a quorum.
@@ -59,6 +60,7 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, false
 	}
 	slices.Sort(w.silent)
+	w.frozen = v.LacksAnswers() && v.StoppedBy(s.Frozen(nil))
 	w.store = situation.Of(s.Home.Dir, s.Charter()).Heard(v, poll.Standing{})
 	if w.store.IsBehindCopy() { // a move from the seats would lack the newest backups
 		return w, false
@@ -154,7 +156,11 @@ func (w waysOn) Plan() remedy.Plan {
 	if len(w.silent) > 0 {
 		text = "if " + w.gone() + ", " + text + prose.Mark(len(w.Ways[1].Steps) > 0, ", or rescue this vault with the saved node keys")
 	}
-	return remedy.Plan{{Kind: situation.KindOf(status.StepMove), Text: text + "; holdfast status prints the commands", Command: remedy.Command{"vault", "move"}}}
+	move := remedy.Remedy{Kind: situation.KindOf(status.StepMove), Text: text + "; holdfast status prints the commands", Command: remedy.Command{"vault", "move"}}
+	if w.frozen {
+		return append(w.store.Plan(status.Step{Kind: status.StepBringBack, Names: w.silent, ThenFinish: true}), move)
+	}
+	return remedy.Plan{move}
 }
 
 func (w waysOn) gone() string {
@@ -198,8 +204,11 @@ type StuckError struct {
 
 func (e StuckError) Unwrap() error { return e.error }
 
-// withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains.
+// withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains, or the kept room.
 func (a *App) withWaysOn(s *vault.Session, err error) error {
+	if err != nil && exit.PlanOf(err).Has(situation.AllowVault) {
+		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Vault().String())...)
+	}
 	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Voters().MayLose() < 0
 	if !rescueWaits && !errors.Is(err, poll.ErrNoQuorum) && !errors.Is(err, poll.ErrTooFewNodes) && !errors.Is(err, replica.ErrVotesLost) {
 		return err
@@ -220,6 +229,9 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 	}
 	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
 		e.Hint = "stored data can be restored" // the vault would refuse new vote keys
+	}
+	if errors.Is(err, ledger.ErrFrozen) && s.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
+		e.Hint = "stored data can be restored"
 	}
 	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Plan{{Text: e.Hint}}, w.Plan()...)...)
 }

@@ -19,6 +19,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
+	"holdfast/vault/charters"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -130,7 +131,8 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	default:
 		return err
 	}
-	if chosen && len(own) > 0 && !own.Has(exit.NodesReturn) {
+	hasOwnStep := chosen || errors.Is(err, charters.ErrUnfinished)
+	if hasOwnStep && len(own) > 0 && !own.Has(exit.NodesReturn) {
 		own = own.Ordered()
 		own[0].Text = "then: " + cmp.Or(own[0].Text, remedy.Here)
 		next = append(next, own...)

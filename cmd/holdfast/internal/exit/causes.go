@@ -172,6 +172,7 @@ func Causes() []cause {
 
 		{charters.ErrBeyondRescue, Forbidden, "holdfast vault move carries everything into a new vault"},
 		remedied(replica.ErrVotesLost, Network),
+		remedied(charters.ErrUnfinished, Network),
 		remedied(ledger.ErrFrozen, Network),
 		{holders.ErrCertificates, Network, "stored data can be restored; " + hintRenewCertificates},
 		remedied(poll.ErrTooFewNodes, Network),

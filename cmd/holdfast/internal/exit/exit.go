@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/vault"
+	"holdfast/vault/charters"
 )
 
 // Kind is a way in which the program ends. The table is part of the contract with
@@ -129,6 +130,9 @@ func explainCause(err error) explained {
 		var backup *vault.Interrupted
 		if errors.As(err, &backup) {
 			return interruptedBackup(backup)
+		}
+		if errors.Is(err, charters.ErrUnfinished) {
+			return explained{Interrupted, "interrupted; the change is unfinished, and backups may be stopped", remedies()[charters.ErrUnfinished].String(), nil}
 		}
 		var h Hinted
 		if errors.As(in.Err, &h) {

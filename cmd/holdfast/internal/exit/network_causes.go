@@ -48,6 +48,7 @@ func networkCauses() []cause {
 		{shardrpc.ErrUnclaimed, NoRight, hintJoinAndClaim},
 		{shardrpc.ErrRemoved, NoRight, hintJoinAndClaim},
 		{shardrpc.ErrMerchantQuota, Full, "delete snapshots with holdfast forget, or ask an operator for an invitation with a larger --quota and run holdfast network join CODE"},
+		remedied(shardrpc.ErrKeptRoom, Full),
 
 		{keeper.ErrOpen, Usage, "an open network has no invitations; give others an address from holdfast node status"},
 		{keeper.ErrTerms, Usage, hintUsage},

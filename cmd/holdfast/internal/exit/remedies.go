@@ -2,10 +2,12 @@ package exit
 
 import (
 	"holdfast/internal/remedy"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/vault/charters"
 	"holdfast/vault/holders"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
@@ -38,8 +40,10 @@ func remedies() map[error]remedy.Plan {
 		holders.ErrNoRoom: {{Kind: AskForSpace, Text: "ask those operators for more space"}},
 		shardrpc.ErrQuota: {{Kind: AskForSpace, Text: "ask the owner for a larger quota",
 			Command: remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}}},
-		replica.ErrVotesLost: {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},
-		ledger.ErrFrozen:     {{Kind: RenewVotes, Text: "a change of the vault was interrupted: its owner repeats that command, or runs", Command: renew}},
+		shardrpc.ErrKeptRoom:   ForKeptRoom("VAULT"),
+		charters.ErrUnfinished: {{Kind: RenewVotes, Text: "to end that, repeat this command when enough operators are up, or then run", Command: renew}},
+		replica.ErrVotesLost:   {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},
+		ledger.ErrFrozen:       {{Kind: RenewVotes, Text: "backups are stopped because a change of the vault was interrupted: its owner repeats that command, or runs", Command: renew}},
 		settings.ErrVolumeHolds: {
 			{Kind: DrainVolume, Text: "run {command}, and wait until the volume is listed as drained",
 				Command: remedy.Command{"node", "volume", "drain", "NAME"}},
@@ -66,4 +70,13 @@ func remedies() map[error]remedy.Plan {
 		poll.ErrNoQuorum:        {{Kind: AwaitQuorum, Text: "nothing was acknowledged; try again when more operators are up"}},
 		poll.ErrUnsure:          {{Kind: AwaitQuorum, Text: "run the same command again when more nodes are up; {command} says how many answer", Command: status}},
 	}
+}
+
+// ForKeptRoom returns the remedies for a vault whose new data the nodes refuse for the sake of other participants.
+func ForKeptRoom(vault string) remedy.Plan {
+	disk := remedy.Remedy{
+		Kind: AskForSpace, Text: "stored data can be restored; ask the operators for another disk",
+		Command: remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"},
+	}
+	return append(remedy.Plan{disk}, situation.BesideKeptRoom(vault)...)
 }

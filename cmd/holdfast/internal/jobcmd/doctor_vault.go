@@ -176,7 +176,7 @@ func (e *examination) room(f health.Facts) {
 	case e.alone && !room.Quota:
 		e.note(node.Dubious, "quota", f.Store.MakeRoom().String(), "%s", text)
 	default:
-		e.note(node.Dubious, "quota", health.NextForRoom(room).String(), "%s", text)
+		e.note(node.Dubious, "quota", f.NextForRoom().String(), "%s", text)
 	}
 }
 

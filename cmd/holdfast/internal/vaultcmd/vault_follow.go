@@ -101,6 +101,9 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if plan := r.plan(); r.dryRun || !plan.Has(follow.Included) {
 		return r.preview(ctx, plan)
 	}
+	if err := s.Charters.CheckKnownQuorum(ctx); err != nil {
+		return err
+	}
 	kit, err := a.ReadKit(change.phrase)
 	if err == nil {
 		err = s.CheckWords(kit.Entropy)
@@ -205,7 +208,7 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 		outlook, err := r.session.Charters.Foresee(ctx, seal.Entropy{}, plan.Change)
 		if err == nil {
 			_, err = reviewVoiding(r.App, r.session, true).ReviewVoiding(ctx, outlook.Voids)
-			r.Say("this was a preview; to make the change: %s", health.HintFollow)
+			r.Say("this was a preview; %s", r.afterPreview())
 		}
 		return err
 	case r.dryRun:
@@ -216,6 +219,13 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 		return exit.WithHint(errCannotApply, exit.Failed, "run the same command again when another operator has joined and its node is up")
 	}
 	return nil
+}
+
+func (r *following) afterPreview() string {
+	if r.session.Voters().LacksAnswers() {
+		return "too few operators answer for a change, and holdfast status says what to do first"
+	}
+	return "to make the change: " + health.HintFollow
 }
 
 // apply makes the part that passes soonest, and then asks for the rest.

@@ -76,7 +76,7 @@ func (n *network) reactions() map[remedy.Kind]reaction {
 	// These name no one who could act.
 	add(nil, "none", "retry", "more_space", "ask_for_space", "await_quorum", "nodes_return", "fix_cause")
 	// No story has an empty vault, quotas, certificates that end, sites, old images or faulty volumes.
-	add(nil, "backup", "raise_quota", "certify", "add_elsewhere", "ask_operators", "ask_reader", "mount_volume", "drain_volume", "copy_volume", "pause_node")
+	add(nil, "backup", "raise_quota", "allow_vault", "certify", "add_elsewhere", "ask_operators", "ask_reader", "mount_volume", "drain_volume", "copy_volume", "pause_node")
 	// These are for a store of one's own.
 	add(nil, "plug_in", "plug_in_newest", "check_cable", "mend_disk", "allow_user", "allow_service", "use_new_path", "restart_store", "go_to_store",
 		"replace_disk", "finish_replace", "await_rebuild", "free_disk", "make_room_on_disk", "see_deletable", "add_room", "larger_disk", "read_disks")

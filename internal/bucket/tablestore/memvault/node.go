@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/format/freeing"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 )
@@ -39,6 +40,7 @@ type Node struct {
 	// The vault's lock guards the rest.
 	mode       Mode
 	quota      int64 // 0 for none
+	kept       int64 // room beyond the quota, for appends that free space
 	mostOpen   int64 // 0 for no limit
 	changed    chan struct{}
 	files      map[logs.Name]*file
@@ -77,6 +79,13 @@ func (n *Node) Limit(quota int64) {
 	n.quota = quota
 }
 
+// Keep gives the node so much room besides its quota, which only appends that free space may use.
+func (n *Node) Keep(room int64) {
+	n.vault.mu.Lock()
+	defer n.vault.mu.Unlock()
+	n.kept = room
+}
+
 // LimitOpen lets the node refuse appends beyond so many bytes of logs that no committed segment has.
 func (n *Node) LimitOpen(most int64) {
 	n.vault.mu.Lock()
@@ -96,11 +105,14 @@ func (n *Node) overflows(more int64) bool {
 	return more > n.mostOpen
 }
 
-func (n *Node) room() int64 {
+func (n *Node) room(frees bool) int64 {
 	if n.quota == 0 {
 		return math.MaxInt64
 	}
 	free := n.quota
+	if frees {
+		free += n.kept
+	}
 	for _, row := range n.shards {
 		free -= int64(len(row))
 	}
@@ -211,7 +223,7 @@ func (h holder) Append(ctx context.Context, name logs.Name, offset int64, p []by
 			return logs.ErrDiverged
 		case grows && h.mode == Leaving:
 			return logs.ErrLeaving
-		case grows && (h.mode == Full || h.overflows(int64(len(p)-len(known)))), int64(len(p)-len(known)) > h.room():
+		case grows && (h.mode == Full || h.overflows(int64(len(p)-len(known)))), int64(len(p)-len(known)) > h.room(freeing.Marked(ctx)):
 			return logs.ErrFull
 		}
 		f.data, f.written = append(f.data, p[len(known):]...), time.Now()
@@ -244,7 +256,8 @@ func (h holder) List(ctx context.Context, q logs.Query) (l logs.Listing, err err
 			l.Silent = time.Since(h.heard[lane]).Milliseconds()
 		}
 		if q.Writer && lane == h.client.Device.Public() {
-			h.heard[lane], l.Room = time.Now(), h.room()
+			h.heard[lane], l.Room = time.Now(), h.room(false)
+			l.ForFreeing = h.room(true) - l.Room
 		}
 		for name, f := range h.files {
 			if name.Lane == lane && name.Compare(q.From) >= 0 && !(q.Uncovered && h.covered(f)) {

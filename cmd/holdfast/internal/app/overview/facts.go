@@ -60,6 +60,7 @@ type Facts struct {
 	Entrance        string        // the operator of the only open node, if it has no host name
 	Idle            []resume.Idle // jobs that ran by themselves on a lost machine
 	LostVotes       int           // members that have lost their votes
+	LacksQuorum     bool          // for a change
 	NextForVotes    status.Step   // what gives them new ones
 	Unseen          []health.Part // what could not be checked, and so may hide an alarm
 

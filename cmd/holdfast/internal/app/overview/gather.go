@@ -81,7 +81,7 @@ func (g *gathering) addData(found health.Facts) {
 }
 
 func (g *gathering) addConcerns(found health.Facts) {
-	g.Concerns = found.Concerns()
+	g.Concerns, g.LacksQuorum = found.Concerns(), found.LacksQuorum()
 	g.Relayed, g.Relays = found.Relayed()
 	g.Entrance, g.Idle = found.Status.Reach.Entrance, found.Idle
 	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)

@@ -159,6 +159,9 @@ func operatorRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []conce
 	if slices.ContainsFunc(f.Requests, func(r overview.Request) bool { return r.Kind == ledger.RequestCharter && r.State.Open() }) {
 		row.Next, row.Buttons = say("next_after_request"), nil // a new change would void it
 	}
+	if f.LacksQuorum {
+		row.Next, row.Buttons = say("next_after_quorum"), nil
+	}
 	return []concern{row}
 }
 

@@ -21,5 +21,8 @@ func lowRoomRow(c status.Capacity) concern {
 	if c.Quota {
 		row.Next = say("room_ask_owner")
 	}
+	if c.Kept {
+		row.Next = say("room_kept", "names", c.LimitedBy)
+	}
 	return row
 }
