@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
-	"syscall"
 
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
@@ -57,7 +57,7 @@ func NoteFailure(home string, s Seat, failure error) error {
 		return errors.Join(linkguard.RemoveAll(FailureFile(home, s)), linkguard.RemoveAll(causeFile(home, s)))
 	case linkguard.IsDenied(failure):
 		cause = NoAccess
-	case errors.Is(failure, syscall.ENOSPC):
+	case diskspace.IsFull(failure):
 		cause = NoRoom
 	}
 	return errors.Join(

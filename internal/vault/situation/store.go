@@ -188,6 +188,11 @@ func (s Store) Faulty() []Folder {
 // HasFault reports whether any folder does not work.
 func (s Store) HasFault() bool { return len(s.Faulty()) > 0 }
 
+// HasFaultBesidesRoom reports whether a folder does not work for another reason than a full disk.
+func (s Store) HasFaultBesidesRoom() bool {
+	return slices.ContainsFunc(s.Faulty(), func(f Folder) bool { return f.Fault != Failing || !f.IsFull })
+}
+
 // IsExhausted reports whether a disk is too full even for the store's own records. Its folder may have no Fault.
 func (s Store) IsExhausted() bool { return len(s.exhausted()) > 0 }
 

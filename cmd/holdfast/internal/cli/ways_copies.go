@@ -110,7 +110,7 @@ func (a *App) cannotRead(c *cobra.Command, err error) bool {
 		return IsUnder(c, "recover")
 	case IsUnder(c, "recover", "vault join"), IsUnder(c, "setup") && flagText(c, "phrase-file") != "":
 		return slices.Contains([]exit.Kind{exit.Network, exit.NoVault, exit.Integrity}, kind) || errors.Is(err, ownstore.ErrAbsent)
-	case kind != exit.Network:
+	case !LacksNodes(err):
 		return false
 	case s == nil, len(s.Heard()) == 0, errors.As(err, new(*denial.Error)):
 		return errors.Is(err, poll.ErrNetwork)

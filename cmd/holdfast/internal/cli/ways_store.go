@@ -49,6 +49,14 @@ type FolderError struct {
 func (e FolderError) Error() string { return e.text }
 func (e FolderError) Unwrap() error { return e.err }
 
+// LacksNodes reports whether a command has reached too few nodes. Its exit code may name a full disk as the cause.
+func LacksNodes(err error) bool {
+	if explained, ok := errors.AsType[FolderError](err); ok && exit.Explain(err).Exit == exit.Full {
+		err = explained.err
+	}
+	return err != nil && exit.Explain(err).Exit == exit.Network
+}
+
 // ofNodes are the failures whose texts speak of nodes, operators or shards.
 func ofNodes() []error {
 	return []error{
@@ -97,7 +105,7 @@ func isShortage(err error) bool {
 }
 
 // inFolders rewords a failure for lack of nodes or of room, if the vault has only this machine's store. Silent says that
-// some seat has not answered. The exit code stays.
+// some seat has not answered. The exit code stays, unless only a full disk keeps the seats from answering.
 //
 // A lone owner's errors name the folder that is at fault, and the step that helps in its state.
 func inFolders(store situation.Store, silent bool, err error) error {
@@ -142,6 +150,9 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	}
 	if !cannotWork { // a seat that cannot write tells only of an internal error
 		cause = withCause(err, cause)
+	}
+	if e.Exit == exit.Network && next.Has(situation.FreeDisk) && !store.HasFaultBesidesRoom() {
+		e.Exit = exit.Full
 	}
 	return exit.WithRemedy(FolderError{cause, err}, e.Exit, next...)
 }

@@ -213,7 +213,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 		return tellJob(ctx, book, s)
 	}
 	s, failed := book.Record(ctx, s, r)
-	code := 0
+	code, lacksNodes := 0, cli.LacksNodes(failed)
 	switch {
 	case errors.Is(failed, jobs.ErrRunning):
 		return exit.WithHint(fmt.Errorf("job %s: %w", s.Name, failed), exit.Busy, "wait for it to end; holdfast schedule list shows since when it runs")
@@ -222,7 +222,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	case !r.Counts:
 		a.Say("the backup is saved in another vault, so it does not count as a run of job %s; to move the job there, set vault in %s", s.Name, s.File)
 	}
-	if code == exit.Network.Code && r.Counts {
+	if lacksNodes && r.Counts {
 		if err := book.AllowRetry(s); err != nil {
 			r.Warn(err)
 		}
@@ -235,7 +235,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 			r.Warn(err)
 		}
 	}
-	if code != exit.Network.Code { // the members have just been asked in vain
+	if !lacksNodes { // the members have just been asked in vain
 		if err := forwardNews(ctx, a, book, s); err != nil {
 			r.Warn(err)
 		}
@@ -243,7 +243,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	if !a.JSON && failed == nil && len(a.Caption) == 0 {
 		a.Say("%s", health.JobText(s))
 	}
-	if code != exit.Network.Code { // also after a failure, since the locks need renewing
+	if !lacksNodes { // also after a failure, since the locks need renewing
 		copyAfterRun(ctx, a, book, s)
 	}
 	if a.JSON {
