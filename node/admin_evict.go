@@ -66,7 +66,9 @@ func (n *Node) evict(ctx context.Context, order evict.Order) (o evict.Outcome, e
 	case order.Action == evict.Show:
 		return n.showEviction(ctx, order.Vault)
 	}
-	if o.Record, err = own.Obey(ctx, order); err != nil {
+	o.Record, err = own.Obey(ctx, order)
+	n.changes.Report() // a notice may stand despite an error
+	if err != nil {
 		return o, err
 	}
 	n.evictions.sweep.Trigger()

@@ -45,7 +45,7 @@ func (n *Node) auditRules() audit.Rules {
 func (n *Node) openVolume(ctx context.Context) (err error) {
 	n.volume, err = volume.Open(ctx, volume.Config{
 		Dir: n.dir, Keys: n.keys, Volumes: n.volumes, Probes: n.probes, Audits: n.auditRules(), Doubt: n.clock.Doubt,
-		Allowed: n.policy.Allowed, ListsAny: n.policy.ListsAny, Ordered: n.orders.Covers, Meters: n.meters, Now: n.now, Log: n.log, Accounts: n.accounts,
+		Allowed: n.policy.Allowed, ListsAny: n.policy.ListsAny, Ordered: n.orders.Covers, Meters: n.meters, Now: n.now, Log: n.log, Accounts: n.accounts, Changes: &n.changes,
 		OnDisksChanged: n.disksChanged, OnLost: func() { n.reconciles.Trigger() }, OnDamaged: func(key store.Key) { n.mender.Add(key) },
 	})
 	return err
@@ -105,6 +105,7 @@ func (n *Node) assemble() {
 	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
 		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
 		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair, Steward: n.steward, CatchUp: n.puller.HurryVault,
+		Partial: n.ownPartialDrain,
 	}, n.config)
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{
@@ -141,11 +142,11 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 	n.provisional.Networks = members.NewScheduler(n.volume, n.log)
 	n.released = release.NewFollower(release.FollowerConfig{
 		Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget, Now: n.now, Meters: n.meters, Log: n.log,
-		Summaries: summaries, Ordered: n.orders.Covers,
+		Summaries: summaries, Ordered: n.orders.Covers, Changes: &n.changes,
 	})
 	n.puller = catchup.NewPuller(catchup.PullerConfig{
 		Volume: n.volume, Own: l, Takeover: n.takeover, Unread: n.rereads, Lost: &n.lostVotes, Node: n.keys.Cert.Node, Now: n.now, Log: n.log,
-		At: func(node ident.PublicKey) catchup.Peer { return n.client.Member(node, ident.Signed{}) }, Summaries: summaries,
+		At: func(node ident.PublicKey) catchup.Peer { return n.client.Member(node, ident.Signed{}) }, Summaries: summaries, Changes: &n.changes,
 	})
 	n.revoked = catchup.NewRevocations(catchup.RevocationsConfig{Volume: n.volume, Charters: n.charters, Node: n.keys.Cert.Node, At: n.puller.At, Log: n.log, Summaries: summaries})
 	n.sweeps = bg.NewLoop("remove provisional shards", time.Hour, n.provisional.Sweep, bg.Jitter(10*time.Minute), bg.Log(n.log))
@@ -217,7 +218,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 		},
 	}
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
-		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,
+		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent, Changes: &n.changes,
 		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Doubt: n.clock.Doubt, Now: n.now, Log: n.log,
 		Members: n.placerAt(l), Greet: n.host.Greet, Relaying: n.stop.Relaying, Handed: n.logs.Handed,
 		Holder: func(chain ledger.Chain, node ident.PublicKey) drain.Holder { return n.stop.Holder(chain, node) },

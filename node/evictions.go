@@ -45,13 +45,14 @@ func (n *Node) runEvictions(g *bg.Group) {
 	e := n.evictions
 	g.Go("follow evictions", e.follow.Run)
 	g.Go("remove evicted shards", e.sweep.Run)
-	g.Go("note notices", bg.NewLoop("note notices", noteWritesEvery, func(ctx context.Context) error {
+	hasNone := func() bool { return len(e.own.All()) == 0 && len(e.heard.All()) == 0 }
+	n.runLoop(g, "note notices", noteWritesEvery, func(ctx context.Context) error {
 		cancelled, err := e.own.NoteWrites(ctx)
 		if cancelled {
 			e.follow.Trigger()
 		}
 		return errors.Join(err, e.heard.Save(n.now()))
-	}, bg.Log(n.log)).Run)
+	}, bg.RestsWhile(&n.changes, hasNone))
 }
 
 // evictionReports returns the notices that stand for a vault, with this node's own.
@@ -117,5 +118,6 @@ func (s evictionServer) Evicting(ctx context.Context, vault ident.CID, notice ev
 		r.Name = m.Name
 	}
 	s.evictions.heard.Note(r)
+	s.changes.Report()
 	return nil
 }

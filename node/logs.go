@@ -32,8 +32,9 @@ func (n *Node) logKeeper() *logkeeper.Keeper {
 }
 
 func (n *Node) runLogs(g *bg.Group) {
-	g.Go("cover logs", bg.NewLoop("cover logs", logkeeper.Every, n.logs.Cover, bg.Log(n.log)).Run)
-	g.Go("hand logs over", bg.NewLoop("hand logs over", logkeeper.Every, n.logs.HandOver, bg.Log(n.log)).Run)
+	rests := bg.RestsWhile(&n.changes, n.logs.IsIdle)
+	n.runLoop(g, "cover logs", logkeeper.Every, n.logs.Cover, rests)
+	n.runLoop(g, "hand logs over", logkeeper.Every, n.logs.HandOver, rests)
 }
 
 func logGauges() []gauge {

@@ -36,6 +36,6 @@ func (n *Node) runMail(g *bg.Group) {
 		return
 	}
 	for name, send := range map[string]func(context.Context) error{"mail codes": n.mailer.SendCodes, "write to guardians": n.mailer.SendNotices} {
-		g.Go(name, bg.NewLoop(name, mailer.Every, send, bg.Log(n.log)).Run)
+		n.runLoop(g, name, mailer.Every, send)
 	}
 }

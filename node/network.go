@@ -23,7 +23,7 @@ func (n *Node) openNetwork() {
 	if !keeper.Closed(n.dir) {
 		return
 	}
-	n.keeper = keeper.Open(keeper.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Now: n.now, Log: n.log})
+	n.keeper = keeper.Open(keeper.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Changes: &n.changes, Now: n.now, Log: n.log})
 	n.policy.Follow(n.keeper)
 }
 
@@ -40,12 +40,10 @@ func (n *Node) runNetwork(g *bg.Group) {
 		return
 	}
 	g.Go("exchange the list of participants", n.keeper.Run)
-	loop := func(name string, every time.Duration, f func(ctx context.Context) error) {
-		g.Go(name, bg.NewLoop(name, every, f, bg.AtOnce(), bg.Log(n.log)).Run)
-	}
-	loop("publish a departure", watchEvery, func(context.Context) error { return n.keeper.SetLeaving(n.leaving()) })
-	loop("note the operators of charters", namedEvery, n.noteNamed)
-	loop("label the vaults' usage", namedEvery, n.labelUsage)
+	publish := func(context.Context) error { return n.keeper.SetLeaving(n.leaving()) }
+	n.runLoop(g, "publish a departure", watchEvery, publish, bg.AtOnce(), bg.RestsWhile(&n.changes, func() bool { return true }))
+	n.runLoop(g, "note the operators of charters", namedEvery, n.noteNamed, bg.AtOnce())
+	n.runLoop(g, "label the vaults' usage", namedEvery, n.labelUsage, bg.AtOnce())
 }
 
 // ofParticipants says that the list of participants is lost, cannot be saved, or has removed this operator.

@@ -118,6 +118,8 @@ type Node struct {
 	reconciles  *bg.Loop // of the book
 	drains      *bg.Loop // of volumes
 
+	changes bg.Changes // wakes the loops that rest
+
 	accounts  *diskshare.Accounts
 	examining fan.LongLock
 	obeying   fan.LongLock
@@ -171,6 +173,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.policy, err = policy.Load(n.dir, n.config, n.keys, n.now, n.log); err != nil {
 		return err
 	}
+	n.policy.Changes = &n.changes
 	n.openNetwork()
 	n.policy.Announce = func(ctx context.Context) error {
 		n.neighbours.Refresh()
@@ -227,9 +230,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.log.Info("node starts", "node", p2p.PeerID(n.keys.Cert.Node), "operator", n.keys.Cert.Name, "network", n.keys.Cert.Network, "addrs", n.host.Addrs())
 	g := &bg.Group{Log: n.log}
 	g.Inherit(ctx)
-	loop := func(name string, every time.Duration, f func(ctx context.Context) error) {
-		g.Go(name, bg.NewLoop(name, every, f, bg.Log(n.log)).Run)
-	}
+	jumps := bg.ClockWatch{Now: n.now, Changes: &n.changes}
 	g.Go("admin", func(ctx context.Context) error { return n.admin.serve(ctx, n.adminHandler(n.registry)) })
 	g.Go("network", n.host.Start)
 	n.runNetwork(g)
@@ -246,14 +247,17 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("catch up", n.puller.Run)
 	g.Go("learn charters", n.learner.Run)
 	g.Go("learn of revocations", n.revoked.Run)
-	g.Go("free vault slots", bg.NewLoop("free vault slots", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) }, bg.Log(n.log)).Run)
-	loop("tidy up", volume.TidyEvery, n.volume.Tidy)
-	loop("follow announce and hostname", watchEvery, n.advertise)
-	g.Go("raise alarms", bg.NewLoop("raise alarms", raiseEvery, n.raise, bg.AtOnce(), bg.Log(n.log)).Run)
-	g.Go("send alerts", bg.NewLoop("send alerts", raiseEvery, n.sendAlerts, bg.AtOnce(), bg.Log(n.log)).Run)
+	n.runLoop(g, "free vault slots", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) })
+	n.runLoop(g, "tidy up", volume.TidyEvery, n.volume.Tidy)
+	n.runLoop(g, "follow the clock, announce and hostname", watchEvery, func(ctx context.Context) error {
+		jumps.Look()
+		return n.advertise(ctx)
+	})
+	n.runLoop(g, "raise alarms", raiseEvery, n.raise, bg.AtOnce())
+	n.runLoop(g, "send alerts", raiseEvery, n.sendAlerts, bg.AtOnce())
 	g.Go("follow the drain", n.drainer.Run)
 	g.Go("drain in part", n.giver.Load().Run)
-	loop("reload policy files", watchEvery, n.policy.Reload)
+	n.runLoop(g, "reload policy files", watchEvery, n.policy.Reload)
 	g.Go("audit holders", n.auditing.Run)
 	g.Go("fetch own audit results", n.standing.Run)
 	g.Go("scrub volumes", n.scrub.Run)
@@ -265,11 +269,11 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("repair where nodes are slow", n.steward.RunSlow)
 	g.Go("remove moved shards", n.moved.Run)
 	g.Go("check shards reported unreadable", n.rereads.Run)
-	loop("watch volume", watchEvery, n.volume.Watch)
-	g.Go("probe disks", bg.NewLoop("probe disks", volume.ProbeEvery, n.volume.ProbeDisks, bg.First(volume.FirstProbe), bg.Log(n.log)).Run)
-	loop("write shard records", writeEvery, n.volume.WriteBook)
-	g.Go("count usage", bg.NewLoop("count usage", usage.SampleEvery, n.sampleUsage, bg.AtOnce(), bg.Log(n.log)).Run)
-	loop("watch clock", clock.CheckEvery, n.watchClock)
+	n.runLoop(g, "watch volume", watchEvery, n.volume.Watch)
+	n.runLoop(g, "probe disks", volume.ProbeEvery, n.volume.ProbeDisks, bg.First(volume.FirstProbe))
+	n.runLoop(g, "write shard records", writeEvery, n.volume.WriteBook, bg.RestsWhile(&n.changes, n.volume.IsBookWritten))
+	n.runLoop(g, "count usage", usage.SampleEvery, n.sampleUsage, bg.AtOnce())
+	n.runLoop(g, "watch clock", clock.CheckEvery, n.watchClock)
 	<-ctx.Done()
 	n.stopping.Store(true)
 	n.log.Info("node stops")
@@ -280,6 +284,11 @@ func (n *Node) Run(ctx context.Context) error {
 	err = errors.Join(err, n.closeFolder())
 	n.log.Info("node stopped")
 	return err
+}
+
+// runLoop starts a loop that nothing triggers.
+func (n *Node) runLoop(g *bg.Group, name string, every time.Duration, f func(ctx context.Context) error, opts ...bg.Option) {
+	g.Go(name, bg.NewLoop(name, every, f, append(opts, bg.Log(n.log))...).Run)
 }
 
 // watchClock says when the clock comes into doubt, or out of it.

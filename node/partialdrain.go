@@ -23,7 +23,7 @@ const forecastPath = "/drain-forecast"
 // assemblePartialDrain makes what leads this node's partial drains, and lets its members follow those of others.
 func (n *Node) assemblePartialDrain(l *ledgerserver.Server) {
 	g := drain.NewGiver(drain.GiverConfig{
-		Dir: n.dir, Volume: n.volume, Charters: n.charters, Members: n.placerAt(l), Intent: n.policy.Intent,
+		Dir: n.dir, Volume: n.volume, Charters: n.charters, Members: n.placerAt(l), Intent: n.policy.Intent, Changes: &n.changes,
 		Self: directory{n}.Self, Search: directory{n}.Nodes, Known: n.host.Known, Room: n.roomAt, Drains: n.partialDrains, Tell: n.host.Tell,
 		KeepsLog: n.moved.KeepsLog, MovedAfter: n.config.MovedAfter.Or(release.DefaultMovedAfter), Budget: n.config.DeletionBudget,
 		Grace: upkeep.RepairRulesOf(n.config).After, Now: n.now, Log: n.log,

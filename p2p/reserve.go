@@ -173,6 +173,10 @@ func (h *Host) chooseRelays(lacks Families, attempts map[peer.ID]attempt) map[pe
 		return c.chosen
 	}
 	maps.DeleteFunc(attempts, func(_ peer.ID, a attempt) bool { return time.Since(a.last) > 2*h.timing.retryMax })
+	offers := func(p peer.ID) bool { e := h.dials.known(p); return e.Relay && e.families()&lacks != 0 }
+	if !h.reservations.isWanted() && !slices.ContainsFunc(h.everybody(), offers) {
+		return c.chosen // as in every network without IPv6
+	}
 	c.order, c.held = h.relayOrder(), h.renewed()
 	for _, f := range []Families{IPv4, IPv6} {
 		if lacks&f != 0 && c.covered&f == 0 {

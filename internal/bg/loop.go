@@ -30,6 +30,9 @@ type Loop struct {
 	after  func(time.Duration) <-chan time.Time
 	log    *slog.Logger
 
+	changes *Changes // nil unless the loop may rest
+	idle    func() time.Duration
+
 	wake chan struct{} // holds one when the state below has changed
 
 	mu        sync.Mutex
@@ -84,14 +87,24 @@ func (l *Loop) Run(ctx context.Context) error {
 		defer r.loops.Delete(l)
 	}
 	due, tick := l.atOnce, l.interval(l.first)
+	var changed <-chan struct{} // nil unless the loop rests
+	var ended time.Time
 	for ctx.Err() == nil {
 		if waiting, ok := l.begin(due); ok {
-			l.finish(waiting, l.call(ctx))
-			due, tick = false, l.interval(RoundsOf(ctx).stretch(l.every))
+			changed = l.changes.await() // before the round, which may miss a change
+			err := l.call(ctx)
+			l.finish(waiting, err)
+			wait := l.rest(err)
+			if wait == 0 {
+				changed, wait = nil, l.every
+			}
+			due, ended, tick = false, time.Now(), l.interval(RoundsOf(ctx).stretch(wait))
 		}
 		select {
 		case <-ctx.Done():
 		case <-l.wake:
+		case <-changed:
+			changed, tick = nil, l.interval(RoundsOf(ctx).stretch(l.every-time.Since(ended)%l.every))
 		case <-tick:
 			due = true
 		}

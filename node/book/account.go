@@ -56,6 +56,7 @@ func (b *Book) openAccount(of Account) error {
 	u, err := b.usage(of)
 	if err == nil {
 		b.devices[of] = u
+		b.Changes.Report() // every change of a record opens an account
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/mapped"
@@ -30,6 +31,8 @@ type Book struct {
 
 	Doubt func() error // of this machine's clock; see leaving
 	Room  Room
+
+	Changes *bg.Changes // is told of changed records and logs; may be nil
 
 	flushing sync.Mutex // one transaction at a time
 	flushed  uint64     // the last flush that has succeeded; guarded by flushing

@@ -24,6 +24,13 @@ func (b *Book) FlushIfFull() error {
 	return b.Flush()
 }
 
+// IsFlushed reports whether Flush has nothing to do.
+func (b *Book) IsFlushed() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.pending) == 0 && len(b.devices) == 0
+}
+
 // Flush writes what is behind, in one transaction. What cannot be written stays
 // behind. Callers that wait share the next transaction, so none waits for more than two.
 func (b *Book) Flush() error {

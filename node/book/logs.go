@@ -10,6 +10,7 @@ func (b *Book) ChargeLogs(of Account, change Usage) {
 	addTo(b.logs, of, change)
 	addTo(b.vaultLogs, of.Vault, change)
 	addTo(b.vaults, of.Vault, change)
+	b.Changes.Report()
 }
 
 // LogsOf returns the part of UsedByVault that is logs.

@@ -62,7 +62,7 @@ func (u *Puller) Reached(ctx context.Context, charter ledger.Charter, others int
 			c.cutOff = time.Time{}
 		}
 		if !c.suffices() {
-			u.hurried[charter.ID()] = true
+			u.hurryLocked(charter.ID())
 		}
 	})
 }

@@ -84,6 +84,7 @@ type PullerConfig struct {
 	Lost     *members.LostVotes // told how members answer
 
 	Summaries *members.Summaries // nil to ask all members about every vault
+	Changes   *bg.Changes        // of the clock; with nil the loop never rests
 }
 
 type pullCursor struct {
@@ -106,7 +107,7 @@ func NewPuller(config PullerConfig) *Puller {
 	u.hurried, u.damaged, u.caughtUp = map[ident.CID]bool{}, map[ident.CID]bool{}, map[ident.CID]caughtUp{}
 	u.retry = pullRetry
 	u.networks, u.limit = members.NewScheduler(u.Volume, u.Log), pullLimit
-	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.Log(u.Log))
+	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.RestsFor(u.Changes, u.untilDue), bg.Log(u.Log))
 	return u
 }
 

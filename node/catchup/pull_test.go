@@ -469,14 +469,17 @@ func TestWhenToCatchUp(t *testing.T) {
 	if !runs() || runs() {
 		t.Error("it does not run once at first")
 	}
+	if rest := u.untilDue(); rest <= 0 || !clock.Now().Add(rest).Equal(u.due) {
+		t.Errorf("it rests for %v", rest)
+	}
 	clock.Advance(pullEvery + pullJitter)
 	if !runs() {
 		t.Error("it does not run after its interval")
 	}
 	u.Hurry()
 	clock.Advance(pullSoonest - time.Second)
-	if runs() {
-		t.Error("it runs too often")
+	if runs() || u.untilDue() > 0 {
+		t.Error("it runs too often, or rests in a hurry")
 	}
 	clock.Advance(time.Second)
 	if !runs() || runs() {

@@ -120,7 +120,8 @@ func (u *Puller) Damaged(vault ident.CID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if _, known := u.damaged[vault]; !known {
-		u.damaged[vault], u.hurried[vault] = true, true
+		u.damaged[vault] = true
+		u.hurryLocked(vault)
 	}
 }
 

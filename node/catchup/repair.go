@@ -18,7 +18,8 @@ const pullRepairs = 512
 func (u *Puller) Repair(vault ident.CID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.damaged[vault], u.hurried[vault] = true, true
+	u.damaged[vault] = true
+	u.hurryLocked(vault)
 }
 
 // repairEntries asks the members in turn for the bodies that are still missing.

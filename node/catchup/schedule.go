@@ -30,6 +30,7 @@ func (u *Puller) Hurry() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.due = time.Time{}
+	u.Changes.Report()
 }
 
 // HurryVault has all members of one vault asked soon: this node was shown something that it cannot
@@ -37,7 +38,23 @@ func (u *Puller) Hurry() {
 func (u *Puller) HurryVault(vault ident.CID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.hurryLocked(vault)
+}
+
+func (u *Puller) hurryLocked(vault ident.CID) {
 	u.hurried[vault] = true
+	u.Changes.Report()
+}
+
+// untilDue returns how long tick has nothing to do, unless it is hurried.
+func (u *Puller) untilDue() time.Duration {
+	now := u.Now()
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.hurried) > 0 {
+		return 0
+	}
+	return u.due.Sub(now)
 }
 
 // tick runs if it is time.

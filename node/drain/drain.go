@@ -57,6 +57,7 @@ type DrainerConfig struct {
 	Relaying      Relaying
 	Handed        Handed
 	Intent        func() policy.Intent
+	Changes       *bg.Changes         // of the intent; with nil the loop never rests
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
 	Witnesses     members.Witnesses
 	Doubt         func() error // of this machine's clock
@@ -117,7 +118,8 @@ type VaultStatus struct {
 // NewDrainer returns a Drainer that is idle until Run is called.
 func NewDrainer(config DrainerConfig) *Drainer {
 	d := &Drainer{DrainerConfig: config, started: config.Now()}
-	d.loop = bg.NewLoop("follow the drain", drainEvery, d.runOnce, bg.Log(d.Log))
+	serves := func() bool { return d.Intent().Draining.IsZero() }
+	d.loop = bg.NewLoop("follow the drain", drainEvery, d.runOnce, bg.RestsWhile(d.Changes, serves), bg.Log(d.Log))
 	return d
 }
 

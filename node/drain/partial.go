@@ -43,6 +43,7 @@ type GiverConfig struct {
 	Charters *members.Charters
 	Members  func(node ident.PublicKey) release.Placer
 	Intent   func() policy.Intent
+	Changes  *bg.Changes // of the intent and the clock; with nil the loop never rests
 
 	Self   func() p2p.Node
 	Search func(ctx context.Context, operators map[ident.PublicKey][]ident.PublicKey) ([]p2p.Node, error)
@@ -79,7 +80,8 @@ func NewGiver(config GiverConfig) *Giver {
 	if g.saved, err = readGiverFile(g.Dir); err != nil {
 		g.Log.Warn("the record of earlier drains is lost, so their bucket shards may stay on this node", "error", err)
 	}
-	g.loop = bg.NewLoop("drain in part", drainEvery, g.runOnce, bg.Log(g.Log))
+	hasNoOrder := func() bool { return g.Intent().DownTo.Since.IsZero() }
+	g.loop = bg.NewLoop("drain in part", drainEvery, g.runOnce, bg.RestsWhile(g.Changes, hasNoOrder), bg.Log(g.Log))
 	return g
 }
 

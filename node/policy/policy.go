@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -31,6 +32,7 @@ type Policy struct {
 	Renew    func(cert ident.Signed) error   // show this certificate from now on
 
 	Evictions func(vault ident.CID) eviction.Notice // the operator's notices; nil for none
+	Changes   *bg.Changes                           // is told of a new intent; may be nil
 
 	roster      *settings.Watched[Roster]
 	allowed     *settings.Watched[allowances]
@@ -105,7 +107,9 @@ func (o *Policy) Reload(ctx context.Context) error {
 	o.roster.Reload()
 	o.allowed.Reload()
 	o.granted.Reload()
-	o.intent.Reload()
+	if o.intent.Reload() {
+		o.Changes.Report()
+	}
 	o.certificate.Reload()
 	serial := o.Certificate().Serial
 	err := o.show(o.certificate.Get())

@@ -42,6 +42,7 @@ type Follower struct {
 	hurried map[ident.CID]bool      // something has happened since it was begun to look at
 	ahead   map[teller]int64        // where learnUndos goes on
 	resting map[ident.CID]*resting  // of vaults with many releases
+	noneDue bool                    // in the last run
 	round   *members.Round          // see unchanged
 }
 
@@ -57,6 +58,7 @@ type FollowerConfig struct {
 	Log       *slog.Logger
 
 	Summaries *members.Summaries // nil to ask all members in every look
+	Changes   *bg.Changes        // of the volume and the clock; with nil the loop never rests
 
 	// Ordered reports whether the owner has ended the waits of a request, and may do so under a charter. Nil
 	// stands for never.
@@ -78,7 +80,7 @@ func NewFollower(config FollowerConfig) *Follower {
 	r.due, r.hurried = map[ident.CID]time.Time{}, map[ident.CID]bool{}
 	r.ahead, r.resting = map[teller]int64{}, map[ident.CID]*resting{}
 	r.networks = members.NewScheduler(r.Volume, r.Log)
-	r.loop = bg.NewLoop("follow releases", followEvery, r.runOnce, bg.Log(r.Log))
+	r.loop = bg.NewLoop("follow releases", followEvery, r.runOnce, bg.RestsFor(r.Changes, r.untilDue), bg.Log(r.Log))
 	return r
 }
 
@@ -91,12 +93,30 @@ func (r *Follower) Hurry(vault ident.CID) {
 	defer r.mu.Unlock()
 	delete(r.due, vault)
 	r.hurried[vault] = true
+	r.Changes.Report()
+}
+
+// untilDue returns how long no vault is due, unless one is hurried or gets its first shard.
+func (r *Follower) untilDue() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.noneDue {
+		return 0
+	}
+	now, wait := r.Now(), lookVaultMax
+	for _, due := range r.due {
+		wait = min(wait, due.Sub(now))
+	}
+	return wait
 }
 
 // runOnce looks at every vault that is due: members that are silent keep only their own vaults
 // waiting.
 func (r *Follower) runOnce(ctx context.Context) error {
 	vaults, err := r.dueVaults(ctx)
+	r.mu.Lock()
+	r.noneDue = err == nil && len(vaults) == 0
+	r.mu.Unlock()
 	if err != nil || len(vaults) == 0 {
 		return nil // a paused volume: nothing leaves it
 	}

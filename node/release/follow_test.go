@@ -427,6 +427,11 @@ func TestWhenVaultsAreLookedAt(t *testing.T) {
 	if err != nil || len(due) != 0 {
 		t.Errorf("due at once: %v, %v", due, err)
 	}
+	busy := f.untilDue()
+	must(t, f.runOnce(t.Context()))
+	if rest, want := f.untilDue(), f.due[b.Vault.ID()].Sub(b.Clock.Now()); busy != 0 || rest != want {
+		t.Errorf("it rests for %v after a look, and then for %v, not %v", busy, rest, want)
+	}
 	f.Hurry(b.Vault.ID())
 	if due, _ := f.dueVaults(t.Context()); len(due) != 1 {
 		t.Errorf("in a hurry: %v", due)

@@ -35,6 +35,9 @@ func Watch[T any](path string, read func(path string) (T, error), log *slog.Logg
 
 // stat returns nil for what cannot be looked at.
 func (w *Watched[T]) stat() fs.FileInfo {
+	if w.path == "" {
+		return nil
+	}
 	info, err := os.Stat(w.path)
 	if err != nil {
 		return nil

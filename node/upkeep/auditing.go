@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bg"
+	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -56,6 +57,7 @@ type AuditorConfig struct {
 
 	Known   members.KnownPeers    // nil if events start no work
 	OnEvent func(vault ident.CID) // called before and after the audit that follows an event
+	Partial func() partial.Drain  // what this node announces; may be nil
 
 	Steward *Steward              // nil if returns and requests start no work
 	CatchUp func(vault ident.CID) // called for a request; needed with Steward

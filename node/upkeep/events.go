@@ -103,8 +103,8 @@ func (a *Auditor) followAll(ctx context.Context) error {
 func (a *Auditor) followEvents(ctx context.Context) error {
 	own := p2p.Node{Certificate: a.Policy.Certificate(), Seen: time.Now()}
 	own.State, _ = a.Policy.Announced()
-	if a.Steward != nil {
-		own.Partial = a.Steward.Directory.Self().Partial
+	if a.Partial != nil {
+		own.Partial = a.Partial()
 	}
 	if err := a.hurryVaultsOf(ctx, a.events.changed(append(a.Known(), own))); err != nil {
 		return volume.IgnorePaused(err)

@@ -110,7 +110,7 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 		return err
 	}
 	p.room = v.roomIn(dir)
-	p.Book.Doubt, p.Book.Room = v.Doubt, p.room.forBook()
+	p.Book.Doubt, p.Book.Room, p.Book.Changes = v.Doubt, p.room.forBook(), v.Changes
 	p.Member, err = v.openMember(dir, p.room.forLedgers(member.Config{
 		Dir: filepath.Join(dir, settings.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
 		Doubt: v.Doubt, BySource: p.Book.BySource, Ordered: v.Ordered,

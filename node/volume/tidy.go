@@ -51,6 +51,26 @@ func (v *Volume) WriteBook(ctx context.Context) error {
 	return v.useIfPresent(ctx, func(p *Stores) error { return p.Book.Flush() })
 }
 
+// IsBookWritten reports whether the volume is there, and WriteBook has nothing to do.
+func (v *Volume) IsBookWritten() bool {
+	p := v.present()
+	return p != nil && p.Book.IsFlushed()
+}
+
+// LogsAreSettled reports whether the volume is there, and has no log that a commit may still change.
+func (v *Volume) LogsAreSettled() bool {
+	p := v.present()
+	return p != nil && len(p.Logs.Vaults()) == 0
+}
+
+// present returns the stores, or nil while they are closed. They may be closed at any time, so the caller reads only
+// their memory.
+func (v *Volume) present() *Stores {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.parts
+}
+
 // Reconcile makes the book agree with the shelf. A paused volume is no error.
 func (v *Volume) Reconcile(ctx context.Context) error {
 	return v.useIfPresent(ctx, func(p *Stores) error { return p.Reconcile(ctx) })

@@ -63,6 +63,8 @@ type Config struct {
 
 	Stopwatch func() time.Time // measures how long a gateway has been silent; nil: the system's monotonic clock
 
+	Changes *bg.Changes // is told when shard records or logs change, and when the volume is back
+
 	OnResume       func()              // the main volume is available again
 	OnDisksChanged func()              // another volume has appeared or was removed
 	OnLost         func()              // a shard's file has vanished; there may be more
@@ -228,6 +230,7 @@ func (v *Volume) resume(p *Stores) error {
 	v.parts, v.why = p, nil
 	v.mu.Unlock()
 	v.Log.Info("volume is back")
+	v.Changes.Report()
 	notify(v.OnResume)
 	return nil
 }

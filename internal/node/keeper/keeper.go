@@ -23,6 +23,7 @@ type Config struct {
 	Dir     string // the node's folder, which the caller has locked
 	Speaker network.Speaker
 	About   func(ctx context.Context) networkrpc.About
+	Changes *bg.Changes // is told of a new list; may be nil
 	Now     func() time.Time
 	Log     *slog.Logger
 }
@@ -127,6 +128,7 @@ func (k *Keeper) save(s state) error {
 func (k *Keeper) publish(l *network.List) {
 	if k.list.Swap(l) != l {
 		k.rounds.Trigger()
+		k.config.Changes.Report()
 	}
 }
 

@@ -123,6 +123,7 @@ func (k *Keeper) fetchLost(ctx context.Context) bool {
 		}
 		if p, ok := l.OfNode(k.config.Speaker.Node.Public()); ok && p.Key == k.config.Speaker.Operator {
 			k.list.Store(l) // the first round saves it
+			k.config.Changes.Report()
 			k.config.Log.Info("fetched the list of participants again", "network", l.ID())
 			return true
 		}

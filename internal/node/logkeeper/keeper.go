@@ -75,6 +75,14 @@ func (k *Keeper) with(vault ident.CID, f func(s *state)) {
 	f(k.vaults[vault])
 }
 
+// IsIdle reports whether Cover and HandOver have nothing to do until the volume reports a change.
+func (k *Keeper) IsIdle() bool {
+	settled := k.Volume.LogsAreSettled()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return settled && len(k.vaults) == 0
+}
+
 // each calls f for the vaults with logs that need care. What fails is logged, and tried again by a later call.
 func (k *Keeper) each(ctx context.Context, failure string, level slog.Level, f func(ctx context.Context, vault ident.CID) error) error {
 	var vaults []ident.CID
