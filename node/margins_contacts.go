@@ -59,7 +59,7 @@ func (c contacts) findings() (f margin.Findings) {
 			audited[h.Node] = h.Shards > 0 && c.now.Sub(h.Asked) < c.grace // an empty disk passes an audit of nothing
 			continue
 		}
-		audited[h.Node] = true
+		audited[h.Node] = h.Shards > 0
 	}
 	hasSettled := c.now.Sub(c.started) >= min(c.grace, aloneFor) // the network may come up after the node
 	for _, h := range c.unreached() {

@@ -96,6 +96,7 @@ func (a *Auditor) vault(ctx context.Context, b *Board, v Vault) error {
 	for _, w := range visits {
 		errs = append(errs, w.enter(b))
 	}
+	a.askShardless(ctx, b, v, nodes)
 	return errors.Join(errs...)
 }
 

@@ -50,6 +50,9 @@ func (b *Board) judge(at place, vetting Vetting) Holder {
 		Unrecorded: v.unrecorded,
 	}
 	state, since := r.state(now, b.rules.RepairAfter)
+	if v.Shards == 0 && r.hasOutlasted(b.rules.RepairAfter, now) {
+		state = ledger.HolderGone
+	}
 	if state == ledger.HolderGone { // also if it has just answered
 		h.Down = max(h.Down, b.rules.RepairAfter)
 	}

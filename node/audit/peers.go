@@ -14,9 +14,10 @@ import (
 // Vault is a vault whose holders are audited, as the auditor's own ledger knows it.
 type Vault struct {
 	ID      ident.CID
-	Members int          // of the charter in force
-	Head    ident.CID    // names the heads of all lanes that are known
-	Map     *custody.Map // who holds what; not changed any more
+	Members int               // of the charter in force
+	Voters  []ident.PublicKey // the nodes of these members
+	Head    ident.CID         // names the heads of all lanes that are known
+	Map     *custody.Map      // who holds what; not changed any more
 
 	// Shard returns CID and size of a shard's payload, from the segment's descriptor.
 	Shard func(s custody.Shard) (payload ident.CID, size int64, err error)

@@ -201,6 +201,9 @@ func (a *Auditor) vault(p *volume.Stores, id ident.CID) (v audit.Vault, member b
 		return v, false, nil
 	}
 	v = audit.Vault{ID: id, Members: len(charter.Members), Shard: func(s custody.Shard) (ident.CID, int64, error) { return payloadOf(p, id, s) }}
+	for _, m := range charter.Members {
+		v.Voters = append(v.Voters, m.Node)
+	}
 	if v.Map, err = p.Member.Custody(id); err != nil {
 		return v, true, err
 	}
