@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/cmd/holdfast/internal/app/site"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/relocate"
 	"holdfast/node/policy"
@@ -31,6 +33,7 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 	if err := policy.Resume(m.dir); err != nil {
 		return err
 	}
+	m.unpackPass(a)
 	result, verdict := moveMessage{Stage: "arrived", Dir: m.dir, Next: a.Hints.Complete("holdfast node run")}, "the node has moved here"
 	if !m.noService {
 		service, err := thisnode.StartService(ctx, a, m.dir)
@@ -43,6 +46,22 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 		"to check every byte of the shards on the new disks: holdfast node scrub --now",
 		"the old machine still has the node's keys; erase it once the node is healthy, and you have saved its operator key and vaults")
 	return nil
+}
+
+// unpackPass only warns, because the node runs without a pass.
+func (m *moveFlags) unpackPass(a *cli.App) {
+	h, err := cli.Home()
+	if err != nil {
+		return
+	}
+	switch network, err := (site.Site{Home: h.Dir, Dir: m.dir}).UnpackPass(); {
+	case errors.Is(err, pass.ErrOtherPass):
+		a.Say("%v, and keeps that place for its own vaults", err)
+	case err != nil:
+		a.Warn("this machine has not taken the old one's place in the network, which it needs to make a vault; mend the cause, and run this command again: %v", err)
+	case network != "":
+		a.Say("this machine now has the old one's place in network %s", network)
+	}
 }
 
 // fitAddresses gives the node the addresses that were typed, or else keeps what works on this machine.

@@ -85,6 +85,11 @@ func (m *moveFlags) send(ctx context.Context, a *cli.App, t moveTarget, link mov
 	if err != nil || !m.out {
 		return first, err
 	}
+	if h, homeless := cli.Home(); homeless == nil {
+		if err := (site.Site{Home: h.Dir, Dir: m.dir}).PackPass(); err != nil {
+			a.Warn("this machine's pass for the network stays here, so the new one cannot make a vault without an invitation: %v", err)
+		}
+	}
 	if err := sender.Check(ctx); err != nil {
 		return first, err
 	}

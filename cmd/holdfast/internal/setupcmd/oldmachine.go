@@ -10,6 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/node/keeper"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -70,7 +72,7 @@ func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
 		s.todo("revoke", "If the machine "+machineText(d)+" is lost or replaced, revoke it. Its backups stay:",
 			"holdfast vault device revoke "+d.Grant.Device.String()+" --phrase-file KIT")
 	}
-	s.tellOldNode(v.Charter())
+	s.tellOldNode(v)
 }
 
 func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref string) {
@@ -100,11 +102,16 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 	}
 }
 
-// tellOldNode speaks of the old machine's other role: revoking a device does nothing about a node.
-func (s *session) tellOldNode(c ledger.Charter) {
+// tellOldNode speaks of the old machine's other role: revoking a device does nothing about a node. A node that
+// answers is never called gone, since it may have moved.
+func (s *session) tellOldNode(v *vault.Session) {
 	const replace = "holdfast vault change --follow-network --phrase-file KIT"
 	former, known := setup.FormerSelves(s.home)
+	c, answering := v.Charter(), setup.Answering(v)
 	for _, p := range former {
+		if slices.Contains(answering, p.Key) {
+			continue
+		}
 		remove := "holdfast network remove " + p.Fingerprint()
 		if slices.ContainsFunc(c.Members, func(m ledger.Member) bool { return m.Operator == p.Key }) {
 			s.todo("old_node", "The old machine also ran a node of your vault. If that node is gone, "+
@@ -114,8 +121,12 @@ func (s *session) tellOldNode(c ledger.Charter) {
 				". If it is gone, ask the operators to run:", remove)
 		}
 	}
-	if !known {
-		s.todo("old_node", "If the old machine also ran a node, that node is gone too, and every vault on it has a smaller margin. "+
+	switch hasNode := keeper.Closed(nodehost.DefaultDir()); {
+	case known || hasNode:
+	case len(answering) >= c.Operators():
+		s.todo("old_node", "All operators of your vault answer. If the old machine ran a node that has not moved, tell them that it is gone.")
+	default:
+		s.todo("old_node", "If the old machine also ran a node that has not moved, that node is gone too, and every vault on it has a smaller margin. "+
 			"Ask an operator for a new invitation, and have the operators remove the old machine. "+
 			"Then join, and replace the node in your vault:", "holdfast network join CODE --offer SIZE", replace)
 	}

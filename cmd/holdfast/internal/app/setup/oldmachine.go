@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
 	"holdfast/ledger"
@@ -51,4 +52,19 @@ func FormerSelves(h local.Home) (former []network.Participant, known bool) {
 	}
 	self, known := n.List.Participant(n.Self)
 	return slices.DeleteFunc(n.List.Named(self.Name), func(p network.Participant) bool { return p.Key == n.Self }), known
+}
+
+// Answering returns the vault's operators that have a node which has answered in this session. Of a member, only the
+// node with its vote counts.
+func Answering(v *vault.Session) (operators []ident.PublicKey) {
+	ch := v.Charter()
+	for _, n := range v.Host.Known() {
+		c := n.Certificate
+		m, isMember := ch.Member(c.Operator)
+		counts := !isMember || m.Node == c.Node
+		if counts && !n.Seen.IsZero() && ch.Admits(c.Operator) && !slices.Contains(operators, c.Operator) {
+			operators = append(operators, c.Operator)
+		}
+	}
+	return operators
 }
