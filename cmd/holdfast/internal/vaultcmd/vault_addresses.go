@@ -2,11 +2,14 @@ package vaultcmd
 
 import (
 	"context"
+	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/keptkit"
+	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/replica"
@@ -49,12 +52,8 @@ func presentAddresses(ctx context.Context, a *cli.App, kit local.Kit) []string {
 
 // noteAddresses takes the owner's word that the paper has the members' present addresses, if status asks for them.
 func noteAddresses(ctx context.Context, a *cli.App, h local.Home, p local.Profile) error {
-	if chain, err := replica.KnownCharters(h, p); err == nil {
-		for _, m := range chain.Current().Members {
-			if _, isSeat := seats.ParseZone(m.Zone); isSeat {
-				return nil
-			}
-		}
+	if chain, err := replica.KnownCharters(h, p); err == nil && hasSeats(chain.Current()) {
+		return nil
 	}
 	rep, err := reachFromHere(ctx, a, h, p.Vault)
 	if err != nil {
@@ -67,4 +66,31 @@ func noteAddresses(ctx context.Context, a *cli.App, h local.Home, p local.Profil
 		a.Say("noted: your paper names %s", address)
 	}
 	return keptkit.NoteAddresses(h, p.Vault, better)
+}
+
+// hasSeats reports whether a store of one's own is among the members. The kit then names its disks.
+func hasSeats(ch ledger.Charter) bool {
+	return slices.ContainsFunc(ch.Members, func(m ledger.Member) bool {
+		_, isSeat := seats.ParseZone(m.Zone)
+		return isSeat
+	})
+}
+
+// noteKit notes what the kit says with which this machine has joined, and warns if its addresses are outdated.
+func noteKit(ctx context.Context, a *cli.App, h local.Home, kit local.Kit, ch ledger.Charter) {
+	if !kit.Vault.Defined() {
+		return
+	}
+	_ = keptkit.NotePaper(h, kit) // otherwise status takes the present addresses for those of the paper
+	if len(kit.Bootstrap) == 0 || hasSeats(ch) {
+		return
+	}
+	rep, err := reachFromHere(ctx, a, h, ch.ID())
+	if err != nil {
+		return // status compares them again
+	}
+	defer rep.Close()
+	for _, c := range health.OfEntrances(keptkit.EntrancesOf(rep)) {
+		a.Warn("%s; %s", c.Subject, c.Next)
+	}
 }
