@@ -42,6 +42,7 @@ type copier struct {
 	top   string // the folder of the volume that is being copied
 	buf   []byte
 	names map[uint64]int // by inode, of the volume's files that have several
+	live  bool           // the volumes' node may run; see ExportTo
 	Copied
 }
 
@@ -52,11 +53,21 @@ type copier struct {
 // but for bad blocks that the map does not have. The node's keys are not copied, nor is anything behind a link,
 // or what OpenWhole refuses. Zeros take no space in a copy. When it returns nil, the copies survive a crash.
 func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copied, error) {
-	c := copier{set: s, buf: make([]byte, 1<<20)}
+	return (&copier{set: s}).all(ctx, dir, vaults)
+}
+
+// ExportTo is CopyTo for an operator who hands the copy to others, and whose node may run. It leaves out the node's
+// databases, which tell of other vaults. A repeated call adds to the same copy, and renews files that have grown.
+func (s *Set) ExportTo(ctx context.Context, dir string, vaults []ident.CID) (Copied, error) {
+	return (&copier{set: s, live: true}).all(ctx, dir, vaults)
+}
+
+func (c *copier) all(ctx context.Context, dir string, vaults []ident.CID) (Copied, error) {
+	c.buf = make([]byte, 1<<20)
 	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return c.Copied, fmt.Errorf("copy the disks: %w", err)
 	}
-	for _, v := range s.Volumes {
+	for _, v := range c.set.Volumes {
 		if v.isCopyIn(dir) {
 			continue
 		}
@@ -71,12 +82,20 @@ func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copie
 // and copies of one disk at two paths.
 func (c *copier) nameOf(v *Volume) string {
 	marker, _ := c.set.ReadFile(filepath.Join(v.Dir, disk.MarkerName), maxMarker) // the path alone must do then
-	for _, path := range []string{v.Book(), v.Votes()} {
+	for _, path := range c.databases(v) {
 		if info, err := os.Stat(path); err == nil {
 			marker = fmt.Append(marker, info.Size(), info.ModTime().Unix())
 		}
 	}
 	return ident.SumRaw(append(marker, v.Dir...)).Hex()[:copyNameLength]
+}
+
+// databases returns those of a volume that are copied.
+func (c *copier) databases(v *Volume) []string {
+	if c.live {
+		return nil
+	}
+	return []string{v.Book(), v.Votes()}
 }
 
 // isCopyIn reports whether CopyTo has made the volume in a folder.
@@ -109,7 +128,10 @@ func (c *copier) marked(ctx context.Context, v *Volume, to string, vaults []iden
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
 	copyOf := &Volume{Dir: to}
 	c.top, c.names = v.Dir, map[uint64]int{}
-	files := [][2]string{{filepath.Join(v.Dir, disk.MarkerName), filepath.Join(to, disk.MarkerName)}, {v.Votes(), copyOf.Votes()}, {v.Book(), copyOf.Book()}}
+	files := [][2]string{{filepath.Join(v.Dir, disk.MarkerName), filepath.Join(to, disk.MarkerName)}}
+	if !c.live {
+		files = append(files, [2]string{v.Votes(), copyOf.Votes()}, [2]string{v.Book(), copyOf.Book()})
+	}
 	for _, id := range vaults {
 		for _, folder := range []string{"charter", "entry", "release", "request", pack.Dir, "placement"} {
 			if err := c.folder(ctx, filepath.Join(v.Ledger(id), folder), filepath.Join(copyOf.Ledger(id), folder)); err != nil {
@@ -210,6 +232,15 @@ func (c *copier) repeated(path string) bool {
 	return c.names[inode] > maxCopies
 }
 
+// hasGrown reports whether a running node has added to a file since it was copied, as it does to an open log.
+func (c *copier) hasGrown(path string, copied int64) bool {
+	if !c.live {
+		return false
+	}
+	info, err := os.Lstat(path)
+	return err == nil && info.Size() > copied
+}
+
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
@@ -230,7 +261,7 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 		return nil
 	}
 	info, err := os.Lstat(to)
-	copied := err == nil && info.Size() > 0
+	copied := err == nil && info.Size() > 0 && !c.hasGrown(from, info.Size())
 	if copied && !exists(to+holesSuffix) {
 		c.Skipped++
 		return nil

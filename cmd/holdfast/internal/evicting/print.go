@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
 	"holdfast/internal/margin"
 	"holdfast/internal/node/evict"
 )
@@ -41,16 +42,19 @@ func (evictionMessage) MessageType() string { return "node_evict" }
 
 func dateText(t time.Time) string { return t.Local().Format(time.DateOnly) }
 
-func (e *evictCommand) printFacts(o evict.Outcome) {
+func (e *evictCommand) printFacts(vault ident.CID, o evict.Outcome) {
 	f := o.Facts
 	if e.JSON {
 		e.Emit(evictFactsMessage{
-			Vault: e.vault.String(), Bytes: f.Stored, LastBackup: cli.TimeIfSet(f.LastBackup), Held: f.Held, Strict: f.Strict,
+			Vault: vault.String(), Bytes: f.Stored, LastBackup: cli.TimeIfSet(f.LastBackup), Held: f.Held, Strict: f.Strict,
 			HeldUntil: cli.TimeIfSet(f.HeldUntil), Unread: f.Unread, Silent: prose.ListOf(f.Silent), Before: o.With, After: o.Without,
 		})
 		return
 	}
-	e.printRow("vault", e.vault.String())
+	if vault != e.vaults[0] {
+		e.Printf("\n")
+	}
+	e.printRow("vault", vault.String())
 	e.printRow("stored here", prose.FormatSize(f.Stored))
 	e.printRow("last backup", lastBackupText(f, o.Now))
 	e.printRow("holds", holdsText(f))
@@ -130,28 +134,51 @@ func stageText(r evict.Record, now time.Time) string {
 	return "the eviction is withdrawn; the node restores what its trash has of the vault"
 }
 
+// printStages ends with one next command for all vaults that are at the same stage.
+func (e *evictCommand) printStages(all []evict.Outcome) {
+	var due, noticed, evicted []ident.CID
+	for _, o := range all {
+		switch r := o.Record; {
+		case r.Stage == evict.StageNotice && r.Due(o.Now):
+			due = append(due, r.Vault)
+		case r.Stage == evict.StageNotice:
+			noticed = append(noticed, r.Vault)
+		case r.Evicted():
+			evicted = append(evicted, r.Vault)
+		}
+		e.printStage(o)
+	}
+	if e.JSON {
+		return
+	}
+	if len(due) > 0 {
+		e.Printf("next: %s\n", e.again(" --confirm", due...))
+	}
+	if len(noticed) > 0 {
+		e.Printf("next: keep the node running, and after that day run:\n  %s\n", e.again(" --confirm", noticed...))
+	}
+	if len(evicted) > 0 {
+		e.Printf("to take the vault%s again:\n  %s\n", prose.Mark(len(evicted) > 1, "s"), e.again(" --cancel", evicted...))
+	}
+}
+
 func (e *evictCommand) printStage(o evict.Outcome) {
 	r := o.Record
 	if e.JSON {
 		e.Emit(stageMessage(r, o.Untold))
 		return
 	}
+	if len(e.vaults) > 1 {
+		e.Printf("vault %s\n", r.Vault)
+	}
 	e.PrintSentence(stageText(r, o.Now))
 	if len(o.Untold) > 0 && r.Stands() {
 		e.Warn("not told yet: %s; the node keeps trying, but members before version 1.4 cannot be told, so tell them yourself", prose.Some(o.Untold))
 	}
-	switch {
-	case r.Stage == evict.StageNotice && r.Due(o.Now):
-		e.Printf("next: %s\n", e.again(" --confirm"))
-	case r.Stage == evict.StageNotice:
-		e.Printf("next: keep the node running, and after that day run:\n  %s\n", e.again(" --confirm"))
-	case r.Evicted():
-		e.Printf("to take the vault again:\n  %s\n", e.again(" --cancel"))
-	}
 }
 
 func (e *evictCommand) list(ctx context.Context) error {
-	o, err := e.order(ctx, evict.List)
+	o, err := e.order(ctx, evict.List, ident.CID{})
 	if err != nil {
 		return err
 	}
@@ -177,7 +204,7 @@ func (e *evictCommand) list(ctx context.Context) error {
 		show(m, heardText(r))
 	}
 	if listed == 0 {
-		e.Say("no vault is being evicted; list the vaults with holdfast node usage%s", e.dirFlag())
+		e.Say("no vault is being evicted; list the vaults with holdfast node usage%s", dirFlag(e.dir))
 	}
 	return nil
 }

@@ -176,6 +176,10 @@ func (r *leaveReport) overdue(ctx context.Context, d drain.Status) []string {
 	lines := []string{"the notice ended on " + typed.FormatTime(ends) + "; if you switch the node off all the same:"}
 	for _, l := range leaving.Losses(ctx, r.dir, waits) {
 		lines = append(lines, "  "+vaultName(l.ID, r.owners)+" "+lossText(l))
+		isLastReserve := l.Harm == leaving.Margin && l.Spare == 0
+		if isLastReserve || l.Harm == leaving.Data || l.Harm == leaving.Unknown {
+			lines = append(lines, "    to keep its encrypted shards on another disk: holdfast node export "+l.ID+r.dirFlag+" --to FOLDER")
+		}
 	}
 	return append(lines, "tell the owners; then, to go without them: holdfast node leave"+r.dirFlag+" --without "+strings.Join(vaults, " --without "))
 }
