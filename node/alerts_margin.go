@@ -63,8 +63,14 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	one.Text += prose.Mark(len(down) > 0, "; down: "+prose.Some(down)) + prose.Mark(len(leaving) > 0, "; leaving: "+prose.Some(leaving)) +
 		prose.Mark(len(voteless) > 0, "; without votes: "+prose.Some(voteless)) + prose.Mark(len(worst.lost) == 0, "; spare data stays missing")
 	one.Hint = "tell the vault's owner" + prose.Mark(worst.owner != "", ", "+worst.owner+",") + " to run " + worst.Mend.Command()
-	if len(down) > 0 && worst.Mend != margin.Renew {
+	if worst.Mend == margin.Renew {
+		one.Hint = unlessSuperseded(vaults) + one.Hint
+	} else if len(down) > 0 {
 		one.Hint = "if what is down does not come back, " + one.Hint
+	}
+	if worst.BackupsStopAfter == 0 || worst.DataGoneAfter <= 1 {
+		one.Hint += "; if the owner is silent, each remaining holder can copy its encrypted shards to another disk, for a later recovery: " +
+			"holdfast node export " + vaults[0].Vault + " --to FOLDER --dir DIR"
 	}
 	if worst.BackupsStopAfter == 0 {
 		one.Hint += "; if the vault is abandoned, free its space: holdfast node evict " + vaults[0].Vault + " --dir DIR"

@@ -42,7 +42,8 @@ func (n *Node) lonely(s Status) []Alert {
 	}
 	hint := hintCutOff
 	if len(n.othersBootstrap()) > 0 {
-		hint = "run holdfast node doctor --dir DIR to find the cause"
+		hint = "run holdfast node doctor --dir DIR to find the cause; if the others have new addresses, " +
+			"run \"node address\" on one of them, and paste its line into holdfast network mend --dir DIR"
 	}
 	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: hint}}
 }

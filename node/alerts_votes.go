@@ -7,13 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/format/prose"
+	"holdfast/ledger"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 )
 
 // addVoters adds to vaults whose members have lost their votes which ones.
-func addVoters(l *members.LostVotes, p *volume.Stores, vaults []VaultStatus) {
-	lostIn := map[string]*members.VotersStatus{}
+func addVoters(l *members.LostVotes, p *volume.Stores, cert ledger.NodeCertificate, vaults []VaultStatus) {
+	lostIn, outdated := map[string]*members.VotersStatus{}, map[string]bool{}
 	for _, id := range p.Member.All() {
 		ch, err := p.Member.Charter(id)
 		if err != nil {
@@ -22,10 +24,11 @@ func addVoters(l *members.LostVotes, p *volume.Stores, vaults []VaultStatus) {
 		own, lost := p.Member.VotesLost(id)
 		if v := l.Status(ch, own.Operator, lost); len(v.Lost) > 0 {
 			lostIn[id.String()] = &v
+			outdated[id.String()] = lost && ch.Number > 1 && ch.Created > cert.Issued
 		}
 	}
 	for i := range vaults {
-		vaults[i].Voters = lostIn[vaults[i].Vault]
+		vaults[i].Voters, vaults[i].mayBeSuperseded = lostIn[vaults[i].Vault], outdated[vaults[i].Vault]
 	}
 }
 
@@ -69,6 +72,9 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 	if worst.Report != nil && worst.LacksQuorum() {
 		one.Hint = "too few operators answer for new vote keys; tell the vault's owner to run holdfast status"
 	}
+	if name == thisNode {
+		one.Hint = unlessSuperseded(vaults) + one.Hint
+	}
 	one.Text += fmt.Sprintf(": %d of %d operators of vault %s have lost their votes (%s), and ",
 		len(v.Lost), v.Members, worst.Vault, strings.Join(v.Lost, ", "))
 	if v.MayLose() < 0 {
@@ -80,6 +86,13 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 		one.Severity = Critical
 	}
 	return one
+}
+
+// unlessSuperseded begins a hint that renews votes, because a renewal could hand them back to a server that was replaced.
+func unlessSuperseded(vaults []VaultStatus) string {
+	return prose.Mark(slices.ContainsFunc(vaults, func(v VaultStatus) bool { return v.mayBeSuperseded }),
+		"if this server was rebuilt from its saved keys on another machine, that one has the votes, "+
+			"so stop this one for good: holdfast node service remove --dir DIR; otherwise ")
 }
 
 // examineVotes finds what its alerts say, and nothing where no member has lost its votes.

@@ -132,6 +132,10 @@ type VaultStatus struct {
 
 	*margin.Report              // of a member: by its own audits
 	losses         *vaultMargin // behind Report
+
+	// mayBeSuperseded says that the charter is newer than this node's certificate, and has a vote key that the node
+	// cannot use. A rebuilt copy of the node may have made that key.
+	mayBeSuperseded bool
 }
 
 // CustodyStatus is how safe a member believes the segments of a vault to be: by who
@@ -242,7 +246,7 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		s.Vaults = n.safety.vaults(p, n.policy, n.marginOf)
 		s.largest = n.policy.LargestUser(ctx, p)
 		s.Limits = limitsOf(p, s.Vaults)
-		addVoters(&n.lostVotes, p, s.Vaults)
+		addVoters(&n.lostVotes, p, n.keys.Cert, s.Vaults)
 		addVersions(p, s.Vaults)
 		s.IllCoded = upkeep.IllCoded(p)
 		s.Repair.IllCoded = int64(len(s.IllCoded))

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -27,6 +28,10 @@ type Server struct {
 	Address  string `json:",omitzero"` // the host and port at which it was last known
 	Votes    bool   `json:",omitzero"` // it is a member
 	Lasting  bool   `json:",omitzero"` // the members have missed it for longer than the grace
+
+	Announced bool `json:",omitzero"` // it has announced this absence, as for a move, and the grace has not passed
+
+	answers bool // it only lacks a volume besides the main one
 }
 
 // servers is what a status has found of the nodes that vote or hold shards.
@@ -34,6 +39,7 @@ type servers struct {
 	down         []Server
 	now, lasting margin.Losses // without single shards
 	sound        []string      // the members that answer, and stay
+	outdated     []string      // the members without votes whose certificates are older than the charter
 }
 
 // noteServers needs the holders' answers.
@@ -47,6 +53,9 @@ func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
 		names[a.Member.Node] = a.Member.Name
 		if slices.ContainsFunc(st.Voters.Lost, func(m replica.LostMember) bool { return m.Operator == a.Member.Operator }) {
 			s.now.Voteless, isDown[a.Member.Node] = append(s.now.Voteless, a.Member.Node), false
+			if errors.Is(a.Err, ledger.ErrNotMember) && insp.predatesCharter(a.Member.Node) {
+				s.outdated = append(s.outdated, a.Member.Name)
+			}
 		} else if a.Err != nil {
 			isDown[a.Member.Node] = true
 		}
@@ -61,7 +70,12 @@ func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
 		lasting := hasLasted(reports, node, insp.holders.MinAuditors(), st.Asked)
 		switch {
 		case isDown[node]:
-			s.now.Down, s.down = append(s.now.Down, node), append(s.down, Server{names[node], hosts[node], votes, lasting})
+			audited, _ := holders.Audited(reports, node, insp.holders.MinAuditors())
+			server := Server{
+				Operator: names[node], Address: hosts[node], Votes: votes, Lasting: lasting, Announced: audited.State == ledger.HolderAway && !lasting,
+				answers: slices.ContainsFunc(st.Holders, func(h HolderStatus) bool { return h.Node == node && h.lacksVolume }),
+			}
+			s.now.Down, s.down = append(s.now.Down, node), append(s.down, server)
 			if lasting {
 				s.lasting.Down = append(s.lasting.Down, node)
 			}
@@ -76,6 +90,15 @@ func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
 	}
 	s.lasting.Voteless = s.now.Voteless
 	slices.SortStableFunc(s.down, func(a, b Server) int { return strings.Compare(a.Operator, b.Operator) })
+}
+
+// predatesCharter reports whether the rules have changed since a node got the certificate that it shows. A node that
+// was rebuilt has a new certificate, so one that has an old one and another vote key may be the server that it replaced.
+func (insp *Inspector) predatesCharter(node ident.PublicKey) bool {
+	ch := insp.Charter()
+	return ch.Number > 1 && slices.ContainsFunc(insp.Host.Known(), func(n p2p.Node) bool {
+		return nodeOf(n) == node && n.Certificate.Issued < ch.Created
+	})
 }
 
 // hasLasted reports whether the members' audits have missed a node, or seen it drain, for longer than the grace.
@@ -100,6 +123,18 @@ func (st Status) Down() []Server { return st.servers.down }
 // downOf lists the servers of some operators that do not serve.
 func (st Status) downOf(operators []string) []Server {
 	return slices.DeleteFunc(slices.Clone(st.Down()), func(s Server) bool { return !slices.Contains(operators, s.Operator) })
+}
+
+// LackingVolumes names the operators whose nodes all answer, although one of them lacks a volume.
+func (st Status) LackingVolumes() []string {
+	return st.namesOf(func(h HolderStatus) bool {
+		return h.lacksVolume && !slices.ContainsFunc(st.downOf([]string{h.Name}), func(s Server) bool { return !s.answers })
+	})
+}
+
+// partialOf is LackingVolumes for some operators.
+func (st Status) partialOf(operators []string) []string {
+	return slices.DeleteFunc(st.LackingVolumes(), func(name string) bool { return !slices.Contains(operators, name) })
 }
 
 // CountLosses returns after how many more losses backups stop and the data is gone. It counts the nodes of the
@@ -136,7 +171,7 @@ func (st Status) replacement(operators []string) Step {
 			!slices.ContainsFunc(st.charter.Members, func(m ledger.Member) bool { return m.Name == name })
 		return hasNoSeat || slices.Contains(st.servers.sound, name)
 	}
-	step := Step{Kind: StepReplace, Names: operators, Servers: down, Irreplaceable: st.irreplaceable}
+	step := Step{Kind: StepReplace, Names: operators, Servers: down, Partial: st.partialOf(operators), Irreplaceable: st.irreplaceable}
 	if i := slices.IndexFunc(operators, func(name string) bool { return !keepsSeat(name) }); i >= 0 {
 		step.Names = slices.Concat(operators[i:i+1], operators[:i], operators[i+1:])
 	} else {

@@ -54,6 +54,8 @@ type Step struct {
 
 	// Servers are those of Names that are down.
 	Servers []Server `json:",omitzero"`
+	// Partial are those of Names whose nodes all answer, but lack a volume.
+	Partial []string `json:",omitzero"`
 	// Folders are those of Names, if all of these are seats of this machine's store.
 	Folders []string `json:",omitzero"`
 	// Full takes the place of Folders for StepMakeRoom.
@@ -64,6 +66,8 @@ type Step struct {
 	Voteless []string `json:",omitzero"`
 	// ThenFinish says that an unfinished change will still stop backups when Names are back.
 	ThenFinish bool `json:",omitzero"`
+	// Outdated are those of Voteless that may be servers which were rebuilt elsewhere, and have started again.
+	Outdated []string `json:",omitzero"`
 	// Leads are the copies to name before data is called lost.
 	Leads []holdings.Lead `json:",omitzero"`
 }
@@ -82,7 +86,7 @@ func (st Status) BringBack(silent []string) Step {
 	slices.Sort(s.Relays)
 	s.Relays = slices.Compact(s.Relays)
 	s.Names = slices.Concat(s.Relays, slices.DeleteFunc(s.Names, func(name string) bool { return slices.Contains(s.Relays, name) }))
-	s.Servers = st.downOf(s.Names)
+	s.Servers, s.Partial = st.downOf(s.Names), st.partialOf(s.Names)
 	return st.withFolders(s)
 }
 
@@ -173,7 +177,7 @@ func (st Status) NextForVotes(standing poll.Standing) Step {
 	case len(silent) > 0 && !v.Accept() && (v.MayLose() >= 0 || v.Able < rescuers):
 		return st.BringBack(silent)
 	}
-	return Step{Kind: StepRenewVotes, Voteless: voteless}
+	return Step{Kind: StepRenewVotes, Voteless: voteless, Outdated: st.servers.outdated}
 }
 
 // NextForShards returns what brings missing shards back.

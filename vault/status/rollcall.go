@@ -32,7 +32,10 @@ type roll struct {
 	unshown int             // and those that it has not shown, of shards that its inventory lists
 	skipped int             // and those that it was too busy for
 	partial bool            // one of its volumes is away, or it has not said where its inventory differs
-	err     error           // why nothing is known of it now; nil if it has answered
+
+	lacksVolume bool // it has its main volume, and another one is away
+
+	err error // why nothing is known of it now; nil if it has answered
 
 	challenges []shardrpc.Challenge
 }
@@ -155,7 +158,8 @@ func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, wa
 	}
 	// It lists the shards of a volume that is away, but cannot deny one that does not exist.
 	_, err = c.shelf(r.node).Has(short, []shardrpc.Ref{{Segment: c.vault}})
-	r.partial = errors.Is(err, shardrpc.ErrPaused)
+	r.lacksVolume = errors.Is(err, shardrpc.ErrPaused)
+	r.partial = r.lacksVolume
 	long, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
 	for _, bucket := range want.Differ(inv.Buckets) {

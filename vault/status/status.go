@@ -139,6 +139,8 @@ type HolderStatus struct {
 	holder int              // its number in the map
 	lacks  *[]custody.Shard // see lacking; a pointer keeps the type comparable
 	failed bool             // members have found that it has failed as a whole
+
+	lacksVolume bool // it has its main volume, and another one is away
 }
 
 // Whole reports whether every shard of every segment is where it must be. Whether the vault
@@ -320,7 +322,7 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, reports []ledger.Aud
 	h := HolderStatus{
 		Node: r.node, Operator: segments.OperatorOf(insp.Replica, r.node), Name: holders.NodeName(insp.Replica, r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
 		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Skipped: r.skipped, Partial: r.partial, Err: r.err, holder: r.holder,
-		failed: insp.hasFailed(reports, r.node),
+		failed: insp.hasFailed(reports, r.node), lacksVolume: r.lacksVolume,
 	}
 	h.Scant = r.err == nil && (r.scant() || h.failed)
 	judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors())

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/vault/failure"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
+	"holdfast/vault/status"
 )
 
 func (f Facts) ofEnds() (all []concern.Concern) {
@@ -25,6 +26,25 @@ func (f Facts) ofEnds() (all []concern.Concern) {
 		all = append(all, c)
 	}
 	return all
+}
+
+// PlanForEnds returns the remedy for a step that an operator's departure or eviction has caused; nil for any other.
+// Such an operator neither comes back nor gives more space.
+func (f Facts) PlanForEnds(s status.Step) remedy.Plan {
+	asksOperators := slices.Contains([]status.StepKind{status.StepBringBack, status.StepReplace, status.StepAddServer, status.StepMakeRoom}, s.Kind)
+	for _, n := range NoticesOf(f.Ends) {
+		hasEvicted := n[0].Kind == holders.EndEviction && n[0].Over
+		hasEnded := hasEvicted || n[0].Kind == holders.EndDeparture
+		stays := func(name string) bool {
+			return !slices.ContainsFunc(n, func(e holders.End) bool { return e.Name == name })
+		}
+		isOnlyAboutThem := asksOperators && len(s.Names) > 0 && len(s.Servers) == 0 && !slices.ContainsFunc(s.Names, stays)
+		explainsNames, explainsRoom := hasEnded && isOnlyAboutThem, hasEvicted && s.Kind == status.StepMoreSpace
+		if explainsNames || explainsRoom {
+			return remedy.Plan{n.remedy(f.Charter)}
+		}
+	}
+	return nil
 }
 
 // EndNotice is what is said of ends of one kind, the earliest first, that are all over or all ahead.

@@ -39,7 +39,11 @@ func (f Facts) ofOperators() (all []concern.Concern) {
 	}
 	if names := f.troubled(); len(names) > 0 {
 		subject := "not all is well with " + prose.Plural(len(names), "operator") + ": " + prose.Some(names)
-		all = append(all, warning(OperatorTrouble, "", subject, HintVerbose))
+		c := warning(OperatorTrouble, "", subject, HintVerbose)
+		if partial := f.Status.LackingVolumes(); len(partial) > 0 {
+			c = c.With(f.planFor(f.Status.BringBack(partial))...)
+		}
+		all = append(all, c)
 	}
 	for i := range all {
 		all[i] = f.inOwnWords(all[i])

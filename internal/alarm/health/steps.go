@@ -23,6 +23,9 @@ func (f Facts) StepText(s status.Step) string { return f.planFor(s).String() }
 
 // planFor returns the remedies that carry out a step in this vault.
 func (f Facts) planFor(s status.Step) remedy.Plan {
+	if plan := f.PlanForEnds(s); plan != nil {
+		return plan
+	}
 	if plan := f.replacementInNetwork(s); plan != nil {
 		return plan
 	}

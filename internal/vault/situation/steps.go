@@ -2,6 +2,7 @@ package situation
 
 import (
 	"fmt"
+	"slices"
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/remedy"
@@ -23,12 +24,41 @@ func inNetwork(s status.Step) remedy.Plan {
 		return only(MakeRoomOnDisk, "delete other files on the disk with "+prose.Some(s.Full)+", or move to a larger one",
 			remedy.Command{"store", "replace", s.Full[0], "NEW"}, s.Full...)
 	}
+	switch {
+	case s.ThenFinish: // the general words name the command that ends the change
+	case onlyLacksVolumes(s):
+		return remedy.Plan{mountVolume(s.Partial)}
+	case isAnnounced(s):
+		return remedy.Plan{{Kind: KindOf(status.StepBringBack), Names: s.Names,
+			Text: "wait for " + prose.Some(s.Names) + ", whose absence was announced, as for a move; if it lasts, ask the operator"}}
+	}
 	r := remedy.Remedy{Kind: KindOf(s.Kind), Names: s.Names, Destroys: s.Kind == status.StepListLost}
 	r.Text, r.Command = wordsOf(s)
 	if s.Kind == status.StepReplace && s.Irreplaceable {
 		r.Kind = BringBackOrMove
 	}
 	return remedy.Plan{r}
+}
+
+// isAnnounced reports whether a step is only about servers that have announced their absence.
+func isAnnounced(s status.Step) bool {
+	isUnexplained := func(name string) bool {
+		return !slices.ContainsFunc(s.Servers, func(down status.Server) bool { return down.Operator == name })
+	}
+	return len(s.Servers) > 0 && !slices.ContainsFunc(s.Names, isUnexplained) &&
+		!slices.ContainsFunc(s.Servers, func(down status.Server) bool { return !down.Announced })
+}
+
+func onlyLacksVolumes(s status.Step) bool {
+	return len(s.Partial) > 0 && len(s.Partial) == len(s.Names)
+}
+
+// mountVolume is the remedy for operators whose nodes answer, but lack a volume. Repair waits for that volume.
+func mountVolume(operators []string) remedy.Remedy {
+	return remedy.Remedy{
+		Kind: KindOf(status.StepBringBack), Names: operators, Command: remedy.RemoveVolume("", "NAME").Command,
+		Text: "ask " + prose.Some(operators) + " to mount the volume that holdfast node status names; if its disk is lost, the operator runs",
+	}
 }
 
 // UnlessElsewhere adds to a plan for lost data that the vault's other machines may have copies which are unknown here.
@@ -69,7 +99,8 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepFinishChange:
 		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
 	case status.StepRenewVotes:
-		return "", ChangeVault("--renew")
+		return prose.Mark(len(s.Outdated) > 0, remedy.Here+", unless "+prose.Some(s.Outdated)+
+			" was rebuilt on another machine; in that case its old server has started again, and must be stopped for good"), ChangeVault("--renew")
 	case status.StepReplace:
 		return orReplace(s)
 	case status.StepAddServer:
@@ -115,9 +146,13 @@ func Where(servers []status.Server) string {
 
 // Revive returns the ways to a member that spend no replacement. Its command rebuilds a server from its saved keys.
 func Revive(s status.Step) remedy.Remedy {
+	if onlyLacksVolumes(s) {
+		return mountVolume(s.Partial)
+	}
 	return remedy.Remedy{
 		Kind: KindOf(status.StepBringBack), Names: s.Names, Command: remedy.NewVolume("").Command,
-		Text: bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + remedy.Here,
+		Text: bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + remedy.Here +
+			"; if it then finds no other node, its operator runs holdfast network mend LINE, with a line of holdfast node address from another node",
 	}
 }
 

@@ -110,13 +110,17 @@ func (a *App) byHoldings(c *cobra.Command, err error) error {
 	}
 	switch {
 	case e.Exit == exit.Lost && health.MayHaveCopy(s):
-		if st, _, ok := statusAnew(c.Context(), s); ok {
-			return inCopy(st, err)
+		if f, _, ok := statusAnew(c.Context(), s); ok {
+			return inCopy(f.Status, err)
 		}
 	case e.Exit == exit.Below && !someAreSilent(s):
-		if _, step, ok := statusAnew(c.Context(), s); ok && step.Kind == status.StepMakeRoom {
+		if f, step, ok := statusAnew(c.Context(), s); ok && step.Kind == status.StepMakeRoom {
 			text := e.Message + prose.Mark(len(step.Full) > 0, ": the disk with "+prose.Some(step.Full)+" is full")
-			return exit.WithRemedy(FolderError{text, err}, exit.Below, a.Situation().Plan(step)...)
+			plan := f.PlanForEnds(step)
+			if plan == nil {
+				plan = a.Situation().Plan(step)
+			}
+			return exit.WithRemedy(FolderError{text, err}, exit.Below, plan...)
 		}
 	}
 	return err
@@ -139,23 +143,23 @@ func inCopy(st status.Status, err error) error {
 	return err
 }
 
-// statusAnew opens the vault again, since the command has closed it.
-func statusAnew(ctx context.Context, closed *vault.Session) (_ status.Status, _ status.Step, ok bool) {
+// statusAnew opens the vault again, since the command has closed it. The facts have the charter, the status and the ends.
+func statusAnew(ctx context.Context, closed *vault.Session) (_ health.Facts, _ status.Step, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
 	s, err := vault.Open(ctx, closed.Home, closed.Profile.Name, local.Options{Now: closed.Options.Now})
 	if err != nil {
-		return status.Status{}, status.Step{}, false
+		return health.Facts{}, status.Step{}, false
 	}
 	defer s.Close()
 	standing, err := s.Sync(ctx)
 	if err != nil {
-		return status.Status{}, status.Step{}, false
+		return health.Facts{}, status.Step{}, false
 	}
 	st, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
-		return status.Status{}, status.Step{}, false
+		return health.Facts{}, status.Step{}, false
 	}
 	health.CountCopies(s, &st)
-	return st, st.Next(standing), true
+	return health.Facts{Charter: s.Charter(), Status: st, Ends: s.Ends(ctx)}, st.Next(standing), true
 }

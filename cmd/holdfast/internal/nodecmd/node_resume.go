@@ -1,13 +1,20 @@
 package nodecmd
 
 import (
+	"path/filepath"
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/node/relocate"
+	"holdfast/internal/remedy"
 	"holdfast/node/identity"
+	"holdfast/node/settings"
 	"holdfast/p2p"
+	"holdfast/store/disk"
 )
 
 func nodeResume(a *cli.App) *cobra.Command {
@@ -39,11 +46,14 @@ func nodeResume(a *cli.App) *cobra.Command {
 				return err
 			}
 			warnNewVote(a)
+			warnOfOldMachine(a, dir)
 			if a.JSON {
 				a.Emit(newVolumeMessage{Dir: dir, Node: cert.Node.String(), Serial: cert.Serial})
 				return nil
 			}
 			a.Printf("node %s has a new, empty volume and a new vote key (certificate %d)\n", p2p.PeerID(cert.Node), cert.Serial)
+			a.Say("on a new machine, the node may know only old addresses; run \"node address\" on another node, and give its line " +
+				"to this one: holdfast network mend LINE")
 			a.Say(hintStart)
 			return nil
 		},
@@ -56,4 +66,24 @@ func nodeResume(a *cli.App) *cobra.Command {
 
 func warnNewVote(a *cli.App) {
 	a.Warn("the node has a new vote key, and votes in a vault again only once its owner has run holdfast vault change --renew --phrase-file KIT; ask each owner to do that")
+}
+
+// warnOfOldMachine names what a saved node.toml says of a machine that may be dead.
+func warnOfOldMachine(a *cli.App, dir string) {
+	c, err := settings.ReadConfig(dir)
+	if err != nil {
+		return
+	}
+	for _, v := range c.AllVolumes() {
+		if v.Name == settings.MainVolume {
+			continue
+		}
+		if _, away := disk.ReadMarker(v.Path); away != nil {
+			a.Warn("volume %s is not at %s, and repair waits for it; mount its disk, or, if that is lost too, run: %s",
+				v.Name, v.Path, remedy.RemoveVolume("", v.Name))
+		}
+	}
+	if len(c.Listen) > 0 && len(relocate.FitListen(c.Listen)) == 0 {
+		a.Warn("this machine cannot listen on %s; put its own address into `listen` in %s", strings.Join(c.Listen, ", "), filepath.Join(dir, settings.ConfigName))
+	}
 }

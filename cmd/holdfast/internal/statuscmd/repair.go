@@ -79,7 +79,7 @@ func runRepair(ctx context.Context, a *cli.App, timeout time.Duration) error {
 	}
 	missing, all := r.status.Gaps()
 	if missing > 0 {
-		return r.obstacle()
+		return r.obstacle(ctx)
 	}
 	f := r.status.Findings(r.standing)
 	if f.Deleted || f.Wrong > 0 || f.Doubt != nil {
@@ -174,12 +174,16 @@ func (r *repairing) show(missing, all int64) {
 }
 
 // obstacle is the error for shards that are still missing.
-func (r *repairing) obstacle() error {
+func (r *repairing) obstacle(ctx context.Context) error {
 	s := r.session
 	f := health.Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: r.standing, Status: r.status, Now: r.status.Asked}
 	f.Store, f.Copies = situation.Of(s.Home.Dir, f.Charter), health.CountCopies(s, &f.Status)
 	step := f.Status.NextForGaps(r.standing)
 	code, why, next := exit.Below, "repair cannot go on", f.Store.Plan(step)
+	f.Ends = s.Ends(ctx)
+	if plan := f.PlanForEnds(step); plan != nil {
+		next = plan
+	}
 	switch {
 	case f.Status.Report.LostCount > 0:
 		code, why = exit.OutOfReach, "some data cannot be read now"
@@ -187,6 +191,8 @@ func (r *repairing) obstacle() error {
 		why = r.app.ErrTerms("the nodes have no room for them", "the disks have no room for them")
 	case step.Kind == status.StepStartGateway:
 		why = "only a gateway can complete the newest writes to the buckets"
+	case len(step.Partial) > 0 && len(step.Partial) == len(step.Names) && len(step.Folders) == 0:
+		why = "a volume is missing at " + prose.Some(step.Partial)
 	case step.Kind != status.StepWait && len(f.Silent()) > 0:
 		why = r.app.ErrTerms("there is no answer from "+prose.Some(f.Silent()), f.Store.Holding(f.Silent()...).Cause())
 	case step.Kind == status.StepWait && f.Status.Whole():

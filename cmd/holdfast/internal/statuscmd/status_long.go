@@ -64,7 +64,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	}
 	PrintHolders(a, st)
 	if last != first {
-		a.PrintHint("%s", last)
+		a.PrintHint("%s", forEnds(v.Facts, last))
 	}
 }
 
@@ -76,6 +76,15 @@ func forThisVault(f health.Facts, line string) string {
 	}
 	if general := health.StepText(f.Status.Next(f.Standing)); c.Next != "" && strings.HasSuffix(line, general) {
 		return strings.TrimSuffix(line, general) + c.Next
+	}
+	return line
+}
+
+// forEnds fits the next step of a line to an operator that leaves, or has evicted the vault.
+func forEnds(f health.Facts, line string) string {
+	step := f.Status.Next(f.Standing)
+	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && f.PlanForEnds(step) != nil {
+		return start + f.StepText(step)
 	}
 	return line
 }

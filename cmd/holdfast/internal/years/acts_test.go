@@ -5,6 +5,7 @@ package years
 import (
 	"cmp"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/remedy"
+	"holdfast/node/settings"
 )
 
 // This file holds what the people of the five years do about each remedy.
@@ -92,10 +94,14 @@ func TestThePeopleKnowEveryRemedy(t *testing.T) {
 	clitest.KnowsEveryRemedy(t, slices.Collect(maps.Keys(new(network).reactions())))
 }
 
-// revive rebuilds the dead server if its keys were saved.
+// revive rebuilds the dead server if its keys were saved, and then gives up its other disks.
 func (n *network) revive(_ hint, r remedy.Remedy) *act {
 	s := n.current.server
 	switch {
+	case r.Command == nil && strings.Contains(r.Text, "whose absence was announced"):
+		return &act{}
+	case s != nil && s.node != nil && slices.Equal(r.Command, remedy.RemoveVolume("", "NAME").Command):
+		return &act{do: func() { n.giveUpDeadDisks(s) }}
 	case s == nil || s.node != nil:
 	case len(r.Names) > 0 && r.Names[0] != s.operator:
 		n.fail(advice, "%s is down, and the hint names %s", s.name, r.Names[0])
@@ -103,6 +109,14 @@ func (n *network) revive(_ hint, r remedy.Remedy) *act {
 		return &act{do: func() { n.reviveServer(s) }}
 	}
 	return nil
+}
+
+func (n *network) giveUpDeadDisks(s *server) {
+	for _, v := range must(settings.ReadConfig(s.dir())).AllVolumes() {
+		if _, err := os.Stat(v.Path); v.Name != settings.MainVolume && err != nil {
+			n.do(s.machine, remedy.RemoveVolume("", v.Name).Command...)
+		}
+	}
 }
 
 // serveWithout restarts the gateway without an operator that is gone for good.

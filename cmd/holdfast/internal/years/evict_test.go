@@ -68,6 +68,11 @@ func TestAnAbandonedVaultIsEvicted(t *testing.T) {
 	w.runTimers("run")
 	want(w.run(w.shop, "news"), 0, "op-2 has evicted this vault")
 	w.call([]string{"audit holders", "repair"})
+	for _, args := range [][]string{{"status"}, {"repair", "--timeout", "1s"}} {
+		if r := w.run(w.shop, args...); strings.Contains(r.String(), "more space") || !strings.Contains(r.String(), "--cancel") {
+			t.Errorf("%s does not name the eviction as the cause: %s", args[0], r)
+		}
+	}
 	pass(8)
 	var facts struct {
 		Bytes      int64

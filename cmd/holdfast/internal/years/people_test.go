@@ -229,6 +229,7 @@ func allAdvice() []step {
 		{`holdfast operator certify`, (*world).certify},
 		{`holdfast node allow (\w+)`, (*world).allow},
 		{`holdfast (vault device renew ` + command + `)`, (*world).renewGrant},
+		{`whose absence was announced`, nil},
 		{`bring back (op-\d+)(.*if its disks are lost.*)`, (*world).bringBack},
 		{`--new-volume`, (*world).replaceDisk},
 		{`raise the capacity`, func(w *world, m message, _ []string) { w.startNode(w.addressed(m)[0]) }},
