@@ -9,6 +9,9 @@ import (
 // about as many as there are goroutines that read short chunks near each other.
 const keptPieces = 8
 
+// fewPieces is enough for chunks that are read in their order.
+const fewPieces = 2
+
 // pieces gives out an age file's plaintext and keeps the pieces that were decrypted
 // last. A piece is authentic whole or not at all, so a chunk of a few KiB costs the
 // whole of its piece; its neighbours, which are read next, find it here. It is safe
@@ -19,6 +22,7 @@ type pieces struct {
 
 	mu   sync.Mutex
 	kept []*keptPiece // the one used last comes first
+	few  bool         // see Section.SaveMemory
 }
 
 // keptPiece is one of them. Who finds it empty fills it; others wait for that.
@@ -80,7 +84,7 @@ func (s *pieces) piece(at int64) *keptPiece {
 	switch {
 	case i < len(s.kept):
 		x = s.kept[i]
-	case i < keptPieces:
+	case i < s.most():
 		x = &keptPiece{at: at}
 		s.kept = append(s.kept, x)
 	default:
@@ -90,6 +94,14 @@ func (s *pieces) piece(at int64) *keptPiece {
 	copy(s.kept[1:i+1], s.kept[:i])
 	s.kept[0] = x
 	return x
+}
+
+// most is how many pieces are kept. The lock is held.
+func (s *pieces) most() int {
+	if s.few {
+		return fewPieces
+	}
+	return keptPieces
 }
 
 // get returns the plaintext of the piece. A failure is not kept.

@@ -87,6 +87,15 @@ func (s *Section) read(dst []byte, r Row) ([]byte, error) {
 	return dst, readFull(s.file, dst, int64(r.Offset))
 }
 
+// SaveMemory makes the section keep less of what it has decrypted. It is for one of many that are open at once.
+func (s *Section) SaveMemory() {
+	if p, ok := s.file.plain.(*pieces); ok {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.few = true
+	}
+}
+
 // Close forgets the file key. Nothing can be read afterwards.
 func (s *Section) Close() { *s = Section{} }
 

@@ -71,6 +71,7 @@ func (s *Session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 		return r, c.checkpoints.interrupt(ctx, work, err)
 	}
 	c.census.save(r.ID())
+	r.SmallChunksUnused = c.splitting.end()
 	return r, nil
 }
 
@@ -88,6 +89,7 @@ type commit struct {
 	doubts      doubts         // which earlier shards may be lost
 	refs        *references    // which segments an entry needs
 	reader      *sourceReader  // sources to a tree
+	splitting   *splitting     // which chunks of databases become pieces
 	writer      *object.Writer // chunks to shards at their holders
 	entries     *entryMaker    // a tree and receipts to an entry
 	checkpoints *checkpointer  // entries on the way
@@ -125,8 +127,10 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	}
 	b.Archive.Home = s.Home.Dir
 	b.Archive.Network, b.Archive.Scratch = s.Charter().Network, cmp.Or(b.Archive.Scratch, s.History.Dir)
-	archiver := &snapshot.Archiver{Sink: sink{c.writer}, Options: b.Archive}
-	c.reader = s.newSourceReader(c.subject, archiver, reusing{sink{c.writer}, c.dedup})
+	c.splitting = s.beginSplitting(c.subject)
+	splitter := c.splitting.splitter(c.dedup)
+	archiver := &snapshot.Archiver{Sink: sink{c.writer, splitter}, Options: b.Archive}
+	c.reader = s.newSourceReader(c.subject, archiver, reusing{sink{w: c.writer}, c.dedup, splitter})
 	c.entries = &entryMaker{entrySession: s, subject: c.subject, archiver: archiver, dedup: c.dedup, refs: c.refs, open: first}
 	c.checkpoints = &checkpointer{checkpointSession: s, subject: c.subject, reader: c.reader, writer: c.writer, entries: c.entries, growth: grown}
 	return c, work, nil

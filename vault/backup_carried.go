@@ -3,12 +3,14 @@ package vault
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
+	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
@@ -62,7 +64,13 @@ func (s *Session) describeCarried(b Backup) (snapshot.Snapshot, error) {
 // reusing is a snapshot.Store that reuses what is stored already.
 type reusing struct {
 	sink
-	dedup *dedup
+	dedup    *dedup
+	splitter *object.Splitter
+}
+
+// SplitFile is File for a database whose original is in pieces.
+func (r reusing) SplitFile(ctx context.Context, in io.Reader) (snapshot.Content, error) {
+	return sink{r.w, r.splitter}.File(ctx, in)
 }
 
 func (r reusing) Reuse(kind seal.Kind, id seal.ChunkID) bool { return r.dedup.known(kind, id) }

@@ -20,11 +20,12 @@ type Backup struct {
 
 	Carry *Carry // for a tree that comes from another snapshot
 
-	Host    string // os.Hostname if empty
-	Tags    []string
-	Object  bool // `put`: Stream is an object, named by the CID of its plaintext
-	Program string
-	Force   bool // read all files, also those that seem unchanged since the last snapshot
+	Host        string // os.Hostname if empty
+	Tags        []string
+	Object      bool // `put`: Stream is an object, named by the CID of its plaintext
+	Program     string
+	Force       bool        // read all files, also those that seem unchanged since the last snapshot
+	SmallChunks SmallChunks // for the changes in databases
 	// CountChanges records Snapshot.Changes, if files are compared with the previous snapshot or there is none.
 	CountChanges bool
 	// AllowEmpty takes a stream without a byte, which is an ErrEmptyStream otherwise, and

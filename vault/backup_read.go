@@ -77,10 +77,13 @@ func (sr *sourceReader) stream(ctx context.Context, snap snapshot.Snapshot) (sna
 }
 
 // sink lets an archiver write into the commit.
-type sink struct{ w *object.Writer }
+type sink struct {
+	w        *object.Writer
+	splitter *object.Splitter // nil splits nothing
+}
 
 func (k sink) File(ctx context.Context, r io.Reader) (snapshot.Content, error) {
-	c, err := k.w.File(ctx, r)
+	c, err := k.w.SplitFile(ctx, r, k.splitter)
 	return snapshot.Content(c), err
 }
 

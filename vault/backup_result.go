@@ -21,6 +21,9 @@ type Result struct {
 	Silent     []string    // names of the members that did not answer before it began, or were passed over
 	Refused    denial.List // those of Silent that answered and refused
 	Full       []string    // names of the operators that announced no space when its last entry began
+
+	// SmallChunksUnused says that it has stored a database whole, because SmallChunks is off in a network unless it is set.
+	SmallChunksUnused bool
 }
 
 // ID is the snapshot's name.

@@ -184,7 +184,7 @@ func (s *Session) placeBucketMeta(ctx context.Context, r *round, c BucketCommit,
 		Refs: ident.SumDagCBOR(refs), Partial: c.Aside, Program: c.Program, Manifest: c.Manifest, Settings: c.Settings,
 	}
 	snap.Host, _ = os.Hostname()
-	if snap.Root, err = snapshot.StoreDirectory(ctx, sink{w}, nil); err != nil {
+	if snap.Root, err = snapshot.StoreDirectory(ctx, sink{w: w}, nil); err != nil {
 		return done, nil, err
 	}
 	if _, err := w.Flush(ctx); err != nil {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/pieces"
 	"holdfast/internal/vault/steps"
 	"holdfast/seal"
 	"holdfast/vault/index"
@@ -48,6 +49,8 @@ func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part floa
 		l, err := locate(segment)
 		return l, note(err)
 	}
+	listed := map[ident.CID]bool{} // by the commit that is checked: its own copy of a piece is read, and not a later one
+	cfg.Prefers = func(segment ident.CID) bool { return listed[segment] }
 	r := object.NewReader(cfg)
 	defer r.Close()
 	links, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
@@ -66,7 +69,11 @@ func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part floa
 		x, err := r.Index(ctx, meta)
 		h.noteUnread(meta, err)
 		if err == nil {
-			for segment, err := range s.checkIndex(ctx, r, lane, x, part) {
+			clear(listed)
+			for _, seg := range x.Segments {
+				listed[seg.Segment] = true
+			}
+			for segment, err := range s.checkIndex(pieces.Reading(ctx), r, lane, x, part) {
 				h.noteUnread(cmp.Or(segment, meta), err)
 			}
 		}

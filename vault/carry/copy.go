@@ -215,6 +215,7 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 // destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
 // New and earlier copies get the holds of their originals.
 func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) (err error) {
+	defer c.from.Content.ShareSegments()()
 	before := len(c.pairs)
 	defer func() {
 		if len(c.pairs) > before {
@@ -273,7 +274,7 @@ func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (
 		Info: info, List: source, KeepSource: true, Barred: c.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			lacks = c.watchGaps(snap)
-			root, stats, err := snapshot.Copier{From: v, To: to, Earlier: earlier, Gaps: c.gaps}.Copy(ctx, snap.Info.Root)
+			root, stats, err := snapshot.Copier{From: v, To: to, Earlier: earlier, Gaps: c.gaps, KeepPieces: c.gaps != nil}.Copy(ctx, snap.Info.Root)
 			if err == nil {
 				b.Carry.Info, err = lacks.mark(info)
 			}

@@ -17,6 +17,7 @@ import (
 // Run makes and verifies the replacements with the settings of b, and returns the IDs of the snapshots that
 // may go. Begin must have been called. After an error it can be called again, also with another session.
 func (p *Plan) Run(ctx context.Context, s *vault.Session, b vault.Backup) (old []string, err error) {
+	defer s.Content.ShareSegments()()
 	barred := map[ident.CID]bool{}
 	for _, seg := range p.own.segments {
 		if p.chosen.Contains(seg.Number) {

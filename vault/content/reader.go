@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/returning"
+	"holdfast/internal/vault/spool"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/object"
@@ -29,6 +30,7 @@ type Fetcher struct {
 	ledger fan.LongLock
 
 	kept    *keptSegments // see keptCopies
+	shared  *spool.Spool  // see ShareSegments
 	hanging hanging
 	unread  unread
 }

@@ -51,15 +51,20 @@ func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Coun
 	cfg := fet.ReaderConfig(count, fet.Holder)
 	cfg.Places, cfg.Locate, cfg.Rest = again.places, again.locate, again.rest
 	cfg.Unlisted = again.unlisted
-	named, wanted, err := fet.partsOf(ctx, l)
+	set, err := segments.ReferenceSet(ctx, fet.Replica, l, 0)
+	if err != nil {
+		return nil, err
+	}
+	named, wanted, err := fet.partsOf(ctx, l, set)
 	if errors.Is(err, index.ErrCorrupt) {
 		fet.ReplaceIndex(ctx)
-		named, wanted, err = fet.partsOf(ctx, l)
+		named, wanted, err = fet.partsOf(ctx, l, set)
 	}
 	if err != nil && !errors.Is(err, index.ErrCorrupt) { // the ledger stands in for a damaged index
 		return nil, err
 	}
 	cfg.Kept, cfg.Related = fet.keptCopies(), fet.metasOf(named, wanted)
+	cfg.Spool, cfg.Prefers = fet.newSpool(), fet.inSet(set)
 	r := object.NewReader(cfg)
 	if len(wanted) > 0 {
 		again.want = fet.newWantedParts(ctx, Parts{Fetcher: fet, To: fet.Index, Reader: r, Entries: wanted})
@@ -68,8 +73,8 @@ func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Coun
 }
 
 // partsOf returns the entries of namedBy, and those of them whose index parts this machine has not taken in.
-func (fet *Fetcher) partsOf(ctx context.Context, l history.Link) (named []history.Link, wanted []partOf, err error) {
-	if named, err = fet.namedBy(ctx, l); err != nil {
+func (fet *Fetcher) partsOf(ctx context.Context, l history.Link, set ledger.Set) (named []history.Link, wanted []partOf, err error) {
+	if named, err = fet.namedIn(ctx, l, set); err != nil {
 		return nil, nil, err
 	}
 	if wanted, err = fet.unlisted(named); err != nil {
@@ -97,6 +102,11 @@ func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]history.Link
 	if err != nil {
 		return nil, err
 	}
+	return fet.namedIn(ctx, l, set)
+}
+
+// namedIn is namedBy for a caller that has the snapshot's reference set.
+func (fet *Fetcher) namedIn(ctx context.Context, l history.Link, set ledger.Set) ([]history.Link, error) {
 	if err := fet.enterLent(ctx, fet.Index, set); err != nil {
 		return nil, err
 	}

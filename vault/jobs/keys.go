@@ -75,6 +75,9 @@ func keys() []key {
 		{name: "allow-empty", form: boolean, backup: true},
 		// Whether a consistent copy of each SQLite database is stored; see docs/guides/databases.md. Default: true.
 		{name: "sqlite", form: boolean, backup: true},
+		// Whether only the changes in SQLite files and SQL dumps are sent; see docs/guides/databases.md#send-only-what-has-changed.
+		// Default: true in a store of your own.
+		{name: "small-chunks", form: boolean, backup: true},
 		// Folders of database servers that need no dump; see docs/guides/databases.md#a-server-without-a-dump.
 		{name: "without-dump", form: list, file: true},
 		// Whether files that seem unchanged are read again.

@@ -99,7 +99,7 @@ func (c *cache) endAhead(e *entry) {
 // ahead. An unknown chunk is no error here.
 func (r *Reader) Expect(id seal.ChunkID) {
 	places, err := r.cfg.Places(seal.KindData, id)
-	if err != nil || len(places) == 0 {
+	if err != nil || len(places) == 0 || r.mayBeReadElsewhere(places) {
 		return
 	}
 	segment := places[0].Segment
@@ -116,7 +116,7 @@ func (r *Reader) Expect(id seal.ChunkID) {
 
 // wholly is plan.wholly for a segment whose Location leaves the choice.
 func (r *Reader) wholly(t *target, local int64) bool {
-	return !t.ByRanges && r.plan.wholly(t.segment, t.size(), local)
+	return !t.ByRanges && !r.cfg.Spool.Has(t.segment) && r.plan.wholly(t.segment, t.size(), local)
 }
 
 // Ahead has a small metadata segment fetched that is going to be read soon.

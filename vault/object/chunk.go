@@ -46,6 +46,7 @@ func (r *Reader) read(ctx context.Context, w wanted, dst []byte) ([]byte, error)
 		}
 		if err == nil {
 			r.cfg.Counters.Restored.Add(int64(len(plain)))
+			r.cfg.Spool.Passed(len(plain))
 			return plain, nil
 		}
 		if ctx.Err() != nil {
@@ -115,6 +116,9 @@ var errFalse = errors.New("no such place in the segment")
 // The whole also where ranges lead to nonsense: it tells whether the segment is
 // ill-coded.
 func (r *Reader) readPlace(ctx context.Context, w wanted, p index.Place, dst []byte) ([]byte, error) {
+	if plain, ok := r.cfg.Spool.Read(ctx, p.Segment, p.Row, dst); ok {
+		return plain, nil
+	}
 	t, err := r.locate(p.Segment)
 	if err != nil {
 		return nil, err

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/seal"
 )
 
 // lookAhead is how many chunks of a call are looked up before they are read.
@@ -26,6 +25,7 @@ func (r *Reader) Chunks(ctx context.Context, rows []byte, f func(i int, plain []
 		return fmt.Errorf("read chunks: %w", err)
 	}
 	defer leave()
+	defer r.spoolFor(ctx, rows)()
 	if len(rows) == rowSize {
 		return r.oneChunk(ctx, rows, f)
 	}
@@ -34,7 +34,7 @@ func (r *Reader) Chunks(ctx context.Context, rows []byte, f func(i int, plain []
 
 // oneChunk needs no goroutine: most files have one chunk.
 func (r *Reader) oneChunk(ctx context.Context, rows []byte, f func(i int, plain []byte) error) error {
-	w, err := r.resolve(seal.KindData, seal.ChunkID(rows[:32]))
+	w, err := r.resolveRow(ctx, rows)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (r *Reader) manyChunks(ctx context.Context, rows []byte, f func(i int, plai
 func (r *Reader) produce(ctx context.Context, w *window, queue chan<- chan result, group *sync.WaitGroup) {
 	for w.more() {
 		slot := make(chan result, 1)
-		next, err := w.next()
+		next, err := w.next(ctx)
 		var buf []byte
 		if err == nil {
 			err = ctx.Err()
@@ -154,8 +154,8 @@ func newWindow(r *Reader, rows []byte) *window {
 func (w *window) more() bool { return len(w.rows) > 0 || len(w.resolved) > 0 }
 
 // next returns the next chunk.
-func (w *window) next() (rowWanted, error) {
-	w.fill()
+func (w *window) next(ctx context.Context) (rowWanted, error) {
+	w.fill(ctx)
 	if len(w.resolved) == 0 {
 		return rowWanted{}, w.err
 	}
@@ -168,13 +168,13 @@ func (w *window) next() (rowWanted, error) {
 }
 
 // fill looks rows up, many at a time.
-func (w *window) fill() {
+func (w *window) fill(ctx context.Context) {
 	if len(w.resolved) > lookAhead/2 || w.err != nil {
 		return
 	}
 	w.resolved = append(make([]rowWanted, 0, lookAhead), w.resolved...)
 	for len(w.resolved) < lookAhead && len(w.rows) > 0 {
-		c, err := w.r.resolve(seal.KindData, seal.ChunkID(w.rows[:32]))
+		c, err := w.r.resolveRow(ctx, w.rows)
 		if err != nil {
 			w.err = err
 			return

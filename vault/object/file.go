@@ -30,6 +30,10 @@ type Content struct {
 // commit as it was; what was stored of the stream stays in it, unused. The chunks
 // are safe only when Finish has returned.
 func (w *Writer) File(ctx context.Context, r io.Reader) (Content, error) {
+	return w.file(ctx, r, nil)
+}
+
+func (w *Writer) file(ctx context.Context, r io.Reader, s *Splitter) (Content, error) {
 	ctx, leave, err := w.enter(ctx, writing)
 	if err != nil {
 		return Content{}, fmt.Errorf("store file: %w", err)
@@ -42,7 +46,7 @@ func (w *Writer) File(ctx context.Context, r io.Reader) (Content, error) {
 	defer w.cutters.put(c)
 	c.Reset(stoppable{ctx, r})
 	f := newFile()
-	err = w.cut(ctx, c, f)
+	err = w.cut(ctx, c, f, s)
 	f.settle(nil)
 	if err == nil {
 		err = f.wait(ctx)
@@ -53,10 +57,9 @@ func (w *Writer) File(ctx context.Context, r io.Reader) (Content, error) {
 	return f.content(), nil
 }
 
-// cut stores chunk after chunk. The last one of a short file is stored right here,
-// from the cutter's own memory; others are copied, and stored while the cutter goes
-// on.
-func (w *Writer) cut(ctx context.Context, c *chunker.Chunker, f *file) error {
+// cut stores chunk after chunk.
+func (w *Writer) cut(ctx context.Context, c *chunker.Chunker, f *file, s *Splitter) error {
+	var d *database
 	for {
 		p, err := c.Next()
 		if err == io.EOF {
@@ -66,22 +69,32 @@ func (w *Writer) cut(ctx context.Context, c *chunker.Chunker, f *file) error {
 			return fmt.Errorf("read: %w", err)
 		}
 		w.countRead(len(p))
-		row := f.add(len(p))
-		if len(p) < chunker.MinSize {
-			if !w.gate.enter(ctx.Done()) {
-				return context.Cause(ctx)
-			}
-			err := w.storeRow(f, row, p)
-			w.gate.leave()
-			if err != nil {
-				return err
-			}
-			continue
+		if f.size == 0 {
+			d = w.databaseOf(p, s)
 		}
-		if err := w.storeBeside(ctx, f, row, p); err != nil {
+		if d != nil {
+			err = w.storeOfDatabase(ctx, d, f, p)
+		} else {
+			err = w.storeWhole(ctx, f, p)
+		}
+		if err != nil {
 			return err
 		}
 	}
+}
+
+// storeWhole stores the last chunk of a short file right here, from the cutter's own memory. Others are copied, and
+// stored while the cutter goes on.
+func (w *Writer) storeWhole(ctx context.Context, f *file, p []byte) error {
+	row := f.add(len(p))
+	if len(p) >= chunker.MinSize {
+		return w.storeBeside(ctx, f, row, p)
+	}
+	if !w.gate.enter(ctx.Done()) {
+		return context.Cause(ctx)
+	}
+	defer w.gate.leave()
+	return w.storeRow(f, row, p)
 }
 
 // storeBeside stores a copy of a chunk in another goroutine.

@@ -12,16 +12,26 @@ import (
 // takes to encrypt a chunk or, if holders are slower than the data, to get the next
 // buffer.
 type packer struct {
-	lock chan struct{}
-	open *segment
-	held heldChunks // empty once the commit has a data segment
+	lock           chan struct{}
+	chunks, pieces series
+	held           heldChunks // empty once chunks has had a segment
 }
+
+// series is the segments for one sort of chunk.
+type series struct {
+	limit   int64 // of a segment's plaintext
+	buffers *pool
+	open    *segment
+}
+
+func (p *packer) all() []*series { return []*series{&p.chunks, &p.pieces} }
 
 // segment is one on its way: being filled, sealed, coded, placed.
 type segment struct {
 	batch   *batch
 	number  int
 	memory  []byte // from the pool; buf writes into it
+	from    *pool
 	buf     *bytes.Buffer
 	section *seal.SectionWriter
 	header  int // of the age file; known when the section is closed
@@ -45,43 +55,56 @@ func (w *Writer) addData(r seal.Row, stored []byte) error {
 	if err := w.spillHeld(); err != nil {
 		return err
 	}
-	return w.addToSegment(r, stored)
+	return w.addToSegment(&w.data.chunks, r, stored)
+}
+
+// addPiece adds a piece to a segment that has only pieces. They are outdated much sooner than other chunks.
+//
+// SPEC: Pieces go into segments of their own, of up to 8 MiB.
+func (w *Writer) addPiece(r seal.Row, stored []byte) error {
+	select {
+	case w.data.lock <- struct{}{}:
+		defer func() { <-w.data.lock }()
+	case <-w.done:
+		return w.cause()
+	}
+	return w.addToSegment(&w.data.pieces, r, stored)
 }
 
 // addToSegment adds a chunk to the open segment, or to a new one if it does not fit. The
 // caller holds the packer's lock.
-func (w *Writer) addToSegment(r seal.Row, stored []byte) error {
+func (w *Writer) addToSegment(to *series, r seal.Row, stored []byte) error {
 	if isOver(w.done) { // nobody gives a buffer back that is taken from now on
 		return w.cause()
 	}
-	if w.data.open != nil && !w.data.open.section.Fits(len(stored)) {
-		if err := w.handOver(w.done, true); err != nil {
+	if to.open != nil && !to.open.section.Fits(len(stored)) {
+		if err := w.handOver(to, w.done, true); err != nil {
 			return err
 		}
 	}
-	if w.data.open == nil {
-		if err := w.beginSegment(); err != nil {
+	if to.open == nil {
+		if err := w.beginSegment(to); err != nil {
 			return err
 		}
 	}
-	_, err := w.data.open.section.Add(r, stored)
+	_, err := to.open.section.Add(r, stored)
 	return err
 }
 
 // beginSegment waits for a buffer: here the data is held back by slow holders.
-func (w *Writer) beginSegment() error {
-	memory, ok := w.sealed.get(w.done)
+func (w *Writer) beginSegment(of *series) error {
+	memory, ok := of.buffers.get(w.done)
 	if !ok {
 		return w.cause()
 	}
 	buf := bytes.NewBuffer(memory[:0])
-	section, err := seal.NewSectionWriter(buf, seal.TargetSize(w.cfg.Code.K), w.cfg.Recipient)
+	section, err := seal.NewSectionWriter(buf, of.limit, w.cfg.Recipient)
 	if err != nil {
-		w.sealed.put(memory)
+		of.buffers.put(memory)
 		return err
 	}
 	b := w.batch
-	w.data.open = &segment{batch: b, number: b.count, memory: memory, buf: buf, section: section}
+	of.open = &segment{batch: b, number: b.count, memory: memory, from: of.buffers, buf: buf, section: section}
 	b.count++
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -89,13 +112,15 @@ func (w *Writer) beginSegment() error {
 	return nil
 }
 
-// dropOpen gives the open segment's memory back. The commit has failed.
+// dropOpen gives the open segments' memory back. The commit has failed.
 func (w *Writer) dropOpen() {
 	w.data.lock <- struct{}{}
 	defer func() { <-w.data.lock }()
-	if s := w.data.open; s != nil {
-		w.sealed.put(s.memory)
-		w.data.open = nil
+	for _, of := range w.data.all() {
+		if of.open != nil {
+			of.buffers.put(of.open.memory)
+			of.open = nil
+		}
 	}
 }
 
@@ -108,7 +133,7 @@ func isOver(done <-chan struct{}) bool {
 	}
 }
 
-// closeOpen seals the open segment or the held chunks, if there are any, and hands the segment over.
+// closeOpen seals the open segments and the held chunks, if there are any, and hands the segments over.
 func (w *Writer) closeOpen(done <-chan struct{}, full bool) error {
 	select {
 	case w.data.lock <- struct{}{}:
@@ -116,26 +141,34 @@ func (w *Writer) closeOpen(done <-chan struct{}, full bool) error {
 	case <-done:
 		return w.stopped()
 	}
-	if err := w.spillHeld(); err != nil || w.data.open == nil {
+	if err := w.spillHeld(); err != nil {
 		return err
 	}
-	return w.handOver(done, full)
+	for _, of := range w.data.all() {
+		if of.open == nil {
+			continue
+		}
+		if err := w.handOver(of, done, full); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // handOver seals the open segment and gives it to a placing goroutine.
-func (w *Writer) handOver(done <-chan struct{}, full bool) error {
-	s := w.data.open
+func (w *Writer) handOver(of *series, done <-chan struct{}, full bool) error {
+	s := of.open
 	header, err := s.section.Close(full)
 	if err != nil {
 		return err
 	}
 	s.header = header
-	w.data.open = nil
+	of.open = nil
 	select {
 	case w.full <- s:
 		return nil
 	case <-done:
-		w.sealed.put(s.memory)
+		s.from.put(s.memory)
 		return w.stopped()
 	}
 }

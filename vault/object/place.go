@@ -29,7 +29,7 @@ func (w *Writer) placeAll(ctx context.Context) {
 				return
 			}
 			err := w.placeData(ctx, s)
-			w.giveBack(s.memory)
+			w.giveBack(s)
 			if err != nil {
 				w.fail(fmt.Errorf("store the data: %w", err))
 				return

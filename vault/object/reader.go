@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/internal/vault/spool"
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
@@ -46,6 +47,11 @@ type ReaderConfig struct {
 	// Related are the metadata segments that may hold the tree objects to be read, the likeliest
 	// first. They are fetched into Kept if those turn out to be scattered.
 	Related []ident.CID
+
+	// Spool takes the segments of a database's pieces, and is closed with the reader. Nil reads them like other chunks.
+	Spool *spool.Spool
+	// Prefers reports whether a segment is one of those that the writer has counted on for its pieces. May be nil.
+	Prefers func(segment ident.CID) bool
 
 	// CacheSegments is for how many full segments there is room in memory, besides the short
 	// ones; 0 is 4, or fewer where memory is tight.
@@ -117,6 +123,7 @@ type Reader struct {
 	stripes   *stripes     // nil if only whole rows are fetched
 	misses    atomic.Int64 // see missed
 	fetched   sync.Map     // see hasFetched
+	unspooled sync.Map     // see hasFailed
 	caught    sync.Map     // nodes that have sent wrong bytes without a proof
 
 	done  <-chan struct{}
@@ -195,6 +202,7 @@ func (cfg *ReaderConfig) fillCallbacks() {
 // Close stops what is fetched ahead, waits for it, and forgets the file keys.
 func (r *Reader) Close() {
 	r.mu.Lock()
+	wasClosed := r.closed
 	r.closed = true
 	r.mu.Unlock()
 	r.stop(ErrClosed)
@@ -205,6 +213,9 @@ func (r *Reader) Close() {
 	r.short.clear()
 	r.chunks.release()
 	r.openings.clear()
+	if !wasClosed {
+		r.cfg.Spool.Close()
+	}
 }
 
 // enter begins a call: the context that it returns ends with the caller's and with

@@ -26,12 +26,13 @@ func sizesOfWriter() writerSizes {
 
 // giveBack returns a placed segment's buffer. The heap grows with the number of files, and gets the room of the filling
 // segment once it needs that.
-func (w *Writer) giveBack(buffer []byte) {
-	if memory.HeapExceeds(memory.Pick[int64](48<<20, 48<<20, 384<<20)) && w.filling.CompareAndSwap(1, 0) {
-		w.sealed.retire(buffer)
+func (w *Writer) giveBack(s *segment) {
+	isFullSize := s.from == w.sealed
+	if isFullSize && memory.HeapExceeds(memory.Pick[int64](48<<20, 48<<20, 384<<20)) && w.filling.CompareAndSwap(1, 0) {
+		s.from.retire(s.memory)
 		return
 	}
-	w.sealed.put(buffer)
+	s.from.put(s.memory)
 }
 
 // readerSizes has the room of a Reader's caches.

@@ -39,7 +39,7 @@ func (w *Writer) spillHeld() error {
 	held := w.data.held
 	w.data.held = heldChunks{}
 	for _, c := range held.chunks {
-		if err := w.addToSegment(c.row, c.stored); err != nil {
+		if err := w.addToSegment(&w.data.chunks, c.row, c.stored); err != nil {
 			return err
 		}
 	}
@@ -53,7 +53,7 @@ func (w *Writer) embedHeld() error {
 	w.data.lock <- struct{}{}
 	defer func() { <-w.data.lock }()
 	held := w.data.held
-	if !w.batch.tree.fits(held.size) {
+	if w.batch.count > 0 || !w.batch.tree.fits(held.size) {
 		return nil
 	}
 	w.data.held = heldChunks{}

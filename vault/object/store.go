@@ -23,25 +23,30 @@ func (w *Writer) store(kind seal.Kind, plain []byte) (id seal.ChunkID, fresh boo
 		w.cfg.Counters.Deduplicated.Add(int64(len(plain)))
 		return id, false, nil
 	}
-	// From here on only the end of the commit stops it.
+	err = w.storeNew(chunkName{id, kind}, plain, w.pack)
+	return id, err == nil, err
+}
+
+// storeNew compresses and packs a chunk that the caller has claimed. Only the end of the commit stops it.
+func (w *Writer) storeNew(name chunkName, plain []byte, pack func(seal.Row, []byte) error) error {
 	scratch, ok := w.scratch.get(w.done)
 	if !ok {
-		return id, false, w.cause()
+		return w.cause()
 	}
 	defer w.scratch.put(scratch)
 	stored, coding := seal.Compress(scratch, plain)
-	r := seal.Row{ID: id, Plain: uint32(len(plain)), Kind: kind, Coding: coding}
-	if err := w.pack(r, stored); err != nil {
+	r := seal.Row{ID: name.id, Plain: uint32(len(plain)), Kind: name.kind, Coding: coding}
+	if err := pack(r, stored); err != nil {
 		w.fail(err)
-		return id, false, w.cause()
+		return w.cause()
 	}
 	w.count(len(plain), len(stored))
-	if kind == seal.KindTree {
+	if name.kind == seal.KindTree {
 		w.cfg.Counters.TreeChunks.Add(1)
 	} else {
 		w.cfg.Counters.DataChunks.Add(1)
 	}
-	return id, true, nil
+	return nil
 }
 
 func (w *Writer) countRead(n int) {

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/pieces"
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
@@ -145,6 +146,9 @@ func NewWriter(ctx context.Context, cfg WriterConfig) (*Writer, error) {
 		full:    make(chan *segment),
 		ended:   make(chan struct{}, cfg.InFlight),
 	}
+	w.data.chunks = series{limit: seal.TargetSize(cfg.Code.K), buffers: w.sealed}
+	pieceBuffer := int(seal.SealedSize(pieces.SegmentSize, 1)) + cfg.Code.K // with room to pad its rows
+	w.data.pieces = series{limit: pieces.SegmentSize, buffers: newPool(pieceBuffer, cfg.InFlight+sizes.filling)}
 	w.filling.Store(int32(sizes.filling))
 	if cfg.Line != nil {
 		w.flow.sent = cfg.Line.Sent
@@ -265,6 +269,7 @@ func (w *Writer) flush(ctx context.Context) error {
 		return w.cause()
 	}
 	w.sealed.release()
+	w.data.pieces.buffers.release()
 	w.parity.release()
 	return nil
 }
@@ -282,7 +287,7 @@ func (w *Writer) end() {
 	w.setState(over)
 	w.group.Wait()
 	w.dropOpen()
-	for _, p := range []*pool{w.sealed, w.parity, w.chunks, w.scratch} {
+	for _, p := range []*pool{w.sealed, w.data.pieces.buffers, w.parity, w.chunks, w.scratch} {
 		p.release()
 	}
 }

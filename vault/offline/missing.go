@@ -118,6 +118,7 @@ func (in *inspecting) file(ctx context.Context, at string, n *snapshot.Node) err
 
 // rows returns how many bytes of some chunks cannot be read.
 func (in *inspecting) rows(ctx context.Context, rows []byte) (missing int64, err error) {
+	ctx = snapshot.ForRows(ctx, rows)
 	var doubtful []byte
 	for row := range slices.Chunk(rows, snapshot.RowSize) {
 		if id := snapshot.RowAt(row, 0).ID; in.ReadData || !in.seemsThere(id) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/system/memory"
+	"holdfast/internal/vault/spool"
 	"holdfast/seal"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -26,6 +27,7 @@ func (v *Vault) Read(count *object.Counters) *Source {
 	cfg := v.readerConfig(v.content, count)
 	cfg.Places, cfg.Rest = v.chunks.places, v.chunks.more
 	cfg.CacheSegments = memory.Pick(1, 2, cachedSegments)
+	cfg.Spool = spool.New(v.cfg.Scratch)
 	return &Source{object.NewReader(cfg), v}
 }
 

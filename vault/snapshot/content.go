@@ -193,7 +193,7 @@ func readChunkList(ctx context.Context, src Source, id seal.ChunkID, covers int6
 // says is an ErrContent.
 func Chunks(ctx context.Context, src Source, n *Node, f func(row Row, plain []byte) error) error {
 	return Rows(ctx, src, n, func(rows []byte) error {
-		return src.Chunks(ctx, rows, func(i int, plain []byte) error {
+		return src.Chunks(ForRows(ctx, rows), rows, func(i int, plain []byte) error {
 			if i < 0 || i >= len(rows)/RowSize {
 				return fmt.Errorf("%w: chunk %d of %d", ErrContent, i, len(rows)/RowSize)
 			}

@@ -27,6 +27,8 @@ type Copier struct {
 	Earlier *EarlierCopy
 	// Gaps, if set, leaves out what is lost in a copy between two vaults.
 	Gaps *Gaps
+	// KeepPieces has a copy between two vaults store a database in pieces if its original is.
+	KeepPieces bool
 }
 
 // EarlierCopy is a tree and its copy.

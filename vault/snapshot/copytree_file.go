@@ -51,7 +51,7 @@ func (c *copying) rows(ctx context.Context, n *Node, unchanged bool, became *Nod
 		}
 	}
 	err = c.Gaps.fetch(n, func() (err error) {
-		rows, err = recut(ctx, c.From, c.To, n)
+		rows, err = recut(ctx, c.From, c.cutterFor(ctx, n), n)
 		return err
 	})
 	return rows, err
@@ -71,7 +71,7 @@ func repack(ctx context.Context, from Source, to Store, n *Node) (out []byte, er
 				from.Expect(id)
 			}
 		}
-		err := Chunks(ctx, from, &lacking, func(row Row, plain []byte) error {
+		err := Chunks(ForRows(ctx, rows), from, &lacking, func(row Row, plain []byte) error {
 			content, err := to.File(ctx, bytes.NewReader(plain))
 			stored[row.ID] = content.Rows
 			return err
@@ -88,7 +88,7 @@ func repack(ctx context.Context, from Source, to Store, n *Node) (out []byte, er
 }
 
 // recut stores a file as a backup would, so that later backups into that vault share its chunks.
-func recut(ctx context.Context, from Source, to Sink, n *Node) ([]byte, error) {
+func recut(ctx context.Context, from Source, store func(context.Context, io.Reader) (Content, error), n *Node) ([]byte, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
 	done := make(chan struct{})
@@ -105,7 +105,7 @@ func recut(ctx context.Context, from Source, to Sink, n *Node) ([]byte, error) {
 		})
 		w.CloseWithError(failed)
 	}()
-	content, err := to.File(ctx, r)
+	content, err := store(ctx, r)
 	cancel()
 	r.Close()
 	<-done

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
 )
 
@@ -51,11 +52,18 @@ func (s *salvage) place(ctx context.Context, src *continued, n *Node, put func(o
 	return nil
 }
 
+// piecesAfterLoss is how many pieces are asked for at once when one has failed. The source looks up all that it is
+// asked for, and a lost segment has thousands.
+const piecesAfterLoss = 64
+
 // rows asks the source again after each chunk that it fails to give.
 func (s *salvage) rows(ctx context.Context, rows []byte) error {
+	ctx, atOnce := ForRows(ctx, rows), len(rows)
 	for len(rows) > 0 {
 		var refused error
-		err := s.src.Chunks(ctx, rows, func(_ int, plain []byte) error {
+		asked := min(len(rows), atOnce)
+		rest := len(rows) - asked
+		err := s.src.Chunks(ctx, rows[:asked], func(_ int, plain []byte) error {
 			if len(rows) == 0 || int64(len(plain)) != RowAt(rows, 0).Length {
 				return fmt.Errorf("%w: a chunk has %d bytes", ErrContent, len(plain))
 			}
@@ -68,12 +76,15 @@ func (s *salvage) rows(ctx context.Context, rows []byte) error {
 			return refused
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case len(rows) == 0:
-			return nil
+		case len(rows) <= rest:
+			continue
 		case err == nil:
 			err = fmt.Errorf("%w: less data than the node says", ErrContent)
 		}
 		s.src.data = nil // the part is read in order
+		if pieces.AreRead(ctx) {
+			atOnce = piecesAfterLoss * RowSize
+		}
 		if err := s.replace(ctx, RowAt(rows, 0), err); err != nil {
 			return err
 		}

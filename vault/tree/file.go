@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
 	"holdfast/vault/snapshot"
 )
@@ -43,6 +44,11 @@ func rowEnds(raw []byte) []int64 {
 		ends[i] = sum
 	}
 	return ends
+}
+
+// isPiece reports whether a row is one of the small chunks of a database. The last row of any file may be small.
+func (r rows) isPiece(i int) bool {
+	return len(r.ends) > 1 && pieces.IsSmall(snapshot.RowAt(r.raw, min(i, len(r.ends)-2)).Length)
 }
 
 // spanAt returns which of several adjoining spans holds a position, and where that span begins.
@@ -118,7 +124,7 @@ func (f *File) readData(ctx context.Context, p []byte, pos int64) (int, error) {
 	i, begin := spanAt(r.ends, pos-r.pos)
 	row, skip := snapshot.RowAt(r.raw, i), pos-r.pos-begin
 	f.readAhead(r, i, pos, min(int64(len(p)), row.Length-skip))
-	k, load := f.chunk(row)
+	k, load := f.chunk(row, r.isPiece(i))
 	plain, err := f.t.chunks.get(ctx, k, load)
 	if err != nil {
 		return 0, err
@@ -144,8 +150,11 @@ func (f *File) rowsAt(ctx context.Context, pos int64) (rows, error) {
 	return rows{o.Chunks, o.ends, begin}, nil
 }
 
-func (f *File) chunk(row snapshot.Row) (key, loader[[]byte]) {
+func (f *File) chunk(row snapshot.Row, isPiece bool) (key, loader[[]byte]) {
 	return key{f.entry.Snapshot.Link.CID, row.ID}, func(ctx context.Context) (kept []byte, err error) {
+		if isPiece {
+			ctx = pieces.Reading(ctx)
+		}
 		err = f.t.sources.with(f.entry.Snapshot, func(src Source) error {
 			return src.Chunks(ctx, snapshot.AppendRow(nil, row), func(_ int, plain []byte) error {
 				kept = bytes.Clone(plain)

@@ -39,7 +39,7 @@ func (f *File) readAhead(r rows, i int, pos, n int64) {
 	}
 	if a.run >= fetchAfter {
 		for _, row := range r.after(i, fetchRows, min(a.run, fetchBytes), &a.fetched) {
-			f.t.chunks.prefetch(f.chunk(row))
+			f.t.chunks.prefetch(f.chunk(row, r.isPiece(i)))
 		}
 	}
 	a.next, a.run = pos+n, a.run+n

@@ -90,6 +90,7 @@ func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.Bac
 func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) (vault.Backup, func(), error) {
 	nothing := func() {}
 	b := vault.Backup{Host: f.Host, Tags: f.Tags, Program: "holdfast " + cli.Version(), Force: f.Force, AllowEmpty: f.AllowEmpty, CountChanges: a.LikeRestic()}
+	b.SmallChunks = f.SmallChunks()
 	if f.Command || f.StdinName != "" {
 		return streamConfig(ctx, a, b, args, f)
 	}
@@ -278,5 +279,6 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.Backu
 	a.SayLaw(r.Law)
 	lossalarm.WarnAfter(ctx, s, r, a.Warn)
 	sources.tellServers(a)
+	nameSmallChunks(a, s.Home, r)
 	return backupEnd(a, r)
 }

@@ -15,6 +15,8 @@ type BackupFlags struct {
 	Command                                                     bool
 	Order                                                       patternOrder
 	Restic                                                      ResticFlags
+
+	smallChunks smallChunksFlag
 }
 
 func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
@@ -36,6 +38,7 @@ func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
 	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files; -v lists each path")
 	fl.BoolVarP(&f.Force, "force", "f", false, "read all files again, even those that seem unchanged")
 	fl.BoolVar(&f.SQLite, "sqlite", false, "store a consistent copy of each SQLite database, also while it is in use; jobs do this by default")
+	f.smallChunks.add(fl)
 	fl.BoolVar(&f.AllowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")
 	fl.StringVar(&f.StdinName, "stdin-name", "", "store standard input as a file of this name")
 	fl.BoolVar(&f.Command, "from-command", false, "store the output of the command after --; if it fails, no snapshot is made")

@@ -73,6 +73,7 @@ func configChange(a *cli.App) *cobra.Command {
 	fl.String("ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
 	fl.BoolVar(&ch.noIgnoreFile, "no-ignore-file", false, "no longer apply ignore files")
 	fl.StringArrayVar(&ch.WithoutDump, "without-dump", nil, "accept that no job dumps the database server in this `folder`; can be repeated")
+	fl.Bool(setup.SmallChunksKey, false, "send only what has changed in SQLite files and SQL dumps; =false turns it off")
 	fl.StringVar(&ch.Schedule, "schedule", "", "the job's `times`, such as 'mon-fri 22:00'")
 	fl.StringArrayVar(&ch.keep, "keep", nil, "set a keep `rule`, such as daily=7 or hold=true; daily= removes it; can be repeated, or list rules with commas")
 	fl.String("mail", "", "mail `addresses` for alarms, with commas between them")
@@ -107,6 +108,9 @@ func (ch *jobChange) read(c *cobra.Command) error {
 	ch.Mail = given("mail", func(list string) string { return strings.Join(typed.Names(list), ",") })
 	ch.Webhook, ch.SMTP, ch.SMTPUser = given("webhook", typed.Trim), given("smtp", typed.Trim), given("smtp-user", typed.Trim)
 	ch.PasswordFile, ch.Keep, ch.timers.Wait = given("smtp-password-file", cli.Absolute), map[string]string{}, unattended.NetworkWait
+	if value := given(setup.SmallChunksKey, typed.Trim); value != nil {
+		ch.SmallChunks = *value
+	}
 	if ch.Webhook != nil && *ch.Webhook == "-" {
 		text, err := typed.Read(ch.a.In, cli.MaxTyped)
 		if *ch.Webhook = typed.Trim(typed.Text(text)); err != nil || *ch.Webhook == "" {

@@ -31,6 +31,7 @@ type Change struct {
 	Exclude, Include []string // patterns that the job gains and loses; see Exclusions
 	IgnoreFile       *string  // nil leaves the name as it is, and an empty one turns ignore files off
 	WithoutDump      []string // absolute folders of database servers that need no dump
+	SmallChunks      string   // true or false; empty leaves it as it is
 	Schedule         string
 	Keep             map[string]string // by rule, such as daily; an empty value removes the rule
 
@@ -50,7 +51,7 @@ func (c Change) Apply(d jobs.Draft, name string, h local.Home) (jobs.Draft, jobs
 	if err := cmp.Or(badPath, badRoute); err != nil {
 		return d, j, err
 	}
-	edits := slices.Concat(paths, route, c.ignoreFileEdits(j))
+	edits := slices.Concat(paths, route, c.ignoreFileEdits(j), c.smallChunksEdits(j))
 	if more := slices.DeleteFunc(slices.Clone(c.WithoutDump), func(dir string) bool { return GoesWithoutDump(j, dir) }); len(more) > 0 {
 		edits = append(edits, jobs.Edit{Job: name, Key: keyWithoutDump, Values: append(j.Written(keyWithoutDump), more...)})
 	}

@@ -1,0 +1,25 @@
+package backupcmd
+
+import (
+	"holdfast/cmd/holdfast/internal/app/setup"
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+// nameSmallChunks names the setting once for each job, and once for plain backups, where a person may read it.
+func nameSmallChunks(a *cli.App, h local.Home, r vault.Result) {
+	if !r.SmallChunksUnused || a.Quiet || a.JSON {
+		return
+	}
+	job, step := "", "add --"+setup.SmallChunksKey+" to this command"
+	for _, tag := range r.Snapshot.Tags {
+		if name, ok := jobs.NameInTag(tag); ok {
+			job, step = name, "run: holdfast config change "+name+" --"+setup.SmallChunksKey
+		}
+	}
+	if setup.NoteSmallChunksNamed(h, job) {
+		a.Say("this backup has a database. %s To turn them on, %s", setup.SmallChunksOffer, step)
+	}
+}

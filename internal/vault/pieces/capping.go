@@ -1,0 +1,57 @@
+package pieces
+
+import (
+	"cmp"
+	"slices"
+
+	"holdfast/internal/ident"
+)
+
+// This file holds the rule of how widely a snapshot's pieces may be scattered. A reader fetches their segments whole,
+// so their unused bytes and their number are what a restore pays.
+
+const (
+	// SegmentSize bounds the plaintext of a segment of pieces.
+	SegmentSize = 8 << 20
+
+	// A snapshot may have its pieces in fewSegments, and in one more for each bytesPerSegment of them.
+	fewSegments     = 64
+	bytesPerSegment = 4 << 20
+)
+
+// use says how much of an earlier segment a snapshot's pieces take, in stored bytes.
+type use struct {
+	segment    ident.CID
+	size, used int64
+}
+
+func (u use) unused() int64 { return max(0, u.size-u.used) }
+
+// emptiest returns the segments that the next backup avoids. Stored is the stored size of the databases.
+//
+// SPEC: After a backup, the emptiest segments of its pieces are named until the unused bytes of the others are at most half of the databases' stored size.
+func emptiest(uses []use, stored int64) (named []ident.CID) {
+	slices.SortFunc(uses, func(a, b use) int {
+		return cmp.Or(cmp.Compare(a.used*b.size, b.used*a.size), a.segment.Compare(b.segment))
+	})
+	var unused, size int64
+	for _, u := range uses {
+		unused, size = unused+u.unused(), size+u.size
+	}
+	for ; unused > stored/2; uses = uses[1:] {
+		named, unused = append(named, uses[0].segment), unused-uses[0].unused()
+	}
+	// Of too many segments, those go that cost least to store again.
+	slices.SortStableFunc(uses, func(a, b use) int { return cmp.Compare(a.used, b.used) })
+	for ; int64(len(uses)) > fewSegments+size/bytesPerSegment; uses = uses[1:] {
+		named = append(named, uses[0].segment)
+	}
+	return named
+}
+
+// avoided returns the list for the next note. Segments that were named earlier stay in it: a database that has not
+// changed was not read, and still uses them.
+func avoided(named, earlier []ident.CID) []ident.CID {
+	all := slices.Concat(named, earlier)
+	return all[:min(len(all), mostAvoided)]
+}
