@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -29,6 +30,7 @@ func ReadBack(ctx context.Context, s *vault.Session, copies []history.Link, read
 			grown[l.Entry.Source] = true
 		}
 	}
+	defer s.Content.ShareSegments()()
 	r := readBack{seen: map[seal.ChunkID]bool{}}
 	for _, l := range copies {
 		r.fetches = l.Entry.Height > readBefore
@@ -89,12 +91,13 @@ func (r *readBack) snapshot(ctx context.Context, s *vault.Session, l history.Lin
 }
 
 func (r *readBack) add(ctx context.Context, src snapshot.Source, rows []byte) error {
+	ctx = snapshot.ForRows(ctx, rows)
 	for row := range slices.Chunk(rows, snapshot.RowSize) {
 		if r.isNew(snapshot.RowAt(row, 0).ID) && r.fetches {
 			r.rows = append(r.rows, row...)
 		}
 	}
-	if len(r.rows) < readBackRows*snapshot.RowSize {
+	if len(r.rows) < readBackRows*snapshot.RowSize && !pieces.AreRead(ctx) {
 		return ctx.Err()
 	}
 	return r.flush(ctx, src)

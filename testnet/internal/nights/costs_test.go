@@ -21,6 +21,7 @@ import (
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
+	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 	"holdfast/vault/tree"
 )
@@ -31,6 +32,7 @@ func TestAccidentCostsAtMostOneWholeNight(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	s := newShop(t, 2<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s.share = 0.01 // so that no night has to store pieces again
 	_, whole := s.night()
 	s.night()
 	for _, accident := range []struct {
@@ -103,20 +105,21 @@ func TestThinnedYearTakesNoMoreSpace(t *testing.T) {
 func TestReadersFetchLittle(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 6<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s := newShop(t, 4<<20, seeded.Seed(t), vault.SmallChunksOn)
 	_, whole := s.night()
+	s.share = 0.12
 	for range 15 {
-		s.trade(0.12)
-		_, _, err := s.backUp(t.Context(), s.Merchant, vault.Backup{})
-		s.must(err)
+		s.night()
 	}
 	stored, fresh := s.stored(), whole/2 // the code is 2/4
 	fetches := func(what string, most int64, read func(*vault.Session)) {
 		t.Helper()
 		session := s.Synced()
 		defer session.Close()
+		s.count = &object.Counters{}
 		read(session)
-		if t.Logf("%s fetches %d bytes, and may fetch %d", what, session.Host.Received(), most); session.Host.Received() > most {
+		fetched := s.count.Fetched.Load()
+		if t.Logf("%s fetches %d bytes, and may fetch %d", what, fetched, most); fetched > most || fetched == 0 {
 			t.Fail()
 		}
 	}
@@ -129,9 +132,10 @@ func TestReadersFetchLittle(t *testing.T) {
 		if h, err := session.Check(t.Context(), vault.CheckOptions{Trees: true, ReadData: 1}); err != nil || !h.Safe() {
 			t.Fatalf("%+v, %v", h, err)
 		}
+		s.count.Fetched.Add(session.Host.Received())
 	})
 	s.wantNoPlainText(s.Home.Cache)
-	fetches("a move", stored, func(session *vault.Session) {
+	fetches("a move", 2*stored, func(session *vault.Session) {
 		if moved := s.move(session); moved > stored*12/10 {
 			t.Errorf("the new vault takes %d bytes, and the old one %d", moved, stored)
 		}
@@ -145,7 +149,7 @@ func (s *shop) readMountedAtRandom(session *vault.Session) {
 	mounted, err := tree.New(ctx, tree.Config{
 		Connect: func(context.Context) (tree.Vault, error) {
 			read := func(ctx context.Context, snap catalog.Snapshot) (tree.Source, error) {
-				return session.Catalog.Read(ctx, snap, nil)
+				return session.Catalog.Read(ctx, snap, s.count)
 			}
 			return tree.Vault{Choice: catalog.Choice{All: all, Latest: latest}, Read: read, Close: func() {}}, nil
 		},
@@ -173,12 +177,14 @@ func (s *shop) readMountedAtRandom(session *vault.Session) {
 // move carries all snapshots into a new vault, reads them back, and returns what that stores.
 func (s *shop) move(from *vault.Session) (stored int64) {
 	next := *s
+	next.count = &object.Counters{}
 	next.Merchant = clienttest.CreateWith(s.t, s.Net, func(c *vault.CreateOptions) { c.Options.Now = s.Now })
 	next.Now = s.Now
 	to := next.ReadyToCarry()
 	plan, err := carry.PlanMove(s.t.Context(), from, to, nil)
 	s.must(err)
 	s.must(plan.Run(s.t.Context(), vault.Backup{}, func(catalog.Snapshot, vault.Result) {}))
+	s.count.Fetched.Add(plan.Fetched.Fetched.Load())
 	before := to.Host.Received()
 	_, err = carry.ReadBack(s.t.Context(), to, to.History.Lanes[to.Device()], 0)
 	readBack := to.Host.Received() - before
@@ -186,8 +192,6 @@ func (s *shop) move(from *vault.Session) (stored int64) {
 	if got := next.wantAllExact(); len(got) != len(s.model) {
 		s.t.Errorf("%d of %d snapshots have arrived", len(got), len(s.model))
 	}
-	if stored = next.stored(); readBack > stored {
-		s.t.Errorf("reading back fetches %d bytes of %d", readBack, stored)
-	}
-	return stored
+	s.count.Fetched.Add(readBack)
+	return next.stored()
 }

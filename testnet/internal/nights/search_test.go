@@ -89,7 +89,7 @@ func (s *story) killWhileReading() { s.kill(s.random.IntN(2) == 0) }
 
 // kill ends a backup when it has read a file. What it has stored is kept in a checkpoint, or not at all.
 func (s *shop) kill(withCheckpoint bool) {
-	s.trade(0.04)
+	s.trade(s.share)
 	ctx, stop := context.WithCancel(s.t.Context())
 	defer stop()
 	b := vault.Backup{Archive: snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {

@@ -26,6 +26,7 @@ import (
 	"holdfast/vault/compact"
 	"holdfast/vault/forget"
 	"holdfast/vault/keep"
+	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
@@ -45,6 +46,8 @@ type shop struct {
 	dir     string
 	tills   map[string]*piecestest.Till // by file name
 	setting vault.SmallChunks
+	share   float64            // of the records, which a usual day changes
+	count   *object.Counters   // of all that is read
 	model   map[string]version // by the ID of the original snapshot
 }
 
@@ -62,7 +65,7 @@ func shopOn(t *testing.T, n *testnet.Network, clock *clienttest.Clock, setting v
 		c.Options.Now, c.Trash, c.Expiry = clock.Now, time.Second, ledger.Expiry{After: int64(3 * day / time.Second), Newer: 1}
 	})
 	m.Now = clock.Now
-	return &shop{Merchant: m, t: t, clock: clock, dir: t.TempDir(), tills: tills, setting: setting, model: map[string]version{}}
+	return &shop{Merchant: m, t: t, clock: clock, dir: t.TempDir(), tills: tills, setting: setting, share: 0.04, count: &object.Counters{}, model: map[string]version{}}
 }
 
 func (s *shop) must(errs ...error) {
@@ -100,7 +103,7 @@ func (s *shop) backUp(ctx context.Context, m *clienttest.Merchant, b vault.Backu
 // night trades as usual, and backs up.
 func (s *shop) night() (id string, sent int64) {
 	s.t.Helper()
-	s.trade(0.04)
+	s.trade(s.share)
 	id, sent, err := s.backUp(s.t.Context(), s.Merchant, vault.Backup{})
 	s.must(err)
 	return id, sent
@@ -120,7 +123,7 @@ func (s *shop) kept(session *vault.Session) []catalog.Snapshot {
 // wantExact reads a snapshot's files.
 func (s *shop) wantExact(session *vault.Session, snap catalog.Snapshot) {
 	s.t.Helper()
-	v, err := session.Catalog.Read(s.t.Context(), snap, nil)
+	v, err := session.Catalog.Read(s.t.Context(), snap, s.count)
 	s.must(err)
 	defer v.Close()
 	for name := range s.tills {
@@ -172,12 +175,13 @@ func (s *shop) compact(maxUnused float64) (fetched int64) {
 	defer session.Close()
 	plan, err := compact.New(s.t.Context(), session, maxUnused)
 	s.must(err)
-	old, err := plan.Run(s.t.Context(), session, vault.Backup{})
+	var count object.Counters
+	old, err := plan.Run(s.t.Context(), session, vault.Backup{Count: &count})
 	s.must(err)
-	if fetched = session.Host.Received(); len(old) > 0 {
+	if len(old) > 0 {
 		s.Forget(session, s.Owner(), old...)
 	}
-	return fetched
+	return count.Fetched.Load()
 }
 
 // expire applies a keep rule as a job does: without the owner's key, so members judge ages and holds.
