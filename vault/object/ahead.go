@@ -119,10 +119,14 @@ func (r *Reader) wholly(t *target, local int64) bool {
 	return !t.ByRanges && !r.cfg.Spool.Has(t.segment) && r.plan.wholly(t.segment, t.size(), local)
 }
 
-// Ahead has a small metadata segment fetched that is going to be read soon.
+// Ahead has a metadata segment fetched whose index part is going to be read soon: a small one whole, and else its tail.
 func (r *Reader) Ahead(_ context.Context, segment ident.CID) {
-	if t, err := r.locate(segment); err == nil && t.size() <= smallSegment {
+	switch t, err := r.locate(segment); {
+	case err != nil:
+	case t.size() <= smallSegment:
 		r.metaAhead(t)
+	default:
+		r.tailAhead(t)
 	}
 }
 

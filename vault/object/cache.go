@@ -33,6 +33,7 @@ type cache struct {
 type entryName struct {
 	segment ident.CID
 	local   bool
+	tail    bool // only the end of a metadata segment
 }
 
 // request says how to get a segment.

@@ -39,7 +39,7 @@ var errNotKept = errors.New("the local copy of the segment is missing or damaged
 
 // isKept reports whether there seems to be a local copy of a segment.
 func (r *Reader) isKept(t *target) bool {
-	return r.cfg.Kept != nil && t.size() <= keptLimit && (r.cacheOf(t).has(entryName{t.segment, true}) || r.cfg.Kept.Has(t.segment))
+	return r.cfg.Kept != nil && t.size() <= keptLimit && (r.cacheOf(t).has(entryName{segment: t.segment, local: true}) || r.cfg.Kept.Has(t.segment))
 }
 
 // kept is whole for the local copy of a segment.
@@ -55,7 +55,7 @@ func (r *Reader) kept(ctx context.Context, t *target) (*entry, func(), error) {
 		}
 		return buffer[:t.size()], nil
 	}
-	return r.cacheOf(t).acquire(ctx, request{entryName: entryName{t.segment, true}, size: t.padded(), fetch: load})
+	return r.cacheOf(t).acquire(ctx, request{entryName: entryName{segment: t.segment, local: true}, size: t.padded(), fetch: load})
 }
 
 // hasDataRows reports whether p is the k data rows that the descriptor names.

@@ -123,6 +123,9 @@ func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Pa
 		defer release()
 		return orCause(ctx, withParts(t, func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }, f))
 	}
+	if called, err := r.withTail(ctx, t, f); called {
+		return orCause(ctx, err)
+	}
 	return orCause(ctx, r.byRanges(ctx, t, func(read readAt) error { return withParts(t, read, f) }))
 }
 

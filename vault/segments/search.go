@@ -81,18 +81,28 @@ func gapsIn(h *history.History, lane ident.PublicKey) (all []gap) {
 	return all
 }
 
-// choose returns the entries to read next: none if no number of the gap is wanted, all if all are, and otherwise
+// isWorthReading reports whether all of a gap's numbers are wanted, or a good part of a short gap's in several runs.
+// The pieces of a database are scattered so, and a search would take a round trip for each of their nights.
+func (g gap) isWorthReading(wanted ledger.Spans) bool {
+	const shortGap, goodPart = 128, 8
+	if wanted.Count() == g.to-g.from {
+		return true
+	}
+	return len(g.links) <= shortGap && len(wanted) > 1 && wanted.Count()*goodPart >= g.to-g.from
+}
+
+// choose returns the entries to read next: none if no number of the gap is wanted, all if it is worth reading whole, and otherwise
 // the one where a wanted number would be if the entries were equally large.
 func (g gap) choose(wanted ledger.Spans, halve bool) (out []history.Link) {
 	span := ledger.Span{First: g.from, Count: g.to - g.from}
 	if span.Count <= 0 || !wanted.Meets(span) {
 		return nil
 	}
-	count := len(g.links)
+	count, inside := len(g.links), ledger.Spans{span}.Common(wanted)
 	switch {
 	case g.to == openEnd:
 		return []history.Link{*g.links[count-1]}
-	case wanted.Covers(span):
+	case g.isWorthReading(inside):
 		for _, l := range g.links {
 			out = append(out, *l)
 		}
@@ -100,7 +110,6 @@ func (g gap) choose(wanted ledger.Spans, halve bool) (out []history.Link) {
 	case halve:
 		return []history.Link{*g.links[count/2]}
 	}
-	inside := ledger.Spans{span}.Common(wanted)
 	run := inside[len(inside)/2]
 	share := (float64(run.First+run.Count/2-g.from) + 0.5) / float64(span.Count)
 	return []history.Link{*g.links[min(int(share*float64(count)), count-1)]}

@@ -14,9 +14,10 @@ const (
 	// SegmentSize bounds the plaintext of a segment of pieces.
 	SegmentSize = 8 << 20
 
-	// A snapshot may have its pieces in fewSegments, and in one more for each bytesPerSegment of them.
-	fewSegments     = 64
-	bytesPerSegment = 4 << 20
+	// See mostSegments.
+	fewSegments, manySegments = 8, 64
+	bytesPerSegment           = 4 << 20
+	listRow                   = 36 // of a piece, in its file's list of chunks
 )
 
 // use says how much of an earlier segment a snapshot's pieces take, in stored bytes.
@@ -27,10 +28,17 @@ type use struct {
 
 func (u use) unused() int64 { return max(0, u.size-u.used) }
 
+// mostSegments returns in how many segments of that total size a snapshot may have its pieces. With each segment it keeps
+// the metadata of that night, and so an outdated list of all pieces.
+func mostSegments(size, stored int64, pieces int) int64 {
+	affordable := stored / 2 / max(1, int64(pieces)*listRow)
+	return min(max(affordable, fewSegments), manySegments) + size/bytesPerSegment
+}
+
 // emptiest returns the segments that the next backup avoids. Stored is the stored size of the databases.
 //
 // SPEC: After a backup, the emptiest segments of its pieces are named until the unused bytes of the others are at most half of the databases' stored size.
-func emptiest(uses []use, stored int64) (named []ident.CID) {
+func emptiest(uses []use, stored int64, pieces int) (named []ident.CID) {
 	slices.SortFunc(uses, func(a, b use) int {
 		return cmp.Or(cmp.Compare(a.used*b.size, b.used*a.size), a.segment.Compare(b.segment))
 	})
@@ -43,7 +51,7 @@ func emptiest(uses []use, stored int64) (named []ident.CID) {
 	}
 	// Of too many segments, those go that cost least to store again.
 	slices.SortStableFunc(uses, func(a, b use) int { return cmp.Compare(a.used, b.used) })
-	for ; int64(len(uses)) > fewSegments+size/bytesPerSegment; uses = uses[1:] {
+	for ; int64(len(uses)) > mostSegments(size, stored, pieces); uses = uses[1:] {
 		named = append(named, uses[0].segment)
 	}
 	return named

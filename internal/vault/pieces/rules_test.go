@@ -47,7 +47,7 @@ func TestLimits(t *testing.T) {
 
 func TestCapping(t *testing.T) {
 	var many []use
-	for n := range fewSegments + 2 {
+	for n := range manySegments + 2 {
 		many = append(many, use{segment(n), int64(1000 + n), int64(1000 + n)})
 	}
 	uses := []use{{segment(1), 100, 90}, {segment(2), 100, 10}, {segment(3), 1000, 500}}
@@ -65,8 +65,16 @@ func TestCapping(t *testing.T) {
 		"too many":          {many, mib, segments(0, 1)},
 		"more if they hold": {append(slices.Clone(many), use{segment(999), 8 * mib, 8 * mib}), mib, segments(0)},
 	} {
-		if got := emptiest(slices.Clone(c.uses), c.stored); !slices.Equal(got, c.want) {
+		if got := emptiest(slices.Clone(c.uses), c.stored, 100); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestLongListsAllowFewerSegments(t *testing.T) {
+	for pieces, want := range map[int]int64{0: 69, 1000: 69, 12_000: 29, 100_000: 13} {
+		if got := mostSegments(20*mib, 20*mib, pieces); got != want {
+			t.Errorf("%d pieces may be in %d segments, not in %d", pieces, got, want)
 		}
 	}
 }

@@ -117,6 +117,6 @@ func (r *Run) Next() (next Note, hasRead bool) {
 		return r.note, false
 	}
 	next = r.note.after(r.read)
-	next.Avoid = avoided(emptiest(slices.Collect(maps.Values(r.uses)), r.stored), r.note.Avoid)
+	next.Avoid = avoided(emptiest(slices.Collect(maps.Values(r.uses)), r.stored, r.pieces), r.note.Avoid)
 	return next, true
 }

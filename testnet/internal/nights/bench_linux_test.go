@@ -22,7 +22,7 @@ var (
 	tillSize   = flag.Int("till-mb", 50, "about how large the database of BenchmarkNights is, or its dump")
 	tillNights = flag.Int("till-nights", 30, "how many nights follow the first backup")
 	tillRivals = flag.String("till-rivals", "small,whole,restic", "holdfast with small chunks, holdfast without, and restic")
-	tillEach   = flag.Bool("till-each", true, "restore each night that has small chunks, and not only the last")
+	tillAll    = flag.Bool("till-all", true, "restore each night that has small chunks, and then thin the vaults out; or else restore only the last")
 )
 
 // BenchmarkNights plays a shop's nights in real databases. It reports the megabytes on the client's line, and the round
@@ -108,7 +108,7 @@ func (t *till) reportRestores(name string) {
 	if name == "small" {
 		t.report("fresh-restore", t.restore(r, 0))
 	}
-	for night := 1; name == "small" && *tillEach && night < last; night++ {
+	for night := 1; name == "small" && *tillAll && night < last; night++ {
 		if fetched := t.restore(r, night); fetched > most {
 			worst, most = night, fetched
 		}
@@ -118,8 +118,10 @@ func (t *till) reportRestores(name string) {
 		peer.isFar = true
 	}
 	t.b.ReportMetric(float64(farAway(t.line, func() { t.restore(r, worst) })), name+"-round-trips")
-	if own, ok := r.(*ours); ok {
-		t.report(name+"-thinned", own.thinned())
+	if own, ok := r.(*ours); ok && *tillAll {
+		own.thin()
+		t.report(name+"-compacted-at-50%", own.compact(0.5))
+		t.report(name+"-compacted-at-20%", own.compact(0.2))
 	}
 }
 

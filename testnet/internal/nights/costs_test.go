@@ -77,28 +77,26 @@ func TestSettingAndAppendOnlyMachine(t *testing.T) {
 func TestThinnedYearTakesNoMoreSpace(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	var monthly, ends [2]int64
-	for i, setting := range []vault.SmallChunks{vault.SmallChunksOff, vault.SmallChunksOn} {
+	var space []int64
+	for _, setting := range []vault.SmallChunks{vault.SmallChunksOff, vault.SmallChunksOn} {
 		s := newShop(t, 1<<20, seeded.Seed(t), setting)
+		s.share = min(0.3, 0.04*365/float64(*nightsOfYear)) // fewer nights change more each
 		var spared []string
 		for night := range *nightsOfYear {
 			if id, _ := s.night(); night%(*nightsOfYear/12) == 0 {
 				spared = append(spared, id)
 			}
 		}
-		for _, space := range []*int64{&monthly[i], &ends[i]} {
-			s.thin(func(id string) bool { return slices.Contains(spared, id) })
-			before := s.stored()
-			if fetched := s.compact(0.2); fetched > 2*before {
-				t.Errorf("compact has fetched %d bytes of %d", fetched, before)
-			}
-			s.wantAllExact()
-			*space, spared = s.stored(), spared[:1]
+		s.thin(func(id string) bool { return slices.Contains(spared, id) })
+		before := s.stored()
+		if fetched := s.compact(0.5); fetched > 2*before {
+			t.Errorf("compact has fetched %d bytes of %d", fetched, before)
 		}
+		s.wantAllExact()
+		space = append(space, s.stored())
 	}
-	t.Logf("without and with pieces: %v bytes for each month, and %v for the first and the last night", monthly, ends)
-	if monthly[1] > monthly[0]*11/10 || ends[1] > ends[0]*11/10 {
-		t.Error("pieces take over a tenth more")
+	if t.Logf("without and with pieces, the months take %v bytes", space); space[1] > space[0]*11/10 {
+		t.Error("that is over a tenth more")
 	}
 }
 

@@ -83,13 +83,18 @@ func (o *ours) restore(night int, file, target string) int64 {
 	return s.Host.Received()
 }
 
-// thinned keeps the first night and the last, compacts as the command does, and returns what the nodes then store.
-func (o *ours) thinned() int64 {
-	ctx, s := o.T.Context(), o.ReadyToCarry()
+// thin keeps the first night and the last.
+func (o *ours) thin() {
+	s := o.ReadyToCarry()
 	defer s.Close()
 	o.Forget(s, o.Owner(), o.ids[1:len(o.ids)-1]...)
-	s.SyncReleases(ctx)
-	plan, err := compact.New(ctx, s, 0.5)
+}
+
+// compact returns what the nodes store afterwards.
+func (o *ours) compact(maxUnused float64) int64 {
+	ctx, s := o.T.Context(), o.ReadyToCarry()
+	defer s.Close()
+	plan, err := compact.New(ctx, s, maxUnused)
 	check(o.T, err)
 	old, err := plan.Run(ctx, s, vault.Backup{})
 	check(o.T, err)
@@ -97,7 +102,9 @@ func (o *ours) thinned() int64 {
 		o.Forget(s, o.Owner(), old...)
 	}
 	check(o.T, s.Close())
-	h, err := o.Synced().Check(ctx, vault.CheckOptions{ReadData: 1})
+	s = o.Synced()
+	defer s.Close()
+	h, err := s.Check(ctx, vault.CheckOptions{ReadData: 1})
 	check(o.T, err)
 	return h.Read
 }
