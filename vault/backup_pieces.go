@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/pieces"
-	"holdfast/internal/vault/situation"
 	"holdfast/seal"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -56,7 +56,7 @@ func modeOf(b Backup, isOwnStore bool) (_ pieces.Mode, looks bool) {
 }
 
 func (s *Session) beginSplitting(sub *subject) *splitting {
-	mode, looks := modeOf(sub.job, situation.IsOneStore(s.Charter()))
+	mode, looks := modeOf(sub.job, holders.IsOneStore(s.Charter()))
 	if !looks {
 		return nil
 	}

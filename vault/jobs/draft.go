@@ -35,16 +35,15 @@ type Keep struct {
 
 // NewJob is a job that a Draft can add. Empty fields are left out.
 type NewJob struct {
-	Name        string   `toml:"-"`
-	Vault       string   `toml:"vault,omitempty"`
-	Paths       []string `toml:"paths,omitempty"`
-	Command     []string `toml:"command,omitempty"`
-	StdinName   string   `toml:"stdin-name,omitempty"`
-	Exclude     []string `toml:"exclude,omitempty"`
-	IgnoreFile  string   `toml:"ignore-file,omitempty"`
-	SmallChunks *bool    `toml:"small-chunks,omitempty"`
-	Schedule    string   `toml:"schedule,omitempty"`
-	Keep        Keep     `toml:"-"`
+	Name       string   `toml:"-"`
+	Vault      string   `toml:"vault,omitempty"`
+	Paths      []string `toml:"paths,omitempty"`
+	Command    []string `toml:"command,omitempty"`
+	StdinName  string   `toml:"stdin-name,omitempty"`
+	Exclude    []string `toml:"exclude,omitempty"`
+	IgnoreFile string   `toml:"ignore-file,omitempty"`
+	Schedule   string   `toml:"schedule,omitempty"`
+	Keep       Keep     `toml:"-"`
 }
 
 // OpenDraft reads a configuration, whose path is absolute. The file may be missing, or have only comments.

@@ -29,7 +29,7 @@ func NewCutter(kind Kind, key [32]byte) Cutter {
 		return Cutter{page: kind.page}
 	}
 	gear := new([256]uint64)
-	random := sha3.SumSHAKE256(append([]byte("holdfast pieces"), key[:]...), 8*len(gear))
+	random := sha3.SumSHAKE256(append([]byte("holdfast/pieces"), key[:]...), 8*len(gear))
 	for i := range gear {
 		gear[i] = binary.LittleEndian.Uint64(random[8*i:])
 	}

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
@@ -13,6 +12,7 @@ import (
 	"holdfast/internal/system/diskwait"
 	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
+	"holdfast/vault/holders"
 	"holdfast/vault/local"
 )
 
@@ -114,10 +114,7 @@ func OfProfile(h local.Home, ref string) Store {
 }
 
 // IsOneStore reports whether all members of a charter are seats of one store. It looks at no disk.
-func IsOneStore(ch ledger.Charter) bool {
-	isOutside := func(m ledger.Member) bool { return !strings.HasPrefix(m.Zone, ch.Network+"/") }
-	return seats.IsNetwork(ch.Network) && !slices.ContainsFunc(ch.Members, isOutside)
-}
+func IsOneStore(ch ledger.Charter) bool { return holders.IsOneStore(ch) }
 
 func isMember(ch ledger.Charter, l seats.Layout, seat seats.Seat) bool {
 	return slices.ContainsFunc(ch.Members, func(m ledger.Member) bool {

@@ -154,6 +154,7 @@ func (s *shop) wantAllExact() (originals []string) {
 // thin deletes the snapshots that are not spared, but for the newest.
 func (s *shop) thin(spared func(original string) bool) {
 	s.t.Helper()
+	s.clock.Jump(4 * day) // beyond the retention
 	session := s.ReadyToCarry()
 	defer session.Close()
 	var refs []string
@@ -171,6 +172,7 @@ func (s *shop) thin(spared func(original string) bool) {
 // compact returns the bytes that it has fetched.
 func (s *shop) compact(maxUnused float64) (fetched int64) {
 	s.t.Helper()
+	s.clock.Jump(4 * day) // beyond the retention
 	session := s.ReadyToCarry()
 	defer session.Close()
 	plan, err := compact.New(s.t.Context(), session, maxUnused)

@@ -13,10 +13,10 @@ func nameSmallChunks(a *cli.App, h local.Home, r vault.Result) {
 	if !r.SmallChunksUnused || a.Quiet || a.JSON {
 		return
 	}
-	job, step := "", "add --"+setup.SmallChunksKey+" to this command"
+	job, step := "", "add --small-chunks to this command"
 	for _, tag := range r.Snapshot.Tags {
 		if name, ok := jobs.NameInTag(tag); ok {
-			job, step = name, "run: holdfast config change "+name+" --"+setup.SmallChunksKey
+			job, step = name, "run: holdfast config change "+name+" --small-chunks"
 		}
 	}
 	if setup.NoteSmallChunksNamed(h, job) {

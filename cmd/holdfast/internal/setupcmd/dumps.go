@@ -4,11 +4,13 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/settings"
 	"holdfast/vault/jobs"
 )
 
@@ -98,4 +100,46 @@ func (s *session) addJobName(name string) {
 	if !slices.Contains(s.jobNames, name) {
 		s.jobNames = append(s.jobNames, name)
 	}
+}
+
+// offersSmallChunks reports whether the setting is off by default, and no flag has decided.
+func (s *session) offersSmallChunks() bool { return !s.onStore() && !s.given(setup.SmallChunksKey) }
+
+// smallChunksStep writes the setting into the jobs if a flag or a person has chosen it. Otherwise it offers it once for
+// each job with a database. It puts no question, so the answers of a script keep their meaning.
+func (s *session) smallChunksStep() error {
+	isChosen := s.smallChunks || s.given(setup.SmallChunksKey)
+	var edits []jobs.Edit
+	var commands []string
+	for _, j := range s.jobsOfVault() {
+		switch {
+		case !slices.Contains(s.jobNames, j.Name):
+		case isChosen:
+			edits = append(edits, jobs.Edit{Job: j.Name, Key: setup.SmallChunksKey, Values: []string{strconv.FormatBool(s.smallChunks)}})
+		case s.couldUseSmallChunks(j) && setup.NoteSmallChunksNamed(s.home, j.Name):
+			commands = append(commands, s.command("config", "change", j.Name, "--"+setup.SmallChunksKey))
+		}
+	}
+	if len(commands) > 0 && !s.summarizes {
+		s.say("Setup has found a database. %s To turn them on, run:", setup.SmallChunksOffer)
+		for _, command := range commands {
+			s.line("  %s", command)
+		}
+	}
+	if len(edits) == 0 {
+		return nil
+	}
+	return s.save(s.draft.WithEdits(edits...))
+}
+
+// couldUseSmallChunks reports whether a job has a database and lacks the setting, and a person reads the offer.
+func (s *session) couldUseSmallChunks(j jobs.Job) bool {
+	if !s.offersSmallChunks() || j.Value(setup.SmallChunksKey) != "" || s.JSON || s.Quiet {
+		return false
+	}
+	if command := j.Values("command"); len(command) > 0 {
+		_, isDump := settings.DumpOf(command)
+		return isDump
+	}
+	return s.hasSQL
 }

@@ -48,6 +48,7 @@ type plan struct {
 	jobNames []string         // of the jobs that back up the paths
 	unlisted setup.Sources    // what no job backs up yet
 	servers  []setup.Server   // that run in the paths
+	hasSQL   bool             // the paths have an SQLite file or a dump; only looked for if small chunks are to be offered
 	old      []history.Device // that this machine may have replaced; only for the plan
 	people   []guardian.Public
 	pages    paper.Language

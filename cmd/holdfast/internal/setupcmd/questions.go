@@ -75,6 +75,7 @@ func (s *session) decide(ctx context.Context) error {
 		return err
 	}
 	s.servers = setup.FindServers(ctx, s.sources)
+	s.hasSQL = s.offersSmallChunks() && s.sources.HasDatabase(ctx)
 	if s.JSON {
 		s.findOldMachines(ctx)
 		s.Emit(s.planMessage())

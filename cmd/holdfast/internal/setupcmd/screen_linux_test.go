@@ -5,6 +5,7 @@ package setupcmd_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -265,6 +266,18 @@ func TestFiveShopsAnswerFewQuestions(t *testing.T) {
 	if n := 3*len(ofKept) + 2*len(ofRecovered); n > 16 {
 		t.Errorf("five shops answer %d questions to resume: %q, and after a recovery %q", n, ofKept, ofRecovered)
 	}
+}
+
+func TestSummaryOffersSmallChunksForADatabase(t *testing.T) {
+	s := newStreet(t).at(t, "node-2")
+	s.write(s.Path("shop", "till"), fmt.Sprintf("%-4096s", "SQLite format 3\x00\x10\x00"))
+	s.converse(t, []reply{
+		{"Type match", "match"}, {"mail address", ""},
+		{"5. Small chunks are off", "5"}, {"Use small chunks?", ""}, {"5. Small chunks are on", ""},
+	}, "setup", s.files, "--scheduler", "cron", "--no-guardians")
+	written, err := os.ReadFile(s.inHome("holdfast.toml"))
+	s.Must(err)
+	s.Has(string(written), "small-chunks = true")
 }
 
 // oldScripts has the answers of scripts for 1.4.0, which asked about each of five operators, and then about the

@@ -31,6 +31,7 @@ type flags struct {
 	name, kit, phrase, language, schedule   string
 	bootstrap, operators, guardians, revoke []string
 	exclude, leave, skip                    []string
+	smallChunks                             bool
 	ignoreFile                              string
 	threshold                               int
 	times                                   [len(waitingTimes)]string
@@ -124,6 +125,7 @@ func (f *flags) define(c *cobra.Command) {
 	f.defineResume(fl)
 	fl.Lookup("as-of").Usage = "offer the lost machine's settings of this `time`, such as 3d; with --" + fromOffsiteFlag + ", leave out all later uploads"
 	fl.BoolVar(&f.noDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
+	fl.BoolVar(&f.smallChunks, setup.SmallChunksKey, false, "have the jobs send only what has changed in databases; in a store of your own they do so anyway")
 	f.schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
 	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")

@@ -43,6 +43,9 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	if err := s.dumpStep(ctx); err != nil {
 		return err
 	}
+	if err := s.smallChunksStep(); err != nil {
+		return err
+	}
 	all, err := s.draft.Select(s.jobNames...)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
@@ -64,8 +65,13 @@ func (s *session) confirmSetup(ctx context.Context) error {
 	if s.needsJob() && !s.noSchedule {
 		items = append(items, s.scheduleItem())
 	}
+	items = append(items, s.longPastItem(), s.timesItem())
+	hasDatabase := s.hasSQL || len(s.servers) > 0
+	if hasDatabase && s.offersSmallChunks() {
+		items = append(items, s.smallChunksItem())
+	}
 	s.say("\nThis is what setup will make:")
-	yes, err := s.confirmSummary(ctx, append(items, s.longPastItem(), s.timesItem()), "Create the vault?", answerYes)
+	yes, err := s.confirmSummary(ctx, items, "Create the vault?", answerYes)
 	if err == nil && !yes {
 		return exit.WithHint(errors.New("no vault was created, because you answered no"), exit.Failed, "run the same command again when you are ready")
 	}
@@ -129,6 +135,19 @@ func (s *session) askLongPast(ctx context.Context) error {
 
 func (s *session) timesItem() summaryItem {
 	return summaryItem{change: s.changeTimes, describe: func() (string, []string) { return s.timesText(), s.timeRows() }}
+}
+
+func (s *session) smallChunksItem() summaryItem {
+	describe := func() (string, []string) {
+		if s.smallChunks {
+			return "Small chunks are on. " + setup.SmallChunksOffer, nil
+		}
+		return "Small chunks are off. " + setup.SmallChunksOffer, nil
+	}
+	return summaryItem{describe: describe, change: func(ctx context.Context) (err error) {
+		s.smallChunks, err = s.confirm(ctx, "Use small chunks?")
+		return err
+	}}
 }
 
 func (m *mover) guardiansItem(old ledger.Charter) summaryItem {
