@@ -91,7 +91,7 @@ func TestAYearOfNightsStaysSmallAndClose(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	for kind, newTill := range map[string]func(int, uint64) *piecestest.Till{"sqlite": piecestest.SQLite, "dump": piecestest.Dump} {
 		t.Run(kind, func(t *testing.T) {
-			n, till, dir := newNights(t), newTill(1<<20, seeded.Seed(t)), t.TempDir()
+			n, till, dir := newNights(t), newTill(1<<19, seeded.Seed(t)), t.TempDir()
 			var sent, whole int64
 			var later []func()
 			for day := range 365 {
