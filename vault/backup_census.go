@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/vault/handover"
 	"holdfast/internal/vault/loss"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
@@ -148,6 +149,9 @@ func (n *census) add(path string, node *snapshot.Node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.looks[i].See(it)
+	if n.looks[i].Seeks() {
+		n.looks[i].Meet(handover.Fingerprint(path, node.Size))
+	}
 	for _, a := range n.awaited {
 		if a.part == i {
 			a.missing.See(it)

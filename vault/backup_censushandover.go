@@ -76,7 +76,24 @@ func (n *census) recountBackup(ctx context.Context, b handover.Backup, parts []i
 		return n.recount(ctx, snap, parts)
 	}
 	n.takeSize(b, parts)
+	n.takeParts(b, parts)
 	return nil
+}
+
+// takeParts is for a backup that a move has yet to carry, or has left behind.
+//
+// SPEC: A move without a quorum also hands on the size of each path, and the names and sizes of 256 of its files.
+func (n *census) takeParts(b handover.Backup, parts []int) {
+	for _, i := range parts {
+		path := string(n.note.Parts[i].Path)
+		if former := handover.FormerPlace(path, catalog.Texts(n.common.Paths), catalog.Texts(b.Paths)); path != "" && former != "" {
+			path = former
+		}
+		if at := slices.IndexFunc(b.Parts, func(p handover.Part) bool { return string(p.Path) == path }); at >= 0 {
+			old := b.Parts[at]
+			n.note.Parts[i].Before, n.note.Parts[i].Tracker = b.Original, loss.OfSample(old.Size, old.Fingerprints(), time.UnixMilli(b.Time))
+		}
+	}
 }
 
 // takeSize is for a backup whose snapshot the vault lacks. Its size says nothing about a part of its folder.

@@ -33,6 +33,8 @@ type Copy struct {
 	Join bool
 	// NotStrict, if set before Run, are the snapshots whose strict holds stay behind.
 	NotStrict map[ident.CID]bool
+	// Before, if set before Run, is given the rest of Todo before each snapshot is copied. Its error ends the run.
+	Before func(ctx context.Context, rest []catalog.Snapshot) error
 	// Checkpoints counts the checkpoints that are left out.
 	Checkpoints int
 	// Lacks names what the copies of a move do not have, after Run. MoreLacks says that there is too much to name.
@@ -222,7 +224,12 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 			c.warnUntagged(ctx, c.pairs[before:])
 		}
 	}()
-	for _, snap := range c.Todo {
+	for i, snap := range c.Todo {
+		if c.Before != nil {
+			if err := c.Before(ctx, c.Todo[i:]); err != nil {
+				return err
+			}
+		}
 		r, err := c.one(ctx, b, snap)
 		switch {
 		case err == nil:

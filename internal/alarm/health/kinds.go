@@ -68,6 +68,8 @@ const (
 	SeatSpare     concern.Kind = "seat_spare"
 	OldVault      concern.Kind = "old_vault" // a move has left one, which takes space until it is ended
 	MovedOut      concern.Kind = "moved_out" // this is such a vault
+
+	MoveUnfinished concern.Kind = "move_unfinished" // jobs may write to its new vault
 )
 
 // VerdictKinds lists the kinds that word the verdict.

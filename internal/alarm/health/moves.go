@@ -15,13 +15,20 @@ import (
 type Moves struct {
 	Old    []string // the names of the vaults that this one has replaced, and that are not ended
 	Folder string   // of this vault on this machine, if it is an old vault itself
+
+	Filling string // the name of the new vault of an unfinished move out of this one
+
+	// These are of an old vault, and are both false if its move has not noted what it carried.
+	Spare  bool // nothing exists only in it
+	Needed bool // it must not be given up
 }
 
 func movesOf(s *vault.Session) Moves {
 	if oldvault.Is(s.Home, s.Name()) {
-		return Moves{Folder: s.Home.VaultDir(s.Name())}
+		return movesOfOld(s)
 	}
-	return Moves{Old: slices.DeleteFunc(oldvault.Of(s.Home, Profiles(s.Home, s.Vault())...), func(name string) bool {
+	unfinished, _ := oldvault.Unfinished(s.Home, s.Vault())
+	return Moves{Filling: unfinished.NewName, Old: slices.DeleteFunc(oldvault.Of(s.Home, Profiles(s.Home, s.Vault())...), func(name string) bool {
 		p, _ := s.Home.Load(name)
 		old, err := p.FirstCharter()
 		storeIsGivenUp := seats.IsNetwork(old.Network) && old.Network != s.Charter().Network
@@ -29,7 +36,24 @@ func movesOf(s *vault.Session) Moves {
 	})}
 }
 
+// movesOfOld leaves it to the owner to delete what he has chosen to leave behind, where a quorum lets him.
+func movesOfOld(s *vault.Session) Moves {
+	found := Moves{Folder: s.Home.VaultDir(s.Name())}
+	if m, _ := oldvault.Finished(s.Home, s.Vault()); m.Carried != nil {
+		found.Spare = m.IsSpare(s.Home, oldvault.Entries(s.Replica))
+		mayDelete := s.Voters().Accept() && !m.Carried.NoRoom
+		found.Needed = !found.Spare && !mayDelete
+	}
+	return found
+}
+
 func (f Facts) ofMoves() (all []concern.Concern) {
+	if f.Moves.Filling != "" {
+		c := note(MoveUnfinished, "a move is unfinished; while this vault takes no backups, jobs write to "+f.Moves.Filling+", so a recovery needs both kits",
+			"finish it, unless it is running: "+HintMove)
+		c.Key = f.Moves.Filling
+		all = append(all, c)
+	}
 	for _, name := range f.Moves.Old {
 		c := note(OldVault, "the old vault "+name+" still takes space, here or at friends, until you end it",
 			"holdfast status --vault "+name+" says how")
@@ -47,12 +71,19 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 // endingText lists the steps that end an old vault. Its owner may have no way to replace a member, so that one
 // leaves without the vault.
 func (f Facts) endingText() string {
+	if f.Moves.Needed {
+		return "keep the old kit, and let no operator evict this vault, because it may have data that the new one lacks; " +
+			"holdfast vault move --late carries that, and holdfast offsite add DIR --vault " + f.Name + " copies it"
+	}
 	folder := shell.Quote(f.Moves.Folder)
 	var leaving []string
 	if !f.Store.Alone {
 		leaving = []string{"a friend who leaves need not wait for it: holdfast node leave --without " + f.Vault.String()}
 	}
 	if !f.Status.Voters.Accept() {
+		if f.Moves.Spare && !f.Store.Alone {
+			leaving = append(leaving, oldvault.Eviction(f.Vault).String())
+		}
 		return strings.Join(slices.Concat([]string{"nothing can be deleted from it without a quorum"}, leaving,
 			[]string{"if the quorum is lost for good, and the new vault is safe, remove the folder " + folder}), "; ")
 	}

@@ -5,9 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/handover"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/internal/visible"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -22,6 +25,8 @@ func HappenedInPath(l snapshot.Loss) string {
 	return happened(visible.Text(cmp.Or(string(l.Path), "the backup")), "file", l.Change)
 }
 
+const lastIsDeleted = "; the last snapshot before that was deleted"
+
 // InSource returns the concern about one open loss.
 func InSource(l catalog.Loss) concern.Concern {
 	place := "the backup"
@@ -35,7 +40,7 @@ func InSource(l catalog.Loss) concern.Concern {
 	}
 	c := concern.Concern{Kind: SuddenLoss, Key: l.Before + visible.Text(string(l.Path)), Severity: concern.Critical}
 	if !l.Last.Link.CID.Defined() {
-		c.Subject = what + "; the last snapshot before that was deleted"
+		c.Subject = what + lastIsDeleted
 		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s --only %s", name, l.ID())
 		return c
 	}
@@ -57,11 +62,27 @@ func InSource(l catalog.Loss) concern.Concern {
 	return c
 }
 
+// inVault is InSource, and knows of a snapshot that a move has not carried.
+func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
+	c := InSource(l)
+	if l.Last.Link.CID.Defined() {
+		return c
+	}
+	handed, _ := handover.Load(s.Home.VaultDir(s.Name())) // the backup warns of a damaged record
+	isUncarried := slices.ContainsFunc(handed.Backups, func(b handover.Backup) bool { return b.Original == l.Before && len(b.Parts) > 0 })
+	if old, found := oldvault.Before(s.Home, s.Vault()); found && isUncarried {
+		c.Subject = strings.TrimSuffix(c.Subject, lastIsDeleted) + "; the last snapshot before that is in the old vault"
+		c.Next = fmt.Sprintf("find it with: holdfast snapshots --vault %s; after restoring it, or if this was intended: holdfast loss accept %.8s --only %s",
+			old, l.Newest.ID(), l.ID())
+	}
+	return c
+}
+
 // OfBackups returns the concerns of kind SuddenLoss, as of the last Sync.
 func OfBackups(ctx context.Context, s *vault.Session) (all []concern.Concern, err error) {
 	losses, err := s.Losses(ctx)
 	for i, l := range losses {
-		c := InSource(l)
+		c := inVault(s, l)
 		isOfPath := func(e catalog.Loss) bool {
 			return e.Kept && e.Newest.ID() == l.Newest.ID() && string(e.Path) == string(l.Path)
 		}
@@ -84,7 +105,7 @@ func WarnAfter(ctx context.Context, s *vault.Session, r vault.Result, warn func(
 	}
 	for _, l := range losses {
 		if l.Newest.Link.CID == r.Final.Link.CID {
-			warn("%s", InSource(l))
+			warn("%s", inVault(s, l))
 		}
 	}
 }

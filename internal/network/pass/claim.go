@@ -68,13 +68,25 @@ func ClaimNew(ctx context.Context, home string, h *p2p.Host, owner ident.Private
 		}
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
-	defer cancel()
-	if _, open := networkrpc.Over(h).About(ctx, nodes[0]); open != nil {
+	if !isClosed(ctx, h, nodes[0]) {
 		return nil
 	}
 	if err == nil || errors.Is(err, ErrNone) {
 		err = ErrNoPass
 	}
 	return fmt.Errorf("network %s is closed: %w", h.Network(), err)
+}
+
+// IsNeeded reports whether a node's network is closed, and this machine has no pass for it.
+func IsNeeded(ctx context.Context, home string, h *p2p.Host, node ident.PublicKey) bool {
+	n, err := Open(home)
+	hasPass := err == nil && n.Name == h.Network() && !n.Self.IsZero()
+	return !hasPass && isClosed(ctx, h, node)
+}
+
+func isClosed(ctx context.Context, h *p2p.Host, node ident.PublicKey) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	defer cancel()
+	_, err := networkrpc.Over(h).About(ctx, node)
+	return err == nil
 }

@@ -17,6 +17,9 @@ type Backup struct {
 	Paths    [][]byte   `cbor:"paths"`
 	Size     loss.Tally `cbor:"size"` // of all paths together
 	Time     int64      `cbor:"time"` // in milliseconds
+
+	// Parts are there if the first backup is expected to precede the snapshot's copy.
+	Parts []Part `cbor:"parts,omitempty"`
 }
 
 // Record is what a machine was handed. It is zero if there was nothing.

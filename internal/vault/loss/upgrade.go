@@ -18,6 +18,21 @@ func OfSize(size Tally, at time.Time) Tracker {
 	return Tracker{States: []census{{Time: at.UnixMilli(), Tally: size}}}
 }
 
+// OfSample is OfSize with the fingerprints of some items. Its first look also finds a loss if it does not Meet most of them.
+func OfSample(size Tally, sample Contents, at time.Time) Tracker {
+	t := OfSize(size, at)
+	for _, mark := range sample {
+		t.States[0].Sample = append(binary.BigEndian.AppendUint64(t.States[0].Sample, mark), make([]byte, 8)...)
+	}
+	return t
+}
+
+// Seeks reports whether fingerprints of an earlier state have yet to be met.
+func (l *Look) Seeks() bool { return len(l.unseen) > 0 }
+
+// Meet takes in the fingerprint of an item that is there.
+func (l *Look) Meet(fingerprint uint64) { delete(l.unseen, fingerprint) }
+
 func (c census) contents() (all Contents) {
 	for entry := range slices.Chunk(c.Sample[:len(c.Sample)/16*16], 16) {
 		all = append(all, binary.BigEndian.Uint64(entry))

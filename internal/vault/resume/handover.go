@@ -12,7 +12,11 @@ import (
 //
 // SPEC: A move or a recovery hands each source's last backup on to the machine.
 func (b Book) HandOn(machines []settings.Machine, now time.Time) error {
-	var all []handover.Backup
+	return handover.Save(b.Home.VaultDir(b.Vault), LastBackups(machines), now)
+}
+
+// LastBackups returns what some machines have to hand on.
+func LastBackups(machines []settings.Machine) (all []handover.Backup) {
 	for _, m := range machines {
 		for _, s := range m.Sources {
 			if s.Stream != "" || s.Original == "" { // GuardDump is for streams, and an earlier release noted no snapshot
@@ -25,5 +29,5 @@ func (b Book) HandOn(machines []settings.Machine, now time.Time) error {
 			all = append(all, last)
 		}
 	}
-	return handover.Save(b.Home.VaultDir(b.Vault), all, now)
+	return all
 }

@@ -6,6 +6,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/internal/vault/resume"
 	"holdfast/vault"
 )
@@ -13,7 +14,7 @@ import (
 // withSettings lets a backup carry this machine's settings, and guards the first dump after a recovery. The function
 // that it returns takes the backup's result.
 func withSettings(a *cli.App, s *vault.Session, b *vault.Backup) (ended func(error) error) {
-	book := resume.Book{Home: s.Home, Vault: s.Name()}
+	book := resume.Book{Home: s.Home, Vault: oldvault.NameInJobs(s.Home, s.Profile)}
 	b.Settings, _, _ = book.Travelling() // doctor names what cannot be read
 	if b.Stream == nil {
 		return func(result error) error { return result }

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -47,7 +48,7 @@ type step struct {
 // WaysOnFor returns none while enough members voted in the last Sync. It works on a closed session too.
 func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 	v := s.Voters()
-	if len(s.Heard()) == 0 || v.Accept() {
+	if len(s.Heard()) == 0 || v.Accept() || oldvault.Is(s.Home, s.Name()) {
 		return w, false
 	}
 	w.silent = s.StandingOf(s.Heard()).Silent
@@ -91,7 +92,11 @@ func wayByNewVault(s *vault.Session, answering int) Way {
 			step{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
 			step{Command: "holdfast recover --name " + freeName(s, s.Name()+"-read") + " --phrase-file KIT"})
 	}
-	w.Steps = append(w.Steps, step{Command: "holdfast vault move --vault " + s.Name() + prose.Mark(answering < enough, " --allow-few-operators")})
+	command := "holdfast vault move --vault "
+	if s.Rights().CanRead() && !s.Rights().CanAppend() { // a recovered machine has no jobs yet
+		command = "holdfast setup --move --vault "
+	}
+	w.Steps = append(w.Steps, step{Command: command + s.Name() + prose.Mark(answering < enough, " --allow-few-operators")})
 	return w
 }
 

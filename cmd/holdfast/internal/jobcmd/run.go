@@ -156,7 +156,7 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 	return recordRun(ctx, a, f.book, s, jobs.Recording{
 		Counts: counts, Work: func() error { return runJob(o.withPriority(ctx, j), a, f.book, j, counts) },
 		Await: func() {
-			if p, err := jobProfile(j); err == nil { // otherwise the backup says why
+			if p, err := awaitedProfile(j); err == nil { // otherwise the backup says why
 				unattended.AwaitVault(ctx, a, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, o.wait)
 			}
 		},
@@ -273,6 +273,14 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 	if ctx.Err() != nil { // while it waited for the network
 		return exit.InterruptedError{Err: ctx.Err()}
 	}
+	release, err := followMove(ctx, a, j)
+	if err != nil {
+		return explainRun(ctx, a, j, err)
+	}
+	isMoving := release != nil
+	if isMoving {
+		defer release()
+	}
 	if ownVault {
 		pingJob(ctx, a, j, "notify.ping-start")
 	}
@@ -288,13 +296,16 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 	}
 	disks := watchDisks(a, j)
 	defer disks.warnOfMissed()
-	err := book.Perform(ctx, j, jobs.Work{
+	err = book.Perform(ctx, j, jobs.Work{
 		Turn: func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
 		Backup: func(ctx context.Context) error {
 			defer disks.release(ctx)
 			return backupcmd.ForJob(ctx, a, j, false)
 		},
 		Forget: func(ctx context.Context) error {
+			if isMoving { // the history is not there yet
+				return nil
+			}
 			if !ownVault { // an archive may hold copies with the job's tag
 				a.Warn("the keep rules of job %s are skipped in another vault", j.Name)
 				return nil

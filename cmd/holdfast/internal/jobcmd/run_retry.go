@@ -65,7 +65,7 @@ func retryTarget(book jobs.Book, s jobs.State) (_ lookup.Lookup, mayRetry bool) 
 	if err != nil || all[0].MayStopService() {
 		return lookup.Lookup{}, false
 	}
-	p, err := jobProfile(all[0])
+	p, err := awaitedProfile(all[0])
 	return lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, err == nil
 }
 

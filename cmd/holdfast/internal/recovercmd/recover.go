@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/settings"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -159,6 +160,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		}
 	}()
 	if !restores {
+		defer warnWithoutQuorum(a, got.Charter, got.Standing)
 		return vaulttext.Claimed(ctx, a, h, got, ledger.Read, "recover")
 	}
 	a.Vault = got.Profile.Name
@@ -184,8 +186,18 @@ func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st po
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that
 		return machines
 	})
-	f.plan.printNext(f.setupSteps(s))
+	warnWithoutQuorum(f.plan.App, s.Charter(), st)
+	f.plan.printNext(f.setupSteps(ctx, s))
 	return err
+}
+
+// warnWithoutQuorum is for a vault in a network. The disks of a store show a newer vault themselves.
+//
+// SPEC: A recovery without a quorum warns that a newer vault may exist, and keeps its exit code.
+func warnWithoutQuorum(a *cli.App, c ledger.Charter, st poll.Standing) {
+	if st.Answers < c.Quorum() && !situation.IsOneStore(c) {
+		a.Warn("this vault has no quorum and takes no backups, so a newer vault may exist; if a move was begun, recover the later backups with the new kit too")
+	}
 }
 
 // claimFrom gathers what recover works with: the words, from the owner or from guardians, and where

@@ -2,10 +2,12 @@ package recovercmd
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"slices"
 	"strings"
 
+	"holdfast/cmd/holdfast/internal/app/move"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/format/prose"
@@ -21,13 +23,14 @@ import (
 const (
 	stepPutBack = "put_back"
 	stepLoad    = "load_dump"
+	stepJoin    = "join"
 	stepMove    = "move"
 	stepSetup   = "setup"
 )
 
 // nextStepMessage is printed by recover, after a restore of all hosts, for each thing to do next, in order.
 type nextStepMessage struct {
-	Kind    string `json:"kind"` // put_back, load_dump, move or setup
+	Kind    string `json:"kind"` // put_back, load_dump, join, move or setup
 	Text    string `json:"text"`
 	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it, and a comment if a newer dump replaces it
 }
@@ -76,10 +79,13 @@ func (f recoverFlags) hasKit() bool {
 }
 
 // setupSteps follow a recovery from the nodes of a network or of a store.
-func (f recoverFlags) setupSteps(s *vault.Session) []nextStepMessage {
+func (f recoverFlags) setupSteps(ctx context.Context, s *vault.Session) []nextStepMessage {
 	var which []string
 	if names, _ := s.Home.Names(); len(names) > 1 {
 		which = repeated("--vault", s.Profile.Name)
+	}
+	if st, stopped := move.StoppageOf(ctx, s); stopped {
+		return f.stoppedSteps(st, which)
 	}
 	if !f.hasKit() {
 		return []nextStepMessage{
@@ -92,6 +98,23 @@ func (f recoverFlags) setupSteps(s *vault.Session) []nextStepMessage {
 		where = repeated("--bootstrap", f.bootstrap...)
 	}
 	return []nextStepMessage{{stepSetup, resumeText, commandOf([]string{"setup"}, f.kitFlag(), where, which)}}
+}
+
+// stoppedSteps follow a recovery from a vault without a quorum. Setup saves today's files before it carries the history.
+func (f recoverFlags) stoppedSteps(st move.Stoppage, which []string) (steps []nextStepMessage) {
+	text := "The vault can be read, but " + st.String() + ". If the nodes of " + prose.Some(st.Silent) + " are only off, have them started. "
+	if st.MustJoin {
+		steps = append(steps, nextStepMessage{stepJoin, text + "A new vault needs a place in the network, so ask an operator for an invitation, and run:", move.Joining().Command.String()})
+		text = ""
+	}
+	how := []string{"--move"}
+	if f.hasKit() {
+		how = slices.Concat(f.kitFlag(), repeated("--bootstrap", f.bootstrap...))
+		text += "If nodes are gone for good, setup offers a new vault, as holdfast vault move does. "
+	} else {
+		text += "If the quorum returns, run holdfast vault move first. Otherwise setup makes the new vault. "
+	}
+	return append(steps, nextStepMessage{stepSetup, text + resumeText, commandOf([]string{"setup"}, how, which)})
 }
 
 // copySteps follow a recovery from an off-site copy. They propose the kit's disks for the new store.

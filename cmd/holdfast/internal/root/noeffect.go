@@ -53,7 +53,6 @@ func noEffectRules() map[string][]cli.NoEffect {
 	s3Gateway := []cli.NoEffect{
 		{Flags: "ipfs-max-blocks ipfs-max-depth ipfs-pin-timeout ipfs-stall-timeout", Without: "ipfs-listen", Why: "it is only for --ipfs-listen"},
 	}
-	roomCheck := cli.NoEffect{Flags: "no-room-check", Without: "from-offsite", Why: "it is only for --from-offsite"}
 	return map[string][]cli.NoEffect{
 		"backup": {
 			{Flags: "metrics-textfile", With: "dry-run", Why: "a dry run writes no metrics"},
@@ -115,7 +114,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"schedule install":   {{Flags: "user wait-for-network", With: "scheduler=none", Why: "--scheduler none installs no timer"}},
 		"serve s3":           exceptInUnits(s3Gateway, "no-first-key"),
 		"setup": {
-			roomCheck,
+			{Flags: "no-room-check", Without: "from-offsite move", Why: "it is only for --from-offsite and --move"},
 			{Flags: "user wait-for-network", With: "no-schedule", Why: "--no-schedule installs no timer"},
 			// These are saved beside any route, and they complete the routes of a lost machine.
 			{Flags: mailServer, With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --mail"},
@@ -139,7 +138,6 @@ func noEffectRules() map[string][]cli.NoEffect {
 			{Flags: "rights", With: "request invite", Why: "the vault's owner chooses the rights"},
 			{Flags: "device", With: "invite", Why: "the request has named the device"},
 		},
-		"vault move":    {roomCheck},
 		"vault paper":   {{Flags: "pointer language", With: "noted printed", Why: "no page is written"}},
 		"watch":         slices.Concat(exceptInUnits(watching, "wait-for-network"), []cli.NoEffect{{Flags: "every", With: "once", Why: "--once makes one check"}}),
 		"watch install": watching,

@@ -50,6 +50,9 @@ type mover struct {
 
 	retry       remedy.Command // goes on with the move; nil if the typed command does
 	toldDeleted move.Deleted   // by an earlier pass of this run
+	announced   bool           // this run has shown the kit
+	goesFirst   bool           // jobs write to the new vault
+	unsaved     bool           // one of them has failed
 }
 
 // errPlanned ends a dry run.
@@ -61,16 +64,19 @@ func MoveCommand(a *cli.App) *cobra.Command {
 	var own moveFlags
 	c := &cobra.Command{
 		Use: "move", Short: "move everything to a new vault with a new kit", Args: cli.Exactly(0),
-		Long: "Use it if the kit is lost, the words are stolen, half of the members are gone, or the vault has reached\n" +
+		Long: "Use it if the kit is lost, the words are stolen, the quorum is gone for good, or the vault has reached\n" +
 			"a lifetime limit. It needs a machine that may read, and neither the words nor a quorum.\n\n" +
 			"It lists strict holds and locks, makes a vault with the old rules, carries snapshots, objects, holds,\n" +
 			"buckets and pins, and reads them back. Then the new vault takes the old one's name on this machine, so\n" +
 			"jobs, watch, gateway and access keys follow. It deletes nothing. Run it again after an interruption:\n" +
 			"it sends only the differences.\n\n" +
+			"While the old vault has no quorum, this machine's jobs run first, and back up into the new vault. If the\n" +
+			"nodes have no room for the history, it lists what would stay behind, and asks.\n\n" +
 			"With --from-offsite it reads an off-site copy in the place of the old vault's nodes, also on an empty\n" +
 			"machine with the old kit, and --store makes a store for the new vault.\n\n" +
 			"Exit codes: 0 done; 3 items are lost, and 20 newer data may exist, so this machine was not switched;\n" +
-			"8 switched, but a step is left to you; 11 a gateway or a backup still writes to the old vault.\n" +
+			"8 switched, but a step is left to you; 11 a gateway or a backup still writes to the old vault;\n" +
+			"15 no room.\n" +
 			"It also exits with 3, after the switch, if the first upload to the copy has not finished.",
 		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/\n" +
 			"  holdfast vault move --from-offsite /media/usb-monday --phrase-file old-kit.txt --store /mnt/new",
@@ -160,7 +166,7 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 	switch {
 	case m.late:
 		return m.carryLate(ctx)
-	case m.move.Stage == move.Moved && m.ofSetup: // an earlier run has come that far
+	case m.move.Stage == move.Moved && m.ofSetup && m.copy != nil: // an earlier run has come that far
 		return m.checkSameTime()
 	case m.move.Stage == move.Moved:
 		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
@@ -192,6 +198,7 @@ func (m *mover) config() (c move.Config, err error) {
 	}
 	c = move.Config{
 		Program: "holdfast " + cli.Version(), Review: m.review, Accept: m.accept, Lost: m.showLost,
+		BackUp: m.backUpFirst, Short: m.settleShortage, NoRoomCheck: m.from.NoRoomCheck,
 		Step: func(text string) { m.Say("%s", text) },
 		Fetching: func(ctx context.Context, received func() int64) func() {
 			return progress.Fetching(ctx, m.App, received)

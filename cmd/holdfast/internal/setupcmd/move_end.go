@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 )
 
@@ -100,7 +101,8 @@ func (m *mover) conclude(undone []string) error {
 	}
 	m.showResult(r)
 	if m.move.Stage != move.Moved {
-		m.say("This machine still uses the old vault. To switch, run the command without --no-switch.")
+		m.say("This machine still uses the old vault%s. To switch, run the command without --no-switch.",
+			prose.Mark(m.goesFirst, ", but its jobs back up into the new one, so keep both kits"))
 		if m.emitEnd(nil); !r.Proven() {
 			return m.unproven(r)
 		}
@@ -126,6 +128,9 @@ func (m *mover) conclude(undone []string) error {
 	m.showTodo(todo)
 	if m.emitEnd(todo); len(undone) > 0 {
 		return exit.WithHint(errors.New("the vault is moved, but "+undone[0]), exit.Attention, "the list above has all that is left")
+	}
+	if m.unsaved {
+		return exit.WithHint(errors.New("the vault is moved, but a job has not saved today's files"), exit.Attention, "the list above has all that is left")
 	}
 	return m.errUnfinished()
 }
@@ -161,6 +166,9 @@ func (m *mover) carryLate(ctx context.Context) (err error) {
 	if !r.Proven() {
 		return exit.WithHint(errors.New("the old vault may have data that the new one lacks"), exit.Network, "remove the cause that is named above, and run the same command again")
 	}
+	if !r.Behind.Quorum && m.copy == nil {
+		m.showTodo(m.endOfOld(r))
+	}
 	return nil
 }
 
@@ -176,6 +184,8 @@ func (m *mover) showBehind(b move.Behind) {
 	item(!m.move.BucketsAt.IsZero(), "all writes to the buckets after "+typed.FormatTime(m.move.BucketsAt))
 	item(b.Deleted > 0, prose.Plural(b.Deleted, "deleted snapshot")+", which may still be in the trash")
 	item(b.Checkpoints > 0, prose.Plural(b.Checkpoints, "checkpoint")+" that later snapshots have replaced")
+	item(b.NoRoom > 0, fmt.Sprintf("the snapshots and held states that had no room (%d), with their holds", b.NoRoom))
+	item(b.Buckets, "the buckets, which had no room, with their locks")
 	item(len(m.move.Leave) > 0, "the strict holds and locks of "+strings.Join(m.move.Leave, ", "))
 	item(len(m.move.Skip) > 0, "the data of "+strings.Join(m.move.Skip, ", "))
 	if b.Quorum {
@@ -184,6 +194,12 @@ func (m *mover) showBehind(b move.Behind) {
 		m.say("The old vault has no quorum, so nothing can be deleted from it, and it keeps its space on the remaining nodes.")
 	}
 	m.say("Anyone who has the old words can still read the old vault, but not the new one.")
+}
+
+// isReplaced reports whether a device is a lost machine whose work this one has taken over.
+func (m *mover) isReplaced(d move.Device) bool {
+	record, _ := m.lostBook().Load() // without it the device is listed
+	return slices.ContainsFunc(record.Machines, func(l resume.Lost) bool { return l.IsGone() && l.Device == d.Key })
 }
 
 func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
@@ -196,7 +212,8 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 			"holdfast guardian confirm --key FILE --vault "+m.move.New.String()+" --bootstrap ADDR")
 	}
 	late := "holdfast vault move --late --vault " + m.name
-	for _, d := range r.Behind.Devices {
+	devices := slices.DeleteFunc(slices.Clone(r.Behind.Devices), m.isReplaced)
+	for _, d := range devices {
 		commands := []string{fmt.Sprintf("holdfast vault join --name NAME --rights %s --phrase-file NEW-KIT", d.Rights)}
 		if d.Gateway {
 			add("copy_late", "If a gateway still runs on device "+d.Name+", stop it. Then carry its last writes, on this machine:", late)
@@ -205,7 +222,7 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 		add("join_device", "Device "+d.Name+" still uses the old vault. If it is yours, it must join the new one, and name that in its jobs"+
 			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
 	}
-	if len(r.Behind.Devices) > 0 {
+	if len(devices) > 0 {
 		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late)
 	}
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
@@ -214,9 +231,5 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	if destination.Any(m.home, m.name) {
 		add("keep_old_kit", "Keep the old kit until each off-site copy of the new vault is complete:", "holdfast offsite list --vault "+m.name)
 	}
-	if r.Behind.Quorum {
-		add("end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:",
-			"holdfast status --vault "+m.move.OldName)
-	}
-	return all
+	return append(all, m.endOfOld(r)...)
 }

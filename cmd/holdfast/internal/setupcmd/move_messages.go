@@ -36,6 +36,21 @@ type strictHoldJSON struct {
 	Weakened bool     `json:"weakened"` // it becomes a plain hold
 }
 
+type heldStateJSON struct {
+	ID    string   `json:"id"`
+	Time  cli.Time `json:"time,omitzero"`
+	Until cli.Time `json:"until,omitzero"`
+	Left  bool     `json:"left_behind"`
+}
+
+func statesOf(states []move.HeldState) []heldStateJSON {
+	all := []heldStateJSON{}
+	for _, s := range states {
+		all = append(all, heldStateJSON{s.Entry.Hex(), cli.Time(s.At), cli.Time(s.HeldUntil), s.Left})
+	}
+	return all
+}
+
 type locksJSON struct {
 	Bucket     string       `json:"bucket"`
 	Versions   int64        `json:"versions"` // whose locks are carried

@@ -43,6 +43,7 @@ func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
 func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
 	fl.StringArrayVar(&f.leave, "leave", nil, condition+"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
 	fl.StringArrayVar(&f.skip, "skip", nil, condition+"do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
+	fl.BoolVar(&f.leaveHistory, leaveHistoryFlag, false, "in a move: switch even if the nodes have no room for the history, which then stays in the old vault")
 }
 
 // checkFromOffsite refuses the flags that mean nothing without a copy.
@@ -279,31 +280,21 @@ func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool,
 		if s.from.CopyTo != "" {
 			return false, exit.Usagef("--copy-to needs --%s", fromOffsiteFlag)
 		}
-		if len(s.leave)+len(s.skip) > 0 {
-			return false, exit.Usagef("--leave and --skip need --%s", fromOffsiteFlag)
+		if len(s.leave)+len(s.skip) > 0 && !s.mayMove {
+			return false, exit.Usagef("--leave and --skip need --%s or --%s", fromOffsiteFlag, moveFlag)
 		}
 		return false, cmp.Or(s.from.Check(s.cmd.Flags()), s.checkBranches())
 	}
 	if err := s.checkBeforeMove(ctx, paths); err != nil {
 		return false, err
 	}
-	m := &mover{session: &session{App: s.App, flags: s.flags, cmd: s.cmd}, moveFlags: moveFlags{oldKit: s.phrase}, ofSetup: true}
-	m.phrase = ""
-	for i, t := range waitingTimes {
-		m.times[i] = prose.Mark(s.given(t.flag), s.times[i]) // the others are the old vault's
-	}
-	if s.given("strict-holds") {
-		m.strict = fmt.Sprintf("%.0fs", s.strictLimit.Seconds())
-	}
+	m := s.mover()
+	m.oldKit = s.phrase
 	if err := m.explain(ctx, m.run(ctx)); err != nil || s.timers.Dry {
 		return true, err
 	}
-	s.phrase, s.name, s.kit, s.Vault = "", "", "", m.name
-	s.guardians, s.operators = nil, nil
+	s.adopt(m)
 	s.typedKey, s.copyLacks = m.copy.TypedKey, m.errUnfinished()
-	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
-		s.cmd.Flag(used).Changed = false
-	}
 	s.left, s.carried = append(s.left, m.forSetup...), len(m.forSetup) > 0
 	return false, nil
 }
@@ -315,10 +306,11 @@ func (s *session) checkBeforeMove(ctx context.Context, paths []string) error {
 		err = fmt.Errorf("%s holds no data, and a snapshot without it would become the vault's newest", sources.FirstEmpty())
 	}
 	if err != nil {
-		return exit.WithHint(err, exit.Usage, "restore your files first: holdfast recover --offsite "+shell.Quote(s.from.Address)+" --phrase-file KIT --target DIR")
+		from := prose.Mark(s.from.Address != "", " --offsite "+shell.Quote(s.from.Address))
+		return exit.WithHint(err, exit.Usage, "restore your files first: holdfast recover"+from+" --phrase-file KIT --target DIR")
 	}
 	if len(s.revoke) > 0 {
-		return exit.Usagef("--revoke cannot be used with --%s: no old machine belongs to the new vault", fromOffsiteFlag)
+		return exit.Usagef("--revoke cannot be used with --%s or a move: no old machine belongs to the new vault", fromOffsiteFlag)
 	}
 	if err := s.checkFlags(ctx); err != nil || s.kit == "" {
 		return err

@@ -72,6 +72,16 @@ func (m *mover) showContents(s move.Survey) {
 	}
 }
 
+func (m *mover) showStates(states []move.HeldState) {
+	if len(states) == 0 {
+		return
+	}
+	m.say("These held states of the buckets are carried too, unless --skip names their IDs:")
+	for _, s := range states {
+		m.line("  %.8s  %s  held until %s%s", s.Entry.Hex(), typed.FormatTime(s.At), dateOf(s.HeldUntil), prose.Mark(s.Left, "  STAYS BEHIND"))
+	}
+}
+
 // settleLocks lists strict holds and locks before anything is carried, and again if a later pass finds others.
 func (m *mover) settleLocks(ctx context.Context, s move.Survey, limit time.Duration) error {
 	lines, carried := lockLines(s)

@@ -101,6 +101,9 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 			return err
 		}
 	}
+	if err := m.countRoom(s); err != nil {
+		return err
+	}
 	limit, _ := m.rulesFor(s) // review has checked the flags
 	if err := m.confirmRules(ctx, s.Charter, limit); err != nil {
 		return err
@@ -211,9 +214,10 @@ func (m *mover) announceKit(ctx context.Context) error {
 	if err == nil {
 		m.charter, err = p.FirstCharter()
 	}
-	if m.id, m.written = m.move.New, m.move.Kit(); err != nil || m.written.Kit == nil || m.move.Result.Kinds != nil {
+	if m.id, m.written = m.move.New, m.move.Kit(); err != nil || m.written.Kit == nil || m.move.Result.Kinds != nil || m.announced {
 		return err
 	}
+	m.announced = true
 	if err := m.written.WritePapers(m.pages, m.charter); err != nil {
 		m.Warn("a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
 	}
@@ -222,6 +226,9 @@ func (m *mover) announceKit(ctx context.Context) error {
 		people = guarding.Serving(m.charter)
 	}
 	guarding.Appointed(ctx, m.App, m.move.NewName, people)
+	if m.JSON && m.copy == nil { // jobs may write to the new vault from now on
+		m.Emit(stepMessage{"kit", stateDone, "The new kit is written to " + m.written.File + ". Print it now, and keep the old one too.", m.papersOf(m.charter)})
+	}
 	m.say("The new kit is written. Do this now, while the data is carried:")
 	m.showTodo(m.papersOf(m.charter))
 	m.line("")

@@ -54,7 +54,9 @@ type plan struct {
 	pages    paper.Language
 
 	start     start
-	carried   bool          // this run has filled the vault from an off-site copy
+	carried   bool          // this run fills the vault from an off-site copy, or from one without a quorum
+	moving    *mover        // nil unless that move has yet to switch
+	formerKit string        // the file of --phrase-file, if it opens the vault before that move
 	wasReader bool          // a recovery has let this machine read the vault
 	own       ownstore.Plan // zero unless the vault is in a store on this machine
 	dead      seats.Layout  // the store that --start-over gives up
@@ -196,11 +198,15 @@ func (s *session) useProfile(names []string) error {
 	if err != nil {
 		return err
 	}
+	if s.words != nil && isOldKit(s.home, *s.words, p) {
+		s.Warn("--phrase-file is not used, because it has the kit from before the move of vault %s", name)
+		s.formerKit, s.phrase, s.words = s.phrase, "", nil
+	}
 	if k := s.words; k != nil && (k.Entropy.OwnerKey().Public() != first.Owner || k.Vault.Defined() && k.Vault != p.Vault) {
 		return exit.WithHint(fmt.Errorf("--phrase-file: this is not the kit of vault %s", name), exit.WrongPhrase, "give that vault's kit; holdfast vault join adds another vault to this machine")
 	}
 	g, err := ledger.ReadGrant(p.Grant)
-	if s.start, s.name = startExisting, name; err != nil || g.Rights.CanAppend() {
+	if s.start, s.name = startExisting, name; err != nil || g.Rights.CanAppend() || s.moving != nil {
 		return err
 	}
 	if s.start, s.wasReader = startKit, true; s.words == nil {
@@ -282,14 +288,15 @@ func (s *session) checkNewKit(file string) error {
 // kitsHere lists the files that are known to have the words. The page of a given kit may have been copied with it.
 func (s *session) kitsHere() []string {
 	here := s.written.Files()
-	if s.phrase == "" || s.phrase == "-" {
+	given := cmp.Or(s.phrase, s.formerKit)
+	if given == "" || given == "-" {
 		return here
 	}
-	page := strings.TrimSuffix(s.phrase, filepath.Ext(s.phrase)) + ".html"
+	page := strings.TrimSuffix(given, filepath.Ext(given)) + ".html"
 	if _, err := os.Stat(page); err == nil {
 		here = append(here, page)
 	}
-	return append(here, s.phrase)
+	return append(here, given)
 }
 
 // checkKits looks at the kit that is to be written, and at those that are here.

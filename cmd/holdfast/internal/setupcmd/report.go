@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
+	"holdfast/vault/paper"
 )
 
 // state is how a step has ended.
@@ -98,7 +99,7 @@ func (s *session) conclude(err error) error {
 		s.line("")
 	}
 	isOpen := func(t todoJSON) bool {
-		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss
+		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss || t.Kind == todoUnfinished
 	}
 	if err == nil && !slices.ContainsFunc(s.left, isOpen) {
 		s.say("Setup is complete. To check on your backups: holdfast status")
@@ -123,4 +124,47 @@ func (s *session) showTodo(all []todoJSON) {
 			s.line("     %s", item)
 		}
 	}
+}
+
+// papersLeft says what to do with the kit and the cards, by the files that are there now. It asks no node.
+func (s *session) papersLeft() []todoJSON {
+	p, err := s.home.Load(s.writtenVault())
+	if err != nil || p.Vault != s.written.Vault {
+		return nil
+	}
+	charter := s.charter
+	if !s.id.Defined() {
+		charter, _ = p.FirstCharter() // the vault was not opened, and that error is reported
+	}
+	return s.papersOf(charter)
+}
+
+func (s *session) papersOf(charter ledger.Charter) (all []todoJSON) {
+	if files := s.written.Files(); len(files) > 0 {
+		what := "the kit"
+		if files[0] == paper.PagePath(s.written.File) {
+			what = "the kit's page"
+		}
+		all = append(all,
+			todoJSON{"print_kit", "Print " + what + ", and keep it in another building:", files[:1]},
+			todoJSON{"delete_kit", "Then remove these secret files with \"holdfast vault paper --printed\":", files})
+	}
+	if cards := s.written.Cards(s.name, charter); len(cards) > 0 {
+		all = append(all, todoJSON{"hand_out_cards", "Give each guardian their card, which says what to do:", cards})
+	}
+	return all
+}
+
+// announcePapers ends the step kit. The first backup can take hours, and the kit must not wait for it.
+func (s *session) announcePapers(st state, verdict string) {
+	left := s.papersLeft()
+	if s.JSON {
+		s.Emit(stepMessage{"kit", st, verdict, left})
+	}
+	if s.showsCaption() { // see backupCaption
+		return
+	}
+	s.say("%s Do this now, while setup goes on:", verdict)
+	s.showTodo(left)
+	s.line("")
 }

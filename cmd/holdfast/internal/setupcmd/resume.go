@@ -187,7 +187,7 @@ func (s *session) resumeStep(ctx context.Context) error {
 // handOnStep has the first backups compared with the last ones of the machines that this one replaces in their vault.
 // It leaves what a move or an earlier run has handed on.
 func (s *session) handOnStep() {
-	if earlier, _ := handover.Load(s.home.VaultDir(s.name)); len(earlier.Backups) > 0 { // a damaged record is replaced
+	if earlier, _ := handover.Load(s.home.VaultDir(s.writtenVault())); len(earlier.Backups) > 0 { // a damaged record is replaced
 		return
 	}
 	record, _ := s.lostBook().Load() // recallStep has reported that
@@ -207,7 +207,9 @@ func (s *session) nameLosses(ctx context.Context) {
 	if !s.saved || !resume.Any(s.home) {
 		return
 	}
-	v, err := s.part().Open(ctx)
+	a := s.part()
+	a.Vault = s.writtenVault()
+	v, err := a.Open(ctx)
 	if err != nil {
 		return // each backup has warned of its own loss
 	}

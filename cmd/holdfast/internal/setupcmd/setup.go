@@ -44,6 +44,7 @@ type flags struct {
 	tell                                    notify.Config
 	timers                                  unattended.Flags // with --dry-run
 	resumeFlags
+	mayMove, leaveHistory                      bool
 	yes, few, startOver                        bool
 	noGuardians, noSchedule, noNotify, noDumps bool
 }
@@ -69,7 +70,7 @@ func Command(a *cli.App) *cobra.Command {
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
 		Args: func(c *cobra.Command, paths []string) error {
 			h, homeless := cli.Home()
-			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller"}, c.Flags().Changed)
+			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller", moveFlag}, c.Flags().Changed)
 			if continuesJobs || homeless == nil && resume.Any(h) { // the jobs name the paths
 				return nil
 			}
@@ -82,7 +83,8 @@ func Command(a *cli.App) *cobra.Command {
 			"it does only what is missing, and applies exclusions and --schedule to the jobs of the paths.\n" +
 			"With --phrase-file, a recovered or new machine goes on backing up into the kit's vault, and\n" +
 			"setup offers to revoke the old one. With --from-offsite it first makes a new vault with a new kit\n" +
-			"from an off-site copy, as holdfast vault move does.\n\n" +
+			"from an off-site copy, as holdfast vault move does. If a recovered vault has lost its quorum, it offers\n" +
+			"that move, and saves today's files before the history.\n\n" +
 			"After a recovery it needs no PATH. It shows the lost machine's jobs, alarm routes, off-site copies and\n" +
 			"access keys, and asks about each. --yes accepts none of them: it writes a file that you review,\n" +
 			"and then pass with --resume.\n\n" +
@@ -119,7 +121,8 @@ func (f *flags) define(c *cobra.Command) {
 	f.defineTimes(fl)
 	f.offsite.define(fl)
 	f.defineFromOffsite(fl)
-	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+": ")
+	fl.BoolVar(&f.mayMove, moveFlag, false, "if the vault has lost its quorum for good: back up into a new one, and then carry the history there")
+	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+" or --"+moveFlag+": ")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
 	f.defineResume(fl)
@@ -180,6 +183,9 @@ func (s *session) run(ctx context.Context, paths []string) error {
 		return err
 	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {
+		return err
+	}
+	if done, err := s.startMove(ctx, paths); done || err != nil {
 		return err
 	}
 	if err := s.read(ctx, paths); err != nil {

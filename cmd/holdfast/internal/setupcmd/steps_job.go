@@ -56,7 +56,11 @@ func (s *session) laterSteps(ctx context.Context) (err error) {
 	book := jobs.OpenBook(s.home.Dir)
 	timed := s.scheduleStep(ctx, book, all)
 	err = s.backupStep(ctx, book, all)
+	err = errors.Join(err, s.finishMove(ctx, len(all) > 0))
 	s.nameLosses(ctx)
+	if s.moving != nil { // the other steps need the vault under its name
+		return err
+	}
 	s.succeedStep(ctx)
 	err = errors.Join(err, s.resumeCopies(ctx))
 	if s.saved && len(all) > 0 {

@@ -2,12 +2,14 @@ package setupcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
@@ -16,6 +18,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
+	"holdfast/vault/poll"
 )
 
 // vaultStep gives the machine a vault to which it may add.
@@ -24,7 +27,7 @@ func (s *session) vaultStep(ctx context.Context) error {
 	if err := s.storeStep(ctx); err != nil {
 		return err
 	}
-	s.Vault = s.name
+	s.Vault = s.writtenVault()
 	switch s.start {
 	case startNew:
 		return s.create(ctx)
@@ -43,7 +46,7 @@ func (s *session) vaultStep(ctx context.Context) error {
 		}
 		s.step("vault", stateDone, "This machine can back up into vault %s.", s.name)
 	case startExisting:
-		s.step("vault", statePresent, "This machine backs up into vault %s.", s.name)
+		s.step("vault", statePresent, "This machine backs up into vault %s.", s.Vault)
 	}
 	return nil
 }
@@ -98,6 +101,10 @@ func (s *session) enrol(ctx context.Context) error {
 	})
 	if err == nil {
 		_ = keptkit.NotePaper(s.home, *s.words) // otherwise status asks for the places again
+	}
+	if errors.Is(err, poll.ErrNoQuorum) && s.start == startKit && !s.wasReader && len(s.store) == 0 {
+		return exit.WithHint(err, exit.Explain(err).Exit, "run the same command again when more nodes answer; "+
+			"if they are gone for good, first run holdfast recover --phrase-file KIT, and setup then offers a new vault")
 	}
 	return access.WithBootstrapHint(err)
 }

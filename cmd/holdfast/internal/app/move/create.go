@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/app/invite"
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/internal/system/linkguard"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/guardian"
@@ -86,6 +87,7 @@ func (m *Move) Create(ctx context.Context, c vault.CreateOptions, kitFile string
 		m.Options.Warn("an earlier run wrote a kit for a vault that it did not finish, and that holds no data; that kit is now " + aside)
 	}
 	m.NewName, m.Height, m.NextLog = freeName(m.Home, m.Name, "-new"), 0, 0
+	m.Progress = oldvault.Progress{}
 	c.Name, c.Options = m.NewName, m.Options
 	if old, err := m.Home.Load(m.Name); err == nil {
 		g, _ := ledger.ReadGrant(old.Grant) // without it the caller's name for the device stays

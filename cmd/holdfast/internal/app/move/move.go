@@ -33,9 +33,17 @@ type Config struct {
 	// OtherBranch says what becomes of the snapshots of the others.
 	OtherBranch Answer
 
+	// NoRoomCheck carries everything, whatever room the nodes have.
+	NoRoomCheck bool
+
 	// Review is shown what each pass has found, before it carries anything. It calls Create unless Created is true.
-	// Its error ends the move.
+	// It shows the new kit. Its error ends the move.
 	Review func(context.Context, Survey) error
+	// BackUp runs this machine's jobs, and reports whether all have saved their files. It is called once, before the
+	// history is carried, if the old vault has no quorum.
+	BackUp func(context.Context) (saved bool)
+	// Short is asked before anything stays behind for lack of room. Its error ends the move.
+	Short func(context.Context, Shortage) error
 	// Accept is called before the switch with a result that is not Proven. Its error ends the move.
 	Accept func(context.Context, Result) error
 	// Lost is told of each item that cannot be carried.
@@ -55,6 +63,11 @@ type Move struct {
 
 	fresh []string // names in Leave and Skip that no pass has found yet
 	last  mark     // of the source at the last pass of this run
+
+	noted    bool      // this run has noted the old machines' settings
+	backedUp bool      // it has called BackUp
+	unsaved  bool      // and a job has failed
+	accepted *Shortage // by Short
 }
 
 // Find returns the move that a name or ID means, which may be finished, or else a new one. It changes nothing.
@@ -136,6 +149,9 @@ func (m *Move) Finish(ctx context.Context) (undone []string, err error) {
 			return nil, err
 		}
 		accepted = m.Result
+	}
+	if m.backedUp { // a job may be writing to the new vault, and ends by itself
+		m.Options.Wait = max(m.Options.Wait, jobsEnd)
 	}
 	pause, err := m.pauseWriters(ctx)
 	defer func() { undone = append(undone, m.resume(context.WithoutCancel(ctx), pause)...) }()

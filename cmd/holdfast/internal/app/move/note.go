@@ -18,8 +18,6 @@ import (
 	"holdfast/vault/local"
 )
 
-const noteLimit = 4 << 20
-
 // Stage says how far a move has come.
 type Stage string
 
@@ -47,13 +45,15 @@ type Note struct {
 	NextLog   uint64    `json:"next_log"`            // before which its buckets' content was
 	Result    Result    `json:"result"`              // of the last pass
 	Switched  time.Time `json:"switched,omitzero"`
-}
 
-func noteDir(h local.Home) string { return filepath.Join(h.Dir, "moves") }
+	// StatesLeft says that held states of the buckets have stayed behind, which no pass carries after the switch.
+	StatesLeft bool `json:"states_left,omitempty"`
+	oldvault.Progress
+}
 
 // notes returns those of all moves on this machine.
 func notes(h local.Home) (all []Note, _ error) {
-	files, err := os.ReadDir(noteDir(h))
+	files, err := os.ReadDir(oldvault.NoteDir(h))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func notes(h local.Home) (all []Note, _ error) {
 		if !strings.HasSuffix(f.Name(), ".json") {
 			continue
 		}
-		n, err := readNote(filepath.Join(noteDir(h), f.Name()))
+		n, err := readNote(filepath.Join(oldvault.NoteDir(h), f.Name()))
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ func notes(h local.Home) (all []Note, _ error) {
 }
 
 func readNote(path string) (n Note, err error) {
-	text, err := local.ReadLimited(path, noteLimit)
+	text, err := local.ReadLimited(path, oldvault.NoteLimit)
 	if err == nil {
 		err = json.Unmarshal(text, &n)
 	}
@@ -87,10 +87,10 @@ func readNote(path string) (n Note, err error) {
 func (m *Move) save() error {
 	text, err := json.Marshal(m.Note)
 	if err == nil {
-		err = linkguard.MkdirAll(noteDir(m.Home), 0o700)
+		err = linkguard.MkdirAll(oldvault.NoteDir(m.Home), 0o700)
 	}
 	if err == nil {
-		err = atomicfile.WriteFile(filepath.Join(noteDir(m.Home), m.Name+".json"), text, 0o600)
+		err = atomicfile.WriteFile(filepath.Join(oldvault.NoteDir(m.Home), m.Name+".json"), text, 0o600)
 	}
 	if err == nil {
 		err = atomicfile.SyncDir(m.Home.Dir)

@@ -14,10 +14,12 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
+	"holdfast/vault/local"
 )
 
 // mark names a state of the old vault.
@@ -47,7 +49,8 @@ type pass struct {
 	counted map[ident.CID]bool      // those of copies
 	counts  map[datakind.Kind]int64 // of their items
 	buckets bucketcopy.Result
-	carried bool // buckets were compared with their copies
+	carried bool      // buckets were compared with their copies
+	short   *Shortage // nil if everything fits
 }
 
 // Pass carries what the new vault lacks, reads that back, and sets Result. It does not switch.
@@ -59,8 +62,40 @@ func (m *Move) Pass(ctx context.Context) error {
 	defer from.close()
 	if m.last == from.mark() && from.Unreadable == nil {
 		m.Result.Doubts = from.Doubts
+		m.Carried.Proven = len(from.Doubts) == 0
 		return nil
 	}
+	if err := m.prepare(ctx, from); err != nil {
+		return err
+	}
+	// SPEC: While the old vault has no quorum, a move saves today's files before it carries the history.
+	if from.Stopped && !m.backedUp {
+		m.backedUp, m.unsaved = true, !m.BackUp(ctx)
+	}
+	p := pass{Move: m, from: from, result: m.newResult(from)}
+	for _, step := range []func(context.Context) error{p.carrySnapshots, p.carryBuckets, p.readBack} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	p.noteShortage()
+	p.noteCarried(ctx)
+	m.Result, m.last = p.result, from.mark()
+	return m.save()
+}
+
+// Begin makes the new vault, unless an earlier run has, and lets jobs write to it. It carries nothing.
+func (m *Move) Begin(ctx context.Context) error {
+	from, err := m.openSource(ctx)
+	if err != nil {
+		return err
+	}
+	defer from.close()
+	return m.prepare(ctx, from)
+}
+
+// prepare has the survey reviewed, and hands the new vault what its first backups need. Only then may jobs write to it.
+func (m *Move) prepare(ctx context.Context, from *source) (err error) {
 	if err := m.Review(ctx, from.Survey); err != nil {
 		return err
 	}
@@ -73,14 +108,43 @@ func (m *Move) Pass(ctx context.Context) error {
 	if err := m.noteSettings(ctx, from); err != nil {
 		return err
 	}
-	p := pass{Move: m, from: from, result: m.newResult(from)}
-	for _, step := range []func(context.Context) error{p.carrySnapshots, p.carryBuckets, p.readBack} {
-		if err := step(ctx); err != nil {
-			return err
+	if m.KitShown || m.Copy != nil || !m.Kit().Vault.Defined() {
+		return nil
+	}
+	m.KitShown = true
+	return m.save()
+}
+
+// noteCarried notes whether anything exists only in the old vault. What its owner has deleted does not count.
+func (p *pass) noteCarried(ctx context.Context) {
+	if p.Stage != Moved {
+		p.StatesLeft = len(p.statesToCarry()) < len(p.from.States)
+	}
+	r := p.result
+	isChosen := len(p.Skip) > 0 || !p.BucketsAt.IsZero()
+	wasShort := p.Stage == Moved && p.StatesLeft && p.Carried != nil && p.Carried.NoRoom
+	p.Carried = &oldvault.Carried{
+		Entries: oldvault.Entries(p.from.Replica), Newest: p.from.newestCommit(ctx), Proven: len(r.Doubts) == 0,
+		Whole: r.Lost == 0 && !isChosen && !p.StatesLeft && p.short == nil, NoRoom: p.short != nil || wasShort,
+	}
+}
+
+// newestCommit returns when the last entry of any device was certified; zero if that cannot be proved.
+func (s *source) newestCommit(ctx context.Context) (newest time.Time) {
+	for _, lane := range s.DeviceLanes() {
+		links := s.History.Lanes[lane]
+		if len(links) == 0 {
+			continue
+		}
+		last := links[len(links)-1]
+		if s.ProveTime(ctx, &last) != nil {
+			return time.Time{}
+		}
+		if last.Time.After(newest) {
+			newest = last.Time
 		}
 	}
-	m.Result, m.last = p.result, from.mark()
-	return m.save()
+	return newest
 }
 
 // CarryLate is Pass for a finished move. It returns what that has done, and keeps the Result of the move.
@@ -99,8 +163,21 @@ func (p *pass) lose(i Item) {
 	p.Lost(i)
 }
 
-func (p *pass) carrySnapshots(ctx context.Context) error {
-	o := p.Options
+// carrySnapshots lets a job go first that wants to write to the new vault, and then goes on.
+func (p *pass) carrySnapshots(ctx context.Context) (err error) {
+	for {
+		if p.KitShown && p.Stage == Copying {
+			err = p.Home.Yielding(ctx, p.Target(), p.Options, p.carryTurn)
+		} else {
+			err = p.carryTurn(ctx, p.Options)
+		}
+		if !errors.Is(err, errRecount) {
+			return err
+		}
+	}
+}
+
+func (p *pass) carryTurn(ctx context.Context, o local.Options) error {
 	o.Adds = true
 	to, err := vault.Open(ctx, p.Home, p.Target(), o)
 	if err != nil {
@@ -133,6 +210,9 @@ func (p *pass) carryPlan(ctx context.Context, plan *carry.Copy, to *vault.Sessio
 		return fmt.Errorf("check earlier copies: %w", err)
 	}
 	p.result.Thin = p.result.Thin || thin
+	if err := p.fitToRoom(ctx, plan, to); err != nil {
+		return err
+	}
 	run := func(b vault.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, vault.Result) {}) }
 	if plan.NotStrict = p.from.notStrict; len(plan.Todo) == 0 {
 		err = run(vault.Backup{}) // it still passes on new holds
@@ -213,6 +293,9 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 		p.lose(Item{datakind.BucketObjects, "in every bucket", p.from.Unreadable})
 		return nil
 	}
+	if p.short != nil && p.short.Buckets != nil {
+		return nil
+	}
 	if !p.from.buckets.Empty() {
 		p.Step("carrying buckets and pins")
 		before := p.from.Received()
@@ -221,7 +304,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
 	o := bucketcopy.Options{Choice: p.choice(), Lost: func(l bucketcopy.Loss) { p.lose(Item{l.Kind(), l.Name(), l.Err}) }}
 	o.Losses = p.lossesToCarry()
-	o.States = p.from.statesToCarry()
+	o.States = p.statesToCarry()
 	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); errors.Is(err, tablestore.ErrOtherWriter) && p.Stage == Moved {
 		p.result.Kinds.Leave("another gateway has taken the new vault over", datakind.InBuckets()...)
 		p.lose(Item{datakind.BucketObjects, "written to the old vault since the switch", err})

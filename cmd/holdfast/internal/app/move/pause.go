@@ -13,6 +13,9 @@ import (
 // gatewayStop is how long a gateway's service may take to end.
 const gatewayStop = 2 * time.Minute
 
+// jobsEnd is how long the switch waits for a job, in a move that lets backups go first.
+const jobsEnd = 24 * time.Hour
+
 // service is an installed gateway of one of the old vault's profiles.
 type service struct {
 	timer.Service

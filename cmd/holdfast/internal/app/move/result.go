@@ -35,6 +35,8 @@ type Behind struct {
 	Checkpoints int      `json:"checkpoints"`       // that a later snapshot has replaced
 	Devices     []Device `json:"devices"`           // that must join the new vault
 	Quorum      bool     `json:"old_has_quorum"`    // without one, nothing can be deleted from the old vault
+	NoRoom      int      `json:"without_room"`      // snapshots and held states that the nodes have no room for
+	Buckets     bool     `json:"buckets_without_room"`
 }
 
 // Device is a machine that has used the old vault.
@@ -42,6 +44,8 @@ type Device struct {
 	Name    string        `json:"name"`
 	Rights  ledger.Rights `json:"rights"`
 	Gateway bool          `json:"gateway"` // it has written the buckets
+
+	Key ident.PublicKey `json:"-"`
 }
 
 // Proven reports whether the new vault is known to have everything.
@@ -70,7 +74,7 @@ func (m *Move) otherDevices(s *source) []Device {
 	all := []Device{}
 	for _, d := range s.History.Devices() {
 		if g := d.Grant; !d.Revoked && g.ValidAt(s.Now) == nil && !m.isOwn(g.Device) {
-			all = append(all, Device{g.Name, g.Rights, g.Device == s.writer})
+			all = append(all, Device{g.Name, g.Rights, g.Device == s.writer, g.Device})
 		}
 	}
 	return all

@@ -5,12 +5,16 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
+	"holdfast/internal/vault/handover"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/settings"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
 )
 
 // noteSettings hands the last backups on to the new vault. It also keeps what the old vault's machines did, if this
@@ -28,16 +32,62 @@ func (m *Move) noteSettings(ctx context.Context, from *source) error {
 	case from.Rights().CanAppend(): // the other machines go on with their own backups
 		host, _ := os.Hostname() // without it the device decides alone
 		found = slices.DeleteFunc(found, func(one settings.Machine) bool { return one.Device != from.Device() && one.Host != host })
-	case len(found) > 0:
+	case len(found) > 0 && !m.noted: // setup may have gone on with them since
 		err = resume.Book{Home: m.Home, Vault: m.Name}.Remember(m.withOwnCopy(found))
 	}
 	if err == nil {
-		err = resume.Book{Home: m.Home, Vault: m.Target()}.HandOn(found, from.Options.Now())
+		m.noted = true
+		err = handover.Save(m.Home.VaultDir(m.Target()), from.withParts(ctx, resume.LastBackups(found)), from.Options.Now())
 	}
 	if err != nil {
 		return fmt.Errorf("note the settings of the old vault's machines: %w", err)
 	}
 	return nil
+}
+
+// withParts describes the last backups in detail where the first ones in the new vault precede their copies.
+func (s *source) withParts(ctx context.Context, all []handover.Backup) []handover.Backup {
+	for i, b := range all {
+		at := slices.IndexFunc(s.last, func(snap catalog.Snapshot) bool { return snap.Original() == b.Original })
+		if !s.Stopped || at < 0 {
+			continue
+		}
+		var err error
+		if all[i].Parts, err = s.partsOf(ctx, s.last[at]); err != nil && ctx.Err() == nil {
+			s.Warn("the first backup is compared only with the size of snapshot %.8s: %v", s.last[at].ID(), err)
+		}
+	}
+	return all
+}
+
+func (s *source) partsOf(ctx context.Context, snap catalog.Snapshot) (parts []handover.Part, _ error) {
+	paths := snap.Info.Paths
+	if snap.Info.Within || len(paths) > handover.MostParts {
+		paths = [][]byte{nil}
+	}
+	counters, folders := make([]handover.Counter, len(paths)), make([]string, len(paths))
+	for i, path := range paths {
+		folders[i] = strings.TrimSuffix(snapshot.PathIn(string(path)), "/") + "/"
+	}
+	err := eachFile(ctx, s.Session, snap, func(file string, n *snapshot.Node) {
+		innermost := -1
+		for i, folder := range folders {
+			isDeeper := innermost < 0 || len(folder) > len(folders[innermost])
+			if isDeeper && strings.HasPrefix(file+"/", folder) {
+				innermost = i
+			}
+		}
+		if innermost >= 0 {
+			counters[innermost].Add(file, n.Size)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, path := range paths {
+		parts = append(parts, counters[i].Part(path))
+	}
+	return parts, nil
 }
 
 // withOwnCopy gives the last active machine the copy that is read, unless a machine names it. Settings travel with

@@ -47,3 +47,11 @@ func (s *source) statesToCarry() (all []tablestore.State) {
 	}
 	return all
 }
+
+// statesToCarry leaves out those that the nodes have no room for.
+func (p *pass) statesToCarry() []tablestore.State {
+	if p.short != nil && len(p.short.States) > 0 {
+		return nil
+	}
+	return p.from.statesToCarry()
+}

@@ -37,6 +37,10 @@ type Survey struct {
 	Now       time.Time
 	Addresses []string // of its members that answer
 
+	Stopped    bool  // the old vault has no quorum, so today's files go first
+	Today      int64 // the room that this machine's last backups take; 0 if it is not counted
+	Everything int64 // that all takes which is carried
+
 	Snapshots, Objects int
 	Holds              []StrictHold
 	Revoked            []Maker // whose snapshots may be a thief's
@@ -86,6 +90,11 @@ type source struct {
 	branches Branches // of that copy
 	kept     []int    // the other ones whose snapshots are carried
 	Survey
+
+	counted bool // sizes and newest are known
+	sizes   sizes
+	newest  map[ident.CID]bool // the last snapshot of each source
+	last    []catalog.Snapshot // see lastBackups
 }
 
 func (s *source) close() {
@@ -142,10 +151,12 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 		s.Doubts = append(s.Doubts, st.Shortfall()+", and the others may know newer data")
 	}
 	s.Doubts = append(s.Doubts, m.doubtsOfForks(s)...)
-	used, err := m.surveySnapshots(ctx, s)
+	s.Stopped = m.Copy == nil && m.Stage == Copying && !s.Voters().Accept()
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return err
 	}
+	used := m.surveySnapshots(s, all)
 	if err := m.surveyBuckets(ctx, s); err != nil {
 		return err
 	}
@@ -156,7 +167,7 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 		}
 	}
 	m.fresh = nil
-	return nil
+	return m.surveySizes(ctx, s, all)
 }
 
 // answering returns where this machine has reached the members.
@@ -168,8 +179,7 @@ func answering(s *vault.Session) []string {
 }
 
 // surveySnapshots returns the names in Leave and Skip that mean a snapshot.
-func (m *Move) surveySnapshots(ctx context.Context, s *source) (used map[string]bool, err error) {
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+func (m *Move) surveySnapshots(s *source, all []catalog.Snapshot) (used map[string]bool) {
 	used, s.skip, s.notStrict = map[string]bool{}, map[ident.CID]bool{}, map[ident.CID]bool{}
 	kept := s.History.Kept()
 	for _, snap := range all {
@@ -185,7 +195,7 @@ func (m *Move) surveySnapshots(ctx context.Context, s *source) (used map[string]
 			s.count(snap)
 		}
 	}
-	return used, err
+	return used
 }
 
 // names reports whether a list has a snapshot's ID, and notes the names that do.

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
+	"holdfast/vault/replica"
 	"holdfast/vault/status"
 	"holdfast/vault/visit"
 )
@@ -25,8 +26,9 @@ type Facts struct {
 	Verdict    status.Verdict
 	Next       status.Step
 	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step
-	Withstands int             // further operators that may be lost
-	Margin     margin.Report   // without a level if the page has no line for it
+	Voters     replica.Voters
+	Withstands int           // further operators that may be lost
+	Margin     margin.Report // without a level if the page has no line for it
 	Operators  []Operator
 	Places     *status.Places  // nil without a store
 	Space      []space.Disk    // of this machine's store

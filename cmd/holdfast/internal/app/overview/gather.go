@@ -61,7 +61,7 @@ func (g *gathering) addData(found health.Facts) {
 	st := found.Status
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
-	g.Places = st.Places
+	g.Places, g.Voters = st.Places, st.Voters
 	if found.ShowsMargin() {
 		g.Margin = found.Margin
 	}

@@ -25,6 +25,8 @@ const (
 	lookAgain    = 3 * time.Second
 
 	firstAddrs = 8 // by which a new vault enters the network
+
+	mostSpace = 1 << 50 // keeps a sum of the nodes' claims from overflowing
 )
 
 // Operator is one that an owner may choose.
@@ -33,6 +35,7 @@ type Operator struct {
 	Name     string           // its own claim; empty if unknown
 	Own      bool             // this machine's pass is its
 	Obstacle holders.Obstacle // none if it takes data now
+	Space    int64            // that its nodes announce
 	// Inviters begins with the participant that invited it, and ends with the founder. It is empty for the
 	// founder, and in an open network.
 	Inviters []network.Participant
@@ -144,7 +147,11 @@ func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now tim
 func operatorsOf(c holders.Census, now time.Time) (all []Operator) {
 	usable, others := c.Sort(ledger.CharterV1, now)
 	for key, nodes := range usable {
-		all = append(all, Operator{Key: key, Name: nodes[0].Certificate.Name, zone: nodes[0].Certificate.Zone})
+		op := Operator{Key: key, Name: nodes[0].Certificate.Name, zone: nodes[0].Certificate.Zone}
+		for _, n := range nodes {
+			op.Space += min(max(n.Space, 0), mostSpace)
+		}
+		all = append(all, op)
 	}
 	for _, u := range others {
 		all = append(all, Operator{Key: u.Operator, Name: u.Name, Obstacle: u.Why})

@@ -8,11 +8,14 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/cmd/holdfast/internal/app/setup"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 )
 
 // moveSwitches are the flags of vault move that are boxes to tick.
-func moveSwitches() []string { return []string{"no-guardians", "allow-few-operators", "switch-anyway"} }
+func moveSwitches() []string {
+	return []string{"no-guardians", "allow-few-operators", "switch-anyway", "leave-history"}
+}
 
 func moveForm(o *order) form {
 	return factsForm(o, func(f overview.Facts) (moving form) {
@@ -80,6 +83,52 @@ type moveEnd struct {
 	Switched bool   `json:"switched"`
 	OldName  string `json:"old_name"`
 	Todo     []todo `json:"todo"`
+}
+
+// moveRoom has the fields of move_room that the page shows.
+type moveRoom struct {
+	Offer     int64    `json:"bytes_to_offer"`
+	LimitedBy []string `json:"limited_by"`
+	Snapshots []struct {
+		ID          string    `json:"id"`
+		Time        time.Time `json:"time"`
+		HeldUntil   time.Time `json:"held_until"`
+		StrictUntil time.Time `json:"strict_until"`
+	} `json:"snapshots"`
+	States []struct {
+		ID    string    `json:"id"`
+		Time  time.Time `json:"time"`
+		Until time.Time `json:"until"`
+	} `json:"held_states"`
+	Buckets []string `json:"buckets"`
+	Locks   []struct {
+		Bucket   string `json:"bucket"`
+		Versions int    `json:"versions"`
+	} `json:"locks"`
+}
+
+// report lists what would stay behind.
+func (m moveRoom) report() report {
+	next := say("move_no_room_next", "names", m.LimitedBy, "size", prose.FormatSize(m.Offer))
+	r := report{concern: concern{Tone: bad, Text: say("move_no_room"), Next: next}}
+	for _, s := range m.Snapshots {
+		r.Points = append(r.Points, say("move_stays", "id", short(s.ID), "time", s.Time))
+		if !s.StrictUntil.IsZero() {
+			r.Points = append(r.Points, say("move_hold", "id", short(s.ID), "time", s.StrictUntil))
+		} else if !s.HeldUntil.IsZero() {
+			r.Points = append(r.Points, say("move_stays_held", "id", short(s.ID), "time", s.HeldUntil))
+		}
+	}
+	for _, s := range m.States {
+		r.Points = append(r.Points, say("move_stays", "id", short(s.ID), "time", s.Time), say("move_stays_held", "id", short(s.ID), "time", s.Until))
+	}
+	for _, name := range m.Buckets {
+		r.Points = append(r.Points, say("move_stays_bucket", "bucket", name))
+	}
+	for _, l := range m.Locks {
+		r.Points = append(r.Points, say("move_locks", "bucket", l.Bucket, "count", l.Versions))
+	}
+	return r
 }
 
 // previewMove shows what is carried, and to whom. Its Body holds the command that does exactly that.
@@ -156,9 +205,14 @@ type todoView struct {
 
 func moveVault(_ context.Context, o *order) (report, error) {
 	args, _ := o.Previewed.Body.([]string)
+	if !o.know(o.Vault).Facts.Voters.Accept() { // the lines name the new kit before jobs write to its vault
+		o.task.change(func(v *taskView) { v.Unfolded = true })
+	}
 	heard, err := o.run(args...)
-	end := decoded[moveEnd](heard, "move")
+	end, room := decoded[moveEnd](heard, "move"), decoded[moveRoom](heard, "move_room")
 	switch {
+	case end == nil && room != nil && heard.exitName() == "E_FULL":
+		return room.report(), nil
 	case end == nil:
 		return o.failed(heard, err)
 	case !end.Switched:

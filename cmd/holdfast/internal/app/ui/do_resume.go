@@ -56,6 +56,9 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 	if i := slices.IndexFunc(paths, func(p string) bool { return !isFolder(p) }); i >= 0 {
 		return refuse(say("resume_no_folder", "path", paths[i]))
 	}
+	if hasStopped(f) {
+		return refuse(say("backups_stopped_recovered", "names", f.Next.Names))
+	}
 	r := report{concern: concern{Tone: still, Text: say("resume_effect", "paths", paths)}}
 	if o.get("line") != "" {
 		inv, err := networkInvitation(o.get("line"))

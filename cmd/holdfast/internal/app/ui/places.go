@@ -64,6 +64,8 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 		row.Text, row.Next = say("seat_spare", "names", f.Handover.Spare), say("seat_spare_next", "name", f.Handover.Spare[0])
 	case c.Kind == health.OldVault:
 		row.Text, row.Next = say("old_vault", "name", c.Key), say("old_vault_next", "name", c.Key)
+	case c.Kind == health.MoveUnfinished:
+		row.Text, row.Next, row.Buttons = say("move_unfinished"), say("move_unfinished_next"), []link{v.button("move")}
 	case c.Kind == health.MovedOut:
 		row.Text, row.Next = say("moved_out"), say("moved_out_next", "name", filepath.Base(c.Key))
 	default:

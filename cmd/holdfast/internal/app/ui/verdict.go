@@ -48,6 +48,9 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 		if k.Have && !k.Verdict.Safe() {
 			all = append([]concern{data}, all...)
 		}
+	case hasStopped(k.Facts):
+		view = verdictView{concern: stoppedConcern(v, k.Facts), Mark: mark{bad, say("mark_backups_stopped")}}
+		all = append([]concern{data}, all...)
 	case !k.Verdict.Safe():
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_unsafe")}}
 	case len(all) > 0:
@@ -64,6 +67,25 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	view.concern = all[0]
 	view.Also, view.More = withFewAlarms(all[1:])
 	return view
+}
+
+// hasStopped reports whether silent operators cost the vault its quorum, while all its data can be read.
+func hasStopped(f overview.Facts) bool {
+	isReadable := slices.Contains([]status.Verdict{status.VerdictMissing, status.VerdictReduced, status.VerdictNoBackups, status.VerdictUnknown}, f.Verdict)
+	isInUse := !f.Store.Alone && !f.Store.Elsewhere && !health.Has(f.Concerns, health.MovedOut)
+	return isReadable && isInUse && !f.Voters.Accept() && f.Next.Kind == status.StepBringBack
+}
+
+// stoppedConcern says what to do without a quorum. A recovered machine has no jobs that a move could run first.
+func stoppedConcern(v *vaultState, f overview.Facts) concern {
+	c := concern{Tone: bad, Text: say("backups_stopped", "able", f.Voters.Able, "members", f.Voters.Members, "quorum", f.Voters.Quorum)}
+	c.Next, c.Buttons = say("backups_stopped_next", "names", f.Next.Names), []link{v.button("move")}
+	if health.Has(f.Concerns, health.MoveUnfinished) {
+		c.Text, c.Next = say("backups_moving"), say("move_unfinished_next")
+	} else if !f.Rights.CanAppend() {
+		c.Next, c.Buttons = say("backups_stopped_recovered", "names", f.Next.Names), nil
+	}
+	return c
 }
 
 // withFewAlarms leaves out the alarms beyond mostConcerns, and counts them.

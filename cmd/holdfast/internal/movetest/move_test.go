@@ -1,0 +1,190 @@
+//go:build slow
+
+package movetest
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/cmd/holdfast/internal/streettest"
+	"holdfast/internal/dev/virtualnet"
+	"holdfast/vault"
+	"holdfast/vault/local"
+)
+
+const (
+	move     = "vault move --yes --allow-few-operators"
+	eviction = `holdfast node evict baf`
+	keepOld  = `(?i)keep the old kit, and let no operator evict`
+)
+
+func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		s.nights(9, 7_000_000)
+		first := s.owner.Run("snapshots").Out
+		s.loseTwo()
+		tonight := s.write("orders", 7_000_000)
+		s.expect(s.owner, 0, words(move+" --dry-run"), "the history needs about")
+		refusal := s.expect(s.owner, 15, words(move+" --switch-anyway"), "would stay behind", "held until", `volume add DIR --size \d+MB`, "both kits", "!"+eviction)
+		if strings.Count(refusal, s.folder) < 8 {
+			s.Errorf("not all of these are listed:\n%s", first)
+		}
+		s.wantLatest(s.owner, tonight, "--vault", "shop-new")
+		s.expect(s.owner, 0, words("status"), "a move is unfinished", "job shop.* succeeded")
+
+		s.expect(s.owner, 0, s.printed(refusal, "vault move"), "is moved", keepOld, "!"+eviction)
+		s.wantLatest(s.owner, tonight)
+		s.night(7_000_000)
+		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction, "!--without", "!remove the folder")
+		s.expect(s.owner, 15, words("vault move --late"), "would stay behind")
+
+		s.owner.Run("offsite", "add", s.owner.Path("usb"), "--vault", "shop-old", "--yes", "--no-locks")
+		s.expect(s.owner, 0, words("status --vault shop-old"), eviction)
+	})
+}
+
+// The room is counted again, because the other shops move at the same time.
+func TestRoomThatOthersTakeEndsTheCarrying(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		s.nights(6, 4_000_000)
+		s.loseTwo()
+		neighbour := s.Add(virtualnet.Line{})
+		s.copyTree(s.shops[3].Path("home"), neighbour.Path("home"))
+		films := neighbour.Path("films")
+		s.Must(errors.Join(os.Mkdir(films, 0o700), os.WriteFile(films+"/list", []byte("one"), 0o600)))
+		neighbour.Run(words("setup --yes --no-schedule --no-dumps --allow-few-operators", films)...)
+		ended := s.startMove()
+		s.Must(os.WriteFile(films+"/one", clitest.Noise(33_000_000), 0o600))
+		v, err := vault.Open(neighbour.Context(), neighbour.Home(), "films", local.Options{Adds: true})
+		s.Must(err)
+		_, err = v.Begin(neighbour.Context())
+		s.Must(err)
+		_, err = v.Backup(neighbour.Context(), vault.Backup{Paths: []string{films}})
+		s.Must(errors.Join(err, v.Close()))
+		if r := <-ended; r.Code != 15 || !strings.Contains(r.Err, "carrying snapshots") {
+			s.Fatalf("the move exits with %d:\n%s%s", r.Code, r.Out, r.Err)
+		}
+		s.night(1_000_000)
+	})
+}
+
+// startMove returns when the history is being carried.
+func (s *story) startMove() <-chan streettest.Result {
+	ended := make(chan streettest.Result, 1)
+	go func() { ended <- s.owner.Try(s.Context(), words(move)...) }()
+	s.Await("the history's upload", time.Second, time.Hour, func() bool {
+		_, err := os.Stat(s.owner.Path("home", "vaults", "shop-new", "lock.yields"))
+		return err == nil
+	})
+	time.Sleep(5 * time.Second)
+	return ended
+}
+
+func TestNothingIsUploadedIfTodaysFilesDoNotFit(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		s.nights(1, 54_000_000)
+		s.loseTwo()
+		s.expect(s.owner, 15, words(move), "no vault was created: today's files need", `to offer \d+MB more each`)
+	})
+}
+
+// Files that have not changed take their room once, so a history fits that would not fit beside a copy of them.
+func TestTodaysFilesCountOnce(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		s.write("photos", 30_000_000)
+		s.nights(3, 100_000)
+		s.loseTwo()
+		s.expect(s.owner, 0, words(move), eviction, "!would stay behind")
+		s.wantAllSaved(s.owner)
+	})
+}
+
+func TestBackupAfterTheSwitchEndsTheEviction(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(2, 10_000)
+		s.loseTwo()
+		s.expect(s.owner, 0, words(move+" --no-switch"), "keep both kits", "!"+eviction)
+		if r := s.night(10_000); !strings.Contains(r.Err, "needs both kits") {
+			s.Errorf("the job says: %s", r.Err)
+		}
+		s.setQuorum(true)
+		if r := s.night(10_000); strings.Contains(r.Err, "kits") {
+			s.Errorf("with a quorum, the job says: %s", r.Err)
+		}
+		s.setQuorum(false)
+		s.expect(s.owner, 0, words(move), eviction)
+		s.expect(s.owner, 0, words("status --vault shop-old"), eviction)
+
+		s.setQuorum(true)
+		s.saved = append(s.saved, s.write("orders", 10_000))
+		s.owner.Run("backup", s.folder, "--vault", "shop-old")
+		s.setQuorum(false)
+		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction, "vault move --late --vault shop-old")
+		s.expect(s.owner, 0, words("vault move --late --vault shop-old"), eviction)
+		s.wantAllSaved(s.owner)
+	})
+}
+
+func TestFirstBackupIsComparedWithTheOldVaultsLast(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.writeMany("kept")
+		s.writeMany("locked")
+		s.nights(1, 10_000, s.folder+"/kept", s.folder+"/locked", s.folder+"/orders")
+		s.loseTwo()
+		s.Must(os.RemoveAll(s.folder + "/locked"))
+		for _, name := range strings.Split("abcdefghijklmnopqrstuvwxyz", "") {
+			s.write("locked/"+name+".crypt", 1200)
+		}
+		s.expect(s.owner, 0, words(move), "warning: .*shop/locked.* is in the old vault.*snapshots --vault kept;", "!warning: .*shop/kept")
+		s.night(10_000)
+		s.expect(s.owner, 0, words("status"), "ATTENTION: .*shop/locked.* bring it back")
+	})
+}
+
+func TestJobInterruptsTheCarrying(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(3, 6_000_000)
+		s.loseTwo()
+		s.write("orders", 10_000)
+		ended := s.startMove()
+		s.saved = append(s.saved, s.write("orders", 10_000))
+		s.expect(s.owner, 0, words("run"), "needs both kits")
+		if r := <-ended; r.Code != 0 || strings.Count(r.Err, "carrying snapshots") < 2 {
+			s.Fatalf("the move has not yielded and finished:\n%s%s", r.Out, r.Err)
+		}
+		s.wantLatest(s.owner, s.saved[len(s.saved)-1])
+		s.wantAllSaved(s.owner)
+	})
+}
+
+func TestRecoveredMachineIsLedOn(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(2, 10_000)
+		s.loseTwo()
+		kit, fresh := s.owner.Path("kit.txt"), s.Add(line())
+		setup := words("setup --no-schedule --no-dumps --yes --phrase-file", kit, s.folder)
+		s.expect(fresh, 20, setup, "holdfast recover")
+		s.expect(fresh, 0, words("recover --phrase-file", kit, "--target", fresh.Path("back")), "a newer vault may exist", "network join", "holdfast setup")
+		s.expect(fresh, 20, setup, "backups have stopped", "network join")
+		fresh.Join(s.shops[3], "1GB")
+		refusal := s.expect(fresh, 20, setup, "backups have stopped", "!network join")
+		if names, _ := fresh.Home().Names(); len(names) != 1 {
+			s.Fatalf("setup has made a vault unasked: %q", names)
+		}
+
+		s.expect(fresh, 0, words("setup --move --yes --no-schedule"), "The history is not carried yet", "!carrying snapshots")
+		tonight := s.write("orders", 10_000)
+		s.expect(fresh, 0, s.printed(refusal, "setup"), `(?s)The first snapshot is saved.*is moved`, eviction)
+		s.expect(fresh, 0, s.printed(refusal, "setup"), "Setup is complete")
+		s.wantLatest(fresh, tonight)
+		s.wantAllSaved(fresh)
+
+		next := s.Add(line())
+		next.Run("recover", "--phrase-file", fresh.Path("home", "kit", "shop-new-kit.txt"))
+		s.expect(next, 0, words("setup --yes --no-schedule --phrase-file", fresh.Path("home", "kit", "shop-new-kit.txt")), "job shop", "!lacks its settings")
+	})
+}
