@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/oldvault"
@@ -72,7 +73,7 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 // leaves without the vault.
 func (f Facts) endingText() string {
 	if f.Moves.Needed {
-		return "keep the old kit, and let no operator evict this vault, because it may have data that the new one lacks; " +
+		return "keep the old kit and this vault" + prose.Mark(!f.Store.Alone, ", and let no operator evict it") + ", because it may have data that the new one lacks; " +
 			"holdfast vault move --late carries that, and holdfast offsite add DIR --vault " + f.Name + " copies it"
 	}
 	folder := shell.Quote(f.Moves.Folder)

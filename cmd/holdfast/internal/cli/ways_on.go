@@ -92,11 +92,11 @@ func wayByNewVault(s *vault.Session, answering int) Way {
 			step{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
 			step{Command: "holdfast recover --name " + freeName(s, s.Name()+"-read") + " --phrase-file KIT"})
 	}
-	command := "holdfast vault move --vault "
+	command := "holdfast vault move --vault " + s.Name()
 	if s.Rights().CanRead() && !s.Rights().CanAppend() { // a recovered machine has no jobs yet
-		command = "holdfast setup --move --vault "
+		command = "holdfast setup --move --vault " + s.Name()
 	}
-	w.Steps = append(w.Steps, step{Command: command + s.Name() + prose.Mark(answering < enough, " --allow-few-operators")})
+	w.Steps = append(w.Steps, step{Command: command + prose.Mark(answering < enough, " --allow-few-operators")})
 	return w
 }
 

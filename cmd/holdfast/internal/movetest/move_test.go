@@ -19,7 +19,7 @@ import (
 const (
 	move     = "vault move --yes --allow-few-operators"
 	eviction = `holdfast node evict baf`
-	keepOld  = `(?i)keep the old kit, and let no operator evict`
+	keepOld  = `(?i)keep the old kit.*, and let no operator evict`
 )
 
 func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault/offline"
@@ -43,7 +44,7 @@ func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
 func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
 	fl.StringArrayVar(&f.leave, "leave", nil, condition+"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
 	fl.StringArrayVar(&f.skip, "skip", nil, condition+"do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
-	fl.BoolVar(&f.leaveHistory, leaveHistoryFlag, false, "in a move: switch even if the nodes have no room for the history, which then stays in the old vault")
+	fl.BoolVar(&f.leaveHistory, leaveHistoryFlag, false, "in a move: switch even if there is no room for the history, which then stays in the old vault")
 }
 
 // checkFromOffsite refuses the flags that mean nothing without a copy.
@@ -306,8 +307,11 @@ func (s *session) checkBeforeMove(ctx context.Context, paths []string) error {
 		err = fmt.Errorf("%s holds no data, and a snapshot without it would become the vault's newest", sources.FirstEmpty())
 	}
 	if err != nil {
-		from := prose.Mark(s.from.Address != "", " --offsite "+shell.Quote(s.from.Address))
-		return exit.WithHint(err, exit.Usage, "restore your files first: holdfast recover"+from+" --phrase-file KIT --target DIR")
+		restore := remedy.Command{"recover"}
+		if s.from.Address != "" {
+			restore = restore.With("--offsite", s.from.Address)
+		}
+		return exit.WithHint(err, exit.Usage, "restore your files first: "+restore.With("--phrase-file", "KIT", "--target", "DIR").String())
 	}
 	if len(s.revoke) > 0 {
 		return exit.Usagef("--revoke cannot be used with --%s or a move: no old machine belongs to the new vault", fromOffsiteFlag)

@@ -75,16 +75,16 @@ func (m *mover) countRoom(s move.Survey) error {
 		return nil
 	}
 	if lacks := s.Today - room.Free; s.Stopped && lacks > 0 {
-		err := fmt.Errorf("no vault was created: today's files need about %s, and the nodes have room for %s",
+		err := fmt.Errorf("no vault was created: today's files need about %s, and there is room for %s",
 			prose.FormatSize(s.Today), prose.FormatSize(room.Free))
 		return exit.WithRemedy(err, exit.Full, m.moreRoom(room, lacks),
 			remedy.Remedy{Text: "if the files are much smaller than at their last backup, add --no-room-check"})
 	}
 	if room.Lacks(s.Everything) > 0 {
-		m.Warn("the history needs about %s, and the nodes have room for %s; the move will list what does not fit, and ask before it leaves that behind",
+		m.Warn("the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
 			prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
 	} else if m.timers.Dry {
-		m.say("The data needs about %s, and the nodes have room for %s.", prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
+		m.say("The data needs about %s, and there is room for %s.", prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (m *mover) settleShortage(ctx context.Context, s move.Shortage) error {
 		return nil
 	}
 	if m.asks(true) && m.move.Stage != move.Moved && !m.noSwitch {
-		err := m.agree(ctx, "Leave these behind, and switch? They then need the old kit and the old nodes.")
+		err := m.agree(ctx, "Leave these behind, and switch? They then need the old kit and the old vault.")
 		if !errors.Is(err, vault.ErrDeclined) {
 			return err
 		}
@@ -187,15 +187,20 @@ func (m *mover) endOfOld(r move.Result) []todoJSON {
 	c := old.Carried
 	isSpare := c != nil && old.IsSpare(m.home, c.Entries)
 	check := "holdfast status --vault " + m.move.OldName
-	switch isShort := c != nil && c.NoRoom && !isSpare; {
+	keep := "Keep the old kit, and let no operator evict the old vault"
+	if m.isOnOwnDisks() {
+		keep = "Keep the old kit and the old vault"
+	}
+	isShort := c != nil && c.NoRoom && !isSpare
+	switch {
 	case r.Behind.Quorum && !isShort:
 		return []todoJSON{{"end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:", []string{check}}}
 	case isShort:
-		return []todoJSON{{"keep_old_vault", "Keep the old kit, and let no operator evict the old vault: only it has the history. " +
+		return []todoJSON{{"keep_old_vault", keep + ": only it has the history. " +
 			"The first command carries that once there is room, and the second copies it to another disk. Then the third says how to free its space:",
 			[]string{"holdfast vault move --late --vault " + m.name, "holdfast offsite add DIR --vault " + m.move.OldName, check}}}
 	case !isSpare:
-		return []todoJSON{{"keep_old_vault", "Keep the old kit, and let no operator evict the old vault: it may have data that the new one lacks.", []string{}}}
+		return []todoJSON{{"keep_old_vault", keep + ": it may have data that the new one lacks.", []string{}}}
 	case r.Thin || m.isOnOwnDisks():
 		return []todoJSON{{"end_old", "Keep the old kit until then. Afterwards this says how to end the old vault:", []string{check}}}
 	}

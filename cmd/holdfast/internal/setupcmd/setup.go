@@ -83,7 +83,7 @@ func Command(a *cli.App) *cobra.Command {
 			"it does only what is missing, and applies exclusions and --schedule to the jobs of the paths.\n" +
 			"With --phrase-file, a recovered or new machine goes on backing up into the kit's vault, and\n" +
 			"setup offers to revoke the old one. With --from-offsite it first makes a new vault with a new kit\n" +
-			"from an off-site copy, as holdfast vault move does. If a recovered vault has lost its quorum, it offers\n" +
+			"from an off-site copy, as holdfast vault move does. If a recovered vault takes no backups, it offers\n" +
 			"that move, and saves today's files before the history.\n\n" +
 			"After a recovery it needs no PATH. It shows the lost machine's jobs, alarm routes, off-site copies and\n" +
 			"access keys, and asks about each. --yes accepts none of them: it writes a file that you review,\n" +
@@ -121,7 +121,7 @@ func (f *flags) define(c *cobra.Command) {
 	f.defineTimes(fl)
 	f.offsite.define(fl)
 	f.defineFromOffsite(fl)
-	fl.BoolVar(&f.mayMove, moveFlag, false, "if the vault has lost its quorum for good: back up into a new one, and then carry the history there")
+	fl.BoolVar(&f.mayMove, moveFlag, false, "if the vault has lost too many operators for good: back up into a new one, and then carry the history there")
 	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+" or --"+moveFlag+": ")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")

@@ -257,7 +257,7 @@ func (m *Move) surveySizes(ctx context.Context, s *source, all []catalog.Snapsho
 
 // noteShortage enters in the result what has stayed behind.
 func (p *pass) noteShortage() {
-	const why = "the nodes have no room for them"
+	const why = "there is no room for them"
 	if p.short == nil {
 		return
 	}

@@ -165,6 +165,8 @@ func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
 
 // recoveredMessage has the field of the message recover that the page shows.
 type recoveredMessage struct {
+	Answers   int    `json:"answers"`
+	Members   int    `json:"members"`
 	Freshness string `json:"freshness"`
 }
 
@@ -191,8 +193,12 @@ func (s *Server) recoverInto(t *task, target, input string, args []string) conce
 	if found.Freshness != ledger.FreshProven.String() {
 		done.Tone, done.Next = watch, say("recover_unsure")
 	}
-	if v := s.recoveredVault(); v != nil {
+	v := s.recoveredVault()
+	if v != nil {
 		done.Buttons = []link{v.button("resume"), v.button("move")}
+	}
+	if v != nil && found.Answers < ledger.Quorum(found.Members) && !s.isAlone(v) {
+		done.Tone, done.Next, done.Buttons = watch, say("recover_no_quorum"), []link{{URL: v.url, Text: say("tab_overview")}}
 	}
 	return done
 }

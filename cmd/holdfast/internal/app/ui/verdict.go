@@ -49,7 +49,7 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 			all = append([]concern{data}, all...)
 		}
 	case hasStopped(k.Facts):
-		view = verdictView{concern: stoppedConcern(v, k.Facts), Mark: mark{bad, say("mark_backups_stopped")}}
+		view = verdictView{concern: stoppedConcern(v, k.Facts), Mark: mark{bad, say("mark_unsafe")}}
 		all = append([]concern{data}, all...)
 	case !k.Verdict.Safe():
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_unsafe")}}
