@@ -121,7 +121,7 @@ func (f *flags) define(c *cobra.Command) {
 	f.defineTimes(fl)
 	f.offsite.define(fl)
 	f.defineFromOffsite(fl)
-	fl.BoolVar(&f.mayMove, moveFlag, false, "if the vault has lost too many operators for good: back up into a new one, and then carry the history there")
+	fl.BoolVar(&f.mayMove, moveFlag, false, "if the vault will never take backups again: back up into a new one, and then carry the history there")
 	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+" or --"+moveFlag+": ")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
