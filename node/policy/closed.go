@@ -107,8 +107,8 @@ type Write struct {
 	Size    int64
 }
 
-// Reserve judges a write, and counts its bytes until release is called.
-func (o *Policy) Reserve(ctx context.Context, p *volume.Stores, charter ledger.Charter, w Write) (release func(), err error) {
+// ReserveWrite judges a write, and counts its bytes until release is called.
+func (o *Policy) ReserveWrite(ctx context.Context, p *volume.Stores, charter ledger.Charter, w Write) (release func(), err error) {
 	if !o.decides(charter.ID()) {
 		return func() {}, nil
 	}
@@ -136,12 +136,13 @@ func (o *Policy) Reserve(ctx context.Context, p *volume.Stores, charter ledger.C
 type Left struct {
 	Quota   int64 // of its merchant's quota
 	NewData int64 // before the kept room
-	Freeing int64 // the same for writes that free space
+	Repair  int64 // the same for stewards
+	Freeing int64 // and for writes that free space
 }
 
-// Left reserves nothing.
-func (o *Policy) Left(ctx context.Context, p *volume.Stores, charter ledger.Charter) Left {
-	left := Left{math.MaxInt64, math.MaxInt64, math.MaxInt64}
+// Remaining reserves nothing.
+func (o *Policy) Remaining(ctx context.Context, p *volume.Stores, charter ledger.Charter) Left {
+	left := Left{math.MaxInt64, math.MaxInt64, math.MaxInt64, math.MaxInt64}
 	if !o.decides(charter.ID()) {
 		return left
 	}
@@ -157,7 +158,8 @@ func (o *Policy) Left(ctx context.Context, p *volume.Stores, charter ledger.Char
 		left.Quota = payer.Quota - c.usage(p, l)[payer.Key].Bytes
 	}
 	s := c.measure(ctx, p, l)
-	left.NewData, left.Freeing = s.left(payer, NewData, 0), s.left(payer, Freeing, c.borrowed(s, payer.Key))
+	left.NewData, left.Repair = s.left(payer, NewData, 0), s.left(payer, Repair, 0)
+	left.Freeing = s.left(payer, Freeing, c.borrowed(s, payer.Key))
 	return left
 }
 

@@ -123,7 +123,8 @@ type beyondShare struct {
 }
 
 func (b beyondShare) Error() string {
-	return fmt.Sprintf("%q uses %s of this node, and beyond an equal share of %s no one gets its last tenth", b.name, prose.FormatSize(b.used), prose.FormatSize(b.share))
+	const text = "%q uses %s of this node, and beyond an equal share of %s no one gets its last tenth; freeing space there needs holdfast 1.5"
+	return fmt.Sprintf(text, b.name, prose.FormatSize(b.used), prose.FormatSize(b.share))
 }
 
 func (beyondShare) Unwrap() error { return shardrpc.ErrKeptRoom }

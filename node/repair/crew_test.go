@@ -223,6 +223,33 @@ func TestNewHolderThatFails(t *testing.T) {
 	}
 }
 
+// crowded is a site whose nodes have only room that they keep for others.
+type crowded struct{ *site }
+
+type crowdedHolder struct{ shardrpc.Holder }
+
+func (c crowded) Holder(node ident.PublicKey) shardrpc.Holder {
+	return crowdedHolder{c.site.Holder(node)}
+}
+
+func (crowdedHolder) Info(context.Context, ...ident.PublicKey) (shardrpc.Info, error) {
+	return shardrpc.Info{Free: 100, Kept: 1 << 30}, nil
+}
+
+func TestNothingIsFetchedForANodeThatKeepsItsRoom(t *testing.T) {
+	s := newSite(t, 8)
+	s.crew().Work(t.Context(), []Job{{crowded{s}, s.job(s.segment(1, 2), map[int]int{2: 6}).Task}}, never())
+	var at *TargetError
+	if r := s.result(); !errors.As(r.Err, &at) || !errors.Is(r.Err, shardrpc.ErrKeptRoom) || r.Rows != 0 {
+		t.Errorf("%d rows, %v", r.Rows, r.Err)
+	}
+	for i, n := range s.net.Nodes {
+		if n.Puts()+n.Gets() != 0 {
+			t.Errorf("node %d was sent %d rows and asked for %d", i, n.Puts(), n.Gets())
+		}
+	}
+}
+
 // A steward that was killed after its put is followed by one that sends nothing again.
 func TestWhatIsThereIsNotSentAgain(t *testing.T) {
 	s := newSite(t, 8)

@@ -34,31 +34,44 @@ func (c *Crew) deliver(ctx context.Context, j Job) ([]Place, error) {
 	if err != nil {
 		return nil, err
 	}
-	arrived, todo := c.there(ctx, j, d)
+	arrived, todo, refused := c.there(ctx, j, d)
 	if len(todo) == 0 {
-		return arrived, nil
+		return arrived, refused
 	}
 	rows := make([][]byte, d.N)
 	defer func() { c.rows.put(rows...) }()
 	had, missed := c.obtain(ctx, j, d, rows, todo)
 	arrived, err = c.putAll(ctx, j, d, descriptor, rows, had, arrived)
-	return arrived, errors.Join(missed, err)
+	return arrived, errors.Join(missed, err, refused)
 }
 
 // there tells the rows that their new holders have and prove from those that are to be
 // brought. A holder that takes long over it is sent the row, so that it uses up no other row's time.
-func (c *Crew) there(ctx context.Context, j Job, d erasure.Descriptor) (arrived, todo []Place) {
+func (c *Crew) there(ctx context.Context, j Job, d erasure.Descriptor) (arrived, todo []Place, refused error) {
 	for _, to := range j.To {
 		limited, stop := c.limited(ctx, false)
 		has, err := j.Holder(to.Node).Has(limited, []shardrpc.Ref{{Segment: j.Segment.CID, Index: to.Row}})
-		if err == nil && len(has) == 1 && has[0] && c.proveKept(limited, j, d, to) == nil {
+		isListed := err == nil && len(has) == 1 && has[0]
+		switch {
+		case isListed && c.proveKept(limited, j, d, to) == nil:
 			arrived = append(arrived, to)
-		} else {
+		case err == nil && !isListed && keepsRoom(limited, j.Holder(to.Node), d.RowSize()):
+			refused = errors.Join(refused, &TargetError{to.Node, shardrpc.ErrKeptRoom})
+		default:
 			todo = append(todo, to)
 		}
 		stop()
 	}
-	return arrived, todo
+	return arrived, todo, refused
+}
+
+// keepsRoom reports whether a new holder keeps its free space for other participants. It announces that space
+// all the same, so its rows would be fetched in vain after every pause.
+//
+// SPEC: A steward fetches no row for a node whose `info` says that only kept room is left.
+func keepsRoom(ctx context.Context, h shardrpc.Holder, size int64) bool {
+	info, err := h.Info(ctx)
+	return err == nil && info.Kept > 0 && info.Free < size
 }
 
 // obtain fills the rows that are to be brought, and returns those that it has.

@@ -31,6 +31,10 @@ func (v inventedVault) Holder(ident.PublicKey) shardrpc.Holder { return v.holder
 
 func (*invented) Has(context.Context, []shardrpc.Ref) ([]bool, error) { return []bool{false}, nil }
 
+func (*invented) Info(context.Context, ...ident.PublicKey) (shardrpc.Info, error) {
+	return shardrpc.Info{}, nil
+}
+
 func (h *invented) hold(ctx context.Context, d time.Duration) error {
 	defer h.open.Add(-1)
 	for n, most := h.open.Add(1), h.most.Load(); n > most && !h.most.CompareAndSwap(most, n); {

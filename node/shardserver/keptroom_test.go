@@ -264,6 +264,9 @@ func TestTheRefusedShopIsToldItsRoom(t *testing.T) {
 	if info, err := small.Session().Info(ctx); err != nil || info.Free != st.free() || info.Kept != 0 {
 		t.Errorf("the small shop is told %+v, %v", info, err)
 	}
+	if info, err := large.StewardSession().Info(ctx); err != nil || info.Kept != capacity/20 || info.Free+info.Kept != st.free() {
+		t.Errorf("its steward is told %+v, %v", info, err)
+	}
 	first, _ := st.list.Participant(st.Me.Operator.Public())
 	if got := st.Shelf.Policy.LargestUser(ctx, st.Stores()); got.Label != first.Label || got.Left > 64<<10 {
 		t.Errorf("the operator is told %+v", got)

@@ -123,7 +123,7 @@ func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logsto
 // It reserves nothing, so it makes no put fail.
 func (s *session) roomForAppends(ctx context.Context, p *volume.Stores) (room, forFreeing int64) {
 	own, all := p.Logs.Unclosed(s.vault)
-	left := s.Policy.Left(ctx, p, s.charter)
+	left := s.Policy.Remaining(ctx, p, s.charter)
 	free := s.withinQuota(p, left.Quota)
 	if quota := s.grant().Quota; quota > 0 {
 		free = min(free, quota-p.Book.Used(s.vault, s.peer).Bytes)

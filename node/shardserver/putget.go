@@ -176,7 +176,7 @@ func (s *session) reserveNew(ctx context.Context, p *volume.Stores, size int64, 
 
 // reserveInNetwork adds the verdict of a closed network's list to a reservation in the book.
 func (s *session) reserveInNetwork(ctx context.Context, p *volume.Stores, w policy.Write, inBook func() (func(), error)) (release func(), err error) {
-	outer, err := s.Policy.Reserve(ctx, p, s.charter, w)
+	outer, err := s.Policy.ReserveWrite(ctx, p, s.charter, w)
 	if err != nil {
 		return nil, err
 	}
@@ -336,10 +336,13 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 	}
 	err = s.use(ctx, func(p *volume.Stores) error {
 		u, err := p.Shelf.Usage(ctx)
-		left := s.Policy.Left(ctx, p, s.charter)
-		free := max(0, min(s.free(ctx, p), left.Quota))
+		left := s.Policy.Remaining(ctx, p, s.charter)
+		free, allowed := max(0, min(s.free(ctx, p), left.Quota)), left.NewData
+		if s.steward() {
+			allowed = left.Repair
+		}
 		info = shardrpc.Info{
-			Capacity: u.Capacity, Free: min(free, left.NewData), Kept: max(0, free-left.NewData), Quota: s.grant().Quota,
+			Capacity: u.Capacity, Free: min(free, allowed), Kept: max(0, free-allowed), Quota: s.grant().Quota,
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
 			Until: s.Policy.Until(s.vault), Eviction: s.Policy.Eviction(s.vault),
 		}
