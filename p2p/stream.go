@@ -155,8 +155,15 @@ func (s *stream) Written() int64 {
 }
 
 // IsNear implements pace.Connection.
-func (s *stream) IsNear() bool {
-	c := s.Conn()
+func (s *stream) IsNear() bool { return isNear(s.Conn()) }
+
+// IsNear reports whether a node is connected, and runs on this machine.
+func (h *Host) IsNear(node ident.PublicKey) bool {
+	p, err := peerOf(node)
+	return err == nil && slices.ContainsFunc(h.host.Network().ConnsToPeer(p), isNear)
+}
+
+func isNear(c network.Conn) bool {
 	own, isIP := endpoint(c.LocalMultiaddr())
 	toItself := isIP && !admit.IsRelayed(c) && isAt(c.RemoteMultiaddr(), own.Addr())
 	return toItself || isOverLoopback(c)

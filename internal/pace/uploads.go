@@ -2,6 +2,7 @@ package pace
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -32,23 +33,55 @@ type Uploads struct {
 	Patience time.Duration // how long one may take beyond twice its own pace, or that of the others
 	Queued   int64         // how many bytes of other uploads may be ahead of one on its connection
 
+	Earlier *Uplink // may be nil
+
 	ended []Finish
+}
+
+// Uplink remembers the rate of a writer's last long upload to another machine. It is safe for concurrent use.
+type Uplink struct{ rate atomic.Int64 }
+
+const (
+	// longUpload is from how many bytes an upload says something of its line.
+	longUpload = 64 << 10
+	// uplinkMargin is by what factor the line may have become slower since.
+	uplinkMargin = 8
+)
+
+func (u *Uplink) note(f Finish) {
+	if u != nil && f.Far && f.Bytes >= longUpload {
+		u.rate.Store(int64(float64(f.Bytes) / max(f.Took, time.Millisecond).Seconds()))
+	}
+}
+
+// leastRate returns the bytes a second with which buffers are expected to empty.
+//
+// SPEC: After an earlier upload to another machine, it allows only the time that the buffer takes at an eighth of that one's rate.
+func (u *Uplink) leastRate() float64 {
+	if u == nil {
+		return leastRate
+	}
+	return max(leastRate, float64(u.rate.Load())/uplinkMargin)
 }
 
 // Finish is how an upload has succeeded.
 type Finish struct {
-	Took time.Duration
-	Far  bool // it went to another machine
+	Took  time.Duration
+	Far   bool // it went to another machine
+	Bytes int64
 }
 
 // Finish returns how the transfer has gone, if it ends now.
 func (m *Meter) Finish() Finish {
 	r := m.read()
-	return Finish{r.age, r.far}
+	return Finish{r.age, r.far, r.bytes}
 }
 
 // Succeeded notes an upload that has ended well.
-func (u *Uploads) Succeeded(f Finish) { u.ended = append(u.ended, f) }
+func (u *Uploads) Succeeded(f Finish) {
+	u.ended = append(u.ended, f)
+	u.Earlier.note(f)
+}
 
 // HasPace reports whether half of the uploads have succeeded. No other is judged before.
 func (u *Uploads) HasPace() bool { return len(u.ended) >= u.half() }
@@ -80,7 +113,7 @@ func (u *Uploads) Judge(m *Meter) (_ Verdict, again time.Duration) {
 	}
 	idle := r.idle - r.carried(r.bytes+u.Queued)
 	due := u.Patience + 2*(r.age-idle) - r.age
-	mayBeInBuffers := !applies && idle < u.Patience+timeFor(min(r.bytes, socketBuffer), leastRate)
+	mayBeInBuffers := !applies && idle < u.Patience+timeFor(min(r.bytes, socketBuffer), u.Earlier.leastRate())
 	switch {
 	case due <= 0 && !mayBeInBuffers:
 		return Hangs, uploadLook

@@ -26,6 +26,29 @@ func TestBytesInBuffersAreNoProgress(t *testing.T) {
 	}
 }
 
+// Only the node on this machine has finished, and a row may still be in the buffers of the other's connection.
+func TestAnEarlierUploadShortensTheWaitForBuffers(t *testing.T) {
+	const patience = 15 * time.Second
+	for earlier, most := range map[time.Duration]time.Duration{0: patience + 2*time.Minute, 100 * time.Millisecond: patience} {
+		synctest.Test(t, func(t *testing.T) {
+			u := Uploads{Count: 2, Patience: patience, Earlier: &Uplink{}}
+			if earlier > 0 {
+				(&Uploads{Earlier: u.Earlier}).Succeeded(Finish{Took: earlier, Far: true, Bytes: 4 << 20})
+			}
+			u.Succeeded(Finish{Bytes: window})
+			_, m := StartUpload(t.Context(), window)
+			m.Open(io.Discard)
+			m.Sent(window)
+			for verdict, again := u.Judge(m); verdict != Hangs; verdict, again = u.Judge(m) {
+				time.Sleep(again)
+			}
+			if (m.Age() - most).Abs() > uploadLook {
+				t.Errorf("after an upload of %v, it hangs after %v, not %v", earlier, m.Age(), most)
+			}
+		})
+	}
+}
+
 // busy is a connection that carries other transfers all the time.
 type busy struct {
 	io.Writer

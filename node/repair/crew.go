@@ -86,6 +86,7 @@ type Crew struct {
 	slots  chan struct{}
 	rows   buffers
 	trials pace.Trials
+	speeds pace.Speeds
 
 	patient bool // it waits much longer for rows than Limit
 

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,9 @@ func (c *Crew) gather(ctx context.Context, j Job, d erasure.Descriptor, rows [][
 		err := c.budget.spend(ctx, d.RowSize())
 		resume()
 		if err == nil {
+			ended := c.speeds.Ask(sources[source].Node, d.RowSize())
 			rows[sources[source].Row], err = c.fetch(ctx, j, d, sources[source])
+			ended(err == nil)
 		}
 		return err
 	}
@@ -37,8 +40,8 @@ func (c *Crew) gather(ctx context.Context, j Job, d erasure.Descriptor, rows [][
 	return nil
 }
 
-// order is the sources, those of this node first; the others begin with another one for
-// each segment, so that all share the work. Those that the plan has put last, because
+// order is the sources, those of this node first; then those that would send soonest. Equal ones begin with
+// another one for each segment, so that all share the work. Those that the plan has put last, because
 // they may not answer, stay behind.
 func (c *Crew) order(j Job) []Place {
 	own, rest := []Place(nil), []Place(nil)
@@ -53,8 +56,18 @@ func (c *Crew) order(j Job) []Place {
 		hash := j.Segment.CID.Hash()
 		at := int(hash[0]) % sure
 		rest = append(append(append([]Place(nil), rest[at:sure]...), rest[:at]...), rest[sure:]...)
+		c.soonestFirst(rest[:sure], j.Segment.RowSize)
 	}
 	return append(own, rest...)
+}
+
+// SPEC: It first asks the holders that would send soonest, by their speed so far and by what they still owe it.
+func (c *Crew) soonestFirst(sources []Place, size int64) {
+	takes := map[Place]time.Duration{}
+	for _, at := range sources {
+		takes[at] = c.speeds.Prospect(at.Node, size).Takes
+	}
+	slices.SortStableFunc(sources, func(a, b Place) int { return cmp.Compare(takes[a], takes[b]) })
 }
 
 // fetch gets one row from its holder, compared with its name. It was paid for.

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,4 +57,21 @@ func TestRebuildOverSlowLinesReadsKRows(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestHoldersThatWereFastAreAskedFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 7)
+		j, crew := s.job(s.segment(1, 5), map[int]int{5: 6}), s.crew()
+		for i, from := range j.From {
+			ended := crew.speeds.Ask(from.Node, j.Segment.RowSize)
+			time.Sleep(time.Duration(len(j.From)-i) * time.Second)
+			ended(true)
+		}
+		order := crew.order(j)
+		slices.Reverse(order)
+		if !slices.Equal(order, j.From) {
+			t.Errorf("the slowest come in the order %v, not %v", order, j.From)
+		}
+	})
 }

@@ -25,7 +25,7 @@ const mostInFront = 4 << 20
 
 // uploads returns the comparison of so many requests.
 func (w *Writer) uploads(count int) *pace.Uploads {
-	u := &pace.Uploads{Count: count, Patience: w.cfg.Patience}
+	u := &pace.Uploads{Count: count, Patience: w.cfg.Patience, Earlier: &w.earlier}
 	if w.cfg.Line != (fastLine{}) {
 		u.Queued = mostInFront
 	}

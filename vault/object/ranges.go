@@ -68,7 +68,7 @@ func (r *Reader) pieceFromHolders(ctx context.Context, t *target, p piece) error
 	if node.IsZero() {
 		return r.rebuildPiece(ctx, t, p)
 	}
-	if !r.avoids(t, p.row) {
+	if !r.avoids(t, p.row) && !r.hasAllNear(t, p.row) {
 		return r.hedgedPiece(ctx, t, p)
 	}
 	err := r.rebuildPiece(ctx, t, p)
@@ -208,7 +208,7 @@ func (r *Reader) others(t *target, but int) (first, spare []int) {
 			spare = append(spare, row)
 		}
 	}
-	spare = append(spare, suspects...)
+	spare = append(r.nearFirst(t, spare), suspects...)
 	first = make([]int, t.k())
 	for slot := range first {
 		first[slot] = -1

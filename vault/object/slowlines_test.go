@@ -45,6 +45,15 @@ func (s *shopLine) Sent() (n int64) {
 
 func (s *shopLine) Received() int64 { return s.Sent() }
 
+func (s *shopLine) IsNear(node ident.PublicKey) bool {
+	for i, link := range s.links {
+		if s.b.key(i) == node {
+			return link.Near
+		}
+	}
+	return false
+}
+
 func (s *shopLine) holders() func(ident.PublicKey) shardrpc.Holder {
 	return wrap(s.b, func(node int, h shardrpc.Holder) shardrpc.Holder {
 		return pacetest.Holder{Holder: h, Link: s.links[node]}

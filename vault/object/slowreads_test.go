@@ -10,6 +10,8 @@ import (
 	"holdfast/erasure"
 )
 
+func neverExercise(n int) int { return n - 1 }
+
 // restore stores a segment, reads it whole over the shop's line, and returns how long that took.
 func (s *shopLine) restore(t *testing.T, size int) time.Duration {
 	w := s.b.writer()
@@ -19,7 +21,7 @@ func (s *shopLine) restore(t *testing.T, size int) time.Duration {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, begun := s.b.reader(func(c *ReaderConfig) { c.Hedge, c.Line, c.Holder = 0, s, s.holders() }), time.Now()
+	r, begun := s.b.reader(func(c *ReaderConfig) { c.Hedge, c.Line, c.Holder, c.Random = 0, s, s.holders(), neverExercise }), time.Now()
 	if got, err := r.Whole(t.Context(), segment); err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("the segment has not come back: %v", err)
 	}
@@ -41,6 +43,33 @@ func TestOwnNodeSetsNoPaceForReads(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The shop's own node holds the last row, which is parity.
+func TestRowsOfTheOwnMachineCrossNoLine(t *testing.T) {
+	for _, code := range []erasure.Code{{K: 1, N: 3}, {K: 2, N: 4}} {
+		for _, size := range []int{600_000, 6_000_000} {
+			bubble(t, func(t *testing.T) {
+				s := newBed(t, code, 0).shop(true, fastLink, slices.Repeat([]int64{10 * mbit}, code.N)...)
+				slices.Reverse(s.links)
+				s.restore(t, size)
+				far := s.Received() - s.links[code.N-1].Lines[0].Carried.Load()
+				if most := int64((code.K - 1) * (size/code.K + 64<<10)); far > most {
+					t.Errorf("%v, %d bytes: %d came from other machines", code, size, far)
+				}
+			})
+		}
+	}
+}
+
+func TestStripesComeFromTheFastHolders(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		const size = 16_000_000
+		s := newBed(t, erasure.Code{K: 2, N: 5}, 0).shop(false, fastLink, mbit, 2*mbit, 20*mbit, mbit, 20*mbit)
+		if took, least := s.restore(t, size), size*time.Second/(44*mbit); took > least*3/2 {
+			t.Errorf("the read took %v, where the lines allow %v", took, least)
+		}
+	})
 }
 
 // Whichever holders drip or hang, a read succeeds long before they would have sent their rows, and blames none.

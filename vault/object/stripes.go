@@ -12,11 +12,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 )
 
 // This file holds the rule of which holders send a long segment. Where their uplinks are the limit, k rows
-// would leave the other holders idle. So the segment is fetched in stripes, each from the k holders that have
-// the least to send. On a fast line whole data rows are fetched instead, which need no decoding.
+// would leave the other holders idle. So the segment is fetched in stripes, each from the k holders that would
+// send it soonest. On a fast line whole data rows are fetched instead, which need no decoding.
 
 const (
 	stripeWidth   = 512 << 10 // bytes of each row
@@ -30,12 +31,14 @@ type stripes struct {
 	turn  chan struct{} // held by the segment whose stripes are being begun, so that segments end in order
 	slots chan struct{} // one is held by each stripe under way
 
-	mu   sync.Mutex
-	owed map[ident.PublicKey]int // pieces that a node was asked for
+	speeds pace.Speeds
+
+	mu       sync.Mutex
+	answered chan struct{} // closed and replaced when a request ends
 }
 
 func newStripes() *stripes {
-	return &stripes{turn: make(chan struct{}, 1), slots: make(chan struct{}, stripesAtOnce), owed: map[ident.PublicKey]int{}}
+	return &stripes{turn: make(chan struct{}, 1), slots: make(chan struct{}, stripesAtOnce), answered: make(chan struct{})}
 }
 
 // mayStripe reports whether the line's rate decides how a segment is fetched.
@@ -104,18 +107,22 @@ func send(ctx context.Context, places chan<- struct{}) bool {
 }
 
 func (s *striping) stripe(ctx context.Context, c span) error {
-	first, spare := s.choose()
-	answered := make([]func(), len(first))
-	for slot, row := range first {
-		answered[slot] = sync.OnceFunc(func() { s.r.stripes.answered(s.t.node(row)) })
-		defer answered[slot]()
+	first, spare, ended := s.choose(ctx, c.to-c.from)
+	if first == nil {
+		return context.Cause(ctx)
+	}
+	for _, end := range ended {
+		defer end(false)
 	}
 	g := &gathering{r: s.r, t: s.t, pace: s.r.rangePace, size: c.to - c.from, spare: spare, flow: &s.r.flow}
 	g.fetch = func(ctx context.Context, slot, row int, dst []byte) error {
-		if row == first[slot] {
-			defer answered[slot]()
+		end := ended[slot]
+		if row != first[slot] {
+			end = s.r.stripes.ask(s.t.node(row), g.size)
 		}
-		return s.r.fetchColumns(ctx, s.t, row, c.from, dst)
+		err := s.r.fetchColumns(ctx, s.t, row, c.from, dst)
+		end(err == nil)
+		return err
 	}
 	rows, err := g.gather(ctx, first, s.t.slots(s.buf, c))
 	if err != nil {
@@ -126,15 +133,18 @@ func (s *striping) stripe(ctx context.Context, c span) error {
 	return err
 }
 
-// choose returns a row for each slot, of the holders that owe the least, and the other good rows. Data rows
-// win a tie, and go into their own slots.
-func (s *striping) choose() (first, spare []int) {
+// choose returns a row for each slot with what ends its request, and the other good rows. Data rows go into their own
+// slots. It returns nil if ctx ends while it waits for holders to show their speed.
+func (s *striping) choose(ctx context.Context, size int64) (first, spare []int, ended []func(came bool)) {
 	shared, k := s.r.stripes, s.t.k()
 	shared.mu.Lock()
 	defer shared.mu.Unlock()
-	rows := slices.SortedFunc(slices.Values(s.good), func(a, b int) int {
-		return cmp.Or(cmp.Compare(shared.owed[s.t.node(a)], shared.owed[s.t.node(b)]), cmp.Compare(a, b))
-	})
+	rows, ready := s.ranked(size)
+	for ; !ready; rows, ready = s.ranked(size) {
+		if !shared.awaitAnswer(ctx) {
+			return nil, nil, nil
+		}
+	}
 	chosen := slices.Sorted(slices.Values(rows[:k]))
 	parity := k - 1
 	for slot := range k {
@@ -142,16 +152,54 @@ func (s *striping) choose() (first, spare []int) {
 		if !slices.Contains(chosen, slot) {
 			row, parity = chosen[parity], parity-1
 		}
-		first = append(first, row)
-		shared.owed[s.t.node(row)]++
+		first, ended = append(first, row), append(ended, shared.ask(s.t.node(row), size))
 	}
-	return first, rows[k:]
+	return first, rows[k:], ended
 }
 
-func (s *stripes) answered(node ident.PublicKey) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.owed[node]--
+// ranked returns the good rows, the soonest first, and whether the first k may be asked now. Data rows win a tie.
+//
+// SPEC: A holder is asked for more only while it owes no more than it has sent, so a slow one gets a single stripe at first.
+func (s *striping) ranked(size int64) (rows []int, ready bool) {
+	prospects := make([]pace.Prospect, s.t.n())
+	for _, row := range s.good {
+		prospects[row] = s.r.stripes.speeds.Prospect(s.t.node(row), size)
+		if s.r.isNear(s.t, row) {
+			prospects[row].Takes, prospects[row].Unproved = -1, false
+		}
+	}
+	rows = slices.SortedFunc(slices.Values(s.good), func(a, b int) int {
+		return cmp.Or(cmp.Compare(prospects[a].Takes, prospects[b].Takes), cmp.Compare(prospects[a].Owed, prospects[b].Owed), cmp.Compare(a, b))
+	})
+	return rows, !slices.ContainsFunc(rows[:s.t.k()], func(row int) bool { return prospects[row].Unproved })
+}
+
+// ask notes a request for a piece. Only the first call of ended counts, and it must be made without the lock.
+func (s *stripes) ask(node ident.PublicKey, size int64) (ended func(came bool)) {
+	end := s.speeds.Ask(node, size)
+	var once sync.Once
+	return func(came bool) {
+		once.Do(func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			end(came)
+			close(s.answered)
+			s.answered = make(chan struct{})
+		})
+	}
+}
+
+// awaitAnswer releases the lock until a request has ended. It reports false if ctx ends first.
+func (s *stripes) awaitAnswer(ctx context.Context) bool {
+	answered := s.answered
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	select {
+	case <-answered:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // note takes in which rows a stripe has asked for, got and decoded.

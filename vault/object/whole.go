@@ -25,7 +25,7 @@ func (r *Reader) fetchWhole(ctx context.Context, t *target, buf []byte) error {
 
 // wholeFromHolders fetches k data rows at once, straight to their places, and parity rows in place
 // of those that are missing, wrong or late. A healthy segment is decoded only for
-// exercise, or in stripes. If that finds it ill-coded, its data rows are still what they are.
+// exercise, for rows of this machine, or in stripes. If that finds it ill-coded, its data rows are still what they are.
 func (r *Reader) wholeFromHolders(ctx context.Context, t *target, buf []byte) error {
 	first, spare, good := r.candidates(t)
 	healthy := len(good) == t.n()
@@ -42,9 +42,12 @@ func (r *Reader) wholeFromHolders(ctx context.Context, t *target, buf []byte) er
 		}
 		return r.fetchRows(ctx, t, buf, first, spare) // which asks all holders, and gives the verdict
 	}
-	rows, others, exercised := r.exercise(t, first, spare, healthy)
+	rows, others, decodes := r.exercise(t, first, spare, healthy)
+	if !decodes {
+		rows, others, decodes = r.withNear(t, first, spare, good)
+	}
 	err := r.fetchRows(ctx, t, buf, rows, others)
-	if exercised && errors.Is(err, ErrIllCoded) {
+	if decodes && errors.Is(err, ErrIllCoded) {
 		r.cfg.IllCoded(t.segment)
 		return r.fetchRows(ctx, t, buf, first, spare)
 	}

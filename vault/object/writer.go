@@ -10,6 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/vault/pieces"
 	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
@@ -92,8 +93,9 @@ type Writer struct {
 	parity  *pool
 	filling atomic.Int32 // see giveBack
 
-	flow   flow    // of rows to their holders
-	uplink *uplink // nil without Builders
+	flow    flow    // of rows to their holders
+	uplink  *uplink // nil without Builders
+	earlier pace.Uplink
 
 	gate  gate // chunks that are being stored are inside
 	seen  seen

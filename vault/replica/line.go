@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/p2p"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
@@ -46,6 +47,9 @@ func (l *Line) Silent() time.Duration { return l.host.Silent() }
 
 // InReach implements object.Line.
 func (l *Line) InReach(ctx context.Context) bool { return l.host.InReach(ctx) }
+
+// IsNear reports whether a node is known to run on this machine.
+func (l *Line) IsNear(node ident.PublicKey) bool { return l.host.IsNear(node) }
 
 // Await implements object.Line.
 func (l *Line) Await(ctx context.Context) (err error) {

@@ -41,6 +41,8 @@ type Row struct {
 type Unproven struct {
 	// Read fills dst. It calls late at most once, if the holder takes longer than holders do.
 	Read func(ctx context.Context, offset int64, dst []byte, late func()) error
+	// IsNear reports whether the holder runs on this machine. It never waits.
+	IsNear func() bool
 	// Confirm compares what Read has given with proved bytes, and reports the holder if they differ.
 	Confirm func(ctx context.Context, offset int64, got []byte)
 }

@@ -57,8 +57,11 @@ func (s *stripe) order(code erasure.Code, rows []Row) []Row {
 	}
 	busy := map[*Health]int64{}
 	for _, r := range rows {
-		if busy[r.Health] = r.Health.load(0); r.Health.suspected() {
+		busy[r.Health] = r.Health.load(0)
+		if r.Health.suspected() {
 			busy[r.Health] += 1 << 60
+		} else if r.Unproven != nil && r.Unproven.IsNear() {
+			busy[r.Health] -= 1 << 60
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Or(cmp.Compare(busy[a.Health], busy[b.Health]), a.Index-b.Index) })

@@ -57,6 +57,12 @@ type UnprovenReader interface {
 	Confirm(ctx context.Context, segment ident.CID, row int, offset int64, got []byte)
 }
 
+// Nearby is an UnprovenReader that knows which holders run on this machine.
+type Nearby interface {
+	// IsNear never waits. It is false for a segment that was not looked for yet.
+	IsNear(segment ident.CID, row int) bool
+}
+
 // Zoned is a Ledger that knows where the holders are.
 type Zoned interface {
 	// Zone returns that of a seat as of the last call of Seats, or "". It never waits.

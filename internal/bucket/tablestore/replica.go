@@ -159,11 +159,13 @@ func (r *replica) segmentRows(l closedLog, failed func(error)) (rows []journal.R
 // unprovenRows returns all rows of a closed log, if the ledger can read them without proofs.
 func (r *replica) unprovenRows(l closedLog) (rows []journal.Row) {
 	from, can := r.commits.(UnprovenReader)
+	nearby, knows := r.commits.(Nearby)
 	for i := 0; can && i < int(l.N); i++ {
 		rows = append(rows, journal.Row{Index: i, Size: int64(l.Size), Health: &r.seats[i], Unproven: &journal.Unproven{
 			Read: func(ctx context.Context, offset int64, dst []byte, late func()) error {
 				return from.ReadUnproven(ctx, l.Segment, i, offset, dst, late)
 			},
+			IsNear:  func() bool { return knows && nearby.IsNear(l.Segment, i) },
 			Confirm: func(ctx context.Context, offset int64, got []byte) { from.Confirm(ctx, l.Segment, i, offset, got) },
 		}})
 	}

@@ -20,7 +20,7 @@ const (
 	timeFactor   = 3                // times what all of an operation's bytes take over the slowest uplink
 	timeAllowed  = 5 * time.Minute  // beside that, for round trips and fixed waits
 	sickAllowed  = 10 * time.Minute // and for the deadlines that a sick node uses up
-	repairFactor = 4                // times k bytes for each lost byte
+	repairFactor = 2                // times k bytes for each lost byte
 	changeBytes  = mb / 2           // beside that, for each member of each vault
 )
 

@@ -41,6 +41,12 @@ func (l *Ledger) ReadUnproven(ctx context.Context, segment ident.CID, row int, o
 	return l.rows.ReadUnproven(ctx, segment, row, offset, dst, late)
 }
 
+// IsNear implements tablestore.Nearby.
+func (l *Ledger) IsNear(segment ident.CID, row int) bool {
+	at, _ := l.places.get(segment)
+	return l.rep.Line != nil && row < len(at.nodes) && l.rep.Line.IsNear(at.nodes[row])
+}
+
 // Confirm implements tablestore.UnprovenReader.
 func (l *Ledger) Confirm(ctx context.Context, segment ident.CID, row int, offset int64, got []byte) {
 	l.rows.Confirm(ctx, segment, row, offset, got)
