@@ -67,23 +67,23 @@ func (s *Speeds) Ask(node ident.PublicKey, size int64) (ended func(came bool)) {
 type Prospect struct {
 	Takes time.Duration // with all that the node owes; 0 if it was never asked
 	Owed  int64
-	// Unproved says that the node owes more than it has shown that it can send.
+	// Unproved says that the node owes something, and has sent nothing yet.
 	Unproved bool
 }
 
-// Prospect returns that of a download of so many bytes. A node that has sent nothing yet counts as half through.
+// Prospect returns that of a download of so many bytes. A node that has sent nothing yet counts as just over half through.
 // One that is overdue is expected to need as long again.
 func (s *Speeds) Prospect(node ident.PublicKey, size int64) Prospect {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := s.of(node)
-	p := Prospect{Owed: n.owed, Unproved: n.owed > n.sent}
+	p := Prospect{Owed: n.owed, Unproved: n.owed > 0 && n.sent == 0}
 	busy := n.busy
 	if n.sent == 0 {
 		busy += n.open
 	}
 	if busy > 0 {
-		rate := float64(max(n.sent, size/2, 1)) / busy.Seconds()
+		rate := float64(max(n.sent, size*3/5, 1)) / busy.Seconds()
 		p.Takes = (timeFor(n.owed, rate) - n.open).Abs() + timeFor(size, rate)
 	}
 	return p

@@ -28,8 +28,25 @@ const hangsAfter = 3 * time.Second
 // use.
 type hanging struct {
 	mu    sync.Mutex
-	since map[ident.PublicKey]time.Time
+	asked map[ident.PublicKey]*asking
 	name  func(node ident.PublicKey) string // of the operator; nil before anything is read
+}
+
+// asking is the requests to one holder.
+type asking struct {
+	since time.Time // of the first since its last answer; zero if there is none
+	open  int
+	begun time.Time // of the oldest that may still be open
+	ended time.Time // when the last one was given up
+}
+
+// lastBytes is how long before a request is given up a holder must have sent something to count as sending.
+const lastBytes = 500 * time.Millisecond
+
+// wasLetGo reports whether a holder is silent only because its requests were given up while it was sending.
+func (a *asking) wasLetGo(silent time.Duration) bool {
+	isAwaited := a.open > 0 && time.Since(a.begun) >= hangsAfter
+	return !isAwaited && silent <= min(time.Since(a.since), time.Since(a.ended)+lastBytes)
 }
 
 // over takes how the holders of a charter are called.
@@ -48,23 +65,30 @@ func (h *hanging) over(c ledger.Charter, known *history.Holders) {
 func (h *hanging) ask(node ident.PublicKey) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.since == nil {
-		h.since = map[ident.PublicKey]time.Time{}
+	if h.asked == nil {
+		h.asked = map[ident.PublicKey]*asking{}
 	}
-	if _, asked := h.since[node]; !asked {
-		h.since[node] = time.Now()
+	a := cmp.Or(h.asked[node], &asking{})
+	h.asked[node] = a
+	if a.open == 0 {
+		a.begun = time.Now()
+	}
+	a.open++
+	if a.since.IsZero() {
+		a.since = time.Now()
 	}
 }
 
 // answered takes in how a request has ended. One that was given up says nothing.
 func (h *hanging) answered(node ident.PublicKey, err error) {
 	var refusal *rpc.Refusal
-	if err != nil && !errors.As(err, &refusal) && !errors.Is(err, shardrpc.ErrLied) {
-		return
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	delete(h.since, node)
+	a := h.asked[node]
+	a.open, a.ended = a.open-1, time.Now()
+	if err == nil || errors.As(err, &refusal) || errors.Is(err, shardrpc.ErrLied) {
+		a.since = time.Time{}
+	}
 }
 
 // names returns how those are called that were asked so long ago, and of which nothing has
@@ -72,8 +96,11 @@ func (h *hanging) answered(node ident.PublicKey, err error) {
 func (h *hanging) names(silent func(node ident.PublicKey) time.Duration) (all []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for node, since := range h.since {
-		if time.Since(since) < hangsAfter || silent(node) < hangsAfter {
+	for node, a := range h.asked {
+		if a.since.IsZero() || time.Since(a.since) < hangsAfter {
+			continue
+		}
+		if quiet := silent(node); quiet < hangsAfter || a.wasLetGo(quiet) {
 			continue
 		}
 		if name := h.name(node); !slices.Contains(all, name) {

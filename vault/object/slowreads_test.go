@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/seal"
 )
 
 func neverExercise(n int) int { return n - 1 }
@@ -37,7 +38,7 @@ func TestOwnNodeSetsNoPaceForReads(t *testing.T) {
 				took := s.restore(t, size)
 				oneTrial := min(3*rate, 1<<20) + 64<<10
 				alone := time.Duration(size/2) * time.Second / time.Duration(rate)
-				if s.Received() > int64(size)+oneTrial || took > alone*11/10 {
+				if s.Received() > seal.Padme(int64(size))+oneTrial || took > alone*11/10 {
 					t.Errorf("%d bytes at %d a second: %d came in %v", size, rate, s.Received(), took)
 				}
 			})
@@ -62,12 +63,13 @@ func TestRowsOfTheOwnMachineCrossNoLine(t *testing.T) {
 	}
 }
 
+// The fast holders alone need three seconds. A slow one costs only the stripe that shows its speed.
 func TestStripesComeFromTheFastHolders(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		const size = 16_000_000
 		s := newBed(t, erasure.Code{K: 2, N: 5}, 0).shop(false, fastLink, mbit, 2*mbit, 20*mbit, mbit, 20*mbit)
-		if took, least := s.restore(t, size), size*time.Second/(44*mbit); took > least*3/2 {
-			t.Errorf("the read took %v, where the lines allow %v", took, least)
+		if took, oneStripe := s.restore(t, size), stripeWidth*time.Second/mbit; took > oneStripe+time.Second {
+			t.Errorf("the read took %v, and the slowest holder needs %v for a stripe", took, oneStripe)
 		}
 	})
 }

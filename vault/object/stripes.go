@@ -159,7 +159,7 @@ func (s *striping) choose(ctx context.Context, size int64) (first, spare []int, 
 
 // ranked returns the good rows, the soonest first, and whether the first k may be asked now. Data rows win a tie.
 //
-// SPEC: A holder is asked for more only while it owes no more than it has sent, so a slow one gets a single stripe at first.
+// SPEC: A holder gets a second stripe only when it has sent its first.
 func (s *striping) ranked(size int64) (rows []int, ready bool) {
 	prospects := make([]pace.Prospect, s.t.n())
 	for _, row := range s.good {

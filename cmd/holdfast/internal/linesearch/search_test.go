@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	firstSeed = flag.Uint64("seed", 0, "the first seed; without it, the search does not run")
+	firstSeed = flag.Uint64("seed", 0, "the first seed; without it, the usual seeds are played")
 	seeds     = flag.Uint64("seeds", 1, "how many seeds to play")
 	without   = flag.String("without", "", "operations to leave out, such as check,drain; others may need them")
 	keepLogs  = flag.String("logs", "", "a folder that gets the nodes' logs")
@@ -32,7 +32,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// chosenSeeds are by default two cheap ones. The first has three shops and an outage, and the second a full segment and a node that hangs.
 func chosenSeeds() (all []uint64) {
+	if *firstSeed == 0 {
+		return []uint64{6, 7}
+	}
 	for i := range *seeds {
 		all = append(all, *firstSeed+i)
 	}
@@ -40,9 +44,6 @@ func chosenSeeds() (all []uint64) {
 }
 
 func TestLines(t *testing.T) {
-	if *firstSeed == 0 {
-		t.Skip("it needs -seed")
-	}
 	if os.Getenv(envPlays) != "" {
 		streettest.Play(t, *firstSeed, func(s *streettest.Street) { play(s, draw(*firstSeed)) })
 		return
