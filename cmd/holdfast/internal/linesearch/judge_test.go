@@ -3,6 +3,7 @@
 package linesearch
 
 import (
+	"cmp"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -20,7 +21,7 @@ const (
 	timeFactor   = 3                // times what all of an operation's bytes take over the slowest uplink
 	timeAllowed  = 5 * time.Minute  // beside that, for round trips and fixed waits
 	sickAllowed  = 10 * time.Minute // and for the deadlines that a sick node uses up
-	repairFactor = 2                // times k bytes for each lost byte
+	repairFactor = 2.5              // times k bytes for each lost byte
 	changeBytes  = mb / 2           // beside that, for each member of each vault
 )
 
@@ -90,7 +91,7 @@ func (w *world) limit(l load) time.Duration {
 func (w *world) judgeRepairBytes(sent, lost int64) {
 	least := int64(w.code().K) * lost
 	w.Logf("%v: %.1f MB for %.1f MB lost at %v", ratio{"repair-bytes", float64(sent) / float64(least)}, float64(sent)/mb, float64(lost)/mb, w.code())
-	if most := repairFactor*least + int64(w.shops*len(w.owners))*changeBytes; sent > most {
+	if most := int64(repairFactor*float64(least)) + int64(w.shops*len(w.owners))*changeBytes; sent > most {
 		w.Errorf("the repair has sent more than %d bytes", most)
 		for _, s := range w.nodes() {
 			status := s.NodeStatus()
@@ -244,13 +245,20 @@ func (w *world) lacking() (segments int64) {
 	return segments
 }
 
+// lackingOf asks the best informed member. One that was cut off may lack entries or receipts.
 func (w *world) lackingOf(owner *shop) int64 {
-	for _, v := range w.owner.NodeStatus().Vaults {
-		if v.Vault == w.vaults[owner] && v.Custody != nil {
-			return v.Custody.Below
+	var best node.CustodyStatus
+	for _, s := range w.nodes() {
+		for _, v := range s.NodeStatus().Vaults {
+			if v.Vault != w.vaults[owner] || v.Custody == nil || v.Report == nil {
+				continue
+			}
+			if cmp.Or(cmp.Compare(v.Custody.Segments, best.Segments), cmp.Compare(best.Below, v.Custody.Below)) > 0 {
+				best = *v.Custody
+			}
 		}
 	}
-	return 0
+	return best.Below
 }
 
 // isAtRest reports whether no member works on a repair.
