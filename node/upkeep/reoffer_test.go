@@ -45,8 +45,8 @@ func TestAReceiptIsOfferedAgainUntilItIsTaken(t *testing.T) {
 func TestThePauseOfASegmentGrowsWithItsFailures(t *testing.T) {
 	t.Parallel()
 	b, w, _ := newSteward(t)
-	pauseOf := func(at segmentOf, slow bool) (pause time.Duration) {
-		w.settle(at, repair.Result{Err: repair.ErrSources, Slow: slow})
+	pauseOf := func(at segmentOf, err error, slow bool) (pause time.Duration) {
+		w.settle(at, repair.Result{Err: err, Slow: slow})
 		for ; w.segmentBackedOff(at); pause += retryFirst {
 			b.Clock.Advance(retryFirst)
 			w.forget(nil)
@@ -54,11 +54,16 @@ func TestThePauseOfASegmentGrowsWithItsFailures(t *testing.T) {
 		return pause
 	}
 	for _, seconds := range []time.Duration{30, 60, 120, 240, 480, 600, 600} {
-		if got := pauseOf(segmentOf{}, false); got != seconds*time.Second {
+		if got := pauseOf(segmentOf{}, repair.ErrSources, false); got != seconds*time.Second {
 			t.Errorf("the pause is %v, not %v", got, seconds*time.Second)
 		}
 	}
-	if got := pauseOf(segmentOf{vault: b.Vault.ID()}, true); got != retryMax {
+	if got := pauseOf(segmentOf{vault: b.Vault.ID()}, repair.ErrSources, true); got != retryMax {
 		t.Errorf("after a slow failure, the pause is %v", got)
+	}
+	for _, want := range []time.Duration{retryFirst, retryMax} {
+		if got := pauseOf(segmentOf{segment: b.Vault.ID()}, repair.ErrSlow, true); got != want {
+			t.Errorf("after a repair that took too long for its queue, the pause is %v, not %v", got, want)
+		}
 	}
 }

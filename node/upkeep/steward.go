@@ -299,10 +299,11 @@ type failure struct {
 // pauseAfter notes a failure, and returns how long its segment is left alone. The caller holds the lock.
 //
 // SPEC: After any other failure, the segment waits for 30 seconds. That doubles with each failure, up to ten minutes.
-// ... A slow failure costs the ten minutes at once.
+// ... A slow failure costs the ten minutes at once, unless the repair only moves to the slow queue.
 func (w *Steward) pauseAfter(at segmentOf, r repair.Result, longest time.Duration) time.Duration {
 	pause := min(max(2*w.failures[at].pause, retryFirst), longest)
-	if r.Slow {
+	changesQueue := errors.Is(r.Err, repair.ErrSlow) && w.failures[at].at.IsZero()
+	if r.Slow && !changesQueue {
 		pause = longest
 	}
 	w.failures[at] = failure{w.Now(), pause}
