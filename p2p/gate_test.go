@@ -29,6 +29,7 @@ func (s idleStream) SetDeadline(time.Time) error { return nil }
 func (s idleStream) Reset() error                { return nil }
 func (c idleConn) RemotePeer() peer.ID           { return c.peer }
 func (c idleConn) RemoteMultiaddr() ma.Multiaddr { return c.from }
+func (c idleConn) LocalMultiaddr() ma.Multiaddr  { return c.from }
 
 func (s idleStream) ResetWithError(network.StreamErrorCode) error { return nil }
 
