@@ -28,12 +28,12 @@ type Changer struct {
 	Reviewer      VoidReviewer  // is shown the requests that a change voids; nil for warnings
 
 	announced *announced
-	freezes   freezeTally // of the change that is being enacted
+	freezes   *freezeTally // of the change that is being enacted
 }
 
 // New returns the Changer of an open vault.
 func New(rep *replica.Replica, r *requests.Desk) *Changer {
-	return &Changer{Replica: rep, requests: r, TransferLimit: 2 * poll.WriteLimit, freezes: freezeTally{}}
+	return &Changer{Replica: rep, requests: r, TransferLimit: 2 * poll.WriteLimit, freezes: &freezeTally{}}
 }
 
 // Change is what to change in a vault's charter. Every change gives the members new
@@ -341,7 +341,7 @@ func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned
 	if err := chg.CheckQuorum(ctx); err != nil {
 		return err
 	}
-	clear(chg.freezes)
+	chg.freezes = &freezeTally{}
 	err := chg.freezeAndAppend(ctx, owner, p)
 	if err == nil || chg.Charter().CID() != p.next.Prev { // any successor ends the freezes
 		return err
