@@ -132,7 +132,8 @@ func (m *Meter) Open(stream io.Writer) {
 	defer m.mu.Unlock()
 	m.conn, m.far, m.bytes = conn, !near, 0
 	m.older, m.old = sample{at: m.begun}, sample{at: m.begun}
-	if m.written = m.connWritten(); known {
+	m.written = m.connWritten()
+	if known {
 		m.moved = conn.Moved()
 	}
 }

@@ -18,7 +18,8 @@ func (w *world) handOver(from, to int) {
 	for s := range w.vault.Map.All() {
 		held := make([]int, len(s.Held))
 		for index, h := range s.Held {
-			if held[index] = h; h == from {
+			held[index] = h
+			if h == from {
 				held[index] = to
 				w.holders[to].shards[custody.Shard{Segment: s.CID, Index: index}] = s.RowSize
 			}

@@ -122,7 +122,8 @@ func (o *Policy) ReserveWrite(ctx context.Context, p *volume.Stores, charter led
 	payer, claimed := l.OfOwner(charter.Owner)
 	by, listed := l.OfNode(w.Steward)
 	// SPEC: Without such a claim, only this node and the nodes of operators that are not removed may repair.
-	vouched := listed && by.State != network.Removed || w.Steward == o.Certificate().Node
+	isOperator := listed && by.State != network.Removed
+	vouched := isOperator || w.Steward == o.Certificate().Node
 	switch {
 	case !claimed && !vouched:
 		return nil, shardrpc.ErrUnclaimed

@@ -85,7 +85,8 @@ func TestASenderCausesNoTimeoutAndEndsWithItsStream(t *testing.T) {
 		}
 		s.SetDeadline(time.Time{})
 		time.AfterFunc(time.Second, s.End)
-		if _, _ = s.Write(m, make([]byte, 1<<20)); time.Since(begun) != time.Minute/2+time.Second {
+		_, _ = s.Write(m, make([]byte, 1<<20))
+		if time.Since(begun) != time.Minute/2+time.Second {
 			t.Errorf("the write of an ended stream returns after %v", time.Since(begun))
 		}
 	})

@@ -113,7 +113,8 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 
 // guardsOperators reports whether the new vault's guardians approve each new operator.
 func (m *mover) guardsOperators(old ledger.Charter) bool {
-	return len(m.people) > 0 && (old.GuardedMembers || len(old.Guardians) == 0)
+	wasLeftOpen := !old.GuardedMembers && len(old.Guardians) > 0
+	return len(m.people) > 0 && !wasLeftOpen
 }
 
 // confirmRules is the last question. Limit is how far ahead a strict hold may end.

@@ -206,7 +206,8 @@ func (s *session) useProfile(names []string) error {
 		return exit.WithHint(fmt.Errorf("--phrase-file: this is not the kit of vault %s", name), exit.WrongPhrase, "give that vault's kit; holdfast vault join adds another vault to this machine")
 	}
 	g, err := ledger.ReadGrant(p.Grant)
-	if s.start, s.name = startExisting, name; err != nil || g.Rights.CanAppend() || s.moving != nil {
+	s.start, s.name = startExisting, name
+	if err != nil || g.Rights.CanAppend() || s.moving != nil {
 		return err
 	}
 	if s.start, s.wasReader = startKit, true; s.words == nil {

@@ -223,7 +223,7 @@ func (h holder) Append(ctx context.Context, name logs.Name, offset int64, p []by
 			return logs.ErrDiverged
 		case grows && h.mode == Leaving:
 			return logs.ErrLeaving
-		case grows && (h.mode == Full || h.overflows(int64(len(p)-len(known)))), int64(len(p)-len(known)) > h.room(freeing.Marked(ctx)):
+		case grows && h.mode == Full, grows && h.overflows(int64(len(p)-len(known))), int64(len(p)-len(known)) > h.room(freeing.Marked(ctx)):
 			return logs.ErrFull
 		}
 		f.data, f.written = append(f.data, p[len(known):]...), time.Now()

@@ -57,7 +57,8 @@ func (st Stoppage) Ways(setup remedy.Command, few bool) remedy.Plan {
 	if st.MustJoin {
 		plan, gone = append(plan, Joining().After(gone)), "then "
 	}
-	if setup = setup.With("--move"); few {
+	setup = setup.With("--move")
+	if few {
 		setup = setup.With("--allow-few-operators")
 	}
 	return append(plan, remedy.Remedy{

@@ -23,7 +23,8 @@ func TestVaultWithoutAQuorumSaysThatBackupsHaveStopped(t *testing.T) {
 	if c := stoppedConcern(&vaultState{}, f); c.Next.Key != "backups_stopped_recovered" {
 		t.Errorf("a recovered machine reads %+v", c)
 	}
-	if f.Verdict = status.VerdictLost; hasStopped(f) {
+	f.Verdict = status.VerdictLost
+	if hasStopped(f) {
 		t.Error("the stop hides that data is lost")
 	}
 }
