@@ -33,7 +33,6 @@ type cache struct {
 type entryName struct {
 	segment ident.CID
 	local   bool
-	tail    bool // only the end of a metadata segment
 }
 
 // request says how to get a segment.

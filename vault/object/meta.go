@@ -123,8 +123,8 @@ func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Pa
 		defer release()
 		return orCause(ctx, withParts(t, func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }, f))
 	}
-	if called, err := r.withTail(ctx, t, f); called {
-		return orCause(ctx, err)
+	if tail := r.tails.take(ctx, meta); tail != nil {
+		return orCause(ctx, withParts(t, r.rangesBefore(ctx, t, tail), f))
 	}
 	return orCause(ctx, r.byRanges(ctx, t, func(read readAt) error { return withParts(t, read, f) }))
 }

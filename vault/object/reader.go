@@ -118,6 +118,7 @@ type Reader struct {
 	openings  openings
 	targets   targetCache
 	plan      plan
+	tails     tails
 	searches  searches
 	flow      flow         // of stripes, and of rows that are fetched ahead
 	stripes   *stripes     // nil if only whole rows are fetched

@@ -208,3 +208,28 @@ func TestLostSegmentOfPiecesIsAnErrorUnlessTheyHaveCopies(t *testing.T) {
 		t.Errorf("without any: %v", err)
 	}
 }
+
+func TestIndexPartsBehindLongListsComeAtOnce(t *testing.T) {
+	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
+	var commits []Commit
+	for night := range uint64(10) {
+		w := b.writer()
+		if _, err := w.Tree(t.Context(), noise(smallSegment, night)); err != nil {
+			t.Fatal(err)
+		}
+		commits = append(commits, b.finish(w))
+	}
+	trips := b.farFrom(commits...).trips(t, b.readerConfig(), func(t *testing.T, r *Reader) {
+		for _, c := range commits {
+			r.Ahead(t.Context(), c.Segments[0].CID)
+		}
+		for _, c := range commits {
+			if x, err := r.Index(t.Context(), c.Segments[0].CID); err != nil || x.Chunks[0] != c.Index.Chunks[0] {
+				t.Fatalf("%+v, %v", x, err)
+			}
+		}
+	})
+	if trips != 2 {
+		t.Errorf("%d round trips", trips)
+	}
+}
