@@ -31,7 +31,7 @@ type rival interface {
 
 // farAway counts the round trips of a restore. They are long, so that a busy machine adds none.
 func farAway(l *line.Line, restore func()) int {
-	return l.Measure(line.Shape{RoundTrip: 600 * time.Millisecond}, restore).RoundTrips
+	return l.Measure(line.Shape{RoundTrip: 400 * time.Millisecond}, restore).RoundTrips
 }
 
 func hashOf(t testing.TB, path string) [32]byte {
@@ -152,5 +152,7 @@ func (r *restic) backUp(file string) int64 { return r.run(r.cache, "backup", "--
 
 // restore takes only the newest night.
 func (r *restic) restore(_ int, file, target string) int64 {
-	return r.run(r.b.TempDir(), "restore", "latest:"+filepath.Dir(file), "--target", target).Down
+	fetched := r.run(r.b.TempDir(), "restore", "latest", "--target", target).Down
+	check(r.b, os.Rename(filepath.Join(target, file), filepath.Join(target, filepath.Base(file))))
+	return fetched
 }

@@ -169,18 +169,20 @@ func (s *shop) thin(spared func(original string) bool) {
 	}
 }
 
-// compact returns the bytes that it has fetched.
+// compact returns the bytes that it has fetched. The originals go after one more night, since the newest cannot before.
 func (s *shop) compact(maxUnused float64) (fetched int64) {
 	s.t.Helper()
-	s.clock.Jump(4 * day) // beyond the retention
 	session := s.ReadyToCarry()
-	defer session.Close()
 	plan, err := compact.New(s.t.Context(), session, maxUnused)
 	s.must(err)
 	var count object.Counters
 	old, err := plan.Run(s.t.Context(), session, vault.Backup{Count: &count})
-	s.must(err)
+	s.must(err, session.Close())
+	s.night()
+	s.clock.Jump(4 * day) // beyond the retention
 	if len(old) > 0 {
+		session = s.ReadyToCarry()
+		defer session.Close()
 		s.Forget(session, s.Owner(), old...)
 	}
 	return count.Fetched.Load()
