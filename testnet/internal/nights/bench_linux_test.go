@@ -56,15 +56,16 @@ type till struct {
 }
 
 func (t *till) startRivals() {
-	nodes := startNodes(t.b, t.line)
+	clock := &clienttest.Clock{}
+	nodes := startNodes(t.b, t.line, clock)
 	for name := range strings.SplitSeq(*tillRivals, ",") {
 		switch name {
 		case "restic":
 			t.rivals[name] = startRestic(t.b, t.line)
 		case "small":
-			t.rivals[name] = &ours{Merchant: clienttest.CreateWith(t.b, nodes, func(*vault.CreateOptions) {}), setting: vault.SmallChunksOn}
+			t.rivals[name] = newOurs(t.b, nodes, clock, vault.SmallChunksOn)
 		default:
-			t.rivals[name] = &ours{Merchant: clienttest.CreateWith(t.b, nodes, func(*vault.CreateOptions) {}), setting: vault.SmallChunksOff}
+			t.rivals[name] = newOurs(t.b, nodes, clock, vault.SmallChunksOff)
 		}
 	}
 }

@@ -47,12 +47,20 @@ func hashOf(t testing.TB, path string) [32]byte {
 // ours is a vault on five nodes, with the code 2/5.
 type ours struct {
 	*clienttest.Merchant
+	clock   *clienttest.Clock
 	setting vault.SmallChunks
 	ids     []string // by night
 }
 
-func startNodes(b testing.TB, l *line.Line) *testnet.Network {
-	return clienttest.StartNetwork(b, testnet.Config{Nodes: 5, Front: func(port int) (int, error) {
+func newOurs(b testing.TB, nodes *testnet.Network, clock *clienttest.Clock, setting vault.SmallChunks) *ours {
+	m := clienttest.CreateWith(b, nodes, func(c *vault.CreateOptions) { c.Options.Now, c.Trash = clock.Now, time.Second })
+	m.Now = clock.Now
+	return &ours{Merchant: m, clock: clock, setting: setting}
+}
+
+func startNodes(b testing.TB, l *line.Line, clock *clienttest.Clock) *testnet.Network {
+	everywhere := func(string) func() time.Time { return clock.Now }
+	return clienttest.StartNetwork(b, testnet.Config{Nodes: 5, Clock: everywhere, Front: func(port int) (int, error) {
 		addr, err := l.Front(fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
 			return 0, err
@@ -92,6 +100,7 @@ func (o *ours) thin() {
 
 // compact returns what the nodes store afterwards.
 func (o *ours) compact(maxUnused float64) int64 {
+	o.clock.Jump(4 * day) // a deleted snapshot keeps its segments until it has left the trash
 	ctx, s := o.T.Context(), o.ReadyToCarry()
 	defer s.Close()
 	plan, err := compact.New(ctx, s, maxUnused)

@@ -116,7 +116,8 @@ func (s *shop) kept(session *vault.Session) []catalog.Snapshot {
 	all, err := session.Catalog.Snapshots(s.t.Context(), catalog.Filter{})
 	s.must(err)
 	return slices.DeleteFunc(all, func(snap catalog.Snapshot) bool {
-		return snap.Info.Partial || snap.Info.Carried != nil && snap.Info.Carried.Unfinished
+		isUnfinished := snap.Info.Carried != nil && snap.Info.Carried.Unfinished
+		return snap.Info.Partial || isUnfinished
 	})
 }
 
