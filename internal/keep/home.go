@@ -64,6 +64,12 @@ func (h Home) IsUsed() bool {
 	return err == nil
 }
 
+// KeepsCopies reports whether this machine has a space that is not taken back, or settings that cannot be read.
+func (h Home) KeepsCopies() bool {
+	settings, err := h.Load()
+	return err != nil || len(settings.Kept()) > 0
+}
+
 // Load returns empty settings on a machine that has none.
 func (h Home) Load() (Settings, error) {
 	p, err := typed.ReadFile(h.File(settingsName), settingsLimit)

@@ -91,7 +91,7 @@ func claimName(c ClaimOptions) (string, error) {
 		name = c.Kit.Name
 	}
 	if name == "" {
-		name = "recovered"
+		name = local.RecoveredName
 	}
 	return name, local.CheckName(name)
 }

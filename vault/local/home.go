@@ -126,6 +126,9 @@ func (h Home) Find(ref string) (string, error) {
 			found = append(found, n)
 		}
 	}
+	if len(found) == 0 && ref == RecoveredName && slices.Contains(names, h.renamedRecovery()) {
+		return h.renamedRecovery(), nil
+	}
 	switch len(found) {
 	case 0:
 		return "", fmt.Errorf("%w: %s", ErrNoVault, ref)

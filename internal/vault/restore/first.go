@@ -16,6 +16,9 @@ import (
 func (r *Run) early(ctx context.Context, o snapshot.RestoreOptions, pass func(snapshot.RestoreOptions) error) error {
 	for i, m := range r.cfg.First {
 		start := time.Now()
+		if err := r.fetch(ctx, m); err != nil {
+			return err
+		}
 		r.first, r.firstKept = Ready{Index: i, Mixed: r.out.Mixed}, map[string]bool{}
 		r.first.Lacking = slices.ContainsFunc(r.passed, func(s catalog.Snapshot) bool { return s.MayMatch(m) })
 		if err := pass(o.EarlyPass(m)); ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
@@ -24,7 +27,14 @@ func (r *Run) early(ctx context.Context, o snapshot.RestoreOptions, pass func(sn
 		r.first.Unmatched, r.first.Kept, r.first.Took = len(m.Unmatched()) > 0, len(r.firstKept), time.Since(start)
 		r.tell(r.first)
 	}
-	return nil
+	return r.fetch(ctx, nil)
+}
+
+func (r *Run) fetch(ctx context.Context, first *snapshot.Matcher) error {
+	if r.src.Fetch == nil || len(r.cfg.First) == 0 {
+		return nil
+	}
+	return r.src.Fetch(ctx, first)
 }
 
 // earlyIn is the early pass over one snapshot.

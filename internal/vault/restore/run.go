@@ -24,6 +24,9 @@ type Source struct {
 	Keys  *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
 	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
 	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
+	// Fetch is called before each early pass with its pattern, and after the last one with nil. Its error ends
+	// the restore. It may be nil.
+	Fetch func(ctx context.Context, first *snapshot.Matcher) error
 }
 
 // FromCatalog reads from the network of an open vault.

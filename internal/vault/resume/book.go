@@ -151,5 +151,6 @@ func (b Book) Travelling() (snapshot.Settings, settings.Settings, error) {
 			here.Succeeds = slices.Concat(here.Succeeds, l.Succeeds, []ident.PublicKey{l.Device})
 		}
 	}
+	here.Vault = b.Vault
 	return settings.Encode(here)
 }

@@ -3,6 +3,7 @@ package settings
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/vault/catalog"
 	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+	"holdfast/vault/snapshot"
 )
 
 // Machine is what a vault knows of the work of one device. Whoever had the device's key may have written all of it.
@@ -117,15 +120,37 @@ func machineOf(snaps []catalog.Snapshot) Machine {
 			}
 			m.Settings, m.Drafted, item = read, false, s.Info.Settings
 		}
-		if !slices.Equal(item, s.Info.Settings) {
+		if !slices.Equal(item, s.Info.Settings) && !m.hasWorkOf(s.Info.Settings) {
 			break
 		}
-		m.Changed = s.When()
+		item, m.Changed = s.Info.Settings, s.When()
 	}
 	if m.Drafted || m.Omitted > 0 {
 		m.draftJobs()
 	}
 	return m
+}
+
+// hasWorkOf reports whether an item has the same settings, whatever it calls the vault.
+func (s Settings) hasWorkOf(item snapshot.Settings) bool {
+	other, err := Decode(item)
+	other.Vault = s.Vault
+	return err == nil && reflect.DeepEqual(s, other)
+}
+
+// VaultName returns what the machines have called the vault; empty if none says so. The last active machine with
+// jobs decides, since a gateway often has a name of its own. A revoked machine has no say.
+func VaultName(all []Machine) (name string) {
+	for _, m := range all {
+		if m.Revoked || local.CheckName(m.Vault) != nil {
+			continue
+		}
+		if len(m.Jobs) > 0 {
+			return m.Vault
+		}
+		name = cmp.Or(name, m.Vault)
+	}
+	return name
 }
 
 func sourcesOf(snaps []catalog.Snapshot) (all []Source) {

@@ -17,6 +17,8 @@ type Settings struct {
 	Omitted int64 `cbor:"omitted,omitempty"`
 	// Succeeds are the lost devices whose settings this machine has resumed or declined, to the last item.
 	Succeeds []ident.PublicKey `cbor:"succeeds,omitempty"`
+	// Vault is what the machine calls the vault. It only travels along with other settings, and may be no valid name.
+	Vault string `cbor:"vault,omitempty" json:"-"`
 }
 
 // Job is a job of holdfast.toml, with absolute paths and without its vault.

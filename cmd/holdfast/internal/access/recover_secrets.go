@@ -70,7 +70,7 @@ func typedShare(text string, number int) (guardian.Contribution, error) {
 func askSecrets(ctx context.Context, a *cli.App) (s Secrets, err error) {
 	defer func() { a.Hints.NoteKit(s.Kit) }()
 	s.Typed = true
-	prompt := "type, paste or scan the 24 words, the kit, or a guardian's share"
+	prompt := "type or paste the 24 words, the kit, or a guardian's share"
 	for {
 		if err := a.AskHidden(ctx, prompt, s.take); err != nil || len(s.Shares) == 0 {
 			return s, err

@@ -48,6 +48,9 @@ type recoverFlags struct {
 	published         access.Published        // what pointer names
 	restore           restorecmd.RestoreFlags // of all hosts; restore.options.Target is --target, and may be empty
 	plan              *plan
+
+	early     *access.Secrets // that were read before the place of the data was known
+	inNetwork bool            // the answer to where that is
 }
 
 func RecoverCommand(a *cli.App) *cobra.Command {
@@ -58,7 +61,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 			"may exist, and gives this machine read access. With --phrase-file, FILE is the recovery kit or a\n" +
 			"file with only the 24 words. With --share, each FILE comes from a guardian: the output of\n" +
 			"holdfast guardian share show, or the guardian's key file. With neither, it asks on the terminal,\n" +
-			"where you can type, paste or scan them.\n\n" +
+			"where you can type, paste or scan them. With only the words, it also asks where the data is.\n\n" +
 			"With --guardian, each LINE comes from holdfast guardian assist. You read ten words to each guardian\n" +
 			"by telephone, and their shares then arrive sealed for this machine. No address or ID is needed.\n\n" +
 			"With --target it also restores the newest snapshots of all hosts, and the same command continues\n" +
@@ -91,7 +94,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringArrayVar(&f.shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
 	fl.StringArrayVar(&f.guardians, "guardian", nil, "the line that a guardian has sent, or a file that holds it; repeat for each guardian")
-	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
+	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: its old name, from the kit or the backups)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), the line of holdfast node address, or a file with them")
 	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer (default: the kit's, if its addresses fail)")
 	fl.StringVar(&f.restore.Options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
@@ -148,7 +151,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	if err != nil {
 		return err
 	}
-	got, err := access.KitPointer(a).Claim(ctx, h, claim)
+	got, err := claimNamed(ctx, a, h, claim)
 	if err != nil {
 		return access.WithBootstrapHint(f.withStoreHint(err, claim.Kit))
 	}
@@ -260,18 +263,11 @@ func waysIn(ctx context.Context, a *cli.App, f *recoverFlags, s access.Secrets, 
 		return given, nil
 	case !s.Typed && len(s.Shares) > 0:
 		return nil, guarding.ErrNoAddress()
-	case !s.Typed:
-		return nil, exit.Usagef("--bootstrap is needed: the file names no address of a node")
+	case !s.Typed && !f.inNetwork:
+		return nil, errNoPlace()
 	default:
-		answer, err := a.AskUntil(ctx, "address of a node, or the DNS name or URL of a pointer", func(text string) error {
-			if p2p.CheckAddress(text) == nil {
-				return nil
-			}
-			f.pointer = text
-			return f.readPlace()
-		})
-		if err != nil || p2p.CheckAddress(answer) == nil {
-			return []string{answer}, err
+		if addrs, err := f.askForNode(ctx, a); err != nil || len(addrs) > 0 {
+			return addrs, err
 		}
 	}
 	var owner ident.PublicKey
@@ -280,6 +276,19 @@ func waysIn(ctx context.Context, a *cli.App, f *recoverFlags, s access.Secrets, 
 	}
 	more, err := access.Follow(ctx, a, &f.published, owner, known)
 	return append(given, more...), err
+}
+
+// askForNode returns the addresses that a person gives, or else sets the pointer.
+func (f *recoverFlags) askForNode(ctx context.Context, a *cli.App) (addrs []string, err error) {
+	_, err = a.AskUntil(ctx, "address of a node, or the DNS name or URL of a pointer", func(text string) (err error) {
+		if _, noLine := invitation.Open([]byte(text)); noLine == nil || p2p.CheckAddress(text) == nil {
+			addrs, err = a.Addresses([]string{text})
+			return err
+		}
+		f.pointer = text
+		return f.readPlace()
+	})
+	return addrs, err
 }
 
 // combine opens the vault's secret with what guardians bring.

@@ -54,7 +54,7 @@ func (f *recoverFlags) readLines(a *cli.App) error {
 // secrets returns the kit, or the shares from files and from guardians' lines. On a terminal it waits for those.
 func (f *recoverFlags) secrets(ctx context.Context, a *cli.App) (access.Secrets, error) {
 	if len(f.lines) == 0 {
-		return access.ReadSecrets(ctx, a, f.phrase, f.shares)
+		return f.kitOrShares(ctx, a)
 	}
 	s, err := access.SharesFrom(ctx, a, f.shares)
 	if err != nil {

@@ -88,6 +88,7 @@ func recoverOnTerminal(s *shoptest.Shop, t *testing.T, _ []byte) {
 	for _, step := range [][2]string{
 		{"(nothing is shown):", "oops\x15" + strings.Join(words[:12], " ") + "x\x7f\r"},
 		{"12 words so far", strings.Join(words[12:], " ") + "\r"},
+		{"from 1 to 4:", "4\r"},
 		{"of a pointer:", s.Net.Bootstrap()[0] + "\r"},
 	} {
 		for !strings.Contains(shown, step[0]) {

@@ -79,25 +79,39 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 			f.from, args = f.moreDisks(args)
 			return recoverOffline(c.Context(), a, args, f)
 		}
-		if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
-			return exit.Usagef("--from, --snapshot, --list and --copy-to need --offline")
+		if err := f.checkOnline(); err != nil {
+			return err
 		}
-		if f.bucket+f.at != "" {
-			return exit.Usagef("--bucket and --at need --offline; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
+		if err := f.askForPlace(c.Context(), a); err != nil {
+			return err
 		}
-		if f.offsite.Branch != "" {
-			return exit.Usagef("--branch needs --offsite or --offline")
-		}
-		if f.searchAll {
-			return exit.Usagef("--search-all needs --offline")
-		}
-		if f.objects || f.versions != "" {
-			return exit.Usagef("--objects and --versions need --offline; with a network, recover without --target, and follow its advice")
+		if f.offsite.Address != "" {
+			return recoverOffsite(c.Context(), a, args, f)
 		}
 		return online(c, args)
 	}
 	c.AddCommand(recoverMissing(a))
 	return c
+}
+
+// checkOnline refuses the flags that need disks or a copy.
+func (f *offlineFlags) checkOnline() error {
+	if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
+		return exit.Usagef("--from, --snapshot, --list and --copy-to need --offline")
+	}
+	if f.bucket+f.at != "" {
+		return exit.Usagef("--bucket and --at need --offline; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
+	}
+	if f.offsite.Branch != "" {
+		return exit.Usagef("--branch needs --offsite or --offline")
+	}
+	if f.searchAll {
+		return exit.Usagef("--search-all needs --offline")
+	}
+	if f.objects || f.versions != "" {
+		return exit.Usagef("--objects and --versions need --offline; with a network, recover without --target, and follow its advice")
+	}
+	return nil
 }
 
 // sourceFlags adds the flags that recover and recover missing share.
@@ -253,7 +267,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 	if h, err := cli.Home(); err == nil { // a rescue system may have none
 		src.Home = h
 	}
-	src.Check, src.Keys = d.CheckChunk, d.ChunkKeys()
+	src.Check, src.Keys, src.Fetch = d.CheckChunk, d.ChunkKeys(), d.fetch
 	src.Read = func(_ context.Context, snap catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		if d.isSmall {
 			return d.Seek(snap, count), nil

@@ -25,6 +25,7 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
+	"holdfast/vault/snapshot"
 )
 
 // deadDisks is a vault on the disks of nodes that do not run.
@@ -49,6 +50,9 @@ type deadDisks struct {
 	hosts   *catalog.AllHosts // what a download is for; nil unless that is all hosts
 	dry     bool              // only say what it would download
 	isSmall bool              // little of the copy is read: see readLittle
+
+	early *wanted                                        // what --first chooses among; nil without that flag
+	fetch func(context.Context, *snapshot.Matcher) error // see inOrder; nil unless the download waits for the restore
 
 	source []string // the flags with which another command reads the same
 	doubt  error    // why ls or find may have missed snapshots: see noteDoubts
@@ -126,7 +130,7 @@ func offlineKey(ctx context.Context, a *cli.App, args []string, f offlineFlags) 
 			return cfg, exit.Usagef("VAULT: %w", err)
 		}
 	}
-	s, err := access.ReadSecrets(ctx, a, f.phrase, f.shares)
+	s, err := f.kitOrShares(ctx, a)
 	if len(args) == 0 {
 		access.WarnOfUnnamed(a, s.Shares)
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/cmd/holdfast/internal/room"
+	"holdfast/internal/bucket/roots"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -152,6 +153,7 @@ func (d *deadDisks) downloadAll(ctx context.Context) error {
 }
 
 // download announces what a restore needs, and fetches the segments. Ranges, and what that misses, are fetched when they are read.
+// With --first, it leaves the fetching to the restore.
 func (d *deadDisks) download(ctx context.Context, segments []ident.CID, ranges download.Cost, restored int64) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -166,6 +168,10 @@ func (d *deadDisks) download(ctx context.Context, segments []ident.CID, ranges d
 	}
 	if d.dry {
 		return errPlanned
+	}
+	if d.early != nil && len(segments) > 0 {
+		d.fetch = d.inOrder(*d.early, segments)
+		return nil
 	}
 	return d.offsite.Download(ctx, segments)
 }
@@ -208,7 +214,11 @@ func (d *deadDisks) fetchSnapshots(ctx context.Context, all []catalog.Snapshot, 
 			d.AddNeeds(ctx, &needs, snap, sub)
 		}
 	}
-	whole, ranges := d.offsite.Plan(d.lacking(ctx, &needs, all, sub))
+	w := wanted{all, sub}
+	if d.isOfFiles(w) && len(d.plan.flags.restore.First) > 0 {
+		d.early = &w
+	}
+	whole, ranges := d.offsite.Plan(d.lacking(ctx, &needs, w))
 	return d.download(ctx, whole, ranges, needs.Bytes)
 }
 
@@ -277,6 +287,9 @@ func (d *deadDisks) fetchBucket(ctx context.Context, t *offline.Table, f offline
 		return nil
 	}
 	var needs offline.Needs
+	if len(f.restore.First) > 0 && f.bucket != roots.Bucket {
+		d.early = &wanted{}
+	}
 	t.AddNeeds(ctx, &needs, f.bucket, f.which == buckettree.AllVersions)
 	return d.download(ctx, needs.Segments(), download.Cost{}, needs.Bytes)
 }

@@ -180,7 +180,7 @@ func (d *deadDisks) NotInside(ctx context.Context, err error, snap catalog.Snaps
 	}
 	seeker, id := d.Seek(snap, nil), snap.ID()[:8]
 	defer seeker.Close()
-	return exit.WithHint(err, exit.Failed, fmt.Sprintf("snapshot %s holds %s; to list its files, run: %s",
+	return exit.WithHint(err, exit.Failed, fmt.Sprintf("snapshot %s holds %s; give the full path; to list its files, run: %s",
 		id, snaps.SourceText(snap), commandOf([]string{"ls", id, seeker.Enter(ctx, at)}, d.source)))
 }
 

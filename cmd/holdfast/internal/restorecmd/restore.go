@@ -222,7 +222,7 @@ func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 		if f.AllHosts {
 			return r.everything(ctx, s)
 		}
-		return r.named(ctx, s, arg)
+		return r.withMeantPath(ctx, s, arg, r.named(ctx, s, arg))
 	})
 }
 

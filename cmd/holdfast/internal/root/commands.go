@@ -29,7 +29,7 @@ import (
 
 // commands lists the verbs.
 func commands(a *cli.App) []*cobra.Command {
-	jobs := []*cobra.Command{backupcmd.BackupCommand(a), statuscmd.CheckCommand(a), statuscmd.StatusCommand(a), restorecmd.RestoreCommand(a), releasecmd.ForgetCommand(a), watchcmd.DrillCommand(a)}
+	jobs := []*cobra.Command{backupcmd.BackupCommand(a), statuscmd.CheckCommand(a), keepcmd.WithKept(a, statuscmd.StatusCommand(a)), restorecmd.RestoreCommand(a), releasecmd.ForgetCommand(a), watchcmd.DrillCommand(a)}
 	for _, c := range jobs {
 		c.PreRun = func(*cobra.Command, []string) { a.Silent = a.Twice }
 	}

@@ -9,13 +9,17 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/keep"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 )
 
-const hintSetup = "nothing is set up on this machine yet; to begin: holdfast setup PATH"
+const (
+	hintSetup  = "nothing is set up on this machine yet; to begin: holdfast setup PATH"
+	hintKeeper = "this machine only keeps copies for friends; to see them: holdfast offsite keep; to back up its own files: holdfast setup PATH"
+)
 
 // withSetupHint makes an error on an empty machine name setup.
 func withSetupHint(err error, ran *cobra.Command) error {
@@ -24,10 +28,14 @@ func withSetupHint(err error, ran *cobra.Command) error {
 	if needsNoHint || worksWithoutSetup(ran) || !isEmptyMachine() {
 		return err
 	}
-	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(exit.Hinted)) {
-		return exit.WithHint(err, e.Exit, hintSetup+"; for a vault that exists: holdfast recover, or holdfast vault join")
+	hint := hintSetup
+	if h, _ := cli.Home(); (keep.Home{Dir: h.Dir}).KeepsCopies() { // isEmptyMachine has found the home
+		hint = hintKeeper
 	}
-	return cli.MoreHint{Err: err, Text: hintSetup}
+	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(exit.Hinted)) {
+		return exit.WithHint(err, e.Exit, hint+"; for a vault that exists: holdfast recover, or holdfast vault join")
+	}
+	return cli.MoreHint{Err: err, Text: hint}
 }
 
 // worksWithoutSetup reports whether a command line needs nothing of this machine, or is another way to begin.

@@ -30,12 +30,14 @@ func firstCommands() []firstCommand {
 		{"ui", "manage your data in a web browser"},
 		{"backup", "store files, folders or a stream as a snapshot"},
 		{"snapshots", "list the snapshots"},
+		{"find", "search all snapshots for a file"},
+		{"history", "list the versions of a file, and bring one back"},
 		{"restore", "write a snapshot's files into a folder"},
 		{"forget", "delete snapshots"},
+		{"store", "show, add or replace the disks that hold your backups"},
 		{"offsite", "keep a copy at a friend, in a bucket or on a disk"},
 		{"recover", "get your data back on an empty machine"},
-		{"put", "store a file, and print its content ID (CID)"},
-		{"get", "read a file by its CID"},
+		{"put", "store one file, which holdfast get reads by its content ID (CID)"},
 		{"serve", "let other programs use the store, such as S3 clients"},
 		{"network", "create or join a network of peers"},
 		{"guardian", "approve or veto another person's deletions, or help with a recovery"},
@@ -85,12 +87,13 @@ func addHelpAll(a *cli.App, root *cobra.Command) {
 	}
 }
 
+// firstUsage fits a screen of 24 lines, together with rootHelp.
 func firstUsage() string {
-	text := "Start with:\n"
+	text := "Start with these (holdfast help all lists all; COMMAND --help explains one):\n"
 	for _, c := range firstCommands() {
 		text += fmt.Sprintf("  %-10s %s\n", c.name, c.summary)
 	}
-	return text + "\nholdfast help all lists all commands, and holdfast COMMAND --help explains one.\n"
+	return text
 }
 
 // helpLines fits a command's description and usage to a width. Examples stay whole, to be copied.

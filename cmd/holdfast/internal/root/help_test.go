@@ -26,7 +26,7 @@ func helpOf(t *testing.T, args ...string) string {
 func TestBeginnersHelp(t *testing.T) {
 	rows := regexp.MustCompile(`(?m)^  [a-z-]+ +[a-z]`)
 	short := helpOf(t)
-	if n := len(rows.FindAllString(short, -1)); n != 16 || !strings.Contains(short, "holdfast help all") || strings.Count(short, "\n") > 23 {
+	if n := len(rows.FindAllString(short, -1)); n != 18 || !strings.Contains(short, "holdfast help all") || strings.Count(short, "\n") > 23 {
 		t.Errorf("%d commands:\n%s", n, short)
 	}
 	if short != helpOf(t, "--help") || short != helpOf(t, "help") {

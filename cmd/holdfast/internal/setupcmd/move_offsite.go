@@ -77,6 +77,9 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	}
 	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.from.Branch, move.Answer(m.from.OtherBranch)
 	config.CopyAt = m.copy.Address
+	if name == "" {
+		name = m.copy.VaultName(ctx, key)
+	}
 	if m.move, err = move.FindOfCopy(config, name, again); err == nil {
 		err = m.checkKitIsNewest()
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckets/bucketview"
@@ -31,6 +32,14 @@ func PathIn(typed string) string {
 		return snapshot.PathIn(typed)
 	}
 	return path.Clean("/" + typed)
+}
+
+// PathFromHere is PathIn for a path as a shell would read it: a relative one begins at the working directory, and ~ is the home folder.
+func PathFromHere(typed string) string {
+	if snapshot.IsAbsolute(typed) {
+		return PathIn(typed)
+	}
+	return snapshot.PathIn(cli.Absolute(cli.WithHome(typed)))
 }
 
 // NeedPath refuses SNAP: with nothing behind the colon, as of a variable that is not set: all of
@@ -68,7 +77,7 @@ func NotInside(err error, snap catalog.Snapshot) error {
 	if snap.Bucket != "" {
 		return exit.WithHint(err, exit.Failed, "see what is in the bucket: holdfast ls --bucket "+snap.Bucket+" /")
 	}
-	return exit.WithHint(err, exit.Failed, fmt.Sprintf("snapshot %s holds %s; holdfast snapshots lists the others, and --path chooses among them", snap.ID()[:8], SourceText(snap)))
+	return exit.WithHint(err, exit.Failed, fmt.Sprintf("snapshot %s holds %s; give the full path, which holdfast find NAME prints; holdfast snapshots lists the others, and --path chooses among them", snap.ID()[:8], SourceText(snap)))
 }
 
 func ErrMayNotRead() error {
