@@ -38,7 +38,7 @@ func omissions() []omission {
 		{Page, "the operators' own marks show it", []concern.Kind{OperatorAway, OperatorTrouble}},
 		{Page, "the page of deletions shows it", []concern.Kind{ExpiryOpen, DeadlineNear}},
 		{Page, "the page of people shows it", []concern.Kind{KeysUnconfirmed, GuardiansUntold}},
-		{Page, "the page cannot acknowledge events", []concern.Kind{UnreadEvents}},
+		{Page, "the page lists the events themselves", []concern.Kind{UnreadEvents}},
 		{Route, "it is sent as an event, with reminders before its deadline", []concern.Kind{
 			RequestOpen, DeletionUnread, DeadlineNear, RunsOut, OperatorLeaving, Eviction, UnreadEvents,
 		}},

@@ -59,7 +59,7 @@ func (f uiFlags) configOf(a *cli.App) (cfg ui.Config, err error) {
 		return cfg, err
 	}
 	cfg = ui.Config{
-		Home: local.Home{Dir: cli.Absolute(h.Dir), Cache: cli.Absolute(h.Cache)}, Language: f.language, NodeDir: cmp.Or(f.nodeDir, nodehost.DefaultDir()),
+		Home: local.Home{Dir: cli.Absolute(h.Dir), Cache: cli.Absolute(h.Cache)}, News: newsForPage, Language: f.language, NodeDir: cmp.Or(f.nodeDir, nodehost.DefaultDir()),
 		JobsFile: cli.Absolute(cmp.Or(f.config, os.Getenv(unattended.EnvConfig), filepath.Join(h.Dir, jobs.FileName))),
 	}
 	if ref := a.VaultRef(); ref != "" {

@@ -157,8 +157,9 @@ func TestThePageOnRealNodes(t *testing.T) {
 	s.Run(0, "forget", first, "--apply", "--phrase-file", s.Kit, "--reason", "a test")
 	b.until("deletions", `(?s)a test.*class="now" aria-current="step".*In the trash.*`+first)
 	b.until("", "snapshot was deleted, and is in the trash")
+	b.until("", `(?s)class="events".*holdfast trash undo`)
 	s.Run(0, "news", "--seen")
-	b.until("", `id="verdict" data-live class="hero good"`)
+	b.until("", `(?s)id="verdict" data-live class="hero good".*id="news" data-live></div>`)
 	b.stop()
 
 	s.On("till")

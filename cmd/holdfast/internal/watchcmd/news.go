@@ -1,17 +1,14 @@
 package watchcmd
 
 import (
-	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/alarm/lossalarm"
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/vault"
 	"holdfast/vault/news"
 )
@@ -36,26 +33,16 @@ func NewsCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			cases, heard, err := s.Requests.CasesHeard(c.Context())
+			l, err := announce.List(c.Context(), a, s, all)
 			if err != nil {
 				return err
 			}
-			list, err := s.News.News(c.Context(), cases)
-			if all {
-				list, err = s.News.AllNews(c.Context(), cases)
-			}
-			list = announce.WithVisitorsNews(c.Context(), a, s, list)
-			ends := cli.EndNews(s.Ends(c.Context()), s.Charter(), s.Council().Now())
-			ends = append(ends, returns(c.Context(), a, s)...)
-			if !all {
-				ends, _ = s.News.Unseen(ends) // News has reported a file that cannot be written
-			}
-			list = append(list, ends...)
-			printNews(a, s, list, errors.Join(err, standing.Enough(), heard.Enough()) == nil)
-			if errors.Is(err, news.ErrDeadlines) {
-				a.Warn("%v", err)
-			} else if err != nil {
-				return err
+			list := l.News
+			printNews(a, s, list, l.IsComplete() && standing.Enough() == nil)
+			if errors.Is(l.Err, news.ErrDeadlines) {
+				a.Warn("%v", l.Err)
+			} else if l.Err != nil {
+				return l.Err
 			}
 			if seen {
 				return s.News.Seen(list)
@@ -70,16 +57,6 @@ func NewsCommand(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&seen, "seen", false, "acknowledge the listed events")
 	c.Flags().BoolVar(&verbose, "verbose", false, "list each event in full, as a pipe gets it")
 	return c
-}
-
-// returns lists the sudden losses whose data is back.
-func returns(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
-	book, _ := lossalarm.BookOf(bucketview.Inspect(ctx, s.Replica)) // status reports buckets that cannot be read
-	all, err := lossalarm.Returns(ctx, s, book)
-	if err != nil {
-		a.Warn("the news may lack sudden losses whose data is back: %v", err)
-	}
-	return all
 }
 
 func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {

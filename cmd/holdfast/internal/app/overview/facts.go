@@ -43,6 +43,7 @@ type Facts struct {
 	Drills    []Drill  // those with an alarm first
 	Buckets   *Buckets // nil if the vault has none
 
+	News      News
 	Requests  []Request // those that need attention first, then the newest
 	Trash     []Snapshot
 	Holds     []Snapshot

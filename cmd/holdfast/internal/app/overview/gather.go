@@ -10,6 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/app/space"
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/failure"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -23,19 +25,21 @@ const mostWarnings = 20
 // gathering fills Facts from one session.
 type gathering struct {
 	Facts
-	s  *vault.Session
-	mu sync.Mutex // of Warnings
+	s       *vault.Session
+	isAlone bool       // the vault has only this machine's store
+	mu      sync.Mutex // of Warnings
 }
 
 // Gather asks the members and holders now, as holdfast status does, and keeps the result for Recall.
 func (v Vault) Gather(ctx context.Context) (Facts, error) {
 	g := &gathering{}
-	s, standing, err := v.synced(ctx, local.Options{Warn: g.warn})
+	g.isAlone = situation.OfProfile(v.Home, v.Name).Alone
+	s, standing, err := v.synced(ctx, local.Options{Warn: g.warn, Terms: g.choose})
 	if err != nil {
 		return Facts{}, err
 	}
 	for _, doubt := range standing.Doubts() {
-		g.warn(doubt)
+		g.warn(g.choose(doubt, "too few disks have answered to be sure that no newer snapshot exists"))
 	}
 	g.s = s
 	found := health.Gather(ctx, s, standing)
@@ -48,6 +52,9 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		g.Space = space.OfDisks(ctx, s.Home.Dir, found.Disks)
 		g.addConcerns(found)
 		g.addLosses(ctx, found)
+		if v.News != nil {
+			g.News = v.News(ctx, s)
+		}
 	}
 	s.Close()
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
@@ -103,9 +110,17 @@ func (g *gathering) addConcerns(found health.Facts) {
 	for _, p := range health.Parts() {
 		if err := found.Unchecked[p]; err != nil {
 			g.Unseen = append(g.Unseen, p)
-			g.warn(err.Error())
+			g.warn(g.choose(failure.Reword(err.Error(), err), failure.RewordForDisks(err.Error(), err)))
 		}
 	}
+}
+
+// choose takes the wording for the owner of a store, or else that for a network.
+func (g *gathering) choose(network, disks string) string {
+	if g.isAlone {
+		return disks
+	}
+	return network
 }
 
 func (g *gathering) warn(text string) {

@@ -29,6 +29,7 @@ import (
 type Vault struct {
 	Home local.Home
 	Name string
+	News NewsReader // for Gather; may be nil
 }
 
 func (v Vault) synced(ctx context.Context, o local.Options) (*vault.Session, poll.Standing, error) {

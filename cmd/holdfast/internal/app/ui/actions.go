@@ -35,6 +35,7 @@ func actions() []action {
 		{Name: "veto", Tab: "deletions", Template: "request", Kit: true, Form: requestForm, Do: vetoRequest},
 		{Name: "undo", Tab: "deletions", Template: "request", Form: requestForm, Do: undoDeletion},
 		{Name: "acknowledge", Tab: "deletions", Preview: previewNews, Do: acknowledgeNews},
+		{Name: "seen", Tab: "overview", Preview: previewNews, Do: acknowledgeNews},
 		{Name: "accept-loss", Tab: "overview", Form: lossForm, Do: acceptLoss},
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"holdfast/cmd/holdfast/internal/app/overview"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/node"
@@ -22,6 +23,7 @@ func shop(t *testing.T) (*machine, *fake) {
 	well, away := healthy(), healthy()
 	away.facts.At, away.recalled = noon.Add(-3*day), &away.facts
 	away.dead.Store(true)
+	well.facts.News.Events = []overview.Event{{Time: noon, Text: "machine till was added, and may read all snapshots"}}
 	m := newMachine(t, []string{"shop", "branch", "archive", "new"}, well, alarmed(), away, empty())
 	m.withNode(node.Status{Name: "bakery", Network: "market-street", Peers: 6, Capacity: 500 << 30, Used: 190 << 30, Shards: 31877, Started: noon.Add(-20 * day), Vaults: make([]node.VaultStatus, 5), Page: "http://127.0.0.1/"}, nil)
 	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n[jobs.photos]\npaths = ['/srv/photos']\n")

@@ -34,7 +34,7 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 			rows = spaceRowsOf(f, c)
 		}
 		if rows == nil && c.Kind != health.Blind { // in English, as its source words it; the verdict itself may be what is unknown
-			rows = []concern{{toneOf(c), say("as_is", "text", c.Subject), say("as_is", "text", c.Next), "", nil}}
+			rows = []concern{{toneOf(c), say("as_is", "text", plainly(c.Subject)), say("as_is", "text", c.Next), "", nil}}
 		}
 		if c.NeedsPerson() {
 			alarms = append(alarms, rows...)

@@ -100,7 +100,7 @@ func (o *order) news(flags ...string) (report, error) {
 			return
 		}
 		if !e.Covered && !slices.Contains(shown, e.newsEvent) {
-			events, r.Points = append(events, e.newsEvent), append(r.Points, say("as_is", "text", cmp.Or(e.Plain, e.Message)))
+			events, r.Points = append(events, e.newsEvent), append(r.Points, say("as_is", "text", wholeText(cmp.Or(e.Plain, e.Message))))
 		}
 	}}
 	errs := &output{task: o.task, heard: transcript{}}

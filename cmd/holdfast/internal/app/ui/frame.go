@@ -27,6 +27,8 @@ const (
 	watch tone = "watch"
 	bad   tone = "bad"
 	still tone = "still"
+	// partly is for sound data that would not survive the loss of this machine.
+	partly tone = "partly"
 )
 
 // isAlarm reports whether the state needs a person.
@@ -186,13 +188,6 @@ type notice struct {
 	Text  phrase
 	Cause string // in English
 	Busy  bool
-}
-
-func causeOf(err error) string {
-	if err == nil {
-		return ""
-	}
-	return foreign(err.Error())
 }
 
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, text phrase, err error) {

@@ -27,10 +27,7 @@ type keptCopy struct {
 func (s *Server) keeper() keep.Home { return keep.Home{Dir: s.cfg.Home.Dir, Now: s.now} }
 
 // keepsCopies is also true if their settings cannot be read, so that a page says so.
-func (s *Server) keepsCopies() bool {
-	settings, err := s.keeper().Load()
-	return err != nil || len(settings.Kept()) > 0
-}
+func (s *Server) keepsCopies() bool { return s.keeper().KeepsCopies() }
 
 func (s *Server) keptView(wait time.Duration) keptView {
 	// With the period in the key, an answer from long ago is dropped instead of shown.
@@ -51,7 +48,7 @@ func (s *Server) keptView(wait time.Duration) keptView {
 	}
 	view.concern = concern{Tone: good, Text: say("kept_well"), Next: say("kept_well_next")}
 	for _, c := range a.Value.Concerns() { // the worst comes first
-		view.Also = append(view.Also, concern{Tone: toneOf(c), Text: say("as_is", "text", c.Subject), Next: say("as_is", "text", wholeText(c.Next))})
+		view.Also = append(view.Also, concern{Tone: toneOf(c), Text: say("as_is", "text", plainly(c.Subject)), Next: say("as_is", "text", wholeText(c.Next))})
 		if c.NeedsPerson() && view.Tone == good {
 			view.concern, view.Mark = concern{Tone: toneOf(c), Text: say("kept_attention")}, mark{toneOf(c), say("mark_attention")}
 		}

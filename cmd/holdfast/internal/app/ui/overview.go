@@ -13,8 +13,11 @@ import (
 	"holdfast/vault/status"
 )
 
-// sourceRows is how many calendars one page has.
-const sourceRows = 6
+// How many calendars and events one page has.
+const (
+	sourceRows = 6
+	newsRows   = 10
+)
 
 type overviewView struct {
 	Verdict verdictView
@@ -22,6 +25,10 @@ type overviewView struct {
 	Several bool // commands need --vault
 	Name    string
 	Blind   bool // this device may not read
+
+	Everyday everyday
+	News     paged[eventView]
+	Seen     []link // acknowledges the news
 
 	Last      phrase // the newest backup; zero if there is none
 	Margin    phrase // may be zero
@@ -34,6 +41,19 @@ type overviewView struct {
 	Drills    []drillView
 	Committed phrase // the newest commit of the buckets
 	Buckets   string // their URL
+}
+
+// everyday is the two buttons on top.
+type everyday struct {
+	Jobs      string // the URL of their page; empty if this machine has none
+	OnlyJob   string // that the button runs; with several, it leads to their page
+	IsRunning bool
+	Restore   string // empty if this machine may not read
+}
+
+type eventView struct {
+	Time time.Time
+	Text phrase
 }
 
 type operatorView struct {
@@ -61,6 +81,10 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 	k, now := s.know(v), s.now()
 	names, _ := s.names() // inVault has read them
 	view := overviewView{Verdict: s.verdictOf(v, k), Facts: k, Several: len(names) > 1, Name: v.name, Blind: k.Rights == ledger.Append, Growth: chartOf(k.Growth)}
+	view.Everyday, view.Seen = s.everydayOf(v, k), []link{v.button("seen")}
+	view.News = pageOf(r, "news", newsRows, k.News.Events, func(e overview.Event) eventView {
+		return eventView{e.Time, say("as_is", "text", wholeText(e.Text))}
+	})
 	view.Operators = operatorViews(k, r.URL.Query()["lose"])
 	view.Disks, view.Room = diskViews(k.Space, now), roomText(k.Room)
 	view.Margin = marginText(k.Margin)
@@ -78,6 +102,21 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 		view.Drills = append(view.Drills, drillView{d, drillMark(d), ago(d.Time, now)})
 	}
 	s.render(w, r, s.factsPage(v, k, "overview", view))
+}
+
+func (s *Server) everydayOf(v *vaultState, k knowledge) (e everyday) {
+	if k.Rights != ledger.Append {
+		e.Restore = v.tabURL("snapshots")
+	}
+	// A job that has left the file cannot be run, and has no edits.
+	runnable := slices.DeleteFunc(s.jobsOf(v).Jobs, func(j jobView) bool { return j.Edits == nil && j.File == s.cfg.JobsFile })
+	if len(runnable) > 0 {
+		e.Jobs = v.tabURL("jobs")
+	}
+	if len(runnable) == 1 {
+		e.OnlyJob, e.IsRunning = runnable[0].Name, runnable[0].Open
+	}
+	return e
 }
 
 func sourceMark(src overview.Source) mark {
@@ -134,7 +173,7 @@ func (s *Server) lossOf(v *vaultState, operators []operatorView) concern {
 	a := v.loss.ask(s, question[overview.Loss]{key, time.Minute, func(ctx context.Context) (overview.Loss, error) { return v.WhatIf(ctx, keys) }}, patience)
 	switch {
 	case a.Err != nil:
-		return concern{Tone: watch, Text: say("loss_failed"), Next: say("as_is", "text", a.Err.Error())}
+		return concern{Tone: watch, Text: say("loss_failed"), Next: say("as_is", "text", causeIn(s.askStore(v.name), a.Err))}
 	case !a.Have:
 		return concern{Tone: still, Text: say("loss_working")}
 	}

@@ -11,10 +11,13 @@ type panel struct {
 	More int // alarms that are not listed
 }
 
-// sortOf is the same for all alarms.
+// sortOf is the same for all alarms. Notes share the box of sound data that needs more copies.
 func sortOf(t tone) tone {
-	if t.isAlarm() {
+	switch {
+	case t.isAlarm():
 		return watch
+	case t == partly:
+		return still
 	}
 	return t
 }

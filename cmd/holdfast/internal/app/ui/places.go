@@ -30,6 +30,22 @@ func coverText(p *status.Places) phrase {
 	return cover
 }
 
+// coverMark sums up data that is sound. It is green only if all of it could be recovered after the loss of this machine.
+func coverMark(p *status.Places) mark {
+	switch {
+	case p == nil:
+	case p.NeedsMachine && !p.CopySurvives:
+		return mark{partly, say("mark_one_machine")}
+	case p.NeedsKitCopy:
+		return mark{partly, say("mark_needs_kit")}
+	case p.NeedsMachine && !p.CopyLacksSince.IsZero():
+		return mark{partly, say("mark_copy_behind")}
+	case p.NeedsMachine:
+		return mark{good, say("mark_copied")}
+	}
+	return mark{good, say("mark_safe")}
+}
+
 func storeMachine(p *status.Places) phrase {
 	if p.Here {
 		return say("machine_this")

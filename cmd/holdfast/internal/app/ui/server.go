@@ -32,6 +32,8 @@ type Config struct {
 	Program  string // this program, which runs the jobs
 	Language string // empty leaves the choice to the browser
 	Vault    string // the name of the one that is shown first; may be empty
+
+	News overview.NewsReader // may be nil
 }
 
 // library is a vault as the pages use it: see overview.Vault.
@@ -96,7 +98,7 @@ func New(cfg Config) (*Server, error) {
 
 		now: wallClock, askLeaving: cfg.lookAtLeaving,
 		names: cfg.Home.Names, askNode: node.Ask,
-		open: func(name string) library { return overview.Vault{Home: cfg.Home, Name: name} },
+		open: func(name string) library { return overview.Vault{Home: cfg.Home, Name: name, News: cfg.News} },
 
 		askNetwork: cfg.lookAtNetwork, listWards: store.List, guarding: map[ident.CID]*wardState{},
 		askStore: func(name string) situation.Store { return situation.OfProfile(cfg.Home, name) },

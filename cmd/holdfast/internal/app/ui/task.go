@@ -44,7 +44,7 @@ func (t *task) change(f func(*taskView)) {
 }
 
 func (t *task) log(line string) {
-	t.change(func(v *taskView) { v.Lines = append(v.Lines[max(len(v.Lines)+1-mostLines, 0):], foreign(line)) })
+	t.change(func(v *taskView) { v.Lines = append(v.Lines[max(len(v.Lines)+1-mostLines, 0):], plainly(line)) })
 }
 
 func (t *task) snapshot() *taskView {

@@ -58,10 +58,8 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 		all = append(all[1:], data)
 	case k.Verdict == status.VerdictEmpty:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_empty")}}
-	case k.Places != nil && k.Places.NeedsMachine:
-		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_one_machine")}}
 	default:
-		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_safe")}}
+		view = verdictView{concern: data, Mark: coverMark(k.Places)}
 	}
 	all = once(slices.Concat([]concern{view.concern}, all, notes))
 	view.concern = all[0]
@@ -106,7 +104,7 @@ func withFewAlarms(all []concern) (kept []concern, more int) {
 func unchecked(k knowledge) verdictView {
 	view := verdictView{concern: concern{Tone: still, Text: say("verdict_checking")}, Mark: mark{still, say("mark_checking")}}
 	if k.Err != nil {
-		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Store, k.Err)}, mark{bad, say("mark_unknown")}, causeOf(k.Err), nil, 0}
+		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Store, k.Err)}, mark{bad, say("mark_unknown")}, causeIn(k.Store, k.Err), nil, 0}
 	} else if k.Have {
 		view.Next = say("next_checking", "time", k.At)
 	}
@@ -134,7 +132,8 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	}
 	switch f.Verdict {
 	case status.VerdictSafe:
-		if c.Tone = good; f.Withstands <= 0 {
+		c.Tone = coverMark(f.Places).Tone
+		if f.Withstands <= 0 {
 			c.Text = say("verdict_safe_bare")
 		}
 		if f.Places != nil {

@@ -98,7 +98,7 @@ func (v *voice) funcs(root string) template.FuncMap {
 		"say":   func(key string, pairs ...any) template.HTML { return v.html(say(key, pairs...)) },
 		"plain": func(key string, pairs ...any) string { return v.text(say(key, pairs...)) },
 		"words": v.html, "text": v.text, "list": v.list, "span": v.span, "time": v.time, "day": v.day,
-		"size": webpage.Size, "name": foreign, "count": func(n int64) int { return int(n) },
+		"size": webpage.Size, "name": foreign, "cause": plainly, "count": func(n int64) int { return int(n) },
 		"fields": func(w invite.Words) []string { return strings.Fields(string(w)) },
 	}
 }

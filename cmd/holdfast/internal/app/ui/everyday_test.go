@@ -1,0 +1,89 @@
+//go:build slow
+
+package ui
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/ledger"
+	"holdfast/vault/status"
+)
+
+func TestTheTickNeedsDataThatSurvivesThisMachine(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy())
+	for name, c := range map[string]struct {
+		places  status.Places
+		isGreen bool
+	}{
+		"own disks":             {status.Places{NeedsMachine: true}, false},
+		"a copy":                {status.Places{NeedsMachine: true, CopySurvives: true}, true},
+		"a copy that is behind": {status.Places{NeedsMachine: true, CopySurvives: true, CopyLacksSince: noon}, false},
+		"other machines":        {status.Places{}, true},
+		"the only kit is here":  {status.Places{NeedsKitCopy: true}, false},
+	} {
+		f := healthy().facts
+		f.Places = &c.places
+		got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Current: true})
+		if (got.Tone == good) != c.isGreen || got.Mark.Tone != got.Tone || got.Tone.isAlarm() {
+			t.Errorf("%s: %s, with the mark %s", name, got.Tone, got.Mark.Tone)
+		}
+	}
+}
+
+func TestTheOverviewBacksUpAndRestores(t *testing.T) {
+	blind := healthy()
+	blind.facts.Rights = ledger.Append
+	m := newMachine(t, []string{"shop", "till"}, healthy(), blind).serve()
+	if body := m.until("vault/shop/", safeWords); strings.Contains(body, "Back up now") || !strings.Contains(body, `/vault/shop/snapshots">Restore<`) {
+		t.Errorf("without a job:\n%s", body)
+	}
+	if body := m.until("vault/till/", safeWords); strings.Contains(body, `id="restore"`) {
+		t.Errorf("without the right to read:\n%s", body)
+	}
+	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n[jobs.photos]\npaths = ['/srv/photos']\n")
+	m.until("vault/shop/", `/vault/shop/jobs">Back up now<`)
+	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n")
+	m.until("vault/shop/", `name="job" value="nightly" aria-disabled="false">Back up now<`)
+
+	address, form, key := m.url+"vault/shop/jobs", url.Values{"job": {"nightly"}}, taskKey{"job", "nightly"}
+	if answer, _ := m.ask("POST", address, form, "Sec-Fetch-Site", "cross-site"); answer.StatusCode != http.StatusForbidden || m.task(key) != nil {
+		t.Errorf("another site gets %s", answer.Status)
+	}
+	if m.ask("POST", address, form); m.task(key) == nil {
+		t.Error("the button has started no job")
+	}
+}
+
+func TestTheOverviewHasAllNews(t *testing.T) {
+	f, long := healthy(), strings.Repeat("the rules have changed; ", 30)+"<i>the end"
+	for range newsRows {
+		f.facts.News.Events = append(f.facts.News.Events, overview.Event{Time: noon, Text: "machine till was added"})
+	}
+	f.facts.News.Events, f.facts.News.MayLack = append(f.facts.News.Events, overview.Event{Text: long}), true
+	m := newMachine(t, []string{"shop"}, f).serve()
+	body := m.until("vault/shop/", "Mark as read")
+	if strings.Count(body, "machine till was added") != newsRows || !strings.Contains(body, "some may be missing") {
+		t.Error(body)
+	}
+	m.until("vault/shop/?news=10", "&lt;i&gt;the end")
+}
+
+func TestErrorsOfLibrariesAreReworded(t *testing.T) {
+	for raw, want := range map[string]string{
+		`list: Get "https://s3.example.com/b?token=1": dial tcp 192.0.2.1:443: connect: connection refused`: "list: s3.example.com: no program answers there",
+		`copy: dial tcp: lookup ben.example on 127.0.0.53:53: no such host`:                                 "copy: the name ben.example cannot be found",
+		`read tcp 127.0.0.1:5->127.0.0.1:4820: read: connection reset by peer`:                              "127.0.0.1:4820: the connection was cut",
+		"dial 1a2b: unreachable (failed to dial: all dials failed\n  * [/ip4/127.0.0.1/tcp/1] refused)":     "dial 1a2b: unreachable",
+		`back up: lstat /srv/shop: no such file or directory`:                                               "back up: /srv/shop: it does not exist",
+		`ask: context deadline exceeded`:                                                                    "ask: no answer came in time",
+		`cannot read /srv/a: the file cannot be read: it is damaged`:                                        "cannot read /srv/a: the file cannot be read: it is damaged",
+	} {
+		if got := plainly(raw); got != want || plainly(got) != got {
+			t.Errorf("%q becomes %q", raw, got)
+		}
+	}
+}
