@@ -24,7 +24,7 @@ import (
 type Copied struct {
 	Files, Bytes int64
 	Skipped      int64 // were copied by an earlier call
-	Damaged      int64 // have zeros for bad blocks, or cannot be opened
+	Damaged      int64 // have zeros for bad blocks, or cannot be opened; a folder that cannot be listed counts as one
 }
 
 const (
@@ -74,6 +74,9 @@ func (c *copier) all(ctx context.Context, dir string, vaults []ident.CID) (Copie
 		if err := c.marked(ctx, v, filepath.Join(dir, c.nameOf(v)), vaults); err != nil {
 			return c.Copied, fmt.Errorf("copy %s: %w", v.Dir, err)
 		}
+	}
+	for range c.set.unlisted.Range {
+		c.Damaged++
 	}
 	return c.Copied, nil
 }
@@ -145,7 +148,8 @@ func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []iden
 		}
 	}
 	for _, id := range vaults {
-		if guard := filepath.Join(v.Logs(id), logs.GuardName); exists(guard) {
+		guard := filepath.Join(v.Logs(id), logs.GuardName)
+		if _, err := os.Lstat(guard); !isAbsent(err) {
 			if err := c.file(ctx, guard, filepath.Join(copyOf.Logs(id), logs.GuardName)); err != nil {
 				return err
 			}

@@ -122,3 +122,31 @@ func TestCopiesHaveWhatTheDisksHave(t *testing.T) {
 		}
 	})
 }
+
+// A link to itself stands for a folder on bad blocks: opening either fails, and not because it is absent.
+func TestAFolderThatCannotBeListedCountsAsDamage(t *testing.T) {
+	for name, folderOf := range map[string]func(*rack, Volume) string{
+		"shards": func(r *rack, v Volume) string { return filepath.Dir(disk.Raw(v.Dir).Shard(r.seg.Key(r.vault, 0))) },
+		"lanes":  func(r *rack, v Volume) string { return v.Logs(r.vault) },
+		"ledger": func(r *rack, v Volume) string { return filepath.Join(v.Ledger(r.vault), "entry") },
+	} {
+		r := newRack(t, 600).write()
+		export := func() int64 {
+			got, err := r.find(r.dir).ExportTo(t.Context(), t.TempDir(), []ident.CID{r.vault})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return got.Damaged
+		}
+		if export() != 0 {
+			t.Fatal("a sound disk counts as damaged")
+		}
+		folder := folderOf(r, Volume{Dir: filepath.Join(r.dir, "disk-0")})
+		if err := os.RemoveAll(folder); err != nil {
+			t.Fatal(err)
+		}
+		if r.link(folder, folder); export() == 0 {
+			t.Errorf("the copy passes for complete without the folder of the %s", name)
+		}
+	}
+}

@@ -37,9 +37,13 @@ func openFolder(dir string) (*os.File, error) {
 	return os.Open(dir + string(filepath.Separator) + ".") // fails for anything but a folder
 }
 
+func isAbsent(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}
+
 // trouble reports what cannot be read, once for each cause, and each file that is unfit. What is absent is no trouble.
 func (s *Set) trouble(path string, err error) {
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+	if isAbsent(err) {
 		return
 	}
 	if errors.Is(err, fs.ErrPermission) {
@@ -58,6 +62,14 @@ func (s *Set) trouble(path string, err error) {
 	}
 }
 
+// troubleListing is trouble for a folder. Denied and Unsearched tell of one that this user may not read.
+func (s *Set) troubleListing(dir string, err error) {
+	s.trouble(dir, err)
+	if !isAbsent(err) && !errors.Is(err, fs.ErrPermission) {
+		s.unlisted.Store(dir, true)
+	}
+}
+
 // List yields what can be read of a folder, in no order.
 func (s *Set) List(dir string) iter.Seq[fs.DirEntry] { return s.list(dir, func() {}) }
 
@@ -66,7 +78,7 @@ func (s *Set) list(dir string, failed func()) iter.Seq[fs.DirEntry] {
 	return func(yield func(fs.DirEntry) bool) {
 		f, err := openFolder(dir)
 		if err != nil {
-			s.trouble(dir, err)
+			s.troubleListing(dir, err)
 			s.noteUnsearched(dir, err)
 			failed()
 			return
@@ -82,7 +94,7 @@ func (s *Set) list(dir string, failed func()) iter.Seq[fs.DirEntry] {
 			}
 		}
 		if !errors.Is(err, io.EOF) {
-			s.trouble(dir, err)
+			s.troubleListing(dir, err)
 			failed()
 		}
 	}

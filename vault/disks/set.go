@@ -62,12 +62,13 @@ type Distant interface {
 type Set struct {
 	Volumes []*Volume // sorted by path
 
-	cfg    Config
-	read   atomic.Int64
-	denied atomic.Bool
-	warned sync.Map // of volumes and causes
-	named  named
-	packs  sync.Map // by folder: see Packs
+	cfg      Config
+	read     atomic.Int64
+	denied   atomic.Bool
+	warned   sync.Map // of volumes and causes
+	unlisted sync.Map // the folders that could not be listed whole
+	named    named
+	packs    sync.Map // by folder: see Packs
 
 	unsearched atomic.Pointer[string]
 
