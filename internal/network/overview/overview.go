@@ -54,9 +54,6 @@ type Node struct {
 // Answered reports whether the node has said anything of itself.
 func (n Node) Answered() bool { return n.Reach != Silent }
 
-// HasRetired reports whether the node has given notice, and is off.
-func (n Node) HasRetired() bool { return n.Leaving && !n.Answered() && n.Refusal == "" }
-
 // Row is one participant.
 type Row struct {
 	network.Participant
@@ -69,11 +66,6 @@ type Row struct {
 // Reachable reports whether one of the operator's nodes has answered, and does not know itself to be shut.
 func (r Row) Reachable() bool {
 	return slices.ContainsFunc(r.Asked, func(n Node) bool { return n.Answered() && n.Reach != Shut })
-}
-
-// HasRetired reports whether the row is that of an operator all of whose nodes have retired.
-func (r Row) HasRetired() bool {
-	return len(r.Asked) > 0 && !slices.ContainsFunc(r.Asked, func(n Node) bool { return !n.HasRetired() })
 }
 
 // Of returns the operators, then the merchants, then the removed participants, each by name.

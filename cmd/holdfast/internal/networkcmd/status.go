@@ -63,7 +63,7 @@ func networkStatus(a *cli.App) *cobra.Command {
 	return c
 }
 
-// census counts the participants that are neither removed nor retired.
+// census counts the participants that are not removed.
 type census struct {
 	operators, merchants int
 	unreachable          []string
@@ -73,7 +73,7 @@ type census struct {
 func censusOf(rows []overview.Row) (c census) {
 	for _, r := range rows {
 		switch {
-		case r.State == network.Removed, r.HasRetired():
+		case r.State == network.Removed:
 		case !r.Operator:
 			c.merchants++
 		case !r.Reachable():

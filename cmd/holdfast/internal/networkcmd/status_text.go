@@ -80,8 +80,6 @@ func middleOf(r overview.Row, node int) string {
 		return "merchant, " + quotaText(r.Quota)
 	case r.Asked[node].Refusal != "":
 		return "refuses"
-	case r.Asked[node].HasRetired():
-		return "retired"
 	case !r.Asked[node].Answered():
 		return overview.Silent.Text()
 	}
@@ -111,11 +109,9 @@ func notesOn(r overview.Row, majority int) (notes []string) {
 		if n.Reach == overview.Relayed && n.Through != "" {
 			notes = append(notes, fmt.Sprintf("%s is reached through %s", who, n.Through))
 		}
-		switch {
-		case n.HasRetired():
-			notes = append(notes, who+" has retired: it gave notice, and no longer answers")
-		case n.Leaving:
-			notes = append(notes, who+" is leaving the network")
+		if n.Leaving {
+			isSilent := !n.Answered() && n.Refusal == ""
+			notes = append(notes, who+" is leaving the network"+prose.Mark(isSilent, ", and does not answer"))
 		}
 	}
 	if r.Void {

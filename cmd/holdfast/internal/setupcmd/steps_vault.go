@@ -13,7 +13,6 @@ import (
 	"holdfast/cmd/holdfast/internal/thisstore"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/vault/keptkit"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -96,11 +95,11 @@ func (s *session) createOptions() vault.CreateOptions {
 }
 
 func (s *session) enrol(ctx context.Context) error {
-	_, err := access.KitPointer(s.App).Claim(ctx, s.home, devices.ClaimOptions{
+	got, err := access.KitPointer(s.App).Claim(ctx, s.home, devices.ClaimOptions{
 		Kit: *s.words, Name: s.name, Bootstrap: s.addrs, Device: cli.Hostname(), Rights: ledger.Full, Enrol: true, Resume: true, Options: s.Options(),
 	})
 	if err == nil {
-		_ = keptkit.NotePaper(s.home, *s.words) // otherwise status asks for the places again
+		vaultcmd.NoteKit(ctx, s.App, s.home, *s.words, got.Charter)
 	}
 	if errors.Is(err, poll.ErrNoQuorum) && s.start == startKit && !s.wasReader && len(s.store) == 0 {
 		return exit.WithHint(err, exit.Explain(err).Exit, "run the same command again when more nodes answer; "+

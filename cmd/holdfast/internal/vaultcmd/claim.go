@@ -56,6 +56,6 @@ func runClaim(ctx context.Context, a *cli.App, c devices.ClaimOptions, messageTy
 	if c.Rights.CanAppend() {
 		Inherit(ctx, a, h, got.Charter.Network, c.Kit.Entropy.OwnerKey())
 	}
-	noteKit(ctx, a, h, c.Kit, got.Charter)
+	NoteKit(ctx, a, h, c.Kit, got.Charter)
 	return vaulttext.Claimed(ctx, a, h, got, c.Rights, messageType)
 }

@@ -130,7 +130,7 @@ func (f pairFlags) enrolled(ctx context.Context, a *cli.App, h local.Home) (stri
 		return "", err
 	}
 	Inherit(ctx, a, h, got.Charter.Network, c.Kit.Entropy.OwnerKey())
-	noteKit(ctx, a, h, c.Kit, got.Charter)
+	NoteKit(ctx, a, h, c.Kit, got.Charter)
 	return got.Profile.Name, nil
 }
 

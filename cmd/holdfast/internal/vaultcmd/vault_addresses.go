@@ -76,8 +76,8 @@ func hasSeats(ch ledger.Charter) bool {
 	})
 }
 
-// noteKit notes what the kit says with which this machine has joined, and warns if its addresses are outdated.
-func noteKit(ctx context.Context, a *cli.App, h local.Home, kit local.Kit, ch ledger.Charter) {
+// NoteKit notes what the kit says with which this machine has joined, and warns if its addresses are outdated.
+func NoteKit(ctx context.Context, a *cli.App, h local.Home, kit local.Kit, ch ledger.Charter) {
 	if !kit.Vault.Defined() {
 		return
 	}
