@@ -72,9 +72,6 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 		one.Hint += "; if the owner is silent, each remaining holder can copy its encrypted shards to another disk, for a later recovery: " +
 			"holdfast node export " + vaults[0].Vault + " --to FOLDER --dir DIR"
 	}
-	if worst.BackupsStopAfter == 0 {
-		one.Hint += "; if the vault is abandoned, free its space: holdfast node evict " + vaults[0].Vault + " --dir DIR"
-	}
 	if len(vaults) > 1 {
 		others := slices.DeleteFunc(distinct(owners), func(name string) bool { return name == "" || name == worst.owner })
 		one.Text += "; the margin is also reduced in " + prose.Plural(len(vaults)-1, "other vault")

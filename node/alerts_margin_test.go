@@ -36,6 +36,10 @@ func TestOneAlertNamesTheServerAndTheOwners(t *testing.T) {
 			t.Errorf("%q is not in %q", want, text)
 		}
 	}
+	stopped := alerts(now, vault("s", "Ida", 0, margin.Critical, dead))[0].Hint
+	if strings.Contains(stopped, "evict") || !strings.Contains(stopped, "node export") {
+		t.Errorf("an owner who can make no backup can cancel no eviction, and the hint is %q", stopped)
+	}
 	first := alerts(now, reduced)[0]
 	if first.Severity != Warning || first.occasion != alerts(now.Add(time.Minute), reduced)[0].occasion {
 		t.Errorf("a reduced margin is no steady warning: %v", first)
