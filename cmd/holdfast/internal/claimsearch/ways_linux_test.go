@@ -67,6 +67,8 @@ func ways() map[remedy.Kind]way {
 	add(nil, "delete", "delete_objects", "free_in_copy", "free_at_friend", "drop_uploads", "reject_branch", "give_up_volume", "allow_longer_away")
 	// These are for the operator of a node, or for the friend who keeps a copy.
 	add(nil, "certify", "hand_over", "mount_volume", "drain_volume", "copy_volume", "pause_node", "keep_ring_owner", "keep_check_now")
+	// These are for a vault in a network.
+	add(nil, "join_network", "evict_old_vault")
 	// No story has guardians, quotas, other users or machines, a gateway that stays, or such a friend.
 	add(nil, "undo", "ask_reader", "raise_quota", "allow_vault", "allow_user", "allow_service", "go_to_store", "add_elsewhere", "await_commit",
 		"invite_operator", "invite_spare", "appoint_guardians", "await_approval", "await_cooling_off", "free_friend_disk", "carry_disk", "send_new_line")
