@@ -16,14 +16,15 @@ import (
 //
 // SPEC: At a friend, a run deletes the copy of the vault that this one was moved from, as its locks end, once the
 // present copy is complete and its vault is 60 days old.
+// SPEC: That copy stays unless the move has carried everything.
 
 // dropFormer also notes what is left of that copy. A vault that has merely had the same name stays: nothing of it was carried.
-func (m *mirror) dropFormer(ctx context.Context, movedFrom ident.CID) error {
+func (m *mirror) dropFormer(ctx context.Context, movedFrom ident.CID, isWhole bool) error {
 	if !movedFrom.Defined() || !m.record.Address.IsFriend() {
 		return nil
 	}
 	all, err := m.versionsOf(ctx, movedFrom)
-	if isDue := m.record.IsComplete() && m.now().Sub(m.record.Begun) >= destination.Promise; err == nil && isDue {
+	if isDue := isWhole && m.record.IsComplete() && m.now().Sub(m.record.Begun) >= destination.Promise; err == nil && isDue {
 		all, err = m.deleteUnlocked(ctx, all)
 	}
 	if err != nil {

@@ -97,7 +97,7 @@ func TestAFormerCopyGivesItsSpaceBack(t *testing.T) {
 	for _, step := range []struct{ days, shards, files int }{{0, shards, files}, {59, shards, files}, {40, shards / 2, files}, {140, 0, 0}} {
 		w.now = w.now.AddDate(0, 0, step.days)
 		w.mustRun(Weekly)
-		must(t, w.mirror().dropFormer(t.Context(), former))
+		must(t, w.mirror().dropFormer(t.Context(), former, true))
 		gotShards, gotFiles := len(w.versions(layout.ShardsOf(former))), len(w.versions(layout.LedgerOf(former)))
 		if gotShards != step.shards || gotFiles != step.files || w.record.Former.Vault.Defined() != (step.files > 0) {
 			t.Fatalf("on %s, %d shards and %d files are left, and the record says %+v", w.now, gotShards, gotFiles, w.record.Former)
@@ -110,15 +110,16 @@ func TestAFormerCopyStaysUntilItIsReplaced(t *testing.T) {
 	w, former := movedWorld(t)
 	all := len(w.versions(layout.ShardsOf(former)))
 	w.now = w.now.AddDate(1, 0, 0)
-	stays := func(why string, movedFrom ident.CID) {
-		must(t, w.mirror().dropFormer(t.Context(), movedFrom))
+	stays := func(why string, movedFrom ident.CID, isWhole bool) {
+		must(t, w.mirror().dropFormer(t.Context(), movedFrom, isWhole))
 		if left := len(w.versions(layout.ShardsOf(former))); left != all {
 			t.Fatalf("%d of %d shards are left although %s", left, all, why)
 		}
 	}
-	stays("the present copy is not complete", former)
+	stays("the present copy is not complete", former, true)
 	w.mustRun(Weekly)
-	stays("nothing was carried from that vault", ident.CID{})
+	stays("nothing was carried from that vault", ident.CID{}, true)
+	stays("the move has left something behind", former, false)
 	w.record.Begun = w.now
-	stays("the present vault is new", former)
+	stays("the present vault is new", former, true)
 }

@@ -25,6 +25,8 @@ type Config struct {
 
 	// MovedFrom is the vault whose data a finished move has carried into this one; undefined for none.
 	MovedFrom ident.CID
+	// MovedWhole says that the move has carried everything.
+	MovedWhole bool
 
 	// Connect opens a destination's storage; nil is remote.Open.
 	Connect func(remote.Address, remote.Credentials, remote.Options) (remote.Conn, error)
@@ -160,7 +162,7 @@ func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunO
 		err = noteIdle(ctx, conn, c.Profile.Vault, source.now())
 	}
 	if isWeekly := m.record.Verified != r.Verified; isWeekly && (err == nil || IsFull(err)) {
-		err = cmp.Or(err, m.dropFormer(ctx, c.MovedFrom))
+		err = cmp.Or(err, m.dropFormer(ctx, c.MovedFrom, c.MovedWhole))
 	}
 	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally

@@ -12,6 +12,11 @@ const Suffix = "-old"
 
 var pattern = regexp.MustCompile(`^(.+)` + Suffix + `(-[0-9]+)?$`)
 
+// NewSuffix is the same for a new vault, until the switch.
+const NewSuffix = "-new"
+
+var newPattern = regexp.MustCompile(`^(.+)` + NewSuffix + `(-[0-9]+)?$`)
+
 // Stem returns as much of a vault's name as leaves room for a suffix and a number.
 func Stem(name string) string {
 	const room = 54 // of 64 bytes
@@ -20,6 +25,12 @@ func Stem(name string) string {
 
 // Is reports whether a name is that of a vault which a move has replaced.
 func Is(h local.Home, name string) bool { return pattern.MatchString(name) && h.IsAside(name) }
+
+// IsNewOf reports whether a name is that of a vault which a move has made to replace another, and has not switched to.
+func IsNewOf(h local.Home, name, replaced string) bool {
+	parts := newPattern.FindStringSubmatch(name)
+	return parts != nil && parts[1] == Stem(replaced) && h.IsAside(name)
+}
 
 // Of returns the names of all vaults that were replaced under one of some names.
 func Of(h local.Home, names ...string) []string {

@@ -56,12 +56,23 @@ func copiesOf(h local.Home, m Move) (all []destination.Copy) {
 		}
 		records, _ := destination.Open(h, p).List() // nor does a damaged record
 		for _, r := range records {
-			if r.Failure.Cause != destination.Gone && r.Ends.IsZero() {
-				all = append(all, r.Copy, r.Former)
-			}
+			all = append(all, lasting(r)...)
 		}
 	}
 	return slices.DeleteFunc(all, func(c destination.Copy) bool { return c.Vault != m.Old })
+}
+
+// lasting returns the copies at a destination that can be relied on.
+//
+// SPEC: The copy of a former vault at a friend does not count, because nothing renews its locks.
+func lasting(r destination.Record) []destination.Copy {
+	switch {
+	case r.Failure.Cause == destination.Gone || !r.Ends.IsZero():
+		return nil
+	case r.Address.IsFriend():
+		return []destination.Copy{r.Copy}
+	}
+	return []destination.Copy{r.Copy, r.Former}
 }
 
 // Evict is the kind of Eviction.

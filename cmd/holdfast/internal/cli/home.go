@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/network/addressbook"
 	"holdfast/internal/node/nodehost"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -156,7 +157,17 @@ func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 	}
 	a.SetOwnStore(situation.IsOneStore(s.Charter())) // the sync may have brought a newer one
 	a.WarnStanding(st)
+	if o.Reads {
+		a.WarnOfMove(s)
+	}
 	return s, st, nil
+}
+
+// WarnOfMove tells a reader that jobs may have written to another vault.
+func (a *App) WarnOfMove(s *vault.Session) {
+	if m, found := oldvault.Unfinished(s.Home, s.Vault()); found {
+		a.Warn("a move is unfinished, so newer backups may be in vault %[1]s; to read them, add --vault %[1]s, as in: holdfast snapshots --vault %[1]s", m.NewName)
+	}
 }
 
 // WarnStanding says what a reader has to know about how new its view is.

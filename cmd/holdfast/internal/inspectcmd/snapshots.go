@@ -32,6 +32,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer s.Close()
+			a.WarnOfMove(s)
 			all, err := listedSnapshots(c.Context(), a, s.Catalog, args, f)
 			if err != nil {
 				return announce.TellNewsDespite(c.Context(), a, s, "", err)

@@ -34,10 +34,15 @@ func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {
 			s.Errorf("not all of these are listed:\n%s", first)
 		}
 		s.wantLatest(s.owner, tonight, "--vault", "shop-new")
+		for _, reader := range []string{"snapshots", "ls latest", "find orders", "history " + s.folder, "restore latest --target " + s.owner.Path("back")} {
+			warning := s.expect(s.owner, 0, words(reader), "newer backups may be in vault shop-new")
+			s.expect(s.owner, 0, s.printed(warning, "snapshots"), "!newer backups")
+		}
 		s.expect(s.owner, 0, words("status"), "a move is unfinished", "job shop.* succeeded")
 
 		s.expect(s.owner, 0, s.printed(refusal, "vault move"), "is moved", keepOld, "!"+eviction)
 		s.wantLatest(s.owner, tonight)
+		s.expect(s.owner, 0, words("snapshots"), "!newer backups")
 		s.night(7_000_000)
 		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction, "!--without", "!remove the folder")
 		s.expect(s.owner, 15, words("vault move --late"), "would stay behind")

@@ -72,6 +72,11 @@ func (r *running) confirmSurplus(ctx context.Context, record destination.Record,
 	} else {
 		r.printSurplus(record, s)
 	}
+	for _, v := range s.Vaults {
+		if v.Goes && v.ID == r.config.MovedFrom && !r.config.MovedWhole {
+			r.Warn("the move has not carried everything, so the copy of vault %.8s may have data that exists nowhere else", v.ID.Hex())
+		}
+	}
 	if s.IsEmpty() || r.free.yes {
 		return nil
 	}

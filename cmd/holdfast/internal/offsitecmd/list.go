@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/ident"
+	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 )
 
@@ -83,7 +83,7 @@ func list(a *cli.App) error {
 			continue
 		}
 		a.Printf("%.*s  %s\n", shortID, r.ID, heading(a, r.Settings))
-		for _, line := range details(r, c.MovedFrom, now) {
+		for _, line := range details(r, c, now) {
 			a.PrintFolded("    ", "  "+line)
 		}
 		for _, one := range concerns {
@@ -96,7 +96,7 @@ func list(a *cli.App) error {
 	return err
 }
 
-func details(r destination.Record, movedFrom ident.CID, now time.Time) []string {
+func details(r destination.Record, c offsite.Config, now time.Time) []string {
 	size := prose.FormatSize(r.Bytes) + " in " + prose.Plural(int(r.Objects), "object")
 	if !r.Verified.IsZero() {
 		size += "; verified " + health.Moment(r.Verified, now)
@@ -113,12 +113,16 @@ func details(r destination.Record, movedFrom ident.CID, now time.Time) []string 
 	case r.Failure.Cause != "":
 		lines = append(lines, "the last run failed: "+r.Failure.Text)
 	}
-	switch f := r.Former; {
+	f := r.Former
+	locks := prose.Mark(f.LockedUntil.After(now), ", and is locked only until "+health.Date(f.LockedUntil, now))
+	switch {
 	case !f.Vault.Defined():
-	case r.Address.IsFriend() && f.Vault == movedFrom:
+	case f.Vault == c.MovedFrom && !c.MovedWhole:
+		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s; it may have data that the move did not carry",
+			f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))
+	case r.Address.IsFriend() && f.Vault == c.MovedFrom:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) is deleted as its locks end", f.Vault.Hex(), prose.FormatSize(f.Bytes)))
 	default:
-		locks := prose.Mark(f.LockedUntil.After(now), ", and is locked only until "+health.Date(f.LockedUntil, now))
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s", f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))
 	}
 	return lines

@@ -109,6 +109,9 @@ func (m *mover) conclude(undone []string) error {
 		return m.errUnfinished()
 	}
 	m.warnOfOldLocks()
+	for _, advice := range move.Stranded(m.home, m.name) {
+		m.Warn("%s", advice)
+	}
 	var todo []todoJSON
 	if m.copy == nil {
 		m.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
@@ -228,7 +231,7 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
 		"holdfast status --vault "+m.name)
-	if destination.Any(m.home, m.name) {
+	if _, isWhole := move.SourceOf(m.home, m.move.New); isWhole && destination.Any(m.home, m.name) {
 		add("keep_old_kit", "Keep the old kit until each off-site copy of the new vault is complete:", "holdfast offsite list --vault "+m.name)
 	}
 	return append(all, m.endOfOld(r)...)

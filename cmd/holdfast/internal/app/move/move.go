@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/download"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -95,7 +96,7 @@ func Find(c Config, ref string, again bool) (*Move, error) {
 		return nil, unknown
 	}
 	p, err = c.Home.Load(name)
-	return &Move{Config: c, Note: Note{Stage: Copying, Name: name, Old: p.Vault, NewName: freeName(c.Home, name, "-new")}}, err
+	return &Move{Config: c, Note: Note{Stage: Copying, Name: name, Old: p.Vault, NewName: freeName(c.Home, name, oldvault.NewSuffix)}}, err
 }
 
 // movedName returns the name that the new vault is to take. Of several profiles of one vault, as after a recovery,

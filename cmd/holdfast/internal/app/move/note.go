@@ -40,14 +40,13 @@ type Note struct {
 	Skip      []string  `json:"skip,omitempty"`
 	BucketsAt time.Time `json:"buckets_at,omitzero"` // whose state of the buckets is carried; zero for the newest
 	AsOf      time.Time `json:"as_of,omitzero"`      // up to which the last run has read an off-site copy
-	Number    uint64    `json:"number"`              // of the last transaction in that state
+	Number    uint64    `json:"number"`              // of the last transaction in a state that was read back whole
 	Height    int64     `json:"height"`              // up to which the new vault's snapshots were read back
 	NextLog   uint64    `json:"next_log"`            // before which its buckets' content was
 	Result    Result    `json:"result"`              // of the last pass
 	Switched  time.Time `json:"switched,omitzero"`
 
-	// StatesLeft says that held states of the buckets have stayed behind, which no pass carries after the switch.
-	StatesLeft bool `json:"states_left,omitempty"`
+	StatesRead []ident.CID `json:"states_read,omitempty"` // the held states whose copies were read back whole
 	oldvault.Progress
 }
 
@@ -61,9 +60,11 @@ func notes(h local.Home) (all []Note, _ error) {
 		if !strings.HasSuffix(f.Name(), ".json") {
 			continue
 		}
-		n, err := readNote(filepath.Join(oldvault.NoteDir(h), f.Name()))
+		path := filepath.Join(oldvault.NoteDir(h), f.Name())
+		n, err := readNote(path)
 		if err != nil {
-			return nil, err
+			advice := strings.Join(append([]string{"remove it, and begin the move again"}, Stranded(h, strings.TrimSuffix(f.Name(), ".json"))...), "; ")
+			return nil, fmt.Errorf("read %s: %w; %s", path, err, advice)
 		}
 		all = append(all, n)
 	}
@@ -78,10 +79,10 @@ func readNote(path string) (n Note, err error) {
 	if err == nil {
 		err = errors.Join(local.CheckName(n.Name), local.CheckName(n.NewName))
 	}
-	if err != nil {
-		return n, fmt.Errorf("read %s, which can be removed at the cost of beginning the move again: %w", path, err)
+	if n.Carried == nil && n.Result.Lost > 0 { // an older program noted the number all the same
+		n.Number = 0
 	}
-	return n, nil
+	return n, err
 }
 
 func (m *Move) save() error {
@@ -117,12 +118,13 @@ func has(h local.Home, name string, vault ident.CID) bool {
 	return err == nil && p.Vault == vault
 }
 
-// SourceOf returns the vault from which a finished move on this machine has filled another.
-func SourceOf(h local.Home, vault ident.CID) (_ ident.CID, found bool) {
+// SourceOf returns the vault from which a finished move on this machine has filled another; undefined for none.
+// It also reports whether that move has carried everything.
+func SourceOf(h local.Home, vault ident.CID) (_ ident.CID, isWhole bool) {
 	all, _ := notes(h) // a move reports a damaged note
 	for _, n := range all {
 		if n.Stage == Moved && n.New == vault {
-			return n.Old, true
+			return n.Old, n.leftNothing()
 		}
 	}
 	return ident.CID{}, false

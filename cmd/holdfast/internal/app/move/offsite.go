@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault/local"
 )
 
@@ -35,7 +36,7 @@ func FindOfCopy(c Config, name string, again bool) (*Move, error) {
 	if m.Name, err = m.nameOfCopy(name); err != nil {
 		return nil, err
 	}
-	m.NewName = freeName(c.Home, m.Name, "-new")
+	m.NewName = freeName(c.Home, m.Name, oldvault.NewSuffix)
 	return m, nil
 }
 

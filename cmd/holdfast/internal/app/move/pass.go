@@ -14,7 +14,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/datakind"
-	"holdfast/internal/vault/oldvault"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
@@ -50,6 +49,7 @@ type pass struct {
 	counts  map[datakind.Kind]int64 // of their items
 	buckets bucketcopy.Result
 	carried bool      // buckets were compared with their copies
+	gapped  bool      // the copy of a held state lacks content
 	short   *Shortage // nil if everything fits
 }
 
@@ -115,38 +115,6 @@ func (m *Move) prepare(ctx context.Context, from *source) (err error) {
 	return m.save()
 }
 
-// noteCarried notes whether anything exists only in the old vault. What its owner has deleted does not count.
-func (p *pass) noteCarried(ctx context.Context) {
-	if p.Stage != Moved {
-		p.StatesLeft = len(p.statesToCarry()) < len(p.from.States)
-	}
-	r := p.result
-	isChosen := len(p.Skip) > 0 || !p.BucketsAt.IsZero()
-	wasShort := p.Stage == Moved && p.StatesLeft && p.Carried != nil && p.Carried.NoRoom
-	p.Carried = &oldvault.Carried{
-		Entries: oldvault.Entries(p.from.Replica), Newest: p.from.newestCommit(ctx), Proven: len(r.Doubts) == 0,
-		Whole: r.Lost == 0 && !isChosen && !p.StatesLeft && p.short == nil, NoRoom: p.short != nil || wasShort,
-	}
-}
-
-// newestCommit returns when the last entry of any device was certified; zero if that cannot be proved.
-func (s *source) newestCommit(ctx context.Context) (newest time.Time) {
-	for _, lane := range s.DeviceLanes() {
-		links := s.History.Lanes[lane]
-		if len(links) == 0 {
-			continue
-		}
-		last := links[len(links)-1]
-		if s.ProveTime(ctx, &last) != nil {
-			return time.Time{}
-		}
-		if last.Time.After(newest) {
-			newest = last.Time
-		}
-	}
-	return newest
-}
-
 // CarryLate is Pass for a finished move. It returns what that has done, and keeps the Result of the move.
 func (m *Move) CarryLate(ctx context.Context) (Result, error) {
 	moved := m.Result
@@ -161,6 +129,11 @@ func (m *Move) CarryLate(ctx context.Context) (Result, error) {
 func (p *pass) lose(i Item) {
 	p.result.Lost++
 	p.Lost(i)
+}
+
+func (p *pass) loseInBucket(l bucketcopy.Loss) {
+	p.gapped = p.gapped || l.State.Defined()
+	p.lose(Item{l.Kind(), l.Name(), l.Err})
 }
 
 // carrySnapshots lets a job go first that wants to write to the new vault, and then goes on.
@@ -302,7 +275,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 		defer p.Fetching(ctx, func() int64 { return p.from.Received() - before })()
 	}
 	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
-	o := bucketcopy.Options{Choice: p.choice(), Lost: func(l bucketcopy.Loss) { p.lose(Item{l.Kind(), l.Name(), l.Err}) }}
+	o := bucketcopy.Options{Choice: p.choice(), Lost: p.loseInBucket}
 	o.Losses = p.lossesToCarry()
 	o.States = p.statesToCarry()
 	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); errors.Is(err, tablestore.ErrOtherWriter) && p.Stage == Moved {
@@ -362,8 +335,7 @@ func (p *pass) readBack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if p.NextLog, p.result.ReadBack = done.NextLog, p.result.ReadBack+done.Bytes; p.buckets.Failures() == 0 || p.Stage != Moved {
-		p.Number = p.from.buckets.Number
-	}
+	p.NextLog, p.result.ReadBack = done.NextLog, p.result.ReadBack+done.Bytes
+	p.noteBucketsRead()
 	return nil
 }

@@ -14,15 +14,21 @@ type HeldState struct {
 	Left bool // it stays behind
 }
 
-// surveyStates lists the held states, and notes the names in Skip that mean one. After the switch it lists none,
-// since carrying one takes the new vault's buckets back to that time.
+// surveyStates lists the held states, and notes the names in Skip that mean one. After the switch it lists none
+// for carrying, since carrying one takes the new vault's buckets back to that time.
 func (m *Move) surveyStates(ctx context.Context, s *source, used map[string]bool) {
-	if m.Stage == Moved || !s.Catalog.HasBuckets() {
+	if !s.Catalog.HasBuckets() {
 		return
 	}
 	held, err := bucketview.HeldStates(ctx, s.Replica, s.standing)
 	if err != nil {
 		s.Doubts = append(s.Doubts, "cannot list all held states of the buckets: "+err.Error())
+	}
+	for _, state := range held {
+		s.held = append(s.held, state.Entry)
+	}
+	if m.Stage == Moved {
+		return
 	}
 	noPresent := s.buckets == nil || s.buckets.Unreadable != nil // the last held state would pass for it
 	if noPresent && len(held) > 0 {

@@ -86,9 +86,10 @@ type source struct {
 	buckets  *bucketcopy.Source // nil if they cannot be read
 	writer   ident.PublicKey    // the device of their gateway
 	losses   loss.Book
-	scratch  string   // the cache of a copy, which goes with the source
-	branches Branches // of that copy
-	kept     []int    // the other ones whose snapshots are carried
+	held     []ident.CID // the states of the buckets that have holds
+	scratch  string      // the cache of a copy, which goes with the source
+	branches Branches    // of that copy
+	kept     []int       // the other ones whose snapshots are carried
 	Survey
 
 	counted bool // sizes and newest are known

@@ -51,6 +51,7 @@ type page struct {
 	Place string // the URL of its entry in the side bar
 	Tabs  []link
 	Age   *ageView // nil if the page shows no facts of a vault
+	Reads string   // the vault whose snapshots it shows; empty for none
 }
 
 type link struct {
@@ -71,6 +72,7 @@ type frame struct {
 	Language  language.File
 	Languages []language.File
 	Side      []linkGroup
+	Warning   *concern // about all that the page shows
 }
 
 // render sends a whole page, or an error. Foreign text in it can neither turn nor hide what stands around it.
@@ -79,7 +81,7 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 	if s.isAboutOwnDisks(r) {
 		v = v.alone
 	}
-	f := frame{page: p, Language: v.File, Side: s.sideBar(p.Place)}
+	f := frame{page: p, Language: v.File, Side: s.sideBar(p.Place), Warning: s.newerElsewhere(p.Reads)}
 	for _, tag := range language.Tags(files) {
 		f.Languages = append(f.Languages, s.voices[tag].File)
 	}
@@ -147,6 +149,9 @@ func (s *Server) sideBar(place string) (groups []linkGroup) {
 // vaultPage begins a page under one of a vault's tabs.
 func vaultPage(v *vaultState, tab, template string, body any) page {
 	p := page{Template: template, Title: say("as_is", "text", v.name), Body: body, Place: v.url}
+	if tab == "snapshots" {
+		p.Reads = v.name
+	}
 	for _, name := range []string{"overview", "snapshots", "jobs", "buckets", "deletions", "people"} {
 		p.Tabs = append(p.Tabs, link{URL: v.tabURL(name), Text: say("tab_" + name), Current: name == tab})
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
@@ -65,6 +66,19 @@ func (v *vaultState) snapshotRow(s *catalog.Snapshot) snapshotRow {
 		row.Mark = mark{watch, say("snapshot_lacks")}
 	}
 	return row
+}
+
+// newerElsewhere leads to the new vault of an unfinished move, to which jobs may have written. It is nil without one.
+func (s *Server) newerElsewhere(name string) *concern {
+	if name == "" {
+		return nil
+	}
+	p, _ := s.cfg.Home.Load(name) // without a profile, no move has its vault
+	m, found := oldvault.Unfinished(s.cfg.Home, p.Vault)
+	if !found {
+		return nil
+	}
+	return &concern{Tone: watch, Text: say("move_unfinished"), Next: say("newer_in_new_vault", "name", m.NewName), URL: s.vault(m.NewName).tabURL("snapshots")}
 }
 
 // treeOf returns the vault's tree. Without one it has answered the request, and returns nil.

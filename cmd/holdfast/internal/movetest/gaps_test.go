@@ -1,0 +1,92 @@
+//go:build slow
+
+package movetest
+
+import (
+	"bytes"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/clitest"
+)
+
+// hideLargeShards takes the shards of large content from two more nodes, and returns the function that puts them back.
+func (s *story) hideLargeShards(least int64) (back func()) {
+	moved := map[string]string{}
+	for _, shop := range s.shops[3:] {
+		s.Must(filepath.Walk(shop.NodeDir(), func(path string, info os.FileInfo, err error) error {
+			if err == nil && info.Size() >= least && filepath.Ext(path) != ".db" {
+				moved[path] = filepath.Join(s.TempDir(), "shard")
+			}
+			return err
+		}))
+	}
+	for path, hidden := range moved {
+		s.Must(os.Rename(path, hidden))
+	}
+	return func() {
+		for path, hidden := range moved {
+			s.Must(os.Rename(hidden, path))
+		}
+	}
+}
+
+func TestObjectsThatWereOutOfReachWithholdTheEviction(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(1, 10_000)
+		film := clitest.Noise(12_000_000)
+		g := s.owner.Serve()
+		g.Do(http.MethodPut, "/films", nil)
+		g.Do(http.MethodPut, "/films/one", film)
+		g.Stop()
+		s.loseTwo()
+		back := s.hideLargeShards(1_000_000)
+		s.expect(s.owner, 0, words(move+" --switch-anyway"), "NOT CARRIED", keepOld, "!"+eviction)
+		s.expect(s.owner, 3, words("vault move --late"), "could not be carried", "!"+eviction)
+		s.expect(s.owner, 21, words("status --vault shop-old"), "!"+eviction)
+
+		back() // the object can follow now, but not the held state that has it
+		s.expect(s.owner, 0, words("vault move --late"), keepOld, "!"+eviction)
+		g = s.owner.Serve()
+		if !bytes.Equal(g.Do(http.MethodGet, "/films/one", nil), film) {
+			s.Error("the new vault has other content")
+		}
+		g.Stop()
+	})
+}
+
+func TestHeldStatesThatWereReadBackCountAfterTheSwitch(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(1, 10_000)
+		g := s.owner.Serve()
+		g.Do(http.MethodPut, "/films", nil)
+		g.Do(http.MethodPut, "/films/one", []byte("short"))
+		g.Stop()
+		s.loseTwo()
+		s.expect(s.owner, 0, words(move), "These held states", eviction)
+		s.expect(s.owner, 0, words("vault move --late"), eviction)
+	})
+}
+
+func TestDamagedNoteLosesNoNight(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(1, 10_000)
+		s.loseTwo()
+		s.expect(s.owner, 0, words(move+" --no-switch"))
+		s.night(10_000)
+		note := s.owner.Path("home", "moves", "shop.json")
+		s.Must(os.WriteFile(note, []byte("{"), 0o600))
+		const stranded = `vault shop-new of an earlier move .* keep its kit \S+shop-new-kit.txt`
+		s.expect(s.owner, 1, words(move), stranded)
+
+		s.Must(os.Remove(note))
+		time.Sleep(time.Minute)
+		s.write("orders", 10_000)
+		end := s.expect(s.owner, 0, words(move), "is moved", stranded)
+		s.expect(s.owner, 0, s.printed(end, "copy"))
+		s.wantAllSaved(s.owner)
+	})
+}
