@@ -274,7 +274,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 		before := p.from.Received()
 		defer p.Fetching(ctx, func() int64 { return p.from.Received() - before })()
 	}
-	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
+	to := bucketvault.Config{Home: p.Home, Name: p.Target(), Options: p.Options, Program: p.Program}
 	o := bucketcopy.Options{Choice: p.choice(), Lost: p.loseInBucket}
 	o.Losses = p.lossesToCarry()
 	o.States = p.statesToCarry()
