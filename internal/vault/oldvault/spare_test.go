@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/keeprpc"
+	endpoints "holdfast/internal/network/reach"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
 )
