@@ -39,7 +39,10 @@ var errNotKept = errors.New("the local copy of the segment is missing or damaged
 
 // isKept reports whether there seems to be a local copy of a segment.
 func (r *Reader) isKept(t *target) bool {
-	return r.cfg.Kept != nil && t.size() <= keptLimit && (r.cacheOf(t).has(entryName{segment: t.segment, local: true}) || r.cfg.Kept.Has(t.segment))
+	if r.cfg.Kept == nil || t.size() > keptLimit {
+		return false
+	}
+	return r.cacheOf(t).has(entryName{segment: t.segment, local: true}) || r.cfg.Kept.Has(t.segment)
 }
 
 // kept is whole for the local copy of a segment.

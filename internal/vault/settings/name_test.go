@@ -29,7 +29,8 @@ func TestTheVaultsNameIsNoChangeOfSettings(t *testing.T) {
 	if err != nil || !named.hasWorkOf(item) {
 		t.Errorf("the name counts as a change: %v", err)
 	}
-	if named.Omitted++; named.hasWorkOf(item) {
+	named.Omitted++
+	if named.hasWorkOf(item) {
 		t.Error("a change is missed")
 	}
 }

@@ -83,7 +83,8 @@ func TestThinnedYearTakesNoMoreSpace(t *testing.T) {
 		s.share = min(0.3, 0.04*365/float64(*nightsOfYear)) // fewer nights change more each
 		var spared []string
 		for night := range *nightsOfYear {
-			if id, _ := s.night(); night%(*nightsOfYear/12) == 0 {
+			id, _ := s.night()
+			if night%(*nightsOfYear/12) == 0 {
 				spared = append(spared, id)
 			}
 		}

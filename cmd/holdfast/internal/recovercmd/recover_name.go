@@ -26,7 +26,8 @@ func claimNamed(ctx context.Context, a *cli.App, h local.Home, c devices.ClaimOp
 	if name == "" || name == local.RecoveredName {
 		return got, nil
 	}
-	if err := h.NameRecovered(name); h.Taken(local.RecoveredName) {
+	err = h.NameRecovered(name)
+	if h.Taken(local.RecoveredName) {
 		a.Say("the vault is called %s here, because its old name cannot be used: %v", local.RecoveredName, err)
 	} else {
 		got.Profile.Name = name

@@ -44,7 +44,8 @@ func (f *offlineFlags) askForPlace(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	s, err := f.kitOrShares(ctx, a)
-	if f.early = &s; err != nil || len(s.Shares)+s.Addresses() > 0 || s.Kit.Pointer != "" {
+	f.early = &s
+	if err != nil || len(s.Shares)+s.Addresses() > 0 || s.Kit.Pointer != "" {
 		return err
 	}
 	q := placeQuestions{a, f}
