@@ -31,6 +31,7 @@ type bodies struct {
 type introduction struct {
 	entry      int32 // index into entries and descriptors
 	start, end uint32
+	before     int32 // how far it is before the entry's last segment
 }
 
 // body is what an entry says of its segments.
@@ -44,8 +45,9 @@ func (b *bodies) add(entry ident.CID, segments []ledger.Segment) {
 		b.of = map[segmentTag]introduction{}
 	}
 	var joined []byte
-	for _, s := range segments {
-		b.of[tagOf(s.CID)] = introduction{int32(len(b.entries)), uint32(len(joined)), uint32(len(joined) + len(s.Encoded))}
+	for i, s := range segments {
+		start, end := uint32(len(joined)), uint32(len(joined)+len(s.Encoded))
+		b.of[tagOf(s.CID)] = introduction{int32(len(b.entries)), start, end, int32(len(segments) - 1 - i)}
 		joined = append(joined, s.Encoded...)
 	}
 	b.entries, b.descriptors = append(b.entries, entry), append(b.descriptors, bytes.Clone(joined))

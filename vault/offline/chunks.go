@@ -85,7 +85,7 @@ func (c *chunkIndex) expect(all []Snapshot) {
 	c.scanned = false
 }
 
-// places is for object.ReaderConfig.
+// places adds to the index until it knows a place of a chunk.
 func (c *chunkIndex) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
 	places, err := c.x.Places(kind, id)
 	for more := true; more && len(places) == 0 && err == nil; {
@@ -107,11 +107,34 @@ func (c *chunkIndex) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, err
 func (c *chunkIndex) more() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch n := len(c.waiting); {
-	case n > 0:
-		next := c.waiting[n-1]
-		c.waiting = c.waiting[:n-1]
-		c.note(next.meta, c.addCommit(next))
+	all := func(ident.CID) bool { return true }
+	if c.addLast(&c.waiting, all) || c.addUnlisted() {
+		return true
+	}
+	return c.crowded.Load() && c.addLast(&c.again, all)
+}
+
+// moreOf is more for the index parts in some metadata segments.
+func (c *chunkIndex) moreOf(isWanted func(meta ident.CID) bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.addLast(&c.waiting, isWanted)
+}
+
+// addLast takes the last wanted commit off a list, and reads its index part.
+func (c *chunkIndex) addLast(list *[]commit, isWanted func(meta ident.CID) bool) bool {
+	for i, next := range slices.Backward(*list) {
+		if isWanted(next.meta) {
+			*list = slices.Delete(*list, i, i+1)
+			c.note(next.meta, c.addCommit(next))
+			return true
+		}
+	}
+	return false
+}
+
+func (c *chunkIndex) addUnlisted() bool {
+	switch {
 	case !c.scanned:
 		c.scanned = true
 		c.addDirectories()
@@ -119,10 +142,6 @@ func (c *chunkIndex) more() bool {
 		next := c.distant[len(c.distant)-1]
 		c.distant = c.distant[:len(c.distant)-1]
 		c.note(next, c.addDirectory(next))
-	case len(c.again) > 0 && c.crowded.Load():
-		next := c.again[len(c.again)-1]
-		c.again = c.again[:len(c.again)-1]
-		c.note(next.meta, c.addCommit(next))
 	default:
 		return false
 	}

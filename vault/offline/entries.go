@@ -236,7 +236,7 @@ func (v *Vault) open(e *entry, body []byte) []ledger.Segment {
 	if e.certified && e.isBucketCommit() {
 		return segments
 	}
-	first, _ := b.FirstNumber(e.Lane) // it only guides a search
+	first, _ := b.FirstNumber(e.Lane) // it only guides the choice of places
 	e.refs, e.metaNumber = slices.Clone(b.Refs), first+int64(len(segments))-1
 	info, name, err := v.unseal(b.Sealed, e.Lane)
 	if e.closed = err; err == nil {

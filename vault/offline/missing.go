@@ -52,7 +52,7 @@ type inspecting struct {
 
 // Inspect goes through what is at sub in a snapshot.
 func (v *Vault) Inspect(ctx context.Context, snap catalog.Snapshot, sub string, how Inspection) (Tally, error) {
-	in := inspecting{Inspection: how, src: v.Read(nil), stocked: map[ident.CID]bool{}}
+	in := inspecting{Inspection: how, src: v.ReadSnapshot(snap, nil), stocked: map[ident.CID]bool{}}
 	defer in.src.Close()
 	for _, p := range catalog.Texts(snap.Info.Paths) {
 		in.sources = append(in.sources, snapshot.PathIn(p))

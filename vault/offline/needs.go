@@ -11,7 +11,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
-	"holdfast/vault/index"
 	"holdfast/vault/snapshot"
 )
 
@@ -56,10 +55,13 @@ func (n *Needs) In(segment ident.CID) (bytes int64) {
 // Segments returns those that the restore reads.
 func (n *Needs) Segments() []ident.CID { return slices.Collect(maps.Keys(n.segments)) }
 
-// Metadata returns the metadata segments of the snapshots, without those that are released.
+// Metadata returns the metadata segments of the snapshots, without those that are released. After Prefer, it returns only
+// those that its snapshots refer to.
 func (v *Vault) Metadata() (all []ident.CID) {
+	p := v.preferred.Load()
 	for _, s := range v.Snapshots {
-		if s.meta.Defined() && !s.IsBucketCommit() && !v.released[tagOf(s.meta)] {
+		isWanted := len(p.snapshots) == 0 || p.refersTo(s.meta)
+		if isWanted && s.meta.Defined() && !s.IsBucketCommit() && !v.released[tagOf(s.meta)] {
 			all = append(all, s.meta)
 		}
 	}
@@ -68,9 +70,9 @@ func (v *Vault) Metadata() (all []ident.CID) {
 
 // AddNeeds adds what is at sub in a snapshot. It reads the snapshot's folders.
 func (v *Vault) AddNeeds(ctx context.Context, needs *Needs, snap catalog.Snapshot, sub string) {
-	src := v.Read(nil)
+	src := v.ReadSnapshot(snap, nil)
 	defer src.Close()
-	needs.walk(ctx, src, snap, sub, func(_ *snapshot.Node, id seal.ChunkID) { v.AddChunk(needs, id) })
+	needs.walk(ctx, src, snap, sub, func(_ *snapshot.Node, id seal.ChunkID) { src.prefer.addChunk(needs, id) })
 }
 
 // walk adds the sizes of the files at sub, and calls chunk for each of their chunks.
@@ -91,15 +93,8 @@ func (n *Needs) walk(ctx context.Context, src snapshot.Source, snap catalog.Snap
 	})
 }
 
-// AddChunk adds the place that a reader tries first, unless that is released.
-func (v *Vault) AddChunk(needs *Needs, id seal.ChunkID) {
-	places, _ := v.chunks.places(seal.KindData, id)
-	if len(places) > 0 {
-		kept := slices.IndexFunc(places, func(p index.Place) bool { return !v.released[tagOf(p.Segment)] })
-		p := places[max(kept, 0)]
-		needs.add(p.Segment, int64(p.Row.Offset), int64(p.Row.Stored))
-	}
-}
+// AddChunk adds the place from which the snapshots of Prefer take a chunk.
+func (v *Vault) AddChunk(needs *Needs, id seal.ChunkID) { v.preferred.Load().addChunk(needs, id) }
 
 // AddNeeds adds a bucket's current and locked versions, and with all the other versions too.
 func (t *Table) AddNeeds(ctx context.Context, needs *Needs, name string, all bool) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/ident"
@@ -64,6 +65,8 @@ type Vault struct {
 	short    shortSegments
 	byID     map[ident.CID]int // indexes into Snapshots
 	byRoot   map[seal.ChunkID][]int
+
+	preferred atomic.Pointer[preference] // see Prefer
 
 	allCharters *branch.Charters // also those of other branches
 	certified   []*entry         // also the owner's
@@ -143,6 +146,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 		signed: map[ident.CID]bool{}, recent: map[ident.CID]*ledger.Link{},
 		unneeded: map[ident.CID]bool{}, databases: map[*disks.Volume]bool{}, looseLogs: map[ident.CID]logID{},
 	}
+	v.Prefer(nil)
 	v.findRivalCharters()
 	everyBranch := u
 	for _, chain := range v.allCharters.Chains() {

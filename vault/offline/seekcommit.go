@@ -161,7 +161,7 @@ func (s *Seeker) scan(e *entry, x *seal.IndexReader, first int, w rowChoice) {
 		rows, err := x.Chunks(block*rowsAtOnce, rowsAtOnce)
 		for _, row := range slices.DeleteFunc(rows, func(row seal.IndexChunk) bool { return !w.wants(row.Row) }) {
 			in, err := x.Segment(row)
-			if err != nil || !s.counts(cmp.Or(in.Segment, e.meta)) {
+			if err != nil || !s.counts(row.Row.Kind, cmp.Or(in.Segment, e.meta)) {
 				continue
 			}
 			if _, has := numbers[row.Segment]; !has {

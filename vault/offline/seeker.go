@@ -35,7 +35,7 @@ const maxSought = 1 << 16
 
 // Seek is Read for a small part of a snapshot.
 func (v *Vault) Seek(snap catalog.Snapshot, count *object.Counters) *Seeker {
-	return &Seeker{Source: v.Read(count), snap: snap, commits: sync.OnceValue(func() []*entry { return v.commitsOf(snap) })}
+	return &Seeker{Source: v.ReadSnapshot(snap, count), snap: snap, commits: sync.OnceValue(func() []*entry { return v.commitsOf(snap) })}
 }
 
 // Enter reads the folders on the way to a path, and returns the last one that is there. Chunks are then sought from there.
@@ -66,7 +66,7 @@ func (s *Seeker) AddNeeds(ctx context.Context, needs *Needs, sub string) {
 	changes := map[int64]bool{}
 	needs.walk(ctx, s, s.snap, sub, func(file *snapshot.Node, id seal.ChunkID) {
 		if len(ids) > maxSought {
-			s.v.AddChunk(needs, id)
+			s.prefer.addChunk(needs, id)
 			return
 		}
 		ids = append(ids, id)
@@ -78,7 +78,7 @@ func (s *Seeker) AddNeeds(ctx context.Context, needs *Needs, sub string) {
 		s.seek(ctx, seal.KindData, ids, slices.Collect(maps.Keys(changes)))
 	}
 	for i := 0; i < len(ids) && ctx.Err() == nil; i++ {
-		s.v.AddChunk(needs, ids[i])
+		s.prefer.addChunk(needs, ids[i])
 	}
 }
 
@@ -109,15 +109,18 @@ func (s *Seeker) Chunks(ctx context.Context, rows []byte, f func(i int, plain []
 // place returns a known place of a chunk that is worth reading.
 func (s *Seeker) place(kind seal.Kind, id seal.ChunkID) (_ index.Place, isKnown bool) {
 	places, _ := s.v.chunks.x.Places(kind, id) // the read reports a failing index
-	i := slices.IndexFunc(places, func(p index.Place) bool { return s.counts(p.Segment) })
+	i := slices.IndexFunc(places, func(p index.Place) bool { return s.counts(kind, p.Segment) })
 	if i < 0 {
 		return index.Place{}, false
 	}
 	return places[i], true
 }
 
-// counts reports whether the snapshot may need a segment.
-func (s *Seeker) counts(segment ident.CID) bool {
+// counts reports whether the snapshot may take a chunk from a segment.
+func (s *Seeker) counts(kind seal.Kind, segment ident.CID) bool {
+	if kind == seal.KindData && !s.prefer.refersTo(segment) {
+		return false
+	}
 	return !s.v.released[tagOf(segment)] || s.v.Describe(s.snap).Released
 }
 

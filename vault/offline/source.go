@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/system/memory"
 	"holdfast/internal/vault/spool"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -16,19 +17,27 @@ import (
 // The caller closes it.
 type Source struct {
 	*object.Reader
-	v *Vault
+	v      *Vault
+	prefer *preference
 }
 
 // cachedSegments is one less than over a network, which leaves memory for mending: reading a disk again is cheap.
 const cachedSegments = 3
 
 // Read opens the vault's chunks. Count is for progress bars; it may be nil.
-func (v *Vault) Read(count *object.Counters) *Source {
+func (v *Vault) Read(count *object.Counters) *Source { return v.read(v.preferred.Load(), count) }
+
+// ReadSnapshot is Read for one snapshot. It takes each chunk from where AddNeeds has planned it.
+func (v *Vault) ReadSnapshot(snap catalog.Snapshot, count *object.Counters) *Source {
+	return v.read(v.preferenceFor(snap), count)
+}
+
+func (v *Vault) read(prefer *preference, count *object.Counters) *Source {
 	cfg := v.readerConfig(v.content, count)
-	cfg.Places, cfg.Rest = v.chunks.places, v.chunks.more
+	cfg.Places, cfg.Rest = prefer.places, v.chunks.more
 	cfg.CacheSegments = memory.Pick(1, 2, cachedSegments)
 	cfg.Spool = spool.New(v.cfg.Scratch)
-	return &Source{object.NewReader(cfg), v}
+	return &Source{object.NewReader(cfg), v, prefer}
 }
 
 // SnapshotsOf tells a snapshot.Restorer which backups a tree is of, so that it deletes nothing that was left out.

@@ -272,7 +272,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		if d.isSmall {
 			return d.Seek(snap, count), nil
 		}
-		return d.Read(count), nil
+		return d.ReadSnapshot(snap, count), nil
 	}
 	return src
 }

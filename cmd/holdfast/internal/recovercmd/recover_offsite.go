@@ -193,6 +193,7 @@ func (d *deadDisks) fetchSnapshots(ctx context.Context, all []catalog.Snapshot, 
 	if d.offsite == nil {
 		return nil
 	}
+	d.Prefer(all)
 	var needs offline.Needs
 	switch {
 	case sub != "/", d.hosts == nil && d.areSmall(all):
