@@ -6,11 +6,9 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/system/diskspace"
+	"holdfast/internal/vault/spool"
 	"holdfast/vault/snapshot"
 )
-
-// mostBuffered is how many bytes a restore may have taken that are not in its files yet.
-const mostBuffered = 48 << 20
 
 // sparingView stops a restore into the scratch folder before that takes the last room of its disk.
 type sparingView struct {
@@ -23,7 +21,7 @@ type sparingView struct {
 // Chunks implements snapshot.Source.
 func (s *sparingView) Chunks(ctx context.Context, rows []byte, f func(i int, plain []byte) error) error {
 	return s.view.Chunks(ctx, rows, func(i int, plain []byte) error {
-		buffered := min(s.taken.Add(int64(len(plain))), mostBuffered)
+		buffered := min(s.taken.Add(int64(len(plain))), spool.MostBuffered)
 		if err := diskspace.Allow(s.target, buffered); err != nil {
 			s.stop(fmt.Errorf("%w: %w", snapshot.ErrFull, err))
 			return context.Canceled

@@ -10,10 +10,16 @@ import (
 // This file holds the rule of which segments a spool takes, and when it gives its room back. A restore may write to
 // the same disk, and always comes first.
 
+// MostBuffered is how many bytes a restore may have taken that are not in its files yet. A drill stops when they no longer fit.
+const MostBuffered = 48 << 20
+
 const (
 	idleRoom = 1 << 30
-	// headroom is what a spool leaves free besides the reserve of all scratch files.
-	headroom = 32 << 20
+	// headroom is what a spool leaves free besides the reserve of all scratch files. A drill must still have its room after
+	// a restore has written all that was read until the next look, so the spool always yields first.
+	headroom = 2*MostBuffered + readAhead + lookEvery
+	// readAhead is about how much a reader has read that a restore has not taken yet.
+	readAhead = 32 << 20
 	// lookEvery is after how many restored bytes the free room is measured again.
 	lookEvery = 4 << 20
 	// mostRents bounds what is remembered of segments that are not in the spool.
