@@ -111,7 +111,7 @@ func jobOf(h local.Home, j jobs.Job, sharesRoutes bool) Job {
 			out.Keys = append(out.Keys, k.guarded(setting.IsURL(), setting.IsCommand() && !mayTravel))
 		}
 	}
-	return out
+	return out.joined() // in the order in which they are decoded
 }
 
 func absolute(dir, path string) string {

@@ -38,7 +38,7 @@ var keyName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,63}(\.[a-z][a-z0-9-]{0,63})?
 // access keys go first. The item is nil if there is nothing to tell.
 func Encode(s Settings) (snapshot.Settings, Settings, error) {
 	for !s.IsZero() {
-		plain, err := wire.Encode(s)
+		plain, err := wire.Encode(s.apart())
 		if err != nil {
 			return nil, s, err
 		}
@@ -109,6 +109,9 @@ func decode(item snapshot.Settings) (s Settings, err error) {
 	}
 	if err := wire.Decode(plain, &s); err != nil {
 		return s, err
+	}
+	for i, j := range s.Jobs {
+		s.Jobs[i] = j.joined()
 	}
 	return s, s.Check()
 }

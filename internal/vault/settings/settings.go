@@ -25,6 +25,8 @@ type Settings struct {
 type Job struct {
 	Name string `cbor:"name"`
 	Keys Keys   `cbor:"keys"`
+	// Later has the keys that release 1.4.0 does not know, but only in the encoding. Otherwise they are among Keys.
+	Later Keys `cbor:"later_keys,omitempty"`
 }
 
 // Key is a key of holdfast.toml, such as paths, keep.daily or notify.webhook.
