@@ -7,6 +7,9 @@ import (
 
 // This file holds how the versions of one name count. A database in use has a new one at every look.
 
+// wavering is by what part the size of a whole dump may differ from night to night.
+const wavering = 50
+
 // kindOfVersion is equal for the versions that count as one item together.
 type kindOfVersion struct {
 	name      uint64
@@ -38,7 +41,7 @@ func versionsByKind(gone []*member) map[kindOfVersion][]*member {
 
 // lastWhole leaves one of the cut versions of each name. Going back further would lose the work since then.
 //
-// SPEC: Of a name that was cut, that is the last version with seven eighths of its largest size.
+// SPEC: Of a name that was cut, that is the last version that lacks at most a fiftieth of its largest size.
 func (l *Look) lastWhole(lost []*member) []*member {
 	if l.Strict {
 		return lost
@@ -49,7 +52,7 @@ func (l *Look) lastWhole(lost []*member) []*member {
 		largest[m.Name] = max(largest[m.Name], m.Size)
 	}
 	for _, m := range cuts {
-		isWhole := float64(m.Size) >= (1-suddenShare)*float64(largest[m.Name])
+		isWhole := largest[m.Name]-m.Size <= largest[m.Name]/wavering
 		isLater := last[m.Name] == nil || m.Seen > last[m.Name].Seen
 		if isWhole && isLater {
 			last[m.Name] = m

@@ -80,7 +80,7 @@ func TestABusyDatabaseThatShrinksSlowlyIsLost(t *testing.T) {
 			p.put("till-0.db", p.random.Uint64(), size)
 			p.pass(time.Hour)
 		}
-		if p.alarms == 0 || p.book.Losses[0].Change.Before.Bytes < 50<<20/8*7 {
+		if p.alarms == 0 || p.book.Losses[0].Change.Before.Bytes < 50<<20 {
 			p.Errorf("%+v", p.book.Losses)
 		}
 	})
@@ -97,8 +97,8 @@ func TestACutInStepsNamesTheLastWholeDatabase(t *testing.T) {
 			write(size + int64(p.between(0, noise)))
 		}
 		good := SecondBefore(p.tracker.Time)
-		for steps := 0; len(p.book.Losses) == 0 && steps < 9; steps++ {
-			size = size * int64(p.between(5, 70)) / 100
+		for steps := 0; len(p.book.Losses) == 0 && steps < 30; steps++ {
+			size = size * int64(p.between(5, 95)) / 100
 			write(size)
 		}
 		if len(p.book.Losses) != 1 || p.book.Losses[0].Since != good {
