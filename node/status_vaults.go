@@ -16,8 +16,8 @@ import (
 )
 
 // safety says how safe the segments of this node's vaults are, as it knows from its
-// ledgers and its audits. A large vault takes a while to count: what was counted is
-// said again for many times as long as that took.
+// ledgers and its audits. A large vault takes a while to count, so its figures are
+// reused for many times as long as that took.
 type safety struct {
 	now      func() time.Time
 	silences silences
@@ -37,7 +37,11 @@ type countedSafety struct {
 }
 
 const (
-	countingShare = 20 // counting a vault takes at most one part in so many of the time
+	countingShare = 20 // figures are reused for so many times as long as their count took
+
+	// reusePerSegment bounds that by the vault's size. A count also takes long if it waits for a disk or a busy
+	// processor, and its figures must not hide new losses then.
+	reusePerSegment = time.Second / 10_000
 
 	// countingTime bounds the counting for one status. A busy node with many vaults would otherwise
 	// use up lookPatience, and report that its disk does not answer.
@@ -129,7 +133,8 @@ func (s *safety) of(p *volume.Stores, vault ident.CID, last catalog, marginOf ma
 	c.custody = countSafety(m, p.Board, vault)
 	c.margin, _ = marginOf(p, vault) // a former member audits nothing
 	ended := s.now()
-	c.until = ended.Add(countingShare * ended.Sub(begun))
+	// SPEC: A node reuses a vault's figures for at most one second per 10,000 segments.
+	c.until = ended.Add(min(countingShare*ended.Sub(begun), time.Duration(m.Len())*reusePerSegment))
 	return c, true
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
@@ -110,6 +111,45 @@ func TestSlowNodeCountsVaultsInTurn(t *testing.T) {
 			}
 		}
 		last = s.counted
+	}
+}
+
+// However long a count has taken, operators and guardians learn of a later loss in time.
+func TestSlowCountHidesNoLoss(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	_, err := b.Ledgers.Accept(t.Context(), b.Vault.Signed)
+	must(t, err)
+	b.Commit(10) // so figures are reused for a millisecond at most
+	readers := map[string]func(*safety, marginCounter) int{
+		"an operator": func(s *safety, of marginCounter) int { return s.vaults(b.Stores(), nil, of)[0].DataGoneAfter },
+		"a guardian":  func(s *safety, of marginCounter) int { return s.one(b.Stores(), b.Vault.ID(), of).margin.DataGoneAfter },
+	}
+	const before, after = 3, 2
+	for reader, read := range readers {
+		for _, c := range []struct {
+			takes, later time.Duration
+			want         int
+		}{
+			{takes: time.Microsecond, later: 19 * time.Microsecond, want: before},
+			{takes: time.Microsecond, later: 20 * time.Microsecond, want: after},
+			{takes: time.Second, later: 999 * time.Microsecond, want: before},
+			{takes: time.Second, later: time.Millisecond, want: after},
+			{takes: time.Hour, later: time.Millisecond, want: after},
+		} {
+			now, truth := b.Clock.Now(), before
+			s := newSafety(func() time.Time { return now })
+			count := func(*volume.Stores, ident.CID) (m vaultMargin, err error) {
+				now = now.Add(c.takes)
+				m.Level, m.DataGoneAfter = margin.Whole, truth
+				return m, nil
+			}
+			read(s, count)
+			now, truth = now.Add(c.later), after
+			if got := read(s, count); got != c.want {
+				t.Errorf("%v after a count that took %v, %s reads %d, want %d", c.later, c.takes, reader, got, c.want)
+			}
+		}
 	}
 }
 
