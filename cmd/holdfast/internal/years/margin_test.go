@@ -135,6 +135,7 @@ func (n *network) checkMargin() {
 			}
 		}
 		n.ahead.Add(int64(every))
+		n.call([]string{"commit the buckets"})                  // a commit may be due now, and the model would count its half-placed segment
 		n.call([]string{"catch up", "audit holders", "repair"}) // a member repairs only soon after it has caught up
 		want = n.trueMargin()
 	}
