@@ -83,7 +83,7 @@ func (n *Node) showEviction(ctx context.Context, vault ident.CID) (o evict.Outco
 	o.Record, o.Heard = n.evictions.own.Of(vault), n.evictions.heard.Of(vault)
 	err = n.volume.Use(ctx, func(p *volume.Stores) error {
 		if v, unknown := ledgerOf(p, vault); unknown == nil && n.isMemberOf(v.Charter) {
-			o.With, o.Without = n.marginsAround(p, v, o.Record.Evicted())
+			o.With, o.Without = n.marginsAround(p, v, o.Facts.SilentNodes, o.Record.Evicted())
 		}
 		return nil
 	})
@@ -95,9 +95,11 @@ func (n *Node) isMemberOf(charter ledger.Charter) bool {
 	return isMember
 }
 
-// marginsAround returns a vault's margin with this node and without it.
-func (n *Node) marginsAround(p *volume.Stores, v margin.Vault, isEvicted bool) (with, without *margin.Margin) {
+// marginsAround returns a vault's margin with this node and without it. Members that have just been silent count as
+// lost, since the audits may not have noticed yet.
+func (n *Node) marginsAround(p *volume.Stores, v margin.Vault, silent []ident.PublicKey, isEvicted bool) (with, without *margin.Margin) {
 	self, losses := n.keys.Cert.Node, n.lossesOf(p, v).Now
+	losses.Down = slices.Concat(losses.Down, silent)
 	losses.Evicting = append(losses.Evicting, self)
 	without = new(v.After(losses))
 	if !isEvicted {

@@ -22,6 +22,8 @@ type Facts struct {
 	HeldUntil  time.Time `json:"held_until,omitzero"`  // the end of the longest hold
 	Unread     bool      `json:"unread"`               // a part of the history could not be read
 	Silent     []string  `json:"silent,omitempty"`     // members that have not answered, and may know a newer backup
+
+	SilentNodes []ident.PublicKey `json:"-"` // of those members
 }
 
 // Facts also cancels the vault's notice if it was written to.
@@ -36,7 +38,10 @@ func (e *Evictor) Facts(ctx context.Context, vault ident.CID) (Facts, error) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
 	h := history{now: e.now(), kept: map[ident.CID]ledger.Kept{}}
-	f := Facts{Stored: s.stored, Silent: s.silent, Unread: len(s.lanes) == 0 && s.answered == 0}
+	f := Facts{Stored: s.stored, Unread: len(s.lanes) == 0 && s.answered == 0}
+	for _, m := range s.silent {
+		f.Silent, f.SilentNodes = append(f.Silent, m.Name), append(f.SilentNodes, m.Node)
+	}
 	for _, l := range s.lanes {
 		f.Unread = h.read(ctx, s.chain, l) != nil || f.Unread
 	}

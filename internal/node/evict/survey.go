@@ -54,7 +54,7 @@ type survey struct {
 	lanes    map[ident.PublicKey]lane // the longest of each
 	stored   int64                    // bytes
 	logged   int64
-	silent   []string // the other members that have not answered
+	silent   []ledger.Member // the others that have not answered
 	answered int
 }
 
@@ -134,7 +134,7 @@ func (e *Evictor) survey(ctx context.Context, vault ident.CID) (survey, error) {
 	}
 	for _, m := range others {
 		if !slices.ContainsFunc(answers, func(a members.Answer[[]lane]) bool { return a.Member.Node == m.Node }) {
-			s.silent = append(s.silent, m.Name)
+			s.silent = append(s.silent, m)
 		}
 	}
 	return s, errors.Join(err, ctx.Err())

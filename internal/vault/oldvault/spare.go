@@ -82,6 +82,6 @@ const Evict remedy.Kind = "evict_old_vault"
 func Eviction(old ident.CID) remedy.Remedy {
 	return remedy.Remedy{
 		Kind: Evict, Destroys: true, Command: remedy.Command{"node", "evict", old.String()},
-		Text: "wait until the new vault is safe, and ask each operator to run this, adding the IDs of other old vaults",
+		Text: "wait until the new vault is safe, and ask each operator of the old vault to run this; holdfast 1.5 takes several IDs",
 	}
 }
