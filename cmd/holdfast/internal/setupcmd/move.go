@@ -253,9 +253,12 @@ func (m *mover) readFiles() error {
 
 // explain says how a move goes on after each kind of failure.
 func (m *mover) explain(ctx context.Context, err error) error {
+	short, isShort := errors.AsType[move.NoRoomTodayError](err)
 	switch {
 	case err == nil:
 		return nil
+	case isShort:
+		return m.adviseForToday(err, short)
 	case errors.Is(err, errPlanned):
 		m.Say("nothing was made; next: run the same command without --dry-run")
 		return nil

@@ -76,7 +76,10 @@ func (m *mover) unproven(r move.Result) error {
 
 func (m *mover) showResult(r move.Result) {
 	has := r.Kinds.Handled()
-	if has == "" {
+	switch {
+	case has == "" && m.goesFirst:
+		has = "none of the old one's data"
+	case has == "":
 		has = "no data"
 	}
 	m.say("The new vault has %s. The copy was read back. The last run carried %s.", has, prose.FormatSize(r.Sent))

@@ -74,11 +74,8 @@ func (m *mover) countRoom(s move.Survey) error {
 	if s.Everything == 0 || !room.Known {
 		return nil
 	}
-	if lacks := s.Today - room.Free; s.Stopped && lacks > 0 {
-		err := fmt.Errorf("no vault was created: today's files need about %s, and there is room for %s",
-			prose.FormatSize(s.Today), prose.FormatSize(room.Free))
-		return exit.WithRemedy(err, exit.Full, m.moreRoom(room, lacks),
-			remedy.Remedy{Text: "if the files are much smaller than at their last backup, add --no-room-check"})
+	if s.Stopped && s.Today > room.Free {
+		return fmt.Errorf("no vault was created: %w", move.NoRoomTodayError{Room: room, Needs: s.Today})
 	}
 	if room.Lacks(s.Everything) > 0 {
 		m.Warn("the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
@@ -87,6 +84,11 @@ func (m *mover) countRoom(s move.Survey) error {
 		m.say("The data needs about %s, and there is room for %s.", prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
 	}
 	return nil
+}
+
+func (m *mover) adviseForToday(err error, short move.NoRoomTodayError) error {
+	return exit.WithRemedy(err, exit.Full, m.moreRoom(short.Room, short.Needs-short.Free),
+		remedy.Remedy{Text: "if the files are much smaller than at their last backup, add --no-room-check"})
 }
 
 // moreRoom says what to offer.

@@ -269,13 +269,14 @@ func (s *session) unguardedTexts() []string {
 }
 
 // noteMissed records the operators that a new vault lacks although the owner has not refused them.
-// Wanted are those that were chosen before the creation began.
+// A lost machine whose shop has joined again is not one of them. Wanted are those that were chosen before the creation began.
 func (s *session) noteMissed(wanted []setup.Operator) {
 	var keys []ident.PublicKey
 	var missed []setup.Operator
 	for _, op := range s.offer.Operators {
 		refused := op.Obstacle == "" && !slices.ContainsFunc(wanted, func(w setup.Operator) bool { return w.Key == op.Key })
-		if !refused && !s.isChosen(op) && op.Obstacle != holders.Draining {
+		isSucceeded := op.Silent() && slices.ContainsFunc(s.chosen, func(c setup.Operator) bool { return c.Name == op.Name })
+		if !refused && !isSucceeded && !s.isChosen(op) && op.Obstacle != holders.Draining {
 			keys, missed = append(keys, op.Key), append(missed, op)
 		}
 	}

@@ -108,11 +108,13 @@ func (m *Move) prepare(ctx context.Context, from *source) (err error) {
 	if err := m.noteSettings(ctx, from); err != nil {
 		return err
 	}
-	if m.KitShown || m.Copy != nil || !m.Kit().Vault.Defined() {
-		return nil
+	if !m.KitShown && m.Copy == nil && m.Kit().Vault.Defined() {
+		m.KitShown = true
+		if err := m.save(); err != nil {
+			return err
+		}
 	}
-	m.KitShown = true
-	return m.save()
+	return m.checkToday(ctx, from)
 }
 
 // CarryLate is Pass for a finished move. It returns what that has done, and keeps the Result of the move.

@@ -3,12 +3,14 @@ package move
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/erasure"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
@@ -53,6 +55,37 @@ func roomOf(ctx context.Context, to *vault.Session) (Room, error) {
 	st, err := to.Status(ctx, 0)
 	c := st.Capacity
 	return Room{c.Known, c.Bytes, c.Used, c.LimitedBy, to.Charter().Coded()}, err
+}
+
+// NoRoomTodayError ends a move before its first backup, for which the new vault has no room.
+type NoRoomTodayError struct {
+	Room
+	Needs int64
+}
+
+func (e NoRoomTodayError) Error() string {
+	return fmt.Sprintf("today's files need about %s, and there is room for %s", prose.FormatSize(e.Needs), prose.FormatSize(e.Free))
+}
+
+// checkToday asks the new vault's nodes. Unlike RoomAt, their answers leave out quotas and the room that is kept for others.
+// A room that cannot be counted stops no backup.
+func (m *Move) checkToday(ctx context.Context, from *source) error {
+	if !from.Stopped || from.Today == 0 || m.backedUp || m.Stage == Moved {
+		return nil
+	}
+	to, err := vault.Open(ctx, m.Home, m.Target(), m.Options)
+	if err != nil {
+		return ctx.Err()
+	}
+	defer to.Close()
+	if _, err := to.Sync(ctx); err != nil {
+		return ctx.Err()
+	}
+	room, err := roomOf(ctx, to)
+	if needs := from.Today - room.Used; err == nil && room.Known && needs > room.Free { // an earlier run may have sent some
+		return NoRoomTodayError{room, needs}
+	}
+	return ctx.Err()
 }
 
 // Shortage is what would stay in the old vault for lack of room.
