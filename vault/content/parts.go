@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
@@ -118,7 +118,7 @@ func (p *Parts) takeAll(ctx context.Context) (missing, err error) {
 // taken in when a chunk is looked up that is not known, the newest first: for one file of a
 // million that is a fraction of them. Readers call it at the same time.
 type wantedParts struct {
-	mu   sync.Mutex
+	mu   fan.LongLock
 	left int
 	take func() error // the next one
 
