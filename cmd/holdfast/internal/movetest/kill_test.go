@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/streettest"
@@ -93,29 +92,8 @@ func (s *story) setQuorum(on bool) {
 	time.Sleep(2 * time.Minute)
 }
 
-// killAfter ends a command as kill -9 does: nothing leaves the machine any more, and its folders stay as they were.
 func (s *story) killAfter(after time.Duration, args []string) (_ streettest.Result, killed bool) {
-	ctx, cancel := context.WithCancel(s.Context())
-	defer cancel()
-	ended := make(chan streettest.Result, 1)
-	go func() { ended <- s.owner.Try(ctx, args...) }()
-	select {
-	case r := <-ended:
-		return r, false
-	case <-time.After(after):
-	}
-	synctest.Wait()
-	folders := []string{"home", "cache"}
-	for _, name := range folders {
-		s.copyTree(s.owner.Path(name), s.owner.Path(name+".killed"))
-	}
-	s.owner.Machine.SetCut(true)
-	cancel()
-	r := <-ended
-	for _, name := range folders {
-		s.copyTree(s.owner.Path(name+".killed"), s.owner.Path(name))
-	}
-	s.owner.Machine.Reset()
-	s.owner.Machine.SetCut(false)
-	return r, true
+	due := time.Now().Add(after)
+	return s.owner.KillWhen(func() bool { return !time.Now().Before(due) },
+		func(ctx context.Context) streettest.Result { return s.owner.Try(ctx, args...) })
 }

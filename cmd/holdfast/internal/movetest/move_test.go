@@ -58,7 +58,7 @@ func TestRoomThatOthersTakeEndsTheCarrying(t *testing.T) {
 		s.nights(6, 4_000_000)
 		s.loseTwo()
 		neighbour := s.Add(virtualnet.Line{})
-		s.copyTree(s.shops[3].Path("home"), neighbour.Path("home"))
+		s.CopyTree(s.shops[3].Path("home"), neighbour.Path("home"))
 		films := neighbour.Path("films")
 		s.Must(errors.Join(os.Mkdir(films, 0o700), os.WriteFile(films+"/list", []byte("one"), 0o600)))
 		neighbour.Run(words("setup --yes --no-schedule --no-dumps --allow-few-operators", films)...)

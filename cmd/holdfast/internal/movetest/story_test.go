@@ -4,9 +4,7 @@ package movetest
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -40,6 +38,7 @@ type story struct {
 	folder string
 	random *rand.ChaCha8
 	saved  [][]byte // the file orders of each acknowledged backup
+	heldAt string   // the time of the buckets' held state
 }
 
 func play(t *testing.T, seed uint64, offer string, tell func(*story)) {
@@ -48,7 +47,7 @@ func play(t *testing.T, seed uint64, offer string, tell func(*story)) {
 		streettest.Play(t, seed, func(street *streettest.Street) {
 			s := &story{Street: street, random: rand.NewChaCha8([32]byte{byte(seed)})}
 			s.shops, s.owner = s.Found(offer, slices.Repeat([]virtualnet.Line{line()}, 5)...), s.Add(line())
-			s.copyTree(s.shops[2].Path("home"), s.owner.Path("home"))
+			s.CopyTree(s.shops[2].Path("home"), s.owner.Path("home"))
 			s.folder = s.owner.Path("shop")
 			s.Must(os.Mkdir(s.folder, 0o700))
 			tell(s)
@@ -56,21 +55,14 @@ func play(t *testing.T, seed uint64, offer string, tell func(*story)) {
 	})
 }
 
-// copyTree replaces a folder, whose files are all private.
-func (s *story) copyTree(from, to string) {
-	s.Must(os.RemoveAll(to))
-	s.Must(os.CopyFS(to, os.DirFS(from)))
-	s.Must(fs.WalkDir(os.DirFS(to), ".", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() {
-			return os.Chmod(to+"/"+path, 0o700)
-		}
-		return errors.Join(err, os.Chmod(to+"/"+path, 0o600))
-	}))
+func (s *story) noise(size int) []byte {
+	p := make([]byte, size)
+	_, _ = s.random.Read(p)
+	return p
 }
 
 func (s *story) write(name string, size int) []byte {
-	p := make([]byte, size)
-	_, _ = s.random.Read(p)
+	p := s.noise(size)
 	s.Must(os.MkdirAll(filepath.Dir(s.folder+"/"+name), 0o700))
 	s.Must(os.WriteFile(s.folder+"/"+name, p, 0o600))
 	return p

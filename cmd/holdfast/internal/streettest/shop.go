@@ -10,11 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/internal/dev/virtualnet"
 	"holdfast/internal/node/nodehost"
 	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/vault/local"
 )
 
@@ -47,11 +49,20 @@ type Result struct {
 	Code     int
 	Out, Err string
 	Took     time.Duration
+	Advice   clitest.Reported
 }
 
 // Try types a command. Commands find their folders through the environment of the process, so only one shop can
 // type at a time. Shops that work at once use the library, with Home.
 func (s *Shop) Try(ctx context.Context, args ...string) Result {
+	a, out, errs := clitest.New()
+	r := s.execute(ctx, a, args)
+	r.Out, r.Err = out.String(), errs.String()
+	return r
+}
+
+// execute leaves the result's texts to the caller, who has the streams.
+func (s *Shop) execute(ctx context.Context, a *cli.App, args []string) Result {
 	for name, value := range map[string]string{
 		"HOME": s.Dir, local.EnvHome: s.Home().Dir, local.EnvCache: s.Home().Cache, nodehost.EnvDir: s.NodeDir(),
 	} {
@@ -59,11 +70,10 @@ func (s *Shop) Try(ctx context.Context, args ...string) Result {
 			s.street.Setenv(name, value)
 		}
 	}
-	a, out, errs := clitest.New()
 	a.Grace = local.Grace
 	began := time.Now()
 	code := root.Execute(s.Machine.Context(ctx), args, a)
-	return Result{Code: code, Out: out.String(), Err: errs.String(), Took: time.Since(began)}
+	return Result{Code: code, Took: time.Since(began), Advice: clitest.ReportedBy(a)}
 }
 
 // Run types a command, and ends the story unless it exits with 0.
@@ -109,6 +119,14 @@ func (s *Shop) StartNode() {
 	s.street.Must(err)
 	s.node = n
 	go func() { ended <- n.Run(ctx) }()
+}
+
+// Shrink restarts the node with a capacity that may be less than a node can offer. So little data fills it.
+func (s *Shop) Shrink(capacity int64) {
+	s.street.Helper()
+	s.StopNode()
+	s.street.Must(settings.SetCapacity(s.NodeDir(), capacity))
+	s.StartNode()
 }
 
 // HasNode reports whether the shop's node runs.

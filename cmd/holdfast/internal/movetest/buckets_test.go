@@ -1,0 +1,98 @@
+//go:build slow
+
+package movetest
+
+import (
+	"bytes"
+	"net/http"
+	"regexp"
+	"testing"
+	"time"
+)
+
+// The nodes have room for neither the held state nor the bucket. Both stay readable in the old vault, and no hint evicts it.
+func TestBucketsThatDoNotFitStayOnlyIfAccepted(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		past, present := s.fillBucket(5_000_000, 12_000_000)
+		s.expect(s.owner, 15, words(move+" --switch-anyway"), "state of the buckets  held until", "the whole bucket photos", "!"+eviction)
+		s.wantObject("present", present)
+
+		s.expect(s.owner, 0, words(move+" --leave-history"), "the buckets, which had no room", keepOld, "!"+eviction)
+		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction)
+		s.wantObject("present", present, "--vault", "shop-old")
+		s.wantObject("past", past, "--vault", "shop-old", "--at", s.heldAt)
+
+		s.offerMore()
+		s.expect(s.owner, 0, words("vault move --late"), "!"+eviction)
+		s.wantObject("present", present)
+		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction)
+	})
+}
+
+// The bucket fits, and its held state does not. That state is carried if the operators offer more before the switch.
+func TestHeldStateThatDoesNotFitWaitsForRoom(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		past, present := s.fillBucket(16_000_000, 1_000_000)
+		s.expect(s.owner, 15, words(move), "state of the buckets  held until", "!the whole bucket", "!"+eviction)
+		s.offerMore()
+		s.expect(s.owner, 0, words(move), "!would stay behind", keepOld, "!"+eviction) // the deletion has raised an alarm, which is still open
+		s.wantObject("present", present)
+		s.wantObject("past", past, "--at", s.heldAt)
+	})
+}
+
+// fillBucket leaves one object only in the state of a month's start, and another in the bucket. Then two shops are lost.
+func (s *story) fillBucket(pastSize, presentSize int) (past, present []byte) {
+	s.nights(1, 10_000)
+	past, present = s.noise(pastSize), s.noise(presentSize)
+	g := s.owner.Serve()
+	g.Do(http.MethodPut, "/photos", nil)
+	g.Do(http.MethodPut, "/photos/past", past)
+	g.Stop()
+
+	s.awaitNextMonth()
+	g = s.owner.Serve()
+	time.Sleep(2 * time.Minute)
+	g.Do(http.MethodDelete, "/photos/past", nil)
+	g.Do(http.MethodPut, "/photos/present", present)
+	g.Stop()
+	held := regexp.MustCompile(`(?m)^\w+  (\S+ \S+) .*\(buckets\)$`).FindAllStringSubmatch(s.owner.Run("hold", "list").Out, -1)
+	if held == nil {
+		s.Fatal("no state of the buckets is held")
+	}
+	s.heldAt = held[len(held)-1][1]
+	for _, shop := range s.shops {
+		shop.Shrink(18_000_000)
+	}
+	time.Sleep(time.Minute)
+	s.loseTwo()
+	return past, present
+}
+
+// awaitNextMonth turns the nodes off meanwhile, since idle ones cost CPU time.
+func (s *story) awaitNextMonth() {
+	for _, shop := range s.shops {
+		shop.PowerOff()
+	}
+	now := time.Now().UTC()
+	time.Sleep(time.Until(time.Date(now.Year(), now.Month()+1, 1, 1, 0, 0, 0, time.UTC)))
+	for _, shop := range s.shops {
+		shop.PowerOn()
+	}
+	time.Sleep(2 * time.Minute)
+}
+
+// offerMore enlarges the main volumes, because only those take the logs of buckets.
+func (s *story) offerMore() {
+	for _, shop := range s.shops[2:] {
+		shop.Run("node", "volume", "resize", "main", "--size", "200MB")
+	}
+	time.Sleep(time.Minute)
+}
+
+func (s *story) wantObject(key string, want []byte, flags ...string) {
+	s.Helper()
+	if got := s.owner.Run(words("dump --bucket photos "+key, flags...)...).Out; !bytes.Equal([]byte(got), want) {
+		s.Fatalf("the object %s has other bytes", key)
+	}
+}
