@@ -70,6 +70,7 @@ const matrix = `
 	seat_moving        -    x    -      -
 	seat_spare         -    x    -      -
 	old_vault          -    x    -      -
+	move_unfinished    -    x    -      -
 	moved_out          -    x    -      -
 	sole_entrance      -    x    -      -
 	zone_needed        -    x    -      -

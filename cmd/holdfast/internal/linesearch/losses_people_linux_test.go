@@ -118,7 +118,8 @@ func (p *person) tryToMove(args []string) (r streettest.Result, killed bool) {
 	}, func(ctx context.Context) streettest.Result {
 		return p.machine.TryAt(ctx, p.terminal, p.answers(&asked), args...)
 	})
-	if p.questions += asked; killed {
+	p.questions += asked
+	if killed {
 		r.Out = shown + "\nkilled " + p.kills[0].String()
 	} else {
 		p.commands++
