@@ -23,7 +23,7 @@ import (
 // Interrupted.
 func (s *Session) Backup(ctx context.Context, b Backup) (Result, error) {
 	s.recallClosing()
-	s.avoidRetired()
+	s.avoidRetired(b.Carry)
 	b.source = b.objectSource()
 	if b.freesSpace() {
 		ctx = freeing.Mark(ctx)

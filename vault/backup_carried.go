@@ -30,6 +30,9 @@ type Carry struct {
 	// Barred are segments that the snapshot must not refer to: their chunks are stored again. A metadata
 	// segment bars all segments of its entry. Session.Retire keeps later backups away from them.
 	Barred map[ident.CID]bool
+	// Deferred are retired segments that the snapshot may still refer to, because there is no room to store their
+	// chunks again. It has no effect after another backup in the same session.
+	Deferred map[ident.CID]bool
 }
 
 // CarryOf returns the Carry that replaces a snapshot of this vault. Exclude may be nil.

@@ -48,8 +48,11 @@ func (s *Session) Retired() map[ident.CID]bool {
 	return all
 }
 
-func (s *Session) avoidRetired() {
-	if all := s.Retired(); len(all) > 0 {
+// avoidRetired spares the segments that k defers. K may be nil.
+func (s *Session) avoidRetired(k *Carry) {
+	all := s.Retired()
+	maps.DeleteFunc(all, func(id ident.CID, _ bool) bool { return k != nil && k.Deferred[id] })
+	if len(all) > 0 {
 		s.Avoid(slices.Collect(maps.Keys(all)))
 	}
 }

@@ -261,6 +261,9 @@ func TestTheRefusedShopIsToldItsRoom(t *testing.T) {
 	if info, err := remote.Info(ctx); err != nil || info.Free > 64<<10 || info.Free+info.Kept != st.free() {
 		t.Errorf("the large shop is told %+v, %v", info, err)
 	}
+	if info, err := remote.Info(ctx); err != nil || info.Freeing != capacity/20 {
+		t.Errorf("for freeing space, the large shop is told %+v, %v", info, err)
+	}
 	if info, err := small.Session().Info(ctx); err != nil || info.Free != st.free() || info.Kept != 0 {
 		t.Errorf("the small shop is told %+v, %v", info, err)
 	}

@@ -34,15 +34,18 @@ func purposeOfClose(first bool) diskshare.Purpose {
 	return diskshare.Append
 }
 
-// write describes new bytes to the policy.
+// mayFree reports whether the peer's writes can count as freeing space.
 //
 // SPEC: Only a device with the right `gateway` or `full` frees space.
+func (s *session) mayFree() bool { return !s.steward() && s.grant().Rights.CanWriteBuckets() }
+
+// write describes new bytes to the policy.
 func (s *session) write(ctx context.Context, size int64, purpose diskshare.Purpose) policy.Write {
 	if s.steward() {
 		return policy.Write{Steward: s.peer, Use: policy.Repair, Size: size}
 	}
 	frees := freeing.Marked(ctx) || purpose == diskshare.Close
-	if frees && s.grant().Rights.CanWriteBuckets() {
+	if frees && s.mayFree() {
 		return policy.Write{Use: policy.Freeing, Size: size}
 	}
 	return policy.Write{Use: policy.NewData, Size: size}

@@ -346,6 +346,9 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
 			Until: s.Policy.Until(s.vault), Eviction: s.Policy.Eviction(s.vault),
 		}
+		if s.mayFree() {
+			info.Freeing = max(0, min(free, left.Freeing)-info.Free)
+		}
 		for _, d := range devices {
 			info.Charged = append(info.Charged, p.Book.Used(s.vault, d).Bytes)
 		}

@@ -80,6 +80,7 @@ type Info struct {
 	Capacity int64   // bytes that the node offers
 	Free     int64   // bytes that are free
 	Kept     int64   // further free bytes, which the node keeps for participants that use less
+	Freeing  int64   // the part of Kept that this device's writes may take if they free space
 	Used     int64   // bytes that this device's grant is charged with; 0 if that is not counted
 	Quota    int64   // bytes that it may use; 0 if there is no quota
 	Charged  []int64 // bytes that each device that was asked about is charged with

@@ -47,6 +47,26 @@ func TestChoose(t *testing.T) {
 	}
 }
 
+func TestFit(t *testing.T) {
+	const unit = 1 << 20
+	u := &usage{code: erasure.Code{K: 2, N: 4}}
+	for i, live := range []int64{16, 1, 30, 4, 2} { // the last is the metadata segment of all
+		u.segments = append(u.segments, &segment{CID: cid(i), Number: int64(i), Meta: i == 4, size: 100 * unit, held: 200 * unit, live: live * unit, chunks: 1})
+	}
+	u.segments[3].size, u.segments[3].held = 10*unit, 20*unit
+	all := ledger.NewSpans(0, 1, 2, 3, 4)
+	steps := []*Step{{refs: ledger.Set{}.With(u.lane, ident.CID{}, all)}}
+	for room, want := range map[int64][]int64{0: nil, 1: nil, 2: {1}, 10: {1, 3}, 22: {0, 1}, 40: {0, 1, 3}, 70: {0, 1, 2, 3, 4}} {
+		got := u.fit(steps, all, room*unit)
+		if !slices.Equal(got, ledger.NewSpans(want...)) {
+			t.Errorf("room for %d: %v", room, got)
+		}
+		if send := u.gain(steps, got).Send; len(want) > 0 && send > 2*room*unit {
+			t.Errorf("room for %d: it sends %d bytes", room, send)
+		}
+	}
+}
+
 func TestOnlyAnEqualSnapshotThatStaysReplaces(t *testing.T) {
 	vetoed, foreign := cid(8), cid(9)
 	for name, c := range map[string]struct {

@@ -17,13 +17,21 @@ type Plan struct {
 	Gain           // as of New
 	Steps  []*Step // oldest first; Run renews them
 	Others []Other
+	Later  Later
 
 	all             []*Step // of the vault
 	own             *usage
 	chosen, blocked ledger.Spans
+	deferred        map[ident.CID]bool    // retired segments that a partial plan leaves alone
 	failed          map[ident.CID]error   // snapshots that could not be read or replaced
 	verified        map[[2]ident.CID]bool // old and new snapshot
 	needed          map[ident.CID]bool    // segments of the verified replacements
+}
+
+// Later is what a plan leaves to a later one, because the nodes keep their last room for others.
+type Later struct {
+	Segments int
+	Freed    int64
 }
 
 // Other is what another device would gain. Only it can: a device reuses no other lane's chunks.
@@ -34,7 +42,8 @@ type Other struct {
 }
 
 // New reads the trees of all snapshots and changes nothing in the vault. A segment is repacked if more than
-// the part maxUnused of it is unused, which counts as at least LeastUnused.
+// the part maxUnused of it is unused, which counts as at least LeastUnused. Where the nodes keep room for
+// others, the plan has only the segments that fit.
 func New(ctx context.Context, s *vault.Session, maxUnused float64) (*Plan, error) {
 	if err := s.CheckRead(); err != nil {
 		return nil, err
@@ -73,6 +82,7 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 		p.chosen, p.blocked = u.choose(steps, maxUnused, s.Retired())
 		p.blocked = p.blocked.Union(stuck.Common(u.numbers(func(seg *segment) bool { return !seg.Meta && seg.sparse(maxUnused) })))
 		p.Gain = u.gain(steps, p.chosen)
+		p.fitRoom(ctx, s, steps)
 		return nil
 	}
 	chosen, _ := u.choose(steps, maxUnused, nil)

@@ -32,7 +32,7 @@ func (p *Plan) Run(ctx context.Context, s *vault.Session, b vault.Backup) (old [
 	}
 	// Newest first: the chunks that will be needed longest end up together.
 	for _, st := range slices.Backward(p.With(Repack)) {
-		if err := p.note(ctx, st, replace(ctx, s, b, st.Snapshot, barred)); err != nil {
+		if err := p.note(ctx, st, p.replace(ctx, s, b, st.Snapshot, barred)); err != nil {
 			return nil, err
 		}
 	}
@@ -94,7 +94,7 @@ func (p *Plan) note(ctx context.Context, st *Step, err error) error {
 }
 
 // replace skips a snapshot whose deletion was requested meanwhile: a replacement would undo that.
-func replace(ctx context.Context, s *vault.Session, b vault.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
+func (p *Plan) replace(ctx context.Context, s *vault.Session, b vault.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
 	asked, _, err := carry.Deletions(ctx, s)
 	s.SyncReleases(ctx)
 	if err != nil || asked[snap.Link.CID].Defined() || s.Releases.IsForgotten(snap.Link.CID) {
@@ -106,7 +106,7 @@ func replace(ctx context.Context, s *vault.Session, b vault.Backup, snap catalog
 	}
 	defer v.Close()
 	b.Carry, b.KeepBytes = vault.CarryOf(v, snapshot.Compacted, nil), leastGain
-	b.Carry.KeepSource = true
+	b.Carry.KeepSource, b.Carry.Deferred = true, p.deferred
 	write := b.Carry.Write
 	b.Carry.Barred, b.Carry.Write = barred, func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 		root, stats, err := write(ctx, to)

@@ -1,12 +1,14 @@
 package status
 
 import (
+	"context"
 	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/history"
 	"holdfast/vault/segments"
 )
 
@@ -21,13 +23,18 @@ type Capacity struct {
 	Quota     bool     // at all of these, the limit is this device's quota
 	Kept      bool     // some of these keep their last room for participants that use less
 
+	LastBackup int64 // what this device's last backup added; only with Kept, and not for the first backup of its paths
+
 	Relief      []Relief // partial drains that would give room; looked for only when the room is low
 	Returning   []string // operators of LimitedBy whose partial drains have yet to free their space
 	AfterDrains int64    // what Bytes would be after all of these drains
 }
 
-// Low reports whether no more than a tenth of the room is left.
-func (c Capacity) Low() bool { return c.Known && c.Bytes <= c.Used/9 }
+// Low reports whether no more than a tenth of the room is left, or less than LastBackup.
+func (c Capacity) Low() bool {
+	isShort := c.Bytes <= c.Used/9 || c.Bytes < c.LastBackup
+	return c.Known && isShort
+}
 
 // spaceReports is what the nodes have said of their space.
 type spaceReports map[ident.PublicKey]shardrpc.Info
@@ -72,6 +79,9 @@ func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
 		c.Kept = c.Kept || info.Kept > 0
 	}
 	c.Kept = c.Kept && !c.Quota
+	if c.Kept {
+		c.LastBackup = insp.addedByLastBackup()
+	}
 	if c.Quota {
 		code := st.charter.Coded()
 		c.Used = 0
@@ -83,6 +93,44 @@ func (insp *Inspector) measureCapacity(st *Status, m *custody.Map) Capacity {
 		c.Relief, c.AfterDrains = insp.findRelief(st, m, working, limits)
 	}
 	return c
+}
+
+// addedByLastBackup returns 0 after the first backup of some paths, which says nothing about the next one.
+func (insp *Inspector) addedByLastBackup() (bytes int64) {
+	links := insp.History.Lanes[insp.Device()]
+	for i, last := range slices.Backward(links) {
+		if !last.MayBeBackup() || last.IsTagRecord() {
+			continue
+		}
+		if !slices.ContainsFunc(links[:i], func(l history.Link) bool { return l.Entry.Source == last.Entry.Source }) {
+			return 0
+		}
+		for rows := insp.History.Introduced.Entries[last.CID].Rows; len(rows) > 0; {
+			var row history.PlacedRow
+			row, rows = history.NextRow(rows)
+			bytes += row.Size
+		}
+		break
+	}
+	return bytes
+}
+
+// RoomForFreeing is Capacity.Bytes for writes that free space. It is known only if the room that nodes keep for
+// others is what limits it.
+func (insp *Inspector) RoomForFreeing(ctx context.Context) (bytes int64, known bool) {
+	up := insp.holders.NodesUp(ctx)
+	working, reports := insp.withinQuotas(ctx, up)
+	keeps := map[ident.PublicKey]bool{}
+	for i, n := range up {
+		info := reports[nodeOf(n)]
+		info.Free += info.Freeing
+		if n.Space > 0 && info.Kept > 0 {
+			working[i].Space = max(leftOf(info), 0)
+			keeps[nodeOf(n)] = leftOf(info) == info.Free
+		}
+	}
+	bytes, limits, known := insp.holders.Fill(slices.DeleteFunc(working, reports.isOutOfOrder), func(int64) int64 { return 0 })
+	return bytes, known && slices.ContainsFunc(limits, func(n p2p.Node) bool { return keeps[nodeOf(n)] })
 }
 
 // nameOfNode returns what the vault calls a node's operator.

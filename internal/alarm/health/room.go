@@ -8,7 +8,7 @@ import (
 	"holdfast/vault/status"
 )
 
-// RoomLow says that no more than a tenth of the vault's room is left.
+// RoomLow says that no more than a tenth of the vault's room is left, or too little for a backup like the last one.
 const RoomLow concern.Kind = "room_low"
 
 // The ways to more room in a network.

@@ -79,7 +79,7 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 		err = finishCompaction(ctx, a, s, plan, nil, f)
 	}
 	if err == nil && !hasWork(plan) {
-		sayNothingToRepack(ctx, a, s, f.Phrase, maxUnused)
+		err = explainNoWork(ctx, a, s, plan, f, maxUnused)
 	}
 	s.Close()
 	if work {
@@ -94,9 +94,14 @@ func hasWork(plan *compact.Plan) bool {
 	return len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
 }
 
-func sayNothingToRepack(ctx context.Context, a *cli.App, s *vault.Session, kitFile string, maxUnused float64) {
+// explainNoWork says why nothing is repacked. It fails if that was asked for, and only the operators can help.
+func explainNoWork(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, f deleting.ForgetFlags, maxUnused float64) error {
+	if plan.Later.Segments > 0 {
+		return explainNoRoom(ctx, a, s, plan.Later, f.Apply)
+	}
 	a.Say("nothing to repack on this %s", a.ErrTerms("device", "machine"))
-	atonce.AdviseAfterCompact(ctx, a, s, kitFile, maxUnused)
+	atonce.AdviseAfterCompact(ctx, a, s, f.Phrase, maxUnused)
+	return nil
 }
 
 func endCompaction(a *cli.App, plan *compact.Plan, err error) error {
@@ -183,7 +188,7 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 	going := hasWork(plan)
 	retained, cooling, trash := plan.Waits(s)
 	if a.JSON {
-		m := compactSummaryMessage{DryRun: !applied, gain: gainOf(plan.Gain)}
+		m := compactSummaryMessage{DryRun: !applied, gain: gainOf(plan.Gain), BytesFreedLater: plan.Later.Freed}
 		if going {
 			m.waits = waitsOf(retained, cooling, trash)
 		}
@@ -200,6 +205,9 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 	}
 	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 	a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
+	if plan.Later.Segments > 0 {
+		a.PrintHint("part    the nodes have room for only a part now; when its space is free, run holdfast compact again for about %s more", prose.FormatSize(plan.Later.Freed))
+	}
 	if !applied {
 		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Charter().Guardians) == 0, " --phrase-file FILE"))
 		a.SayNow()

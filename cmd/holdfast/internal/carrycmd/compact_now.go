@@ -32,8 +32,8 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	}
 	if err == nil && !hasWork(plan) {
 		defer s.Close()
-		sayNothingToRepack(ctx, a, s, f.Phrase, maxUnused)
-		return endCompaction(a, plan, nil)
+		f.Apply = true
+		return endCompaction(a, plan, explainNoWork(ctx, a, s, plan, f, maxUnused))
 	}
 	if s.Close(); err != nil {
 		return err

@@ -200,6 +200,7 @@ func (compactDeviceMessage) MessageType() string { return "compact_device" }
 type compactSummaryMessage struct {
 	DryRun bool `json:"dry_run"`
 	gain
+	BytesFreedLater int64 `json:"bytes_freed_later,omitempty"` // by further runs; the nodes have no room for that part now
 	*waits
 }
 

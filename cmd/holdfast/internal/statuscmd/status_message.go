@@ -153,7 +153,7 @@ type roomState struct {
 	Bytes     int64    `json:"bytes"`        // that this device can add with full redundancy; after compression, before redundancy
 	LimitedBy []string `json:"limited_by"`   // the operators at which more space would help
 	Quota     bool     `json:"device_quota"` // this device's quota is the limit there
-	Low       bool     `json:"low"`          // no more than a tenth is left
+	Low       bool     `json:"low"`          // no more than a tenth is left, or less than the last backup took where nodes keep room for others
 }
 
 func roomStateOf(c status.Capacity) *roomState {
