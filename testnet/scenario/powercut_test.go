@@ -44,7 +44,7 @@ func TestBootstrapNodeIsGone(t *testing.T) {
 	must(t, w.Tree.Change())
 	w.certified(t)
 	w.recovered(t)
-	w.wantAlerts(t, "node-5")
+	w.wantAlerts(t, "node-5", "margin") // the dead node still has a vote
 }
 
 // awaitContacts returns when every node has written down where it has reached all others.
