@@ -76,7 +76,7 @@ func hasStopped(f overview.Facts) bool {
 
 // stoppedConcern says what to do without a quorum. A recovered machine has no jobs that a move could run first.
 func stoppedConcern(v *vaultState, f overview.Facts) concern {
-	c := concern{Tone: bad, Text: say("backups_stopped", "able", f.Voters.Able, "members", f.Voters.Members, "quorum", f.Voters.Quorum)}
+	c := concern{Tone: bad, Text: say("backups_stopped", "able", f.Voters.Able, "operators", f.Voters.Members, "quorum", f.Voters.Quorum)}
 	c.Next, c.Buttons = say("backups_stopped_next", "names", f.Next.Names), []link{v.button("move")}
 	if health.Has(f.Concerns, health.MoveUnfinished) {
 		c.Text, c.Next = say("backups_moving"), say("move_unfinished_next")
