@@ -69,7 +69,7 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 		one.Hint = "if what is down does not come back, " + one.Hint
 	}
 	if worst.BackupsStopAfter == 0 || worst.DataGoneAfter <= 1 {
-		one.Hint += "; if the owner is silent, each remaining holder can copy its encrypted shards to another disk, for a later recovery: " +
+		one.Hint += "; if the owner is silent, each remaining operator can copy the vault's encrypted data to another disk, for a later recovery: " +
 			"holdfast node export " + vaults[0].Vault + " --to FOLDER --dir DIR"
 	}
 	if len(vaults) > 1 {

@@ -40,7 +40,11 @@ func (p *Plan) fitRoom(ctx context.Context, s *vault.Session, steps []*Step) {
 	}
 	p.chosen, p.Gain = part, u.gain(steps, part)
 	p.Later = Later{Segments: whole.Segments - p.Segments, Freed: max(whole.Freed()-p.Freed(), 0)}
-	maps.DeleteFunc(retired, func(id ident.CID, _ bool) bool { return u.byID[id] != nil && part.Contains(u.byID[id].Number) })
+	kept := u.keptBy(with(steps, movable))
+	maps.DeleteFunc(retired, func(id ident.CID, _ bool) bool {
+		seg := u.byID[id] // one that no snapshot keeps may have what rewrite has erased, and must not be used again
+		return seg == nil || part.Contains(seg.Number) || !kept.Contains(seg.Number)
+	})
 	p.deferred = retired
 }
 

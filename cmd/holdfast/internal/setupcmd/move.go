@@ -53,6 +53,7 @@ type mover struct {
 	announced   bool           // this run has shown the kit
 	goesFirst   bool           // jobs write to the new vault
 	unsaved     bool           // one of them has failed
+	wasDone     bool           // before this run, which therefore has not looked at the old vault
 }
 
 // errPlanned ends a dry run.
@@ -169,6 +170,7 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 	case m.move.Stage == move.Moved && m.ofSetup && m.copy != nil: // an earlier run has come that far
 		return m.checkSameTime()
 	case m.move.Stage == move.Moved:
+		m.wasDone = true
 		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
 			m.name, typed.FormatTime(m.move.Switched))
 	case m.move.Stage == move.Copying && (m.timers.Dry || m.noSwitch):

@@ -203,7 +203,7 @@ func (m *mover) endOfOld(r move.Result) []todoJSON {
 			[]string{"holdfast vault move --late --vault " + m.name, "holdfast offsite add DIR --vault " + m.move.OldName, check}}}
 	case !isSpare:
 		return []todoJSON{{"keep_old_vault", keep + ": it may have data that the new one lacks.", []string{}}}
-	case r.Thin || m.isOnOwnDisks():
+	case r.Thin || m.isOnOwnDisks() || m.wasDone:
 		return []todoJSON{{"end_old", "Keep the old kit until then. Afterwards this says how to end the old vault:", []string{check}}}
 	}
 	evict := oldvault.Eviction(m.move.Old)

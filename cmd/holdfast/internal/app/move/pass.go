@@ -60,7 +60,8 @@ func (m *Move) Pass(ctx context.Context) error {
 		return err
 	}
 	defer from.close()
-	if m.last == from.mark() && from.Unreadable == nil {
+	hasClearedDoubt := len(from.Doubts) < len(m.Result.Doubts) // the last pass may not have seen all that there is to carry
+	if m.last == from.mark() && from.Unreadable == nil && !hasClearedDoubt {
 		m.Result.Doubts = from.Doubts
 		m.Carried.Proven = len(from.Doubts) == 0
 		return nil

@@ -31,8 +31,11 @@ func coverText(p *status.Places) phrase {
 }
 
 // coverMark sums up data that is sound. It is green only if all of it could be recovered after the loss of this machine.
-func coverMark(p *status.Places) mark {
-	switch {
+func coverMark(f overview.Facts) mark {
+	isOnlyWayBack := health.Has(f.Concerns, health.KitHere) && len(f.Guardians) == 0
+	switch p := f.Places; {
+	case p == nil && isOnlyWayBack:
+		return mark{partly, say("mark_needs_kit")}
 	case p == nil:
 	case p.NeedsMachine && !p.CopySurvives:
 		return mark{partly, say("mark_one_machine")}

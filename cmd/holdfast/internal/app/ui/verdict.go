@@ -59,7 +59,7 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	case k.Verdict == status.VerdictEmpty:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_empty")}}
 	default:
-		view = verdictView{concern: data, Mark: coverMark(k.Places)}
+		view = verdictView{concern: data, Mark: coverMark(k.Facts)}
 	}
 	all = once(slices.Concat([]concern{view.concern}, all, notes))
 	view.concern = all[0]
@@ -132,7 +132,7 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	}
 	switch f.Verdict {
 	case status.VerdictSafe:
-		c.Tone = coverMark(f.Places).Tone
+		c.Tone = coverMark(f).Tone
 		if f.Withstands <= 0 {
 			c.Text = say("verdict_safe_bare")
 		}

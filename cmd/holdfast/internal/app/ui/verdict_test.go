@@ -86,6 +86,14 @@ func TestThePageHidesNoConcern(t *testing.T) {
 	}
 }
 
+func TestTheOnlyKitOnThisMachineIsNotGreen(t *testing.T) {
+	f := healthy().facts
+	f.Places, f.Guardians, f.Concerns = nil, nil, []overview.Concern{{Kind: health.KitHere}}
+	if got := coverMark(f); got.Word.Key != "mark_needs_kit" {
+		t.Errorf("the mark is %+v", got)
+	}
+}
+
 func TestConcernsAreWordedInTheReadersLanguage(t *testing.T) {
 	f := alarmed()
 	m := newMachine(t, []string{"shop"}, f)
