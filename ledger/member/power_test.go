@@ -114,7 +114,10 @@ func TestEveryWrite(t *testing.T) {
 // unpacked returns a member whose next start packs its entries, and a disk with a copy of its folder.
 func unpacked(t *testing.T) (*archive, *powercut.Disk) {
 	disk, a := powercut.New(t), newArchive(t, versionTwo)
-	a.backUp(64)
+	for range 64 {
+		a.backUp(1)
+		member.WaitBehind(a.stores[0]) // a late count of the loose files would pack them during the copy
+	}
 	a.settle(0)
 	a.backUp(1)
 	mustNot(t, os.CopyFS(disk.Dir, os.DirFS(a.dirs[0])))
