@@ -28,7 +28,7 @@ type database struct {
 	salesPerMB int
 }
 
-// nobody runs the servers for root, which PostgreSQL refuses.
+// nobody is the user ID under which root runs the servers, since PostgreSQL refuses to run as root.
 const nobody = 65534
 
 func check(t testing.TB, errs ...error) {

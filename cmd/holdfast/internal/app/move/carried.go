@@ -27,7 +27,9 @@ func (n Note) hasAll(r Result, old past) bool {
 	isChosen := len(n.Skip)+len(n.Leave) > 0 || !n.BucketsAt.IsZero()
 	lacksKind := len(r.Kinds) == 0 || slices.ContainsFunc(r.Kinds, func(c datakind.Coverage) bool { return c.LeftOut != "" || c.Damaged })
 	keepsLoss := slices.ContainsFunc(old.losses, func(l loss.InBucket) bool { return l.Kept }) // no pass reads the state before it back
-	return r.Lost == 0 && !isChosen && !lacksKind && !keepsLoss && !n.lacksState(old)
+	lacksPresent := r.Lost != 0 || isChosen || lacksKind
+	lacksPast := keepsLoss || n.lacksState(old)
+	return !lacksPresent && !lacksPast
 }
 
 func (n Note) lacksState(old past) bool {
@@ -60,7 +62,8 @@ func (p *pass) noteBucketsRead() {
 // noteCarried ends a pass.
 func (p *pass) noteCarried(ctx context.Context) {
 	old := past{p.from.held, p.from.losses.Losses}
-	wasShort := p.Stage == Moved && p.lacksState(old) && p.Carried != nil && p.Carried.NoRoom
+	hadNoRoom := p.Carried != nil && p.Carried.NoRoom
+	wasShort := p.Stage == Moved && p.lacksState(old) && hadNoRoom
 	p.Carried = &oldvault.Carried{
 		Entries: oldvault.Entries(p.from.Replica), Newest: p.from.newestCommit(ctx), Proven: len(p.result.Doubts) == 0,
 		Whole: p.short == nil && p.hasAll(p.result, old), NoRoom: p.short != nil || wasShort,

@@ -70,7 +70,8 @@ func (e NoRoomTodayError) Error() string {
 // checkToday asks the new vault's nodes. Unlike RoomAt, their answers leave out quotas and the room that is kept for others.
 // A room that cannot be counted stops no backup.
 func (m *Move) checkToday(ctx context.Context, from *source) error {
-	if !from.Stopped || from.Today == 0 || m.backedUp || m.Stage == Moved {
+	savesTodayFirst := from.Stopped && !m.backedUp && m.Stage != Moved
+	if !savesTodayFirst || from.Today == 0 {
 		return nil
 	}
 	to, err := vault.Open(ctx, m.Home, m.Target(), m.Options)

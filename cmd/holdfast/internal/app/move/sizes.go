@@ -120,7 +120,8 @@ func newestOfSources(all []catalog.Snapshot) []catalog.Snapshot {
 	seen := map[source]bool{}
 	for _, snap := range slices.Backward(catalog.InOrder(all)) {
 		of := source{snap.Link.Entry.Lane, snap.Link.Entry.Source}
-		if snap.Open && !snap.Info.Partial && snap.Kind() == datakind.Snapshots && !seen[of] {
+		isWholeBackup := snap.Open && !snap.Info.Partial && snap.Kind() == datakind.Snapshots
+		if isWholeBackup && !seen[of] {
 			seen[of], newest = true, append(newest, snap)
 		}
 	}

@@ -62,7 +62,8 @@ func Answering(v *vault.Session) (operators []ident.PublicKey) {
 		c := n.Certificate
 		m, isMember := ch.Member(c.Operator)
 		counts := !isMember || m.Node == c.Node
-		if counts && !n.Seen.IsZero() && ch.Admits(c.Operator) && !slices.Contains(operators, c.Operator) {
+		hasAnswered := counts && !n.Seen.IsZero()
+		if hasAnswered && ch.Admits(c.Operator) && !slices.Contains(operators, c.Operator) {
 			operators = append(operators, c.Operator)
 		}
 	}

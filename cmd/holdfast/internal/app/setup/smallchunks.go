@@ -48,7 +48,8 @@ func (s Sources) HasDatabase(ctx context.Context) (found bool) {
 	s.walk(ctx, s.Paths, snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
 		mu.Lock()
 		defer mu.Unlock()
-		if ctx.Err() != nil || e.Type != snapshot.File || e.Action != snapshot.Done || !mayBeDatabase(e.Path, e.Size) {
+		isTakenFile := e.Type == snapshot.File && e.Action == snapshot.Done
+		if ctx.Err() != nil || !isTakenFile || !mayBeDatabase(e.Path, e.Size) {
 			return
 		}
 		opened++

@@ -26,7 +26,8 @@ func (s Site) packedPass() string { return filepath.Join(s.Dir, identity.KeysNam
 func (s Site) PackPass() error {
 	k, none := s.open()
 	cert, _, unread := identity.ReadCertificate(s.Dir)
-	isOfNode := none == nil && unread == nil && k.withNode && k.Self == cert.Operator
+	areRead := none == nil && unread == nil
+	isOfNode := areRead && k.withNode && k.Self == cert.Operator
 	if !isOfNode || identity.IsSealed(s.Dir) {
 		return nil
 	}

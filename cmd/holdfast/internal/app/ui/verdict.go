@@ -71,7 +71,8 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 func hasStopped(f overview.Facts) bool {
 	isReadable := slices.Contains([]status.Verdict{status.VerdictMissing, status.VerdictReduced, status.VerdictNoBackups, status.VerdictUnknown}, f.Verdict)
 	isInUse := !f.Store.Alone && !f.Store.Elsewhere && !health.Has(f.Concerns, health.MovedOut)
-	return isReadable && isInUse && !f.Voters.Accept() && f.Next.Kind == status.StepBringBack
+	lacksQuorum := !f.Voters.Accept() && f.Next.Kind == status.StepBringBack
+	return isReadable && isInUse && lacksQuorum
 }
 
 // stoppedConcern says what to do without a quorum. A recovered machine has no jobs that a move could run first.
