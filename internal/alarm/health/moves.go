@@ -22,6 +22,8 @@ type Moves struct {
 	// These are of an old vault, and are both false if its move has not noted what it carried.
 	Spare  bool // nothing exists only in it
 	Needed bool // it must not be given up
+
+	Carried oldvault.Carried
 }
 
 func movesOf(s *vault.Session) Moves {
@@ -41,6 +43,7 @@ func movesOf(s *vault.Session) Moves {
 func movesOfOld(s *vault.Session) Moves {
 	found := Moves{Folder: s.Home.VaultDir(s.Name())}
 	if m, _ := oldvault.Finished(s.Home, s.Vault()); m.Carried != nil {
+		found.Carried = *m.Carried
 		found.Spare = m.IsSpare(s.Home, oldvault.Entries(s.Replica))
 		mayDelete := s.Voters().Accept() && !m.Carried.NoRoom
 		found.Needed = !found.Spare && !mayDelete
@@ -74,7 +77,7 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 func (f Facts) endingText() string {
 	if f.Moves.Needed {
 		return "keep the old kit and this vault" + prose.Mark(!f.Store.Alone, ", and let no operator evict it") + ", because it may have data that the new one lacks; " +
-			"holdfast vault move --late carries that, and holdfast offsite add DIR --vault " + f.Name + " copies it"
+			"holdfast vault move --late carries that" + f.Moves.Carried.LateExcept() + "; holdfast offsite add DIR --vault " + f.Name + " copies all of it"
 	}
 	folder := shell.Quote(f.Moves.Folder)
 	var leaving []string

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/offsite/destination"
@@ -20,6 +21,13 @@ type Carried struct {
 	Proven  bool      `json:"proven"`          // the old vault has no data that the move could not see
 	Whole   bool      `json:"whole"`           // all of its data was read back from the new vault
 	NoRoom  bool      `json:"no_room"`         // some has stayed behind for lack of room
+
+	LacksStates bool `json:"lacks_states,omitempty"` // held states of buckets have stayed behind
+}
+
+// LateExcept ends a sentence which says that vault move --late carries what has stayed behind.
+func (c Carried) LateExcept() string {
+	return prose.Mark(c.LacksStates, ", except the held states of buckets")
 }
 
 // Entries returns how many entries the devices of a vault have made, as of the last Sync.

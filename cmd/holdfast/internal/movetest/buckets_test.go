@@ -14,7 +14,7 @@ import (
 func TestBucketsThatDoNotFitStayOnlyIfAccepted(t *testing.T) {
 	play(t, 1, "70MB", func(s *story) {
 		past, present := s.fillBucket(5_000_000, 12_000_000)
-		s.expect(s.owner, 15, words(move+" --switch-anyway"), "state of the buckets  held until", "the whole bucket photos", "!"+eviction)
+		s.expect(s.owner, 15, words(move+" --switch-anyway"), "state of the buckets  held until", "the whole bucket photos", "only before the switch", "!"+eviction)
 		s.wantObject("present", present)
 
 		s.expect(s.owner, 0, words(move+" --leave-history"), "the buckets, which had no room", keepOld, "!"+eviction)
@@ -23,9 +23,9 @@ func TestBucketsThatDoNotFitStayOnlyIfAccepted(t *testing.T) {
 		s.wantObject("past", past, "--vault", "shop-old", "--at", s.heldAt)
 
 		s.offerMore()
-		s.expect(s.owner, 0, words("vault move --late"), "!"+eviction)
+		s.expect(s.owner, 0, words("vault move --late"), "except the held states", "!"+eviction)
 		s.wantObject("present", present)
-		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction)
+		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "except the held states", "!"+eviction)
 	})
 }
 
@@ -69,17 +69,9 @@ func (s *story) fillBucket(pastSize, presentSize int) (past, present []byte) {
 	return past, present
 }
 
-// awaitNextMonth turns the nodes off meanwhile, since idle ones cost CPU time.
 func (s *story) awaitNextMonth() {
-	for _, shop := range s.shops {
-		shop.PowerOff()
-	}
 	now := time.Now().UTC()
-	time.Sleep(time.Until(time.Date(now.Year(), now.Month()+1, 1, 1, 0, 0, 0, time.UTC)))
-	for _, shop := range s.shops {
-		shop.PowerOn()
-	}
-	time.Sleep(2 * time.Minute)
+	s.rest(time.Until(time.Date(now.Year(), now.Month()+1, 1, 1, 0, 0, 0, time.UTC)))
 }
 
 // offerMore enlarges the main volumes, because only those take the logs of buckets.

@@ -86,6 +86,18 @@ func (s *story) night(size int) streettest.Result {
 	return s.owner.Run("run")
 }
 
+// rest turns the nodes off meanwhile, since idle ones cost CPU time.
+func (s *story) rest(d time.Duration) {
+	for _, shop := range s.shops {
+		shop.PowerOff()
+	}
+	time.Sleep(d)
+	for _, shop := range s.shops {
+		shop.PowerOn()
+	}
+	time.Sleep(2 * time.Minute)
+}
+
 func (s *story) loseTwo() {
 	s.shops[0].PowerOff()
 	s.shops[1].PowerOff()

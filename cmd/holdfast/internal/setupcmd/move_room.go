@@ -125,6 +125,9 @@ func (m *mover) settleShortage(ctx context.Context, s move.Shortage) error {
 	for _, line := range shortageLines(s) {
 		m.line("  %s", line)
 	}
+	if len(s.States) > 0 {
+		m.say("The states of the buckets can be carried only before the switch.")
+	}
 	if m.leaveHistory {
 		return nil
 	}
@@ -199,7 +202,8 @@ func (m *mover) endOfOld(r move.Result) []todoJSON {
 		return []todoJSON{{"end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:", []string{check}}}
 	case isShort:
 		return []todoJSON{{"keep_old_vault", keep + ": only it has the history. " +
-			"The first command carries that once there is room, and the second copies it to another disk. Then the third says how to free its space:",
+			"Once there is room, the first command carries that" + c.LateExcept() + ". The second copies all of it to another disk. " +
+			"Then the third says how to free its space:",
 			[]string{"holdfast vault move --late --vault " + m.name, "holdfast offsite add DIR --vault " + m.move.OldName, check}}}
 	case !isSpare:
 		return []todoJSON{{"keep_old_vault", keep + ": it may have data that the new one lacks.", []string{}}}

@@ -66,7 +66,7 @@ func (p *pass) noteCarried(ctx context.Context) {
 	wasShort := p.Stage == Moved && p.lacksState(old) && hadNoRoom
 	p.Carried = &oldvault.Carried{
 		Entries: oldvault.Entries(p.from.Replica), Newest: p.from.newestCommit(ctx), Proven: len(p.result.Doubts) == 0,
-		Whole: p.short == nil && p.hasAll(p.result, old), NoRoom: p.short != nil || wasShort,
+		Whole: p.short == nil && p.hasAll(p.result, old), NoRoom: p.short != nil || wasShort, LacksStates: p.lacksState(old),
 	}
 }
 
