@@ -67,6 +67,19 @@ func TestFit(t *testing.T) {
 	}
 }
 
+func TestOnlyASegmentThatASnapshotKeepsIsDeferred(t *testing.T) {
+	const repacked, waiting, erased, unknown = 0, 1, 2, 3
+	u := &usage{byID: map[ident.CID]*segment{}}
+	for _, number := range []int{repacked, waiting, erased} {
+		u.byID[cid(number)] = &segment{CID: cid(number), Number: int64(number)}
+	}
+	steps := []*Step{{refs: ledger.Set{}.With(u.lane, ident.CID{}, ledger.NewSpans(repacked, waiting))}}
+	retired := map[ident.CID]bool{cid(repacked): true, cid(waiting): true, cid(erased): true, cid(unknown): true}
+	if got := u.deferred(steps, ledger.NewSpans(repacked), retired); len(got) != 1 || !got[cid(waiting)] {
+		t.Errorf("these may be used again: %v", got)
+	}
+}
+
 func TestOnlyAnEqualSnapshotThatStaysReplaces(t *testing.T) {
 	vetoed, foreign := cid(8), cid(9)
 	for name, c := range map[string]struct {

@@ -30,7 +30,7 @@ func (p *Plan) fitRoom(ctx context.Context, s *vault.Session, steps []*Step) {
 	if !known {
 		return
 	}
-	u, whole, retired := p.own, p.Gain, s.Retired()
+	u, whole := p.own, p.Gain
 	part := u.fit(steps, p.chosen, room)
 	if part.Holds(p.chosen) {
 		return
@@ -40,12 +40,17 @@ func (p *Plan) fitRoom(ctx context.Context, s *vault.Session, steps []*Step) {
 	}
 	p.chosen, p.Gain = part, u.gain(steps, part)
 	p.Later = Later{Segments: whole.Segments - p.Segments, Freed: max(whole.Freed()-p.Freed(), 0)}
+	p.deferred = u.deferred(steps, part, s.Retired())
+}
+
+// deferred returns those of the retired segments that the replacements may go on using, since they wait for a later part.
+func (u *usage) deferred(steps []*Step, part ledger.Spans, retired map[ident.CID]bool) map[ident.CID]bool {
 	kept := u.keptBy(with(steps, movable))
 	maps.DeleteFunc(retired, func(id ident.CID, _ bool) bool {
 		seg := u.byID[id] // one that no snapshot keeps may have what rewrite has erased, and must not be used again
 		return seg == nil || part.Contains(seg.Number) || !kept.Contains(seg.Number)
 	})
-	p.deferred = retired
+	return retired
 }
 
 // fit returns those of the chosen segments that a room takes, in bytes before redundancy.
