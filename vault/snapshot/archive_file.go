@@ -292,6 +292,7 @@ func (r *archiving) describeOpened(j *fileJob, info fs.FileInfo) {
 	}
 	var id identity
 	j.node, id, _ = r.owners.meta(string(j.node.Name), info)
+	j.node.Mode = j.slot.given.storedMode(j.node.Mode)
 	j.node.Link, j.node.Mapped, j.slot.number = link, mapped, loggedNumberOf(id, &j.node)
 	if numbered {
 		j.node.Inode = int64(id.ino)

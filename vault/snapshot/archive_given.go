@@ -75,7 +75,7 @@ func (r *archiving) ancestor(s *sources) Node {
 		n, _, _ := r.owners.meta(s.name, info)
 		path := s.path
 		if real, err := r.systems.resolve(path); err == nil {
-			r.noteFollowed(path, real)
+			r.noteFollowed(s, real)
 			path = real // the ACL belongs with the mode
 		}
 		n.Xattrs, _ = r.systems.folder(filepath.Dir(path)).xattrsOf(filepath.Base(path))

@@ -39,7 +39,7 @@ func (r *archiving) visitNamed(ctx context.Context, v visit, info fs.FileInfo) {
 				r.refuse(ctx, v, info, err)
 				return
 			}
-			r.noteFollowed(v.src.path, real)
+			r.noteFollowed(v.src, real)
 			v.in, v.name = r.systems.folder(filepath.Dir(real)), filepath.Base(real)
 		}
 		info = now

@@ -1,9 +1,13 @@
 package snapshot
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/stall"
 )
 
 // Private returns Snapshot.Private for the last call of Paths. It may be called while that works.
@@ -14,17 +18,51 @@ func (a *Archiver) Private() bool {
 
 // noteFollowed looks at the folders above a target that is stored under a link's name. The tree
 // lacks their permissions, unless they are above the link too.
-func (r *archiving) noteFollowed(link, target string) {
-	if link == target || r.private.Load() {
+//
+// For example, the user deploy replaces his backed-up folder with a link to /root/mail, which only the mode of /root
+// protects. If the copy kept its mode 755, a restore would hand it to him.
+//
+// SPEC: If another user's link leads root into such a folder, and not to what that user owns, the named path is stored without
+// the permissions of group and others.
+func (r *archiving) noteFollowed(s *sources, target string) {
+	if s.path == target || !r.isBehindClosedFolder(s.path, target) {
 		return
 	}
+	r.private.Store(true)
+	if os.Geteuid() == 0 {
+		s.closed.Store(!r.mayHandOver(s.path, target))
+	}
+}
+
+func (r *archiving) isBehindClosedFolder(link, target string) bool {
 	const sep = string(filepath.Separator)
 	beside, _ := r.systems.resolve(filepath.Dir(link)) // without it, every folder counts
 	for at := filepath.Dir(target); at != filepath.Dir(at) && !strings.HasPrefix(beside+sep, at+sep); at = filepath.Dir(at) {
 		if !r.admitsAll(at) {
-			r.private.Store(true)
+			return true
 		}
 	}
+	return false
+}
+
+// mayHandOver reports whether the links of a path lead to a target under the rule of package linkguard.
+func (r *archiving) mayHandOver(path, target string) bool {
+	return stall.Ask(r.systems.folder(filepath.Dir(target)).mount(), func() bool {
+		judged, err := linkguard.EvalSymlinks(path)
+		return err == nil && judged == target
+	})
+}
+
+// storedMode returns the mode with which a path is stored. S may be nil.
+func (s *sources) storedMode(mode int64) int64 {
+	if s == nil || !s.given {
+		return mode
+	}
+	isInClosed := s.up != nil && s.up.closed.Load()
+	if s.closed.Load() || isInClosed {
+		return mode &^ 0o077
+	}
+	return mode
 }
 
 // admitsAll reports whether every user may pass through a folder. In doubt it is false.

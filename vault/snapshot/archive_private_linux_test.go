@@ -3,6 +3,7 @@ package snapshot
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -24,6 +25,32 @@ func TestLinkIntoAPrivateFolderIsRecorded(t *testing.T) {
 		var a Archiver
 		if _, _, _, err := a.Paths(t.Context(), []string{given}); err != nil || a.Private() != want {
 			t.Errorf("%s: private is %v, %v", given, a.Private(), err)
+		}
+	}
+}
+
+func TestAUsersLinkDoesNotOpenAPrivateFolderToHim(t *testing.T) {
+	needRoot(t)
+	dir := t.TempDir()
+	for _, folder := range []string{"closed/roots", "closed/his", "open/roots"} {
+		putFile(t, filepath.Join(dir, folder, "f"), "x")
+		must(t, errors.Join(os.Chmod(filepath.Join(dir, folder), 0o755), os.Chmod(filepath.Join(dir, folder, "f"), 0o644)))
+	}
+	must(t, errors.Join(os.Chmod(dir+"/closed", 0o700), os.Chmod(dir+"/open", 0o755), os.Chown(dir+"/closed/his", deployUser, deployUser)))
+	for name, to := range map[string]string{"planted": "closed/roots", "planted-file": "closed/roots/f", "own": "closed/his", "public": "open/roots"} {
+		plantLink(t, to, filepath.Join(dir, name))
+	}
+	must(t, errors.Join(os.Symlink("closed/roots", dir+"/by-root"), os.Symlink("planted", dir+"/chained")))
+	for given, want := range map[string]os.FileMode{
+		"planted": 0o700, "planted/f": 0o600, "planted-file": 0o600, "chained": 0o700, "own": 0o755, "public": 0o755, "by-root": 0o755,
+	} {
+		m, path, target := newMemStore(), filepath.Join(dir, given), t.TempDir()
+		root, _ := archive(t, m, ArchiveOptions{}, path)
+		restore(t, m, root, "/", RestoreOptions{Target: target})
+		info, err := os.Stat(filepath.Join(target, path))
+		must(t, err)
+		if info.Mode().Perm() != want {
+			t.Errorf("%s comes back with the mode %o, want %o", given, info.Mode().Perm(), want)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 		return
 	}
 	if v.named() {
-		v.dev = id
+		v.dev, n.Mode = id, v.src.storedMode(n.Mode)
 	} else if r.leavesOut(&v, &n, id) {
 		r.leaveOut(&v, n.Type)
 		if n.Type == Dir {

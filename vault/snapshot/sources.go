@@ -21,6 +21,7 @@ type sources struct {
 	children map[string]*sources
 	files    atomic.Int64 // stored at it or below
 	sized    atomic.Int64 // of these, how many are not empty
+	closed   atomic.Bool  // another user's link leads it into a folder that is not open to all
 
 	redirected bool // path is not in the folder of up
 }
