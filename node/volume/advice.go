@@ -98,7 +98,7 @@ func AdviceOn(why error) string {
 	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
 		return "raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself"
 	case errors.Is(why, linkguard.ErrForeignLink):
-		return "check where the link leads; if you trust that, give the link itself to root with chown -h root LINK"
+		return linkguard.Advice
 	}
 	switch kindOf(why) {
 	case health.Still:

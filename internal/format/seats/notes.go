@@ -37,8 +37,9 @@ type Cause string
 
 // The causes that have a remedy of their own.
 const (
-	NoAccess Cause = "denied"
-	NoRoom   Cause = "full"
+	NoAccess  Cause = "denied"
+	NoRoom    Cause = "full"
+	UsersLink Cause = "link"
 )
 
 func causeFile(home string, s Seat) string { return FailureFile(home, s) + "-cause" }
@@ -55,6 +56,8 @@ func NoteFailure(home string, s Seat, failure error) error {
 	switch {
 	case failure == nil:
 		return errors.Join(linkguard.RemoveAll(FailureFile(home, s)), linkguard.RemoveAll(causeFile(home, s)))
+	case errors.Is(failure, linkguard.ErrForeignLink):
+		cause = UsersLink
 	case linkguard.IsDenied(failure):
 		cause = NoAccess
 	case diskspace.IsFull(failure):

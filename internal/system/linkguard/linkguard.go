@@ -12,6 +12,9 @@ import (
 // link is, so no caller takes it for damage.
 var ErrForeignLink error = refusal("root follows another user's link only to what that user owns")
 
+// Advice says what to do about an ErrForeignLink.
+const Advice = "check where the link leads; if you trust that, give the link itself to root with chown -h root LINK"
+
 // IsDenied reports whether an error is a lack of permissions, and not a refused link. Advice to change an owner
 // suits only the former: for a link, it would have root give the link's target away.
 func IsDenied(err error) bool {

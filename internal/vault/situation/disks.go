@@ -6,6 +6,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/linkguard"
 )
 
 // This file holds the remedies for a store whose folders do not work.
@@ -44,6 +45,9 @@ func (s Store) forFault(f Folder) remedy.Plan {
 	case Failing:
 		if f.IsFull {
 			return freeDisk(f.Path)
+		}
+		if f.hasUsersLink {
+			return only(MendDisk, linkguard.Advice, nil, f.Path)
 		}
 		last := s.ifDead("if the disk is broken")
 		if last.Kind == ReadDisks {

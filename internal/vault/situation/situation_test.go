@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/vault/holdings"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/settings"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/status"
@@ -60,6 +61,7 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		{func(_ string, l seats.Layout) error { return os.Remove(l.NodeDir(l.Seats[1])) }, "lost its files", "store replace"},
 		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", "store stop --remove-service"},
 		{fails(syscall.EACCES), "no permission", "the user who made the store"},
+		{fails(linkguard.ErrForeignLink), "another user's link", "chown -h root"},
 		{fails(syscall.EROFS), "read-only file system", "correct that"},
 		{fails(syscall.ENOSPC), "is full", "free space there"},
 		{fails(errors.New("the file 'permission denied' is damaged")), "is damaged", "correct that"},

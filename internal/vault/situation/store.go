@@ -43,6 +43,7 @@ type Folder struct {
 	FoundAt []string // where a Missing one is mounted now; several are copies of each other
 
 	homes, emptied []string // the Seats that have their own folders there, and those of them whose files are gone
+	hasUsersLink   bool     // the error behind Failing is a link that root does not follow
 	isExhausted    bool     // Free is below workingRoom
 }
 
@@ -155,7 +156,8 @@ func (f *Folder) addFailure(why string, cause seats.Cause) {
 	case cause == seats.NoAccess:
 		f.Fault = Denied
 	default:
-		f.Fault, f.Why, f.IsFull = Failing, why, cause == seats.NoRoom
+		f.Fault, f.Why = Failing, why
+		f.IsFull, f.hasUsersLink = cause == seats.NoRoom, cause == seats.UsersLink
 	}
 }
 

@@ -54,6 +54,9 @@ func (f Folder) failure() string {
 	if f.IsFull {
 		return diskIsFull(f.Path)
 	}
+	if f.hasUsersLink {
+		return "the path " + f.Path + " has another user's link, which root does not follow"
+	}
 	return f.Path + " cannot be used: " + prose.Cut(prose.OneLine(f.Why), 200)
 }
 
