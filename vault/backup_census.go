@@ -247,6 +247,9 @@ func (n *census) enter(p *censusPart, v loss.Verdict) []snapshot.Loss {
 	if l.Change = v.Sudden.Change; n.ownSnapshot(v.Sudden.Since.Snapshot).Link.CID.Defined() {
 		l.Before = v.Sudden.Since.Snapshot
 	}
+	if n.note.Stream {
+		l.Change = l.Change.OfOneItem()
+	}
 	return []snapshot.Loss{l}
 }
 

@@ -50,6 +50,16 @@ func (c Change) Kind() Kind {
 	return Replaced
 }
 
+// OfOneItem returns the change of a stream. A look counts that both by its name and as a whole.
+func (c Change) OfOneItem() Change {
+	times := max(c.Before.Items, 1)
+	c.Gone, c.GoneBytes = min(c.Gone, 1), c.GoneBytes/times
+	for _, t := range []*Tally{&c.Before, &c.After} {
+		*t = Tally{Items: min(t.Items, 1), Bytes: t.Bytes / max(t.Items, 1)}
+	}
+	return c
+}
+
 // Size returns the bytes that were lost. Earlier releases did not record them.
 func (c Change) Size() int64 { return cmp.Or(c.GoneBytes, c.Before.Bytes) }
 
