@@ -3,10 +3,10 @@
 package scenario
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -69,43 +69,35 @@ func TestLineIsCut(t *testing.T) {
 	t.Parallel()
 	w, data, line, _ := shop(t)
 	line.Shape(testnet.Line{Rate: 1 << 20, Delay: 15 * time.Millisecond})
-	r, said := w.runWithCut(t, line, 12*time.Second, "backup", data)
-	if !r.Complete || said == "" {
-		t.Errorf("%v; it has said that it waits: %q; %v", r, said, r.Durability)
+	r := w.runWithCut(t, line, "backup", data)
+	if !r.Complete {
+		t.Errorf("%v; %v", r, r.Durability)
 	}
 	target := t.TempDir()
-	w.runWithCut(t, line, 3*time.Second, "restore", r.Snapshot, "--target", target)
+	w.runWithCut(t, line, "restore", r.Snapshot, "--target", target)
 	wantBack(t, data, target)
 }
 
-// runWithCut runs a command, and cuts the line for a time as soon as it says how far it is. It returns
-// also why the command said that it waits.
-func (w *World) runWithCut(t *testing.T, line *testnet.Outside, away time.Duration, args ...string) (r Report, waiting string) {
+// runWithCut runs a command, and cuts the line as soon as it says how far it is. The line returns when the command
+// says that it waits.
+func (w *World) runWithCut(t *testing.T, line *testnet.Outside, args ...string) Report {
 	t.Helper()
-	var once sync.Once
-	began := make(chan struct{})
-	begin := func() { once.Do(func() { close(began) }) }
+	const patience = 2 * time.Minute
+	var hasWaited atomic.Bool
+	cut, mend := sync.OnceFunc(line.Cut), sync.OnceFunc(line.Mend)
+	defer time.AfterFunc(patience, mend).Stop()
 	run, err := w.Machine.Start(t.Context(), Call{Args: args, Status: func(s Status) {
-		begin()
-		waiting = cmp.Or(s.Waiting, waiting)
+		cut()
+		if s.Waiting != "" {
+			hasWaited.Store(true)
+			mend()
+		}
 	}})
 	must(t, err)
-	var mended sync.WaitGroup
-	mended.Go(func() {
-		<-began
-		line.Cut()
-		defer line.Mend()
-		select {
-		case <-time.After(away):
-		case <-t.Context().Done():
-		}
-	})
-	r, err = run.Wait()
-	begin() // if it has said nothing
-	mended.Wait()
+	r, err := run.Wait()
 	wantCode(t, r, err, 0)
-	if r.Took < away {
-		t.Errorf("the line was not cut while holdfast %s was running: %v", args[0], r)
+	if !hasWaited.Load() {
+		t.Errorf("holdfast %s has not said that it waits: %v", args[0], r)
 	}
-	return r, waiting
+	return r
 }
