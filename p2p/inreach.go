@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,7 +24,8 @@ func (h *Host) Written() int64 { return h.traffic.Written() }
 func (h *Host) Received() int64 { return h.traffic.Received() }
 
 // InReach reports whether anything comes from any node: from those that are asked now, or
-// from others meanwhile. It takes a few seconds at most, and no time where a node answers.
+// from others meanwhile. A single node on this machine does not count, once another machine has answered.
+// It takes a few seconds at most, and no time where a node answers.
 // Connections on which nothing has come for long are closed, so that the next question goes
 // over new ones: an old one may wait for minutes before it tries again.
 func (h *Host) InReach(ctx context.Context) bool {
@@ -42,15 +44,15 @@ func (h *Host) InReach(ctx context.Context) bool {
 	}
 }
 
-// Silent returns how long nothing has come from any node.
+// Silent returns how long nothing has come from any node that counts for InReach.
 func (h *Host) Silent() time.Duration { return h.traffic.Silent() }
 
 func (h *Host) anyAnswers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, h.timing.reach+h.timing.hello)
 	defer cancel()
-	whom := h.drawn()
+	whom := slices.DeleteFunc(h.drawn(), h.traffic.IsLoneNode)
 	whom = whom[:min(len(whom), askedForLife)]
-	before := h.Received()
+	before := h.traffic.SignsOfLine()
 	if h.traffic.Silent() > h.timing.stale {
 		h.hangUp(whom)
 	}
@@ -61,7 +63,7 @@ func (h *Host) anyAnswers(ctx context.Context) bool {
 	for _, p := range whom {
 		group.Go(func() {
 			_, err := h.greet(ctx, p, time.Nanosecond)
-			answered <- err == nil
+			answered <- err == nil && !h.traffic.IsLoneNode(p) // it may have been met only now
 		})
 	}
 	tick := time.NewTicker(h.timing.hello / 20)
@@ -73,10 +75,10 @@ func (h *Host) anyAnswers(ctx context.Context) bool {
 			alive = ok
 			left--
 		case <-tick.C:
-			alive = h.Received() > before
+			alive = h.traffic.SignsOfLine() > before
 		}
 	}
-	return alive || h.Received() > before
+	return alive || h.traffic.SignsOfLine() > before
 }
 
 // hangUp closes the connections to nodes.

@@ -41,7 +41,7 @@ func (t *tlsChannel) open(ctx context.Context, c net.Conn, p peer.ID, shake func
 	if !relayed {
 		metered = t.traffic.meter(c)
 	}
-	metered.life = t.traffic.lifeOf(p)
+	metered.life, metered.line = t.traffic.lifeOf(p), &t.traffic.line
 	below := &batched{Conn: metered}
 	s, err := shake(ctx, below, p)
 	if err != nil {
@@ -51,6 +51,7 @@ func (t *tlsChannel) open(ctx context.Context, c net.Conn, p peer.ID, shake func
 	if p == "" { // no other goroutine has the connection yet
 		metered.life = t.traffic.lifeOf(s.RemotePeer())
 	}
+	t.traffic.line.meet(s.RemotePeer(), metered.near)
 	if relayed {
 		t.traffic.addCircuit(s.RemotePublicKey(), metered)
 	}

@@ -23,7 +23,7 @@ type Traffic struct {
 	sent     atomic.Int64
 	written  atomic.Int64 // sent, and what may still be in this machine's buffers
 	received atomic.Int64
-	heard    atomic.Int64 // when bytes came last, in ms of the wall clock: a machine that sleeps hears nothing
+	line     lineSigns
 	begun    time.Time
 	up, down *rate.Limiter // nil: no limit
 
@@ -58,7 +58,7 @@ func NewTraffic(up, down int64) *Traffic {
 		return rate.NewLimiter(rate.Limit(bytes), Piece)
 	}
 	t := &Traffic{begun: time.Now(), up: limiter(up), down: limiter(down), conns: map[ends]*Metered{}, circuits: map[crypto.PubKey]*Metered{}}
-	t.heard.Store(t.begun.UnixMilli())
+	t.line.heard.Store(t.begun.UnixMilli())
 	return t
 }
 
@@ -82,11 +82,6 @@ func (t *Traffic) Over(c network.Conn) *Metered {
 	return t.conns[ends{local.String(), remote.String()}]
 }
 
-func (t *Traffic) hear(n int) {
-	t.received.Add(int64(n))
-	t.heard.Store(time.Now().UnixMilli())
-}
-
 // Sent returns how many bytes must have left this machine.
 func (t *Traffic) Sent() int64 { return t.sent.Load() }
 
@@ -95,9 +90,6 @@ func (t *Traffic) Written() int64 { return t.written.Load() }
 
 // Received returns how many bytes have come.
 func (t *Traffic) Received() int64 { return t.received.Load() }
-
-// Silent returns how long nothing has come from any node.
-func (t *Traffic) Silent() time.Duration { return since(&t.heard) }
 
 func since(ms *atomic.Int64) time.Duration { return max(0, time.Since(time.UnixMilli(ms.Load()))) }
 
@@ -110,7 +102,7 @@ func (t *Traffic) Open() int {
 
 // meter puts the counting around a connection.
 func (t *Traffic) meter(c net.Conn) *Metered {
-	m := &Metered{Conn: c, traffic: t}
+	m := &Metered{Conn: c, traffic: t, line: &t.line, near: isNear(c)}
 	m.open, m.shut = context.WithCancel(context.Background())
 	m.ends = ends{c.LocalAddr().String(), c.RemoteAddr().String()}
 	t.mu.Lock()
@@ -121,7 +113,7 @@ func (t *Traffic) meter(c net.Conn) *Metered {
 
 // MeterSocket counts and limits a local socket. Its bytes also show that its stream's connection is alive.
 func (t *Traffic) MeterSocket(socket net.Conn, c network.Conn) *Metered {
-	m := &Metered{Conn: socket, traffic: t, life: t.lifeOf(c.RemotePeer()), parent: t.Over(c)}
+	m := &Metered{Conn: socket, traffic: t, line: &t.line, near: true, life: t.lifeOf(c.RemotePeer()), parent: t.Over(c)}
 	m.open, m.shut = context.WithCancel(context.Background())
 	return m
 }
@@ -131,6 +123,8 @@ func (t *Traffic) MeterSocket(socket net.Conn, c network.Conn) *Metered {
 type Metered struct {
 	net.Conn
 	traffic *Traffic
+	line    *lineSigns // of the host, also for a circuit
+	near    bool       // it stays on this machine
 	ends    ends
 	parent  *Metered        // the connection of a local socket; may be nil
 	life    *life           // of the peer; may be nil
@@ -142,7 +136,7 @@ type Metered struct {
 	bulk  atomic.Int64 // the same for a write of at least bulkWrite bytes
 	wrote atomic.Int64 // all bytes that the system has taken
 	moved atomic.Int64 // these, and those that it has brought
-	heard atomic.Int64 // when it has brought bytes last, as traffic.heard
+	heard atomic.Int64 // when it has brought bytes last, as lineSigns.heard
 
 	backlog backlog
 
@@ -184,11 +178,12 @@ func (m *Metered) Read(p []byte) (int, error) {
 	}
 	n, err := m.Conn.Read(p)
 	if n > 0 {
-		whole := cmp.Or(m.parent, m)
+		whole, now := cmp.Or(m.parent, m), time.Now().UnixMilli()
 		whole.moved.Add(int64(n))
-		m.traffic.hear(n)
+		m.traffic.received.Add(int64(n))
+		m.line.hear(n, m.near, now)
 		m.life.hear()
-		whole.heard.Store(m.traffic.heard.Load())
+		whole.heard.Store(now)
 		if limiter != nil && limiter.WaitN(m.open, n) != nil {
 			return n, net.ErrClosed
 		}
