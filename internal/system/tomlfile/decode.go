@@ -34,7 +34,7 @@ func Decode(text string, into any) (toml.MetaData, error) {
 	}
 	var tree map[string]any
 	if _, err := toml.Decode(text, &tree); err != nil {
-		return toml.MetaData{}, withAdvice(err, text)
+		return toml.MetaData{}, withAdvice(withRightLine(err, text), text)
 	}
 	if err := checkKeys("", tree); err != nil {
 		return toml.MetaData{}, err
@@ -52,6 +52,19 @@ func DecodeKnown(text string, into any) error {
 		return fmt.Errorf("unknown key %q", unknown[0].String())
 	}
 	return nil
+}
+
+// withRightLine corrects the decoder, which blames the next line if a line ends too early.
+func withRightLine(err error, text string) error {
+	var syntax toml.ParseError
+	if !errors.As(err, &syntax) {
+		return err
+	}
+	at := min(max(syntax.Position.Start+syntax.Position.Len-1, 0), len(text))
+	if strings.HasPrefix(text[at:], "\n") && lineAt(text, at) == syntax.Position.Line-1 {
+		syntax.Position.Line--
+	}
+	return syntax
 }
 
 // withAdvice explains a syntax error that a backslash has caused: an unknown escape, or an escaped closing quote.
