@@ -10,6 +10,8 @@ func actions() []action {
 		{Name: "offsite", Tab: "overview", Form: offsiteForm, Do: addOffsite},
 		{Name: "heal", Tab: "overview", Do: healFromCopy},
 		{Name: "offsite-run", Tab: "overview", Do: updateOffsite},
+		{Name: "offsite-verify", Tab: "overview", Do: verifyOffsite("--verify")},
+		{Name: "offsite-read", Tab: "overview", Do: verifyOffsite("--read-all")},
 		{Name: "keep-copy", Template: "friend", Form: friendForm, Preview: previewFriendsCopy, Do: keepFriendsCopy},
 		{Name: "keep-line", Template: "friend", Form: newLineForm, Do: makeNewLine},
 		{Name: "create", Form: createForm, Do: createNetwork},

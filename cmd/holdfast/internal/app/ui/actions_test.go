@@ -98,6 +98,8 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 		{v + "offsite?", "address=--yes&access-key=id&secret-key=secret&sure=yes", "", "copy is complete", "offsite add --yes --key-file=- -- --yes"},
 		{v + "heal?", "", "", "has put back", "offsite run"},
 		{v + "offsite-run?", "", "", "is up to date", "offsite run"},
+		{v + "offsite-verify?copy=c0&", "", "", "has found no fault", "offsite run --verify -- c0"},
+		{v + "offsite-read?copy=c0&", "", "", "has found no fault", "offsite run --read-all -- c0"},
 		{v + "revoke?", "device=key2", "will never again", "till</bdi> is locked out", "vault device revoke --phrase-file=- -- key2"},
 		{v + "renew?", "", "This ends an open request", "in force", "vault change --renew --phrase-file=-"},
 		{v + "finish?request=ea8ef63200&", "", "", "in force", "vault change --phrase-file=- -- ea8ef63200"},

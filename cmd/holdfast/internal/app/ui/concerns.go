@@ -42,6 +42,10 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 			notes = append(notes, rows...)
 		}
 	}
+	if _, unread := s.loadJobs(); unread != nil {
+		afterCritical := len(slices.DeleteFunc(slices.Clone(alarms), func(c concern) bool { return c.Tone != bad }))
+		alarms = slices.Insert(alarms, afterCritical, concern{watch, s.sayJobsUnread(unread), say("jobs_unread_next"), v.url + "/jobs", nil})
+	}
 	return alarms, append(copyRows(f), notes...)
 }
 

@@ -3,13 +3,20 @@
 package ui
 
 import (
+	"fmt"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/snapshot"
 	"holdfast/vault/status"
 )
 
@@ -38,7 +45,7 @@ func TestTheOverviewBacksUpAndRestores(t *testing.T) {
 	blind := healthy()
 	blind.facts.Rights = ledger.Append
 	m := newMachine(t, []string{"shop", "till"}, healthy(), blind).serve()
-	if body := m.until("vault/shop/", safeWords); strings.Contains(body, "Back up now") || !strings.Contains(body, `/vault/shop/snapshots">Restore<`) {
+	if body := m.until("vault/shop/", safeWords); strings.Contains(body, "Back up now") || !strings.Contains(body, `/vault/shop/snapshots">Restore<`) || !strings.Contains(body, "has no backup job") {
 		t.Errorf("without a job:\n%s", body)
 	}
 	if body := m.until("vault/till/", safeWords); strings.Contains(body, `id="restore"`) {
@@ -55,6 +62,43 @@ func TestTheOverviewBacksUpAndRestores(t *testing.T) {
 	}
 	if m.ask("POST", address, form); m.task(key) == nil {
 		t.Error("the button has started no job")
+	}
+}
+
+func TestAJobsFileWithAMistakeIsAnAlarm(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy()).serve()
+	m.write("holdfast.toml", "[jobs.nightly]\npaths = /srv/shop\n")
+	m.until("vault/shop/", safeWords)
+	body := m.until("vault/shop/", "because of a mistake in line")
+	for text, want := range map[string]bool{m.cfg.JobsFile: true, "line <bdi>2<": true, "hero good": false, "toml: line": false, "has no backup job": false} {
+		if strings.Contains(body, text) != want {
+			t.Errorf("it is %t that the overview has %q:\n%s", !want, text, body)
+		}
+	}
+	if plain, raw, _ := strings.Cut(m.until("vault/shop/jobs", "cannot be read"), "Technical details"); strings.Contains(plain, "toml: line") || !strings.Contains(raw, "toml: line 2") {
+		t.Error(plain, raw)
+	}
+}
+
+func TestAFailedRestoreNamesItsCause(t *testing.T) {
+	for cause, want := range map[error]string{
+		snapshot.ErrFull: "restore_full", syscall.ENOSPC: "restore_full", poll.ErrTooFewNodes: "error_network", object.ErrOutOfReach: "error_network",
+		fs.ErrPermission: "restore_refused", fs.ErrClosed: "exit_other",
+	} {
+		if got := restoreCause(situation.Store{}, fmt.Errorf("restore: %w", cause)).Key; got != want {
+			t.Errorf("%v: %s, not %s", cause, got, want)
+		}
+	}
+}
+
+func TestAnUnknownStateCallsNothingReadable(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy())
+	for verdict, rows := range map[status.Verdict]int{status.VerdictMissing: 0, status.VerdictNoBackups: 0, status.VerdictLost: 1} {
+		f := healthy().facts
+		f.Verdict = verdict
+		if got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Err: errDead}); len(got.Also) != rows {
+			t.Errorf("%s: %+v", verdict, got.Also)
+		}
 	}
 }
 
@@ -79,6 +123,9 @@ func TestErrorsOfLibrariesAreReworded(t *testing.T) {
 		`read tcp 127.0.0.1:5->127.0.0.1:4820: read: connection reset by peer`:                              "127.0.0.1:4820: the connection was cut",
 		"dial 1a2b: unreachable (failed to dial: all dials failed\n  * [/ip4/127.0.0.1/tcp/1] refused)":     "dial 1a2b: unreachable",
 		`back up: lstat /srv/shop: no such file or directory`:                                               "back up: /srv/shop: it does not exist",
+		`disk full: write /mnt/a: no space left on device`:                                                  "/mnt/a: the disk is full",
+		"too few answer\n  ben: i/o timeout":                                                                "too few answer; ben: no answer came in time",
+		`/h/holdfast.toml: toml: line 7 (last key "jobs"): expected '.' or ']'`:                             "/h/holdfast.toml has a mistake in line 7",
 		`ask: context deadline exceeded`:                                                                    "ask: no answer came in time",
 		`cannot read /srv/a: the file cannot be read: it is damaged`:                                        "cannot read /srv/a: the file cannot be read: it is damaged",
 	} {

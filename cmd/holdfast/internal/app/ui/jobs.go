@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"regexp"
 	"slices"
 	"time"
 
@@ -15,7 +16,8 @@ import (
 type jobsView struct {
 	Jobs   []jobView
 	File   string
-	Unread string // why the file cannot be read
+	Unread phrase // that the file cannot be read; zero if it can
+	Why    string // in the words of the parser
 }
 
 type jobView struct {
@@ -37,15 +39,34 @@ func (s *Server) recordedJobs(v *vaultState) []jobs.State {
 	})
 }
 
+// loadJobs reads the jobs file, which need not exist.
+func (s *Server) loadJobs() (jobs.Config, error) {
+	config, err := jobs.Load(s.cfg.JobsFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return config, nil
+	}
+	return config, err
+}
+
+// faultyLine finds a line's number in the text of an error, since jobs.Load keeps only the redacted text.
+var faultyLine = regexp.MustCompile(`: line (\d+)\b`)
+
+func (s *Server) sayJobsUnread(err error) phrase {
+	if found := faultyLine.FindStringSubmatch(err.Error()); found != nil {
+		return say("jobs_unread_line", "file", s.cfg.JobsFile, "line", found[1])
+	}
+	return say("jobs_unread", "file", s.cfg.JobsFile)
+}
+
 // jobsOf adds the jobs of the file that have not run yet.
 func (s *Server) jobsOf(v *vaultState) jobsView {
 	view := jobsView{File: s.cfg.JobsFile}
 	for _, j := range s.recordedJobs(v) {
 		view.Jobs = append(view.Jobs, s.jobViewOf(j))
 	}
-	config, err := jobs.Load(s.cfg.JobsFile)
-	if !errors.Is(err, fs.ErrNotExist) {
-		view.Unread = causeOf(err)
+	config, err := s.loadJobs()
+	if err != nil {
+		view.Unread, view.Why = s.sayJobsUnread(err), foreign(err.Error())
 	}
 	for _, j := range config.Jobs {
 		i := slices.IndexFunc(view.Jobs, func(known jobView) bool { return known.Name == j.Name })

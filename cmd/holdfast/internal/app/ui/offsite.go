@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/vault/offsite/remote"
 )
 
-// copyRows say what each off-site copy survives.
+// copyRows say what each off-site copy survives. Only one that has everything is green.
 func copyRows(f overview.Facts) (rows []concern) {
 	for _, c := range f.Copies {
 		row := concern{Tone: still, Next: say("offsite_unlocked")}
@@ -22,6 +22,9 @@ func copyRows(f overview.Facts) (rows []concern) {
 		switch c.Cover() {
 		case holdings.Survives:
 			row.Tone, row.Text = good, say("offsite_survives", "address", c.Place(), "time", c.AsOf)
+			if c.Behind {
+				row.Tone, row.Text = partly, say("offsite_behind", "address", c.Place(), "time", c.AsOf)
+			}
 		case holdings.Nearby:
 			row.Text, row.Next = say("offsite_nearby", "address", c.Place(), "time", c.AsOf), say("offsite_nearby_next")
 		case holdings.NeedsKit:
@@ -56,6 +59,14 @@ func offsiteRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 		row.Text = say("offsite_alarm_stale", "address", address)
 	default:
 		return nil
+	}
+	switch plan := c.Plan(); { // a plain update ends none of these alarms
+	case plan.Has(health.ReadWholeCopy):
+		row.Next, row.Buttons = say("offsite_verify_next"), []link{v.button("offsite-read", "copy", c.Key)}
+	case plan.Has(health.VerifyCopy), c.Kind == health.OffsiteHarmed: // recalled facts have no plan
+		row.Next, row.Buttons = say("offsite_verify_next"), []link{v.button("offsite-verify", "copy", c.Key)}
+	case c.Kind == health.OffsiteFailing && f.Copies[i].Harmed:
+		row.Text, row.Next, row.Buttons = say("offsite_alarm_gone", "address", address), say("as_is", "text", wholeText(c.Next)), nil
 	}
 	return []concern{row}
 }
@@ -116,6 +127,20 @@ func updateOffsite(_ context.Context, o *order) (report, error) {
 		return o.failed(heard, err)
 	}
 	return succeed(say("offsite_updated"), phrase{})
+}
+
+// verifyOffsite names the copy, so that a disk that is away is a failure.
+func verifyOffsite(depthFlag string) func(context.Context, *order) (report, error) {
+	return func(_ context.Context, o *order) (report, error) {
+		heard, err := o.run("offsite", "run", depthFlag, "--", o.get("copy"))
+		switch {
+		case err == nil:
+			return succeed(say("offsite_verified"), phrase{})
+		case heard["offsite_run"] != nil && heard.exitName() == "E_ATTENTION":
+			return report{concern: concern{Tone: watch, Text: say("offsite_found_more"), Next: say("offsite_found_more_next")}}, nil
+		}
+		return o.failed(heard, err)
+	}
 }
 
 // healFromCopy is the same run as updateOffsite, for an owner who fears for his good copy.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/alarm/health"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )
@@ -48,6 +49,7 @@ type everyday struct {
 	Jobs      string // the URL of their page; empty if this machine has none
 	OnlyJob   string // that the button runs; with several, it leads to their page
 	IsRunning bool
+	NoJob     phrase // how to make one; zero if there is one, or if a concern says why there is none
 	Restore   string // empty if this machine may not read
 }
 
@@ -109,9 +111,12 @@ func (s *Server) everydayOf(v *vaultState, k knowledge) (e everyday) {
 		e.Restore = v.tabURL("snapshots")
 	}
 	// A job that has left the file cannot be run, and has no edits.
-	runnable := slices.DeleteFunc(s.jobsOf(v).Jobs, func(j jobView) bool { return j.Edits == nil && j.File == s.cfg.JobsFile })
+	all := s.jobsOf(v)
+	runnable := slices.DeleteFunc(all.Jobs, func(j jobView) bool { return j.Edits == nil && j.File == s.cfg.JobsFile })
 	if len(runnable) > 0 {
 		e.Jobs = v.tabURL("jobs")
+	} else if all.Unread.Key == "" && !health.Has(k.Concerns, health.NotResumed) {
+		e.NoJob = say("no_job_yet")
 	}
 	if len(runnable) == 1 {
 		e.OnlyJob, e.IsRunning = runnable[0].Name, runnable[0].Open

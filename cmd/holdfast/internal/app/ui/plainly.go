@@ -37,6 +37,9 @@ var rewordings = func() (all []rewording) {
 		{`\bpermission denied\b`, "this user has no access"},
 		{`\binput/output error\b`, "the disk reports a fault"},
 		{`\bno space left on device\b`, "the disk is full"},
+		{`\bdisk full: (.*the disk is full)`, "$1"},
+		{`: toml: line (\d+)\b.*`, " has a mistake in line $1"},
+		{`:?\n\s*(\S)`, "; $1"},
 		{`\bexit status (\d+)\b`, "the command has ended with code $1"},
 	} {
 		all = append(all, rewording{regexp.MustCompile(pair[0]), pair[1]})

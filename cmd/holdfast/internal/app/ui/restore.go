@@ -2,12 +2,17 @@ package ui
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"holdfast/cmd/holdfast/internal/app/overview"
+	"holdfast/internal/vault/denial"
+	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/vault/situation"
 	"holdfast/vault/snapshot"
@@ -82,19 +87,41 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 	return s.start(key, t, func(ctx context.Context) concern {
 		verdict, err := v.Restore(ctx, overview.Restoring{
 			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters,
-			Failed: func(path string, err error) { t.log(path + ": " + causeOf(err)) },
+			Failed: func(path string, err error) { t.log(foreign(path) + ": " + causeOf(err)) },
 		})
+		store := situation.OfProfile(s.cfg.Home, v.name)
 		if err != nil {
-			t.log(err.Error())
+			t.log(causeIn(store, err))
+			return concern{Tone: bad, Text: say("restore_failed"), Next: restoreCause(store, err)}
 		}
 		if verdict == restore.Lost {
-			store := situation.OfProfile(s.cfg.Home, v.name)
 			if plan := store.WithDisks(situation.WithCopies(store.Healing(), store.Leads())); len(plan) > 0 {
 				return withPlan(v, concern{Tone: bad, Text: say("restore_gone")}, withFriendsNames(plan, s.know(v).Copies))
 			}
 		}
 		return restoreResult(verdict, overview.Lacks(*e.Snapshot))
 	})
+}
+
+// restoreCause says why a restore has stopped, and what to do.
+func restoreCause(store situation.Store, err error) phrase {
+	kind := failure.Mark(err)
+	isUnreached := errors.Is(kind, failure.ErrNetwork) || errors.Is(kind, failure.ErrOutOfReach) || denial.Silence(err)
+	switch {
+	case errors.Is(kind, failure.ErrFull):
+		return say("restore_full")
+	case errors.Is(kind, failure.ErrLost):
+		return say("next_check")
+	case errors.Is(kind, failure.ErrNoRight):
+		return say("exit_no_right")
+	case denial.In(err) && !store.Alone:
+		return say("next_refused")
+	case isUnreached, denial.In(err): // a store refuses while its disks are missing
+		return say("error_network")
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
+		return say("restore_refused")
+	}
+	return say("exit_other")
 }
 
 func restoreResult(verdict restore.Verdict, lacking bool) concern {
@@ -106,7 +133,7 @@ func restoreResult(verdict restore.Verdict, lacking bool) concern {
 	case verdict == restore.Stale:
 		return concern{Tone: watch, Text: say("restore_done"), Next: say("bucket_stale")}
 	case verdict < restore.Renamed:
-		return concern{Tone: bad, Text: say("restore_failed")}
+		return concern{Tone: bad, Text: say("restore_failed"), Next: say("exit_other")}
 	case lacking:
 		return concern{Tone: watch, Text: say("restore_done"), Next: say("files_lacking")}
 	case verdict != restore.Whole:

@@ -45,9 +45,11 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 		if k.Err != nil && !k.Store.Alone {
 			view.Buttons = []link{s.button("mend")}
 		}
-		if k.Have && !k.Verdict.Safe() {
+		isOutdated := k.Err != nil && callsDataReadable(k.Verdict)
+		if k.Have && !k.Verdict.Safe() && !isOutdated {
 			all = append([]concern{data}, all...)
 		}
+		notes = withoutTicks(notes)
 	case hasStopped(k.Facts):
 		view = verdictView{concern: stoppedConcern(v, k.Facts), Mark: mark{bad, say("mark_unsafe")}}
 		all = append([]concern{data}, all...)
@@ -65,6 +67,21 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	view.concern = all[0]
 	view.Also, view.More = withFewAlarms(all[1:])
 	return view
+}
+
+// callsDataReadable reports whether a verdict that is not safe still says that no data is lost.
+func callsDataReadable(v status.Verdict) bool {
+	return slices.Contains([]status.Verdict{status.VerdictMissing, status.VerdictNoBackups, status.VerdictCutOff}, v)
+}
+
+// withoutTicks turns good news into notes, for facts that are not current.
+func withoutTicks(rows []concern) []concern {
+	for i, c := range rows {
+		if c.Tone == good {
+			rows[i].Tone = still
+		}
+	}
+	return rows
 }
 
 // hasStopped reports whether silent operators cost the vault its quorum, while all its data can be read.
