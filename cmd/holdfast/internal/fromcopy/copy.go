@@ -34,6 +34,7 @@ type Copy struct {
 	Unfinished Unfinished // Open has warned of it
 
 	app  *cli.App
+	own  []offsite.Own // as they were before the copy was listed
 	conn remote.Conn
 
 	hasShownUploads bool
@@ -44,7 +45,7 @@ type Copy struct {
 // Open says what the copy has, and downloads its ledger. The copy is read under the context that it returns.
 // A folder is read where it is, unless the flags name a time or a place for the download.
 func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy, _ context.Context, err error) {
-	c := &Copy{app: a}
+	c := &Copy{app: a, own: OwnCopies(a)}
 	if err := c.read(f, key.Vault); err != nil {
 		return nil, nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/alarm/health"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/vault/offsite"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
@@ -66,7 +67,12 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 	}
 	at, now := k.copy.Address, k.Clock()
 	k.copy.Locked = !at.IsFolder() && !k.noLocks
+	own := k.ownCopies()
 	reports, err := k.check(ctx, now)
+	next := k.noteFindings(ctx, own, offsite.Findings{At: at, Reports: reports, Err: err})
+	if errors.Is(err, offsite.ErrNoCopy) && next != nil {
+		return exit.WithRemedy(fmt.Errorf("%s: %w", fromcopy.PlaceOf(at), err), exit.Attention, next...)
+	}
 	if errors.Is(err, offsite.ErrNoCopy) {
 		return exit.WithHint(fmt.Errorf("%s: %w", fromcopy.PlaceOf(at), err), exit.Attention, "check the address and --vault; if they are right, the copy is gone")
 	}
@@ -76,6 +82,11 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 	if err != nil {
 		return cmp.Or(fromcopy.ExplainReading(err, at), explain(err, at))
 	}
+	return k.conclude(reports, next, now)
+}
+
+// conclude prints the reports. Next is the step for a copy of this machine, and may be nil.
+func (k *checking) conclude(reports []offsite.Report, next remedy.Plan, now time.Time) error {
 	var failed []string
 	for _, r := range reports {
 		troubles := k.troubles(r, now)
@@ -83,8 +94,15 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 			failed = append(failed, r.Vault.Hex()[:shortID])
 		}
 	}
-	if len(failed) == 0 {
+	switch {
+	case len(failed) == 0 && next == nil:
 		return nil
+	case len(failed) == 0:
+		return exit.WithRemedy(errors.New("the copy of this machine's vault is no longer there"), exit.Attention, next...)
+	}
+	err := fmt.Errorf("the copy of vault %s needs attention", strings.Join(failed, " and "))
+	if next != nil {
+		return exit.WithRemedy(err, exit.Attention, next...)
 	}
 	hint := "look at the vault's machine; if it shows no such trouble, suspect an intruder"
 	switch {
@@ -93,7 +111,7 @@ func (k *checking) run(ctx context.Context, address string) (err error) {
 	case len(failed) < len(reports):
 		hint = "if that vault is no longer in use, name the other with --vault"
 	}
-	return exit.WithHint(fmt.Errorf("the copy of vault %s needs attention", strings.Join(failed, " and ")), exit.Attention, hint)
+	return exit.WithHint(err, exit.Attention, hint)
 }
 
 func (k *checking) check(ctx context.Context, now time.Time) ([]offsite.Report, error) {

@@ -137,6 +137,8 @@ func stateText(r destination.Record, now time.Time) string {
 		return "has another branch of the vault's history"
 	case !r.IsComplete():
 		return "not complete yet"
+	case r.AwaitsRepair():
+		return "cannot be relied on now"
 	}
 	locks := "not locked, so not safe from root"
 	if r.IsLocked(now) {

@@ -209,7 +209,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	}
 	found := fmt.Errorf("%s was found with %s, and is whole again", result.Place(), health.HarmText(result.Harm))
 	if result.Harm.Damaged > result.Traced && result.OnlySampled {
-		found = fmt.Errorf("%s was found with %s; that is mended, but only samples were read", result.Place(), health.HarmText(result.Harm))
+		found = fmt.Errorf("%s was found with %s; what this run has found is mended, but only samples were read", result.Place(), health.HarmText(result.Harm))
 	}
 	if r.depth() == offsite.Weekly {
 		r.Warn("%v", found)

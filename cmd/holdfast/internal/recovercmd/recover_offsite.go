@@ -116,7 +116,11 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 		return err
 	}
 	defer d.close()
-	return d.judge(f, d.recover(ctx, f))
+	err := d.recover(ctx, f)
+	if !f.namesSnapshot() && f.offsite.Branch == "" { // what is named may be deleted
+		d.offsite.NoteLoss(ctx, err)
+	}
+	return d.judge(f, err)
 }
 
 func (d *deadDisks) openVault(ctx context.Context, cfg offline.Config, f offlineFlags) error {

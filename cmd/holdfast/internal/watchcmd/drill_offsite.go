@@ -62,6 +62,7 @@ func drillFromCopy(ctx context.Context, a *cli.App, plan drill.Plan, f fromcopy.
 		return rep, err
 	}
 	if err := runDrill(ctx, a, d, config); err != nil {
+		c.NoteLoss(ctx, err)
 		return c.Explain(err)
 	}
 	return c.Unfinished.Err("the drill has not tested the newest backups")

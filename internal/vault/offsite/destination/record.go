@@ -81,7 +81,7 @@ type Copy struct {
 	// Full says that the last run which reached the destination has found no room there.
 	Full bool `json:"full,omitzero"`
 
-	Verified time.Time `json:"verified,omitzero"` // of the last listing with samples
+	Verified time.Time `json:"verified,omitzero"` // of the last listing with samples; a failed check erases it
 	Harm     Harm      `json:"harm,omitzero"`     // found by it, or since
 	// Traced is the part of Harm.Damaged that comes from reading every byte, so it hints at no further damage.
 	Traced int `json:"traced,omitzero"`
@@ -118,6 +118,9 @@ const (
 
 // IsComplete reports whether the destination has had a whole copy of the vault.
 func (r Record) IsComplete() bool { return !r.Complete.IsZero() }
+
+// AwaitsRepair reports whether objects were found missing or damaged, and no run has verified the copy since.
+func (r Record) AwaitsRepair() bool { return r.Harm.Missing+r.Harm.Damaged > 0 && r.Verified.IsZero() }
 
 // IsLocked reports whether locks protect a whole copy at a time.
 func (r Record) IsLocked(now time.Time) bool {
