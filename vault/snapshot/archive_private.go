@@ -58,8 +58,11 @@ func (s *sources) storedMode(mode int64) int64 {
 	if s == nil || !s.given {
 		return mode
 	}
-	isInClosed := s.up != nil && s.up.closed.Load()
-	if s.closed.Load() || isInClosed {
+	isClosed := s.closed.Load()
+	for at := s.up; at != nil && !at.given; at = at.up { // a given folder has lost its permissions itself
+		isClosed = isClosed || at.closed.Load()
+	}
+	if isClosed {
 		return mode &^ 0o077
 	}
 	return mode

@@ -32,7 +32,7 @@ func TestLinkIntoAPrivateFolderIsRecorded(t *testing.T) {
 func TestAUsersLinkDoesNotOpenAPrivateFolderToHim(t *testing.T) {
 	needRoot(t)
 	dir := t.TempDir()
-	for _, folder := range []string{"closed/roots", "closed/his", "open/roots"} {
+	for _, folder := range []string{"closed/roots", "closed/roots/deep/er", "closed/his", "open/roots"} {
 		putFile(t, filepath.Join(dir, folder, "f"), "x")
 		must(t, errors.Join(os.Chmod(filepath.Join(dir, folder), 0o755), os.Chmod(filepath.Join(dir, folder, "f"), 0o644)))
 	}
@@ -42,7 +42,8 @@ func TestAUsersLinkDoesNotOpenAPrivateFolderToHim(t *testing.T) {
 	}
 	must(t, errors.Join(os.Symlink("closed/roots", dir+"/by-root"), os.Symlink("planted", dir+"/chained")))
 	for given, want := range map[string]os.FileMode{
-		"planted": 0o700, "planted/f": 0o600, "planted-file": 0o600, "chained": 0o700, "own": 0o755, "public": 0o755, "by-root": 0o755,
+		"planted": 0o700, "planted/f": 0o600, "planted-file": 0o600, "planted/deep/er": 0o700, "chained": 0o700,
+		"own": 0o755, "public": 0o755, "by-root": 0o755,
 	} {
 		m, path, target := newMemStore(), filepath.Join(dir, given), t.TempDir()
 		root, _ := archive(t, m, ArchiveOptions{}, path)
@@ -52,5 +53,17 @@ func TestAUsersLinkDoesNotOpenAPrivateFolderToHim(t *testing.T) {
 		if info.Mode().Perm() != want {
 			t.Errorf("%s comes back with the mode %o, want %o", given, info.Mode().Perm(), want)
 		}
+	}
+}
+
+func TestAUsersLinkInASnapshotOfTheFileSystemOpensNoPrivateFolder(t *testing.T) {
+	dir := liveAndSnapshots(t, "srv/closed/roots/f", "snapshot/closed/roots/f")
+	must(t, os.Chmod(dir+"/snapshot/closed/roots", 0o755))
+	plantLink(t, dir+"/srv/closed/roots", dir+"/snapshot/site")
+	m, target := newMemStore(), t.TempDir()
+	root, _ := archive(t, m, ArchiveOptions{ReadFrom: map[string]string{dir + "/srv": dir + "/snapshot"}}, dir+"/srv/site")
+	restore(t, m, root, "/", RestoreOptions{Target: target})
+	if info, err := os.Stat(target + dir + "/srv/site"); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("the folder comes back as %v: %v", info, err)
 	}
 }

@@ -68,25 +68,26 @@ func (r *archiving) redirect() error {
 // followSnapshots points the given paths at the places that redirect has found.
 func (r *archiving) followSnapshots() {
 	if len(r.live.places) > 0 {
-		r.live.places.apply(r.given, false)
+		r.applyPlaces(r.given, false)
 		r.noteGivenLive(r.given)
 	}
 }
 
-func (m readFrom) apply(s *sources, inSnapshot bool) {
-	if folder, ok := m[s.live]; ok {
+func (r *archiving) applyPlaces(s *sources, inSnapshot bool) {
+	if folder, ok := r.live.places[s.live]; ok {
 		s.path, s.redirected, inSnapshot = folder, true, true
 	} else if inSnapshot {
 		s.path = filepath.Join(s.up.path, filepath.Base(s.live))
-		m.keepInside(s)
+		r.keepInside(s)
 	}
 	for _, c := range s.children {
-		m.apply(c, inSnapshot)
+		r.applyPlaces(c, inSnapshot)
 	}
 }
 
 // keepInside leads an absolute link on the way to a given path back into the snapshot. It would lead to the live files.
-func (m readFrom) keepInside(s *sources) {
+func (r *archiving) keepInside(s *sources) {
+	m := r.live.places
 	if s.listed || s.up.inGiven() { // such a link may be stored as a link
 		return
 	}
@@ -98,6 +99,9 @@ func (m readFrom) keepInside(s *sources) {
 		return
 	}
 	if inside := m.at(filepath.Clean(target)); inside != filepath.Clean(target) {
+		if real, err := r.systems.resolve(s.path); err == nil {
+			r.noteFollowed(s, real)
+		}
 		s.path, s.redirected = inside, true
 	}
 }
