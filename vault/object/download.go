@@ -31,7 +31,7 @@ func (g *gathering) ask(ctx context.Context, q *download) *download {
 		defer q.cancel(nil)
 		q.err = g.attempt(ctx, q)
 		var excused excuses
-		for excused.wasAway(ctx, g.r.cfg.Line, q.err) {
+		for excused.wasAway(ctx, g.r.lineTo(g.t, q.row), q.err) {
 			q.err = g.attempt(ctx, q)
 		}
 		q.cause = context.Cause(ctx)
@@ -51,7 +51,7 @@ func (g *gathering) attempt(ctx context.Context, q *download) (err error) {
 	q.progress.Meter.Restart()
 	if g.mayGiveUp(q.row) {
 		replace := func() {
-			if g.mayGiveUp(q.row) && othersAnswer(ctx, g.r.cfg.Line) {
+			if g.mayGiveUp(q.row) && othersAnswer(ctx, g.r.lineTo(g.t, q.row)) {
 				q.cancel(errLate)
 			}
 		}

@@ -80,3 +80,13 @@ func (r *Reader) nearFirst(t *target, rows []int) []int {
 	}
 	return append(near, far...)
 }
+
+// lineTo returns the line that the read of a row waits for.
+//
+// SPEC: A read does not wait for another machine while this one has k rows of the segment.
+func (r *Reader) lineTo(t *target, row int) Line {
+	if r.hasAllNear(t, row) {
+		return fastLine{}
+	}
+	return r.cfg.Line
+}

@@ -138,7 +138,7 @@ func (r *Reader) fetchPiece(ctx context.Context, t *target, p piece) error {
 	node := t.node(p.row)
 	err := r.fetchColumns(ctx, t, p.row, p.off, p.dst)
 	var excused excuses
-	for excused.wasAway(ctx, r.cfg.Line, err) {
+	for excused.wasAway(ctx, r.lineTo(t, p.row), err) {
 		err = r.fetchColumns(ctx, t, p.row, p.off, p.dst)
 	}
 	switch {

@@ -2,6 +2,8 @@ package object
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -61,6 +63,37 @@ func TestRowsOfTheOwnMachineCrossNoLine(t *testing.T) {
 			})
 		}
 	}
+}
+
+// cutLine is a shop's line that comes back only after an hour.
+type cutLine struct{ *shopLine }
+
+func (cutLine) Silent() time.Duration        { return time.Hour }
+func (cutLine) InReach(context.Context) bool { return false }
+
+func (cutLine) Await(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Hour):
+	}
+	return errors.New("the line is away")
+}
+
+// The reader has found the line fast, so it asks another machine for the data row, and not its own node for parity.
+func TestAReadThatThisMachineCanServeWaitsForNoLine(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		s := newBed(t, erasure.Code{K: 1, N: 3}, 0).shop(true, fastLink, fastLink, fastLink, fastLink)
+		slices.Reverse(s.links)
+		w := s.b.writer()
+		s.b.store(w, noise(600_000, 1))
+		segment := s.b.finish(w).Segments[0].CID
+		s.links[0].HangsAt, s.links[1].HangsAt = 1, 1
+		r, begun := s.b.reader(func(c *ReaderConfig) { c.Hedge, c.Line, c.Holder, c.Random = 0, cutLine{s}, s.holders(), neverExercise }), time.Now()
+		r.stripes.fast.Store(true)
+		if _, err := r.Whole(t.Context(), segment); err != nil || time.Since(begun) > time.Minute {
+			t.Errorf("after %v: %v", time.Since(begun), err)
+		}
+	})
 }
 
 // The fast holders alone need three seconds. A slow one costs only the stripe that shows its speed.
