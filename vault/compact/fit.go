@@ -11,7 +11,7 @@ import (
 	"holdfast/vault"
 )
 
-// This file holds the rule that a plan sends no more than the nodes will take beside the room that they keep for others.
+// This file holds the rule that a plan sends no more than the nodes will take.
 //
 // SPEC: It plans only what fits, whatever `--max-unused` says, and takes first the segments that free the most for each byte sent.
 
@@ -31,15 +31,16 @@ func (p *Plan) fitRoom(ctx context.Context, s *vault.Session, steps []*Step) {
 		return
 	}
 	u, whole := p.own, p.Gain
-	part := u.fit(steps, p.chosen, room)
+	part := u.fit(steps, p.chosen, room.Bytes)
 	if part.Holds(p.chosen) {
 		return
 	}
 	if u.gain(steps, part).Freed() <= 0 {
 		part = nil
 	}
+	fitsKept := room.WithKept > room.Bytes && u.gain(steps, u.fit(steps, p.chosen, room.WithKept)).Freed() > 0
 	p.chosen, p.Gain = part, u.gain(steps, part)
-	p.Later = Later{Segments: whole.Segments - p.Segments, Freed: max(whole.Freed()-p.Freed(), 0)}
+	p.Later = Later{Segments: whole.Segments - p.Segments, Freed: max(whole.Freed()-p.Freed(), 0), FitsKept: fitsKept, Quota: room.Quota}
 	p.deferred = u.deferred(steps, part, s.Retired())
 }
 

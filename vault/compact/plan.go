@@ -28,10 +28,12 @@ type Plan struct {
 	needed          map[ident.CID]bool    // segments of the verified replacements
 }
 
-// Later is what a plan leaves to a later one, because the nodes keep their last room for others.
+// Later is what a plan leaves to a later one, because the nodes do not take it now.
 type Later struct {
 	Segments int
 	Freed    int64
+	FitsKept bool // a part would fit the room that the nodes keep for others
+	Quota    bool // the limit is this device's quota
 }
 
 // Other is what another device would gain. Only it can: a device reuses no other lane's chunks.

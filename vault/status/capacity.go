@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -115,22 +116,50 @@ func (insp *Inspector) addedByLastBackup() (bytes int64) {
 	return bytes
 }
 
-// RoomForFreeing is Capacity.Bytes for writes that free space. It is known only if the room that nodes keep for
-// others is what limits it.
-func (insp *Inspector) RoomForFreeing(ctx context.Context) (bytes int64, known bool) {
+// FreeingRoom is what the nodes take of writes that free space, in bytes before redundancy.
+type FreeingRoom struct {
+	Bytes    int64
+	WithKept int64 // if the operators let the vault use the room that they keep for others
+	Quota    bool  // the limit is this device's quota
+}
+
+// RoomForFreeing is not known if too few nodes are up. Nor is it known where the disks of an own store are the limit,
+// since the store lends its headroom to such writes.
+func (insp *Inspector) RoomForFreeing(ctx context.Context) (_ FreeingRoom, known bool) {
 	up := insp.holders.NodesUp(ctx)
 	working, reports := insp.withinQuotas(ctx, up)
-	keeps := map[ident.PublicKey]bool{}
+	allowed := slices.Clone(working)
 	for i, n := range up {
-		info := reports[nodeOf(n)]
-		info.Free += info.Freeing
-		if n.Space > 0 && info.Kept > 0 {
-			working[i].Space = max(leftOf(info), 0)
-			keeps[nodeOf(n)] = leftOf(info) == info.Free
+		if info := reports[nodeOf(n)]; n.Space > 0 && info.Kept > 0 {
+			freeing, all := info, info
+			freeing.Free, all.Free = info.Free+info.Freeing, info.Free+info.Kept
+			working[i].Space, allowed[i].Space = max(leftOf(freeing), 0), max(leftOf(all), 0)
 		}
 	}
-	bytes, limits, known := insp.holders.Fill(slices.DeleteFunc(working, reports.isOutOfOrder), func(int64) int64 { return 0 })
-	return bytes, known && slices.ContainsFunc(limits, func(n p2p.Node) bool { return keeps[nodeOf(n)] })
+	keeps := func(n p2p.Node) bool { info := reports[nodeOf(n)]; return info.Kept > 0 && leftOf(info) == info.Free }
+	bytes, limits, known := insp.fillPastFullNodes(slices.DeleteFunc(working, reports.isOutOfOrder), keeps)
+	room := FreeingRoom{Bytes: bytes, WithKept: bytes}
+	if slices.ContainsFunc(limits, keeps) {
+		room.WithKept, _, _ = insp.fillPastFullNodes(slices.DeleteFunc(allowed, reports.isOutOfOrder), func(p2p.Node) bool { return false })
+		return room, known
+	}
+	room.Quota = len(limits) > 0 && !slices.ContainsFunc(limits, func(n p2p.Node) bool { info := reports[nodeOf(n)]; return leftOf(info) == info.Free })
+	return room, known && !seats.IsNetwork(insp.Charter().Network)
+}
+
+// fillPastFullNodes goes on without a full node, as a write does while it can place enough shards. It ends at a node that stops it.
+func (insp *Inspector) fillPastFullNodes(nodes []p2p.Node, stops func(p2p.Node) bool) (bytes int64, limits []p2p.Node, known bool) {
+	for {
+		more, full, isEnough := insp.holders.Fill(nodes, func(int64) int64 { return 0 })
+		if !isEnough {
+			return bytes, limits, known
+		}
+		bytes, limits, known = max(bytes, more), full, true
+		if len(full) == 0 || slices.ContainsFunc(full, stops) {
+			return bytes, limits, known
+		}
+		nodes = slices.DeleteFunc(nodes, func(n p2p.Node) bool { return nodeOf(n) == nodeOf(full[0]) })
+	}
 }
 
 // nameOfNode returns what the vault calls a node's operator.

@@ -74,5 +74,6 @@ func stuckHint(unread bool) string {
 	if unread {
 		return "the running node ignores --without; upgrade and restart it"
 	}
-	return "no shard has moved for a minute; ask the vaults' owners to run holdfast status, which names their next step; --without VAULT leaves out a vault that is abandoned"
+	return "no shard has moved for a minute; other nodes may be full, or keep their last room for others; " +
+		"ask the vaults' owners to run holdfast status, which names their next step; --without VAULT leaves out a vault that is abandoned"
 }
