@@ -77,7 +77,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.KitHere, f.Copies = FindKit(s, st.Places), CountCopies(s, &f.Status)
 	FindLeads(ctx, s, &f.Status)
 	f.NotOnPaper = notOnPaper(s)
-	f.Moves = movesOf(s)
+	f.Moves = f.movesOf(s)
 	f.Entrances = keptkit.EntrancesOf(s.Replica)
 	f.askSources(ctx, s)
 }

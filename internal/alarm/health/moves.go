@@ -7,8 +7,13 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/format/seats"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/oldvault"
+	"holdfast/ledger"
 	"holdfast/vault"
 )
 
@@ -19,16 +24,18 @@ type Moves struct {
 
 	Filling string // the name of the new vault of an unfinished move out of this one
 
-	// These are of an old vault, and are both false if its move has not noted what it carried.
-	Spare  bool // nothing exists only in it
-	Needed bool // it must not be given up
+	// These are of an old vault.
+	Spare bool         // the new vault has everything
+	Gap   oldvault.Gap // why it has not
 
-	Carried oldvault.Carried
+	CopyHelps bool           // this machine sees all of the vault, so a copy can have all of it
+	InCopy    *holdings.Copy // one that has, and that survives the loss of this machine; nil for none
 }
 
-func movesOf(s *vault.Session) Moves {
+// movesOf follows CountCopies.
+func (f Facts) movesOf(s *vault.Session) Moves {
 	if oldvault.Is(s.Home, s.Name()) {
-		return movesOfOld(s)
+		return f.movesOfOld(s)
 	}
 	unfinished, _ := oldvault.Unfinished(s.Home, s.Vault())
 	return Moves{Filling: unfinished.NewName, Old: slices.DeleteFunc(oldvault.Of(s.Home, Profiles(s.Home, s.Vault())...), func(name string) bool {
@@ -39,14 +46,16 @@ func movesOf(s *vault.Session) Moves {
 	})}
 }
 
-// movesOfOld leaves it to the owner to delete what he has chosen to leave behind, where a quorum lets him.
-func movesOfOld(s *vault.Session) Moves {
-	found := Moves{Folder: s.Home.VaultDir(s.Name())}
-	if m, _ := oldvault.Finished(s.Home, s.Vault()); m.Carried != nil {
-		found.Carried = *m.Carried
-		found.Spare = m.IsSpare(s.Home, oldvault.Entries(s.Replica))
-		mayDelete := s.Voters().Accept() && !m.Carried.NoRoom
-		found.Needed = !found.Spare && !mayDelete
+func (f Facts) movesOfOld(s *vault.Session) Moves {
+	m, _ := oldvault.Finished(s.Home, s.Vault())
+	gap, isOpen := m.Gap(oldvault.Entries(s.Replica))
+	found := Moves{Folder: s.Home.VaultDir(s.Name()), Spare: !isOpen, Gap: gap}
+	found.CopyHelps = !gap.Unproven && f.Standing.Freshness == ledger.FreshProven
+	ending := map[string]bool{} // a friend has given notice
+	eachDestination(s, func(_ offsite.Config, r destination.Record) { ending[r.ID] = !r.Ends.IsZero() })
+	current := slices.DeleteFunc(slices.Clone(f.Copies), func(c holdings.Copy) bool { return c.Behind || c.Uncommitted || ending[c.ID] })
+	if best, survives := holdings.Survivor(current); survives && found.CopyHelps {
+		found.InCopy = &best
 	}
 	return found
 }
@@ -72,20 +81,59 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 	return append(all, c)
 }
 
-// endingText lists the steps that end an old vault. Its owner may have no way to replace a member, so that one
-// leaves without the vault.
+// endingText is the only place where status names a step that gives an old vault up.
+//
+// SPEC: No step that gives up the old vault is named until everything is read back from the new vault, or is in a copy
+// that survives the loss of this machine.
 func (f Facts) endingText() string {
-	if f.Moves.Needed {
-		return "keep the old kit and this vault" + prose.Mark(!f.Store.Alone, ", and let no operator evict it") + ", because it may have data that the new one lacks; " +
-			"holdfast vault move --late carries that" + f.Moves.Carried.LateExcept() + "; holdfast offsite add DIR --vault " + f.Name + " copies all of it"
+	switch {
+	case f.Moves.Spare:
+		return f.stepsOfSpare()
+	case f.Moves.InCopy != nil:
+		return f.stepsBesideCopy(*f.Moves.InCopy)
 	}
+	steps := []string{"keep the old kit and this vault" + prose.Mark(!f.Store.Alone, ", and let no operator evict it") + ", because " + f.Moves.Gap.Why}
+	steps = append(steps, f.lateStep()...)
+	if f.Moves.CopyHelps {
+		steps = append(steps, "a current copy that survives the loss of this machine can take its place: holdfast offsite add BUCKET-OR-DISK --vault "+f.Name,
+			"a disk counts once holdfast offsite run --vault "+f.Name+" has found it unplugged")
+	}
+	return strings.Join(steps, "; ")
+}
+
+func (f Facts) lateStep() []string {
+	if f.Moves.Gap.Late == "" {
+		return nil
+	}
+	return []string{remedy.Remedy{Text: f.Moves.Gap.Late, Command: remedy.Command{"vault", "move", "--late"}}.String()}
+}
+
+// stepsBesideCopy names no deletion, which the copy would follow, and keeps the folder, from which runs reach the copy.
+func (f Facts) stepsBesideCopy(c holdings.Copy) string {
+	steps := []string{"keep the old kit, which opens the copy at " + c.Place() + ", because this vault has data that is not known to be in the new one"}
+	steps = append(steps, f.lateStep()...)
+	steps = append(steps, "delete no snapshot of this vault, since the copy would follow",
+		"keep this vault on this machine, so that holdfast offsite run --vault "+f.Name+" can check the copy and renew any locks")
+	if !f.Store.Alone {
+		steps = append(steps, "once the nodes have given this vault up, nothing can mend the copy", f.leavingStep(), oldvault.Eviction(f.Vault).String())
+	}
+	return strings.Join(steps, "; ")
+}
+
+// leavingStep is for an owner who may have no way to replace a member, so that one leaves without the vault.
+func (f Facts) leavingStep() string {
+	return "a friend who leaves need not wait for it: holdfast node leave --without " + f.Vault.String()
+}
+
+// stepsOfSpare lists the steps that end an old vault of which the new one has everything.
+func (f Facts) stepsOfSpare() string {
 	folder := shell.Quote(f.Moves.Folder)
 	var leaving []string
 	if !f.Store.Alone {
-		leaving = []string{"a friend who leaves need not wait for it: holdfast node leave --without " + f.Vault.String()}
+		leaving = []string{f.leavingStep()}
 	}
 	if !f.Status.Voters.Accept() {
-		if f.Moves.Spare && !f.Store.Alone {
+		if !f.Store.Alone {
 			leaving = append(leaving, oldvault.Eviction(f.Vault).String())
 		}
 		return strings.Join(slices.Concat([]string{"nothing can be deleted from it without a quorum"}, leaving,
@@ -98,7 +146,8 @@ func (f Facts) endingText() string {
 	flags := " --phrase-file OLD-KIT --vault " + f.Name
 	steps := []string{"once the new vault is safe, delete all snapshots of this one: holdfast forget SNAP " + when + flags}
 	if f.Status.Buckets != nil {
-		steps = append(steps, "empty its buckets, and then delete their past: "+erase+flags)
+		steps = append(steps, "empty its buckets, and then delete their past: "+erase+flags,
+			"write these steps down first, because status withholds them after any change to the buckets")
 	}
 	steps = append(steps, leaving...)
 	return strings.Join(append(steps, "keep the old kit until all is deleted and the new vault's off-site copies are complete, and then remove the folder "+folder), "; ")

@@ -15,7 +15,7 @@ import (
 // Friends wait for an old vault also when it can delete nothing, and its ID is gone with its folder.
 func TestOldVaultWithoutAQuorumLetsFriendsLeave(t *testing.T) {
 	f := healthtest.Healthy()
-	f.Moves.Folder, f.Status.Voters.Able = "/home/vaults/shop-old", 0
+	f.Moves.Folder, f.Moves.Spare, f.Status.Voters.Able = "/home/vaults/shop-old", true, 0
 	all := f.Concerns()
 	i := slices.IndexFunc(all, func(c concern.Concern) bool { return c.Kind == health.MovedOut })
 	if i < 0 {

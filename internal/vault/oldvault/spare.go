@@ -1,33 +1,27 @@
 package oldvault
 
 import (
-	"slices"
-	"time"
-
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
-	"holdfast/internal/vault/offsite/destination"
-	"holdfast/vault/local"
 	"holdfast/vault/replica"
 )
 
-// This file holds the rule of when an old vault may be given up.
+// This file holds the rule of whether the new vault has all that an old one has.
 
 // Carried says how much of the old vault the new one has.
 type Carried struct {
-	Entries int64     `json:"entries"`         // that the old vault's devices had made
-	Newest  time.Time `json:"newest,omitzero"` // when the last of these was certified; zero if that is not known
-	Proven  bool      `json:"proven"`          // the old vault has no data that the move could not see
-	Whole   bool      `json:"whole"`           // all of its data was read back from the new vault
-	NoRoom  bool      `json:"no_room"`         // some has stayed behind for lack of room
+	Entries int64  `json:"entries"`         // that the old vault's devices had made
+	Proven  bool   `json:"proven"`          // the old vault has no data that the move could not see
+	Doubt   string `json:"doubt,omitempty"` // why that is not proven, as one clause
+	Whole   bool   `json:"whole"`           // all of its data was read back from the new vault
 
+	// These say why it is not Whole. A later pass can carry only the first two.
+	NoRoom      bool `json:"no_room"`                // snapshots or buckets have stayed behind for lack of room
+	Unread      bool `json:"unread,omitempty"`       // some data could not be carried
+	Chosen      bool `json:"chosen,omitempty"`       // the owner has named what stays behind
 	LacksStates bool `json:"lacks_states,omitempty"` // held states of buckets have stayed behind
-}
-
-// LateExcept ends a sentence which says that vault move --late carries what has stayed behind.
-func (c Carried) LateExcept() string {
-	return prose.Mark(c.LacksStates, ", except the held states of buckets")
+	KeepsLoss   bool `json:"keeps_loss,omitempty"`   // a bucket's state from before a sudden loss is kept
 }
 
 // Entries returns how many entries the devices of a vault have made, as of the last Sync.
@@ -38,55 +32,52 @@ func Entries(rep *replica.Replica) (n int64) {
 	return n
 }
 
-// IsSpare reports whether nothing exists only in the old vault, whose devices have made so many entries by now.
+// Gap is the reason why an old vault is still needed.
+type Gap struct {
+	Why      string // a clause about the old vault
+	Late     string // a sentence about what vault move --late does, with remedy.Here; empty if that cannot help
+	Unproven bool   // the old vault may have data that this machine cannot see, so a copy of it proves nothing
+}
+
+// Gap says what the new vault may lack of the old one, whose devices have made so many entries by now.
+// The zero Move stands for one whose note is gone.
 //
-// SPEC: The eviction is named only once everything is read back from the new vault, or is in a complete copy.
-func (m Move) IsSpare(h local.Home, entries int64) bool {
+// SPEC: A doubt, or a later entry in the old vault, withholds it.
+func (m Move) Gap(entries int64) (_ Gap, isOpen bool) {
 	c := m.Carried
-	if c == nil || !c.Proven || entries > c.Entries {
-		return false
+	if !m.isFinished() {
+		return Gap{Why: "this machine has no record of what the move carried from it"}, true
 	}
-	return c.Whole || slices.ContainsFunc(copiesOf(h, m), c.isIn)
-}
-
-func (c Carried) isIn(kept destination.Copy) bool {
-	isCurrent := !c.Newest.IsZero() && !kept.Complete.Before(c.Newest)
-	return isCurrent && !kept.LacksWrites() && kept.Harm == destination.Harm{}
-}
-
-// copiesOf returns the off-site copies of the old vault, also those whose destinations have followed the new one.
-func copiesOf(h local.Home, m Move) (all []destination.Copy) {
-	names, _ := h.Names() // a folder that cannot be listed proves no copy
-	for _, name := range names {
-		p, err := h.Load(name)
-		if err != nil {
-			continue
-		}
-		records, _ := destination.Open(h, p).List() // nor does a damaged record
-		for _, r := range records {
-			all = append(all, lasting(r)...)
-		}
+	if c == nil {
+		return Gap{Why: "an older holdfast has not noted what it carried from it", Late: "{command} checks that"}, true
 	}
-	return slices.DeleteFunc(all, func(c destination.Copy) bool { return c.Vault != m.Old })
-}
-
-// lasting returns the copies at a destination that can be relied on.
-//
-// SPEC: The copy of a former vault at a friend does not count, because nothing renews its locks.
-func lasting(r destination.Record) []destination.Copy {
+	carries := "{command} carries that" + prose.Mark(c.LacksStates, ", except the held states of buckets")
 	switch {
-	case r.Failure.Cause == destination.Gone || !r.Ends.IsZero():
-		return nil
-	case r.Address.IsFriend():
-		return []destination.Copy{r.Copy}
+	case !c.Proven:
+		why := "it may have data that the move could not see" + prose.Mark(c.Doubt != "", " ("+c.Doubt+")")
+		return Gap{Why: why, Late: "if that cause ends, {command} checks again", Unproven: true}, true
+	case entries > c.Entries:
+		return Gap{Why: "it was written to after the move", Late: carries}, true
+	case c.Whole:
+		return Gap{}, false
+	case c.NoRoom:
+		return Gap{Why: "it has history for which the new vault had no room", Late: "once there is room, " + carries}, true
+	case c.Unread:
+		return Gap{Why: "it has data that could not be carried", Late: "once the cause is removed, " + carries}, true
+	case c.Chosen:
+		return Gap{Why: "it has what you chose to leave behind"}, true
+	case c.LacksStates:
+		return Gap{Why: "it has held states of buckets, which can be carried only before the switch"}, true
+	case c.KeepsLoss:
+		return Gap{Why: "it keeps a bucket's state from before a sudden loss, which no move reads back"}, true
 	}
-	return []destination.Copy{r.Copy, r.Former}
+	return Gap{Why: "not all of its data was read back from the new vault", Late: carries}, true
 }
 
 // Evict is the kind of Eviction.
 const Evict remedy.Kind = "evict_old_vault"
 
-// Eviction returns the step that gives the space of a vault without a quorum back. It is only for one that IsSpare.
+// Eviction returns the step that gives the space of an old vault back. It is only for one whose data is all elsewhere.
 func Eviction(old ident.CID) remedy.Remedy {
 	return remedy.Remedy{
 		Kind: Evict, Destroys: true, Command: remedy.Command{"node", "evict", old.String()},

@@ -3,45 +3,34 @@
 package oldvault
 
 import (
-	"errors"
-	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"holdfast/internal/ident"
-	"holdfast/internal/network/invitation"
-	"holdfast/internal/network/keeprpc"
-	endpoints "holdfast/internal/network/reach"
-	"holdfast/internal/vault/offsite/destination"
-	"holdfast/internal/vault/offsite/remote"
 )
 
-func friendsAddress(t *testing.T) remote.Address {
-	at, unparsed := endpoints.ParseEndpoint("127.0.0.1:1")
-	key := ident.NewPrivateKey([ident.SeedSize]byte{1}).Public()
-	text, unwritten := invitation.Friend{Kind: invitation.KeepAddress, Key: key, Space: keeprpc.SpaceID{1}, Endpoints: []endpoints.Endpoint{at}}.Line()
-	line, unread := remote.ReadLine(nil, strings.NewReader(text))
-	if err := errors.Join(unparsed, unwritten, unread); err != nil {
-		t.Fatal(err)
+func TestAGapHasItsReasonAndOnlyAStepThatHelps(t *testing.T) {
+	const entries = 7
+	moved := func(c Carried) Move { return Move{Stage: "moved", Progress: Progress{Carried: &c}} }
+	if _, isOpen := moved(Carried{Entries: entries, Proven: true, Whole: true}).Gap(entries); isOpen {
+		t.Error("a whole move has a gap")
 	}
-	return line.Address
-}
-
-func TestOnlyACopyThatLastsCounts(t *testing.T) {
-	old, friend := destination.Copy{Vault: ident.SumRaw([]byte("old"))}, destination.Settings{Address: friendsAddress(t)}
-	for name, c := range map[string]struct {
-		record destination.Record
-		counts bool
+	for _, c := range []struct {
+		move      Move
+		why       string
+		lateHelps bool
 	}{
-		"a former copy on a disk":   {destination.Record{Former: old}, true},
-		"a former copy at a friend": {destination.Record{Settings: friend, Former: old}, false},
-		"a copy at a friend":        {destination.Record{Settings: friend, Copy: old}, true},
-		"a copy under notice":       {destination.Record{Settings: friend, Copy: old, Ends: time.Unix(1, 0)}, false},
-		"a copy that is gone":       {destination.Record{Copy: old, Failure: destination.Failure{Cause: destination.Gone}}, false},
+		{Move{}, "no record", false},
+		{Move{Stage: "moved"}, "an older holdfast", true},
+		{moved(Carried{Entries: entries, Whole: true, Doubt: "too few nodes answer"}), "(too few nodes answer)", true},
+		{moved(Carried{Entries: entries - 1, Proven: true, Whole: true}), "after the move", true},
+		{moved(Carried{Entries: entries, Proven: true, NoRoom: true, LacksStates: true}), "no room", true},
+		{moved(Carried{Entries: entries, Proven: true, Unread: true, Chosen: true}), "could not be carried", true},
+		{moved(Carried{Entries: entries, Proven: true, Chosen: true}), "you chose", false},
+		{moved(Carried{Entries: entries, Proven: true, KeepsLoss: true}), "sudden loss", false},
+		{moved(Carried{Entries: entries, Proven: true, LacksStates: true, KeepsLoss: true}), "held states", false},
+		{moved(Carried{Entries: entries, Proven: true}), "read back", true},
 	} {
-		if slices.ContainsFunc(lasting(c.record), func(kept destination.Copy) bool { return kept.Vault == old.Vault }) != c.counts {
-			t.Errorf("%s: want it to count: %v", name, c.counts)
+		if gap, isOpen := c.move.Gap(entries); !isOpen || !strings.Contains(gap.Why, c.why) || (gap.Late != "") != c.lateHelps {
+			t.Errorf("want %q, got %+v", c.why, gap)
 		}
 	}
 }

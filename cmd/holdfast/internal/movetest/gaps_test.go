@@ -90,3 +90,22 @@ func TestDamagedNoteLosesNoNight(t *testing.T) {
 		s.wantAllSaved(s.owner)
 	})
 }
+
+// Emptying its buckets is a step that ends the old vault, but status cannot tell it from new data.
+func TestEmptyingTheOldBucketsIsAWriteOfWhichTheStepsWarn(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(1, 10_000)
+		g := s.owner.Serve()
+		g.Do(http.MethodPut, "/photos", nil)
+		g.Do(http.MethodPut, "/photos/one", []byte("short"))
+		g.Stop()
+		s.expect(s.owner, 0, words(move), "Then end the old vault")
+		status := words("status --vault shop-old")
+		s.expect(s.owner, 0, status, "empty its buckets", "write these steps down")
+		g = s.owner.Serve("--vault", "shop-old")
+		g.Do(http.MethodDelete, "/photos/one", nil)
+		g.Stop()
+		s.expect(s.owner, 0, status, keepOld, "!"+givingUp)
+		s.wantObject("one", []byte("short"))
+	})
+}

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/streettest"
 	"holdfast/internal/dev/virtualnet"
+	"holdfast/internal/vault/offsite/destination"
 	"holdfast/vault"
 	"holdfast/vault/local"
 )
@@ -20,6 +21,7 @@ const (
 	move     = "vault move --yes --allow-few-operators"
 	eviction = `holdfast node evict baf`
 	keepOld  = `(?i)keep the old kit.*, and let no operator evict`
+	givingUp = eviction + `|--without|delete all snapshots|remove the folder`
 )
 
 func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {
@@ -47,8 +49,12 @@ func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {
 		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction, "!--without", "!remove the folder")
 		s.expect(s.owner, 15, words("vault move --late"), "would stay behind")
 
-		s.owner.Run("offsite", "add", s.owner.Path("usb"), "--vault", "shop-old", "--yes", "--no-locks")
-		s.expect(s.owner, 0, words("status --vault shop-old"), eviction)
+		usb := s.owner.Path("usb")
+		s.owner.Run("offsite", "add", usb, "--vault", "shop-old", "--yes", "--no-locks")
+		s.expect(s.owner, 0, words("status --vault shop-old"), "only while its disk is elsewhere", keepOld, "!"+givingUp)
+		s.Must(os.RemoveAll(usb))
+		s.owner.Try(s.Context(), words("offsite run --vault shop-old")...)
+		s.expect(s.owner, 0, words("status --vault shop-old"), "cannot be relied on now", keepOld, "!"+givingUp)
 	})
 }
 
@@ -108,6 +114,18 @@ func TestTodaysFilesCountOnce(t *testing.T) {
 	})
 }
 
+// The job that saves today's files knows the new vault by a name that the switch ends.
+func TestHintsAfterTheSwitchUseTheVaultsPresentName(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(1, 10_000)
+		s.owner.Run("offsite", "add", s.owner.Path("usb"), "--yes", "--no-locks")
+		s.editCopies("shop", func(r *destination.Record) { r.LockedUntil = time.Now().Add(destination.Promise) })
+		s.loseTwo()
+		s.Must(os.RemoveAll(s.owner.Path("usb"))) // a run that reached the copy would find no locks
+		s.expect(s.owner, 0, words(move), `no run will renew the locks.*holdfast offsite run\n`)
+	})
+}
+
 func TestBackupAfterTheSwitchEndsTheEviction(t *testing.T) {
 	play(t, 1, "1GB", func(s *story) {
 		s.nights(2, 10_000)
@@ -127,12 +145,61 @@ func TestBackupAfterTheSwitchEndsTheEviction(t *testing.T) {
 		s.setQuorum(true)
 		s.saved = append(s.saved, s.write("orders", 10_000))
 		s.owner.Run("backup", s.folder, "--vault", "shop-old")
+		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "written to after the move", "vault move --late", "!"+givingUp)
 		s.setQuorum(false)
 		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction, "vault move --late --vault shop-old", "!held states")
 		s.expect(s.owner, 0, words(move), "nothing was done now", "!"+eviction)
 		s.expect(s.owner, 0, words("vault move --late --vault shop-old"), eviction)
 		s.wantAllSaved(s.owner)
+
+		s.setQuorum(true) // a deletion that is under way does not take the steps away
+		first := s.owner.Run("snapshots", "--vault", "shop-old").Out[:8]
+		s.expect(s.owner, 14, words("forget --apply --vault shop-old --phrase-file", s.owner.Path("kit.txt"), first))
+		s.expect(s.owner, 0, words("status --vault shop-old"), "delete all snapshots")
 	})
+}
+
+func TestHistoryInACopyKeepsTheOldKitAndTheWayToIt(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(2, 10_000)
+		first := s.owner.Run("snapshots").Out[:8]
+		s.loseTwo()
+		s.expect(s.owner, 0, words(move+" --skip", first), keepOld, "what you chose to leave behind", "!"+givingUp)
+		status, usb := words("status --vault shop-old"), s.owner.Path("usb")
+		s.expect(s.owner, 0, status, keepOld, "offsite add", "!--late", "!"+givingUp)
+		s.owner.Run("offsite", "add", usb, "--vault", "shop-old", "--yes", "--no-locks")
+		s.unplug("shop-old")
+		kit := s.owner.Path("home", "kit", "old-kit.txt")
+		s.Must(os.Rename(s.owner.Path("kit.txt"), kit))
+		s.expect(s.owner, 0, status, "counts only once the kit is printed", keepOld, "!"+givingUp)
+
+		s.Must(os.Remove(kit))
+		for _, hasQuorum := range []bool{false, true} {
+			s.setQuorum(hasQuorum)
+			s.expect(s.owner, 0, status, "keep the old kit, which opens the copy at "+usb, eviction, "!delete all snapshots", "!remove the folder")
+		}
+		s.owner.Run("backup", s.folder, "--vault", "shop-old")
+		s.expect(s.owner, 0, status, keepOld, "!"+givingUp)
+	})
+}
+
+// unplug notes what a run would find of copies on disks that were taken elsewhere. A test has only one disk.
+func (s *story) unplug(name string) {
+	s.editCopies(name, func(r *destination.Record) {
+		r.SameDisk, r.Failure = false, destination.Failure{Cause: destination.Away, Since: time.Now()}
+	})
+}
+
+func (s *story) editCopies(name string, edit func(*destination.Record)) {
+	p, err := s.owner.Home().Load(name)
+	s.Must(err)
+	book := destination.Open(s.owner.Home(), p)
+	records, err := book.List()
+	s.Must(err)
+	for _, r := range records {
+		edit(&r)
+		s.Must(book.Save(r))
+	}
 }
 
 func TestFirstBackupIsComparedWithTheOldVaultsLast(t *testing.T) {

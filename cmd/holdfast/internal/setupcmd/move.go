@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/progress"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -261,6 +262,8 @@ func (m *mover) explain(ctx context.Context, err error) error {
 		return nil
 	case isShort:
 		return m.adviseForToday(err, short)
+	case errors.Is(err, table.ErrFull) && m.move != nil && !m.isOnOwnDisks(): // the count of the room cannot tell a node's volumes apart
+		return exit.WithRemedy(err, exit.Full, largerMainVolume("ask the operators for more space", nil))
 	case errors.Is(err, errPlanned):
 		m.Say("nothing was made; next: run the same command without --dry-run")
 		return nil

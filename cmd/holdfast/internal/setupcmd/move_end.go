@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/app/move"
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/alarm/health"
@@ -32,7 +33,9 @@ func (m *mover) showLost(i move.Item) {
 func (m *mover) hintsAbout(id ident.CID) {
 	if usual, _ := m.home.Find(""); usual != m.name { // without a usual one the name is needed
 		m.Hints.About(m.home, m.name, id)
+		return
 	}
+	m.Hints.ReachedBy(func(r *cli.VaultReach) { r.Name, r.ID = "", "" }) // a job may have named the new vault as it was called before the switch
 }
 
 // accept lets the person decide about a copy that may lack something.

@@ -1,6 +1,7 @@
 package setupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +51,7 @@ type unfitJSON struct {
 
 func roomMessageOf(s move.Shortage) moveRoomMessage {
 	j := moveRoomMessage{
-		Needs: s.Needs, Free: s.Free, Offer: s.AtEach(s.Lacks(s.Needs)), LimitedBy: prose.ListOf(s.LimitedBy),
+		Needs: s.Needs, Free: s.Free, Offer: s.ToOffer(s.Lacks(s.Needs)), LimitedBy: prose.ListOf(s.LimitedBy),
 		Snapshots: []unfitJSON{}, States: statesOf(s.States), Buckets: []string{}, Locks: []locksJSON{},
 	}
 	for _, u := range s.Snapshots {
@@ -91,21 +92,42 @@ func (m *mover) adviseForToday(err error, short move.NoRoomTodayError) error {
 		remedy.Remedy{Text: "if the files are much smaller than at their last backup, add --no-room-check"})
 }
 
+// sizeToOffer returns the value of --size that makes up for a lack of room.
+func sizeToOffer(room move.Room, lacks int64) string {
+	const megabyte = 1_000_000
+	more := max(room.ToOffer(lacks+lacks/8), settings.MinCapacity) // with a margin, since segments fill the nodes unevenly
+	return fmt.Sprintf("%dMB", more/megabyte+1)
+}
+
 // moreRoom says what to offer.
 func (m *mover) moreRoom(room move.Room, lacks int64) remedy.Remedy {
-	const megabyte = 1_000_000
-	more := max(room.AtEach(lacks+lacks/8), settings.MinCapacity) // with a margin, since segments fill the nodes unevenly
-	size := fmt.Sprintf("%dMB", more/megabyte+1)
+	size := sizeToOffer(room, lacks)
 	if m.isOnOwnDisks() {
 		return remedy.Remedy{Kind: situation.KindOf(status.StepMakeRoom), Text: "make room on the store's disks, and run the same command again"}
 	}
-	who := "every operator"
-	if len(room.LimitedBy) > 0 {
-		who = strings.Join(room.LimitedBy, ", ")
-	}
 	return remedy.Remedy{
 		Kind: situation.KindOf(status.StepMoreSpace), Names: room.LimitedBy, Command: remedy.Command{"node", "volume", "add", "DIR", "--size", size},
-		Text: "ask " + who + " to offer " + size + " more each with {command}, and run the same command again",
+		Text: askToOffer(room, size) + " with {command}, and run the same command again",
+	}
+}
+
+func askToOffer(room move.Room, size string) string {
+	return "ask " + cmp.Or(strings.Join(room.LimitedBy, ", "), "every operator") + " to offer " + size + " more each"
+}
+
+// moreRoomFor knows that a further volume does not help buckets.
+func (m *mover) moreRoomFor(s move.Shortage) remedy.Remedy {
+	lacks := s.Lacks(s.Needs)
+	if !s.HasBuckets() || m.isOnOwnDisks() {
+		return m.moreRoom(s.Room, lacks)
+	}
+	return largerMainVolume(askToOffer(s.Room, sizeToOffer(s.Room, lacks)), s.LimitedBy)
+}
+
+func largerMainVolume(ask string, operators []string) remedy.Remedy {
+	return remedy.Remedy{
+		Kind: situation.KindOf(status.StepMoreSpace), Names: operators, Command: remedy.Command{"node", "volume", "resize", "main", "--size", "TOTAL"},
+		Text: ask + " on the main volume, which alone takes writes to buckets: {command}; then run the same command again",
 	}
 }
 
@@ -141,7 +163,7 @@ func (m *mover) settleShortage(ctx context.Context, s move.Shortage) error {
 }
 
 func (m *mover) errNoRoom(s move.Shortage) error {
-	plan := remedy.Plan{m.moreRoom(s.Room, s.Lacks(s.Needs))}
+	plan := remedy.Plan{m.moreRoomFor(s)}
 	if m.move.Stage == move.Moved {
 		return exit.WithRemedy(errors.New("nothing was carried, because there is no room for all of it"), exit.Full,
 			append(plan, remedy.Remedy{Text: "to carry what fits, add --" + leaveHistoryFlag})...)
@@ -187,33 +209,26 @@ func shortageLines(s move.Shortage) (lines []string) {
 }
 
 // endOfOld returns the last steps of a move: how the old vault's space comes back, or why it must not yet.
+// Whether an off-site copy makes up for a gap is left to status.
 func (m *mover) endOfOld(r move.Result) []todoJSON {
 	old, _ := oldvault.Finished(m.home, m.move.Old)
-	c := old.Carried
-	isSpare := c != nil && old.IsSpare(m.home, c.Entries)
-	check := "holdfast status --vault " + m.move.OldName
-	keep := "Keep the old kit, and let no operator evict the old vault"
-	if m.isOnOwnDisks() {
-		keep = "Keep the old kit and the old vault"
+	var entries int64
+	if old.Carried != nil {
+		entries = old.Carried.Entries
 	}
-	isShort := c != nil && c.NoRoom && !isSpare
-	switch {
-	case r.Behind.Quorum && !isShort:
-		return []todoJSON{{"end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:", []string{check}}}
-	case isShort:
-		return []todoJSON{{"keep_old_vault", keep + ": only it has the history. " +
-			"Once there is room, the first command carries that" + c.LateExcept() + ". The second copies all of it to another disk. " +
-			"Then the third says how to free its space:",
-			[]string{"holdfast vault move --late --vault " + m.name, "holdfast offsite add DIR --vault " + m.move.OldName, check}}}
-	case !isSpare:
-		return []todoJSON{{"keep_old_vault", keep + ": it may have data that the new one lacks.", []string{}}}
+	check := []string{"holdfast status --vault " + m.move.OldName}
+	switch gap, isOpen := old.Gap(entries); {
+	case isOpen:
+		keep := "Keep the old kit, and let no operator evict the old vault"
+		if m.isOnOwnDisks() {
+			keep = "Keep the old kit and the old vault"
+		}
+		return []todoJSON{{"keep_old_vault", keep + ", because " + gap.Why + ". This says how to go on:", check}}
+	case r.Behind.Quorum:
+		return []todoJSON{{"end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:", check}}
 	case r.Thin || m.isOnOwnDisks() || m.wasDone:
-		return []todoJSON{{"end_old", "Keep the old kit until then. Afterwards this says how to end the old vault:", []string{check}}}
+		return []todoJSON{{"end_old", "Keep the old kit until then. Afterwards this says how to end the old vault:", check}}
 	}
 	evict := oldvault.Eviction(m.move.Old)
-	why := "The new vault has everything. "
-	if !c.Whole {
-		why = "An off-site copy has what stayed behind; keep the old kit, which opens it. "
-	}
-	return []todoJSON{{"evict_old", why + "To get the old vault's space back, " + evict.Text + ":", []string{evict.Command.String()}}}
+	return []todoJSON{{"evict_old", "The new vault has everything. To get the old vault's space back, " + evict.Text + ":", []string{evict.Command.String()}}}
 }

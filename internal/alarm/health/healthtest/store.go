@@ -17,7 +17,7 @@ func ofStore() []Flaw {
 		{health.SeatSpare, "no longer needs seat-3", func(f *health.Facts) { f.Handover.Spare = []string{"seat-3"} }},
 		{health.OldVault, "status --vault shop-old", func(f *health.Facts) { f.Moves.Old = []string{"shop-old"} }},
 		{health.MoveUnfinished, "a recovery needs both kits", func(f *health.Facts) { f.Moves.Filling = "shop-new" }},
-		{health.MovedOut, "a move has replaced this vault", func(f *health.Facts) { f.Moves.Folder = "/home/vaults/shop-old" }},
+		{health.MovedOut, "a move has replaced this vault", func(f *health.Facts) { f.Moves.Folder, f.Moves.Spare = "/home/vaults/shop-old", true }},
 		{health.RoomLow, "limited by bakery", func(f *health.Facts) {
 			f.Status.Capacity = status.Capacity{Known: true, Bytes: 1 << 30, Used: 20 << 30, LimitedBy: []string{"bakery"}}
 		}},

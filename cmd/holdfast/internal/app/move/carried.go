@@ -1,9 +1,8 @@
 package move
 
 import (
-	"context"
 	"slices"
-	"time"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
@@ -24,12 +23,17 @@ type past struct {
 //
 // SPEC: Whatever was not read back withholds it, also if the owner chose to leave it behind.
 func (n Note) hasAll(r Result, old past) bool {
-	isChosen := len(n.Skip)+len(n.Leave) > 0 || !n.BucketsAt.IsZero()
 	lacksKind := len(r.Kinds) == 0 || slices.ContainsFunc(r.Kinds, func(c datakind.Coverage) bool { return c.LeftOut != "" || c.Damaged })
-	keepsLoss := slices.ContainsFunc(old.losses, func(l loss.InBucket) bool { return l.Kept }) // no pass reads the state before it back
-	lacksPresent := r.Lost != 0 || isChosen || lacksKind
-	lacksPast := keepsLoss || n.lacksState(old)
+	lacksPresent := r.Lost != 0 || n.isChosen() || lacksKind
+	lacksPast := old.keepsLoss() || n.lacksState(old)
 	return !lacksPresent && !lacksPast
+}
+
+func (n Note) isChosen() bool { return len(n.Skip)+len(n.Leave) > 0 || !n.BucketsAt.IsZero() }
+
+// keepsLoss reports whether a state from before a sudden loss is kept. No pass reads that back.
+func (old past) keepsLoss() bool {
+	return slices.ContainsFunc(old.losses, func(l loss.InBucket) bool { return l.Kept })
 }
 
 func (n Note) lacksState(old past) bool {
@@ -60,30 +64,22 @@ func (p *pass) noteBucketsRead() {
 }
 
 // noteCarried ends a pass.
-func (p *pass) noteCarried(ctx context.Context) {
+func (p *pass) noteCarried() {
 	old := past{p.from.held, p.from.losses.Losses}
-	hadNoRoom := p.Carried != nil && p.Carried.NoRoom
-	wasShort := p.Stage == Moved && p.lacksState(old) && hadNoRoom
 	p.Carried = &oldvault.Carried{
-		Entries: oldvault.Entries(p.from.Replica), Newest: p.from.newestCommit(ctx), Proven: len(p.result.Doubts) == 0,
-		Whole: p.short == nil && p.hasAll(p.result, old), NoRoom: p.short != nil || wasShort, LacksStates: p.lacksState(old),
+		Entries: oldvault.Entries(p.from.Replica), Whole: p.short == nil && p.hasAll(p.result, old),
+		Unread: p.result.Lost > 0, Chosen: p.isChosen(), LacksStates: p.lacksState(old), KeepsLoss: old.keepsLoss(),
 	}
+	if p.short != nil {
+		p.Carried.NoRoom = len(p.short.Snapshots) > 0 || p.short.Buckets != nil
+	}
+	p.noteDoubts(p.result.Doubts)
 }
 
-// newestCommit returns when the last entry of any device was certified; zero if that cannot be proved.
-func (s *source) newestCommit(ctx context.Context) (newest time.Time) {
-	for _, lane := range s.DeviceLanes() {
-		links := s.History.Lanes[lane]
-		if len(links) == 0 {
-			continue
-		}
-		last := links[len(links)-1]
-		if s.ProveTime(ctx, &last) != nil {
-			return time.Time{}
-		}
-		if last.Time.After(newest) {
-			newest = last.Time
-		}
+// noteDoubts keeps the cause of the first doubt, without its advice.
+func (n *Note) noteDoubts(doubts []string) {
+	n.Carried.Proven, n.Carried.Doubt = len(doubts) == 0, ""
+	if len(doubts) > 0 {
+		n.Carried.Doubt, _, _ = strings.Cut(doubts[0], ";")
 	}
-	return newest
 }

@@ -63,7 +63,7 @@ func (m *Move) Pass(ctx context.Context) error {
 	hasClearedDoubt := len(from.Doubts) < len(m.Result.Doubts) // the last pass may not have seen all that there is to carry
 	if m.last == from.mark() && from.Unreadable == nil && !hasClearedDoubt {
 		m.Result.Doubts = from.Doubts
-		m.Carried.Proven = len(from.Doubts) == 0
+		m.noteDoubts(from.Doubts)
 		return nil
 	}
 	if err := m.prepare(ctx, from); err != nil {
@@ -80,7 +80,7 @@ func (m *Move) Pass(ctx context.Context) error {
 		}
 	}
 	p.noteShortage()
-	p.noteCarried(ctx)
+	p.noteCarried()
 	m.Result, m.last = p.result, from.mark()
 	return m.save()
 }

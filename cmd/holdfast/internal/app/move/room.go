@@ -1,6 +1,7 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/p2p/placement"
@@ -36,6 +38,8 @@ type Room struct {
 	Free, Used int64
 	LimitedBy  []string // the operators at which more space would help
 	Code       erasure.Code
+
+	buckets *bucketview.State // of the new vault; nil if it has none
 }
 
 // Lacks returns how much room is missing for some history.
@@ -48,13 +52,21 @@ func (r Room) Lacks(history int64) int64 {
 	return max(0, history+(r.Used+history)/9-r.Free)
 }
 
-// AtEach returns what so much data takes at one node.
-func (r Room) AtEach(data int64) int64 { return data/int64(max(r.Code.K, 1)) + 1 }
+// ToOffer returns how much more each limiting node must offer so that the room grows by so much data. In a vault with
+// buckets, a node also keeps a reserve for the gateway. That grows with the data, and the node may lack all of it now.
+func (r Room) ToOffer(data int64) int64 {
+	k := max(r.Code.K, 1)
+	atEach := data/int64(k) + 1
+	if r.buckets == nil {
+		return atEach
+	}
+	return atEach + r.buckets.FreeAtRefusal(k, r.Used+r.Free+data)
+}
 
 func roomOf(ctx context.Context, to *vault.Session) (Room, error) {
 	st, err := to.Status(ctx, 0)
 	c := st.Capacity
-	return Room{c.Known, c.Bytes, c.Used, c.LimitedBy, to.Charter().Coded()}, err
+	return Room{c.Known, c.Bytes, c.Used, c.LimitedBy, to.Charter().Coded(), st.Buckets}, err
 }
 
 // NoRoomTodayError ends a move before its first backup, for which the new vault has no room.
@@ -97,6 +109,9 @@ type Shortage struct {
 	States    []HeldState
 	Buckets   *bucketcopy.Contents // nil if they are carried
 }
+
+// HasBuckets reports whether some of what would stay behind must be written to buckets.
+func (s Shortage) HasBuckets() bool { return s.Buckets != nil || len(s.States) > 0 }
 
 // Unfit is a snapshot that stays behind. Its times are zero if it has no such hold.
 type Unfit struct {
@@ -226,6 +241,7 @@ func watchRoom(to *vault.Session, room Room, e estimate) func(context.Context, [
 // SPEC: Otherwise it carries only the buckets, the objects, the newest snapshot of each source and the backups since the
 // move began, as far as they fit.
 func (p *pass) shorten(plan *carry.Copy, room Room, e estimate, began time.Time) *Shortage {
+	room.buckets = cmp.Or(room.buckets, p.from.bucketState) // the new vault gets the reserve with the buckets
 	short := &Shortage{Room: room, Needs: e.total(plan.Todo)}
 	taken := e.unsaved + e.buckets
 	if e.buckets > 0 && room.Lacks(taken) > 0 {

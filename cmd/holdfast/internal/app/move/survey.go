@@ -92,6 +92,8 @@ type source struct {
 	kept     []int       // the other ones whose snapshots are carried
 	Survey
 
+	bucketState *bucketview.State // nil if the vault has never had buckets
+
 	counted bool // sizes and newest are known
 	sizes   sizes
 	newest  map[ident.CID]bool // the last snapshot of each source
@@ -229,6 +231,7 @@ func (s *source) count(snap catalog.Snapshot) {
 func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 	state := bucketview.Inspect(ctx, s.Replica)
 	if state != nil {
+		s.bucketState = state
 		s.writer, s.Doubts = state.Commit.Lane, append(s.Doubts, m.doubtsOf(state)...)
 		s.losses, _ = loss.ParseBook(state.Notice) // status reports one that cannot be read
 	}
