@@ -105,7 +105,8 @@ func (n *Node) assemble() {
 	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
 		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
 		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair, Steward: n.steward, CatchUp: n.puller.HurryVault,
-		Partial: n.ownPartialDrain,
+		Rejoined: n.puller.Rejoined,
+		Partial:  n.ownPartialDrain,
 	}, n.config)
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{

@@ -68,7 +68,8 @@ type Puller struct {
 	late     retryQueue               // undos
 	refused  retryQueue               // releases
 
-	contacts map[ident.CID]contact // by vault
+	contacts map[ident.CID]contact                       // by vault
+	missed   map[ident.CID]map[ident.PublicKey]time.Time // by vault and node: when a silent member was asked
 }
 
 // PullerConfig holds the dependencies of a Puller.
@@ -105,7 +106,7 @@ func NewPuller(config PullerConfig) *Puller {
 	u := &Puller{PullerConfig: config, contacts: map[ident.CID]contact{}, reviews: map[pullCursor]review{}}
 	u.cursors, u.waits = map[pullCursor]pullPlace{}, map[pullCursor]int{}
 	u.hurried, u.damaged, u.caughtUp = map[ident.CID]bool{}, map[ident.CID]bool{}, map[ident.CID]caughtUp{}
-	u.retry = pullRetry
+	u.retry, u.missed = pullRetry, map[ident.CID]map[ident.PublicKey]time.Time{}
 	u.networks, u.limit = members.NewScheduler(u.Volume, u.Log), pullLimit
 	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.RestsFor(u.Changes, u.untilDue), bg.Log(u.Log))
 	return u
@@ -241,7 +242,7 @@ func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step fu
 			t.askAgain(m)
 			continue
 		}
-		began := time.Now()
+		began, asked := time.Now(), t.Now()
 		limited, cancel := context.WithTimeout(ctx, left)
 		err := step(limited, m)
 		late := limited.Err() != nil
@@ -255,6 +256,7 @@ func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step fu
 		}
 		if t.silent[m.Node] { // only the answer about its heads ends a silence
 			t.Lost.NoteSilence(voter, true)
+			t.noteMissed(t.vault, m.Node, asked)
 		}
 	}
 }

@@ -123,6 +123,7 @@ func (u *Puller) pull(ctx context.Context, vault ident.CID, round *members.Round
 		delete(u.hurried, vault)
 		delete(u.caughtUp, vault)
 	}
+	delete(u.missed, vault)
 	u.mu.Unlock()
 	more, err := u.pullVault(ctx, vault, round)
 	if ctx.Err() != nil {
@@ -148,6 +149,7 @@ func (u *Puller) forget(vaults []ident.CID) {
 	maps.DeleteFunc(u.damaged, func(v ident.CID, _ bool) bool { return !kept[v] })
 	maps.DeleteFunc(u.caughtUp, func(v ident.CID, _ caughtUp) bool { return !kept[v] })
 	maps.DeleteFunc(u.contacts, func(v ident.CID, _ contact) bool { return !kept[v] })
+	maps.DeleteFunc(u.missed, func(v ident.CID, _ map[ident.PublicKey]time.Time) bool { return !kept[v] })
 	maps.DeleteFunc(u.cursors, func(c pullCursor, _ pullPlace) bool { return !kept[c.vault] })
 	maps.DeleteFunc(u.reviews, func(c pullCursor, _ review) bool { return !kept[c.vault] })
 	maps.DeleteFunc(u.waits, func(c pullCursor, _ int) bool { return !kept[c.vault] })

@@ -37,6 +37,7 @@ type Auditor struct {
 	events  events
 
 	requests events // of devices
+	rejoins  events // of silent members
 	returns  returns
 
 	networks *members.Scheduler
@@ -61,6 +62,8 @@ type AuditorConfig struct {
 
 	Steward *Steward              // nil if returns and requests start no work
 	CatchUp func(vault ident.CID) // called for a request; needed with Steward
+
+	Rejoined func([]p2p.Node) []ident.CID // the vaults whose silent members are among these nodes again; may be nil
 }
 
 // auditStagger keeps vaults that share their holders from asking them all at once.
@@ -108,6 +111,7 @@ func (a *Auditor) round(ctx context.Context) error {
 	}
 	a.events.newRound()
 	a.requests.newRound()
+	a.rejoins.newRound()
 	a.returns.newRound()
 	var vaults []ident.CID
 	err := a.Volume.Use(ctx, func(p *volume.Stores) error {

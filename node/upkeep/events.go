@@ -96,6 +96,7 @@ func (a *Auditor) followAll(ctx context.Context) error {
 	if a.Doubt() != nil || a.Volume.Paused() != nil {
 		return nil // the events wait
 	}
+	a.followRejoins()
 	return errors.Join(a.followEvents(ctx), volume.IgnorePaused(a.followReturns(ctx)))
 }
 

@@ -76,6 +76,19 @@ func (r *returns) lookIsDue(happened bool) bool {
 // Request has a vault audited and repaired within seconds, because one of its devices asks for that.
 func (a *Auditor) Request(vault ident.CID) { a.requests.add(vault) }
 
+// followRejoins catches up with the members that are back after a silence, whether or not they can take shards.
+func (a *Auditor) followRejoins() {
+	if a.Rejoined == nil {
+		return
+	}
+	for _, vault := range a.Rejoined(a.Known()) {
+		a.rejoins.add(vault)
+	}
+	for _, vault := range a.rejoins.take() {
+		a.CatchUp(vault)
+	}
+}
+
 // followReturns wakes the steward after a return or a request.
 func (a *Auditor) followReturns(ctx context.Context) error {
 	if a.Steward == nil {
