@@ -139,6 +139,9 @@ func (chg *Changer) askKey(ctx context.Context, m ledger.Member) (OwnKey, error)
 	if err == nil && (k.Operator != m.Operator || k.Node != m.Node) {
 		err = poll.ErrFork
 	}
+	if err == nil && isReplaced(n.Certificate, chg.Chain().Since(chg.Vault()), chg.Options.Now()) {
+		err = ErrOldServer
+	}
 	return OwnKey{k.Vote, p}, err
 }
 

@@ -29,6 +29,8 @@ var (
 type renewal struct {
 	back int      // members that gave a new key
 	left []string // those that did not, with the reason
+
+	oldServer error // names one of those that has answered with ErrOldServer; nil if none has
 }
 
 // renewalOf goes through the answers to the question for vote keys.
@@ -41,6 +43,9 @@ func renewalOf[K any](lost []replica.LostMember, answers []poll.Answer[K]) (r re
 			r.back++
 		default:
 			r.left = append(r.left, fmt.Sprintf("%s %s: %v", lost[i].Name, lost[i].Why, a.Err))
+			if errors.Is(a.Err, ErrOldServer) {
+				r.oldServer = fmt.Errorf("%s: %w", lost[i].Name, a.Err)
+			}
 		}
 	}
 	return r
@@ -64,6 +69,9 @@ func (chg *Changer) renewalIn(next ledger.Charter) (r renewal) {
 
 // before judges whether a change for the sake of new keys is worth a charter.
 func (r renewal) before() error {
+	if r.back == 0 && r.oldServer != nil {
+		return fmt.Errorf("%w: %w", ErrNoneRenewed, r.oldServer)
+	}
 	if r.back == 0 && len(r.left) > 0 {
 		return fmt.Errorf("%w: %s", ErrNoneRenewed, strings.Join(r.left, "; "))
 	}

@@ -5,11 +5,14 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
+	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/poll"
 )
@@ -93,6 +96,25 @@ func votesLost(err error) string {
 	return ""
 }
 
+// Outdated names the members that have another vote key, and a certificate from before the charter in force. A node
+// that was rebuilt has a new certificate, so each of these may be the server that it replaced.
+func (rep *Replica) Outdated() (names []string) {
+	for _, a := range rep.heard {
+		predatesCharter := func(n p2p.Node) bool {
+			return n.Certificate.Node == a.Member.Node && n.Certificate.Issued < rep.charter.Created
+		}
+		if rep.charter.Number > 1 && errors.Is(a.Err, ledger.ErrNotMember) && slices.ContainsFunc(rep.Host.Known(), predatesCharter) {
+			names = append(names, a.Member.Name)
+		}
+	}
+	return names
+}
+
+// UnlessRebuilt follows the advice to renew the votes of members that are Outdated.
+func UnlessRebuilt(names []string) string {
+	return "unless " + prose.Some(names) + " was rebuilt on another machine; in that case its old server has started again, and must be stopped for good"
+}
+
 // WarnLost tells a writer which members have lost their votes. Where no quorum is left
 // it is an error: what would be sent could never become a snapshot.
 func (rep *Replica) WarnLost() error {
@@ -101,6 +123,9 @@ func (rep *Replica) WarnLost() error {
 		return err
 	}
 	next := ": holdfast vault change --renew --phrase-file KIT gives them new keys"
+	if outdated := rep.Outdated(); len(outdated) > 0 {
+		next += ", " + UnlessRebuilt(outdated)
+	}
 	if v.LacksAnswers() {
 		next = "; first bring back the operators that do not answer"
 	}

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -53,9 +52,6 @@ func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
 		names[a.Member.Node] = a.Member.Name
 		if slices.ContainsFunc(st.Voters.Lost, func(m replica.LostMember) bool { return m.Operator == a.Member.Operator }) {
 			s.now.Voteless, isDown[a.Member.Node] = append(s.now.Voteless, a.Member.Node), false
-			if errors.Is(a.Err, ledger.ErrNotMember) && insp.predatesCharter(a.Member.Node) {
-				s.outdated = append(s.outdated, a.Member.Name)
-			}
 		} else if a.Err != nil {
 			isDown[a.Member.Node] = true
 		}
@@ -88,17 +84,8 @@ func (insp *Inspector) noteServers(st *Status, reports []ledger.AuditReport) {
 			s.sound = append(s.sound, names[node])
 		}
 	}
-	s.lasting.Voteless = s.now.Voteless
+	s.lasting.Voteless, s.outdated = s.now.Voteless, insp.Outdated()
 	slices.SortStableFunc(s.down, func(a, b Server) int { return strings.Compare(a.Operator, b.Operator) })
-}
-
-// predatesCharter reports whether the rules have changed since a node got the certificate that it shows. A node that
-// was rebuilt has a new certificate, so one that has an old one and another vote key may be the server that it replaced.
-func (insp *Inspector) predatesCharter(node ident.PublicKey) bool {
-	ch := insp.Charter()
-	return ch.Number > 1 && slices.ContainsFunc(insp.Host.Known(), func(n p2p.Node) bool {
-		return nodeOf(n) == node && n.Certificate.Issued < ch.Created
-	})
 }
 
 // hasLasted reports whether the members' audits have missed a node, or seen it drain, for longer than the grace.

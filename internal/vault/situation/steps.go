@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/remedy"
+	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
 
@@ -99,8 +100,7 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepFinishChange:
 		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
 	case status.StepRenewVotes:
-		return prose.Mark(len(s.Outdated) > 0, remedy.Here+", unless "+prose.Some(s.Outdated)+
-			" was rebuilt on another machine; in that case its old server has started again, and must be stopped for good"), ChangeVault("--renew")
+		return prose.Mark(len(s.Outdated) > 0, remedy.Here+", "+replica.UnlessRebuilt(s.Outdated)), ChangeVault("--renew")
 	case status.StepReplace:
 		return orReplace(s)
 	case status.StepAddServer:

@@ -37,7 +37,7 @@ func withinRules(s *vault.Session, err error) error {
 
 // advisesReplacement reports whether the remedy for a cause is to replace an operator.
 func advisesReplacement(err error) bool {
-	return isAny(err, charters.ErrNoneRenewed, charters.ErrNotRenewed, charters.ErrTaken)
+	return isAny(err, charters.ErrNoneRenewed, charters.ErrNotRenewed, charters.ErrTaken) && !isAny(err, charters.ErrOldServer)
 }
 
 // OrReplace is exit.WithHint for a hint that ends with the command that replaces an operator.

@@ -131,6 +131,8 @@ func Causes() []cause {
 		{local.ErrNotInvited, Config, "use it on the machine that wrote the request, or write a new one here: holdfast vault join --request FILE"},
 		{devices.ErrMismatch, Integrity, "get the file from the vault's owner again"},
 		{devices.ErrNotEnrolled, NoRight, "ask the owner to add this machine again: holdfast vault device add FILE --rights RIGHTS --phrase-file KIT"},
+		{charters.ErrOldServer, Network, "the rebuilt server keeps the vote, so ask its operator to stop the old one for good. " +
+			"Only if the rebuilt one is gone, the operator certifies the old one again, and you repeat this command: holdfast operator certify --key FILE --dir DIR"},
 		{charters.ErrNoneRenewed, Network, "nothing was changed; check these nodes, or replace them: holdfast vault change --replace OLD=NEW --phrase-file KIT. If you need new rules for another reason, use --rotate instead of --renew"},
 		{charters.ErrNotRenewed, Below, "the other operators are back; check these nodes and run the same command again, or: holdfast vault change --replace OLD=NEW --phrase-file KIT"},
 		{charters.ErrWaits, Forbidden, "run the same command again when the request has passed; guardians, if any, approve or veto it: holdfast guardian approve REQUEST"},
