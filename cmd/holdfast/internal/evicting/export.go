@@ -120,6 +120,9 @@ func (e *exportCommand) print(c disks.Copied) {
 	}
 	e.Printf("copied %s (%s) to %s%s\n", prose.Plural(int(c.Files), "file"), prose.FormatSize(c.Bytes), cli.FileName(e.to),
 		prose.Mark(c.Skipped > 0, fmt.Sprintf("; %d were there already", c.Skipped)))
+	if c.Skipped > 0 {
+		e.Say("the files that were there were not checked; if you doubt that disk, export to a new folder")
+	}
 	e.Say("the copy is encrypted, and is only this node's part; ask the vault's other holders to export theirs")
 	e.Say("with all parts in that folder, the owner runs: holdfast recover --offline --from %s --phrase-file KIT --target back", shell.Quote(e.to))
 }
