@@ -54,8 +54,8 @@ func ReadKeys(dir string) (k Keyring, err error) {
 }
 
 func readPrivateKeys(dir string) (k Keyring, err error) {
-	if IsSealed(dir) {
-		return k, fmt.Errorf("%w: %s", ErrMoved, dir)
+	if err := CheckNoMove(dir); err != nil {
+		return k, err
 	}
 	if k.Node, _, err = ReadKeyFile(filepath.Join(dir, NodeKeyName), NodeKey); err == nil {
 		k.Vote, _, err = ReadKeyFile(filepath.Join(dir, voteKeyName), VoteKey)

@@ -70,12 +70,12 @@ func initNode(c InitConfig) (cert ledger.NodeCertificate, err error) {
 	return cert, settings.WriteConfig(c.Dir, c.Config)
 }
 
-// checkNoNode returns ErrNodeExists unless it is certain that a folder holds no node.
+// checkNoNode returns ErrNodeExists unless it is certain that a folder holds no node. It also refuses one that awaits a move.
 func checkNoNode(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, settings.ConfigName)); !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(fmt.Errorf("%w: %s", ErrNodeExists, dir), err)
 	}
-	return nil
+	return CheckNoMove(dir)
 }
 
 // checkNew judges the configuration of a node that is to be made.

@@ -43,8 +43,8 @@ func renew(c InitConfig) (cert ledger.NodeCertificate, err error) {
 		return cert, err
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	if IsSealed(c.Dir) {
-		return cert, fmt.Errorf("%w: %s", ErrMoved, c.Dir)
+	if err := CheckNoMove(c.Dir); err != nil {
+		return cert, err
 	}
 	old, _, err := ReadCertificate(c.Dir)
 	if err != nil {

@@ -78,8 +78,8 @@ func PrepareVolume(dir string, now func() time.Time) (err error) {
 		return fmt.Errorf("prepare volume: %w", err)
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	if IsSealed(dir) {
-		return fmt.Errorf("prepare volume: %w: %s", ErrMoved, dir)
+	if err := CheckNoMove(dir); err != nil {
+		return fmt.Errorf("prepare volume: %w", err)
 	}
 	old, _, err := ReadCertificate(dir)
 	maker := createVolume
@@ -110,6 +110,9 @@ func Request(dir string, now func() time.Time) (ledger.NodeRequest, []byte, erro
 
 func request(dir string, now time.Time) (r ledger.NodeRequest, text []byte, err error) {
 	c, err := settings.ReadConfig(dir)
+	if err == nil {
+		err = CheckNoMove(dir)
+	}
 	if err != nil {
 		return r, nil, err
 	}

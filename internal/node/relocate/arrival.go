@@ -21,7 +21,7 @@ import (
 
 // What the new folder keeps until it is opened.
 const (
-	arrivalName  = "move.json"
+	arrivalName  = identity.ArrivalName
 	manifestName = "move.list" // the entries of the sealed folder
 )
 

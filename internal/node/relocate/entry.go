@@ -24,7 +24,7 @@ const (
 	// inFolder stands in the place of a volume's name for the node's folder itself.
 	inFolder = ""
 	// stagedSuffix hides an entry of the new folder from every version of the program.
-	stagedSuffix = ".moving"
+	stagedSuffix = identity.StagedSuffix
 	// timeStep is the coarsest step in which a file system keeps times.
 	timeStep = 2 * time.Second
 )

@@ -25,6 +25,7 @@ var (
 	ErrIncomplete = errors.New("the node has not arrived completely")
 	ErrNoMove     = errors.New("no move has brought this node here")
 	ErrDiffers    = errors.New("the copy differs from the sealed folder")
+	ErrOtherKeys  = errors.New("these keys are not from the move")
 )
 
 // Open lets the node that has arrived in dir run there. Adjust fits its settings to this machine, and may
@@ -53,7 +54,7 @@ func Open(ctx context.Context, dir string, adjust func(*settings.Config) error) 
 	case !a.hasKeys():
 		err = a.open(ctx, adjust)
 	case exists(dir, identity.KeysName+stagedSuffix):
-		err = fmt.Errorf("%w: %s is not from the move", ErrDiffers, filepath.Join(dir, identity.KeysName))
+		err = fmt.Errorf("%w: %w: %s", ErrDiffers, ErrOtherKeys, filepath.Join(dir, identity.KeysName))
 	}
 	if err != nil {
 		return err

@@ -36,8 +36,8 @@ func AboutNodes(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// hintNothingNode is HintNothing for a node.
-const hintNothingNode = "nothing was changed; fix the cause and run the command again"
+// hintNothingNode is HintNothing for a node. A command may have stopped the node before it failed.
+const hintNothingNode = "fix the cause and run the command again"
 
 const hintRestoreFile = "restore this file, and no other, from your copy of the node's folder; the stored data is not affected"
 

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/node"
+	"holdfast/node/identity"
 )
 
 func nodeDoctor(a *cli.App) *cobra.Command {
@@ -27,6 +28,9 @@ func nodeDoctor(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := thisnode.NeedDir(dir); err != nil {
 				return err
+			}
+			if err := identity.CheckNoMove(dir); err != nil {
+				return PrintFindings(a, []node.Finding{{Check: "running", Result: node.Bad, Text: err.Error(), Hint: exit.Explain(err).Hint}})
 			}
 			if l, isStore := storeInPlaceOf(dir); isStore {
 				return examineStore(c.Context(), a, l)

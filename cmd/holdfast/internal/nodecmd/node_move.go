@@ -148,6 +148,8 @@ func explainMove(err error) error {
 		return exit.WithHint(err, exit.Usage, "--in is for the new machine, with the new folder as --dir; a move begins on the old one: holdfast node move --to HOST")
 	case errors.Is(err, relocate.ErrForeignVolume):
 		return exit.WithHint(err, exit.Failed, "if that folder is meant for this node, give it to the owner of the node's folder with chown, and run the same command again")
+	case errors.Is(err, relocate.ErrOtherKeys):
+		return exit.WithHint(err, exit.Integrity, "move them out of the node's folder, and run the same command again")
 	case errors.Is(err, relocate.ErrDiffers):
 		return exit.WithHint(err, exit.Integrity, again)
 	case errors.Is(err, relocate.ErrSeat):

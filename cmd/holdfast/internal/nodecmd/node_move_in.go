@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,7 +22,9 @@ import (
 
 // moveIn runs the step on the new machine.
 func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
+	isAdjusted := false
 	adjust := func(c *settings.Config) error {
+		isAdjusted = true
 		if err := m.fitAddresses(a, c); err != nil {
 			return err
 		}
@@ -29,6 +32,11 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 	}
 	if err := relocate.Open(ctx, m.dir, adjust); err != nil {
 		return err
+	}
+	if !isAdjusted {
+		if err := m.checkSameAddresses(); err != nil {
+			return err
+		}
 	}
 	if err := policy.Resume(m.dir); err != nil {
 		return err
@@ -46,6 +54,34 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 		"to check every byte of the shards on the new disks: holdfast node scrub --now",
 		"the old machine still has the node's keys; erase it once the node is healthy, and you have saved its operator key and vaults")
 	return nil
+}
+
+// checkSameAddresses lets the step be repeated, and refuses addresses that the node did not get when it arrived.
+func (m *moveFlags) checkSameAddresses() error {
+	c, err := settings.ReadConfig(m.dir)
+	if err != nil {
+		return err
+	}
+	listen, err := thisnode.Multiaddrs(relocate.KeepHosts(m.listen, c.Listen))
+	if err != nil {
+		return err
+	}
+	refuse := func(key string, values []string) error {
+		return exit.WithHint(fmt.Errorf("the node has already moved here, so --%s was not applied", key), exit.Usage,
+			fmt.Sprintf("set %s = %s in %s; if the node runs, restart it: holdfast node restart",
+				key, tomlList(values), filepath.Join(m.dir, settings.ConfigName)))
+	}
+	switch {
+	case len(listen) > 0 && !slices.Equal(listen, c.Listen):
+		return refuse("listen", listen)
+	case m.setsAnnounce && !slices.Equal(m.announce, c.Announce):
+		return refuse("announce", m.announce)
+	}
+	return nil
+}
+
+func tomlList(values []string) string {
+	return strings.ReplaceAll(fmt.Sprintf("%q", values), `" "`, `", "`)
 }
 
 // unpackPass only warns, because the node runs without a pass.

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/keep"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
+	"holdfast/node/identity"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 )
@@ -43,7 +44,7 @@ func withSetupHint(err error, ran *cobra.Command) error {
 func worksWithoutSetup(c *cobra.Command) bool {
 	bringsItsOwn := slices.ContainsFunc([]string{"dir", "bootstrap", "key", "phrase-file", "share", "store"}, c.Flags().Changed)
 	return bringsItsOwn || cli.IsUnder(c, "setup", "recover", "demo", "testnet", "operator", "verify-receipt", "man", "container",
-		"network create", "network join", "node init", "guardian init", "guardian accept", "incident verify", "offsite check", "offsite keep")
+		"network create", "network join", "node init", "node move", "guardian init", "guardian accept", "incident verify", "offsite check", "offsite keep")
 }
 
 // isEmptyMachine reports whether this user has no vault, network or node, and guards no vault.
@@ -56,5 +57,6 @@ func isEmptyMachine() bool {
 	_, noNetwork := pass.Open(h.Dir)
 	guarded, _ := guardian.StoreIn(h.Dir).List()
 	hasVault := len(names)+len(guarded) > 0 || unread != nil
-	return !hasVault && errors.Is(noNetwork, pass.ErrNone) && nodehost.DiskAway(nodehost.DefaultDir())
+	hasNode := !nodehost.DiskAway(nodehost.DefaultDir()) || identity.CheckNoMove(nodehost.DefaultDir()) != nil
+	return !hasVault && errors.Is(noNetwork, pass.ErrNone) && !hasNode
 }

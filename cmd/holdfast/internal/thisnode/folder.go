@@ -6,12 +6,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/node/nodehost"
 	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
 
@@ -21,7 +23,7 @@ func DirFlag(c *cobra.Command, dir *string) {
 	c.Flags().StringVar(dir, "dir", nodehost.DefaultDir(), "the node's folder (default: $"+nodehost.EnvDir+", or else this user's or the package's)")
 	c.Flags().Lookup("dir").DefValue = "" // manual pages must not name the folder of the user that made them
 	run := c.RunE
-	c.RunE = func(c *cobra.Command, args []string) error { return withoutNode(*dir, run(c, args)) }
+	c.RunE = func(c *cobra.Command, args []string) error { return byFolder(*dir, run(c, args)) }
 }
 
 // NeedDir refuses an empty --dir, as of a variable that a script has not set. It is also empty for a user without a home.
@@ -30,6 +32,18 @@ func NeedDir(dir string) error {
 		return exit.Usagef("--dir is needed")
 	}
 	return nil
+}
+
+// byFolder explains the failure of a command by a move, if that is why the folder's node does not run or is missing.
+func byFolder(dir string, err error) error {
+	lacks := func(part error) bool { return errors.Is(err, part) }
+	if !slices.ContainsFunc([]error{node.ErrNotRunning, settings.ErrNoNode, identity.ErrNoCertificate}, lacks) {
+		return err
+	}
+	if moving := identity.CheckNoMove(dir); moving != nil {
+		return exit.WithHint(moving, exit.Explain(err).Exit, exit.Explain(moving).Hint)
+	}
+	return withoutNode(dir, err)
 }
 
 // withoutNode explains the failure of a command by a folder that holds no node, if that is the cause.
