@@ -149,6 +149,7 @@ func (r *archiving) nextPass(given []string) *archiving {
 	next.systems, next.targets.systems, next.tags, next.live = r.systems, r.systems, r.tags, r.live
 	next.ignores = r.ignores
 	next.private.Store(r.private.Load())
+	next.notes.narrowed.paths, _ = r.notes.narrowed.list()
 	next.added.Store(r.added.Load())
 	next.vanished.Store(r.vanished.Load())
 	next.gone.copyFrom(&r.gone)

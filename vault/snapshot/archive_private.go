@@ -29,8 +29,10 @@ func (r *archiving) noteFollowed(s *sources, target string) {
 		return
 	}
 	r.private.Store(true)
-	if os.Geteuid() == 0 {
-		s.closed.Store(!r.mayHandOver(s.path, target))
+	isForeign := os.Geteuid() == 0 && !r.mayHandOver(s.path, target)
+	s.closed.Store(isForeign)
+	if isForeign {
+		r.notes.narrowed.addOnce(s.live)
 	}
 }
 

@@ -46,7 +46,12 @@ func TestAUsersLinkDoesNotOpenAPrivateFolderToHim(t *testing.T) {
 		"own": 0o755, "public": 0o755, "by-root": 0o755,
 	} {
 		m, path, target := newMemStore(), filepath.Join(dir, given), t.TempDir()
-		root, _ := archive(t, m, ArchiveOptions{}, path)
+		a := Archiver{Sink: m}
+		root, _, _, err := a.Paths(t.Context(), []string{path})
+		must(t, err)
+		if isTold := len(a.Notes().Narrowed) > 0; isTold != (want != 0o755) {
+			t.Errorf("the notes of %s call %q narrowed", given, a.Notes().Narrowed)
+		}
 		restore(t, m, root, "/", RestoreOptions{Target: target})
 		info, err := os.Stat(filepath.Join(target, path))
 		must(t, err)

@@ -33,6 +33,10 @@ type Notes struct {
 	// Torn are the first of the repositories, databases and maildirs that Stats.Torn counts.
 	Torn [][]byte
 
+	// Narrowed are the first paths that are stored without the permissions of group and others, because another user's
+	// link has led root into a folder that not every user may enter.
+	Narrowed [][]byte
+
 	Ignored    int64     // files and folders that ignore files have left out, without the content of those folders
 	NotApplied []Failure // the first ignore files that could not be used
 
@@ -68,6 +72,7 @@ func (a *Archiver) Notes() Notes {
 	n.Mixed, n.MixedMore = run.notes.mixed.list()
 	n.Torn, _ = run.notes.torn.list()
 	n.Closed, _ = run.notes.closed.list()
+	n.Narrowed, _ = run.notes.narrowed.list()
 	n.Vanished, n.Stalled, n.NotListedAgain = run.gone.paths(), run.systems.watch.Stalled(), run.notes.notListedAgain
 	n.Changed = slices.SortedFunc(slices.Values(run.notes.changed), func(a, b Failure) int { return strings.Compare(a.Path, b.Path) })
 	return n
@@ -80,7 +85,7 @@ type notes struct {
 
 	others, kernel, closed leftMounts
 	live, unshown, mixed   leftMounts
-	torn                   leftMounts
+	torn, narrowed         leftMounts
 	notListedAgain         error
 	ignored                int64 // the walk's
 

@@ -42,6 +42,10 @@ func tellNotes(a *cli.App, n snapshot.Notes) {
 	if len(n.Closed) > 0 {
 		a.Say("left out what only root can read: %s", first(snaps.PathTexts(n.Closed), len(n.Closed)))
 	}
+	if len(n.Narrowed) > 0 {
+		a.Warn("stored without the permissions of group and others, because another user's link leads into a private folder: %s; "+
+			"if you trust that link, give it to root with chown -h root LINK", first(snaps.PathTexts(n.Narrowed), len(n.Narrowed)))
+	}
 	if n.Ignored > 0 {
 		a.Say("ignore files have left out %s", prose.Plural(int(n.Ignored), "path"))
 	}
