@@ -19,6 +19,9 @@ const FileName = "holdfast.toml"
 // ErrNoJob says that the file has no job of a name.
 var ErrNoJob = errors.New("no such job")
 
+// ErrEmpty says that the file has no job at all.
+var ErrEmpty = errors.New("there is no job; begin one with a line such as [jobs.shop]")
+
 // A name becomes part of tags, units and files, also on disks that ignore case.
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 
@@ -39,6 +42,9 @@ func Load(path string) (Config, error) {
 		return Config{}, err
 	}
 	c, err := parse(path, data)
+	if errors.Is(err, ErrEmpty) {
+		return Config{}, fmt.Errorf("%s: %w", path, err)
+	}
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %s", path, Redact(err.Error()))
 	}
@@ -72,7 +78,7 @@ func parse(file string, data []byte) (Config, error) {
 	}
 	tables, _ := top["jobs"].(map[string]any)
 	if len(tables) == 0 && (top["notify"] == nil || top["jobs"] != nil) { // a guardian's file has only [notify]
-		return Config{}, errors.New("there is no job; begin one with a line such as [jobs.shop]")
+		return Config{}, ErrEmpty
 	}
 	delete(top, "jobs")
 	places := map[string]int{}

@@ -80,6 +80,14 @@ func TestAJobsFileWithAMistakeIsAnAlarm(t *testing.T) {
 	}
 }
 
+func TestAJobsFileWithoutJobsIsNoAlarm(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy()).serve()
+	m.write("holdfast.toml", "# [jobs.nightly]\n")
+	if body := m.until("vault/shop/", safeWords); strings.Contains(body, "cannot be read") || !strings.Contains(body, "has no backup job") {
+		t.Error(body)
+	}
+}
+
 func TestAFailedRestoreNamesItsCause(t *testing.T) {
 	for cause, want := range map[error]string{
 		snapshot.ErrFull: "restore_full", syscall.ENOSPC: "restore_full", poll.ErrTooFewNodes: "error_network", object.ErrOutOfReach: "error_network",

@@ -39,10 +39,10 @@ func (s *Server) recordedJobs(v *vaultState) []jobs.State {
 	})
 }
 
-// loadJobs reads the jobs file, which need not exist.
+// loadJobs reads the jobs file, which may be missing or empty.
 func (s *Server) loadJobs() (jobs.Config, error) {
 	config, err := jobs.Load(s.cfg.JobsFile)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, jobs.ErrEmpty) {
 		return config, nil
 	}
 	return config, err
