@@ -155,6 +155,8 @@ func explain(err error) error {
 		return exit.WithHint(err, exit.Config, "nothing was written there; mount the disk; or, if none belongs there, make a folder in it and name that")
 	case errors.Is(err, ownstore.ErrUnfit) && linkguard.IsDenied(err):
 		return exit.WithHint(err, exit.Usage, "nothing was written there; give this user access to that folder, as with chown, or run the command as its owner")
+	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, linkguard.ErrForeignLink):
+		return exit.WithHint(err, exit.Usage, "nothing was written there; "+linkguard.Advice)
 	case errors.Is(err, ownstore.ErrUnfit):
 		return exit.WithHint(err, exit.Usage, "nothing was written there; correct that, or name another folder")
 	case errors.Is(err, seats.ErrDiverged):
