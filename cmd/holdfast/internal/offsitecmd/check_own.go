@@ -37,6 +37,8 @@ func (k *checking) noteFindings(ctx context.Context, all []offsite.Own, f offsit
 		case err != nil:
 			k.Warn("this machine could not note the findings, so its status may still count the copy: %v", err)
 			next = verifyOwn(own, "to mend the copy")
+		case k.wantsLocksOf(r):
+			next = remedy.Plan{{Text: "this copy was added without locks, so add --no-locks to the same command"}}
 		default:
 			next = nextForOwn(own, r)
 		}
@@ -48,6 +50,12 @@ func (k *checking) hasPassed(own offsite.Own, f offsite.Findings) bool {
 	return slices.ContainsFunc(f.Reports, func(r offsite.Report) bool {
 		return r.Vault == own.Record.Vault && len(k.troubles(r, k.Clock())) == 0
 	})
+}
+
+// wantsLocksOf reports whether the check has looked for locks that a copy without harm was never given.
+func (k *checking) wantsLocksOf(r destination.Record) bool {
+	isUnharmed := r.Harm == destination.Harm{} && !r.IsGone()
+	return isUnharmed && k.copy.Locked && !r.Locked
 }
 
 func nextForOwn(own offsite.Own, r destination.Record) remedy.Plan {

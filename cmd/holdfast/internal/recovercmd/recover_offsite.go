@@ -117,7 +117,8 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 	}
 	defer d.close()
 	err := d.recover(ctx, f)
-	if !f.namesSnapshot() && f.offsite.Branch == "" { // what is named may be deleted
+	isNamed := f.namesSnapshot() || f.offsite.Branch != "" // what is named may be deleted
+	if !isNamed && !d.lostOnlyUnentered {
 		d.offsite.NoteLoss(ctx, err)
 	}
 	return d.judge(f, err)

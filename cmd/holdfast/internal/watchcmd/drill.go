@@ -177,6 +177,7 @@ func drillOf(a *cli.App, plan drill.Plan) (d drill.Drill, err error) {
 	if err == nil {
 		d.Profile, err = d.Home.Load(name)
 		a.SetOwnStore(a.Situation().Alone)
+		a.Hints.About(d.Home, name, d.Profile.Vault)
 	}
 	return d, err
 }
