@@ -47,8 +47,7 @@ func (f Facts) movesOf(s *vault.Session) Moves {
 }
 
 func (f Facts) movesOfOld(s *vault.Session) Moves {
-	m, _ := oldvault.Finished(s.Home, s.Vault())
-	gap, isOpen := m.Gap(oldvault.Entries(s.Replica))
+	gap, isOpen := oldvault.GapOf(s.Home, s.Vault(), oldvault.Entries(s.Replica))
 	found := Moves{Folder: s.Home.VaultDir(s.Name()), Spare: !isOpen, Gap: gap}
 	found.CopyHelps = !gap.Unproven && f.Standing.Freshness == ledger.FreshProven
 	ending := map[string]bool{} // a friend has given notice

@@ -21,10 +21,10 @@ type carried struct {
 	lacking int64     // rows whose content could not be read
 }
 
-func carriedKey(s tablestore.State) []byte { return append([]byte(carriedPrefix), s.Entry.Bytes()...) }
+func carriedKey(state ident.CID) []byte { return append([]byte(carriedPrefix), state.Bytes()...) }
 
 func (c carried) row(s tablestore.State) table.Row {
-	return table.Row{Key: carriedKey(s), Value: binary.BigEndian.AppendUint64(c.entry.Bytes(), uint64(c.lacking))}
+	return table.Row{Key: carriedKey(s.Entry), Value: binary.BigEndian.AppendUint64(c.entry.Bytes(), uint64(c.lacking))}
 }
 
 func parseCarried(row table.Row) carried {
@@ -33,6 +33,13 @@ func parseCarried(row table.Row) carried {
 	}
 	entry, _ := ident.CIDFromBytes(row.Value[:ident.CIDSize]) // an undefined one is carried again
 	return carried{entry, int64(binary.BigEndian.Uint64(row.Value[ident.CIDSize:]))}
+}
+
+// HasWholeCopy reports whether a held state of another vault was carried into these buckets, and was read back whole.
+func (s *Source) HasWholeCopy(ctx context.Context, state ident.CID) (bool, error) {
+	row, _, err := tablestore.Paged(ctx, s).Get(carriedKey(state))
+	c := parseCarried(row)
+	return c.entry.Defined() && c.lacking == 0, err
 }
 
 // CarriedStates is what a copy has done for the held states.
@@ -62,7 +69,7 @@ func copyStates(ctx context.Context, from *Source, store *tablestore.Store, l ta
 
 // carry tries again if an earlier copy of the state lacks content, and so names each loss in every run.
 func (c *stateCopy) carry(ctx context.Context, s tablestore.State) error {
-	row, _, err := tablestore.Paged(ctx, c.store).Get(carriedKey(s))
+	row, _, err := tablestore.Paged(ctx, c.store).Get(carriedKey(s.Entry))
 	if err != nil {
 		return err
 	}

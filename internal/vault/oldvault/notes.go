@@ -20,6 +20,8 @@ func NoteDir(h local.Home) string { return filepath.Join(h.Dir, "moves") }
 type Progress struct {
 	KitShown bool     `json:"kit_shown,omitempty"` // that of the new vault
 	Carried  *Carried `json:"carried,omitempty"`   // by the last pass that has ended
+
+	Earlier []Earlier `json:"earlier,omitempty"` // from the notes that this one has replaced
 }
 
 // Move is the part of a move's note that other commands read.

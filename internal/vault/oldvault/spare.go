@@ -1,9 +1,12 @@
 package oldvault
 
 import (
+	"slices"
+
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
+	"holdfast/vault/local"
 	"holdfast/vault/replica"
 )
 
@@ -37,6 +40,43 @@ type Gap struct {
 	Why      string // a clause about the old vault
 	Late     string // a sentence about what vault move --late does, with remedy.Here; empty if that cannot help
 	Unproven bool   // the old vault may have data that this machine cannot see, so a copy of it proves nothing
+}
+
+// Earlier is a vault that earlier moves have carried whole into the old vault of a move.
+type Earlier struct {
+	Vault   ident.CID `json:"vault"`
+	Entries int64     `json:"entries"`
+}
+
+func (m Move) isWhole() bool {
+	return m.isFinished() && m.Carried != nil && m.Carried.Proven && m.Carried.Whole
+}
+
+// CarriedInto returns the vaults of which another one has everything. A move out of that one replaces their note.
+func CarriedInto(h local.Home, vault ident.CID) []Earlier {
+	if m, found := find(h, func(m Move) bool { return m.isWhole() && m.New == vault }); found {
+		return append(m.Earlier, Earlier{m.Old, m.Carried.Entries})
+	}
+	begun, _ := find(h, func(m Move) bool { return m.Old == vault })
+	return begun.Earlier
+}
+
+// GapOf is Move.Gap for any old vault of this machine.
+//
+// SPEC: After a further move, the first vault may be given up only if each move has carried everything.
+func GapOf(h local.Home, old ident.CID, entries int64) (_ Gap, isOpen bool) {
+	m, found := Finished(h, old)
+	if found {
+		return m.Gap(entries)
+	}
+	later, found := find(h, func(m Move) bool { return slices.Contains(m.Earlier, Earlier{old, entries}) })
+	switch {
+	case !found:
+		return Move{}.Gap(entries)
+	case !later.isWhole():
+		return Gap{Why: "a later move has not carried everything"}, true
+	}
+	return Gap{}, false
 }
 
 // Gap says what the new vault may lack of the old one, whose devices have made so many entries by now.

@@ -4,9 +4,13 @@ package movetest
 
 import (
 	"bytes"
+	"encoding/json"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,6 +72,41 @@ func TestHeldStatesThatWereReadBackCountAfterTheSwitch(t *testing.T) {
 		s.loseTwo()
 		s.expect(s.owner, 0, words(move), "These held states", eviction)
 		s.expect(s.owner, 0, words("vault move --late"), eviction)
+
+		s.dropFromNote("carried", "states_read") // as 1.4.0 writes it
+		s.expect(s.owner, 0, words("status --vault shop-old"), "an older holdfast", "!"+eviction)
+		s.expect(s.owner, 0, words("vault move --late"), eviction)
+	})
+}
+
+func (s *story) dropFromNote(keys ...string) {
+	path := s.owner.Path("home", "moves", "shop.json")
+	text, err := os.ReadFile(path)
+	s.Must(err)
+	var fields map[string]json.RawMessage
+	s.Must(json.Unmarshal(text, &fields))
+	for _, key := range keys {
+		delete(fields, key)
+	}
+	text, err = json.Marshal(fields)
+	s.Must(err)
+	s.Must(os.WriteFile(path, text, 0o600))
+}
+
+func TestTheFirstVaultCanEndOnlyWhileEachMoveWasWhole(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		s.nights(1, 10_000)
+		status := words("status --vault shop-old")
+		for _, again := range []string{"", " --again", " --again"} {
+			s.expect(s.owner, 0, words(move+again))
+			s.expect(s.owner, 0, status, "forget SNAP", "!"+keepOld)
+		}
+		s.expect(s.owner, 64, words("vault move --late --vault shop-old"), "holdfast copy --vault shop-old --to NEW")
+
+		skipped := strings.Fields(s.expect(s.owner, 0, words("snapshots")))
+		first := slices.IndexFunc(skipped, regexp.MustCompile(`^[0-9a-f]{8}$`).MatchString)
+		s.expect(s.owner, 0, words(move+" --again --skip "+skipped[first]))
+		s.expect(s.owner, 0, status, keepOld, "a later move", "!"+givingUp)
 	})
 }
 

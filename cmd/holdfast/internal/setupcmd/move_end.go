@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/internal/vault/resume"
 	"holdfast/internal/vault/situation"
 )
@@ -161,6 +162,10 @@ func (m *mover) warnOfOldLocks() {
 
 // carryLate lists strict holds as the move did, which a plain copy would not.
 func (m *mover) carryLate(ctx context.Context) (err error) {
+	if m.move.Stage != move.Moved && oldvault.Is(m.home, m.move.Name) {
+		return exit.WithHint(fmt.Errorf("--late continues only the last move, and that was not out of %s", m.move.Name), exit.Usage,
+			"to copy its snapshots instead: holdfast copy --vault "+m.move.Name+" --to NEW")
+	}
 	if m.move.Stage != move.Moved {
 		return exit.Usagef("--late is for a vault that has been moved; run the command without it")
 	}

@@ -1,9 +1,11 @@
 package move
 
 import (
+	"context"
 	"slices"
 	"strings"
 
+	"holdfast/internal/gateway/bucketcopy"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/loss"
@@ -63,6 +65,20 @@ func (p *pass) noteBucketsRead() {
 	}
 }
 
+// findStates asks the new vault for the held states that an older program has read back without a note.
+func (p *pass) findStates(ctx context.Context, copied *bucketcopy.Source) error {
+	for _, state := range p.from.held {
+		isWhole, err := copied.HasWholeCopy(ctx, state)
+		if err != nil {
+			return err
+		}
+		if isWhole && !slices.Contains(p.StatesRead, state) {
+			p.StatesRead = append(p.StatesRead, state)
+		}
+	}
+	return nil
+}
+
 // noteCarried ends a pass.
 func (p *pass) noteCarried() {
 	old := past{p.from.held, p.from.losses.Losses}
@@ -72,6 +88,9 @@ func (p *pass) noteCarried() {
 	}
 	if p.short != nil {
 		p.Carried.NoRoom = len(p.short.Snapshots) > 0 || p.short.Buckets != nil
+	}
+	if p.Copy != nil { // it may be from before the earlier move had ended
+		p.Earlier = nil
 	}
 	p.noteDoubts(p.result.Doubts)
 }

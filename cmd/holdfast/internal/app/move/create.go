@@ -87,7 +87,7 @@ func (m *Move) Create(ctx context.Context, c vault.CreateOptions, kitFile string
 		m.Options.Warn("an earlier run wrote a kit for a vault that it did not finish, and that holds no data; that kit is now " + aside)
 	}
 	m.NewName, m.Height, m.NextLog = freeName(m.Home, m.Name, oldvault.NewSuffix), 0, 0
-	m.Progress, m.Number, m.StatesRead = oldvault.Progress{}, 0, nil
+	m.Progress, m.Number, m.StatesRead = oldvault.Progress{Earlier: oldvault.CarriedInto(m.Home, m.Old)}, 0, nil
 	c.Name, c.Options = m.NewName, m.Options
 	if old, err := m.Home.Load(m.Name); err == nil {
 		g, _ := ledger.ReadGrant(old.Grant) // without it the caller's name for the device stays

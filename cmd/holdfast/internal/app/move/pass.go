@@ -326,7 +326,9 @@ func (p *pass) readBack(ctx context.Context) error {
 		return err
 	}
 	p.Height, p.result.ReadBack = s.History.Height(s.Device()), p.result.ReadBack+read
-	if err := p.save(); err != nil || !p.carried {
+	seeksStates := p.Stage == Moved && p.lacksState(past{states: p.from.held})
+	needsBuckets := p.carried || seeksStates
+	if err := p.save(); err != nil || !needsBuckets {
 		return err
 	}
 	copied, err := bucketcopy.Open(ctx, s, st, time.Time{})
@@ -334,6 +336,12 @@ func (p *pass) readBack(ctx context.Context) error {
 		return err
 	}
 	defer copied.Close()
+	if seeksStates {
+		err = p.findStates(ctx, copied)
+	}
+	if err != nil || !p.carried {
+		return err
+	}
 	done, err := bucketcopy.Verify(ctx, p.from.buckets, copied, p.choice(), p.buckets, p.NextLog)
 	if err != nil {
 		return err
