@@ -57,7 +57,7 @@ type deadDisks struct {
 	source []string // the flags with which another command reads the same
 	doubt  error    // why ls or find may have missed snapshots: see noteDoubts
 
-	lostOnlyUnentered bool // no incomplete snapshot has a ledger entry, so an interrupted upload explains the loss
+	isInterrupted bool // an interrupted upload explains all that is missing
 }
 
 // mapName is the file in the cache that says which blocks could not be read.

@@ -146,8 +146,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err error) error {
 	d.Hints.NoteSettings(settings.OfDisks(d.Vault))
 	if d.offsite != nil && !d.denied() {
-		isEntered := func(s catalog.Snapshot) bool { return d.Describe(s).Proof != offline.NoEntry }
-		d.lostOnlyUnentered = len(incomplete) > 0 && !slices.ContainsFunc(incomplete, isEntered)
+		d.isInterrupted = d.wereInterrupted(incomplete)
 		d.printEarlier(ctx, incomplete)
 		return lostInCopy(err)
 	}

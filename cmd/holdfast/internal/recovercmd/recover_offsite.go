@@ -118,7 +118,7 @@ func (d *deadDisks) recoverCopy(ctx context.Context, cfg offline.Config, f offli
 	defer d.close()
 	err := d.recover(ctx, f)
 	isNamed := f.namesSnapshot() || f.offsite.Branch != "" // what is named may be deleted
-	if !isNamed && !d.lostOnlyUnentered {
+	if !isNamed && !d.isInterrupted {
 		d.offsite.NoteLoss(ctx, err)
 	}
 	return d.judge(f, err)

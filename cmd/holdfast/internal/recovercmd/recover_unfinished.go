@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/fromcopy"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/offsite/download"
+	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
 )
@@ -36,10 +37,21 @@ func (d *deadDisks) findUnfinished(ctx context.Context, volumes []*disks.Volume)
 	}
 }
 
-// isArriving reports whether a snapshot was still on its way when the upload ended. Its metadata can be there before
+// wasOnItsWay reports whether an upload ended before a snapshot had arrived. Its metadata can be there before
 // its data, and its entry comes last. On a damaged ledger, the entry may be lost instead.
+func (d *deadDisks) wasOnItsWay(s offline.Snapshot) bool {
+	return s.Proof == offline.NoEntry && d.Findings.Damaged+d.Findings.Gaps == 0
+}
+
+// isArriving is wasOnItsWay for a first upload.
 func (d *deadDisks) isArriving(s offline.Snapshot) bool {
-	return d.unfinished.LacksNewest() && s.Proof == offline.NoEntry && d.Findings.Damaged+d.Findings.Gaps == 0
+	return d.unfinished.LacksNewest() && d.wasOnItsWay(s)
+}
+
+// wereInterrupted reports whether there are incomplete snapshots, and all of them were on their way.
+func (d *deadDisks) wereInterrupted(incomplete []catalog.Snapshot) bool {
+	hadArrived := func(s catalog.Snapshot) bool { return !d.wasOnItsWay(d.Describe(s)) }
+	return len(incomplete) > 0 && !slices.ContainsFunc(incomplete, hadArrived)
 }
 
 // passOverArriving keeps such snapshots from being chosen in the place of those that have arrived.
