@@ -149,6 +149,8 @@ func (h *HintFlags) flagsFor(c *cobra.Command) []flagValue {
 	switch {
 	case IsUnder(c, "node init", "network create", "network join", "vault create", "vault join", "vault list", "recover", "guardian init"): // they begin something else
 		return nil
+	case IsUnder(c, "offsite keep"): // a friend types it
+		return nil
 	case r.Visitor && IsUnder(c, "vault", "status"): // the owner types them, on a machine with other names and addresses
 		return nil
 	case IsUnder(c, "node", "network"), IsUnder(c, "operator certify") && IsUnder(h.Running, "node status", "node doctor"):

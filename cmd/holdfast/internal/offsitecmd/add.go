@@ -220,6 +220,7 @@ func (a *adding) paragraph(text string) {
 		a.Say("%s", text)
 		return
 	}
+	text = a.Hints.Complete(text)
 	for _, line := range prose.Fold(text, "", cli.DefaultWidth-1) {
 		a.Printf("%s\n", line)
 	}

@@ -89,7 +89,7 @@ func list(a *cli.App) error {
 		for _, one := range concerns {
 			if one.Key == r.ID {
 				a.PrintFolded("    ", "  "+cmp.Or(prose.Mark(one.NeedsPerson(), "ALARM"), "note")+": "+one.Subject)
-				a.PrintFolded("    ", "  next: "+one.Next)
+				a.PrintFolded("    ", "  next: "+a.Hints.Complete(one.Next))
 			}
 		}
 	}

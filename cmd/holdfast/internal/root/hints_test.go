@@ -216,6 +216,7 @@ func TestHintsGetTheFlagsOfTheirRun(t *testing.T) {
 		{"backup", shop, "holdfast status shows it; then holdfast check --read-data.", "holdfast status --vault shop shows it; then holdfast check --read-data --vault shop."},
 		{"backup", shop, "holdfast tag --vault archive 1a2b --add TAG", "holdfast tag --vault archive 1a2b --add TAG"},
 		{"backup", shop, "holdfast vault create NAME --bootstrap ADDR", "holdfast vault create NAME --bootstrap ADDR"},
+		{"backup", shop, "holdfast offsite keep --new-line", "holdfast offsite keep --new-line"},
 		{"backup", shop, "holdfast guardian veto 1a2b --key FILE", "holdfast guardian veto 1a2b --key FILE --vault bafy1"},
 		{"backup", shop, "another holdfast process reads /srv/holdfast status", "another holdfast process reads /srv/holdfast status"},
 		{"status", cli.VaultReach{Phrase: "KIT"}, "holdfast release show 1a2b, holdfast release veto 1a2b", "holdfast release show 1a2b, holdfast release veto 1a2b --phrase-file KIT"},
