@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/seal"
 	"holdfast/vault"
 )
 
@@ -17,7 +18,8 @@ import (
 
 // The estimate of what is sent leaves these out.
 const (
-	paddingPart  = 6       // one part in so many of the room is for padding and proofs
+	roundingPart = 20      // one part in so many of the room is for rounding and proofs
+	paddingPart  = 6       // the same where segments get full, since each may then end a whole chunk early
 	snapshotRows = 8 << 10 // at each node, the least that the segments of one snapshot take
 )
 
@@ -98,7 +100,8 @@ type replacement struct {
 }
 
 func (u *usage) newBudget(steps []*Step, room int64) *budget {
-	b := &budget{left: room - room/paddingPart}
+	inOneSegment := min(room-room/roundingPart, seal.TargetSize(u.code.K))
+	b := &budget{left: max(inOneSegment, room-room/paddingPart)}
 	for _, st := range with(steps, movable) {
 		if st.lane() != u.lane {
 			continue

@@ -41,6 +41,17 @@ func TestCompactNamesTheKeptRoomWhereThatHelps(t *testing.T) {
 	})
 }
 
+// The room is a tenth larger than what is repacked.
+func TestCompactThatJustFitsIsDone(t *testing.T) {
+	play(t, 1, "70MB", func(s *story) {
+		orders, apply := s.deleteFilm()
+		s.allow()
+		s.shrink(12_730_000, s.shops...)
+		s.expect(s.owner, 14, apply, "repack  1 segment", "deletion requested")
+		s.wantLatest(s.owner, orders)
+	})
+}
+
 // A write goes on without one full node, and so does the plan.
 func TestOneFullNodeDoesNotStopCompact(t *testing.T) {
 	play(t, 1, "70MB", func(s *story) {
