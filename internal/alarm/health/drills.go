@@ -23,8 +23,9 @@ func (f Facts) ofDrills() (all []concern.Concern) {
 // OfDrill words a drill that has failed or is overdue.
 func OfDrill(e drillbook.Entry, now time.Time) concern.Concern {
 	if e.Result.Failed() {
+		flags := prose.Mark(e.Kind.Scope != 0, ", with the same sources or the same --offsite,") // the record does not say which
 		return critical(DrillFailed, DrillKey(e), DrillText(e, now),
-			"run the same holdfast drill on that device to see why; the alarm ends when it passes")
+			"run the same holdfast drill on that device"+flags+" to see why; the alarm ends when it passes")
 	}
 	return critical(DrillOverdue, DrillKey(e), DrillText(e, now),
 		"check that device's timer, or end the schedule there with holdfast drill remove")

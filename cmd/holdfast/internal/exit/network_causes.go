@@ -34,7 +34,8 @@ func networkCauses() []cause {
 		{keeper.ErrNotInvited, Usage, "only the node that has made an invitation can withdraw it; whoever has joined is removed by vote: holdfast network remove NAME"},
 		{join.ErrOtherNetwork, Config, "to take part in a second network, set HOLDFAST_HOME to a new folder and run the same command again"},
 		{join.ErrUnreachable, Network, "the invitation is not used up; ask the inviter to run holdfast node doctor, then run the same command again"},
-		{identity.ErrMoved, Config, "finish the move with --in on the new machine, and erase this folder once the node runs there; " +
+		{identity.ErrMoved, Config, "if the step with --out was cut off, repeat it. Then finish the move with --in on the new machine, " +
+			"and erase this folder once the node runs there; " +
 			"to keep the node here instead: holdfast node move --cancel"},
 		{identity.ErrArriving, Config, "once the old machine has finished its step with --out, run holdfast node move --in; if the move was called off, delete this folder"},
 		{site.ErrOtherParticipant, Usage, "run the command on the invited machine, or set HOLDFAST_HOME to a new folder"},
