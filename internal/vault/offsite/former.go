@@ -10,20 +10,34 @@ import (
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/oldvault"
 )
 
 // This file holds the rule of how a friend gets back the space of a former vault. The owner has no login there.
 //
 // SPEC: At a friend, a run deletes the copy of the vault that this one was moved from, as its locks end, once the
 // present copy is complete and its vault is 60 days old.
-// SPEC: That copy stays unless the move has carried everything.
+// SPEC: That copy stays unless the move has carried everything, and has seen each entry that the copy lists.
+
+// isCarried reports whether the new vault has all that these versions of the old vault's copy hold.
+func isCarried(from oldvault.Source, all []remote.Version) bool {
+	return from.Whole && !slices.ContainsFunc(all, func(v remote.Version) bool {
+		_, o, _ := layout.Parse(v.Name)
+		return o.Kind == layout.Entry && !from.HasSeen(o.ID)
+	})
+}
+
+// IsCarried reports whether a move from that vault has carried all that its copy has.
+func (v OtherVault) IsCarried(from oldvault.Source) bool { return isCarried(from, v.versions) }
 
 // dropFormer also notes what is left of that copy. A vault that has merely had the same name stays: nothing of it was carried.
-func (m *mirror) dropFormer(ctx context.Context, movedFrom ident.CID, isWhole bool) error {
+func (m *mirror) dropFormer(ctx context.Context, from oldvault.Source) error {
+	movedFrom := from.Vault
 	if !movedFrom.Defined() || !m.record.Address.IsFriend() {
 		return nil
 	}
 	all, err := m.versionsOf(ctx, movedFrom)
+	isWhole := isCarried(from, all)
 	if isDue := isWhole && m.record.IsComplete() && m.now().Sub(m.record.Begun) >= destination.Promise; err == nil && isDue {
 		all, err = m.deleteUnlocked(ctx, all)
 	}
@@ -38,7 +52,7 @@ func (m *mirror) dropFormer(ctx context.Context, movedFrom ident.CID, isWhole bo
 		*former = destination.Copy{}
 	}
 	if len(all) > 0 {
-		former.Objects, former.Bytes = int64(len(all)), 0
+		former.Objects, former.Bytes, former.Uncarried = int64(len(all)), 0, !isWhole
 	}
 	for _, v := range all {
 		former.Bytes += v.Size

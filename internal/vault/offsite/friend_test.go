@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/oldvault"
 )
 
 func friendAt(t *testing.T, host string) remote.Address {
@@ -91,13 +92,15 @@ func movedWorld(t *testing.T) (w *world, former ident.CID) {
 	return w, former
 }
 
+func seesAll(ident.CID) bool { return true }
+
 func TestAFormerCopyGivesItsSpaceBack(t *testing.T) {
 	w, former := movedWorld(t)
 	shards, files := len(w.versions(layout.ShardsOf(former))), len(w.versions(layout.LedgerOf(former)))
 	for _, step := range []struct{ days, shards, files int }{{0, shards, files}, {59, shards, files}, {40, shards / 2, files}, {140, 0, 0}} {
 		w.now = w.now.AddDate(0, 0, step.days)
 		w.mustRun(Weekly)
-		must(t, w.mirror().dropFormer(t.Context(), former, true))
+		must(t, w.mirror().dropFormer(t.Context(), oldvault.Source{Vault: former, Whole: true, HasSeen: seesAll}))
 		gotShards, gotFiles := len(w.versions(layout.ShardsOf(former))), len(w.versions(layout.LedgerOf(former)))
 		if gotShards != step.shards || gotFiles != step.files || w.record.Former.Vault.Defined() != (step.files > 0) {
 			t.Fatalf("on %s, %d shards and %d files are left, and the record says %+v", w.now, gotShards, gotFiles, w.record.Former)
@@ -110,8 +113,9 @@ func TestAFormerCopyStaysUntilItIsReplaced(t *testing.T) {
 	w, former := movedWorld(t)
 	all := len(w.versions(layout.ShardsOf(former)))
 	w.now = w.now.AddDate(1, 0, 0)
+	hasSeen := seesAll
 	stays := func(why string, movedFrom ident.CID, isWhole bool) {
-		must(t, w.mirror().dropFormer(t.Context(), movedFrom, isWhole))
+		must(t, w.mirror().dropFormer(t.Context(), oldvault.Source{Vault: movedFrom, Whole: isWhole, HasSeen: hasSeen}))
 		if left := len(w.versions(layout.ShardsOf(former))); left != all {
 			t.Fatalf("%d of %d shards are left although %s", left, all, why)
 		}
@@ -120,6 +124,13 @@ func TestAFormerCopyStaysUntilItIsReplaced(t *testing.T) {
 	w.mustRun(Weekly)
 	stays("nothing was carried from that vault", ident.CID{}, true)
 	stays("the move has left something behind", former, false)
-	w.record.Begun = w.now
+	for _, v := range w.versions(layout.LedgerOf(former) + "entry/") {
+		_, unseen, _ := layout.Parse(v.Name)
+		hasSeen, w.record.Former.Uncarried = func(entry ident.CID) bool { return entry != unseen.ID }, false
+		if stays("the move has not seen one of its entries", former, true); !w.record.Former.Uncarried {
+			t.Error("the record does not say why the copy stays")
+		}
+	}
+	hasSeen, w.record.Begun = seesAll, w.now
 	stays("the present vault is new", former, true)
 }

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"holdfast/internal/format/prose"
-	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/vault/offsite/destination"
 	"holdfast/internal/vault/offsite/remote"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -23,10 +23,7 @@ type Config struct {
 	Profile local.Profile
 	Options local.Options // of the vault's session
 
-	// MovedFrom is the vault whose data a finished move has carried into this one; undefined for none.
-	MovedFrom ident.CID
-	// MovedWhole says that the move has carried everything.
-	MovedWhole bool
+	MovedFrom oldvault.Source
 
 	// Connect opens a destination's storage; nil is remote.Open.
 	Connect func(remote.Address, remote.Credentials, remote.Options) (remote.Conn, error)
@@ -162,7 +159,7 @@ func updateAt(ctx context.Context, c Config, r *Result, conn remote.Conn, o RunO
 		err = noteIdle(ctx, conn, c.Profile.Vault, source.now())
 	}
 	if isWeekly := m.record.Verified != r.Verified; isWeekly && (err == nil || IsFull(err)) {
-		err = cmp.Or(err, m.dropFormer(ctx, c.MovedFrom, c.MovedWhole))
+		err = cmp.Or(err, m.dropFormer(ctx, c.MovedFrom))
 	}
 	m.record.Harm.Damaged = max(m.record.Harm.Damaged, healing.rejected)
 	r.Record, r.Tally = m.record, m.tally

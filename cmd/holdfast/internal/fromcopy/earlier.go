@@ -66,7 +66,7 @@ func (d Destination) CheckEarlier(ctx context.Context, a *cli.App, h local.Home,
 		return fmt.Errorf("%s: %w", PlaceOf(d.Address), err)
 	}
 	defer conn.Close()
-	source, _ := move.SourceOf(h, own)
+	source := move.SourceOf(h, own).Vault
 	here, foreign := vaultsOf(h), false
 	for _, folder := range []string{layout.Ledgers, layout.SpareLedgers} {
 		for v, err := range conn.List(ctx, folder) {

@@ -73,7 +73,7 @@ func (r *running) confirmSurplus(ctx context.Context, record destination.Record,
 		r.printSurplus(record, s)
 	}
 	for _, v := range s.Vaults {
-		if v.Goes && v.ID == r.config.MovedFrom && !r.config.MovedWhole {
+		if v.Goes && v.ID == r.config.MovedFrom.Vault && !v.IsCarried(r.config.MovedFrom) {
 			r.Warn("the move has not carried everything, so the copy of vault %.8s may have data that exists nowhere else", v.ID.Hex())
 		}
 	}

@@ -115,12 +115,13 @@ func details(r destination.Record, c offsite.Config, now time.Time) []string {
 	}
 	f := r.Former
 	locks := prose.Mark(f.LockedUntil.After(now), ", and is locked only until "+health.Date(f.LockedUntil, now))
+	isSource, isCarried := f.Vault == c.MovedFrom.Vault, c.MovedFrom.Whole && !f.Uncarried
 	switch {
 	case !f.Vault.Defined():
-	case f.Vault == c.MovedFrom && !c.MovedWhole:
+	case isSource && !isCarried:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s; it may have data that the move did not carry",
 			f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))
-	case r.Address.IsFriend() && f.Vault == c.MovedFrom:
+	case r.Address.IsFriend() && isSource:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) is deleted as its locks end", f.Vault.Hex(), prose.FormatSize(f.Bytes)))
 	default:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s", f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))

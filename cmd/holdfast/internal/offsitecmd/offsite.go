@@ -52,7 +52,7 @@ func configOf(a *cli.App) (c offsite.Config, err error) {
 	}
 	if err == nil {
 		c.Profile, err = c.Home.Load(name)
-		c.MovedFrom, c.MovedWhole = move.SourceOf(c.Home, c.Profile.Vault)
+		c.MovedFrom = move.SourceOf(c.Home, c.Profile.Vault)
 		a.SetOwnStore(a.Situation().Alone)
 		a.Hints.About(c.Home, name, c.Profile.Vault)
 	}

@@ -242,7 +242,7 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
 		"holdfast status --vault "+m.name)
-	if _, isWhole := move.SourceOf(m.home, m.move.New); isWhole && destination.Any(m.home, m.name) {
+	if move.SourceOf(m.home, m.move.New).Whole && destination.Any(m.home, m.name) {
 		add("keep_old_kit", "Keep the old kit until each off-site copy of the new vault is complete:", "holdfast offsite list --vault "+m.name)
 	}
 	return append(all, m.endOfOld(r)...)

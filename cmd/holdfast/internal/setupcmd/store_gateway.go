@@ -255,8 +255,7 @@ func (s *session) recallGatewayVault(ctx context.Context) error {
 		s.charter = known.Chain().Current()
 	}
 	s.warnOfLateTimes(s.charter)
-	source, _ := move.SourceOf(s.home, p.Vault)
-	isMoved := source.Defined()
+	isMoved := move.SourceOf(s.home, p.Vault).Vault.Defined()
 	if isMoved && s.churn && s.charter.Retention == 0 && !thisstore.EndsUploads(s.home) { // the move has made a plain store
 		if err := s.store.ApplyForChurn(ctx, s.App); err != nil {
 			s.Warn("the store frees space more slowly than --churn promises: %v", err)

@@ -78,6 +78,9 @@ type Copy struct {
 
 	Fork Fork `json:"fork,omitzero"`
 
+	// Uncarried says that the copy of a former vault may have data that the move has not carried.
+	Uncarried bool `json:"uncarried,omitzero"`
+
 	// Full says that the last run which reached the destination has found no room there.
 	Full bool `json:"full,omitzero"`
 

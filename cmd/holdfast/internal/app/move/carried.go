@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/oldvault"
+	"holdfast/vault/local"
 )
 
 // This file holds the rule of when the new vault has everything. A pass may skip only what the note shows to be read back.
@@ -45,9 +47,39 @@ func (n Note) lacksState(old past) bool {
 // leftNothing reports whether the move has carried everything. Of an older program's move, only the result is known.
 func (n Note) leftNothing() bool {
 	if n.Carried == nil {
-		return n.Result.Proven() && n.hasAll(n.Result, past{})
+		return n.AsOf.IsZero() && n.Result.Proven() && n.hasAll(n.Result, past{})
 	}
 	return n.Carried.Proven && n.Carried.Whole
+}
+
+func (n Note) source(h local.Home) oldvault.Source {
+	s := oldvault.Source{Vault: n.Old, Whole: n.leftNothing(), HasSeen: oldvault.Seen(h, n.New)}
+	if n.Carried == nil { // an older program has made no list
+		s.HasSeen = func(ident.CID) bool { return true }
+	}
+	return s
+}
+
+// noteSeen follows noteCarried. Only a pass that has carried everything may replace the list.
+func (p *pass) noteSeen() error {
+	if !p.Carried.Whole {
+		return nil
+	}
+	var entries []ident.CID
+	for _, lane := range p.from.History.Lanes {
+		for _, l := range lane {
+			entries = append(entries, l.CID)
+		}
+	}
+	for _, i := range p.from.kept {
+		for _, e := range p.from.Fork.All[i].Own {
+			entries = append(entries, e.CID())
+		}
+	}
+	if err := oldvault.NoteSeen(p.Home, p.New, entries); err != nil {
+		return fmt.Errorf("note what the move has carried: %w", err)
+	}
+	return nil
 }
 
 // noteBucketsRead follows the comparison of the buckets with their copies.

@@ -56,6 +56,7 @@ func TestAFriendsCopyGoesOnlyAfterAWholeMove(t *testing.T) {
 		{noted(oldvault.Carried{Proven: true, NoRoom: true}), false},
 		{noted(oldvault.Carried{Whole: true}), false},
 		{Note{Result: clean}, true}, // the rest are notes of an older program
+		{Note{Result: clean, AsOf: time.Unix(1, 0)}, false},
 		{Note{Result: clean, Skip: []string{"scratch"}}, false},
 		{Note{Result: Result{Kinds: clean.Kinds, Lost: 1}}, false},
 		{Note{Result: Result{Kinds: clean.Kinds, Doubts: []string{"silent"}}}, false},

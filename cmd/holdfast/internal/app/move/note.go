@@ -118,16 +118,15 @@ func has(h local.Home, name string, vault ident.CID) bool {
 	return err == nil && p.Vault == vault
 }
 
-// SourceOf returns the vault from which a finished move on this machine has filled another; undefined for none.
-// It also reports whether that move has carried everything.
-func SourceOf(h local.Home, vault ident.CID) (_ ident.CID, isWhole bool) {
+// SourceOf returns the vault from which a finished move on this machine has filled another; zero for none.
+func SourceOf(h local.Home, vault ident.CID) oldvault.Source {
 	all, _ := notes(h) // a move reports a damaged note
 	for _, n := range all {
 		if n.Stage == Moved && n.New == vault {
-			return n.Old, n.leftNothing()
+			return n.source(h)
 		}
 	}
-	return ident.CID{}, false
+	return oldvault.Source{}
 }
 
 // IsFilling reports whether this machine has no vault but the one that an unfinished move from a copy is filling.

@@ -81,6 +81,9 @@ func (m *Move) Pass(ctx context.Context) error {
 	}
 	p.noteShortage()
 	p.noteCarried()
+	if err := p.noteSeen(); err != nil {
+		return err
+	}
 	m.Result, m.last = p.result, from.mark()
 	return m.save()
 }
