@@ -41,7 +41,7 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 			c = c.With(remedy.Remedy{Kind: AwaitCommit, Text: "give the gateway on " + b.Writer + " time to commit them; if this lasts, its log gives the reason"})
 		case b.Running, !b.Restartable:
 			c = c.With(remedy.Remedy{
-				Kind: ServeWithout, Text: "bring back the nodes that are away; if one is gone for good, and enough operators are left",
+				Kind: ServeWithout, Text: "bring back the nodes that are away; if one is gone for good and enough are left, stop the gateway, and add this flag to its command",
 				Command: remedy.Command{"serve", "s3", "--without", "OPERATOR"},
 			})
 		}

@@ -24,7 +24,7 @@ func bucketSummary(b *bucketview.State) string {
 		return text
 	case b.Running:
 		text += ", which is running"
-	default:
+	case b.Restartable: // while too few seats answer, a gateway may run unheard
 		text += ", which is not running"
 	}
 	return text + prose.Mark(b.Uncommitted > 0, "; "+prose.FormatSize(b.Uncommitted)+" written since")

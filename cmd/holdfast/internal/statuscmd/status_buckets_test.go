@@ -30,6 +30,15 @@ func wholeBut(b bucketview.State) statusView {
 	})
 }
 
+func TestAGatewayIsCalledStoppedOnlyIfEnoughSeatsAnswer(t *testing.T) {
+	for _, isEnough := range []bool{false, true} {
+		text := bucketSummary(&bucketview.State{Report: tablestore.Report{Restartable: isEnough}})
+		if strings.Contains(text, "not running") != isEnough {
+			t.Errorf("enough seats answer: %v: %s", isEnough, text)
+		}
+	}
+}
+
 func TestBucketsThatWereNotJudgedAreNotSafe(t *testing.T) {
 	for name, c := range map[string]struct {
 		buckets bucketview.State
