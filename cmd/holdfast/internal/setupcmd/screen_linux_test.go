@@ -258,8 +258,12 @@ func TestFiveShopsAnswerFewQuestions(t *testing.T) {
 		m, kit := outside.at(t, newcomer), lost.inHome("kit", "shop-kit.txt")
 		m.Must(os.RemoveAll(m.files))
 		for _, args := range [][]string{{"recover", "--phrase-file", kit, "--target", m.Path("restored")}, {"vault", "move"}, setup} {
-			questions, _ := m.agreeing(t, args...)
+			questions, text := m.agreeing(t, args...)
 			ofRecovered = append(ofRecovered, questions...)
+			left := regexp.MustCompile(`(\S+) stays below the target: it belongs to the system`).FindStringSubmatch(text)
+			if left != nil { // the temporary folder is in a place such as /dev/shm
+				m.Must(os.Rename(left[1], m.files))
+			}
 		}
 	})
 	t.Logf("questions of one shop: %d to found, %d to move, %d after a recovery", len(founding), len(ofKept), len(ofRecovered))
