@@ -17,13 +17,14 @@ import (
 //
 // SPEC: At a friend, a run deletes the copy of the vault that this one was moved from, as its locks end, once the
 // present copy is complete and its vault is 60 days old.
-// SPEC: That copy stays unless the move has carried everything, and has seen each entry that the copy lists.
+// SPEC: That copy stays unless the move has carried everything, and has seen each entry and undo that the copy lists.
 
 // isCarried reports whether the new vault has all that these versions of the old vault's copy hold.
 func isCarried(from oldvault.Source, all []remote.Version) bool {
 	return from.Whole && !slices.ContainsFunc(all, func(v remote.Version) bool {
 		_, o, _ := layout.Parse(v.Name)
-		return o.Kind == layout.Entry && !from.HasSeen(o.ID)
+		addsData := o.Kind == layout.Entry || o.Kind == layout.Undo
+		return addsData && !from.HasSeen(o.ID)
 	})
 }
 

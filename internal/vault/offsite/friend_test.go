@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/vault/offsite/layout"
 	"holdfast/internal/vault/offsite/remote"
 	"holdfast/internal/vault/oldvault"
+	"holdfast/vault/local"
 )
 
 func friendAt(t *testing.T, host string) remote.Address {
@@ -106,6 +107,19 @@ func TestAFormerCopyGivesItsSpaceBack(t *testing.T) {
 			t.Fatalf("on %s, %d shards and %d files are left, and the record says %+v", w.now, gotShards, gotFiles, w.record.Former)
 		}
 		w.checkKept(w.promised())
+	}
+}
+
+func TestAnUndoThatTheMoveHasNotSeenIsNotCarried(t *testing.T) {
+	h, old, filled := local.Home{Dir: t.TempDir()}, ident.SumDagCBOR([]byte("old")), ident.SumDagCBOR([]byte("new"))
+	undo := layout.Object{Kind: layout.Undo, ID: ident.SumDagCBOR([]byte("release"))}
+	listed := []remote.Version{{Name: undo.Name(old)}, {Name: layout.Object{Kind: layout.Release, ID: old}.Name(old)}}
+	for _, seen := range [][]ident.CID{nil, {filled}, {filled, undo.ID, old}} {
+		must(t, oldvault.NoteSeen(h, filled, seen))
+		from := oldvault.Source{Vault: old, Whole: true, HasSeen: oldvault.Seen(h, filled)}
+		if got := isCarried(from, listed); got != slices.Contains(seen, undo.ID) {
+			t.Errorf("carried is %v after a move that has seen %v", got, seen)
+		}
 	}
 }
 

@@ -2,6 +2,9 @@ package oldvault
 
 import (
 	"encoding/binary"
+	"errors"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -12,14 +15,14 @@ import (
 	"holdfast/vault/local"
 )
 
-// This file holds the list of the old vault's entries that a move has seen. An off-site copy may have others: those
-// of a machine that was set back, or those after the time up to which the move has read the copy.
+// This file holds the list of the old vault's entries and undos that a move has seen. An off-site copy may have
+// others: those of a machine that was set back, or those after the time up to which the move has read the copy.
 
 // Source is the vault whose data a finished move has carried into another.
 type Source struct {
-	Vault   ident.CID // undefined for none
-	Whole   bool      // the move has carried all that it has seen
-	HasSeen func(entry ident.CID) bool
+	Vault   ident.CID            // undefined for none
+	Whole   bool                 // the move has carried all that it has seen
+	HasSeen func(ident.CID) bool // takes an entry, or the release of an undo
 }
 
 const (
@@ -46,6 +49,12 @@ func NoteSeen(h local.Home, filled ident.CID, entries []ident.CID) error {
 		return err
 	}
 	return atomicfile.WriteFile(seenFile(h, filled), list, 0o600)
+}
+
+// LacksSeen reports whether no list was made.
+func LacksSeen(h local.Home, filled ident.CID) bool {
+	_, err := os.Lstat(seenFile(h, filled))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // Seen returns the test of whether the list has an entry. It reads the list at its first use.

@@ -14,7 +14,6 @@ import (
 	"holdfast/internal/alarm/timeralarm"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/keep"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/failure"
 	"holdfast/internal/vault/situation"
@@ -22,7 +21,6 @@ import (
 	"holdfast/node"
 	"holdfast/vault"
 	"holdfast/vault/holders"
-	"holdfast/vault/local"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
@@ -35,11 +33,6 @@ func (e *examination) vaults(ctx context.Context) {
 	if ref := e.a.VaultRef(); ref != "" || len(names) == 0 {
 		names = []string{""}
 		names[0], err = e.home.Find(ref)
-	}
-	isKeeper := errors.Is(err, local.ErrNoVault) && e.a.VaultRef() == "" && keep.Home{Dir: e.home.Dir}.KeepsCopies()
-	if isKeeper {
-		e.note(node.Skipped, "keys", "to check those: holdfast offsite keep", "this machine has no vault, and only keeps copies for friends")
-		return
 	}
 	if err != nil {
 		e.failed("keys", fmt.Errorf("%s: %w", e.home.Dir, err))

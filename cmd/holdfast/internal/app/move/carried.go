@@ -2,7 +2,6 @@ package move
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/oldvault"
-	"holdfast/vault/local"
 )
 
 // This file holds the rule of when the new vault has everything. A pass may skip only what the note shows to be read back.
@@ -20,6 +18,8 @@ import (
 type past struct {
 	states []ident.CID // that are held
 	losses []loss.InBucket
+
+	inKeptBranch bool // a branch whose snapshots are carried has written to the buckets too
 }
 
 // hasAll reports whether a pass has proved that nothing exists only in the old vault. What its owner has deleted does
@@ -29,7 +29,7 @@ type past struct {
 func (n Note) hasAll(r Result, old past) bool {
 	lacksKind := len(r.Kinds) == 0 || slices.ContainsFunc(r.Kinds, func(c datakind.Coverage) bool { return c.LeftOut != "" || c.Damaged })
 	lacksPresent := r.Lost != 0 || n.isChosen() || lacksKind
-	lacksPast := old.keepsLoss() || n.lacksState(old)
+	lacksPast := old.keepsLoss() || old.inKeptBranch || n.lacksState(old)
 	return !lacksPresent && !lacksPast
 }
 
@@ -50,36 +50,6 @@ func (n Note) leftNothing() bool {
 		return n.AsOf.IsZero() && n.Result.Proven() && n.hasAll(n.Result, past{})
 	}
 	return n.Carried.Proven && n.Carried.Whole
-}
-
-func (n Note) source(h local.Home) oldvault.Source {
-	s := oldvault.Source{Vault: n.Old, Whole: n.leftNothing(), HasSeen: oldvault.Seen(h, n.New)}
-	if n.Carried == nil { // an older program has made no list
-		s.HasSeen = func(ident.CID) bool { return true }
-	}
-	return s
-}
-
-// noteSeen follows noteCarried. Only a pass that has carried everything may replace the list.
-func (p *pass) noteSeen() error {
-	if !p.Carried.Whole {
-		return nil
-	}
-	var entries []ident.CID
-	for _, lane := range p.from.History.Lanes {
-		for _, l := range lane {
-			entries = append(entries, l.CID)
-		}
-	}
-	for _, i := range p.from.kept {
-		for _, e := range p.from.Fork.All[i].Own {
-			entries = append(entries, e.CID())
-		}
-	}
-	if err := oldvault.NoteSeen(p.Home, p.New, entries); err != nil {
-		return fmt.Errorf("note what the move has carried: %w", err)
-	}
-	return nil
 }
 
 // noteBucketsRead follows the comparison of the buckets with their copies.
@@ -113,10 +83,11 @@ func (p *pass) findStates(ctx context.Context, copied *bucketcopy.Source) error 
 
 // noteCarried ends a pass.
 func (p *pass) noteCarried() {
-	old := past{p.from.held, p.from.losses.Losses}
+	writesBuckets := func(i int) bool { return slices.ContainsFunc(p.from.Fork.All[i].Own, isBucketCommit) }
+	old := past{p.from.held, p.from.losses.Losses, slices.ContainsFunc(p.from.kept, writesBuckets)}
 	p.Carried = &oldvault.Carried{
 		Entries: oldvault.Entries(p.from.Replica), Whole: p.short == nil && p.hasAll(p.result, old),
-		Unread: p.result.Lost > 0, Chosen: p.isChosen(), LacksStates: p.lacksState(old), KeepsLoss: old.keepsLoss(),
+		Unread: p.result.Lost > 0, Chosen: p.isChosen() || old.inKeptBranch, LacksStates: p.lacksState(old), KeepsLoss: old.keepsLoss(),
 	}
 	if p.short != nil {
 		p.Carried.NoRoom = len(p.short.Snapshots) > 0 || p.short.Buckets != nil

@@ -30,6 +30,7 @@ func TestWhatIsNotProvedCarriedCountsAsMissing(t *testing.T) {
 		"--buckets-at":        func(n *Note, _ *past) { n.BucketsAt = time.Unix(1, 0) },
 		"an unread state":     func(n *Note, _ *past) { n.StatesRead = nil },
 		"a later state":       func(_ *Note, old *past) { old.states = append(old.states, other) },
+		"a branch's buckets":  func(_ *Note, old *past) { old.inKeptBranch = true },
 		"a loss that is kept": func(_ *Note, old *past) { old.losses = []loss.InBucket{{Kept: true}} },
 	}
 	for _, kind := range datakind.All() {
