@@ -129,6 +129,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	b.Archive.Network, b.Archive.Scratch = s.Charter().Network, cmp.Or(b.Archive.Scratch, s.History.Dir)
 	c.splitting = s.beginSplitting(c.subject)
 	splitter := c.splitting.splitter(c.dedup)
+	c.dedup.splitter = splitter
 	archiver := &snapshot.Archiver{Sink: sink{c.writer, splitter}, Options: b.Archive}
 	c.reader = s.newSourceReader(c.subject, archiver, reusing{sink{w: c.writer}, c.dedup, splitter})
 	c.entries = &entryMaker{entrySession: s, subject: c.subject, archiver: archiver, dedup: c.dedup, refs: c.refs, open: first}

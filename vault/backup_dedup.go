@@ -13,6 +13,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
+	"holdfast/vault/object"
 	"holdfast/vault/segments"
 )
 
@@ -27,6 +28,8 @@ type dedup struct {
 	loans    loans             // of before, those of other lanes
 
 	absent map[ident.PublicKey]bool // holders of incomplete segments that do not confirm their shards
+
+	splitter *object.Splitter // is told of the pieces of unchanged files; may be nil
 }
 
 // dedupSession is what the dedup uses of a Session.

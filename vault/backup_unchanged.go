@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
@@ -96,8 +97,13 @@ func (l *lookedUp) allKnown(ctx context.Context, n *snapshot.Node) bool {
 	}
 	known := true
 	err := snapshot.Rows(ctx, l.source, n, func(rows []byte) error {
+		hasPieces := pieces.AreRead(snapshot.ForRows(ctx, rows))
 		for i := range len(rows) / snapshot.RowSize {
-			known = known && l.has(snapshot.RowAt(rows, i).ID)
+			row := snapshot.RowAt(rows, i)
+			known = known && l.has(row.ID)
+			if known && hasPieces {
+				l.dedup.splitter.CountUnchanged(row.ID, row.Length)
+			}
 		}
 		return nil
 	})

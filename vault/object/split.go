@@ -28,6 +28,13 @@ func (w *Writer) SplitFile(ctx context.Context, r io.Reader, s *Splitter) (Conte
 	return w.file(ctx, r, s)
 }
 
+// CountUnchanged tells the run of a chunk of a file that has pieces and is not read. The Splitter may be nil.
+func (s *Splitter) CountUnchanged(id seal.ChunkID, plain int64) {
+	if s != nil && s.run.Size() > 0 {
+		s.run.CountUnchanged(pieces.Chunk{ID: id, IsPiece: pieces.IsSmall(plain), Earlier: s.earlier(id)})
+	}
+}
+
 // database is a stream that has turned out to be one.
 type database struct {
 	*Splitter

@@ -35,6 +35,8 @@ type Run struct {
 	pieces int
 	uses   map[ident.CID]use
 	seen   map[uint64]struct{} // the beginnings of the IDs that are counted in stored
+
+	inReach map[ident.CID]bool // the segments that a database uses which was read; naming another would free nothing
 }
 
 // Chunk is a chunk or a piece of a database, as a backup has found it.
@@ -60,7 +62,9 @@ func Begin(mode Mode, note Note) *Run {
 	if mode == Keep {
 		note.Size, note.Busy, note.Pause = max(note.Size, leastSize), 0, 0
 	}
-	r := &Run{mode: mode, note: note, avoid: map[ident.CID]bool{}, uses: map[ident.CID]use{}, seen: map[uint64]struct{}{}}
+	r := &Run{
+		mode: mode, note: note, avoid: map[ident.CID]bool{}, uses: map[ident.CID]use{}, seen: map[uint64]struct{}{}, inReach: map[ident.CID]bool{},
+	}
 	for _, segment := range note.Avoid {
 		r.avoid[segment] = true
 	}
@@ -91,8 +95,20 @@ func (r *Run) Count(c Chunk) {
 	switch {
 	case c.Earlier.Segment.Defined():
 		r.countEarlier(c)
+		r.inReach[c.Earlier.Segment] = true
 	case c.IsPiece && r.mode != Keep:
 		r.read.fresh += int64(c.Plain)
+	}
+}
+
+// CountUnchanged is told of the chunks of a file that has pieces and is not read. It shares segments with the others.
+//
+// SPEC: The pieces of a database that has not changed count as used, although it is not read.
+func (r *Run) CountUnchanged(c Chunk) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c.Earlier.Segment.Defined() {
+		r.countEarlier(c)
 	}
 }
 
@@ -117,6 +133,7 @@ func (r *Run) Next() (next Note, hasRead bool) {
 		return r.note, false
 	}
 	next = r.note.after(r.read)
-	next.Avoid = avoided(emptiest(slices.Collect(maps.Values(r.uses)), r.stored, r.pieces), r.note.Avoid)
+	uses := slices.DeleteFunc(slices.Collect(maps.Values(r.uses)), func(u use) bool { return !r.inReach[u.segment] })
+	next.Avoid = avoided(emptiest(uses, r.stored, r.pieces), r.note.Avoid)
 	return next, true
 }

@@ -8,6 +8,7 @@ import (
 	"flag"
 	"io"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -50,6 +51,38 @@ func TestAccidentCostsAtMostOneWholeNight(t *testing.T) {
 		}
 	}
 	s.wantAllExact()
+}
+
+// The databases share their segments. On some nights only one of them changes, and the other is not read.
+func TestADatabaseAtRestCostsNoWholeNight(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	s := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s.share = 0.005 // so that no night has to store pieces again
+	_, whole := s.night()
+	s.night()
+	for busy, till := range s.tills {
+		s.backUpUntilNothingIsRead()
+		till.Trade(s.share)
+		s.must(os.WriteFile(filepath.Join(s.dir, busy), till.Bytes(), 0o600))
+		_, _, err := s.backUp(t.Context(), s.Merchant, vault.Backup{})
+		s.must(err)
+		if _, sent := s.night(); sent > whole/4 {
+			t.Errorf("after a night on which only %s changed, the next sends %d bytes of %d", busy, sent, whole)
+		}
+	}
+	s.wantAllExact()
+}
+
+// backUpUntilNothingIsRead outlasts the time in which a file's time stamps are too new to be trusted.
+func (s *shop) backUpUntilNothingIsRead() {
+	for {
+		var count snapshot.Counters
+		_, _, err := s.backUp(s.t.Context(), s.Merchant, vault.Backup{Archive: snapshot.ArchiveOptions{Counters: &count}})
+		if s.must(err); count.Skipped.Load() == int64(len(s.tills)) {
+			return
+		}
+	}
 }
 
 func TestSettingAndAppendOnlyMachine(t *testing.T) {
