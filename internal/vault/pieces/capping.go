@@ -24,9 +24,11 @@ const (
 type use struct {
 	segment    ident.CID
 	size, used int64
+	read       int64 // of used, by the databases that were read
 }
 
-func (u use) unused() int64 { return max(0, u.size-u.used) }
+// unused returns the share of the unused bytes that falls to the databases which were read.
+func (u use) unused() int64 { return max(0, u.size-u.used) * u.read / max(1, u.used) }
 
 // mostSegments returns in how many segments of that total size a snapshot may have its pieces. With each segment it keeps
 // the metadata of that night, and so an outdated list of all pieces.
@@ -35,7 +37,7 @@ func mostSegments(size, stored int64, pieces int) int64 {
 	return min(max(affordable, fewSegments), manySegments) + size/bytesPerSegment
 }
 
-// emptiest returns the segments that the next backup avoids. Stored is the stored size of the databases.
+// emptiest returns the segments that the next backup avoids. Stored is the stored size of the databases that were read.
 //
 // SPEC: After a backup, the emptiest segments of its pieces are named until the unused bytes of the others are at most half of the databases' stored size.
 func emptiest(uses []use, stored int64, pieces int) (named []ident.CID) {

@@ -19,6 +19,8 @@ const (
 type totals struct {
 	all   int64
 	fresh int64 // in pieces that were not stored before
+
+	resting int64 // of the largest database in pieces that was not read; a sum would count each dated dump
 }
 
 // sizeFor returns the size of pieces for so many bytes, or 0 if they are too many.
@@ -36,9 +38,10 @@ func sizeFor(bytes int64) int {
 // after returns the limits for the next backup. Another size makes every piece new, so the size shrinks only in a pause.
 //
 // SPEC: If more than half of the bytes were new in two backups in a row, the next 30 split nothing.
+// SPEC: The new bytes must also be more than half of the largest database in pieces that has not changed.
 func (n Note) after(read totals) Note {
 	next := Note{Size: sizeFor(read.all), Pause: max(0, n.Pause-1)}
-	if read.fresh > read.all/2 {
+	if read.fresh > max(read.all, read.resting)/2 {
 		next.Busy = n.Busy + 1
 	}
 	if next.Busy >= busyBackups {

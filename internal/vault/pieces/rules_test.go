@@ -28,16 +28,18 @@ func TestLimits(t *testing.T) {
 		read totals
 		want Note
 	}{
-		"a first backup":         {Note{}, totals{50 * mib, 0}, Note{Size: 4096}},
-		"at the limit of pieces": {Note{Size: 4096}, totals{256 * mib, 0}, Note{Size: 4096}},
-		"beyond it":              {Note{Size: 4096}, totals{256*mib + 1, 0}, Note{Size: 8192}},
-		"the size stays":         {Note{Size: 8192}, totals{mib, 0}, Note{Size: 8192}},
-		"the largest":            {Note{}, totals{4096 * mib, 0}, Note{Size: 65536}},
-		"too large":              {Note{Size: 65536}, totals{4096*mib + 1, 0}, Note{}},
-		"one busy day":           {Note{Size: 4096}, totals{100, 51}, Note{Size: 4096, Busy: 1}},
-		"then a usual one":       {Note{Size: 4096, Busy: 1}, totals{100, 50}, Note{Size: 4096}},
-		"two busy days":          {Note{Size: 65536, Busy: 1}, totals{100, 51}, Note{Size: 4096, Pause: 30}},
-		"the pause ends":         {Note{Size: 4096, Pause: 1}, totals{100, 0}, Note{Size: 4096}},
+		"a first backup":               {Note{}, totals{50 * mib, 0, 0}, Note{Size: 4096}},
+		"at the limit of pieces":       {Note{Size: 4096}, totals{256 * mib, 0, 0}, Note{Size: 4096}},
+		"beyond it":                    {Note{Size: 4096}, totals{256*mib + 1, 0, 0}, Note{Size: 8192}},
+		"the size stays":               {Note{Size: 8192}, totals{mib, 0, 0}, Note{Size: 8192}},
+		"the largest":                  {Note{}, totals{4096 * mib, 0, 0}, Note{Size: 65536}},
+		"too large":                    {Note{Size: 65536}, totals{4096*mib + 1, 0, 0}, Note{}},
+		"one busy day":                 {Note{Size: 4096}, totals{100, 51, 0}, Note{Size: 4096, Busy: 1}},
+		"then a usual one":             {Note{Size: 4096, Busy: 1}, totals{100, 50, 0}, Note{Size: 4096}},
+		"two busy days":                {Note{Size: 65536, Busy: 1}, totals{100, 51, 0}, Note{Size: 4096, Pause: 30}},
+		"beside a large one at rest":   {Note{Size: 4096, Busy: 1}, totals{100, 100, 200}, Note{Size: 4096}},
+		"dated dumps that are all new": {Note{Size: 4096, Busy: 1}, totals{100, 100, 110}, Note{Size: 4096, Pause: 30}},
+		"the pause ends":               {Note{Size: 4096, Pause: 1}, totals{100, 0, 0}, Note{Size: 4096}},
 	} {
 		if got := c.note.after(c.read); !reflect.DeepEqual(got, c.want) || !got.isValid() {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
@@ -48,9 +50,9 @@ func TestLimits(t *testing.T) {
 func TestCapping(t *testing.T) {
 	var many []use
 	for n := range manySegments + 2 {
-		many = append(many, use{segment(n), int64(1000 + n), int64(1000 + n)})
+		many = append(many, use{segment(n), int64(1000 + n), int64(1000 + n), int64(1000 + n)})
 	}
-	uses := []use{{segment(1), 100, 90}, {segment(2), 100, 10}, {segment(3), 1000, 500}}
+	uses := []use{{segment(1), 100, 90, 90}, {segment(2), 100, 10, 10}, {segment(3), 1000, 500, 500}}
 	for name, c := range map[string]struct {
 		uses   []use
 		stored int64
@@ -61,9 +63,9 @@ func TestCapping(t *testing.T) {
 		"just beyond":       {uses, 1199, segments(2)},
 		"emptiest first":    {uses, 600, segments(2, 3)},
 		"no room at all":    {uses, 0, segments(2, 3, 1)},
-		"a false size":      {[]use{{segment(1), 10, 90}}, 0, nil},
+		"a false size":      {[]use{{segment(1), 10, 90, 90}}, 0, nil},
 		"too many":          {many, mib, segments(0, 1)},
-		"more if they hold": {append(slices.Clone(many), use{segment(999), 8 * mib, 8 * mib}), mib, segments(0)},
+		"more if they hold": {append(slices.Clone(many), use{segment(999), 8 * mib, 8 * mib, 8 * mib}), mib, segments(0)},
 	} {
 		if got := emptiest(slices.Clone(c.uses), c.stored, 100); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
@@ -113,6 +115,27 @@ func TestRunNamesWhatIsEmptyAndRemembersIt(t *testing.T) {
 	r.Count(Chunk{ID: seal.ChunkID{3}, Plain: 4096, Earlier: Place{segment(3), 100_000, 2000}})
 	if next, _ := r.Next(); !slices.Equal(next.Avoid, segments(1, 7)) {
 		t.Errorf("avoids %v", next.Avoid)
+	}
+}
+
+// A small database is read, and a large one rests. They share segment 1, and segment 2 has only the small one's pieces.
+func TestADatabaseAtRestNeitherEmptiesASegmentNorExcusesOne(t *testing.T) {
+	piece := func(id byte, in int, size, stored int64) Chunk {
+		return Chunk{ID: seal.ChunkID{id}, Plain: 4096, IsPiece: true, Earlier: Place{segment(in), size, stored}}
+	}
+	for name, c := range map[string]struct {
+		own  int64 // the size of segment 2
+		want []ident.CID
+	}{"its own segment is full": {12_000, nil}, "its own segment is half empty": {20_000, segments(2)}} {
+		r := Begin(Split, Note{Size: 4096})
+		r.CountUnchanged(piece(1, 1, mib, 800_000), 2*mib)
+		r.CountUnchanged(piece(2, 2, c.own, 10_000), 2*mib) // an earlier dump has it too
+		r.CountUnchanged(piece(3, 3, mib, 1000), 2*mib)
+		r.Count(piece(2, 2, c.own, 10_000))
+		r.Count(piece(4, 1, mib, 5000))
+		if next, _ := r.Next(); !slices.Equal(next.Avoid, c.want) {
+			t.Errorf("%s: avoids %v", name, next.Avoid)
+		}
 	}
 }
 

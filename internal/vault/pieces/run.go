@@ -31,12 +31,10 @@ type Run struct {
 
 	mu     sync.Mutex
 	read   totals
-	stored int64 // of the chunks that earlier backups have stored
+	stored int64 // of the chunks that were read, and that earlier backups have stored
 	pieces int
 	uses   map[ident.CID]use
-	seen   map[uint64]struct{} // the beginnings of the IDs that are counted in stored
-
-	inReach map[ident.CID]bool // the segments that a database uses which was read; naming another would free nothing
+	seen   map[uint64]bool // by the beginning of its ID, whether a chunk that is counted was read
 }
 
 // Chunk is a chunk or a piece of a database, as a backup has found it.
@@ -62,9 +60,7 @@ func Begin(mode Mode, note Note) *Run {
 	if mode == Keep {
 		note.Size, note.Busy, note.Pause = max(note.Size, leastSize), 0, 0
 	}
-	r := &Run{
-		mode: mode, note: note, avoid: map[ident.CID]bool{}, uses: map[ident.CID]use{}, seen: map[uint64]struct{}{}, inReach: map[ident.CID]bool{},
-	}
+	r := &Run{mode: mode, note: note, avoid: map[ident.CID]bool{}, uses: map[ident.CID]use{}, seen: map[uint64]bool{}}
 	for _, segment := range note.Avoid {
 		r.avoid[segment] = true
 	}
@@ -94,8 +90,7 @@ func (r *Run) Count(c Chunk) {
 	}
 	switch {
 	case c.Earlier.Segment.Defined():
-		r.countEarlier(c)
-		r.inReach[c.Earlier.Segment] = true
+		r.countEarlier(c, true)
 	case c.IsPiece && r.mode != Keep:
 		r.read.fresh += int64(c.Plain)
 	}
@@ -104,24 +99,32 @@ func (r *Run) Count(c Chunk) {
 // CountUnchanged is told of the chunks of a file that has pieces and is not read. It shares segments with the others.
 //
 // SPEC: The pieces of a database that has not changed count as used, although it is not read.
-func (r *Run) CountUnchanged(c Chunk) {
+// SPEC: Its size, and its share of the unused bytes, are left out.
+func (r *Run) CountUnchanged(c Chunk, fileSize int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.read.resting = max(r.read.resting, fileSize)
 	if c.Earlier.Segment.Defined() {
-		r.countEarlier(c)
+		r.countEarlier(c, false)
 	}
 }
 
 // countEarlier counts a chunk once, however often the databases have it.
-func (r *Run) countEarlier(c Chunk) {
+func (r *Run) countEarlier(c Chunk, isRead bool) {
 	key, at := binary.LittleEndian.Uint64(c.ID[:]), c.Earlier
-	if _, isCounted := r.seen[key]; isCounted {
-		return
+	wasRead, isCounted := r.seen[key]
+	r.seen[key] = wasRead || isRead
+	u := r.uses[at.Segment]
+	u.segment, u.size = at.Segment, at.SegmentSize
+	if !isCounted {
+		u.used += at.Stored + directoryRow
 	}
-	r.seen[key] = struct{}{}
-	r.stored += at.Stored
+	if isRead && !wasRead {
+		u.read += at.Stored + directoryRow
+		r.stored += at.Stored
+	}
 	if c.IsPiece && !r.avoid[at.Segment] {
-		r.uses[at.Segment] = use{at.Segment, at.SegmentSize, r.uses[at.Segment].used + at.Stored + directoryRow}
+		r.uses[at.Segment] = u
 	}
 }
 
@@ -133,7 +136,7 @@ func (r *Run) Next() (next Note, hasRead bool) {
 		return r.note, false
 	}
 	next = r.note.after(r.read)
-	uses := slices.DeleteFunc(slices.Collect(maps.Values(r.uses)), func(u use) bool { return !r.inReach[u.segment] })
+	uses := slices.DeleteFunc(slices.Collect(maps.Values(r.uses)), func(u use) bool { return u.read == 0 }) // naming those would free nothing
 	next.Avoid = avoided(emptiest(uses, r.stored, r.pieces), r.note.Avoid)
 	return next, true
 }
