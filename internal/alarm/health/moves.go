@@ -47,7 +47,7 @@ func (f Facts) movesOf(s *vault.Session) Moves {
 }
 
 func (f Facts) movesOfOld(s *vault.Session) Moves {
-	gap, isOpen := oldvault.GapOf(s.Home, s.Vault(), oldvault.Entries(s.Replica))
+	gap, isOpen := oldvault.GapOf(s.Home, s.Vault(), oldvault.WritesOf(s.Replica))
 	found := Moves{Folder: s.Home.VaultDir(s.Name()), Spare: !isOpen, Gap: gap}
 	found.CopyHelps = !gap.Unproven && f.Standing.Freshness == ledger.FreshProven
 	ending := map[string]bool{} // a friend has given notice
@@ -149,5 +149,7 @@ func (f Facts) stepsOfSpare() string {
 			"write these steps down first, because status withholds them after any change to the buckets")
 	}
 	steps = append(steps, leaving...)
-	return strings.Join(append(steps, "keep the old kit until all is deleted and the new vault's off-site copies are complete, and then remove the folder "+folder), "; ")
+	steps = append(steps, "keep the old kit until all is deleted, also in this vault's off-site copies",
+		"once this vault is empty and the new vault's off-site copies are complete, remove the folder "+folder)
+	return strings.Join(steps, "; ")
 }

@@ -53,7 +53,8 @@ func (m *mirror) dropFormer(ctx context.Context, from oldvault.Source) error {
 		*former = destination.Copy{}
 	}
 	if len(all) > 0 {
-		former.Objects, former.Bytes, former.Uncarried = int64(len(all)), 0, !isWhole
+		former.Objects, former.Bytes = int64(len(all)), 0
+		former.Compared, former.Uncarried = true, !isWhole
 	}
 	for _, v := range all {
 		former.Bytes += v.Size

@@ -14,10 +14,11 @@ import (
 
 // Carried says how much of the old vault the new one has.
 type Carried struct {
-	Entries int64  `json:"entries"`         // that the old vault's devices had made
-	Proven  bool   `json:"proven"`          // the old vault has no data that the move could not see
-	Doubt   string `json:"doubt,omitempty"` // why that is not proven, as one clause
-	Whole   bool   `json:"whole"`           // all of its data was read back from the new vault
+	Writes // that the old vault had
+
+	Proven bool   `json:"proven"`          // the old vault has no data that the move could not see
+	Doubt  string `json:"doubt,omitempty"` // why that is not proven, as one clause
+	Whole  bool   `json:"whole"`           // all of its data was read back from the new vault
 
 	// These say why it is not Whole. A later pass can carry only the first two.
 	NoRoom      bool `json:"no_room"`                // snapshots or buckets have stayed behind for lack of room
@@ -27,12 +28,23 @@ type Carried struct {
 	KeepsLoss   bool `json:"keeps_loss,omitempty"`   // a bucket's state from before a sudden loss is kept
 }
 
-// Entries returns how many entries the devices of a vault have made, as of the last Sync.
-func Entries(rep *replica.Replica) (n int64) {
+// Writes counts what has added data to a vault.
+type Writes struct {
+	Entries int64 `json:"entries"` // of its devices
+	Undos   int64 `json:"undos"`   // of deletions
+}
+
+// WritesOf counts as of the last Sync.
+func WritesOf(rep *replica.Replica) (w Writes) {
 	for _, lane := range rep.DeviceLanes() {
-		n += rep.History.Height(lane)
+		w.Entries += rep.History.Height(lane)
 	}
-	return n
+	for _, r := range rep.Releases.Certs {
+		if r.Undo != nil { // also one that no longer holds, so that it cannot hide a later one
+			w.Undos++
+		}
+	}
+	return w
 }
 
 // Gap is the reason why an old vault is still needed.
@@ -44,8 +56,8 @@ type Gap struct {
 
 // Earlier is a vault that earlier moves have carried whole into the old vault of a move.
 type Earlier struct {
-	Vault   ident.CID `json:"vault"`
-	Entries int64     `json:"entries"`
+	Vault ident.CID `json:"vault"`
+	Writes
 }
 
 func (m Move) isWhole() bool {
@@ -55,7 +67,7 @@ func (m Move) isWhole() bool {
 // CarriedInto returns the vaults of which another one has everything. A move out of that one replaces their note.
 func CarriedInto(h local.Home, vault ident.CID) []Earlier {
 	if m, found := find(h, func(m Move) bool { return m.isWhole() && m.New == vault }); found {
-		return append(m.Earlier, Earlier{m.Old, m.Carried.Entries})
+		return append(m.Earlier, Earlier{m.Old, m.Carried.Writes})
 	}
 	begun, _ := find(h, func(m Move) bool { return m.Old == vault })
 	return begun.Earlier
@@ -64,26 +76,26 @@ func CarriedInto(h local.Home, vault ident.CID) []Earlier {
 // GapOf is Move.Gap for any old vault of this machine.
 //
 // SPEC: After a further move, the first vault may be given up only if each move has carried everything.
-func GapOf(h local.Home, old ident.CID, entries int64) (_ Gap, isOpen bool) {
+func GapOf(h local.Home, old ident.CID, writes Writes) (_ Gap, isOpen bool) {
 	m, found := Finished(h, old)
 	if found {
-		return m.Gap(entries)
+		return m.Gap(writes)
 	}
-	later, found := find(h, func(m Move) bool { return slices.Contains(m.Earlier, Earlier{old, entries}) })
+	later, found := find(h, func(m Move) bool { return slices.Contains(m.Earlier, Earlier{old, writes}) })
 	switch {
 	case !found:
-		return Move{}.Gap(entries)
+		return Move{}.Gap(writes)
 	case !later.isWhole():
 		return Gap{Why: "a later move has not carried everything"}, true
 	}
 	return Gap{}, false
 }
 
-// Gap says what the new vault may lack of the old one, whose devices have made so many entries by now.
+// Gap says what the new vault may lack of the old one, which has these writes by now.
 // The zero Move stands for one whose note is gone.
 //
-// SPEC: A doubt, or a later entry in the old vault, withholds it.
-func (m Move) Gap(entries int64) (_ Gap, isOpen bool) {
+// SPEC: A doubt, or a later entry or undo in the old vault, withholds it.
+func (m Move) Gap(writes Writes) (_ Gap, isOpen bool) {
 	c := m.Carried
 	if !m.isFinished() {
 		return Gap{Why: "this machine has no record of what the move carried from it"}, true
@@ -96,8 +108,10 @@ func (m Move) Gap(entries int64) (_ Gap, isOpen bool) {
 	case !c.Proven:
 		why := "it may have data that the move could not see" + prose.Mark(c.Doubt != "", " ("+c.Doubt+")")
 		return Gap{Why: why, Late: "if that cause ends, {command} checks again", Unproven: true}, true
-	case entries > c.Entries:
+	case writes.Entries > c.Entries:
 		return Gap{Why: "it was written to after the move", Late: carries}, true
+	case writes.Undos > c.Undos:
+		return Gap{Why: "it has data that came back from the trash after the move", Late: carries}, true
 	case c.Whole:
 		return Gap{}, false
 	case c.NoRoom:

@@ -110,6 +110,35 @@ func TestTheFirstVaultCanEndOnlyWhileEachMoveWasWhole(t *testing.T) {
 	})
 }
 
+func TestAnUndoAfterTheMoveWithholdsTheEndOfTheOldVault(t *testing.T) {
+	play(t, 1, "1GB", func(s *story) {
+		kit := s.owner.Path("kit.txt")
+		s.owner.Run(words("vault create shop --yes --retention 7d --cooling-off 3d --trash 7d --long-past=false --kit", kit)...)
+		first := s.write("orders", 10_000)
+		s.owner.Run("backup", s.folder)
+		deleted := s.owner.Run("snapshots").Out[:8]
+		time.Sleep(time.Hour)
+		s.write("orders", 10_000)
+		s.owner.Run("backup", s.folder)
+		for _, code := range []int{14, 0} { // the request, and its release
+			s.rest(8 * 24 * time.Hour)
+			s.expect(s.owner, code, words("forget --apply --phrase-file", kit, deleted))
+		}
+		s.expect(s.owner, 0, words(move), "1 deleted snapshot")
+		status := words("status --vault shop-old")
+		s.expect(s.owner, 0, status, "forget SNAP")
+
+		s.expect(s.owner, 0, words("trash undo --all --vault shop-old"), deleted)
+		const late = "vault move --late --vault shop-old"
+		s.expect(s.owner, 0, status, keepOld, "from the trash", late, "!"+givingUp)
+		s.expect(s.owner, 0, words(late), "has 2 snapshots")
+		s.expect(s.owner, 0, status, "forget SNAP")
+		if !bytes.Equal(s.orders(s.owner, s.owner.Run("snapshots", "--vault", "shop").Out[:8], "--vault", "shop"), first) {
+			s.Error("the new vault lacks the snapshot that is back from the trash")
+		}
+	})
+}
+
 func TestDamagedNoteLosesNoNight(t *testing.T) {
 	play(t, 1, "1GB", func(s *story) {
 		s.nights(1, 10_000)

@@ -119,9 +119,9 @@ func details(r destination.Record, c offsite.Config, now time.Time) []string {
 	switch {
 	case !f.Vault.Defined():
 	case isSource && !isCarried:
-		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s; it may have data that the move did not carry",
+		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s; it may have data that the move did not carry, so keep its kit",
 			f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))
-	case r.Address.IsFriend() && isSource:
+	case isSource && f.Compared:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) is deleted as its locks end", f.Vault.Hex(), prose.FormatSize(f.Bytes)))
 	default:
 		lines = append(lines, fmt.Sprintf("the copy of the former vault %.8s (%s) was left there%s", f.Vault.Hex(), prose.FormatSize(f.Bytes), locks))

@@ -79,14 +79,11 @@ func (m *mover) unproven(r move.Result) error {
 }
 
 func (m *mover) showResult(r move.Result) {
-	has := r.Kinds.Handled()
-	switch {
-	case has == "" && m.goesFirst:
-		has = "none of the old one's data"
-	case has == "":
-		has = "no data"
+	if has := r.Kinds.Handled(); has == "" {
+		m.say("This run found nothing in the old vault that it could carry.")
+	} else {
+		m.say("The new vault has %s. The copy was read back. The last run carried %s.", has, prose.FormatSize(r.Sent))
 	}
-	m.say("The new vault has %s. The copy was read back. The last run carried %s.", has, prose.FormatSize(r.Sent))
 	for _, line := range r.Kinds.Omissions() {
 		m.say("%s", line)
 	}
@@ -243,7 +240,7 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
 		"holdfast status --vault "+m.name)
 	if move.SourceOf(m.home, m.move.New).Whole && destination.Any(m.home, m.name) {
-		add("keep_old_kit", "Keep the old kit until each off-site copy of the new vault is complete:", "holdfast offsite list --vault "+m.name)
+		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", "holdfast offsite list --vault "+m.name)
 	}
 	return append(all, m.endOfOld(r)...)
 }

@@ -212,12 +212,12 @@ func shortageLines(s move.Shortage) (lines []string) {
 // Whether an off-site copy makes up for a gap is left to status.
 func (m *mover) endOfOld(r move.Result) []todoJSON {
 	old, _ := oldvault.Finished(m.home, m.move.Old)
-	var entries int64
+	var writes oldvault.Writes
 	if old.Carried != nil {
-		entries = old.Carried.Entries
+		writes = old.Carried.Writes
 	}
 	check := []string{"holdfast status --vault " + m.move.OldName}
-	switch gap, isOpen := old.Gap(entries); {
+	switch gap, isOpen := old.Gap(writes); {
 	case isOpen:
 		keep := "Keep the old kit, and let no operator evict the old vault"
 		if m.isOnOwnDisks() {

@@ -263,7 +263,7 @@ func (s *session) recallGatewayVault(ctx context.Context) error {
 	}
 	if kit := keptkit.Find(s.home, p.Vault); len(kit.Files) > 0 {
 		if isMoved {
-			s.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it until the new off-site copy is complete")
+			s.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it as long as the old off-site copy exists")
 		}
 		s.Warn("the kit is still in %s, and is lost with this machine; print it, then: holdfast vault paper --printed", kit.Page())
 	}

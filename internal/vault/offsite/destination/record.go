@@ -78,7 +78,9 @@ type Copy struct {
 
 	Fork Fork `json:"fork,omitzero"`
 
-	// Uncarried says that the copy of a former vault may have data that the move has not carried.
+	// Compared says that a run has compared a friend's copy of a former vault with what the move has seen.
+	Compared bool `json:"compared,omitzero"`
+	// Uncarried says that it may have data that the move has not carried.
 	Uncarried bool `json:"uncarried,omitzero"`
 
 	// Full says that the last run which reached the destination has found no room there.

@@ -86,7 +86,7 @@ func (p *pass) noteCarried() {
 	writesBuckets := func(i int) bool { return slices.ContainsFunc(p.from.Fork.All[i].Own, isBucketCommit) }
 	old := past{p.from.held, p.from.losses.Losses, slices.ContainsFunc(p.from.kept, writesBuckets)}
 	p.Carried = &oldvault.Carried{
-		Entries: oldvault.Entries(p.from.Replica), Whole: p.short == nil && p.hasAll(p.result, old),
+		Writes: oldvault.WritesOf(p.from.Replica), Whole: p.short == nil && p.hasAll(p.result, old),
 		Unread: p.result.Lost > 0, Chosen: p.isChosen() || old.inKeptBranch, LacksStates: p.lacksState(old), KeepsLoss: old.keepsLoss(),
 	}
 	if p.short != nil {

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/oldvault"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
@@ -24,12 +25,13 @@ import (
 // mark names a state of the old vault.
 type mark struct {
 	entries int64
+	undos   int64
 	number  uint64 // of the buckets' last transaction
 	taken   bool
 }
 
 func (s *source) mark() mark {
-	k := mark{taken: true}
+	k := mark{undos: oldvault.WritesOf(s.Replica).Undos, taken: true}
 	for _, height := range s.History.Heights() {
 		k.entries += height
 	}
