@@ -102,7 +102,7 @@ func (l *lookedUp) allKnown(ctx context.Context, n *snapshot.Node) bool {
 			row := snapshot.RowAt(rows, i)
 			known = known && l.has(row.ID)
 			if known && hasPieces {
-				l.dedup.splitter.CountUnchanged(row.ID, row.Length, n.Size)
+				l.dedup.splitter.CountUnchanged(row.ID, row.Length)
 			}
 		}
 		return nil

@@ -29,9 +29,9 @@ func (w *Writer) SplitFile(ctx context.Context, r io.Reader, s *Splitter) (Conte
 }
 
 // CountUnchanged tells the run of a chunk of a file that has pieces and is not read. The Splitter may be nil.
-func (s *Splitter) CountUnchanged(id seal.ChunkID, plain, fileSize int64) {
+func (s *Splitter) CountUnchanged(id seal.ChunkID, plain int64) {
 	if s != nil && s.run.Size() > 0 {
-		s.run.CountUnchanged(pieces.Chunk{ID: id, IsPiece: pieces.IsSmall(plain), Earlier: s.earlier(id)}, fileSize)
+		s.run.CountUnchanged(pieces.Chunk{ID: id, IsPiece: pieces.IsSmall(plain), Earlier: s.earlier(id)})
 	}
 }
 

@@ -151,11 +151,11 @@ func TestOnlyChangedChunksOfDatabasesAreSplit(t *testing.T) {
 func TestRewrittenDatabaseStaysWhole(t *testing.T) {
 	n, till := newNights(t), piecestest.SQLite(1<<19, 1)
 	var isSplit []bool
-	for range 5 {
+	for range 7 {
 		till.Rewrite()
 		isSplit = append(isSplit, len(n.backUp(till.Bytes()).files[0].Rows) > 10*rowSize)
 	}
-	if !slices.Equal(isSplit, []bool{false, true, true, false, false}) {
+	if !slices.Equal(isSplit, []bool{false, true, true, true, true, false, false}) {
 		t.Errorf("split: %v", isSplit)
 	}
 }

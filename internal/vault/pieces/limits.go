@@ -11,7 +11,8 @@ const (
 	// mostPieces ends the splitting within a backup whose databases have grown far beyond the note's size.
 	mostPieces = usualPieces * 3 / 2
 
-	busyBackups  = 2
+	// busyBackups outlasts a long weekend, on which only a small database may be read that is always mostly new.
+	busyBackups  = 4
 	pauseBackups = 30
 )
 
@@ -19,8 +20,6 @@ const (
 type totals struct {
 	all   int64
 	fresh int64 // in pieces that were not stored before
-
-	resting int64 // of the largest database in pieces that was not read; a sum would count each dated dump
 }
 
 // sizeFor returns the size of pieces for so many bytes, or 0 if they are too many.
@@ -37,11 +36,10 @@ func sizeFor(bytes int64) int {
 
 // after returns the limits for the next backup. Another size makes every piece new, so the size shrinks only in a pause.
 //
-// SPEC: If more than half of the bytes were new in two backups in a row, the next 30 split nothing.
-// SPEC: The new bytes must also be more than half of the largest database in pieces that has not changed.
+// SPEC: If more than half of the bytes were new in four backups in a row, the next 30 split nothing.
 func (n Note) after(read totals) Note {
 	next := Note{Size: sizeFor(read.all), Pause: max(0, n.Pause-1)}
-	if read.fresh > max(read.all, read.resting)/2 {
+	if read.fresh > read.all/2 {
 		next.Busy = n.Busy + 1
 	}
 	if next.Busy >= busyBackups {

@@ -28,18 +28,17 @@ func TestLimits(t *testing.T) {
 		read totals
 		want Note
 	}{
-		"a first backup":               {Note{}, totals{50 * mib, 0, 0}, Note{Size: 4096}},
-		"at the limit of pieces":       {Note{Size: 4096}, totals{256 * mib, 0, 0}, Note{Size: 4096}},
-		"beyond it":                    {Note{Size: 4096}, totals{256*mib + 1, 0, 0}, Note{Size: 8192}},
-		"the size stays":               {Note{Size: 8192}, totals{mib, 0, 0}, Note{Size: 8192}},
-		"the largest":                  {Note{}, totals{4096 * mib, 0, 0}, Note{Size: 65536}},
-		"too large":                    {Note{Size: 65536}, totals{4096*mib + 1, 0, 0}, Note{}},
-		"one busy day":                 {Note{Size: 4096}, totals{100, 51, 0}, Note{Size: 4096, Busy: 1}},
-		"then a usual one":             {Note{Size: 4096, Busy: 1}, totals{100, 50, 0}, Note{Size: 4096}},
-		"two busy days":                {Note{Size: 65536, Busy: 1}, totals{100, 51, 0}, Note{Size: 4096, Pause: 30}},
-		"beside a large one at rest":   {Note{Size: 4096, Busy: 1}, totals{100, 100, 200}, Note{Size: 4096}},
-		"dated dumps that are all new": {Note{Size: 4096, Busy: 1}, totals{100, 100, 110}, Note{Size: 4096, Pause: 30}},
-		"the pause ends":               {Note{Size: 4096, Pause: 1}, totals{100, 0, 0}, Note{Size: 4096}},
+		"a first backup":         {Note{}, totals{50 * mib, 0}, Note{Size: 4096}},
+		"at the limit of pieces": {Note{Size: 4096}, totals{256 * mib, 0}, Note{Size: 4096}},
+		"beyond it":              {Note{Size: 4096}, totals{256*mib + 1, 0}, Note{Size: 8192}},
+		"the size stays":         {Note{Size: 8192}, totals{mib, 0}, Note{Size: 8192}},
+		"the largest":            {Note{}, totals{4096 * mib, 0}, Note{Size: 65536}},
+		"too large":              {Note{Size: 65536}, totals{4096*mib + 1, 0}, Note{}},
+		"one busy day":           {Note{Size: 4096}, totals{100, 51}, Note{Size: 4096, Busy: 1}},
+		"then a usual one":       {Note{Size: 4096, Busy: 1}, totals{100, 50}, Note{Size: 4096}},
+		"a long weekend":         {Note{Size: 4096, Busy: 2}, totals{100, 100}, Note{Size: 4096, Busy: 3}},
+		"four busy days":         {Note{Size: 65536, Busy: 3}, totals{100, 51}, Note{Size: 4096, Pause: 30}},
+		"the pause ends":         {Note{Size: 4096, Pause: 1}, totals{100, 0}, Note{Size: 4096}},
 	} {
 		if got := c.note.after(c.read); !reflect.DeepEqual(got, c.want) || !got.isValid() {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
@@ -128,9 +127,9 @@ func TestADatabaseAtRestNeitherEmptiesASegmentNorExcusesOne(t *testing.T) {
 		want []ident.CID
 	}{"its own segment is full": {12_000, nil}, "its own segment is half empty": {20_000, segments(2)}} {
 		r := Begin(Split, Note{Size: 4096})
-		r.CountUnchanged(piece(1, 1, mib, 800_000), 2*mib)
-		r.CountUnchanged(piece(2, 2, c.own, 10_000), 2*mib) // an earlier dump has it too
-		r.CountUnchanged(piece(3, 3, mib, 1000), 2*mib)
+		r.CountUnchanged(piece(1, 1, mib, 800_000))
+		r.CountUnchanged(piece(2, 2, c.own, 10_000)) // an earlier dump has it too
+		r.CountUnchanged(piece(3, 3, mib, 1000))
 		r.Count(piece(2, 2, c.own, 10_000))
 		r.Count(piece(4, 1, mib, 5000))
 		if next, _ := r.Next(); !slices.Equal(next.Avoid, c.want) {
@@ -149,7 +148,7 @@ func TestLongestNoteIsRead(t *testing.T) {
 
 func TestImpossibleNotesAreRefused(t *testing.T) {
 	for _, n := range []Note{
-		{Size: 1}, {Size: -4096}, {Size: 5000}, {Size: 2 * largestSize}, {Busy: -1}, {Busy: 2}, {Pause: -1}, {Pause: 31},
+		{Size: 1}, {Size: -4096}, {Size: 5000}, {Size: 2 * largestSize}, {Busy: -1}, {Busy: 4}, {Pause: -1}, {Pause: 31},
 		{Avoid: slices.Repeat(segments(1), mostAvoided+1)},
 	} {
 		if p, err := wire.Encode(n); err == nil {

@@ -100,10 +100,9 @@ func (r *Run) Count(c Chunk) {
 //
 // SPEC: The pieces of a database that has not changed count as used, although it is not read.
 // SPEC: Its size, and its share of the unused bytes, are left out.
-func (r *Run) CountUnchanged(c Chunk, fileSize int64) {
+func (r *Run) CountUnchanged(c Chunk) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.read.resting = max(r.read.resting, fileSize)
 	if c.Earlier.Segment.Defined() {
 		r.countEarlier(c, false)
 	}

@@ -60,6 +60,9 @@ func TestADatabaseAtRestCostsNoWholeNight(t *testing.T) {
 	s := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn)
 	s.share = 0.005 // so that no night has to store pieces again
 	_, whole := s.night()
+	for _, till := range s.tills {
+		till.Rewrite() // a chunk that stayed whole would be sent in pieces on a later night
+	}
 	s.night()
 	for busy, till := range s.tills {
 		s.backUpUntilNothingIsRead()

@@ -273,7 +273,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	default:
 		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))
 	}
-	add("keep_old", "Keep the old kit and the old copy at least until the new vault's copy is complete. Until then, only they may have your newest backups.")
+	add("keep_old", "Keep the old copy at least until the new vault's copy is complete, because only it may have your newest backups. Keep the old kit as long as the old copy exists.")
 	return todo
 }
 
