@@ -12,6 +12,7 @@
 //   - A file is created through another user's dangling link only in a folder of that user's.
 //   - Where the system lets users make hard links to the files of others, a file with several names counts
 //     as a link if users can write to its folder. It must then belong to the folder's owner.
+//   - No link is followed that the kernel would refuse, whoever owns it.
 //
 // For a user other than root, and on Windows, every function is that of package os. The program
 // changes files through this package alone, which a test in internal/dev/archtest checks.

@@ -1,6 +1,7 @@
 package linkguard
 
 import (
+	"fmt"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -25,6 +26,7 @@ func readLink(dir int, name string) (link, unix.Stat_t, error) {
 	}
 	var fs unix.Statfs_t
 	l := link{owner: st.Uid, ofKernel: unix.Fstatfs(fd, &fs) == nil && fs.Type == unix.PROC_SUPER_MAGIC}
+	l.isBarred = fs.Flags&noSymlinkFollow != 0
 	if l.ofKernel && name == "self" {
 		l.owner = 0 // a container shows the host's root as another user
 	}
@@ -36,4 +38,35 @@ func readLink(dir int, name string) (link, unix.Stat_t, error) {
 func hardLinksProtected() bool {
 	setting, err := os.ReadFile("/proc/sys/fs/protected_hardlinks")
 	return err == nil && string(setting) == "1\n"
+}
+
+// symlinksProtected reports whether the kernel refuses other users' links in folders like /tmp, as it does by default.
+func symlinksProtected() bool {
+	setting, err := os.ReadFile("/proc/sys/fs/protected_symlinks")
+	return err != nil || string(setting) != "0\n"
+}
+
+// noSymlinkFollow is ST_NOSYMFOLLOW, the flag of a mount on which no link is followed.
+const noSymlinkFollow = 0x2000
+
+// judgeAsKernel applies the kernel's own rules, which a walk passes by because it reads links itself. It judges
+// the link that was read: a question to the kernel could be about another, since the name can be swapped.
+func (w *walk) judgeAsKernel(at folder, l link, isLast bool) error {
+	if l.isBarred {
+		return fmt.Errorf("the link %s lies on a mount with nosymfollow: %w", l.path, unix.ELOOP)
+	}
+	if !isLast || l.owner == 0 {
+		return nil
+	}
+	dir, err := statAt(at.fd, ".", 0)
+	if err != nil {
+		return err
+	}
+	const shared = unix.S_ISVTX | unix.S_IWOTH
+	isPlanted := dir.Mode&shared == shared && dir.Uid != l.owner
+	if !isPlanted || !w.symlinksProtected() {
+		return nil
+	}
+	return fmt.Errorf("the link %s belongs to %s and lies in a folder that all users share, where the kernel refuses it: %w",
+		l.path, userName(l.owner), ErrForeignLink)
 }

@@ -28,3 +28,8 @@ func readLink(dir int, name string) (link, unix.Stat_t, error) {
 }
 
 func hardLinksProtected() bool { return false }
+
+func symlinksProtected() bool { return false }
+
+// judgeAsKernel refuses nothing, since these kernels follow every link.
+func (w *walk) judgeAsKernel(folder, link, bool) error { return nil }

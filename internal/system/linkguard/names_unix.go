@@ -17,8 +17,7 @@ func inFolder(path string, do func(dir int, name string) error) error {
 	if name == "/" {
 		dir, name = name, "."
 	}
-	w := walk{hardLinksProtected: hardLinksProtected}
-	at, _, err := w.folder(workingFolder, dir, false)
+	at, _, err := newWalk().folder(workingFolder, dir, false)
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,7 @@ import (
 )
 
 func openFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
-	w := walk{hardLinksProtected: hardLinksProtected}
-	return w.openFile(path, flag, perm)
+	return newWalk().openFile(path, flag, perm)
 }
 
 func (w *walk) openFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
@@ -41,8 +40,7 @@ func (w *walk) openFile(path string, flag int, perm fs.FileMode) (*os.File, erro
 
 // openRoot opens the folder twice, because a Root cannot be made from a descriptor.
 func openRoot(path string) (*os.Root, error) {
-	w := walk{hardLinksProtected: hardLinksProtected}
-	judged, _, err := w.folder(workingFolder, path, false)
+	judged, _, err := newWalk().folder(workingFolder, path, false)
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
@@ -74,7 +72,8 @@ func (f folder) is(root *os.Root) error {
 }
 
 func mkdirAll(path string, perm fs.FileMode) error {
-	w := walk{hardLinksProtected: hardLinksProtected, mode: modeBits(perm)}
+	w := newWalk()
+	w.mode = modeBits(perm)
 	made, _, err := w.folder(workingFolder, path, true)
 	if err != nil {
 		return &fs.PathError{Op: "mkdir", Path: path, Err: err}

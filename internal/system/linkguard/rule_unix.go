@@ -15,6 +15,7 @@ type link struct {
 	path, text string
 	owner      uint32
 	ofKernel   bool // as /proc/self/fd/1: it leads to an open file, and its text need not be a path
+	isBarred   bool // its mount lets no link be followed
 }
 
 // ifForeign returns the link if it is another user's, and nothing if it is root's.
@@ -25,8 +26,8 @@ func (l link) ifForeign() []link {
 	return []link{l}
 }
 
-// link reads a link that the walk is about to follow.
-func (w *walk) link(at folder, name string) (link, error) {
+// link reads a link that the walk is about to follow. IsLast says that it is the last part of a file's path.
+func (w *walk) link(at folder, name string, isLast bool) (link, error) {
 	w.followed++
 	if w.followed > maxLinks {
 		return link{}, unix.ELOOP
@@ -36,6 +37,9 @@ func (w *walk) link(at folder, name string) (link, error) {
 		return link{}, err
 	}
 	l.path = at.join(name)
+	if err := w.judgeAsKernel(at, l, isLast); err != nil {
+		return link{}, err
+	}
 	if st.Nlink == 1 || l.ofKernel {
 		return l, nil
 	}

@@ -22,6 +22,11 @@ type walk struct {
 	followed           int    // the number of links so far
 	wasMissing         bool   // no file had the last name before it was opened
 	hardLinksProtected func() bool
+	symlinksProtected  func() bool
+}
+
+func newWalk() *walk {
+	return &walk{hardLinksProtected: hardLinksProtected, symlinksProtected: symlinksProtected}
 }
 
 // A folder is open for looking names up in it. Its path serves messages only.
@@ -88,7 +93,7 @@ func (w *walk) enter(at folder, name string, create bool) (folder, []link, error
 	if st, missing := statAt(at.fd, name, unix.AT_SYMLINK_NOFOLLOW); missing != nil || !isLink(st) {
 		return folder{}, nil, err
 	}
-	l, err := w.link(at, name)
+	l, err := w.link(at, name, false)
 	if err != nil {
 		return folder{}, nil, err
 	}
@@ -134,7 +139,7 @@ func (w *walk) file(start folder, path string, via []link) (int, error) {
 	if err != nil || !isLink(st) || !follows {
 		return w.open(at, name, unix.O_NOFOLLOW, via)
 	}
-	l, err := w.link(at, name)
+	l, err := w.link(at, name, true)
 	if err != nil {
 		return -1, err
 	}

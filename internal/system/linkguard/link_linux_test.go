@@ -1,0 +1,67 @@
+package linkguard
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"runtime"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestLinksInASharedFolder(t *testing.T) {
+	machine(t)
+	for name, owner := range map[string]int{"tmp": 0, "alicetmp": alice} {
+		must(t, os.Mkdir(name, 0o777))
+		must(t, errors.Join(os.Chmod(name, 0o777|fs.ModeSticky), os.Chown(name, owner, owner)))
+		plant(t, name+"/file", "../alice/file", alice)
+	}
+	plant(t, "tmp/folder", "../alice", alice)
+	plant(t, "tmp/byroot", "../alice/file", 0)
+	plant(t, "root/chain", "../tmp/file", 0)
+	planted := map[string]bool{"tmp/file": true, "root/chain": true, "tmp/folder/file": false, "tmp/byroot": false, "alicetmp/file": false}
+	for _, protected := range []bool{false, true} {
+		for path, isPlanted := range planted {
+			w := newWalk()
+			w.symlinksProtected = func() bool { return protected }
+			f, err := w.openFile(path, os.O_RDWR, 0)
+			if refused := isPlanted && protected; errors.Is(err, ErrForeignLink) != refused {
+				t.Errorf("%s, protected %v: %v", path, protected, err)
+			}
+			if err == nil {
+				must(t, f.Close())
+			}
+			_, byKernel := os.Stat(path)
+			if protected == symlinksProtected() && (err == nil) != (byKernel == nil) {
+				t.Errorf("%s: %v, but the kernel says %v", path, err, byKernel)
+			}
+		}
+	}
+}
+
+func TestNoLinkIsFollowedOnAMountThatBarsThem(t *testing.T) {
+	needRoot(t)
+	dir := t.TempDir()
+	runtime.LockOSThread() // the thread ends with the test, and its mounts with it
+	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
+		t.Skip("no mount namespace:", err)
+	}
+	must(t, unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""))
+	must(t, unix.Mount("none", dir, "tmpfs", unix.MS_NOSYMFOLLOW, ""))
+	defer func() { must(t, unix.Unmount(dir, 0)) }()
+	must(t, os.Mkdir(dir+"/real", 0o700))
+	must(t, os.WriteFile(dir+"/real/file", nil, 0o600))
+	plant(t, dir+"/file", "real/file", 0)
+	plant(t, dir+"/folder", "real", 0)
+	for how, err := range map[string]error{
+		"a file":             WriteFile(dir+"/file", []byte("new"), 0o600),
+		"a file in a folder": WriteFile(dir+"/folder/file", []byte("new"), 0o600),
+		"a new folder":       MkdirAll(dir+"/folder/new", 0o700),
+		"a removal":          Remove(dir + "/folder/file"),
+	} {
+		if !errors.Is(err, unix.ELOOP) {
+			t.Errorf("%s: %v", how, err)
+		}
+	}
+}
