@@ -78,6 +78,7 @@ type App struct {
 
 	outer    *App        // runs this one; may be nil
 	ownStore atomic.Bool // see SetOwnStore
+	kitFiles []string    // that NoteKitFiles could not record yet
 
 	reading   chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
 	toldCount atomic.Int64

@@ -237,7 +237,11 @@ func (a *App) ReadKit(path string) (kit local.Kit, _ error) {
 		return local.Kit{}, exit.WithHint(err, exit.Usage, hintKitLost)
 	}
 	defer f.Close()
-	return local.ReadKit(f)
+	kit, err = local.ReadKit(f)
+	if err == nil {
+		a.NoteKitFiles(path)
+	}
+	return kit, err
 }
 
 // WarnModeless says that others who use this machine could read a key.

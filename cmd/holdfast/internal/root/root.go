@@ -49,6 +49,7 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	ctx, done := thisstore.OnDemand(ctx, a)
 	defer done()
 	ran, err := root.ExecuteContextC(ctx)
+	a.NoteKitFiles()
 	unattended.FollowStored(ctx, a)
 	a.Everyday = isEveryday(ran)
 	if err == nil {

@@ -221,6 +221,7 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	if !f.noPaper {
 		printed = firstPapers(a, language, f.kit, kit, p)
 	}
+	a.NoteKitFiles(f.kit, f.phraseOut, printed.page)
 	f.untold = guarding.Appointed(ctx, a, p.Name, c.Guardians)
 	Created(a, p, plan, f, printed)
 	if !f.yes {

@@ -101,6 +101,7 @@ func writePaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	if err := writePage(language, page, kit, people); err != nil {
 		return err
 	}
+	a.NoteKitFiles(page)
 	printed := papers{page, writeCards(a, language, page, kit, people)}
 	if a.JSON {
 		a.Emit(paperMessage{kit.Vault.String(), printed.files()})

@@ -145,7 +145,11 @@ func KeepKit(h local.Home, k local.Kit, file string) error {
 	}
 	k = keptkit.WithPlaces(h, k)
 	_ = keptkit.NotePaper(h, k) // otherwise status asks for the places again
-	return local.WriteNew(file, []byte(k.Text()))
+	if err := local.WriteNew(file, []byte(k.Text())); err != nil {
+		return err
+	}
+	_ = keptkit.NoteFiles(h, file) // otherwise backups know its place only until the next vault is made
+	return nil
 }
 
 // Cards returns the guardians' cards that are still on this machine.
