@@ -161,7 +161,7 @@ func readSecret(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	secret, err := typed.Secret(typed.Text(p), "SMTP_PASSWORD", "SMTP_PASS", "MAIL_PASSWORD", "WEBHOOK_SECRET")
+	secret, err := typed.Secret(p, "SMTP_PASSWORD", "SMTP_PASS", "MAIL_PASSWORD", "WEBHOOK_SECRET")
 	if err != nil {
 		err = fmt.Errorf("%s: %w", path, err)
 	}

@@ -40,11 +40,11 @@ func TestSecretBehindItsName(t *testing.T) {
 		" a/b+c=\u200b\n": "a/b+c=", "OTHER=a": "OTHER=a", `"a"`: `"a"`, "KEY=a/b=": "a/b=", "export ID=1\nexport KEY='a b'\n": "a b",
 		"[default]\nkey\u00a0= a\n": "a", "$env:KEY = 'a'": "a", "set KEY=a": "a", "{\n \"Key\": \"a\",\n}": "a", "KEY=": "",
 	} {
-		if got, err := Secret(text, "KEY"); err != nil || got != want {
+		if got, err := Secret([]byte(text), "KEY"); err != nil || got != want {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
-	if _, err := Secret("key=a\nkey=b", "KEY"); !errors.Is(err, ErrSecrets) {
+	if _, err := Secret([]byte("key=a\nkey=b"), "KEY"); !errors.Is(err, ErrSecrets) {
 		t.Error(err)
 	}
 }
@@ -56,7 +56,7 @@ func FuzzClockAndSecret(f *testing.F) {
 		if n, err := ParseClock(text); err == nil && (n < 0 || n >= 24*60) {
 			t.Errorf("%q is minute %d", text, n)
 		}
-		if secret, _ := Secret(text, "KEY"); len(secret) > 3*len(text) {
+		if secret, _ := Secret([]byte(text), "KEY"); len(secret) > 3*len(text) {
 			t.Errorf("%q has the secret %q", text, secret)
 		}
 	})

@@ -2,14 +2,15 @@ package typed
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"os"
 	"strings"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"holdfast/internal/system/linkguard"
 )
@@ -68,56 +69,25 @@ func Unfit(err error) bool {
 	return errors.Is(err, ErrLong) || errors.Is(err, ErrNotText) || errors.Is(err, ErrCard)
 }
 
-// Text returns the text of a file as editors save it: UTF-8 with or without a mark, or
-// UTF-16; lines end with \n, \r\n, or \r alone. In what it returns they end with \n.
-// Bytes that are no UTF-8 stay as they are. Lists with zero bytes between names are no
-// text: do not give them to Text.
+// decoder reads what a byte order mark says, and drops the mark. Without one it changes nothing.
+func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
+
+// Decode returns a file as UTF-8 if it has a byte order mark. Any other bytes stay as they are.
+func Decode(p []byte) string {
+	decoded, _, _ := transform.Bytes(decoder(), p) // it replaces what it cannot read, and never fails
+	return string(decoded)
+}
+
+// Decoding is Decode for a stream.
+func Decoding(r io.Reader) io.Reader { return transform.NewReader(r, decoder()) }
+
+// Text is Decode for lines that end with \n, \r\n, or \r alone. In what it returns they end with \n.
 func Text(p []byte) string {
-	switch order := utf16Order(p); {
-	case order != nil:
-		p = fromUTF16(p, order)
-	default:
-		p = bytes.TrimPrefix(p, []byte("\ufeff"))
-	}
-	text := strings.ReplaceAll(string(p), "\r\n", "\n")
+	text := strings.ReplaceAll(Decode(p), "\r\n", "\n")
 	if !strings.Contains(text, "\n") {
 		text = strings.ReplaceAll(text, "\r", "\n")
 	}
 	return text
-}
-
-// utf16Order returns the byte order of UTF-16, or nil for other text: a mark tells it, or
-// zeros in every second place, which nothing else has that is text.
-func utf16Order(p []byte) binary.ByteOrder {
-	switch {
-	case bytes.HasPrefix(p, []byte{0xff, 0xfe}):
-		return binary.LittleEndian
-	case bytes.HasPrefix(p, []byte{0xfe, 0xff}):
-		return binary.BigEndian
-	}
-	var zeros [2]int
-	for i, b := range p {
-		if b == 0 {
-			zeros[i%2]++
-		}
-	}
-	switch {
-	case len(p) < 4:
-		return nil
-	case zeros[0] == 0 && zeros[1] > len(p)/4:
-		return binary.LittleEndian
-	case zeros[1] == 0 && zeros[0] > len(p)/4:
-		return binary.BigEndian
-	}
-	return nil
-}
-
-func fromUTF16(p []byte, order binary.ByteOrder) []byte {
-	units := make([]uint16, len(p)/2)
-	for i := range units {
-		units[i] = order.Uint16(p[2*i:])
-	}
-	return []byte(strings.TrimPrefix(string(utf16.Decode(units)), "\ufeff"))
 }
 
 // Lines returns the lines of what Text or Letter returned, without their ends, and their

@@ -17,13 +17,11 @@ func saved(text string) map[string][]byte {
 		"plain": []byte(text), "with a mark": []byte("\ufeff" + text), "CRLF": []byte(strings.ReplaceAll(text, "\n", "\r\n")), "CR": []byte(strings.ReplaceAll(text, "\n", "\r")),
 	}
 	for name, order := range map[string]binary.AppendByteOrder{"UTF-16 LE": binary.LittleEndian, "UTF-16 BE": binary.BigEndian} {
-		for _, mark := range []string{"", "\ufeff"} {
-			var p []byte
-			for _, u := range utf16.Encode([]rune(mark + strings.ReplaceAll(text, "\n", "\r\n"))) {
-				p = order.AppendUint16(p, u)
-			}
-			out[name+mark] = p
+		var p []byte
+		for _, u := range utf16.Encode([]rune("\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"))) {
+			p = order.AppendUint16(p, u)
 		}
+		out[name] = p
 	}
 	return out
 }
@@ -31,7 +29,7 @@ func saved(text string) map[string][]byte {
 func TestText(t *testing.T) {
 	for _, want := range []string{"Müller\n\n *.tmp \n#end\n", "a"} {
 		for how, p := range saved(want) {
-			if got := Text(p); got != want && len(p) > 2 {
+			if got := Text(p); got != want {
 				t.Errorf("%s: %q", how, got)
 			}
 		}
@@ -71,6 +69,9 @@ func TestLetter(t *testing.T) {
 				t.Errorf("%s, %s: %q", how, saved, got)
 			}
 		}
+	}
+	if got := Letter([]byte(strings.Join(strings.Split(want, ""), "\x00") + "\x00")); got != want {
+		t.Errorf("UTF-16 without its mark: %q", got)
 	}
 	for _, same := range []string{"YWJj\nYg==\n-----END X-----\n", "key = value\n", "a=20 b=c\n"} {
 		if got := Letter([]byte(same)); got != same {

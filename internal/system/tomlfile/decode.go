@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/BurntSushi/toml"
 )
@@ -67,11 +68,15 @@ func withRightLine(err error, text string) error {
 	return syntax
 }
 
-// withAdvice explains a syntax error that a backslash has caused: an unknown escape, or an escaped closing quote.
+// withAdvice explains a syntax error that the encoding has caused, or a backslash: an unknown escape, or an escaped
+// closing quote.
 func withAdvice(err error, text string) error {
 	var syntax toml.ParseError
 	if !errors.As(err, &syntax) {
 		return err
+	}
+	if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
+		return fmt.Errorf("%w; save the file as UTF-8", err)
 	}
 	before := text[:min(max(syntax.Position.Start+syntax.Position.Len, 0), len(text))]
 	line := before[strings.LastIndexByte(strings.TrimRight(before, "\n"), '\n')+1:]

@@ -1,7 +1,6 @@
 package backupcmd
 
 import (
-	"bytes"
 	"os"
 	"slices"
 	"strings"
@@ -35,6 +34,10 @@ func PathsFrom(a *cli.App, args, files []string, exact ...string) (paths, listed
 			_, err := os.Lstat(path)
 			return err == nil
 		})
+		// Zero bytes would cut lines in UTF-16 into names of one letter, among them "/".
+		if slices.Contains(more, "\n") {
+			return nil, nil, exit.Usagef("--files-from: %s has both lines and zero bytes: %w", name, typed.ErrEncoding)
+		}
 		if a.LikeRestic() {
 			more = globbed(more)
 		}
@@ -76,7 +79,7 @@ func PathsFrom(a *cli.App, args, files []string, exact ...string) (paths, listed
 // comment.
 func listedPaths(p []byte, exists func(string) bool) []string {
 	text := typed.Text(p)
-	if strings.Contains(text, "\x00") || endsNames(p) {
+	if strings.Contains(text, "\x00") {
 		return slices.DeleteFunc(strings.Split(string(p), "\x00"), func(name string) bool { return name == "" })
 	}
 	var out []string
@@ -97,10 +100,4 @@ func listedPaths(p []byte, exists func(string) bool) []string {
 
 func quoted(s string) bool {
 	return len(s) > 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
-}
-
-// endsNames reports whether zeros that look like those of UTF-16 end names of one letter:
-// there is neither a mark nor a line.
-func endsNames(p []byte) bool {
-	return bytes.IndexByte(p, 0) >= 0 && !bytes.HasPrefix(p, []byte("\xff\xfe")) && !bytes.HasPrefix(p, []byte("\xfe\xff")) && bytes.IndexByte(p, '\n') < 0
 }

@@ -55,6 +55,13 @@ func TestPathsFrom(t *testing.T) {
 	}
 }
 
+func TestAListInUTF16WithoutItsMarkIsRefused(t *testing.T) {
+	a := cli.App{In: strings.NewReader("/srv/a\r\n/\x00b\x00\r\x00\n\x00")}
+	if paths, _, err := PathsFrom(&a, nil, []string{"-"}); err == nil || !strings.Contains(err.Error(), "as UTF-8") {
+		t.Errorf("%q, %v", paths, err)
+	}
+}
+
 func TestEmptyListBesideOtherPaths(t *testing.T) {
 	var said strings.Builder
 	a := cli.App{In: strings.NewReader("# nothing\n"), Err: &said}

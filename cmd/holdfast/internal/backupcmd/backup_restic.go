@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/listfile"
+	"holdfast/internal/typed"
 )
 
 // exactPaths reads the lists of --files-from-verbatim and --files-from-raw.
@@ -21,7 +22,7 @@ func exactPaths(a *cli.App, f backupflags.ResticFlags) (paths []string, err erro
 		}
 		text, end := string(p), '\x00'
 		if i < len(f.Verbatim) {
-			text, end = strings.ReplaceAll(cli.VerbatimText(p), "\r\n", "\n"), '\n'
+			text, end = strings.ReplaceAll(typed.Decode(p), "\r\n", "\n"), '\n'
 		} else if text != "" && !strings.HasSuffix(text, "\x00") {
 			return nil, exit.Usagef("--files-from-raw: %s does not end with a zero byte, and may be cut off", name)
 		}

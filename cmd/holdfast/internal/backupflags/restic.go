@@ -67,10 +67,11 @@ func ReadPatterns(a *cli.App, flag string, files ...string) (patterns []string, 
 		if err != nil {
 			return nil, exit.Usagef("--%s: %w", flag, err)
 		}
-		for _, line := range typed.Lines(typed.Text(p)) {
-			if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-				continue
-			}
+		lines, err := typed.Patterns(p)
+		if err != nil {
+			return nil, exit.Usagef("--%s: %s: %w", flag, name, err)
+		}
+		for _, line := range lines {
 			if a.LikeRestic() {
 				line = os.Expand(line, func(variable string) string { return patternVariable(a, name, variable) })
 			}

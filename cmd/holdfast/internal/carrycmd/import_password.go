@@ -49,7 +49,7 @@ func ResticPassword(ctx context.Context, a *cli.App, l ResticLogin) (password st
 		if err != nil {
 			return "", exit.Usagef("password file: %w", err)
 		}
-		return strings.TrimSpace(cli.VerbatimText(p)), nil
+		return strings.TrimSpace(typed.Decode(p)), nil // restic takes any bytes, and another encoding would be another password
 	case l.None || password != "":
 		return password, nil
 	case !a.CanAsk():

@@ -272,14 +272,6 @@ func (a *App) GuardianKey(path string) (guardian.Key, error) {
 	return key, exit.Unreadable(err)
 }
 
-// VerbatimText decodes a file only if it has a byte order mark: passwords and paths may be any bytes.
-func VerbatimText(p []byte) string {
-	if text := string(p); !strings.HasPrefix(text, "\xff\xfe") && !strings.HasPrefix(text, "\xfe\xff") {
-		return strings.TrimPrefix(text, "\ufeff")
-	}
-	return typed.Text(p)
-}
-
 // ParseSize reads a size as people write it: see typed.Size.
 func ParseSize(s string) (int64, error) {
 	n, err := typed.ParseSize(s)

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
+
+	"holdfast/internal/typed"
 )
 
 const (
@@ -57,7 +60,13 @@ func (p *pass) take(text string) error {
 	if isBlank(text) {
 		return nil
 	}
+	if strings.Contains(text, "\x00") {
+		return fmt.Errorf("it has a zero byte: %w", typed.ErrEncoding)
+	}
 	value, doubt, err := p.valueOf(text)
+	if err != nil && !utf8.ValidString(text) {
+		err = fmt.Errorf("it is not UTF-8: %w", typed.ErrEncoding)
+	}
 	if err != nil {
 		return p.skipHeader(text, err)
 	}

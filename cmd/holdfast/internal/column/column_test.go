@@ -33,7 +33,7 @@ func TestListsAsTheyAreSaved(t *testing.T) {
 		"\ufeff\"s/1/\",\r\n,\r\ns/2/;;\r\n": "[s/1/ s/2/] []",
 		"sep=;\r\nBucket/Prefix;\r\n;s/1/":   "[s/1/] [1 2]",
 		"\xff\xfes\x00/\x001\x00/\x00":       "[s/1/] []",
-		"\x00s\x00/\x001\x00/":               "[s/1/] []",
+		"\xfe\xff\x00s\x00/\x001\x00/":       "[s/1/] []",
 		`"s/a,""b""/";`:                      `[s/a,"b"/] []`,
 		"s/1/,s/2/":                          "[s/1/,s/2/] [1]",
 		"s/1/ s/2/\ns/a b/":                  "[s/1/ s/2/ s/a b/] [1]",
@@ -54,6 +54,8 @@ func TestFaultsNameTheirLine(t *testing.T) {
 		"prefix\n":                 "line 1: no path",
 		`"s/1/","s/2/"`:            "line 1: it has two cells",
 		",\n":                      "empty",
+		"\x00s\x00/\x001\x00/":     "as UTF-8",
+		"s/M\xfcller":              "as UTF-8",
 		"PK\x03\x04":               "save it as CSV",
 		strings.Repeat("a", 1<<17): "line 1: it is longer",
 	} {

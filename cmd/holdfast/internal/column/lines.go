@@ -6,15 +6,13 @@ import (
 	"errors"
 	"io"
 
-	"golang.org/x/text/encoding/unicode"
-
 	"holdfast/internal/typed"
 )
 
 // headSize is how much of a file tells its format.
 const headSize = 16
 
-// scanLines reads UTF-8 or UTF-16, with any line ends. It refuses a workbook or another document.
+// scanLines reads UTF-8 or what a byte order mark says, with any line ends. It refuses a workbook or another document.
 func scanLines(r io.Reader) (*bufio.Scanner, error) {
 	buffered := bufio.NewReader(r)
 	head, err := buffered.Peek(headSize)
@@ -24,20 +22,9 @@ func scanLines(r io.Reader) (*bufio.Scanner, error) {
 	if _, err := typed.Read(bytes.NewReader(head), headSize); err != nil {
 		return nil, errors.New("it is a workbook or another document; save it as CSV")
 	}
-	lines := bufio.NewScanner(decoded(buffered, head))
+	lines := bufio.NewScanner(typed.Decoding(buffered))
 	lines.Split(splitLine)
 	return lines, nil
-}
-
-// decoded tells UTF-16 by its mark, or by the zero byte of its first letter.
-func decoded(r io.Reader, head []byte) io.Reader {
-	switch zero := bytes.IndexByte(head, 0); {
-	case zero == 1, bytes.HasPrefix(head, []byte{0xff, 0xfe}):
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(r)
-	case zero == 0, bytes.HasPrefix(head, []byte{0xfe, 0xff}):
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(r)
-	}
-	return r
 }
 
 // splitLine is bufio.ScanLines that also ends a line at a carriage return alone.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -28,8 +29,8 @@ func (k givenKeys) isSet() bool { return k.key.ID != "" || k.file != "" }
 
 // readGivenKeys takes the secret out of the environment, so that no command for alarms finds it there.
 func readGivenKeys() (k givenKeys, err error) {
-	id, badID := takeVariable(gateways.EnvAccessKey)
-	secret, badSecret := takeVariable(gateways.EnvSecretKey)
+	id, badID := takeVariable(gateways.EnvAccessKey, idNames)
+	secret, badSecret := takeVariable(gateways.EnvSecretKey, secretNames)
 	file := os.Getenv(gateways.EnvKeyFile)
 	switch err := errors.Join(badID, badSecret); {
 	case err != nil:
@@ -50,8 +51,9 @@ func readGivenKeys() (k givenKeys, err error) {
 	return k, nil
 }
 
-// takeVariable returns a variable, or the text of the file that its twin names. The error never quotes either.
-func takeVariable(name string) (string, error) {
+// takeVariable returns a variable, or its value in the file that its twin names, where it may also have one of the
+// usual names. The error never quotes either.
+func takeVariable(name, usualNames string) (string, error) {
 	twin := name + gateways.FileSuffix
 	value, file := os.Getenv(name), os.Getenv(twin)
 	if err := os.Unsetenv(name); err != nil || file == "" {
@@ -64,7 +66,11 @@ func takeVariable(name string) (string, error) {
 	if err != nil {
 		return "", exit.WithHint(fmt.Errorf("%s: %w", twin, err), exit.Usage, hintMountSecret())
 	}
-	if value = typed.Trim(typed.Text(data)); value == "" {
+	value, err = typed.Secret(data, strings.Fields(name+" "+usualNames)...)
+	if err != nil {
+		return "", exit.Usagef("%s: %s: %w", twin, file, err)
+	}
+	if value == "" {
 		return "", exit.Usagef("%s: %s is empty", twin, file)
 	}
 	return value, nil

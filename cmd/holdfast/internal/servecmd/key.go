@@ -24,6 +24,7 @@ const (
 	// keyLockTime is how long a change of the keys waits for another one.
 	keyLockTime = 30 * time.Second
 	maxSecret   = 4 << 10
+	idNames     = "AWS_ACCESS_KEY_ID MINIO_ROOT_USER"
 	// secretNames are what the AWS tools, rclone, s3cmd and MinIO call the secret.
 	secretNames = "AWS_SECRET_ACCESS_KEY AWS_SECRET_KEY SecretAccessKey secret_access_key secret_key secretKey " +
 		"MINIO_SECRET_KEY MINIO_ROOT_PASSWORD"
@@ -196,7 +197,7 @@ func (f *newKey) key(a *cli.App, name string) (accesskeys.Key, error) {
 		if k.Secret, err = readSecret(a, f.secret); err != nil {
 			return k, err
 		}
-		k.ID, _ = typed.Secret(f.id, "AWS_ACCESS_KEY_ID") // an empty ID is refused below
+		k.ID, _ = typed.Secret([]byte(f.id), strings.Fields(idNames)...) // an empty ID is refused below
 	}
 	if _, err := accesskeys.NewSet(k); err != nil {
 		return k, exit.UsageError(err)
@@ -212,10 +213,14 @@ func withAllRights(k accesskeys.Key) accesskeys.Key {
 func readSecret(a *cli.App, path string) (secret string, err error) {
 	data, err := readInput(a, path, maxSecret)
 	if err == nil {
-		secret, err = typed.Secret(typed.Text(data), strings.Fields(secretNames)...)
+		secret, err = typed.Secret(data, strings.Fields(secretNames)...)
 	}
 	if err != nil {
 		return "", exit.Usagef("--secret-file: %w", err)
+	}
+	if strings.ContainsAny(strings.TrimRight(secret, "="), " \t=\"'") {
+		a.Warn("--secret-file: the secret has a space, a quote or =; if a name or a comment has become a part of it, " +
+			"write the file as AWS_SECRET_ACCESS_KEY='SECRET'")
 	}
 	return secret, nil
 }

@@ -49,7 +49,7 @@ func (c Credentials) Text() []byte {
 		return fmt.Appendf(nil, "%s%x\n", friendKeyName, c.friend)
 	}
 	return fmt.Appendf(nil, "%s=%s\n%s=%s\n%s=%s\n%s",
-		EnvAccessKey, quoted(c.AccessKey), EnvSecretKey, quoted(c.SecretKey), EnvRegion, quoted(c.Region), c.Authority)
+		EnvAccessKey, typed.FormatValue(c.AccessKey), EnvSecretKey, typed.FormatValue(c.SecretKey), EnvRegion, typed.FormatValue(c.Region), c.Authority)
 }
 
 // Or fills in the key, and the certificate authority, if they are missing.

@@ -117,7 +117,10 @@ func (r record) serves(at Address) bool {
 // ParseKeyFile reads lines of NAME=VALUE or NAME: VALUE with or without sections, CSV with a header, or JSON. Of
 // several keys it takes the one whose endpoint is the address's host. Its errors repeat nothing of the file.
 func ParseKeyFile(p []byte, at Address) (Credentials, error) {
-	text := typed.Text(p)
+	text, err := typed.SecretText(p)
+	if err != nil {
+		return Credentials{}, fmt.Errorf("%w: %w", ErrNoCredentials, err)
+	}
 	if digits, isFriends := strings.CutPrefix(text, friendKeyName); isFriends {
 		return parseFriendKey(digits)
 	}
@@ -153,7 +156,7 @@ func keysIn(all []record) []record {
 
 // isUnfit reports whether a value would not come back from the file in which a key is kept.
 func isUnfit(value string) bool {
-	return strings.ContainsFunc(value, unicode.IsControl) || unquoted(quoted(value)) != value
+	return strings.ContainsFunc(value, unicode.IsControl) || typed.ParseValue(typed.FormatValue(value)) != value
 }
 
 // preferStandard drops the keys under other names from a file that has one under AWS's, such as an application's settings.

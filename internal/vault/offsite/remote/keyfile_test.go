@@ -74,6 +74,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 		"Access key ID,Secret access key\nshop,a,s3cr3t\n",
 		`{"accessKey":"a\nAWS_REGION=x","secretKey":"s3cr3t"}`,
 		keyFiles["rclone's"],
+		"AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=s3cr3t\xfc",
 	} {
 		if _, err := remote.ParseKeyFile([]byte(text), remote.Address{}); err == nil || strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("%q: %v", text, err)

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/typed"
 )
 
 // This file splits the forms of a key file into records.
@@ -106,56 +108,29 @@ func rowRecord(header, row []string) (r record) {
 	return r
 }
 
-var (
-	// assignment matches a line of a shell, of PowerShell, of a configuration file, or of a console's page.
-	assignment = regexp.MustCompile(`^(?:(?i:export\s+|set\s+|\$env:))?(\w[\w .-]*?)\s*([=:])(.*)$`)
-	words      = regexp.MustCompile(`^[A-Za-z_ \t]+$`)
-	inQuotes   = regexp.MustCompile(`^\s*(?:"([^"]*)"|'([^']*)')(?:\s*[#;].*|\s*)$`)
-	comment    = regexp.MustCompile(`\s[#;].*$`)
-)
+var words = regexp.MustCompile(`^[A-Za-z_ \t]+$`)
 
 // lineRecords returns the values of each section. After a colon, a console's page may have the value on the next line.
 func lineRecords(text string) []record {
 	all, awaited := []record{nil}, ""
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		section, m := &all[len(all)-1], assignment.FindStringSubmatch(line)
+		section := &all[len(all)-1]
+		a, assigns := typed.ParseAssignment(line)
 		switch {
-		case line == "" || line[0] == '#' || line[0] == ';':
+		case line == "" || typed.IsComment(line):
 			continue
 		case line[0] == '[':
 			all = append(all, nil)
-		case m != nil && m[2] == ":" && m[3] == "":
-			awaited = m[1]
+		case a.Opens:
+			awaited = a.Name
 			continue
-		case m != nil:
-			*section = append(*section, newField(m[1], unquoted(m[3])))
+		case assigns:
+			*section = append(*section, newField(a.Name, a.Value))
 		case awaited != "":
-			*section = append(*section, newField(awaited, unquoted(line)))
+			*section = append(*section, newField(awaited, typed.ParseValue(line)))
 		}
 		awaited = ""
 	}
 	return all
-}
-
-// unquoted returns a value without its quotes, and without a comment after it. A comment begins after a space.
-func unquoted(value string) string {
-	if m := inQuotes.FindStringSubmatch(value); m != nil {
-		return m[1] + m[2]
-	}
-	if trimmed := strings.TrimSpace(value); len(trimmed) > 1 && strings.ContainsAny(trimmed[:1], "#;") && trimmed[1] != ' ' {
-		value = trimmed // a secret may begin with such a sign
-	}
-	return strings.Trim(comment.ReplaceAllString(value, ""), " \t\"'")
-}
-
-// quoted protects a value that would otherwise seem to end in a comment.
-func quoted(value string) string {
-	switch {
-	case unquoted(value) == value:
-		return value
-	case strings.Contains(value, `"`):
-		return "'" + value + "'"
-	}
-	return `"` + value + `"`
 }
