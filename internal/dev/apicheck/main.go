@@ -1,4 +1,4 @@
-// Apicheck compares the exported Go API of the module in the current folder with that of releases. It
+// Apicheck compares the promised Go packages of the module in the current folder with those of releases. It
 // fails on an incompatible change that the page does not list for that release, and on a listed name
 // that is compatible. Each release is a folder of source code whose name is the release's.
 //
@@ -21,13 +21,14 @@ func main() {
 	if len(os.Args) < 3 {
 		log.Fatal("usage: apicheck PAGE RELEASE...")
 	}
-	if err := check(".", os.Args[1], os.Args[2:]); err != nil {
+	if err := check(".", os.Args[1], []string{".", "s3key"}, os.Args[2:]); err != nil {
 		log.Fatal(err)
 	}
 	log.Printf("api: compatible with each release, except as %s lists", os.Args[1])
 }
 
-func check(dir, page string, releases []string) error {
+// check compares the packages in the promised folders.
+func check(dir, page string, promised, releases []string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
 		return err
@@ -36,7 +37,7 @@ func check(dir, page string, releases []string) error {
 	if err != nil {
 		return err
 	}
-	today, err := deps.read(dir)
+	today, err := deps.read(dir, promised)
 	if err != nil {
 		return err
 	}
@@ -47,7 +48,7 @@ func check(dir, page string, releases []string) error {
 	for _, folder := range releases {
 		// A release may import what is no longer a dependency. That is an error only where its API
 		// shows such a type, which then counts as changed.
-		old, err := deps.read(folder)
+		old, err := deps.read(folder, promised)
 		if err != nil {
 			return err
 		}

@@ -92,7 +92,7 @@ func TestInternalTypesMayMoveButKeepTheirMembers(t *testing.T) {
 
 func wantChanges(t *testing.T, old, today string, want ...string) {
 	t.Helper()
-	err := check(today, filepath.Join(today, "page.md"), []string{old})
+	err := check(today, filepath.Join(today, "page.md"), []string{"a", "gone"}, []string{old})
 	if err == nil {
 		t.Fatal("no change is found")
 	}

@@ -8,11 +8,9 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/tools/go/packages"
@@ -82,30 +80,23 @@ func (d *dependencies) declarations(path string, names []string, imports importe
 type tree struct {
 	*dependencies
 	dir      string
-	public   []string // the paths that other modules can import
+	public   []string // the paths of the promised packages
 	packages map[string]*types.Package
 	errors   []error
 }
 
-// read type-checks the public packages of the module in dir.
-func (d *dependencies) read(dir string) (*tree, error) {
+// read type-checks those of the promised packages that the module in dir has.
+func (d *dependencies) read(dir string, promised []string) (*tree, error) {
+	if _, err := os.Stat(dir); err != nil {
+		return nil, err
+	}
 	t := &tree{dependencies: d, dir: dir, packages: map[string]*types.Package{}}
-	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err != nil || !e.IsDir() {
-			return err
-		}
-		if name != "." && (slices.Contains([]string{"internal", "testdata"}, e.Name()) || strings.HasPrefix(e.Name(), ".")) {
-			return fs.SkipDir
-		}
-		if p, err := t.load(path.Join(d.module, name)); err == nil && p.Name() != "main" {
+	for _, name := range promised {
+		if p, err := t.load(path.Join(d.module, name)); err == nil {
 			t.public = append(t.public, p.Path())
 		}
-		return nil
-	})
-	if err == nil && len(t.public) == 0 {
-		err = fmt.Errorf("no packages in %s", dir)
 	}
-	return t, err
+	return t, nil
 }
 
 func (t *tree) load(path string) (*types.Package, error) {
