@@ -209,6 +209,12 @@ func (d *entryPair) isDeleted() bool {
 	return d.earlier.exists && !d.earlier.isFolder && !d.later.exists
 }
 
+// hasGrown reports whether the name has a longer file than before.
+func (d *entryPair) hasGrown() bool {
+	isFileInBoth := d.earlier.exists && d.sub == nil
+	return isFileInBoth && d.later.size > d.earlier.size
+}
+
 // top returns the name itself, or the outermost folder around it that only one reading has.
 func (d *entryPair) top() *entryPair {
 	for d.in.earlier == nil || d.in.later == nil {

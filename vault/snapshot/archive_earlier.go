@@ -52,6 +52,9 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 func (r *archiving) keepReading(ctx context.Context, j fileJob, a Action) {
 	if !j.node.isStill(j.earlier) {
 		r.noteUnsaved(j.name)
+		if j.node.Size > j.earlier.Size {
+			r.dropsGrowth.Store(true)
+		}
 		if j.slot.number != j.earlierNumber {
 			r.passedOver.Store(j.slot.number, true)
 			j.slot.number = j.earlierNumber

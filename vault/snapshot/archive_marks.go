@@ -144,6 +144,9 @@ func (d *pendingDir) isTopOfTornSet() bool {
 // noteMarks names a complete folder if it is marked.
 func (d *pendingDir) noteMarks() {
 	at := cmp.Or(d.path, "/")
+	if d.run.drained[d.path] {
+		d.mixed.Store(true)
+	}
 	if d.mixed.Load() {
 		d.run.notes.mixed.add(at)
 	}

@@ -50,6 +50,7 @@ func (r *archiving) merge(ctx context.Context) error {
 	root.each(m.admitUnread)
 	root.each(m.dropSecondName)
 	root.each(m.forgetVanished)
+	root.each(m.noteDrained)
 	if !root.isEdited {
 		return nil
 	}
@@ -124,14 +125,30 @@ func (m *merger) keepAllMoved() {
 
 // SPEC: If a new file is dropped, each file that the same pass found deleted counts as moved to it, provided that its folder had rested.
 func (m *merger) mayHaveBeenCopied(d *entryPair) bool {
-	if !m.run.dropsNewFile || !d.isDeleted() {
+	return m.run.dropsNewFile && m.isGone(d) && m.run.earlier.hasRested(d.in.earlier)
+}
+
+// isGone reports whether a file outside any set was deleted, and is saved under no other name.
+func (m *merger) isGone(d *entryPair) bool {
+	if !d.isDeleted() || d.isInSet() {
 		return false
 	}
-	if hasSavedCopy := m.savedCopies[d.earlier.content]; hasSavedCopy || d.isInSet() {
-		return false
-	}
+	hasSavedCopy := m.savedCopies[d.earlier.content]
 	wasRenamed := m.isSameFile(d.earlier, m.came[d.earlier.key()])
-	return !wasRenamed && m.run.earlier.hasRested(d.in.earlier)
+	return !hasSavedCopy && !wasRenamed
+}
+
+// noteDrained does not make the folder fall back. Some large log grows during most backups, so each deletion would
+// take back the new files around it, which a database that is read again may refer to.
+//
+// SPEC: If what was appended to a file is dropped, each folder from which the same pass found a file deleted is marked.
+func (m *merger) noteDrained(d *entryPair) {
+	isDropped := d.result == laterReading && !d.isJournal && d.earlier.size > 0
+	if isDropped && m.run.dropsGrowth.Load() && m.isGone(d) {
+		folder := d.top().in
+		m.run.drained[folder.path] = true
+		folder.edit()
+	}
 }
 
 // recheckDeleted has keepAllMoved look again at the files that a dropped one may be a copy of.
@@ -306,6 +323,9 @@ func (m *merger) choose(d *entryPair, result reading) {
 	d.take(result)
 	if d.later.size > 0 {
 		m.run.noteUnsaved(d.name)
+	}
+	if d.hasGrown() {
+		m.run.dropsGrowth.Store(true)
 	}
 	if d.hasCome() {
 		if _, isKnown := m.run.passedOver.Swap(d.later.number, true); !isKnown { // many names may have one number

@@ -235,6 +235,32 @@ func TestADeletedFileStaysOutIfNoCopyOfItCanBeDropped(t *testing.T) {
 	}
 }
 
+func TestAFolderThatDrainsIntoAFileIsNamed(t *testing.T) {
+	for how, c := range map[string]struct{ mailbox, deleted, named string }{
+		"a mail":           {"a longer mailbox", "in/queue/mail", "in/queue"},
+		"the whole queue":  {"a longer mailbox", "in/queue", "in"},
+		"nothing appended": {"less text", "in/queue/mail", ""},
+	} {
+		for _, passes := range []int{2, maxPasses} {
+			t.Run(fmt.Sprint(how, " ", passes), func(t *testing.T) {
+				s := newChangingSource(t, "db/mailbox", "in/queue/mail")
+				s.archiver.limits.passes = passes
+				s.run(func() { s.write("db/mailbox", c.mailbox); s.remove(c.deleted); s.write("in/new", "new") })
+				s.want("db/mailbox=db/mailbox in/new=new")
+				var named []string
+				for _, folder := range s.archiver.Notes().Mixed {
+					if name := strings.TrimPrefix(string(folder), s.dir+"/"); strings.HasPrefix(name, "in") {
+						named = append(named, name)
+					}
+				}
+				if !slices.Equal(named, strings.Fields(c.named)) {
+					t.Errorf("%q are named, want %q", named, c.named)
+				}
+			})
+		}
+	}
+}
+
 func TestAFileIsKeptIfItsExactCopyIsDroppedInTurn(t *testing.T) {
 	s := newChangingSource(t, "a/job", "b/scan", "db/table")
 	s.run(func() {

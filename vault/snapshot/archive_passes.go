@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -56,6 +57,8 @@ type pass struct {
 	passedOver    sync.Map              // the loggedNumber of each file that is not saved, because its name keeps the earlier reading
 	unsavedCopies sync.Map              // the name of each log with an old part that is not saved
 	dropsNewFile  bool                  // the walk's, then the merger's: a file that is not saved may be the copy of a deleted one
+	dropsGrowth   atomic.Bool           // what was appended to a file is not saved
+	drained       map[string]bool       // the folders that noteDrained has named, in this pass or an earlier one
 	bornBefore    map[loggedNumber]bool // the walk's: see noteBirth
 	discarded     map[stamps]bool       // of what this pass has read and the merger has replaced; the next pass may see them again
 }
@@ -143,6 +146,8 @@ func (r *archiving) nextPass(given []string) *archiving {
 	next := newArchiving(r.sink, options)
 	next.number, next.first, next.earlier = r.number+1, r.first, r
 	next.wrongClock, next.limits, next.allowance = r.wrongClock, r.limits, r.allowance
+	next.drained = map[string]bool{}
+	maps.Copy(next.drained, r.drained)
 	next.report.onlyReading = true
 	next.bornBefore, next.discarded = map[loggedNumber]bool{}, map[stamps]bool{}
 	next.cancel, next.clock, next.progress, next.owners, next.maps = r.cancel, r.clock, r.progress, r.owners, r.maps

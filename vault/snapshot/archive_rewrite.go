@@ -66,6 +66,7 @@ func (r *archiving) describePair(f *folderPair) (record loggedFolder, node Node)
 		node = *from.node
 		node.Mixed = cmp.Or(f.later, from).node.Mixed
 	}
+	node.Mixed = node.Mixed || r.drained[f.path]
 	return loggedFolder{Rested: rested, Kind: from.folder.Kind}, node
 }
 
