@@ -187,6 +187,7 @@ func (c *commit) startWriter(ctx context.Context, first *round, grown *growth) (
 // checkpoint is under way.
 func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.Unread, error) {
 	previous := comparison{comparisonSession: c.session, subject: c.subject, dedup: c.dedup, options: &c.reader.archiver.Options}
+	previous.trees = &watchedTrees{dedup: c.dedup}
 	done, err := previous.begin(ctx)
 	if err != nil {
 		return snapshot.Snapshot{}, nil, err
@@ -204,7 +205,7 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 	if failed := end(); failed != nil {
 		err = failed
 	}
-	if err == nil {
+	if err = cmp.Or(err, previous.trees.err()); err == nil {
 		c.census.judge(&snap)
 		c.noteIgnoreFiles(snap)
 	}

@@ -17,6 +17,7 @@ type comparison struct {
 	subject *subject
 	dedup   *dedup
 	options *snapshot.ArchiveOptions // the archiver's
+	trees   *watchedTrees
 }
 
 // comparisonSession is what the comparison uses of a Session.
@@ -59,7 +60,8 @@ func (c comparison) begin(ctx context.Context) (done func(), err error) {
 	for _, snap := range earlier {
 		links = append(links, snap.Link)
 	}
-	r := c.ownTrees(ctx, links)
+	r := c.trees
+	r.openTrees = c.ownTrees(ctx, links)
 	var known []*lookedUp
 	var beside sync.WaitGroup
 	own := c.dedup.ownChunksFor(earlier)

@@ -27,7 +27,8 @@ const (
 	lackingLimit  = time.Minute // for all questions, and for samples that a margin depends on
 )
 
-// unconfirmed are the shards of earlier commits that such holders have not confirmed; true for those that they deny.
+// unconfirmed are the shards of earlier commits that such holders have not confirmed. It is true for those that they
+// deny, and for all of a holder that has shown damage.
 type unconfirmed map[shardrpc.Ref]bool
 
 func (u unconfirmed) has(seg index.Segment, shard int) bool {
@@ -169,13 +170,14 @@ func (s *survey) askLacking(ctx context.Context) unconfirmed {
 	}
 	ask := shuffledShards(s.thinWith(lacking, lacking), func(node ident.PublicKey) bool { return lacking[node] && s.isFound(node) })
 	s.sampler.confirmShards(ctx, ask, all)
-	s.sampler.sampleConfirmed(ctx, ask, all)
+	damaged := s.sampler.sampleConfirmed(ctx, ask, all)
+	s.denyDamaged(ctx, damaged, all)
 	return all
 }
 
 // sampleConfirmed takes back all that a holder has confirmed unless samples of it can be read. They are drawn
-// afterwards: a holder could otherwise tell the truth about those alone.
-func (s sampler) sampleConfirmed(ctx context.Context, asked map[ident.PublicKey][]shardrpc.Ref, into unconfirmed) {
+// afterwards: a holder could otherwise tell the truth about those alone. It returns the samples that have failed.
+func (s sampler) sampleConfirmed(ctx context.Context, asked map[ident.PublicKey][]shardrpc.Ref, into unconfirmed) failedSamples {
 	confirmed, drawn := map[ident.PublicKey][]shardrpc.Ref{}, map[ident.PublicKey][]shardrpc.Challenge{}
 	for node, refs := range asked {
 		for _, i := range rand.Perm(len(refs)) {
@@ -185,13 +187,15 @@ func (s sampler) sampleConfirmed(ctx context.Context, asked map[ident.PublicKey]
 		}
 		drawn[node] = s.challengesOf(ctx, confirmed[node][:min(len(confirmed[node]), heldSamples)])
 	}
-	for node, unread := range s.unreadHolders(ctx, drawn, lackingLimit) {
-		if unread || drawn[node] == nil {
+	failed := s.readSamples(ctx, drawn, lackingLimit)
+	for node := range drawn {
+		if _, unread := failed[node]; unread || drawn[node] == nil {
 			for _, ref := range confirmed[node] {
 				into[ref] = false
 			}
 		}
 	}
+	return failed
 }
 
 // shuffledShards lists the shards of the wanted holders. The time may not suffice for all, so each backup has

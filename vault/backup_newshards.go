@@ -26,7 +26,7 @@ func (m margins) withoutUnread(ctx context.Context, r *round, done object.Commit
 	if worst := m.durability(r, withoutHolders(done, lost), nil); worst.MinShards < worst.Safe {
 		limit = poll.AskLimit
 	}
-	return withoutHolders(done, m.sampler.unreadHolders(ctx, drawChallenges(done, lost), limit))
+	return withoutHolders(done, m.sampler.readSamples(ctx, drawChallenges(done, lost), limit).holders())
 }
 
 // drawChallenges draws heldSamples groups for each of the wanted holders, at most one of a shard.

@@ -145,22 +145,42 @@ func randomGroup(ref shardrpc.Ref, d erasure.Descriptor) shardrpc.Challenge {
 	return shardrpc.Challenge{Ref: ref, Group: rand.Int64N(store.Groups(d.RowSize())), Shard: d.Shards[ref.Index], Size: d.RowSize()}
 }
 
-// unreadHolders reads from holders at once, and returns those that have not given all their groups in time.
-func (s sampler) unreadHolders(ctx context.Context, drawn map[ident.PublicKey][]shardrpc.Challenge, limit time.Duration) map[ident.PublicKey]bool {
+// failedSamples has the first sample that each holder has not given.
+type failedSamples map[ident.PublicKey]failedSample
+
+type failedSample struct {
+	shardrpc.Challenge
+	err error
+}
+
+// readSamples reads from holders at once, until the limit.
+func (s sampler) readSamples(ctx context.Context, drawn map[ident.PublicKey][]shardrpc.Challenge, limit time.Duration) failedSamples {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	unread := map[ident.PublicKey]bool{}
+	failed := failedSamples{}
 	var mu sync.Mutex
 	var group sync.WaitGroup
 	for node, challenges := range drawn {
 		holder := s.Holder(node)
 		group.Go(func() {
-			err := holders.ReadGroups(ctx, holder, challenges)
-			mu.Lock()
-			defer mu.Unlock()
-			unread[node] = err != nil
+			for one := range slices.Chunk(challenges, 1) {
+				if err := holders.ReadGroups(ctx, holder, one); err != nil {
+					mu.Lock()
+					defer mu.Unlock()
+					failed[node] = failedSample{one[0], err}
+					return
+				}
+			}
 		})
 	}
 	group.Wait()
-	return unread
+	return failed
+}
+
+func (f failedSamples) holders() map[ident.PublicKey]bool {
+	all := map[ident.PublicKey]bool{}
+	for node := range f {
+		all[node] = true
+	}
+	return all
 }

@@ -27,6 +27,11 @@ const maxAgain = 4
 //
 // SPEC: A writer MUST NOT rely on a released segment or one refused with 26; it sends those chunks again.
 func (s *Session) again(ctx context.Context, b Backup, err error) (bool, error) {
+	if lost, ok := errors.AsType[lostTreesError](err); ok && ctx.Err() == nil {
+		s.Warn("%v; they are sent again", lost)
+		s.AvoidFromNow(lost.segments)
+		return true, nil
+	}
 	if !errors.Is(err, ledger.ErrClosing) || ctx.Err() != nil {
 		return false, err
 	}
