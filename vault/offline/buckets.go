@@ -98,9 +98,10 @@ func (t *Table) judge(all, used []Snapshot, logs *openLogs) {
 		return s.Proof == Certified && s.Link.Time.After(t.Commit.Link.Time) &&
 			!slices.ContainsFunc(used, func(u Snapshot) bool { return u.Link.CID == s.Link.CID })
 	}
+	isLater := func(s Snapshot) bool { return s.IsBucketCommit() && s.Link.Time.After(t.Commit.Link.Time) }
 	goesOn := logs.goingOn(lane, tip)
 	switch t.Rest = len(goesOn) > 0; {
-	case slices.ContainsFunc(all, passed), logs.hasLaterEpoch(lane, tip, used):
+	case slices.ContainsFunc(all, passed), slices.ContainsFunc(t.v.cfg.Unarrived, isLater), logs.hasLaterEpoch(lane, tip, used):
 		t.Doubt = ErrNewerCommit
 	case !t.v.cfg.Offsite && logs.mayBeAcknowledged(goesOn, tip):
 		t.Doubt = ErrLastWrites

@@ -34,6 +34,8 @@ type Config struct {
 	Branch string
 	// Awaited, if set, reports whether a segment is not on the disks yet, and seems whole where they fetch it from.
 	Awaited func(segment ident.CID) bool
+	// Unarrived are snapshots that the copy has begun to receive, and that its download has left out. They are signs of a loss.
+	Unarrived []Snapshot
 
 	Scratch string // folder for the index of chunks, which is removed at the end
 

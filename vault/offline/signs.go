@@ -21,6 +21,11 @@ func (s Signs) Any() bool { return s != Signs{} }
 // signs takes the newest snapshots of their sources that are not chosen.
 func (v *Vault) signs(passed []Snapshot) Signs {
 	signs := Signs{Entries: max(v.unaccounted(), v.absentBeforeHolds)}
+	for _, s := range v.cfg.Unarrived {
+		if !s.IsBucketCommit() {
+			signs.Snapshots++
+		}
+	}
 	// An interrupted backup leaves the same traces. But a quorum has the entry of an acknowledged one.
 	if v.hasEveryLedger() {
 		return signs

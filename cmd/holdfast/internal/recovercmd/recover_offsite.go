@@ -102,6 +102,7 @@ func openCopy(ctx context.Context, a *cli.App, args []string, f offlineFlags) (*
 	d := &deadDisks{App: a, plan: f.plan, set: c.Disks, damage: &disks.Map{}, offsite: c, unfinished: c.Unfinished, dry: f.dry}
 	d.source = f.sourceArgs(c.Named(f.offsite))
 	key.Vault, key.Offsite, key.Awaited = c.Vault, true, c.Awaits
+	key.Unarrived = c.Unarrived
 	return d, key, ctx, nil
 }
 

@@ -48,10 +48,10 @@ func (d *deadDisks) isArriving(s offline.Snapshot) bool {
 	return d.unfinished.LacksNewest() && d.wasOnItsWay(s)
 }
 
-// wereInterrupted reports whether there are incomplete snapshots, and all of them were on their way.
+// wereInterrupted reports whether there are incomplete or unarrived snapshots, and all of them were on their way.
 func (d *deadDisks) wereInterrupted(incomplete []catalog.Snapshot) bool {
 	hadArrived := func(s catalog.Snapshot) bool { return !d.wasOnItsWay(d.Describe(s)) }
-	return len(incomplete) > 0 && !slices.ContainsFunc(incomplete, hadArrived)
+	return len(incomplete)+len(d.offsite.Unarrived) > 0 && !slices.ContainsFunc(incomplete, hadArrived)
 }
 
 // passOverArriving keeps such snapshots from being chosen in the place of those that have arrived.

@@ -66,6 +66,8 @@ type Copy struct {
 	Unusable int
 	// Unnamed counts the segments that are left out because no verified entry introduces them.
 	Unnamed int
+	// Unarrived are the newer backups and commits that are left out, because the copy lacks their entry and some of their data.
+	Unarrived []offline.Snapshot
 	// Successor is known when Config.Listed is called.
 	Successor Successor
 

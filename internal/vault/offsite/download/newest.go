@@ -25,7 +25,8 @@ import (
 // interrupted upload leaves too. An entry is uploaded last, so the two differ in whether all segments are there.
 //
 // For example, Tuesday's backup has a metadata segment and two data segments, and the ledger ends on Monday.
-// If the copy has all three, they become orphans, and a recovery gives Tuesday. If it lacks one, a recovery gives Monday.
+// If the copy has all three, they become orphans, and a recovery gives Tuesday. If it lacks one, a recovery gives Monday,
+// and reports that Tuesday is missing.
 //
 // SPEC: A snapshot without an entry is taken if all of its segments have arrived.
 
@@ -176,7 +177,7 @@ func (c *Copy) judge(ctx context.Context, v *offline.Vault) unentered {
 			found.leftOut = append(found.leftOut, meta)
 		case interrupted[lane] || !c.hasArrived(ctx, v, s):
 			interrupted[lane], found.leftOut = true, append(found.leftOut, meta)
-			c.warnOfArriving(s)
+			c.passOver(s)
 		case !s.Info.Partial:
 			found.isEntryLost = true
 		}
@@ -184,9 +185,15 @@ func (c *Copy) judge(ctx context.Context, v *offline.Vault) unentered {
 	return found
 }
 
-func (c *Copy) warnOfArriving(s offline.Snapshot) {
-	if !s.Info.Partial && !s.IsBucketCommit() {
-		c.cfg.Warn("the backup of host %s from %s has not fully reached the copy, and is left out", s.Info.Host, typed.FormatTime(s.When()))
+// passOver notes a snapshot that has not arrived, or has lost a part. A checkpoint was never acknowledged.
+func (c *Copy) passOver(s offline.Snapshot) {
+	if s.Info.Partial {
+		return
+	}
+	c.Unarrived = append(c.Unarrived, s)
+	if !s.IsBucketCommit() {
+		c.cfg.Warn("the backup of host %s from %s has not fully reached the copy, and is left out; if it is being uploaded, try again afterwards",
+			s.Info.Host, typed.FormatTime(s.When()))
 	}
 }
 
