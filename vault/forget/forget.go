@@ -65,8 +65,8 @@ type Choice struct {
 	// policy has let go of all that will share their fate, so that one request deletes them.
 	Stranded []string
 
-	// Contested are the open requests that name snapshots which the policy keeps. The policy
-	// counts on these snapshots, and may let others go that would replace them.
+	// Contested are the open requests that name snapshots which the policy keeps. Those that would
+	// replace them are in Later.
 	Contested []requests.Case
 
 	// Closed is what this machine cannot open: no policy is applied to it, and it is
@@ -76,6 +76,9 @@ type Choice struct {
 	// beyond are the snapshots of the vault that were not named, or that the policy was not to look
 	// at, or could not.
 	beyond map[ident.CID]bool
+
+	listed []keep.Snapshot         // what the policy was applied to
+	open   map[ident.CID]ident.CID // Asked, also with Forget.AtOnce
 }
 
 // Unasked returns what is no longer wanted and is to be asked for now.
@@ -165,6 +168,7 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 			}
 		}
 	}
+	c.open = maps.Clone(c.Asked)
 	if f.AtOnce {
 		clear(c.Asked)
 	}
@@ -180,6 +184,7 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 	if err := pl.spareUnheld(ctx, &c); err != nil {
 		return Choice{}, err
 	}
+	c.spareSubstitutes(f.Policy)
 	if pl.spareHeld(&c); f.AtOnce {
 		c.AllWaits = maps.Clone(c.Later)
 		return c, nil
@@ -278,6 +283,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		}))
 	}
 	c.beyond = pl.besides(judged)
+	c.listed = list
 	c.Groups, c.Judged = f.Policy.Groups(list), byID
 	leaving := map[ident.CID]bool{}
 	for _, g := range c.Groups {

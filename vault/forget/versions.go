@@ -25,7 +25,7 @@ func (pl *Planner) AskedVersions(ctx context.Context, c Choice) (out []AskedVers
 	}
 	for _, lane := range pl.DeviceLanes() {
 		for _, l := range pl.History.Lanes[lane] {
-			if !c.Asked[l.CID].Defined() || !c.beyond[l.CID] {
+			if !c.open[l.CID].Defined() || !c.beyond[l.CID] {
 				continue
 			}
 			other, err := pl.catalog.Open(ctx, l)
@@ -33,7 +33,7 @@ func (pl *Planner) AskedVersions(ctx context.Context, c Choice) (out []AskedVers
 				return out, fmt.Errorf("open snapshot %.8s: %w", l.CID.Hex(), err)
 			}
 			if id, ok := named[other.Original()]; ok {
-				out = append(out, AskedVersion{id, other.ID(), c.Asked[l.CID]})
+				out = append(out, AskedVersion{id, other.ID(), c.open[l.CID]})
 			}
 		}
 	}

@@ -126,7 +126,9 @@ func followChoice(ctx context.Context, a *cli.App, s *vault.Session, choice forg
 		kept := choice.Spares(k)
 		a.Warn("request %.8s asks to delete %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), prose.Plural(len(kept), "snapshot"), kept[0], k.ID())
 	}
-	warnAskedVersions(ctx, a, s, choice)
+	if err := checkAskedVersions(ctx, s, choice); err != nil {
+		return err
+	}
 	var unheld error // it ends the command, but stops no deletion of other snapshots
 	if f.Hold {
 		unheld = holdKept(ctx, a, s, choice, !f.Apply)
@@ -158,15 +160,18 @@ func warnUnmatchedTags(a *cli.App, f deleting.ForgetFlags, c forget.Choice) {
 	}
 }
 
-func warnAskedVersions(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice) {
+// checkAskedVersions refuses to delete a snapshot whose original or replacement is to go too, unless both are named.
+func checkAskedVersions(ctx context.Context, s *vault.Session, c forget.Choice) error {
 	versions, err := s.Forget.AskedVersions(ctx, c)
 	if err != nil {
-		a.Warn("cannot tell whether other versions of these snapshots are to be deleted too: %v", err)
+		return fmt.Errorf("look for other versions of these snapshots: %w", err)
 	}
-	for _, v := range versions {
-		a.Warn("request %.8s asks to delete %.8s, another version of snapshot %.8s, so both can go; to keep that one: holdfast release veto %.8s",
-			v.Request.Hex(), v.Other, v.Named, v.Request.Hex())
+	if len(versions) == 0 {
+		return nil
 	}
+	v := versions[0]
+	return exit.WithHint(fmt.Errorf("nothing was changed: request %.8s asks to delete %.8s, another version of snapshot %.8s, so both would go", v.Request.Hex(), v.Other, v.Named),
+		exit.Usage, fmt.Sprintf("to delete both, name both; to keep %.8s, first run: holdfast release veto %.8s", v.Other, v.Request.Hex()))
 }
 
 // tellPreview says that nothing was changed. A script made for restic expects otherwise, and gets a warning.

@@ -34,7 +34,9 @@ func forgetNow(ctx context.Context, a *cli.App, args []string, f deleting.Forget
 	PrintChoice(a, choice)
 	snaps.TellUnmatchedFilter(ctx, s, f.Filter, a.Warn)
 	warnUnmatchedTags(a, f, choice)
-	warnAskedVersions(ctx, a, s, choice)
+	if err := checkAskedVersions(ctx, s, choice); err != nil {
+		return err
+	}
 	d, err := atonce.Plan(ctx, s, "snapshot", choice.Unasked())
 	if err != nil {
 		return err
