@@ -100,9 +100,7 @@ func (b *Bucket) Document(name Document) ([]byte, error) {
 	if err != nil || !found {
 		return nil, err
 	}
-	d := newDecoder(row)
-	text := d.text()
-	return []byte(text), d.end(row)
+	return DocumentIn(row)
 }
 
 func (s Settings) encode() []byte {

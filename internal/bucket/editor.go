@@ -87,9 +87,8 @@ func (e *Editor) SetDocument(name Document, text []byte) {
 		e.delete(e.key(settingsRow, string(name)))
 		return
 	}
-	value := newEncoder()
-	value.text(string(text))
-	e.put(e.key(settingsRow, string(name)), value, nil)
+	row := DocumentRow(e.Name, name, text)
+	e.put(row.Key, row.Value, nil)
 }
 
 // Remove deletes a bucket that has no versions, with its unfinished uploads. If those are too many for one

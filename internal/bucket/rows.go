@@ -1,7 +1,6 @@
 package bucket
 
 import (
-	"bytes"
 	"encoding/binary"
 	"time"
 
@@ -12,23 +11,14 @@ import (
 
 // VersionIn returns the version that a row holds, or nil if it holds anything else.
 func VersionIn(row table.Row) (*Object, error) {
-	name, rest, _ := bytes.Cut(row.Key, []byte{0})
-	if len(rest) == 0 || !bytes.HasPrefix(name, []byte(allBuckets)) {
-		return nil, nil
-	}
-	switch b := (&Bucket{Name: string(name[len(allBuckets):])}); rest[0] {
+	name, kind, _ := splitKey(row.Key)
+	switch b := (&Bucket{Name: name}); kind {
 	case currentRow:
 		return b.decodeCurrent(row)
 	case historyRow:
 		return b.decodeHistory(row)
 	}
 	return nil, nil
-}
-
-// SetsAccess reports whether a row holds the policy or the public access block of a bucket.
-func SetsAccess(row table.Row) bool {
-	_, rest, _ := bytes.Cut(row.Key, []byte{0})
-	return len(rest) > 0 && rest[0] == settingsRow && (Document(rest[1:]) == Policy || Document(rest[1:]) == PublicAccess)
 }
 
 // Current reports whether a request without a version ID gets this version's content.

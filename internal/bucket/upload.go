@@ -90,13 +90,17 @@ func (e *Editor) Begin(u *Upload) error {
 		return err
 	}
 	u.ID, u.Began = newUploadID(e.tx.Number(), u.OnlyNew), e.Now()
+	e.put(e.uploadKey(u.Key, u.ID), u.encode(), nil)
+	return nil
+}
+
+func (u *Upload) encode() []byte {
 	value := newEncoder()
 	value.time(u.Began)
 	value.number(uint64(u.Kind))
 	value.number(uint64(u.Type))
 	value.attributes(u.Attributes)
-	e.put(e.uploadKey(u.Key, u.ID), value, nil)
-	return nil
+	return value
 }
 
 // SPEC: An upload whose ID ends in `ff6e6577` was begun with `If-None-Match: *`. It is neither begun nor completed while its key has an object.

@@ -7,21 +7,37 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/s3"
 )
 
-// CreateBucket makes a private bucket of a name, and reports false if it exists.
-func CreateBucket() Task[string, bool] {
-	run := func(ctx context.Context, s *bucketvault.Store, name string, _ Streams) (bool, error) {
+// Creation asks for a bucket. At most one of its flags is set, and that also changes a bucket that exists.
+type Creation struct {
+	Name                              string
+	IgnorePublicACLs, AllowPublicACLs bool
+}
+
+// CreateBucket makes a private bucket, and reports false if it exists.
+func CreateBucket() Task[Creation, bool] {
+	run := func(ctx context.Context, s *bucketvault.Store, c Creation, _ Streams) (isNew bool, _ error) {
 		err := s.Update(ctx, func(tx table.Tx) error {
-			_, err := bucket.Create(tx, name, bucket.Settings{})
-			return err
+			e, err := bucket.Edit(tx, c.Name)
+			isNew = errors.Is(err, bucket.ErrNoBucket)
+			if isNew {
+				e, err = s3.CreateBucket(tx, c.Name, bucket.Settings{})
+			}
+			switch {
+			case err != nil:
+				return err
+			case c.IgnorePublicACLs:
+				return s3.IgnorePublicACLs(e)
+			case c.AllowPublicACLs:
+				return s3.AllowPublicACLs(e)
+			}
+			return nil
 		})
-		if errors.Is(err, bucket.ErrExists) {
-			return false, nil
-		}
-		return err == nil, err
+		return isNew, err
 	}
-	return Task[string, bool]{Name: "create-bucket", Writes: true, Run: run}
+	return Task[Creation, bool]{Name: "make-bucket", Writes: true, Run: run}
 }
 
 // makeBuckets makes those of Config.Buckets that are missing. It comes before the gateway is ready, so the first client finds them.
@@ -37,7 +53,7 @@ func (g *Gateway) makeBuckets(ctx context.Context, s *bucketvault.Store) {
 		if absent == nil {
 			continue
 		}
-		if _, err := CreateBucket().run(ctx, s, name, Streams{}); err != nil {
+		if _, err := CreateBucket().run(ctx, s, Creation{Name: name}, Streams{}); err != nil {
 			g.warn("bucket %s was not made: %v; next: holdfast bucket create %s", name, err, name)
 			return
 		}

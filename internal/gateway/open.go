@@ -30,6 +30,13 @@ func (s Succession) asked() bool { return !s.Owner.IsZero() || len(s.Without) > 
 
 // open makes one attempt to open the store.
 func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
+	if c.takesOverAt() {
+		return c.openAtTime(ctx)
+	}
+	return c.openStore(ctx)
+}
+
+func (c Config) openStore(ctx context.Context) (*bucketvault.Store, error) {
 	without, err := c.gone(ctx)
 	if err != nil {
 		return nil, err

@@ -6,16 +6,14 @@ import (
 	"fmt"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
-	"holdfast/internal/gateway/s3"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/buckets/bucketview"
 )
 
-// This file tells the owner of objects that only their ACLs make public, and closes their buckets.
+// This file tells the owner of buckets and objects that only their ACLs make public.
 
 // watchPublic keeps a note for each such bucket. A standby leaves that to the writer.
 func (g *Gateway) watchPublic(ctx context.Context, s *bucketvault.Store) error {
@@ -55,10 +53,7 @@ func (c Config) publicConcerns(buckets []string) (all []concern.Concern) {
 	if len(buckets) == 0 {
 		return nil
 	}
-	vault, where := "", ""
-	if names, err := c.Home.Names(); err != nil || len(names) > 1 {
-		vault = " --vault " + shell.Quote(c.Name)
-	}
+	vault, where := c.vaultFlag(), ""
 	if c.ReadOnly {
 		vault, where = "", " where the gateway that writes runs"
 	}
@@ -70,27 +65,16 @@ func (c Config) publicConcerns(buckets []string) (all []concern.Concern) {
 		}
 		all = append(all, concern.Concern{
 			Kind: bucketview.GatewayPublic, Key: name, Severity: concern.Note, Next: next,
-			Subject: fmt.Sprintf("anyone can read some objects of bucket %s without a key, because they have a public ACL", name),
+			Subject: fmt.Sprintf("anyone can list or read some objects of bucket %s without a key, because they or the bucket have a public ACL", name),
 		})
 	}
 	return all
 }
 
-// IgnorePublicACLs lets no ACL open a bucket's objects to a group. It makes the bucket if that is missing, and then reports true.
-func IgnorePublicACLs() Task[string, bool] {
-	run := func(ctx context.Context, s *bucketvault.Store, name string, _ Streams) (isNew bool, _ error) {
-		err := s.Update(ctx, func(tx table.Tx) error {
-			e, err := bucket.Edit(tx, name)
-			isNew = errors.Is(err, bucket.ErrNoBucket)
-			if isNew {
-				e, err = bucket.Create(tx, name, bucket.Settings{})
-			}
-			if err != nil {
-				return err
-			}
-			return s3.IgnorePublicACLs(e)
-		})
-		return isNew, err
+// vaultFlag returns what a printed command needs to name the vault, which is nothing if the machine has only one.
+func (c Config) vaultFlag() string {
+	if names, err := c.Home.Names(); err == nil && len(names) <= 1 {
+		return ""
 	}
-	return Task[string, bool]{Name: "ignore-public-acls", Writes: true, Run: run}
+	return " --vault " + shell.Quote(c.Name)
 }

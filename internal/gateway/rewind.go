@@ -20,8 +20,7 @@ var ErrTooEarly = errors.New("that time is before the earliest commit")
 
 // Rewinding is what a command can ask of bucketpast.Rewinding.
 type Rewinding struct {
-	// Bucket is NAME, or NAME/PREFIX. An older gateway refuses the second, while it would ignore another field and rewind everything.
-	Bucket                 string
+	Bucket                 string // NAME, or NAME/PREFIX
 	To                     time.Time
 	DropLocked, Incomplete bool
 
@@ -29,6 +28,9 @@ type Rewinding struct {
 	Undo     *changes.Choice `json:",omitempty"`
 	Missing  bool            `json:",omitempty"`
 	List     bool            `json:",omitempty"` // Output gets every bucketpast.Item as JSON, and not only the conflicts
+
+	Reopen, Expose bool
+	MissingAt      time.Time
 }
 
 // Place returns the part of the bucket that the request is about.
@@ -40,29 +42,11 @@ func (r Rewinding) Place() changes.Place {
 	return changes.Below(name, prefix)
 }
 
-// Rewind brings a bucket back to a time.
-func Rewind() Task[Rewinding, bucketpast.Plan] { return rewinding("rewind", true) }
+// Rewind brings a bucket back to a time. A gateway whose rewind would reopen buckets does not know the task's name, and refuses it.
+func Rewind() Task[Rewinding, bucketpast.Plan] { return rewinding("guarded-rewind", true) }
 
 // PlanRewind says what Rewind would change.
-func PlanRewind() Task[Rewinding, bucketpast.Plan] { return rewinding("plan-rewind", false) }
-
-// selective gives a task another name. An older gateway refuses that, while it would ignore the newer fields.
-func selective(t Task[Rewinding, bucketpast.Plan]) Task[Rewinding, bucketpast.Plan] {
-	t.Name += "-selected"
-	return t
-}
-
-// Task returns the task that carries the request out, or only plans it.
-func (r Rewinding) Task(dry bool) Task[Rewinding, bucketpast.Plan] {
-	t := Rewind()
-	if dry {
-		t = PlanRewind()
-	}
-	if len(r.Prefixes) > 0 || r.Undo != nil || r.Missing || r.List {
-		return selective(t)
-	}
-	return t
-}
+func PlanRewind() Task[Rewinding, bucketpast.Plan] { return rewinding("plan-guarded-rewind", false) }
 
 func rewinding(name string, writes bool) Task[Rewinding, bucketpast.Plan] {
 	run := func(ctx context.Context, s *bucketvault.Store, r Rewinding, streams Streams) (bucketpast.Plan, error) {
@@ -71,7 +55,7 @@ func rewinding(name string, writes bool) Task[Rewinding, bucketpast.Plan] {
 		lines := json.NewEncoder(out)
 		p, err := bucketpast.Of(s).Rewind(ctx, bucketpast.Rewinding{
 			Bucket: name, Prefix: prefix, To: r.To, DryRun: !writes, DropLocked: r.DropLocked, Incomplete: r.Incomplete,
-			Prefixes: r.Prefixes, Undo: r.Undo, Missing: r.Missing,
+			Prefixes: r.Prefixes, Undo: r.Undo, Missing: r.Missing, Reopen: r.Reopen, MissingAt: r.MissingAt, Expose: r.Expose,
 			Each: func(item bucketpast.Item) error {
 				if !r.List && item.Conflict == "" {
 					return nil

@@ -13,9 +13,8 @@ import (
 func tasks() []anyTask {
 	return []anyTask{
 		ListBuckets(), MeasureBucket(), ShowQuota(), SetQuota(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
-		CreateBucket(), IgnorePublicACLs(),
+		CreateBucket(),
 		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
-		selective(PlanRewind()), selective(Rewind()),
 		CompactHeld(), Erase(), ShowPrefixQuota(), SetPrefixQuota(), HasObjects(), commitWrites(),
 	}
 }

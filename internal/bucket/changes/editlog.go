@@ -16,6 +16,11 @@ import (
 type fingerprint [sha256.Size]byte
 
 func fingerprintOf(key []byte, row table.Row) fingerprint {
+	// A rewind gives back no more access than there is, so what it writes may differ in that from every earlier value.
+	if bucket.SetsAccess(key) {
+		row = table.Row{}
+	}
+	row, _ = bucket.WithAccess(row, bucket.Access{}) // a row that cannot be read stays as it is
 	var p []byte
 	for _, field := range [][]byte{key, row.Key, row.Value} {
 		p = append(binary.AppendUvarint(p, uint64(len(field))), field...)

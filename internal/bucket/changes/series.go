@@ -18,7 +18,7 @@ type series struct {
 }
 
 func (s *series) add(e edit, chosen bool) {
-	// SPEC: A rewind that gives rows only values which they had in the series does not break it.
+	// SPEC: A rewind that gives rows only values which they had in the series, access aside, does not break it.
 	retraces := e.Author.ID == table.ByRewind && s.held[e.after]
 	// SPEC: The expiry of older versions joins the series that it follows.
 	joins := e.tidies && s.before != nil && !s.broken

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"holdfast/internal/bucket/journal"
@@ -22,8 +23,13 @@ var errOtherRewind = errors.New("another rewind is running")
 // and its error ends the call before any change. One Rewind runs at a time.
 func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, approve func() error) error {
 	find := func() (Scope, error) { return Scope{Prefixes: [][]byte{prefix}}, nil }
-	return s.RewindScope(ctx, past, find, approve)
+	return s.RewindScope(ctx, past, find, func(Scope) (Undoing, error) {
+		return func() iter.Seq2[Difference, error] { return Differences(ctx, past, s, prefix) }, approve()
+	})
 }
+
+// Undoing begins a pass over the rows that a rewind writes. Their content is that of the past.
+type Undoing func() iter.Seq2[Difference, error]
 
 // Scope is the rows that a rewind changes.
 type Scope struct {
@@ -47,7 +53,8 @@ func (sc *Scope) has(key []byte) bool {
 }
 
 // RewindScope is Rewind for rows that depend on the present table. Find is asked again until the rows that it names are at rest.
-func (s *Store) RewindScope(ctx context.Context, past *Snapshot, find func() (Scope, error), approve func() error) error {
+// Approve says what becomes of those.
+func (s *Store) RewindScope(ctx context.Context, past *Snapshot, find func() (Scope, error), approve func(Scope) (Undoing, error)) error {
 	if !s.rewinding.CompareAndSwap(nil, &Scope{}) {
 		return errOtherRewind
 	}
@@ -60,16 +67,16 @@ func (s *Store) RewindScope(ctx context.Context, past *Snapshot, find func() (Sc
 	if slices.ContainsFunc(scope.Prefixes, func(p []byte) bool { return !past.has(p) }) { // the rows that it lacks would be deleted
 		return errors.New("the table of the past was loaded without some of the rows to rewind")
 	}
-	if err := approve(); err != nil {
+	rows, err := approve(scope)
+	if err != nil {
 		return err
 	}
-	rows := Differences(ctx, past, s, scope.Prefixes...)
-	r, unpin, err := s.newRestorer(ctx, past, rows)
+	r, unpin, err := s.newRestorer(ctx, past, rows())
 	defer unpin()
 	if err != nil {
 		return err
 	}
-	return r.restoreAll(ctx, rows)
+	return r.restoreAll(ctx, rows())
 }
 
 // bringToRest returns a Scope that no transaction changes any more. A write that was under way may have widened it.

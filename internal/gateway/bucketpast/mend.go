@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketaccess"
 )
 
 // Item is what a rewind does to one object or setting. Its Kind is empty if that stays as it is.
@@ -25,7 +27,8 @@ type mending struct {
 	Rewinding
 	repairs *changes.Repairs
 	today   *bucket.Bucket // nil if there is none
-	blank   Plan           // before anything is counted
+	guards  guards
+	blank   Plan // before anything is counted
 }
 
 func (k *Keeper) repairs(ctx context.Context, r Rewinding) (*changes.Repairs, error) {
@@ -50,6 +53,9 @@ func (k *Keeper) mend(ctx context.Context, r Rewinding, still tablestore.Stillne
 	if m.today, err = open(ctx, k.store, r.Bucket); err != nil {
 		return done, err
 	}
+	if m.guards, err = k.guards(ctx, m); err != nil {
+		return done, err
+	}
 	m.blank = Plan{
 		Existed: true, Exists: m.today != nil, Complete: m.repairs.Past.Complete, Began: nextSecond(k.vault.Now()),
 		Blank: r.Undo != nil && m.repairs.Chosen == 0, Unnamed: m.repairs.Unnamed, Reach: m.repairs.Reach,
@@ -60,6 +66,8 @@ func (k *Keeper) mend(ctx context.Context, r Rewinding, still tablestore.Stillne
 	}
 	done = m.blank
 	done.Remade, done.Caveats = planned.Remade, planned.Caveats
+	done.Closed = planned.Closed
+	done.Exposed = planned.Exposed
 	patches, resume := m.patches(&done), func(bool) error { return nil }
 	err = k.store.Mend(ctx, m.repairs.Past, patches, func() (err error) {
 		if err := k.approve(ctx, r, planned); err != nil || planned.Empty() {
@@ -74,18 +82,25 @@ func (k *Keeper) mend(ctx context.Context, r Rewinding, still tablestore.Stillne
 	return done, errors.Join(err, resume(err == nil))
 }
 
-// wanted yields the repairs that were asked for, and ends with the refusal of one that the bucket cannot take.
-func (m mending) wanted(yield func(changes.Repair, error) bool) {
-	b := m.today
-	for r, err := range m.repairs.All {
-		if err == nil && m.Missing && !m.bringsBack(r) {
-			continue
-		}
-		if b = cmp.Or(r.Settings, b); err == nil {
-			err = fits(r, b)
-		}
-		if !yield(r, err) || err != nil {
-			return
+// wanted yields the repairs that were asked for, as far as a Guard allows them. It ends with the refusal of one that
+// the bucket cannot take.
+func (m mending) wanted(g *bucketaccess.Guard) iter.Seq2[changes.Repair, error] {
+	return func(yield func(changes.Repair, error) bool) {
+		b := m.today
+		for r, err := range m.repairs.All {
+			if err == nil && m.Missing && !m.bringsBack(r) {
+				continue
+			}
+			b = cmp.Or(r.Settings, b)
+			if err == nil {
+				r, err = limited(g, r)
+			}
+			if err == nil {
+				err = fits(r, b)
+			}
+			if !yield(r, err) || err != nil {
+				return
+			}
 		}
 	}
 }
@@ -112,7 +127,8 @@ func (m mending) plan() (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	for r, err := range m.wanted {
+	guard := m.guards()
+	for r, err := range m.wanted(guard) {
 		if err == nil {
 			err = m.count(&p, r, m.DryRun)
 		}
@@ -122,6 +138,8 @@ func (m mending) plan() (Plan, error) {
 		around.add(r, m.To)
 	}
 	p.Remade, p.Caveats = around.remade, around.Caveats
+	p.Closed = guard.Closed
+	p.Exposed = guard.Exposed
 	if m.Planned != nil {
 		m.Planned(p)
 	}
@@ -129,6 +147,9 @@ func (m mending) plan() (Plan, error) {
 }
 
 func (m mending) count(p *Plan, r changes.Repair, list bool) (err error) {
+	if len(r.Rows) == 0 && r.Conflict == "" { // the Guard has left nothing to do
+		return nil
+	}
 	item := Item{Change: changes.Change{Key: r.Key}, Setting: r.Setting, Conflict: r.Conflict}
 	if r.Conflict != "" {
 		p.Conflicts++
@@ -138,8 +159,7 @@ func (m mending) count(p *Plan, r changes.Repair, list bool) (err error) {
 			return err
 		}
 		p.count(item.Change)
-		opens := r.Settings != nil && grantsMore(r.Settings, m.today)
-		p.Access = p.Access || opens || r.Setting && bucket.SetsAccess(table.Row{Key: r.Rows[len(r.Rows)-1].Key()})
+		p.Access = p.Access || slices.ContainsFunc(r.Rows, changesAccess)
 	}
 	locked, err := r.Unlocks(p.Began)
 	p.Locked += locked
@@ -154,7 +174,7 @@ func (m mending) count(p *Plan, r changes.Repair, list bool) (err error) {
 // SPEC: The transaction that changes an object first checks that its rows are still those that the plan has seen.
 func (m mending) patches(done *Plan) iter.Seq2[tablestore.Patch, error] {
 	return func(yield func(tablestore.Patch, error) bool) {
-		for r, err := range m.wanted {
+		for r, err := range m.wanted(m.guards()) {
 			p := tablestore.Patch{Rows: r.Rows, Scope: tablestore.Scope{Prefixes: r.Prefixes(), Keep: bucket.SettingsKey(m.Bucket)}}
 			p.Applies = func(v table.View) (bool, error) { return applies(r, v) }
 			p.Done = func(applied bool) error {

@@ -67,19 +67,6 @@ func TestRewindFollowsItsPlan(t *testing.T) {
 	}
 }
 
-func TestARewindSaysThatItChangesAccess(t *testing.T) {
-	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
-		for name, want := range map[bucket.Document]bool{bucket.Policy: true, bucket.PublicAccess: true, bucket.CORS: false} {
-			before := w.moment()
-			w.edit(func(e *bucket.Editor) error { e.SetDocument(name, []byte("text")); return nil })
-			removal := w.rewind(Rewinding{To: before})
-			if undoing := w.rewind(Rewinding{To: removal.Began}); removal.Access != want || undoing.Access != want || undoing.Others != 1 {
-				t.Errorf("%s: %+v, and then %+v", name, removal, undoing)
-			}
-		}
-	})
-}
-
 func TestRewindOfADeletedBucket(t *testing.T) {
 	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
 		items := make([]bucket.Item, 3000) // several pages

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketaccess"
 )
 
 // Count is a number of current objects, with their size.
@@ -29,7 +31,10 @@ type Plan struct {
 	Back, Changed, Gone Count // Changed has the sizes of then
 	Others              int64 // rows of old versions, delete markers, parts, uploads and settings
 	Locked              int64 // versions that are locked now, and would go or get a weaker lock
-	Access              bool  // the policy, the public access block or a public ACL changes, so the bucket may become public
+	Access              bool  // the policy, the public access block or the ACL of the bucket changes
+
+	Closed  bucketaccess.Closed // what stays less open than it was then
+	Exposed int64               // versions that come back under settings which stay, and are more open than those of then
 
 	Complete bool      // no write before that time can be missing
 	Began    time.Time // a whole second after all earlier writes and before all changes; a rewind to it undoes this one
@@ -67,7 +72,8 @@ func PlanRewind(ctx context.Context, present table.Reader, l tablestore.Ledger, 
 		return Plan{}, err
 	}
 	defer past.Close() // it removes a cache
-	return r.compare(ctx, past, present, l.Now())
+	p, _, err := r.compare(ctx, past, present, l.Now())
+	return p, err
 }
 
 // needed returns the rows that the table of the past must have.
@@ -90,37 +96,49 @@ func (r Rewinding) scope(ctx context.Context, past *tablestore.Snapshot, present
 	return tablestore.Scope{Prefixes: tablestore.Disjoint(all), Keep: bucket.SettingsKey(r.Bucket)}, past.Include(ctx, all)
 }
 
-// compare returns the Plan. With a refusal its Began is zero.
-func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, present table.Reader, now time.Time) (Plan, error) {
+// compare returns the Plan and its rows. With a refusal, Began is zero.
+func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, present table.Reader, now time.Time) (Plan, tablestore.Undoing, error) {
 	scope, err := r.scope(ctx, past, present)
 	if err != nil {
-		return Plan{}, err
+		return Plan{}, nil, err
 	}
 	then, err := open(ctx, past, r.Bucket)
 	if err != nil {
-		return Plan{}, err
+		return Plan{}, nil, err
 	}
 	today, err := open(ctx, present, r.Bucket)
 	if err != nil {
-		return Plan{}, err
+		return Plan{}, nil, err
 	}
 	p := Plan{Existed: then != nil, Exists: today != nil, Complete: past.Complete, Began: nextSecond(now)}
 	var stays *bucket.Bucket // whose settings the old versions must fit
-	if r.whole() {
-		p.Access = p.Existed && grantsMore(then, today)
-	} else if stays, p.Remade = today, p.Existed && p.Exists && !then.Created.Equal(today.Created); p.Existed && !p.Exists {
-		return Plan{}, ErrDeleted
+	if !r.whole() {
+		if p.Existed && !p.Exists {
+			return Plan{}, nil, ErrDeleted
+		}
+		stays = today
+		p.Remade = p.Existed && !then.Created.Equal(today.Created)
 	}
-	for d, err := range tablestore.Differences(ctx, past, present, scope.Prefixes...) {
+	newGuard, err := guardsBetween(r.Bucket, then, today)
+	if err != nil {
+		return Plan{}, nil, err
+	}
+	differences := tablestore.Differences(ctx, past, present, scope.Prefixes...)
+	rows := func() iter.Seq2[tablestore.Difference, error] { return newGuard().Limited(differences) }
+	guard := newGuard()
+	for d, err := range guard.Limited(differences) {
 		if err == nil {
 			err = cmp.Or(p.add(d, then, stays), r.list(d))
 		}
 		if err != nil {
-			return Plan{}, err
+			return Plan{}, nil, err
 		}
 	}
+	p.Closed = guard.Closed
+	p.Exposed = guard.Exposed
+	p.Access = p.Access && p.Existed
 	if !p.Existed && !p.Exists && p.Empty() { // an interrupted rewind may have left rows
-		return Plan{}, fmt.Errorf("%w, and did not at that time", bucket.ErrNoBucket)
+		return Plan{}, nil, fmt.Errorf("%w, and did not at that time", bucket.ErrNoBucket)
 	}
 	if stays != nil && p.Empty() {
 		p.Blank = !slices.ContainsFunc(r.prefixes(), func(prefix string) bool {
@@ -128,7 +146,7 @@ func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, prese
 			return err != nil || len(some.Items) > 0
 		})
 	}
-	return p, nil
+	return p, rows, nil
 }
 
 // list tells Each of a setting or a current object.
@@ -147,13 +165,6 @@ func (r Rewinding) list(d tablestore.Difference) error {
 	return r.Each(Item{Change: effect, Setting: s.Setting})
 }
 
-// grantsMore reports whether a bucket's old ACL has a grant to a group that its present one lacks. Today may be nil.
-func grantsMore(then, today *bucket.Bucket) bool {
-	return slices.ContainsFunc(then.ACL.OfGroups().Grants, func(g bucket.Grant) bool {
-		return today == nil || !slices.Contains(today.ACL.Grants, g)
-	})
-}
-
 // open returns a bucket that can be read at length, or nil if there is none.
 func open(ctx context.Context, r table.Reader, name string) (*bucket.Bucket, error) {
 	b, err := bucket.Open(tablestore.Paged(ctx, r), name)
@@ -163,11 +174,9 @@ func open(ctx context.Context, r table.Reader, name string) (*bucket.Bucket, err
 	return b, err
 }
 
-func (p *Plan) add(d tablestore.Difference, then, stays *bucket.Bucket) error {
+// addChange counts the row that a rewind writes.
+func (p *Plan) addChange(d tablestore.Difference) error {
 	old, err := bucket.VersionIn(d.Then)
-	if err == nil && old != nil && stays != nil {
-		err = stays.Fits(old)
-	}
 	if err != nil {
 		return err
 	}
@@ -184,8 +193,22 @@ func (p *Plan) add(d tablestore.Difference, then, stays *bucket.Bucket) error {
 		p.Gone.add(present.Size)
 	default:
 		p.Others++
-		p.Access = p.Access || then != nil && (bucket.SetsAccess(d.Then) || bucket.SetsAccess(d.Now))
+		p.Access = p.Access || changesAccess(d)
 	}
+	return nil
+}
+
+// add also checks that the old version fits the bucket that stays, and counts a lock that is weakened.
+func (p *Plan) add(d tablestore.Difference, then, stays *bucket.Bucket) error {
+	if err := p.addChange(d); err != nil {
+		return err
+	}
+	if old, _ := bucket.VersionIn(d.Then); old != nil && stays != nil { // addChange has read both rows
+		if err := stays.Fits(old); err != nil {
+			return err
+		}
+	}
+	present, _ := bucket.VersionIn(d.Now)
 	if present == nil {
 		return nil
 	}

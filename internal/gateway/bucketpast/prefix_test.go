@@ -342,15 +342,3 @@ func TestALossDuringTheRewindOfAPrefixNamesATimeBeforeIt(t *testing.T) {
 		}
 	})
 }
-
-func TestARewindSaysThatAPublicACLComesBack(t *testing.T) {
-	public := bucket.ACL{Grants: []bucket.Grant{{Group: bucket.Everyone, Permission: bucket.MayRead}}}
-	inWorld(t, bucket.Settings{ACL: public}, func(t *testing.T, w *world) {
-		before := w.moment()
-		w.configure(func(s *bucket.Settings) { s.ACL = bucket.ACL{} })
-		p := w.rewind(Rewinding{To: before})
-		if undoing := w.rewind(Rewinding{To: p.Began}); !p.Access || undoing.Access {
-			t.Errorf("%+v, and then %+v", p, undoing)
-		}
-	})
-}

@@ -21,6 +21,8 @@ var (
 	ErrLocked = errors.New("the rewind would remove or unlock versions that are locked now")
 	// ErrIncomplete says that Plan.Complete is false.
 	ErrIncomplete = errors.New("nodes that may have writes from before that time have not sent them; holdfast status says why")
+	// ErrExposes says that Plan.Exposed is not 0.
+	ErrExposes = errors.New("the bucket is more open than at that time, so the objects that come back would be too")
 	// ErrDeleted says that a prefix has no bucket to come back into.
 	ErrDeleted = errors.New("the bucket was deleted since that time, and the rewind of a prefix does not make it again")
 )
@@ -35,7 +37,11 @@ type Rewinding struct {
 	Undo     *changes.Choice // stands in for To: only these changes are undone, and no write is stopped
 	Missing  bool            // only objects that have no current version come back, and no write is stopped
 
+	Reopen    bool      // only access changes: it becomes what the rewind would make it without its Guard
+	MissingAt time.Time // with Reopen and Missing: only for the objects that were missing at this time
+
 	DryRun     bool
+	Expose     bool             // go on in spite of ErrExposes
 	DropLocked bool             // go on in spite of ErrLocked, once holds keep those versions
 	Incomplete bool             // go on in spite of ErrIncomplete
 	Planned    func(Plan)       // is called before any change or refusal; may be nil
@@ -45,7 +51,7 @@ type Rewinding struct {
 // someObjects stands for the prefix of a rewind that has no single one.
 const someObjects = "*"
 
-func (r Rewinding) keepsLaterWork() bool { return r.Undo != nil || r.Missing }
+func (r Rewinding) keepsLaterWork() bool { return r.Undo != nil || r.Missing || r.Reopen }
 
 // prefixes returns none for the whole bucket.
 func (r Rewinding) prefixes() []string {
@@ -80,6 +86,9 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		_ = k.store.CommitLogs(ctx) // the store reports a failed commit, and the rewind does not need it
 	}
 	ctx = journal.Patiently(k.store.Guiding(ctx))
+	if r.Reopen {
+		return k.reopen(ctx, r, still)
+	}
 	if r.keepsLaterWork() {
 		return k.mend(ctx, r, still)
 	}
@@ -88,32 +97,30 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		return p, err
 	}
 	defer past.Close() // it removes a cache
-	plan := func() (err error) {
-		if p, err = r.compare(ctx, past, k.store, k.vault.Now()); err == nil && r.Planned != nil {
+	plan := func() (rows tablestore.Undoing, err error) {
+		p, rows, err = r.compare(ctx, past, k.store, k.vault.Now())
+		if err == nil && r.Planned != nil {
 			r.Planned(p)
 		}
-		return err
+		return rows, err
 	}
 	if r.DryRun {
-		err = plan()
+		_, err = plan()
 		return p, err
 	}
 	resume := func(bool) error { return nil }
 	find := func() (tablestore.Scope, error) { return r.scope(ctx, past, k.store) }
-	err = k.store.RewindScope(ctx, past, find, func() error {
-		if err := plan(); err != nil {
-			return err
+	err = k.store.RewindScope(ctx, past, find, func(scope tablestore.Scope) (tablestore.Undoing, error) {
+		rows, err := plan()
+		if err != nil {
+			return nil, err
 		}
 		if err := k.approve(ctx, r, p); err != nil || p.Empty() {
-			return err
-		}
-		scope, err := find()
-		if err != nil {
-			return err
+			return rows, err
 		}
 		p.Began = k.beginning(still, scope.Prefixes)
-		resume, err = k.announce(ctx, r, p, tablestore.Differences(ctx, past, k.store, scope.Prefixes...))
-		return err
+		resume, err = k.announce(ctx, r, p, rows())
+		return rows, err
 	})
 	return p, errors.Join(err, resume(err == nil))
 }
@@ -151,6 +158,8 @@ func (k *Keeper) approve(ctx context.Context, r Rewinding, p Plan) error {
 	switch {
 	case !p.Complete && !r.Incomplete:
 		return ErrIncomplete
+	case p.Exposed > 0 && !r.Expose:
+		return ErrExposes
 	case p.Locked == 0:
 		return nil
 	case !r.DropLocked:

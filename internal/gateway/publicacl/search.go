@@ -159,6 +159,9 @@ func (s *Search) readPage(ctx context.Context, r table.Reader) error {
 	at := s.pass[0]
 	var page bucket.Page[*bucket.Object]
 	isPublic, err := inOpenBucket(ctx, r, at.bucket, func(b *bucket.Bucket, reach s3.ACLReach) (_ bool, err error) {
+		if reach.Lists() {
+			return true, nil
+		}
 		page, err = b.List(bucket.Query{After: at.after, Max: pageObjects})
 		return slices.ContainsFunc(page.Items, reach.Opens), err
 	})

@@ -1,38 +1,46 @@
 package s3
 
 import (
-	"slices"
-
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 )
 
-// This file tells the gateway what ACLs add to a bucket's policy for anonymous requests, and ends that.
+// This file decides whether public ACLs count in a bucket, and tells the gateway what they add to its policy.
 
-// ACLReach says which objects of a bucket an ACL can open to everyone, and the policy does not.
+// ACLReach says what ACLs can open to everyone in a bucket, and the policy does not.
 type ACLReach struct {
 	ignored bool
-	policy  []opening
+	bucket  bucket.ACL
+	policy  Publication
 }
 
 // ReachOfACLs reads the settings of a bucket that is served with Config.Anonymous.
 func ReachOfACLs(b *bucket.Bucket) (ACLReach, error) {
-	reach := ACLReach{ignored: b.IgnorePublic}
-	text, err := b.Document(bucket.Policy)
-	if err != nil || text == nil {
+	reach := ACLReach{ignored: b.IgnorePublic, bucket: b.ACL}
+	policy, err := b.Document(bucket.Policy)
+	if err != nil {
 		return reach, err
 	}
-	block, err := blockOf(b)
-	if err != nil || block.RestrictPublicBuckets {
+	block, err := b.Document(bucket.PublicAccess)
+	if err != nil {
 		return reach, err
 	}
-	reach.policy, err = parsePolicy(text, b.Name)
+	reach.policy, err = PublicationOf(b.Name, policy, block)
 	return reach, err
 }
 
-// IsEmpty reports whether Opens is false for every object.
+// IsEmpty reports whether Lists is false, and Opens is false for every object.
 func (r ACLReach) IsEmpty() bool {
-	return r.ignored || slices.Contains(r.policy, opening{action: accesskeys.Read})
+	if r.Lists() {
+		return false
+	}
+	return r.ignored || r.policy.covers(opening{action: accesskeys.Read})
+}
+
+// Lists reports whether everyone can list the whole bucket, and only by its ACL.
+func (r ACLReach) Lists() bool {
+	return r.bucket.Allows("", bucket.MayRead, !r.ignored) && !r.policy.covers(opening{action: accesskeys.List})
 }
 
 // Opens reports whether everyone can read a version, and only by its ACL.
@@ -40,7 +48,19 @@ func (r ACLReach) Opens(o *bucket.Object) bool {
 	if !o.Current() || !o.ACL.Allows("", bucket.MayRead, !r.ignored) {
 		return false
 	}
-	return !slices.ContainsFunc(r.policy, func(p opening) bool { return p.meets(need{action: accesskeys.Read, object: o.Key}) })
+	return !r.policy.meets(need{action: accesskeys.Read, object: o.Key})
+}
+
+// CreateBucket makes a bucket for a client or a command. Rewinds, moves and copies do not call it, since their
+// buckets are not new.
+//
+// SPEC: A new bucket has a public access block with `IgnorePublicAcls`.
+func CreateBucket(tx table.Tx, name string, s bucket.Settings) (*bucket.Editor, error) {
+	e, err := bucket.Create(tx, name, s)
+	if err != nil {
+		return nil, err
+	}
+	return e, setBlock(e, publicAccessBlock{IgnorePublicAcls: true})
 }
 
 // IgnorePublicACLs sets IgnorePublicAcls in a bucket's public access block, and keeps its other flags.
@@ -50,12 +70,28 @@ func IgnorePublicACLs(e *bucket.Editor) error {
 		return err
 	}
 	block.IgnorePublicAcls = true
+	return setBlock(e, block)
+}
+
+// AllowPublicACLs clears both flags about ACLs in a bucket's public access block, and keeps those about policies.
+func AllowPublicACLs(e *bucket.Editor) error {
+	block, err := blockOf(e.Bucket)
+	if err != nil {
+		return err
+	}
+	block.BlockPublicAcls = false
+	block.IgnorePublicAcls = false
+	return setBlock(e, block)
+}
+
+func setBlock(e *bucket.Editor, block publicAccessBlock) error {
 	text, err := encodeXML(publicAccessRoot, block)
 	if err != nil {
 		return err
 	}
 	e.SetDocument(bucket.PublicAccess, text)
 	s := e.Settings
-	s.IgnorePublic = true
+	s.BlockPublic = block.BlockPublicAcls
+	s.IgnorePublic = block.IgnorePublicAcls
 	return e.Configure(s)
 }

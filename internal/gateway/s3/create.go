@@ -49,7 +49,7 @@ func (c *call) create(tx table.Tx, asked newBucket) error {
 	if !c.who.MayCreate(c.bucket) { // its rights may have changed
 		return denied()
 	}
-	e, err := bucket.Create(tx, c.bucket, asked.Settings)
+	e, err := CreateBucket(tx, c.bucket, asked.Settings)
 	if errors.Is(err, bucket.ErrExists) {
 		return c.judgeRepeat(tx, asked)
 	} else if err != nil {

@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"encoding/xml"
 	"errors"
 	"net/http"
 
@@ -142,11 +141,10 @@ type publicAccessBlock struct{ BlockPublicAcls, IgnorePublicAcls, BlockPublicPol
 
 func blockOf(b *bucket.Bucket) (block publicAccessBlock, err error) {
 	text, err := b.Document(bucket.PublicAccess)
-	if err != nil || text == nil {
+	if err != nil {
 		return block, err
 	}
-	err = xml.Unmarshal(text, &block)
-	return block, err
+	return parseBlock(text)
 }
 
 func (c *call) putPublicAccess() error {
@@ -154,20 +152,13 @@ func (c *call) putPublicAccess() error {
 	if err := c.readSettings(publicAccessRoot, maxSettingsXML, &block); err != nil {
 		return err
 	}
-	text, err := encodeXML(publicAccessRoot, block)
-	if err != nil {
-		return err
-	}
-	return c.setPublicAccess(block, text)
+	return c.update(c.mayAdminister, func(_ table.Tx, e *bucket.Editor) error { return setBlock(e, block) })
 }
 
 func (c *call) deletePublicAccess() error {
-	return c.noContent(c.setPublicAccess(publicAccessBlock{}, nil))
-}
-
-func (c *call) setPublicAccess(block publicAccessBlock, text []byte) error {
-	return c.configure(func(e *bucket.Editor, s *bucket.Settings) {
-		s.BlockPublic, s.IgnorePublic = block.BlockPublicAcls, block.IgnorePublicAcls
-		e.SetDocument(bucket.PublicAccess, text)
-	})
+	return c.noContent(c.configure(func(e *bucket.Editor, s *bucket.Settings) {
+		s.BlockPublic = false
+		s.IgnorePublic = false
+		e.SetDocument(bucket.PublicAccess, nil)
+	}))
 }

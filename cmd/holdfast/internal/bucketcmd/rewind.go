@@ -31,6 +31,8 @@ func rewindCommand(a *cli.App) *cobra.Command {
 		Long: "Shows what would change, and asks. Any second within the vault's retention can be chosen, whether\n" +
 			"or not the bucket has versioning. A rewind deletes nothing, so another rewind undoes it. Clients\n" +
 			"cannot write to the bucket meanwhile. Run it on the machine of the gateway that writes.\n\n" +
+			"A rewind opens nothing: of the policies, access blocks and ACLs of then and now, only what both\n" +
+			"allow stays. It prints the command that reopens the rest.\n\n" +
 			"With a prefix, which ends in a slash, only the keys below it come back. Other keys can be written\n" +
 			"meanwhile, and the bucket keeps its settings.\n\n" +
 			"With --since, it undoes only the changes of a span of time, or of one access key in it, and all\n" +
@@ -55,7 +57,7 @@ func (r rewind) run(ctx context.Context, a *cli.App) error {
 		r.Undo.Present = presentKeys(a)
 	}
 	if r.dry || !r.yes {
-		p, err := r.do(ctx, a, r.Task(true))
+		p, err := r.do(ctx, a, gateway.PlanRewind())
 		if err != nil {
 			return err
 		}
@@ -68,8 +70,9 @@ func (r rewind) run(ctx context.Context, a *cli.App) error {
 		}
 		r.List = false // the plan has listed them
 	}
-	p, err := r.do(ctx, a, r.Task(false))
-	refused := p.Began.IsZero() || errors.Is(err, bucketpast.ErrLocked) || errors.Is(err, bucketpast.ErrIncomplete)
+	p, err := r.do(ctx, a, gateway.Rewind())
+	isRefusal := errors.Is(err, bucketpast.ErrLocked) || errors.Is(err, bucketpast.ErrIncomplete) || errors.Is(err, bucketpast.ErrExposes)
+	refused := p.Began.IsZero() || isRefusal
 	if err != nil && (!refused || ctx.Err() != nil || errors.Is(err, gateway.ErrBrokenOff)) {
 		return exit.WithHint(err, exit.Explain(err).Exit, "the "+r.noun()+" may be partly rewound; to finish: "+r.again())
 	}

@@ -27,14 +27,16 @@ func (r *rewind) addFlags(c *cobra.Command) {
 	fl := c.Flags()
 	fl.StringVar(&r.to, "to", "", "a `time`, such as '2026-03-01 14:30:00', or a duration before now, such as 2h")
 	fl.StringVar(&r.since, "since", "", "in place of --to: undo only the changes from this `time` on, and keep all others")
-	fl.StringVar(&r.until, "until", "", "with --since: only the changes up to the end of this `time` (default: now)")
+	fl.StringVar(&r.until, "until", "", "with --since: only the changes up to the end of this `time` (default: now); with --missing --reopen: when the objects were missing")
 	fl.StringArrayVar(&r.keys, "key", nil, "with --since: only the changes by the access key with this `ID` or name; can be repeated")
 	fl.BoolVar(&r.Missing, "missing", false, "only bring back objects that are missing now, and change no other")
+	fl.BoolVar(&r.Reopen, "reopen", false, "only give back the access that this rewind has left closed, and change no content")
 	fl.StringVar(&r.listFile, "prefixes", "", "a `file` with one BUCKET/PREFIX/ on each line, or - for standard input")
 	fl.BoolVar(&r.List, "list", false, "name each object that changes")
 	fl.BoolVar(&r.yes, "yes", false, "do not ask for confirmation")
 	fl.BoolVarP(&r.dry, "dry-run", "n", false, "only show what would change")
 	fl.BoolVar(&r.DropLocked, "drop-locked", false, "also remove versions that are locked now; holds keep their data")
+	fl.BoolVar(&r.Expose, "allow-exposure", false, "bring objects back although the bucket's settings stay, and are more open than then")
 	fl.BoolVar(&r.Incomplete, "allow-incomplete", false, "go on although nodes that may have writes from before that time do not answer")
 }
 
@@ -69,6 +71,12 @@ func (r *rewind) readTimes(now time.Time) (err error) {
 		chosen, err := gateways.ReadChoice(r.since, r.until, r.keys, now)
 		r.Undo = &chosen
 		return err
+	case r.reopensMissing() && r.until == "":
+		return exit.Usagef("--missing with --reopen needs --until TIME, at which the objects were missing; the rewind has printed it")
+	case r.reopensMissing() && len(r.keys) == 0:
+		if r.MissingAt, err = typed.ParsePast(r.until, now); err != nil {
+			return exit.Usagef("--until: %w", err)
+		}
 	case r.until != "" || len(r.keys) > 0:
 		return exit.Usagef("--until and --key need --since TIME in place of --to")
 	case r.to == "":
@@ -114,7 +122,9 @@ func (r *rewind) readPrefixes(a *cli.App) error {
 	return err
 }
 
-func (r rewind) keepsLaterWork() bool { return r.Undo != nil || r.Missing }
+func (r rewind) keepsLaterWork() bool { return r.Undo != nil || r.Missing || r.Reopen }
+
+func (r rewind) reopensMissing() bool { return r.Reopen && r.Missing && r.to != "" }
 
 func flagTime(t time.Time) string { return t.Local().Format(time.RFC3339) }
 
@@ -137,6 +147,9 @@ func (r rewind) again() string {
 	if r.Undo != nil {
 		when = spanFlags(*r.Undo)
 	}
-	return r.command(when) + prose.Mark(r.Missing, " --missing") +
+	if r.reopensMissing() {
+		when += " --until " + flagTime(r.MissingAt)
+	}
+	return r.command(when) + prose.Mark(r.Missing, " --missing") + prose.Mark(r.Reopen, " --reopen") + prose.Mark(r.Expose, " --allow-exposure") +
 		prose.Mark(r.DropLocked, " --drop-locked") + prose.Mark(r.Incomplete, " --allow-incomplete")
 }

@@ -25,10 +25,13 @@ type rewindMessage struct {
 	Gone     count     `json:"gone"`             // objects that did not exist then
 	Others   int64     `json:"others"`           // old versions, delete markers, parts, uploads and settings that change
 	Locked   int64     `json:"locked"`           // locked versions that go, or get a weaker lock
-	Access   bool      `json:"access"`           // the bucket's policy, public access block or public ACL changes
+	Access   bool      `json:"access"`           // the bucket's policy, public access block or ACL changes
 	Complete bool      `json:"complete"`         // no write before that time can be missing
 	Undo     *cli.Time `json:"undo_to,omitzero"` // the value of --to that undoes it
 	DryRun   bool      `json:"dry_run"`
+
+	Closed  *closedAccess `json:"left_closed,omitzero"` // what stays less open than it was then
+	Exposed int64         `json:"exposed,omitzero"`     // versions that come back under settings which are more open than those of then
 
 	Prefixes  int       `json:"prefixes,omitempty"` // in the list
 	Since     *cli.Time `json:"since,omitzero"`     // in place of to
@@ -64,6 +67,8 @@ func (r rewind) message(p bucketpast.Plan, dry bool) rewindMessage {
 		Existed: p.Existed, Remade: p.Remade, Back: count(p.Back), Changed: count(p.Changed), Gone: count(p.Gone),
 		Others: p.Others, Conflicts: p.Conflicts, Locked: p.Locked, Access: p.Access, Complete: p.Complete, DryRun: dry,
 	}
+	m.Closed = r.closedAccess(p, dry)
+	m.Exposed = p.Exposed
 	if r.Undo != nil {
 		m.Since, m.Until = second(r.Undo.Since), second(r.Undo.Until)
 	}
@@ -89,10 +94,11 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	default:
 		r.printWhole(a, p, dry)
 	}
+	r.printClosed(a, p, dry)
 	if !p.Complete {
 		a.Warn("writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
 	}
-	if r.Undo != nil {
+	if r.Undo != nil && !r.Reopen {
 		r.warnOfReach(a, p, left)
 	}
 	if p.Caveats.MayExpire {
@@ -141,6 +147,8 @@ func (r rewind) printSelected(a *cli.App, p bucketpast.Plan, dry bool) {
 	case p.Blank:
 		a.Printf("nothing to undo: %s has no change%s in that span\n", r.target(), prose.Mark(len(r.keys) > 0, " by that key"))
 		a.PrintHint("to see its changes: holdfast history --bucket %s --by key", shell.Quote(r.Bucket))
+	case idle && r.Reopen:
+		a.Printf("nothing is left to reopen in %s\n", r.target())
 	case idle && r.Undo == nil:
 		a.Printf("%s lacks no object that it had at %s\n", r.target(), typed.FormatTime(r.To))
 	case idle:
@@ -179,7 +187,7 @@ func (r rewind) printChanges(a *cli.App, p bucketpast.Plan) {
 		a.Printf("  %-12s  %d, listed above\n", "conflicts", p.Conflicts)
 	}
 	if p.Access {
-		a.Printf("  the policy, the ACL and the public access block of that time apply again; they can make objects public\n")
+		a.Printf("  the bucket's policy, ACL or public access block changes%s\n", prose.Mark(r.Reopen, ", which can make objects public"))
 	}
 	if p.Remade {
 		a.Printf("  the bucket was deleted and made again since; its present owner and policy apply to the objects\n")

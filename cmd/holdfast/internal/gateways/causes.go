@@ -48,6 +48,7 @@ func causes(otherWriter string) []cause {
 		{tablestore.ErrNoState, exit.Usage, "holdfast hold list shows the held states"},
 		{bucketpast.ErrNewest, exit.Failed, "delete the objects, and repeat this command after the gateway's next commit"},
 		{bucketpast.ErrLocked, exit.Forbidden, "nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates"},
+		{bucketpast.ErrExposes, exit.Forbidden, "nothing was changed; first close the bucket's policy or ACL with an S3 client, or add --allow-exposure"},
 		{bucketpast.ErrDeleted, exit.Failed, "nothing was changed; first make the bucket with any S3 client, or rewind all of it"},
 		{bucket.ErrUnfit, exit.Failed, "nothing was changed; first change that setting with any S3 client, or rewind the whole bucket"},
 		{bucketpast.ErrIncomplete, exit.Network, "nothing was changed; wait until those nodes are up, or add --allow-incomplete"},

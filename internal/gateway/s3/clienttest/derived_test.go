@@ -190,6 +190,7 @@ func newWorld(t *testing.T, random *rand.Rand, owner string) *world {
 	acls := []string{"X-Amz-Acl: public-read-write", "X-Amz-Acl: authenticated-read", "X-Amz-Grant-Full-Control: id=parent"}
 	for _, name := range []string{"shop", "far"} {
 		prepare(owner, "PUT /"+name, "", pick(w, acls...))
+		prepare(owner, "DELETE /"+name+"?publicAccessBlock", "")
 		prepare(owner, "PUT /"+name+"?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
 		prepare(owner, "PUT /"+name+"?policy", publicPolicy(name))
 	}

@@ -30,8 +30,8 @@ import (
 
 const secret = "secret-of-the-tests"
 
-// gateway has the bucket "shop". The keys "owner" and "other" may create buckets, and each other key is
-// named in the rights that newGateway is given.
+// gateway has the bucket "shop", which allows public ACLs. The keys "owner" and "other" may create buckets, and each
+// other key is named in the rights that newGateway is given.
 type gateway struct {
 	*testing.T
 	*httptest.Server
@@ -60,6 +60,7 @@ func newGateway(t *testing.T, secure bool, config s3.Config, rights map[string]s
 	}
 	t.Cleanup(g.Close)
 	g.want("200", "owner", "PUT /shop", "")
+	g.want("204", "owner", "DELETE /shop?publicAccessBlock", "")
 	return g
 }
 

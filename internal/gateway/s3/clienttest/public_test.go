@@ -200,3 +200,24 @@ func TestALinkToARecordingPlays(t *testing.T) {
 	b.Do("open the link", chromedp.Navigate(home+"/clip?1699"))
 	b.Until("the player loads the recording", `document.querySelector("video")?.duration == 1`)
 }
+
+func TestANewBucketIgnoresPublicACLs(t *testing.T) {
+	g := newGateway(t, false, s3.Config{Anonymous: true}, nil)
+	for _, line := range []string{"PUT /fresh", "PUT /fresh", "PUT /fresh/a", "PUT /fresh/a?acl", "PUT /fresh?acl"} {
+		g.want("200", "owner", line, "", "X-Amz-Acl: public-read")
+	}
+	g.shows("/fresh?publicAccessBlock", "<IgnorePublicAcls>true</IgnorePublicAcls>")
+	for _, line := range []string{"GET /fresh", "GET /fresh/a"} {
+		g.want(forbidden, "", line, "")
+		g.want(forbidden, "other", line, "")
+	}
+	g.want("204", "owner", "PUT /fresh?policy", publicPolicy("fresh"))
+	g.want("200", "", "GET /fresh/a", "")
+	g.want("204", "owner", "DELETE /fresh?policy", "")
+
+	// A repeated creation does not take the owner's choice back.
+	g.want("200", "owner", "PUT /fresh?publicAccessBlock", "<PublicAccessBlockConfiguration/>")
+	g.want("200", "owner", "PUT /fresh", "", "X-Amz-Acl: public-read")
+	g.want("200", "", "GET /fresh", "")
+	g.want("200", "", "GET /fresh/a", "")
+}
