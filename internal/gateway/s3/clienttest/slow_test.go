@@ -122,7 +122,7 @@ func TestSlowClientsDelayNoOthers(t *testing.T) {
 		const clients = 70 // more than any budget has direct shares
 		g, video, slow := newUnplugged(t), string(noise(table.ChunkSize+200_000)), line{after: 10_000, hang: 50 * time.Second}
 		deletion := "<Delete><Object><Key>none</Key></Object>" + strings.Repeat(" ", 300_000) + "</Delete>"
-		g.over(line{}, "owner", "DELETE /shop?publicAccessBlock", "")
+		g.over(line{}, "owner", "PUT /shop?publicAccessBlock", "<PublicAccessBlockConfiguration/>")
 		g.over(line{}, "owner", "PUT /shop/video", video, "X-Amz-Acl: public-read")
 		for i := range 80 {
 			g.over(line{}, "owner", fmt.Sprintf("PUT /shop/%01000d", i), "")
