@@ -127,14 +127,19 @@ func (r revocations) dropEnded(now time.Time) {
 }
 
 // Revoke revokes keys that were derived from the key with a name or an ID. A target is the ID of one, or BUCKET/PREFIX/ for
-// all at or below that prefix that were issued until the end of this second. It stores all targets or none, and refuses with
-// ErrNotFound, s3key.ErrInvalid or ErrFull.
+// all at or below that prefix that were issued until the end of this second. It stores all targets or none, in the key's entry
+// and then in the Book beside the file. It refuses with ErrNotFound, s3key.ErrInvalid or ErrFull.
 func Revoke(ctx context.Context, path, parent string, now time.Time, targets ...string) error {
-	return update(ctx, path, now, func(s *Set) ([]Key, error) {
-		k, err := s.Find(parent)
+	var k *Key
+	err := update(ctx, path, now, func(s *Set) (_ []Key, err error) {
+		k, err = s.Find(parent)
 		for i := 0; err == nil && i < len(targets); i++ {
 			err = k.revoke(targets[i], now)
 		}
 		return s.All(), err
 	})
+	if err != nil {
+		return err
+	}
+	return Remember(ctx, bookBeside(path), RevocationsOf(*k), now)
 }

@@ -39,15 +39,15 @@ func Load(path string) (*Set, error) { return load(path, typed.ReadFile) }
 type fileReader func(path string, limit int64) ([]byte, error)
 
 func load(path string, readFile fileReader) (*Set, error) {
-	data, err := read(path, readFile)
+	data, err := read(path, readFile, maxFile)
 	if err != nil {
 		return nil, err
 	}
 	return parse(path, data)
 }
 
-func read(path string, readFile fileReader) ([]byte, error) {
-	data, err := readFile(path, maxFile)
+func read(path string, readFile fileReader, limit int64) ([]byte, error) {
+	data, err := readFile(path, limit)
 	if errors.Is(err, fs.ErrNotExist) {
 		if target, failed := os.Readlink(path); failed == nil {
 			err = fmt.Errorf("%s: %w: %s", path, ErrDangling, target)
@@ -87,7 +87,8 @@ func Change(ctx context.Context, path, nameOrID string, change func(*Key)) (chan
 	return changed, err
 }
 
-// Remove removes the key with a name or an ID, and returns it. It refuses with ErrNotFound.
+// Remove removes the key with a name or an ID, and returns it. The Book beside the file keeps the key refused, and
+// keeps its revocations. It refuses with ErrNotFound.
 func Remove(ctx context.Context, path, nameOrID string) (removed Key, err error) {
 	err = update(ctx, path, time.Now(), func(s *Set) ([]Key, error) {
 		k, err := s.Find(nameOrID)
@@ -95,6 +96,10 @@ func Remove(ctx context.Context, path, nameOrID string) (removed Key, err error)
 			return nil, err
 		}
 		removed = *k
+		// The record comes first: after a crash the key is then refused, and the command can be repeated.
+		if err := Remember(ctx, bookBeside(path), RevocationsOf(*k).With(k.removal()), time.Now()); err != nil {
+			return nil, err
+		}
 		return slices.DeleteFunc(s.All(), func(other Key) bool { return other.ID == k.ID }), nil
 	})
 	return removed, err

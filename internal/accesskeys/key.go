@@ -79,6 +79,9 @@ func (k *Key) MayCreate(bucket string) bool {
 	return k.CreateBuckets || k.Allows(Admin, Bucket{Name: bucket}, "")
 }
 
+// isSame reports whether two keys sign alike.
+func (k *Key) isSame(other Key) bool { return k.ID == other.ID && k.Secret == other.Secret }
+
 func (k *Key) owns(b Bucket) bool { return k.CreateBuckets && b.Owner == k.Name }
 
 // Names stand in ACL headers, and IDs in credentials, so neither may have their separators.

@@ -66,7 +66,7 @@ func unchanged(a, b fs.FileInfo) bool {
 func (w *Watcher) reload() error {
 	now := time.Now()
 	info, statErr := os.Stat(w.path)
-	data, err := read(w.path, typed.ReadFile)
+	data, err := read(w.path, typed.ReadFile, maxFile)
 	w.settled = nil
 	if err != nil {
 		w.set = nil

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/gateway/publicacl"
+	"holdfast/internal/gateway/revocations"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/internal/vault/failure"
@@ -65,6 +66,7 @@ type Config struct {
 
 	vault   ident.CID
 	trustee bool // it is a gateway that reads the present, and so looks for sudden losses itself
+	unbound bool // the vault's removals and revocations do not apply to its keys
 }
 
 // Gateway is one process's service of a vault. It is made by New, started once, and closed once.
@@ -77,9 +79,10 @@ type Gateway struct {
 	doors   []*entrance
 	tasks   []anyTask
 
-	accessKeys func() *accesskeys.Set // nil without a door for S3
-	public     *publicacl.Search      // nil unless that door serves requests without a key
-	wasPublic  []string               // the buckets that the last gateway of the profile has named as public
+	accessKeys func() *accesskeys.Set // as their file has them; nil without a door for S3
+	revoked    *revocations.Keeper
+	public     *publicacl.Search // nil unless that door serves requests without a key
+	wasPublic  []string          // the buckets that the last gateway of the profile has named as public
 
 	store    atomic.Pointer[bucketvault.Store]  // nil until it has opened
 	why      atomic.Pointer[string]             // the store has not opened
@@ -110,6 +113,9 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 		return nil, err
 	}
 	g := &Gateway{cfg: c, unlock: func() {}, tasks: tasks(), failed: make(chan error, 1)}
+	if g.revoked, err = revocations.NewKeeper(c.BookFile(), c.Options.Now); err != nil {
+		return nil, err
+	}
 	g.work.Log = slog.New(slog.DiscardHandler)
 	g.work.Inherit(ctx)
 	g.notOpen("the gateway is starting")
@@ -138,6 +144,7 @@ func (c Config) checked() (Config, error) {
 	}
 	c.ReadOnly = c.ReadOnly || c.OnReadDevice() && !c.asked() && !c.Standby
 	c.Options, c.vault, c.trustee = c.Options.WithDefaults(), p.Vault, c.ReadOnly && c.At.IsZero()
+	c.unbound = c.OnReadDevice()
 	return c, nil
 }
 
@@ -208,6 +215,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	}
 	g.copyCharter(s)
 	g.makeBuckets(ctx, s)
+	_ = g.revoked.Save(ctx) // open may have added to the file; keepRevocations tells of a failure
 	for _, d := range g.doors {
 		if work := d.admit(forClients{s}); work != nil {
 			g.work.Go("door", func(ctx context.Context) error { work(ctx); return nil })
@@ -218,6 +226,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	g.work.Go("read back", func(ctx context.Context) error {
 		return every(ctx, "read lost data again", readBackEvery, func() { g.readBack(ctx, s.Vault) }, bg.AtOnce())
 	})
+	g.work.Go("revocations", func(ctx context.Context) error { return g.keepRevocations(ctx, s) })
 	g.work.Go("public", func(ctx context.Context) error { return g.watchPublic(ctx, s) })
 	if g.cfg.trustee {
 		g.work.Go("long past", func(ctx context.Context) error { return g.checkLongPast(ctx, s) })

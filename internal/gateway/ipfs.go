@@ -48,6 +48,9 @@ func (g *Gateway) IPFS(at *Listener, c IPFS) (Door, error) {
 	if err != nil {
 		return Door{}, err
 	}
+	working := g.revoked.Guard(tokens.Current, func(k accesskeys.Key) {
+		g.warn("the token %s was removed, so it is refused; remove it here too: holdfast ipfs token remove %s", k.Name, k.ID)
+	})
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	report := func(err error) {
 		g.noteLoss(err)
@@ -62,10 +65,10 @@ func (g *Gateway) IPFS(at *Listener, c IPFS) (Door, error) {
 		return c.origins(p)
 	}
 	return at.Door(IPFSDoor, func(s table.Store) (http.Handler, func(context.Context)) {
-		pins := pinning.New(pinning.Config{Store: s, Tokens: tokens.Current, Origins: origins, Limits: c.Limits, Finished: c.Finished, Report: report})
+		pins := pinning.New(pinning.Config{Store: s, Tokens: working, Origins: origins, Limits: c.Limits, Finished: c.Finished, Report: report})
 		blocks := trustless.NewHandler(s, report)
 		blocks.SpoolDir = g.spoolDir()
-		return g.routeIPFS(pins, blocks), pins.Run
+		return g.routeIPFS(g.lookFirst(s, pins), blocks), pins.Run
 	}), nil
 }
 

@@ -41,6 +41,9 @@ func (c Config) openStore(ctx context.Context) (*bucketvault.Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := c.keepLaterRevocations(ctx); err != nil {
+		return nil, err
+	}
 	var host string
 	if c.Standby {
 		host, _ = os.Hostname() // it is only for messages

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/publicacl"
 	"holdfast/internal/gateway/s3"
+	"holdfast/internal/system/shell"
 )
 
 // S3Door is the name of the door that speaks S3.
@@ -35,6 +36,9 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		c.Keys = w.Current
 	}
 	g.accessKeys = c.Keys
+	working := g.revoked.Guard(c.Keys, func(k accesskeys.Key) {
+		g.warn("the access key %s was removed, so it is refused; use another secret, or allow it again: %s", k.Name, addCommand(k))
+	})
 	if c.Anonymous {
 		g.public = publicacl.New()
 	}
@@ -42,7 +46,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	fullPrefixes := &throttle{warn: g.cfg.Options.Warn}
 	advice := &hints{warn: g.cfg.Options.Warn, anonymous: c.Anonymous}
 	config := s3.Config{
-		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
+		Keys: working, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
 		IgnoreACLs:      g.cfg.OnReadDevice() && !c.Anonymous,
 		SpoolDir:        g.spoolDir(),
 		ComplianceLimit: func() time.Duration { return time.Duration(g.strict.Load()) },
@@ -69,6 +73,21 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	return at.Door(S3Door, func(s table.Store) (http.Handler, func(context.Context)) {
 		config := config
 		config.Store = s
-		return g.withHealth(config, s3.New(config)), nil
+		return g.lookFirst(s, g.withHealth(config, s3.New(config))), nil
 	}), nil
+}
+
+// addCommand returns the command that adds a key with the rights that it has.
+func addCommand(k accesskeys.Key) string {
+	command := "holdfast s3 key add " + shell.Quote(k.Name) + " --id " + k.ID + " --secret-file FILE"
+	for _, r := range k.Rights {
+		command += " --allow " + shell.Quote(r.String())
+	}
+	if k.CreateBuckets {
+		command += " --create-buckets"
+	}
+	if k.NoDerivedLocks {
+		command += " --no-derived-locks"
+	}
+	return command
 }

@@ -99,7 +99,7 @@ func (g *Gateway) checkKeys(s Status, past *spells) {
 	}
 	one := concern.Concern{
 		Kind: bucketview.GatewayKeys, Severity: concern.Warning,
-		Subject: "the gateways of the pair have different access keys, so a takeover can revive a removed key",
+		Subject: "the gateways of the pair have different access keys, so a takeover changes what clients may do",
 		Next:    "give both machines the newest key file; holdfast s3 key list shows the keys of each",
 	}
 	none := len(past.keys.All()) == 0

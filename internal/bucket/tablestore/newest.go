@@ -44,8 +44,23 @@ func OpenNewest(ctx context.Context, l Ledger, dir string) (*Snapshot, error) {
 
 // SelectNewest is OpenNewest for some rows.
 func SelectNewest(ctx context.Context, l Ledger, dir string, only table.Selection) (*Snapshot, error) {
-	return withSelection(ctx, l, dir, only, func(s *Snapshot, el election) error {
+	return selectHead(ctx, l, dir, only, election.table)
+}
+
+// SalvageNewest is SelectNewest that passes over commits which cannot be used.
+func SalvageNewest(ctx context.Context, l Ledger, dir string, only table.Selection) (*Snapshot, error) {
+	return selectHead(ctx, l, dir, only, func(el election) (head, error) {
 		h, err := el.table()
+		if h.Epoch > 0 {
+			return h, nil
+		}
+		return h, err
+	})
+}
+
+func selectHead(ctx context.Context, l Ledger, dir string, only table.Selection, choose func(election) (head, error)) (*Snapshot, error) {
+	return withSelection(ctx, l, dir, only, func(s *Snapshot, el election) error {
+		h, err := choose(el)
 		if err != nil {
 			return err
 		}

@@ -52,6 +52,9 @@ func Copy(ctx context.Context, from *Source, to bucketvault.Config, o Options) (
 	}
 	var states CarriedStates
 	if err = awaitWritable(ctx, store); err == nil {
+		err = copyRevocations(ctx, from, store, store.Vault.Now())
+	}
+	if err == nil {
 		states, err = copyStates(ctx, from, store.Store, store.Vault, o)
 	}
 	if err == nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"holdfast/internal/accesskeys"
 	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
@@ -33,6 +34,7 @@ type Source struct {
 
 	view      *bucketview.Table // nil if the vault has no buckets
 	openState func(ctx context.Context, entry ident.CID) (*tablestore.Snapshot, error)
+	later     func(context.Context) accesskeys.Book // nil if it is the newest state
 }
 
 // Open reads the newest state with its open logs or, unless at is zero, the state at that time. The session's last
@@ -71,6 +73,9 @@ func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time)
 	}
 	from.Reader, from.view, from.Doubt = view, view, cmp.Or(view.Doubt, from.Locked.Doubt)
 	from.openState = view.OpenState
+	if !at.IsZero() || from.Unreadable != nil {
+		from.later = func(ctx context.Context) accesskeys.Book { return laterRevocations(ctx, s, st) }
+	}
 	from.MayGoBack = view.Doubt == nil || !at.IsZero()
 	return from, nil
 }

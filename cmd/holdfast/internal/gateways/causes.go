@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/accesskeys"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/changes"
 	"holdfast/internal/bucket/table"
@@ -21,6 +22,8 @@ const (
 	hintTakeOver = "to read only: holdfast serve s3 --read-only; to replace the other gateway: holdfast serve s3 --take-over --phrase-file KIT"
 	// HintWithout is for a start that waits for holders.
 	HintWithout = "start those nodes; only if one is gone for good: holdfast serve s3 --without OPERATOR"
+	// HintBook is for a damaged list of removed and revoked keys.
+	HintBook = "remove that file; the gateway fills it again from the vault"
 
 	hintPins             = "holdfast ipfs pins lists the roots"
 	hintWriterForCommand = "run the command on that gateway's machine; if it is gone, first replace it: holdfast serve s3 --take-over --phrase-file KIT"
@@ -37,6 +40,7 @@ type cause struct {
 func causes(otherWriter string) []cause {
 	return []cause{
 		{tablestore.ErrOtherWriter, exit.NoRight, otherWriter},
+		{accesskeys.ErrBook, exit.Config, HintBook},
 		{tablestore.ErrStandby, exit.NoRight, "nothing was changed; run the command on the machine whose gateway writes"},
 		{tablestore.ErrLocked, exit.Busy, "wait until the other command has finished, or stop the gateway"},
 		{tablestore.ErrUnusable, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; if not, go on from an earlier state: holdfast serve s3 --take-over --at TIME --phrase-file KIT"},

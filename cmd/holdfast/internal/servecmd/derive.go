@@ -157,7 +157,7 @@ func keyRevoke(a *cli.App) *cobra.Command {
 		Use: "revoke NAME BUCKET/PREFIX/|ID...", Short: "revoke keys that were derived from an access key",
 		Args: cli.ArgCheck(cobra.MinimumNArgs(2)),
 		Long: "An ID revokes one derived key. A prefix revokes all keys that were derived from NAME so far, for that prefix\n" +
-			"or one below it. Keys that are derived afterwards work.",
+			"or one below it. Keys that are derived afterwards work. The vault records the revocation for its other gateways.",
 		Example: "  holdfast s3 key revoke platform shops/12/",
 		RunE: func(c *cobra.Command, args []string) error {
 			config, err := gateways.Config(a)
@@ -182,6 +182,7 @@ func keyRevoke(a *cli.App) *cobra.Command {
 					a.Printf("revoked the derived key %s\n", target)
 				}
 			}
+			share(c.Context(), a, config)
 			warnUnmatched(c.Context(), a, args[0], args[1:])
 			return nil
 		},

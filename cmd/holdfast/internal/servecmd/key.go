@@ -101,8 +101,13 @@ func keyAdd(a *cli.App) *cobra.Command {
 				return err
 			}
 			config, err := gateways.Config(a)
-			if err == nil {
+			if err != nil {
+				return err
+			}
+			if f.id == "" {
 				err = addKey(c.Context(), config, k)
+			} else {
+				err = readdKey(c.Context(), a, config, k)
 			}
 			if err != nil {
 				return err
@@ -256,8 +261,10 @@ func explainKeys(err error) error {
 	case errors.Is(err, accesskeys.ErrExists):
 		return exit.WithHint(err, exit.Usage, "choose another one, or change that key's rights: holdfast s3 key change NAME --allow RIGHT")
 	case errors.Is(err, accesskeys.ErrFull):
-		return exit.WithHint(err, exit.Config, "remove a key, which also ends its derived keys and drops their revocations: "+
+		return exit.WithHint(err, exit.Config, "remove a key, which also ends its derived keys and frees the room of their revocations: "+
 			"holdfast s3 key remove NAME")
+	case errors.Is(err, accesskeys.ErrBook):
+		return exit.WithHint(err, exit.Config, gateways.HintBook)
 	case errors.Is(err, accesskeys.ErrDangling):
 		return exit.WithHint(err, exit.Config, "mount or restore the file that the link names, or remove the link")
 	case errors.Is(err, s3key.ErrInvalid):
@@ -271,11 +278,15 @@ func keyList(a *cli.App) *cobra.Command {
 		Use: "list", Short: "list the access keys, without their secrets", Args: cli.Exactly(0),
 		Example: "  holdfast s3 key list",
 		RunE: func(*cobra.Command, []string) error {
-			set, err := loadKeys(a)
+			c, err := gateways.Config(a)
 			if err != nil {
 				return err
 			}
-			printKeys(a, set.All())
+			all, err := listed(a, c, c.Home.AccessKeyFile(c.Name))
+			if err != nil {
+				return explainKeys(err)
+			}
+			printKeys(a, all)
 			return nil
 		},
 	}
@@ -306,7 +317,8 @@ func keyRemove(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "remove an access key; its buckets and objects stay", Args: cli.Exactly(1),
 		Long: "NAME is the key's name or its access key ID. A later key of the same name owns the same buckets.\n" +
-			"All keys that were derived from it end too. To end only some of those, use holdfast s3 key revoke.",
+			"All keys that were derived from it end too. To end only some of those, use holdfast s3 key revoke.\n" +
+			"The vault records the removal, so its gateways refuse that ID with that secret until s3 key add adds it again.",
 		Example: "  holdfast s3 key remove shop",
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
 			if c, err := gateways.Config(a); err == nil && len(args) == 0 {
@@ -328,15 +340,13 @@ func keyRemove(a *cli.App) *cobra.Command {
 			if err != nil {
 				return explainKeys(err)
 			}
-			if len(k.Revocations()) > 0 {
-				a.Warn("the key's revocations are gone too; do not use its secret again, or the revoked keys will work again")
-			}
 			if m := messageOf(k); a.JSON {
 				m.removed = true
 				a.Emit(m)
 			} else {
 				a.Printf("removed access key %s (%s)\n", k.Name, k.ID)
 			}
+			share(c.Context(), a, config)
 			return nil
 		},
 	}

@@ -109,18 +109,18 @@ func printToken(a *cli.App, c gateway.Config, k accesskeys.Key, endpoint string)
 }
 
 func listTokens(_ context.Context, a *cli.App, c gateway.Config, _ []string) error {
-	set, err := accesskeys.Load(c.TokenFile())
+	all, err := listed(a, c, c.TokenFile())
 	if err != nil {
 		return err
 	}
-	for _, k := range set.All() {
+	for _, k := range all {
 		if a.JSON {
 			a.Emit(tokenMessage{Name: k.Name, ID: k.ID})
 		} else {
 			a.Printf("%s  %s\n", k.ID, k.Name)
 		}
 	}
-	if len(set.All()) == 0 && !a.JSON {
+	if len(all) == 0 && !a.JSON {
 		a.Printf("no token exists\n")
 		a.Say("next: holdfast ipfs token add NAME")
 	}
@@ -139,6 +139,7 @@ func removeToken(ctx context.Context, a *cli.App, c gateway.Config, args []strin
 	default:
 		a.Printf("removed token %s (%s)\n", k.Name, k.ID)
 	}
+	share(ctx, a, c)
 	return nil
 }
 
@@ -146,6 +147,8 @@ func explainTokens(err error) error {
 	switch {
 	case errors.Is(err, accesskeys.ErrFile):
 		return exit.WithHint(err, exit.Config, "correct that file, or remove it and make new tokens: holdfast ipfs token add NAME")
+	case errors.Is(err, accesskeys.ErrBook):
+		return exit.WithHint(err, exit.Config, gateways.HintBook)
 	case errors.Is(err, accesskeys.ErrExists):
 		return exit.WithHint(err, exit.Usage, "choose another one, or first remove the token: holdfast ipfs token remove NAME")
 	case errors.Is(err, accesskeys.ErrInvalid):

@@ -67,10 +67,12 @@ func (m *Move) exchangeNames() error {
 	return err
 }
 
-// copyAccessKeys gives the new vault the access keys and the tokens of the first profile of the old one that has any.
+// copyAccessKeys gives the new vault the access keys, the tokens and their revocations, each from the first profile
+// of the old one that has any.
 func (m *Move) copyAccessKeys() error {
 	tokenFile := func(name string) string { return accesskeys.TokenFile(m.Home.VaultDir(name)) }
-	for _, fileOf := range []func(string) string{m.Home.AccessKeyFile, tokenFile} {
+	bookFile := func(name string) string { return accesskeys.BookFile(m.Home.VaultDir(name)) }
+	for _, fileOf := range []func(string) string{bookFile, m.Home.AccessKeyFile, tokenFile} {
 		for _, name := range m.profiles() {
 			text, err := linkguard.ReadFile(fileOf(name))
 			if errors.Is(err, fs.ErrNotExist) {

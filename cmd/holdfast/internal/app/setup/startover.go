@@ -87,6 +87,7 @@ func (p Predecessor) HandKeysTo(h local.Home, name string) error {
 	for from, to := range map[string]string{
 		p.Home.AccessKeyFile(p.Name):                  h.AccessKeyFile(name),
 		accesskeys.TokenFile(p.Home.VaultDir(p.Name)): accesskeys.TokenFile(h.VaultDir(name)),
+		accesskeys.BookFile(p.Home.VaultDir(p.Name)):  accesskeys.BookFile(h.VaultDir(name)),
 	} {
 		text, err := linkguard.ReadFile(from)
 		if errors.Is(err, fs.ErrNotExist) || local.Absent(to) != nil {
