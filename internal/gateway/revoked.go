@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"holdfast/internal/accesskeys"
+	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketvault"
@@ -53,7 +54,7 @@ func (g *Gateway) keepRevocations(ctx context.Context, s *bucketvault.Store) err
 		if err != nil && !mayPass {
 			warn(fmt.Sprintf("the vault lacks some removed or revoked keys: %v", err))
 		}
-	})
+	}, bg.AtOnce())
 }
 
 // openToRead opens the vault without becoming its writer.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/internal/accesskeys"
@@ -130,6 +131,10 @@ func TestPowerCutKeepsKeys(t *testing.T) {
 		}},
 		"for S3": {needs: reserve, write: func(h local.Home) error {
 			return accesskeys.Add(t.Context(), h.AccessKeyFile("shop"), accesskeys.Generate("app"))
+		}},
+		"that were removed": {needs: reserve, write: func(h local.Home) error {
+			removal := accesskeys.NewBook("app " + strings.Repeat("0", 32) + " removed TAG")
+			return accesskeys.Remember(t.Context(), accesskeys.BookFile(h.VaultDir("shop")), removal, time.Now())
 		}},
 	})
 }

@@ -30,7 +30,8 @@ func share(ctx context.Context, a *cli.App, c gateway.Config) {
 	case errors.Is(err, tablestore.ErrStandby), errors.Is(err, tablestore.ErrOtherWriter):
 		a.Warn(notYet + ", because another gateway writes; repeat the command on that machine, unless both share their key file")
 	default:
-		a.Warn(notYet+", so other gateways and copies lack it; this machine's gateway stores it there as soon as it can write (%v)", err)
+		a.Warn(notYet + ", so other gateways and copies lack it; this machine's gateway stores it there as soon as it can write; " +
+			"holdfast status says why it cannot")
 	}
 }
 
@@ -46,7 +47,7 @@ func readdKey(ctx context.Context, a *cli.App, c gateway.Config, k accesskeys.Ke
 		return explainKeys(err)
 	}
 	if unread != nil {
-		a.Warn("the vault cannot be read; if this key was removed on another machine, it stays refused until you repeat this command (%v)", unread)
+		a.Warn("the vault cannot be read; if this key was removed on another machine, it stays refused until you repeat this command")
 	}
 	if lifted {
 		a.Say("this key had been removed, and works again; the derived keys that were revoked stay refused")
