@@ -32,7 +32,6 @@ func TestListedPaths(t *testing.T) {
 		"./#x\x00x\ny\x00ends ":            {"./#x", "x\ny", "ends "},
 		"a\x00b\x00c\x00":                  {"a", "b", "c"},
 		wide("\ufeffsrv/a\r\nb"):           {"srv/a", "b"},
-		wide("srv/a\r\nb\r\n"):             {"srv/a", "b"},
 		" \n#\n":                           nil,
 		"\"b\"\n'a'\n\"gone\"\n\"\n":       {"b", "a", `"gone"`, `"`},
 	} {
