@@ -111,11 +111,12 @@ func (st *Status) CountCopies(copies []holdings.Copy, unseen bool) {
 	if st.CopiesUnseen = unseen; st.Gone > 0 && st.held != nil {
 		st.Rescue = st.held.Rescue(copies)
 	}
+	best, survives := holdings.Survivor(copies)
+	st.OnlyHere.Nodes = st.OnlyHere.Nodes && !survives
 	p := st.Places
 	if p == nil {
 		return
 	}
-	best, survives := holdings.Survivor(copies)
 	p.CopySurvives, p.CopiesUnseen = survives, unseen
 	if best.Behind {
 		p.CopyLacksSince = best.AsOf

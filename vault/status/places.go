@@ -43,6 +43,23 @@ type Places struct {
 	Exposed []Disk `json:",omitzero"`
 }
 
+// OnlyHere says what would be lost with this machine, although the margins do not show it.
+type OnlyHere struct {
+	Nodes bool // every node runs on it, and no copy counts; see CountCopies
+	Kit   bool // set by the caller, who knows where the kit is
+}
+
+// nodesBesideStore returns the holders that are not known to be seats on this machine.
+func (st Status) nodesBesideStore() (nodes []ident.PublicKey) {
+	for _, h := range st.Holders {
+		isSeatHere := st.Places != nil && st.Places.Here && slices.Contains(nodesOn(st.Places.Disks...), h.Node)
+		if !isSeatHere {
+			nodes = append(nodes, h.Node)
+		}
+	}
+	return nodes
+}
+
 // MayFail is Withstands, with all seats of a store counted as one operator.
 func (st Status) MayFail() int {
 	if st.Places == nil {

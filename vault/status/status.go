@@ -53,6 +53,7 @@ type Status struct {
 	Alone      []Alone        // what the loss of one party alone would do besides: node, operator, zone
 	Reach      Reach          // what relays mean for these
 	Places     *Places        // the same in disks and machines; nil unless a person's own store has shards
+	OnlyHere   OnlyHere       // what this machine would take along; no verdict depends on it
 	Sites      sites.Report   // what the loss of each zone would do; no verdict depends on it
 	Effective  custody.Effective
 	Law        []string // who holds more of a segment than may be lost, a line each: the first ones
@@ -254,6 +255,7 @@ func (insp *Inspector) statusBy(ctx context.Context, call rollCall, r *Reading) 
 	insp.weighRepair(&st)
 	st.weighLogs(nil)
 	st.Sites = st.weighSites()
+	st.OnlyHere.Nodes = insp.Host.AllHere(st.nodesBesideStore())
 	insp.describeRelays(&st, func(p2p.Node) bool { return false })
 	return st, nil
 }

@@ -74,7 +74,8 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Note(PartSources, err)
 	f.Due, f.Growth, f.Closed = glance.Open(st)
 	f.Handover = HandoverOf(s, st)
-	f.KitHere, f.Copies = FindKit(s, st.Places), CountCopies(s, &f.Status)
+	f.Copies = CountCopies(s, &f.Status)
+	f.KitHere = f.Status.OnlyHere.Kit
 	FindLeads(ctx, s, &f.Status)
 	f.NotOnPaper = notOnPaper(s)
 	f.Moves = f.movesOf(s)

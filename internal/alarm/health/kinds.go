@@ -60,9 +60,9 @@ const (
 
 	ReplacementsSpent concern.Kind = "replacements_spent" // the words alone can replace no further member
 
-	KitHere       concern.Kind = "kit_here"        // the kit is still where setup has put it
+	KitHere       concern.Kind = "kit_here"        // the kit is still where this machine has written it
 	KitLacksPlace concern.Kind = "kit_lacks_place" // the paper does not name a disk of the store, or an off-site copy
-	OneMachine    concern.Kind = "one_machine"     // the data would be lost with the store's machine
+	OneMachine    concern.Kind = "one_machine"     // the data would be lost with the store's machine, or with this one
 	GrowthWaits   concern.Kind = "growth_waits"    // more seats for others need guardians and time
 	SeatMoving    concern.Kind = "seat_moving"
 	SeatSpare     concern.Kind = "seat_spare"

@@ -27,10 +27,11 @@ const HintOffsite = "holdfast offsite add BUCKET-OR-DISK"
 // CountCopies gives a status the vault's off-site copies, and returns them with the best first. The error of a record
 // that cannot be read is among the concerns.
 func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
-	kitHere, newest := FindKit(s, st.Places), newestCommit(s)
+	findKit(s, st)
+	newest := newestCommit(s)
 	hasOpenWrites := st.Buckets != nil && (st.Buckets.Uncommitted > 0 || st.Buckets.Doubt() != nil)
 	eachDestination(s, func(config offsite.Config, r destination.Record) {
-		c := copyOf(r, kitHere, s.Options.Now())
+		c := copyOf(r, st.OnlyHere.Kit, s.Options.Now())
 		// What an undo has brought back counts as new, since a run passes over what is deleted.
 		c.Behind = hasOpenWrites || c.Lacks(newest) || len(s.Releases.UndoneSince(r.Complete)) > 0
 		if st.Gone > 0 || st.Report.LostCount > 0 {

@@ -48,18 +48,6 @@ func Margin(st status.Status) string {
 		prose.Mark(len(p.Unsure) > 0, "; the system does not say which disk holds "+prose.Some(p.Unsure)+", so the folders count as one disk")
 }
 
-// KitCondition qualifies every promise while the disk with this machine's keys may have the only kit.
-const KitCondition = "this holds only once the kit is printed"
-
-// FindKit reports whether the vault's kit is still on this machine, and notes what that means for a store's margin.
-func FindKit(s *vault.Session, p *status.Places) (here bool) {
-	here = len(keptkit.Find(s.Home, s.Vault()).Files) > 0
-	if p != nil {
-		p.NeedsKitCopy = here && len(s.Charter().Guardians) == 0
-	}
-	return here
-}
-
 func notOnPaper(s *vault.Session) []string {
 	lacking := keptkit.NotOnPaper(s.Home, s.Profile)
 	return slices.Concat(lacking.Disks, lacking.Copies)
@@ -125,11 +113,6 @@ func storeMachine(p *status.Places) string {
 	return "the store's machine"
 }
 
-// SafeLabel begins a good verdict. Data that one machine can take with it is not called safe.
-func SafeLabel(st status.Status) string {
-	return prose.Mark(st.Places == nil || !st.Places.NeedsMachine, "safe: ")
-}
-
 // GrowthText says what more seats for other operators take, and names the way without that.
 func GrowthText(ch ledger.Charter) string {
 	cooling := prose.FormatSpan(ch.Terms().Cooling)
@@ -164,6 +147,10 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 		all = append(all, note(GrowthWaits, "other operators could take seats", GrowthText(f.Charter)))
 	case onOneMachine && !growing && f.Verdict().Safe():
 		all = append(all, note(OneMachine, "the data depends on "+storeMachine(p), HintCopy))
+	case f.Status.OnlyHere.Nodes && !needsStore(f.Status) && f.Verdict().Safe():
+		c := note(OneMachine, "all nodes have this machine's address, so the data may be lost with it", HintToSurvive(f.Copies))
+		c.Brief = "the data depends on this machine"
+		all = append(all, c)
 	}
 	return all
 }

@@ -6,12 +6,22 @@ import (
 
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/requests"
 )
 
 // WaitsFor says who must do what before an open request passes, and when.
 func WaitsFor(k requests.Case, ch ledger.Charter) string {
+	step := k.Next(ch).Step
+	waits := step == requests.StepCooling || step == requests.StepRetention
+	if skips := situation.SkippedWaits(ch); waits && skips != "" {
+		return nextStep(k, ch) + ", but " + skips
+	}
+	return nextStep(k, ch)
+}
+
+func nextStep(k requests.Case, ch ledger.Charter) string {
 	switch n := k.Next(ch); n.Step {
 	case requests.StepApprovals:
 		text := WhoMustApprove(n.Missing, n.Undecided)

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/diskwait"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/typed"
@@ -36,7 +37,8 @@ type Kept struct {
 	Kit   local.Kit
 	Files []string // pages before their texts; none if the kit is not here
 
-	home local.Home
+	home  local.Home
+	named []string // those of Files that setup has not written
 }
 
 // Find returns the files that hold a vault's words where setup has written them. Those on another disk count
@@ -49,18 +51,53 @@ func Find(h local.Home, id ident.CID) Kept {
 			k.Files = append(k.Files, file)
 		}
 	}
-	if len(k.Files) > 0 && local.Absent(k.copiedMark()) != nil {
+	if len(k.Files) > 0 && local.Absent(copiedMark(h, id)) != nil {
 		k.Files = k.Removable()
 	}
 	return k
 }
 
-// Removable leaves out the files on other disks. One on a stick may be the very copy that the owner reads from.
-func (k Kept) Removable() []string {
-	return slices.DeleteFunc(slices.Clone(k.Files), func(file string) bool { return !mounts.Shared(filepath.Dir(file), k.home.Dir) })
+// FindAll is Find with the other files that are Present. Those count only until the owner has shown a copy.
+func FindAll(h local.Home, id ident.CID) Kept {
+	k := Find(h, id)
+	p, err := profileOf(h, id)
+	if err != nil || local.Absent(copiedMark(h, id)) != nil {
+		return k
+	}
+	// A kit on a mount that does not answer is not on this machine.
+	present, _ := diskwait.Within("", recordPath(h), diskwait.Glance, func() ([]string, error) { return Present(h, p), nil })
+	for _, file := range present {
+		kit, _, err := read(file)
+		if err != nil || slices.ContainsFunc(k.Files, func(known string) bool { return isSameFile(known, file) }) {
+			continue
+		}
+		if len(k.Files) == 0 {
+			k.Kit = kit
+			k.Kit.Vault = id // the words alone do not name it
+		}
+		k.Files = append(k.Files, file)
+		k.named = append(k.named, file)
+	}
+	return k
 }
 
-func (k Kept) copiedMark() string { return filepath.Join(Dir(k.home), "copied-"+k.Kit.Vault.Hex()) }
+func isSameFile(one, other string) bool {
+	a, errA := os.Stat(one)
+	b, errB := os.Stat(other)
+	return errA == nil && errB == nil && os.SameFile(a, b)
+}
+
+// Named returns the files that only FindAll finds. A person has put them there, and may need them.
+func (k Kept) Named() []string { return k.named }
+
+// Removable leaves out the Named files, and those on other disks. One on a stick may be the very copy that the owner reads from.
+func (k Kept) Removable() []string {
+	return slices.DeleteFunc(slices.Clone(k.Files), func(file string) bool {
+		return slices.Contains(k.named, file) || !mounts.Shared(filepath.Dir(file), k.home.Dir)
+	})
+}
+
+func copiedMark(h local.Home, id ident.CID) string { return filepath.Join(Dir(h), "copied-"+id.Hex()) }
 
 func candidates(h local.Home) (files []string) {
 	dir, _ := filepath.Abs(Dir(h))
@@ -117,7 +154,10 @@ func (k Kept) Remove(answers map[int]string) error {
 		}
 	}
 	if len(removable) < len(k.Files) {
-		return atomicfile.WriteOwned(k.copiedMark(), nil, 0o600)
+		if err := linkguard.MkdirAll(Dir(k.home), 0o700); err != nil {
+			return fmt.Errorf("note the kit's copy: %w", err)
+		}
+		return atomicfile.WriteOwned(copiedMark(k.home, k.Kit.Vault), nil, 0o600)
 	}
 	return nil
 }

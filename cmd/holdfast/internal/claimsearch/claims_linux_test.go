@@ -156,7 +156,8 @@ func (w *world) ofText(r result) (all []promise) {
 	if says(`and the loss of any two disks`) {
 		all = append(all, w.ofAnyDisks(words, 2)...)
 	}
-	if says(`^safe:`) || says(`off-site copy survives`) {
+	// The friends' nodes have loopback addresses, and stand for other machines.
+	if says(`^(safe|all nodes on this machine|kit still here):`) || says(`off-site copy survives`) {
 		all = append(all, promise{words, w.owed, w.afterMachine()})
 	}
 	return all

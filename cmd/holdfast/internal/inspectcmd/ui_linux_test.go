@@ -134,7 +134,7 @@ func TestThePageOnRealNodes(t *testing.T) {
 	s.Must(os.WriteFile(filepath.Join(os.Getenv(cli.EnvHome), "holdfast.toml"), fmt.Appendf(nil, "[jobs.nightly]\npaths = [%q]\nhost = 'office'\nbefore = 'echo hook says hello'\n", s.Path("office")), 0o600))
 	b.ask("jobs", url.Values{"job": {"nightly"}})
 	b.until("jobs", `(?s)The run has succeeded.*hook says hello`)
-	b.until("", `(?s)Your backups are safe.*class="(several|whole)" x`)
+	b.until("", `(?s)Your backups survive the loss.*class="(several|whole)" x`)
 
 	lose := url.Values{}
 	for i := range 4 {
@@ -175,7 +175,7 @@ func TestThePageOnRealNodes(t *testing.T) {
 	s.On("first")
 	s.Must(s.Net.Down(t.Context()))
 	b = open(s)
-	if page := b.ask("", nil); !strings.Contains(page, s.Path("office")) || !strings.Contains(page, "Out of date") || strings.Contains(page, "Your backups are safe") {
+	if page := b.ask("", nil); !strings.Contains(page, s.Path("office")) || !strings.Contains(page, "Out of date") || strings.Contains(page, "Your backups survive the loss") {
 		t.Errorf("the first view without a network:\n%s", page)
 	}
 	b.stop()

@@ -70,7 +70,7 @@ func beginner(t *testing.T, s *street) {
 	s.Run(0, "guardian", "init", "--key", anna, "--name", "Anna")
 	s.Run(0, "guardian", "init", "--key", ben, "--name", "Ben")
 	run(0, "setup", s.files, "--yes", "--scheduler", "cron", "--guardian", anna+".pub", "--guardian", ben+".pub", "--retention", "0s", "--cooling-off", "0s")
-	if text := until(`^safe: vault shop is whole`, "status"); strings.Count(text, "\n") > 8 {
+	if text := until(`^all nodes on this machine: vault shop is whole`, "status"); strings.Count(text, "\n") > 8 {
 		t.Errorf("a healthy status is long:\n%s", text)
 	}
 	first := until(`^[0-9a-f]{8} `, "snapshots")[:8]
@@ -78,7 +78,7 @@ func beginner(t *testing.T, s *street) {
 	forget := []string{"forget", first, "--apply", "--reason", "old test"}
 	run(0, "forget", first)
 	s.Has(run(14, forget...), "waiting: ")
-	until(`^ATTENTION: machine (?s:.*)holdfast guardian veto(?s:.*)\nsafe: vault shop is whole`, "status")
+	until(`^ATTENTION: machine (?s:.*)holdfast guardian veto(?s:.*)\nall nodes on this machine: vault shop is whole`, "status")
 	run(0, "snapshots")
 	run(0, "guardian", "requests", "--key", anna)
 	run(0, "guardian", "veto", "--key", anna)

@@ -260,9 +260,13 @@ func (s *session) unguardedTexts() []string {
 	if count < setup.EnoughOperators {
 		replace = "you can never replace an operator"
 	}
+	deletes := fmt.Sprintf("the kit alone can delete everything, in %s, unless you stop it", days(max(s.span(retention), s.span(cooling))+s.span(trash)))
+	if s.kitSkipsWaits() {
+		deletes = "the kit alone can delete everything, and on this machine at once"
+	}
 	return []string{
 		"if you lose the kit and this machine, the vault is lost",
-		fmt.Sprintf("the kit alone can delete everything, in %s, unless you stop it", days(max(s.span(retention), s.span(cooling))+s.span(trash))),
+		deletes,
 		"you can never lower a waiting time",
 		replace,
 	}

@@ -45,8 +45,7 @@ func (s *session) showStore(context.Context) error {
 		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
 	}
 	if len(s.people) == 0 && !s.brief {
-		s.say("%s", s.OutWords("A friend can take over one seat later. More seats need guardians, or a move to a new vault.",
-			"If you later form a network, it can take a quarter of the store. More needs guardians, or a move to a new vault."))
+		s.say("To survive the loss of this machine, add an off-site copy later, or move the vault into a network.")
 	}
 	return nil
 }

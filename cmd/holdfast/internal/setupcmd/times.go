@@ -8,11 +8,13 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/longpast"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 )
@@ -194,7 +196,16 @@ func (s *session) timeRows() (rows []string) {
 		}
 		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.span(i)), text))
 	}
+	if s.kitSkipsWaits() {
+		rows = append(rows, "but "+situation.KitSkips(s.strictLimit > 0))
+	}
 	return rows
+}
+
+// kitSkipsWaits reports whether the new vault will be all in this machine's store, and without guardians.
+func (s *session) kitSkipsWaits() bool {
+	hasOthers := setup.SeatsAmong(s.chosen) < len(s.chosen)
+	return s.onStore() && !hasOthers && len(s.people) == 0
 }
 
 func (s *session) showTimeRows() {

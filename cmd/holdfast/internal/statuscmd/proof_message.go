@@ -41,6 +41,9 @@ type marginFields struct {
 	Operators      int   `json:"operators_may_be_lost"` // whichever they are, with relays counted; -1 if data is out of reach
 	AcceptsBackups bool  `json:"accepts_backups"`
 
+	KitHere   bool `json:"kit_here,omitzero"`   // the only kit may be on this machine; the verdict does not depend on it
+	NodesHere bool `json:"nodes_here,omitzero"` // every node runs on this machine, and no copy counts; likewise
+
 	Relays *reachJSON  `json:"relays,omitempty"`      // if a holder or member depends on relays
 	Places *placesJSON `json:"places,omitempty"`      // if a store of the owner has shards; its seats count as one operator
 	Zones  *zonesJSON  `json:"zone_losses,omitempty"` // if several zones are declared; not in whatif
@@ -65,6 +68,7 @@ func marginFieldsOf(st status.Status) marginFields {
 	return marginFields{
 		Segments: r.Segments, Bytes: r.Bytes, Shards: r.Shards, Doubtful: st.Doubtful, Worst: r.Worst.Live, Margin: r.Worst.Margin(),
 		K: r.Worst.Code.K, N: r.Worst.Code.N, BelowTarget: r.Below, Operators: st.MayFail(), AcceptsBackups: st.AcceptsBackups(),
+		KitHere: st.OnlyHere.Kit, NodesHere: st.OnlyHere.Nodes,
 		Relays: reachOf(st), Places: placesOf(st), Zones: zonesOf(st.Sites),
 	}
 }

@@ -35,7 +35,8 @@ func StatusCommand(a *cli.App) *cobra.Command {
 			"The vault is safe if every byte can be read, enough spare data is there, the newest\n" +
 			"snapshot is known, and the next backup is possible. A disk or machine that fails a sample does not\n" +
 			"count. In a network, data from before more operators joined survives fewer failures, and is safe only while\n" +
-			"none of it is missing. In a store of your own, a missing part must not make data depend on one disk.\n\n" +
+			"none of it is missing. In a store of your own, a missing part must not make data depend on one disk.\n" +
+			"The word is withheld while the only kit may be on this machine, or every node is and no copy counts.\n\n" +
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
 			"lower protection is waiting, a deletion can be undone and is not acknowledged, a source is\n" +
 			"overdue by its usual backup interval, a drill or job has failed or is overdue, a change of a\n" +

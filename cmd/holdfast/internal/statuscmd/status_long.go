@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/alarm/newstext"
 	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )
@@ -145,6 +146,9 @@ func deletion(ch ledger.Charter, withMembers bool) string {
 	if e := ch.Expiry; e != (ledger.Expiry{}) {
 		text += fmt.Sprintf("; routine expiry needs %s, after %s with %d newer snapshots",
 			expiry, prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer)
+	}
+	if skips := situation.SkippedWaits(ch); skips != "" {
+		text += "; but " + skips
 	}
 	return text
 }

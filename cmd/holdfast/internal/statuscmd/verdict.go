@@ -96,7 +96,7 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 		if st.Places != nil {
 			return "all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); " + health.Margin(st)
 		}
-		return "every byte is safe: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); any " + prose.Plural(st.Withstands, "operator") + " may be lost"
+		return prose.Mark(health.IsCalledSafe(st), "every byte is safe: ") + "all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); any " + prose.Plural(st.Withstands, "operator") + " may be lost"
 	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
 	case status.VerdictUnknown:

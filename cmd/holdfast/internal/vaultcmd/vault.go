@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/longpast"
+	"holdfast/internal/vault/situation"
 	"holdfast/internal/visible"
 	"holdfast/vault"
 	"holdfast/vault/holders"
@@ -148,6 +149,9 @@ func printVault(a *cli.App, s *vault.Session) {
 	a.Printf("retention %s   cooling-off %s   trash %s\n", span(v.Retention), span(v.Cooling), span(v.Trash))
 	if v.ExpiryAfter > 0 {
 		a.Printf("routine expiry after %s, with %s\n", span(v.ExpiryAfter), prose.Plural(int(v.ExpiryNewer), "newer snapshot"))
+	}
+	if skips := situation.SkippedWaits(s.Charter()); skips != "" {
+		a.PrintSentence(skips)
 	}
 	if v.LongPast.On() {
 		a.Printf("long past: %s\n", v.LongPast)

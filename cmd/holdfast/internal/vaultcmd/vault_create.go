@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"holdfast/internal/vault/follow"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/internal/vault/longpast"
+	"holdfast/internal/vault/situation"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -78,7 +78,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	cli.TermFlag(fl, &f.expiryAfter, "expiry-after", "", "routine expiry: age after which snapshots can be deleted without guardians, such as 90d (default: never)")
 	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "routine expiry: number of newer complete snapshots of the same device and source that must exist")
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "0", strictHoldsHelp)
-	f.past.Define(fl, "off")
+	f.past.Define(fl, "on with --expiry-after")
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
 	fl.Int64Var(&f.version, "charter-version", 0, "version of the vault's rules: 1 for older programs, or 2 (default: 2 if all members support it)")
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
@@ -149,8 +149,16 @@ func (f createFlags) versioned(c *vault.CreateOptions) (err error) {
 	}
 	c.Version, c.GuardedMembers = f.version, f.guarded
 	c.StrictHolds, err = cli.ParseSpan(cmp.Or(f.strictHolds, "0"))
-	c.LongPast = f.past.Apply(longpast.Rule{})
+	c.LongPast = f.longPast()
 	return errors.Join(err, f.past.Check())
+}
+
+// longPast is on by default where routine expiry could delete the last good backup. Rules of version 1 cannot have it.
+func (f createFlags) longPast() longpast.Rule {
+	if f.expiryAfter == "" || f.version == 1 {
+		return f.past.Apply(longpast.Rule{})
+	}
+	return f.past.Apply(longpast.Default())
 }
 
 // expiryNewer is how many newer snapshots routine expiry asks for, if nothing else is said.
@@ -259,7 +267,7 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	showPapers(a, printed)
 	guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
 	showAlone(a, a.Out, plan)
-	if past := f.past.Apply(longpast.Rule{}); past.On() && plan.Version >= ledger.CharterV2 {
+	if past := f.longPast(); past.On() && plan.Version >= ledger.CharterV2 {
 		a.Say("%s", LongPastText(past))
 	}
 	guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
@@ -305,7 +313,13 @@ func ShowPlan(a *cli.App, p vault.Plan) {
 
 // showAlone says what one person with the kit can do where there are no guardians.
 func showAlone(a *cli.App, w io.Writer, p vault.Plan) {
-	if len(p.Guardians) == 0 {
-		cli.Writef(w, "%s\n", a.Hints.Complete(fmt.Sprintf("the kit alone is enough to delete everything in %s, unless the request is vetoed; to require approval, add guardians: holdfast vault change --phrase-file KIT --guardian FILE --guardian FILE", prose.FormatSpan(p.Alone))))
+	if len(p.Guardians) > 0 {
+		return
 	}
+	when := "in " + prose.FormatSpan(p.Alone) + ", unless the request is vetoed"
+	if situation.IsOneStore(ledger.Charter{Network: p.Network, Members: p.Members}) {
+		when = "at once, since --now skips the waiting times in a store of your own"
+	}
+	const guard = "to require approval, add guardians: holdfast vault change --phrase-file KIT --guardian FILE --guardian FILE"
+	cli.Writef(w, "%s\n", a.Hints.Complete("the kit alone is enough to delete everything "+when+"; "+guard))
 }

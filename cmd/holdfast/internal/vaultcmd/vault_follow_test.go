@@ -157,7 +157,7 @@ func TestRelayIsASharedPointOfFailure(t *testing.T) {
 	}
 	closePort(s, "node-4", closePort(s, "node-3")...)
 	createVault(s)
-	until(s, 0, "status", "safe: every byte is there; no further operator may be lost;", "relays lower the margin", "relayed: op-3 is reached through op-1")
+	until(s, 0, "status", "all nodes on this machine: every byte is there; no further operator may be lost;", "relays lower the margin", "relayed: op-3 is reached through op-1")
 	until(s, 21, "whatif --lose operator=op-1", "no data would be lost", "op-4 would be out of reach", "no other node offers to relay")
 	until(s, 21, "whatif --lose operator=op-1 --json", `"verdict":"out_of_reach"`, `"segments_lost":0`)
 	until(s, 0, "whatif --lose operator=op-2", "every byte would survive")

@@ -24,7 +24,7 @@ type kitRemovedMessage struct {
 
 func (kitRemovedMessage) MessageType() string { return "kit_removed" }
 
-// keptKit finds the kit that setup has left for the command's vault. It asks no node.
+// keptKit finds the kit of the command's vault on this machine. It asks no node.
 func keptKit(a *cli.App) (keptkit.Kept, error) {
 	h, err := cli.Home()
 	if err != nil {
@@ -34,7 +34,7 @@ func keptKit(a *cli.App) (keptkit.Kept, error) {
 	if err != nil {
 		return keptkit.Kept{}, err
 	}
-	return keptkit.Find(h, id), nil
+	return keptkit.FindAll(h, id), nil
 }
 
 func showKept(a *cli.App, k keptkit.Kept) {
@@ -96,6 +96,8 @@ func removeKept(ctx context.Context, a *cli.App) error {
 	case len(k.Files) == 0:
 		a.Printf("there is no kit to remove where setup has put it\n")
 		a.Say("to search for other copies: holdfast doctor")
+	case len(k.Named()) > 0:
+		a.PrintSentence("the words are right; unless you need them here, delete these secret files yourself: " + strings.Join(k.Named(), ", "))
 	case len(k.Removable()) < len(k.Files):
 		a.PrintSentence("the words are right; the kit on the other disk stays, so take that disk away, or delete the kit from it")
 	default:

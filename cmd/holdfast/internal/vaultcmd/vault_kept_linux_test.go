@@ -119,3 +119,21 @@ func TestKitOnAnotherDiskIsNotedButNeverRemoved(t *testing.T) {
 		t.Error(err, noted)
 	}
 }
+
+func TestKitOfVaultCreateCountsUntilACopyIsShownAndIsNeverRemoved(t *testing.T) {
+	v, h := ledgertest.NewVault("shop", 4), local.Home{Dir: t.TempDir()}
+	kit := local.Kit{Entropy: seal.Entropy{7}, Vault: v.Charter.ID(), Network: v.Charter.Network, Name: "shop"}
+	index, noIndex := seal.NewIdentity([32]byte{1})
+	p := local.Profile{Name: "shop", Vault: kit.Vault, Charter: v.Signed, Grant: v.Signed, Device: v.Owner, Index: index}
+	file := filepath.Join(t.TempDir(), "kit.txt")
+	err := errors.Join(noIndex, os.MkdirAll(h.VaultDir(p.Name), 0o700), h.Save(p), local.WriteNew(file, []byte(kit.Text())), keptkit.NoteFiles(h, file))
+	kept := keptkit.FindAll(h, kit.Vault)
+	if err != nil || len(kept.Files) != 1 || len(kept.Removable()) > 0 {
+		t.Fatal(err, kept.Files, kept.Removable())
+	}
+	words := strings.Fields(kit.Entropy.Phrase())
+	err = kept.Remove(map[int]string{1: words[0], 9: words[8], 24: words[23]})
+	if noted := keptkit.FindAll(h, kit.Vault).Files; err != nil || len(noted) > 0 || local.Absent(file) == nil {
+		t.Error(err, noted)
+	}
+}

@@ -34,8 +34,8 @@ func vaultPaper(a *cli.App) *cobra.Command {
 			"off-site copies, and beside it a card for each guardian.\n" +
 			"The page is as secret as the kit; the cards hold no secret. No file is replaced.\n" +
 			"If the vault cannot be reached, the page is made from the kit alone, without cards.\n\n" +
-			"Without --phrase-file it names the page that setup has left on this machine. Once you have a copy,\n" +
-			"--printed asks for three of its words, and then removes the kit from this machine.",
+			"Without --phrase-file it names the page that is still on this machine. Once you have a copy,\n" +
+			"--printed asks for three of its words, and then removes the kit that setup has left here.",
 		Example: "  holdfast vault paper\n  holdfast vault paper --printed\n" +
 			"  holdfast vault paper --phrase-file kit.txt\n  holdfast vault paper --phrase-file words.txt --bootstrap ADDR --page /media/stick/kit.html",
 		RunE: func(c *cobra.Command, _ []string) error { return runPaper(c.Context(), a, f) },
@@ -69,8 +69,8 @@ func runPaper(ctx context.Context, a *cli.App, f paperFlags) error {
 		showKept(a, kept)
 		return nil
 	}
-	if len(kept.Files) > 0 {
-		f.phrase = kept.Files[len(kept.Files)-1]
+	if ofSetup := len(kept.Files) - len(kept.Named()); ofSetup > 0 {
+		f.phrase = kept.Files[ofSetup-1]
 	}
 	return writePaper(ctx, a, f)
 }

@@ -30,7 +30,8 @@ type Facts struct {
 	Withstands int           // further operators that may be lost
 	Margin     margin.Report // without a level if the page has no line for it
 	Operators  []Operator
-	Places     *status.Places  // nil without a store
+	Places     *status.Places // nil without a store
+	OnlyHere   status.OnlyHere
 	Space      []space.Disk    // of this machine's store
 	Room       status.Capacity // zero for a store of one's own
 	Handover   health.Handover

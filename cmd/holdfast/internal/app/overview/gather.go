@@ -69,6 +69,7 @@ func (g *gathering) addData(found health.Facts) {
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
 	g.Places, g.Voters = st.Places, st.Voters
+	g.OnlyHere = st.OnlyHere
 	if found.ShowsMargin() {
 		g.Margin = found.Margin
 	}

@@ -20,7 +20,7 @@ func (s *Server) keptKit(v *vaultState) keptkit.Kept {
 	if err != nil {
 		return keptkit.Kept{}
 	}
-	return keptkit.Find(s.cfg.Home, p.Vault)
+	return keptkit.FindAll(s.cfg.Home, p.Vault)
 }
 
 func (s *Server) showKeptKit(w http.ResponseWriter, r *http.Request, v *vaultState) {

@@ -174,6 +174,9 @@ func previewMove(_ context.Context, o *order) (report, error) {
 	for _, t := range v.Times {
 		r.Points = append(r.Points, say("move_time", "meaning", t.Meaning(), "days", t.Days()))
 	}
+	if onOwnDisks && len(guardians) == 0 {
+		r.Points = append(r.Points, say("times_skipped"))
+	}
 	return r, nil
 }
 

@@ -32,15 +32,12 @@ func coverText(p *status.Places) phrase {
 
 // coverMark sums up data that is sound. It is green only if all of it could be recovered after the loss of this machine.
 func coverMark(f overview.Facts) mark {
-	isOnlyWayBack := health.Has(f.Concerns, health.KitHere) && len(f.Guardians) == 0
 	switch p := f.Places; {
-	case p == nil && isOnlyWayBack:
+	case f.OnlyHere.Nodes, p != nil && p.NeedsMachine && !p.CopySurvives:
+		return mark{partly, say("mark_one_machine")}
+	case health.Has(f.Concerns, health.KitHere), p != nil && p.NeedsKitCopy:
 		return mark{partly, say("mark_needs_kit")}
 	case p == nil:
-	case p.NeedsMachine && !p.CopySurvives:
-		return mark{partly, say("mark_one_machine")}
-	case p.NeedsKitCopy:
-		return mark{partly, say("mark_needs_kit")}
 	case p.NeedsMachine && !p.CopyLacksSince.IsZero():
 		return mark{partly, say("mark_copy_behind")}
 	case p.NeedsMachine:
@@ -66,6 +63,8 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 		return []concern{} // kitRow says it
 	case c.Kind == health.KitLacksPlace:
 		row = paperRow(c.Key, f.Copies)
+	case c.Kind == health.OneMachine && f.OnlyHere.Nodes:
+		row.Text, row.Next, row.Buttons = say("all_nodes_here"), say("next_copy"), []link{v.button("offsite")}
 	case c.Kind == health.OneMachine && f.Places != nil:
 		row.Text, row.Next = say("one_machine", "machine", storeMachine(f.Places)), say("next_copy")
 		if f.Places.Here && len(f.Places.Disks) == 1 {

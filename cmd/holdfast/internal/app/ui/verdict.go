@@ -148,9 +148,14 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	if health.Has(f.Concerns, health.DataLost) && f.Next.Kind != status.StepOtherCopy && len(f.Next.Leads) <= len(f.Copies) {
 		c.Text = say("verdict_gone")
 	}
+	survives := say("cover_operators", "n", max(f.Withstands, 0))
+	isCalledSafe := coverMark(f).Tone == good
 	switch f.Verdict {
 	case status.VerdictSafe:
 		c.Tone = coverMark(f).Tone
+		if !isCalledSafe {
+			c.Text = survives
+		}
 		if f.Withstands <= 0 {
 			c.Text = say("verdict_safe_bare")
 		}
@@ -164,6 +169,8 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	}
 	if f.Verdict == status.VerdictReduced && f.Places != nil {
 		c.Text = say("cover_reduced", "cover", coverText(f.Places))
+	} else if f.Verdict == status.VerdictReduced && !isCalledSafe {
+		c.Text = say("cover_reduced", "cover", survives)
 	}
 	return c
 }
