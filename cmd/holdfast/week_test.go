@@ -55,7 +55,7 @@ func TestWeekOfNights(t *testing.T) {
 	t.Setenv(cli.EnvHome, filepath.Join(dir, "home"))
 	t.Setenv(cli.EnvCache, filepath.Join(dir, "cache"))
 	if code, text := s.run("vault", "create", "shop", "--bootstrap", n.Bootstrap()[0], "--kit", filepath.Join(dir, "kit"), "--yes",
-		"--retention", "2d", "--expiry-after", "2d", "--expiry-newer", "1"); code != 0 {
+		"--retention", "2d", "--expiry-after", "2d", "--expiry-newer", "1", "--long-past=false"); code != 0 {
 		t.Fatal(text)
 	}
 	if code, text := s.run("news", "--seen"); code != 0 {

@@ -52,7 +52,7 @@ func TestChangesInABrowser(t *testing.T) {
 		s.write(filepath.Join(owner.user, name, "file"), []byte(name))
 	}
 	s.write(filepath.Join(owner.home, "holdfast.toml"), fmt.Appendf(nil, jobsByHand, post.Addr(), filepath.Join(owner.user, "till")))
-	owner.runs(0, "vault", "create", "shop", "--bootstrap", filepath.Join(dir, "bootstrap"), "--kit", "kit.txt", "--no-paper", "--yes", "--expiry-after", "90d")
+	owner.runs(0, "vault", "create", "shop", "--bootstrap", filepath.Join(dir, "bootstrap"), "--kit", "kit.txt", "--no-paper", "--yes", "--expiry-after", "90d", "--long-past=false")
 	owner.runs(0, "schedule", "install", "--scheduler", "cron", "--wait-for-network", "7s")
 	owner.changesTheJob(post)
 	owner.rewindsABucket()

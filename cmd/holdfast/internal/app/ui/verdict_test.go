@@ -80,7 +80,11 @@ func TestThePageHidesNoConcern(t *testing.T) {
 		shown := health.Page.Select(f.Concerns)
 		got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Current: true})
 		calm := !slices.ContainsFunc(shown, overview.Concern.NeedsPerson)
-		if (got.Mark.Word.Key == "mark_safe") != calm || calm && len(got.Also) != len(shown) {
+		calmMark := "mark_safe"
+		if flaw.Kind == health.KitHere {
+			calmMark = "mark_needs_kit"
+		}
+		if (got.Mark.Word.Key == calmMark) != calm || calm && len(got.Also) != len(shown) {
 			t.Errorf("%s: %+v", flaw.Kind, got)
 		}
 	}
@@ -91,6 +95,16 @@ func TestTheOnlyKitOnThisMachineIsNotGreen(t *testing.T) {
 	f.Places, f.Guardians, f.Concerns = nil, nil, []overview.Concern{{Kind: health.KitHere}}
 	if got := coverMark(f); got.Word.Key != "mark_needs_kit" {
 		t.Errorf("the mark is %+v", got)
+	}
+}
+
+func TestNodesOnThisMachineAreNotCalledSafe(t *testing.T) {
+	f := healthy()
+	f.facts.OnlyHere.Nodes = true
+	f.facts.Concerns = []overview.Concern{{Kind: health.OneMachine}}
+	m := newMachine(t, []string{"shop"}, f).serve()
+	if body := m.until("vault/shop/", "may be lost with it"); strings.Contains(body, safeWords) || strings.Contains(body, `mark good">safe`) {
+		t.Error(body)
 	}
 }
 
