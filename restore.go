@@ -13,9 +13,14 @@ import (
 // Overwrite says what a restore does with a file that is in the target already.
 type Overwrite int
 
-// The values of --overwrite.
+// The default, and the values of --overwrite. With any of the latter, what exists also gets the snapshot's
+// permissions where they are wider.
 const (
-	OverwriteIfChanged = Overwrite(snapshot.IfChanged) // unless its size and time are the snapshot's; the default
+	// OverwriteIfOutdated replaces a file only if it is older than the snapshot's, and untouched since the backup.
+	// Any other that differs is kept, and the restore fails with ErrIncomplete. With Delete, it is OverwriteIfChanged.
+	OverwriteIfOutdated = Overwrite(snapshot.IfOutdated)
+
+	OverwriteIfChanged = Overwrite(snapshot.IfChanged) // if it differs from the snapshot's
 	OverwriteAlways    = Overwrite(snapshot.Always)
 	OverwriteNever     = Overwrite(snapshot.Never)
 	OverwriteIfNewer   = Overwrite(snapshot.IfNewer) // only if the snapshot's is newer
@@ -31,8 +36,13 @@ type RestoreOptions struct {
 	// Delete removes the files of restored folders that the snapshot lacks. It spares what the backup has
 	// excluded or could not read, what Exclude matches, and this machine's keys.
 	Delete bool
-	DryRun bool
-	Sparse bool // make holes of long runs of zeros
+	// NothingExcluded says that the backup had no exclusions. If the snapshot does not record them, as one from
+	// restic, Delete needs this or Exclude.
+	NothingExcluded bool
+	// NoVerify takes a file for unchanged if it has the snapshot's size and time, as --verify=false does.
+	NoVerify bool
+	DryRun   bool
+	Sparse   bool // make holes of long runs of zeros
 	// OverwriteInUse also restores the files of a database that a program is using, which can corrupt it. Without it,
 	// such a restore writes nothing and fails with ErrBusy.
 	OverwriteInUse bool
@@ -46,6 +56,8 @@ type Report struct {
 	Reused    int64       // of Bytes, what was taken from the files that were replaced
 	Fetched   int64       // bytes that were read from the nodes, compressed and encrypted
 	Skipped   int64       // files that were there already
+	Kept      int64       // of Skipped, those that differ from the snapshot's
+	KeptPaths []string    // the first of these, on the disk
 	Deleted   int64       // by RestoreOptions.Delete
 	Failed    int64       // files that are missing or not whole
 	Failures  []FileError // the first of these
@@ -56,6 +68,9 @@ type Report struct {
 // Restore writes a snapshot into the folder target, and nothing outside of it. Options may be nil.
 // For a single file, target can also be a file to replace, or a new path with the same name or extension.
 // The report is valid also with an error. After an interruption the same call continues.
+//
+// If Latest follows a sudden loss that touches what is restored, no existing file is replaced or deleted, whatever the
+// options. The error is then ErrIncomplete, and names the IDs of the snapshots before and after the loss.
 func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptions) (report Report, err error) {
 	o = cmp.Or(o, &RestoreOptions{})
 	err = v.use(ctx, toRead, func(ctx context.Context, s session) error {
@@ -66,6 +81,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 		done, err := s.Restore(ctx, snap, vault.Restore{
 			Path: o.Path, Target: target, Include: o.Include, Exclude: o.Exclude, Overwrite: snapshot.Overwrite(o.Overwrite),
 			Delete: o.Delete, DryRun: o.DryRun, Sparse: o.Sparse, OverwriteInUse: o.OverwriteInUse, Latest: typed.Ref(ref) == Latest,
+			NoVerify: o.NoVerify, NothingExcluded: o.NothingExcluded,
 		})
 		v.warnOfRestore(done)
 		report = reportOf(ID{snap.Link.CID}, done)
@@ -77,7 +93,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 func reportOf(id ID, done vault.Restored) Report {
 	r := Report{
 		Snapshot: id, Files: done.Files, Bytes: done.Bytes, Skipped: done.Skipped, Deleted: done.Deleted, Failed: done.Failed,
-		Reused: done.Reused, Fetched: done.Fetched, Unmatched: done.Unmatched, MayLack: done.MayLack,
+		Reused: done.Reused, Fetched: done.Fetched, Unmatched: done.Unmatched, MayLack: done.MayLack, Kept: done.Kept, KeptPaths: done.KeptPaths,
 	}
 	for _, f := range done.Failures {
 		r.Failures = append(r.Failures, FileError{f.Path, failure.Mark(f.Err)})

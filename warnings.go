@@ -46,6 +46,9 @@ func (v *Vault) warnOfRestore(done vault.Restored) {
 	if done.MayLack {
 		v.warnf("the snapshot may lack files that are wanted: its backup has left some out, or could not read them")
 	}
+	if done.Closed > 0 {
+		v.warnf("the snapshot has wider permissions for %d existing items, such as %q; only Overwrite or Delete restores them", done.Closed, done.ClosedPath)
+	}
 	if done.Link != "" {
 		v.warnf("the path is a symbolic link to %q; only the link was restored", done.Link)
 	}

@@ -16,7 +16,7 @@ import (
 
 var (
 	// ErrRestoreIncomplete says that a restore has run to its end, and that the target is not as the source
-	// was: files have failed or have other names, metadata was refused, or Restore.Latest had an emptied source.
+	// was: files have failed, were kept or have other names, metadata was refused, or Restore.Latest had a loss.
 	// If data is missing, the error is also object.ErrLost, object.ErrOutOfReach, or both.
 	ErrRestoreIncomplete = errors.New("not everything was restored")
 	// ErrDatabaseInUse says that a restore would change the files of a database that a program is using. Nothing was written.
@@ -41,7 +41,7 @@ type Restore struct {
 	// OverwriteInUse also restores the files of a database that is in use. Without it, that is ErrDatabaseInUse.
 	OverwriteInUse bool
 
-	DryRun, Verify, Partial, NumericIDs, Sparse bool
+	DryRun, Verify, NoVerify, NothingExcluded, Partial, NumericIDs, Sparse bool
 
 	// Latest says that the snapshot was chosen as the newest one, and not by its ID.
 	Latest   bool
@@ -65,7 +65,7 @@ func (s *Session) Restore(ctx context.Context, snap catalog.Snapshot, r Restore)
 	if err != nil {
 		return out, fmt.Errorf("restore: %w", err)
 	}
-	run := restore.New(restore.FromCatalog(s.Catalog), restore.Config{Options: o, OverwriteChosen: true, OverwriteInUse: r.OverwriteInUse, Tell: func(e restore.Event) {
+	run := restore.New(restore.FromCatalog(s.Catalog), restore.Config{Options: o, OverwriteInUse: r.OverwriteInUse, Tell: func(e restore.Event) {
 		if end, ok := e.(restore.Ended); ok {
 			out.Summary, out.Fetched = end.Summary, end.Fetched
 		}
@@ -84,12 +84,13 @@ func (r Restore) options() (o snapshot.RestoreOptions, err error) {
 	if r.Target == "" {
 		return o, fmt.Errorf("%w: no target", fs.ErrInvalid)
 	}
-	if _, err := snapshot.ParseOverwrite(r.Overwrite.String()); err != nil {
-		return o, fmt.Errorf("%w: %w", fs.ErrInvalid, err)
+	if r.Overwrite < snapshot.IfOutdated || r.Overwrite > snapshot.IfChanged {
+		return o, fmt.Errorf("%w: unknown value %d of Overwrite", fs.ErrInvalid, r.Overwrite)
 	}
 	o = snapshot.RestoreOptions{
 		Target: r.Target, Overwrite: r.Overwrite, Delete: r.Delete, DryRun: r.DryRun, Verify: r.Verify,
 		Partial: r.Partial, NumericIDs: r.NumericIDs, Sparse: r.Sparse, Progress: r.Progress,
+		NoVerify: r.NoVerify, NothingExcluded: r.NothingExcluded,
 	}
 	if o.Include, err = restore.Patterns(r.Include); err == nil {
 		o.Exclude, err = restore.Patterns(r.Exclude)
@@ -104,6 +105,10 @@ func (r Restored) err(end restore.Outcome) error {
 		return nil
 	case restore.NothingMatches:
 		return fmt.Errorf("%w: %q", ErrNothingMatches, end.UnmatchedInclude)
+	case restore.AfterLoss:
+		return afterLoss(end.Losses[0])
+	case restore.Kept:
+		return fmt.Errorf("%w: %d changed since the snapshot and were kept, such as %q; OverwriteIfChanged replaces them", ErrRestoreIncomplete, r.Kept, r.KeptPaths[0])
 	case restore.Emptied:
 		return fmt.Errorf("%w: a source was empty when the snapshot was made; earlier snapshots have its files", ErrRestoreIncomplete)
 	case restore.Renamed:
@@ -120,6 +125,16 @@ func (r Restored) err(end restore.Outcome) error {
 		err = alsoIs{err, object.ErrOutOfReach}
 	}
 	return err
+}
+
+// afterLoss names both snapshots that the caller can choose.
+func afterLoss(l catalog.Loss) error {
+	before := "the last one before the loss is gone"
+	if l.Last.Open {
+		before = fmt.Sprintf("name %.8s for the files before the loss", l.Last.ID())
+	}
+	return fmt.Errorf("%w: the latest snapshot was made after a sudden loss of data, so no existing file was replaced or deleted; %s, or name %.8s if it was intended",
+		ErrRestoreIncomplete, before, l.Newest.ID())
 }
 
 // alsoIs is an error that matches one more, without its text.

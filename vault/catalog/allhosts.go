@@ -20,8 +20,9 @@ type AllHosts struct {
 	Wider      []Snapshot // of other jobs on the same sources, with fewer exclusions; they are not restored
 	Unfinished []Snapshot // partial snapshots of sources that have no complete one
 
-	newest  []Snapshot // oldest first
-	folders []string   // of newest
+	newest  []Snapshot  // oldest first
+	folders []string    // of newest
+	named   []ident.CID // those of newest that the user has chosen; see Using
 
 	targets map[string]*hostTarget // by folder; nil unless there were early passes
 }
@@ -92,6 +93,34 @@ func (h AllHosts) Snapshots() []Snapshot { return h.newest }
 
 // Folders returns the name of the folder of each of Snapshots.
 func (h AllHosts) Folders() []string { return h.folders }
+
+// Using returns h with a snapshot that the user has named, in the place of those that it replaces. It goes into
+// their folder. Found is false if there are none.
+func (h AllHosts) Using(named Snapshot, replaces func(Snapshot) bool) (_ AllHosts, found bool) {
+	all, folders := h.newest, h.folders
+	h.newest, h.folders = nil, nil
+	var folder string
+	for i, snap := range all {
+		if replaces(snap) {
+			folder, found = folders[i], true
+		} else {
+			h.newest, h.folders = append(h.newest, snap), append(h.folders, folders[i])
+		}
+	}
+	if !found {
+		return h, false
+	}
+	at := len(h.newest)
+	for at > 0 && h.newest[at-1].When().After(named.When()) {
+		at--
+	}
+	h.newest, h.folders = slices.Insert(h.newest, at, named), slices.Insert(h.folders, at, folder)
+	h.named = append(slices.Clone(h.named), named.Link.CID)
+	return h, true
+}
+
+// IsNamed reports whether one of Snapshots was chosen by its ID, and not for being the newest.
+func (h AllHosts) IsNamed(snap Snapshot) bool { return slices.Contains(h.named, snap.Link.CID) }
 
 // WithEarlyPasses returns h for several calls of Restore: early passes, and then the full one.
 func (h AllHosts) WithEarlyPasses() AllHosts {

@@ -212,17 +212,30 @@ func (cat *Catalog) LastBackup(ctx context.Context, lane ident.PublicKey, source
 	return *last, nil
 }
 
+// LossesBefore returns the losses that a snapshot follows, and that were not accepted, oldest first. In doubt a loss
+// is open. Their Newest is that snapshot.
+func (cat *Catalog) LossesBefore(ctx context.Context, snap Snapshot) (open []Loss) {
+	if len(snap.Info.Losses) == 0 {
+		return nil
+	}
+	e := snap.Link.Entry
+	accepted, _ := cat.Acceptance(ctx, e.Lane, e.Source)
+	for _, l := range accepted.Open(snap.Info.Losses) {
+		last, _ := cat.VersionOf(ctx, e.Lane, e.Source, l.Before) // a move or a rewrite may have given it another ID
+		open = append(open, Loss{Loss: l, Newest: snap, Last: last})
+	}
+	return open
+}
+
 // WarnLoss tells that a snapshot, which was taken for being the newest, follows a sudden loss. WarnEmptied tells of emptied paths.
 func (cat *Catalog) WarnLoss(ctx context.Context, snap Snapshot) {
-	if len(snap.Info.Losses) == 0 {
+	open := cat.LossesBefore(ctx, snap)
+	if len(open) == 0 || open[0].Emptied {
 		return
 	}
-	accepted, _ := cat.Acceptance(ctx, snap.Link.Entry.Lane, snap.Link.Entry.Source) // in doubt it warns
-	if open := accepted.Open(snap.Info.Losses); len(open) > 0 && !open[0].Emptied {
-		before := open[0].Before
-		if last, err := cat.VersionOf(ctx, snap.Link.Entry.Lane, snap.Link.Entry.Source, before); err == nil && last.Open {
-			before = last.ID() // a move or a rewrite has given it another ID
-		}
-		cat.Warn("snapshot %.8s was made after a sudden loss of data; the last one before that is %.8s", snap.ID(), before)
+	before := open[0].Before
+	if open[0].Last.Open {
+		before = open[0].Last.ID()
 	}
+	cat.Warn("snapshot %.8s was made after a sudden loss of data; the last one before that is %.8s", snap.ID(), before)
 }

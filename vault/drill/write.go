@@ -21,8 +21,8 @@ func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, 
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var unwritten error
-	var written []string // that may be databases
-	o.Counters = &r.count.Counters
+	var written []string                                            // that may be databases
+	o.Counters, o.Overwrite = &r.count.Counters, snapshot.IfChanged // the scratch folder holds no work of a user
 	o.Progress = func(e snapshot.Event) {
 		if e.Action == snapshot.Failed && e.Type == snapshot.Dir { // its files may get no event of their own
 			for _, f := range picked.below(e.Path) {

@@ -57,7 +57,8 @@ type Event struct {
 	Err    error
 	Change Change
 	// Kept goes with Unchanged in a restore: what is there is not the snapshot's, and Overwrite spares it.
-	Kept bool
+	Kept   bool
+	KeptAt string // its path on the disk
 	// Reason goes with Excluded in a backup, and names the rule for a person. It is empty for ArchiveOptions.Excludes.
 	Reason string
 }

@@ -26,6 +26,22 @@ func (s Snapshot) CheckDelete() error {
 	return nil
 }
 
+// ErrExclusionsUnknown says that a snapshot does not record what its backup left out, as one from restic.
+var ErrExclusionsUnknown = errors.New("it does not record what its backup excluded, so such files would be deleted")
+
+// CheckExclusions returns ErrExclusionsUnknown if Delete cannot tell the files that the backup excluded from new ones,
+// and the options do not supply that.
+//
+// SPEC: `--delete` refuses a snapshot whose exclusions are unknown, until the user gives them or says that there were none.
+func (s Snapshot) CheckExclusions(o RestoreOptions) error {
+	isKnown := s.Omitted != nil || len(s.Paths) == 0 // a bucket has no paths, and leaves nothing out
+	isSupplied := o.NothingExcluded || !o.Exclude.Empty()
+	if isKnown || isSupplied {
+		return nil
+	}
+	return ErrExclusionsUnknown
+}
+
 // UnreadIn counts the items at or below sub that the backup could not read and the patterns of o
 // select, and returns the first. Items whose names were not recorded count only in a restore of
 // everything.
@@ -89,7 +105,7 @@ func (s Snapshot) emptiedIn(sub string, o RestoreOptions, selectsIn func(folder 
 // With them a Restorer also applies CheckDelete and CheckLayout.
 func (s Snapshot) Limit(o RestoreOptions) RestoreOptions {
 	o.Paths, o.Unread, o.Omitted = nil, nil, s.Omitted
-	o.of = &s
+	o.of, o.Started = &s, s.Span().From.Time()
 	for _, p := range s.Paths {
 		o.Paths = append(o.Paths, string(p))
 	}

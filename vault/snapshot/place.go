@@ -43,6 +43,9 @@ type place struct {
 	opened bool // its mode was widened, to be able to write
 	was    fs.FileInfo
 
+	unfinished bool // a killed restore has made it, and it is still private
+	handedOver bool // it was empty, and gets its owner before it is filled
+
 	backups heldBackups
 
 	guarded bool        // guard has looked at it
@@ -149,10 +152,10 @@ func mayLeadToFolder(in *folder, name string) bool {
 // mkdir makes the directory, under another name if the disk refuses only its own.
 func (d *place) mkdir() error {
 	in := d.parent.folder
-	err := in.root.Mkdir(d.spot.name, 0o700)
+	err := in.mkdirUnfinished(d.spot.name)
 	if err != nil && d.spot.why == nil {
 		other := spot{name: otherName(string(d.node.Name)), why: ErrName}
-		if d.parent.reserve(other.name, string(d.node.Name)) && in.root.Mkdir(other.name, 0o700) == nil {
+		if d.parent.reserve(other.name, string(d.node.Name)) && in.mkdirUnfinished(other.name) == nil {
 			d.spot, err = other, nil
 		}
 	}
@@ -167,7 +170,8 @@ func (d *place) mkdir() error {
 	if err := d.open(info); err != nil {
 		return err
 	}
-	if d.keepsMeta() {
+	d.shared.accessBefore(d.at, nil)
+	if d.keepsMeta() || d.node.Mode&stickyBit != 0 { // see isUnfinishedFolder
 		d.early(in, d.spot.name)
 	}
 	return nil
@@ -202,7 +206,7 @@ func (d *place) open(info fs.FileInfo) error {
 // merge opens a directory that was there, and makes it writable for its owner.
 func (d *place) merge(info fs.FileInfo) error {
 	const need = 0o700
-	d.was, d.found = info, true
+	d.was, d.found, d.unfinished = info, true, isUnfinishedFolder(info, &d.node)
 	if !d.run.asRoot && !d.run.options.DryRun && info.Mode().Perm()&need != need {
 		d.opened = true
 		if err := d.parent.folder.root.Chmod(d.spot.name, info.Mode()|need); err != nil {
@@ -213,14 +217,31 @@ func (d *place) merge(info fs.FileInfo) error {
 	if err == nil {
 		err = d.list()
 	}
-	if err == nil && !d.keepsMeta() {
-		d.restrict()
+	if err == nil {
+		d.prepare()
 	}
 	return err
 }
 
+// prepare settles the metadata of a directory that was there, before anything is restored in it.
+func (d *place) prepare() {
+	if d.unfinished {
+		d.shared.accessBefore(d.at, nil)
+		return
+	}
+	d.limitFolder()
+	if !d.keepsMeta() {
+		d.restrict()
+	}
+}
+
 // keepsMeta reports whether the directory ends with the metadata that it has when it is entered.
-func (d *place) keepsMeta() bool { return d.way || d.run.options.Overwrite == Never }
+func (d *place) keepsMeta() bool {
+	if d.unfinished {
+		return false
+	}
+	return d.way || d.run.options.Overwrite == Never
+}
 
 // restrict takes from a directory that was there what its node does not grant, before anything is
 // restored in it: a file of mode 0644 may be private by its folder alone. Failures are listed when
@@ -234,7 +255,7 @@ func (d *place) restrict() {
 	fillSystem(&now, info)
 	n := d.node
 	n.Mode, n.MTime = modeBits(info.Mode())&^(0o077&^n.Mode), TimeOf(info.ModTime())
-	if now.UID == 0 { // like a new directory, it stays root's while root writes there
+	if now.UID == 0 && !d.handedOver { // like a new directory, it stays root's while root writes there
 		n.UID, n.User = 0, ""
 	}
 	d.run.applyMeta(handle{in: d.folder, name: ".", file: d.folder.self}, &n, func(string, error) {})
@@ -250,23 +271,23 @@ func (d *place) guard() {
 	for ; d != nil && !d.guarded; d = d.parent {
 		d.guarded = true
 		if d.found && !d.way && d.node.Type == Dir {
-			r.miss(d.path(), "mode", d.narrow())
+			r.miss(d.path(), "mode", d.narrow(&d.node))
 		}
 	}
 }
 
-// narrow takes from the directory's mode what its node does not grant to group and others.
-func (d *place) narrow() error {
+// narrow takes from the directory's mode what a node does not grant to group and others.
+func (d *place) narrow(n *Node) error {
 	info, err := d.folder.self.Stat()
 	if err != nil {
 		return err
 	}
 	var now Node
 	fillSystem(&now, info)
-	granted := fs.FileMode(d.node.Mode & 0o077)
+	granted := fs.FileMode(n.Mode & 0o077)
 	now.Xattrs, _ = fileXattrs(d.folder.self) // it returns all that can be read
-	class := d.node.groupClass()
-	if _, gid := d.run.owners.of(&d.node); gid != now.GID && d.run.setsGroup(gid) || !bytes.Equal(now.groupClass(), class) {
+	class := n.groupClass()
+	if _, gid := d.run.owners.of(n); gid != now.GID && d.run.setsGroup(gid) || !bytes.Equal(now.groupClass(), class) {
 		all := granted & (granted >> 3) // anybody may have changed class: only what everybody had is safe
 		for e := range slices.Chunk(class, aclEntry) {
 			all &= fs.FileMode(e[2])

@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
@@ -31,13 +33,14 @@ type Overwrite int
 // Always. A link to a folder stays where a directory is only on the way, or was backed up by name,
 // which goes through links: all that lies behind it would be gone from there.
 const (
-	IfChanged Overwrite = iota // leave files of equal size and mtime; replace others
-	Always                     // replace
-	Never                      // leave what is there
-	IfNewer                    // replace only what is older than in the snapshot
+	IfOutdated Overwrite = iota // replace only what is older than in the snapshot, and untouched since the backup
+	Always                      // replace
+	Never                       // leave what is there
+	IfNewer                     // replace only what is older than in the snapshot
+	IfChanged                   // replace what differs
 )
 
-var overwriteNames = [...]string{IfChanged: "if-changed", Always: "always", Never: "never", IfNewer: "if-newer"}
+var overwriteNames = [...]string{IfOutdated: "default", Always: "always", Never: "never", IfNewer: "if-newer", IfChanged: "if-changed"}
 
 // String returns the word of the command line.
 func (o Overwrite) String() string {
@@ -47,11 +50,11 @@ func (o Overwrite) String() string {
 	return overwriteNames[o]
 }
 
-// ParseOverwrite reads that word.
+// ParseOverwrite reads that word. The default has none: it is what a missing flag means.
 func ParseOverwrite(s string) (Overwrite, error) {
 	i := slices.Index(overwriteNames[:], s)
-	if i < 0 {
-		return 0, fmt.Errorf("overwrite %q: not one of %s", s, strings.Join(overwriteNames[:], ", "))
+	if i <= int(IfOutdated) {
+		return 0, fmt.Errorf("overwrite %q: not one of if-changed, always, never, if-newer", s)
 	}
 	return Overwrite(i), nil
 }
@@ -74,8 +77,13 @@ type RestoreOptions struct {
 	// Leave are paths in the snapshot that are not restored, nor is what lies in them.
 	Leave     map[string]bool
 	Overwrite Overwrite
-	// KeepOlder makes IfNewer leave whatever differs: a change may be dated by a clock that is behind.
+	// Started is when the backup began. IfOutdated replaces nothing that was touched later.
+	Started time.Time
+	// KeepOlder makes IfOutdated leave whatever differs.
 	KeepOlder bool
+	// KeepClosed lets nothing that exists gain access for other users, as with IfOutdated, whatever Overwrite is.
+	// Delete overrides both.
+	KeepClosed bool
 	// Paths are what was backed up. Folders above them are only on the way: those that
 	// are in the target already keep mode, owner and times.
 	Paths []string
@@ -99,6 +107,8 @@ type RestoreOptions struct {
 	// other, also one that wraps it, pass the options through Snapshot.Limit: without Paths the
 	// tree counts as a backup of everything. A snapshot that does not allow it is ErrDeleteUnsafe.
 	Delete bool
+	// NothingExcluded is the user's word for a snapshot that does not record that; see Snapshot.CheckExclusions.
+	NothingExcluded bool
 	// Own are the folders that hold this machine's keys. Those that exist below Target are neither
 	// written to nor deleted.
 	Own []string
@@ -117,11 +127,12 @@ type RestoreOptions struct {
 	// DryRun writes nothing, and counts and reports what would be done.
 	DryRun bool
 	// Verify reads every file again before it gets its name, large ones from the
-	// disk where the system allows that, and checks it with Check. A file that
-	// was left because it seemed the same is checked too, and replaced if it is
-	// not; Never reports it as kept.
+	// disk where the system allows that, and checks it with Check.
 	Verify bool
-	Check  func(kind seal.Kind, id seal.ChunkID, plain []byte) error
+	// NoVerify takes an existing file for unchanged if it has the snapshot's size and time. Otherwise
+	// it is compared with Check, also in a dry run. A nil Check has the same effect.
+	NoVerify bool
+	Check    func(kind seal.Kind, id seal.ChunkID, plain []byte) error
 	// Reuse, if set, are the keys with which the source's files were cut and their chunks named. The chunks
 	// that a replaced file has are then taken from it, and not from the source.
 	Reuse *seal.Keys
@@ -196,6 +207,9 @@ func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath st
 	if err != nil {
 		return Summary{}, fmt.Errorf("restore: open target: %w", err)
 	}
+	if found == nil && target != nil && n.isNamedFolder() {
+		_ = target.self.Chmod(unfinishedMode) // it gets its own mode in any case
+	}
 	run := newRestoring(r.Source, guarded)
 	defer run.releaseDisks()
 	ctx, run.cancel = context.WithCancelCause(ctx)
@@ -243,6 +257,7 @@ type restoring struct {
 	wanted  *Node  // what is restored: a directory, or a single file
 	base    string // path in the snapshot of what the target stands for
 	links   restoredLinks
+	seen    *seenLinks
 	copies  restoredCopies
 	search  olderSearch
 	temp    string
@@ -291,6 +306,7 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 		jobs:   make(chan *restoreJob, aheadRoom),
 		ahead:  semaphore.NewWeighted(aheadRoom),
 		links:  restoredLinks{files: map[[32]byte]*restoredLink{}},
+		seen:   &seenLinks{files: map[[2]uint64]*seenLink{}},
 		unset:  map[string]int{},
 	}
 	r.owners.numeric, r.own = o.NumericIDs, existing(o.Own)
@@ -384,16 +400,36 @@ func (r *restoring) done(path string, n *Node) {
 }
 
 // same counts what was there already.
-func (r *restoring) same(path string, n *Node) { r.skip(path, n, false) }
+func (r *restoring) same(path string, n *Node) {
+	r.noteChanged(path, n)
+	r.skip(Event{Path: path, Type: n.Type, Size: n.Size})
+}
 
-// skip counts something that is not written. See Event.Kept.
-func (r *restoring) skip(path string, n *Node, kept bool) {
-	if !kept {
-		r.noteChanged(path, n)
+// spare counts what differs from the snapshot's, and stays.
+func (r *restoring) spare(j *restoreJob) {
+	place := filepath.Join(r.options.Target, j.at())
+	r.mu.Lock()
+	r.sum.Kept++
+	r.mu.Unlock()
+	r.list(&r.sum.KeptPaths, place)
+	r.skip(Event{Path: j.path(), Type: j.node.Type, Size: j.node.Size, Kept: true, KeptAt: place})
+}
+
+// stays is same or spare.
+func (r *restoring) stays(j *restoreJob, why verdict) {
+	if why == toSpare {
+		r.spare(j)
+	} else {
+		r.same(j.path(), &j.node)
 	}
+}
+
+// skip counts something that is not written.
+func (r *restoring) skip(e Event) {
+	e.Action = Unchanged
 	r.count.Skipped.Add(1)
-	r.count.SkippedBytes.Add(n.Size)
-	r.report.tell(Event{Path: path, Type: n.Type, Action: Unchanged, Size: n.Size, Kept: kept})
+	r.count.SkippedBytes.Add(e.Size)
+	r.report.tell(e)
 }
 
 func (r *restoring) releaseDisks() {

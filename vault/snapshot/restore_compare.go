@@ -105,11 +105,11 @@ func (d *place) compareEntry(ctx context.Context, n *Node) (foreign, lacks bool)
 // hasOtherContent reads a requested file if the options do not trust its size and time.
 func (d *place) hasOtherContent(ctx context.Context, n *Node) bool {
 	r, name := d.run, string(n.Name)
-	distrusts := r.options.Verify || r.options.Overwrite == Always
+	distrusts := !r.options.NoVerify || r.options.Overwrite == Always
 	isRequested := n.Type == File && r.selects(d.rel+"/"+name)
-	canRead := r.options.Check != nil && !r.options.DryRun
-	if !distrusts || !isRequested || !canRead {
+	if !distrusts || !isRequested || r.options.Check == nil {
 		return false
 	}
-	return r.verifyFound(ctx, &restoreJob{dir: d, node: *n, spot: spot{name: name}}, &r.buf) != nil
+	same, _ := r.readsAs(ctx, d.folder, name, n) // in doubt it differs
+	return !same
 }

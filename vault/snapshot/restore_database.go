@@ -195,14 +195,10 @@ func (r *restoring) isIdentical(ctx context.Context, j *restoreJob, file fs.File
 	if r.options.Check == nil || r.options.Overwrite == Always || !j.dir.looksSame(j.spot.name, &j.node, file) {
 		return false, nil
 	}
-	if r.options.DryRun {
+	if r.options.DryRun && r.options.NoVerify {
 		return true, nil
 	}
-	err := r.verifyFound(ctx, j, &r.buf)
-	if errors.Is(err, ErrVerify) {
-		return false, nil
-	}
-	return err == nil, err
+	return r.hasContent(ctx, j, file)
 }
 
 // follow gives the snapshot's journals the outcome of their database. Nothing else writes them.

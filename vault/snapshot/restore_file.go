@@ -56,7 +56,7 @@ func (r *restoring) restore(ctx context.Context, j restoreJob, buf *[]byte) (nex
 
 // settle keeps what is there, or writes it anew.
 func (r *restoring) settle(ctx context.Context, j *restoreJob, buf *[]byte) error {
-	if r.isSame(ctx, j, buf) {
+	if r.isSame(j) {
 		return r.keep(j)
 	}
 	if err := r.write(ctx, j, buf); err != nil {
@@ -67,19 +67,14 @@ func (r *restoring) settle(ctx context.Context, j *restoreJob, buf *[]byte) erro
 	return nil
 }
 
-// isSame reports whether what is there still seems the same and, where content is compared, is. Two
-// snapshots may hold different versions with the same size and time.
-func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool {
+// isSame reports whether what the walk has found to be the same still seems so.
+func (r *restoring) isSame(j *restoreJob) bool {
 	if !j.keep {
 		return false
 	}
 	info, err := j.dir.folder.lstat(j.spot.name)
 	if err != nil || !j.dir.looksSame(j.spot.name, &j.node, info) {
 		return false // the job may have waited long
-	}
-	compare := r.options.Verify || j.placed != nil && r.options.Check != nil
-	if compare && j.node.Type == File && r.verifyFound(ctx, j, buf) != nil {
-		return false
 	}
 	j.split = r.unsafeToKeep(j, info)
 	return !j.split
@@ -89,10 +84,16 @@ func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool
 // Further hard links may lie outside the target, or be other files in the snapshot. And anybody may
 // have written a file that is to run with special rights.
 func (r *restoring) unsafeToKeep(j *restoreJob, info fs.FileInfo) bool {
-	var now Node
-	if fillSystem(&now, info).links < 2 && !r.grantsRights(&j.node) && !r.isExposedLink(j) {
+	if fillSystem(new(Node), info).links < 2 && !r.grantsRights(&j.node) && !r.isExposedLink(j) {
 		return false
 	}
+	return r.lacksMeta(j, info)
+}
+
+// lacksMeta reports whether a thing has another owner, mode or attributes than the restore would give it.
+func (r *restoring) lacksMeta(j *restoreJob, info fs.FileInfo) bool {
+	var now Node
+	fillSystem(&now, info)
 	uid, gid := r.owners.of(&j.node)
 	if r.asRoot && uid != now.UID || gid != now.GID && r.setsGroup(gid) {
 		return true
@@ -125,8 +126,29 @@ func (n *Node) ownXattrs() []Xattr {
 	})
 }
 
-// keep sets the metadata of what is there.
+// hasMeta reports whether nothing would change if a thing were given its metadata.
+func (r *restoring) hasMeta(j *restoreJob) bool {
+	in, n := j.dir.folder, &j.node
+	info, err := in.lstat(j.spot.name)
+	if err != nil || r.lacksMeta(j, info) || !j.dir.disk.sameTime(info.ModTime(), n.MTime) {
+		return false
+	}
+	if !r.asRoot || len(n.Xattrs) == len(n.ownXattrs()) {
+		return true
+	}
+	var now Node
+	now.Xattrs, _ = in.xattrs(j.spot.name) // it returns all that can be read
+	lacksLabel := func(x Xattr) bool { return !bytes.Equal(now.xattr(string(x.Name)), x.Value) }
+	return !slices.ContainsFunc(n.Xattrs, lacksLabel)
+}
+
+// keep sets the metadata of what is there. It does not do that in vain, because a later restore would take the
+// new ctime for the user's work.
 func (r *restoring) keep(j *restoreJob) error {
+	if r.hasMeta(j) {
+		r.inPlaceNow(j, false)
+		return nil
+	}
 	h, err := openHandle(j.dir.folder, j.spot.name, j.node.Type)
 	if err != nil {
 		return onTarget(err)
@@ -234,10 +256,10 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 		return true
 	case j.placed != nil && j.placed.Size() == info.Size() && j.placed.ModTime().Equal(info.ModTime()):
 		return false
+	case r.options.Overwrite == IfOutdated:
+		return !r.isOutdated(j, info)
 	case r.options.Overwrite != IfNewer:
 		return r.options.Overwrite == Never
-	case r.options.KeepOlder:
-		return true
 	default:
 		at, own := j.dir.changedAt(j.spot.name, &j.node, info), j.changed()
 		return at.After(own.Time()) && !j.dir.disk.sameTime(at, own)

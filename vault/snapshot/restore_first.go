@@ -131,7 +131,7 @@ func (r *restoring) cameEarly(j *restoreJob) bool {
 	case !ok:
 		return false
 	case item.left != 0:
-		r.skip(j.path(), &j.node, item.left == toSpare)
+		r.stays(j, item.left)
 	case item.written:
 		r.count.Bytes.Add(j.node.Size)
 		r.done(j.path(), &j.node)
@@ -152,7 +152,8 @@ func (r *restoring) followEarly() {
 	if last := e.runs[r.options.Turn]; last != nil {
 		r.unset, r.sum.Unset = last.unset, last.sum.Unset
 		r.sum.Newer, r.sum.NewerPath = last.sum.Newer, last.sum.NewerPath
-		r.sum.Reused = last.sum.Reused
+		r.sum.Closed, r.sum.ClosedPath = last.sum.Closed, last.sum.ClosedPath
+		r.sum.Reused, r.seen = last.sum.Reused, last.seen
 		r.owners.users, r.owners.groups, r.owners.missing = last.owners.users, last.owners.groups, last.owners.missing
 		r.links.files = last.links.files
 		maps.DeleteFunc(r.links.files, func(_ [32]byte, l *restoredLink) bool {

@@ -79,7 +79,7 @@ func limitByAll(all []Snapshot, o RestoreOptions) (RestoreOptions, error) {
 // leavesOutAs reports whether Delete treats two snapshots alike.
 func (s Snapshot) leavesOutAs(other Snapshot) bool {
 	a, b := s.Limit(RestoreOptions{}), other.Limit(RestoreOptions{})
-	a.of, b.of = nil, nil
+	a.of, b.of, b.Started = nil, nil, a.Started
 	return reflect.DeepEqual(a, b) && s.MayBeRelative() == other.MayBeRelative() && (s.CheckDelete() == nil) == (other.CheckDelete() == nil)
 }
 

@@ -113,7 +113,7 @@ func (r *restoring) linkUp(ctx context.Context, j *restoreJob, buf *[]byte) {
 		return
 	}
 	err := r.makeLink(j)
-	if err != nil && r.isSame(ctx, j, buf) {
+	if err != nil && r.isSame(j) {
 		err = r.keep(j) // a file of its own, from an earlier run
 		if err == nil {
 			return

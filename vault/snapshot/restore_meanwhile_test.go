@@ -19,7 +19,7 @@ func TestMadeDuringTheRestore(t *testing.T) {
 	small.MTime, large.MTime = Time{1_600_000_000, 0}, Time{1_600_000_000, 0}
 	for _, n := range []Node{small, large} {
 		root := m.tree(t, n)
-		for when, stays := range map[Overwrite]bool{IfChanged: false, Always: false, Never: true, IfNewer: true} {
+		for when, stays := range map[Overwrite]bool{IfChanged: false, Always: false, Never: true, IfNewer: true, IfOutdated: true} {
 			if n.Size >= partSize && when != Never {
 				continue // its part goes as well, in one case as in all
 			}
@@ -61,11 +61,11 @@ func TestChangedAfterItSeemedTheSame(t *testing.T) {
 	defer in.release()
 	run := newRestoring(m.source(), o)
 	j := restoreJob{dir: &place{run: run, folder: in, disk: &disk{folder: in}}, node: n, spot: spot{name: "db", found: true}, keep: true}
-	if !run.isSame(t.Context(), &j, new([]byte)) {
+	if !run.isSame(&j) {
 		t.Fatal("the restored file differs")
 	}
 	putFile(t, filepath.Join(o.Target, "db"), "friday")
-	if run.isSame(t.Context(), &j, new([]byte)) {
+	if run.isSame(&j) {
 		t.Error("the changed file is taken for the snapshot's")
 	}
 }

@@ -180,6 +180,14 @@ func (h handle) setTime(t Time) error {
 	return unix.UtimesNanoAt(int(h.in.self.Fd()), h.name, ts, unix.AT_SYMLINK_NOFOLLOW)
 }
 
+// mkdirUnfinished makes a folder with unfinishedMode, in one step.
+func (f *folder) mkdirUnfinished(name string) error {
+	if unix.Mkdirat(int(f.self.Fd()), name, uint32(modeBits(unfinishedMode))) == nil {
+		return nil
+	}
+	return f.root.Mkdir(name, ownerRights) // a disk may refuse the sticky bit
+}
+
 // makeSpecial makes a device, a pipe or a socket.
 func makeSpecial(in *folder, name string, n *Node) error {
 	kinds := map[Type]uint32{Fifo: unix.S_IFIFO, Socket: unix.S_IFSOCK, Char: unix.S_IFCHR, Block: unix.S_IFBLK}

@@ -94,6 +94,18 @@ func (r *restoring) applyMeta(h handle, n *Node, note func(what string, err erro
 // setGroup reports whether the thing has the group now. Users may choose among their own groups.
 func (h handle) setGroup(gid int64) bool { return h.in.root.Lchown(h.name, -1, int(gid)) == nil }
 
+// mkdirUnfinished makes a folder with unfinishedMode, where the disk keeps that.
+func (f *folder) mkdirUnfinished(name string) error {
+	if err := f.root.Mkdir(name, ownerRights); err != nil {
+		return err
+	}
+	if h, err := openHandle(f, name, Dir); err == nil {
+		_ = h.chmod(uint32(modeBits(unfinishedMode))) // it gets its own mode in any case
+		h.close()
+	}
+	return nil
+}
+
 func makeSpecial(_ *folder, _ string, n *Node) error {
 	return fmt.Errorf("make %s: %w", n.Type, errors.ErrUnsupported)
 }

@@ -207,12 +207,3 @@ func (r *restoring) nameOf(n *Node) string {
 	}
 	return string(n.Name)
 }
-
-// differsUnderOtherName reports whether a file that seems the same has other content. The size and time of a file with
-// another name prove nothing, so it is read, even in a dry run.
-func (r *restoring) differsUnderOtherName(ctx context.Context, j *restoreJob) bool {
-	if j.node.Type != File || r.nameOf(r.wanted) == string(r.wanted.Name) {
-		return false
-	}
-	return r.options.Check == nil || r.verifyFound(ctx, j, &r.buf) != nil
-}

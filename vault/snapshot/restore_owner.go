@@ -40,9 +40,13 @@ func (r *restoring) chooseOwners(ctx context.Context, root seal.ChunkID, subpath
 	o.numericGroups = r.replacesOlder(ctx, root, subpath, groupList)
 }
 
-// replacesOlder reports whether IfNewer is going to replace this machine's list of users or groups.
+// replacesOlder reports whether IfNewer or IfOutdated is going to replace this machine's list of users or groups.
 func (r *restoring) replacesOlder(ctx context.Context, root seal.ChunkID, subpath, list string) bool {
-	if r.options.Overwrite != IfNewer || r.options.KeepOlder || !strings.HasPrefix(list+"/", join(subpath)+"/") || !r.inPlace() {
+	byDate := r.options.Overwrite == IfNewer || r.options.Overwrite == IfOutdated
+	if !byDate || r.options.KeepOlder {
+		return false
+	}
+	if !strings.HasPrefix(list+"/", join(subpath)+"/") || !r.inPlace() {
 		return false
 	}
 	n, err := Find(ctx, r.src, root, list)
@@ -50,7 +54,13 @@ func (r *restoring) replacesOlder(ctx context.Context, root seal.ChunkID, subpat
 		return false
 	}
 	info, err := os.Stat(list)
-	return err == nil && info.ModTime().Before(n.MTime.Time()) && r.selects(strings.TrimPrefix(list, r.base))
+	if err != nil {
+		return false
+	}
+	if r.options.Overwrite == IfOutdated && !r.isBeforeBackup(folderByPath("/").statusChangeOf(list, info)) {
+		return false
+	}
+	return info.ModTime().Before(n.MTime.Time()) && r.selects(strings.TrimPrefix(list, r.base))
 }
 
 // bringsUsers reports whether the users of the snapshot's machine are restored as well: with a

@@ -33,8 +33,16 @@ type Summary struct {
 	// is there.
 	Unset []Unset
 
+	Kept      int64    // of Skipped, those that differ from the snapshot's
+	KeptPaths []string // the first of them, on the disk
+
+	// Closed counts existing files and folders that did not get all the permissions that the snapshot
+	// gives to other users. ClosedPath is the first of them, on the disk.
+	Closed     int64
+	ClosedPath string
+
 	// Newer counts files that were changed after the snapshot's and replaced, or with
-	// IfNewer left; NewerPath is the first of them, by its path in the snapshot. If a single
+	// IfNewer or IfOutdated left; NewerPath is the first of them, by its path in the snapshot. If a single
 	// file is restored, it is the path on the disk.
 	Newer     int64
 	NewerPath string

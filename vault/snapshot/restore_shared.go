@@ -16,12 +16,14 @@ type Shared struct {
 	times map[uint64]Time   // by sharedItem
 	names map[uint64]uint64 // by folded path: the spelling that has the place
 
+	access map[uint64]*Node // by path; see accessBefore
+
 	reserved sync.Map // see reserve; workers use it too
 }
 
 // NewShared returns an empty record, for one target.
 func NewShared() *Shared {
-	return &Shared{seed: maphash.MakeSeed(), times: map[uint64]Time{}, names: map[uint64]uint64{}}
+	return &Shared{seed: maphash.MakeSeed(), times: map[uint64]Time{}, names: map[uint64]uint64{}, access: map[uint64]*Node{}}
 }
 
 // sharedItem is something in the target that is not a directory.
@@ -62,6 +64,20 @@ func (d *place) placed(name string, info fs.FileInfo) bool {
 	}
 	mtime, ok := d.shared.times[maphash.Comparable(d.shared.seed, item)]
 	return ok && (item.kind != File || d.disk.sameTime(info.ModTime(), mtime))
+}
+
+// accessBefore returns the permissions that a path had when the first snapshot came to it, so that one snapshot does
+// not limit the next. Nil means that nothing was there.
+func (s *Shared) accessBefore(at string, now *Node) *Node {
+	if s == nil {
+		return now
+	}
+	key := maphash.String(s.seed, at)
+	if first, ok := s.access[key]; ok {
+		return first
+	}
+	s.access[key] = now
+	return now
 }
 
 // claimName reports whether a name may have its place on a disk that folds names: no snapshot has

@@ -72,8 +72,9 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 		top.backups.kind = backupdir.Inside
 	}
 	isOriginal := !top.way && top.backups.kind == 0 && r.inPlace()
-	takesMeta := found == nil || isOriginal
-	if n.Type == Dir && len(n.Name) > 0 && takesMeta {
+	top.unfinished = n.isNamedFolder() && isUnfinishedFolder(found, n)
+	takesMeta := found == nil || top.unfinished || isOriginal
+	if n.isNamedFolder() && takesMeta {
 		top.node = *n
 	}
 	if target == nil {
@@ -91,17 +92,34 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 		if err = top.list(); err != nil {
 			return err
 		}
+		isReset := isOriginal && r.options.reopens() && !top.keepsMeta()
+		getsAll := top.unfinished || isReset
+		if n.isNamedFolder() && !getsAll && top.before.isEmpty() {
+			top.beginEmpty(n)
+		}
 		mirrors := n.Type == Dir && r.options.Delete
 		if isOriginal || mirrors {
 			top.widenTarget()
 		}
-		if top.node.Type == Dir && !top.keepsMeta() {
-			top.restrict()
+		if top.node.Type == Dir {
+			top.prepare()
 		}
 	case top.node.Type == Dir && top.early(target, "."):
 		top.node = Node{}
 	}
 	return nil
+}
+
+// isNamedFolder reports whether a node is a directory with metadata, which the root of a snapshot lacks.
+func (n *Node) isNamedFolder() bool { return n.Type == Dir && len(n.Name) > 0 }
+
+// beginEmpty deals with a target that was there, and is empty.
+func (d *place) beginEmpty(n *Node) {
+	if d.was.Mode()&fs.ModeSticky != 0 { // it is meant for all users, as /tmp is
+		d.node = Node{}
+		return
+	}
+	d.closeEmptyTarget(n)
 }
 
 // widenTarget makes a read-only target writable for its owner until finishTop, as merge does for the folders in it.

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -19,12 +18,13 @@ type restoreJob struct {
 	node Node
 	rel  string        // path in the snapshot below the target's
 	spot spot          // its name in the target
-	keep bool          // what is there seems the same: set metadata only
+	keep bool          // what is there is the same: set metadata only
 	link *restoredLink // of a file with several names; nil otherwise
 
 	weight int64        // see weigh
 	older  *olderChunks // of the file that it replaces; nil unless that was searched
 
+	found  fs.FileInfo // what was in its place when it was judged; nil if nothing was
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
 	unit    *unit   // of a database; nil otherwise
@@ -119,7 +119,13 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node, journals []Node
 	if !d.make(ctx) || !d.admits(ctx, n) {
 		return
 	}
+	if r.isStream(j.path(), n) {
+		j.node.Mode &^= sharedBits
+	}
 	verdict, err := r.judge(ctx, &j, journals)
+	if err == nil && verdict != wasEarly {
+		r.limitFile(&j, verdict)
+	}
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return
@@ -149,7 +155,7 @@ func (r *restoring) leave(j *restoreJob, why verdict) {
 		r.lookUpOwner(&j.node)
 	}
 	r.renamed(j.path(), j.spot)
-	r.skip(j.path(), &j.node, why == toSpare)
+	r.stays(j, why)
 	r.noteEarly(j, earlyItem{left: why})
 }
 
@@ -188,7 +194,7 @@ type verdict int
 
 const (
 	toWrite  verdict = iota + 1 // nothing is there, or it is to be replaced
-	toKeep                      // it is there and seems the same
+	toKeep                      // it is there, and is the same
 	toLeave                     // something is there and must stay
 	toSpare                     // as toLeave, and it differs from the snapshot's
 	wasEarly                    // an early pass has restored it
@@ -205,7 +211,10 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []Node) (
 	if err != nil {
 		return 0, err
 	}
-	j.spot = s
+	j.spot, j.found = s, info
+	if info != nil {
+		r.seen.find(info) // before any of its names is touched
+	}
 	if d.placed(s.name, info) {
 		j.placed = info
 	}
@@ -233,13 +242,13 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []Node) (
 
 // judgeFound decides about what is in a job's place; info is nil if nothing is.
 func (r *restoring) judgeFound(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
-	d, n, s := j.dir, &j.node, j.spot
+	n := &j.node
 	switch {
 	case info == nil || n.Type == File && isIncomplete(info):
 		return toWrite, nil
 	case n.Type == File && j.placed != nil && r.yields(j.path(), info):
 		return toWrite, nil
-	case r.namedBeside(j, info) || r.linksToSame(j, info):
+	case r.namedBeside(j, info) || r.linksToSame(ctx, j, info):
 		return toLeave, nil
 	case r.options.Overwrite == Never:
 		return r.compare(ctx, j, info)
@@ -248,31 +257,17 @@ func (r *restoring) judgeFound(ctx context.Context, j *restoreJob, info fs.FileI
 			return toWrite, nil
 		}
 		return 0, fmt.Errorf("%w: a directory", ErrInTheWay)
-	case r.options.Overwrite != Always && d.looksSame(s.name, n, info) && !r.differsUnderOtherName(ctx, j):
-		return toKeep, nil
-	case j.placed != nil:
-		return toWrite, nil
 	}
-	at, own := d.changedAt(s.name, n, info), j.changed()
-	again := r.options.First != nil && r.options.Overwrite == IfNewer // the full restore counts what stays
-	j.overNewer = at.After(own.Time()) && !d.disk.sameTime(at, own) && !again
-	if r.options.Overwrite == IfNewer && (r.options.KeepOlder || !at.Before(own.Time())) {
-		r.countNewer(j)
-		return toSpare, nil
-	}
-	return toWrite, nil
+	return r.judgeOther(ctx, j, info)
 }
 
 // compare tells whether something that stays in any case is the snapshot's.
 func (r *restoring) compare(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
-	if !j.dir.looksSame(j.spot.name, &j.node, info) || r.differsUnderOtherName(ctx, j) {
+	if !j.dir.looksSame(j.spot.name, &j.node, info) {
 		return toSpare, nil
 	}
-	if !r.options.Verify || r.options.DryRun || j.node.Type != File {
-		return toLeave, nil
-	}
-	err := r.verifyFound(ctx, j, &r.buf)
-	if errors.Is(err, ErrVerify) {
+	same, err := r.isUnchanged(ctx, j, info)
+	if !same && err == nil {
 		return toSpare, nil
 	}
 	return toLeave, err
@@ -288,16 +283,6 @@ func (r *restoring) yields(path string, info fs.FileInfo) bool {
 func (r *restoring) namedBeside(j *restoreJob, info fs.FileInfo) bool {
 	return j.node.Type == Symlink && (info.IsDir() || info.Mode().IsRegular()) &&
 		slices.ContainsFunc(r.options.Beside, func(s Scope) bool { return s.Names(j.path()) })
-}
-
-// linksToSame reports whether info is a link that the backup followed to a file that is unchanged.
-func (r *restoring) linksToSame(j *restoreJob, info fs.FileInfo) bool {
-	if j.node.Type != File || info.Mode()&fs.ModeSymlink == 0 || !r.scope.given[j.path()] || r.options.Overwrite == Always || r.options.Verify {
-		return false
-	}
-	// Elsewhere, a link to the original is no copy of it.
-	file, err := os.Stat(filepath.Join(j.dir.folder.path, j.spot.name))
-	return err == nil && r.inPlace() && j.dir.looksSame(j.spot.name, &j.node, file)
 }
 
 // changedAt is the time of what is there. Where a file is wanted, a link to one is as new as that: a

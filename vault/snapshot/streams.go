@@ -75,7 +75,7 @@ func (r *archiving) fromStream(ctx context.Context, name string, in io.Reader) (
 	if sum, err := sumRows(c.Rows); err != nil || sum != c.Size {
 		return Node{}, fmt.Errorf("%w: %d bytes read, %d stored", ErrContent, c.Size, sum)
 	}
-	n := r.plain(name, File, 0o644)
+	n := r.plain(name, File, 0o600)
 	n.Size = c.Size
 	r.added.Add(c.New)
 	return n, n.setContent(ctx, r.sink, bytes.Clone(c.Rows))

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +15,9 @@ import (
 // verifySync is the size from which a file is written back before it is read
 // again; for small ones that would take longer than the restore.
 const verifySync = 1 << 20
+
+// errReadAgain says that a file of the target cannot be read.
+var errReadAgain = errors.New("read again")
 
 // verify reads a file again and checks every chunk and hole. The error is ErrVerify
 // if it is another content, or the error of reading it.
@@ -28,10 +32,12 @@ func (r *restoring) verify(ctx context.Context, f *os.File, n *Node, buf *[]byte
 	if len(*buf) < maxChunk {
 		*buf = make([]byte, maxChunk)
 	}
-	if n.Size >= verifySync {
-		f.Sync()
+	if r.options.Verify { // the disk is meant, and not the cache
+		if n.Size >= verifySync {
+			f.Sync()
+		}
+		dropCache(f)
 	}
-	dropCache(f)
 	data := dataReader(f, n)
 	err = Rows(ctx, r.src, n, func(rows []byte) error {
 		for i := range len(rows) / RowSize {
@@ -41,7 +47,7 @@ func (r *restoring) verify(ctx context.Context, f *os.File, n *Node, buf *[]byte
 			row := RowAt(rows, i)
 			plain := (*buf)[:row.Length]
 			if _, err := io.ReadFull(data, plain); err != nil {
-				return fmt.Errorf("read again: %w", cause(err))
+				return fmt.Errorf("%w: %w", errReadAgain, cause(err))
 			}
 			if err := r.options.Check(seal.KindData, row.ID, plain); err != nil {
 				return fmt.Errorf("%w: chunk %s", ErrVerify, row.ID)
@@ -53,16 +59,6 @@ func (r *restoring) verify(ctx context.Context, f *os.File, n *Node, buf *[]byte
 		return err
 	}
 	return verifyHoles(ctx, f, n, n.Size, *buf)
-}
-
-// verifyFound does that with a file that was there before.
-func (r *restoring) verifyFound(ctx context.Context, j *restoreJob, buf *[]byte) error {
-	f, err := j.dir.folder.open(j.spot.name)
-	if err != nil {
-		return onTarget(err)
-	}
-	defer f.Close()
-	return r.verify(ctx, f, &j.node, buf)
 }
 
 // verifyHoles checks that a file of that size holds zeros outside the node's pieces. The file's own
@@ -95,7 +91,7 @@ func verifyZeros(ctx context.Context, f *os.File, from, to int64, buf []byte) er
 		}
 		p := buf[:min(int64(len(buf)), to-from)]
 		if _, err := f.ReadAt(p, from); err != nil {
-			return fmt.Errorf("read again: %w", cause(err))
+			return fmt.Errorf("%w: %w", errReadAgain, cause(err))
 		}
 		if bytes.Count(p, []byte{0}) != len(p) {
 			return fmt.Errorf("%w: data in a hole", ErrVerify)

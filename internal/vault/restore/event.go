@@ -26,10 +26,10 @@ type Ended struct {
 	Err      error // what has ended the pass early
 
 	Took      time.Duration
-	Decoded   int64 // see object.Counters
-	Fetched   int64 // the same, with the early passes
-	KeptNewer bool  // files that are newer than the snapshot's have stayed
-	Nothing   bool  // Include has selected nothing in it
+	Decoded   int64              // see object.Counters
+	Fetched   int64              // the same, with the early passes
+	Overwrite snapshot.Overwrite // that the pass has used, which Delete or the user's answer may have decided
+	Nothing   bool               // Include has selected nothing in it
 }
 
 // Ready follows an early pass over all snapshots.

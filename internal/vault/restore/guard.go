@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
@@ -37,11 +38,25 @@ func checkDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 	return nil
 }
 
+// checkExclusions comes after the other guards, because the user can overcome only this one.
+func checkExclusions(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+	if err := snap.Info.CheckExclusions(o); o.Delete && err != nil {
+		return &DeleteError{snap, err}
+	}
+	return nil
+}
+
+// clockSlack is how much the time of a ledger's entry may be rounded.
+const clockSlack = time.Second
+
 // guard returns the options with which a pass is safe, or a DeleteError. The Restorer would refuse
 // too, but only after Config.Ask has put its question.
 func (r *Run) guard(ctx context.Context, p Pass) (snapshot.RestoreOptions, error) {
 	o := p.Snapshot.Info.Limit(p.Options)
 	o.Check, o.Sync, o.Lost = r.src.Check, true, isLost
+	if stored := p.Snapshot.When(); !stored.IsZero() && stored.Add(clockSlack).Before(o.Started) { // its device's clock was ahead
+		o.Started = stored
+	}
 	if r.src.Home.Dir != "" {
 		o.Own = slices.Concat(o.Own, r.src.Home.StateDirs())
 	}
@@ -51,7 +66,7 @@ func (r *Run) guard(ctx context.Context, p Pass) (snapshot.RestoreOptions, error
 	if err := p.Snapshot.Info.CheckLayout(ctx, p.Data, p.Path); err != nil {
 		return o, &DeleteError{p.Snapshot, err}
 	}
-	return o, nil
+	return o, checkExclusions(p.Snapshot, o)
 }
 
 // Patterns compiles the patterns of a restore: ./photos is what lies directly in the target. Folded ones

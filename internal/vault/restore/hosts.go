@@ -19,13 +19,13 @@ var (
 // Hosts restores the newest snapshot of every host and source, each host into its own folder. A source
 // that fails does not stop the others, and the first such error is returned.
 func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
-	o := r.cfg.Options
-	if o.Delete {
+	if r.cfg.Options.Delete {
 		return fmt.Errorf("%w: %w", snapshot.ErrDeleteUnsafe, ErrDeleteHosts)
 	}
 	if err := r.CheckHosts(ctx, hosts); err != nil {
 		return err
 	}
+	o := r.cfg.Options
 	r.noteChosen(hosts.Snapshots())
 	r.noteUnrestored(hosts)
 	early := hosts
@@ -54,7 +54,9 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	}
 	err = hosts.Restore(ctx, o, warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		r.tell(Begun{snap, o.Target})
-		r.out.Emptied = r.out.Emptied || snap.Info.EmptiedIn("/", o)
+		if !hosts.IsNamed(snap) && snap.Info.EmptiedIn("/", o) {
+			r.out.Emptied = true
+		}
 		return r.full(ctx, snap, "/", r.BesideNewer(ctx, hosts, snap, o))
 	})
 	if len(r.superseded) > 0 && (r.out.Lost || r.out.OutOfReach) {

@@ -70,19 +70,28 @@ type inUseCheck struct {
 
 // CheckSingle returns the InUseError with which Single would refuse. It is for a caller that writes something first.
 // A dry run is not refused until its end.
-func (r *Run) CheckSingle(ctx context.Context, snap catalog.Snapshot, path string) error {
-	p := Pass{Snapshot: snap, Options: r.cfg.Options}
-	if _, tried := r.inUse.checked[p.key()]; !tried {
-		var err error
-		if p.Path, err = r.spell(ctx, snap, path); err == nil {
-			_ = r.findInUse(ctx, p) // the pass tries again, and reports it
-		}
+func (r *Run) CheckSingle(ctx context.Context, snap catalog.Snapshot, path string, latest bool) error {
+	if _, tried := r.inUse.checked[Pass{Snapshot: snap, Options: r.cfg.Options}.key()]; tried {
+		return r.refusalBeforeWriting()
 	}
+	path, err := r.spell(ctx, snap, path)
+	if err != nil { // Single reports it
+		return r.refusalBeforeWriting()
+	}
+	if latest {
+		r.checkLoss(ctx, snap, path) // it decides what would be changed
+	}
+	_ = r.findInUse(ctx, Pass{Snapshot: snap, Path: path, Options: r.cfg.Options}) // the pass tries again, and reports it
 	return r.refusalBeforeWriting()
 }
 
 // CheckHosts is CheckSingle for Hosts. A database that any source would harm stops all of them.
 func (r *Run) CheckHosts(ctx context.Context, hosts catalog.AllHosts) error {
+	for _, snap := range hosts.Snapshots() {
+		if !hosts.IsNamed(snap) {
+			r.checkLoss(ctx, snap, "/") // it decides what would be changed
+		}
+	}
 	silent := New(r.src, Config{})
 	_ = hosts.Restore(ctx, r.cfg.Options, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		p := Pass{Snapshot: snap, Path: "/", Options: o}
@@ -146,18 +155,37 @@ func (r *Run) findInUse(ctx context.Context, p Pass) error {
 	if p.Options, err = r.guard(ctx, p); err != nil {
 		return err
 	}
-	o := &p.Options
-	changes := targetChanges{target: realPath(o.Target), path: p.Path, verified: o.Verify && o.Overwrite != snapshot.Never}
-	changes.isFile = filetarget.IsFile(o.Target) || r.inUse.isDeletedFile(changes.target)
-	o.DryRun, o.Verify, o.Counters, o.Early, o.First, o.Shared = true, false, nil, nil, nil, nil
-	o.Progress = func(e snapshot.Event) {
-		if path, changed := changes.of(e); changed {
-			r.inUse.note(changes.target, path)
-		}
+	p.Options = r.consented(p)
+	verifies := !p.Options.NoVerify
+	p.Options.NoVerify = true
+	seemsSame, err := r.lookForInUse(ctx, p)
+	if err == nil && seemsSame && verifies { // only now is it worth reading the target twice
+		p.Options.NoVerify = false
+		_, err = r.lookForInUse(ctx, p)
 	}
-	_, err = p.run(ctx)
 	r.inUse.checked[p.key()] = err == nil
 	return err
+}
+
+// lookForInUse makes one dry run. It reports whether a file of a database in use has counted as unchanged, and would be
+// replaced if its content differed.
+func (r *Run) lookForInUse(ctx context.Context, p Pass) (seemsSame bool, _ error) {
+	o := &p.Options
+	changes := targetChanges{target: realPath(o.Target), path: p.Path}
+	changes.isFile = filetarget.IsFile(o.Target) || r.inUse.isDeletedFile(changes.target)
+	o.DryRun, o.Counters, o.Early, o.First, o.Shared = true, nil, nil, nil, nil
+	byContent := o.Overwrite == snapshot.IfChanged || o.Verify
+	o.Progress = func(e snapshot.Event) {
+		path, changed := changes.of(e)
+		isSameFile := e.Action == snapshot.Unchanged && !e.Kept && e.Type == snapshot.File
+		if changed {
+			r.inUse.note(changes.target, path)
+		} else if isSameFile && byContent && !seemsSame {
+			_, seemsSame = r.inUse.finder.Of(path)
+		}
+	}
+	_, err := p.run(ctx)
+	return seemsSame, err
 }
 
 // isDeletedFile reports whether a program still uses a deleted SQLite database that had this path.
@@ -183,10 +211,9 @@ func (c *inUseCheck) note(target, path string) {
 
 // targetChanges reads the events of a dry run.
 type targetChanges struct {
-	target   string // absolute, and without links
-	isFile   bool   // the target is a file's path, and all events are of that file or its journals
-	path     string // in the snapshot
-	verified bool   // a file that seems the same may still be replaced
+	target string // absolute, and without links
+	isFile bool   // the target is a file's path, and all events are of that file or its journals
+	path   string // in the snapshot
 }
 
 // of returns the path in the file system that an event would add, replace or delete.
@@ -199,12 +226,9 @@ func (c targetChanges) of(e snapshot.Event) (path string, changed bool) {
 		rel = ""
 	}
 	path = filepath.Join(c.target, rel)
-	switch {
-	case e.Action == snapshot.Done && e.Type == snapshot.Dir:
+	if e.Action == snapshot.Done && e.Type == snapshot.Dir {
 		info, err := os.Lstat(path)
 		return path, err != nil || !info.IsDir()
-	case e.Action == snapshot.Unchanged:
-		return path, c.verified && !e.Kept && e.Type == snapshot.File
 	}
 	return path, e.Action == snapshot.Done || e.Action == snapshot.Deleted
 }

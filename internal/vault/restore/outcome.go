@@ -4,7 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"holdfast/internal/system/filetarget"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -15,9 +15,13 @@ type Outcome struct {
 	Otherwise        bool // something has failed for another reason than missing shards
 
 	Failed, Renamed int64
-	Withheld        int64           // of Failed, those that are snapshot.ErrHoldsBackups
-	Unset           int             // kinds of metadata that the target did not take
-	Kept            map[string]bool // files that differ from the snapshot's, and stay only by default
+	Withheld        int64 // of Failed, those that are snapshot.ErrHoldsBackups
+	Unset           int   // kinds of metadata that the target did not take
+	// Kept are the files that differ from the snapshot's, and stay only by default. The values are their paths on the disk.
+	Kept map[string]string
+	// Losses has one open loss for each snapshot that was taken as the latest, and follows one. If there is any,
+	// nothing was replaced or deleted.
+	Losses []catalog.Loss
 
 	Mixed   bool // the target has files of snapshots that are no longer chosen
 	Skipped bool // a restore of all hosts has left out a source in the trash, or a fuller job
@@ -38,6 +42,7 @@ const (
 	NothingMatches Verdict = iota + 1 // Include has selected nothing at all
 	Lost
 	OutOfReach
+	AfterLoss
 	Failed
 	Kept
 	Skipped
@@ -51,12 +56,14 @@ const (
 // Verdict judges a restore that has run to its end.
 func (o Outcome) Verdict() Verdict {
 	switch {
-	case len(o.UnmatchedInclude) > 0 && !o.Touched && !o.Lost && !o.OutOfReach:
-		return NothingMatches
 	case o.Lost:
 		return Lost
 	case o.OutOfReach:
 		return OutOfReach
+	case len(o.Losses) > 0:
+		return AfterLoss
+	case len(o.UnmatchedInclude) > 0 && !o.Touched:
+		return NothingMatches
 	case o.Failed > 0:
 		return Failed
 	case len(o.Kept) > 0:
@@ -105,14 +112,16 @@ func (o *Outcome) noteFailure(err error) {
 
 // noteKept maintains Kept. Where sources overlap, the last one decides.
 func (o *Outcome) noteKept(target string, e snapshot.Event) {
-	switch {
-	case e.Kept && filetarget.IsFile(target):
-		o.Kept = map[string]bool{target: true}
-	case e.Kept && o.Kept == nil:
-		o.Kept = map[string]bool{filepath.Join(target, e.Path): true}
-	case e.Kept:
-		o.Kept[filepath.Join(target, e.Path)] = true
-	case len(o.Kept) > 0:
-		delete(o.Kept, filepath.Join(target, e.Path))
+	if !e.Kept && len(o.Kept) == 0 {
+		return
 	}
+	key := filepath.Join(target, e.Path)
+	if !e.Kept {
+		delete(o.Kept, key)
+		return
+	}
+	if o.Kept == nil {
+		o.Kept = map[string]string{}
+	}
+	o.Kept[key] = e.KeptAt
 }

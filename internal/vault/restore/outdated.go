@@ -30,7 +30,10 @@ func (r *Run) BesideNewer(ctx context.Context, hosts catalog.AllHosts, snap cata
 		r.superseded = append(r.superseded, snap)
 	}
 	if err != nil && ctx.Err() == nil && o.Overwrite != snapshot.Never {
-		o.Overwrite, r.overwrite[snap.ID()] = snapshot.IfNewer, snapshot.IfNewer
+		if o.Overwrite != snapshot.IfOutdated { // which replaces even less
+			o.Overwrite = snapshot.IfNewer
+		}
+		r.consents[snap.ID()] = unasked(o)
 		r.tell(Uncompared{Snapshot: snap, Why: err, Spares: true})
 		r.out.Failed++
 	}

@@ -24,6 +24,8 @@ type Source struct {
 	Keys  *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
 	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
 	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
+	// Losses returns the sudden losses that a snapshot follows, and that were not accepted. It may be nil.
+	Losses func(context.Context, catalog.Snapshot) []catalog.Loss
 	// Fetch is called before each early pass with its pattern, and after the last one with nil. Its error ends
 	// the restore. It may be nil.
 	Fetch func(ctx context.Context, first *snapshot.Matcher) error
@@ -37,7 +39,7 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	return Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore}
+	return Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.LossesBefore}
 }
 
 // FromData reads a bucket that is open, and leaves it open.
@@ -51,8 +53,6 @@ func FromData(data catalog.Data, cat *catalog.Catalog) Source {
 type Config struct {
 	// Options are what was asked for. The Run adds the guards.
 	Options snapshot.RestoreOptions
-	// OverwriteChosen says that Options.Overwrite is no default, so a file that it keeps is no surprise.
-	OverwriteChosen bool
 	// OverwriteInUse also restores the files of databases that are in use; see InUseError.
 	OverwriteInUse bool
 	// First has one pattern for each early pass. It cannot be used with Options.Delete.
@@ -62,8 +62,8 @@ type Config struct {
 
 	// Tell receives the events, one call at a time.
 	Tell func(Event)
-	// Ask is called before files that are newer than the snapshot's are replaced, unless
-	// OverwriteChosen is set. Found is the result of a dry run. If it returns false, they stay.
+	// Ask is called if the default Overwrite would keep files. Found is the result of a dry run. If it returns
+	// true, they are replaced.
 	Ask func(ctx context.Context, target string, found snapshot.Summary) bool
 	// Watch is called as a pass begins to write, and stop when it has ended.
 	Watch func(context.Context, Pass) (stop func())
@@ -83,20 +83,21 @@ type Run struct {
 	cfg Config
 	out Outcome
 
-	first      Ready                         // of the early pass that is running
-	firstKept  map[string]bool               // its files that differ from a snapshot's, and stay
-	passed     []catalog.Snapshot            // of sources that are not restored
-	overwrite  map[string]snapshot.Overwrite // by snapshot, once it is settled
-	superseded []catalog.Snapshot            // of which newer ones have supplied files
+	first      Ready              // of the early pass that is running
+	firstKept  map[string]bool    // its files that differ from a snapshot's, and stay
+	passed     []catalog.Snapshot // of sources that are not restored
+	consents   map[string]consent // by snapshot, once it is settled
+	superseded []catalog.Snapshot // of which newer ones have supplied files
 	inUse      inUseCheck
 
+	lossChecked  map[string]bool  // by snapshot
 	fetchedEarly map[string]int64 // by snapshot: what its early passes have fetched
 }
 
 // New returns a Run. The caller calls Single or Hosts, and then Outcome.
 func New(src Source, cfg Config) *Run {
 	inUse := inUseCheck{finder: inuse.NewFinder(), checked: map[string]bool{}}
-	return &Run{src: src, cfg: cfg, overwrite: map[string]snapshot.Overwrite{}, inUse: inUse, fetchedEarly: map[string]int64{}}
+	return &Run{src: src, cfg: cfg, consents: map[string]consent{}, inUse: inUse, lossChecked: map[string]bool{}, fetchedEarly: map[string]int64{}}
 }
 
 // Outcome returns what the restore has come to.
@@ -113,16 +114,16 @@ func (r *Run) tell(e Event) {
 }
 
 // Single restores what a snapshot has at a path. Latest says that it was chosen as the newest one, so
-// that an emptied source in it counts against the outcome. The error is for what ends the work; files
+// that a loss or an emptied source in it counts against the outcome. The error is for what ends the work; files
 // that fail are in the Outcome.
 func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, latest bool) error {
-	o := r.cfg.Options
-	if o.Delete && len(r.cfg.First) > 0 {
+	if r.cfg.Options.Delete && len(r.cfg.First) > 0 {
 		return &DeleteError{snap, ErrDeleteFirst}
 	}
-	if err := r.CheckSingle(ctx, snap, path); err != nil {
+	if err := r.CheckSingle(ctx, snap, path, latest); err != nil {
 		return err
 	}
+	o := r.cfg.Options
 	path, err := r.spell(ctx, snap, path)
 	if err != nil {
 		return err
@@ -174,11 +175,12 @@ func (r *Run) full(ctx context.Context, snap catalog.Snapshot, path string, o sn
 	}
 	count := &object.Counters{}
 	count.Fetched.Store(r.fetchedEarly[snap.ID()])
-	sum, err := r.pass(ctx, Pass{Snapshot: snap, Path: path, Options: o}, count)
+	p := Pass{Snapshot: snap, Path: path, Options: o}
+	sum, err := r.pass(ctx, p, count)
 	r.out.add(sum)
 	r.tell(Ended{
 		Snapshot: snap, Path: path, Options: o, Summary: sum, Err: err, Took: time.Since(start), Decoded: count.Decoded.Load(),
-		Fetched: count.Fetched.Load(), KeptNewer: r.overwrite[snap.ID()] == snapshot.IfNewer, Nothing: len(o.Include.Unmatched()) > 0 && !touched(sum),
+		Fetched: count.Fetched.Load(), Overwrite: r.consented(p).Overwrite, Nothing: len(o.Include.Unmatched()) > 0 && !touched(sum),
 	})
 	if err != nil {
 		o.Progress(snapshot.Event{Path: path, Type: snapshot.Dir, Action: snapshot.Failed, Err: err})
@@ -191,11 +193,14 @@ func (r *Run) note(snap catalog.Snapshot, target string, e snapshot.Event) {
 	if e.Action == snapshot.Failed {
 		r.out.noteFailure(e.Err)
 	}
-	if !r.cfg.OverwriteChosen && r.cfg.Options.Overwrite == snapshot.IfNewer {
+	if r.keepsUnasked() {
 		r.out.noteKept(target, e)
 	}
 	r.tell(Item{snap, target, e})
 }
+
+// keepsUnasked reports whether a file that stays is a surprise, because the user has chosen no Overwrite.
+func (r *Run) keepsUnasked() bool { return r.cfg.Options.Overwrite == snapshot.IfOutdated }
 
 // pass opens the snapshot, and writes it.
 func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (snapshot.Summary, error) {
@@ -217,15 +222,11 @@ func (r *Run) Write(ctx context.Context, p Pass) (sum snapshot.Summary, err erro
 	if p.Options, err = r.guard(ctx, p); err != nil {
 		return sum, err
 	}
-	id := p.Snapshot.ID()
-	if _, settled := r.overwrite[id]; !settled {
-		answer, err := r.ask(ctx, p)
-		if err != nil {
-			return sum, err
-		}
-		r.overwrite[id] = answer
+	if err := r.settleConsent(ctx, p); err != nil {
+		return sum, err
 	}
-	if p.Options.Overwrite = r.overwrite[id]; p.Options.Counters == nil {
+	p.Options = r.consented(p)
+	if p.Options.Counters == nil {
 		p.Options.Counters = &snapshot.Counters{}
 	}
 	if r.cfg.Watch != nil {
@@ -236,22 +237,6 @@ func (r *Run) Write(ctx context.Context, p Pass) (sum snapshot.Summary, err erro
 
 func (p Pass) run(ctx context.Context) (snapshot.Summary, error) {
 	return (&snapshot.Restorer{Source: p.Data, Options: p.Options}).Restore(ctx, p.Snapshot.Info.Root, p.Path)
-}
-
-// ask returns what a pass may replace.
-func (r *Run) ask(ctx context.Context, look Pass) (snapshot.Overwrite, error) {
-	o := &look.Options
-	isDecided := r.cfg.Ask == nil || r.cfg.OverwriteChosen || o.Overwrite == snapshot.IfNewer
-	if isDecided || o.DryRun || EmptyFolder(o.Target) {
-		return o.Overwrite, nil
-	}
-	o.DryRun, o.Verify, o.Delete = true, false, false
-	o.Progress, o.Counters, o.Early, o.First = nil, nil, nil, nil
-	found, err := look.run(ctx)
-	if err != nil || found.Newer == 0 || r.cfg.Ask(ctx, o.Target, found) {
-		return o.Overwrite, err
-	}
-	return snapshot.IfNewer, context.Cause(ctx)
 }
 
 // EmptyFolder reports whether there is nothing that could be replaced.

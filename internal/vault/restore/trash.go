@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,7 @@ func CheckBeforeUndo(snap catalog.Snapshot, path string, o snapshot.RestoreOptio
 	case !snap.MayHold(snap.SpellBySources(path)):
 		return fmt.Errorf("%q: %w", path, snapshot.ErrNotFound)
 	}
-	if err := checkDelete(snap, o); err != nil {
+	if err := cmp.Or(checkDelete(snap, o), checkExclusions(snap, o)); err != nil {
 		return err
 	}
 	mayBeOneFile := path != "/" || !o.Include.Empty()

@@ -14,7 +14,6 @@ type NoEffect struct {
 	Flags   string // that do nothing
 	With    string // if one of these is given; empty: always
 	Without string // and none of these
-	On      string // what they have no effect on, if they still act on something else
 	Why     string
 }
 
@@ -52,10 +51,6 @@ func (a *App) WarnOfNoEffect(c *cobra.Command, rules []NoEffect) {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		for _, r := range rules {
 			for _, name := range r.Among(c.Flags()) {
-				if r.On != "" {
-					a.Warn("--%s has no effect on %s: %s", name, r.On, r.Why)
-					continue
-				}
 				if !HasNoEffect(c.Flag(name)) {
 					a.WarnNoEffect(name, r.Why)
 				}

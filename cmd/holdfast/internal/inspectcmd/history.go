@@ -53,8 +53,7 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 			if at == "" {
 				return exit.Usagef("PATH is empty (is a shell variable not set?)")
 			}
-			f.restore.Chosen = c.Flags().Changed("overwrite")
-			if c.Flags().Changed("restore") || c.Flags().Changed("target") || f.restore.Chosen {
+			if c.Flags().Changed("restore") || c.Flags().Changed("target") || f.restore.HasOverwrite() {
 				return restoreVersion(c.Context(), a, at, f)
 			}
 			return inquire(c.Context(), a, func(q *inquiry) error {
@@ -76,8 +75,7 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 	fl.BoolVar(&f.metadata, "metadata", false, "also count a change of mode, owner, time or attributes as a version")
 	fl.IntVar(&f.version, "restore", 0, "restore the version with this `number`")
 	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", restorecmd.TargetHelp)
-	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-changed", restorecmd.OverwriteHelp)
-	fl.BoolVar(&f.restore.OverwriteInUse, "overwrite-in-use", false, restorecmd.OverwriteInUseHelp)
+	f.restore.OverwriteFlags(fl)
 	return c
 }
 

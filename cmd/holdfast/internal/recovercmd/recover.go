@@ -67,6 +67,8 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 			"With --target it also restores the newest snapshots of all hosts, and the same command continues\n" +
 			"after an interruption. It keeps files that were changed since, and exits with 3 unless --overwrite\n" +
 			"is given. Without --target, run holdfast snapshots and holdfast restore next.\n\n" +
+			"If a source's newest snapshot follows a sudden loss, nothing is replaced or put back until you choose one\n" +
+			"of its snapshots with --use-snapshot.\n\n" +
 			"At a terminal it offers to put each source back at its old path, if that is absent or empty. A script\n" +
 			"names each with --put-back. It ends with the commands that load the dumps and resume the backups.\n\n" +
 			"It counts the vault's objects, buckets, locked versions and IPFS roots, and names the commands that\n" +
@@ -98,8 +100,6 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), the line of holdfast node address, or a file with them")
 	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer (default: the kit's, if its addresses fail)")
 	fl.StringVar(&f.restore.Options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
-	fl.StringVar(&f.restore.Overwrite, "overwrite", "if-newer", restorecmd.OverwriteHelp+"; without it, files that differ are kept")
-	fl.Lookup("overwrite").DefValue = "" // or help shows it
 	f.store.Flag(c, "a `folder` of your own store, wherever it is mounted now; repeat for each that you have")
 	fl.StringArrayVar(&f.plan.accepted, "put-back", nil, "move this source to its old `path`, which must be absent or empty; can be repeated")
 	f.restore.WorstDayFlags(c)
@@ -119,8 +119,7 @@ func (f *recoverFlags) settleRestore(c *cobra.Command) error {
 	if c.Flags().Changed("target") && f.restore.Options.Target == "" {
 		return exit.Usagef("--target: %w", cli.ErrEmptyValue)
 	}
-	f.restore.Chosen = c.Flags().Changed("overwrite")
-	f.restore.Options.KeepOlder = !f.restore.Chosen
+	f.restore.Options.KeepOlder = true // a change may be dated by a clock that is behind
 	if len(f.plan.accepted) > 0 && f.restore.Options.Target == "" {
 		return exit.Usagef("--put-back needs --target DIR, where the files are restored first")
 	}
@@ -133,7 +132,7 @@ func (f *recoverFlags) read() error {
 	if err := f.readPlace(); err != nil {
 		return err
 	}
-	if r := &f.restore; r.Options.Target == "" && len(r.First) == 0 && !r.Options.Partial && r.Report == "" && !r.Chosen {
+	if r := &f.restore; r.Options.Target == "" && len(r.First) == 0 && !r.Options.Partial && r.Report == "" && !r.HasOverwrite() {
 		return nil
 	}
 	return f.restore.Read(catalog.Latest)

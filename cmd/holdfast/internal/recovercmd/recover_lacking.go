@@ -38,7 +38,7 @@ func (d *deadDisks) lacking(ctx context.Context, needs *offline.Needs, w wanted)
 // wouldFetch finds by a dry run the chunks that the target lacks, of the files that match. A nil pattern matches all.
 func (d *deadDisks) wouldFetch(ctx context.Context, w wanted, only *snapshot.Matcher) (*offline.Needs, error) {
 	flags, lacking := d.plan.flags.restore, &offline.Needs{}
-	cfg := restore.Config{Options: flags.Options, OverwriteChosen: flags.Chosen, OverwriteInUse: true}
+	cfg := restore.Config{Options: flags.Options, OverwriteInUse: true}
 	cfg.Options.DryRun, cfg.Options.WouldFetch = true, func(id seal.ChunkID) { d.AddChunk(lacking, id) }
 	if only != nil {
 		cfg.Options.Include = only

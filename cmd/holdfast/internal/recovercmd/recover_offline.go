@@ -185,8 +185,12 @@ func (f *offlineFlags) checkRestore() error {
 	if f.objects && (f.list || f.snapshot+f.bucket != "") {
 		return exit.Usagef("--objects cannot be used with --list, --snapshot or --bucket")
 	}
-	if len(f.plan.accepted) > 0 && (f.objects || f.snapshot+f.bucket != "") {
+	takesAllHosts := !f.objects && f.snapshot+f.bucket == ""
+	if len(f.plan.accepted) > 0 && !takesAllHosts {
 		return exit.Usagef("--put-back cannot be used with --snapshot, --bucket or --objects")
+	}
+	if len(f.restore.Named) > 0 && !takesAllHosts {
+		return exit.Usagef("--use-snapshot cannot be used with --snapshot, --bucket or --objects")
 	}
 	if f.list {
 		return nil
@@ -243,7 +247,7 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreBucket(ctx, t, f) })
 	}
 	src := d.restoreSource()
-	src.Opened = d.tellProof
+	src.Opened, src.Typed = d.tellProof, f.snapshot
 	src.Machines = sync.OnceValue(func() []settings.Machine { return settings.OfDisks(d.Vault) })
 	var incomplete []catalog.Snapshot
 	src.Lacking = func(snap catalog.Snapshot) { incomplete = append(incomplete, snap) }
@@ -268,6 +272,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		src.Home = h
 	}
 	src.Check, src.Keys, src.Fetch = d.CheckChunk, d.ChunkKeys(), d.fetch
+	src.Losses = func(_ context.Context, snap catalog.Snapshot) []catalog.Loss { return d.lossesBefore(snap) }
 	src.Read = func(_ context.Context, snap catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		if d.isSmall {
 			return d.Seek(snap, count), nil
@@ -312,7 +317,11 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) 
 	if err != nil {
 		return err
 	}
-	if err := r.Hosts(ctx, choice.AllHosts); err != nil || r.Run.Outcome().Lost {
+	hosts, err := d.using(ctx, choice.AllHosts)
+	if err != nil {
+		return err
+	}
+	if err := r.Hosts(ctx, hosts); err != nil || r.Run.Outcome().Lost {
 		return err // the advice for a loss covers permissions
 	}
 	return d.unsearched()

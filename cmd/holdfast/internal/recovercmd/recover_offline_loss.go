@@ -1,26 +1,50 @@
 package recovercmd
 
 import (
+	"context"
 	"slices"
 
 	"holdfast/vault/catalog"
 	"holdfast/vault/offline"
 )
 
+// lossesBefore is catalog.LossesBefore for disks.
+func (d *deadDisks) lossesBefore(snap catalog.Snapshot) (open []catalog.Loss) {
+	if len(snap.Info.Losses) == 0 {
+		return nil
+	}
+	listed := d.Listed()
+	for _, l := range d.acceptance(snap).Open(snap.Info.Losses) {
+		one := catalog.Loss{Loss: l, Newest: snap}
+		isBefore := func(s offline.Snapshot) bool {
+			return s.Open && slices.Contains([]string{s.ID(), s.Original(), s.Info.CarriedFrom()}, l.Before)
+		}
+		if i := slices.IndexFunc(listed, isBefore); i >= 0 {
+			one.Last = listed[i].Snapshot
+		}
+		open = append(open, one)
+	}
+	return open
+}
+
 // tellLoss warns of a snapshot that follows a sudden loss, and names the last one before that.
 func (d *deadDisks) tellLoss(snap catalog.Snapshot) {
-	open := d.acceptance(snap).Open(snap.Info.Losses)
+	open := d.lossesBefore(snap)
 	if len(open) == 0 || open[0].Emptied {
 		return
 	}
 	const warning = "snapshot %.8s was made after a sudden loss of data"
-	listed, before := d.Listed(), open[0].Before
-	isBefore := func(s offline.Snapshot) bool { return s.ID() == before || s.Original() == before }
-	if i := slices.IndexFunc(listed, isBefore); i >= 0 {
-		d.Warn(warning+"; for the last one before that, recover into another folder with --snapshot %.8s", snap.ID(), listed[i].ID())
+	if last := open[0].Last; last.Open {
+		d.Warn(warning+"; the last one before that is %.8s", snap.ID(), last.ID())
 	} else {
 		d.Warn(warning+"; for earlier ones, see --list", snap.ID())
 	}
+}
+
+// using applies --use-snapshot.
+func (d *deadDisks) using(ctx context.Context, hosts catalog.AllHosts) (catalog.AllHosts, error) {
+	find := func(id string) (catalog.Snapshot, error) { return d.resolve(id, catalog.Filter{}) }
+	return d.plan.flags.restore.Using(ctx, d.restoreSource().Source, hosts, find)
 }
 
 // acceptance returns the losses that a snapshot's own device has accepted. In doubt, a loss stays open.

@@ -284,8 +284,12 @@ func (d *deadDisks) fetchChosen(ctx context.Context, f offlineFlags) error {
 	if err != nil {
 		return err
 	}
-	d.hosts = &choice.AllHosts
-	return d.fetchSnapshots(ctx, choice.Snapshots(), "/")
+	hosts, err := d.using(ctx, choice.AllHosts)
+	if err != nil {
+		return err
+	}
+	d.hosts = &hosts
+	return d.fetchSnapshots(ctx, hosts.Snapshots(), "/")
 }
 
 // fetchBucket downloads the objects of --bucket.

@@ -2,12 +2,14 @@ package recovercmd
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/fromcopy"
+	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/room"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/vault/settings"
@@ -67,7 +69,7 @@ func (p *plan) prepare(ctx context.Context, src restore.Source, hosts catalog.Al
 
 // measure reads all folders. Unlike the snapshots' sums, it leaves out what is excluded, is in two sources, or is there already.
 func (p *plan) measure(ctx context.Context, src restore.Source, hosts catalog.AllHosts) (needs []room.Need) {
-	cfg := restore.Config{Options: p.flags.restore.Options, OverwriteChosen: p.flags.restore.Chosen, OverwriteInUse: true}
+	cfg := restore.Config{Options: p.flags.restore.Options, OverwriteInUse: true}
 	cfg.Options.DryRun = true
 	cfg.Tell = func(e restore.Event) {
 		if ended, ok := e.(restore.Ended); ok {
@@ -92,6 +94,12 @@ func (p *plan) checkRoom(needs []room.Need) error {
 
 // finish follows a restore that has ended with err, and returns the result of the command.
 func (p *plan) finish(ctx context.Context, err error, machines func() []settings.Machine) error {
+	if errors.Is(err, restorecmd.ErrAfterLoss) { // no dump is to be loaded and no backup resumed before the owner has chosen
+		if p.hasChosen() {
+			p.Warn("nothing was put back")
+		}
+		return err
+	}
 	isUsable := err == nil || ctx.Err() == nil && exit.Explain(err).Exit == exit.Unread
 	if p.restored = p.prepared && isUsable; !p.restored {
 		return err

@@ -146,9 +146,13 @@ func (p *plan) accept(typed string) error {
 	return fmt.Errorf("several hosts had it; name one of %s", prose.Some(places))
 }
 
+func (p *plan) hasChosen() bool {
+	return slices.ContainsFunc(p.sources, func(s source) bool { return s.chosen })
+}
+
 // keepAll is for a restore that is not whole.
 func (p *plan) keepAll() {
-	if slices.ContainsFunc(p.sources, func(s source) bool { return s.chosen }) {
+	if p.hasChosen() {
 		p.Warn("nothing was put back, because the restore is not whole; look at the files in %s, and move them yourself", cli.FileName(p.flags.restore.Options.Target))
 	}
 	for i := range p.sources {

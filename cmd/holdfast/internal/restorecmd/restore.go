@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
@@ -26,8 +28,8 @@ type RestoreFlags struct {
 	filter           catalog.Filter
 	Options          snapshot.RestoreOptions
 	include, exclude []string
-	Overwrite        string
-	Chosen           bool // overwrite was typed
+	overwrite        *string  // nil unless it was typed
+	Named            []string // by --use-snapshot
 	OverwriteInUse   bool
 	OneVersion       bool // history restores it, which takes no patterns
 	AllHosts         bool
@@ -48,8 +50,6 @@ type RestoreFlags struct {
 	Before func(context.Context, restore.Source, catalog.AllHosts) error
 }
 
-const OverwriteHelp = "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never"
-
 // TargetHelp describes --target.
 const TargetHelp = "the folder to restore into; for a single file, also its path"
 
@@ -61,6 +61,9 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
 			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
 			"that differ are fetched.\n\n" +
+			"Without --overwrite or --delete, a file that may have changed since the snapshot is kept and named, and\n" +
+			"the exit code is 3; a terminal asks. What exists then also gains no access for group or others.\n" +
+			"If latest follows a sudden loss, nothing is replaced or deleted until you name a snapshot by its ID.\n\n" +
 			"For a single file, the target can be a file, or a new path with that file's name or extension.\n" +
 			"End a new path with / to get a folder. A file that --include picks replaces only one of its own\n" +
 			"name. A link in the file's place is never followed; --overwrite always replaces it.\n\n" +
@@ -73,8 +76,8 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"Owners and groups are restored by name, or by number if this machine does not know the name.\n" +
 			"Existing parent folders of the restored paths keep their mode, owner and times.\n\n" +
 			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
-			"excluded. Snapshots of version 0.1.0 do not record exclusions: repeat the backup's --exclude\n" +
-			"for them. --dry-run lists what would be removed.\n\n" +
+			"excluded. Snapshots from restic or version 0.1.0 do not record exclusions: repeat the backup's --exclude\n" +
+			"for them, or give --nothing-excluded. --dry-run lists what would be removed.\n\n" +
 			"A restore that would change the files of a running database server, or of an open SQLite database,\n" +
 			"writes nothing and exits with 11. Stop the program, or leave the database out with --exclude.\n\n" +
 			"--from-trash changes the vault: it first undoes the whole request that deleted the snapshot.\n" +
@@ -82,7 +85,7 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"--bucket NAME takes the place of SNAP, and restores that bucket's objects as files; an argument then\n" +
 			"names a folder in it. With --at, the bucket is restored as it was at that second. --versions locked\n" +
 			"adds the locked versions below delete markers, and those that a rewind has dropped.",
-		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
+		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --overwrite if-changed\n" +
 			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore\n" +
 			"  holdfast restore --bucket photos --target /srv/photos",
 		RunE: func(c *cobra.Command, args []string) (err error) {
@@ -94,7 +97,6 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			if err := cmp.Or(err, cli.Exactly(1)(c, args)); err != nil {
 				return err
 			}
-			f.Chosen = c.Flags().Changed("overwrite")
 			if err := f.readRestic(a); err != nil {
 				return err
 			}
@@ -116,8 +118,8 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl.StringVarP(&o.Target, "target", "t", "", TargetHelp)
 	fl.StringArrayVarP(&f.include, "include", "i", nil, "restore only what matches this pattern, beginning at PATH")
 	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
-	fl.StringVar(&f.Overwrite, "overwrite", "if-changed", OverwriteHelp)
 	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
+	fl.BoolVar(&o.NothingExcluded, "nothing-excluded", false, "with --delete: the backup had no exclusions, although its snapshot does not record that")
 	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
 	fl.BoolVar(&f.AllHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
 	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
@@ -125,7 +127,6 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl.StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: none)")
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.Add(c)
-	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
 	fl.BoolVar(&o.Sparse, "sparse", false, "make holes of long runs of zeros, so that they take no room")
 	fl.BoolVar(&f.byName, "ownership-by-name", false, "restore owners by their names (the default, except with --compat restic)")
 	f.moreInclude.add(fl, "include")
@@ -137,10 +138,21 @@ func (f *RestoreFlags) WorstDayFlags(c *cobra.Command) {
 	fl := c.Flags()
 	fl.StringArrayVar(&f.First, "first", nil, "restore what matches this pattern before the rest; repeat in order of importance")
 	fl.StringArrayVarP(&f.exclude, "exclude", "e", nil, "skip what matches this pattern, beginning at PATH")
-	fl.BoolVar(&f.OverwriteInUse, "overwrite-in-use", false, OverwriteInUseHelp)
+	fl.StringArrayVar(&f.Named, "use-snapshot", nil, "in a restore of all hosts, take the snapshot with this `ID` in place of the newest of its source; can be repeated")
+	f.OverwriteFlags(fl)
 	fl.BoolVar(&f.Options.Partial, "partial", false, "also write damaged files, with zeros where data is missing, and list the byte ranges")
 	fl.StringVar(&f.Report, "report", "", "write the state of every file to this file, as JSON lines")
 }
+
+// OverwriteFlags adds the flags for existing files.
+func (f *RestoreFlags) OverwriteFlags(fl *pflag.FlagSet) {
+	fl.Var(overwriteFlag{&f.overwrite}, "overwrite", "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never; without it, changed files are kept")
+	fl.BoolVar(&f.OverwriteInUse, "overwrite-in-use", false, overwriteInUseHelp)
+	fl.VarPF(verifyFlag{&f.Options}, "verify", "", "also read every written file again; --verify=false compares existing files only by size and date").NoOptDefVal = "true"
+}
+
+// HasOverwrite reports whether --overwrite was typed.
+func (f *RestoreFlags) HasOverwrite() bool { return f.overwrite != nil }
 
 // Read checks the flags.
 func (f *RestoreFlags) Read(arg string) error {
@@ -157,9 +169,18 @@ func (f *RestoreFlags) Read(arg string) error {
 	if f.AllHosts && o.Delete {
 		return exit.Usagef("--delete cannot be used with --all-hosts: %w", restore.ErrDeleteHosts)
 	}
+	if slices.ContainsFunc(f.Named, func(id string) bool { return typed.Ref(id) == catalog.Latest }) {
+		return exit.Usagef("--use-snapshot needs the ID of a snapshot, not latest")
+	}
+	if len(f.Named) > 0 && !f.AllHosts {
+		return exit.Usagef("--use-snapshot needs --all-hosts; otherwise give the ID as SNAP")
+	}
 	var err error
-	if o.Overwrite, err = snapshot.ParseOverwrite(f.Overwrite); err != nil {
-		return exit.UsageError(err)
+	if f.HasOverwrite() {
+		if o.Overwrite, err = snapshot.ParseOverwrite(*f.overwrite); err != nil {
+			return exit.UsageError(err)
+		}
+		o.KeepOlder = false
 	}
 	if o.Include, err = restore.Patterns(f.include, f.moreInclude.folded...); err == nil {
 		o.Exclude, err = restore.Patterns(f.exclude, f.moreExclude.folded...)
@@ -205,6 +226,9 @@ func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 	src.Machines = func() []settings.Machine {
 		all, _ := settings.Read(ctx, s.Catalog, f.filter.At) // they only mark a replaced machine
 		return all
+	}
+	if !f.AllHosts {
+		src.Typed = arg
 	}
 	trash := restore.Trash{Catalog: s.Catalog, Requests: s.Requests, Filter: f.filter, AllHosts: f.AllHosts}
 	trash.Ref, trash.Path = snaps.SplitRef(arg)
@@ -263,5 +287,9 @@ func (r *Restoring) everything(ctx context.Context, s *vault.Session) error {
 	}
 	snaps.TellUnmatchedFilter(ctx, s, r.flags.filter, r.Warn)
 	defer r.tellLeftOut(ctx, s, hosts)
+	hosts, err = r.flags.Using(ctx, r.Source, hosts, func(id string) (catalog.Snapshot, error) { return s.Catalog.Resolve(ctx, id, catalog.Filter{}) })
+	if err != nil {
+		return err
+	}
 	return r.Hosts(ctx, hosts)
 }

@@ -3,14 +3,11 @@ package restorecmd
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
-	"holdfast/internal/format/prose"
 	"holdfast/internal/format/terms"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
@@ -30,13 +27,13 @@ func Lacking() error {
 }
 
 // exitOf words the verdict, with its exit code and the next step.
-func (f *RestoreFlags) exitOf(out restore.Outcome, choice terms.Choice) error {
+func (r *Restoring) exitOf(out restore.Outcome) error {
 	switch out.Verdict() {
 	case restore.NothingMatches:
-		names := strings.Join(f.moreInclude.asTyped("include", out.UnmatchedInclude), " or ")
+		names := strings.Join(r.flags.moreInclude.asTyped("include", out.UnmatchedInclude), " or ")
 		return exit.WithHint(fmt.Errorf("nothing matches %s, and nothing was restored", names), exit.Usage, patternsBegin(out))
 	case restore.Lost:
-		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out, choice))
+		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out, r.ErrTerms))
 	case restore.OutOfReach:
 		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, "run the same command again when more nodes are up; it continues")
 	case restore.Failed:
@@ -45,7 +42,9 @@ func (f *RestoreFlags) exitOf(out restore.Outcome, choice terms.Choice) error {
 		}
 		return exit.WithHint(errNotRestored, exit.Unread, "see the reasons above; the same command continues")
 	case restore.Kept:
-		return errKept(out)
+		return r.errKept(out)
+	case restore.AfterLoss:
+		return errAfterLoss()
 	case restore.Skipped:
 		return exit.WithHint(errSkipped, exit.Unread, "the warnings name the snapshots and the next step; --host, --path or --tag leave them out")
 	case restore.Emptied:
@@ -69,16 +68,6 @@ func afterLoss(out restore.Outcome, choice terms.Choice) string {
 		return "some of the files listed above are lost; others failed for the reasons given, or were kept as they are; --partial writes what is left of damaged files"
 	}
 	return "the files listed above are lost; everything else was restored; --partial writes what is left of damaged files"
-}
-
-func errKept(out restore.Outcome) error {
-	files := prose.Plural(len(out.Kept), "file")
-	if out.Mixed {
-		return exit.WithHint(fmt.Errorf("kept, and perhaps from an earlier run's snapshots: %s", files), exit.Unread, "run the same command with an empty --target")
-	}
-	example := slices.Min(slices.Collect(maps.Keys(out.Kept)))
-	return exit.WithHint(fmt.Errorf("changed since the snapshot, and kept: %s, such as %s; everything else was restored", files, cli.FileName(example)),
-		exit.Unread, "if the changes are wanted, nothing is left to do; --overwrite if-newer accepts those with a later date, and --overwrite if-changed replaces them")
 }
 
 // tellUnmatched names each pattern that matched nothing, in a line of its own, since a long warning is cut.

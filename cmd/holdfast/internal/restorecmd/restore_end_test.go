@@ -7,11 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/vault/restore"
+	"holdfast/vault/catalog"
 )
 
 func TestExitOfEveryVerdict(t *testing.T) {
+	r := &Restoring{App: &cli.App{}}
 	for _, c := range []struct {
 		out  restore.Outcome
 		want exit.Kind
@@ -21,18 +24,19 @@ func TestExitOfEveryVerdict(t *testing.T) {
 		{restore.Outcome{Lost: true, OutOfReach: true}, exit.Lost, errNotRestored},
 		{restore.Outcome{OutOfReach: true}, exit.OutOfReach, errNotRestored},
 		{restore.Outcome{Failed: 1}, exit.Unread, errNotRestored},
-		{restore.Outcome{Kept: map[string]bool{"a": true}}, exit.Unread, nil},
+		{restore.Outcome{Kept: map[string]string{"a": "a"}}, exit.Unread, nil},
+		{restore.Outcome{Losses: make([]catalog.Loss, 1), Failed: 1}, exit.Unread, ErrAfterLoss},
 		{restore.Outcome{Skipped: true}, exit.Unread, errSkipped},
 		{restore.Outcome{Emptied: true}, exit.Unread, errLacks},
 		{restore.Outcome{Renamed: 1}, exit.Unread, errRenamed},
 		{restore.Outcome{Unset: 1}, exit.Unread, errUnset},
 	} {
-		err := new(RestoreFlags).exitOf(c.out, nil)
+		err := r.exitOf(c.out)
 		if err == nil || exit.Explain(err).Exit != c.want || c.err != nil && !errors.Is(err, c.err) {
 			t.Errorf("%+v: %v", c.out, err)
 		}
 	}
-	if err := new(RestoreFlags).exitOf(restore.Outcome{}, nil); err != nil {
+	if err := r.exitOf(restore.Outcome{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -5,15 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/system/filetarget"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
 
@@ -77,7 +74,7 @@ func explainTarget(a *cli.App, target string, err error) error {
 	} else if !errors.Is(err, linkguard.ErrForeignLink) {
 		return err
 	}
-	hint := "restore into a folder: " + withTarget(a.Args, target, unusedFolder())
+	hint := "restore into a folder: " + commandLine(a.Args).withTarget(target, unusedFolder("restored")).String()
 	switch {
 	case refused == nil:
 		return exit.WithHint(fmt.Errorf("the target was refused: %w", err), exit.Failed, "if you trust that link, name the folder that it leads to; or "+hint)
@@ -89,30 +86,4 @@ func explainTarget(a *cli.App, target string, err error) error {
 		hint = "--overwrite always replaces the link with the file; or " + hint
 	}
 	return exit.WithHint(fmt.Errorf("nothing was restored: %w", err), exit.Failed, hint)
-}
-
-func unusedFolder() string {
-	name := "restored"
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(name); err != nil {
-			return name
-		}
-		name = fmt.Sprint("restored-", n)
-	}
-}
-
-// withTarget returns a command line with another target.
-func withTarget(args []string, old, target string) string {
-	words := append([]string{"holdfast"}, args...)
-	for i, word := range slices.Backward(words[1:]) {
-		flag, isValue := strings.CutSuffix(word, old)
-		if flag == "" {
-			flag = words[i]
-		}
-		if isValue && slices.Contains([]string{"--target", "--target=", "-t", "-t="}, flag) {
-			words[i+1] = strings.TrimSuffix(word, old) + target
-			return shell.Words(words...)
-		}
-	}
-	return shell.Words(append(words, "--target", target)...) // the last one counts
 }

@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/vault/restore"
 )
 
-// OverwriteInUseHelp describes the flag that overrides the refusal.
-const OverwriteInUseHelp = "also restore the files of a database that is in use, which can corrupt it"
+// overwriteInUseHelp describes the flag that overrides the refusal.
+const overwriteInUseHelp = "also restore the files of a database that is in use, which can corrupt it"
 
 // explainInUse adds the ways on to a restore that was refused for databases in use.
 func (r *Restoring) explainInUse(err error) error {

@@ -21,6 +21,8 @@ type summaryMessage struct {
 	FilesRestored int64 `json:"files_restored"` // with --compat restic, folders and links too
 	DirsRestored  int64 `json:"dirs_restored"`
 	FilesSkipped  int64 `json:"files_skipped"` // were there already
+	FilesKept     int64 `json:"files_kept"`    // of files_skipped, those that differ from the snapshot's
+	FilesClosed   int64 `json:"files_closed"`  // existing files and folders that did not get the snapshot's wider permissions
 	FilesFailed   int64 `json:"files_failed"`
 	FilesRenamed  int64 `json:"files_renamed"` // the target does not allow their names
 	FilesNewer    int64 `json:"files_newer"`   // were newer in the target than in the snapshot

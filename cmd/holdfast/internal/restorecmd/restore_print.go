@@ -102,6 +102,7 @@ func gapsText(err error) string {
 func (r *Restoring) printRestore(e restore.Ended) {
 	sum := e.Summary
 	r.tellNewer(e)
+	r.tellClosed(sum)
 	if e.Options.DryRun && sum.Deleted > 0 && slices.ContainsFunc(sum.Failures, stopsDelete) {
 		r.Warn("would not be deleted until everything can be restored: %s that the snapshot does not have", prose.Plural(int(sum.Deleted), "item"))
 	}
@@ -116,10 +117,13 @@ func (r *Restoring) printRestore(e restore.Ended) {
 		verb, gone = "would restore", "would delete"
 	}
 	newer := ""
-	if sum.Newer > 0 && !e.KeptNewer {
+	if sum.Newer > 0 && replacesNewer(e.Overwrite) {
 		newer = fmt.Sprintf("; %d replaced a newer one", sum.Newer)
 	}
-	r.Printf("%s %s, %s from %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.Title(), prose.FormatSpan(e.Took), sum.Skipped, newer)
+	if sum.Kept > 0 {
+		newer += fmt.Sprintf("; %d kept with other content", sum.Kept)
+	}
+	r.Printf("%s %s, %s from %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.Title(), prose.FormatSpan(e.Took), sum.Skipped-sum.Kept, newer)
 	if sum.Reused > 0 {
 		r.Printf("reused %s of the replaced files, and fetched %s\n", prose.FormatSize(sum.Reused), prose.FormatSize(e.Fetched))
 	}
@@ -132,7 +136,7 @@ func (r *Restoring) summaryOf(e restore.Ended) summaryMessage {
 	sum, snap := e.Summary, e.Snapshot
 	m := summaryMessage{
 		SnapshotID: snapshotID(snap), Bucket: snap.Bucket, Stale: snap.Doubt != nil, Device: snap.Device, Lane: snap.Link.Entry.Lane.String(), Hostname: snap.Info.Host, Time: cli.Time(snap.When()),
-		FilesRestored: sum.Files, DirsRestored: sum.Dirs, FilesSkipped: sum.Skipped, FilesFailed: sum.Failed,
+		FilesRestored: sum.Files, DirsRestored: sum.Dirs, FilesSkipped: sum.Skipped, FilesFailed: sum.Failed, FilesKept: sum.Kept, FilesClosed: sum.Closed,
 		FilesRenamed: sum.Renamed, FilesNewer: sum.Newer, FilesDeleted: sum.Deleted, TotalFiles: sum.Files + sum.Skipped + sum.Failed,
 		BytesRestored: sum.Bytes, BytesSkipped: sum.SkippedBytes, TotalBytes: sum.Bytes + sum.SkippedBytes, BytesReused: sum.Reused, BytesFetched: e.Fetched,
 		SecondsElapsed: e.Took.Seconds(), DryRun: e.Options.DryRun, Decoded: e.Decoded, Freshness: r.standing.Freshness.String(),
@@ -148,8 +152,9 @@ func (r *Restoring) summaryOf(e restore.Ended) summaryMessage {
 func (r *Restoring) tellNewer(e restore.Ended) {
 	files := fmt.Sprintf("%s, such as %s", prose.Plural(int(e.Summary.Newer), "file"), e.Summary.NewerPath)
 	switch {
-	case e.Summary.Newer == 0 || r.asked && !e.KeptNewer:
-	case e.KeptNewer:
+	case e.Summary.Newer == 0, r.asked:
+	case e.Overwrite == snapshot.IfOutdated: // tellKept names them
+	case !replacesNewer(e.Overwrite):
 		r.Say("newer here than in the snapshot, and kept: %s", files)
 	case e.Options.DryRun:
 		r.Warn("newer here than in the snapshot, and would be replaced: %s; --overwrite if-newer keeps them", files)
@@ -157,6 +162,8 @@ func (r *Restoring) tellNewer(e restore.Ended) {
 		r.Warn("newer here than in the snapshot, and replaced: %s; --overwrite if-newer keeps them", files)
 	}
 }
+
+func replacesNewer(o snapshot.Overwrite) bool { return o == snapshot.IfChanged || o == snapshot.Always }
 
 func stopsDelete(f snapshot.Failure) bool {
 	return !errors.Is(f.Err, snapshot.ErrEmptySource) && !errors.Is(f.Err, snapshot.ErrHoldsBackups)

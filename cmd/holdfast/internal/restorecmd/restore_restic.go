@@ -44,8 +44,9 @@ func (f *RestoreFlags) readRestic(a *cli.App) error {
 	}
 	if a.LikeRestic() {
 		f.isFolder = true
-		if f.Options.NumericIDs = !f.byName; !f.Chosen {
-			f.Overwrite, f.Chosen = "always", true
+		f.Options.NumericIDs = !f.byName
+		if !f.HasOverwrite() {
+			f.Options.Overwrite, f.Options.KeepClosed = snapshot.Always, true
 		}
 	}
 	return f.moreExclude.load(a, "exclude", &f.exclude)

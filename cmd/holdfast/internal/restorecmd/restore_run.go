@@ -26,6 +26,7 @@ type RestoreSource struct {
 	standing poll.Standing
 	Opened   func(catalog.Snapshot)    // told of each snapshot of all hosts before it is restored; may be nil
 	Lacking  func(catalog.Snapshot)    // told of each snapshot that was not restored whole; may be nil
+	Typed    string                    // SNAP[:PATH] as it was typed, if one snapshot is restored
 	Machines func() []settings.Machine // tells which hosts were replaced; may be nil
 }
 
@@ -39,7 +40,8 @@ type Restoring struct {
 	report   *report
 	progress acrossHosts
 	room     neededRoom
-	asked    bool // the user was asked about newer files
+	asked    bool // the user was asked about changed files
+	wasEmpty bool // the target, before the restore
 
 	successors map[ident.CID]successor // see findSuccessors
 
@@ -51,13 +53,14 @@ type Restoring struct {
 // RestoreFrom runs do, which calls Hosts or Single, and ends with the report and the exit code.
 func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restoring) error) error {
 	r := &Restoring{App: a, RestoreSource: src, flags: f, report: newReport(a, f), room: neededRoom{}}
+	r.wasEmpty = restore.EmptyFolder(f.Options.Target)
 	if err := r.report.begin(); err != nil {
 		return err
 	}
-	cfg := restore.Config{Options: f.Options, OverwriteChosen: f.Chosen, First: f.passes, Earlier: r.report.earlier, Tell: r.tell, Watch: r.showProgress}
+	cfg := restore.Config{Options: f.Options, First: f.passes, Earlier: r.report.earlier, Tell: r.tell, Watch: r.showProgress}
 	cfg.Options.Target, cfg.OverwriteInUse = f.target(), f.OverwriteInUse
 	if !a.JSON && cli.Terminal(a.In) && cli.Terminal(a.Err) {
-		cfg.Ask = r.askNewer
+		cfg.Ask = r.askChanged
 	}
 	r.Run = restore.New(src.Source, cfg)
 	err := explainTarget(a, f.Options.Target, r.explainInUse(do(r)))
@@ -69,15 +72,19 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 	for _, e := range r.unselected {
 		TellUnread(a, e.Snapshot, e.Path, e.Options)
 	}
+	r.tellKept(out)
 	if out.Decides(err) {
-		err = r.flags.exitOf(out, a.ErrTerms)
+		err = r.exitOf(out)
+	}
+	if !errors.Is(err, context.Canceled) {
+		r.tellLossChoice(out.Losses)
 	}
 	return r.report.finish(err)
 }
 
 // Single restores one snapshot, or what is in sub. Latest says that it was not named by its ID.
 func (r *Restoring) Single(ctx context.Context, snap catalog.Snapshot, sub string, latest bool) error {
-	if err := r.Run.CheckSingle(ctx, snap, sub); err != nil {
+	if err := r.Run.CheckSingle(ctx, snap, sub, latest); err != nil {
 		return err
 	}
 	if err := r.report.start(); err != nil {
@@ -119,6 +126,9 @@ func explainRefusal(err error, snap catalog.Snapshot) error {
 		if errors.Is(err, snapshot.ErrRelative) {
 			hint = "restore into an empty folder, without --delete"
 		}
+		if errors.Is(err, snapshot.ErrExclusionsUnknown) {
+			hint = "repeat all of that backup's exclusions with --exclude or --exclude-file, or add --nothing-excluded if it had none; --dry-run then lists what would be deleted"
+		}
 		return exit.WithHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), refused.Why), exit.Usage, hint)
 	case errors.Is(err, snapshot.ErrDeleteUnsafe):
 		return exit.WithHint(err, exit.Usage, "restore without --delete, or into another folder")
@@ -126,9 +136,9 @@ func explainRefusal(err error, snap catalog.Snapshot) error {
 	return snaps.NotInside(err, snap)
 }
 
-// askNewer asks whether newer files are to be replaced.
-func (r *Restoring) askNewer(ctx context.Context, target string, found snapshot.Summary) bool {
-	cli.Writef(r.Err, "newer in %s than in the snapshot: %s, such as %s. Replace them? [y/N] ", cli.FileName(target), prose.Plural(int(found.Newer), "file"), found.NewerPath)
+// askChanged asks whether files that may have changed since the snapshot are to be replaced.
+func (r *Restoring) askChanged(ctx context.Context, target string, found snapshot.Summary) bool {
+	cli.Writef(r.Err, "changed in %s since the snapshot: %s, such as %s. Replace them? [y/N] ", cli.FileName(target), prose.Plural(int(found.Kept), "file"), cli.FileName(found.KeptPaths[0]))
 	r.asked = true
 	line, _ := r.ReadKeys(ctx, 0) // no answer is no
 	word := strings.ToLower(strings.TrimSpace(string(line)))

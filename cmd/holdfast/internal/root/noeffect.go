@@ -37,7 +37,7 @@ func exceptInUnits(rules []cli.NoEffect, unitFlag string) []cli.NoEffect {
 func noEffectRules() map[string][]cli.NoEffect {
 	const (
 		mailServer = "smtp smtp-user smtp-password-file mail-from"
-		restoring  = "first exclude overwrite overwrite-in-use partial report"
+		restoring  = "first exclude overwrite overwrite-in-use partial report use-snapshot verify"
 	)
 	listing := []cli.NoEffect{
 		{Flags: "human-readable", With: "json", Why: "JSON has sizes in bytes"},
@@ -70,8 +70,8 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"guardian invite":     {{Flags: "again", With: "withdraw", Why: "--withdraw makes no invitation"}},
 		"guardian share show": {{Flags: "language", Without: "page", Why: "it is only for --page"}},
 		"history": {
-			{Flags: "metadata overwrite-in-use", With: "bucket", Why: "it is only for snapshots"},
-			{Flags: "overwrite-in-use", Without: "restore", Why: "it is only for --restore"},
+			{Flags: "metadata overwrite-in-use verify", With: "bucket", Why: "it is only for snapshots"},
+			{Flags: "overwrite-in-use verify", Without: "restore", Why: "it is only for --restore"},
 		},
 		"ls":             slices.Concat([]cli.NoEffect{{Flags: "long human-readable", With: "ncdu", Why: "--ncdu has a format of its own"}}, listing),
 		"network invite": {{Flags: "merchant quota expires listen router", With: "withdraw", Why: "--withdraw makes no invitation"}},
@@ -92,17 +92,14 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"offsite run": {{Flags: "verify read-all", With: "other-branch=show", Why: "--other-branch show only lists backups"}},
 		"recover": {
 			{Flags: restoring, With: "list copy-to", Without: "target", Why: "nothing is restored without --target"},
-			{Flags: "exclude overwrite-in-use", Without: "target", Why: "nothing is restored without --target"},
+			{Flags: "exclude overwrite-in-use use-snapshot verify", Without: "target", Why: "nothing is restored without --target"},
 			{Flags: "no-room-check", Without: "target copy-to", Why: "nothing is restored without --target"},
 			{Flags: restoring, With: "objects", Why: "it is not for --objects"},
 			{Flags: "limit-upload limit-download", With: "offline", Why: "--offline uses no network"},
 			{Flags: "partial report", With: "dry-run", Why: "a dry run restores nothing"},
 		},
 		"restore": {
-			{
-				Flags: "verify", With: "dry-run", On: "the listed changes",
-				Why: "a dry run compares no file's content; the flag counts only in the check for databases in use",
-			},
+			{Flags: "nothing-excluded", Without: "delete", Why: "it is only for --delete"},
 			{Flags: "sparse partial", With: "dry-run", Why: "a dry run writes no file"},
 		},
 		"run": {
