@@ -159,7 +159,7 @@ type Restoring struct {
 	Failed         func(path string, err error)
 }
 
-// Restore writes a path of a snapshot or bucket into a new folder, which only this user can open.
+// Restore writes a path of a snapshot or bucket into a new folder, which only its owner can open.
 func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error) {
 	s, standing, err := v.synced(ctx, local.Options{Reads: true})
 	if err != nil {
