@@ -336,7 +336,7 @@ func TestStream(t *testing.T) {
 			t.Errorf("%d bytes came back as %d: %v", len(content), out.Len(), err)
 		}
 		n := find(t, m, root, path)
-		if n.MTime != (Time{5, 6}) || n.Mode != 0o644 || stats.Files != 1 || stats.Bytes != int64(len(content)) {
+		if n.MTime != (Time{5, 6}) || n.Mode != 0o600 || stats.Files != 1 || stats.Bytes != int64(len(content)) {
 			t.Errorf("%+v %+v", n, stats)
 		}
 	}

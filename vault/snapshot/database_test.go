@@ -92,16 +92,17 @@ func TestOldJournalsAreMovedAside(t *testing.T) {
 		o                   RestoreOptions
 		stays               bool
 	}{
-		"a copy":                     {root: copied, db: "old", wal: "anything", names: aside},
+		"a copy":                     {root: copied, db: "old", wal: "anything", o: RestoreOptions{Overwrite: IfChanged}, names: aside},
 		"only the journals are left": {root: copied, wal: "anything", names: aside},
-		"one file":                   {root: both, sub: "/db", db: "old", wal: walStart, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
-		"an older snapshot":          {root: plain, db: "old", wal: walStart, names: aside},
-		"with delete":                {root: copied, db: "old", wal: walStart, o: RestoreOptions{Delete: true}, names: aside},
+		"one file":                   {root: both, sub: "/db", db: "old", wal: walStart, o: RestoreOptions{Overwrite: IfChanged}, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
+		"an older snapshot":          {root: plain, db: "old", wal: walStart, o: RestoreOptions{Overwrite: IfChanged}, names: aside},
+		"with delete":                {root: copied, db: "old", wal: walStart, o: RestoreOptions{Overwrite: IfChanged, Delete: true}, names: aside},
+		"work in its journal":        {root: copied, db: "old", wal: walStart, o: RestoreOptions{Started: time.Now().Add(time.Hour)}, names: "db db-shm db-wal", stays: true},
 		"its own journal":            {root: both, wal: walStart, o: RestoreOptions{Overwrite: Never}, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
 		"kept despite delete":        {root: copied, db: "old", wal: walStart, o: RestoreOptions{Overwrite: Never, Delete: true}, names: "db db-shm db-wal", stays: true},
 		"no journal but by name":     {root: plain, wal: "diary", names: "db db-shm db-wal"},
 		"newer by its journal":       {root: copied, db: "old", wal: walStart, o: RestoreOptions{Overwrite: IfNewer}, names: "db db-shm db-wal", stays: true},
-		"a dry run":                  {root: copied, db: "old", wal: walStart, o: RestoreOptions{DryRun: true}, names: "db db-shm db-wal", stays: true},
+		"a dry run":                  {root: copied, db: "old", wal: walStart, o: RestoreOptions{Overwrite: IfChanged, DryRun: true}, names: "db db-shm db-wal", stays: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.o.Target = t.TempDir()

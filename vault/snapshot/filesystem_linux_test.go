@@ -242,7 +242,7 @@ func TestAFailedRestoreReplacesNoNewerFile(t *testing.T) {
 		t.Skip("mount:", err)
 	}
 	defer unix.Unmount(target+"/hosts", unix.MNT_DETACH)
-	r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target}}
+	r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target, Overwrite: IfChanged}}
 	sum, _ := r.Restore(t.Context(), m.tree(t, old("hosts"), old("plain")), "")
 	if sum.Failed != 1 || sum.Newer != 1 || sum.NewerPath != "/plain" {
 		t.Errorf("%+v", sum)

@@ -79,7 +79,7 @@ func TestExistingFolderIsRestrictedFirst(t *testing.T) {
 		must(t, os.Chown(home, c.owner, c.owner))
 		must(t, unix.Chmod(home, uint32(c.mode)))
 		root := m.tree(t, Node{Name: []byte("home"), Type: Dir, Mode: 0o750, UID: anna, GID: anna, Tree: m.tree(t, m.file(t, "diary", []byte("x")))})
-		o, sub := RestoreOptions{Target: dir}, "/"
+		o, sub := RestoreOptions{Target: dir, Overwrite: IfChanged}, "/"
 		if c.inPlace {
 			for _, e := range slices.Backward(split(dir)) {
 				root = m.tree(t, Node{Name: []byte(e), Type: Dir, Mode: 0o755, Tree: root})

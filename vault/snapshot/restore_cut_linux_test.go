@@ -28,7 +28,7 @@ func TestRestorePowerCut(t *testing.T) {
 			if c.sub == "" {
 				disk = filepath.Dir(disk)
 			}
-			return RestoreOptions{Target: disk, Sync: c.sync}
+			return RestoreOptions{Target: disk, Sync: c.sync, Overwrite: IfChanged}
 		}
 		restore(t, m, root, c.sub, into(disk))
 		other, err := os.Create(disk + "/other")

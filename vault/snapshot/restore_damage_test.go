@@ -136,7 +136,7 @@ func TestPartialContinuesPart(t *testing.T) {
 	m, data := newMemStore(), noise(partSize)
 	m.size = maxChunk
 	n := m.file(t, "image", data)
-	o := RestoreOptions{Target: t.TempDir()}
+	o := RestoreOptions{Target: t.TempDir(), Overwrite: IfChanged}
 	part, _ := partName(&n)
 	must(t, os.WriteFile(filepath.Join(o.Target, part), append(slices.Clip(data[:maxChunk]), "stray"...), 0o600))
 	failRows(m, n, map[int]error{0: errGone, 1: errGone})
@@ -171,7 +171,7 @@ func TestPartialKeepsUnplacedPart(t *testing.T) {
 		m, data := newMemStore(), noise(6000)
 		n := m.file(t, "image", data)
 		n.Extents, n.Size, n.Mode = []int64{0, 6000}, partSize, 0o644
-		o := RestoreOptions{Target: t.TempDir(), Check: testCheck}
+		o := RestoreOptions{Target: t.TempDir(), Check: testCheck, Overwrite: IfChanged}
 		path, root := filepath.Join(o.Target, "image"), m.tree(t, n)
 		part, _ := partName(&n)
 		must(t, os.WriteFile(filepath.Join(o.Target, part), data[:3000], 0o600))

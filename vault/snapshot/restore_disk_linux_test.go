@@ -129,7 +129,7 @@ func TestRestoreOtherSpelling(t *testing.T) {
 	putFile(t, disk+"/Folder/x", "older")
 	m := newMemStore()
 	d := Node{Name: []byte("folder"), Type: Dir, Mode: 0o755, Tree: m.tree(t, m.file(t, "X", []byte("new")))}
-	sum := restore(t, m, m.tree(t, d, m.file(t, "readme.txt", []byte("new"))), "", RestoreOptions{Target: disk})
+	sum := restore(t, m, m.tree(t, d, m.file(t, "readme.txt", []byte("new"))), "", RestoreOptions{Target: disk, Overwrite: IfChanged})
 	if got := listDir(t, disk); len(got) != 3 || sum.Renamed != 0 {
 		t.Errorf("%q %+v", got, sum)
 	}
@@ -183,7 +183,7 @@ func TestRestoreCoarseTimes(t *testing.T) {
 				nodes = append(nodes, n)
 			}
 			root := m.tree(t, nodes...)
-			o := RestoreOptions{Target: disk + "/out", Sync: true}
+			o := RestoreOptions{Target: disk + "/out", Sync: true, Overwrite: IfChanged}
 			restore(t, m, root, "", o)
 			if sum := restore(t, m, root, "", o); sum.Skipped != 3 || sum.Newer != 0 {
 				t.Errorf("written again: %+v", sum)

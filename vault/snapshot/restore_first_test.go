@@ -70,7 +70,7 @@ func TestFirstFilesOfTwoSnapshots(t *testing.T) {
 	for failing := range 2 {
 		m := newMemStore()
 		files := []Node{m.file(t, "db", []byte("old")), m.file(t, "db", []byte("newer"))}
-		o := RestoreOptions{Target: t.TempDir(), Early: NewEarly()}
+		o := RestoreOptions{Target: t.TempDir(), Early: NewEarly(), Overwrite: IfChanged}
 		failRows(m, files[failing], map[int]error{0: errAway})
 		for o.Turn = range files {
 			earlyPass(t, m, m.tree(t, files[o.Turn]), o, "db")

@@ -31,7 +31,7 @@ func TestRootFollowsAUsersLinkOnlyToThatUsersFolder(t *testing.T) {
 		current, release := t.TempDir()+"/current", t.TempDir()
 		putFile(t, release+"/index.php", "theirs")
 		plantLink(t, release, current)
-		o := RestoreOptions{Target: current + c.target, Delete: true}
+		o := RestoreOptions{Target: current + c.target, Delete: true, Overwrite: IfChanged}
 		for _, o.DryRun = range []bool{true, false} {
 			if _, err := (&Restorer{Source: m.source(), Options: o}).Restore(t.Context(), root, c.path); !errors.Is(err, linkguard.ErrForeignLink) {
 				t.Errorf("%+v: %v", c, err)

@@ -53,7 +53,7 @@ func TestFoundLinkWithOtherData(t *testing.T) {
 	live, old := m.file(t, "live", []byte("monday")), m.file(t, "old", []byte("monday"))
 	live.Link, old.Link = [2]int64{1, 1}, [2]int64{1, 1}
 	root := m.tree(t, live, old)
-	o := RestoreOptions{Target: t.TempDir()}
+	o := RestoreOptions{Target: t.TempDir(), Overwrite: IfChanged}
 	restore(t, m, root, "", o)
 	if sum := restore(t, m, root, "", o); sum.Skipped != 2 {
 		t.Errorf("a second run skips %d names", sum.Skipped)

@@ -78,7 +78,7 @@ func TestRestoreAsNobody(t *testing.T) {
 	target := t.TempDir()
 	unlockAtEnd(t, target)
 	asNobody(t, target)
-	r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target}}
+	r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target, Overwrite: IfChanged}}
 	for round := range 2 { // the second one meets what the first one left
 		sum, err := r.Restore(t.Context(), root, "")
 		if err != nil || sum.Failed != 1 || sum.Failures[0].Path != "/null" || !errors.Is(sum.Failures[0].Err, unix.EPERM) {

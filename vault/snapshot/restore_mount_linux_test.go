@@ -77,7 +77,7 @@ func TestVerifyReadsEveryName(t *testing.T) {
 	first.Link, second.Link = [2]int64{1, 7}, [2]int64{1, 7}
 	first.MTime, second.MTime = Time{1_600_000_000, 0}, Time{1_600_000_000, 0}
 	root := m.tree(t, first, Node{Name: []byte("disk"), Type: Dir, Mode: 0o755, Tree: m.tree(t, second)})
-	o := RestoreOptions{Target: t.TempDir(), Verify: true, Check: testCheck}
+	o := RestoreOptions{Target: t.TempDir(), Verify: true, Check: testCheck, Overwrite: IfChanged}
 	at := o.Target + "/disk"
 	if err := os.Mkdir(at, 0o755); err != nil {
 		t.Fatal(err)

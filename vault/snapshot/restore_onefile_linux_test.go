@@ -26,8 +26,9 @@ func TestOneFileReplacesATargetThatIsAFile(t *testing.T) {
 		want    string
 		err     error
 	}{
-		"by its path":         {path: "/a/note", want: "stored"},
-		"with Delete":         {path: "/a/note", o: RestoreOptions{Delete: true}, want: "stored"},
+		"by its path":         {path: "/a/note", o: RestoreOptions{Overwrite: IfChanged}, want: "stored"},
+		"by default":          {path: "/a/note", want: "mine"},
+		"with Delete":         {path: "/a/note", o: RestoreOptions{Overwrite: IfChanged, Delete: true}, want: "stored"},
 		"by a pattern":        {o: RestoreOptions{Include: matcher(t, "note"), Exclude: matcher(t, "/b")}, want: "mine", err: filetarget.ErrOtherName},
 		"the only source":     {isAlone: true, o: RestoreOptions{Paths: []string{"/a/note"}}, want: "mine", err: filetarget.ErrOtherName},
 		"never":               {path: "/a/note", o: RestoreOptions{Overwrite: Never}, want: "mine"},
@@ -116,9 +117,9 @@ func TestAnotherNamesSizeAndTimeProveNothing(t *testing.T) {
 		written     int64
 		kept        bool
 	}{
-		{there: "theirs", want: "stored", written: 1},
-		{there: "theirs", want: "stored", written: 1, o: RestoreOptions{Check: testCheck}},
-		{there: "theirs", want: "theirs", written: 1, o: RestoreOptions{Check: testCheck, DryRun: true}},
+		{there: "theirs", want: "stored", written: 1, o: RestoreOptions{Overwrite: IfChanged}},
+		{there: "theirs", want: "stored", written: 1, o: RestoreOptions{Check: testCheck, Overwrite: IfChanged}},
+		{there: "theirs", want: "theirs", written: 1, o: RestoreOptions{Check: testCheck, DryRun: true, Overwrite: IfChanged}},
 		{there: "theirs", want: "theirs", kept: true, o: RestoreOptions{Check: testCheck, Overwrite: Never}},
 		{there: "theirs", want: "theirs", kept: true, o: RestoreOptions{Check: testCheck, Overwrite: IfNewer}},
 		{there: "stored", want: "stored", o: RestoreOptions{Check: testCheck, Overwrite: IfNewer}},
@@ -248,7 +249,7 @@ func TestLinkReplacesALinkAndNotItsFile(t *testing.T) {
 	putFile(t, dir+"/file", "mine")
 	must(t, os.Symlink("file", dir+"/link"))
 	root := m.tree(t, Node{Name: []byte("link"), Type: Symlink, Mode: 0o777, Target: []byte("other")})
-	restore(t, m, root, "/link", RestoreOptions{Target: dir + "/link"})
+	restore(t, m, root, "/link", RestoreOptions{Target: dir + "/link", Overwrite: IfChanged})
 	if to, err := os.Readlink(dir + "/link"); to != "other" {
 		t.Errorf("the link leads to %q: %v", to, err)
 	}
@@ -260,7 +261,7 @@ func TestJournalsFollowADatabaseToItsNewName(t *testing.T) {
 	root := m.tree(t, m.file(t, "db", []byte(databasePage("stored"))), m.file(t, "db-wal", []byte(walStart+"stored")))
 	putFile(t, dir+"/copy", databasePage("mine"))
 	putFile(t, dir+"/copy-wal", walStart+"mine")
-	restore(t, m, root, "/db", RestoreOptions{Target: dir + "/copy"})
+	restore(t, m, root, "/db", RestoreOptions{Target: dir + "/copy", Overwrite: IfChanged})
 	wantFile(t, dir+"/copy", databasePage("stored"))
 	wantFile(t, dir+"/copy-wal", walStart+"stored")
 	if got := listDir(t, dir); !slices.Equal(got, []string{"copy", "copy-wal", "copy-wal.before-restore"}) {
@@ -272,6 +273,6 @@ func TestPickedDatabaseBringsItsJournal(t *testing.T) {
 	m, dir := newMemStore(), t.TempDir()
 	root := m.tree(t, m.file(t, "db", []byte(databasePage("stored"))), m.file(t, "db-wal", []byte(walStart+"stored")))
 	putFile(t, dir+"/db", databasePage("mine"))
-	restore(t, m, root, "", RestoreOptions{Target: dir + "/db", Include: matcher(t, "db")})
+	restore(t, m, root, "", RestoreOptions{Target: dir + "/db", Include: matcher(t, "db"), Overwrite: IfChanged})
 	wantFile(t, dir+"/db-wal", walStart+"stored")
 }

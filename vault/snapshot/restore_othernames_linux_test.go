@@ -8,7 +8,7 @@ import (
 
 // The target was seeded with cp -al, and the live file made private after the backup.
 func TestHardLinksOutsideKeepTheirMode(t *testing.T) {
-	for _, o := range []RestoreOptions{{}, {Overwrite: IfNewer}, {KeepOlder: true}} {
+	for _, o := range []RestoreOptions{{Overwrite: IfChanged}, {Overwrite: IfNewer}} {
 		live, m := t.TempDir(), newMemStore()
 		o.Target = t.TempDir()
 		for _, name := range []string{"/key", "/same"} {
@@ -56,7 +56,7 @@ func TestNeverHeedsTheGroupsOfAUser(t *testing.T) {
 // Size and time do not show who wrote a file, so they earn it no setuid or setgid bit.
 func TestFoundFileGainsNoRights(t *testing.T) {
 	for _, mode := range []int64{0o4755, 0o2755} {
-		for _, o := range []RestoreOptions{{}, {KeepOlder: true}} {
+		for _, o := range []RestoreOptions{{Overwrite: IfChanged}, {Overwrite: IfChanged, Check: testCheck}} {
 			m := newMemStore()
 			n := m.file(t, "tool", []byte("ours"))
 			n.Mode, n.UID, n.GID = mode, int64(os.Geteuid()), int64(os.Getegid())

@@ -49,7 +49,7 @@ func TestRestoreRemovesRights(t *testing.T) {
 		t.Skip("no ACLs here:", err)
 	}
 	for round := range 2 {
-		restore(t, m, root, "", RestoreOptions{Target: target})
+		restore(t, m, root, "", RestoreOptions{Target: target, Overwrite: IfChanged})
 		for name, want := range map[string]string{"own": "user.mine", "plain": "", "pipe": "", "dir": "", "dir/plain": ""} {
 			if got := xattrNames(t, filepath.Join(target, name)); got != want {
 				t.Errorf("round %d: %s has %q", round, name, got)
@@ -153,10 +153,10 @@ func TestRestoreLeavesTheWay(t *testing.T) {
 		kept []string
 		set  map[string]os.FileMode
 	}{
-		"include":   {RestoreOptions{Include: matcher(t, "/srv/shop/web/index.html")}, []string{"", "/srv", "/srv/shop"}, map[string]os.FileMode{"/srv/shop/web": 0o750}},
-		"backed up": {RestoreOptions{Paths: []string{"/srv/shop"}}, []string{"", "/srv"}, map[string]os.FileMode{"/srv/shop": 0o755, "/srv/shop/web": 0o750}},
+		"include":   {RestoreOptions{Include: matcher(t, "/srv/shop/web/index.html"), Overwrite: IfChanged}, []string{"", "/srv", "/srv/shop"}, map[string]os.FileMode{"/srv/shop/web": 0o750}},
+		"backed up": {RestoreOptions{Paths: []string{"/srv/shop"}, Overwrite: IfChanged}, []string{"", "/srv"}, map[string]os.FileMode{"/srv/shop": 0o755, "/srv/shop/web": 0o750}},
 		"never":     {RestoreOptions{Overwrite: Never}, []string{"", "/srv", "/srv/shop"}, map[string]os.FileMode{"/srv/shop/web": 0o750}},
-		"all":       {RestoreOptions{}, []string{""}, map[string]os.FileMode{"/srv": 0o711, "/srv/shop": 0o755, "/srv/shop/web": 0o750}},
+		"all":       {RestoreOptions{Overwrite: IfChanged}, []string{""}, map[string]os.FileMode{"/srv": 0o711, "/srv/shop": 0o755, "/srv/shop/web": 0o750}},
 	} {
 		c.o.Target = prepare("", "/srv", "/srv/shop")
 		before := map[string][4]int64{}
@@ -198,7 +198,7 @@ func TestRestoreTopFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	for target, want := range map[string][4]int64{src: want, filepath.Join(dir, "new"): want, other: before} {
-		restore(t, m, root, src, RestoreOptions{Target: target, Paths: []string{src}, Sync: true})
+		restore(t, m, root, src, RestoreOptions{Target: target, Paths: []string{src}, Sync: true, Overwrite: IfChanged})
 		wantFile(t, target+"/file", "file")
 		if got := folderState(t, target); got != want {
 			t.Errorf("%s is %o, not %o", target, got, want)

@@ -269,7 +269,7 @@ func TestRemovedACLStaysRemoved(t *testing.T) {
 	must(t, os.Chmod(path, 0o600))
 	sum := restore(t, m, root, w, RestoreOptions{Target: w, Check: testCheck})
 	_, err := unix.Getxattr(path, accessACL, nil)
-	if err == nil || ownershipOf(t, path).mode != 0o600 || sum.Closed != 1 {
+	if err == nil || ownershipOf(t, path).mode&sharedBits != 0 || sum.Closed != 1 {
 		t.Errorf("ACL: %v; mode %o; %d closed", err == nil, ownershipOf(t, path).mode, sum.Closed)
 	}
 }

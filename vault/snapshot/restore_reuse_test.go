@@ -34,7 +34,7 @@ func (m *memStore) cutFile(t *testing.T, name string, content []byte) Node {
 
 func reuseOptions(t *testing.T) RestoreOptions {
 	keys := testKeys()
-	return RestoreOptions{Target: t.TempDir(), Check: testCheck, Reuse: &keys}
+	return RestoreOptions{Target: t.TempDir(), Overwrite: IfChanged, Check: testCheck, Reuse: &keys}
 }
 
 // countFetches has a store list the chunks that it gives out.

@@ -13,7 +13,7 @@ func TestADryRunCountsTheRoomThatItNeeds(t *testing.T) {
 	putFile(t, dir+"/a", strings.Repeat("x", 90))
 	putFile(t, dir+"/b", strings.Repeat("x", 40))
 	for target, want := range map[string]int64{dir + "/new/folder": 157, dir: 10 + 10 + 7 + 90} {
-		r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target, DryRun: true}}
+		r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target, DryRun: true, Overwrite: IfChanged}}
 		if sum, err := r.Restore(t.Context(), root, ""); err != nil || !maps.Equal(sum.Room, map[string]int64{dir: want}) {
 			t.Errorf("%s: %v, %v", target, sum.Room, err)
 		}

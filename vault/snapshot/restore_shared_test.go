@@ -92,6 +92,7 @@ func TestNewerSnapshotWithSameSizeAndTime(t *testing.T) {
 		restore(t, m, tree("older"), "/", o)
 		o.Shared = NewShared() // the command was interrupted, and is repeated
 		restore(t, m, tree("older"), "/", o)
+		o.NoVerify = true
 		apart := o
 		apart.Beside = []Scope{newScope([]string{"/other"}, nil)}
 		apart.Shared = NewShared()

@@ -131,7 +131,7 @@ func TestRestoreIfChanged(t *testing.T) {
 	m := newMemStore()
 	root := shop(t, m)
 	target := t.TempDir()
-	restore(t, m, root, "/srv/shop", RestoreOptions{Target: target})
+	restore(t, m, root, "/srv/shop", RestoreOptions{Target: target, Overwrite: IfChanged})
 	want := describe(t, target)
 	putFile(t, target+"/mine", "mine")
 	putFile(t, target+"/data.db", "other")
@@ -140,7 +140,7 @@ func TestRestoreIfChanged(t *testing.T) {
 	}
 	os.Remove(target + "/link")
 	os.Symlink("elsewhere", target+"/link")
-	sum := restore(t, m, root, "/srv/shop", RestoreOptions{Target: target})
+	sum := restore(t, m, root, "/srv/shop", RestoreOptions{Target: target, Overwrite: IfChanged})
 	if sum.Files != 1 || sum.Others != 1 || sum.Skipped != 2 || sum.Bytes != 12000 {
 		t.Errorf("%+v", sum)
 	}
@@ -294,7 +294,7 @@ func TestRestoreVerify(t *testing.T) {
 	m := newMemStore()
 	root := shop(t, m)
 	target := t.TempDir()
-	o := RestoreOptions{Target: target, Verify: true, Check: testCheck}
+	o := RestoreOptions{Target: target, Verify: true, Check: testCheck, Overwrite: IfChanged}
 	restore(t, m, root, "/srv/shop", o)
 	path := target + "/data.db"
 	info, err := os.Stat(path)
@@ -305,7 +305,7 @@ func TestRestoreVerify(t *testing.T) {
 	if err := os.Chtimes(path, time.Time{}, info.ModTime()); err != nil {
 		t.Fatal(err)
 	}
-	if sum := restore(t, m, root, "/srv/shop", RestoreOptions{Target: target}); sum.Skipped != 4 {
+	if sum := restore(t, m, root, "/srv/shop", RestoreOptions{Target: target, Overwrite: IfChanged}); sum.Skipped != 4 {
 		t.Errorf("%+v", sum)
 	}
 	if sum := restore(t, m, root, "/srv/shop", o); sum.Files != 1 || sum.Skipped != 3 {
@@ -314,7 +314,7 @@ func TestRestoreVerify(t *testing.T) {
 	wantFile(t, path, strings.Repeat("data", 3000))
 	// If what was written does not pass, it gets no name.
 	bad := errors.New("bad")
-	o = RestoreOptions{Target: t.TempDir(), Verify: true, Check: func(seal.Kind, seal.ChunkID, []byte) error { return bad }}
+	o = RestoreOptions{Target: t.TempDir(), Verify: true, Check: func(seal.Kind, seal.ChunkID, []byte) error { return bad }, Overwrite: IfChanged}
 	r := Restorer{Source: m.source(), Options: o}
 	sum, err := r.Restore(t.Context(), root, "/srv/shop/web")
 	if err != nil || sum.Failed != 2 || !errors.Is(sum.Failures[0].Err, ErrVerify) || len(listDir(t, o.Target)) != 0 {

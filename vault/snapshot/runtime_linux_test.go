@@ -38,7 +38,7 @@ func TestARestoreOfTheRootSparesRuntimeFiles(t *testing.T) {
 	m, source, target := newMemStore(), runningSystem(t, "old"), runningSystem(t, "current")
 	putFile(t, target+"/run/new.sock", "current")
 	root, _ := archive(t, m, ArchiveOptions{}, source)
-	r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target, Paths: []string{"/"}, Omitted: &Omitted{}, Delete: true}}
+	r := Restorer{Source: m.source(), Options: RestoreOptions{Target: target, Paths: []string{"/"}, Omitted: &Omitted{}, Delete: true, Overwrite: IfChanged}}
 	sum, err := r.Restore(t.Context(), find(t, m, root, source).Tree, "/")
 	if err != nil || sum.Failed > 0 || !slices.Equal(sum.Runtime, []string{"/dev", "/run"}) {
 		t.Fatalf("%+v, %v", sum, err)

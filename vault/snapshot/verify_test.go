@@ -14,7 +14,7 @@ func TestVerifyReadsHoles(t *testing.T) {
 	image, blank := m.file(t, "image", []byte("onetwo")), m.file(t, "blank", nil)
 	image.Extents, image.Size, blank.Size = []int64{5, 3, 2 << 20, 3}, size, size
 	root := m.tree(t, blank, image)
-	o := RestoreOptions{Target: t.TempDir(), Verify: true, Check: testCheck}
+	o := RestoreOptions{Target: t.TempDir(), Verify: true, Check: testCheck, Overwrite: IfChanged}
 	restore(t, m, root, "", o)
 	for _, c := range []struct {
 		name, text string
