@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
-	"holdfast/internal/alarm/lossalarm"
+	"holdfast/internal/backup"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )
@@ -18,6 +19,10 @@ type BackupOptions struct {
 	Host          string // by default this machine's name
 	OneFileSystem bool
 	AllowEmpty    bool // a folder that held files in the last snapshot may be empty now
+	// PlainSQLite is --sqlite=false: SQLite databases are read like any other file.
+	PlainSQLite bool
+	// WithoutDump are paths at or above databases that may be torn without an error.
+	WithoutDump []string
 }
 
 // Result describes a snapshot that is stored.
@@ -29,6 +34,8 @@ type Result struct {
 	Unread    []FileError // the first of the files that could not be read
 	Unmatched []string    // patterns that excluded nothing
 	Mixed     []string    // the first of the folders that kept changing, and may mix earlier and later files
+	Torn      []string    // databases that may be torn, and are neither dumped by a job nor in WithoutDump
+	Keys      []string    // the folders with this machine's keys and the files of the vault's kit, which were left out
 }
 
 // FileError says what went wrong with one file.
@@ -40,10 +47,13 @@ type FileError struct {
 // Backup stores files and folders as a snapshot. Options may be nil. After an interruption the same call continues
 // from its last checkpoint. With [ErrIncomplete] or [ErrLowMargin] the snapshot is stored all the same.
 //
+// It follows the rules of the command. It leaves out this machine's keys and the vault's kit, and stores a consistent copy
+// of each SQLite database. A database that may be torn is an [ErrIncomplete].
+//
 // On Unix, a program loses its fcntl locks on a file when it closes any descriptor of it. So Backup does not close the
 // files of a SQLite database that the program has open: they stay open until a later Backup finds them unused. On Linux
 // the same holds for any file that is locked when it has been read. Locks on other files may end, so exclude those.
-// Locks from flock are not affected. Backup reads a database like any other file: do not write to it meanwhile.
+// Locks from flock are not affected. Only on Linux is there a copy of a database that the program has open.
 func (v *Vault) Backup(ctx context.Context, paths []string, o *BackupOptions) (Result, error) {
 	o = cmp.Or(o, &BackupOptions{})
 	if len(paths) == 0 {
@@ -53,31 +63,42 @@ func (v *Vault) Backup(ctx context.Context, paths []string, o *BackupOptions) (R
 	if err != nil {
 		return Result{}, explain(ctx, err)
 	}
-	stored, err := v.store(ctx, vault.Backup{
-		Paths: paths, Host: o.Host, Tags: o.Tags, AllowEmpty: o.AllowEmpty,
-		Archive: snapshot.ArchiveOptions{Exclude: exclude, OneFileSystem: o.OneFileSystem, KeepLocks: true},
-	})
+	if slices.Contains(o.WithoutDump, "") {
+		return Result{}, fmt.Errorf("%w: a path of WithoutDump is empty", ErrInvalid)
+	}
+	req := backup.Request{
+		Backup: vault.Backup{
+			Paths: paths, Host: o.Host, Tags: o.Tags, AllowEmpty: o.AllowEmpty,
+			Archive: snapshot.ArchiveOptions{Exclude: exclude, OneFileSystem: o.OneFileSystem, KeepLocks: true},
+		},
+		PlainSQLite: o.PlainSQLite, WithoutDump: o.WithoutDump,
+	}
+	stored, err := v.store(ctx, req)
 	if err != nil {
 		return Result{}, err
 	}
 	return resultOf(stored), shortfall(stored)
 }
 
-func (v *Vault) store(ctx context.Context, b vault.Backup) (stored vault.Result, err error) {
-	b.Program = "holdfast library"
-	err = v.use(ctx, toWrite, func(ctx context.Context, s session) (err error) {
-		if stored, err = s.Backup(ctx, b); err == nil {
+func (v *Vault) store(ctx context.Context, req backup.Request) (vault.Result, error) {
+	req.Program, req.Events = "holdfast library", v.warnOfEvent
+	var stored backup.Result
+	err := v.use(ctx, toWrite, func(ctx context.Context, s session) (err error) {
+		if stored, err = backup.Run(ctx, s.Session, req); err == nil {
 			v.warnOfBackup(stored)
-			lossalarm.WarnAfter(ctx, s.Session, stored, v.warnf)
 		}
 		return err
 	})
-	return stored, err
+	return stored.Result, err
 }
 
 func resultOf(stored vault.Result) Result {
 	stats := stored.Snapshot.Stats
 	r := Result{Snapshot: ID{stored.Final.Link.CID}, Files: stats.Files, Bytes: stats.Bytes, Added: stats.Added, Unmatched: stored.Notes.Unmatched}
+	r.Keys = stored.Notes.Keys
+	for _, db := range stored.Notes.FailedDatabases() {
+		r.Torn = append(r.Torn, db.Path)
+	}
 	for _, path := range stored.Notes.Mixed {
 		r.Mixed = append(r.Mixed, string(path))
 	}
@@ -94,6 +115,8 @@ func shortfall(stored vault.Result) error {
 		return fmt.Errorf("stored, but %w: %d could not be read", ErrIncomplete, stored.Snapshot.Stats.Unread)
 	case vault.OutcomeEmptied:
 		return fmt.Errorf("stored, but %w: %q held files before and is empty now", ErrIncomplete, stored.Snapshot.Emptied[0])
+	case vault.OutcomeTorn:
+		return fmt.Errorf("stored, but %w: the database %q may be torn", ErrIncomplete, stored.Notes.FailedDatabases()[0].Path)
 	case vault.OutcomeThin:
 		return ErrLowMargin
 	}

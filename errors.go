@@ -11,7 +11,7 @@ import (
 // The kinds of failure. The numbers are the command's exit codes for the same cases.
 var (
 	ErrNotFound   = failure.ErrNotFound   // 1: no such object, snapshot or path
-	ErrIncomplete = failure.ErrIncomplete // 3: done, but some files are missing; the result is valid and names them
+	ErrIncomplete = failure.ErrIncomplete // 3: done, but some files are missing, or a database may be torn; the result is valid and names them
 	ErrLowMargin  = failure.ErrLowMargin  // 4: stored, but on too few operators to be safe; the result is valid
 	ErrNoVault    = failure.ErrNoVault    // 10: this machine has no such vault
 	ErrBusy       = failure.ErrBusy       // 11: another process is writing to the vault, or using a database that is to be restored

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/backup"
 	"holdfast/internal/ident"
 	"holdfast/vault"
 )
@@ -15,7 +16,7 @@ func (v *Vault) Put(ctx context.Context, r io.Reader) (ID, Result, error) {
 	if r == nil {
 		return ID{}, Result{}, fmt.Errorf("%w: there is no reader", ErrInvalid)
 	}
-	stored, err := v.store(ctx, vault.Backup{Name: "object", Stream: r, Object: true, AllowEmpty: true})
+	stored, err := v.store(ctx, backup.Request{Backup: vault.Backup{Name: "object", Stream: r, Object: true, AllowEmpty: true}})
 	if err != nil {
 		return ID{}, Result{}, err
 	}

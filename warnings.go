@@ -3,13 +3,21 @@ package holdfast
 import (
 	"fmt"
 
+	"holdfast/internal/backup"
 	"holdfast/vault"
 )
 
 func (v *Vault) warnf(format string, args ...any) { v.options.Warn(fmt.Sprintf(format, args...)) }
 
+// warnOfEvent passes on a backup's warnings. A mount that does not answer is in its result.
+func (v *Vault) warnOfEvent(e backup.Event) {
+	if w, ok := e.(backup.Warning); ok {
+		v.options.Warn(w.Text)
+	}
+}
+
 // warnOfBackup tells what a snapshot lacks by the caller's own rules, and what makes it weaker than it looks.
-func (v *Vault) warnOfBackup(stored vault.Result) {
+func (v *Vault) warnOfBackup(stored backup.Result) {
 	stats, notes := stored.Snapshot.Stats, stored.Notes
 	if stats.Files == 0 {
 		v.warnf("there was no file to back up; the snapshot is empty")
@@ -28,13 +36,19 @@ func (v *Vault) warnOfBackup(stored vault.Result) {
 		v.warnf("%d of the folders changed during the backup, and may mix earlier and later files, such as %q", len(notes.Mixed)+notes.MixedMore, notes.Mixed[0])
 	}
 	if len(notes.Torn) > 0 {
-		v.warnf("%d of the repositories, databases or maildirs kept changing, and may be inconsistent, such as %q", stats.Torn, notes.Torn[0])
+		v.warnf("%d of the repositories, databases or maildirs kept changing, and may be inconsistent, such as %q", len(notes.Torn)+notes.TornMore, notes.Torn[0])
 	}
 	if len(notes.Mounts) > 0 {
 		v.warnf("OneFileSystem has left out %d of the mounts, such as %q", len(notes.Mounts)+notes.More, notes.Mounts[0])
 	}
 	if len(notes.Backups) > 0 {
 		v.warnf("the backups that this machine stores in %q were left out", notes.Backups)
+	}
+	if len(stored.NewKeys) > 0 {
+		v.warnf("secret keys and the recovery kit are left out of this and later backups: %q", stored.NewKeys)
+	}
+	for _, s := range stored.Undumped {
+		v.warnf("%s is running in %q, and a copy of its files may not start; back up a dump of it", s.Product, s.Dir)
 	}
 	for _, breach := range stored.Law {
 		v.warnf("%s", breach)

@@ -196,6 +196,7 @@ func (n *census) judgePart(i int, snap *snapshot.Snapshot) (found []snapshot.Los
 	if n.newSettings || n.recounted {
 		n.leaveOut(i, snap)
 	}
+	n.leaveOutKeys(i)
 	held, v := look.Held(), look.Finish()
 	if n.newSettings && !n.followsList {
 		look.Settle()

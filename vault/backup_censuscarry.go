@@ -171,6 +171,17 @@ func (n *census) leaveOut(i int, snap *snapshot.Snapshot) {
 	n.looks[i].LeaveOut(func(name string) bool { return !strings.HasPrefix(name, "/") && scope.Omits(n.within[i]+name) })
 }
 
+// leaveOutKeys takes out of a part's look the keys that an earlier backup may have stored.
+func (n *census) leaveOutKeys(i int) {
+	var folders []string
+	for _, path := range n.archiver.KeysLeftOut() {
+		folders = append(folders, path+"/")
+	}
+	if len(folders) > 0 {
+		n.looks[i].LeaveOut(func(name string) bool { return liesIn(name, folders) || liesIn(n.within[i]+name, folders) })
+	}
+}
+
 // noteInherited has the paths that held data under other settings count as emptied if they hold none now.
 func (n *census) noteInherited() {
 	listed := setOf(n.job.Archive.Listed)

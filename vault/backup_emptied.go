@@ -38,11 +38,12 @@ func (c *pathNotes) emptied(ctx context.Context, stats snapshot.Stats) [][]byte 
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
 		return c.isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && last.held(ctx, path, false))
 	}
+	hasContent := stats.Bytes > 0 || len(c.archiver.KeysLeftOut()) > 0 // keys are there, although they are not stored
 	var out [][]byte
 	for _, p := range c.common.Paths {
 		path := string(p)
 		switch {
-		case stats.Bytes > 0 && !blank[path]:
+		case hasContent && !blank[path]:
 			if !listed[path] || c.isFolder(path) {
 				now.add(c.pathID(path))
 			}

@@ -58,7 +58,7 @@ func (sr *sourceReader) archive(ctx context.Context) (snapshot.Snapshot, []snaps
 	snap.Root, snap.Stats, snap.Unread, err = sr.archiver.Paths(ctx, sr.subject.given)
 	if err == nil {
 		snap.Emptied, snap.Omitted = sr.paths.emptied(ctx, snap.Stats), sr.archiver.Omitted()
-		snap.Changes = sr.archiver.Changes()
+		snap.Changes, snap.TornDatabases = sr.archiver.Changes(), sr.archiver.TornDatabases()
 	}
 	return snap, snap.Unread, err
 }

@@ -8,6 +8,7 @@ type Outcome string
 const (
 	OutcomeUnread  Outcome = "unread"  // some of what was to be backed up could not be read
 	OutcomeEmptied Outcome = "emptied" // a source that held files before holds none
+	OutcomeTorn    Outcome = "torn"    // a database may be torn, and no job dumps it
 	OutcomeThin    Outcome = "thin"    // the margin is below the one that a status calls safe
 	OutcomeAway    Outcome = "away"    // the margin is safe; the network brings what is missing to operators who are away
 	OutcomeDone    Outcome = "done"
@@ -21,6 +22,8 @@ func (r Result) Outcome() Outcome {
 		return OutcomeUnread
 	case len(r.Snapshot.Emptied) > 0:
 		return OutcomeEmptied
+	case len(r.Notes.FailedDatabases()) > 0:
+		return OutcomeTorn
 	case r.Durability.MinShards < r.Durability.Safe:
 		return OutcomeThin
 	case r.Durability.Missing > 0:

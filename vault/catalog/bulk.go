@@ -54,7 +54,7 @@ func (s Snapshot) bulk() int {
 		n += len(c.Why) + len(c.From) + len(c.First) + len(c.Via) + itemBulk
 	}
 	if o := i.Omitted; o != nil {
-		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers) + bulkOf(o.Mounts)
+		n += bulkOf(o.Paths) + bulkOf(o.Keys) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers) + bulkOf(o.Mounts)
 		n += len(o.IgnoreName) + bulkOf(o.IgnoredByType)
 		for _, f := range o.IgnoreFiles {
 			n += len(f.Folder) + len(f.Patterns) + listedBulk

@@ -53,7 +53,9 @@ func (s Snapshot) exclusions() []string {
 	if o == nil {
 		return nil
 	}
-	rules := Texts(slices.Concat(o.Exclude, o.IExclude, o.Markers, o.Paths))
+	keys := Texts(o.Keys)
+	paths := slices.DeleteFunc(Texts(o.Paths), func(path string) bool { return slices.Contains(keys, path) })
+	rules := append(Texts(slices.Concat(o.Exclude, o.IExclude, o.Markers)), paths...)
 	if len(o.IgnoreFiles) > 0 {
 		rules = append(rules, "\x00"+string(o.IgnoreName)) // unlike any pattern
 	}

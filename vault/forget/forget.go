@@ -275,11 +275,13 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		}
 		byID[snap.ID()], judged = snap, append(judged, snap)
 		lacks, more := snap.Info.Missing()
+		torn, tornFailed := snap.Info.TornPaths()
 		list = append(list, doubt(snap, keep.Snapshot{
 			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: began(snap), Device: devices[snap.Maker()], Origin: snap.OriginID(), Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
 			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: revoked(snap),
 			Imported: snap.Info.Carried != nil && snap.Info.Carried.Height == 0,
-			Lacks:    lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
+			Torn:     torn, TornFailed: tornFailed,
+			Lacks: lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
 		}))
 	}
 	c.beyond = pl.besides(judged)

@@ -25,6 +25,9 @@ var ErrEmpty = errors.New("there is no job; begin one with a line such as [jobs.
 // A name becomes part of tags, units and files, also on disks that ignore case.
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 
+// EnvConfig is the variable that names another file with jobs.
+const EnvConfig = "HOLDFAST_CONFIG"
+
 // Config is a holdfast.toml.
 type Config struct {
 	File string // absolute

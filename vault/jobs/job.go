@@ -85,6 +85,17 @@ func (j Job) Values(name string) []string {
 // Value returns a key's value; empty if it has none.
 func (j Job) Value(name string) string { return strings.Join(j.Values(name), ",") }
 
+// AbsolutePaths returns the values of a key that names paths, as the job's run understands them.
+func (j Job) AbsolutePaths(name string) (paths []string) {
+	for _, path := range j.Values(name) {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(j.Dir(), path)
+		}
+		paths = append(paths, filepath.Clean(path))
+	}
+	return paths
+}
+
 // Dir is the folder in which the job runs.
 func (j Job) Dir() string { return filepath.Dir(j.File) }
 
@@ -136,9 +147,6 @@ func (j Job) Backup(more ...string) []string {
 	}
 	if j.Value("command") != "" {
 		return slices.Concat(args, []string{"--from-command", "--"}, j.Values("command"))
-	}
-	if j.Value("sqlite") == "" {
-		args = append(args, "--sqlite")
 	}
 	return slices.Concat(args, []string{"--"}, j.Values("paths"))
 }

@@ -78,8 +78,8 @@ func keys() []key {
 		// Whether only the changes in SQLite files and SQL dumps are sent; see docs/guides/databases.md#send-only-what-has-changed.
 		// Default: true in a store of your own.
 		{name: "small-chunks", form: boolean, backup: true},
-		// Folders of database servers that need no dump; see docs/guides/databases.md#a-server-without-a-dump.
-		{name: "without-dump", form: list, file: true},
+		// Databases that need neither a dump nor a sound copy; see docs/guides/databases.md#a-database-that-may-be-torn.
+		{name: "without-dump", form: list, backup: true, file: true},
 		// Whether files that seem unchanged are read again.
 		{name: "force", form: boolean, backup: true},
 		// The file for the backup's metrics; see docs/reference/metrics.md#backup.

@@ -26,8 +26,8 @@ type AfterError struct{ error }
 
 func (e AfterError) Unwrap() error { return e.error }
 
-// UnreadError is the failure of a backup that is saved with a safe margin, and lacks only files that could not be read.
-// Keep rules follow it, since they spare the last snapshot that has such a file.
+// UnreadError is the failure of a backup that is saved with a safe margin, and lacks only files that could not be read,
+// or a sound copy of a database. Keep rules follow it, since they spare the last snapshot that has such a file or copy.
 type UnreadError struct{ Err error }
 
 func (e UnreadError) Error() string { return e.Err.Error() }

@@ -70,7 +70,10 @@ type Snapshot struct {
 	LacksMore bool     // Lacks does not name them all
 	Unread    int64    // how many paths could not be read, named or not
 	Uncounted bool     // with LacksMore: it lacks more than Unread tells
-	Content   Content  // may be nil if no snapshot of the group lacks anything
+	Content   Content  // may be nil if no snapshot of the group lacks anything, or has a torn database
+
+	Torn       []string // paths in the snapshot of databases that may be torn
+	TornFailed []string // those of them that have failed its backup
 }
 
 // Decision says why a snapshot stays. It goes if there is no reason.
@@ -142,6 +145,7 @@ func (p Policy) judge(group []Snapshot) []Decision {
 		}
 	}
 	keepLacking(out)
+	keepSound(out)
 	return out
 }
 

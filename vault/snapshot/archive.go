@@ -87,6 +87,8 @@ type ArchiveOptions struct {
 	// Home and Node are this user's HOLDFAST_HOME and node folder. The store, off-site copies and volumes that belong
 	// to them are left out, unless they are given by name. Both may be empty.
 	Home, Node string
+	// Keys are left out, and recorded in Omitted.
+	Keys Keys
 	// Excludes are further rules.
 	Excludes []func(path string, n *Node) bool
 	// Listed are those of the given paths, absolute and clean, that come from a list. A link
@@ -118,6 +120,8 @@ type ArchiveOptions struct {
 	// DatabaseAtRest, if set, reports that no program is writing to a database, and that its journals hold no data.
 	// Such a database is read in place, and goes to CopyDatabase only if it changes meanwhile.
 	DatabaseAtRest func(ctx context.Context, path string, info fs.FileInfo) bool
+	// AcceptTorn, if set, reports whether the backup is a success although a database may be torn.
+	AcceptTorn func(TornDatabase) bool
 	// KeepLocks keeps the POSIX locks of this process on SQLite's files, which closing such a file would end. A file that
 	// the rest of the process has open stays open too, until a later backup finds that it is no longer used.
 	KeepLocks bool
@@ -198,6 +202,7 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 		return seal.ChunkID{}, Stats{}, nil, err
 	}
 	run.options.Exclude, run.options.AsTyped = a.Options.Exclude.onDisk(run.given), a.Options.AsTyped.onDisk(run.given)
+	run.keys = newKeyRule(a.Options.Keys, run.systems)
 	run.prepare()
 	a.run.Store(run)
 	run, err = a.passes(ctx, run, abs)
@@ -284,6 +289,9 @@ type archiving struct {
 	gone     goneNames
 	live     liveMounts
 
+	keys      *keyRule
+	databases *databaseWatch
+
 	files, dirs, others, bytes, added atomic.Int64 // for Stats
 	changed, vanished                 atomic.Int64
 	found                             atomic.Int64 // what was given, or in it, and stored
@@ -306,6 +314,9 @@ func newArchiving(sink Sink, o ArchiveOptions) *archiving {
 		maps:    sync.OnceValue(inuse.ReadMaps),
 		window:  make(chan struct{}, waiting),
 		clock:   new(clock),
+
+		keys:      new(keyRule),
+		databases: newDatabaseWatch(),
 	}
 	if r.count == nil {
 		r.count = new(Counters)

@@ -136,7 +136,7 @@ func (r *archiving) observeListing(f *folder, d *pendingDir) {
 	if d.earlier != nil {
 		earlier = d.earlier.node
 	}
-	d.recognise(d.listed.entries)
+	d.recognise(f, d.listed.entries)
 	d.listed.changing = d.observe(f.on, f.listed, earlier) != beforePass
 	if d.listed.changing {
 		r.missesMoves.Store(true)

@@ -24,6 +24,8 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 	}
 	j.earlier, j.earlierNumber = old, j.dir.earlier.number()
 	switch {
+	case j.isAside: // a server's log is not worth a second reading
+		j.observe()
 	case j.node.isStill(old):
 		mayHideWrite := j.dir.earlier.wasRecent(v.nodeName()) && !old.Database
 		if mayHideWrite && r.mayReread(j) {
@@ -33,7 +35,7 @@ func (r *archiving) takeEarlier(ctx context.Context, v *visit, j *fileJob) bool 
 			j.slot.recent = true
 			j.dir.mark()
 		}
-	case j.dir.observe(j.in.on, j.node.stamps(), old) == duringPass:
+	case j.observe() == duringPass:
 		j.dir.mark()
 	case r.wasMovedHere(&j.node, old) || r.mayReread(j):
 		return false
@@ -97,10 +99,11 @@ func (r *archiving) wasMovedHere(n, old *Node) bool {
 }
 
 // mayReread takes a file's size from the allowance, if it fits. A large file fits only in a fileSet, which would break
-// without it, and only if it has rested during its last reading.
+// without it, and only if it has rested during its last reading. A server's log of transactions may have come to rest since.
 func (r *archiving) mayReread(j *fileJob) bool {
 	limit := r.allowance
-	if j.dir.set == nil || j.earlier.Changed {
+	wasBusy := j.earlier.Changed && j.dir.kind() != databaseServer
+	if j.dir.set == nil || wasBusy {
 		limit = min(limit, r.limits.fileSize)
 	}
 	if j.node.Size > limit {
@@ -132,7 +135,7 @@ func (j *fileJob) hasFallback() bool { return j.earlier != nil && !j.hasJournals
 
 // fallBack ends such a job.
 func (r *archiving) fallBack(ctx context.Context, j fileJob) {
-	j.dir.disturb()
+	j.disturb()
 	r.keepReading(ctx, j, Done)
 }
 

@@ -39,11 +39,13 @@ type fileJob struct {
 
 	again   bool // another file had taken its place
 	layered bool // it is on an overlay
+	isAside bool // see pendingDir.setsAside
 }
 
 // visitFile hands a file to the readers, unless its content is known already.
 func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity, info fs.FileInfo) {
 	j := fileJob{in: v.in.retain(), name: v.name, path: v.path(), node: n, info: info, dir: v.parent}
+	j.isAside = v.parent.setsAside(v.nodeName(), File)
 	j.slot = v.parent.reserve(ctx)
 	j.slot.given, j.slot.number = v.src, loggedNumberOf(id, &n)
 	v.parent.recall(ctx, j.slot, j.path)
@@ -66,7 +68,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 	r.noteBirth(&j)
 	j.unused = v.isJournalOf(ctx, storedAtRest)
 	if !j.unused { // SQLite touches unused journals when the backup looks at their database
-		j.dir.observe(j.in.on, j.node.stamps(), j.earlier)
+		j.observe()
 		r.noteFileWitness(&j)
 	}
 	j.journaled = r.withJournal(&v)
@@ -187,6 +189,9 @@ func (r *archiving) readOne(ctx context.Context, j fileJob) (next fileJob, again
 	case err == nil:
 		next, again = r.links.done(ctx, &j, r)
 		r.finish(ctx, j, Done)
+	case err == errKit:
+		r.dropKit(ctx, j)
+		next, again = r.links.another(&j)
 	case errors.As(err, &source) && j.unused:
 		r.dropJournal(ctx, j)
 		next, again = r.links.another(&j)
@@ -253,6 +258,9 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 		return &sourceError{errReplaced}
 	}
 	r.describeOpened(j, before)
+	if r.isKit(j, f) {
+		return errKit
+	}
 	if j.observeOpened() == duringPass && j.hasFallback() {
 		return &sourceError{errChanging}
 	}
@@ -261,6 +269,11 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	if stored, err := r.storeDatabase(ctx, j, f, before); stored {
 		return err
 	}
+	return r.storePlain(ctx, j, f, before)
+}
+
+// storePlain stores a file as it is read. Before describes it at its opening.
+func (r *archiving) storePlain(ctx context.Context, j *fileJob, f sourceFile, before fs.FileInfo) error {
 	in := newPieceReader(r, f, before)
 	defer in.holes.finish()
 	if err := r.store(ctx, j, in); err != nil {
@@ -275,10 +288,13 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 		return &sourceError{err}
 	case j.unused && (changing || sqlitefile.HoldsData(in.start[:], in.read)):
 		return &sourceError{errLaterJournal}
+	}
+	r.notePlainReading(j, in, changing)
+	switch {
 	case in.endless && err == nil && after.Size() == before.Size():
 		r.skip(j.path, File, errEndless)
 	case changing:
-		j.dir.disturb()
+		j.disturb()
 		r.noteChanged(j, nil) // and kept as it was read
 	}
 	return nil
@@ -307,7 +323,7 @@ func (j *fileJob) observeOpened() timing {
 	if j.unused {
 		return beforePass
 	}
-	when := j.dir.observe(j.in.on, j.node.stamps(), j.earlier)
+	when := j.observe()
 	j.slot.recent = when != beforePass && !j.node.stamps().settledAt(TimeOf(systemTime()))
 	return when
 }

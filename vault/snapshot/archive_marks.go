@@ -11,9 +11,10 @@ import (
 
 // fileSet is a folder whose files must fit together: a repository, a database or a maildir.
 type fileSet struct {
-	top  *pendingDir
-	kind setKind
-	torn atomic.Bool // it may be stored in a state that it never had
+	top    *pendingDir
+	kind   setKind
+	server *serverLayout // nil unless it is a database server's folder
+	torn   atomic.Bool   // it may be stored in a state that it never had
 }
 
 // setKind says how a later pass treats a fileSet.
@@ -27,32 +28,39 @@ const (
 	// stored in a state that it has had, though a later one than the rest.
 	selfContained
 	// A databaseServer is like that, but is never made of two readings: the server can often repair a single one from
-	// its log. It has its own warning, which advises a dump.
+	// its log.
 	databaseServer
 )
 
 // setNames are the names by which fileSets are recognised. SQLite has its own rules.
 var setNames = [...]struct {
-	kind  setKind
-	names []string
+	kind   setKind
+	names  []string
+	server func() *serverLayout
 }{
-	{selfContained, []string{"HEAD", "objects", "refs"}},         // git
-	{selfContained, []string{"00changelog.i", "requires"}},       // Mercurial
-	{selfContained, []string{"db", "format", "hooks", "locks"}},  // Subversion
-	{selfContained, []string{"CURRENT", "LOCK"}},                 // LevelDB, RocksDB and Pebble
-	{selfContained, []string{"KEYREGISTRY", "MANIFEST"}},         // Badger
-	{selfContained, []string{"WiredTiger", "WiredTiger.turtle"}}, // MongoDB
-	{databaseServer, []string{"PG_VERSION", "base", "global"}},   // PostgreSQL
-	{databaseServer, []string{"ibdata1", "mysql"}},               // MySQL and MariaDB
-	{maildir, []string{"cur", "new", "tmp"}},
+	{selfContained, []string{"HEAD", "objects", "refs"}, nil},        // git
+	{selfContained, []string{"00changelog.i", "requires"}, nil},      // Mercurial
+	{selfContained, []string{"db", "format", "hooks", "locks"}, nil}, // Subversion
+	{selfContained, []string{"CURRENT", "LOCK"}, nil},                // LevelDB, RocksDB and Pebble
+	{selfContained, []string{"KEYREGISTRY", "MANIFEST"}, nil},        // Badger
+	{selfContained, []string{"WiredTiger", "WiredTiger.turtle"}, mongoLayout},
+	{databaseServer, []string{"PG_VERSION", "base", "global"}, postgresLayout},
+	{databaseServer, []string{"ibdata1", "mysql"}, mysqlLayout},
+	{databaseServer, []string{"master.mdf"}, sqlServerLayout},
+	{maildir, []string{"cur", "new", "tmp"}, nil},
 }
 
 // recognise begins a fileSet at a folder that has the names of one, unless the folder is part of another.
-func (d *pendingDir) recognise(entries entryList) {
+func (d *pendingDir) recognise(f *folder, entries entryList) {
 	isMissing := func(name string) bool { return !entries.has(name) }
 	for _, known := range setNames {
-		if d.set == nil && !slices.ContainsFunc(known.names, isMissing) {
-			d.set = &fileSet{top: d, kind: known.kind}
+		if d.set != nil || slices.ContainsFunc(known.names, isMissing) {
+			continue
+		}
+		d.set = &fileSet{top: d, kind: known.kind}
+		if known.server != nil {
+			d.set.server = known.server()
+			d.run.databases.noteServer(d.path, f.path, d.set.server.product)
 		}
 	}
 }
@@ -76,6 +84,10 @@ func (d *pendingDir) takesDeliveries() bool { return d.kind() == maildir && path
 func (d *pendingDir) observe(on *fileSystem, s stamps, earlier *Node) timing {
 	when := d.run.timingOf(on, s, earlier)
 	if when == beforePass {
+		return beforePass
+	}
+	if d.isAside {
+		d.mixed.Store(true)
 		return beforePass
 	}
 	if s.areCoarse() {
@@ -105,10 +117,13 @@ func (d *pendingDir) disturb() {
 
 // askForPass asks only once for deliveries, since the second pass finds the mails that the first has missed.
 func (d *pendingDir) askForPass() {
+	if d.isAside {
+		return
+	}
 	if d.run.number == 1 || !d.takesDeliveries() {
 		d.run.disturbed.Store(true)
 	}
-	if d.tearsSet() {
+	if d.tearsSet() && d.kind() != databaseServer { // a busy server does not rest for a further pass
 		d.run.setIsTorn.Store(true)
 	}
 }
@@ -117,6 +132,9 @@ func (d *pendingDir) askForPass() {
 // folder's last node is known.
 func (d *pendingDir) mark() {
 	d.nameAsMixed()
+	if d.isAside {
+		return
+	}
 	for at := d; at != nil; at = at.parent {
 		at.restless.Store(true)
 	}
@@ -134,7 +152,7 @@ func (d *pendingDir) nameAsMixed() {
 }
 
 func (d *pendingDir) tearsSet() bool {
-	return d.set != nil && d.set.kind != databaseServer && !d.takesDeliveries()
+	return d.set != nil && !d.isAside && !d.takesDeliveries()
 }
 
 func (d *pendingDir) isTopOfTornSet() bool {

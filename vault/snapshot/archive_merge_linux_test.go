@@ -353,12 +353,12 @@ func TestAFolderThatIsRenamedInEachPassIsStoredOnce(t *testing.T) {
 }
 
 func TestADatabaseServerIsNeverMadeOfTwoReadings(t *testing.T) {
-	b := newBusySource(t, "pg/PG_VERSION", "pg/base/1", "pg/global/control", "pg/wal/1")
+	b := newBusySource(t, "pg/PG_VERSION", "pg/base/1", "pg/global/control", "pg/pg_wal/1")
 	b.backUp("pg/base", func(pass int) {
-		b.put("pg/wal/1", pass)
+		b.put("pg/pg_wal/1", pass)
 		b.put(fmt.Sprint("pg/base/", pass+1), pass)
 	})
-	if b.stored("pg/wal/1") != "1" || b.stats.Files != 5 || b.stats.Torn > 0 {
+	if b.stored("pg/pg_wal/1") != "1" || b.stats.Files != 5 || b.stats.Torn != 1 {
 		t.Errorf("stored %q", storedFiles(t, b.store, b.root))
 	}
 }

@@ -93,6 +93,7 @@ func (a *Archiver) passes(ctx context.Context, first *archiving, given []string)
 	if last != first {
 		last.correctCounters()
 	}
+	last.findTorn()
 	return last, nil
 }
 
@@ -152,7 +153,7 @@ func (r *archiving) nextPass(given []string) *archiving {
 	next.bornBefore, next.discarded = map[loggedNumber]bool{}, map[stamps]bool{}
 	next.cancel, next.clock, next.progress, next.owners, next.maps = r.cancel, r.clock, r.progress, r.owners, r.maps
 	next.systems, next.targets.systems, next.tags, next.live = r.systems, r.systems, r.tags, r.live
-	next.ignores = r.ignores
+	next.ignores, next.keys, next.databases = r.ignores, r.keys, r.databases
 	next.private.Store(r.private.Load())
 	next.notes.narrowed.paths, _ = r.notes.narrowed.list()
 	next.added.Store(r.added.Load())

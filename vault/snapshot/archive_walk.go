@@ -127,6 +127,12 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 	if r.ignoresAs(&v, n.Type) {
 		return
 	}
+	if r.leavesOutKeys(&v, &n, info) {
+		if v.src != nil && !v.src.given { // something in it was named
+			r.walkAncestor(ctx, v.src, v.parent)
+		}
+		return
+	}
 	if v.named() {
 		v.dev, n.Mode = id, v.src.storedMode(n.Mode)
 	} else if r.leavesOut(&v, &n, id) {

@@ -30,8 +30,15 @@ type Notes struct {
 	// Mixed are the first folders that have changed during the backup, and may be stored in a state that they never had.
 	Mixed     [][]byte
 	MixedMore int
-	// Torn are the first of the repositories, databases and maildirs that Stats.Torn counts.
-	Torn [][]byte
+	// Torn are the first of the repositories, embedded databases and maildirs that Stats.Torn counts, and TornMore how many
+	// more there are. Servers are in Databases instead.
+	Torn     [][]byte
+	TornMore int
+	// Databases are the SQLite databases and the servers that may be torn.
+	Databases []TornDatabase
+
+	// Keys are the paths that were left out for ArchiveOptions.Keys.
+	Keys []string
 
 	// Narrowed are the first paths that are stored without the permissions of group and others, because another user's
 	// link has led root into a folder that not every user may enter.
@@ -45,6 +52,11 @@ type Notes struct {
 	Stalled  []string // mounts that have left a call unanswered, by their paths in the file system
 	// NotListedAgain says why sources that changed during the backup could not be walked again; nil otherwise.
 	NotListedAgain error
+}
+
+// FailedDatabases returns those of Databases that were not accepted.
+func (n Notes) FailedDatabases() []TornDatabase {
+	return slices.DeleteFunc(slices.Clone(n.Databases), func(db TornDatabase) bool { return db.Accepted })
 }
 
 // Notes returns those of the last call of Paths. It is for after that call.
@@ -70,7 +82,9 @@ func (a *Archiver) Notes() Notes {
 	n.ReadLive, n.ReadLiveMore = run.notes.live.list()
 	n.Unshown, n.UnshownMore = run.notes.unshown.list()
 	n.Mixed, n.MixedMore = run.notes.mixed.list()
-	n.Torn, _ = run.notes.torn.list()
+	n.Databases, n.Keys = run.notes.databases, run.keys.paths()
+	n.Torn, n.TornMore = run.notes.torn.list()
+	n.Torn = slices.DeleteFunc(slices.Clone(n.Torn), func(path []byte) bool { return run.databases.isServer(string(path)) })
 	n.Closed, _ = run.notes.closed.list()
 	n.Narrowed, _ = run.notes.narrowed.list()
 	n.Vanished, n.Stalled, n.NotListedAgain = run.gone.paths(), run.systems.watch.Stalled(), run.notes.notListedAgain
@@ -88,6 +102,7 @@ type notes struct {
 	torn, narrowed         leftMounts
 	notListedAgain         error
 	ignored                int64 // the walk's
+	databases              []TornDatabase
 
 	mu      sync.Mutex
 	changed []Failure

@@ -14,6 +14,8 @@ type Omitted struct {
 	Exclude  [][]byte `cbor:"exclude,omitempty"`  // patterns, in order
 	IExclude [][]byte `cbor:"iexclude,omitempty"` // later patterns, which ignore case
 	Markers  [][]byte `cbor:"markers,omitempty"`  // as in ArchiveOptions.ExcludeIfPresent
+	// Keys are those of Paths that hold secret keys. Every backup leaves them out, so they tell no two apart.
+	Keys [][]byte `cbor:"keys,omitempty"`
 	// Mounts are stored folders at which a disk with data was mounted, as many as fit.
 	Mounts [][]byte `cbor:"mounts,omitempty"`
 	// Truncated is set if the record did not fit: anything may have been omitted. See also Whole.
@@ -86,12 +88,17 @@ func (a *Archiver) Omitted() *Omitted {
 		return nil
 	}
 	o := run.omitted
+	for _, p := range run.keys.paths() {
+		o.add(&o.Paths, p)
+		o.add(&o.Keys, p)
+	}
+	isTruncated := o.Truncated
 	for _, p := range a.MountedSoFar() {
 		if !transientMount.MatchString(p) {
 			o.add(&o.Mounts, p)
 		}
 	}
-	o.Truncated = run.omitted.Truncated // mounts are no omissions
+	o.Truncated = isTruncated // mounts are no omissions
 	if run.ignores != nil {
 		run.ignores.record(&o.Omitted, run.options.IgnoreFile)
 	}
@@ -106,7 +113,7 @@ func (s Snapshot) OmitMore() (record *Omitted, omit func(path string)) {
 		o.Omitted = *s.Omitted
 		o.Paths = slices.Clone(o.Paths)
 	}
-	for _, item := range slices.Concat(o.Paths, o.Exclude, o.IExclude, o.Markers) {
+	for _, item := range slices.Concat(o.Paths, o.Keys, o.Exclude, o.IExclude, o.Markers) {
 		o.size += len(item) + itemCost
 	}
 	given := s.Scope().sorted

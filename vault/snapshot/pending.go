@@ -45,6 +45,8 @@ type pendingDir struct {
 	set    *fileSet      // that it is part of, set at the same time; may be nil
 	mixed  atomic.Bool   // see Node.Mixed
 
+	isAside bool // see setsAside; set before it is listed
+
 	entered  Time        // no later change on a local disk has an earlier stamp
 	restless atomic.Bool // the opposite of loggedFolder.Rested
 	onShare  atomic.Bool // see loggedFolder.OnShare
@@ -88,6 +90,7 @@ func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
 		d.level = parent.level + 1
 		d.source, d.origin = parent.source, parent.origin
 		d.set, d.earlier = parent.set, parent.earlier.enter(string(n.Name))
+		d.isAside = parent.setsAside(string(n.Name), Dir)
 		d.slot = parent.reserveDir(&slot{node: n, dir: d})
 		parent.handOver()
 	}

@@ -87,6 +87,8 @@ type Snapshot struct {
 	// stand in for an earlier one when it is chosen what to keep, and its source needs
 	// somebody's attention. What was emptied on purpose is not listed.
 	Emptied [][]byte `cbor:"emptied,omitempty"`
+	// TornDatabases may be stored in a state that they never had. Keep rules spare an earlier copy.
+	TornDatabases []Torn `cbor:"torn_databases,omitempty"`
 	// Losses are the sudden losses of this source that were not accepted when it was made, oldest first.
 	Losses []Loss `cbor:"losses,omitempty"`
 	// Returned are its recent losses whose files are back, oldest first.
@@ -206,6 +208,8 @@ func (s *Snapshot) validate() error {
 		bad = "text too long"
 	case len(s.Paths) > maxPaths || len(s.Emptied) > maxPaths || len(s.Tags) > maxTags || len(s.Unread) > MaxUnread:
 		bad = "too many paths, tags or unread sources"
+	case len(s.TornDatabases) > MaxTorn:
+		bad = "too many torn databases"
 	case !s.Time.valid() || !s.Read[0].valid() || !s.Read[1].valid() || !s.End.valid():
 		bad = "nanoseconds out of range"
 	case s.Root == seal.ChunkID{}:

@@ -22,17 +22,23 @@ func (f Facts) ofServers() (all []concern.Concern) {
 
 // OfServer is the note on a database server whose files a job stores, and that no job dumps.
 func OfServer(job string, s jobs.Server) concern.Concern {
-	add := "add a job that stores a dump"
-	if s.SetupPath != "" {
-		add = "add a dump with holdfast setup " + shell.Quote(s.SetupPath)
-	}
 	lack := s.Product + " is running in " + s.Dir + " without a dump"
 	if s.DumpJob != "" {
 		lack = s.Product + " in " + s.Dir + " has no dump yet, because job " + s.DumpJob + " has never succeeded"
-		add = "make one with holdfast run " + s.DumpJob
 	}
 	c := note(DumpMissing, lack+", and a copy of its files may not start",
-		add+", or dismiss this with holdfast config change "+job+" --without-dump "+shell.Quote(s.Dir))
+		HowToDump(s)+", or dismiss this with holdfast config change "+job+" --without-dump "+shell.Quote(s.Dir))
 	c.Key, c.Brief = job+"/"+s.Dir, lack
 	return c
+}
+
+// HowToDump is the next step for a server without a dump.
+func HowToDump(s jobs.Server) string {
+	switch {
+	case s.DumpJob != "":
+		return "make one with holdfast run " + s.DumpJob
+	case s.SetupPath != "":
+		return "add a dump with holdfast setup " + shell.Quote(s.SetupPath)
+	}
+	return "add a job that stores a dump"
 }

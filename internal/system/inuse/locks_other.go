@@ -16,6 +16,9 @@ func Reopen(fs.FileInfo) *os.File { return nil }
 // CloseIdle has nothing to close.
 func CloseIdle() {}
 
+// IsOpenTwice is false: a further descriptor harms no lock.
+func IsOpenTwice(fs.FileInfo) bool { return false }
+
 // IsLocked is false: no lock depends on another descriptor.
 func IsLocked(*os.File) bool { return false }
 

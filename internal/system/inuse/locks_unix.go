@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -59,7 +60,7 @@ func CloseIdle() {
 	defer kept.Unlock()
 	open, known := openElsewhere()
 	for _, k := range slices.Clone(kept.files) {
-		if known && !open[k.id] {
+		if known && open[k.id] == 0 {
 			closeIfIdle(k.id)
 		}
 	}
@@ -67,7 +68,7 @@ func CloseIdle() {
 
 // closeIfIdle looks for a lock last, because the process may have opened and locked the file during the longer search.
 func closeIfIdle(id fileID) {
-	if open, known := openElsewhere(); !known || open[id] {
+	if open, known := openElsewhere(); !known || open[id] > 0 {
 		return
 	}
 	kept.files = slices.DeleteFunc(kept.files, func(k keptFile) bool {
@@ -79,26 +80,35 @@ func closeIfIdle(id fileID) {
 	})
 }
 
-// openElsewhere returns the files that the process has open outside the pool.
-func openElsewhere() (open map[fileID]bool, known bool) {
+// openElsewhere counts the descriptors of each file that the process has open outside the pool.
+func openElsewhere() (open map[fileID]int, known bool) {
 	table, err := os.Open(descriptors)
 	if err != nil {
 		return nil, false
 	}
 	defer table.Close()
 	names, err := table.Readdirnames(-1)
-	own, open := map[int]bool{}, map[fileID]bool{}
+	own, open := map[int]bool{}, map[fileID]int{}
 	for _, k := range kept.files {
 		own[int(k.file.Fd())] = true
 	}
 	for _, name := range names {
 		if fd, err := strconv.Atoi(name); err == nil && !own[fd] {
 			if id, ok := idOf(fd); ok {
-				open[id] = true
+				open[id]++
 			}
 		}
 	}
 	return open, err == nil
+}
+
+// IsOpenTwice reports whether the process has several descriptors of a file outside the pool. It is true in doubt.
+func IsOpenTwice(info fs.FileInfo) bool {
+	kept.Lock()
+	defer kept.Unlock()
+	st, isKnown := info.Sys().(*syscall.Stat_t)
+	open, known := openElsewhere()
+	return !isKnown || !known || open[fileID{uint64(st.Dev), st.Ino}] > 1
 }
 
 // IsLocked reports whether any process, this one included, is known to hold a lock on a file.

@@ -18,6 +18,9 @@ import (
 // errOpened says that a program opened a database while its files were copied as those of a closed one.
 var errOpened = errors.New("a program opened it during the copy")
 
+// errIndexInUse says that a database in WAL mode is left to SQLite, which joins its other connections.
+var errIndexInUse = errors.New("its index is in use")
+
 // readSchema fails for a database that is encrypted, even if its header is not.
 const readSchema = "SELECT count(*) FROM sqlite_schema"
 
@@ -29,7 +32,19 @@ func (s source) copyTo(ctx context.Context, to string) (exact bool, err error) {
 	if !s.logs() && s.copyExactly(to) { // the lock keeps writers out
 		return true, nil
 	}
-	switch err := s.Exec("BEGIN;" + readSchema); {
+	if s.logs() {
+		thaw, err := s.freezeLog(ctx)
+		if err == nil {
+			return s.recoverFrozen(to, thaw)
+		}
+		if s.conn == nil {
+			return false, err
+		}
+	}
+	if s.conn == nil { // the journal undoes what a crash has left in the file, and changes nothing otherwise
+		return s.recoverTo(to)
+	}
+	switch err := s.conn.Exec("BEGIN;" + readSchema); {
 	case errors.Is(err, sqlite3.READONLY_ROLLBACK):
 		if err := s.lock(ctx, s.wait); err != nil { // SQLite gave it up with its error
 			return false, err
@@ -59,7 +74,7 @@ func (s source) copyExactly(to string) bool {
 // backupTo is SQLite's online backup. It needs an open transaction: without that, each commit would start it again.
 func (s source) backupTo(ctx context.Context, to string) error {
 	const pagesAtOnce = 64
-	b, err := s.BackupInit("main", uri(to, "_pragma=journal_mode(off)&_pragma=synchronous(off)&_pragma=cache_size(64)"))
+	b, err := s.conn.BackupInit("main", uri(to, "_pragma=journal_mode(off)&_pragma=synchronous(off)&_pragma=cache_size(64)"))
 	if err != nil {
 		return err
 	}
@@ -85,6 +100,17 @@ func (s source) recoverTo(to string) (exact bool, err error) {
 	return s.recoverCopy(to)
 }
 
+// recoverFrozen copies a database whose -wal can only grow. Each part of such a -wal ends with a commit, or with frames
+// that SQLite ignores.
+func (s source) recoverFrozen(to string, thaw func()) (exact bool, _ error) {
+	err := Duplicate(s.file, s.path, to)
+	thaw()
+	if err != nil {
+		return false, err
+	}
+	return s.recoverCopy(to)
+}
+
 // recoverCopy has SQLite finish or undo the transactions in the journals of a duplicate.
 func (s source) recoverCopy(to string) (exact bool, _ error) {
 	if !hasDataInJournal(to) {
@@ -95,7 +121,7 @@ func (s source) recoverCopy(to string) (exact bool, _ error) {
 		return false, err
 	}
 	if err = c.Exec(readSchema + "; PRAGMA wal_checkpoint(truncate)"); err != nil {
-		err = unreadable(s.path, err)
+		err = unreadable(to, err)
 	}
 	return false, errors.Join(err, c.Close())
 }

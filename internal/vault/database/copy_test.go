@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +51,11 @@ func open(t *testing.T, mode string) (*sqlite3.Conn, string) {
 // rowsInCopy copies a database, checks the copy, and counts its rows.
 func rowsInCopy(t *testing.T, path string) int {
 	t.Helper()
-	folder := database.Folder{Path: filepath.Join(t.TempDir(), "copies")}
+	return rowsInCopyBy(t, &database.Folder{Path: filepath.Join(t.TempDir(), "copies")}, path)
+}
+
+func rowsInCopyBy(t *testing.T, folder *database.Folder, path string) int {
+	t.Helper()
 	f, done, err := folder.Copy(t.Context(), path, must(os.Stat(path)))
 	if err != nil {
 		t.Fatal(err)
@@ -71,6 +76,10 @@ func rowsInCopy(t *testing.T, path string) int {
 	}
 	defer stmt.Close()
 	return stmt.ColumnInt(0)
+}
+
+func keepingLocks(t *testing.T) *database.Folder {
+	return &database.Folder{Path: filepath.Join(t.TempDir(), "copies"), KeepLocks: true}
 }
 
 // filesBeside returns the folder's files. Every reader writes to the -shm, so only its name counts.
@@ -121,6 +130,9 @@ func TestCopyHasWhatWasCommittedAndChangesNothing(t *testing.T) {
 			if rows := rowsInCopy(t, path); rows != 2 {
 				t.Errorf("the copy has %d rows", rows)
 			}
+			if runtime.GOOS == "linux" && rowsInCopyBy(t, keepingLocks(t), path) != 2 {
+				t.Error("the copy that keeps locks has other rows")
+			}
 			if !maps.Equal(before, filesBeside(path)) {
 				t.Error("the files of the database have changed")
 			}
@@ -146,9 +158,10 @@ func TestCopyBesideTheRealSQLite(t *testing.T) {
 				t.Fatal(err)
 			}
 			const batch = 30
-			for round := range 8 {
+			for round := range 16 {
+				folder := &database.Folder{Path: filepath.Join(t.TempDir(), "copies"), KeepLocks: round%2 == 1}
 				fmt.Fprintln(in, "PRAGMA synchronous=off; PRAGMA wal_autocheckpoint=5;\n"+strings.Repeat(sale+"\n", batch)+"SELECT 'sold';")
-				if rows := rowsInCopy(t, path); rows%2 != 0 || rows < 2+2*batch*round {
+				if rows := rowsInCopyBy(t, folder, path); rows%2 != 0 || rows < 2+2*batch*round {
 					t.Errorf("round %d: the copy has %d rows", round, rows)
 				}
 				for out.Scan() && out.Text() != "sold" {

@@ -45,7 +45,7 @@ func TestAnyFileWithoutAJournalIsAtRestAndCopiedExactly(t *testing.T) {
 			from, length := 16+random.IntN(1<<random.IntN(16)), random.IntN(1<<random.IntN(16))
 			want := scramble(t, path, from, length)
 			got, err := copyOf(t, path)
-			if atRest := database.AtRest(t.Context(), path, must(os.Stat(path))); !atRest || !bytes.Equal(got, want) {
+			if atRest := new(database.Folder).AtRest(t.Context(), path, must(os.Stat(path))); !atRest || !bytes.Equal(got, want) {
 				t.Fatalf("%s, noise of %d bytes at %d: at rest: %v, %v", mode, length, from, atRest, err)
 			}
 		}
@@ -65,7 +65,7 @@ func TestAtRest(t *testing.T) {
 		conn, path := open(t, c.mode)
 		run(t, conn, c.then)
 		before := filesBeside(path)
-		if got := database.AtRest(t.Context(), path, must(os.Stat(path))); got != c.want || !maps.Equal(before, filesBeside(path)) {
+		if got := new(database.Folder).AtRest(t.Context(), path, must(os.Stat(path))); got != c.want || !maps.Equal(before, filesBeside(path)) {
 			t.Errorf("%s, %.30s: %v, or its files have changed", c.mode, c.then, got)
 		}
 		if !c.want {
@@ -105,7 +105,7 @@ func TestLockedDatabaseIsAtRestOnlyBesideAnUnusedJournal(t *testing.T) {
 	} {
 		conn, path := open(t, c.mode)
 		run(t, conn, "PRAGMA locking_mode=exclusive;"+sale+c.then)
-		if got := database.AtRest(t.Context(), path, must(os.Stat(path))); got != c.want {
+		if got := new(database.Folder).AtRest(t.Context(), path, must(os.Stat(path))); got != c.want {
 			t.Errorf("%s, %.30s: %v", c.mode, c.then, got)
 		}
 	}

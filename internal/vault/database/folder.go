@@ -21,6 +21,9 @@ import (
 type Folder struct {
 	Path string
 	Wait time.Duration // for a program that has locked its database; 0 is 30 seconds
+	// KeepLocks keeps the POSIX locks that the rest of the process holds on a database. Only on Linux can one that the
+	// process has open be copied then.
+	KeepLocks bool
 
 	waited atomic.Bool  // in vain, so that later waits are a tenth as long: a browser keeps dozens locked
 	room   sync.RWMutex // held while a copy exists; for writing by one that does not fit beside the others
@@ -94,11 +97,11 @@ func (f *Folder) copyTo(ctx context.Context, path string, info fs.FileInfo, to s
 	if f.waited.Load() {
 		wait /= 10
 	}
-	src, err := openSource(ctx, path, info, wait)
+	src, err := f.openSource(ctx, path, info, wait)
 	if err != nil {
 		return false, err
 	}
-	defer src.Close()
+	defer src.close()
 	exact, err = src.copyWhenAble(ctx, to)
 	f.waited.CompareAndSwap(false, errors.Is(err, errLocked))
 	return exact, err

@@ -12,7 +12,6 @@ import (
 
 // lockHolderStart returns when the process started that keeps readers out of a database. It takes no lock.
 func lockHolderStart(file lockedFile) (_ time.Time, isKnown bool) {
-	const sharedStart, sharedSize = 1<<30 + 2, 510 // the bytes that SQLite's readers lock
 	f, hasDescriptor := file.(interface{ Fd() uintptr })
 	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: sharedStart, Len: sharedSize}
 	if !hasDescriptor || unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &lock) != nil {

@@ -93,7 +93,7 @@ func TestLockedDatabaseWithoutItsJournalOnDiskIsNeverCalledSound(t *testing.T) {
 				}
 			}
 			folder, info := database.Folder{Path: t.TempDir(), Wait: 20 * time.Millisecond}, must(os.Stat(path))
-			if _, _, err := folder.Copy(t.Context(), path, info); err == nil || database.AtRest(t.Context(), path, info) {
+			if _, _, err := folder.Copy(t.Context(), path, info); err == nil || new(database.Folder).AtRest(t.Context(), path, info) {
 				t.Errorf("%s, beside an old journal: %v: it was accepted", mode, hasLeftover)
 			}
 		}

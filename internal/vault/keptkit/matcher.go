@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"holdfast/internal/ident"
@@ -24,27 +23,31 @@ type Matcher struct {
 	vault ident.CID
 	owner ident.PublicKey
 	names map[string]bool // of the files at Paths
-	noted []notedFile
+	sizes map[int64]bool  // of the noted files, and of those in Dir
+	sums  map[string]bool // likewise
 }
 
-// NewMatcher reads only the home's own notes. A kit may lie on a mount that does not answer.
+// NewMatcher reads only in the home. A kit may lie on a mount that does not answer.
 func NewMatcher(h local.Home, p local.Profile) *Matcher {
 	first, _ := p.FirstCharter() // no vault opens without it
-	m := &Matcher{vault: p.Vault, owner: first.Owner, names: map[string]bool{}, noted: readRecord(h)}
+	m := &Matcher{vault: p.Vault, owner: first.Owner, names: map[string]bool{}, sizes: map[int64]bool{}, sums: map[string]bool{}}
+	for _, f := range append(readRecord(h), describeDir(h)...) {
+		m.sizes[f.size], m.sums[f.sum] = true, true
+	}
 	for _, path := range Paths(h) {
 		m.names[filepath.Base(path)] = true
 	}
 	return m
 }
 
-// Suspects reports whether a file is worth a look even if it has not changed. The usual names cover a kit whose place
-// was never noted.
+// Suspects reports whether a file is worth a look even if it has not changed. The usual names and the known sizes
+// cover a kit whose place was never noted.
 func (m *Matcher) Suspects(name string, size int64) bool {
 	if size < fewestWordBytes || size > fileLimit {
 		return false
 	}
 	isUsual := strings.HasSuffix(name, "kit.txt") || strings.HasSuffix(name, "kit.html")
-	return isUsual || m.names[name]
+	return isUsual || m.names[name] || m.sizes[size]
 }
 
 // Matches reports whether a file is the vault's kit. Under the name of a noted file, any text that opens the vault is one.
@@ -53,15 +56,14 @@ func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
 	if size < fewestWordBytes || size > fileLimit {
 		return false
 	}
-	hasNotedSize := slices.ContainsFunc(m.noted, func(f notedFile) bool { return f.size == size })
-	if !m.names[name] && !hasNotedSize && !beginsLikeKit(file, size) {
+	if !m.names[name] && !m.sizes[size] && !beginsLikeKit(file, size) {
 		return false
 	}
 	content, err := io.ReadAll(io.NewSectionReader(file, 0, size))
 	if err != nil { // the backup meets that error too
 		return false
 	}
-	isNoted := m.names[name] || m.hasNoted(content)
+	isNoted := m.names[name] || m.sums[sumOf(content)]
 	if !isNoted && !beginsLikeKit(bytes.NewReader(content), size) {
 		return false
 	}
@@ -70,11 +72,6 @@ func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
 		return false
 	}
 	return isNoted || isAsWritten(string(content), kit)
-}
-
-func (m *Matcher) hasNoted(content []byte) bool {
-	sum := sumOf(content)
-	return slices.ContainsFunc(m.noted, func(f notedFile) bool { return f.sum == sum })
 }
 
 func (m *Matcher) opens(kit local.Kit) bool {

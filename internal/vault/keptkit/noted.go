@@ -77,6 +77,17 @@ func describe(file string) (notedFile, bool) {
 	return notedFile{int64(len(content)), sumOf(content), path}, err == nil
 }
 
+// describeDir describes the files in the default folder of kits.
+func describeDir(h local.Home) (all []notedFile) {
+	entries, _ := os.ReadDir(Dir(h)) // without the folder there is no kit
+	for _, e := range entries {
+		if f, ok := describe(filepath.Join(Dir(h), e.Name())); ok && e.Name() != NoteName {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
 // Paths returns every path at which this machine is known to have written or read a kit, and that of its page,
 // sorted. It looks at none of them, so a file may have gone, or hold something else by now.
 func Paths(h local.Home) []string {

@@ -86,7 +86,9 @@ func (l *Look) LeaveOut(isLeftOut func(name string) bool) {
 		m.State = dropped
 	}
 	for i, f := range l.Folders {
-		l.Folders[i].Excused = !f.met && isLeftOut(string(f.Path))
+		if !f.met && isLeftOut(string(f.Path)) {
+			l.Folders[i].Excused = true
+		}
 	}
 }
 

@@ -6,26 +6,20 @@ import (
 	"io"
 	"io/fs"
 	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/snaps"
-	"holdfast/internal/alarm/lossalarm"
+	"holdfast/internal/backup"
 	"holdfast/internal/format/ignorefile"
-	"holdfast/internal/node/nodehost"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
-	"holdfast/internal/vault/database"
 	"holdfast/vault"
-	"holdfast/vault/object"
+	"holdfast/vault/jobs"
 	"holdfast/vault/snapshot"
 )
 
@@ -43,8 +37,9 @@ func BackupCommand(a *cli.App) *cobra.Command {
 			"A symbolic link given as PATH is followed, and its target is stored under the link's name,\n" +
 			"unless the target is in the same backup. Links inside folders are stored as links. Pipes and\n" +
 			"other special files are refused: send their content to standard input, with --stdin-name.\n\n" +
-			"Exit codes: 0 done; 3 done, but some sources could not be read, or one that held files is empty;\n" +
-			"4 saved, but with less than a safe margin.",
+			"This machine's key folders and the vault's recovery kit are left out.\n\n" +
+			"Exit codes: 0 done; 3 done, but some sources could not be read, one that held files is empty,\n" +
+			"or a database may be torn; 4 saved, but with less than a safe margin.",
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.ReadStream(); err != nil {
@@ -55,7 +50,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 					return err
 				}
 			}
-			return runBackup(c.Context(), a, args, f)
+			return runBackup(c.Context(), a, args, f, nil)
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
@@ -70,7 +65,8 @@ func BackupCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) error {
+// runBackup makes the backup of a command line, or of a job that stands for one. The job may be nil.
+func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags, job *jobs.Job) error {
 	b, done, err := backupConfig(ctx, a, args, f)
 	if err != nil {
 		return err
@@ -79,10 +75,14 @@ func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.Bac
 	if f.DryRun && b.Stream != nil {
 		return exit.Usagef("--dry-run cannot be used with a stream: its size is known only after reading it")
 	}
-	if f.DryRun {
-		return dryRun(ctx, a, b)
+	if slices.Contains(f.WithoutDump, "") {
+		return exit.Usagef("--without-dump names no path (is a shell variable not set?)")
 	}
-	return backup(ctx, a, b, f)
+	req := backup.Request{Backup: b, PlainSQLite: !f.SQLite, WithoutDump: f.WithoutDump, Job: job, Pending: a.Batch}
+	if f.DryRun {
+		return dryRun(ctx, a, req)
+	}
+	return store(ctx, a, req, f.Metrics)
 }
 
 // backupConfig turns flags into what to back up. The function that it returns
@@ -115,10 +115,9 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.
 	if err := ignorefile.CheckName(f.IgnoreFile); err != nil && f.IgnoreFile != "" {
 		return b, nothing, exit.Usagef("--ignore-file: %w; for one file with all patterns, use --exclude-file", err)
 	}
-	home, _ := cli.Home() // a dry run needs none
 	b.Archive = snapshot.ArchiveOptions{
-		Home: home.Dir, Node: nodehost.DefaultDir(), IgnoreFile: f.IgnoreFile,
-		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
+		IgnoreFile: f.IgnoreFile, Listed: listed,
+		Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
 	}
 	if b.Archive.ReadFrom, err = backupflags.ReadFrom(f.ReadFrom, b.Paths); err != nil {
 		return b, nothing, err
@@ -217,68 +216,4 @@ func (s *commandStream) stop() {
 		s.cmd.Process.Kill()
 		s.ended(s.cmd.Wait())
 	}
-}
-
-// backup makes the snapshot.
-func backup(ctx context.Context, a *cli.App, b vault.Backup, f backupflags.BackupFlags) error {
-	metrics := f.Metrics
-	defer cli.CollectForBackup()()
-	s, err := a.OpenToAdd(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	start := time.Now()
-	st, err := s.Begin(ctx)
-	if err != nil {
-		return announce.TellNewsDespite(ctx, a, s, metrics, err)
-	}
-	a.WarnStanding(st)
-	copies := database.Folder{Path: filepath.Join(s.History.Dir, "databases")} // Begin has made this the only backup
-	if err := copies.Clear(); err != nil {
-		a.Warn("copies of databases are left from an earlier backup: %v", err)
-	}
-	if f.SQLite {
-		b.Archive.CopyDatabase = copies.Copy
-		b.Archive.DatabaseAtRest = database.AtRest
-	}
-	count, files := &object.Counters{}, &snapshot.Counters{}
-	b.Count, b.Archive.Counters = count, files
-	current := followFiles(a, &b, false)
-	b.Archive.Network = s.Charter().Network // the scan leaves out the same store as the backup
-	total := startScan(ctx, a, &b)
-	bars := progress.Start(ctx, a, []progress.Stage{
-		{Name: "read", Done: files.Passed, Total: total.bytes},
-		{Name: "place", Done: func() int64 { return progress.Placing(count.Placed.Load(), s.Host.Written(), count.Coded.Load()) }, Total: count.Coded.Load},
-	}, func(m progress.StatusMessage) cli.Message {
-		placed := count.Placed.Load()
-		m.BytesPlaced = &placed
-		return backupStatusMessage{m, files.Files.Load(), total.files(), files.Failed.Load(), current.list()}
-	})
-	bars.Over(s)
-	kept, sources := WatchCheckpoints(a, &b, bars), watchSources(&b)
-	ended := withSettings(a, s, &b)
-	r, err := s.Backup(ctx, b)
-	err = ended(err)
-	total.stop()
-	bars.Close()
-	defer a.AskEnds(ctx, s)()
-	if err != nil {
-		sources.tellStalled(a)
-		return announce.TellNewsDespite(ctx, a, s, metrics, kept.Explain(err))
-	}
-	took := time.Since(start)
-	printBackup(a, b, r, took, changesSince(ctx, a, s, r, current))
-	news := announce.TellNews(ctx, a, s)
-	if metrics != "" {
-		all, _ := snaps.Sources(ctx, a, s.Catalog)
-		if err := WriteMetrics(metrics, b, r, took, news, all); err != nil {
-			a.Warn("the metrics could not be written: %v", err)
-		}
-	}
-	a.SayLaw(r.Law)
-	lossalarm.WarnAfter(ctx, s, r, a.Warn)
-	sources.tellServers(a)
-	nameSmallChunks(a, s.Home, r)
-	return backupEnd(a, r)
 }

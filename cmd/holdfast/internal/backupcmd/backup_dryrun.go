@@ -12,6 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/backup"
 	"holdfast/internal/format/prose"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -21,11 +22,12 @@ import (
 var errWouldLack = errors.New("the backup would be incomplete: the sources listed above cannot be read or have become empty")
 
 // dryRun says what a backup would store, and ends with the warnings and the exit code that its sources would cause.
-func dryRun(ctx context.Context, a *cli.App, b vault.Backup) error {
+func dryRun(ctx context.Context, a *cli.App, req backup.Request) error {
+	b := &req.Backup
 	if isResticJSON := a.JSON && a.LikeRestic(); a.Verbose > 0 && !isResticJSON {
-		listPreview(a, &b)
+		listPreview(a, b)
 	} else {
-		followFiles(a, &b, true)
+		followFiles(a, b, true)
 	}
 	start := time.Now()
 	s, err := openForDryRun(ctx, a)
@@ -33,12 +35,13 @@ func dryRun(ctx context.Context, a *cli.App, b vault.Backup) error {
 		defer s.Close()
 	}
 	if a.JSON && b.CountChanges && !a.CheckOnly {
-		defer compareDryRun(ctx, a, s, &b, err)()
+		defer compareDryRun(ctx, a, s, b, err)()
 	} else if err != nil && !a.CheckOnly && (a.VaultRef() != "" || !errors.Is(err, local.ErrNoVault)) {
 		a.Warn("without --dry-run the command would fail: %v", err)
 	}
 	previewLiveFiles(a, b.Archive.ReadFrom)
-	r, err := vault.DryRun(ctx, s, b)
+	home, _ := cli.Home() // a dry run needs none
+	r, err := backup.DryRun(ctx, home, s, req)
 	if err != nil {
 		return err
 	}

@@ -1,11 +1,13 @@
 package backupcmd
 
 import (
+	"cmp"
 	"fmt"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/backup"
 	"holdfast/internal/format/prose"
 	"holdfast/vault"
 	"holdfast/vault/jobs"
@@ -23,27 +25,29 @@ func tellSources(a *cli.App, r vault.Result, ifEmpty string) error {
 	}
 	tellNotes(a, r.Notes)
 	tellChanged(a, r.Snapshot.Stats, r.Notes.Changed)
-	tellTorn(a, r.Snapshot.Stats, r.Notes)
+	tellTorn(a, r.Notes)
 	tellVanished(a, r.Snapshot.Stats, r.Notes)
 	tellLateStalls(a, r)
 	return tellUnreadFile(a, r.Snapshot.Stats, r.Unread)
 }
 
 // backupEnd chooses the exit code of a backup that was acknowledged, by its outcome alone.
-func backupEnd(a *cli.App, r vault.Result) error {
-	unread := tellSources(a, r, "the snapshot is empty")
+func backupEnd(a *cli.App, req backup.Request, r backup.Result) error {
+	unread := tellSources(a, r.Result, "the snapshot is empty")
+	torn := tellTornDatabases(a, req, r)
 	switch r.Outcome() {
-	case vault.OutcomeUnread:
+	case vault.OutcomeUnread, vault.OutcomeTorn:
+		failure := cmp.Or(unread, torn)
 		if len(r.Snapshot.Emptied) == 0 && r.Durability.MinShards >= r.Durability.Safe {
-			return jobs.UnreadError{Err: unread}
+			return jobs.UnreadError{Err: failure}
 		}
-		return unread
+		return failure
 	case vault.OutcomeEmptied:
 		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
 	case vault.OutcomeThin:
 		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
 	case vault.OutcomeAway:
-		a.Warn("%s", awayText(a, r))
+		a.Warn("%s", awayText(a, r.Result))
 	}
 	return nil
 }

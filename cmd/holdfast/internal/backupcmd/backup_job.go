@@ -39,5 +39,5 @@ func runForJob(ctx context.Context, a *cli.App, j jobs.Job, dryRun bool) error {
 	if err := f.ReadStream(); err != nil {
 		return err
 	}
-	return a.Advised(c, runBackup(ctx, a, c.Flags().Args(), f))
+	return a.Advised(c, runBackup(ctx, a, c.Flags().Args(), f, &j))
 }

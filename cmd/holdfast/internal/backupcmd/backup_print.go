@@ -43,6 +43,11 @@ func summaryOf(b vault.Backup, r vault.Result, took time.Duration, changes *snap
 	m.Start, m.End, m.Duration = cli.Time(r.Snapshot.Time.Time()), cli.Time(r.Snapshot.End.Time()), took.Seconds()
 	m.Emptied, m.EmptiedBase64 = cli.PathsOf(r.Snapshot.Emptied)
 	m.Vanished, m.VanishedBase64 = cli.PathsOf(r.Notes.Vanished)
+	var torn [][]byte
+	for _, db := range r.Notes.FailedDatabases() {
+		torn = append(torn, []byte(db.Path))
+	}
+	m.Torn, m.TornBase64 = cli.PathsOf(torn)
 	if changes != nil {
 		m.FilesChanged, m.FilesUnmodified = changes.Files.Modified, changes.Files.Unchanged
 	}

@@ -1,41 +1,51 @@
 package backupcmd
 
 import (
-	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/backup"
+	"holdfast/internal/visible"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )
 
-// sourceWatch collects what a backup of paths finds out about its sources besides their files.
-type sourceWatch struct {
-	markers setup.Markers
-	stalled []string
+// events keeps what a backup emits until its progress bars have gone.
+type events struct{ warnings, stalled []string }
+
+func (e *events) add(event backup.Event) {
+	switch event := event.(type) {
+	case backup.Warning:
+		e.warnings = append(e.warnings, event.Text)
+	case backup.Stalled:
+		e.stalled = append(e.stalled, event.Path)
+	}
 }
 
-func watchSources(b *vault.Backup) *sourceWatch {
-	w := &sourceWatch{}
-	b.Archive.Seen = w.markers.Watch()
-	b.Archive.Stalled = func(path string) { w.stalled = append(w.stalled, path) }
-	return w
+func (e *events) tellWarnings(a *cli.App) {
+	for _, text := range e.warnings {
+		a.Warn("%s", text)
+	}
 }
 
 // tellStalled names the mounts that did not answer. It is for a backup that has ended without a list of what is unread.
-func (w *sourceWatch) tellStalled(a *cli.App) {
-	for _, path := range w.stalled {
+func (e *events) tellStalled(a *cli.App) {
+	for _, path := range e.stalled {
 		a.Warn("the mount at %s does not answer", cli.FileName(path))
 	}
 }
 
-// tellServers names the database servers whose files were taken. A job knows more: whether another one dumps them.
-func (w *sourceWatch) tellServers(a *cli.App) {
-	if a.Markers != nil {
-		a.Markers(w.markers)
+// tellNewKeys is a warning, so that a quiet run shows it too. It comes once for each path.
+//
+// SPEC: The first backup that leaves out a path for that reason names it.
+func tellNewKeys(a *cli.App, paths []string) {
+	if len(paths) == 0 {
 		return
 	}
-	for _, s := range w.markers.Servers() {
-		a.Say("%s is running in %s, and a copy of its files may not start; back up a dump of it, and exclude the folder", s.Product, cli.FileName(s.Dir))
+	var names []string
+	for _, path := range paths {
+		names = append(names, visible.Name(path))
 	}
+	a.Warn("secret keys and the recovery kit are left out of this and later backups: %s; holdfast doctor says whether an earlier snapshot has the kit",
+		first(names, len(names)))
 }
 
 // tellLateStalls names the mounts that have stopped answering after all their files were read.

@@ -30,6 +30,8 @@ type totals struct {
 	UnshownMountsBase64 []string `json:"mounts_not_in_snapshot_b64,omitempty"`
 	Mixed               []string `json:"mixed_folders,omitempty"` // they changed during the backup, and may mix earlier and later files
 	MixedBase64         []string `json:"mixed_folders_b64,omitempty"`
+	Keys                []string `json:"keys_left_out,omitempty"` // this machine's key folders, and the vault's kit
+	KeysBase64          []string `json:"keys_left_out_b64,omitempty"`
 }
 
 func totalsOf(s snapshot.Stats, n snapshot.Notes, changes *snapshot.Changes) totals {
@@ -39,6 +41,11 @@ func totalsOf(s snapshot.Stats, n snapshot.Notes, changes *snapshot.Changes) tot
 	t.LiveMounts, t.LiveMountsBase64 = cli.PathsOf(n.ReadLive)
 	t.UnshownMounts, t.UnshownMountsBase64 = cli.PathsOf(n.Unshown)
 	t.Mixed, t.MixedBase64 = cli.PathsOf(n.Mixed)
+	var keys [][]byte
+	for _, path := range n.Keys {
+		keys = append(keys, []byte(path))
+	}
+	t.Keys, t.KeysBase64 = cli.PathsOf(keys)
 	return t
 }
 
@@ -73,6 +80,8 @@ type backupSummaryMessage struct {
 	Law           []string         `json:"law"`     // holders with more shards than may be lost together
 	Emptied       []string         `json:"emptied"` // paths that held files before and hold none now
 	EmptiedBase64 []string         `json:"emptied_b64,omitempty"`
+	Torn          []string         `json:"torn_databases,omitempty"` // they may be torn, and are neither dumped nor declined
+	TornBase64    []string         `json:"torn_databases_b64,omitempty"`
 }
 
 // MessageType implements cli.Message.

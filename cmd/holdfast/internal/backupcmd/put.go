@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
+	"holdfast/internal/backup"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
@@ -135,7 +136,7 @@ func put(ctx context.Context, a *cli.App, b vault.Backup, args []string) error {
 	}
 	announce.TellNews(ctx, a, s)
 	a.SayLaw(result.Law)
-	return a.Written(backupEnd(a, result), "everything is stored; holdfast snapshots --objects --json has the CIDs")
+	return a.Written(backupEnd(a, backup.Request{Backup: b}, backup.Result{Result: result}), "everything is stored; holdfast snapshots --objects --json has the CIDs")
 }
 
 func GetCommand(a *cli.App) *cobra.Command {

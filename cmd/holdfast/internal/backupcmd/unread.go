@@ -94,11 +94,11 @@ func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
 	}
 }
 
-// tellTorn warns of the repositories, databases and maildirs that never rested. That is no failure.
-func tellTorn(a *cli.App, s snapshot.Stats, n snapshot.Notes) {
+// tellTorn warns of the repositories, embedded databases and maildirs that never rested. That is no failure.
+func tellTorn(a *cli.App, n snapshot.Notes) {
 	if len(n.Torn) > 0 {
 		a.Warn("%s kept changing during the backup, and may be inconsistent; to save one moment, give --read-from a file system snapshot",
-			first(snaps.PathTexts(n.Torn), int(s.Torn)))
+			first(snaps.PathTexts(n.Torn), len(n.Torn)+n.TornMore))
 	}
 }
 

@@ -11,7 +11,7 @@ type BackupFlags struct {
 	Tags, Exclude, Iexclude, ExcludeFiles, IfPresent, FilesFrom []string
 	Caches, OneFS, DryRun, Force, AllowEmpty, SQLite            bool
 	Host, StdinName, Metrics, IgnoreFile                        string
-	ReadFrom                                                    []string
+	ReadFrom, WithoutDump                                       []string
 	Command                                                     bool
 	Order                                                       patternOrder
 	Restic                                                      ResticFlags
@@ -37,7 +37,8 @@ func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
 	fl.StringArrayVar(&f.ReadFrom, "read-from", nil, "read PATH from this `folder`, a snapshot of its file system; with several paths, give LIVE=SNAPSHOT")
 	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files; -v lists each path")
 	fl.BoolVarP(&f.Force, "force", "f", false, "read all files again, even those that seem unchanged")
-	fl.BoolVar(&f.SQLite, "sqlite", false, "store a consistent copy of each SQLite database, also while it is in use; jobs do this by default")
+	fl.BoolVar(&f.SQLite, "sqlite", true, "store a consistent copy of each SQLite database, also while it is in use")
+	fl.StringArrayVar(&f.WithoutDump, "without-dump", nil, "succeed although the database at this `path` has no dump, and may be torn; can be repeated")
 	f.smallChunks.add(fl)
 	fl.BoolVar(&f.AllowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")
 	fl.StringVar(&f.StdinName, "stdin-name", "", "store standard input as a file of this name")

@@ -69,8 +69,6 @@ type App struct {
 	Forward func(context.Context, ident.CID, []news.News)
 	// Stranded tells that job which snapshots its keep rules can never delete; nil if none runs.
 	Stranded func(ids []string)
-	// Markers tells that job which files of database servers its backup has taken; nil if none runs.
-	Markers func(paths []string)
 	// Batch names the jobs that setup runs one after the other.
 	Batch []string
 	// Caption stands above the progress bars of a step whose caller reports the result. Both vanish when the step ends.
@@ -121,7 +119,7 @@ func Terminal(w any) bool {
 func (a *App) Inner(in io.Reader) *App {
 	inner := &App{
 		outer: a, In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: a.Args, Hints: a.Hints,
-		Forward: a.Forward, Stranded: a.Stranded, Markers: a.Markers, Stored: a.Stored, Caption: a.Caption,
+		Forward: a.Forward, Stranded: a.Stranded, Batch: a.Batch, Stored: a.Stored, Caption: a.Caption,
 	}
 	inner.ownStore.Store(a.ownStore.Load())
 	return inner

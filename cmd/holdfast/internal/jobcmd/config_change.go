@@ -72,7 +72,7 @@ func configChange(a *cli.App) *cobra.Command {
 	fl.StringArrayVar(&ch.Include, "remove-exclude", nil, "no longer leave out this `pattern`; can be repeated")
 	fl.String("ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
 	fl.BoolVar(&ch.noIgnoreFile, "no-ignore-file", false, "no longer apply ignore files")
-	fl.StringArrayVar(&ch.WithoutDump, "without-dump", nil, "accept that no job dumps the database server in this `folder`; can be repeated")
+	fl.StringArrayVar(&ch.WithoutDump, "without-dump", nil, "accept that the database at this `path` has no dump, and may be torn; can be repeated")
 	fl.Bool(setup.SmallChunksKey, false, "send only what has changed in SQLite files and SQL dumps; =false turns it off")
 	fl.StringVar(&ch.Schedule, "schedule", "", "the job's `times`, such as 'mon-fri 22:00'")
 	fl.StringArrayVar(&ch.keep, "keep", nil, "set a keep `rule`, such as daily=7 or hold=true; daily= removes it; can be repeated, or list rules with commas")

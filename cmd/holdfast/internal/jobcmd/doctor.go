@@ -1,10 +1,8 @@
 package jobcmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 
@@ -27,8 +25,8 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "doctor", Short: "check that this machine is set up well for backups", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Checks the keys, cache, members, clock, grant and quota of every vault on this machine, or of the one\n" +
-			"named by --vault. Then looks for recovery kits left on the disk, and checks FUSE and the jobs. Each\n" +
-			"problem comes with the next step. Exits with 1 if a check is bad; warnings leave the exit code at 0.\n" +
+			"named by --vault. Then looks for recovery kits on the disk and in snapshots, and checks FUSE and the jobs.\n" +
+			"Each problem comes with the next step. Exits with 1 if a check is bad; warnings leave the exit code at 0.\n" +
 			"It also lists what holdfast status would call for attention; lost or damaged data is bad.",
 		Example: "  holdfast doctor\n  holdfast doctor --vault shop --json",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -36,12 +34,12 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			e := &examination{a: a, home: h}
+			e := &examination{a: a, home: h, onDisk: findKits(c.Context(), h)}
 			if files, err := FindJobs(c); err == nil { // the check of the jobs reports that
 				e.config = files.Config
 			}
 			e.vaults(c.Context())
-			e.kits(c.Context())
+			e.kits()
 			e.fuse()
 			e.jobs(c) // last: it changes the working folder
 			if err := c.Context().Err(); err != nil {
@@ -61,6 +59,7 @@ type examination struct {
 	config string // holdfast.toml
 	vault  string // that is being checked
 	alone  bool   // it has only this machine's store
+	onDisk doctor.Kits
 	found  []vaultFinding
 }
 
@@ -159,24 +158,6 @@ func (e *examination) cache(dir string) {
 		e.note(node.Dubious, "cache", "free some space"+elsewhere, "only %s free in %s", prose.FormatSize(free), e.home.Cache)
 	default:
 		e.good("cache", "%s in %s, %s free", prose.FormatSize(size), e.home.Cache, prose.FormatSize(free))
-	}
-}
-
-func (e *examination) kits(ctx context.Context) {
-	dirs := []string{cli.Absolute(e.home.Dir), cli.Absolute(".")}
-	if dir, err := os.UserHomeDir(); err == nil {
-		dirs = append(dirs, cli.Absolute(dir))
-	}
-	kits := doctor.FindKits(ctx, e.home, dirs...)
-	for _, path := range kits.Found {
-		e.note(node.Dubious, "kit", "it may be the only copy: print it or copy it off this machine, and only then: rm "+shell.Quote(path),
-			"%s holds a vault's recovery words, which give a thief all of its data", path)
-	}
-	if len(kits.Unread) > 0 {
-		e.note(node.Skipped, "kit", "", "not searched: %s", prose.Some(kits.Unread))
-	}
-	if len(kits.Found) == 0 {
-		e.good("kit", "none under a usual name in the home folder or the current one")
 	}
 }
 

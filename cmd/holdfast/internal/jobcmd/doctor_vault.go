@@ -106,6 +106,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 	if only := f.Status.Reach.Entrance; only != "" {
 		e.note(node.Dubious, "members", health.HintHostName, "%s", health.EntranceText(only))
 	}
+	e.storedKits(ctx, s)
 	e.ends(f, s.Device())
 	e.concerns(f, g.Rights.CanAppend())
 	return nil

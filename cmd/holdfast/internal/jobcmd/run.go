@@ -290,7 +290,6 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 			a.Warn("job %s: %v", j.Name, err)
 		}
 	}
-	a.Markers = func(paths []string) { noteServers(a, book, j, paths) }
 	if ownVault && !j.Keeps() {
 		a.Stranded(nil)
 	}

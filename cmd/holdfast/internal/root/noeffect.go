@@ -57,7 +57,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"backup": {
 			{Flags: "metrics-textfile", With: "dry-run", Why: "a dry run writes no metrics"},
 			{
-				Flags: "exclude iexclude exclude-file iexclude-file exclude-caches exclude-if-present exclude-larger-than ignore-file one-file-system force sqlite read-concurrency",
+				Flags: "exclude iexclude exclude-file iexclude-file exclude-caches exclude-if-present exclude-larger-than ignore-file one-file-system force sqlite without-dump read-concurrency",
 				With:  "stdin stdin-name from-command stdin-from-command", Why: "a stream is stored as it is",
 			},
 		},

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/backup/servers"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/settings"
 	"holdfast/vault/jobs"
@@ -16,7 +17,7 @@ import (
 
 // settleDumps keeps the database servers whose dump is wanted.
 func (s *session) settleDumps(ctx context.Context) (err error) {
-	s.servers = slices.DeleteFunc(s.servers, func(server setup.Server) bool {
+	s.servers = slices.DeleteFunc(s.servers, func(server servers.Server) bool {
 		if _, present := server.In(s.jobsOfVault()); present || err != nil {
 			return false
 		}
@@ -54,7 +55,7 @@ func (s *session) dumpStep(ctx context.Context) error {
 			s.todo("dump", "Or write a job for "+server.Product+" from a recipe of the manual, or run setup with --no-dumps.")
 			continue
 		}
-		j := server.Job(s.jobBase(), s.nameTaken)
+		j := setup.DumpJob(server, s.jobBase(), s.nameTaken)
 		if err := s.save(s.draft.WithJob(j)); err != nil {
 			return err
 		}
@@ -78,7 +79,7 @@ func (s *session) endNotesOf(dir string) {
 }
 
 // serversWithoutJob looks at all processes of the machine, so tests replace it.
-var serversWithoutJob = setup.ServersWithoutJob
+var serversWithoutJob = servers.WithoutJob
 
 // nameOtherServers names the database servers of this machine that no job dumps. It connects to none of them.
 func (s *session) nameOtherServers() {

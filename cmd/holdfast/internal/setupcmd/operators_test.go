@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/app/setup"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/backup/servers"
 	"holdfast/internal/ident"
 	"holdfast/vault/jobs"
 )
@@ -55,5 +56,5 @@ func TestOperatorsAreLeftOutByNameOrFingerprint(t *testing.T) {
 
 // IgnoreOtherServers hides the database servers that other tests, or the developer, run on this machine.
 func IgnoreOtherServers() {
-	serversWithoutJob = func([]jobs.Job, []setup.Server) []setup.Server { return nil }
+	serversWithoutJob = func([]jobs.Job, []servers.Server) []servers.Server { return nil }
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/jobcmd"
+	"holdfast/internal/backup/servers"
 	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/node/ownstore"
@@ -47,7 +48,7 @@ type plan struct {
 	draft    jobs.Draft
 	jobNames []string         // of the jobs that back up the paths
 	unlisted setup.Sources    // what no job backs up yet
-	servers  []setup.Server   // that run in the paths
+	servers  []servers.Server // that run in the paths
 	hasSQL   bool             // the paths have an SQLite file or a dump; only looked for if small chunks are to be offered
 	old      []history.Device // that this machine may have replaced; only for the plan
 	people   []guardian.Public

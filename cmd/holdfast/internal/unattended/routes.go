@@ -19,7 +19,7 @@ import (
 )
 
 // EnvConfig names holdfast.toml.
-const EnvConfig = "HOLDFAST_CONFIG"
+const EnvConfig = jobs.EnvConfig
 
 // RouteFlags adds the flags that have the names of the keys of [notify].
 func RouteFlags(c *cobra.Command, t *notify.Config) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/system/subpath"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
@@ -46,7 +47,7 @@ func ChosenExclusions(j jobs.Job, h local.Home) (patterns []string) {
 func ownIn(j jobs.Job, h local.Home) (inner []string) {
 	for _, path := range SourcesOfJob(j).Paths {
 		for _, dir := range OwnFolders(h) {
-			if spelled, ok := within(path, dir); ok {
+			if spelled, ok := subpath.Within(path, dir); ok {
 				inner = append(inner, spelled)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/system/subpath"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
 )
@@ -27,21 +28,14 @@ func KeepFor(c ledger.Charter) jobs.Keep {
 
 // SourcesOfJob returns what a job of the file backs up.
 func SourcesOfJob(j jobs.Job) Sources {
-	s := Sources{Exclude: j.Values("exclude")}
-	for _, path := range j.Values("paths") {
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(j.Dir(), path)
-		}
-		s.Paths = append(s.Paths, filepath.Clean(path))
-	}
-	return s
+	return Sources{Paths: j.AbsolutePaths("paths"), Exclude: j.Values("exclude")}
 }
 
 // Split returns the names of the jobs that list any of some paths, and the paths that none lists.
 func Split(all []jobs.Job, paths []string) (names, rest []string) {
 	for _, path := range paths {
 		i := slices.IndexFunc(all, func(j jobs.Job) bool {
-			return slices.ContainsFunc(SourcesOfJob(j).Paths, func(listed string) bool { return resolved(listed) == resolved(path) })
+			return slices.ContainsFunc(SourcesOfJob(j).Paths, func(listed string) bool { return subpath.Resolved(listed) == subpath.Resolved(path) })
 		})
 		if i < 0 {
 			rest = append(rest, path)

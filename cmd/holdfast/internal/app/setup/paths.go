@@ -11,14 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/app/invite"
-	"holdfast/cmd/holdfast/internal/app/site"
+	"holdfast/internal/backup"
 	"holdfast/internal/format/seats"
-	"holdfast/internal/network/pass"
-	"holdfast/internal/node/nodehost"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/stall"
-	"holdfast/vault/guardian"
+	"holdfast/internal/system/subpath"
 	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
@@ -29,19 +26,12 @@ var ErrBackedUp = errors.New("the kit must not lie in a folder that is backed up
 // Sources are the paths that a job backs up, and the folders in them that it leaves out. All are absolute.
 type Sources struct{ Paths, Exclude []string }
 
-// KeysIn returns the files and folders of a home that hold secret keys. In a snapshot, they would give each of its
-// readers this machine's rights in the network and in other vaults.
-func KeysIn(h local.Home) []string {
-	all := []string{KitDir(h), site.Site{Home: h.Dir}.OperatorKey(), filepath.Dir(guardian.StoreIn(h.Dir).KeyPath())}
-	for _, name := range []string{"vaults", "joining", "offsite", pass.Folder, invite.Folder} {
-		all = append(all, filepath.Join(h.Dir, name))
-	}
-	return all
-}
-
 // OwnFolders are never backed up: other owners' data, what can be rebuilt, and secret keys.
 func OwnFolders(h local.Home) []string {
-	own := slices.DeleteFunc(append([]string{nodehost.DefaultDir(), h.Cache}, KeysIn(h)...), func(dir string) bool { return dir == "" })
+	own := backup.KeyPlaces(h)
+	if h.Cache != "" {
+		own = append(own, h.Cache)
+	}
 	if l, err := seats.Load(h.Dir); err == nil {
 		own = append(own, FoldersOfStore(h, l)...)
 	}
@@ -78,10 +68,10 @@ func SourcesOf(paths, own []string) (s Sources, err error) {
 			s.Paths = append(s.Paths, path)
 		}
 		for _, dir := range own {
-			if _, ok := within(dir, path); ok {
+			if _, ok := subpath.Within(dir, path); ok {
 				return s, fmt.Errorf("%s is not backed up: %s is holdfast's own folder", path, dir)
 			}
-			if inner, ok := within(path, dir); ok && !slices.Contains(s.Exclude, inner) {
+			if inner, ok := subpath.Within(path, dir); ok && !slices.Contains(s.Exclude, inner) {
 				s.Exclude = append(s.Exclude, inner)
 			}
 		}
@@ -154,9 +144,9 @@ func checkReadable(path string) error {
 // CheckKit returns ErrBackedUp if a snapshot of the sources would hold a file.
 func (s Sources) CheckKit(file string) error {
 	for _, path := range s.Paths {
-		spelled, ok := within(path, file)
+		spelled, ok := subpath.Within(path, file)
 		leftOut := func(dir string) bool {
-			_, ok := within(dir, spelled)
+			_, ok := subpath.Within(dir, spelled)
 			return ok && filepath.IsAbs(dir)
 		}
 		if ok && !slices.ContainsFunc(s.Exclude, leftOut) {
@@ -169,41 +159,12 @@ func (s Sources) CheckKit(file string) error {
 // WithoutKitOnOtherDisk leaves out a kit that lies on another file system than the path that holds it, as on a stick below /.
 func (s Sources) WithoutKitOnOtherDisk(file string) Sources {
 	for _, path := range s.Paths {
-		spelled, ok := within(path, file)
+		spelled, ok := subpath.Within(path, file)
 		isPattern := strings.ContainsAny(spelled, `*?[\`) // it would not match itself
 		canBeAdded := ok && !isPattern && !slices.Contains(s.Exclude, spelled)
-		if canBeAdded && mounts.MountedAt(resolved(file)) != mounts.MountedAt(resolved(path)) {
+		if canBeAdded && mounts.MountedAt(subpath.Resolved(file)) != mounts.MountedAt(subpath.Resolved(path)) {
 			s.Exclude = append(slices.Clone(s.Exclude), spelled)
 		}
 	}
 	return s
-}
-
-// within reports whether a path is a folder or lies in it, through any link and in any spelling. It returns
-// the path as a walk of the folder spells it. Neither needs to exist.
-func within(folder, path string) (string, bool) {
-	top := resolved(folder)
-	topInfo, missing := os.Stat(top)
-	for at, below := resolved(path), ""; ; at, below = filepath.Dir(at), filepath.Join(filepath.Base(at), below) {
-		if info, err := os.Stat(at); at == top || err == nil && missing == nil && os.SameFile(info, topInfo) {
-			return filepath.Join(folder, below), true
-		}
-		if at == filepath.Dir(at) {
-			return "", false
-		}
-	}
-}
-
-// resolved follows the links in as much of a path as exists.
-func resolved(path string) string {
-	if whole, err := filepath.Abs(path); err == nil {
-		path = whole
-	}
-	if plain, err := filepath.EvalSymlinks(path); err == nil {
-		return plain
-	}
-	if dir := filepath.Dir(path); dir != path {
-		return filepath.Join(resolved(dir), filepath.Base(path))
-	}
-	return path
 }

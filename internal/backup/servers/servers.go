@@ -1,4 +1,4 @@
-package setup
+package servers
 
 import (
 	"bytes"
@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"holdfast/internal/system/owner"
-	"holdfast/vault/jobs"
 )
 
 // Server is a running database server. A copy of its files cannot be relied on.
@@ -121,10 +120,4 @@ func (s Server) try(ctx context.Context, dir string) error {
 		return fmt.Errorf("%w: %s", err, bytes.TrimSpace(said.Bytes()))
 	}
 	return nil
-}
-
-// Job returns the job that stores the dump, with the vault, schedule and keep rules of another.
-func (s Server) Job(like jobs.NewJob, taken func(name string) bool) jobs.NewJob {
-	name := NameAfter(s.Product, taken)
-	return jobs.NewJob{Name: name, Vault: like.Vault, Command: s.Command, StdinName: name + ".sql", Schedule: like.Schedule, Keep: like.Keep}
 }

@@ -1,6 +1,6 @@
 //go:build slow
 
-package setup
+package servers
 
 import (
 	"os"

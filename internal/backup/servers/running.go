@@ -1,4 +1,4 @@
-package setup
+package servers
 
 import (
 	"os"
@@ -37,9 +37,9 @@ func (p product) isMarker(name string) bool {
 	return name == p.marker || p.marker[0] == '.' && strings.HasSuffix(name, p.marker)
 }
 
-// ServersWithoutJob returns the servers of this machine that no job dumps, apart from those that are known already.
+// WithoutJob returns the servers of this machine that no job dumps, apart from those that are known already.
 // It finds none on a system without /proc.
-func ServersWithoutJob(all []jobs.Job, known []Server) (found []Server) {
+func WithoutJob(all []jobs.Job, known []Server) (found []Server) {
 	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
 	for _, process := range processes {
 		s, ok := serverOf(process)
