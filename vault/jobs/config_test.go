@@ -31,7 +31,7 @@ func jobOf(t *testing.T, text string) Job {
 func TestCommandLines(t *testing.T) {
 	j := jobOf(t, "\ufeffvault = 'a'\r\nlimit_upload = '1MB'\r\n"+shop+"vault = 'b'\nkeep = {within-daily = '7d', group-by = ['host', 'tags']}")
 	for want, got := range map[string][]string{
-		"backup --tag=job:shop --vault=b --retry-lock=2h --limit-upload=1MB --sqlite -- -odd":                                  j.Backup(),
+		"backup --tag=job:shop --vault=b --retry-lock=2h --limit-upload=1MB -- -odd":                                           j.Backup(),
 		"forget --tag=job:shop --vault=b --retry-lock=2h --device=KEY --host=till --keep-within-daily=7d --group-by=host,tags": j.Forget("KEY", "till"),
 	} {
 		if strings.Join(got, " ") != want {

@@ -51,7 +51,8 @@ type hooks struct {
 	before, after func(ctx context.Context, command string, env []string) error
 }
 
-// SPEC: They are skipped if a hook or the backup has failed, unless the backup only lacks files that it could not read.
+// SPEC: They are skipped if a hook or the backup has failed, unless the backup only lacks files that it could not read,
+// or a sound copy of a database.
 func (j Job) run(ctx context.Context, h hooks, backup, forget func(context.Context) error) error {
 	err := j.timedOut(ctx, unlessPanic(func() error {
 		if before := j.Value("before"); before != "" {

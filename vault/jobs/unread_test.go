@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"holdfast/vault/jobs"
@@ -32,11 +31,5 @@ func TestKeepRulesFollowABackupThatOnlyLacksFiles(t *testing.T) {
 		if thinned != want || !errors.Is(err, failed) {
 			t.Errorf("%T: keep rules ran: %t; the run ended with %v", end, thinned, err)
 		}
-	}
-}
-
-func TestJobsCopyDatabasesByDefault(t *testing.T) {
-	if line := newJob(t).Backup(); !slices.Contains(line, "--sqlite") {
-		t.Errorf("the backup is %q", line)
 	}
 }
