@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -23,19 +24,24 @@ func unasked(o snapshot.RestoreOptions) consent {
 	return consent{o.Overwrite, o.KeepClosed}
 }
 
-// consented returns the options of a pass, with what is settled for its snapshot so far.
-func (r *Run) consented(p Pass) snapshot.RestoreOptions {
-	c, settled := r.consents[p.Snapshot.ID()]
-	if !settled {
-		c = unasked(p.Options)
+// consentFor returns what is settled for a snapshot so far.
+func (r *Run) consentFor(snap catalog.Snapshot, o snapshot.RestoreOptions) consent {
+	if c, settled := r.consents[snap.Link.CID]; settled {
+		return c
 	}
+	return unasked(o)
+}
+
+// consented returns the options of a pass with that consent.
+func (r *Run) consented(p Pass) snapshot.RestoreOptions {
+	c := r.consentFor(p.Snapshot, p.Options)
 	p.Options.Overwrite, p.Options.KeepClosed = c.overwrite, c.keepClosed
 	return p.Options
 }
 
 // settleConsent asks, once for each snapshot, if there are changed files and a user to ask.
 func (r *Run) settleConsent(ctx context.Context, p Pass) error {
-	o, id := p.Options, p.Snapshot.ID()
+	o, id := p.Options, p.Snapshot.Link.CID
 	_, settled := r.consents[id]
 	isOpen := !settled && o.Overwrite == snapshot.IfOutdated && !o.KeepOlder
 	canAsk := r.cfg.Ask != nil && !o.DryRun

@@ -41,7 +41,7 @@ func (r *Run) fetch(ctx context.Context, first *snapshot.Matcher) error {
 func (r *Run) earlyIn(ctx context.Context, snap catalog.Snapshot, path string, o snapshot.RestoreOptions) error {
 	next := o.Progress
 	o.Progress = func(e snapshot.Event) {
-		if e.Kept && r.keepsUnasked() {
+		if e.Kept && r.keepsUnasked(snap) {
 			r.firstKept[o.Target+e.Path] = true
 		} else if len(r.firstKept) > 0 { // a newer source has the file as it is
 			delete(r.firstKept, o.Target+e.Path)

@@ -65,6 +65,7 @@ type inUseCheck struct {
 	finder  *inuse.Finder
 	checked map[string]bool // by snapshot and target; false after a look that has failed
 	found   []InUse
+	kept    []InUse       // that the restore leaves as they are, although they differ
 	took    time.Duration // what the checks have taken that no summary has counted yet
 }
 
@@ -178,9 +179,12 @@ func (r *Run) lookForInUse(ctx context.Context, p Pass) (seemsSame bool, _ error
 	o.Progress = func(e snapshot.Event) {
 		path, changed := changes.of(e)
 		isSameFile := e.Action == snapshot.Unchanged && !e.Kept && e.Type == snapshot.File
-		if changed {
-			r.inUse.note(changes.target, path)
-		} else if isSameFile && byContent && !seemsSame {
+		switch {
+		case changed:
+			r.inUse.found = r.inUse.with(r.inUse.found, changes.target, path)
+		case e.KeptAt != "":
+			r.inUse.kept = r.inUse.with(r.inUse.kept, changes.target, path)
+		case isSameFile && byContent && !seemsSame:
 			_, seemsSame = r.inUse.finder.Of(path)
 		}
 	}
@@ -197,16 +201,17 @@ func (c *inUseCheck) isDeletedFile(path string) bool {
 	return found && db.Product == inuse.SQLite
 }
 
-func (c *inUseCheck) note(target, path string) {
+// with adds to a list the database in use that has a path, if there is one.
+func (c *inUseCheck) with(list []InUse, target, path string) []InUse {
 	db, found := c.finder.Of(path)
-	if !found || slices.ContainsFunc(c.found, func(u InUse) bool { return u.Path == db.Path }) {
-		return
+	if !found || slices.ContainsFunc(list, func(u InUse) bool { return u.Path == db.Path }) {
+		return list
 	}
 	one := InUse{Database: db}
 	if rel, err := filepath.Rel(target, db.Path); err == nil && rel != "." && filepath.IsLocal(rel) {
 		one.Pattern = "/" + strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(filepath.ToSlash(rel))
 	}
-	c.found = append(c.found, one)
+	return append(list, one)
 }
 
 // targetChanges reads the events of a dry run.

@@ -19,6 +19,8 @@ type Outcome struct {
 	Unset           int   // kinds of metadata that the target did not take
 	// Kept are the files that differ from the snapshot's, and stay only by default. The values are their paths on the disk.
 	Kept map[string]string
+	// KeptInUse are the databases in use that have files among them.
+	KeptInUse []InUse
 	// Losses has one open loss for each snapshot that was taken as the latest, and follows one. If there is any,
 	// nothing was replaced or deleted.
 	Losses []catalog.Loss
@@ -112,11 +114,12 @@ func (o *Outcome) noteFailure(err error) {
 
 // noteKept maintains Kept. Where sources overlap, the last one decides.
 func (o *Outcome) noteKept(target string, e snapshot.Event) {
-	if !e.Kept && len(o.Kept) == 0 {
+	differs := e.KeptAt != "" // this machine's own folders stay whatever the flags, and have a warning of their own
+	if !differs && len(o.Kept) == 0 {
 		return
 	}
 	key := filepath.Join(target, e.Path)
-	if !e.Kept {
+	if !differs {
 		delete(o.Kept, key)
 		return
 	}

@@ -33,7 +33,7 @@ func (r *Run) BesideNewer(ctx context.Context, hosts catalog.AllHosts, snap cata
 		if o.Overwrite != snapshot.IfOutdated { // which replaces even less
 			o.Overwrite = snapshot.IfNewer
 		}
-		r.consents[snap.ID()] = unasked(o)
+		r.consents[snap.Link.CID] = unasked(o)
 		r.tell(Uncompared{Snapshot: snap, Why: err, Spares: true})
 		r.out.Failed++
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/system/filetarget"
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/visible"
@@ -83,11 +84,11 @@ type Run struct {
 	cfg Config
 	out Outcome
 
-	first      Ready              // of the early pass that is running
-	firstKept  map[string]bool    // its files that differ from a snapshot's, and stay
-	passed     []catalog.Snapshot // of sources that are not restored
-	consents   map[string]consent // by snapshot, once it is settled
-	superseded []catalog.Snapshot // of which newer ones have supplied files
+	first      Ready                 // of the early pass that is running
+	firstKept  map[string]bool       // its files that differ from a snapshot's, and stay
+	passed     []catalog.Snapshot    // of sources that are not restored
+	consents   map[ident.CID]consent // by snapshot, once it is settled
+	superseded []catalog.Snapshot    // of which newer ones have supplied files
 	inUse      inUseCheck
 
 	lossChecked  map[string]bool  // by snapshot
@@ -97,13 +98,16 @@ type Run struct {
 // New returns a Run. The caller calls Single or Hosts, and then Outcome.
 func New(src Source, cfg Config) *Run {
 	inUse := inUseCheck{finder: inuse.NewFinder(), checked: map[string]bool{}}
-	return &Run{src: src, cfg: cfg, consents: map[string]consent{}, inUse: inUse, lossChecked: map[string]bool{}, fetchedEarly: map[string]int64{}}
+	return &Run{src: src, cfg: cfg, consents: map[ident.CID]consent{}, inUse: inUse, lossChecked: map[string]bool{}, fetchedEarly: map[string]int64{}}
 }
 
 // Outcome returns what the restore has come to.
 func (r *Run) Outcome() Outcome {
 	out, o := r.out, r.cfg.Options
 	out.UnmatchedInclude, out.UnmatchedExclude = o.Include.Unmatched(), o.Exclude.Unmatched()
+	if len(out.Kept) > 0 {
+		out.KeptInUse = r.inUse.kept
+	}
 	return out
 }
 
@@ -193,14 +197,16 @@ func (r *Run) note(snap catalog.Snapshot, target string, e snapshot.Event) {
 	if e.Action == snapshot.Failed {
 		r.out.noteFailure(e.Err)
 	}
-	if r.keepsUnasked() {
+	if r.keepsUnasked(snap) {
 		r.out.noteKept(target, e)
 	}
 	r.tell(Item{snap, target, e})
 }
 
-// keepsUnasked reports whether a file that stays is a surprise, because the user has chosen no Overwrite.
-func (r *Run) keepsUnasked() bool { return r.cfg.Options.Overwrite == snapshot.IfOutdated }
+// keepsUnasked reports whether a file that stays is a surprise, because no flag or answer has decided about it.
+func (r *Run) keepsUnasked(snap catalog.Snapshot) bool {
+	return r.consentFor(snap, r.cfg.Options).overwrite == snapshot.IfOutdated
+}
 
 // pass opens the snapshot, and writes it.
 func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (snapshot.Summary, error) {

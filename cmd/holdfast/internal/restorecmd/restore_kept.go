@@ -34,6 +34,9 @@ func (r *Restoring) tellKept(out restore.Outcome) {
 	if more := len(paths) - snapshot.MaxFailures; more > 0 && !r.JSON {
 		r.Warn("and %d more that differ; --report FILE lists them all", more)
 	}
+	for _, db := range out.KeptInUse {
+		r.Warn("%s; stop that program before you replace its files", db)
+	}
 	isOutranked := out.Verdict() != restore.Kept && len(out.Losses) == 0
 	if len(paths) > 0 && isOutranked && !out.Mixed {
 		r.Warn("to replace the files that differ, run the same command with --overwrite if-changed")
