@@ -221,6 +221,26 @@ func TestRestoreDeletesOnlyWhatTheBackupWouldHaveTaken(t *testing.T) {
 	}
 }
 
+func TestRestoreKeepsTodaysWork(t *testing.T) {
+	v, _ := newVault(t, network, ledger.Full)
+	dir := writeFiles(t, "orders")
+	orders := filepath.Join(dir, "orders")
+	_, err := v.Backup(t.Context(), []string{dir}, nil)
+	must(t, err)
+	must(t, os.WriteFile(orders, []byte("today's orders"), 0o600))
+
+	report, err := v.Restore(t.Context(), holdfast.Latest, dir, &holdfast.RestoreOptions{Path: dir})
+	wantKind(t, "the default", err, holdfast.ErrIncomplete)
+	if report.Files != 0 || report.Kept != 1 || !slices.Equal(report.KeptPaths, []string{orders}) {
+		t.Errorf("by default, the report is %+v", report)
+	}
+	report, err = v.Restore(t.Context(), holdfast.Latest, dir, &holdfast.RestoreOptions{Path: dir, Overwrite: holdfast.OverwriteIfChanged})
+	must(t, err)
+	if report.Files != 1 || report.Kept != 0 {
+		t.Errorf("with OverwriteIfChanged, the report is %+v", report)
+	}
+}
+
 func TestEmptiedSourceIsNoSuccess(t *testing.T) {
 	v, _ := newVault(t, network, ledger.Full)
 	dir := writeFiles(t, "orders")

@@ -96,7 +96,7 @@ func (m loneMachine) contend(ctx context.Context, f func(contender) error) error
 			name: Holdfast, nodes: n,
 			backup: func(ctx context.Context, path string) (cost, error) { return m.cost(ctx, "backup", path) },
 			restore: func(ctx context.Context, _, target string) (cost, error) {
-				return m.cost(ctx, "restore", "latest", "--target", target)
+				return m.cost(ctx, "restore", "latest", "--target", target, "--overwrite", "if-changed") // see restoreOverChanged
 			},
 		})
 	})

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/vault/failure"
 	"holdfast/vault"
+	"holdfast/vault/snapshot"
 )
 
 // The database sorts after another source's file, and after the files of --first: none of them is written.
@@ -41,7 +42,7 @@ func TestAnOpenDatabaseStopsEverySourceBeforeAnyIsWritten(t *testing.T) {
 		t.Error("the other source was written")
 	}
 	session, snap := openLatest(s)
-	r := vault.Restore{Path: s.Path("srv", "b"), Target: srv + "/b", Verify: true}
+	r := vault.Restore{Path: s.Path("srv", "b"), Target: srv + "/b", Overwrite: snapshot.Always}
 	if _, err := session.Restore(t.Context(), snap, r); !errors.Is(failure.Mark(err), failure.ErrBusy) || !errors.Is(err, vault.ErrDatabaseInUse) {
 		t.Errorf("the library: %v", err)
 	}

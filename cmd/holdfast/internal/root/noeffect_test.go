@@ -49,22 +49,11 @@ func TestFlagWithoutEffectWarns(t *testing.T) {
 	}
 }
 
-// With --verify, a file that seems unchanged may be replaced. So the preview counts its database as one that is changed.
-func TestVerifyInADryRunWarnsOnlyOfWhatItLeavesAlone(t *testing.T) {
-	t.Chdir(t.TempDir())
-	code, _, _ := runWithoutVault(t, "restore latest -t x --dry-run")
-	codeWith, _, errs := runWithoutVault(t, "restore latest -t x --dry-run --verify")
-	isExact := strings.Contains(errs, "warning: --verify has no effect on the listed changes: ") && strings.Contains(errs, "databases in use")
-	if code != codeWith || !isExact {
-		t.Errorf("exit code %d, and %d without the flag: %s", codeWith, code, errs)
-	}
-}
-
 func TestFlagWithEffectIsSilent(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, line := range []string{
-		"restore latest -t x --verify",
-		"restore latest -t x --dry-run=false --verify",
+		"restore latest -t x --dry-run --verify",
+		"restore latest -t x --dry-run=false --sparse",
 		"restore latest -t x --dry-run --verify=false --verbose --retry-lock 1h",
 		"forget --keep-last 1 --yes --quiet",
 		"stats --mode overview --top 3",
@@ -106,8 +95,8 @@ func hasIdleFlag(t *testing.T, line string) bool {
 }
 
 func TestNoEffectIsJSONWithJSON(t *testing.T) {
-	_, out, errs := runWithoutVault(t, "restore latest -t x --dry-run --verify --json")
-	if strings.Contains(out, "no effect") || !strings.Contains(errs, "--verify has no effect") {
+	_, out, errs := runWithoutVault(t, "restore latest -t x --dry-run --sparse --json")
+	if strings.Contains(out, "no effect") || !strings.Contains(errs, "--sparse has no effect") {
 		t.Errorf("standard output: %s\nstandard error: %s", out, errs)
 	}
 	for line := range strings.Lines(out + errs) {
