@@ -26,15 +26,16 @@ func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	var paths, flags []string
+	var paths, quoted []string
 	for _, db := range failed {
 		a.Warn("%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
 		paths = append(paths, visible.Name(db.Path))
-		flags = append(flags, "--without-dump "+shell.Quote(db.OnDisk))
+		quoted = append(quoted, shell.Quote(db.OnDisk))
 	}
-	decline := "add " + strings.Join(flags, " ") + " to this command"
+	values := strings.Join(quoted, " --without-dump ")
+	decline := "add --without-dump " + values + " to this command"
 	if req.Job != nil {
-		decline = "holdfast config change " + req.Job.Name + " " + strings.Join(flags, " ")
+		decline = "holdfast config change " + req.Job.Name + " --without-dump " + values
 	}
 	hint := cureOf(failed[0], req, r.Undumped) + "; if you need no sound copy: " + decline
 	return exit.WithHint(notify.WithCause(errTorn, first(paths, len(paths))), exit.Unread, hint)
