@@ -70,7 +70,8 @@ func beginner(t *testing.T, s *street) {
 	s.Run(0, "guardian", "init", "--key", anna, "--name", "Anna")
 	s.Run(0, "guardian", "init", "--key", ben, "--name", "Ben")
 	run(0, "setup", s.files, "--yes", "--scheduler", "cron", "--guardian", anna+".pub", "--guardian", ben+".pub", "--retention", "0s", "--cooling-off", "0s")
-	if text := until(`^all nodes on this machine: vault shop is whole`, "status"); strings.Count(text, "\n") > 8 {
+	const mostLines = 8 + 1 // the test's nodes are on this machine, which has a note of its own
+	if text := until(`^all nodes on this machine: vault shop is whole`, "status"); strings.Count(text, "\n") > mostLines {
 		t.Errorf("a healthy status is long:\n%s", text)
 	}
 	first := until(`^[0-9a-f]{8} `, "snapshots")[:8]

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/vault/longpast"
+	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 )
@@ -186,6 +187,9 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 	m.say("\nThese rules are the old vault's, except where a flag sets them. If the words were stolen, a thief may have changed them:")
 	m.showTimeRows()
 	m.line("  %9s  a strict hold may end this far ahead; 0: there are none", days(limit))
+	if m.kitSkipsWaits() {
+		m.line("  but %s", situation.KitSkips(limit > 0))
+	}
 	if guarded {
 		m.line("  the guardians approve every new operator")
 	}

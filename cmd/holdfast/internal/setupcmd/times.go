@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/longpast"
-	"holdfast/internal/vault/situation"
 	"holdfast/ledger"
 	"holdfast/vault"
 )
@@ -182,8 +181,10 @@ func (s *session) timesText() string {
 	switch {
 	case len(s.people) > 0:
 		return purpose + ". Lowering one needs the guardians:"
-	case s.onStore():
-		return "Waiting times protect your backups. On your own, you can only raise them later:"
+	case s.kitSkipsWaits() && s.strictLimit > 0:
+		return "Waiting times. The kit skips all but the first with --now. You can only raise them later:"
+	case s.kitSkipsWaits():
+		return "Waiting times, which the kit skips with --now. You can only raise them later:"
 	}
 	return purpose + ", but without guardians you can never lower them:"
 }
@@ -196,16 +197,16 @@ func (s *session) timeRows() (rows []string) {
 		}
 		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.span(i)), text))
 	}
-	if s.kitSkipsWaits() {
-		rows = append(rows, "but "+situation.KitSkips(s.strictLimit > 0))
-	}
 	return rows
 }
 
 // kitSkipsWaits reports whether the new vault will be all in this machine's store, and without guardians.
 func (s *session) kitSkipsWaits() bool {
-	hasOthers := setup.SeatsAmong(s.chosen) < len(s.chosen)
-	return s.onStore() && !hasOthers && len(s.people) == 0
+	isInStore := s.onStore()
+	if len(s.chosen) > 0 {
+		isInStore = setup.SeatsAmong(s.chosen) == len(s.chosen)
+	}
+	return isInStore && len(s.people) == 0
 }
 
 func (s *session) showTimeRows() {
