@@ -81,7 +81,7 @@ func (c Config) gone(ctx context.Context) (operators []ident.PublicKey, err erro
 		return nil, err
 	}
 	for _, ref := range c.Without {
-		key, err := s.FindOperator(ctx, ref)
+		key, err := s.Charters.FindOperator(ctx, ref)
 		if err != nil {
 			return nil, err
 		}

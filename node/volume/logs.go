@@ -89,15 +89,6 @@ func (p *Stores) RoomForAppends(ctx context.Context, later int64) int64 {
 	return max(0, room)
 }
 
-// MainFree returns the room on the main volume, which is the only one for logs.
-func (p *Stores) MainFree(ctx context.Context) int64 {
-	u, err := p.first.Usage(ctx)
-	if err != nil {
-		return 0
-	}
-	return p.mainFree(u)
-}
-
 // Certified reports whether this node's own ledger has a certified entry that introduces a segment.
 func (p *Stores) Certified(vault, segment ident.CID) bool {
 	in, err := p.Member.Introduced(vault, segment)

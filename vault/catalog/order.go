@@ -188,12 +188,7 @@ func (s Snapshot) CarriedAfter(at time.Time) bool {
 	return s.Info.Carried != nil && !at.IsZero() && s.Link.Time.After(at)
 }
 
-// Replaced returns the entries of those snapshots for which their Maker has a later one of the same original.
-func Replaced(all []Snapshot) map[ident.CID]bool {
-	return ReplacedBy(all, func(Snapshot) bool { return true })
-}
-
-// ReplacedBy is Replaced where only trusted snapshots count as replacements.
+// ReplacedBy returns the entries of those snapshots for which their Maker has a later, trusted one of the same original.
 func ReplacedBy(all []Snapshot, trusted func(Snapshot) bool) map[ident.CID]bool {
 	type slot struct {
 		author   author

@@ -130,8 +130,3 @@ func (fet *Fetcher) enterLent(ctx context.Context, x *index.Index, set ledger.Se
 	}
 	return segments.Enter(ctx, fet.Replica, x, links)
 }
-
-// CheckChunk is for snapshot.RestoreOptions: it holds a chunk against its keyed ID.
-func (fet *Fetcher) CheckChunk(kind seal.Kind, id seal.ChunkID, plain []byte) error {
-	return fet.Profile.Keys.Check(kind, id, plain)
-}

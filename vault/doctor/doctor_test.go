@@ -7,11 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
-	"holdfast/vault/devices"
 	"holdfast/vault/local"
 )
 
@@ -33,16 +30,5 @@ func TestFindKits(t *testing.T) {
 	short := kitSearch{left: 2}
 	if short.folder("."); len(short.Unread) != 1 {
 		t.Error("a search that was cut short does not say so")
-	}
-}
-
-func TestLimits(t *testing.T) {
-	now := time.Unix(1e9, 0)
-	in := func(days int) ledger.Grant { return ledger.Grant{Expires: ledger.Millis(now.AddDate(0, 0, days))} }
-	if EndsSoon(ledger.Grant{}, now) || EndsSoon(in(31), now) || !EndsSoon(in(29), now) {
-		t.Error("the notice is not 30 days")
-	}
-	if NearlyFull(devices.DeviceUse{Used: 890, Bound: 110}) || !NearlyFull(devices.DeviceUse{Used: 910, Bound: 90}) {
-		t.Error("the limit is not a tenth")
 	}
 }

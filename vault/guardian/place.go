@@ -75,21 +75,3 @@ func (p Place) Text() string {
 	}
 	return b.String()
 }
-
-// OneOfEach sorts addresses so that the first ones are of different nodes.
-//
-// Deprecated: Use lookup.KitAddrs, which also knows which addresses work.
-func OneOfEach(addrs []string) []string {
-	seen, again := map[string]bool{}, []string(nil)
-	var out []string
-	for _, a := range addrs {
-		node := a[strings.LastIndex(a, "/")+1:]
-		if seen[node] {
-			again = append(again, a)
-			continue
-		}
-		seen[node] = true
-		out = append(out, a)
-	}
-	return append(out, again...)
-}

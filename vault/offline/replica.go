@@ -18,15 +18,6 @@ import (
 
 // This file opens a copy of a vault for the code that reads a running one, such as a move or a drill.
 
-// Charters returns the charters of a vault that the disks prove to have been in force. The error may be ErrNoCharter.
-func Charters(set *disks.Set, vault ident.CID) (ledger.Chain, error) {
-	chain := readCharters(set, vault, ident.Signed{}).chain
-	if chain.IsZero() {
-		return chain, ErrNoCharter
-	}
-	return chain, nil
-}
-
 // Unlock returns the vault that the key opens, and its root secret. It needs an intact charter.
 func Unlock(ctx context.Context, cfg Config) (local.Kit, error) {
 	all, err := unlock(ctx, cfg)

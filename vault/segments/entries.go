@@ -81,19 +81,6 @@ func Described(ctx context.Context, rep *replica.Replica, l history.Link) ([]ind
 	return segs, moveEach(rep, segs)
 }
 
-// IntroducedBy returns what an entry introduced. Its body is read unless the
-// history knows; first is the number of its first segment in the lane.
-func IntroducedBy(ctx context.Context, rep *replica.Replica, l history.Link, first int64) ([]index.Segment, error) {
-	if segs, known := rep.History.Introduced.Get(l); known {
-		return segs, nil
-	}
-	segs, err := OfEntry(ctx, rep, l, first)
-	if err == nil {
-		rep.History.Introduce(l.CID, segs)
-	}
-	return segs, err
-}
-
 // OfEntry reads an entry's body.
 func OfEntry(ctx context.Context, rep *replica.Replica, l history.Link, first int64) ([]index.Segment, error) {
 	b, err := SnapshotBody(ctx, rep, l)

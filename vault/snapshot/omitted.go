@@ -124,15 +124,3 @@ func (s Snapshot) OmitMore() (record *Omitted, omit func(path string)) {
 		}
 	}
 }
-
-// ExcludesMoreThan reports whether the backup had a pattern or a marker that an earlier one is not known to have had.
-func (s Snapshot) ExcludesMoreThan(earlier Snapshot) bool {
-	rules := func(o *Omitted) []string {
-		if o == nil {
-			return nil
-		}
-		return texts(slices.Concat(o.Exclude, o.IExclude, o.Markers))
-	}
-	before := rules(earlier.Omitted)
-	return slices.ContainsFunc(rules(s.Omitted), func(rule string) bool { return !slices.Contains(before, rule) })
-}

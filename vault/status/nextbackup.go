@@ -63,11 +63,3 @@ func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) ([]p2p.N
 	}
 	return up, reports
 }
-
-// NextBackup returns only the part of a status that AcceptsBackups needs. It asks for no proof of stored data.
-func (insp *Inspector) NextBackup(ctx context.Context) Status {
-	up, _ := insp.withinQuotas(ctx, insp.holders.NodesUp(ctx))
-	st := Status{Limited: insp.Limited(), Room: insp.holders.Room(up, nil)}
-	insp.countVoters(&st, nil)
-	return st
-}

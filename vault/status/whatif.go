@@ -61,11 +61,6 @@ type Loss struct {
 	Holds     int  // holds of locked versions that would lose data
 	Kinds     datakind.Report
 	Disks     []int // the numbers of the lost disks, if nothing else is lost
-
-	// Deprecated: Use After.Report.
-	Report custody.Report
-	// Deprecated: Use After.Withstands.
-	Withstands int
 }
 
 // Survives reports whether the vault has a snapshot or buckets, and every byte could be read with what was shown.
@@ -107,7 +102,7 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 		st.gone[m.Holders()[i].Node] = true
 	}
 	insp.weighWithout(ctx, &st, parties)
-	out := newLoss(st, len(gone))
+	out := Loss{After: st, Nodes: len(gone)}
 	out.Disks = onlyDisks
 	all, err := insp.catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
