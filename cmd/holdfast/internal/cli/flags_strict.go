@@ -30,7 +30,7 @@ var neverEmpty = []string{
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
 	"allow", "id", "secret-file", "keys", "cache-size", "tls-cert", "tls-key", "domain", "external-url", "access-log", "older-than",
 	"object-size", "ignore-file", "add-exclude", "remove-exclude", "without-dump",
-	"offsite", "offsite-key-file", "from-offsite", "key-file", "as-of", "call-at", "resume", "accept-smaller", "put-back",
+	"offsite", "offsite-key-file", "from-offsite", "key-file", "as-of", "call-at", "resume", "accept-smaller", "put-back", "use-snapshot",
 	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at", "notice", "prefixes",
 	"call", "drop-after", "seed", "branch", "other-branch", "volume", "remote-program", "down-to",
 }
