@@ -144,7 +144,12 @@ func (w *world) sample(all []string) []string {
 // Of the folders of several devices, it takes the newest files.
 func (w *world) restored(machine string, args ...string) contents {
 	target, files, times := w.fresh("target"), contents{}, map[string]time.Time{}
-	if r := w.run(machine, append(args, "--target", target)...); r.code != 0 {
+	r := w.run(machine, append(args, "--target", target)...)
+	if _, choice, asks := strings.Cut(r.said, "If the loss was intended"); asks { // the stories compare with the last backup
+		named := regexp.MustCompile(`--use-snapshot \w+`).FindAllString(choice, -1)
+		r = w.run(machine, slices.Concat(args, []string{"--target", target}, strings.Fields(strings.Join(named, " ")))...)
+	}
+	if r.code != 0 {
 		w.fail(exact, "holdfast %s: %s", strings.Join(args, " "), r)
 	}
 	_ = filepath.WalkDir(target, func(path string, e fs.DirEntry, err error) error { // the comparison names what is missing
