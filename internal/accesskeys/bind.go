@@ -25,7 +25,7 @@ func (k *Key) fingerprint() string {
 	if known, found := fingerprints.Load(pair); found {
 		return known.(string)
 	}
-	sum, _ := pbkdf2.Key(sha256.New, k.Secret, []byte("holdfast key fingerprint 1\n"+k.ID), fingerprintRounds, 16) // the lengths are valid
+	sum, _ := pbkdf2.Key(sha256.New, k.Secret, []byte("holdfast-key-fingerprint-1\n"+k.ID), fingerprintRounds, 16) // the lengths are valid
 	text := hex.EncodeToString(sum)
 	fingerprints.Store(pair, text)
 	return text

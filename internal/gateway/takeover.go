@@ -59,7 +59,7 @@ func (c Config) closeAgain(ctx context.Context, s *bucketvault.Store, former tab
 		}
 		if closed != (bucketaccess.Closed{}) {
 			c.Options.Warn(fmt.Sprintf("bucket %[1]s is less open than at that time, since a takeover opens nothing; "+
-				"to reopen it: holdfast bucket rewind %[1]s --to %[2]s --reopen%[3]s", b.Name, c.At.Local().Format(time.RFC3339), c.vaultFlag()))
+				"to reopen it: holdfast bucket rewind %[1]s --to %[2]s --reopen", b.Name, c.At.Local().Format(time.RFC3339)) + c.vaultFlag())
 		}
 	}
 	return nil
