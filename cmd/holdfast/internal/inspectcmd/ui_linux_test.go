@@ -159,7 +159,7 @@ func TestThePageOnRealNodes(t *testing.T) {
 	b.until("", "snapshot was deleted, and is in the trash")
 	b.until("", `(?s)class="events".*holdfast trash undo`)
 	s.Run(0, "news", "--seen")
-	b.until("", `(?s)id="verdict" data-live class="hero good".*id="news" data-live></div>`)
+	b.until("", `(?s)id="verdict" data-live class="hero partly".*id="news" data-live></div>`)
 	b.stop()
 
 	s.On("till")
