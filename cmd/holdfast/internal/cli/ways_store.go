@@ -146,7 +146,7 @@ func inFolders(store situation.Store, silent bool, err error) error {
 		next = append(next, own...)
 	}
 	if e.Exit == exit.Below {
-		return exit.WithRemedy(FolderError{"everything can be read, but spare data is missing: " + cause, err}, e.Exit, next...)
+		return exit.WithRemedy(FolderError{"the data is stored, but spare data is missing: " + cause, err}, e.Exit, next...)
 	}
 	if !cannotWork { // a seat that cannot write tells only of an internal error
 		cause = withCause(err, cause)
