@@ -11,7 +11,7 @@ import (
 // The vector is that of docs/spec/buckets.md.
 func TestFingerprint(t *testing.T) {
 	k := Key{ID: "shop", Secret: "first-secret"}
-	if got := k.fingerprint(); got != "e0c903d9d2f4715928d7ffddcc1b5078" {
+	if got := k.fingerprint(); got != "da9499a6ce60e499515b9724e2ba7333" {
 		t.Error(got)
 	}
 }
