@@ -51,7 +51,7 @@ type CreateOptions struct {
 	Rights    ledger.Rights
 	Options   local.Options
 
-	// Version is that of the charter. If zero, it is the newest that all members read.
+	// Version is that of the charter, and the newest if zero. Only tests set it, to get a vault as early releases made it.
 	Version        int64
 	StrictHolds    time.Duration // how far ahead a strict hold may end; needs version 2
 	GuardedMembers bool          // guardians approve each new member and holder; needs version 2
@@ -89,8 +89,8 @@ type Plan struct {
 // ErrDeclined says that a person did not agree.
 var ErrDeclined = errors.New("declined")
 
-// maxOperators bounds the members of a new vault.
-const maxOperators = 20
+// MaxMembers is how many of its operators a new vault makes members.
+const MaxMembers = 20
 
 // Create makes a vault: it finds nodes, writes the charter, has the members accept
 // it, and enrols this machine. When it returns, a quorum keeps the vault's ledger.
@@ -115,19 +115,21 @@ func Create(ctx context.Context, h local.Home, c CreateOptions) (local.Profile, 
 	return n.profile, n.plan, nil
 }
 
+func (c CreateOptions) version() int64 { return cmp.Or(c.Version, ledger.NewestCharter) }
+
 // checkSettings refuses what the members would refuse.
 func (c CreateOptions) checkSettings() error {
 	if c.Version < 0 || c.Version > ledger.NewestCharter {
 		return fmt.Errorf("charter: %w %d", ledger.ErrVersion, c.Version)
 	}
-	if c.Rights.ValidUnder(ledger.Charter{V: cmp.Or(c.Version, ledger.NewestCharter)}) != nil {
+	if c.Rights.ValidUnder(ledger.Charter{V: c.version()}) != nil {
 		return devices.ErrNoGateways
 	}
 	if err := c.LongPast.Check(); err != nil {
 		return err
 	}
 	return charters.CheckSettings(ledger.Charter{}, ledger.Charter{
-		V: cmp.Or(c.Version, ledger.NewestCharter), Retention: seconds(c.Retention), Cooling: seconds(c.Cooling), Trash: seconds(c.Trash),
+		V: c.version(), Retention: seconds(c.Retention), Cooling: seconds(c.Cooling), Trash: seconds(c.Trash),
 		StrictHolds: seconds(c.StrictHolds), GuardedMembers: c.GuardedMembers, Threshold: int64(c.Threshold), LongPast: c.longPast(),
 	})
 }
@@ -170,12 +172,7 @@ func (n *newVault) make(ctx context.Context) error {
 	if err := n.choose(nodes); err != nil {
 		return err
 	}
-	n.plan.Version, err = n.version(n.plan.Members, n.charter.Admitted, nodes)
-	_, n.plan.LeftOut = n.census(nodes).Sort(cmp.Or(n.plan.Version, n.Version, ledger.NewestCharter), n.now)
-	if err != nil {
-		return err
-	}
-	n.plan.Network = n.host.Network()
+	n.plan.Network, n.plan.Version = n.host.Network(), n.version()
 	if n.Confirm != nil {
 		if err := n.Confirm(n.plan); err != nil {
 			return err
@@ -229,9 +226,9 @@ func (n *newVault) census(up []p2p.Node) holders.Census {
 
 // choose picks one node of each operator as a member, at random where an operator
 // has several or where there are more operators than a vault takes. A node that takes no
-// shards is not asked. An old program is no obstacle yet: it may decide the charter's version.
+// shards is not asked.
 func (n *newVault) choose(nodes []p2p.Node) error {
-	byOperator, leftOut := n.census(nodes).Sort(ledger.CharterV1, n.now)
+	byOperator, leftOut := n.census(nodes).Sort(n.version(), n.now)
 	n.plan = Plan{LeftOut: leftOut}
 	code := n.Code
 	if code == (erasure.Code{}) {
@@ -266,7 +263,7 @@ func (n *newVault) pickMembers(byOperator map[ident.PublicKey][]p2p.Node) {
 			certs = append(certs, c)
 		}
 	}
-	want := min(len(byOperator), maxOperators)
+	want := min(len(byOperator), MaxMembers)
 	n.plan.Law = foreseen(n.plan.Code, seed, candidates)
 	chosen, _ := placement.Choose(seed, 0, erasure.Code{K: 1, N: max(want, 2)}, candidates)
 	taken := map[ident.PublicKey]bool{}

@@ -44,6 +44,7 @@ func (m crowded) Run() int {
 //	example VERB...              runs the line of docs/guides/backup.md that begins so
 //	exampleconfig                saves that page's holdfast.toml
 //	version1                     unpacks the network of format version 1
+//	oldvault GUARDIAN.pub...     creates the vault shop in the network net with a charter of version 1; writes kit.txt
 //	resticfixture                unpacks the restic repositories v1 and v2
 //	await FILE PATTERN           waits until a file matches
 //	until PATTERN PROGRAM ARG... repeats it until its stdout or stderr matches, whatever its exit code
@@ -65,7 +66,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"defer": runAtEnd, "code": expectCode, "fields": expectFields, "example": runExample, "exampleconfig": writeExampleConfig,
 			"await": awaitFile, "gateway": awaitGateway, "s3": requestS3, "moment": noteMoment,
-			"provider": startProvider(t), "webhook": startWebhook, "until": repeatUntil,
+			"provider": startProvider(t), "webhook": startWebhook, "until": repeatUntil, "oldvault": createOldVault(t),
 			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
 			},

@@ -98,7 +98,7 @@ func (chg *Changer) checkPrograms(ctx context.Context, next ledger.Charter) erro
 	if ctx.Err() != nil {
 		return denial.Wrap(poll.ErrNetwork, err)
 	}
-	if err := CheckPrograms(next.V, nodes); err != nil {
+	if err := checkNodesRead(next.V, nodes); err != nil {
 		return err
 	}
 	for _, o := range operators {
@@ -129,8 +129,8 @@ func concerned(prev, next ledger.Charter) (operators []ident.PublicKey) {
 	return operators
 }
 
-// CheckPrograms returns ErrOldProgram, with their names, if nodes cannot read a version of the charter.
-func CheckPrograms(version int64, nodes []p2p.Node) error {
+// checkNodesRead returns ErrOldProgram, with their names, if nodes cannot read a version of the charter.
+func checkNodesRead(version int64, nodes []p2p.Node) error {
 	var old []string
 	for _, n := range nodes {
 		if n.TooOldFor(version) {

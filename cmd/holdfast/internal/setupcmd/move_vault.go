@@ -198,8 +198,7 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 
 func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.Duration, guarded bool) error {
 	wanted, c := slices.Clone(m.chosen), m.createOptions()
-	rules := move.Rules(old)
-	c.Version, c.StrictHolds, c.GuardedMembers = rules.Version, limit, guarded
+	c.StrictHolds, c.GuardedMembers = limit, guarded
 	if c.Expiry.After > 0 && old.Expiry.After > 0 {
 		c.Expiry.Newer = old.Expiry.Newer
 	}

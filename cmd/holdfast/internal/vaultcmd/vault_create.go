@@ -42,7 +42,6 @@ type createFlags struct {
 	expiryNewer                int64
 	language, pointer          string
 	yes, noPaper               bool
-	version                    int64
 	strictHolds                string
 	past                       LongPastFlags
 	guarded                    bool
@@ -64,7 +63,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return versionHint(runCreate(c.Context(), a, create, f), true)
+			return versionHint(runCreate(c.Context(), a, create, f))
 		},
 	}
 	fl := c.Flags()
@@ -80,7 +79,6 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "0", strictHoldsHelp)
 	f.past.Define(fl, "on with --expiry-after")
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
-	fl.Int64Var(&f.version, "charter-version", 0, "version of the vault's rules: 1 for older programs, or 2 (default: 2 if all members support it)")
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
 	fl.StringVar(&f.phraseOut, "phrase-out", "", "also write the 24 words, without the rest of the kit, to this file")
@@ -125,7 +123,7 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 	if c.Trash, err = cli.ParseSpan(f.trash); err != nil {
 		return c, err
 	}
-	if err = f.versioned(&c); err != nil {
+	if err = f.protections(&c); err != nil {
 		return c, err
 	}
 	if c.Expiry, err = f.expiry(); err != nil {
@@ -142,20 +140,17 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 	return c, nil
 }
 
-// versioned reads the version of the charter, and the settings that depend on it.
-func (f createFlags) versioned(c *vault.CreateOptions) (err error) {
-	if f.version < 0 || f.version > ledger.NewestCharter {
-		return exit.Usagef("--charter-version: %d is neither 1 nor 2", f.version)
-	}
-	c.Version, c.GuardedMembers = f.version, f.guarded
+// protections reads guarded membership, the limit of strict holds and the long past.
+func (f createFlags) protections(c *vault.CreateOptions) (err error) {
+	c.GuardedMembers = f.guarded
 	c.StrictHolds, err = cli.ParseSpan(cmp.Or(f.strictHolds, "0"))
 	c.LongPast = f.longPast()
 	return errors.Join(err, f.past.Check())
 }
 
-// longPast is on by default where routine expiry could delete the last good backup. Rules of version 1 cannot have it.
+// longPast is on by default where routine expiry could delete the last good backup.
 func (f createFlags) longPast() longpast.Rule {
-	if f.expiryAfter == "" || f.version == 1 {
+	if f.expiryAfter == "" {
 		return f.past.Apply(longpast.Rule{})
 	}
 	return f.past.Apply(longpast.Default())
@@ -267,7 +262,7 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	showPapers(a, printed)
 	guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
 	showAlone(a, a.Out, plan)
-	if past := f.longPast(); past.On() && plan.Version >= ledger.CharterV2 {
+	if past := f.longPast(); past.On() {
 		a.Say("%s", LongPastText(past))
 	}
 	guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)

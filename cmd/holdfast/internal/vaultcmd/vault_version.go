@@ -19,17 +19,13 @@ const (
 	guardedHelp     = "require the guardians' approval for each new member or admitted operator"
 )
 
-// versionHint adds the next step to the errors of a charter's version. Create says that the vault does not exist yet.
-func versionHint(err error, create bool) error {
+// versionHint adds the next step to the errors of a charter's version.
+func versionHint(err error) error {
 	switch {
 	case errors.Is(err, charters.ErrNoApprovers):
 		return exit.WithHint(err, exit.Usage, "name the guardians as well: --guardian FILE.pub --guardian FILE.pub")
-	case errors.Is(err, charters.ErrVersionOne) && create:
-		return exit.WithHint(err, exit.Usage, "leave out --charter-version")
 	case errors.Is(err, charters.ErrVersionOne):
 		return exit.WithHint(err, exit.Forbidden, "run the same command with --upgrade")
-	case errors.Is(err, charters.ErrOldProgram) && create:
-		return exit.WithHint(err, exit.Forbidden, "ask their operators to update holdfast, or choose other operators with --operators FILE")
 	case errors.Is(err, charters.ErrOldProgram):
 		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; {command}, or --remove-operator, takes an operator out of the vault")
 	}

@@ -23,14 +23,10 @@ import (
 // and guardians.
 func Rules(old ledger.Charter) vault.CreateOptions {
 	t := old.Terms()
-	c := vault.CreateOptions{
+	return vault.CreateOptions{
 		Retention: t.Retention, Cooling: t.Cooling, Trash: t.Trash, Expiry: old.Expiry,
 		StrictHolds: time.Duration(old.StrictHolds) * time.Second, Rights: ledger.Full,
 	}
-	if old.Upgraded() { // version 1 could take neither its holds nor its buckets
-		c.Version = ledger.NewestCharter
-	}
-	return c
 }
 
 // Guardians returns those guardians of an old vault whose public files this machine has noted, and the names of the others.

@@ -145,7 +145,7 @@ func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now tim
 }
 
 func operatorsOf(c holders.Census, now time.Time) (all []Operator) {
-	usable, others := c.Sort(ledger.CharterV1, now)
+	usable, others := c.Sort(ledger.NewestCharter, now)
 	for key, nodes := range usable {
 		op := Operator{Key: key, Name: nodes[0].Certificate.Name, zone: nodes[0].Certificate.Zone}
 		for _, n := range nodes {
