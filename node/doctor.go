@@ -106,7 +106,6 @@ func (n *Node) examine(ctx context.Context) []Finding {
 	found = append(found, examineLimits(), n.examinePorts())
 	found = append(found, examineAllowances(ofAllowances(n.policy.Ending(now), now))...)
 	found = append(found, examineVotes(s)...)
-	found = append(found, good(checkVersion, "%s", s.WayBack()))
 	for _, a := range n.ofCopies() {
 		found = append(found, bad(checkCopy, a.Hint, "%s; %s", a.Text, a.Detail))
 	}

@@ -123,8 +123,6 @@ type VaultStatus struct {
 	Shards int64  `json:"shards"`
 	Quota  int64  `json:"quota,omitempty"` // the limit that is in force; 0 for none
 
-	Version int64 `json:"charter_version,omitempty"` // of a member: the version of the charter in force
-
 	Custody *CustodyStatus        `json:"custody,omitempty"` // of a member: see there
 	Catalog *CatalogStatus        `json:"catalog,omitempty"` // likewise
 	Holders []HolderStatus        `json:"holders,omitempty"` // of a member: all that were audited, by node
@@ -247,7 +245,6 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		s.largest = n.policy.LargestUser(ctx, p)
 		s.Limits = limitsOf(p, s.Vaults)
 		addVoters(&n.lostVotes, p, n.keys.Cert, s.Vaults)
-		addVersions(p, s.Vaults)
 		s.IllCoded = upkeep.IllCoded(p)
 		s.Repair.IllCoded = int64(len(s.IllCoded))
 		return err

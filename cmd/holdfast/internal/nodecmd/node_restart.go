@@ -49,7 +49,6 @@ func nodeRestart(a *cli.App) *cobra.Command {
 				a.Emit(restartedMessage{Dir: dir, Version: s.Version, PID: s.PID})
 			default:
 				a.Printf("the node runs again: %s\n", s.Version)
-				a.Say("%s", s.WayBack())
 			}
 			return nil
 		},

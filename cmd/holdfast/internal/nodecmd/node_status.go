@@ -56,9 +56,6 @@ func PrintNode(a *cli.App, s node.Status) {
 		a.Printf("logs     %s in %s of buckets, not yet in a commit\n", prose.FormatSize(s.Logs.Bytes), prose.Plural(int(s.Logs.Files), "log"))
 	}
 	a.Printf("certificate %d until %s\n", s.Serial, s.Expires.Format(time.DateOnly))
-	if slices.ContainsFunc(s.Vaults, func(v node.VaultStatus) bool { return v.Version > 0 }) {
-		a.Printf("way back %s\n", s.WayBack())
-	}
 	printAddresses(a, s)
 	PrintStanding(a, s)
 	if v, found := s.Weakest(); found {
