@@ -27,21 +27,6 @@ func (v *Volume) openLogs(p *Stores) (*logstore.Store, error) {
 	})
 }
 
-// stopLogs leaves the logs as older programs can serve them, if all are closed. The stores have no other user.
-func (v *Volume) stopLogs(p *Stores) {
-	ctx, cancel := context.WithTimeout(context.Background(), closeLimit/3)
-	defer cancel()
-	if v.stands() != nil || p.first.Check(ctx) != nil {
-		return
-	}
-	for _, vault := range p.Logs.Vaults() {
-		_ = p.CoverLogs(ctx, vault, p.Certified) // Stop rewrites what stays uncovered
-	}
-	if err := p.Logs.Stop(ctx); err != nil {
-		v.Log.Warn("versions before 1.3 cannot serve this volume yet", "error", err)
-	}
-}
-
 // mainFree returns what the main volume can still take.
 func (p *Stores) mainFree(u store.Usage) int64 {
 	u.Used += p.logged.Load()

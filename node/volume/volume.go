@@ -254,7 +254,7 @@ func (v *Volume) Close() error {
 	if err := WithTimeout(closeLimit, func() error { v.closing.Wait(); return nil }); err != nil || p == nil {
 		return err
 	}
-	if err := WithTimeout(closeLimit, func() error { p.users.Wait(); v.stopLogs(p); return nil }); err != nil {
+	if err := WithTimeout(closeLimit, func() error { p.users.Wait(); return nil }); err != nil {
 		return err
 	}
 	if err := p.close(); err != nil && !errors.Is(err, store.ErrPaused) {

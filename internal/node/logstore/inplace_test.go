@@ -170,46 +170,28 @@ func TestWhatCannotBeLinkedStaysALog(t *testing.T) {
 	}
 }
 
-func TestOlderProgramsAreKeptOutUntilAllLogsAreClosed(t *testing.T) {
+func TestGuardOutlivesTheLogs(t *testing.T) {
 	l := newLargeLog(t)
-	must(t, l.Stop(t.Context()))
+	must(t, l.Cover(l.close(logNumber(1), l.text, theSuffix)))
+	l.reopen()
 	if !l.isGuarded() {
-		t.Fatal("an open log has no guard")
+		t.Error("the guard is gone")
 	}
+}
+
+// Releases up to 1.5.0 copied a closed log without its gap when they stopped, and could crash meanwhile.
+func TestLogInBothFormsOpens(t *testing.T) {
+	l := newLargeLog(t)
 	if !l.link() {
 		t.Fatal("the log was not linked")
 	}
 	l.close(logNumber(1), l.text, theSuffix)
-	withGap := l.path()
-	must(t, l.Stop(t.Context()))
-	if files := l.files(); l.isGuarded() || len(files) != 2 || string(files[logNumber(1).String()]) != l.text {
-		t.Fatal("the closed log is not as older programs expect it")
-	}
-	l.wantShard()
-
-	must(t, os.Link(l.target, withGap)) // as after a crash within Stop
+	must(t, os.WriteFile(filepath.Join(l.folder(), logNumber(1).String()), []byte(l.text), 0o600))
 	l.reopen()
 	l.wantWhole()
+	l.wantShard()
 	if files := l.files(); len(files) != 2 || len(l.Pending(theVault)) != 1 {
 		t.Errorf("the log has %d files", len(files))
-	}
-}
-
-func TestATornLogIsClosedByItsFence(t *testing.T) {
-	l := newLargeLog(t)
-	torn := logNumber(1)
-	must(t, l.Fence(theVault, Fence{Lane: theLane, Epoch: torn.Epoch, Enrolled: true}))
-	later := logs.Name{Lane: theLane, Epoch: torn.Epoch + 1, Number: 1}
-	must(t, l.Stop(t.Context()))
-	if l.isGuarded() || string(l.files()[torn.String()]) != l.text {
-		t.Fatal("the torn log is not as older programs expect it")
-	}
-	l.reopen()
-	l.wantWhole()
-	must(t, l.add(later, 0, "the next epoch"))
-	must(t, l.Stop(t.Context()))
-	if !l.isGuarded() {
-		t.Error("an open log of a later epoch has no guard")
 	}
 }
 

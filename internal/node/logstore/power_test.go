@@ -222,14 +222,3 @@ func TestPowerCutBringsNoForgottenClosingBack(t *testing.T) {
 	})
 	s.cutEverywhere()
 }
-
-func TestPowerCutKeepsLogsWhileTheNodeStops(t *testing.T) {
-	s := newStory(t)
-	s.grow(logNumber(1), 0, "first")
-	s.fence(1, 0)
-	must(t, s.Stop(t.Context()))
-	if s.isGuarded() {
-		t.Fatal("the log was not rewritten")
-	}
-	s.cutEverywhere()
-}

@@ -168,9 +168,6 @@ func TestAgainstAModel(t *testing.T) {
 			}
 		}
 		before := f.summary()
-		if rapid.Bool().Draw(r, "clean stop") {
-			must(r, f.Stop(t.Context()))
-		}
 		if f.reopen(); f.summary() != before {
 			r.Fatalf("before the restart\n%s\nafter it\n%s", before, f.summary())
 		}
