@@ -38,7 +38,7 @@ var keyName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,63}(\.[a-z][a-z0-9-]{0,63})?
 // access keys go first. The item is nil if there is nothing to tell.
 func Encode(s Settings) (snapshot.Settings, Settings, error) {
 	for !s.IsZero() {
-		plain, err := wire.Encode(s.apart())
+		plain, err := wire.Encode(s)
 		if err != nil {
 			return nil, s, err
 		}
