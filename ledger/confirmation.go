@@ -28,13 +28,8 @@ type Confirmation struct {
 // SignConfirmation signs with a guardian's approval key that his share in a charter is
 // right. That he has looked is between him and his key. The error is ErrForbidden if
 // the key is no guardian's, and ErrInvalid if the charter gives nobody a share.
-func SignConfirmation(by ident.PrivateKey, ch Charter, at time.Time) (ident.Signed, error) {
-	return SignConfirmationReading(by, ch, at, 0)
-}
-
-// SignConfirmationReading is SignConfirmation that also states the newest version of the charter
-// which the guardian's program reads. An upgrade need not wait for such a guardian.
-func SignConfirmationReading(by ident.PrivateKey, ch Charter, at time.Time, reads int64) (ident.Signed, error) {
+// Reads is the newest version of the charter that the guardian's program reads; an upgrade to it need not wait for him.
+func SignConfirmation(by ident.PrivateKey, ch Charter, at time.Time, reads int64) (ident.Signed, error) {
 	g, ok := ch.Guardian(by.Public())
 	switch {
 	case !ok:

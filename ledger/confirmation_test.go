@@ -81,7 +81,7 @@ func TestConfirmationAcrossCharters(t *testing.T) {
 		if _, err := ledger.VerifyConfirmation(word, []ledger.Charter{first, next}); !errors.Is(err, tc.want) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if now, err := ledger.SignConfirmation(ledgertest.GuardianKey(1), next, ledgertest.Start()); err == nil {
+		if now, err := ledger.SignConfirmation(ledgertest.GuardianKey(1), next, ledgertest.Start(), 0); err == nil {
 			if _, err := ledger.VerifyConfirmation(now, []ledger.Charter{first}); !errors.Is(err, ledger.ErrCharter) {
 				t.Errorf("%s: one of a charter that is not known: %v", name, err)
 			}
@@ -105,7 +105,7 @@ func TestSignConfirmationRefuses(t *testing.T) {
 		"guardians who recover nothing":  {ledgertest.GuardianKey(0), approvers, ledgertest.Start(), ledger.ErrInvalid},
 		"a clock that is not of our age": {ledgertest.GuardianKey(0), shares, time.UnixMilli(-1), ledger.ErrInvalid},
 	} {
-		if _, err := ledger.SignConfirmation(tc.key, tc.ch, tc.at); !errors.Is(err, tc.want) {
+		if _, err := ledger.SignConfirmation(tc.key, tc.ch, tc.at, 0); !errors.Is(err, tc.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -130,7 +130,7 @@ func TestNewerConfirmation(t *testing.T) {
 	next := must(ledger.VerifyNextCharter(v.Next(nil), v.Charter))
 	charters := []ledger.Charter{v.Charter, next}
 	read := func(ch ledger.Charter, after time.Duration) ledger.Confirmation {
-		s := must(ledger.SignConfirmation(ledgertest.GuardianKey(0), ch, ledgertest.Start().Add(after)))
+		s := must(ledger.SignConfirmation(ledgertest.GuardianKey(0), ch, ledgertest.Start().Add(after), 0))
 		return must(ledger.VerifyConfirmation(s, charters))
 	}
 	all := []ledger.Confirmation{read(v.Charter, 0), read(next, 0), read(v.Charter, time.Second), read(next, time.Second)}

@@ -106,7 +106,7 @@ func Ready(ctx context.Context, dir string) error {
 }
 
 // CanStop asks the node that runs in dir whether it can be stopped now, whatever that does to the vaults in without.
-func CanStop(ctx context.Context, dir string, without ...ident.CID) (drain.StopReport, error) {
+func CanStop(ctx context.Context, dir string, without []ident.CID) (drain.StopReport, error) {
 	var report drain.StopReport
 	path := "/can-stop"
 	if len(without) > 0 {

@@ -35,7 +35,7 @@ func TestSpaceForLedgers(t *testing.T) {
 		return n.volume.Use(t.Context(), func(p *volume.Stores) error { return f(p.Member) })
 	}
 	adopt := func(l *ledgertest.Lane, step ledgertest.Step) error {
-		err := use(func(s *member.Store) error { return s.Adopt(v.ID(), v.LinkOf(step, 0, 0, 1, 2)) })
+		err := use(func(s *member.Store) error { return s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 0, 1, 2)) })
 		if err == nil {
 			l.Advance(step)
 		}

@@ -136,7 +136,7 @@ func TestObjectOfARevokedDevice(t *testing.T) {
 	must(t, err)
 	head := claim.Final.Link
 	listed := index.Listed{Height: head.Entry.Height, Entry: head.CID, Keys: len(s.Profile.Identities)}
-	must(t, s.Index.AddObjects(head.Entry.Lane, listed, map[ident.CID][]ident.CID{snap.Object: {head.CID}}))
+	must(t, s.Index.AddObjects(head.Entry.Lane, listed, nil, map[ident.CID][]ident.CID{snap.Object: {head.CID}}))
 	if found, err := s.Catalog.FindObject(t.Context(), snap.Object); err != nil || found.ID() != object.ID() || found.Info.Object != snap.Object {
 		t.Errorf("the object is in %.8s, not %.8s: %v", found.ID(), object.ID(), err)
 	}

@@ -45,7 +45,7 @@ func Sharing(n, threshold int) func(*ledger.Charter) {
 
 // Confirmation makes a guardian's confirmation of his share in the vault's charter.
 func (v *Vault) Confirmation(guardian ident.PrivateKey, at time.Time) ident.Signed {
-	return must(ledger.SignConfirmation(guardian, v.Charter, at))
+	return must(ledger.SignConfirmation(guardian, v.Charter, at, 0))
 }
 
 // Request makes a request of a kind, for snapshots in any order.

@@ -25,7 +25,7 @@ func TestVoteOnAReplacedEntryStopsNoRelease(t *testing.T) {
 
 	cert := c.again(c.lane, instead, 1, c.reports(c.lane, instead, 1, 0, 1, 2), 0, 1, 2)
 	acks := c.world.certify(cert, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), ledger.Link{V: 1, Entry: instead.Signed, Cert: cert, Body: instead.Body}))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: instead.Signed, Cert: cert, Body: instead.Body}))
 	c.lane.Advance(instead)
 	request := c.ask(ledger.RequestRelease, one)
 	c.opine(ledger.Approve, request, 0, 1)
@@ -37,6 +37,6 @@ func TestVoteOnAReplacedEntryStopsNoRelease(t *testing.T) {
 	next := c.snapshot(c.lane, "next", 1)
 	next.Proposal = c.lane.Above(next, acks...)
 	c.run(c.lane, next, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(next)))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.Link(next)))
 	must(c.consent(3, c.vault.Release(request, one.Segments()[0])))
 }

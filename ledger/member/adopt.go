@@ -15,12 +15,8 @@ import (
 // its lane is here; other links are taken under the charters that are known.
 // The certificate may be below what this member has promised; it votes for nothing on
 // top of such a head.
-func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
-	return s.AdoptFrom(vault, ident.PublicKey{}, link)
-}
-
-// AdoptFrom is Adopt for a link that a peer has sent unasked: see checkReplacer.
-func (s *Store) AdoptFrom(vault ident.CID, peer ident.PublicKey, link ledger.Link) error {
+// Peer is who has sent the link unasked, or zero: see checkReplacer.
+func (s *Store) Adopt(vault ident.CID, peer ident.PublicKey, link ledger.Link) error {
 	v, err := s.vault(vault)
 	if err != nil {
 		return err

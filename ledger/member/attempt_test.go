@@ -173,7 +173,7 @@ func TestReplaced(t *testing.T) {
 	_, err := w.stores[0].Certify(w.id(), cert)
 	wantErr(t, err, member.ErrUnknownEntry)
 	link := ledger.Link{V: 1, Entry: two.Signed, Cert: cert, Body: two.Body}
-	if err := w.stores[0].Adopt(w.id(), link); err != nil {
+	if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, link); err != nil {
 		t.Fatal(err)
 	}
 	w.certify(cert, 0)
@@ -188,7 +188,7 @@ func TestReplaced(t *testing.T) {
 	old := w.vault.CertificateOf(one, 0, 0, 1, 2)
 	_, err = w.stores[0].Certify(w.id(), old)
 	wantErr(t, err, ledger.ErrStale)
-	wantErr(t, w.stores[0].Adopt(w.id(), w.vault.LinkOf(one, 0, 0, 1, 2)), ledger.ErrStale)
+	wantErr(t, w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.LinkOf(one, 0, 0, 1, 2)), ledger.ErrStale)
 	three := lane.Snapshot("three", 1)
 	three.Proposal = lane.Above(three, acks...)
 	w.run(lane, three)
@@ -253,7 +253,7 @@ func TestReplacedInTheOwnersLane(t *testing.T) {
 				t.Fatal("it has no effect")
 			}
 			cert := w.again(w.owner, other, 1, w.reports(w.owner, other, 1, 1, 2, 3), 1, 2, 3)
-			if err := w.stores[0].Adopt(w.id(), ledger.Link{V: 1, Entry: other.Signed, Cert: cert, Body: other.Body}); err != nil {
+			if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: other.Signed, Cert: cert, Body: other.Body}); err != nil {
 				t.Fatal(err)
 			}
 			if !row.ok(w, lane) {
@@ -276,7 +276,7 @@ func TestUndecidedHead(t *testing.T) {
 	cert := w.voted(one, 0, 1, 2)
 	acks := w.certify(cert, 0, 1, 2)
 	w.reports(lane, one, 2, 3)
-	if err := w.stores[3].Adopt(w.id(), ledger.Link{V: 1, Entry: one.Signed, Cert: cert, Body: one.Body}); err != nil {
+	if err := w.stores[3].Adopt(w.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: one.Signed, Cert: cert, Body: one.Body}); err != nil {
 		t.Fatal(err)
 	}
 	lane.Advance(one)
@@ -356,7 +356,7 @@ func TestForkEvidence(t *testing.T) {
 	w.certify(w.voted(one, 0, 1, 2), 0)
 	_, err := w.stores[0].Certify(w.id(), w.vault.CertificateOf(two, 0, 1, 2, 3))
 	wantErr(t, err, ledger.ErrFork)
-	wantErr(t, w.stores[0].Adopt(w.id(), w.vault.LinkOf(two, 0, 1, 2, 3)), ledger.ErrFork)
+	wantErr(t, w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.LinkOf(two, 0, 1, 2, 3)), ledger.ErrFork)
 	all := must(w.stores[0].Evidence(w.id()))
 	if len(all) != 1 {
 		t.Fatalf("%d pieces of evidence", len(all))
@@ -378,7 +378,7 @@ func TestForgetsNothingInSilence(t *testing.T) {
 	w := newWorld(t, 4)
 	lane := w.device("laptop")
 	one := lane.Snapshot("one", 1)
-	if err := w.stores[0].Adopt(w.id(), w.vault.LinkOf(one, 0, 0, 1, 2)); err != nil {
+	if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.LinkOf(one, 0, 0, 1, 2)); err != nil {
 		t.Fatal(err)
 	}
 	lane.Advance(one)
@@ -396,7 +396,7 @@ func TestForgetsNothingInSilence(t *testing.T) {
 	lane.Advance(lane.Snapshot("two", 1))
 	far := lane.Snapshot("far", 1)
 	wantErr(t, second(w.stores[1].Certify(w.id(), w.vault.CertificateOf(far, 0, 1, 2, 3))), member.ErrForgotten)
-	wantErr(t, w.stores[2].Adopt(w.id(), w.vault.LinkOf(far, 0, 1, 2, 3)), ledger.ErrBehind)
+	wantErr(t, w.stores[2].Adopt(w.id(), ident.PublicKey{}, w.vault.LinkOf(far, 0, 1, 2, 3)), ledger.ErrBehind)
 	wantErr(t, second(w.stores[2].Heads(w.id(), [16]byte{})), member.ErrForgotten)
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -38,11 +39,11 @@ func BenchmarkIntroduced(b *testing.B) {
 		b.Run(fmt.Sprintf("of=%d", segments), func(b *testing.B) {
 			w := newWorld(b, 2)
 			lane := w.vault.Lane(ledgertest.Key("laptop"))
-			if err := w.stores[0].Adopt(w.id(), w.vault.Link(w.owner.Enrol(w.vault.Grant(lane.Key, ledger.Append)))); err != nil {
+			if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.Link(w.owner.Enrol(w.vault.Grant(lane.Key, ledger.Append)))); err != nil {
 				b.Fatal(err)
 			}
 			step := lane.Snapshot("all", segments)
-			if err := w.stores[0].Adopt(w.id(), w.vault.Link(step)); err != nil {
+			if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.Link(step)); err != nil {
 				b.Fatal(err)
 			}
 			all := namesOf(step)

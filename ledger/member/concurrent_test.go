@@ -148,7 +148,7 @@ func TestNoForks(t *testing.T) {
 				if _, err := w.stores[m].Certify(w.id(), cert); err != nil {
 					wantErr(t, err, member.ErrUnknownEntry)
 					link := ledger.Link{V: 1, Entry: step.Signed, Cert: cert, Body: step.Body}
-					if err := w.stores[m].Adopt(w.id(), link); err != nil {
+					if err := w.stores[m].Adopt(w.id(), ident.PublicKey{}, link); err != nil {
 						t.Fatal(err)
 					}
 				}

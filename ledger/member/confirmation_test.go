@@ -92,7 +92,7 @@ func TestConfirmationRefusals(t *testing.T) {
 		"forged":                   {forged, ident.ErrSignature},
 		"an approval":              {c.vault.Opinion(ledgertest.GuardianKey(0), ledger.Approve, c.id()), wire.ErrMalformed},
 		"another vault":            {elsewhere.Confirmation(ledgertest.GuardianKey(0), c.now()), ledger.ErrMismatch},
-		"a charter not in force":   {must(ledger.SignConfirmation(ledgertest.GuardianKey(0), next, c.now())), ledger.ErrCharter},
+		"a charter not in force":   {must(ledger.SignConfirmation(ledgertest.GuardianKey(0), next, c.now(), 0)), ledger.ErrCharter},
 		"eleven minutes from now":  {c.vault.Confirmation(ledgertest.GuardianKey(0), c.now().Add(11*time.Minute)), ledger.ErrExpired},
 		"nothing that can be read": {ident.Signed{Object: []byte{0xff}}, wire.ErrMalformed},
 	} {

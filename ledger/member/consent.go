@@ -37,17 +37,12 @@ func (s *Store) Free(vault, request, after ident.CID) (segments []ident.CID, mor
 	return segments, more, err
 }
 
-// Consent is ConsentFor without a known requester.
-func (s *Store) Consent(vault ident.CID, release []byte) (ident.Signed, error) {
-	return s.ConsentFor(vault, ident.PublicKey{}, release)
-}
-
-// ConsentFor judges a release and returns this member's consent. Before it signs, the
+// Consent judges a release and returns this member's consent. Before it signs, the
 // consent is on the disk with all that is closed by it: from then on this member votes
 // for no entry that refers to a segment of the release, unless a quorum undoes it. A
 // segment that an entry refers to for which it has voted is not free. The same release
 // gets the same consent. Asker is the device or operator whose share it counts toward: see MaxRepeats.
-func (s *Store) ConsentFor(vault ident.CID, asker ident.PublicKey, release []byte) (ident.Signed, error) {
+func (s *Store) Consent(vault ident.CID, asker ident.PublicKey, release []byte) (ident.Signed, error) {
 	v, err := s.voting(vault)
 	if err != nil {
 		return ident.Signed{}, err

@@ -47,16 +47,16 @@ func TestVoidHeadTakesNoSegment(t *testing.T) {
 
 			var honest ledger.Link
 			if when == "before the vote" {
-				mustNot(t, c.stores[2].Adopt(c.id(), void))
+				mustNot(t, c.stores[2].Adopt(c.id(), ident.PublicKey{}, void))
 				honest = link(mine, c.run(c.lane, mine, 0, 1, 3))
-				mustNot(t, c.stores[2].Adopt(c.id(), honest))
+				mustNot(t, c.stores[2].Adopt(c.id(), ident.PublicKey{}, honest))
 			} else {
 				honest = link(mine, c.voted(mine, 0, 2, 3))
-				mustNot(t, c.stores[2].Adopt(c.id(), void))
+				mustNot(t, c.stores[2].Adopt(c.id(), ident.PublicKey{}, void))
 				c.world.certify(honest.Cert, 0, 2, 3)
 			}
-			mustNot(t, c.stores[2].Adopt(c.id(), rival))
-			mustNot(t, c.stores[2].Adopt(c.id(), above))
+			mustNot(t, c.stores[2].Adopt(c.id(), ident.PublicKey{}, rival))
+			mustNot(t, c.stores[2].Adopt(c.id(), ident.PublicKey{}, above))
 
 			if in := must(c.stores[2].Introduced(c.id(), segment)); in.State != ledger.SegmentCertified || in.Entry != mine.Entry.CID() {
 				t.Errorf("state %d, introduced by %s", in.State, in.Entry)
@@ -76,8 +76,8 @@ func TestVoidHeadTakesNoSegment(t *testing.T) {
 			}))
 			cert := must(ledger.NewCertificate([]ident.Signed{must(c.propose(1, stolen)), vote, lie}, c.vault.Charter))
 			for i := range 3 {
-				mustNot(t, c.stores[i].Adopt(c.id(), link(stolen, cert)))
-				mustNot(t, c.stores[i].Adopt(c.id(), honest))
+				mustNot(t, c.stores[i].Adopt(c.id(), ident.PublicKey{}, link(stolen, cert)))
+				mustNot(t, c.stores[i].Adopt(c.id(), ident.PublicKey{}, honest))
 			}
 			request := c.ask(ledger.RequestRelease, stolen)
 			c.opine(ledger.Approve, request, 0, 1)
@@ -105,7 +105,7 @@ func TestForeignLockBlocksNoBoundEntry(t *testing.T) {
 	cert := c.again(c.lane, mine, 1, c.reports(c.lane, mine, 1, 1, 2, 3), 1, 2, 3)
 	c.world.certify(cert, 1, 2)
 	reports := c.reports(c.lane, mine, 2, 1, 2, 3)
-	mustNot(t, c.stores[0].Adopt(c.id(), ledger.Link{V: 1, Entry: mine.Signed, Body: mine.Body, Cert: cert}))
+	mustNot(t, c.stores[0].Adopt(c.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: mine.Signed, Body: mine.Body, Cert: cert}))
 	_, err = c.stores[1].Certify(c.id(), cert)
 	wantErr(t, err, ledger.ErrAttempt)
 

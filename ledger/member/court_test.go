@@ -142,7 +142,7 @@ func (c *court) free(i int, request ident.CID) []ident.CID {
 
 // consent asks a member.
 func (c *court) consent(i int, release []byte) (ident.Signed, error) {
-	s, err := c.stores[i].Consent(c.id(), release)
+	s, err := c.stores[i].Consent(c.id(), ident.PublicKey{}, release)
 	if err == nil {
 		_, err = ledger.VerifyConsent(s, c.vault.Charter, ident.SumDagCBOR(release))
 	}
@@ -202,7 +202,7 @@ func (c *court) standing(i int, release ident.CID) ledger.ReleaseStanding {
 // state returns what a member says of a request.
 func (c *court) state(i int, request ident.CID) ledger.CaseState {
 	c.t.Helper()
-	for _, p := range must(c.stores[i].Cases(c.id(), ident.CID{})) {
+	for _, p := range must(c.stores[i].Cases(c.id(), ident.CID{}, 0)) {
 		k, err := ledger.VerifyCase(p, c.id())
 		if err != nil {
 			c.t.Fatal(err)

@@ -65,8 +65,8 @@ func (c *crashCase) prepare(t *testing.T, dir string) {
 	must(s.Accept(c.vault.Signed))
 	id := c.vault.ID()
 	enrol := c.vault.OwnerLane().Enrol(c.vault.Grant(c.lane.Key, ledger.Append))
-	mustNot(t, s.Adopt(id, c.vault.LinkOf(enrol, 0, 1, 2, 3)))
-	mustNot(t, s.Adopt(id, c.vault.LinkOf(c.target, 0, 1, 2, 3)))
+	mustNot(t, s.Adopt(id, ident.PublicKey{}, c.vault.LinkOf(enrol, 0, 1, 2, 3)))
+	mustNot(t, s.Adopt(id, ident.PublicKey{}, c.vault.LinkOf(c.target, 0, 1, 2, 3)))
 	c.lane.Advance(c.target)
 	mustNot(t, s.Request(id, c.request, ident.Signed{}))
 	for g := range 2 {
@@ -105,7 +105,7 @@ func TestCrashReleaseChild(t *testing.T) {
 func (c *crashCase) promise(s *member.Store, i int) error {
 	id, release := c.vault.ID(), c.release(i)
 	name := ident.SumDagCBOR(release)
-	consent, err := s.Consent(id, release)
+	consent, err := s.Consent(id, ident.PublicKey{}, release)
 	if errors.Is(err, ledger.ErrSettled) || errors.Is(err, ledger.ErrNotFree) {
 		return nil // one was taken back
 	}
@@ -157,7 +157,7 @@ func (p said) hear(t *testing.T, line string) {
 func (p said) hold(t *testing.T, c *crashCase, s *member.Store) {
 	id := c.vault.ID()
 	for i, word := range p["consent"] {
-		if again, err := s.Consent(id, c.release(i)); err == nil && fmt.Sprintf("%x", again.Signature[:]) != word {
+		if again, err := s.Consent(id, ident.PublicKey{}, c.release(i)); err == nil && fmt.Sprintf("%x", again.Signature[:]) != word {
 			t.Errorf("segment %d: consented in other words", i)
 		}
 		l := *c.lane

@@ -156,7 +156,7 @@ func (h *history) replace(same bool) {
 	cert := h.again(l, two, 1, h.reports(l, two, 1, 1, 2, 3), 1, 2, 3)
 	link := ledger.Link{V: 1, Entry: two.Signed, Cert: cert, Body: two.Body}
 	for _, s := range h.stores {
-		if err := s.Adopt(h.id(), link); err != nil {
+		if err := s.Adopt(h.id(), ident.PublicKey{}, link); err != nil {
 			h.t.Fatal(err)
 		}
 	}
@@ -372,7 +372,7 @@ func TestCustodyOfASegmentTwice(t *testing.T) {
 		p[0], p[1] = p[1], p[0]
 	}
 	// No honest quorum votes for that. Who has not signed takes the certificate.
-	if err := c.stores[3].Adopt(c.id(), c.vault.LinkOf(other.Finish(k), 0, 0, 1, 2)); err != nil {
+	if err := c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.LinkOf(other.Finish(k), 0, 0, 1, 2)); err != nil {
 		t.Fatal(err)
 	}
 	c.agrees()
@@ -437,7 +437,7 @@ func TestRepairDuringAnInterruptedChange(t *testing.T) {
 		if moves, _, err := c.stores[i].Moves(c.id(), ledger.MovesCursor{}); err != nil || len(moves) != want {
 			t.Errorf("member %d shows %d moves, want %d: %v", i, len(moves), want, err)
 		}
-		if list, err := c.stores[i].Placements(c.id(), repaired.Segment); err != nil || len(list) != want {
+		if list, err := c.stores[i].Placements(c.id(), []ident.CID{repaired.Segment}); err != nil || len(list) != want {
 			t.Errorf("member %d shows %d placements, want %d: %v", i, len(list), want, err)
 		}
 	}
@@ -509,7 +509,7 @@ func TestPlacementsWhileNewerOnesCome(t *testing.T) {
 		done <- nil
 	}()
 	for {
-		if _, err := w.stores[0].Placements(w.id(), namesOf(one)[0]); err != nil {
+		if _, err := w.stores[0].Placements(w.id(), []ident.CID{namesOf(one)[0]}); err != nil {
 			t.Error(err)
 		}
 		select {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
 )
@@ -35,9 +36,9 @@ func TestVotesUnderADamagedCharter(t *testing.T) {
 			for _, l := range must(w.stores[1].Links(w.id(), w.owner.Key.Public(), 1, 10)) {
 				one := must(ledger.ParseLink(l))
 				one.Body = must(w.stores[1].Body(w.id(), must(ledger.VerifyEntry(one.Entry)).Body))
-				_ = w.stores[0].Adopt(w.id(), one)
+				_ = w.stores[0].Adopt(w.id(), ident.PublicKey{}, one)
 			}
-			_ = w.stores[0].Adopt(w.id(), link)
+			_ = w.stores[0].Adopt(w.id(), ident.PublicKey{}, link)
 		}
 		if _, err := w.propose(0, lane.Snapshot("another one at its place", 1)); err == nil {
 			t.Errorf("charter/%s is damaged: a second vote at one place", damaged)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
 
@@ -26,13 +27,13 @@ func TestDeadDeviceHoldsBackUntilTheNextCharter(t *testing.T) {
 	}
 	link := c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)
 	for _, s := range c.stores {
-		mustNot(t, s.Adopt(c.id(), link))
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, link))
 	}
 	after := c.ask(ledger.RequestRelease, one)
 	c.opine(ledger.Approve, after, 0, 1)
 	c.release(after, one.Segments()...)
 	for i, s := range c.stores {
-		err := s.Adopt(c.id(), ledger.Link{V: 1, Entry: last.Signed, Cert: cert, Body: last.Body})
+		err := s.Adopt(c.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: last.Signed, Cert: cert, Body: last.Body})
 		if err == nil {
 			t.Errorf("member %d takes the entry after all", i)
 		}

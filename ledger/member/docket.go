@@ -298,11 +298,9 @@ const (
 // Cases returns encoded cases from the one after a request on; the undefined CID asks for the
 // first. They are in the order of openFirst. None means that there are no more. If after names a
 // certified release and no request, they are the case of its request alone, without opinions.
-func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) { return s.CasesSince(vault, after, 0) }
-
-// CasesSince is Cases for a reader that has this member's releases up to a number. It leaves out the cases
-// that these say all about: see released.
-func (s *Store) CasesSince(vault, after ident.CID, since int64) ([][]byte, error) {
+// For a reader that has this member's releases up to the number since, it leaves out the cases that these say
+// all about: see released.
+func (s *Store) Cases(vault, after ident.CID, since int64) ([][]byte, error) {
 	v, err := s.vault(vault)
 	if err != nil {
 		return nil, err

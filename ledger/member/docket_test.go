@@ -34,7 +34,7 @@ func TestCatchUpOfReleases(t *testing.T) {
 			for _, p := range must(c.stores[0].Links(c.id(), c.lane.Key.Public(), height, 1)) {
 				l := must(ledger.ParseLink(p))
 				whole := must(c.stores[0].Link(c.id(), l.Entry.CID()))
-				mustNot(t, away.Adopt(c.id(), whole))
+				mustNot(t, away.Adopt(c.id(), ident.PublicKey{}, whole))
 			}
 		}
 		for _, r := range must(c.stores[0].Released(c.id(), 1, 100)) {
@@ -42,7 +42,7 @@ func TestCatchUpOfReleases(t *testing.T) {
 				mustNot(t, away.Release(c.id(), r.Cert))
 			}
 		}
-		for _, p := range must(c.stores[0].Cases(c.id(), ident.CID{})) {
+		for _, p := range must(c.stores[0].Cases(c.id(), ident.CID{}, 0)) {
 			mustNot(t, away.AdoptCase(c.id(), must(ledger.VerifyCase(p, c.id()))))
 		}
 		c.stores = append(c.stores, away)
@@ -171,7 +171,7 @@ func TestPagesOfCases(t *testing.T) {
 	}
 	var got []ident.CID
 	for after := (ident.CID{}); ; after = got[len(got)-1] {
-		page := must(c.stores[0].Cases(c.id(), after))
+		page := must(c.stores[0].Cases(c.id(), after, 0))
 		if len(page) == 0 {
 			break
 		}
@@ -193,7 +193,7 @@ func TestVetoedRequestsHideNoOpenOne(t *testing.T) {
 		request := c.ask(ledger.RequestRelease, one)
 		c.opine(ledger.Veto, request, 0)
 	}
-	page := must(c.stores[0].Cases(c.id(), ident.CID{}))
+	page := must(c.stores[0].Cases(c.id(), ident.CID{}, 0))
 	if first := must(ledger.VerifyCase(page[0], c.id())).Asked().CID(); len(page) != 4 || first != open {
 		t.Errorf("of %d requests %v is shown first", len(page), first)
 	}
@@ -311,7 +311,7 @@ func TestRebuildKeepsVetoesOfVoidRequests(t *testing.T) {
 	mustNot(t, c.stores[3].Close())
 	must(member.Rebuild(c.config(3)))
 	c.stores[3] = open(t, c.config(3))
-	if k := must(ledger.ParseCase(must(c.stores[3].Cases(c.id(), ident.CID{}))[0])); len(k.Vetoes) != 1 {
+	if k := must(ledger.ParseCase(must(c.stores[3].Cases(c.id(), ident.CID{}, 0))[0])); len(k.Vetoes) != 1 {
 		t.Errorf("%d vetoes, want 1", len(k.Vetoes))
 	}
 }

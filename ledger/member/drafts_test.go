@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -28,7 +29,7 @@ func TestVoteSpoilsNoAdoptedFile(t *testing.T) {
 	adopted := make(chan error, 1)
 	adopt := func() {
 		done := make(chan struct{})
-		go func() { adopted <- w.stores[0].Adopt(w.id(), link); close(done) }()
+		go func() { adopted <- w.stores[0].Adopt(w.id(), ident.PublicKey{}, link); close(done) }()
 		select {
 		case <-done:
 		case <-time.After(300 * time.Millisecond): // it waits for the vote

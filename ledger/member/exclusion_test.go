@@ -125,7 +125,7 @@ func certified(t testing.TB, d *duels, s ledgertest.Step, votes map[int]ident.Si
 	}
 	link := ledger.Link{V: 1, Entry: s.Signed, Cert: cert, Body: s.Body}
 	for m, store := range d.stores {
-		if err := store.Adopt(d.id(), link); err != nil && m != d.liar {
+		if err := store.Adopt(d.id(), ident.PublicKey{}, link); err != nil && m != d.liar {
 			t.Errorf("member %d adopts: %v", m, err)
 		}
 	}

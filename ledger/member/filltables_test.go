@@ -194,7 +194,7 @@ func (s *solo) placements() (names []ident.CID) {
 		s.t.Fatal(m, err)
 	}
 	for seg := range m.All() {
-		list, err := s.store.Placements(s.vault.ID(), seg.CID)
+		list, err := s.store.Placements(s.vault.ID(), []ident.CID{seg.CID})
 		if err != nil {
 			s.t.Fatal(err)
 		}

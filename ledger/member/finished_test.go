@@ -35,7 +35,7 @@ func newJob(t *testing.T) *job {
 func (j *job) run(days int) {
 	for range days {
 		step := j.snapshot(j.lane, fmt.Sprint(j.lane.Height), 1)
-		mustNot(j.t, j.stores[0].Adopt(j.id(), j.vault.LinkOf(step, 0, 1, 2, 3)))
+		mustNot(j.t, j.stores[0].Adopt(j.id(), ident.PublicKey{}, j.vault.LinkOf(step, 0, 1, 2, 3)))
 		j.lane.Advance(step)
 		j.wait(day)
 		if j.live = append(j.live, step); len(j.live) <= 10 {
@@ -51,14 +51,14 @@ func (j *job) run(days int) {
 		mustNot(j.t, err)
 		j.tell(cert)
 		j.live, j.requests, j.releases = j.live[1:], append(j.requests, request.CID()), append(j.releases, ident.SumDagCBOR(release))
-		must(j.stores[0].CasesSince(j.id(), ident.CID{}, ledger.Never))
+		must(j.stores[0].Cases(j.id(), ident.CID{}, ledger.Never))
 	}
 }
 
 // listed returns the requests in all pages.
 func (j *job) listed(since int64) (ids []ident.CID) {
 	for after := (ident.CID{}); ; after = ids[len(ids)-1] {
-		page := must(j.stores[0].CasesSince(j.id(), after, since))
+		page := must(j.stores[0].Cases(j.id(), after, since))
 		if len(page) == 0 {
 			return ids
 		}

@@ -33,7 +33,7 @@ func TestSmallFilesTakeNotAllInodes(t *testing.T) {
 	untilFull(t, func(i int) error {
 		step := owner.Enrol(v.Grant(ledgertest.Key(fmt.Sprint(i)), ledger.Append))
 		defer owner.Advance(step)
-		return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+		return s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3))
 	})
 	if left := inodes - inodesIn(c.dirs[0]); left < 15 {
 		t.Fatalf("%d inodes are left", left)

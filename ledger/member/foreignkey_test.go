@@ -63,7 +63,7 @@ func succeedBy(t *testing.T, s *member.Store, v *ledgertest.Vault, owner *ledger
 	t.Helper()
 	next := v.Next(change)
 	step := owner.Succession(ledger.CharterBody{Charter: next, Freezes: v.Freezes(owner)})
-	mustNot(t, s.Adopt(v.ID(), v.Final(step)))
+	mustNot(t, s.Adopt(v.ID(), ident.PublicKey{}, v.Final(step)))
 	owner.Advance(step)
 	v.Charter = must(ledger.VerifyNextCharter(next, v.Charter))
 }

@@ -8,6 +8,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
 
@@ -40,6 +41,6 @@ func TestUndoOfAFormerVersion(t *testing.T) {
 	if open := must(c.stores[0].Undoing(c.id())); len(open) != 1 || !open[0].Undo.IsZero() {
 		t.Errorf("open undos: %v", open)
 	}
-	_, err := c.stores[0].Consent(c.id(), c.vault.Release(c.second, c.common()))
+	_, err := c.stores[0].Consent(c.id(), ident.PublicKey{}, c.vault.Release(c.second, c.common()))
 	wantSegments(t, err, ledger.ErrNotFree, c.common())
 }

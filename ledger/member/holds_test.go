@@ -80,7 +80,7 @@ func TestWithheldJunkExpiresNoSnapshot(t *testing.T) {
 	cert := must(ledger.NewCertificate(votes, c.vault.Charter))
 	must(c.stores[0].Certify(c.id(), cert))
 	for _, s := range c.stores[1:] {
-		mustNot(t, s.Adopt(c.id(), ledger.Link{V: 1, Entry: junk.Signed, Cert: cert, Body: junk.Body}))
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: junk.Signed, Cert: cert, Body: junk.Body}))
 	}
 	c.wantState(c.ask(ledger.RequestExpiry, only), ledger.StateRetained)
 }
@@ -164,7 +164,7 @@ func TestWithheldExpiryTakesNoHeldSnapshot(t *testing.T) {
 	hold := c.hold(40*day, false, old)
 	link := ledger.Link{V: 1, Entry: hold.Signed, Cert: c.run(c.lane, hold, 0, 1, 2), Body: hold.Body}
 	wantErr(t, c.stores[0].Release(c.id(), cert), ledger.ErrNotFree)
-	mustNot(t, c.stores[3].Adopt(c.id(), link))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, link))
 	if got := c.standing(3, ident.SumDagCBOR(release)).State; got != ledger.ReleaseUnknown {
 		t.Errorf("the member that took the release first reports state %d", got)
 	}

@@ -113,7 +113,7 @@ func TestUnknown(t *testing.T) {
 	for what, err := range map[string]error{
 		"propose":  second(s.Propose(nowhere, step.Proposal, step.Signed, step.Body)),
 		"certify":  second(s.Certify(nowhere, w.vault.Certificate(step))),
-		"adopt":    s.Adopt(nowhere, w.vault.Link(step)),
+		"adopt":    s.Adopt(nowhere, ident.PublicKey{}, w.vault.Link(step)),
 		"heads":    second(s.Heads(nowhere, [16]byte{})),
 		"segments": second(s.Segments(nowhere, [16]byte{}, nil)),
 		"links":    second(s.Links(nowhere, w.owner.Key.Public(), 1, 1)),
@@ -157,7 +157,7 @@ func TestLimits(t *testing.T) {
 		if i == 2 {
 			wantErr(t, err, member.ErrFull)
 			// What the others have certified is kept all the same.
-			err = s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+			err = s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3))
 		}
 		if err == nil && i < 2 {
 			_, err = s.Certify(v.ID(), v.Certificate(step))
@@ -214,7 +214,7 @@ func TestDamagedFiles(t *testing.T) {
 	wantErr(t, second(store.Body(w.id(), s.Entry.Body)), member.ErrCorrupt)
 	// An ack says that the body is there: none is given without it.
 	wantErr(t, second(store.Certify(w.id(), cert)), member.ErrCorrupt)
-	if err := store.Adopt(w.id(), w.vault.Link(s)); err != nil {
+	if err := store.Adopt(w.id(), ident.PublicKey{}, w.vault.Link(s)); err != nil {
 		t.Fatal(err)
 	}
 	if body, err := store.Body(w.id(), s.Entry.Body); err != nil || !bytes.Equal(body, s.Body) {

@@ -63,7 +63,7 @@ func fillLarge(b *testing.B, dir string, entries int) {
 	var lanes []*ledgertest.Lane
 	for i := range largeLanes {
 		step := owner.Enrol(v.Grant(largeDevice(i), ledger.Append))
-		must(0, s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3)))
+		must(0, s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3)))
 		owner.Advance(step)
 		lanes = append(lanes, v.Lane(largeDevice(i)))
 	}
@@ -72,7 +72,7 @@ func fillLarge(b *testing.B, dir string, entries int) {
 		writers.Go(func() {
 			for i := range entries / largeLanes {
 				step := l.Snapshot(fmt.Sprint(i), 10)
-				if err := s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3)); err != nil {
+				if err := s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3)); err != nil {
 					b.Error(err)
 					return
 				}

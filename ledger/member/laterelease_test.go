@@ -156,7 +156,7 @@ func TestFormerMembersDateNothingAnew(t *testing.T) {
 	for _, s := range c.stores {
 		before, err := s.Links(c.id(), c.lane.Key.Public(), old.Entry.Height, 1)
 		mustNot(t, err)
-		mustNot(t, s.Adopt(c.id(), former.LinkOf(old, 1, 0, 1, 2)))
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, former.LinkOf(old, 1, 0, 1, 2)))
 		after, err := s.Links(c.id(), c.lane.Key.Public(), old.Entry.Height, 1)
 		mustNot(t, err)
 		if len(before) != 1 || len(after) != 1 || !bytes.Equal(before[0], after[0]) {
@@ -177,7 +177,7 @@ func TestFormerMembersDateNothingBackAtNewOnes(t *testing.T) {
 	c.replaceDisks(0, 1)
 	for _, s := range c.stores[:2] {
 		follow(t, c.id(), c.stores[3], s, c.owner.Key.Public())
-		mustNot(t, s.Adopt(c.id(), former.LinkOf(old, 0, 0, 1, 2))) // its votes have the vault's first day
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, former.LinkOf(old, 0, 0, 1, 2))) // its votes have the vault's first day
 		follow(t, c.id(), c.stores[3], s, c.lane.Key.Public())
 	}
 	request := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, old.Entry.CID())))
@@ -209,7 +209,7 @@ func TestFormerMembersStopNoTurns(t *testing.T) {
 	ahead.Cert = must(ledger.NewCertificate(votes, c.vault.Charter))
 	c.replaceDisks(0)
 	follow(t, c.id(), c.stores[3], c.stores[0], c.owner.Key.Public())
-	mustNot(t, c.stores[0].Adopt(c.id(), ahead))
+	mustNot(t, c.stores[0].Adopt(c.id(), ident.PublicKey{}, ahead))
 	c.wait(2 * day)
 	secondTurn := func(_ custody.Segment, _ ident.PublicKey, certified time.Time) []int {
 		if c.now().Sub(certified) < day {
@@ -262,7 +262,7 @@ func (c *court) replaceDisks(members ...int) {
 		if slices.Contains(members, i) {
 			must(s.Accept(c.vault.Signed))
 		} else {
-			mustNot(c.t, s.Adopt(c.id(), link))
+			mustNot(c.t, s.Adopt(c.id(), ident.PublicKey{}, link))
 		}
 	}
 }
@@ -370,7 +370,7 @@ func TestUndoCertificateCoversAWithheldRelease(t *testing.T) {
 	next := c.vault.Next(func(ch *ledger.Charter) {
 		ch.Members[0], ch.Members[1] = c.vault.Others[0].Listed(), c.vault.Others[1].Listed()
 	})
-	mustNot(t, absent.Adopt(c.id(), c.vault.Succeed(c.owner, next, false, c.lane)))
+	mustNot(t, absent.Adopt(c.id(), ident.PublicKey{}, c.vault.Succeed(c.owner, next, false, c.lane)))
 	for _, s := range c.stores[:2] {
 		follow(t, c.id(), absent, s, c.owner.Key.Public(), c.lane.Key.Public())
 	}

@@ -66,7 +66,7 @@ func TestUndoWithoutCertificate(t *testing.T) {
 		t.Errorf("more of a request that is being taken back: %v", err)
 	}
 	c.wantState(c.first, ledger.StateCertified)
-	for _, p := range must(c.stores[0].Cases(c.id(), ident.CID{})) {
+	for _, p := range must(c.stores[0].Cases(c.id(), ident.CID{}, 0)) {
 		if k := must(ledger.ParseCase(p)); k.Asked().CID() == c.first && !strings.Contains(k.Why, "has accepted an undo") {
 			t.Errorf("the case says: %s", k.Why)
 		}
@@ -175,7 +175,7 @@ func TestUndoOfAnEarlierCharter(t *testing.T) {
 		mustNot(t, err)
 		link := c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)
 		for _, s := range c.stores {
-			mustNot(t, s.Adopt(c.id(), link))
+			mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, link))
 		}
 		c.askSecond()
 		want := error(nil)
@@ -200,7 +200,7 @@ func TestUndoThatWasKeptBack(t *testing.T) {
 	mustNot(t, err)
 	link := c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)
 	for _, s := range c.stores {
-		mustNot(t, s.Adopt(c.id(), link))
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, link))
 	}
 	c.wait(7 * day)
 	for i, s := range c.stores {

@@ -16,7 +16,7 @@ func (c *court) renew() {
 	c.t.Helper()
 	link := c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)
 	for _, s := range c.stores {
-		mustNot(c.t, s.Adopt(c.id(), link))
+		mustNot(c.t, s.Adopt(c.id(), ident.PublicKey{}, link))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -53,7 +54,7 @@ func TestSuccessionThatCannotBeReadAgainIsRefused(t *testing.T) {
 	link = must(ledger.ParseLink(must(link.Encode())))
 	link.Body = body
 
-	err := w.stores[0].Adopt(v.ID(), link)
+	err := w.stores[0].Adopt(v.ID(), ident.PublicKey{}, link)
 	w.reopen(0)
 	wantErr(t, err, ledger.ErrTooLarge)
 

@@ -36,9 +36,9 @@ func TestUndoCoversAnyNumberOfReleases(t *testing.T) {
 	if got := c.standing(0, second).State; got != ledger.ReleaseUndone {
 		t.Errorf("holders are told state %d", got)
 	}
-	_, err = s.Consent(c.id(), c.vault.Release(request, one.Segments()[2]))
+	_, err = s.Consent(c.id(), ident.PublicKey{}, c.vault.Release(request, one.Segments()[2]))
 	wantErr(t, err, ledger.ErrSettled)
-	k := must(ledger.ParseCase(must(s.Cases(c.id(), ident.CID{}))[0]))
+	k := must(ledger.ParseCase(must(s.Cases(c.id(), ident.CID{}, 0))[0]))
 	if k.State != ledger.StateUndone || !slices.Contains(k.Undone, first) {
 		t.Errorf("the request is %s, with %d undone releases", k.State, len(k.Undone))
 	}
@@ -52,7 +52,7 @@ func TestRequestThatIsAlsoARelease(t *testing.T) {
 	c.wait(day)
 	both := c.ask(ledger.RequestRelease, c.add("three", 1))
 	member.PutReleases(t, c.stores[0], c.id(), released, both)
-	if k := must(ledger.ParseCase(must(c.stores[0].Cases(c.id(), both))[0])); k.Asked().CID() != older {
+	if k := must(ledger.ParseCase(must(c.stores[0].Cases(c.id(), both, 0))[0])); k.Asked().CID() != older {
 		t.Errorf("the next case is %s", k.State)
 	}
 }

@@ -211,7 +211,7 @@ func TestKeysDoNotOutliveTheirVault(t *testing.T) {
 	for _, p := range must(w.stores[1].Links(w.id(), w.vault.Charter.Owner, 1, 10)) {
 		l := must(ledger.ParseLink(p))
 		l.Body = must(w.stores[1].Body(w.id(), must(ledger.VerifyEntry(l.Entry)).Body))
-		mustNot(t, w.stores[0].Adopt(w.id(), l))
+		mustNot(t, w.stores[0].Adopt(w.id(), ident.PublicKey{}, l))
 	}
 	_, err = w.propose(0, lane.Snapshot("another one at its place", 1))
 	wantErr(t, err, ledger.ErrNotMember)
@@ -232,7 +232,7 @@ func TestKeysDoNotOutliveTheirCharter(t *testing.T) {
 	w.stores[0] = open(t, cfg)
 
 	for _, p := range must(w.stores[1].Successions(w.id(), 2)) {
-		mustNot(t, w.stores[0].Adopt(w.id(), must(ledger.ParseLink(p))))
+		mustNot(t, w.stores[0].Adopt(w.id(), ident.PublicKey{}, must(ledger.ParseLink(p))))
 	}
 	_, err := w.propose(0, lane.Snapshot("another one at its place", 1))
 	wantErr(t, err, ledger.ErrNotMember)

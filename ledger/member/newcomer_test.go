@@ -44,7 +44,7 @@ func TestNewMembersTakeNoOldReleaseBack(t *testing.T) {
 		slices.SortFunc(ch.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
 	})
 	link := c.vault.Succeed(c.owner, next, false, c.lane)
-	mustNot(t, c.stores[0].Adopt(c.id(), link))
+	mustNot(t, c.stores[0].Adopt(c.id(), ident.PublicKey{}, link))
 	for name, s := range stores {
 		follow(t, c.id(), c.stores[0], s, c.owner.Key.Public(), c.lane.Key.Public())
 		want := ledger.ErrTooLate
@@ -104,10 +104,10 @@ func followLedger(t *testing.T, vault ident.CID, from, to *member.Store, lanes .
 	t.Helper()
 	for _, lane := range lanes {
 		for _, p := range must(from.Links(vault, lane, 1, 100)) {
-			mustNot(t, to.Adopt(vault, must(from.Link(vault, must(ledger.ParseLink(p)).Entry.CID()))))
+			mustNot(t, to.Adopt(vault, ident.PublicKey{}, must(from.Link(vault, must(ledger.ParseLink(p)).Entry.CID()))))
 		}
 	}
-	for _, p := range must(from.Cases(vault, ident.CID{})) {
+	for _, p := range must(from.Cases(vault, ident.CID{}, 0)) {
 		mustNot(t, to.AdoptCase(vault, must(ledger.VerifyCase(p, vault))))
 	}
 }
@@ -252,7 +252,7 @@ func TestWordsDateNoReleaseBeforeALoss(t *testing.T) {
 			c.owner.Advance(step)
 			c.vault.Charter = must(ledger.VerifyNextCharter(next, c.vault.Charter))
 			for _, s := range c.stores[2:] {
-				mustNot(t, s.Adopt(c.id(), link))
+				mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, link))
 			}
 		}
 		renew()

@@ -97,7 +97,7 @@ func TestFormerMembersTellWhatHasMoved(t *testing.T) {
 	holder, store, former := g.vault.Members[3], g.stores[2], g.vault.Members
 	l := ledger.Placement{V: 1, Receipt: g.moved(3, 0, shard(s, 0, 0)), Cert: holder.Certificate}
 	next := g.vault.Next(func(c *ledger.Charter) { c.Members = c.Members[2:] })
-	mustNot(t, store.Adopt(g.id(), g.vault.Succeed(g.owner, next, true, lane)))
+	mustNot(t, store.Adopt(g.id(), ident.PublicKey{}, g.vault.Succeed(g.owner, next, true, lane)))
 	wantErr(t, store.AdoptPlacement(g.id(), l, former[0].Operator.Public(), nil), member.ErrKept)
 	wantErr(t, store.AdoptPlacement(g.id(), l, ledgertest.Key("no member").Public(), nil), ledger.ErrNotMember)
 	mustNot(t, store.AdoptPlacement(g.id(), l, former[1].Operator.Public(), nil))
@@ -116,9 +116,9 @@ func TestFormerMembersMoveNothingOfToday(t *testing.T) {
 	g.run(lane, old)
 	store, former, first := g.stores[2], g.vault.Members, g.vault.Charter
 	next := g.vault.Next(func(c *ledger.Charter) { c.Members = c.Members[2:] })
-	mustNot(t, store.Adopt(g.id(), g.vault.Succeed(g.owner, next, true, lane)))
+	mustNot(t, store.Adopt(g.id(), ident.PublicKey{}, g.vault.Succeed(g.owner, next, true, lane)))
 	later := lane.Finish(lane.Commit("later", 1))
-	mustNot(t, store.Adopt(g.id(), g.vault.Link(later)))
+	mustNot(t, store.Adopt(g.id(), ident.PublicKey{}, g.vault.Link(later)))
 
 	claim := func(holder ledgertest.Member, charter ident.CID, s ledgertest.Step, row int) {
 		t.Helper()
@@ -221,12 +221,12 @@ func TestNewcomerUndoesNoMove(t *testing.T) {
 			}
 			c.wait(29 * day)
 			newcomer := c.stores[3]
-			mustNot(t, newcomer.Adopt(c.id(), c.vault.Link(s)))
+			mustNot(t, newcomer.Adopt(c.id(), ident.PublicKey{}, c.vault.Link(s)))
 
 			again := ledger.Placement{V: 1, Receipt: c.moved(0, signed, shard(s, 0, 0)), Cert: former.Certificate}
 			_ = newcomer.AdoptPlacement(c.id(), again, liar.Operator.Public(), nil)
 			wantErr(t, c.stores[1].AdoptPlacement(c.id(), again, liar.Operator.Public(), nil), member.ErrKept)
-			for _, l := range must(newcomer.Placements(c.id(), namesOf(s)[0])) {
+			for _, l := range must(newcomer.Placements(c.id(), []ident.CID{namesOf(s)[0]})) {
 				_ = c.stores[1].AdoptPlacement(c.id(), l, next.Operator.Public(), nil)
 			}
 			mustNot(t, tell(newcomer, c.vault, move, next.Certificate))
@@ -254,7 +254,7 @@ func TestAbsentMemberUndoesNoMove(t *testing.T) {
 			if joined {
 				c.wait(day)
 			}
-			mustNot(t, absent.Adopt(c.id(), c.vault.Link(s)))
+			mustNot(t, absent.Adopt(c.id(), ident.PublicKey{}, c.vault.Link(s)))
 			if joined {
 				mustNot(t, tell(absent, c.vault, c.moved(0, time.Minute, shard(s, 0, 0)), former.Certificate))
 			} else {
@@ -269,7 +269,7 @@ func TestAbsentMemberUndoesNoMove(t *testing.T) {
 			_ = absent.AddPlacement(c.id(), again.Receipt, again.Cert, nil)
 			c.wait(30 * day)
 			_ = absent.AdoptPlacement(c.id(), again, liar.Operator.Public(), nil)
-			for _, l := range must(absent.Placements(c.id(), namesOf(s)[0])) {
+			for _, l := range must(absent.Placements(c.id(), []ident.CID{namesOf(s)[0]})) {
 				_ = c.stores[1].AdoptPlacement(c.id(), l, next.Operator.Public(), nil)
 			}
 			_ = c.stores[1].AdoptPlacement(c.id(), again, liar.Operator.Public(), nil)

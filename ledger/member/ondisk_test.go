@@ -55,7 +55,7 @@ func TestAnswersAreOnTheDisk(t *testing.T) {
 	heads := func() error { _, err := s.store.Heads(id, [16]byte{}); return err }
 	request := s.vault.Request(s.vault.Owner, ledger.RequestRelease, step.Entry.CID())
 	ask := func() error { return s.store.Request(id, request, ident.Signed{}) }
-	cases := func() error { _, err := s.store.Cases(id, ident.CID{}); return err }
+	cases := func() error { _, err := s.store.Cases(id, ident.CID{}, 0); return err }
 	for _, c := range []struct {
 		name          string
 		first, second func() error

@@ -24,7 +24,7 @@ func TestKeptRivalOmitsNoFinalEntry(t *testing.T) {
 	next := w.renewal(0, 1, 2, 3)
 	for i, s := range w.stores {
 		w.freeze(i, next)
-		wantErr(t, s.Adopt(w.id(), link), ledger.ErrStale)
+		wantErr(t, s.Adopt(w.id(), ident.PublicKey{}, link), ledger.ErrStale)
 		if must(s.Entry(w.id(), lost.Entry.CID())).Cert.IsZero() {
 			t.Errorf("member %d has not kept the certificate", i)
 		}
@@ -56,7 +56,7 @@ func TestStartFromItsOwnDeviceCounts(t *testing.T) {
 	next := w.renewal(0, 1, 2, 3)
 	entry := w.candidate(next, false, 0, 1, 2)
 	for _, s := range w.stores[1:3] {
-		wantErr(t, s.AdoptFrom(w.id(), lane.Key.Public(), start), ledger.ErrFrozen)
+		wantErr(t, s.Adopt(w.id(), lane.Key.Public(), start), ledger.ErrFrozen)
 	}
 	w.adopt(1, w.certified(entry, 0, 1, 2))
 	w.vault.Charter = must(ledger.VerifyNextCharter(next, w.vault.Charter))
@@ -85,7 +85,7 @@ func TestRescueGoesBackOnNoHead(t *testing.T) {
 	both := []string{"Ann", "Bob"}
 	b := ledger.RescueBody{}
 	mustNot(t, wire.Decode(g.rescueStep(request, next, both, 0, 1).Body, &b))
-	wantErr(t, g.stores[0].Adopt(g.id(), earlier), ledger.ErrStale)
+	wantErr(t, g.stores[0].Adopt(g.id(), ident.PublicKey{}, earlier), ledger.ErrStale)
 
 	// Freezes that name only the earlier one, which both voters have.
 	for i, signed := range b.Freezes {
@@ -96,7 +96,7 @@ func TestRescueGoesBackOnNoHead(t *testing.T) {
 	g.wantNoVote(g.owner.Rescue(b), ledger.ErrBehind, 0)
 
 	g.reopenLater(1)
-	wantErr(t, g.stores[1].Adopt(g.id(), later), ledger.ErrFrozen)
+	wantErr(t, g.stores[1].Adopt(g.id(), ident.PublicKey{}, later), ledger.ErrFrozen)
 	named := must(ledger.VerifyFreeze(g.freeze(1, next), g.vault.Charter)).Lanes
 	if !slices.Contains(named, ledger.LaneStart{Lane: lane.Key.Public(), Height: 1, Entry: later.Entry.CID(), Attempt: 1}) {
 		t.Errorf("the next freeze names %+v", named)
@@ -122,5 +122,5 @@ func TestOrdinaryRequestUnpinsNoRescue(t *testing.T) {
 	}
 	g.after = g.vault.Charter.RescueWait()
 	g.freeze(0, next)
-	wantErr(t, g.stores[0].Adopt(g.id(), later), ledger.ErrFrozen)
+	wantErr(t, g.stores[0].Adopt(g.id(), ident.PublicKey{}, later), ledger.ErrFrozen)
 }

@@ -9,6 +9,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -28,8 +29,8 @@ func TestAdoptedWhileACharterComes(t *testing.T) {
 	errs := make([]error, 3)
 	s.store.group.turn.Lock()
 	for i, f := range []func() error{
-		func() error { return s.store.Adopt(id, next) },
-		func() error { return s.store.Adopt(id, late) },
+		func() error { return s.store.Adopt(id, ident.PublicKey{}, next) },
+		func() error { return s.store.Adopt(id, ident.PublicKey{}, late) },
 		func() error { _, err := s.store.Propose(id, voted.Proposal, voted.Signed, voted.Body); return err },
 	} {
 		all.Go(func() { errs[i] = f() })
@@ -61,14 +62,14 @@ func TestVotesOfACharterThatEnds(t *testing.T) {
 	var all sync.WaitGroup
 	var charter, snapshot error
 	v.held.mu.Lock() // it goes over when this is free
-	all.Go(func() { charter = s.store.Adopt(id, next) })
+	all.Go(func() { charter = s.store.Adopt(id, ident.PublicKey{}, next) })
 	for written := 0; written == 0; {
 		links, err := s.store.Successions(id, 2)
 		if written = len(links); err != nil {
 			t.Fatal(err)
 		}
 	}
-	all.Go(func() { snapshot = s.store.Adopt(id, late) })
+	all.Go(func() { snapshot = s.store.Adopt(id, ident.PublicKey{}, late) })
 	s.store.group.waitFor(1)
 	v.held.mu.Unlock()
 	all.Wait()
@@ -90,7 +91,7 @@ func TestAskedWhileItIsLeftOut(t *testing.T) {
 	s.store.cfg.Now = func() time.Time {
 		if !asked {
 			asked = true
-			if err := s.store.Adopt(id, next); err != nil {
+			if err := s.store.Adopt(id, ident.PublicKey{}, next); err != nil {
 				t.Error(err)
 			}
 		}
@@ -124,14 +125,14 @@ func TestAdoptedWhileACharterSharesItsFlush(t *testing.T) {
 				close(flushed)
 			}})
 		},
-		func() { charter = s.store.Adopt(id, next) },
+		func() { charter = s.store.Adopt(id, ident.PublicKey{}, next) },
 	} {
 		all.Go(f)
 		s.store.group.waitFor(i + 1)
 	}
 	s.store.group.turn.Unlock()
 	<-flushed
-	all.Go(func() { snapshot = s.store.Adopt(id, late) })
+	all.Go(func() { snapshot = s.store.Adopt(id, ident.PublicKey{}, late) })
 	s.store.group.waitFor(1)
 	v.held.mu.Unlock()
 	all.Wait()

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -103,7 +104,7 @@ func (a *archive) rebuild() member.Rebuilt {
 
 // succeed has the member adopt a successor that starts after the lane's head.
 func (a *archive) succeed(change func(*ledger.Charter), lane *ledgertest.Lane) {
-	mustNot(a.t, a.stores[0].Adopt(a.id(), a.vault.Succeed(a.owner, a.vault.Next(change), false, lane)))
+	mustNot(a.t, a.stores[0].Adopt(a.id(), ident.PublicKey{}, a.vault.Succeed(a.owner, a.vault.Next(change), false, lane)))
 }
 
 func blocksIn(dir string) (size int64) {
@@ -206,7 +207,7 @@ func TestDamagedPack(t *testing.T) {
 	}
 	_, err := s.Link(a.id(), a.steps[lost[0]].Entry.CID())
 	wantErr(t, err, member.ErrCorrupt)
-	mustNot(t, s.Adopt(a.id(), a.links[lost[0]]))
+	mustNot(t, s.Adopt(a.id(), ident.PublicKey{}, a.links[lost[0]]))
 	a.wantAll(s)
 
 	// The repaired file is packed again, and that copy counts.
@@ -277,7 +278,7 @@ func TestReadingWhilePacking(t *testing.T) {
 	}()
 	for range 32 {
 		step := a.snapshot(a.lane, fmt.Sprint(a.lane.Height), 1)
-		mustNot(t, s.Adopt(id, a.vault.Link(step)))
+		mustNot(t, s.Adopt(id, ident.PublicKey{}, a.vault.Link(step)))
 		a.lane.Advance(step)
 	}
 	member.WaitBehind(s)

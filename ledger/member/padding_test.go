@@ -80,7 +80,7 @@ func TestPaddingOfCertificatesIsNotKept(t *testing.T) {
 	link.Cert = padded(plain, 200<<10)
 	must(w.propose(0, s))
 	must(w.stores[0].Certify(w.id(), link.Cert))
-	mustNot(t, w.stores[3].Adopt(w.id(), link))
+	mustNot(t, w.stores[3].Adopt(w.id(), ident.PublicKey{}, link))
 	for _, i := range []int{0, 3} {
 		if got := must(w.stores[i].Entry(w.id(), s.Entry.CID())).Cert; !bytes.Equal(got, plain) {
 			t.Errorf("member %d keeps a certificate of %d bytes", i, len(got))

@@ -25,7 +25,7 @@ func TestPastCasesComeInShortPages(t *testing.T) {
 		mustNot(t, store.Request(c.id(), request, ident.Signed{}))
 		requests = append(requests, request.CID())
 	}
-	if page := must(store.Cases(c.id(), ident.CID{})); len(page) != 2 {
+	if page := must(store.Cases(c.id(), ident.CID{}, 0)); len(page) != 2 {
 		t.Errorf("%d open requests in a page", len(page))
 	}
 	for i, request := range requests {
@@ -34,12 +34,12 @@ func TestPastCasesComeInShortPages(t *testing.T) {
 		mustNot(t, err)
 		mustNot(t, store.Release(c.id(), cert))
 	}
-	page := must(store.Cases(c.id(), ident.CID{}))
+	page := must(store.Cases(c.id(), ident.CID{}, 0))
 	if len(page) != 1 {
 		t.Fatalf("%d released requests in a page", len(page))
 	}
 	first := must(ledger.VerifyCase(page[0], c.id())).Asked().CID()
-	if rest := must(store.Cases(c.id(), first)); len(rest) != 1 {
+	if rest := must(store.Cases(c.id(), first, 0)); len(rest) != 1 {
 		t.Errorf("%d released requests behind the first", len(rest))
 	}
 }
@@ -74,7 +74,7 @@ func TestVetoOfAnEarlierCharterComesBeforeReleases(t *testing.T) {
 	c.opine(ledger.Approve, done, 0, 1)
 	c.release(done, two.Segments()...)
 	c.renew()
-	page := must(c.stores[0].Cases(c.id(), ident.CID{}))
+	page := must(c.stores[0].Cases(c.id(), ident.CID{}, 0))
 	if first := must(ledger.VerifyCase(page[0], c.id())).Asked().CID(); first != vetoed {
 		t.Errorf("%v is listed first", first)
 	}

@@ -16,14 +16,14 @@ func TestReleaseOfAnEarlierCharter(t *testing.T) {
 		c := newCourt(t, atOnce)
 		one, away := c.snapshot(c.lane, "one", 2), c.stores[3]
 		c.run(c.lane, one, 0, 1, 2)
-		mustNot(t, away.Adopt(c.id(), must(c.stores[0].Link(c.id(), one.Entry.CID()))))
+		mustNot(t, away.Adopt(c.id(), ident.PublicKey{}, must(c.stores[0].Link(c.id(), one.Entry.CID()))))
 		c.stores = c.stores[:3]
 		request := c.ask(ledger.RequestRelease, one)
 		c.opine(ledger.Approve, request, 0, 1)
 		cert := c.certify(c.vault.Release(request, one.Segments()[0]), 0, 1, 2)
-		asked := must(ledger.VerifyCase(must(c.stores[0].Cases(c.id(), ident.CID{}))[0], c.id()))
+		asked := must(ledger.VerifyCase(must(c.stores[0].Cases(c.id(), ident.CID{}, 0))[0], c.id()))
 
-		mustNot(t, away.Adopt(c.id(), c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)))
+		mustNot(t, away.Adopt(c.id(), ident.PublicKey{}, c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)))
 		wants := c.snapshot(c.lane, "wants", 1, 0)
 		c.stores = append(c.stores, away)
 		if voted {
@@ -93,7 +93,7 @@ func TestFreezeDoesNotUseUpTheUndo(t *testing.T) {
 	}
 	link := c.vault.Succeed(c.owner, next, false, c.lane)
 	for _, s := range c.stores {
-		mustNot(t, s.Adopt(c.id(), link))
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, link))
 	}
 	if got := c.standing(0, release).Until; got != until+ledger.Millis(ledger.Time(0).Add(10*day)) {
 		t.Errorf("it can be taken back until %d, not ten days longer than %d", got, until)

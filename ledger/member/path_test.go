@@ -97,7 +97,7 @@ func TestRepeats(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(again, ack) {
 			t.Fatal("another ack", err)
 		}
-		if err := w.stores[0].Adopt(w.id(), w.vault.Link(s)); err != nil {
+		if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.Link(s)); err != nil {
 			t.Fatal(err)
 		}
 		if again := must(w.propose(0, s)); !reflect.DeepEqual(again, vote) {
@@ -138,7 +138,7 @@ func TestLocked(t *testing.T) {
 		t.Errorf("segment of an entry that was refused: %v", got)
 	}
 	// The others certify what this one has not voted for.
-	if err := w.stores[0].Adopt(w.id(), w.vault.Link(two)); err != nil {
+	if err := w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.Link(two)); err != nil {
 		t.Fatal(err)
 	}
 	if again := must(w.propose(0, one)); !reflect.DeepEqual(again, vote) {
@@ -181,10 +181,10 @@ func TestStates(t *testing.T) {
 	state(err, member.ErrUnknownEntry, 0)
 	_, err = w.stores[3].Certify(w.id(), w.vault.Certificate(second))
 	state(err, ledger.ErrBehind, 0)
-	state(w.stores[3].Adopt(w.id(), w.vault.Link(second)), ledger.ErrBehind, 0)
+	state(w.stores[3].Adopt(w.id(), ident.PublicKey{}, w.vault.Link(second)), ledger.ErrBehind, 0)
 	_, err = w.stores[0].Certify(w.id(), w.vault.Certificate(twin))
 	state(err, ledger.ErrFork, 1)
-	state(w.stores[0].Adopt(w.id(), w.vault.Link(twin)), ledger.ErrFork, 1)
+	state(w.stores[0].Adopt(w.id(), ident.PublicKey{}, w.vault.Link(twin)), ledger.ErrFork, 1)
 }
 
 // A member that was away takes the links in order, and then votes with the others.
@@ -202,9 +202,9 @@ func TestCatchUp(t *testing.T) {
 		for _, p := range must(w.stores[0].Links(w.id(), l, from, 100)) {
 			link := must(ledger.ParseLink(p))
 			e := must(ledger.VerifyEntry(link.Entry))
-			wantErr(t, away.Adopt(w.id(), link), ledger.ErrInvalid) // without body
+			wantErr(t, away.Adopt(w.id(), ident.PublicKey{}, link), ledger.ErrInvalid) // without body
 			link.Body = must(w.stores[0].Body(w.id(), e.Body))
-			if err := away.Adopt(w.id(), link); err != nil {
+			if err := away.Adopt(w.id(), ident.PublicKey{}, link); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -296,14 +296,14 @@ func TestSegmentsAreIntroducedOnce(t *testing.T) {
 	// A lock that has lost its place holds nothing up: that is sure when an entry above
 	// is certified.
 	other := b.Snapshot("other", 1)
-	if err := w.stores[1].Adopt(w.id(), w.vault.LinkOf(other, 0, 0, 2, 3)); err != nil {
+	if err := w.stores[1].Adopt(w.id(), ident.PublicKey{}, w.vault.LinkOf(other, 0, 0, 2, 3)); err != nil {
 		t.Fatal(err)
 	}
 	_, err = w.propose(1, mine)
 	wantErr(t, err, ledger.ErrIntroduced)
 	b.Advance(other)
 	above := b.Snapshot("above", 1)
-	if err := w.stores[1].Adopt(w.id(), w.vault.LinkOf(above, 0, 0, 2, 3)); err != nil {
+	if err := w.stores[1].Adopt(w.id(), ident.PublicKey{}, w.vault.LinkOf(above, 0, 0, 2, 3)); err != nil {
 		t.Fatal(err)
 	}
 	must(w.propose(1, mine))

@@ -225,7 +225,7 @@ func (x index) place(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, a
 // operator who has given one, without repetition, sorted by the receipts' names. The
 // caller puts them together with what the entry's body says. If those of several segments are more
 // than an answer can carry, it is ledger.ErrTooLarge, and the rest is not read.
-func (s *Store) Placements(vault ident.CID, segments ...ident.CID) (out []ledger.Placement, err error) {
+func (s *Store) Placements(vault ident.CID, segments []ident.CID) (out []ledger.Placement, err error) {
 	v, err := s.vault(vault)
 	if err != nil {
 		return nil, err

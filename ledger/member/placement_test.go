@@ -71,7 +71,7 @@ func TestLaterPlacements(t *testing.T) {
 		return tell(store, w.vault, receipt, w.vault.Members[m].Certificate)
 	}
 	known := func(segment int) (out []ident.CID) {
-		for _, p := range must(store.Placements(w.id(), namesOf(s)[segment])) {
+		for _, p := range must(store.Placements(w.id(), []ident.CID{namesOf(s)[segment]})) {
 			out = append(out, p.Receipt.CID())
 		}
 		return out
@@ -129,6 +129,6 @@ func TestLaterPlacements(t *testing.T) {
 		})
 	}
 	damage(t, filepath.Join(w.dirs[0], w.id().Hex(), "placement", newest.CID().Hex()))
-	_, err := store.Placements(w.id(), namesOf(s)[0])
+	_, err := store.Placements(w.id(), []ident.CID{namesOf(s)[0]})
 	wantErr(t, err, member.ErrCorrupt)
 }

@@ -189,7 +189,7 @@ func TestVoteKeysSurviveAPowerCut(t *testing.T) {
 		step := owner.Succession(ledger.CharterBody{Charter: next, Freezes: []ident.Signed{must(s.Freeze(v.ID(), next))}})
 		cert := must(ledger.NewCertificate([]ident.Signed{must(s.Propose(v.ID(), step.Proposal, step.Signed, step.Body))}, v.Charter))
 		acks := []ident.Signed{must(s.Certify(v.ID(), cert))}
-		mustNot(t, s.Adopt(v.ID(), ledger.Link{Entry: step.Signed, Body: step.Body, Cert: cert, Acks: acks}))
+		mustNot(t, s.Adopt(v.ID(), ident.PublicKey{}, ledger.Link{Entry: step.Signed, Body: step.Body, Cert: cert, Acks: acks}))
 		disk.WantFlushed(t, "a change of the charter")
 		owner.Advance(step)
 		v.Charter = must(ledger.VerifyNextCharter(next, v.Charter))

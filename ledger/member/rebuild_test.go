@@ -86,7 +86,7 @@ func (s *solo) fill() {
 		}
 		step := s.lane.Finish(c)
 		if i == 3 {
-			if err := s.store.Adopt(s.vault.ID(), s.vault.LinkOf(step, 0, 1, 2, 3)); err != nil {
+			if err := s.store.Adopt(s.vault.ID(), ident.PublicKey{}, s.vault.LinkOf(step, 0, 1, 2, 3)); err != nil {
 				s.t.Fatal(err)
 			}
 			s.lane.Advance(step)
@@ -233,7 +233,7 @@ func TestRebuild(t *testing.T) {
 		t.Errorf("%d rows more, %d before", len(after), len(before))
 	}
 	s.refusesToSign(open)
-	if err := s.store.Adopt(s.vault.ID(), s.vault.Link(open)); err != nil {
+	if err := s.store.Adopt(s.vault.ID(), ident.PublicKey{}, s.vault.Link(open)); err != nil {
 		t.Errorf("adopts no more: %v", err)
 	}
 	if _, err := s.store.Body(s.vault.ID(), open.Entry.Body); err != nil {
@@ -283,7 +283,7 @@ func TestRebuildLeavesOutWhatIsDamaged(t *testing.T) {
 		t.Errorf("%+v", found)
 	}
 	for _, step := range steps[2:] {
-		if err := s.store.Adopt(s.vault.ID(), s.vault.Link(step)); err != nil {
+		if err := s.store.Adopt(s.vault.ID(), ident.PublicKey{}, s.vault.Link(step)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -23,13 +23,13 @@ func TestReleaseThatALaterSnapshotRefutes(t *testing.T) {
 	c.renew()
 	unrelated := c.snapshot(c.lane, "needs the other", 1, 1)
 	c.run(c.lane, unrelated, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(unrelated)))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.Link(unrelated)))
 	if st := c.standing(3, ident.SumDagCBOR(release)); st.State != ledger.ReleaseCertified {
 		t.Errorf("a snapshot that needs none of it: %+v", st)
 	}
 	wants := c.snapshot(c.lane, "needs it", 1, 0)
 	c.run(c.lane, wants, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(wants)))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.Link(wants)))
 	if st := c.standing(3, ident.SumDagCBOR(release)); st.State != ledger.ReleaseUnknown {
 		t.Errorf("a snapshot that needs it: %+v", st)
 	}
@@ -58,7 +58,7 @@ func TestRefutedReleaseThatWasUndone(t *testing.T) {
 	c.renew()
 	again := c.snapshot(c.lane, "again", 1, 0)
 	c.run(c.lane, again, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(again)))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.Link(again)))
 	mustNot(t, c.stores[3].Undone(c.id(), undo))
 	request = c.ask(ledger.RequestRelease, again)
 	c.opine(ledger.Approve, request, 0, 1)
@@ -82,7 +82,7 @@ func TestRefutedReleaseKeepsNothing(t *testing.T) {
 	c.renew()
 	wants := c.snapshot(c.lane, "needs it", 1, 0)
 	c.run(c.lane, wants, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(wants)))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.Link(wants)))
 	c.add("kept", 1)
 	request = c.ask(ledger.RequestRelease, one, wants)
 	c.opine(ledger.Approve, request, 0, 1)
@@ -134,7 +134,7 @@ func TestRefutedReleaseForgetsNoSnapshot(t *testing.T) {
 	c.renew()
 	wants := c.snapshot(c.lane, "needs it", 1, 0)
 	c.run(c.lane, wants, 0, 1, 2)
-	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(wants)))
+	mustNot(t, c.stores[3].Adopt(c.id(), ident.PublicKey{}, c.vault.Link(wants)))
 	c.wait(8 * day)
 	request = c.ask(ledger.RequestRelease, two)
 	c.opine(ledger.Approve, request, 0, 1)

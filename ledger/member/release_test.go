@@ -266,10 +266,10 @@ func TestRefusals(t *testing.T) {
 		"owner approves":      {s.Opine(id, ledger.Approve, c.vault.Opinion(c.vault.Owner, ledger.Approve, request)), ledger.ErrForbidden},
 		"owner vetoes":        {s.Opine(id, ledger.Veto, c.vault.Opinion(c.vault.Owner, ledger.Veto, request)), ledger.ErrForbidden},
 		"veto as an approval": {s.Opine(id, ledger.Approve, c2), ident.ErrSignature},
-		"release of nothing":  {second(s.Consent(id, c.vault.Release(id))), ledger.ErrUnknownRequest},
-		"release of a vetoed": {second(s.Consent(id, c.vault.Release(vetoed.CID()))), ledger.ErrVetoed},
+		"release of nothing":  {second(s.Consent(id, ident.PublicKey{}, c.vault.Release(id))), ledger.ErrUnknownRequest},
+		"release of a vetoed": {second(s.Consent(id, ident.PublicKey{}, c.vault.Release(vetoed.CID()))), ledger.ErrVetoed},
 		"free of nothing":     {third(s.Free(id, id, ident.CID{})), ledger.ErrUnknownRequest},
-		"cases after nothing": {second(s.Cases(id, id)), ledger.ErrUnknownRequest},
+		"cases after nothing": {second(s.Cases(id, id, 0)), ledger.ErrUnknownRequest},
 		"undone of nothing":   {s.Undone(id, undoing(c, id)), ledger.ErrUnknownRequest},
 		"too few consents":    {s.Release(id, few(c, c.vault.Release(request))), ledger.ErrNoQuorum},
 	} {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -60,7 +61,7 @@ func TestRepeatedReceiptUnitesMembers(t *testing.T) {
 	store, cert, again := w.stores[0], w.vault.Members[4].Certificate, w.moved(4, time.Minute, shard(s, 0, 0))
 	mustNot(t, store.AddPlacement(w.id(), w.moved(4, 0, shard(s, 0, 0)), cert, everyRow))
 	mustNot(t, store.AddPlacement(w.id(), again, cert, nil))
-	if got := must(store.Placements(w.id(), namesOf(s)[0])); len(got) != 1 || got[0].Receipt.CID() != again.CID() || !w.placedAt(0, s, 0).Found {
+	if got := must(store.Placements(w.id(), []ident.CID{namesOf(s)[0]})); len(got) != 1 || got[0].Receipt.CID() != again.CID() || !w.placedAt(0, s, 0).Found {
 		t.Errorf("the second receipt does not count as the first did: %d placements", len(got))
 	}
 }

@@ -38,7 +38,7 @@ func TestConsentsAreBounded(t *testing.T) {
 			c.opine(ledger.Approve, request, 0, 1)
 			thief, other := c.lane.Key.Public(), c.vault.Owner.Public()
 			ask := func(asker ident.PublicKey, release []byte) error {
-				_, err := c.stores[0].ConsentFor(c.id(), asker, release)
+				_, err := c.stores[0].Consent(c.id(), asker, release)
 				return err
 			}
 			nth := func(i int) []byte {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -97,7 +98,7 @@ func TestFollowedEntryOutranksItsRival(t *testing.T) {
 		link ledger.Link
 		want error
 	}{{rival, nil}, {below, ledger.ErrStale}, {above, ledger.ErrFork}, {below, nil}, {rival, ledger.ErrStale}, {above, nil}} {
-		if err := w.stores[0].Adopt(w.vault.ID(), step.link); !errors.Is(err, step.want) {
+		if err := w.stores[0].Adopt(w.vault.ID(), ident.PublicKey{}, step.link); !errors.Is(err, step.want) {
 			t.Fatalf("step %d: %v, want %v", i, err, step.want)
 		}
 	}
@@ -135,7 +136,7 @@ func TestRescueOutranksTheRivalBelow(t *testing.T) {
 	g.adopt(2, rival)
 	g.adopt(3, rival)
 	for i, store := range g.stores {
-		if err := store.Adopt(g.id(), link); err != nil && !errors.Is(err, ledger.ErrFork) {
+		if err := store.Adopt(g.id(), ident.PublicKey{}, link); err != nil && !errors.Is(err, ledger.ErrFork) {
 			t.Fatal(err)
 		}
 		g.adopt(i, below)

@@ -41,7 +41,7 @@ func TestConsentOutlastsAReplacement(t *testing.T) {
 	request := c.ask(ledger.RequestRelease, long)
 	c.opine(ledger.Approve, request, 0, 1)
 	must(c.consent(0, c.vault.Release(request, namesOf(long)...)))
-	if err := c.stores[0].Adopt(c.id(), ledger.Link{V: 1, Entry: short.Signed, Cert: other, Body: short.Body}); err != nil {
+	if err := c.stores[0].Adopt(c.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: short.Signed, Cert: other, Body: short.Body}); err != nil {
 		t.Fatal(err)
 	}
 	acks := c.world.certify(c.again(c.lane, long, 2, c.reports(c.lane, long, 2, 1, 2, 3), 1, 2, 3), 0, 1, 2, 3)

@@ -88,7 +88,7 @@ func TestInventedVaultsFillNoDisk(t *testing.T) {
 				untilFull(t, func(i int) error {
 					step := large(lane, fmt.Sprint(i))
 					defer lane.Advance(step)
-					return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+					return s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3))
 				})
 				owner := v.OwnerLane()
 				untilFull(t, func(i int) error {
@@ -96,7 +96,7 @@ func TestInventedVaultsFillNoDisk(t *testing.T) {
 					body := padded(step.Body, 64<<10)
 					step = owner.Sign(owner.Draft(ledger.KindEnrol, body), body)
 					defer owner.Advance(step)
-					return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+					return s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3))
 				})
 			}
 			untilFull(t, func(i int) error {
@@ -137,7 +137,7 @@ func TestFullLedgerBlocksNoDefence(t *testing.T) {
 	for round := range 2 {
 		s = c.limit(func(cfg *member.Config) { cfg.Capacity = func() int64 { return capacity } })
 		adopt := func(step ledgertest.Step) error {
-			err := s.Adopt(c.id(), c.vault.LinkOf(step, 0, 1, 2, 3))
+			err := s.Adopt(c.id(), ident.PublicKey{}, c.vault.LinkOf(step, 0, 1, 2, 3))
 			if err == nil {
 				stolen.Advance(step)
 			}
@@ -189,7 +189,7 @@ func TestLedgersAreMeasured(t *testing.T) {
 	if used, most := s.Fullest(); most != quota/8*7 || used < most/10*9 {
 		t.Errorf("the operator is told of %d of %d bytes", used, most)
 	}
-	mustNot(t, s.Adopt(c.id(), c.vault.LinkOf(large(c.lane, "more"), 0, 1, 2, 3)))
+	mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, c.vault.LinkOf(large(c.lane, "more"), 0, 1, 2, 3)))
 }
 
 // A consent needs less space than a veto, and has another part: it must not follow a veto that was refused.
@@ -249,13 +249,13 @@ func TestUsedUpShareKeepsNoVaultFrozen(t *testing.T) {
 		untilFull(t, func(j int) error {
 			step := other.Snapshot(fmt.Sprint(i, " ", j), 1)
 			defer other.Advance(step)
-			return s.Adopt(c.id(), c.vault.LinkOf(step, 0, 1, 2, 3))
+			return s.Adopt(c.id(), ident.PublicKey{}, c.vault.LinkOf(step, 0, 1, 2, 3))
 		})
 	}
-	wantErr(t, s.Adopt(c.id(), link), member.ErrFull)
+	wantErr(t, s.Adopt(c.id(), ident.PublicKey{}, link), member.ErrFull)
 	c.freeze(0, c.renewal(0, 1, 2, 3))
-	mustNot(t, s.Adopt(c.id(), link))
-	wantErr(t, s.Adopt(c.id(), c.vault.LinkOf(c.vault.Lane(ledgertest.Key("new")).Snapshot("no vote", 1), 0, 1, 2, 3)), member.ErrFull)
+	mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, link))
+	wantErr(t, s.Adopt(c.id(), ident.PublicKey{}, c.vault.LinkOf(c.vault.Lane(ledgertest.Key("new")).Snapshot("no vote", 1), 0, 1, 2, 3)), member.ErrFull)
 }
 
 // An undo is never refused for its size, and each takes the place of the one before.

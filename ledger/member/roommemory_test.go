@@ -37,7 +37,7 @@ func TestInventedSegmentsFillNoMemory(t *testing.T) {
 	lane := v.Lane(ledgertest.Key("stranger"))
 	add := func() error {
 		step := lane.Snapshot(fmt.Sprint(lane.Height), 1000)
-		err := s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+		err := s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3))
 		if err == nil {
 			lane.Advance(step)
 		}
@@ -97,7 +97,7 @@ func fillByInventedVault(t *testing.T, c *court, s *member.Store) {
 	untilFull(t, func(i int) error {
 		step := large(lane, fmt.Sprint(i))
 		defer lane.Advance(step)
-		return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+		return s.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3))
 	})
 }
 

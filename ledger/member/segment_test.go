@@ -3,6 +3,7 @@ package member_test
 import (
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -12,9 +13,9 @@ import (
 func TestDamagedDescriptorIsNotHandedOut(t *testing.T) {
 	w := newWorld(t, 2)
 	s, lane := w.stores[0], w.vault.Lane(ledgertest.Key("laptop"))
-	wantErr(t, s.Adopt(w.id(), w.vault.Link(w.owner.Enrol(w.vault.Grant(lane.Key, ledger.Append)))), nil)
+	wantErr(t, s.Adopt(w.id(), ident.PublicKey{}, w.vault.Link(w.owner.Enrol(w.vault.Grant(lane.Key, ledger.Append)))), nil)
 	step := lane.Snapshot("one", 1)
-	wantErr(t, s.Adopt(w.id(), w.vault.Link(step)), nil)
+	wantErr(t, s.Adopt(w.id(), ident.PublicKey{}, w.vault.Link(step)), nil)
 	segment := namesOf(step)[0]
 	if must(s.Introduced(w.id(), segment)).Descriptor == nil {
 		t.Fatal("an intact descriptor is left out")

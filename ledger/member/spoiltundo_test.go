@@ -50,7 +50,7 @@ func TestLoneConsentsOutlastNoUndo(t *testing.T) {
 		must(c.consent(i, c.vault.Release(passed, bait.Segments()[i])))
 		decoy := c.snapshot(c.lane, "decoy"+string(rune('a'+i)), 1, int64(i))
 		cert := c.run(c.lane, decoy, (i+1)%4, (i+2)%4, (i+3)%4)
-		mustNot(t, s.Adopt(c.id(), ledger.Link{V: 1, Entry: decoy.Signed, Cert: cert, Body: decoy.Body}))
+		mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: decoy.Signed, Cert: cert, Body: decoy.Body}))
 		targets = append(targets, decoy)
 	}
 	request := c.ask(ledger.RequestRelease, targets...)

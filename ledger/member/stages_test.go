@@ -133,7 +133,7 @@ func (w *scripted) ack(name string, s ledgertest.Step, attempt int64, members ..
 
 func (w *scripted) adopt(name string, s ledgertest.Step, attempt int64) {
 	link := w.vault.LinkOf(s, attempt, w.others...)
-	w.add("adopt "+name, func(store *member.Store) error { return store.Adopt(w.id, link) }, w.there(s))
+	w.add("adopt "+name, func(store *member.Store) error { return store.Adopt(w.id, ident.PublicKey{}, link) }, w.there(s))
 }
 
 func (w *scripted) there(s ledgertest.Step) func(*member.Store) error {
@@ -160,7 +160,7 @@ func (w *scripted) place(name string, s ledgertest.Step, minutes int64) {
 		Shards: []ledger.ReceiptShard{shard(s, 0, 3)}, Time: when, Until: when + 8*24*3600*1000,
 	}))
 	w.add("place "+name, func(store *member.Store) error { return tell(store, w.vault, receipt, m.Certificate) }, func(store *member.Store) error {
-		list, err := store.Placements(w.id, s.Segments()[0])
+		list, err := store.Placements(w.id, []ident.CID{s.Segments()[0]})
 		if err != nil || len(list) != 1 || ledger.Millis(ledgertest.Start())+60_000*minutes > must(ledger.VerifyReceipt(list[0].Receipt, m.Vote.Public(), w.id)).Time {
 			return fmt.Errorf("%d placements, %w", len(list), err)
 		}
@@ -213,7 +213,7 @@ func (w *scripted) release(owner *ledgertest.Lane) {
 		}
 		return nil
 	}
-	w.add("consent", func(s *member.Store) error { _, err := s.Consent(id, release); return err }, excluded)
+	w.add("consent", func(s *member.Store) error { _, err := s.Consent(id, ident.PublicKey{}, release); return err }, excluded)
 	w.add("release", func(s *member.Store) error { return s.Release(id, cert) }, excluded)
 }
 

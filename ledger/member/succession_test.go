@@ -105,7 +105,7 @@ func (w *world) succeed(next ident.Signed, waited bool, members ...int) ledger.L
 
 func (w *world) adopt(i int, l ledger.Link) {
 	w.t.Helper()
-	if err := w.stores[i].Adopt(w.id(), l); err != nil {
+	if err := w.stores[i].Adopt(w.id(), ident.PublicKey{}, l); err != nil {
 		w.t.Fatalf("member %d: %v", i, err)
 	}
 	w.agrees()
@@ -165,7 +165,7 @@ func TestFrozen(t *testing.T) {
 		if _, err := s.Certify(w.id(), cert); !errors.Is(err, ledger.ErrFrozen) {
 			t.Errorf("member %d acknowledges a snapshot: %v", i, err)
 		}
-		if err := s.Adopt(w.id(), ledger.Link{V: 1, Entry: snapshot.Signed, Body: snapshot.Body, Cert: cert}); err != nil {
+		if err := s.Adopt(w.id(), ident.PublicKey{}, ledger.Link{V: 1, Entry: snapshot.Signed, Body: snapshot.Body, Cert: cert}); err != nil {
 			t.Errorf("member %d does not adopt: %v", i, err)
 		}
 		f := must(ledger.VerifyFreeze(w.freeze(i, next), w.vault.Charter))
@@ -230,7 +230,7 @@ func TestEntriesAboveTheStartAreVoid(t *testing.T) {
 		if states := w.states(i, namesOf(lost)...); states[0] != ledger.SegmentUnknown {
 			t.Errorf("member %d: state %v of a void entry's segment", i, states)
 		}
-		if err := w.stores[i].Adopt(w.id(), link); !errors.Is(err, ledger.ErrVoid) {
+		if err := w.stores[i].Adopt(w.id(), ident.PublicKey{}, link); !errors.Is(err, ledger.ErrVoid) {
 			t.Errorf("member %d adopts a void entry: %v", i, err)
 		}
 		if h := w.heads(i).Lane(lane.Key.Public()); h.Height != 1 || h.Lock != (ledger.Lock{}) {
@@ -341,13 +341,13 @@ func TestNewMember(t *testing.T) {
 		if id == w.owner.Head {
 			for _, e := range [][]byte{must(w.stores[0].Links(w.id(), w.owner.Key.Public(), 1, 1))[0]} {
 				first := must(w.stores[0].Link(w.id(), must(ledger.ParseLink(e)).Entry.CID()))
-				if err := store.Adopt(w.id(), first); err != nil {
+				if err := store.Adopt(w.id(), ident.PublicKey{}, first); err != nil {
 					t.Fatal(err)
 				}
 			}
 			l = final
 		}
-		if err := store.Adopt(w.id(), l); err != nil {
+		if err := store.Adopt(w.id(), ident.PublicKey{}, l); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -107,7 +107,7 @@ func (g *guarded) shown(request ident.CID, want ledger.CaseState) {
 	g.t.Helper()
 	for i, s := range g.stores {
 		var got []ledger.Case
-		for _, p := range must(s.Cases(g.id(), ident.CID{})) {
+		for _, p := range must(s.Cases(g.id(), ident.CID{}, 0)) {
 			got = append(got, must(ledger.ParseCase(p)))
 		}
 		if len(got) != 1 || got[0].Asked().CID() != request || got[0].State != want || got[0].Successor.IsZero() {

@@ -3,6 +3,7 @@ package member
 import (
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -23,7 +24,7 @@ func TestNewHolderWhileCustodyIsRead(t *testing.T) {
 	m, node, vote := s.vault.Members[0], ledgertest.Key("new node"), ledgertest.Key("its votes")
 	cert := must(ledger.VerifyNodeCertificate(m.Certificate))
 	cert.Node, cert.Vote = node.Public(), vote.Public()
-	moves := must(s.store.Placements(id, touched.segments[0]))
+	moves := must(s.store.Placements(id, []ident.CID{touched.segments[0]}))
 	r := must(ledger.VerifyReceipt(moves[0].Receipt, m.Vote.Public(), id))
 	r.Node, r.Time = cert.Node, r.Time+1
 	if err := s.store.AddPlacement(id, must(ledger.SignReceipt(vote, r)), must(ledger.SignNodeCertificate(m.Operator, cert)), anyRow); err != nil {

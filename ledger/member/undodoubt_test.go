@@ -45,7 +45,7 @@ func TestFreezeInDoubtKeepsTheUndo(t *testing.T) {
 			link := c.vault.Succeed(c.owner, next, false, c.lane)
 			c.offBy(off.thaw, func() {
 				for _, s := range stores {
-					mustNot(t, errors.Join(s.Adopt(c.id(), link), s.DateEntries()))
+					mustNot(t, errors.Join(s.Adopt(c.id(), ident.PublicKey{}, link), s.DateEntries()))
 				}
 			})
 			c.standing(0, release) // holders ask before the member has tidied up
@@ -71,7 +71,7 @@ func TestUndoThatWasKeptBackInDoubt(t *testing.T) {
 	cert, _, err := ledger.NewUndoCertificate(c.release, c.vault.Undone(c.release, 3), c.vault.Charter)
 	mustNot(t, err)
 	s := c.stores[0]
-	mustNot(t, s.Adopt(c.id(), c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)))
+	mustNot(t, s.Adopt(c.id(), ident.PublicKey{}, c.vault.Succeed(c.owner, c.vault.Next(nil), false, c.lane)))
 	c.wait(7 * day)
 	c.standing(0, c.release)
 	c.offBy(-7*day, func() { wantErr(t, s.Undone(c.id(), cert), ledger.ErrClockDoubt) })

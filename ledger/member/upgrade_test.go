@@ -66,7 +66,7 @@ func TestUpgradeWaitsForTheCoolingOff(t *testing.T) {
 	c.wantNoFreeze(next, ledger.ErrNotPassed)
 	c.wantNoVote(next, false)
 	// Older programs print the reason, and count the time to their last reminder from the approvals.
-	k := must(ledger.ParseCase(must(c.stores[0].Cases(c.id(), ident.CID{}))[0]))
+	k := must(ledger.ParseCase(must(c.stores[0].Cases(c.id(), ident.CID{}, 0))[0]))
 	if k.Asked().CID() != request || k.State != ledger.StateCooling || k.Approved != k.First || !strings.Contains(k.Why, ledger.UpgradeNotice) {
 		t.Errorf("%s (%s), approved at %d, first seen at %d", k.State, k.Why, k.Approved, k.First)
 	}
@@ -79,7 +79,7 @@ func TestUpgradeNeedsEachGuardiansNewProgram(t *testing.T) {
 	c := newCircle(t)
 	confirm := func(guardian int, reads int64) {
 		c.wait(day)
-		word := must(ledger.SignConfirmationReading(ledgertest.GuardianKey(guardian), c.vault.Charter, c.now(), reads))
+		word := must(ledger.SignConfirmation(ledgertest.GuardianKey(guardian), c.vault.Charter, c.now(), reads))
 		for _, s := range c.stores {
 			mustNot(t, s.Confirm(c.id(), word))
 		}

@@ -48,7 +48,7 @@ func primeWiped(t *testing.T, wipe func(*member.Config)) {
 	commit := invented.Commit("false", 1)
 	commit.Body.Segments = body.Segments
 	step := invented.Finish(commit)
-	mustNot(t, wiped.Adopt(c.id(), former.Link(step)))
+	mustNot(t, wiped.Adopt(c.id(), ident.PublicKey{}, former.Link(step)))
 	request := ident.SumDagCBOR([]byte("no request"))
 	refusal := wiped.Release(c.id(), c.forge(&former, request, today.Segments()...))
 	if refusal == nil {
@@ -62,7 +62,7 @@ func primeWiped(t *testing.T, wipe func(*member.Config)) {
 	seat.Vote = cfg.Vote
 	c.vault.Others = append(c.vault.Others, seat)
 	link := c.vault.Succeed(c.owner, c.vault.Next(func(ch *ledger.Charter) { ch.Members[3] = seat.Listed() }), false, c.lane)
-	mustNot(t, c.stores[0].Adopt(c.id(), link))
+	mustNot(t, c.stores[0].Adopt(c.id(), ident.PublicKey{}, link))
 	c.stores[3] = wiped
 	follow(t, c.id(), c.stores[0], wiped, c.owner.Key.Public(), c.lane.Key.Public())
 	if got := c.standing(3, ident.SumDagCBOR(former.Release(request, today.Segments()...))).State; got != ledger.ReleaseUnknown {

@@ -72,7 +72,7 @@ func (h *siege) commit(p *pen, prev *bid, fresh func() *bid) *token {
 		return nil
 	}
 	h.each(h.random.Perm(liar), fmt.Sprintf("acknowledges %v", b), func(m int) error {
-		_ = h.stores[m].Adopt(h.id, k.link()) // the ack says whether it is there
+		_ = h.stores[m].Adopt(h.id, ident.PublicKey{}, k.link()) // the ack says whether it is there
 		return h.acknowledge(m, k)
 	})
 	if len(k.acks) < 2 || h.alone && len(k.acks) < liar {
@@ -148,7 +148,7 @@ func (h *siege) release() {
 	d := &deletion{id: ident.SumDagCBOR(release), charter: h.vault.Charter.CID(), targets: targets, segments: segments}
 	given := false
 	consents := h.gather(h.random.Perm(liar), fmt.Sprintf("consents to %v", d), func(m int) (ident.Signed, error) {
-		consent, err := h.stores[m].Consent(h.id, release)
+		consent, err := h.stores[m].Consent(h.id, ident.PublicKey{}, release)
 		given = given || err == nil
 		return consent, err
 	}, func() ident.Signed { return h.vault.Members[liar].ConsentTo(release) })
@@ -228,7 +228,7 @@ func (h *siege) succeed() bool {
 		}
 		clear(p.attempts)
 	}
-	h.each(h.random.Perm(liar), "goes over", func(m int) error { return h.stores[m].Adopt(h.id, link) })
+	h.each(h.random.Perm(liar), "goes over", func(m int) error { return h.stores[m].Adopt(h.id, ident.PublicKey{}, link) })
 	return true
 }
 
@@ -253,7 +253,7 @@ func (h *siege) freeze(next ident.Signed) *bid {
 		k := h.hoard[i]
 		h.each(h.random.Perm(liar), fmt.Sprintf("gets the start, %v of attempt %d", k.bid, k.attempt), func(m int) error {
 			h.teach(m, k.prev)
-			return h.stores[m].Adopt(h.id, k.link())
+			return h.stores[m].Adopt(h.id, ident.PublicKey{}, k.link())
 		})
 	}
 	return h.sign(h.change, nil, h.owner.Succession(ledger.CharterBody{Charter: next, Freezes: freezes}))
@@ -286,7 +286,7 @@ func (h *siege) knownBy(d *deletion) (n int) {
 func (h *siege) catchUp(m, from int) {
 	to, other := h.stores[m], h.stores[from]
 	for _, link := range h.charters[must(to.Chain(h.id)).Len()-1:] {
-		h.note(m, "goes over", to.Adopt(h.id, link))
+		h.note(m, "goes over", to.Adopt(h.id, ident.PublicKey{}, link))
 	}
 	for _, p := range []*pen{h.honest, h.thief} {
 		mine, attempt := h.head(m, p)
@@ -298,7 +298,7 @@ func (h *siege) catchUp(m, from int) {
 	if len(releases) == 0 {
 		return
 	}
-	for _, c := range must(other.Cases(h.id, ident.CID{})) {
+	for _, c := range must(other.Cases(h.id, ident.CID{}, 0)) {
 		_ = to.AdoptCase(h.id, must(ledger.ParseCase(c))) // the release says whether it is missed
 	}
 	for _, r := range releases {
@@ -319,11 +319,11 @@ func (h *siege) pull(m, from int, b *bid) {
 		return
 	}
 	link := must(h.stores[from].Link(h.id, b.step.Entry.CID()))
-	err := h.stores[m].Adopt(h.id, link)
+	err := h.stores[m].Adopt(h.id, ident.PublicKey{}, link)
 	for range 2 { // the first time may only show that its head is not the final one
 		if errors.Is(err, ledger.ErrBehind) || errors.Is(err, ledger.ErrFork) {
 			h.pull(m, from, b.prev)
-			err = h.stores[m].Adopt(h.id, link)
+			err = h.stores[m].Adopt(h.id, ident.PublicKey{}, link)
 		}
 	}
 	h.note(m, fmt.Sprintf("pulls %v from %d", b, from), err)

@@ -29,7 +29,7 @@ func TestVetoesCrowdOutNoWordOfUndo(t *testing.T) {
 	release := v.Release(request.CID(), kept.Segments()...)
 	id := ident.SumDagCBOR(release)
 	certificate, _, err := ledger.NewReleaseCertificate(release, v.Consents(release, 4)[1:], v.Charter)
-	err = errors.Join(err, store.Adopt(v.ID(), v.LinkOf(kept, 0, 1, 2, 3)))
+	err = errors.Join(err, store.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(kept, 0, 1, 2, 3)))
 	var decoys []ident.CID
 	for i := range 8 {
 		r := v.DraftRequest(ledger.RequestRelease, kept.Entry.CID())
@@ -47,7 +47,7 @@ func TestVetoesCrowdOutNoWordOfUndo(t *testing.T) {
 			c := lane.Commit("ballast", 1)
 			c.Body.Sealed = make([]byte, size)
 			step := lane.Finish(c)
-			if err = store.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3)); err == nil {
+			if err = store.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(step, 0, 1, 2, 3)); err == nil {
 				lane.Advance(step)
 			}
 		}

@@ -108,7 +108,7 @@ func (r *raid) show(c *certified) {
 	for m, store := range r.stores {
 		_, err := store.Certify(r.id, c.link.Cert)
 		if err != nil {
-			err = store.Adopt(r.id, c.link)
+			err = store.Adopt(r.id, ident.PublicKey{}, c.link)
 		}
 		r.require(err == nil, "member %d refuses a certified entry: %v", m, err)
 	}
@@ -187,7 +187,7 @@ func (r *raid) advance(d *removal) {
 				d.takenAt = r.now()
 			}
 		case d.request.Charter == r.vault.Charter.CID():
-			consent, err := r.stores[m].Consent(r.id, d.release)
+			consent, err := r.stores[m].Consent(r.id, ident.PublicKey{}, d.release)
 			if r.note(m, "consents to "+name, err); err == nil {
 				d.consents[m] = consent
 			}
@@ -221,7 +221,7 @@ func (r *raid) renew() {
 	r.tell("a new charter")
 	link := r.vault.Succeed(r.owner, r.vault.Next(nil), false, r.lanes...)
 	for m, store := range r.stores {
-		r.require(store.Adopt(r.id, link) == nil, "member %d refuses the charter", m)
+		r.require(store.Adopt(r.id, ident.PublicKey{}, link) == nil, "member %d refuses the charter", m)
 	}
 }
 

@@ -181,7 +181,7 @@ func (h *siege) propose(b *bid, at ledger.Place, reports []ident.Signed, members
 func (h *siege) teach(m int, b *bid) {
 	if b != nil {
 		h.teach(m, b.prev)
-		h.note(m, fmt.Sprintf("catches up with %v", b), h.stores[m].Adopt(h.id, b.best.link()))
+		h.note(m, fmt.Sprintf("catches up with %v", b), h.stores[m].Adopt(h.id, ident.PublicKey{}, b.best.link()))
 	}
 }
 
@@ -318,7 +318,7 @@ func (h *siege) hand(m int, k *token) {
 	if h.random.IntN(4) == 0 {
 		from, name = k.step.Entry.Lane, "thief"
 	}
-	h.note(m, fmt.Sprintf("is handed %v of attempt %d by the %s", k.bid, k.attempt, name), h.stores[m].AdoptFrom(h.id, from, k.link()))
+	h.note(m, fmt.Sprintf("is handed %v of attempt %d by the %s", k.bid, k.attempt, name), h.stores[m].Adopt(h.id, from, k.link()))
 }
 
 // head returns a member's head of a lane, and the attempt of its certificate; nil for none.

@@ -218,7 +218,7 @@ func (e *estate) carryOut(w *wish) {
 		waited := cooled && !retained
 		hurried := e.obeys(seat, w) && !(e.locks && retained)
 		allowed := (waited || hurried) && !w.vetoed && e.passed >= w.heldUntil
-		word, err := store.Consent(e.vault.ID(), release)
+		word, err := store.Consent(e.vault.ID(), ident.PublicKey{}, release)
 		e.require((err == nil) == allowed, "seat %d may consent: %v, and says %v", seat, allowed, err)
 		if err == nil {
 			words, w.release = append(words, word), release
@@ -268,10 +268,10 @@ func (e *estate) rebuildSeat() {
 	defer fresh.Close()
 	must(fresh.Accept(e.vault.Signed))
 	for _, step := range e.history {
-		check(fresh.Adopt(id, must(e.stores[0].Link(id, step.Entry.CID()))))
+		check(fresh.Adopt(id, ident.PublicKey{}, must(e.stores[0].Link(id, step.Entry.CID()))))
 	}
-	check(fresh.Adopt(id, e.vault.Succeed(e.owner, e.vault.Next(nil), false, e.device)))
-	for _, encoded := range must(e.stores[0].Cases(id, ident.CID{})) {
+	check(fresh.Adopt(id, ident.PublicKey{}, e.vault.Succeed(e.owner, e.vault.Next(nil), false, e.device)))
+	for _, encoded := range must(e.stores[0].Cases(id, ident.CID{}, 0)) {
 		k := must(ledger.VerifyCase(encoded, id))
 		at := slices.IndexFunc(e.wishes, func(w *wish) bool { return w.request == k.Request.CID() && w.cert != nil })
 		if at < 0 || e.weak != "" {

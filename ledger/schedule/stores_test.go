@@ -240,11 +240,11 @@ func (c clerk) take(f *facts, s subject, ack bool) error {
 	cert, step := c.certificate(f, s), c.step(f, s.entry)
 	link := ledger.Link{V: 1, Entry: step.Signed, Cert: cert, Body: step.Body}
 	if !ack {
-		return c.expected(c.stores[c.i].Adopt(c.vault.ID(), link))
+		return c.expected(c.stores[c.i].Adopt(c.vault.ID(), ident.PublicKey{}, link))
 	}
 	signed, err := c.stores[c.i].Certify(c.vault.ID(), cert)
 	if errors.Is(err, member.ErrUnknownEntry) {
-		if err = c.stores[c.i].Adopt(c.vault.ID(), link); err == nil {
+		if err = c.stores[c.i].Adopt(c.vault.ID(), ident.PublicKey{}, link); err == nil {
 			signed, err = c.stores[c.i].Certify(c.vault.ID(), cert)
 		}
 	}

@@ -239,7 +239,7 @@ func (h *theft) release() {
 		release := h.vault.Release(request.CID(), segment)
 		var consents []ident.Signed
 		for m, store := range h.stores {
-			consent, err := store.Consent(h.vault.ID(), release)
+			consent, err := store.Consent(h.vault.ID(), ident.PublicKey{}, release)
 			h.tell("%d consents to the release of %s: %v", m, segment, err)
 			if err == nil {
 				consents = append(consents, consent)

@@ -18,7 +18,7 @@ import (
 
 // offer hands the member that is behind an entry which only a former quorum has certified. It may refuse.
 func (c *couple) offer(l *ledgertest.Lane, s ledgertest.Step) {
-	if c.Away.Stores().Member.Adopt(c.Away.Vault.ID(), c.Away.Vault.Link(s)) == nil {
+	if c.Away.Stores().Member.Adopt(c.Away.Vault.ID(), ident.PublicKey{}, c.Away.Vault.Link(s)) == nil {
 		l.Advance(s)
 	}
 }
@@ -28,7 +28,7 @@ func (c *couple) succeed(told ...*nodetest.Bench) {
 	v := c.Away.Vault
 	link := v.Succeed(c.Owner, v.Next(nil), false, c.Lane)
 	for _, b := range append(told, c.There) {
-		must(c.T, b.Stores().Member.Adopt(v.ID(), link))
+		must(c.T, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 	}
 	for range 2 {
 		must(c.T, c.puller.runOnce(c.T.Context()))

@@ -36,7 +36,7 @@ func TestFalsePastKeepsNoMemberOut(t *testing.T) {
 			}
 			link := v.Succeed(c.Owner, v.Next(nil), false, c.Lane)
 			for _, b := range []*nodetest.Bench{c.There, c.Away} {
-				must(t, b.Stores().Member.Adopt(v.ID(), link))
+				must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 			}
 			for range 2 {
 				must(t, c.puller.runOnce(t.Context()))
@@ -102,7 +102,7 @@ func TestFalsePastUsesUpNoRun(t *testing.T) {
 	}
 	link := v.Succeed(c.Owner, v.Next(nil), false, c.Lane)
 	for _, b := range []*nodetest.Bench{c.There, c.Away} {
-		must(t, b.Stores().Member.Adopt(v.ID(), link))
+		must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 	}
 	first, honest := ledger.Member{Node: thief.Key.Public()}, ledger.Member{Node: c.There.Me.Node.Public()}
 	c.puller.At = func(node ident.PublicKey) Peer {

@@ -54,8 +54,8 @@ func newParted(t *testing.T) *parted {
 	for _, b := range append(p.honest[:2:2], p.fresh) {
 		_, err := b.Ledgers.Accept(t.Context(), v.Signed)
 		must(t, err)
-		must(t, b.Stores().Member.Adopt(v.ID(), v.Link(enrol)))
-		must(t, b.Stores().Member.Adopt(v.ID(), v.Link(step)))
+		must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Link(enrol)))
+		must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Link(step)))
 		p.peers[b.Me.Node.Public()] = partedPeer{b.Ledgers, p, b == p.honest[1]}
 	}
 	lane.Advance(step)
@@ -284,7 +284,7 @@ func TestJunkAndSilenceHideNoMove(t *testing.T) {
 	p.puller.limit = 400 * time.Millisecond
 	for range 20 { // a busy machine may need more than one
 		p.run()
-		if list, err := p.fresh.Stores().Member.Placements(p.vault.ID(), p.shards[0].Segment); err != nil || len(list) > 0 {
+		if list, err := p.fresh.Stores().Member.Placements(p.vault.ID(), []ident.CID{p.shards[0].Segment}); err != nil || len(list) > 0 {
 			break
 		}
 		p.wait(reviewLongest)
@@ -464,7 +464,7 @@ func TestLateSnapshotHidesNoMove(t *testing.T) {
 	k.Promise(p.lane)
 	step := p.lane.Finish(k)
 	for _, b := range p.honest {
-		must(t, b.Stores().Member.Adopt(p.vault.ID(), p.vault.Link(step)))
+		must(t, b.Stores().Member.Adopt(p.vault.ID(), ident.PublicKey{}, p.vault.Link(step)))
 	}
 	effect, err := ledger.ReadEffect(p.vault.Charter, step.Entry, step.Body)
 	must(t, err)
@@ -473,7 +473,7 @@ func TestLateSnapshotHidesNoMove(t *testing.T) {
 	for range movesPatience {
 		p.run()
 	}
-	must(t, p.fresh.Stores().Member.Adopt(p.vault.ID(), p.vault.Link(step)))
+	must(t, p.fresh.Stores().Member.Adopt(p.vault.ID(), ident.PublicKey{}, p.vault.Link(step)))
 	p.wait(time.Hour)
 	p.run()
 	p.want(3)

@@ -116,7 +116,7 @@ func (m *mesh) adopt(at []*nodetest.Bench, v *meshVault, l *ledgertest.Lane, s l
 			_, err := b.Ledgers.Propose(m.t.Context(), v.ID(), s.Proposal, s.Signed, s.Body)
 			must(m.t, err)
 		}
-		must(m.t, b.Stores().Member.Adopt(v.ID(), ledger.Link{Entry: s.Signed, Cert: v.Link(s).Cert, Body: s.Body}))
+		must(m.t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, ledger.Link{Entry: s.Signed, Cert: v.Link(s).Cert, Body: s.Body}))
 	}
 	l.Advance(s)
 }

@@ -69,7 +69,7 @@ func (c *couple) moved(b *nodetest.Bench, s ledgertest.Step) (names []ident.CID)
 	effect, err := ledger.ReadEffect(b.Vault.Charter, s.Entry, s.Body)
 	must(c.T, err)
 	for _, seg := range effect.Segments {
-		list, err := b.Stores().Member.Placements(b.Vault.ID(), seg.CID)
+		list, err := b.Stores().Member.Placements(b.Vault.ID(), []ident.CID{seg.CID})
 		must(c.T, err)
 		for _, l := range list {
 			names = append(names, l.Receipt.CID())

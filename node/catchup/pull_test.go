@@ -535,9 +535,9 @@ func TestCatchUpWithTheAcksOfASuccessor(t *testing.T) {
 	must(t, c.puller.runOnce(t.Context()))
 	v := c.There.Vault
 	link := v.Succeed(c.Owner, v.Next(nil), false, c.Lane)
-	must(t, c.There.Stores().Member.Adopt(v.ID(), link))
+	must(t, c.There.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 	link.Acks = nil
-	must(t, c.Away.Stores().Member.Adopt(v.ID(), link))
+	must(t, c.Away.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 	c.asked = 0
 	for range 2 {
 		must(t, c.puller.runOnce(t.Context()))

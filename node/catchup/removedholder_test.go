@@ -35,7 +35,7 @@ func TestRevokedAtARemovedHolder(t *testing.T) {
 	g := nodetest.Segment(t, 1000, 1)
 	h.MustPut(s, g, 0)
 
-	adopt := func(l ledger.Link) { must(t, there.Stores().Member.Adopt(v.ID(), l)) }
+	adopt := func(l ledger.Link) { must(t, there.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, l)) }
 	owner, lane := v.OwnerLane(), v.Lane(device)
 	enrol := owner.Enrol(cred.Grant)
 	adopt(v.Link(enrol))

@@ -122,11 +122,11 @@ func TestPlantedLedgerHidesNoRevocation(t *testing.T) {
 	}
 	accept(there)
 	accept(h)
-	adopt := func(l ledger.Link) { must(t, there.Stores().Member.Adopt(v.ID(), l)) }
+	adopt := func(l ledger.Link) { must(t, there.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, l)) }
 	owner := v.OwnerLane()
 	enrol := owner.Enrol(cred.Grant)
 	adopt(v.Link(enrol))
-	must(t, h.Stores().Member.Adopt(v.ID(), v.Link(enrol)))
+	must(t, h.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Link(enrol)))
 	owner.Advance(enrol)
 	v.Others = []ledgertest.Member{successor}
 	adopt(v.Succeed(owner, v.Next(func(c *ledger.Charter) { c.Members = []ledger.Member{successor.Listed()} }), true))
@@ -156,7 +156,7 @@ func TestCatchUpPastARivalOfAHigherAttempt(t *testing.T) {
 	c := newCouple(t)
 	must(t, c.puller.runOnce(t.Context()))
 	v := c.Away.Vault
-	must(t, c.Away.Stores().Member.Adopt(v.ID(), v.LinkOf(c.Lane.Snapshot("rival", 1), 1, 0, 1, 2, 3, 4)))
+	must(t, c.Away.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.LinkOf(c.Lane.Snapshot("rival", 1), 1, 0, 1, 2, 3, 4)))
 	c.Adopt(c.There, c.Lane, c.Lane.Snapshot("final", 1))
 	c.Adopt(c.There, c.Lane, c.Lane.Snapshot("later", 1))
 	for range 2 {

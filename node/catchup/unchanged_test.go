@@ -37,7 +37,7 @@ func held(b *nodetest.Bench, vault ident.CID) (all []string) {
 		must(b.T, err)
 		all = append(all, fmt.Sprint("release ", about.CID(), len(r.Undo) > 0))
 	}
-	cases, err := s.Cases(vault, ident.CID{})
+	cases, err := s.Cases(vault, ident.CID{}, 0)
 	must(b.T, err)
 	for _, p := range cases {
 		c, err := ledger.ParseCase(p)
@@ -272,7 +272,7 @@ func TestKeysAreDroppedAcrossRounds(t *testing.T) {
 	m.wantIdle("at first")
 	link := v.Succeed(v.owner, v.Next(nil), false, v.lane)
 	for i, b := range m.others() {
-		must(t, b.Stores().Member.Adopt(v.ID(), link))
+		must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 		for range 3 {
 			m.round()
 		}
@@ -465,7 +465,7 @@ func TestIdleHolderAsksForNoRevocations(t *testing.T) {
 	if c := m.measure(r.runOnce); !maps.Equal(c.asked, map[ledgerrpc.Verb]int{ledgerrpc.Summaries: 3}) {
 		t.Errorf("an idle round asks for %v", c.asked)
 	}
-	must(t, m.benches[0].Stores().Member.Adopt(v.ID(), v.Succeed(v.owner, v.Next(nil), false, v.lane)))
+	must(t, m.benches[0].Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(v.owner, v.Next(nil), false, v.lane)))
 	m.adopt(m.benches[:1], v, v.owner, v.owner.Revoke(v.lane.Key.Public()))
 	if c := m.measure(r.runOnce); c.vaults != 1 || !m.me.Stores().Book.Revoked(v.ID(), v.lane.Key.Public()) {
 		t.Errorf("after asking about %d vaults for %v the device is not revoked", c.vaults, c.asked)

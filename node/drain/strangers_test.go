@@ -57,7 +57,7 @@ func newInvaded(t *testing.T) invaded {
 		c.Members = append(c.Members, stranger.Listed())
 		slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
 	})
-	must(t, d.Stores().Member.Adopt(v.ID(), v.Succeed(in.owner, next, false)))
+	must(t, d.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(in.owner, next, false)))
 
 	operators := map[ident.PublicKey]ident.PublicKey{keeps: d.Me.Operator.Public(), wiped: b.Operator.Public(), borrowed: liar.Operator.Public()}
 	for _, m := range v.Members {
@@ -120,7 +120,7 @@ func TestRemovedStrangerEndsNoDrain(t *testing.T) {
 		c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == in.stranger })
 		ledgertest.Guardians(3, 2)(c)
 	})
-	must(t, in.Stores().Member.Adopt(v.ID(), v.Succeed(in.owner, next, true)))
+	must(t, in.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(in.owner, next, true)))
 	in.expect(t, false, "the liar has certified the stranger's node", borrowed, wiped, in.c, in.liar)
 	in.expect(t, false, "the shard is displaced", nowhere, removed, keeps, in.liar)
 	in.expect(t, true, "an honest move while a holder is down", keeps, silent, in.c, in.liar)

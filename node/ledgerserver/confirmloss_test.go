@@ -106,7 +106,7 @@ func TestReceiptForALostShardIsNotStored(t *testing.T) {
 	if err := at.Ledgers.AddPlacement(t.Context(), vault, pair.MoveOf(step, 3, 3)); err != nil {
 		t.Fatal(err)
 	}
-	if stored, err := at.Stores().Member.Placements(vault, segment); err != nil || len(stored) != 0 {
+	if stored, err := at.Stores().Member.Placements(vault, []ident.CID{segment}); err != nil || len(stored) != 0 {
 		t.Errorf("%d placements, %v", len(stored), err)
 	}
 }

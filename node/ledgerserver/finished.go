@@ -14,7 +14,7 @@ var _ ledgerrpc.Archive = (*Server)(nil)
 
 // CasesSince implements ledgerrpc.Archive.
 func (l *Server) CasesSince(ctx context.Context, vault, after ident.CID, since int64) ([][]byte, error) {
-	return query(ctx, l, vault, func(p *volume.Stores) ([][]byte, error) { return p.Member.CasesSince(vault, after, since) })
+	return query(ctx, l, vault, func(p *volume.Stores) ([][]byte, error) { return p.Member.Cases(vault, after, since) })
 }
 
 // FinishedSummary implements ledgerrpc.Archive.

@@ -21,7 +21,7 @@ func (l *Server) AddPlacement(ctx context.Context, vault ident.CID, pl ledgerrpc
 // Placements implements ledgerrpc.Placer.
 func (l *Server) Placements(ctx context.Context, vault ident.CID, segments []ident.CID) (out []ledgerrpc.Placement, err error) {
 	err = l.use(ctx, vault, func(p *volume.Stores) error {
-		list, err := p.Member.Placements(vault, segments...)
+		list, err := p.Member.Placements(vault, segments)
 		for _, pl := range list {
 			out = append(out, ledgerrpc.Placement{Receipt: pl.Receipt, Certificate: pl.Cert})
 		}

@@ -34,7 +34,7 @@ func (l *Server) Opine(ctx context.Context, vault ident.CID, stance ledger.Stanc
 
 // Cases implements ledgerrpc.Docket.
 func (l *Server) Cases(ctx context.Context, vault, after ident.CID) ([][]byte, error) {
-	return query(ctx, l, vault, func(p *volume.Stores) ([][]byte, error) { return p.Member.Cases(vault, after) })
+	return query(ctx, l, vault, func(p *volume.Stores) ([][]byte, error) { return p.Member.Cases(vault, after, 0) })
 }
 
 // Free implements ledgerrpc.Releaser.
@@ -53,7 +53,7 @@ func (l *Server) Consent(ctx context.Context, vault ident.CID, release []byte) (
 		if err != nil {
 			return ident.Signed{}, err
 		}
-		return p.Member.ConsentFor(vault, l.party(charter, ledgerrpc.Asker(ctx)), release)
+		return p.Member.Consent(vault, l.party(charter, ledgerrpc.Asker(ctx)), release)
 	})
 }
 

@@ -52,7 +52,7 @@ func TestRivalCertificatesBlockNoRevocation(t *testing.T) {
 	}
 	adopt := func(l ledger.Link) {
 		for _, b := range quorum {
-			must(t, b.Stores().Member.Adopt(v.ID(), l))
+			must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, l))
 		}
 	}
 	handOut := func(l ledger.Link) error {

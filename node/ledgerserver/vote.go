@@ -102,7 +102,7 @@ func (l *Server) Adopt(ctx context.Context, vault ident.CID, link, body []byte) 
 			return err
 		}
 		defer l.watchCharter(p, vault)()
-		if err := p.Member.AdoptFrom(vault, ledgerrpc.Asker(ctx), parsed); err != nil {
+		if err := p.Member.Adopt(vault, ledgerrpc.Asker(ctx), parsed); err != nil {
 			return err
 		}
 		l.mark(p, vault, parsed.Entry.CID())

@@ -42,7 +42,7 @@ func TestFormerMembersHideNoCharterFromHolders(t *testing.T) {
 		if member {
 			who.Node = b.Me.Node.Public() // nobody else tells
 			who.Links = func(int64) [][]byte { return nil }
-			must(t, b.Stores().Member.Adopt(v.ID(), link))
+			must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link))
 		}
 		key, shown := b.Device("device", ledger.Full)
 		if !member {

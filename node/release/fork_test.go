@@ -101,7 +101,7 @@ func (b *branch) succeed(change func(*ledger.Charter), asked ...ledgertest.Membe
 func (b *branch) tell(link ledger.Link, to ...ledgertest.Member) {
 	b.t.Helper()
 	for _, m := range to {
-		must(b.t, b.stores[m.Node.Public()].Adopt(b.vault.ID(), link))
+		must(b.t, b.stores[m.Node.Public()].Adopt(b.vault.ID(), ident.PublicKey{}, link))
 	}
 }
 
@@ -195,7 +195,7 @@ func (s *scene) release(b *branch, asked ...ledgertest.Member) {
 	s.wait(v.Charter.Terms().Retention + time.Hour)
 	r := v.Release(request.CID(), s.segment.CID)
 	cert, _, err := ledger.NewReleaseCertificate(r, b.signatures(asked,
-		func(m *member.Store) (ident.Signed, error) { return m.Consent(v.ID(), r) },
+		func(m *member.Store) (ident.Signed, error) { return m.Consent(v.ID(), ident.PublicKey{}, r) },
 		func(m ledgertest.Member) ident.Signed { return m.ConsentTo(r) }), v.Charter)
 	must(b.t, err)
 	for _, m := range asked {
@@ -240,7 +240,7 @@ func TestSecondChainErasesNothing(t *testing.T) {
 
 		s.release(hidden, h[0])
 		for _, m := range h[1:] {
-			if cases, err := s.stores[m.Node.Public()].Cases(s.vault.ID(), ident.CID{}); err != nil || len(cases) > 0 {
+			if cases, err := s.stores[m.Node.Public()].Cases(s.vault.ID(), ident.CID{}, 0); err != nil || len(cases) > 0 {
 				t.Fatalf("a member of the devices' charter shows %d requests: %v", len(cases), err)
 			}
 		}

@@ -26,7 +26,7 @@ func trashedBesideAStranger(t *testing.T) (*nodetest.Quorum, *Follower, ledger.R
 		_, err := b.Stores().Member.Accept(v.Signed)
 		must(t, err)
 		v.Others = []ledgertest.Member{stranger}
-		must(t, b.Stores().Member.Adopt(v.ID(), v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
+		must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
 			c.Members[3], c.Admitted = stranger.Listed(), []ident.PublicKey{c.Members[3].Operator}
 			slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
 		}), false)))

@@ -33,7 +33,7 @@ func TestRemovedOperatorLearnsWhereShardsAre(t *testing.T) {
 	owner, lane := v.OwnerLane(), v.Lane(ledgertest.Key("device"))
 	adopt := func(l *ledgertest.Lane, s ledgertest.Step, link func(ledgertest.Step) ledger.Link) ledgertest.Step {
 		_, err := b.Stores().Member.Propose(v.ID(), s.Proposal, s.Signed, s.Body)
-		must(t, errors.Join(err, b.Stores().Member.Adopt(v.ID(), link(s))))
+		must(t, errors.Join(err, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link(s))))
 		l.Advance(s)
 		return s
 	}

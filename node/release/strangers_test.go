@@ -55,7 +55,7 @@ func strangerTakesShards(t *testing.T, draining bool) {
 		for _, a := range honest {
 			_, err := a.Stores().Member.Propose(v.ID(), s.Proposal, s.Signed, s.Body)
 			must(t, err)
-			must(t, a.Stores().Member.Adopt(v.ID(), link(s)))
+			must(t, a.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, link(s)))
 		}
 		l.Advance(s)
 	}
@@ -118,7 +118,7 @@ func TestDrainLeavesNoShardToTheRemoved(t *testing.T) {
 	must(t, err)
 	a.other, a.draining = v.Members[4].Node.Public(), true
 	next := v.Next(func(c *ledger.Charter) { c.Members = c.Members[:4] })
-	must(t, a.Stores().Member.Adopt(v.ID(), v.Succeed(v.OwnerLane(), next, false)))
+	must(t, a.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(v.OwnerLane(), next, false)))
 	for _, found := range []bool{false, true} {
 		a.edit(4, func(s *scribe) { s.at, s.charge, s.heard = a.other, v.Charter.CID(), !found })
 		must(t, a.follow(t.Context(), v.ID(), []store.Key{a.key}))
@@ -137,7 +137,7 @@ func TestWordsAndALiarCallNoShardProvisional(t *testing.T) {
 	_, err := b.Stores().Member.Accept(v.Signed)
 	must(t, err)
 	v.Others = []ledgertest.Member{stranger}
-	must(t, b.Stores().Member.Adopt(v.ID(), v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
+	must(t, b.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
 		c.Members[3], c.Admitted = stranger.Listed(), []ident.PublicKey{c.Members[3].Operator}
 		slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
 	}), false)))

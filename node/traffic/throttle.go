@@ -114,18 +114,13 @@ func tightest(limits []settings.Limit, now func() time.Time, pick func(l setting
 	return least
 }
 
-// Begin enters a transfer with a subnet. The caller calls done when it is over.
+// Begin enters a transfer of a class of payload with a subnet. The caller calls done when it is over.
 //
 // One subnet can keep the usual number of transfers open, so there are half as many again that it
 // cannot take. With these a stride takes half of its deadline.
-func (d *Direction) Begin(subnet string) (done func(), err error) {
-	return d.BeginFor(subnet, ClassGet)
-}
-
-// BeginFor is Begin for a class of payload.
 //
 // SPEC: Repair and audits cannot take the last places from backups and restores.
-func (d *Direction) BeginFor(subnet string, c Class) (done func(), err error) {
+func (d *Direction) Begin(subnet string, c Class) (done func(), err error) {
 	limit := d.limit()
 	most := max(1, int64(limit/(stride/strideTime)))
 	var device int64

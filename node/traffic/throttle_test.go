@@ -65,7 +65,7 @@ func TestThrottledTransfersMeetTheirDeadlines(t *testing.T) {
 			th := NewThrottle([]settings.Limit{{Down: limit}}, time.Now)
 			var all sync.WaitGroup
 			for subnet := ""; ; subnet += "." {
-				done, err := th.Down.Begin(subnet)
+				done, err := th.Down.Begin(subnet, ClassGet)
 				if errors.Is(err, rpc.ErrBusy) {
 					break
 				}
@@ -85,7 +85,7 @@ func TestThrottledTransfersMeetTheirDeadlines(t *testing.T) {
 				})
 			}
 			all.Wait()
-			done, err := th.Down.Begin("")
+			done, err := th.Down.Begin("", ClassGet)
 			must(t, err)
 			done()
 		}
@@ -147,7 +147,7 @@ func TestLargeLimitsLetMoreIn(t *testing.T) {
 	for _, limit := range []settings.Rate{1 << 30, math.MaxInt64} {
 		th := NewThrottle([]settings.Limit{{Up: limit}}, time.Now)
 		for i := range 1000 {
-			if _, err := th.Up.Begin(""); err != nil {
+			if _, err := th.Up.Begin("", ClassGet); err != nil {
 				t.Fatalf("transfer %d at %d bytes a second: %v", i, limit, err)
 			}
 		}
@@ -188,7 +188,7 @@ func TestRepairLeavesRoomForARestore(t *testing.T) {
 		up := NewThrottle([]settings.Limit{{Up: limit}}, time.Now).Up
 		fill := func(c Class) (taken int) {
 			for ; taken < 1000; taken++ {
-				if _, err := up.BeginFor(strings.Repeat("a", taken+1), c); err != nil {
+				if _, err := up.Begin(strings.Repeat("a", taken+1), c); err != nil {
 					break
 				}
 			}

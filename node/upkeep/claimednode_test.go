@@ -53,8 +53,8 @@ func newClaim(t *testing.T) (x *claimed, remove func()) {
 	k.Body.Segments[1].Placement[3] = ledger.Nowhere
 	k.Promise(lane)
 	enrol, step := owner.Enrol(cred.Grant), lane.Finish(k)
-	must(t, x.Stores().Member.Adopt(v.ID(), v.Link(enrol)))
-	must(t, x.Stores().Member.Adopt(v.ID(), v.Link(step)))
+	must(t, x.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Link(enrol)))
+	must(t, x.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Link(step)))
 	owner.Advance(enrol)
 	lane.Advance(step)
 	effect, err := ledger.ReadEffect(v.Charter, step.Entry, step.Body)
@@ -73,7 +73,7 @@ func newClaim(t *testing.T) (x *claimed, remove func()) {
 	return x, func() {
 		x.shard = row3(0)
 		next := v.Next(func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{honest.Operator.Public()} })
-		must(t, x.Stores().Member.Adopt(v.ID(), v.Succeed(owner, next, false, lane)))
+		must(t, x.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(owner, next, false, lane)))
 		x.survey()
 		x.Clock.Advance(5 * 24 * time.Hour)
 	}

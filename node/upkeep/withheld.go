@@ -154,7 +154,7 @@ func (s *survey) placedAt(ctx context.Context, in seen, shards []findings.ShardA
 	times = make([]int64, len(shards))
 	return times, s.Volume.Use(ctx, func(p *volume.Stores) error {
 		for i, at := range shards {
-			later, err := p.Member.Placements(at.Vault, at.Ref.Segment)
+			later, err := p.Member.Placements(at.Vault, []ident.CID{at.Ref.Segment})
 			if err != nil {
 				return err
 			}

@@ -9,12 +9,6 @@ import (
 	"holdfast/store"
 )
 
-// EncodeShard returns the bytes of a shard file, for a copy that is made outside a volume. The error is
-// store.ErrMismatch unless the descriptor and the payload belong to the key.
-func EncodeShard(key store.Key, descriptor, payload []byte) ([]byte, error) {
-	return EncodeShardIn(nil, key, descriptor, payload)
-}
-
 // ShardFileSize returns the length of what EncodeShard returns.
 func ShardFileSize(key store.Key, descriptor []byte) (int64, error) {
 	h, err := newHeader(key, descriptor)
@@ -31,8 +25,10 @@ func LargeHeaderSize(code erasure.Code) int64 {
 	return int64(headerSize(len(d.Encode())))
 }
 
-// EncodeShardIn is EncodeShard in dst's memory, if its capacity suffices. The payload may lie anywhere in that memory.
-func EncodeShardIn(dst []byte, key store.Key, descriptor, payload []byte) ([]byte, error) {
+// EncodeShard returns the bytes of a shard file, for a copy that is made outside a volume. The error is
+// store.ErrMismatch unless the descriptor and the payload belong to the key. It uses dst's memory, if its
+// capacity suffices. The payload may lie anywhere in that memory.
+func EncodeShard(dst []byte, key store.Key, descriptor, payload []byte) ([]byte, error) {
 	h, err := newHeader(key, descriptor)
 	if err != nil {
 		return nil, err

@@ -216,7 +216,7 @@ func (cat *Catalog) listObjects(ctx context.Context, lane ident.PublicKey) (ledg
 			held[o] = append(held[o], l.CID)
 		}
 	}
-	return passed, cat.Index.AddObjectsBut(lane, done, passed, held)
+	return passed, cat.Index.AddObjects(lane, done, passed, held)
 }
 
 // holds reports whether all of an object comes back from a snapshot, and is the object.

@@ -15,7 +15,7 @@ func (k Key) Confirm(c ledger.Charter, at time.Time) (Share, ident.Signed, error
 	if err != nil {
 		return Share{}, ident.Signed{}, err
 	}
-	signed, err := ledger.SignConfirmationReading(k.Approval, c, at, ledger.NewestCharter)
+	signed, err := ledger.SignConfirmation(k.Approval, c, at, ledger.NewestCharter)
 	if err != nil {
 		return Share{}, ident.Signed{}, err
 	}

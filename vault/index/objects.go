@@ -30,12 +30,8 @@ func objectKey(t tx, object ident.CID) string {
 }
 
 // AddObjects notes which entries hold which objects, and how far a lane was looked through.
-func (x *Index) AddObjects(lane ident.PublicKey, at Listed, held map[ident.CID][]ident.CID) error {
-	return x.AddObjectsBut(lane, at, nil, held)
-}
-
-// AddObjectsBut is AddObjects where the entries of some heights were passed over. These replace the earlier ones.
-func (x *Index) AddObjectsBut(lane ident.PublicKey, at Listed, passed ledger.Spans, held map[ident.CID][]ident.CID) error {
+// Passed has the heights whose entries were passed over. These replace the earlier ones.
+func (x *Index) AddObjects(lane ident.PublicKey, at Listed, passed ledger.Spans, held map[ident.CID][]ident.CID) error {
 	write := func(t tx) error {
 		for object, entries := range held {
 			key := objectKey(t, object)

@@ -69,7 +69,7 @@ func outgrow(t *testing.T, x *Index) {
 func TestObjectsFillTheDisk(t *testing.T) {
 	file := reopen(t, config(t)).db.(*spilling).file
 	x := newIndex(&spilling{file: &fullDisk{file, 0}}, ident.PublicKey{})
-	must(t, x.AddObjects(lane(1), Listed{Height: 1, Entry: cid("entry")}, map[ident.CID][]ident.CID{cid("object"): {cid("entry")}}))
+	must(t, x.AddObjects(lane(1), Listed{Height: 1, Entry: cid("entry")}, nil, map[ident.CID][]ident.CID{cid("object"): {cid("entry")}}))
 	if got, err := x.Objects(cid("object")); err != nil || len(got) != 1 {
 		t.Errorf("%v, %v", got, err)
 	}

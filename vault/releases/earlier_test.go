@@ -42,7 +42,7 @@ func renew(b *requeststest.Chamber) releases.CharterBy {
 	former := b.Vault.Charter
 	link := b.Vault.Succeed(b.Owner, b.Vault.Next(nil), false, b.Lane)
 	for _, s := range b.Stores {
-		b.Must(s.Adopt(b.Vault.ID(), link))
+		b.Must(s.Adopt(b.Vault.ID(), ident.PublicKey{}, link))
 	}
 	b.Council.InForce = b.Vault.Charter
 	return func(id ident.CID) (ledger.Charter, bool) {
@@ -77,7 +77,7 @@ func TestReleaseThatWasKeptBackHidesNothing(t *testing.T) {
 	release := b.Vault.Release(request.CID(), segments...)
 	var words []ident.Signed
 	for _, s := range b.Stores[:3] {
-		word, err := s.Consent(b.Vault.ID(), release)
+		word, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 		words = append(words, word)
 	}

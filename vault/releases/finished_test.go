@@ -250,7 +250,7 @@ func replaceMember(j *requeststest.Job) {
 	j.Must(err)
 	j.Council.InForce, j.Seats[newcomer.Node.Public()] = j.Vault.Charter, requeststest.ArchiveSeat{StoreSeat: requeststest.StoreSeat{Store: requeststest.NewJob(j.T, day).Stores[0]}}
 	for _, s := range j.Stores[1:] {
-		j.Must(s.Adopt(j.Vault.ID(), link))
+		j.Must(s.Adopt(j.Vault.ID(), ident.PublicKey{}, link))
 	}
 }
 

@@ -236,7 +236,7 @@ func plants(n int, then lie) lie {
 			if e := must(ledger.ParseEntry(link.Entry)); e.Height < was.Height || e.CID() == was.Entry {
 				continue
 			}
-			_ = l.other(n).store.AdoptFrom(l.stage.vault.ID(), l.keys.Node.Public(), link) // most are stale
+			_ = l.other(n).store.Adopt(l.stage.vault.ID(), l.keys.Node.Public(), link) // most are stale
 			if l.at(n).Entry != was.Entry {
 				l.stage.tell("%d adopts %.6s from the liar", l.other(n).i, link.Entry.CID().Hex())
 				break

@@ -124,7 +124,7 @@ func (s *stage) catchUp(l *liar) {
 		for _, p := range must(from.Links(id, s.lane.Public(), l.at(n).Height+1, ledgerrpc.MaxLinks)) {
 			link := must(ledger.ParseLink(p))
 			link.Body = must(from.Body(id, must(ledger.ParseEntry(link.Entry)).Body))
-			s.tell("%d catches up: %v", l.other(n).i, to.Adopt(id, link))
+			s.tell("%d catches up: %v", l.other(n).i, to.Adopt(id, ident.PublicKey{}, link))
 		}
 	}
 }

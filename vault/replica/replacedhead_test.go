@@ -30,7 +30,7 @@ func (s *stage) certified(lane *ledgertest.Lane, step ledgertest.Step, attempt i
 
 func (s *stage) hand(link ledger.Link, seats ...*seat) {
 	for _, c := range seats {
-		if err := c.store.Adopt(s.vault.ID(), link); err != nil {
+		if err := c.store.Adopt(s.vault.ID(), ident.PublicKey{}, link); err != nil {
 			s.t.Fatal(err)
 		}
 	}

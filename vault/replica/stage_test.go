@@ -294,7 +294,7 @@ func (c *seat) Adopt(ctx context.Context, vault ident.CID, short, body []byte) e
 	link := must(ledger.ParseLink(short))
 	link.Body = body
 	_, err := ask(ctx, c, question{verb: ledgerrpc.Adopt, entry: link.Entry.CID()}, func(s *member.Store) (any, error) {
-		return nil, s.AdoptFrom(vault, c.stage.device.Public(), link)
+		return nil, s.Adopt(vault, c.stage.device.Public(), link)
 	})
 	return err
 }

@@ -25,7 +25,7 @@ func TestOneRefusalTellsAllThatIsClosed(t *testing.T) {
 	b.Request(b.Vault.Owner, []ident.CID{kept})
 	release := b.Vault.Release(request.CID(), segments...)
 	for _, s := range b.Stores[:2] {
-		_, err := s.Consent(b.Vault.ID(), release)
+		_, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 	}
 	veto := b.Vault.Opinion(b.Vault.Owner, ledger.Veto, request.CID())

@@ -23,7 +23,7 @@ func newCircle(t *testing.T) *requeststest.Chamber {
 // hear brings a confirmation of now to some members.
 func hear(b *requeststest.Chamber, guardian int, members ...int) ident.Signed {
 	b.T.Helper()
-	word, err := ledger.SignConfirmation(b.Guardians[guardian], b.Vault.Charter, b.Now)
+	word, err := ledger.SignConfirmation(b.Guardians[guardian], b.Vault.Charter, b.Now, 0)
 	b.Must(err)
 	for _, i := range members {
 		b.Must(b.Stores[i].Confirm(b.Vault.ID(), word))
@@ -123,7 +123,7 @@ func TestAnOlderProgramCountsOnlyWhileItReadsTheVault(t *testing.T) {
 	for version, counts := range map[int64]bool{1: true, 2: false} {
 		b := requeststest.NewChamberOf(t, 4, 3, func(c *ledger.Charter) { c.Secret, c.V = []byte("sealed"), version })
 		hear(b, 0, 0)
-		word, err := ledger.SignConfirmationReading(b.Guardians[1], b.Vault.Charter, b.Now, 2)
+		word, err := ledger.SignConfirmation(b.Guardians[1], b.Vault.Charter, b.Now, 2)
 		b.Must(err)
 		b.Must(b.Stores[0].Confirm(b.Vault.ID(), word))
 		if got := confirmed(b); got[0].Counts() != counts || got[0].Outdated == counts || !got[1].Counts() || got[2].Outdated {

@@ -94,7 +94,7 @@ func TestVetoThatOnlyALiarHas(t *testing.T) {
 			cases, _, err := requests.Docket(t.Context(), b.Council, releases.New(t.TempDir()))
 			b.Must(err)
 			k := cases[slices.IndexFunc(cases, func(k requests.Case) bool { return k.Request.CID() == request.CID() })]
-			held, err := b.Stores[1].Cases(b.Vault.ID(), ident.CID{})
+			held, err := b.Stores[1].Cases(b.Vault.ID(), ident.CID{}, 0)
 			b.Must(err)
 			honest, err := ledger.ParseCase(held[0])
 			b.Must(err)
@@ -127,7 +127,7 @@ func TestVetoThatOnlyAStrangerAndALiarHave(t *testing.T) {
 		b.Now = b.Now.Add(30 * requeststest.Day)
 		cases, _, err := requests.Docket(t.Context(), b.Council, releases.New(t.TempDir()))
 		b.Must(err)
-		_, err = b.Stores[0].Consent(b.Vault.ID(), b.Vault.Release(request.CID(), segments...))
+		_, err = b.Stores[0].Consent(b.Vault.ID(), ident.PublicKey{}, b.Vault.Release(request.CID(), segments...))
 		b.Must(err)
 		if k := cases[len(cases)-1]; k.Request.CID() != request.CID() || !k.NeedsAttention() {
 			t.Errorf("an honest member consents to a request that is shown as %s (%s)", k.State, k.Why)

@@ -40,7 +40,7 @@ func TestLookDespiteAMemberThatHangs(t *testing.T) {
 		if took := time.Since(start); err != nil || len(cases) != 3 || took > poll.AskLimit {
 			t.Errorf("%d cases after %v: %v", len(cases), took, err)
 		}
-		if list, err := b.Stores[3].Cases(b.Vault.ID(), ident.CID{}); err != nil || len(list) != 3 {
+		if list, err := b.Stores[3].Cases(b.Vault.ID(), ident.CID{}, 0); err != nil || len(list) != 3 {
 			t.Errorf("the others know %d: %v", len(list), err)
 		}
 	})

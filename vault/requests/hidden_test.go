@@ -75,7 +75,7 @@ func TestForgottenRequestIsExpired(t *testing.T) {
 	b := requeststest.NewChamber(t, 4, 3)
 	entry, _ := b.Snapshot("one", 1)
 	old := b.Request(b.Vault.Owner, []ident.CID{entry}, 1)
-	page, err := b.Stores[1].Cases(b.Vault.ID(), ident.CID{})
+	page, err := b.Stores[1].Cases(b.Vault.ID(), ident.CID{}, 0)
 	b.Must(err)
 	liar := b.Vault.Members[1].Node.Public()
 	b.Seats[liar] = remembers{b.Seats[liar], page}

@@ -63,7 +63,7 @@ func TestInertRequestsHideNothing(t *testing.T) {
 			revoke(b)
 			link := b.Vault.Succeed(b.Owner, b.Vault.Next(nil), false, b.Lane)
 			for _, s := range b.Stores {
-				b.Must(s.Adopt(b.Vault.ID(), link))
+				b.Must(s.Adopt(b.Vault.ID(), ident.PublicKey{}, link))
 			}
 			b.Council.InForce = b.Vault.Charter
 			flood(b, r)
@@ -102,7 +102,7 @@ func TestOldConsentsHideNoRelease(t *testing.T) {
 	two, _ := b.Snapshot("two", 1)
 	old := b.Request(b.Vault.Owner, []ident.CID{one})
 	for _, s := range b.Stores {
-		_, err := s.Consent(b.Vault.ID(), b.Vault.Release(old.CID()))
+		_, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, b.Vault.Release(old.CID()))
 		b.Must(err)
 	}
 	b.Now = b.Now.Add(ledger.RequestKept + time.Hour)

@@ -53,7 +53,7 @@ func TestNestedCertificateHidesNoRelease(t *testing.T) {
 		return out
 	}
 
-	cert, _, err := ledger.NewReleaseCertificate(release, words(func(i int) (ident.Signed, error) { return b.Stores[i].Consent(vault, release) }), b.Vault.Charter)
+	cert, _, err := ledger.NewReleaseCertificate(release, words(func(i int) (ident.Signed, error) { return b.Stores[i].Consent(vault, ident.PublicKey{}, release) }), b.Vault.Charter)
 	b.Must(err)
 	got := offer(cert, func(i int, cert []byte) error { return b.Stores[i].Release(vault, cert) })
 	if !got.Forgets() || !slices.Equal(got.Content.Segments, segments) || bytes.Equal(got.Cert, cert) {

@@ -90,7 +90,7 @@ func TestOldCertificateIsNotHiddenByAFlood(t *testing.T) {
 	release := b.Vault.Release(request.CID(), segments...)
 	var consents []ident.Signed
 	for _, s := range b.Stores[:3] {
-		consent, err := s.Consent(b.Vault.ID(), release)
+		consent, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 		consents = append(consents, consent)
 	}

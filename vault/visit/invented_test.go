@@ -62,7 +62,7 @@ func (in invaded) invent(each int, asked ...ident.Signed) {
 // catchUp brings the second honest member back with all that the first has, and returns the requests.
 func (in invaded) catchUp() (asked []ident.Signed) {
 	vault := in.Vault.ID()
-	cases, err := in.Stores[0].Cases(vault, ident.CID{})
+	cases, err := in.Stores[0].Cases(vault, ident.CID{}, 0)
 	in.Must(err)
 	for _, p := range cases {
 		k, err := ledger.ParseCase(p)

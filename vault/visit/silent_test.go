@@ -37,7 +37,7 @@ func TestMisdatedCertificatesHideNoExpiry(t *testing.T) {
 		for _, s := range b.Stores {
 			_, err := s.Propose(b.Vault.ID(), last.Proposal, last.Signed, last.Body)
 			b.Must(err)
-			b.Must(s.Adopt(b.Vault.ID(), link))
+			b.Must(s.Adopt(b.Vault.ID(), ident.PublicKey{}, link))
 		}
 
 		b.Now = now
@@ -46,7 +46,7 @@ func TestMisdatedCertificatesHideNoExpiry(t *testing.T) {
 			b.Must(s.Request(b.Vault.ID(), request, ident.Signed{}))
 		}
 		release := b.Vault.Release(request.CID())
-		consent, err := b.Stores[2].Consent(b.Vault.ID(), release)
+		consent, err := b.Stores[2].Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 		consents := []ident.Signed{consent}
 		for _, m := range dishonest {

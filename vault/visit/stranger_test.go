@@ -92,7 +92,7 @@ func (in invaded) release() {
 }
 
 func (in invaded) certify(release []byte) {
-	consent, err := in.Stores[0].Consent(in.Vault.ID(), release)
+	consent, err := in.Stores[0].Consent(in.Vault.ID(), ident.PublicKey{}, release)
 	in.Must(err)
 	consents := []ident.Signed{consent}
 	for _, m := range in.liars {
@@ -279,7 +279,7 @@ func TestUndoThatOneOfFiveMisses(t *testing.T) {
 	in.Must(err)
 	consents := []ident.Signed{consent}
 	for _, s := range in.Stores {
-		consent, err := s.Consent(in.Vault.ID(), release)
+		consent, err := s.Consent(in.Vault.ID(), ident.PublicKey{}, release)
 		in.Must(err)
 		consents = append(consents, consent)
 	}

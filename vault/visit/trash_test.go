@@ -82,7 +82,7 @@ func TestInterruptedUndoStaysInTheTrash(t *testing.T) {
 func certify(b *requeststest.Chamber, release []byte, holding int) {
 	var consents []ident.Signed
 	for _, s := range b.Stores[1:] {
-		consent, err := s.Consent(b.Vault.ID(), release)
+		consent, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 		consents = append(consents, consent)
 	}

@@ -164,7 +164,7 @@ func TestLastLookAtAReleaseThatWasKeptBack(t *testing.T) {
 	release := b.Vault.Release(b.Request(b.Vault.Owner, []ident.CID{old}).CID(), segments...)
 	var consents []ident.Signed
 	for _, s := range b.Stores {
-		consent, err := s.Consent(b.Vault.ID(), release)
+		consent, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 		consents = append(consents, consent)
 	}

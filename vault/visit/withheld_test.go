@@ -43,7 +43,7 @@ func newExpiry(t *testing.T) *expiry {
 	var consents []ident.Signed
 	for _, s := range b.Stores {
 		b.Must(s.Request(b.Vault.ID(), request, ident.Signed{}))
-		consent, err := s.Consent(b.Vault.ID(), release)
+		consent, err := s.Consent(b.Vault.ID(), ident.PublicKey{}, release)
 		b.Must(err)
 		consents = append(consents, consent)
 	}
@@ -82,7 +82,7 @@ func (b *expiry) change(date time.Time, alter func(*ledger.Charter)) {
 	b.Must(err)
 	b.Council.Chain, b.Council.InForce = b.chain, b.Vault.Charter
 	for _, s := range b.Stores {
-		b.Must(s.Adopt(b.Vault.ID(), link))
+		b.Must(s.Adopt(b.Vault.ID(), ident.PublicKey{}, link))
 	}
 }
 

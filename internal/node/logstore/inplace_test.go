@@ -49,7 +49,7 @@ func newLargeLog(t *testing.T) *largeLog {
 	g, err := storetest.SegmentOf(mirror, p)
 	must(t, err)
 	l.payload = ident.SumRaw(p)
-	l.shard, err = disk.EncodeShard(g.Key(theVault, 0), g.Descriptor, p)
+	l.shard, err = disk.EncodeShard(nil, g.Key(theVault, 0), g.Descriptor, p)
 	must(t, err)
 	return l
 }

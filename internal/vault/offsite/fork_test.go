@@ -77,7 +77,7 @@ func (w *forkedWorld) strayBackup() ident.CID {
 	d, err := coder.Describe(rows, int64(len(sealed)))
 	must(w.t, err)
 	for i := range code.K {
-		file, err := disk.EncodeShard(store.Key{Vault: w.vault, Segment: d.CID(), Index: i}, d.Encode(), rows[i])
+		file, err := disk.EncodeShard(nil, store.Key{Vault: w.vault, Segment: d.CID(), Index: i}, d.Encode(), rows[i])
 		must(w.t, err)
 		w.shards[d.CID()] = append(w.shards[d.CID()], file)
 		w.strays = append(w.strays, w.put(layout.Object{Kind: layout.Shard, ID: d.CID(), Number: i}, file))

@@ -165,7 +165,7 @@ func (v *vaultSource) Shards(ctx context.Context, id ident.CID) ([][]byte, error
 	for row := int64(d.K) - 1; row >= 0; row-- { // each row moves back to make its file, so the last goes first
 		key.Index = int(row)
 		room := whole[row*fileSize : (row+1)*fileSize : (row+1)*fileSize]
-		if files[row], err = disk.EncodeShardIn(room, key, known.Descriptor, whole[row*size:(row+1)*size]); err != nil {
+		if files[row], err = disk.EncodeShard(room, key, known.Descriptor, whole[row*size:(row+1)*size]); err != nil {
 			return nil, fmt.Errorf("segment %.8s: %w", id.Hex(), err)
 		}
 	}

@@ -102,7 +102,7 @@ func shardFiles(t testing.TB, vault ident.CID, random *rand.Rand, size int) (ide
 	must(t, err)
 	files := make([][]byte, code.K)
 	for i := range files {
-		files[i], err = disk.EncodeShard(store.Key{Vault: vault, Segment: d.CID(), Index: i}, d.Encode(), rows[i])
+		files[i], err = disk.EncodeShard(nil, store.Key{Vault: vault, Segment: d.CID(), Index: i}, d.Encode(), rows[i])
 		must(t, err)
 	}
 	return d.CID(), files

@@ -171,7 +171,7 @@ func (p *past) feed(i int, events <-chan event) (err error) {
 		clock.Store(ledger.Millis(e.at))
 		if e.votes != nil {
 			cert := must(wire.Encode(ledger.Certificate{V: 1, Entry: e.step.Entry.CID(), Votes: without(e.votes, i)}))
-			err = store.Adopt(id, ledger.Link{V: 1, Entry: e.step.Signed, Cert: cert, Body: e.step.Body})
+			err = store.Adopt(id, ident.PublicKey{}, ledger.Link{V: 1, Entry: e.step.Signed, Cert: cert, Body: e.step.Body})
 		}
 		if e.consents != nil && err == nil {
 			cert := must(wire.Encode(ledger.ReleaseCertificate{V: 1, Release: e.release, Consents: without(e.consents, i)}))

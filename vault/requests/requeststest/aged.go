@@ -17,7 +17,7 @@ import (
 type ArchiveSeat struct{ StoreSeat }
 
 func (s ArchiveSeat) CasesSince(_ context.Context, vault, after ident.CID, since int64) ([][]byte, error) {
-	return s.Store.CasesSince(vault, after, since)
+	return s.Store.Cases(vault, after, since)
 }
 
 func (s ArchiveSeat) FinishedSummary(_ context.Context, vault ident.CID, before time.Time) (ledger.FinishedSummary, error) {
@@ -77,7 +77,7 @@ func (j *Job) Expire(key ident.PrivateKey, count int) ident.CID {
 	var consents []ident.Signed
 	for _, s := range j.Stores {
 		j.Must(s.Request(j.Vault.ID(), request, ident.Signed{}))
-		consent, err := s.Consent(j.Vault.ID(), release)
+		consent, err := s.Consent(j.Vault.ID(), ident.PublicKey{}, release)
 		j.Must(err)
 		consents = append(consents, consent)
 	}

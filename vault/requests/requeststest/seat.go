@@ -21,7 +21,7 @@ func (s StoreSeat) Opine(_ context.Context, vault ident.CID, stance ledger.Stanc
 }
 
 func (s StoreSeat) Cases(_ context.Context, vault, after ident.CID) ([][]byte, error) {
-	return s.Store.Cases(vault, after)
+	return s.Store.Cases(vault, after, 0)
 }
 
 func (s StoreSeat) Confirm(_ context.Context, vault ident.CID, confirmation ident.Signed) error {
@@ -37,7 +37,7 @@ func (s StoreSeat) Free(_ context.Context, vault, request, after ident.CID) ([]i
 }
 
 func (s StoreSeat) Consent(_ context.Context, vault ident.CID, release []byte) (ident.Signed, error) {
-	return s.Store.Consent(vault, release)
+	return s.Store.Consent(vault, ident.PublicKey{}, release)
 }
 
 func (s StoreSeat) Release(_ context.Context, vault ident.CID, certificate []byte) error {

@@ -24,7 +24,7 @@ func (b *Chamber) SeatStranger() (liars, honest []ledgertest.Member) {
 	b.Must(err)
 	b.Council.InForce, b.Stores = b.Vault.Charter, b.Stores[2:]
 	for _, s := range b.Stores {
-		b.Must(s.Adopt(b.Vault.ID(), link))
+		b.Must(s.Adopt(b.Vault.ID(), ident.PublicKey{}, link))
 	}
 	return []ledgertest.Member{stranger, first[1]}, first[2:]
 }

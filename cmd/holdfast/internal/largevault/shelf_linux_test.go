@@ -64,7 +64,7 @@ type directShelf struct {
 }
 
 func (d *directShelf) put(_ context.Context, s shard, descriptor, row []byte) {
-	path, file := disk.Raw(s.seat.volume).Shard(s.Key), must(disk.EncodeShard(s.Key, descriptor, row))
+	path, file := disk.Raw(s.seat.volume).Shard(s.Key), must(disk.EncodeShard(nil, s.Key, descriptor, row))
 	if err := os.WriteFile(path, file, 0o600); errors.Is(err, fs.ErrNotExist) {
 		write(path, file)
 	} else {

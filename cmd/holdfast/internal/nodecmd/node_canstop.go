@@ -32,7 +32,7 @@ func nodeCanStop(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			report, err := node.CanStop(c.Context(), dir, without...)
+			report, err := node.CanStop(c.Context(), dir, without)
 			if err != nil {
 				return err
 			}

@@ -161,7 +161,7 @@ type movingNode struct {
 }
 
 func (n movingNode) CanStop(ctx context.Context) error {
-	if report, err := node.CanStop(ctx, n.dir); err != nil || !report.Can {
+	if report, err := node.CanStop(ctx, n.dir, nil); err != nil || !report.Can {
 		return errors.Join(errCannotStop, err)
 	}
 	return nil

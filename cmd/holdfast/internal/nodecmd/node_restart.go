@@ -61,7 +61,7 @@ func nodeRestart(a *cli.App) *cobra.Command {
 
 // checkRestart refuses while a vault needs the running node.
 func checkRestart(ctx context.Context, dir string) error {
-	report, err := node.CanStop(ctx, dir)
+	report, err := node.CanStop(ctx, dir, nil)
 	if errors.Is(err, node.ErrNotRunning) || err == nil && report.Can {
 		return nil
 	}

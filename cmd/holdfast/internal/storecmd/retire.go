@@ -68,7 +68,7 @@ func (m *machine) drainSeat(ctx context.Context, seat seats.Seat) error {
 		return err
 	}
 	dir := m.layout.NodeDir(seat)
-	report, err := node.CanStop(ctx, dir)
+	report, err := node.CanStop(ctx, dir, nil)
 	if err != nil {
 		return err
 	}

@@ -21,16 +21,16 @@ func shardOf(t testing.TB, size int) (key store.Key, file []byte, start int64) {
 	rand.NewChaCha8([32]byte{}).Read(payload)
 	d := erasure.Descriptor{V: 1, K: 1, N: 2, Size: uint64(size), Shards: []ident.CID{ident.SumRaw(payload), ident.SumRaw(payload)}}
 	key = store.Key{Vault: ident.SumDagCBOR([]byte("vault")), Segment: d.CID()}
-	file, err := disk.EncodeShard(key, d.Encode(), payload)
+	file, err := disk.EncodeShard(nil, key, d.Encode(), payload)
 	if err != nil {
 		t.Fatal(err)
 	}
 	shared := append(make([]byte, 0, len(file)), payload...)
-	if again, err := disk.EncodeShardIn(shared, key, d.Encode(), shared); err != nil || !bytes.Equal(again, file) || &again[0] != &shared[0] {
+	if again, err := disk.EncodeShard(shared, key, d.Encode(), shared); err != nil || !bytes.Equal(again, file) || &again[0] != &shared[0] {
 		t.Fatalf("the file differs when it is made in the payload's memory: %v", err)
 	}
 	payload[0] ^= 1
-	if _, err := disk.EncodeShard(key, d.Encode(), payload); !errors.Is(err, store.ErrMismatch) {
+	if _, err := disk.EncodeShard(nil, key, d.Encode(), payload); !errors.Is(err, store.ErrMismatch) {
 		t.Fatalf("another payload: %v", err)
 	}
 	return key, file, disk.PayloadOffset(d.Encode())

@@ -34,7 +34,7 @@ func Unanswered(waits []Wait) []Wait {
 
 // Losses has one entry for each vault in waits. A node that does not answer leaves each of them Unknown.
 func Losses(ctx context.Context, dir string, waits []Wait) []Loss {
-	report, _ := node.CanStop(ctx, dir)
+	report, _ := node.CanStop(ctx, dir, nil)
 	return lossesIn(report, waits)
 }
 
