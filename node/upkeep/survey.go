@@ -285,7 +285,7 @@ func (s *survey) elect(ctx context.Context, v *repair.View, charter ledger.Chart
 
 // lateAmong returns the nodes of the members that would not complete a segment soon.
 //
-// SPEC: For an unplaced shard, no member waits for one that lacks entries or runs 1.2.0 or earlier.
+// SPEC: For an unplaced shard, no member waits for one that lacks entries.
 func (s *survey) lateAmong(ctx context.Context, vault ident.CID, answers []members.Answer[ledger.Heads]) map[ident.PublicKey]bool {
 	var own []ledger.LaneHead
 	_ = s.Volume.Use(ctx, func(p *volume.Stores) (err error) { // without them, no member counts as behind
@@ -293,9 +293,6 @@ func (s *survey) lateAmong(ctx context.Context, vault ident.CID, answers []membe
 		return err
 	})
 	late := map[ident.PublicKey]bool{}
-	for _, n := range s.up() {
-		late[n.Certificate.Node] = n.Run == 0
-	}
 	for _, a := range answers {
 		if entriesIn(a.Value.Lanes) < entriesIn(own) {
 			late[a.Member.Node] = true

@@ -121,7 +121,7 @@ func (r *Report) addFamilies(d p2p.DialBack) {
 		return
 	}
 	if ip, err := netip.ParseAddr(d.Observed); err == nil && closed(d.Ports) == "" && ip.Is4() {
-		r.Open |= p2p.IPv4 // earlier releases say only this
+		r.Open |= p2p.IPv4 // its ports were reached over IPv4
 	}
 	r.Open |= d.Open
 	if r.Closed = (r.Closed | d.Closed) &^ r.Open; r.Closed == both && (r.Confirmed || d.Reached) {

@@ -39,11 +39,7 @@ func (m Members) ask(ctx context.Context) (map[ident.PublicKey]shown, error) {
 	ch := m.Council.InForce
 	wait := poll.Wait{Enough: ch.Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit}
 	answers := poll.Gather(ctx, ch.Members, wait, func(ctx context.Context, member ledger.Member) ([]ident.Signed, error) {
-		reports, err := m.Book(member).Drills(ctx, ch.ID())
-		if errors.Is(err, ledgerrpc.ErrBadRequest) { // an earlier version keeps none
-			return nil, nil
-		}
-		return reports, err
+		return m.Book(member).Drills(ctx, ch.ID())
 	})
 	all := map[ident.PublicKey]shown{}
 	for _, a := range answers {

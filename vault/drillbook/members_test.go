@@ -154,17 +154,12 @@ func TestEarlierMembers(t *testing.T) {
 	c.wantAlarms(c.home, 1)
 }
 
-// Silent members may know of a failed drill. Those of an earlier release know of none.
+// Silent members may know of a failed drill.
 func TestSilentMembers(t *testing.T) {
 	c := newCircle(t)
-	answer := func(err error) {
-		for i := range 3 {
-			c.books[i].err = err
-		}
+	for i := range 3 {
+		c.books[i].err = errors.New("no answer")
 	}
-	answer(ledgerrpc.ErrBadRequest)
-	c.wantAlarms(c.home, 0)
-	answer(errors.New("no answer"))
 	if _, err := Look(t.Context(), c.home, c.Members); !errors.Is(err, poll.ErrNetwork) {
 		t.Errorf("one of four members answers: %v", err)
 	}

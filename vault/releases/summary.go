@@ -46,9 +46,6 @@ func askSummary(ctx context.Context, c poll.Council, before time.Time) map[ident
 			return nil, nil
 		}
 		sum, err := a.FinishedSummary(ctx, c.InForce.ID(), before)
-		if errors.Is(err, ledgerrpc.ErrBadRequest) { // of an earlier version
-			return nil, nil
-		}
 		return &sum, err
 	})
 	if poll.Succeeded(answers) < c.Quorum() {

@@ -91,7 +91,7 @@ func Pause(ctx context.Context) error {
 // WarnOfNodes says what may keep a line from working.
 func WarnOfNodes(a *cli.App, p invite.Progress) {
 	if p.Old > 0 {
-		a.Warn("an older program without a mailbox runs on %s; this line uses %d others", prose.Plural(p.Old, "node"), p.Nodes)
+		a.Warn("holdfast is too old for a mailbox on %s, so this line uses %d others; ask the operators to upgrade", prose.Plural(p.Old, "node"), p.Nodes)
 	}
 	if p.Silent > 0 && p.State != invite.Verified {
 		a.Warn("%d of the line's %d nodes could not be read, so an answer may be missing", p.Silent, p.Nodes)

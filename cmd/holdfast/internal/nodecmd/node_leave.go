@@ -218,9 +218,6 @@ const mostAwaited = 12
 
 // awaited says what a leaving node waits for, and from whom.
 func awaited(d drain.Status, o leaving.Owners, obstacle string) (lines []string) {
-	if len(d.VotesIn) == 0 && d.Voting > 0 { // an older node names none
-		lines = append(lines, "waiting for the owners of "+prose.Plural(d.Voting, "vault")+" to replace this node as a member")
-	}
 	for _, w := range leaving.Behind(obstacle, leaving.Waits(d, o)) {
 		shards := fmt.Sprintf("%s (%s)", prose.Plural(int(w.Shards), "shard"), prose.FormatSize(w.Bytes))
 		lines = append(lines, vaultName(w.ID, o)+": "+map[leaving.Cause]string{
