@@ -22,6 +22,8 @@ type Loss struct {
 	// Last is the snapshot before the loss, or its replacement. It is not Open if it was deleted.
 	Last Snapshot
 	Kept bool // keep policies leave Last out
+	// Elsewhere is the snapshot of another source that lists the loss, if Newest does not. See LossesFollowed.
+	Elsewhere *Snapshot
 }
 
 // Foreign returns the entries that have this device's key, but were made elsewhere and are not accepted.

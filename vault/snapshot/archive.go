@@ -59,6 +59,8 @@ type Event struct {
 	// Kept goes with Unchanged in a restore: what is there is not the snapshot's, and Overwrite spares it.
 	Kept   bool
 	KeptAt string // its path on the disk
+	// KeptSet says that KeptAt is a folder which stays as a whole, because its files must fit together.
+	KeptSet bool
 	// Reason goes with Excluded in a backup, and names the rule for a person. It is empty for ArchiveOptions.Excludes.
 	Reason string
 }

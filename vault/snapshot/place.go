@@ -30,7 +30,7 @@ type place struct {
 
 	mounted bool // something is mounted there or above, below the target, and was not backed up by name; for Delete
 
-	folder *folder // nil in a dry run where there is none
+	folder *folder // nil where there is none, in a dry run or in a set that is kept
 	disk   *disk
 	before *listing
 	given  map[string]bool // folded names that have their places, on a disk that folds them
@@ -47,6 +47,7 @@ type place struct {
 	handedOver bool // it was empty, and gets its owner before it is filled
 
 	backups heldBackups
+	set     *restoredSet // in which it lies; nil outside of one
 
 	guarded bool        // guard has looked at it
 	closed  fs.FileMode // the permissions that guard has taken
@@ -79,7 +80,10 @@ func (d *place) make(ctx context.Context) bool {
 	case !d.parent.make(ctx) || !d.parent.admits(ctx, &d.node):
 		d.bad = true
 		return false
-	case d.parent.folder != nil:
+	case d.parent.folder == nil:
+		d.set = d.parent.set
+	default:
+		d.set = d.parent.set
 		if d.parent.owns(string(d.node.Name)) { // the parent's comparison has covered it
 			d.backups = heldBackups{kind: backupdir.Inside, compared: true}
 		}
@@ -91,12 +95,15 @@ func (d *place) make(ctx context.Context) bool {
 		d.run.fail(d.path(), Dir, fmt.Errorf("make directory: %w", err))
 	}
 	d.made, d.bad = err == nil, err != nil
+	if d.made {
+		d.judgeSet(ctx)
+	}
 	return d.made
 }
 
 // enter opens the directory in its parent, and makes it unless it is there.
 func (d *place) enter() error {
-	p, dry := d.parent, d.run.options.DryRun
+	p, dry := d.parent, d.run.options.DryRun || d.inKeptSet()
 	p.placing.Lock()
 	defer p.placing.Unlock()
 	s, info, err := p.locate(string(d.node.Name))
@@ -240,7 +247,7 @@ func (d *place) keepsMeta() bool {
 	if d.unfinished {
 		return false
 	}
-	return d.way || d.run.options.Overwrite == Never
+	return d.way || d.run.options.Overwrite == Never || d.inKeptSet()
 }
 
 // restrict takes from a directory that was there what its node does not grant, before anything is
@@ -333,6 +340,7 @@ func (d *place) finish() {
 	r := d.run
 	switch {
 	case !d.made || d.parent == nil:
+	case d.folder == nil && d.inKeptSet():
 	case r.options.DryRun:
 		r.done(d.path(), &d.node)
 	default:

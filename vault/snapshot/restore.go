@@ -334,6 +334,7 @@ func (r *restoring) all(ctx context.Context, n *Node, journals []Node) error {
 	synced := r.syncing()
 	var err error
 	if n.Type == Dir {
+		r.top.judgeSet(ctx)
 		err = r.walk(ctx, r.top, n.Tree, 0)
 	} else {
 		r.see("/"+string(n.Name), n.Type)
@@ -408,11 +409,18 @@ func (r *restoring) same(path string, n *Node) {
 // spare counts what differs from the snapshot's, and stays.
 func (r *restoring) spare(j *restoreJob) {
 	place := filepath.Join(r.options.Target, j.at())
+	if j.dir.folder == nil { // it is missing from a set that is kept
+		place = filepath.Join(r.options.Target, j.rel)
+	}
 	r.mu.Lock()
 	r.sum.Kept++
 	r.mu.Unlock()
 	r.list(&r.sum.KeptPaths, place)
-	r.skip(Event{Path: j.path(), Type: j.node.Type, Size: j.node.Size, Kept: true, KeptAt: place})
+	e := Event{Path: j.path(), Type: j.node.Type, Size: j.node.Size, Kept: true, KeptAt: place}
+	if j.dir.inKeptSet() {
+		e.KeptAt, e.KeptSet = j.dir.set.keptAt, true
+	}
+	r.skip(e)
 }
 
 // stays is same or spare.

@@ -46,7 +46,6 @@ func (r *restoring) judgeOther(ctx context.Context, j *restoreJob, info fs.FileI
 			return toLeave, err
 		}
 	}
-	r.countNewer(j)
 	return toSpare, nil
 }
 
@@ -82,6 +81,9 @@ func (r *restoring) isUnchanged(ctx context.Context, j *restoreJob, info fs.File
 
 // hasContent reads the file in a job's place, but one with several names only once.
 func (r *restoring) hasContent(ctx context.Context, j *restoreJob, info fs.FileInfo) (bool, error) {
+	if set := j.dir.set; set != nil && set.same[j.rel] {
+		return true, nil
+	}
 	seen := r.seen.find(info)
 	if seen != nil && seen.body == j.node.body() {
 		return true, nil

@@ -123,6 +123,10 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node, journals []Node
 		j.node.Mode &^= sharedBits
 	}
 	verdict, err := r.judge(ctx, &j, journals)
+	if verdict == toSpare {
+		r.countNewer(&j)
+	}
+	verdict = j.withinSet(verdict)
 	if err == nil && verdict != wasEarly {
 		r.limitFile(&j, verdict)
 	}

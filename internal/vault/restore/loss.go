@@ -29,44 +29,72 @@ func (r *Run) checkLoss(ctx context.Context, snap catalog.Snapshot, path string)
 	if checkDelete(snap, *o) != nil { // the restore is refused, also with the snapshot's ID
 		return
 	}
-	losses := r.src.Losses(ctx, snap)
-	i := slices.IndexFunc(losses, func(l catalog.Loss) bool { return r.touches(ctx, l, path) })
-	if i < 0 {
-		return
+	for _, l := range r.src.Losses(ctx, snap) {
+		if site, found := r.siteTouched(ctx, l, path); found {
+			r.out.Losses = append(r.out.Losses, l)
+			r.out.PathBefore = site.formerPathOf(path, l)
+			spareExisting(o)
+			return
+		}
 	}
-	r.out.Losses = append(r.out.Losses, losses[i])
+}
+
+func spareExisting(o *snapshot.RestoreOptions) {
 	o.Delete, o.KeepOlder = false, true
 	if o.Overwrite != snapshot.Never {
 		o.Overwrite = snapshot.IfOutdated
 	}
 }
 
-// touches reports true in doubt.
-func (r *Run) touches(ctx context.Context, l catalog.Loss, path string) bool {
-	o := r.cfg.Options
-	if !l.MayTouch(path, o) {
-		return false
+// siteTouched finds a place in which a loss has taken something that the restore wants. In doubt it has.
+func (r *Run) siteTouched(ctx context.Context, l catalog.Loss, path string) (lossSite, bool) {
+	sites := slices.DeleteFunc(sitesOf(l, path), func(s lossSite) bool { return !r.cfg.Options.MayWant(s.rel) })
+	if len(sites) > 0 && l.Elsewhere != nil { // what has changed only since is ordinary work
+		sites = r.lostBy(ctx, l, *l.Elsewhere, sites)
 	}
-	if l.IsWhollyIn(path, o) || !l.Last.Open {
-		return true
+	if len(sites) > 0 { // the files may be back
+		sites = r.lostBy(ctx, l, l.Newest, sites)
 	}
-	var trees [2]snapshot.Rooted
-	for i, snap := range []catalog.Snapshot{l.Last, l.Newest} {
-		data, err := r.src.Read(ctx, snap, &object.Counters{})
-		if err != nil {
-			return true
-		}
-		defer data.Close()
-		trees[i] = snapshot.Rooted{Source: data, Root: snap.Info.Root}
+	if len(sites) == 0 {
+		return lossSite{}, false
 	}
-	return l.Touches(ctx, trees[0], trees[1], path, o)
+	return sites[0], true
 }
+
+// lostBy returns the sites in which a snapshot lacks something from before a loss; all of them in doubt.
+func (r *Run) lostBy(ctx context.Context, l catalog.Loss, later catalog.Snapshot, sites []lossSite) []lossSite {
+	if !l.Last.Open {
+		return sites
+	}
+	var data [2]catalog.Data
+	for i, snap := range []catalog.Snapshot{l.Last, later} {
+		var err error
+		if data[i], err = r.src.Read(ctx, snap, &object.Counters{}); err != nil {
+			return sites
+		}
+		defer data[i].Close()
+	}
+	return slices.DeleteFunc(sites, func(s lossSite) bool {
+		before := snapshot.Rooted{Source: data[0], Root: l.Last.Info.Root, Path: s.pathIn(l.Last)}
+		after := snapshot.Rooted{Source: data[1], Root: later.Info.Root, Path: s.pathIn(later)}
+		return !r.cfg.Options.HasLost(ctx, before, after, s.rel)
+	})
+}
+
+// MayFollowLoss reports whether a snapshot that was not named has an open loss in its paths. It reads no tree.
+func (s Source) MayFollowLoss(ctx context.Context, hosts catalog.AllHosts) bool {
+	return s.Losses != nil && slices.ContainsFunc(hosts.Snapshots(), func(snap catalog.Snapshot) bool {
+		return !hosts.IsNamed(snap) && slices.ContainsFunc(s.Losses(ctx, snap), hasSite)
+	})
+}
+
+func hasSite(l catalog.Loss) bool { return len(sitesOf(l, "/")) > 0 }
 
 // Using returns the hosts with snapshots that the user has named. Each takes the place of the newest of its source, and
 // of those that follow a loss before which it is the last. That may be a replaced machine's.
 func (s Source) Using(ctx context.Context, hosts catalog.AllHosts, named []catalog.Snapshot) (catalog.AllHosts, error) {
 	for _, snap := range named {
-		isBefore := func(l catalog.Loss) bool { return l.Last.Open && l.Last.ID() == snap.ID() }
+		isBefore := func(l catalog.Loss) bool { return l.Last.Open && l.Last.ID() == snap.ID() && hasSite(l) }
 		var found bool
 		hosts, found = hosts.Using(snap, func(newest catalog.Snapshot) bool {
 			return snap.SameSource(newest) || slices.ContainsFunc(s.Losses(ctx, newest), isBefore)

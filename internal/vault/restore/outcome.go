@@ -16,14 +16,19 @@ type Outcome struct {
 
 	Failed, Renamed int64
 	Withheld        int64 // of Failed, those that are snapshot.ErrHoldsBackups
+	InTheWay        int64 // of Failed, those that are snapshot.ErrInTheWay
 	Unset           int   // kinds of metadata that the target did not take
 	// Kept are the files that differ from the snapshot's, and stay only by default. The values are their paths on the disk.
 	Kept map[string]string
+	// KeptSets are those of these paths that are folders, and stay as a whole because their files must fit together.
+	KeptSets map[string]bool
 	// KeptInUse are the databases in use that have files among them.
 	KeptInUse []InUse
 	// Losses has one open loss for each snapshot that was taken as the latest, and follows one. If there is any,
 	// nothing was replaced or deleted.
 	Losses []catalog.Loss
+	// PathBefore is the restored path in the snapshot before that loss, if its folder has come back in another place since.
+	PathBefore string
 
 	Mixed   bool // the target has files of snapshots that are no longer chosen
 	Skipped bool // a restore of all hosts has left out a source in the trash, or a fuller job
@@ -108,6 +113,9 @@ func (o *Outcome) noteFailure(err error) {
 	if errors.Is(err, snapshot.ErrHoldsBackups) {
 		o.Withheld++
 	}
+	if errors.Is(err, snapshot.ErrInTheWay) {
+		o.InTheWay++
+	}
 	lost, away := isLost(err), errors.Is(err, object.ErrOutOfReach)
 	o.Lost, o.OutOfReach, o.Otherwise = o.Lost || lost, o.OutOfReach || away, o.Otherwise || !lost && !away
 }
@@ -124,7 +132,10 @@ func (o *Outcome) noteKept(target string, e snapshot.Event) {
 		return
 	}
 	if o.Kept == nil {
-		o.Kept = map[string]string{}
+		o.Kept, o.KeptSets = map[string]string{}, map[string]bool{}
 	}
 	o.Kept[key] = e.KeptAt
+	if e.KeptSet {
+		o.KeptSets[e.KeptAt] = true
+	}
 }

@@ -25,7 +25,8 @@ type Source struct {
 	Keys  *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
 	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
 	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
-	// Losses returns the sudden losses that a snapshot follows, and that were not accepted. It may be nil.
+	// Losses returns the sudden losses that a snapshot follows, in any source of its machine, and that were not
+	// accepted. It may be nil.
 	Losses func(context.Context, catalog.Snapshot) []catalog.Loss
 	// Fetch is called before each early pass with its pattern, and after the last one with nil. Its error ends
 	// the restore. It may be nil.
@@ -40,7 +41,7 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	return Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.LossesBefore}
+	return Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.LossesFollowed}
 }
 
 // FromData reads a bucket that is open, and leaves it open.

@@ -272,7 +272,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		src.Home = h
 	}
 	src.Check, src.Keys, src.Fetch = d.CheckChunk, d.ChunkKeys(), d.fetch
-	src.Losses = func(_ context.Context, snap catalog.Snapshot) []catalog.Loss { return d.lossesBefore(snap) }
+	src.Losses = d.lossesFollowed
 	src.Read = func(_ context.Context, snap catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		if d.isSmall {
 			return d.Seek(snap, count), nil

@@ -23,8 +23,11 @@ func errGap(next offline.Snapshot) error {
 	return fmt.Errorf("these disks lack the snapshot that device %s made before %.8s, which may be the newest of another source", next.Device, next.ID())
 }
 
-func errNewer(s offline.Signs) error {
-	const signs, next = "these disks show signs of a newer snapshot, or of an interrupted backup", "; add disks, or choose from --list with --snapshot"
+func (d *deadDisks) errNewer(s offline.Signs) error {
+	signs, next := "these disks show signs of a newer snapshot, or of an interrupted backup", "; add disks, or choose from --list with --snapshot"
+	if d.offsite != nil {
+		signs, next = "this copy shows signs of a newer snapshot, or of an interrupted backup", "; try another copy, or choose from --list with --snapshot"
+	}
 	counts := fmt.Sprintf(" (unreadable entries: %d, unreadable segments: %d, snapshots passed over: %d)", s.Entries, s.Segments, s.Snapshots)
 	return terms.Error{Network: signs + counts + next, Disks: signs + next}
 }
@@ -109,7 +112,7 @@ func (d *deadDisks) gapsOf(c offline.Choice) (all []error) {
 		all = append(all, errGap(snap))
 	}
 	if signs := d.signsOfLoss(c); signs.Any() {
-		all = append(all, errNewer(signs))
+		all = append(all, d.errNewer(signs))
 	}
 	return all
 }

@@ -8,6 +8,17 @@ import (
 	"holdfast/vault/offline"
 )
 
+// lossesFollowed is catalog.LossesFollowed for disks.
+func (d *deadDisks) lossesFollowed(_ context.Context, snap catalog.Snapshot) []catalog.Loss {
+	var all []catalog.Snapshot
+	for _, s := range d.Listed() {
+		if !s.Revoked && !s.Abandoned && !s.Released {
+			all = append(all, s.Snapshot)
+		}
+	}
+	return snap.LossesAmong(catalog.InOrder(all), d.lossesBefore)
+}
+
 // lossesBefore is catalog.LossesBefore for disks.
 func (d *deadDisks) lossesBefore(snap catalog.Snapshot) (open []catalog.Loss) {
 	if len(snap.Info.Losses) == 0 {

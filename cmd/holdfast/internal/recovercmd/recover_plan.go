@@ -48,7 +48,7 @@ func (p *plan) prepare(ctx context.Context, src restore.Source, hosts catalog.Al
 	}
 	p.prepared = true
 	p.findSources(hosts)
-	if err := p.choose(ctx, dry); err != nil {
+	if err := p.choose(ctx, dry, src.MayFollowLoss(ctx, hosts)); err != nil {
 		return err
 	}
 	target := p.flags.restore.Options.Target

@@ -97,7 +97,7 @@ func (p *plan) isCovered(path string) bool {
 // choose has the owner accept each old path, by a flag or at the terminal.
 //
 // SPEC: A source is put back only at a path that the owner has accepted.
-func (p *plan) choose(ctx context.Context, dry bool) error {
+func (p *plan) choose(ctx context.Context, dry, afterLoss bool) error {
 	for _, typed := range p.accepted {
 		if err := p.accept(typed); err != nil {
 			return exit.WithHint(fmt.Errorf("--put-back %s: %w", typed, err), exit.Usage, "nothing was restored; correct that flag, or leave it out")
@@ -106,6 +106,9 @@ func (p *plan) choose(ctx context.Context, dry bool) error {
 	canAsk := p.CanAsk() && !p.JSON
 	if len(p.accepted) > 0 || dry || !canAsk {
 		return nil
+	}
+	if afterLoss {
+		p.Warn("the newest backup was made after a sudden loss of data; if that has taken any of these files, nothing is put back until you choose the state before or after it")
 	}
 	rules := p.rules()
 	for i, s := range p.sources {

@@ -40,6 +40,9 @@ func (r *Restoring) exitOf(out restore.Outcome) error {
 		if out.Failed == out.Withheld {
 			return exit.WithHint(errNotRestored, exit.Unread, "to get those files too, give --target an empty folder")
 		}
+		if out.InTheWay > 0 {
+			return exit.WithHint(errNotRestored, exit.Unread, "move away what is in the way and run the same command again, or give --target an empty folder")
+		}
 		return exit.WithHint(errNotRestored, exit.Unread, "see the reasons above; the same command continues")
 	case restore.Kept:
 		return r.errKept(out)

@@ -25,9 +25,14 @@ func (keptMessage) MessageType() string { return "kept" }
 func (r *Restoring) tellKept(out restore.Outcome) {
 	paths := keptPaths(out)
 	for i, path := range paths {
-		if r.JSON {
+		switch {
+		case r.JSON:
 			r.Emit(keptMessage{cli.PathOf(path)})
-		} else if i < snapshot.MaxFailures {
+		case i >= snapshot.MaxFailures:
+		case out.KeptSets[path]:
+			r.Warn("%s: the files of this database or repository must fit together, and some differ from the snapshot's, so the whole folder %s",
+				cli.FileName(path), r.flags.kept())
+		default:
 			r.Warn("%s: differs from the snapshot's version, and %s", cli.FileName(path), r.flags.kept())
 		}
 	}
@@ -57,6 +62,9 @@ func (f *RestoreFlags) kept() string {
 func (r *Restoring) errKept(out restore.Outcome) error {
 	paths := keptPaths(out)
 	files := prose.Plural(len(paths), "file")
+	if len(out.KeptSets) > 0 {
+		files = prose.Plural(len(paths), "item")
+	}
 	if out.Mixed {
 		return exit.WithHint(fmt.Errorf("kept, and perhaps from an earlier run's snapshots: %s", files), exit.Unread, "run the same command with an empty --target")
 	}

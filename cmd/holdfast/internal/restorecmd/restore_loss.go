@@ -1,6 +1,7 @@
 package restorecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,8 @@ type lossChoiceMessage struct {
 func (lossChoiceMessage) MessageType() string { return "loss_choice" }
 
 // tellLossChoice prints both commands, also for a quiet restore.
-func (r *Restoring) tellLossChoice(losses []catalog.Loss) {
+func (r *Restoring) tellLossChoice(out restore.Outcome) {
+	losses := out.Losses
 	if len(losses) == 0 {
 		return
 	}
@@ -43,9 +45,9 @@ func (r *Restoring) tellLossChoice(losses []catalog.Loss) {
 			m.Before = append(m.Before, l.Last.ID())
 		}
 	}
-	m.CommandAfter = r.naming(m.Snapshots).String()
+	m.CommandAfter = r.naming(m.Snapshots, "").String()
 	if len(m.Before) > 0 {
-		m.CommandBefore = r.apartFromLoss(r.naming(m.Before)).String()
+		m.CommandBefore = r.apartFromLoss(r.naming(m.Before, out.PathBefore)).String()
 	}
 	if r.JSON {
 		r.Emit(m)
@@ -61,14 +63,14 @@ func (r *Restoring) tellLossChoice(losses []catalog.Loss) {
 	cli.Writef(r.Err, "  %s\n", m.CommandAfter)
 }
 
-// naming returns this command with snapshots that are named by their IDs.
-func (r *Restoring) naming(ids []string) commandLine {
+// naming returns this command with snapshots that are named by their IDs. A path that is not empty replaces the typed one.
+func (r *Restoring) naming(ids []string, otherPath string) commandLine {
 	c := commandLine(r.Args)
 	if r.Typed != "" {
 		_, path, hasPath := strings.Cut(r.Typed, ":")
 		named := ids[0][:8]
 		if hasPath {
-			named += ":" + path
+			named += ":" + cmp.Or(otherPath, path)
 		}
 		return c.without("--at").withSnapshot(r.Typed, named)
 	}

@@ -77,7 +77,7 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 		err = r.exitOf(out)
 	}
 	if !errors.Is(err, context.Canceled) {
-		r.tellLossChoice(out.Losses)
+		r.tellLossChoice(out)
 	}
 	return r.report.finish(err)
 }
