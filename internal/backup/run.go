@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"path"
 	"path/filepath"
 
 	"holdfast/internal/alarm/lossalarm"
@@ -93,7 +94,11 @@ func (req Request) Selection(h local.Home, s *vault.Session) vault.Backup {
 	b.Archive.Keys.Places = KeyPlaces(h)
 	if s != nil {
 		b.Archive.Network = s.Charter().Network
-		b.Archive.Keys.Kit = keptkit.NewMatcher(h, s.Profile)
+		kit := keptkit.NewMatcher(h, s.Profile)
+		b.Archive.Keys.Kit = kit
+		if b.Stream != nil && !b.Object {
+			b.Stream = kit.Guard(path.Base(b.Name), b.Stream)
+		}
 	}
 	return b
 }

@@ -21,7 +21,7 @@ func tellSources(a *cli.App, r vault.Result, ifEmpty string) error {
 		}
 	}
 	if r.Snapshot.Stats.Files == 0 && len(r.Snapshot.Emptied) == 0 {
-		a.Warn("there was no file to back up; %s", ifEmpty)
+		a.Warn("there was no file to back up%s; %s", prose.Mark(len(r.Notes.Keys) > 0, ", because no backup stores secret keys or the recovery kit"), ifEmpty)
 	}
 	tellNotes(a, r.Notes)
 	tellChanged(a, r.Snapshot.Stats, r.Notes.Changed)
