@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/vault/denial"
 	"holdfast/internal/vault/holdings"
+	"holdfast/internal/vault/offsite/download"
 	"holdfast/internal/vault/offsite/firstupload"
 	"holdfast/internal/vault/settings"
 	"holdfast/internal/vault/situation"
@@ -103,6 +104,8 @@ func (a *App) cannotRead(c *cobra.Command, err error) bool {
 	kind, s := exit.Explain(err).Exit, a.lastVault.Load()
 	switch {
 	case IsUnder(c, "whatif", "node", "network", "guardian", "vault create", "demo", "testnet"):
+		return false
+	case errors.Is(err, download.ErrUnarrived): // the vault on this machine is the new one, which never had them
 		return false
 	case kind == exit.Lost, kind == exit.OutOfReach, exit.PlanOf(err).Has(situation.GiveUp, situation.StartOver, situation.ReadDisks):
 		return true

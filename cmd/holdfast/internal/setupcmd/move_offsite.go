@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/offsite/destination"
+	"holdfast/internal/vault/offsite/download"
 	"holdfast/vault/offline"
 )
 
@@ -84,6 +85,9 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 		err = m.checkKitIsNewest()
 	}
 	if err == nil {
+		if failed := m.copy.FindUnarrived(ctx, config.Home.Cache); failed != nil && ctx.Err() == nil {
+			m.Warn("cannot tell whether a newer backup has begun to reach the copy: %v", failed)
+		}
 		err = fromcopy.ExplainBranch(m.copy.Explain(m.proceed(ctx)))
 	}
 	if m.move != nil && m.move.Stage == move.Moved && m.from.CopyTo == "" {
@@ -93,12 +97,17 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	return err
 }
 
-// errUnfinished is the result of a move that has carried all of a copy whose first upload has not finished.
+// errUnfinished is the result of a move that has carried all of a copy whose first upload, or newest one, has not finished.
 func (m *mover) errUnfinished() error {
 	if m.copy == nil {
 		return nil
 	}
-	return m.copy.Unfinished.Err("the new vault has what had arrived, but lacks the newest backups")
+	const done = "the new vault has what had arrived, but lacks the newest backups"
+	if err := m.copy.Unfinished.Err(done); err != nil || len(m.copy.Unarrived) == 0 {
+		return err
+	}
+	return exit.WithHint(fmt.Errorf("%s: %w", done, download.ErrUnarrived), exit.Lost,
+		"keep the old copy and its kit, and the old disks if you have them; holdfast recover --offsite with --list shows what the copy has of those backups")
 }
 
 // checkKitIsNewest comes before anything is made. Setup and a repeated move only warn: their owner has seen the data.

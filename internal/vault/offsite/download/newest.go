@@ -148,22 +148,50 @@ type unentered struct {
 }
 
 func (c *Copy) readUnentered(ctx context.Context) (found unentered, err error) {
-	scratch, err := linkguard.MkdirTemp(c.Dir, "scratch-")
-	if err != nil {
-		return found, err
-	}
-	defer func() { err = errors.Join(err, linkguard.RemoveAll(scratch)) }()
 	c.ranges.enabled.Store(true)
 	defer c.ranges.enabled.Store(false)
+	err = c.withVault(ctx, c.Dir, func(v *offline.Vault) { found = c.judge(ctx, v) })
+	return found, err
+}
+
+// withVault reads the metadata that the copy has, with an index in a new folder below dir.
+func (c *Copy) withVault(ctx context.Context, dir string, use func(*offline.Vault)) (err error) {
+	scratch, err := linkguard.MkdirTemp(dir, "scratch-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, linkguard.RemoveAll(scratch)) }()
 	v, err := offline.Open(ctx, offline.Config{
 		Disks: c.Disks, Vault: c.Vault, Entropy: c.Kit.Entropy, Offsite: true, Awaited: c.Awaits, Scratch: scratch,
 		Budget: &disks.Budget{Limit: time.Minute, Now: time.Now, Spent: func(string) {}}, // the recovery reads them again
 	})
 	if err != nil {
-		return found, err
+		return err
 	}
-	found = c.judge(ctx, v)
-	return found, cmp.Or(context.Cause(ctx), v.Close())
+	use(v)
+	return cmp.Or(context.Cause(ctx), v.Close())
+}
+
+// ErrUnarrived says that a command has gone on without Copy.Unarrived.
+var ErrUnarrived = errors.New("they have not fully reached the copy")
+
+// FindUnarrived sets Unarrived for a copy that is read in place, and by its ledger alone. It needs the vault's secret,
+// and a folder for an index. A damaged ledger, and a first upload that has not finished, are reported as such.
+func (c *Copy) FindUnarrived(ctx context.Context, dir string) error {
+	if !c.IsInPlace() || !c.Kit.Vault.Defined() || len(c.Unfinished().Awaited) > 0 {
+		return nil
+	}
+	if err := linkguard.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return c.withVault(ctx, dir, func(v *offline.Vault) {
+		isIntact := v.Findings.Damaged+v.Findings.Gaps == 0
+		for _, s := range v.Snapshots {
+			if isIntact && s.Proof == offline.NoEntry && !s.Abandoned && !s.Released {
+				c.passOver(s)
+			}
+		}
+	})
 }
 
 func (c *Copy) judge(ctx context.Context, v *offline.Vault) unentered {
