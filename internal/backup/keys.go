@@ -13,6 +13,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
+	"holdfast/vault/snapshot"
 )
 
 // KeyPlaces returns the absolute paths of this user's files and folders that hold secret keys. In a snapshot, they
@@ -22,8 +23,7 @@ import (
 func KeyPlaces(h local.Home) (places []string) {
 	all := []string{nodehost.DefaultDir()}
 	if h.Dir != "" {
-		all = append(all, keptkit.Dir(h), filepath.Dir(guardian.StoreIn(h.Dir).KeyPath()), seats.HomeDir(h.Dir))
-		for _, name := range []string{"operator.key", "vaults", "joining", "offsite", "invitations", pass.Folder} {
+		for _, name := range keyNames() {
 			all = append(all, filepath.Join(h.Dir, name))
 		}
 	}
@@ -33,6 +33,21 @@ func KeyPlaces(h local.Home) (places []string) {
 		}
 	}
 	return places
+}
+
+// keyNames returns the entries of a home that hold secret keys.
+func keyNames() []string {
+	return []string{
+		keptkit.Dir(local.Home{}), filepath.Dir(guardian.StoreIn("").KeyPath()), seats.HomeDir(""),
+		"operator.key", "vaults", "joining", "offsite", "invitations", pass.Folder,
+	}
+}
+
+// otherHomes describes the homes that this process does not use. Each may have the default folder of a node.
+//
+// SPEC: The same entries, and `node`, are left out of any other folder that has a profile at `vaults/NAME/profile`.
+func otherHomes() snapshot.Homes {
+	return snapshot.Homes{KeyNames: append(keyNames(), "node"), IsProfile: local.IsProfile}
 }
 
 // noteKeys returns those of the paths that no backup has left out before, and remembers them in the vault's cache.

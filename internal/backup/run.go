@@ -92,6 +92,7 @@ func (req Request) Selection(h local.Home, s *vault.Session) vault.Backup {
 	b := req.Backup
 	b.Archive.Home, b.Archive.Node = h.Dir, nodehost.DefaultDir()
 	b.Archive.Keys.Places = KeyPlaces(h)
+	b.Archive.Keys.Homes = otherHomes()
 	if s != nil {
 		b.Archive.Network = s.Charter().Network
 		kit := keptkit.NewMatcher(h, s.Profile)

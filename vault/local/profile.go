@@ -129,6 +129,12 @@ func (h Home) Load(name string) (Profile, error) {
 	return p, nil
 }
 
+// IsProfile reports whether a file's content is a profile.
+func IsProfile(content []byte) bool {
+	_, err := parseProfile(content)
+	return err == nil
+}
+
 func parseProfile(data []byte) (Profile, error) {
 	var f profileFile
 	if err := wire.Decode(data, &f); err != nil {

@@ -23,6 +23,8 @@ import (
 type Keys struct {
 	// Places are absolute paths of folders and files with keys. One is stored if it is itself named as a source.
 	Places []string
+	// Homes recognises more such places, wherever the walk meets them.
+	Homes Homes
 	// Kit, if set, recognises files that are never stored.
 	Kit KitMatcher
 }
@@ -120,7 +122,7 @@ func (r *archiving) keyPlaceOf(v *visit, info fs.FileInfo) (at string, found boo
 			}
 		}
 	}
-	return "", false
+	return r.keysOfHomeAbove(v)
 }
 
 // isKeyPlace goes by the file's identity, since a source may lead there through a link or a second mount.
@@ -135,7 +137,7 @@ func (r *archiving) isKeyPlace(v *visit, info fs.FileInfo) bool {
 			}
 		}
 	}
-	return false
+	return r.holdsKeysOfHome(v.in, v.name, info)
 }
 
 // isSuspectedKit opens a file whose name suggests the kit. If that fails, so does the reading, which reports it.

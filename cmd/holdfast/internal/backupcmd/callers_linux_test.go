@@ -83,6 +83,7 @@ func byLibrary(s *shoptest.Shop, o order, code int) string {
 func TestEveryCallerFollowsEveryRule(t *testing.T) {
 	rules := map[string]func(*shoptest.Shop, caller){
 		"keys stay out":                    keysStayOut,
+		"keys of other homes stay out":     keysOfOtherHomesStayOut,
 		"the kit stays out":                kitStaysOut,
 		"settings travel":                  settingsTravel,
 		"SQLite is copied":                 sqliteIsCopied,
@@ -143,6 +144,53 @@ func keysStayOut(s *shoptest.Shop, backUp caller) {
 	wantStored(s, map[string]bool{s.Path("link", "letter"): true, s.Path("link", "vaults"): false})
 	backUp(s, order{paths: []string{inHome(), inHome("node")}}, 0)
 	wantStored(s, map[string]bool{inHome("node", "volume"): true, inHome("vaults"): false})
+}
+
+// secondHome makes a home with this machine's profile, some keys and a letter.
+func secondHome(s *shoptest.Shop, dir string) {
+	put(s, dir+"/vaults/shop/profile", s.Read(inHome("vaults", "shop", "profile")))
+	for _, name := range []string{"vaults/shop/s3-keys.toml", "offsite/shop/a.key", "node/key", "letter"} {
+		put(s, filepath.Join(dir, name), "text")
+	}
+}
+
+func keysOfOtherHomesStayOut(s *shoptest.Shop, backUp caller) {
+	top := s.Path("users")
+	home, alike, linked := top+"/s3", top+"/alike", top+"/linked"
+	secondHome(s, home)
+	put(s, alike+"/vaults/shop/profile", "of a bank")
+	put(s, linked+"/network/plan", "cables")
+	s.Must(os.Symlink(home+"/vaults", linked+"/vaults"))
+	s.Has(backUp(s, order{paths: []string{top}}, 0), "left out of this and later backups", home+"/")
+	wantStored(s, map[string]bool{
+		home + "/vaults": false, home + "/offsite": false, home + "/node": false, home + "/letter": true,
+		alike + "/vaults/shop/profile": true, linked + "/network/plan": true,
+	})
+	backUp(s, order{paths: []string{top, home + "/vaults"}}, 0)
+	wantStored(s, map[string]bool{home + "/vaults/shop/profile": true, home + "/offsite": false})
+}
+
+func TestAListLeavesOutTheKeysOfOtherHomes(t *testing.T) {
+	s := shoptest.New(t)
+	home := s.Path("s3")
+	secondHome(s, home)
+	put(s, s.Path("list"), home+"/vaults/shop/profile\n"+home+"/letter\n")
+	s.Run(0, "backup", "--files-from", s.Path("list"))
+	wantStored(s, map[string]bool{home + "/vaults/shop/profile": false, home + "/letter": true})
+}
+
+func TestAnotherUsersProfileHidesOnlyHisOwnFiles(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can give files away")
+	}
+	s := shoptest.New(t)
+	shared := s.Path("shared")
+	secondHome(s, shared)
+	for _, name := range []string{"vaults", "vaults/shop", "vaults/shop/profile"} {
+		s.Must(os.Chown(filepath.Join(shared, name), 4711, 4711))
+	}
+	s.Run(0, "backup", shared)
+	wantStored(s, map[string]bool{shared + "/vaults": false, shared + "/offsite/shop/a.key": true, shared + "/node/key": true})
 }
 
 func kitStaysOut(s *shoptest.Shop, backUp caller) {
