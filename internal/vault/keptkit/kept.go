@@ -97,6 +97,12 @@ func (k Kept) Removable() []string {
 	})
 }
 
+// Staying returns the files that Remove leaves.
+func (k Kept) Staying() []string {
+	removable := k.Removable()
+	return slices.DeleteFunc(slices.Clone(k.Files), func(file string) bool { return slices.Contains(removable, file) })
+}
+
 func copiedMark(h local.Home, id ident.CID) string { return filepath.Join(Dir(h), "copied-"+id.Hex()) }
 
 func candidates(h local.Home) (files []string) {
@@ -135,6 +141,7 @@ func isPage(file string) bool { return filepath.Ext(file) == ".html" }
 const Asked = 3
 
 // Remove removes the Removable files if enough words were typed and all of them are right. Words are numbered from 1.
+// The proof holds for the vault, so a copy that a command reads later does not count as the only kit.
 //
 // SPEC: The kit's files are removed only after three words from a copy have been typed.
 func (k Kept) Remove(answers map[int]string) error {
@@ -147,17 +154,13 @@ func (k Kept) Remove(answers map[int]string) error {
 			return ErrUnproved
 		}
 	}
-	removable := k.Removable()
-	for _, file := range removable {
+	for _, file := range k.Removable() {
 		if err := linkguard.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove kit: %w", err)
 		}
 	}
-	if len(removable) < len(k.Files) {
-		if err := linkguard.MkdirAll(Dir(k.home), 0o700); err != nil {
-			return fmt.Errorf("note the kit's copy: %w", err)
-		}
-		return atomicfile.WriteOwned(copiedMark(k.home, k.Kit.Vault), nil, 0o600)
+	if err := linkguard.MkdirAll(Dir(k.home), 0o700); err != nil {
+		return fmt.Errorf("note the kit's copy: %w", err)
 	}
-	return nil
+	return atomicfile.WriteOwned(copiedMark(k.home, k.Kit.Vault), nil, 0o600)
 }

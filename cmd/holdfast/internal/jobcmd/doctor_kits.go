@@ -3,10 +3,12 @@ package jobcmd
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/vault/keptkit"
 	"holdfast/node"
@@ -25,8 +27,7 @@ func findKits(ctx context.Context, h local.Home) doctor.Kits {
 
 func (e *examination) kits() {
 	for _, path := range e.onDisk.Found {
-		e.note(node.Dubious, "kit", "it may be the only copy: print it or copy it off this machine, and only then: rm "+shell.Quote(path),
-			"%s holds a vault's recovery words, which give a thief all of its data", path)
+		e.note(node.Dubious, "kit", kitHint(e.home, path), "%s holds a vault's recovery words, which give a thief all of its data", path)
 	}
 	if len(e.onDisk.Unread) > 0 {
 		e.note(node.Skipped, "kit", "", "not searched: %s", prose.Some(e.onDisk.Unread))
@@ -34,6 +35,14 @@ func (e *examination) kits() {
 	if len(e.onDisk.Found) == 0 {
 		e.good("kit", "none under a usual name in the home folder or the current one")
 	}
+}
+
+// kitHint advises no deletion on another disk, which may be the stick with the owner's copy.
+func kitHint(h local.Home, path string) string {
+	if !mounts.Shared(filepath.Dir(path), h.Dir) {
+		return "it may be the only copy: take it or its disk away from this machine"
+	}
+	return "it may be the only copy: print it or copy it off this machine, and only then: rm " + shell.Quote(path)
 }
 
 // storedKits names the files of the vault's kit that its own snapshots have. Only new words cure that for certain: a

@@ -96,14 +96,17 @@ func removeKept(ctx context.Context, a *cli.App) error {
 	case len(k.Files) == 0:
 		a.Printf("there is no kit to remove where setup has put it\n")
 		a.Say("to search for other copies: holdfast doctor")
-	case len(k.Named()) > 0:
-		a.PrintSentence("the words are right; unless you need them here, delete these secret files yourself: " + strings.Join(k.Named(), ", "))
-	case len(k.Removable()) < len(k.Files):
-		a.PrintSentence("the words are right; the kit on the other disk stays, so take that disk away, or delete the kit from it")
+	case len(k.Staying()) > 0:
+		a.PrintSentence(stayingKit(k.Staying()))
 	default:
 		a.Printf("the words are right, and the kit is removed from this machine\n")
 	}
 	return nil
+}
+
+// stayingKit advises no deletion, since the typed words may have come from these very files.
+func stayingKit(files []string) string {
+	return "the words are right; these secret files stay, so take them or their disk away from this machine: " + strings.Join(files, ", ")
 }
 
 func askAndRemove(ctx context.Context, a *cli.App, k keptkit.Kept) error {

@@ -54,7 +54,7 @@ func TestKitIsRemovedOnlyAfterItsWords(t *testing.T) {
 	for _, c := range []struct {
 		slip string
 		left int
-	}{{"x", 3}, {"", 1}} {
+	}{{"x", 3}, {"", 2}} { // the other kit, and the mark of the proof
 		screen, program := clitest.NewTerminal(t)
 		done := make(chan error)
 		go func() { done <- askAndRemove(t.Context(), &cli.App{In: program, Err: program}, kept) }()
@@ -120,6 +120,20 @@ func TestKitOnAnotherDiskIsNotedButNeverRemoved(t *testing.T) {
 	}
 }
 
+func TestKitThatIsReadAfterTheProofDoesNotCount(t *testing.T) {
+	v := ledgertest.NewVault("shop", 4)
+	h, kept := keepKit(t, v.Charter)
+	index, noIndex := seal.NewIdentity([32]byte{1})
+	p := local.Profile{Name: "shop", Vault: kept.Kit.Vault, Charter: v.Signed, Grant: v.Signed, Device: v.Owner, Index: index}
+	stick := filepath.Join(t.TempDir(), "kit.txt")
+	words := strings.Fields(kept.Kit.Entropy.Phrase())
+	err := errors.Join(noIndex, os.MkdirAll(h.VaultDir(p.Name), 0o700), h.Save(p), local.WriteNew(stick, []byte(kept.Kit.Text())),
+		kept.Remove(map[int]string{1: words[0], 9: words[8], 24: words[23]}), keptkit.NoteFiles(h, stick))
+	if here := keptkit.FindAll(h, p.Vault).Files; err != nil || len(here) > 0 {
+		t.Error(err, here)
+	}
+}
+
 func TestKitOfVaultCreateCountsUntilACopyIsShownAndIsNeverRemoved(t *testing.T) {
 	v, h := ledgertest.NewVault("shop", 4), local.Home{Dir: t.TempDir()}
 	kit := local.Kit{Entropy: seal.Entropy{7}, Vault: v.Charter.ID(), Network: v.Charter.Network, Name: "shop"}
@@ -130,6 +144,9 @@ func TestKitOfVaultCreateCountsUntilACopyIsShownAndIsNeverRemoved(t *testing.T) 
 	kept := keptkit.FindAll(h, kit.Vault)
 	if err != nil || len(kept.Files) != 1 || len(kept.Removable()) > 0 {
 		t.Fatal(err, kept.Files, kept.Removable())
+	}
+	if hint := stayingKit(kept.Staying()); !strings.HasSuffix(hint, "away from this machine: "+file) {
+		t.Error(hint)
 	}
 	words := strings.Fields(kit.Entropy.Phrase())
 	err = kept.Remove(map[int]string{1: words[0], 9: words[8], 24: words[23]})
