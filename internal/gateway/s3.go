@@ -83,6 +83,9 @@ func addCommand(k accesskeys.Key) string {
 	for _, r := range k.Rights {
 		command += " --allow " + shell.Quote(r.String())
 	}
+	if len(k.Rights) == 0 && !k.CreateBuckets { // without the flag, the key would get all rights
+		command += " --allow RIGHT"
+	}
 	if k.CreateBuckets {
 		command += " --create-buckets"
 	}
