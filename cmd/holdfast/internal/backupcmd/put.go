@@ -159,7 +159,7 @@ func GetCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	a.LineFlags(c)
-	c.Flags().StringVarP(&output, "output", "o", "", "write to this file, which appears only when complete (default: standard output)")
+	c.Flags().StringVarP(&output, "output", "o", "", "write to this file, which is created or replaced only when all is written (default: standard output)")
 	return c
 }
 

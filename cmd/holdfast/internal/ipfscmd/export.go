@@ -43,7 +43,7 @@ func ExportCommand(a *cli.App) *cobra.Command {
 			return exportCAR(c.Context(), destination{a, output}, root)
 		},
 	}
-	car.Flags().StringVarP(&output, "output", "o", "", "write to this file, which appears only when complete (default: standard output)")
+	car.Flags().StringVarP(&output, "output", "o", "", "write to this file, which is created or replaced only when all is written (default: standard output)")
 	a.LineFlags(car)
 	c := &cobra.Command{
 		Use: "export", Short: "write data of the vault in another program's format", GroupID: cli.GroupStore,
