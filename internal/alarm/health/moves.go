@@ -136,14 +136,14 @@ func (f Facts) stepsOfSpare() string {
 			leaving = append(leaving, oldvault.Eviction(f.Vault).String())
 		}
 		return strings.Join(slices.Concat([]string{"nothing can be deleted from it without a quorum"}, leaving,
-			[]string{"if the quorum is lost for good, and the new vault is safe, remove the folder " + folder}), "; ")
+			[]string{"if the quorum is lost for good, and the new vault passes status --exit-code, remove the folder " + folder}), "; ")
 	}
 	when, erase := "--apply", "holdfast bucket forget --erase --apply"
 	if f.Store.Alone && len(f.Charter.Guardians) == 0 {
 		when, erase = "--now", "holdfast bucket forget --erase --now"
 	}
 	flags := " --phrase-file OLD-KIT --vault " + f.Name
-	steps := []string{"once the new vault is safe, delete all snapshots of this one: holdfast forget SNAP " + when + flags}
+	steps := []string{"once the new vault passes status --exit-code and its kit is off this machine, delete all snapshots of this one: holdfast forget SNAP " + when + flags}
 	if f.Status.Buckets != nil {
 		steps = append(steps, "empty its buckets, and then delete their past: "+erase+flags,
 			"write these steps down first, because status withholds them after any change to the buckets")

@@ -146,7 +146,7 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 // explainThin adds the next step if new snapshots lack a safe margin.
 func explainThin(err error) error {
 	if errors.Is(err, carry.ErrThin) {
-		return exit.WithHint(err, exit.Below, "nothing was deleted; run the same command again when holdfast status calls the vault safe")
+		return exit.WithHint(err, exit.Below, "nothing was deleted; run the same command again when the vault passes holdfast status --exit-code")
 	}
 	return err
 }

@@ -168,7 +168,7 @@ func (t *ImportTally) end() error {
 	case t.grown != nil:
 		return exit.WithHint(t.grown, exit.Unread, "keep the repository; stop restic's jobs and run the same command again")
 	case t.thin:
-		return exit.WithHint(snaps.ErrBelow, exit.Below, "keep the repository until holdfast status calls the vault safe"+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
+		return exit.WithHint(snaps.ErrBelow, exit.Below, "keep the repository until the vault passes holdfast status --exit-code"+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
 	case t.dropped:
 		return exit.WithHint(errors.New("all data was imported, but not every entry or attribute; see above"), exit.Unread, "keep the repository if you need them")
 	}

@@ -237,8 +237,8 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late)
 	}
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
-	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":",
-		"holdfast status --vault "+m.name)
+	add("keep_old", "Keep the old nodes until the new kit is off this machine and the new vault passes this check"+prose.Mark(r.Thin, ", which it does not yet")+":",
+		"holdfast status --exit-code --vault "+m.name)
 	if move.SourceOf(m.home, m.move.New).Whole && destination.Any(m.home, m.name) {
 		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", "holdfast offsite list --vault "+m.name)
 	}
