@@ -69,10 +69,12 @@ func awaitGateway(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // requestS3 repeats a request that gets 503, as clients do: a loaded machine may stall the nodes.
+// With a STATUS such as 403-after-200, it also repeats one that gets the second.
 func requestS3(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 3 {
 		ts.Fatalf("usage: s3 STATUS METHOD PATH [BODY [HEADER=VALUE...]]")
 	}
+	want, meanwhile, _ := strings.Cut(args[0], "-after-")
 	body, headers := "", []string(nil)
 	if len(args) > 3 {
 		body, headers = args[3], args[4:]
@@ -85,12 +87,13 @@ func requestS3(ts *testscript.TestScript, neg bool, args []string) {
 		answer, err := io.ReadAll(response.Body)
 		ts.Check(err)
 		ts.Check(response.Body.Close())
-		if fmt.Sprint(response.StatusCode) == args[0] {
+		if fmt.Sprint(response.StatusCode) == want {
 			ts.Check(response.Header.Write(ts.Stderr()))
 			fmt.Fprintf(ts.Stdout(), "%s\n", answer)
 			return
 		}
-		if response.StatusCode != http.StatusServiceUnavailable || time.Now().After(end) {
+		mayPass := response.StatusCode == http.StatusServiceUnavailable || fmt.Sprint(response.StatusCode) == meanwhile
+		if !mayPass || time.Now().After(end) {
 			ts.Fatalf("%s: %s", response.Status, answer)
 		}
 	}

@@ -88,3 +88,15 @@ func (b Book) Bind(s *Set) (working *Set, removed []Key) {
 	working, _ = NewSet(kept...) // a part of a valid set is valid
 	return working, removed
 }
+
+// About returns the records that bind one of some keys. No one can make such a record without knowing that key's secret,
+// or having seen another record about it.
+func (b Book) About(keys ...Key) Book {
+	var all []string
+	for _, k := range keys {
+		for _, kind := range []string{removedKind, liftedKind, revokedKind} {
+			all = append(all, k.records(kind, b.details(k, kind)...).records...)
+		}
+	}
+	return NewBook(all...)
+}

@@ -66,7 +66,6 @@ type Config struct {
 
 	vault   ident.CID
 	trustee bool // it is a gateway that reads the present, and so looks for sudden losses itself
-	unbound bool // the vault's removals and revocations do not apply to its keys
 }
 
 // Gateway is one process's service of a vault. It is made by New, started once, and closed once.
@@ -85,6 +84,7 @@ type Gateway struct {
 	wasPublic  []string          // the buckets that the last gateway of the profile has named as public
 
 	store    atomic.Pointer[bucketvault.Store]  // nil until it has opened
+	present  atomic.Pointer[bucketvault.Store]  // follows the writer while store shows the past; otherwise nil
 	why      atomic.Pointer[string]             // the store has not opened
 	strict   atomic.Int64                       // the charter's limit of strict holds, in nanoseconds
 	expires  atomic.Bool                        // the charter has routine expiry
@@ -116,6 +116,7 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 	if g.revoked, err = revocations.NewKeeper(c.BookFile(), c.Options.Now); err != nil {
 		return nil, err
 	}
+	g.revoked.OnlyOwn = c.OnReadDevice()
 	g.work.Log = slog.New(slog.DiscardHandler)
 	g.work.Inherit(ctx)
 	g.notOpen("the gateway is starting")
@@ -144,7 +145,6 @@ func (c Config) checked() (Config, error) {
 	}
 	c.ReadOnly = c.ReadOnly || c.OnReadDevice() && !c.asked() && !c.Standby
 	c.Options, c.vault, c.trustee = c.Options.WithDefaults(), p.Vault, c.ReadOnly && c.At.IsZero()
-	c.unbound = c.OnReadDevice()
 	return c, nil
 }
 
@@ -202,7 +202,7 @@ func (g *Gateway) Start(ctx context.Context, doors ...Door) (Status, error) {
 
 // tryOpen returns nil if the store has opened, or may open later.
 func (g *Gateway) tryOpen(ctx context.Context) error {
-	s, err := g.cfg.open(ctx)
+	s, err := g.open(ctx)
 	if err != nil {
 		if ctx.Err() != nil || !mayPass(err) {
 			return err
@@ -217,7 +217,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	g.makeBuckets(ctx, s)
 	_ = g.revoked.Save(ctx) // open may have added to the file; keepRevocations tells of a failure
 	for _, d := range g.doors {
-		if work := d.admit(forClients{s}); work != nil {
+		if work := d.admit(g.shown(s)); work != nil {
 			g.work.Go("door", func(ctx context.Context) error { work(ctx); return nil })
 		}
 	}
@@ -327,6 +327,9 @@ func (g *Gateway) Close(ctx context.Context) error {
 	g.leaveReport(ctx)
 	if s := g.Store(); s != nil {
 		g.cfg.holdBeforeStop(ctx, s)
+		err = errors.Join(err, s.Close(ctx))
+	}
+	if s := g.present.Load(); s != nil {
 		err = errors.Join(err, s.Close(ctx))
 	}
 	return err

@@ -37,7 +37,7 @@ func (g *Gateway) watchPublic(ctx context.Context, s *bucketvault.Store) error {
 		if s.Defers() {
 			return
 		}
-		closed, err := g.public.Step(ctx, s)
+		closed, err := g.public.Step(ctx, g.shown(s))
 		if err != nil && ctx.Err() == nil && !errors.Is(err, table.ErrUnavailable) {
 			warn("the gateway cannot tell which objects are public, and tries again: " + brief(err.Error()))
 		}
@@ -60,7 +60,7 @@ func (c Config) publicConcerns(buckets []string) (all []concern.Concern) {
 	for _, name := range buckets {
 		next := fmt.Sprintf("if that is meant, give the bucket a public policy; if not, close it%s, "+
 			"which breaks unsigned links to those objects and all other access by a public ACL: holdfast bucket create %s --ignore-public-acls", where, name) + vault
-		if !c.At.IsZero() {
+		if c.showsPast() {
 			next = "if that is not meant, serve this past state without --anonymous, which breaks all unsigned links"
 		}
 		all = append(all, concern.Concern{

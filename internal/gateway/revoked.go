@@ -20,18 +20,15 @@ import (
 
 // This file holds when removals and revocations of keys pass between this machine and the vault.
 //
-// SPEC: A device that may only read takes no record from the vault, so the writer cannot lock its trustee out.
+// SPEC: A device that may only read obeys the vault's records too, but its book takes only those about its own keys.
 
 // BookFile returns the file with this machine's records of removed and revoked keys.
 func (c Config) BookFile() string { return accesskeys.BookFile(c.Home.VaultDir(c.Name)) }
 
 // lookFirst makes a door learn the table's records before each request.
 func (g *Gateway) lookFirst(s table.Reader, door http.Handler) http.Handler {
-	if g.cfg.unbound {
-		return door
-	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_ = g.revoked.Look(r.Context(), s) // a table that cannot be read fails the request too
+		_ = g.revoked.Look(r.Context(), g.newest(s)) // a table that cannot be read fails the request too, or has had a warning
 		door.ServeHTTP(w, r)
 	})
 }
@@ -40,9 +37,7 @@ func (g *Gateway) lookFirst(s table.Reader, door http.Handler) http.Handler {
 func (g *Gateway) keepRevocations(ctx context.Context, s *bucketvault.Store) error {
 	warn := withoutRepeats(g.cfg.Options.Warn)
 	return every(ctx, "share revocations", watchEvery, func() {
-		if !g.cfg.unbound {
-			_ = g.revoked.Look(ctx, s) // the gateway's state shows a table that cannot be read
-		}
+		_ = g.revoked.Look(ctx, g.newest(s)) // the gateway's state shows a table that cannot be read
 		if err := g.revoked.Save(ctx); err != nil && ctx.Err() == nil {
 			warn(fmt.Sprintf("this machine's list of removed and revoked keys cannot be kept: %v", err))
 		}
@@ -96,11 +91,8 @@ func (c Config) scratchDir() string {
 	return dir
 }
 
-// FetchRevocations adds the vault's records to those of this machine.
-func FetchRevocations(ctx context.Context, c Config) error {
-	if c.OnReadDevice() {
-		return nil
-	}
+// FetchRevocations adds the vault's records about a key to those of this machine.
+func FetchRevocations(ctx context.Context, c Config, k accesskeys.Key) error {
 	b, err := c.newestRevocations(ctx)
 	if errors.Is(err, tablestore.ErrNoTable) || errors.Is(err, vault.ErrNoBuckets) {
 		return nil
@@ -108,14 +100,14 @@ func FetchRevocations(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	return accesskeys.Remember(ctx, c.BookFile(), b, c.Options.WithDefaults().Now())
+	return accesskeys.Remember(ctx, c.BookFile(), b.About(k), c.Options.WithDefaults().Now())
 }
 
-// keepLaterRevocations is called before an earlier state of the table is served or taken over.
+// keepLaterRevocations is called before an earlier state of the table is taken over.
 //
-// SPEC: Before a gateway opens an earlier state, it adds the records of the newest one to its machine's book.
+// SPEC: Before a gateway takes over an earlier state, it adds the records of the newest one to its machine's book.
 func (c Config) keepLaterRevocations(ctx context.Context) error {
-	if c.At.IsZero() || c.OnReadDevice() {
+	if !c.takesOverAt() {
 		return nil
 	}
 	v, err := c.openToRead(ctx)
@@ -129,10 +121,7 @@ func (c Config) keepLaterRevocations(ctx context.Context) error {
 			"the newest state cannot be read: %v", err))
 		return ctx.Err()
 	}
-	if !c.ReadOnly { // an intruder may have lifted a removal
-		b = b.WithoutLifts()
-	}
-	return accesskeys.Remember(ctx, c.BookFile(), b, c.Options.Now())
+	return accesskeys.Remember(ctx, c.BookFile(), b.WithoutLifts(), c.Options.Now()) // an intruder may have lifted a removal
 }
 
 // ShareRevocations returns once the vault has all records of this machine. Without a gateway it is the writer

@@ -44,7 +44,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 	}
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	fullPrefixes := &throttle{warn: g.cfg.Options.Warn}
-	advice := &hints{warn: g.cfg.Options.Warn, anonymous: c.Anonymous}
+	advice := &hints{warn: g.cfg.Options.Warn, anonymous: c.Anonymous, allowACLs: g.cfg.allowACLs}
 	config := s3.Config{
 		Keys: working, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
 		IgnoreACLs:      g.cfg.OnReadDevice() && !c.Anonymous,

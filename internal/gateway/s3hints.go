@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"net/http"
 	"sync"
 
 	"holdfast/internal/gateway/s3"
@@ -14,6 +15,8 @@ const mostHints = 32
 type hints struct {
 	warn      func(string)
 	anonymous bool // the gateway serves requests without a key
+	// allowACLs returns the advice that makes public ACLs count in a bucket.
+	allowACLs func(bucket string) string
 
 	mu    sync.Mutex
 	given map[[2]string]bool // by topic and bucket
@@ -29,10 +32,23 @@ func (h *hints) explain(r s3.Record) {
 	if staysPrivate && h.isFirst("policy", r.Bucket) {
 		h.warn(fmt.Sprintf("bucket %s stays private in spite of its new policy; to make it public, start the gateway with --anonymous", r.Bucket))
 	}
+	isIgnored := r.IgnoredACL && r.Status == http.StatusForbidden
+	if isIgnored && h.isFirst("acl", r.Bucket) {
+		h.warn(fmt.Sprintf("a read without a key was refused, because bucket %s ignores public ACLs, as every new bucket does; "+
+			"if all that has such an ACL is meant to be public, %s", r.Bucket, h.allowACLs(r.Bucket)))
+	}
 	if r.LeadingSlash && h.isFirst("slash", r.Bucket) {
 		h.warn(fmt.Sprintf("bucket %s has no key %.100q; MinIO drops a leading slash, and here it is part of the key; "+
 			"if the objects came from MinIO, remove that slash in the application", r.Bucket, r.Key))
 	}
+}
+
+func (c Config) allowACLs(bucket string) string {
+	command := "holdfast bucket create " + bucket + " --allow-public-acls"
+	if c.ReadOnly {
+		return "run this where the gateway that writes runs: " + command
+	}
+	return "run: " + command + c.vaultFlag()
 }
 
 func (h *hints) isFirst(topic, bucket string) bool {

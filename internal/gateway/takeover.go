@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"holdfast/internal/bucket"
@@ -58,8 +59,10 @@ func (c Config) closeAgain(ctx context.Context, s *bucketvault.Store, former tab
 			return err
 		}
 		if closed != (bucketaccess.Closed{}) {
-			c.Options.Warn(fmt.Sprintf("bucket %[1]s is less open than at that time, since a takeover opens nothing; "+
-				"to reopen it: holdfast bucket rewind %[1]s --to %[2]s --reopen", b.Name, c.At.Local().Format(time.RFC3339)) + c.vaultFlag())
+			reopen := fmt.Sprintf("holdfast bucket rewind %s --to %s --reopen%s", b.Name, c.At.Local().Format(time.RFC3339), c.vaultFlag())
+			c.Options.Warn(fmt.Sprintf("bucket %s is less open than at that time, since a takeover opens nothing. "+
+				"--reopen also opens what you have closed on purpose: %s. Only if you want all of that: %s",
+				b.Name, strings.Join(closed.Openings(), "; "), reopen))
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/gateway/s3"
+	"holdfast/vault/local"
 )
 
 // An upload counts from its newest part, so a slow client keeps its own.
@@ -76,6 +77,15 @@ func TestAPolicyThatOpensNothingGetsAHint(t *testing.T) {
 		h.explain(s3.Record{Operation: "PutBucketPolicy", Bucket: "files"})
 		if len(log) != want {
 			t.Errorf("with anonymous=%v, the log has %q", anonymous, log)
+		}
+	}
+}
+
+func TestOnlyAViewOfThePastIsToldToDropAnonymous(t *testing.T) {
+	for readOnly, want := range map[bool]string{true: "without --anonymous", false: "--ignore-public-acls"} {
+		c := Config{Home: local.Home{Dir: t.TempDir()}, ReadOnly: readOnly, Succession: Succession{At: time.Now()}}
+		if next := c.publicConcerns([]string{"shop"})[0].Next; !strings.Contains(next, want) {
+			t.Errorf("with ReadOnly=%v: %s", readOnly, next)
 		}
 	}
 }

@@ -10,12 +10,6 @@ import (
 	"holdfast/internal/bucket/tablestore"
 )
 
-// Closed is what a rewind leaves less open than it was at the chosen time.
-type Closed struct {
-	Policy, Block, ACL bool  // of the bucket; its owner belongs to the ACL
-	Objects            int64 // versions and unfinished uploads with a narrower ACL
-}
-
 // Guard limits one pass over the changes of a rewind in one bucket. It must be given the settings first.
 type Guard struct {
 	Closed Closed
@@ -25,12 +19,36 @@ type Guard struct {
 
 	name             string
 	then, now, after State
+	reopened         State // has the documents that the rewind would leave without a Guard
 	present          *bucket.Bucket
 }
 
 // NewGuard takes a bucket at the chosen time and before the rewind. Present reads its objects, and is nil if it does not exist.
 func NewGuard(name string, then, now State, present *bucket.Bucket) *Guard {
-	return &Guard{name: name, then: then, now: now, after: now, present: present}
+	return &Guard{name: name, then: then, now: now, after: now, reopened: now, present: present}
+}
+
+// guardOf returns the Guard between a bucket of the past and the present table.
+func guardOf(past *bucket.Bucket, today table.View) (*Guard, error) {
+	then, err := StateOf(past)
+	if err != nil {
+		return nil, err
+	}
+	present, err := openIfSound(today, past.Name)
+	if err != nil {
+		return nil, err
+	}
+	now, err := StateOf(present)
+	return NewGuard(past.Name, then, now, present), err
+}
+
+// openIfSound returns nil for a bucket that is missing or garbage.
+func openIfSound(v table.View, name string) (*bucket.Bucket, error) {
+	b, err := bucket.Open(v, name)
+	if errors.Is(err, bucket.ErrNoBucket) || errors.Is(err, bucket.ErrFormat) {
+		return nil, nil
+	}
+	return b, err
 }
 
 // Limited yields the changes with the rows of Limit, and leaves out those that then change nothing. Nothing follows an error.
@@ -86,6 +104,8 @@ func (g *Guard) limitSettings(past table.Row) (table.Row, error) {
 	}
 	g.after.access = bucketAccess(*then, now)
 	g.Closed.ACL = !g.after.access.ACL.Equal(then.ACL)
+	g.Closed.Grants = grantsBeyond(then.ACL, g.after.access.ACL)
+	g.Closed.PublicACLs = g.after.access.IgnorePublic && !then.IgnorePublic
 	return bucket.WithAccess(past, g.after.access)
 }
 
@@ -116,6 +136,9 @@ func (g *Guard) limitObject(d tablestore.Difference) (table.Row, error) {
 		return d.Then, nil
 	}
 	g.Closed.Objects++
+	if len(present) == 0 {
+		g.Closed.Deleted++
+	}
 	return bucket.WithAccess(d.Then, bucket.Access{ACL: acl})
 }
 

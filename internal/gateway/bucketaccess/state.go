@@ -91,11 +91,13 @@ func (g *Guard) limitDocument(name bucket.Document, past table.Row) (table.Row, 
 	if err != nil {
 		return table.Row{}, err
 	}
+	g.reopened.setDocument(g.name, name, text)
 	if name == bucket.Policy {
 		text = narrowerPolicy(g.name, text, g.now.policy)
 	} else if stricter, err := s3.StricterBlock(text, g.now.block); err == nil { // one that cannot be read is no owner's closing
 		text = stricter
 	}
 	g.after.setDocument(g.name, name, text)
+	g.Closed.Published = g.reopened.published.Beyond(g.after.published)
 	return bucket.DocumentRow(g.name, name, text), nil
 }

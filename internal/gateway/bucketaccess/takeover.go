@@ -2,7 +2,6 @@ package bucketaccess
 
 import (
 	"context"
-	"errors"
 	"iter"
 
 	"holdfast/internal/bucket"
@@ -16,22 +15,13 @@ const stepBytes = 256 << 10
 // CloseAgain limits a bucket that a takeover has rewound by the table as it was before. That may be nil if it cannot
 // be read, and then counts as empty. No client may write meanwhile.
 func CloseAgain(ctx context.Context, s *tablestore.Store, former table.Reader, rewound *bucket.Bucket) (Closed, error) {
-	then, err := StateOf(rewound)
-	if err != nil {
-		return Closed{}, err
-	}
 	if former == nil {
 		former = emptyTable{}
 	}
-	present, err := bucket.Open(tablestore.Paged(ctx, former), rewound.Name)
-	if err != nil && !errors.Is(err, bucket.ErrNoBucket) && !errors.Is(err, bucket.ErrFormat) {
-		return Closed{}, err
-	}
-	now, err := StateOf(present)
+	g, err := guardOf(rewound, tablestore.Paged(ctx, former))
 	if err != nil {
 		return Closed{}, err
 	}
-	g := NewGuard(rewound.Name, then, now, present)
 	var step []tablestore.Difference
 	size := 0
 	for d, err := range tablestore.Differences(ctx, s, former, bucket.Prefix(rewound.Name)) {

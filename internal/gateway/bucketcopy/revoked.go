@@ -12,7 +12,7 @@ import (
 	"holdfast/vault/poll"
 )
 
-// laterRevocations returns what the newest state takes away from keys, for a copy of an earlier one.
+// laterRevocations returns what the newest state takes away from keys, for a copy of the holds alone.
 func laterRevocations(ctx context.Context, s *vault.Session, st poll.Standing) (b accesskeys.Book) {
 	view, err := bucketview.OpenWith(ctx, s.Replica, st, revocations.OpenNewest)
 	if err == nil {

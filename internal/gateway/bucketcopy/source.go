@@ -34,7 +34,8 @@ type Source struct {
 
 	view      *bucketview.Table // nil if the vault has no buckets
 	openState func(ctx context.Context, entry ident.CID) (*tablestore.Snapshot, error)
-	later     func(context.Context) accesskeys.Book // nil if it is the newest state
+	later     func(context.Context) accesskeys.Book // nil unless a later state takes something away from keys
+	newest    *Newest                               // nil unless KeepClosed was called
 }
 
 // Open reads the newest state with its open logs or, unless at is zero, the state at that time. The session's last
@@ -73,7 +74,7 @@ func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time)
 	}
 	from.Reader, from.view, from.Doubt = view, view, cmp.Or(view.Doubt, from.Locked.Doubt)
 	from.openState = view.OpenState
-	if !at.IsZero() || from.Unreadable != nil {
+	if from.Unreadable != nil {
 		from.later = func(ctx context.Context) accesskeys.Book { return laterRevocations(ctx, s, st) }
 	}
 	from.MayGoBack = view.Doubt == nil || !at.IsZero()
@@ -87,5 +88,8 @@ func (s *Source) Empty() bool { return s.Locked == nil }
 func (s *Source) Close() {
 	if s.view != nil {
 		s.view.Close()
+	}
+	if s.newest != nil {
+		s.newest.Close()
 	}
 }

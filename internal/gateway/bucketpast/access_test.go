@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +20,8 @@ import (
 	"holdfast/internal/accesskeys"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/changes"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/gateway/bucketaccess"
 	"holdfast/internal/gateway/s3"
@@ -300,5 +303,80 @@ func TestAnUnfinishedUploadComesBackPrivate(t *testing.T) {
 			}
 			return err
 		})
+	})
+}
+
+// valuesFrom returns the key and the value of each row of the bucket from a key on, and checks that Get agrees.
+func (d *door) valuesFrom(r table.Reader, from []byte) (all [][2]string) {
+	v := tablestore.Paged(d.t.Context(), r)
+	for row, err := range v.Scan(from) {
+		d.check(err)
+		if bucket.NameOf(row.Key) != shop {
+			break
+		}
+		single, _, err := v.Get(row.Key)
+		d.check(err)
+		if string(single.Value) != string(row.Value) {
+			d.t.Errorf("Get and Scan differ for %q", row.Key)
+		}
+		all = append(all, [2]string{string(row.Key), string(row.Value)})
+	}
+	return all
+}
+
+// So what TestNoRewindOpensAnything finds holds for views and copies of the past too.
+func TestThePastIsShownAsARewindLeavesIt(t *testing.T) {
+	seed := seeded.Seed(t)
+	for run := range uint64(80) {
+		inWorld(t, bucket.Settings{ACL: bucket.ACL{Owner: "anna"}, Versioning: bucket.Versioning(run % 2)}, func(t *testing.T, w *world) {
+			d := newDoor(w, rand.New(rand.NewPCG(seed, run)))
+			for range d.random.IntN(13) {
+				d.act()
+			}
+			at := w.moment()
+			for range 1 + d.random.IntN(10) {
+				d.act()
+			}
+			past, err := w.store.At(t.Context(), at, table.Selection{})
+			w.check(err)
+			view := bucketaccess.Limited(past, w.store)
+			shown := d.valuesFrom(view, bucket.Prefix(shop))
+			for i, row := range shown {
+				if rest := d.valuesFrom(view, []byte(row[0]+"\x00")); !slices.Equal(rest, shown[i+1:]) {
+					t.Errorf("run %d: after %q come %q, want %q", run, row[0], rest, shown[i+1:])
+				}
+			}
+			w.check(past.Close())
+			w.rewind(Rewinding{To: at})
+			if rewound := d.valuesFrom(w.store, bucket.Prefix(shop)); !slices.Equal(shown, rewound) {
+				t.Errorf("run %d: the view has %q, and the rewind leaves %q", run, shown, rewound)
+			}
+		})
+	}
+}
+
+func TestARewindSaysWhatReopeningWouldOpen(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		d := newDoor(w, nil)
+		d.must("admin", "PUT", "?policy", readPolicy("p/*"))
+		d.must("admin", "PUT", "?acl", "", "X-Amz-Acl: public-read")
+		for _, key := range doorKeys() {
+			d.must("admin", "PUT", "/"+key, "content", "X-Amz-Acl: public-read")
+		}
+		at := w.moment()
+		d.must("admin", "DELETE", "?policy", "")
+		d.must("admin", "PUT", "?acl", "", "X-Amz-Acl: private")
+		d.must("admin", "PUT", "/a?acl", "", "X-Amz-Acl: private")
+		d.must("admin", "DELETE", "/p/a", "")
+		d.must("admin", "DELETE", "/p/b", "")
+		want := []string{
+			`the policy lets anyone read "p/*"`,
+			"the bucket's ACL lets anyone list it",
+			"the earlier ACL comes back for 1 object that someone had closed, or replaced by a closed one",
+			"the earlier ACL comes back for 2 objects that someone had deleted",
+		}
+		if got := w.rewind(Rewinding{To: at}).Closed.Openings(); !slices.Equal(got, want) {
+			t.Errorf("got %q", got)
+		}
 	})
 }

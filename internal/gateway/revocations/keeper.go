@@ -14,6 +14,10 @@ import (
 // Keeper is what one gateway knows of removed and revoked keys. It never forgets a record, so a table that goes back
 // revives no key. It is safe for concurrent use.
 type Keeper struct {
+	// OnlyOwn keeps the records about other keys than the guarded ones out of the file, which a hostile writer could
+	// otherwise fill. It is set before the first use.
+	OnlyOwn bool
+
 	file string
 	now  func() time.Time
 
@@ -92,15 +96,24 @@ func (k *Keeper) Look(ctx context.Context, from table.Reader) error {
 func (k *Keeper) Save(ctx context.Context) error {
 	k.mu.Lock()
 	k.readFile()
+	var own []accesskeys.Key
 	for _, g := range k.guards {
 		g.follow()
+		if k.OnlyOwn {
+			own = append(own, g.inFile.All()...)
+		}
 	}
 	damage := k.damage
 	k.mu.Unlock()
 	if damage != nil {
 		return damage
 	}
-	return k.store(&k.inFile, func(b accesskeys.Book) error { return accesskeys.Remember(ctx, k.file, b, k.now()) })
+	return k.store(&k.inFile, func(b accesskeys.Book) error {
+		if k.OnlyOwn {
+			b = b.About(own...)
+		}
+		return accesskeys.Remember(ctx, k.file, b, k.now())
+	})
 }
 
 // Share gives a table the records that it lacks.

@@ -57,3 +57,32 @@ func TestADamagedBookRefusesAllKeysUntilItIsRemoved(t *testing.T) {
 		t.Errorf("%d keys work, and the file has %q: %v", len(m.working().All()), again.Text(), err)
 	}
 }
+
+func TestAReaderObeysTheTableAndKeepsOnlyItsOwnRecords(t *testing.T) {
+	writer, reader, vault := newMachine(t), newMachine(t), newMemory()
+	reader.keeper.OnlyOwn = true
+	shared := accesskeys.Generate("shared")
+	till := accesskeys.Generate("till")
+	own := accesskeys.Generate("till")
+	own.ID = till.ID
+	for _, k := range []accesskeys.Key{shared, own} {
+		check(t, accesskeys.Add(t.Context(), reader.file, k))
+	}
+	for _, k := range []accesskeys.Key{shared, till} {
+		check(t, accesskeys.Add(t.Context(), writer.file, k))
+		_, err := accesskeys.Remove(t.Context(), writer.file, k.Name)
+		check(t, err)
+	}
+	check(t, writer.keeper.Save(t.Context()))
+	check(t, writer.keeper.Share(t.Context(), vault))
+	check(t, reader.keeper.Look(t.Context(), vault))
+	check(t, reader.keeper.Save(t.Context()))
+	if working := reader.working().All(); len(working) != 1 || working[0].Secret != own.Secret {
+		t.Errorf("%d keys work, want only the one whose secret the writer lacks", len(working))
+	}
+	kept, err := accesskeys.LoadBook(reader.keeper.file)
+	check(t, err)
+	if records := kept.Records(); len(records) != 1 || !strings.HasPrefix(records[0], shared.ID) {
+		t.Errorf("the reader's file has %q", records)
+	}
+}

@@ -67,6 +67,7 @@ type Record struct {
 
 	PrefixFull    bool   // the quota that has refused it is that of a prefix
 	PublicACL     bool   // it has asked for an ACL with a grant to a group
+	IgnoredACL    bool   // it has no key, and a public ACL that its bucket ignores would have let it read
 	LeadingSlash  bool   // it has read a missing key that begins with a slash
 	RefusedOrigin string // foreign text: the web page that no CORS rule of an existing bucket allows
 }

@@ -2,7 +2,9 @@ package s3
 
 import (
 	"encoding/xml"
+	"fmt"
 	"slices"
+	"strings"
 
 	"holdfast/internal/accesskeys"
 )
@@ -41,6 +43,31 @@ func (p Publication) covers(o opening) bool {
 // Within reports whether p opens nothing that other does not.
 func (p Publication) Within(other Publication) bool {
 	return !slices.ContainsFunc(p, func(o opening) bool { return !other.covers(o) })
+}
+
+// Beyond says in words what p opens and other does not, such as: read "img/*". It is empty if p is Within other.
+func (p Publication) Beyond(other Publication) string {
+	var all []string
+	for _, o := range p {
+		if text := o.String(); !other.covers(o) && !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+	}
+	return strings.Join(all, " and ")
+}
+
+func (o opening) String() string {
+	pattern := o.prefix
+	if !o.exact {
+		pattern += "*"
+	}
+	switch o.action {
+	case accesskeys.Read:
+		return fmt.Sprintf("read %q", pattern)
+	case accesskeys.List:
+		return fmt.Sprintf("list %q", pattern)
+	}
+	return "see that the bucket exists"
 }
 
 // Adds reports whether p lets everyone read or list a key, where other does not.

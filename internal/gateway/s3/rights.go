@@ -52,9 +52,10 @@ func (c *call) granted(b *bucket.Bucket, acl bucket.ACL, p bucket.Permission) bo
 	// SPEC: On a device with the right `read`, no ACL or policy opens anything unless the gateway runs with `--anonymous`.
 	case p == 0, c.config.IgnoreACLs:
 		return false
-	case c.config.Anonymous && p == bucket.MayRead && acl.Allows("", p, !b.IgnorePublic):
+	case c.isPublicBy(acl, p, !b.IgnorePublic):
 		return true
 	case c.who == nil:
+		c.record.IgnoredACL = c.record.IgnoredACL || c.isPublicBy(acl, p, true)
 		return false
 	}
 	if c.who.Name == acl.Owner && !c.guest(b) {
@@ -66,6 +67,11 @@ func (c *call) granted(b *bucket.Bucket, acl bucket.ACL, p bucket.Permission) bo
 	}
 	member := c.member(b)
 	return acl.Allows(c.who.Name, p, !b.IgnorePublic && !member)
+}
+
+// isPublicBy reports whether an ACL gives a permission to requests without a key, if groups count.
+func (c *call) isPublicBy(acl bucket.ACL, p bucket.Permission, groups bool) bool {
+	return c.config.Anonymous && p == bucket.MayRead && acl.Allows("", p, groups)
 }
 
 // guest reports whether the key is like another account in S3, which owns the objects that it writes: it has

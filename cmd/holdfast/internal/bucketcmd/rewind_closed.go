@@ -1,7 +1,6 @@
 package bucketcmd
 
 import (
-	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
@@ -17,6 +16,8 @@ type closedAccess struct {
 	ACL     bool   `json:"bucket_acl"`       // or the bucket's owner
 	Objects int64  `json:"objects"`          // versions and unfinished uploads with a narrower ACL
 	Reopen  string `json:"reopen,omitempty"` // the command that opens it, unless the rewind is still to come
+
+	Opens []string `json:"opens"` // what that command would do, also to what the owner has closed
 }
 
 // closedAccess returns nil if nothing stays closed.
@@ -25,6 +26,7 @@ func (r rewind) closedAccess(p bucketpast.Plan, dry bool) *closedAccess {
 		return nil
 	}
 	c := &closedAccess{Policy: p.Closed.Policy, Block: p.Closed.Block, ACL: p.Closed.ACL, Objects: p.Closed.Objects}
+	c.Opens = p.Closed.Openings()
 	if !dry || p.Empty() { // after an empty plan, no rewind follows that could print it
 		c.Reopen = r.reopenCommand(p)
 	}
@@ -48,14 +50,9 @@ func (r rewind) printClosed(a *cli.App, p bucketpast.Plan, dry bool) {
 	if c == nil || a.JSON {
 		return
 	}
-	parts := slices.DeleteFunc([]string{
-		prose.Mark(c.Policy, "the policy"),
-		prose.Mark(c.Block, "the public access block"),
-		prose.Mark(c.ACL, "the bucket's ACL or owner"),
-		prose.Mark(c.Objects > 0, "the ACL of "+prose.Plural(int(c.Objects), "object")),
-	}, func(part string) bool { return part == "" })
-	a.Printf("left closed, since a rewind opens nothing: %s\n", strings.Join(parts, ", "))
+	a.Printf("left closed, since a rewind opens nothing: %s\n", p.Closed.Parts())
 	if c.Reopen != "" {
-		a.PrintHint("to reopen that as it was then: %s", c.Reopen)
+		a.Printf("--reopen opens all of that, also what you have closed on purpose:\n  %s\n", strings.Join(c.Opens, "\n  "))
+		a.PrintHint("only if you want all of that%s: %s", prose.Mark(c.Objects > 0, " (add --dry-run --list to see the objects first)"), c.Reopen)
 	}
 }

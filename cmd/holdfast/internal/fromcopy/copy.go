@@ -37,6 +37,9 @@ type Copy struct {
 	own  []offsite.Own // as they were before the copy was listed
 	conn remote.Conn
 
+	config download.Config // that has opened it
+	whole  *download.Copy  // nil until Whole has succeeded
+
 	hasShownUploads bool
 	line            offsite.Line     // in the place of a friend's address
 	callAt          []reach.Endpoint // where he is to call; empty for this machine's own addresses
@@ -98,6 +101,7 @@ func (c *Copy) open(ctx context.Context, cfg download.Config) (reading context.C
 	endBar := func() {}
 	defer func() { endBar() }()
 	cfg.Store = c.conn
+	c.config = cfg
 	cfg.Listed = func(listed *download.Copy, ledger download.Cost) error {
 		c.Copy = listed
 		c.printListed()
@@ -195,6 +199,7 @@ func (c *Copy) explain(err error) error {
 
 // Close leaves the download in its folder.
 func (c *Copy) Close() {
+	c.closeWhole()
 	c.Copy.Close()
 	_ = c.conn.Close() // nothing was written to it
 }

@@ -39,7 +39,7 @@ func share(ctx context.Context, a *cli.App, c gateway.Config) {
 func readdKey(ctx context.Context, a *cli.App, c gateway.Config, k accesskeys.Key) error {
 	fetching, stopFetching := context.WithTimeout(ctx, vaultTime)
 	defer stopFetching()
-	unread := gateway.FetchRevocations(fetching, c)
+	unread := gateway.FetchRevocations(fetching, c, k)
 	locking, stopLocking := context.WithTimeout(ctx, keyLockTime)
 	defer stopLocking()
 	lifted, err := accesskeys.Readd(locking, c.Home.AccessKeyFile(c.Name), k)

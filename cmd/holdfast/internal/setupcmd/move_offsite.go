@@ -78,6 +78,9 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	}
 	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.from.Branch, move.Answer(m.from.OtherBranch)
 	config.CopyAt = m.copy.Address
+	if !m.copy.AsOf.IsZero() {
+		config.WholeCopy = m.copy.Whole
+	}
 	if name == "" {
 		name = m.copy.VaultName(ctx, key)
 	}
@@ -270,7 +273,10 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	}
 	if r.Behind.Past && !m.move.HasOld() {
 		add("new_keys", "The secrets of the buckets' access keys were not in the copy. A gateway that gets its keys from variables or a file "+
-			"needs only its start, but an old secret without its key file lets revoked keys work again. Otherwise make new keys:", "holdfast s3 key add NAME")
+			"needs only its start, and removed or revoked keys stay refused. Otherwise make new keys:", "holdfast s3 key add NAME")
+	}
+	if r.Behind.Past {
+		add("close_again", "The copy knows nothing after its last update. If you have closed a bucket or ended a key since then, do that again.")
 	}
 	if pending, _ := m.lostBook().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
 		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")

@@ -27,6 +27,8 @@ type Config struct {
 
 	// Copy, if set, is read in the place of the old vault's nodes. See FindOfCopy.
 	Copy *download.Copy
+	// WholeCopy opens Copy again with all later uploads. It is nil unless Copy leaves those out.
+	WholeCopy func(context.Context) (*download.Copy, error)
 	// CopyAt is where Copy is read.
 	CopyAt remote.Address
 	// Branch names the branch of Copy whose rules and buckets are taken; empty for the main one.
@@ -64,6 +66,8 @@ type Move struct {
 
 	fresh []string // names in Leave and Skip that no pass has found yet
 	last  mark     // of the source at the last pass of this run
+
+	told map[string]bool // the warnings of keepClosed that this run has given
 
 	noted    bool      // this run has noted the old machines' settings
 	backedUp bool      // it has called BackUp

@@ -239,6 +239,9 @@ func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 		s.buckets = nil
 		return ctx.Err()
 	}
+	if err := m.keepClosed(ctx, s); err != nil {
+		return err
+	}
 	if s.buckets.Doubt != nil {
 		s.Doubts = append(s.Doubts, "in the buckets, "+s.buckets.Doubt.Error())
 	}
