@@ -347,7 +347,9 @@ func TestThePastIsShownAsARewindLeavesIt(t *testing.T) {
 				}
 			}
 			w.check(past.Close())
-			w.rewind(Rewinding{To: at})
+			if _, err := w.Rewind(t.Context(), Rewinding{Bucket: shop, To: at}); !errors.Is(err, bucket.ErrNoBucket) {
+				w.check(err)
+			}
 			if rewound := d.valuesFrom(w.store, bucket.Prefix(shop)); !slices.Equal(shown, rewound) {
 				t.Errorf("run %d: the view has %q, and the rewind leaves %q", run, shown, rewound)
 			}
