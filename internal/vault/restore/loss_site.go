@@ -2,6 +2,7 @@ package restore
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"holdfast/internal/vault/handover"
@@ -77,4 +78,35 @@ func narrower(a, b string) (_ string, overlap bool) {
 		a, b = b, a
 	}
 	return a, strings.HasPrefix(a+"/", b+"/")
+}
+
+// Added is a path that a backup has gained after the snapshot that takes its place.
+type Added struct {
+	Snapshot catalog.Snapshot
+	Path     string // in the snapshot
+}
+
+// AddedSince returns the paths of the newest snapshots that none has of those which Source.Using has chosen.
+func AddedSince(newest, chosen catalog.AllHosts) (added []Added) {
+	for _, snap := range newest.Snapshots() {
+		isChosen := func(other catalog.Snapshot) bool { return other.Link.CID == snap.Link.CID }
+		if slices.ContainsFunc(chosen.Snapshots(), isChosen) {
+			continue
+		}
+		all := pathsOf(snap)
+		for _, given := range all {
+			standsIn := func(other catalog.Snapshot) bool {
+				return chosen.IsNamed(other) && lossSite{given: given, all: all}.isBackedUpBy(other)
+			}
+			if !slices.ContainsFunc(chosen.Snapshots(), standsIn) {
+				added = append(added, Added{snap, snapshot.PathIn(given)})
+			}
+		}
+	}
+	return added
+}
+
+func (s lossSite) isBackedUpBy(snap catalog.Snapshot) bool {
+	at := s.pathIn(snap)
+	return slices.ContainsFunc(pathsOf(snap), func(given string) bool { return strings.HasPrefix(at+"/", inSnapshot(given)+"/") })
 }

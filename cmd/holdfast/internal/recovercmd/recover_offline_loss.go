@@ -55,7 +55,7 @@ func (d *deadDisks) tellLoss(snap catalog.Snapshot) {
 // using applies --use-snapshot.
 func (d *deadDisks) using(ctx context.Context, hosts catalog.AllHosts) (catalog.AllHosts, error) {
 	find := func(id string) (catalog.Snapshot, error) { return d.resolve(id, catalog.Filter{}) }
-	return d.plan.flags.restore.Using(ctx, d.restoreSource().Source, hosts, find)
+	return d.plan.flags.restore.Using(ctx, d.App, d.restoreSource().Source, hosts, find)
 }
 
 // acceptance returns the losses that a snapshot's own device has accepted. In doubt, a loss stays open.

@@ -287,7 +287,7 @@ func (r *Restoring) everything(ctx context.Context, s *vault.Session) error {
 	}
 	snaps.TellUnmatchedFilter(ctx, s, r.flags.filter, r.Warn)
 	defer r.tellLeftOut(ctx, s, hosts)
-	hosts, err = r.flags.Using(ctx, r.Source, hosts, func(id string) (catalog.Snapshot, error) { return s.Catalog.Resolve(ctx, id, catalog.Filter{}) })
+	hosts, err = r.flags.Using(ctx, r.App, r.Source, hosts, func(id string) (catalog.Snapshot, error) { return s.Catalog.Resolve(ctx, id, catalog.Filter{}) })
 	if err != nil {
 		return err
 	}

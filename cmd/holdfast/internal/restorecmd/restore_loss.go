@@ -102,7 +102,7 @@ func errAfterLoss() error {
 }
 
 // Using returns the hosts with the snapshots of --use-snapshot, which find looks up by their IDs.
-func (f *RestoreFlags) Using(ctx context.Context, src restore.Source, hosts catalog.AllHosts, find func(id string) (catalog.Snapshot, error)) (catalog.AllHosts, error) {
+func (f *RestoreFlags) Using(ctx context.Context, a *cli.App, src restore.Source, hosts catalog.AllHosts, find func(id string) (catalog.Snapshot, error)) (catalog.AllHosts, error) {
 	var named []catalog.Snapshot
 	for _, id := range f.Named {
 		snap, err := find(id)
@@ -114,9 +114,13 @@ func (f *RestoreFlags) Using(ctx context.Context, src restore.Source, hosts cata
 		}
 		named = append(named, snap)
 	}
-	hosts, err := src.Using(ctx, hosts, named)
+	chosen, err := src.Using(ctx, hosts, named)
 	if err != nil {
 		return hosts, exit.WithHint(fmt.Errorf("--use-snapshot: %w", err), exit.Usage, "name another one; holdfast snapshots lists them")
 	}
-	return hosts, nil
+	for _, added := range restore.AddedSince(hosts, chosen) {
+		a.Warn("left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",
+			cli.FileName(added.Path), added.Snapshot.ID(), cli.FileName(added.Path))
+	}
+	return chosen, nil
 }
