@@ -58,7 +58,7 @@ func (c lossSearch) differs(ctx context.Context, rel string, was, now *Node) boo
 	if err != nil {
 		return true
 	}
-	later := &dirReader{}
+	later := &dirReader{nodes: []Node{}} // a folder that is gone is like an empty one
 	if now != nil && now.Type == Dir {
 		if later, err = newDirReader(ctx, c.after, now.Tree, level); err != nil {
 			return true
