@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/backup"
+	"holdfast/app/backup"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/snapshot"
 )
 
 // BackupOptions are the flags of holdfast backup that have the same names.

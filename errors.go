@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/internal/vault/failure"
+	"holdfast/vault/failure"
 )
 
 // The kinds of failure. The numbers are the command's exit codes for the same cases.

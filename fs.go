@@ -8,9 +8,9 @@ import (
 	"path"
 	"strings"
 
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
-	"holdfast/vault/tree"
+	"holdfast/vault/view/tree"
 )
 
 // FS is one snapshot as a read-only file system. It is safe for concurrent use, and fetches data when it is read.

@@ -7,8 +7,8 @@ import (
 	"path"
 	"time"
 
-	"holdfast/vault/snapshot"
-	"holdfast/vault/tree"
+	"holdfast/snapshot"
+	"holdfast/vault/view/tree"
 )
 
 // opened is what an open file and an open folder have in common. It holds nothing that needs closing.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/backup"
+	"holdfast/app/backup"
 	"holdfast/internal/ident"
 	"holdfast/vault"
 )

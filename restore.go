@@ -5,9 +5,9 @@ import (
 	"context"
 
 	"holdfast/internal/typed"
-	"holdfast/internal/vault/failure"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/failure"
 )
 
 // Overwrite says what a restore does with a file that is in the target already.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"holdfast/internal/vault/failure"
 	"holdfast/vault/catalog"
+	"holdfast/vault/failure"
 )
 
 // Latest names the newest complete snapshot wherever a snapshot is named by a string. The other names are an ID and

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"holdfast/internal/alarm/health"
+	"holdfast/health"
 	"holdfast/vault/news"
 )
 

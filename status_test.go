@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/alarm/health"
-	"holdfast/internal/alarm/health/healthtest"
+	"holdfast/health"
+	"holdfast/health/healthtest"
 )
 
 func TestStatusHidesNoConcern(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"holdfast"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
-	"holdfast/internal/node/ownstore"
 	"holdfast/ledger"
+	"holdfast/node/ownstore"
 	"holdfast/vault"
 	"holdfast/vault/local"
 )

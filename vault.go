@@ -9,13 +9,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/node/ownstore"
 	"holdfast/internal/system/memory"
-	"holdfast/internal/vault/failure"
+	"holdfast/node/ownstore"
 	"holdfast/p2p"
 	"holdfast/vault"
+	"holdfast/vault/failure"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Options are the settings of an open vault. The zero value gives the command's defaults.

@@ -3,7 +3,7 @@ package holdfast
 import (
 	"fmt"
 
-	"holdfast/internal/backup"
+	"holdfast/app/backup"
 	"holdfast/vault"
 )
 

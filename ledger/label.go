@@ -8,7 +8,7 @@ import (
 )
 
 // The labels of docs/spec/format.md, section 6. The label `snapshot` belongs to
-// vault/snapshot.
+// snapshot.
 const (
 	LabelNodeCertificate ident.Label = "node-certificate"
 	LabelNodeRequest     ident.Label = "node-request"

@@ -22,7 +22,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/sockets"
 	"holdfast/internal/webpage"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // admin is the listener for the operator's own tools, on loopback only.
@@ -34,7 +34,7 @@ type admin struct {
 }
 
 func listenAdmin(ctx context.Context, dir, addr string) (*admin, error) {
-	if err := settings.CheckAdmin(addr); err != nil {
+	if err := nodeconfig.CheckAdmin(addr); err != nil {
 		return nil, err
 	}
 	l, err := sockets.Listen(ctx, "tcp", addr)
@@ -42,7 +42,7 @@ func listenAdmin(ctx context.Context, dir, addr string) (*admin, error) {
 		return nil, fmt.Errorf("open admin listener: %w", err)
 	}
 	// A name is what the resolver of this machine makes of it.
-	if err := settings.CheckAdmin(l.Addr().String()); err != nil {
+	if err := nodeconfig.CheckAdmin(l.Addr().String()); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	a := &admin{listener: l, path: filepath.Join(dir, adminName), instance: rand.Text(), key: rand.Text()}
@@ -131,7 +131,7 @@ const instanceHeader = "Holdfast-Instance"
 // be opened from anywhere.
 func loopbackOnly(instance string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if settings.CheckAdmin(r.Host) != nil || foreign(r) {
+		if nodeconfig.CheckAdmin(r.Host) != nil || foreign(r) {
 			http.Error(w, "only connections from this machine are allowed", http.StatusForbidden)
 			return
 		}

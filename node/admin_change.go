@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"holdfast/internal/system/sockets"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -52,9 +52,9 @@ type passed struct {
 // passedErrors lists them: the first that an error wraps is what it is.
 func passedErrors() []passed {
 	return append([]passed{
-		{"no-volume", settings.ErrNoVolume}, {"volume-taken", settings.ErrVolumeTaken}, {"main-volume", settings.ErrMainVolume}, {"volume-holds", settings.ErrVolumeHolds},
-		{"volume-away", settings.ErrVolumeAway}, {"volume-there", settings.ErrVolumeThere}, {"nowhere-to-move", settings.ErrNowhereToMove},
-		{"volume-exists", disk.ErrVolumeExists}, {"not-empty", settings.ErrNotEmpty}, {"config", settings.ErrConfig},
+		{"no-volume", nodeconfig.ErrNoVolume}, {"volume-taken", nodeconfig.ErrVolumeTaken}, {"main-volume", nodeconfig.ErrMainVolume}, {"volume-holds", nodeconfig.ErrVolumeHolds},
+		{"volume-away", nodeconfig.ErrVolumeAway}, {"volume-there", nodeconfig.ErrVolumeThere}, {"nowhere-to-move", nodeconfig.ErrNowhereToMove},
+		{"volume-exists", disk.ErrVolumeExists}, {"not-empty", nodeconfig.ErrNotEmpty}, {"config", nodeconfig.ErrConfig},
 	}, append(networkErrors(), evictErrors()...)...)
 }
 

@@ -16,7 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/sockets"
 	"holdfast/node/drain"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // What Ask can find instead of an answer.
@@ -57,7 +57,7 @@ func (p place) encode() []byte {
 }
 
 func readPlace(dir string) (p place, err error) {
-	text, err := settings.ReadFile(filepath.Join(dir, adminName), adminLimit)
+	text, err := nodeconfig.ReadFile(filepath.Join(dir, adminName), adminLimit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, fmt.Errorf("%w: %s", ErrNotRunning, dir)
 	}
@@ -67,7 +67,7 @@ func readPlace(dir string) (p place, err error) {
 	if err := json.Unmarshal(text, &p); err != nil {
 		return p, fmt.Errorf("read admin address: %w", err)
 	}
-	return p, settings.CheckAdmin(p.Addr)
+	return p, nodeconfig.CheckAdmin(p.Addr)
 }
 
 // PID returns the process that last ran the node in dir, 0 if it has ended as it

@@ -9,12 +9,12 @@ import (
 	"net/http"
 	"slices"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
-	"holdfast/internal/node/evict"
 	"holdfast/ledger"
+	"holdfast/node/evict"
 	"holdfast/node/volume"
+	"holdfast/placement/margin"
+	"holdfast/store/seats"
 )
 
 const evictPath = "/evict"

@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/format/seats"
-	"holdfast/internal/node/evict"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/evict"
 	"holdfast/node/identity"
 	"holdfast/node/nodetest"
+	"holdfast/store/seats"
 )
 
 func TestASeatOfAStoreEvictsNothing(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
-	"holdfast/internal/network/networkrpc"
-	"holdfast/internal/node/keeper"
 	"holdfast/internal/wire"
+	"holdfast/node/participants"
+	"holdfast/p2p/network"
+	"holdfast/p2p/networkrpc"
 )
 
 // networkPath is where the admin listener takes orders about the closed network.
@@ -23,10 +23,10 @@ const roundWait = 12 * time.Second
 
 // networkOrder is an invitation, its withdrawal, a vote, or with none of these a look.
 type networkOrder struct {
-	Invite   *keeper.Terms `json:"invite,omitempty"`
-	Withdraw string        `json:"withdraw,omitempty"` // the invited name
-	Vote     *networkVote  `json:"vote,omitempty"`
-	Ask      bool          `json:"ask,omitempty"`
+	Invite   *participants.Terms `json:"invite,omitempty"`
+	Withdraw string              `json:"withdraw,omitempty"` // the invited name
+	Vote     *networkVote        `json:"vote,omitempty"`
+	Ask      bool                `json:"ask,omitempty"`
 }
 
 type networkVote struct {
@@ -59,7 +59,7 @@ type Invitation struct {
 }
 
 // Invite has the node that runs in dir make an invitation.
-func Invite(ctx context.Context, dir string, t keeper.Terms) (Invitation, error) {
+func Invite(ctx context.Context, dir string, t participants.Terms) (Invitation, error) {
 	v, a, err := orderNetwork(ctx, dir, networkOrder{Invite: &t})
 	if err != nil {
 		return Invitation{}, fmt.Errorf("invite: %w", err)
@@ -140,7 +140,7 @@ func (n *Node) serveNetworkOrder(w http.ResponseWriter, r *http.Request) {
 func (n *Node) obeyNetwork(ctx context.Context, o networkOrder) (a networkAnswer, err error) {
 	switch {
 	case n.keeper == nil:
-		return a, keeper.ErrOpen
+		return a, participants.ErrOpen
 	case n.keeper.List() == nil:
 		return a, networkrpc.ErrNoList
 	}
@@ -177,9 +177,9 @@ func (n *Node) obeyNetwork(ctx context.Context, o networkOrder) (a networkAnswer
 // networkErrors are the refusals of an order that keep their meaning.
 func networkErrors() []passed {
 	return []passed{
-		{"open-network", keeper.ErrOpen}, {"terms", keeper.ErrTerms}, {"no-list", networkrpc.ErrNoList}, {"storage", networkrpc.ErrStorage},
+		{"open-network", participants.ErrOpen}, {"terms", participants.ErrTerms}, {"no-list", networkrpc.ErrNoList}, {"storage", networkrpc.ErrStorage},
 		{"name", network.ErrName}, {"stranger", network.ErrStranger}, {"ambiguous", network.ErrAmbiguous},
 		{"removed", network.ErrRemoved}, {"departed", network.ErrDeparted}, {"list-full", network.ErrFull}, {"last", network.ErrLast},
-		{"not-invited", keeper.ErrNotInvited},
+		{"not-invited", participants.ErrNotInvited},
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/order"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
+	"holdfast/node/order"
 	"holdfast/node/volume"
 )
 

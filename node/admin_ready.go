@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/node/clock"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // check is a line of /readyz: a part of the node, and how it is.
@@ -64,7 +64,7 @@ func (n *Node) readiness() []check {
 		network = check{"clock", false, fmt.Sprintf("differs by %v from that of %d peers", -skew.Round(time.Second), count)}
 	}
 	state, reason := n.state()
-	if f := n.probes.Fault(filepath.Join(n.dir, settings.VolumeName)); serves(state) && f != nil && f.Kind != health.Full {
+	if f := n.probes.Fault(filepath.Join(n.dir, nodeconfig.VolumeName)); serves(state) && f != nil && f.Kind != probe.Full {
 		return []check{{checkVolume, false, "accepts no new data: " + f.Error()}, network}
 	}
 	if serves(state) {

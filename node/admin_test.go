@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // oneConn is a listener on a connection inside the process.
@@ -82,7 +82,7 @@ func TestAnswersAtLeisure(t *testing.T) {
 func TestAdminListensOnLoopback(t *testing.T) {
 	t.Parallel()
 	for _, addr := range []string{"0.0.0.0:0", "[::]:0", ":0", "192.0.2.1:0", "example.org:0"} {
-		if a, err := listenAdmin(t.Context(), t.TempDir(), addr); !errors.Is(err, settings.ErrConfig) {
+		if a, err := listenAdmin(t.Context(), t.TempDir(), addr); !errors.Is(err, nodeconfig.ErrConfig) {
 			t.Errorf("%s: %v, %v", addr, a, err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
 )
 
@@ -18,7 +18,7 @@ const (
 
 // serveVolumes changes a volume and answers how all are.
 func (n *Node) serveVolumes(w http.ResponseWriter, r *http.Request) {
-	var ch settings.VolumeChange
+	var ch nodeconfig.VolumeChange
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, changeLimit)).Decode(&ch); err != nil {
 		http.Error(w, "not a valid volume change", http.StatusBadRequest)
 		return
@@ -34,7 +34,7 @@ func (n *Node) serveVolumes(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (n *Node) changeVolume(ctx context.Context, ch settings.VolumeChange) ([]volume.Status, error) {
+func (n *Node) changeVolume(ctx context.Context, ch nodeconfig.VolumeChange) ([]volume.Status, error) {
 	if err := n.volume.Change(ctx, ch); err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (n *Node) changeVolume(ctx context.Context, ch settings.VolumeChange) ([]vo
 // ChangeVolume changes a volume of the node in dir, by its admin listener if it runs, and
 // in node.toml if it does not. It returns how the volumes are, of a node that does not
 // run only what node.toml says. What was changed holds at once, and after a restart.
-func ChangeVolume(ctx context.Context, dir string, ch settings.VolumeChange) ([]volume.Status, error) {
+func ChangeVolume(ctx context.Context, dir string, ch nodeconfig.VolumeChange) ([]volume.Status, error) {
 	all, err := askForChange(ctx, dir, ch)
 	if errors.Is(err, ErrNotRunning) {
 		all, err = volume.ChangeOffline(ctx, dir, ch)
@@ -56,7 +56,7 @@ func ChangeVolume(ctx context.Context, dir string, ch settings.VolumeChange) ([]
 	return all, nil
 }
 
-func askForChange(ctx context.Context, dir string, ch settings.VolumeChange) (all []volume.Status, err error) {
+func askForChange(ctx context.Context, dir string, ch nodeconfig.VolumeChange) (all []volume.Status, err error) {
 	p, err := adminPost(ctx, dir, volumesPath, ch)
 	if err == nil {
 		err = json.Unmarshal(p, &all)

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 )
 
@@ -22,53 +22,53 @@ func TestChangeVolumes(t *testing.T) {
 	running := false
 	wantRefusals := func() {
 		t.Helper()
-		for want, ch := range map[error]settings.VolumeChange{
-			settings.ErrNoVolume:      {Do: settings.VolumeDrain, Name: "three"},
-			settings.ErrVolumeTaken:   {Do: settings.VolumeAdd, Name: "two", Path: "/other", Capacity: settings.MinCapacity},
-			settings.ErrMainVolume:    {Do: settings.VolumePause, Name: settings.MainVolume},
-			settings.ErrVolumeHolds:   {Do: settings.VolumeRemove, Name: "two"},
-			settings.ErrVolumeThere:   {Do: settings.VolumeRemove, Name: "two", Lost: true},
-			settings.ErrConfig:        {Do: settings.VolumeResize, Name: "two", Capacity: settings.MinCapacity - 1},
-			settings.ErrNowhereToMove: {Do: settings.VolumeDrain, Name: settings.MainVolume},
+		for want, ch := range map[error]nodeconfig.VolumeChange{
+			nodeconfig.ErrNoVolume:      {Do: nodeconfig.VolumeDrain, Name: "three"},
+			nodeconfig.ErrVolumeTaken:   {Do: nodeconfig.VolumeAdd, Name: "two", Path: "/other", Capacity: nodeconfig.MinCapacity},
+			nodeconfig.ErrMainVolume:    {Do: nodeconfig.VolumePause, Name: nodeconfig.MainVolume},
+			nodeconfig.ErrVolumeHolds:   {Do: nodeconfig.VolumeRemove, Name: "two"},
+			nodeconfig.ErrVolumeThere:   {Do: nodeconfig.VolumeRemove, Name: "two", Lost: true},
+			nodeconfig.ErrConfig:        {Do: nodeconfig.VolumeResize, Name: "two", Capacity: nodeconfig.MinCapacity - 1},
+			nodeconfig.ErrNowhereToMove: {Do: nodeconfig.VolumeDrain, Name: nodeconfig.MainVolume},
 		} {
-			if errors.Is(want, settings.ErrNowhereToMove) {
-				if _, err := ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumePause, Name: "two"}); err != nil {
+			if errors.Is(want, nodeconfig.ErrNowhereToMove) {
+				if _, err := ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumePause, Name: "two"}); err != nil {
 					t.Error(err)
 				}
 			}
 			if _, err := ChangeVolume(t.Context(), dir, ch); !errors.Is(err, want) {
 				t.Errorf("running %v: %s %s: %v; want %v", running, ch.Do, ch.Name, err, want)
 			}
-			if errors.Is(want, settings.ErrNowhereToMove) {
-				if _, err := ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeResume, Name: "two"}); err != nil {
+			if errors.Is(want, nodeconfig.ErrNowhereToMove) {
+				if _, err := ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume, Name: "two"}); err != nil {
 					t.Error(err)
 				}
 			}
 		}
 	}
-	_, err := ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeAdd, Name: "two", Path: two, Capacity: settings.MinCapacity})
+	_, err := ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeAdd, Name: "two", Path: two, Capacity: nodeconfig.MinCapacity})
 	must(t, err)
 	wantRefusals()
 	n := start(t, dir, ledgertest.Start)
 	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
 	running = true
 	wantRefusals()
-	all, err := ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeResize, Name: "two", Capacity: 2 * settings.MinCapacity})
-	if err != nil || len(all) != 2 || all[1].Capacity != 2*settings.MinCapacity || all[1].State != volume.StateServing {
+	all, err := ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeResize, Name: "two", Capacity: 2 * nodeconfig.MinCapacity})
+	if err != nil || len(all) != 2 || all[1].Capacity != 2*nodeconfig.MinCapacity || all[1].State != volume.StateServing {
 		t.Errorf("%+v, %v", all, err)
 	}
-	if s := n.Status(t.Context()); s.Capacity != 1<<30+2*settings.MinCapacity || len(s.Volumes) != 2 {
+	if s := n.Status(t.Context()); s.Capacity != 1<<30+2*nodeconfig.MinCapacity || len(s.Volumes) != 2 {
 		t.Errorf("offered %d on %d volumes", s.Capacity, len(s.Volumes))
 	}
-	_, err = ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"})
+	_, err = ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: "two"})
 	must(t, err)
 	n.end()
 	running = false
 	kept, err := volume.Configured(dir)
-	if err != nil || len(kept) != 2 || kept[1].Capacity != 2*settings.MinCapacity || kept[1].State != volume.StateDraining {
+	if err != nil || len(kept) != 2 || kept[1].Capacity != 2*nodeconfig.MinCapacity || kept[1].State != volume.StateDraining {
 		t.Errorf("%+v, %v", kept, err)
 	}
-	_, err = ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"})
+	_, err = ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two"})
 	must(t, err)
 	if kept, err := volume.Configured(dir); err != nil || len(kept) != 1 {
 		t.Errorf("%+v, %v", kept, err)

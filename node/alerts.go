@@ -14,8 +14,8 @@ import (
 
 	"holdfast/internal/webpage"
 	"holdfast/node/clock"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 )
 
@@ -190,7 +190,7 @@ func ofDisk(s Status) (list []Alert) {
 		}
 		if v.Fault != "" && v.State != volume.StatePaused {
 			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s accepts no new data: %s", v.Name, volume.CauseOf(v.Err)), Hint: volume.AdviceOn(v.Err), Detail: v.Fault}
-			if v.Name == settings.MainVolume {
+			if v.Name == nodeconfig.MainVolume {
 				one.Severity = Critical // the ledgers are there
 			}
 			list = append(list, one)
@@ -228,7 +228,7 @@ func ofSpace(v volume.Status, all []volume.Status) []Alert {
 	case v.Fault != "":
 		one.Hint = "correct the fault of its disk, which takes no writes"
 	case !slices.ContainsFunc(all, hasRoom):
-	case v.Name == settings.MainVolume:
+	case v.Name == nodeconfig.MainVolume:
 		one.Hint = "it takes all new writes to buckets, so move its data to the other volumes: holdfast node volume drain main"
 	default:
 		one.Severity, one.Hint = Info, "new data goes to the other volumes"
@@ -279,14 +279,14 @@ func (n *Node) ofConfig() []Alert {
 	}
 	current := n.volumes.WhileUnchanged(func() { n.written.Reload() })
 	if err := n.written.Err(); err != nil {
-		return []Alert{{Severity: Warning, Category: "configuration", about: settings.ConfigName, Text: settings.ErrConfig.Error(), Detail: err.Error(), Hint: "correct node.toml before the next start; until then the node uses the settings it started with. holdfast node doctor shows the fault"}}
+		return []Alert{{Severity: Warning, Category: "configuration", about: nodeconfig.ConfigName, Text: nodeconfig.ErrConfig.Error(), Detail: err.Error(), Hint: "correct node.toml before the next start; until then the node uses the settings it started with. holdfast node doctor shows the fault"}}
 	}
-	keys := settings.ChangedKeys(n.written.Get(), n.config, current)
+	keys := nodeconfig.ChangedKeys(n.written.Get(), n.config, current)
 	if len(keys) == 0 {
 		return nil
 	}
 	return []Alert{{
-		Severity: Warning, Category: "configuration", about: settings.ConfigName, wait: aloneFor, // the restart usually follows
+		Severity: Warning, Category: "configuration", about: nodeconfig.ConfigName, wait: aloneFor, // the restart usually follows
 		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Hint: "restart the node to apply the change",
 	}}
 }

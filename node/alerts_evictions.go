@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/node/evict"
 	"holdfast/ledger"
+	"holdfast/node/evict"
 )
 
 const (

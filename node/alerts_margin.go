@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
-	"holdfast/internal/network/addressbook"
+	"holdfast/internal/prose"
+	"holdfast/p2p/network/addressbook"
+	"holdfast/placement/margin"
 )
 
 const (

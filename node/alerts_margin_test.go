@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
 	"holdfast/ledger/ledgertest"
+	"holdfast/placement/margin"
 )
 
 func TestOneAlertNamesTheServerAndTheOwners(t *testing.T) {

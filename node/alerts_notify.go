@@ -18,12 +18,12 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
-	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
 )
 
@@ -81,10 +81,10 @@ func newNotifier(dir string, c notify.Config, keys identity.Keyring) (*notifier,
 	}
 	dir, err := filepath.Abs(dir)
 	if err == nil && c.Exec+c.PasswordFile+c.SecretFile != "" {
-		err = trust.Check(filepath.Join(dir, settings.ConfigName))
+		err = linkguard.CheckTrusted(filepath.Join(dir, nodeconfig.ConfigName))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: notify: %w", settings.ErrConfig, err)
+		return nil, fmt.Errorf("%w: notify: %w", nodeconfig.ErrConfig, err)
 	}
 	n := &notifier{dir: dir, name: keys.Cert.Name, peer: p2p.PeerID(keys.Cert.Node), config: c.In(dir)}
 	n.teller.File = filepath.Join(dir, notifiedName)
@@ -234,7 +234,7 @@ func (n *notifier) message(m alertMessage, now time.Time) notify.Message {
 // ExamineRoutes sends a test message on each route in the [notify] table of a node, which need not run.
 func ExamineRoutes(ctx context.Context, dir string) (found []Finding) {
 	const check, hint = "notify", "correct [notify] in node.toml, and test it again as the node's user"
-	c, unread := settings.ReadConfig(dir)
+	c, unread := nodeconfig.ReadConfig(dir)
 	keys, noKeys := identity.ReadKeys(dir)
 	n, refused := newNotifier(dir, c.Notify, keys)
 	if err := errors.Join(unread, noKeys, refused); err != nil {

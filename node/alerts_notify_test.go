@@ -16,7 +16,7 @@ import (
 
 	"holdfast/internal/notify"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
 )
 
@@ -77,10 +77,10 @@ func TestRunningNodeSendsItsAlerts(t *testing.T) {
 	t.Parallel()
 	url, got := inbox(t)
 	dir := newNode(t, "anna")
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	must(t, err)
 	c.VaultQuota, c.Notify.Webhook = 5, url+"/hook"
-	must(t, settings.WriteConfig(dir, c))
+	must(t, nodeconfig.WriteConfig(dir, c))
 	if found := ExamineRoutes(t.Context(), dir); Worst(found) != Good || !strings.HasPrefix(<-got, "/hook node_test") {
 		t.Fatal(found)
 	}
@@ -95,9 +95,9 @@ func TestCommandOfAnOpenFileIsRefused(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("needs file modes")
 	}
-	file := filepath.Join(t.TempDir(), settings.ConfigName)
+	file := filepath.Join(t.TempDir(), nodeconfig.ConfigName)
 	must(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chmod(file, 0o666)))
-	if _, err := newNotifier(filepath.Dir(file), notify.Config{Exec: "true"}, identity.Keyring{}); !errors.Is(err, settings.ErrConfig) {
+	if _, err := newNotifier(filepath.Dir(file), notify.Config{Exec: "true"}, identity.Keyring{}); !errors.Is(err, nodeconfig.ErrConfig) {
 		t.Error(err)
 	}
 }

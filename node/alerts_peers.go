@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/network"
 	"holdfast/p2p"
+	"holdfast/p2p/network"
 )
 
 // This file holds when an operator is told that the other nodes do not answer, or refuse this one.

@@ -9,8 +9,8 @@ import (
 
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 )
 
 // An operator whose clock is years ahead is still on the roster, and one whose time there is over is
@@ -30,7 +30,7 @@ func TestRosterIsJudgedByOthersClocks(t *testing.T) {
 		"right":                  {now, now, false},
 	} {
 		own := func() time.Time { return c.clock }
-		n := &Node{now: own, policy: nodetest.Policy(t, settings.Config{Admission: settings.AdmissionRoster, Roster: path}, own)}
+		n := &Node{now: own, policy: nodetest.Policy(t, nodeconfig.Config{Admission: nodeconfig.AdmissionRoster, Roster: path}, own)}
 		ahead := c.clock.Sub(c.others)
 		list := n.alerts(Status{State: StateServing, Expires: c.others.Add(identity.CertificateLife), Peers: 3, Skew: ahead.Seconds(), ClockBad: ahead != 0})
 		if told := len(list) == 1 && list[0].Category == "roster"; told != c.told || !told && len(list) > 0 {

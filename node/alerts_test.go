@@ -13,14 +13,14 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/identity"
 	"holdfast/node/members"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/node/upkeep"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // Each trouble has its category and its severity, and lasts as long as it stands.
@@ -59,7 +59,7 @@ func TestAlerts(t *testing.T) {
 		"alone":              {func(s *Status) { s.Peers = 0 }, "network", Critical},
 		"alone at the start": {func(s *Status) { s.Peers, s.Started = 0, now }, "", ""},
 	} {
-		n := &Node{now: func() time.Time { return now }, config: settings.Config{Bootstrap: []string{nodetest.SomeNode}}, policy: nodetest.Policy(t, settings.Config{}, ledgertest.Start)}
+		n := &Node{now: func() time.Time { return now }, config: nodeconfig.Config{Bootstrap: []string{nodetest.SomeNode}}, policy: nodetest.Policy(t, nodeconfig.Config{}, ledgertest.Start)}
 		s := well()
 		c.edit(&s)
 		got := n.alerts(s)
@@ -260,10 +260,10 @@ func TestDiskTakesNoWrites(t *testing.T) {
 	must(t, os.Rename(tmp, tmp+".away"))
 	must(t, os.WriteFile(tmp, nil, 0o600)) // every write to it fails
 	must(t, b.Volume.ProbeDisks(t.Context()))
-	if f := b.Volume.Probes.Fault(b.Dir()); f == nil || f.Kind != health.Failing {
+	if f := b.Volume.Probes.Fault(b.Dir()); f == nil || f.Kind != probe.Failing {
 		t.Fatalf("%+v", f)
 	}
-	v := b.State(settings.MainVolume)
+	v := b.State(nodeconfig.MainVolume)
 	alerts := ofDisk(Status{State: StateServing, Volumes: []volume.Status{v}})
 	if v.State != volume.StateServing || v.Fault == "" || v.Free != 0 || len(alerts) == 0 || alerts[0].Category != "disk" || alerts[0].Severity != Critical || alerts[0].Hint == "" {
 		t.Errorf("%+v, %+v", v, alerts)
@@ -275,7 +275,7 @@ func TestDiskTakesNoWrites(t *testing.T) {
 	must(t, os.Remove(tmp))
 	must(t, os.Rename(tmp+".away", tmp))
 	must(t, b.Volume.ProbeDisks(t.Context()))
-	if v := b.State(settings.MainVolume); v.Fault != "" || v.Free == 0 {
+	if v := b.State(nodeconfig.MainVolume); v.Fault != "" || v.Free == 0 {
 		t.Errorf("it is over: %+v", v)
 	}
 	b.MustPut(s, nodetest.Segment(t, 100_000, 2), 0)
@@ -302,7 +302,7 @@ func TestWarningsAboutSpaceNameTheLargestUser(t *testing.T) {
 		"the node is nearly full": {2 * gb, 0, true},
 		"its vault is allowed":    {12 * gb, math.MaxInt64, false},
 	} {
-		main := volume.Status{Name: settings.MainVolume, State: volume.StateServing, Capacity: 100 * gb, Used: 100*gb - c.free, Free: c.free, DiskFree: 500 * gb}
+		main := volume.Status{Name: nodeconfig.MainVolume, State: volume.StateServing, Capacity: 100 * gb, Used: 100*gb - c.free, Free: c.free, DiskFree: 500 * gb}
 		s := Status{Capacity: 100 * gb, Free: c.free, Volumes: []volume.Status{main}, largest: policy.LargestUser{Label: "cafe", Bytes: 60 * gb, Left: c.left}}
 		alerts := append(ofDisk(s), ofKeptRoom(s)...)
 		names := len(alerts) == 1 && strings.Contains(alerts[0].Text, "cafe uses the most")

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/format/prose"
+	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/node/members"
 	"holdfast/node/volume"

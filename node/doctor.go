@@ -11,9 +11,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/node/clock"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/peers"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -73,8 +73,8 @@ const (
 // Examine looks at the node in dir, which does not run: at all that can be seen without
 // other nodes. An error is a folder that holds no node.
 func Examine(ctx context.Context, dir string, now time.Time) ([]Finding, error) {
-	c, err := settings.ReadConfig(dir)
-	if errors.Is(err, settings.ErrNoNode) {
+	c, err := nodeconfig.ReadConfig(dir)
+	if errors.Is(err, nodeconfig.ErrNoNode) {
 		return nil, err
 	}
 	if err != nil {
@@ -132,12 +132,12 @@ func withAlerts(found []Finding, alerts []Alert) []Finding {
 }
 
 // offered tells how much each volume should still take.
-func (n *Node) offered(ctx context.Context) func(v settings.VolumeConfig) int64 {
+func (n *Node) offered(ctx context.Context) func(v nodeconfig.VolumeConfig) int64 {
 	used := map[string]int64{}
 	for _, v := range n.volume.Status(ctx) {
 		used[v.Name] = v.Used
 	}
-	return func(v settings.VolumeConfig) int64 { return v.Capacity - used[v.Name] }
+	return func(v nodeconfig.VolumeConfig) int64 { return v.Capacity - used[v.Name] }
 }
 
 // examineFiles says whether what the operator has changed since the start can be used.
@@ -145,7 +145,7 @@ func (n *Node) examineFiles() Finding {
 	if errs := n.policy.Errors(); len(errs) > 0 {
 		return bad(checkConfig, "correct the file; until then the node uses the last valid version", "%v", errors.Join(errs...))
 	}
-	if _, err := settings.ReadConfig(n.dir); err != nil {
+	if _, err := nodeconfig.ReadConfig(n.dir); err != nil {
 		return bad(checkConfig, "correct node.toml before the next start", "%v", err)
 	}
 	if changed := n.ofConfig(); len(changed) > 0 {
@@ -154,7 +154,7 @@ func (n *Node) examineFiles() Finding {
 	return good(checkConfig, "node.toml and the other configuration files are valid")
 }
 
-func examineCertificate(cert ledger.NodeCertificate, c settings.Config, now time.Time) Finding {
+func examineCertificate(cert ledger.NodeCertificate, c nodeconfig.Config, now time.Time) Finding {
 	left := ledger.Time(cert.Expires).Sub(now)
 	switch {
 	case left <= 0:
@@ -171,8 +171,8 @@ func examineCertificate(cert ledger.NodeCertificate, c settings.Config, now time
 	return good(checkCertificate, "certificate %d of operator %s, zone %s, is valid for %d days", cert.Serial, cert.Name, cert.Zone, int(left.Hours()/24))
 }
 
-func examineRoster(dir string, c settings.Config, cert ledger.NodeCertificate, now time.Time) Finding {
-	if c.Admission != settings.AdmissionRoster {
+func examineRoster(dir string, c nodeconfig.Config, cert ledger.NodeCertificate, now time.Time) Finding {
+	if c.Admission != nodeconfig.AdmissionRoster {
 		return good(checkRoster, "no roster file is in use")
 	}
 	r, err := policy.ReadAdmission(policy.RosterPath(dir, c))

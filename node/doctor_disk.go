@@ -11,10 +11,10 @@ import (
 
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // What a disk should be able to do.
@@ -29,19 +29,19 @@ const (
 
 // examineDisks looks at all volumes of a node, of each of which room says how much it
 // should still take while it serves. One that its operator has paused is left alone.
-func examineDisks(ctx context.Context, dir string, c settings.Config, room func(v settings.VolumeConfig) int64) []Finding {
+func examineDisks(ctx context.Context, dir string, c nodeconfig.Config, room func(v nodeconfig.VolumeConfig) int64) []Finding {
 	var found []Finding
 	for _, v := range c.AllVolumes() {
 		var more int64
 		switch v.State {
-		case settings.VolumePaused:
+		case nodeconfig.VolumePaused:
 			continue
-		case settings.VolumeServing:
+		case nodeconfig.VolumeServing:
 			more = room(v)
 		}
-		if v.Name == settings.MainVolume {
-			found = append(found, examineDisk(ctx, filepath.Join(dir, settings.VolumeName), more, remedy.NewVolume("if it is lost"))...)
-			found = append(found, judgeInodes(volume.InodesForUnlisted(filepath.Join(dir, settings.VolumeName)))...)
+		if v.Name == nodeconfig.MainVolume {
+			found = append(found, examineDisk(ctx, filepath.Join(dir, nodeconfig.VolumeName), more, remedy.NewVolume("if it is lost"))...)
+			found = append(found, judgeInodes(volume.InodesForUnlisted(filepath.Join(dir, nodeconfig.VolumeName)))...)
 			continue
 		}
 		for _, f := range examineDisk(ctx, v.Path, more, remedy.RemoveVolume("if it is lost", v.Name)) {
@@ -54,7 +54,7 @@ func examineDisks(ctx context.Context, dir string, c settings.Config, room func(
 
 // leastRoom is what a volume should still take of which it is not known what is on it,
 // since the node does not run.
-func leastRoom(v settings.VolumeConfig) int64 { return v.Capacity / spaceLow }
+func leastRoom(v nodeconfig.VolumeConfig) int64 { return v.Capacity / spaceLow }
 
 // examineDisk looks at the volume in a folder: that it is there, has the room that others
 // are told of, and writes what it is told to write in a time that others wait for. What is
@@ -114,11 +114,11 @@ func examineFsync(ctx context.Context, folder string) Finding {
 		}
 		var d time.Duration
 		err := volume.WithTimeout(fsyncPatience, func() (err error) {
-			d, err = probe(folder)
+			d, err = tryWrite(folder)
 			return err
 		})
 		if errors.Is(err, volume.ErrSlow) {
-			return bad(checkFsync, volume.AdviceOn(&health.Fault{Kind: health.Still}), "a small test write has not finished after %v: the disk is stalled", fsyncPatience)
+			return bad(checkFsync, volume.AdviceOn(&probe.Fault{Kind: probe.Still}), "a small test write has not finished after %v: the disk is stalled", fsyncPatience)
 		}
 		if err != nil {
 			return bad(checkFsync, volume.AdviceOn(err), "%v", err)
@@ -136,8 +136,8 @@ func examineFsync(ctx context.Context, folder string) Finding {
 	return good(checkFsync, "a small test write took %v", median.Round(10*time.Microsecond))
 }
 
-// probe writes one small file and removes it.
-func probe(folder string) (took time.Duration, err error) {
+// tryWrite writes one small file and removes it.
+func tryWrite(folder string) (took time.Duration, err error) {
 	f, err := linkguard.CreateTemp(filepath.Join(folder, "tmp"), "doctor-*.tmp")
 	if err != nil {
 		return 0, err

@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/sockets"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/peers"
-	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -34,7 +34,7 @@ func onlyLoopback(addrs []string) bool {
 
 // localAddrs returns where a node that tells others some addresses is reached from its own machine.
 // A port that the system has chosen is known only from those.
-func localAddrs(c settings.Config, told []string, node ident.PublicKey) []string {
+func localAddrs(c nodeconfig.Config, told []string, node ident.PublicKey) []string {
 	all := []string{}
 	for _, addr := range c.Listen {
 		host, port := hostPort(addr)
@@ -69,7 +69,7 @@ func (n *Node) examinePorts() Finding {
 }
 
 // examinePorts judges where the node listens. If it is stopped, its ports must be free.
-func examinePorts(c settings.Config, stopped bool) Finding {
+func examinePorts(c nodeconfig.Config, stopped bool) Finding {
 	if stopped {
 		for _, addr := range c.Listen {
 			if f := tryPort("listen", net.JoinHostPort(hostPort(addr))); f.Result != Good {

@@ -11,12 +11,12 @@ import (
 	"testing"
 
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 func TestDoctorNamesWhyBootstrapFails(t *testing.T) {
@@ -30,7 +30,7 @@ func TestDoctorNamesWhyBootstrapFails(t *testing.T) {
 			return f.Result == Bad && strings.Contains(f.Text, "another node answers there")
 		})
 	})
-	stranger := &Node{config: settings.Config{Network: "elsewhere"}}
+	stranger := &Node{config: nodeconfig.Config{Network: "elsewhere"}}
 	nodetest.Until(t, "doctor names the other network", func() bool {
 		return strings.Contains(stranger.examineBootstrap(t.Context(), first.host.Addrs()[0]).Text, fmt.Sprintf("belongs to network %q", ledgertest.Network))
 	})
@@ -42,7 +42,7 @@ func TestDoctorFindsPortsInUse(t *testing.T) {
 	must(t, err)
 	defer l.Close()
 	free, used := "/ip4/127.0.0.1/tcp/0", fmt.Sprint("/ip4/127.0.0.1/tcp/", l.Addr().(*net.TCPAddr).Port)
-	for key, c := range map[string]settings.Config{
+	for key, c := range map[string]nodeconfig.Config{
 		"listen": {Listen: []string{free, used}, Admin: "127.0.0.1:0"},
 		"admin":  {Listen: []string{free}, Admin: l.Addr().String()},
 	} {
@@ -50,7 +50,7 @@ func TestDoctorFindsPortsInUse(t *testing.T) {
 			t.Errorf("%s: %+v", key, f)
 		}
 	}
-	if f := examinePorts(settings.Config{Listen: []string{used, "/ip4/0.0.0.0/tcp/4710"}}, false); f.Result != Good {
+	if f := examinePorts(nodeconfig.Config{Listen: []string{used, "/ip4/0.0.0.0/tcp/4710"}}, false); f.Result != Good {
 		t.Errorf("loopback beside another address: %+v", f)
 	}
 }
@@ -96,7 +96,7 @@ func TestRawErrorsStayInTheDetail(t *testing.T) {
 	t.Parallel()
 	const raw = "/raw/path"
 	err := &fs.PathError{Op: "open", Path: raw, Err: syscall.EIO}
-	fault := &health.Fault{Kind: health.Failing, Err: err}
+	fault := &probe.Fault{Kind: probe.Failing, Err: err}
 	alerts := slices.Concat(
 		ofState(Status{State: StatePaused, Reason: err.Error(), why: err}),
 		ofDisk(Status{Volumes: []volume.Status{{State: volume.StatePaused, Reason: err.Error(), Err: err}, {State: StateServing, Fault: fault.Error(), Err: fault}}}),
@@ -122,7 +122,7 @@ func TestLocalAddrs(t *testing.T) {
 		"/ip4/0.0.0.0/tcp/4710": "/ip4/127.0.0.1/tcp/4710", "/ip6/::/tcp/4710": "/ip6/::1/tcp/4710",
 		"/ip4/10.0.0.2/tcp/4710": "/ip4/10.0.0.2/tcp/4710", "/ip4/0.0.0.0/tcp/0": "/ip4/127.0.0.1/tcp/99",
 	} {
-		if got := localAddrs(settings.Config{Listen: []string{listen}}, told, key); !slices.Equal(got, []string{p2p.JoinAddr(want, key)}) {
+		if got := localAddrs(nodeconfig.Config{Listen: []string{listen}}, told, key); !slices.Equal(got, []string{p2p.JoinAddr(want, key)}) {
 			t.Errorf("%s: %v", listen, got)
 		}
 	}

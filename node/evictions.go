@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/evict"
 	"holdfast/ledger"
+	"holdfast/node/evict"
 	"holdfast/node/mailer"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/notice/eviction"
 )
 
 // noteWritesEvery is how soon a backup that this node sees cancels its notice.

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
 	"holdfast/ledger"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/p2p/network"
 )
 
 // This file holds which changes of operators the owners of this member's vaults could no longer make by their words alone.

@@ -12,9 +12,9 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 )
 
@@ -42,7 +42,7 @@ func TestSpaceForLedgers(t *testing.T) {
 		return err
 	}
 	grow := func(size int64) { // by a sparse file
-		path := filepath.Join(dir, settings.VolumeName, settings.LedgerName, v.ID().Hex(), "years")
+		path := filepath.Join(dir, nodeconfig.VolumeName, nodeconfig.LedgerName, v.ID().Hex(), "years")
 		must(t, errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, size)))
 		must(t, n.volume.FreeVaultSlots(t.Context(), func(ident.CID) bool { return true }))
 	}

@@ -4,13 +4,12 @@ import (
 	"context"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/logkeeper"
 	"holdfast/ledger"
 	"holdfast/node/traffic"
 	"holdfast/node/upkeep"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/logs"
 )
 
 // LogStatus counts the logs of buckets that no certified shard holds yet. They are not audited or repaired.
@@ -19,8 +18,8 @@ type LogStatus struct {
 	Bytes int64 `json:"bytes"`
 }
 
-func (n *Node) logKeeper() *logkeeper.Keeper {
-	return &logkeeper.Keeper{
+func (n *Node) logKeeper() *upkeep.LogKeeper {
+	return &upkeep.LogKeeper{
 		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert, Intent: n.policy.Intent,
 		Wait: upkeep.RepairRulesOf(n.config).After / 10, Now: n.now, Log: n.log,
 		Give: func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, name logs.Name, file []byte) error {
@@ -33,8 +32,8 @@ func (n *Node) logKeeper() *logkeeper.Keeper {
 
 func (n *Node) runLogs(g *bg.Group) {
 	rests := bg.RestsWhile(&n.changes, n.logs.IsIdle)
-	n.runLoop(g, "cover logs", logkeeper.Every, n.logs.Cover, rests)
-	n.runLoop(g, "hand logs over", logkeeper.Every, n.logs.HandOver, rests)
+	n.runLoop(g, "cover logs", upkeep.LogsEvery, n.logs.Cover, rests)
+	n.runLoop(g, "hand logs over", upkeep.LogsEvery, n.logs.HandOver, rests)
 }
 
 func logGauges() []gauge {

@@ -4,13 +4,13 @@ import (
 	"context"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/margin/marginrpc"
 	"holdfast/ledger/member"
 	"holdfast/node/mailer"
 	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/mailrpc"
 	"holdfast/p2p/rpc"
+	"holdfast/placement/margin/marginrpc"
 )
 
 // serveMail tells guardians the margin, and takes their addresses if the operator allows mail to them.

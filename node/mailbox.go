@@ -3,7 +3,7 @@ package node
 import (
 	"path/filepath"
 
-	"holdfast/internal/network/mailbox"
+	"holdfast/p2p/network/mailbox"
 	"holdfast/p2p/rpc"
 )
 

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
-	"holdfast/internal/margin/marginrpc"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/placement/margin"
+	"holdfast/placement/margin/marginrpc"
 )
 
 // This file gives package margin the losses that this node's own audits have found. It needs no quorum.

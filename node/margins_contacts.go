@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/node/audit"
 	"holdfast/node/members"
+	"holdfast/placement/margin"
 )
 
 // This file holds which nodes of a vault count as down or leaving for its margin, and when that has lasted.

@@ -22,8 +22,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/store"
 )
@@ -117,7 +117,7 @@ func newManyNode(t testing.TB, n int) (dir string) {
 	cert, err := identity.Init(c)
 	must(t, err)
 	keys := manyKeys(n)
-	folder := filepath.Join(dir, settings.VolumeName)
+	folder := filepath.Join(dir, nodeconfig.VolumeName)
 	fillIndex(t, filepath.Join(folder, "index.db"), keys)
 	fillBook(t, filepath.Join(folder, volume.BookName), keys, cert)
 	return dir

@@ -7,12 +7,12 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
-	"holdfast/internal/network/networkrpc"
-	"holdfast/internal/node/keeper"
 	"holdfast/ledger"
 	"holdfast/node/members"
+	"holdfast/node/participants"
 	"holdfast/node/volume"
+	"holdfast/p2p/network"
+	"holdfast/p2p/networkrpc"
 )
 
 // namedEvery is how often a closed node looks which operators its charters name.
@@ -20,10 +20,10 @@ const namedEvery = 2 * time.Minute
 
 // openNetwork reads the list of participants, if the node belongs to a closed network.
 func (n *Node) openNetwork() {
-	if !keeper.Closed(n.dir) {
+	if !participants.Closed(n.dir) {
 		return
 	}
-	n.keeper = keeper.Open(keeper.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Changes: &n.changes, Now: n.now, Log: n.log})
+	n.keeper = participants.Open(participants.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Changes: &n.changes, Now: n.now, Log: n.log})
 	n.policy.Follow(n.keeper)
 }
 
@@ -51,7 +51,7 @@ func (n *Node) ofParticipants() []Alert {
 	if n.keeper == nil {
 		return nil
 	}
-	alert := Alert{Severity: Warning, Category: "roster", about: keeper.Folder}
+	alert := Alert{Severity: Warning, Category: "roster", about: participants.Folder}
 	l, err := n.keeper.List(), n.keeper.Err()
 	switch {
 	case l == nil:

@@ -14,12 +14,6 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/addressbook"
-	"holdfast/internal/node/diskshare"
-	"holdfast/internal/node/keeper"
-	"holdfast/internal/node/logkeeper"
-	"holdfast/internal/node/order"
-	"holdfast/internal/node/usage"
 	"holdfast/node/catchup"
 	"holdfast/node/clock"
 	"holdfast/node/drain"
@@ -28,18 +22,23 @@ import (
 	"holdfast/node/mailer"
 	"holdfast/node/members"
 	"holdfast/node/metrics"
+	"holdfast/node/nodeconfig"
+	"holdfast/node/order"
+	"holdfast/node/participants"
 	"holdfast/node/peers"
 	"holdfast/node/policy"
 	"holdfast/node/release"
-	"holdfast/node/settings"
 	"holdfast/node/shardserver"
 	"holdfast/node/traffic"
 	"holdfast/node/upkeep"
+	"holdfast/node/usage"
 	"holdfast/node/volume"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/network/addressbook"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/diskshare"
 )
 
 // Options are what the program around a node decides.
@@ -60,10 +59,10 @@ type Options struct {
 type Node struct {
 	dir       string
 	addresses addressbook.Book
-	config    settings.Config
+	config    nodeconfig.Config
 	keys      identity.Keyring
 	policy    *policy.Policy
-	keeper    *keeper.Keeper // nil in an open network
+	keeper    *participants.Keeper // nil in an open network
 	stop      *drain.StopChecker
 	drainer   *drain.Drainer
 	giver     atomic.Pointer[drain.Giver]
@@ -93,7 +92,7 @@ type Node struct {
 	moved       *release.MovedSweeper
 	rereads     *upkeep.Rereader
 	provisional *release.ProvisionalSweeper
-	logs        *logkeeper.Keeper
+	logs        *upkeep.LogKeeper
 	released    *release.Follower
 	puller      *catchup.Puller
 	revoked     *catchup.Revocations
@@ -107,9 +106,9 @@ type Node struct {
 	mender      *upkeep.Mender
 	announce    *upkeep.Announcer
 	safety      *safety
-	volumes     *settings.VolumeList
+	volumes     *nodeconfig.VolumeList
 	probes      *volume.Probes
-	written     *settings.Watched[settings.Config] // node.toml as it is now
+	written     *nodeconfig.Watched[nodeconfig.Config] // node.toml as it is now
 	clones      *peers.CloneWatch
 	throttle    *traffic.Throttle
 	usage       *usage.Meter
@@ -153,12 +152,12 @@ func Open(ctx context.Context, dir string, o Options) (*Node, error) {
 }
 
 func (n *Node) open(ctx context.Context) (err error) {
-	if n.config, err = settings.ReadConfig(n.dir); err != nil {
+	if n.config, err = nodeconfig.ReadConfig(n.dir); err != nil {
 		return err
 	}
 	n.probes = volume.NewProbes(n.log)
 	n.probes.MakeRoomToStart(n.dir)
-	if n.unlock, err = settings.LockFolder(n.dir); err != nil {
+	if n.unlock, err = nodeconfig.LockFolder(n.dir); err != nil {
 		return err
 	}
 	if n.keys, err = identity.ReadKeys(n.dir); err != nil {
@@ -181,8 +180,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	n.policy.Renew = func(cert ident.Signed) error { return n.host.Renew(cert) }
 	n.meters = metrics.New(n.registry, Version())
-	n.volumes = settings.NewVolumeList(n.dir, n.config)
-	if n.written, err = settings.Watch(filepath.Join(n.dir, settings.ConfigName), func(string) (settings.Config, error) { return settings.ReadConfig(n.dir) }, n.log); err != nil {
+	n.volumes = nodeconfig.NewVolumeList(n.dir, n.config)
+	if n.written, err = nodeconfig.Watch(filepath.Join(n.dir, nodeconfig.ConfigName), func(string) (nodeconfig.Config, error) { return nodeconfig.ReadConfig(n.dir) }, n.log); err != nil {
 		return err
 	}
 	n.throttle, n.usage = traffic.NewThrottle(n.config.Limits, n.now), usage.NewMeter(n.dir)

@@ -24,8 +24,8 @@ import (
 	"holdfast/node/book"
 	"holdfast/node/identity"
 	"holdfast/node/ledgerserver"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
@@ -231,7 +231,7 @@ func TestWipeUnderRunningNode(t *testing.T) {
 	dir := newNode(t, "one")
 	n := start(t, dir, ledgertest.Start)
 	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
-	volume := filepath.Join(dir, settings.VolumeName)
+	volume := filepath.Join(dir, nodeconfig.VolumeName)
 	entries, err := os.ReadDir(volume)
 	must(t, err)
 	for _, e := range entries {
@@ -268,15 +268,15 @@ func TestOpenRefusals(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(dir string) error{
 		"config": func(dir string) error {
-			return os.WriteFile(filepath.Join(dir, settings.ConfigName), []byte("x = 1"), 0o600)
+			return os.WriteFile(filepath.Join(dir, nodeconfig.ConfigName), []byte("x = 1"), 0o600)
 		},
 		"no key":      func(dir string) error { return os.Remove(filepath.Join(dir, identity.NodeKeyName)) },
 		"open key":    func(dir string) error { return os.Chmod(filepath.Join(dir, "keys", "vote.key"), 0o644) },
 		"certificate": func(dir string) error { return os.Remove(filepath.Join(dir, identity.CertificateName)) },
 		"address": func(dir string) error {
-			c, err := settings.ReadConfig(dir)
+			c, err := nodeconfig.ReadConfig(dir)
 			c.Listen = []string{"/ip4/192.0.2.1/tcp/1"}
-			return errors.Join(err, settings.WriteConfig(dir, c))
+			return errors.Join(err, nodeconfig.WriteConfig(dir, c))
 		},
 	} {
 		dir := newNode(t, "one")
@@ -284,7 +284,7 @@ func TestOpenRefusals(t *testing.T) {
 		if _, err := Open(t.Context(), dir, Options{Now: ledgertest.Start}); err == nil {
 			t.Errorf("%s: no error", name)
 		}
-		unlock, err := settings.LockFolder(dir)
+		unlock, err := nodeconfig.LockFolder(dir)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -439,19 +439,19 @@ func TestFolderLock(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	nodetest.Init(t, dir)
-	unlock, err := settings.LockFolder(dir)
+	unlock, err := nodeconfig.LockFolder(dir)
 	must(t, err)
-	if _, err := settings.LockFolder(dir); !errors.Is(err, settings.ErrRunning) {
+	if _, err := nodeconfig.LockFolder(dir); !errors.Is(err, nodeconfig.ErrRunning) {
 		t.Error(err)
 	}
-	if _, err := testRenew(dir); !errors.Is(err, settings.ErrRunning) {
+	if _, err := testRenew(dir); !errors.Is(err, nodeconfig.ErrRunning) {
 		t.Error("renewed under a running node:", err)
 	}
-	if _, err := Open(t.Context(), dir, Options{Now: ledgertest.Start}); !errors.Is(err, settings.ErrRunning) {
+	if _, err := Open(t.Context(), dir, Options{Now: ledgertest.Start}); !errors.Is(err, nodeconfig.ErrRunning) {
 		t.Error("opened twice:", err)
 	}
 	must(t, unlock())
-	unlock, err = settings.LockFolder(dir)
+	unlock, err = nodeconfig.LockFolder(dir)
 	must(t, err)
 	must(t, unlock())
 }
@@ -475,7 +475,7 @@ func TestLostVolumeIsNoticedAtOnce(t *testing.T) {
 	group.Go("compare", n.reconciles.Run)
 	must(t, os.RemoveAll(path))
 	must(t, b.Volume.Watch(t.Context()))
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two", Lost: true}))
 	select {
 	case <-compared:
 	case <-time.After(10 * time.Second):
@@ -487,17 +487,17 @@ func TestLostVolumeIsNoticedAtOnce(t *testing.T) {
 func TestShardsOutliveLedgers(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(folder string) error{
-		"the ledgers are gone": func(folder string) error { return os.RemoveAll(filepath.Join(folder, settings.LedgerName)) },
+		"the ledgers are gone": func(folder string) error { return os.RemoveAll(filepath.Join(folder, nodeconfig.LedgerName)) },
 		"and the marker too": func(folder string) error {
-			return errors.Join(os.RemoveAll(filepath.Join(folder, settings.LedgerName)), os.Truncate(filepath.Join(folder, disk.MarkerName), 0))
+			return errors.Join(os.RemoveAll(filepath.Join(folder, nodeconfig.LedgerName)), os.Truncate(filepath.Join(folder, disk.MarkerName), 0))
 		},
 		"their database is damaged, and the marker": func(folder string) error {
-			return errors.Join(os.Truncate(filepath.Join(folder, settings.LedgerName, "member.db"), 100), os.Remove(filepath.Join(folder, disk.MarkerName)))
+			return errors.Join(os.Truncate(filepath.Join(folder, nodeconfig.LedgerName, "member.db"), 100), os.Remove(filepath.Join(folder, disk.MarkerName)))
 		},
 	} {
 		dir := t.TempDir()
 		before := nodetest.Init(t, dir)
-		folder := filepath.Join(dir, settings.VolumeName)
+		folder := filepath.Join(dir, nodeconfig.VolumeName)
 		n, err := Open(t.Context(), dir, Options{Now: ledgertest.Start})
 		must(t, err)
 		g := nodetest.Segment(t, 1000, 1)

@@ -21,12 +21,12 @@ var pageFiles embed.FS
 // page is the node's web page: what Status says, for a person.
 type page struct {
 	status func(ctx context.Context) Status
-	others func(ctx context.Context) participants
+	others func(ctx context.Context) networkPart
 	now    func() time.Time
 	page   *webpage.Page
 }
 
-func newPage(status func(ctx context.Context) Status, others func(ctx context.Context) participants, now func() time.Time) *page {
+func newPage(status func(ctx context.Context) Status, others func(ctx context.Context) networkPart, now func() time.Time) *page {
 	return &page{status: status, others: others, now: now, page: webpage.Parse(pageFiles, "page/*.html", map[string]any{
 		"stateClass": stateClass, "holderClass": holderClass, "marginClass": marginClass, "severityClass": severityClass,
 		"sentence": asSentence, "short": short, "className": className, "drained": func(d *drain.Status) float64 { return webpage.Part(d.Of-d.Shards, d.Of) }, "hundredths": func(part float64) float64 { return 100 * part },
@@ -47,7 +47,7 @@ type shown struct {
 	Clock   string
 	Verdict sentence
 
-	Participants participants
+	Participants networkPart
 }
 
 // sentence is what stands on top. The class is good, watch (somebody should look) or

@@ -13,8 +13,8 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/store/disk"
 )
 
@@ -39,7 +39,7 @@ func TestPageInBrowser(t *testing.T) {
 	}
 	b.Until("bars of no size have none", `document.querySelector("#volumes svg.bar .part").getBoundingClientRect().width === 0`)
 
-	must(t, os.Remove(filepath.Join(dir, settings.VolumeName, disk.MarkerName)))
+	must(t, os.Remove(filepath.Join(dir, nodeconfig.VolumeName, disk.MarkerName)))
 	b.Until("the page says that the volume is gone", `document.querySelector("#verdict").innerText.includes("Mount the disk again")`)
 	b.Until("in its title as well", `document.title.includes("paused")`)
 	b.Inspect()

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
-	"holdfast/internal/network/networkrpc"
-	"holdfast/internal/network/overview"
+	"holdfast/p2p/network/census"
+	"holdfast/p2p/networkrpc"
 )
 
 // The page reloads every few seconds, so it keeps the other nodes' answers for a while, and waits only briefly for them.
@@ -15,20 +15,20 @@ const (
 	surveyWait  = 3 * time.Second
 )
 
-// participants is the page's part on a closed network.
-type participants struct {
-	Rows     []overview.Row // none in an open network
+// networkPart is the page's part on a closed network.
+type networkPart struct {
+	Rows     []census.Row // none in an open network
 	Majority int
 }
 
 // participantsForPage returns a function that is safe for concurrent use.
-func (n *Node) participantsForPage() func(context.Context) participants {
+func (n *Node) participantsForPage() func(context.Context) networkPart {
 	var mu fan.LongLock
 	var reports []networkrpc.Report
 	var asked time.Time
-	return func(ctx context.Context) participants {
+	return func(ctx context.Context) networkPart {
 		if n.keeper == nil || n.keeper.List() == nil {
-			return participants{}
+			return networkPart{}
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -38,6 +38,6 @@ func (n *Node) participantsForPage() func(context.Context) participants {
 			defer cancel()
 			reports, asked = n.keeper.Survey(ctx), time.Now()
 		}
-		return participants{overview.Of(l, n.keys.Cert.Operator, reports), l.Majority()}
+		return networkPart{census.Of(l, n.keys.Cert.Operator, reports), l.Majority()}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strconv"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/drain"
@@ -15,6 +14,7 @@ import (
 	"holdfast/node/release"
 	"holdfast/node/upkeep"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/partial"
 	"holdfast/p2p/shardrpc"
 )
 

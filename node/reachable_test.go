@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
 )
@@ -24,12 +24,12 @@ func shutNode(t *testing.T, operator string, bootstrap ...string) string {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer free.Close()
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	must(t, err)
 	_, port, err := net.SplitHostPort(free.Addr().String())
 	must(t, err)
 	c.Announce = []string{"/ip4/127.0.0.1/tcp/" + port}
-	must(t, settings.WriteConfig(dir, c))
+	must(t, nodeconfig.WriteConfig(dir, c))
 	return dir
 }
 

@@ -7,7 +7,6 @@ import (
 	"os"
 	"time"
 
-	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/clock"
@@ -19,6 +18,7 @@ import (
 	"holdfast/node/volume"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
+	"holdfast/placement/margin"
 )
 
 // States of a node.

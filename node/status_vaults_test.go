@@ -7,12 +7,12 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
 	"holdfast/node/volume"
+	"holdfast/placement/margin"
 )
 
 // holdersMap is a vault of segments coded 2/4, one shard with each of four holders.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/usage"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
+	"holdfast/node/usage"
 	"holdfast/node/volume"
 )
 
@@ -35,7 +35,7 @@ func MonthOf(t time.Time) Month { return usage.MonthOf(t) }
 // ReadUsage returns what the node in dir has saved, the oldest month first; the node need not run. An error in
 // the sequence concerns one month, and comes with what is left of it.
 func ReadUsage(dir string, q UsageQuery) (iter.Seq2[UsageReport, error], error) {
-	if _, err := settings.ReadConfig(dir); errors.Is(err, settings.ErrNoNode) {
+	if _, err := nodeconfig.ReadConfig(dir); errors.Is(err, nodeconfig.ErrNoNode) {
 		return nil, err
 	}
 	if q.Label == nil {

@@ -25,9 +25,9 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"holdfast/internal/p2p/admit"
-	"holdfast/internal/p2p/conn"
 	"holdfast/internal/system/sockets"
+	"holdfast/p2p/admit"
+	"holdfast/p2p/conn"
 )
 
 // parts are what a libp2p host is made of.

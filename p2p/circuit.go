@@ -18,7 +18,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/util"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // This file holds both ends of a circuit. They are libp2p's client of circuit v2, with this package's

@@ -7,7 +7,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // This file holds the form of a circuit address: /ip4/HOST/tcp/PORT/p2p/RELAY/p2p-circuit leads to a

@@ -11,11 +11,11 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/sockets"
 	"holdfast/ledger"
-	"holdfast/p2p/gateway"
+	"holdfast/p2p/notice/partial"
+	"holdfast/p2p/portmap"
 )
 
 // Config says who a host is and where it begins to look for others.
@@ -29,7 +29,7 @@ type Config struct {
 	Certificate ident.Signed              // node certificate for Key; nodes only, and what makes a host a node
 	Space       func() int64              // free bytes, told to others; nodes only, optional
 	State       func() (State, time.Time) // what this node announces, and until when; nodes only, optional
-	Router      string                    // asked to pass the ports listened on to this host: gateway.Auto, or see gateway.Check; nodes only, optional
+	Router      string                    // asked to pass the ports listened on to this host: portmap.Auto, or see portmap.Check; nodes only, optional
 	Public      bool                      // must be false in this version: see the package's documentation
 	Now         func() time.Time          // optional
 	Rates       Rates                     // limits of all that is sent and received; optional
@@ -137,7 +137,7 @@ func (cfg Config) check() (settings, error) {
 		return s, fmt.Errorf("%w: network name %.80q", ErrConfig, cfg.Network)
 	}
 	if s.Router != "" {
-		if err := gateway.Check(s.Router); err != nil {
+		if err := portmap.Check(s.Router); err != nil {
 			return s, fmt.Errorf("%w: %w", ErrConfig, err)
 		}
 	}
@@ -145,7 +145,7 @@ func (cfg Config) check() (settings, error) {
 }
 
 // CheckRouter says whether Config.Router can be used.
-func CheckRouter(where string) error { return gateway.Check(where) }
+func CheckRouter(where string) error { return portmap.Check(where) }
 
 func (s settings) isNode() bool { return !s.Certificate.IsZero() }
 

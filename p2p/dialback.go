@@ -16,8 +16,8 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
 	"holdfast/internal/wire"
+	"holdfast/p2p/admit"
 )
 
 // A node asks another one to dial it, because nobody can see from inside whether he

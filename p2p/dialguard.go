@@ -14,7 +14,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // What is dialled at once of what is claimed and not proved; beyond it each further dial

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/notice/partial"
 )
 
 // Node is what is known of a storage node. Certificate and Signed are one and the

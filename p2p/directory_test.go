@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
 	"holdfast/ledger"
+	"holdfast/p2p/admit"
 )
 
 // A node that is forgotten has no address to be dialled at, and so fails audits and gets no shards.

@@ -3,7 +3,7 @@ package p2p
 import (
 	"errors"
 
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // Refusals and failures that callers tell apart.

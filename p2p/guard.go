@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peerstore"
 	"github.com/libp2p/go-libp2p/core/protocol"
 
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 var errRelayed = fmt.Errorf("%w: the DHT does not ask relayed nodes", ErrUnreachable)

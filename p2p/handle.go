@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/multiformats/go-multistream"
 
-	"holdfast/internal/p2p/admit"
-	"holdfast/internal/p2p/local"
+	"holdfast/p2p/admit"
+	"holdfast/p2p/unixsock"
 )
 
 // Handle serves a protocol such as "shard/1" (/holdfast/<network>/shard/1 on the
@@ -24,7 +24,7 @@ import (
 // makes progress; it is closed when f returns, or reset if the host is going away.
 func (h *Host) Handle(protocol string, f func(ctx context.Context, s Stream)) {
 	gate := admit.NewGate(streamsInAll, streamsPerPeer)
-	if local.Supported && slices.Contains(h.Local, protocol) {
+	if unixsock.Supported && slices.Contains(h.Local, protocol) {
 		h.register(protocol+localSuffix, h.limited(gate, h.timing.handler, h.answeringLocal(f)))
 	}
 	h.register(protocol, h.limited(gate, h.timing.handler, f))

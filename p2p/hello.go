@@ -12,11 +12,11 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/admit"
+	"holdfast/p2p/notice/partial"
 )
 
 // helloProtocol has no network in its name: it is how a client learns the name.

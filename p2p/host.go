@@ -18,10 +18,10 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
-	"holdfast/internal/p2p/conn"
 	machine "holdfast/internal/system/memory"
 	"holdfast/internal/system/sockets"
+	"holdfast/p2p/admit"
+	"holdfast/p2p/conn"
 	"holdfast/p2p/rpc"
 )
 

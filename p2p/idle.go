@@ -14,7 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 	"holdfast/p2p/rpc"
 )
 

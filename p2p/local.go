@@ -13,9 +13,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 
-	"holdfast/internal/p2p/admit"
-	"holdfast/internal/p2p/local"
+	"holdfast/p2p/admit"
 	"holdfast/p2p/rpc"
+	"holdfast/p2p/unixsock"
 )
 
 // This file holds which streams move their bytes to a Unix socket. Package local says how they do.
@@ -25,7 +25,7 @@ const localSuffix = "/local"
 
 // offersLocal reports whether a node is connected over loopback, and has listed the local variant of a protocol.
 func (h *Host) offersLocal(p peer.ID, id protocol.ID) bool {
-	if !local.Supported || !slices.ContainsFunc(h.host.Network().ConnsToPeer(p), isOverLoopback) {
+	if !unixsock.Supported || !slices.ContainsFunc(h.host.Network().ConnsToPeer(p), isOverLoopback) {
 		return false
 	}
 	listed, _ := h.host.Peerstore().SupportsProtocols(p, id+localSuffix)
@@ -43,10 +43,10 @@ func (h *Host) shortestStream(ctx context.Context, p peer.ID, id protocol.ID) (n
 	}
 	s, err := h.newStream(ctx, p, id+localSuffix)
 	if err == nil {
-		s, err = h.moveToSocket(ctx, s, local.Offer)
+		s, err = h.moveToSocket(ctx, s, unixsock.Offer)
 	}
 	notNegotiated := &network.StreamError{ErrorCode: network.StreamProtocolNegotiationFailed, Remote: true}
-	hasNoSocket := isUnsupported(err) || errors.Is(err, notNegotiated) || errors.Is(err, local.ErrHandshake)
+	hasNoSocket := isUnsupported(err) || errors.Is(err, notNegotiated) || errors.Is(err, unixsock.ErrHandshake)
 	if hasNoSocket && ctx.Err() == nil {
 		h.Log.Debug("no local socket", "peer", p, "error", err)
 		_ = h.host.Peerstore().RemoveProtocols(p, id+localSuffix) // until the node lists it again
@@ -59,7 +59,7 @@ func (h *Host) shortestStream(ctx context.Context, p peer.ID, id protocol.ID) (n
 func (h *Host) answeringLocal(f func(context.Context, Stream)) func(context.Context, Stream) {
 	return func(ctx context.Context, st Stream) {
 		s := st.(*stream)
-		moved, err := h.moveToSocket(ctx, s.Stream, local.Answer)
+		moved, err := h.moveToSocket(ctx, s.Stream, unixsock.Answer)
 		if err != nil {
 			return
 		}
@@ -87,7 +87,7 @@ func (h *Host) moveToSocket(ctx context.Context, s network.Stream, handshake fun
 	if socket == nil {
 		return s, nil
 	}
-	moved := local.Move(s, socket, h.traffic.MeterSocket(socket, s.Conn()))
+	moved := unixsock.Move(s, socket, h.traffic.MeterSocket(socket, s.Conn()))
 	if !h.work.run(moved.Watch) {
 		_ = moved.Reset()
 		return nil, ErrClosed

@@ -11,8 +11,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"holdfast/internal/p2p/local"
 	"holdfast/p2p/rpc"
+	"holdfast/p2p/unixsock"
 )
 
 const (
@@ -38,7 +38,7 @@ func openLocal(t *testing.T, client, node *Host, wantSocket bool) *stream {
 	}
 	t.Cleanup(opened.Reset)
 	s := opened.(*stream)
-	if _, hasSocket := s.Stream.(*local.Stream); hasSocket != wantSocket || s.Superseded() {
+	if _, hasSocket := s.Stream.(*unixsock.Stream); hasSocket != wantSocket || s.Superseded() {
 		t.Fatalf("the stream has a socket: %v; it is superseded: %v", hasSocket, s.Superseded())
 	}
 	s.SetDeadline(time.Now().Add(patience))

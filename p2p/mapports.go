@@ -12,7 +12,7 @@ import (
 
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/p2p/gateway"
+	"holdfast/p2p/portmap"
 )
 
 // routed is what the router between this host and the internet does for it.
@@ -48,7 +48,7 @@ const (
 // mapPorts has the router pass the ports on at which this host listens, until the host closes.
 func (h *Host) mapPorts() {
 	ports := h.routedPorts() // Close ends the listeners before they are unmapped
-	var router gateway.Gateway
+	var router portmap.Gateway
 	said := false // that no port is forwarded; a host with a public address needs none
 	for {
 		wait := routerRenew
@@ -81,9 +81,9 @@ func (h *Host) mapPorts() {
 }
 
 // askRouter finds the router if there is none yet, and asks it for all ports.
-func (h *Host) askRouter(ctx context.Context, router *gateway.Gateway, ports []uint16) (err error) {
+func (h *Host) askRouter(ctx context.Context, router *portmap.Gateway, ports []uint16) (err error) {
 	if *router == nil {
-		if *router, err = gateway.Find(ctx, h.Config.Router); err != nil {
+		if *router, err = portmap.Find(ctx, h.Config.Router); err != nil {
 			*router = nil
 			return err
 		}

@@ -3,8 +3,8 @@ package p2p
 import (
 	"testing"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/wire"
+	"holdfast/p2p/notice/partial"
 )
 
 // Release 1.3.0 reads a hello with the same decoder, into a struct without these keys.

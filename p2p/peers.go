@@ -12,8 +12,8 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
 	"holdfast/internal/wire"
+	"holdfast/p2p/admit"
 )
 
 // Anybody may ask a node to which nodes it is connected. Unlike a place in the DHT, a place in

@@ -12,8 +12,8 @@ import (
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 	"github.com/multiformats/go-multistream"
 
-	"holdfast/internal/p2p/conn"
 	"holdfast/internal/system/sockets"
+	"holdfast/p2p/conn"
 )
 
 // prover finds out whether a peer answers at an address, without a connection that lasts. The

@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/holepunch"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // This file holds how a circuit is replaced by a connection between its two ends: libp2p's DCUtR, over

@@ -14,8 +14,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/internal/p2p/admit"
 	"holdfast/internal/system/sockets"
+	"holdfast/p2p/admit"
 )
 
 // This file holds the local port of a host's outgoing connections. A hole can be punched only from a port

@@ -19,7 +19,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // This file holds for whom a node relays. Circuits have no limit of time or size, since shards travel

@@ -18,8 +18,8 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
 	"holdfast/ledger"
+	"holdfast/p2p/admit"
 )
 
 func asRelay() option {

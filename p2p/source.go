@@ -8,7 +8,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // Source names the network from which a peer is connected now: the first 24 bits of an

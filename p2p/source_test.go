@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"holdfast/internal/p2p/admit"
+	"holdfast/p2p/admit"
 )
 
 // Who hangs up while its request is served would else have the shares of two subnets.

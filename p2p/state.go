@@ -7,7 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"holdfast/internal/fan"
-	"holdfast/internal/format/partial"
+	"holdfast/p2p/notice/partial"
 )
 
 // State is what a node announces of itself, in its hello and in its record. It is a

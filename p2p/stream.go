@@ -14,9 +14,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/p2p/admit"
-	"holdfast/internal/p2p/conn"
 	"holdfast/internal/pace"
+	"holdfast/p2p/admit"
+	"holdfast/p2p/conn"
 	"holdfast/p2p/rpc"
 )
 

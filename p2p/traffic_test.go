@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/p2p/conn"
+	"holdfast/p2p/conn"
 )
 
 // push sends n bytes from one host to another and waits until they were read.

@@ -11,9 +11,9 @@ import (
 	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/internal/p2p/admit"
-	"holdfast/internal/p2p/conn"
 	machine "holdfast/internal/system/memory"
+	"holdfast/p2p/admit"
+	"holdfast/p2p/conn"
 )
 
 // yamuxWindow is what a stream may send before the first acknowledgement. The

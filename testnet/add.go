@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/node/keeper"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
+	"holdfast/node/participants"
 )
 
 // Add makes one more node, starts it, and returns its name when it is ready. Its
@@ -43,7 +43,7 @@ func (n *Network) makeNode(d nodeDesc) (addr string, err error) {
 	if err != nil {
 		return "", err
 	}
-	c, err := settings.ReadConfig(n.NodeDir(nodeName(0)))
+	c, err := nodeconfig.ReadConfig(n.NodeDir(nodeName(0)))
 	if err != nil {
 		return "", err
 	}
@@ -55,7 +55,7 @@ func (n *Network) makeNode(d nodeDesc) (addr string, err error) {
 		return "", err
 	}
 	d.Addr = addr
-	if err := n.initNode(d, c, n.clock(d.Name)); err != nil || !keeper.Closed(n.NodeDir(nodeName(0))) {
+	if err := n.initNode(d, c, n.clock(d.Name)); err != nil || !participants.Closed(n.NodeDir(nodeName(0))) {
 		return addr, err
 	}
 	return addr, n.admit(d)

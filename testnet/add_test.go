@@ -6,7 +6,7 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // A network grows: by a node of an operator who is there, and by new operators.
@@ -14,7 +14,7 @@ func TestAdd(t *testing.T) {
 	ctx := t.Context()
 	n, err := InProcess(ctx, Config{
 		Dir: t.TempDir(), Nodes: 2, Capacity: 1 << 30,
-		Node: func(name string, c *settings.Config) { c.VaultQuota = 1 << 20; c.Zone = "lost" },
+		Node: func(name string, c *nodeconfig.Config) { c.VaultQuota = 1 << 20; c.Zone = "lost" },
 	})
 	down(t, n, err)
 	for _, want := range []struct{ operator, name, of, zone string }{
@@ -31,7 +31,7 @@ func TestAdd(t *testing.T) {
 		if got.Name != name || got.State != StateRunning || got.Operator != want.of || got.Zone != want.zone || got.Status.Name != want.of || got.Status.Zone != want.zone {
 			t.Errorf("%+v: %+v", want, got)
 		}
-		c, err := settings.ReadConfig(n.NodeDir(name))
+		c, err := nodeconfig.ReadConfig(n.NodeDir(name))
 		if err != nil || c.VaultQuota != 1<<20 || c.Capacity != 1<<30 || len(c.Bootstrap) != min(len(all)-1, bootstrapNodes) {
 			t.Errorf("%s: %+v, %v", name, c, err)
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // ErrNamespace says that this system, or this user, cannot have a network namespace.
@@ -46,7 +46,7 @@ func (n *Network) lay(c Config, r runner) (err error) {
 			}
 			continue
 		}
-		config, err := settings.ReadConfig(n.NodeDir(d.Name))
+		config, err := nodeconfig.ReadConfig(n.NodeDir(d.Name))
 		if err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"holdfast/node"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -69,13 +69,13 @@ func (n *Network) breakNode(ctx context.Context, how Harm, name string) error {
 // corrupt goes through all volumes of a node.
 func (n *Network) corrupt(name string) error {
 	dir := n.NodeDir(name)
-	config, err := settings.ReadConfig(dir)
+	config, err := nodeconfig.ReadConfig(dir)
 	if err != nil {
 		return err
 	}
 	volumes := []string{filepath.Join(dir, volumeName)}
 	for _, v := range config.Volumes {
-		if v.Name != settings.MainVolume {
+		if v.Name != nodeconfig.MainVolume {
 			volumes = append(volumes, v.Path)
 		}
 	}

@@ -15,10 +15,10 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
-	"holdfast/vault/snapshot"
 )
 
 // clientEnv names the folder of a merchant, as which this program, started again by

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
-	"holdfast/internal/network/pass"
-	"holdfast/internal/node/keeper"
 	"holdfast/node/identity"
+	"holdfast/node/participants"
+	"holdfast/p2p/network"
+	"holdfast/p2p/network/pass"
 )
 
 // Home is a HOLDFAST_HOME that holds the pass of a node's operator, if the network is closed.
@@ -22,7 +22,7 @@ func (n *Network) admit(nodes ...nodeDesc) error {
 	if err != nil {
 		return err
 	}
-	l, _ := keeper.Read(founderDir) // nil before the founding
+	l, _ := participants.Read(founderDir) // nil before the founding
 	passes, operators := make([]*pass.Pending, len(nodes)), make([]ident.PublicKey, len(nodes))
 	for i, d := range nodes {
 		keys, err := identity.ReadKeys(n.NodeDir(d.Name))
@@ -39,7 +39,7 @@ func (n *Network) admit(nodes ...nodeDesc) error {
 	}
 	addrs := n.Bootstrap()
 	for i, d := range nodes {
-		if err := keeper.Install(n.NodeDir(d.Name), l); err != nil {
+		if err := participants.Install(n.NodeDir(d.Name), l); err != nil {
 			return err
 		}
 		if _, err := passes[i].Finish(l, operators[i], addrs); err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // Config describes a network to be started.
@@ -34,7 +34,7 @@ type Config struct {
 
 	// Node may set keys of a node's node.toml before the node is made; nil leaves the
 	// defaults. Network, zone, listen and bootstrap are set after it.
-	Node func(name string, c *settings.Config)
+	Node func(name string, c *nodeconfig.Config)
 
 	// Front, unless nil, is given the port of each first node in turn, and returns another port of 127.0.0.1
 	// that leads to it. The node announces that one, and the bootstrap addresses name it.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"holdfast/node"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // Exactly one bit of each file is flipped, in its second half, and the same ones for
@@ -75,7 +75,7 @@ func TestCorruptAllVolumes(t *testing.T) {
 	n, err := InProcess(t.Context(), Config{Dir: t.TempDir(), Nodes: 1, Capacity: 1 << 30})
 	down(t, n, err)
 	dir := n.NodeDir("node-1")
-	_, err = node.ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeAdd, Name: "more", Path: more, Capacity: 1 << 30})
+	_, err = node.ChangeVolume(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeAdd, Name: "more", Path: more, Capacity: 1 << 30})
 	must(t, err)
 	path := filepath.Join(more, "shards", "shard.0")
 	must(t, os.WriteFile(path, make([]byte, 100), 0o600))

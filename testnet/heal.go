@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -71,14 +71,14 @@ func (n *Network) renewIfWiped(ctx context.Context, name string) error {
 // setCapacity changes how much a node offers. If it runs it is stopped for that.
 func (n *Network) setCapacity(ctx context.Context, name string, capacity int64) error {
 	dir := n.NodeDir(name)
-	config, err := settings.ReadConfig(dir)
+	config, err := nodeconfig.ReadConfig(dir)
 	if err != nil || config.Capacity == capacity {
 		return err
 	}
 	if err := n.runner.stop(ctx, name, dir); err != nil {
 		return err
 	}
-	return settings.SetCapacity(dir, capacity)
+	return nodeconfig.SetCapacity(dir, capacity)
 }
 
 // Restart stops a node as its operator would and starts it again.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
 )
 
@@ -65,8 +65,8 @@ func listenAddr(port int) string { return fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", p
 
 // nodeConfig is what a node of this network is told, but for what depends on the
 // other nodes.
-func (c *Config) nodeConfig(name string) settings.Config {
-	out := settings.Config{Capacity: c.Capacity, Admin: settings.DefaultAdmin}
+func (c *Config) nodeConfig(name string) nodeconfig.Config {
+	out := nodeconfig.Config{Capacity: c.Capacity, Admin: nodeconfig.DefaultAdmin}
 	if c.Node != nil {
 		c.Node(name, &out)
 	}
@@ -85,7 +85,7 @@ func (n *Network) makeKey(d nodeDesc, port int) (addr string, err error) {
 
 // initNode makes the folder of a node that has its key, with a certificate of its
 // operator. It is told of the first others.
-func (n *Network) initNode(d nodeDesc, c settings.Config, now func() time.Time) error {
+func (n *Network) initNode(d nodeDesc, c nodeconfig.Config, now func() time.Time) error {
 	c.Zone, c.Listen, c.Bootstrap = d.Zone, []string{d.listen()}, nil
 	if d.Front != "" {
 		c.Announce = []string{d.Front}

@@ -17,7 +17,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/node"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 func TestProcesses(t *testing.T) {
@@ -147,8 +147,8 @@ func initAlone(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = identity.Init(identity.InitConfig{Dir: dir, Operator: key, OperatorName: "op", Now: time.Now, Config: settings.Config{
-		Network: DefaultNetwork, Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Capacity: settings.MinCapacity, Admin: settings.DefaultAdmin,
+	_, err = identity.Init(identity.InitConfig{Dir: dir, Operator: key, OperatorName: "op", Now: time.Now, Config: nodeconfig.Config{
+		Network: DefaultNetwork, Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Capacity: nodeconfig.MinCapacity, Admin: nodeconfig.DefaultAdmin,
 	}})
 	return err
 }

@@ -16,8 +16,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/internal/format/freeing"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/store/logs"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/poll"
 )
 
 // Backup stores files or a stream and returns when a quorum has the certificate.
@@ -26,7 +26,7 @@ func (s *Session) Backup(ctx context.Context, b Backup) (Result, error) {
 	s.avoidRetired(b.Carry)
 	b.source = b.objectSource()
 	if b.freesSpace() {
-		ctx = freeing.Mark(ctx)
+		ctx = logs.MarkFreeing(ctx)
 	}
 	if b.Stream != nil {
 		s.leavePassed(ctx)

@@ -9,9 +9,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // Carry makes a Backup commit a tree that comes from another snapshot. Of the Backup's other fields

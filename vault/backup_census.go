@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/vault/handover"
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/handover"
 )
 
 // This file applies the rule of sudden losses to a backup.

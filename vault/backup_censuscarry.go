@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds how a census goes on from the notes of other settings: other paths, exclusions, lists or names.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/vault/handover"
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/handover"
 )
 
 // This file holds how a census goes on from the last backups before a move or a recovery.

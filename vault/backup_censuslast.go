@@ -5,11 +5,11 @@ import (
 	"errors"
 	"time"
 
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/releases"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/releases"
 )
 
 // This file holds how a census learns from earlier snapshots what its notes lack.

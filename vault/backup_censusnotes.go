@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/local"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds what the notes say of each job.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds how a backup finds that the files of an open loss are back.

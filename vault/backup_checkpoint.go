@@ -10,10 +10,10 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // checkpointer makes a run's checkpoints: while the sources are read, and when the run is interrupted.

@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // comparison gives an archiver the earlier snapshots to compare files with.

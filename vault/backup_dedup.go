@@ -7,13 +7,13 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
+	"holdfast/placement/holdings"
 	"holdfast/seal"
 	"holdfast/vault/charters"
-	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

@@ -7,14 +7,14 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/seats"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -8,14 +8,14 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement/holdings"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

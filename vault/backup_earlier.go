@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // maxEarlier is how many interrupted runs are looked at for what they have read.

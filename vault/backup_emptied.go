@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // ErrEmptyStream says that a stream had no bytes, and that no snapshot was made of it.

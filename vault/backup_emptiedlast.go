@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // lastHeld looks into the last complete snapshot of the source and the checkpoints since, which it

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds what the notes say of the paths that hold files.

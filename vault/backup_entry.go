@@ -8,10 +8,10 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // entryMaker prepares the entries of a run, and takes in those that have become final.

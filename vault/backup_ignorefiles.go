@@ -3,8 +3,8 @@ package vault
 import (
 	"strings"
 
-	"holdfast/internal/vault/ignorebook"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/news"
 )
 
 // noteIgnoreFiles makes news of ignore files that have changed. It comes before the snapshot is stored, so no crash
@@ -14,14 +14,14 @@ func (c *commit) noteIgnoreFiles(snap snapshot.Snapshot) {
 		return
 	}
 	s, source := c.session, c.subject.source()
-	b := ignorebook.Backup{
+	b := news.IgnoreBackup{
 		Key: string(source[:]), Job: strings.TrimPrefix(jobName(c.subject.common.Tags), "job:"),
 		Time: s.now(), Record: snap.Omitted, Ignored: c.reader.archiver.Notes().Ignored,
 	}
 	if b.Job != "" {
 		b.Key = b.Job
 	}
-	if err := ignorebook.In(s.Home.VaultDir(s.Profile.Name)).Note(b); err != nil {
+	if err := news.IgnoreBookIn(s.Home.VaultDir(s.Profile.Name)).Note(b); err != nil {
 		s.Warn("the ignore files have changed, and that cannot be saved as news: %v", err)
 	}
 }

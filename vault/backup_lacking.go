@@ -9,11 +9,11 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement/holdings"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule for holders that serve and have lost shards, as with a dead volume. If they admit

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule for new shards with holders that members have given up. One that refuses all reads

@@ -4,8 +4,8 @@ import (
 	"sync"
 
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
+	"holdfast/vault/local/statefile"
 )
 
 // This file holds the one file in which a machine remembers what its sources held. It spares a backup the walk of the

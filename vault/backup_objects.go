@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault/content"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // ErrTooManyObjects says that one snapshot does not hold so many objects.

@@ -4,9 +4,9 @@ import (
 	"io"
 	"time"
 
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // Backup says what to back up and how to call it.

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/local"

@@ -5,9 +5,9 @@ import (
 	"io"
 
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/content"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // sourceReader turns what is backed up into a tree: paths, a stream, objects, or the tree of another snapshot.

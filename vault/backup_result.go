@@ -3,9 +3,9 @@ package vault
 import (
 	"slices"
 
-	"holdfast/internal/vault/denial"
+	"holdfast/snapshot"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/denial"
 )
 
 // Result describes an acknowledged backup. A

@@ -10,11 +10,11 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
+	"holdfast/vault/replica/straggler"
 )
 
 // This file holds how a backup samples the holders of earlier data. A node without its disk still greets,

@@ -6,15 +6,15 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/straggler"
 	"holdfast/vault/segments"
 )
 

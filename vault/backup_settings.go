@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of which entries carry the machine's settings.

@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // subject is what one run backs up. It names the source, and finds that source's earlier snapshots.

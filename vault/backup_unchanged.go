@@ -4,11 +4,11 @@ import (
 	"context"
 	"sync"
 
-	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
-	"holdfast/vault/snapshot"
 )
 
 // lookedUp answers for the files of an earlier snapshot. It looks up the chunks of

@@ -15,7 +15,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/seal"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // Law: a backup that sweeps the index makes the same tree, reads as many files and needs the same segments as one that looks

@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/vault/clienttest"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 // BenchmarkCommit stores one new file of 1 KiB after another, in a session that is

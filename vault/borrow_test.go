@@ -13,10 +13,10 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/dev/seeded"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
 

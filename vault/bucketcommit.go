@@ -12,12 +12,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // Refusals of CommitBuckets. After these the entry is never final.

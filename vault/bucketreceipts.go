@@ -15,7 +15,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of which holders of closed logs a bucket commit names.

@@ -9,14 +9,14 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
-	"holdfast/vault/requests"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
+	"holdfast/vault/deletion/requests"
 )
 
 // Like an import or a copy, the spared snapshot is not the original of its chain.
@@ -48,7 +48,7 @@ func TestUndoOutlastsTwoReplacements(t *testing.T) {
 	if _, err := s.Forget.Vetoed([]requests.Case{undone}); err != nil {
 		t.Fatal(err)
 	}
-	c, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+	c, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
 	if err != nil || len(c.Leave) != 1 || len(c.Unasked()) > 0 {
 		t.Errorf("%d are not kept, %d would be requested, %v", len(c.Leave), len(c.Unasked()), err)
 	}

@@ -15,7 +15,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -8,9 +8,9 @@ import (
 	"maps"
 	"slices"
 
-	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/internal/vault/datakind"
+	"holdfast/bucket/tablestore"
+	"holdfast/vault/buckets/bucketview"
+	"holdfast/vault/datakind"
 )
 
 // checkBuckets looks up every chunk of the buckets and their holds, and reads a share of them. It syncs first: the rest

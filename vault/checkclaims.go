@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/pieces"
-	"holdfast/internal/vault/steps"
+	"holdfast/internal/steps"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // checkClaims opens a part of all chunks that the lanes say they have stored, and

@@ -10,9 +10,9 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/status"
 )
 

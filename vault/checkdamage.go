@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/datakind"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
+	"holdfast/vault/datakind"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // This file names the files and objects that a check cannot read.

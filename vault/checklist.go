@@ -8,9 +8,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/steps"
-	"holdfast/vault/history"
+	"holdfast/internal/steps"
 	"holdfast/vault/index"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

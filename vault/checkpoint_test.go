@@ -19,13 +19,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // checkpoints notes which checkpoints a run has made.

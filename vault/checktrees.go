@@ -10,15 +10,15 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/datakind"
-	"holdfast/internal/vault/steps"
+	"holdfast/internal/steps"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
+	"holdfast/vault/datakind"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // checkTrees lists the chunks of every commit that is held, lane by lane and oldest first, walks each

@@ -13,15 +13,15 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/internal/vault/datakind"
 	"holdfast/internal/wire"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
+	"holdfast/vault/datakind"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // treeShelf keeps tree objects, and counts how often each is read.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"holdfast/internal/vault/buckets/bucketview"
 	"holdfast/ledger"
+	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/status"
 )
 

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/steps"
+	"holdfast/internal/steps"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // wholeWalk is the quick walk of a snapshot. It collects the chunks of many files for one look at the index, so it

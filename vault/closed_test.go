@@ -11,11 +11,11 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/snapshot/retention"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/replicatest"
 )
@@ -79,7 +79,7 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 	if loss, err := s.WhatIf(t.Context(), nil); err != nil || loss.Snapshots != len(all) {
 		t.Errorf("what if: %+v, %v", loss, err)
 	}
-	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 	if err != nil || len(choice.Closed) != len(closed) || len(choice.Leave) != 0 {
 		t.Errorf("forget by a policy: %+v, %v", choice, err)
 	}

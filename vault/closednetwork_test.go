@@ -13,23 +13,22 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
-	"holdfast/internal/network/invitation"
-	"holdfast/internal/network/pass"
-	"holdfast/internal/node/join"
-	"holdfast/internal/node/keeper"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node"
 	"holdfast/node/identity"
+	"holdfast/node/participants"
 	"holdfast/node/policy"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/network"
+	"holdfast/p2p/network/invitation"
+	"holdfast/p2p/network/pass"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 )
@@ -38,7 +37,7 @@ import (
 func invitedMerchant(t *testing.T, n *testnet.Network, quota int64) *clienttest.Merchant {
 	t.Helper()
 	m := clienttest.EmptyMachine(t, n)
-	made, err := node.Invite(t.Context(), n.NodeDir("node-1"), keeper.Terms{Name: "florist", Merchant: true, Quota: quota})
+	made, err := node.Invite(t.Context(), n.NodeDir("node-1"), participants.Terms{Name: "florist", Merchant: true, Quota: quota})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +47,7 @@ func invitedMerchant(t *testing.T, n *testnet.Network, quota int64) *clienttest.
 		t.Fatal(err)
 	}
 	clienttest.Eventually(t, "the merchant joins", func() bool {
-		_, err := join.Redeem(t.Context(), m.Home.Dir, inv, nil)
+		_, err := participants.Redeem(t.Context(), m.Home.Dir, inv, nil)
 		return err == nil
 	})
 	return m

@@ -17,8 +17,8 @@ import (
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/local"
-	"holdfast/vault/requests"
 )
 
 // askToRelease asks for a snapshot to be forgotten, and makes the release of what that frees.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/pass"
 	"holdfast/p2p"
+	"holdfast/p2p/network/pass"
 )
 
 // claim tells the nodes of a closed network whose vault this is, before they are asked to keep it.

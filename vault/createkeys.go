@@ -6,7 +6,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // takeVoteKeys gives the members of a new vault the vote keys that they have named, in their

@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // A node that names another member's key for a new vault keeps nobody from making it: the vault

@@ -19,7 +19,7 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // ownerMachine is a vault without guardians or cooling-off, and its owner's kit.

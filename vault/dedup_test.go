@@ -17,10 +17,10 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
 )
 
 // laneBed is one device's lane in memory: a sink and a source whose chunks enter the

@@ -11,17 +11,17 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/lookup"
 )
 
 // trySync opens the vault and looks at it.

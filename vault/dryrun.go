@@ -3,7 +3,7 @@ package vault
 import (
 	"context"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // DryRun walks the paths of a backup, and opens their files without reading them. Its result has Unread, Notes,

@@ -11,11 +11,11 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 )
 
 // A policy that runs every night asks for what may go now. Guardians have one request before
@@ -45,7 +45,7 @@ func TestPolicyAsksForWhatMayGo(t *testing.T) {
 	choose := func() (*vault.Session, forget.Choice) {
 		t.Helper()
 		s := m.Synced()
-		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,10 +9,10 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/replicatest"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 )
 
 // A disk below a given path fails one night and is not mounted the next: it is missed every night, also

@@ -11,11 +11,11 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/snapshot"
 )
 
 // TestEmptiedSource: a given path that held files and holds none is listed in the snapshot

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 // As TestDiskOfACheckpointIsMissed, where an empty file marks the mount point: for a disk that is given,

@@ -11,11 +11,11 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 )
 
 // The first backup of a disk is interrupted, and the disk is not mounted when it is run again. It is
@@ -49,7 +49,7 @@ func TestDiskOfACheckpointIsMissed(t *testing.T) {
 	if err != nil || r.Outcome() != vault.OutcomeEmptied {
 		t.Errorf("the outcome is %q, %v", r.Outcome(), err)
 	}
-	choice, err := m.Synced().Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := m.Synced().Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 	if err != nil || len(choice.Leave) > 0 {
 		t.Errorf("%d snapshots go, %v", len(choice.Leave), err)
 	}

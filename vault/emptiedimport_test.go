@@ -10,12 +10,12 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 )
 
 // The import has the layout of `restic backup db www`, and the last copy of db.
@@ -57,7 +57,7 @@ func TestImportKeepsWhatTheFirstBackupLacks(t *testing.T) {
 	}
 	s = m.Synced()
 	defer s.Close()
-	c, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+	c, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
 	must(err)
 	if len(c.Leave) > 0 {
 		t.Errorf("%d snapshots would be deleted", len(c.Leave))

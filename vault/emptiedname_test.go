@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/race"
+	"holdfast/snapshot"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
 )
 
 // A disk that is not mounted is missed also where the machine is called otherwise than the night

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 func TestBackupExpectsTheLastTotals(t *testing.T) {

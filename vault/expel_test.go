@@ -11,11 +11,11 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/holders"
 )
 

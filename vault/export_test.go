@@ -11,12 +11,12 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/statefile"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/local/statefile"
+	"holdfast/vault/replica/poll"
 )
 
 // HandOpinion hands a guardian's signed opinion to all members.

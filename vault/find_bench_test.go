@@ -11,13 +11,13 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/vault/clienttest"
 	"holdfast/internal/wire"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/past"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/view/past"
 )
 
 var (

@@ -10,13 +10,13 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // The enrolment of a reader fails, and the owner no longer wants it. A later change finishes it all the

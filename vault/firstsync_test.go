@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/internal/wire"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )

@@ -12,8 +12,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/replicatest"
 	"holdfast/vault/status"
 )

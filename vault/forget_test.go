@@ -17,19 +17,19 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
 	"holdfast/vault/guardian"
-	"holdfast/vault/keep"
-	"holdfast/vault/lookup"
-	"holdfast/vault/requests"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/lookup"
 	"holdfast/vault/visit"
 )
 
@@ -160,7 +160,7 @@ func TestForgetByPolicy(t *testing.T) {
 		m.Backup(tree)
 	}
 	s := m.Synced()
-	f := forget.Forget{Policy: keep.Policy{Last: 1}}
+	f := forget.Forget{Policy: retention.Policy{Last: 1}}
 	choice, err := s.Forget.Choose(t.Context(), f)
 	if err != nil || len(choice.Leave) != 2 || len(choice.Unasked()) != 2 || len(choice.Groups) != 1 {
 		t.Fatalf("choice: %+v, %v", choice, err)
@@ -219,7 +219,7 @@ func TestNarrowerPolicy(t *testing.T) {
 		}
 	}
 	s := m.Synced()
-	f := forget.Forget{Policy: keep.Policy{Last: 1}}
+	f := forget.Forget{Policy: retention.Policy{Last: 1}}
 	all, err := s.Forget.Choose(t.Context(), f)
 	if err != nil {
 		t.Fatal(err)
@@ -314,7 +314,7 @@ func TestThiefDisplacesNoSnapshotOfARevokedDevice(t *testing.T) {
 	clienttest.Eventually(t, "the true snapshot is old enough", func() bool { return time.Now().After(old) })
 
 	s = m.Synced()
-	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -609,7 +609,7 @@ func TestStrandedSnapshotsAreNamedTogether(t *testing.T) {
 	s := m.Synced()
 	defer s.Close()
 	for last, want := range map[int][]string{3: nil, 2: nil, 1: before} {
-		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: last}})
+		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: last}})
 		if err != nil || len(c.Later) != 4-last || !slices.Equal(c.Stranded, want) {
 			t.Errorf("keeping %d leaves %d for later, and strands %q: %v", last, len(c.Later), c.Stranded, err)
 		}

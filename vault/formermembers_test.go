@@ -22,8 +22,8 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 )
 
 // formerMember answers as if the second charter was in force.

@@ -11,15 +11,15 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 )
 
 // people makes guardians' keys.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/vault/handover"
-	"holdfast/internal/vault/loss"
+	"holdfast/snapshot/loss"
+	"holdfast/vault/handover"
 )
 
 func TestASizeIsComparedWhereTheVaultLacksTheSnapshot(t *testing.T) {

@@ -21,13 +21,13 @@ import (
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"
+	"holdfast/snapshot"
 	"holdfast/store"
 	"holdfast/store/mem"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // showsMoves is a member that counts these later placements.

@@ -10,10 +10,10 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 )
 
 // Members have consented to a deletion that was never finished. That snapshot cannot be held, and the others are.

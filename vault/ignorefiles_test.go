@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/vault/ignorebook"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/devices"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/news"
 )
 
 func (s settingsShop) ignoring(name string) vault.Backup {
@@ -73,7 +73,7 @@ func TestEachChangeOfIgnoreFilesIsNewsOnce(t *testing.T) {
 			s.check(os.Remove(file))
 		}
 		s.run(s.ignoring(".ig"))
-		changes := ignorebook.In(s.Home.VaultDir("shop")).Changes()
+		changes := news.IgnoreBookIn(s.Home.VaultDir("shop")).Changes()
 		if night[1] != "" {
 			told++
 		}

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 // Directories that were read once are listed from the cache. That hides no loss from a read or a check.

@@ -15,11 +15,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault/catalog"
-	"holdfast/vault/forget"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/index"
-	"holdfast/vault/keep"
-	"holdfast/vault/snapshot"
 )
 
 // TestLatestOfSeveralDevices: a stolen device that may only add gives its snapshots another
@@ -106,7 +106,7 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 	if h, err := s.Check(soon, CheckOptions{Trees: true}); err != nil || h.Snapshots != 4 || h.Missing != 0 || len(h.Broken) != 0 {
 		t.Errorf("check: %+v, %v", h, err)
 	}
-	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 	if err != nil || len(choice.Leave) != 0 || len(choice.Groups) != 2 {
 		t.Errorf("another device's snapshot takes the place of this one's: %+v, %v", choice, err)
 	}

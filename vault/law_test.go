@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 	"holdfast/vault/holders"
 )
 

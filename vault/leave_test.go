@@ -10,13 +10,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/node"
 	"holdfast/node/drain"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 )
 
 // The times at which an owner can act.
@@ -33,9 +33,9 @@ func TestDrainEndsInEveryOrder(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	n := newNetworkOf(t, 5, func(name string, c *settings.Config) {
+	n := newNetworkOf(t, 5, func(name string, c *nodeconfig.Config) {
 		hasty(name, c)
-		c.RepairAfter, c.RepairTurn = settings.Duration(20*time.Second), settings.Duration(2*time.Second)
+		c.RepairAfter, c.RepairTurn = nodeconfig.Duration(20*time.Second), nodeconfig.Duration(2*time.Second)
 	})
 	census := charterInForce(clienttest.CreateVault(t, n)) // only to learn the operators' keys
 	all := census.Members

@@ -21,10 +21,10 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/snapshot"
 )
 
 var (

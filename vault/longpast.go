@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
-	"holdfast/vault/history"
+	"holdfast/vault/deletion/longpast"
+	"holdfast/vault/replica/history"
 )
 
 // longPast returns the setting of a new vault's charter, which is absent unless the rule is on.

@@ -12,7 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/testnet"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // hidesRequests is a member that answers everything but questions about requests.

@@ -11,15 +11,15 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
-	"holdfast/vault/lookup"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/lookup"
 	"holdfast/vault/visit"
 )
 

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // Losses returns the sudden losses of backups that wait for a person, as of the last Sync. A device that may not read

@@ -11,16 +11,16 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/alarm/lossalarm"
+	"holdfast/health/lossalarm"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
 )
 
 // lossShop backs up a folder of twenty files.
@@ -79,7 +79,7 @@ func (s lossShop) waits(before ...string) {
 func (s lossShop) kept() (ids []string) {
 	session := s.owner.Synced()
 	defer session.Close()
-	choice, err := session.Forget.Choose(s.T.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := session.Forget.Choose(s.T.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 	s.check(err)
 	for _, g := range choice.Groups {
 		for _, d := range g.Decisions {

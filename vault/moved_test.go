@@ -14,19 +14,19 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 	"holdfast/vault/status"
 )
 
 // quickRepair makes nodes repair what has been away for a second.
-func quickRepair(_ string, c *settings.Config) {
-	second := settings.Duration(time.Second)
+func quickRepair(_ string, c *nodeconfig.Config) {
+	second := nodeconfig.Duration(time.Second)
 	c.RepairAfter, c.RepairTurn, c.AuditEvery, c.InventoryEvery = second, second, second, second
 }
 

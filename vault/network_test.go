@@ -20,18 +20,18 @@ import (
 	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/lookup"
+	"holdfast/vault/replica/poll"
 )
 
 func TestMain(m *testing.M) {
@@ -303,7 +303,7 @@ func TestCheckAndStatus(t *testing.T) {
 // checkAfterDamage checks a healthy vault, and again after one of its four nodes was corrupted and one wiped.
 func checkAfterDamage(t *testing.T) vault.Health {
 	// Stewards are held back. No setting does that to a node that mends its own shards.
-	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *nodeconfig.Config) { c.RepairRate = 1 }})
 	m := clienttest.CreateVault(t, n)
 	m.Backup(makeTree(t, 4))
 	s := m.Open()

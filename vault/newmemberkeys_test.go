@@ -12,13 +12,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
-	"holdfast/vault/poll"
-	"holdfast/vault/requests"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/replica/poll"
 )
 
 // A stolen device in the owner's subnet can have every vote key evicted that counts toward that

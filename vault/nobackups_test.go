@@ -10,13 +10,13 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
@@ -41,7 +41,7 @@ func TestUsedUpQuotaIsNotSafe(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	m := clienttest.CreateVault(t, clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.VaultQuota = 24 << 10 }}))
+	m := clienttest.CreateVault(t, clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *nodeconfig.Config) { c.VaultQuota = 24 << 10 }}))
 	fill := func(on *clienttest.Merchant) {
 		t.Helper()
 		var err error

@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 // Objects, their replacements and a stream share one name. Routine expiry takes only the stream's old snapshot.

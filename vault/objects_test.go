@@ -13,8 +13,8 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // Several objects are one snapshot, each is found by its CID, and only what was added since

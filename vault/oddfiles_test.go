@@ -12,8 +12,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // A file of the cache, or the one with the newest heads, that can be neither read nor replaced

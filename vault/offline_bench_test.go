@@ -30,15 +30,15 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/system/direct"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/internal/system/directio"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/recovery/disks"
+	"holdfast/recovery/offline"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/store/disk"
-	"holdfast/vault/disks"
-	"holdfast/vault/offline"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 var offlineMiB = flag.Int("offline-mib", 1024, "how much BenchmarkOffline recovers")
@@ -179,7 +179,7 @@ func (f *floor) run(b *testing.B, target string) int64 {
 			if errs[i] = err; err != nil {
 				return
 			}
-			w := floorWorker{floor: f, out: &direct.File{File: file}, plain: direct.Buffer(32 << 20)}
+			w := floorWorker{floor: f, out: &directio.File{File: file}, plain: directio.Buffer(32 << 20)}
 			for n := int(next.Add(1)); n <= len(f.segments) && err == nil; n = int(next.Add(1)) {
 				err = w.segment(f.segments[n-1])
 			}
@@ -195,7 +195,7 @@ func (f *floor) run(b *testing.B, target string) int64 {
 // floorWorker reuses its memory, and writes past the page cache as a restore does.
 type floorWorker struct {
 	*floor
-	out                   *direct.File
+	out                   *directio.File
 	sealed, parity, plain []byte
 	written               int64
 }
@@ -251,7 +251,7 @@ func (w *floorWorker) segment(s floorSegment) error {
 		}
 		w.written += int64(len(p))
 	}
-	_, err = w.out.Write(w.plain[:(end+direct.BlockSize-1)/direct.BlockSize*direct.BlockSize])
+	_, err = w.out.Write(w.plain[:(end+directio.BlockSize-1)/directio.BlockSize*directio.BlockSize])
 	return err
 }
 

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 )
 
 // Anybody can make a vault with the same guardians, and fill it. One guardian's file must not lead

@@ -16,21 +16,21 @@ import (
 
 	"holdfast/chunker"
 	"holdfast/erasure"
+	"holdfast/internal/armour"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/format/armour"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // joinAs makes a second machine a device of the vault, without a file between them.

@@ -15,7 +15,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/catalog"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // A member that names entries which do not exist, and shows none, hides no snapshot, neither

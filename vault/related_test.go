@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 // TestOtherPathsEachNight: what has not changed is not read again when a list names other files

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 )
 
 // The words alone can give a member the name of another member, or of an operator who is to become one.

@@ -12,11 +12,11 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/node/policy"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 )
 
 // TestRenewalThatMisses: a member that has lost its votes and gives no new key is named, and

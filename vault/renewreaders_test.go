@@ -10,12 +10,12 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // A reader is revoked, and the key not changed yet, or not given to the other readers. A machine that only

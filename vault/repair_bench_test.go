@@ -13,7 +13,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/node"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -36,7 +36,7 @@ var (
 // the time until the loss is noticed. Run it with -benchtime=1x.
 func BenchmarkRepair(b *testing.B) {
 	for range b.N {
-		n := newNetworkOf(b, benchCode.N, func(name string, c *settings.Config) {
+		n := newNetworkOf(b, benchCode.N, func(name string, c *nodeconfig.Config) {
 			hasty(name, c)
 			c.RepairRate = -1
 		})

@@ -9,25 +9,25 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
 )
 
 // hasty sets what a network waits for to seconds.
-func hasty(_ string, c *settings.Config) {
-	c.AuditEvery, c.InventoryEvery = settings.Duration(time.Second), settings.Duration(time.Second)
-	c.RepairAfter = settings.Duration(2 * time.Second)
+func hasty(_ string, c *nodeconfig.Config) {
+	c.AuditEvery, c.InventoryEvery = nodeconfig.Duration(time.Second), nodeconfig.Duration(time.Second)
+	c.RepairAfter = nodeconfig.Duration(2 * time.Second)
 }
 
 func newHastyNetwork(t testing.TB, nodes int) *testnet.Network { return newNetworkOf(t, nodes, hasty) }
 
-func newNetworkOf(t testing.TB, nodes int, of func(string, *settings.Config)) *testnet.Network {
+func newNetworkOf(t testing.TB, nodes int, of func(string, *nodeconfig.Config)) *testnet.Network {
 	t.Helper()
 	return clienttest.StartNetwork(t, testnet.Config{Nodes: nodes, Node: of})
 }
@@ -151,9 +151,9 @@ func TestRestartsCostNothing(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	n := newNetworkOf(t, 6, func(name string, c *settings.Config) {
+	n := newNetworkOf(t, 6, func(name string, c *nodeconfig.Config) {
 		hasty(name, c)
-		c.RepairAfter = settings.Duration(time.Minute)
+		c.RepairAfter = nodeconfig.Duration(time.Minute)
 	})
 	m := createCoded(t, n, erasure.Code{K: 2, N: 4})
 	m.Backup(makeTree(t, 14))
@@ -177,10 +177,10 @@ func TestDrainedNodeIsEmptied(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	n := newNetworkOf(t, 7, func(name string, c *settings.Config) {
+	n := newNetworkOf(t, 7, func(name string, c *nodeconfig.Config) {
 		hasty(name, c)
-		c.MovedAfter = settings.Duration(time.Second)
-		c.RepairAfter = settings.Duration(time.Minute) // a node that is only slow loses no shards
+		c.MovedAfter = nodeconfig.Duration(time.Second)
+		c.RepairAfter = nodeconfig.Duration(time.Minute) // a node that is only slow loses no shards
 	})
 	m := createCoded(t, n, erasure.Code{K: 2, N: 4})
 	tree := makeTree(t, 15)

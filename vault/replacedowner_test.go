@@ -13,12 +13,12 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // nextPlace returns the place above the head of the owner's lane, at attempt 0.

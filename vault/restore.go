@@ -8,10 +8,10 @@ import (
 	"path"
 	"slices"
 
-	"holdfast/internal/vault/restore"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/restore"
 )
 
 var (

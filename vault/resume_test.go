@@ -20,8 +20,8 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/replicatest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/statefile"
+	"holdfast/vault/local/statefile"
 )
 
 // Retired segments are those that a rewrite or a compaction is emptying. Their release may take weeks,

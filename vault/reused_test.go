@@ -12,12 +12,12 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/segments"
@@ -134,8 +134,8 @@ func TestMarginAfterOperatorsHaveJoined(t *testing.T) {
 func TestBackupAfterAdmittedLosses(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
-	n := newNetworkOf(t, 4, func(_ string, c *settings.Config) {
-		c.AuditEvery, c.InventoryEvery = settings.Duration(time.Second), settings.Duration(time.Second)
+	n := newNetworkOf(t, 4, func(_ string, c *nodeconfig.Config) {
+		c.AuditEvery, c.InventoryEvery = nodeconfig.Duration(time.Second), nodeconfig.Duration(time.Second)
 	})
 	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 11)
 	m.Backup(tree)

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica"
 )

@@ -11,16 +11,16 @@ import (
 	"time"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 )
 
 // opensNewData reports whether a machine's profile has the identity that a charter seals to.

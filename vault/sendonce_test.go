@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
 )
@@ -19,7 +19,7 @@ import (
 func TestBackupSendsOnce(t *testing.T) {
 	effort.Slow(t)
 	const size = 4 << 20
-	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.BuildShards = true }})
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *nodeconfig.Config) { c.BuildShards = true }})
 	m, tree := clienttest.CreateVault(t, n), t.TempDir()
 	// backup stores a new file, and calls during once the first row is placed.
 	backup := func(mode local.SendOnce, during func(die func())) (r vault.Result, sent int64, err error) {

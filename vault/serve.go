@@ -3,9 +3,9 @@ package vault
 import (
 	"context"
 
-	"holdfast/internal/vault/buckets/bucketview"
+	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
-	"holdfast/vault/tree"
+	"holdfast/vault/view/tree"
 )
 
 // Serve hands a synced session over to a tree, which closes it; so does an error. The session should

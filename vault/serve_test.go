@@ -16,14 +16,14 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/browse"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/index"
-	"holdfast/vault/mount"
-	"holdfast/vault/snapshot"
-	"holdfast/vault/tree"
+	"holdfast/vault/view/browse"
+	"holdfast/vault/view/mount"
+	"holdfast/vault/view/tree"
 )
 
 func mustServe(t testing.TB, err error) {

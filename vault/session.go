@@ -7,14 +7,14 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/content"
+	"holdfast/vault/deletion/forget"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 	"holdfast/vault/receipt"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
 	"holdfast/vault/status"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/devices"
-	"holdfast/vault/snapshot"
 )
 
 // settingsShop has the folders shop/orders, shop/cache and photos.

@@ -8,11 +8,11 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
-	"holdfast/vault/history"
+	"holdfast/placement/holdings"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 	"holdfast/vault/status"
 )

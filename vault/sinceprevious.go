@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // SincePrevious tells what a backup has added or changed since this device's last complete backup

@@ -13,12 +13,12 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
-	"holdfast/vault/poll"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/replica/poll"
 )
 
 // slowToAsk is a line on which a question about shards takes so long. On a slow uplink it does,

@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
 )
 
 // Only what a machine calls itself may be another name of the same machine.

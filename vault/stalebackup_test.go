@@ -13,13 +13,13 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // The key was changed to shut a stolen reader out. A device that has not heard of that reaches enough holders,

@@ -10,15 +10,15 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 )
 
 // Readers are given a new key by a machine that has not seen all of the owner's lane. A device that has

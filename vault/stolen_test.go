@@ -13,10 +13,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

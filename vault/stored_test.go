@@ -15,15 +15,15 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/replicatest"
-	"holdfast/vault/snapshot"
 )
 
 // enterVoid stores data without an entry, and has the index believe that there is one. It

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 )
 
 // A merchant who has found its operators once dials them and no stranger. An operator that is slow to answer

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 )
 
 // Of four snapshots, the third is to be deleted by name. Two must be left, whether that request passes or not.
@@ -31,7 +31,7 @@ func TestPolicyDoesNotCountOnASnapshotThatIsToBeDeleted(t *testing.T) {
 	if _, err := s.Requests.Request(t.Context(), named.Unasked(), "", m.Owner()); err != nil {
 		t.Fatal(err)
 	}
-	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 2}})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 2}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
 )
 
 // Why tags were not changed.

@@ -9,12 +9,12 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault/catalog"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/replica"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 func TestPolicyRefusesUnknownTags(t *testing.T) {
@@ -35,11 +35,11 @@ func TestPolicyRefusesUnknownTags(t *testing.T) {
 		forget.Forget
 		want error
 	}{
-		{forget.Forget{Policy: keep.Policy{Last: 1}}, nil},
+		{forget.Forget{Policy: retention.Policy{Last: 1}}, nil},
 		{forget.Forget{Refs: []string{record.ID()}}, nil},
-		{forget.Forget{Policy: keep.Policy{Tags: [][]string{{"b"}}}}, catalog.ErrTagsUnknown},
-		{forget.Forget{Policy: keep.Policy{Last: 1, By: keep.Grouping{Tags: true}}}, catalog.ErrTagsUnknown},
-		{forget.Forget{Policy: keep.Policy{Last: 1}, Filter: catalog.Filter{Tags: []string{"a"}}}, catalog.ErrTagsUnknown},
+		{forget.Forget{Policy: retention.Policy{Tags: [][]string{{"b"}}}}, catalog.ErrTagsUnknown},
+		{forget.Forget{Policy: retention.Policy{Last: 1, By: retention.Grouping{Tags: true}}}, catalog.ErrTagsUnknown},
+		{forget.Forget{Policy: retention.Policy{Last: 1}, Filter: catalog.Filter{Tags: []string{"a"}}}, catalog.ErrTagsUnknown},
 	} {
 		if _, err := s.Forget.Choose(t.Context(), c.Forget); !errors.Is(err, c.want) {
 			t.Errorf("%+v: %v", c, err)

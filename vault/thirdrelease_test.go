@@ -13,22 +13,22 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/accesskeys"
-	"holdfast/internal/bucket"
-	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucket/tablestore"
+	"holdfast/bucket"
+	"holdfast/bucket/accesskeys"
+	"holdfast/bucket/table"
+	"holdfast/bucket/tablestore"
+	"holdfast/gateway/bucketvault"
+	"holdfast/gateway/ipfs"
+	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/gateway/bucketvault"
-	"holdfast/internal/gateway/ipfs"
-	"holdfast/internal/gateway/ipfs/dag"
-	"holdfast/internal/network"
-	"holdfast/internal/network/pass"
-	"holdfast/internal/node/keeper"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/node/participants"
+	"holdfast/p2p/network"
+	"holdfast/p2p/network/pass"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
 )
 
@@ -67,7 +67,7 @@ func (o old) wantClosedNetwork(home local.Home) {
 	}
 	lists := []*network.List{joined.List}
 	for _, name := range o.net.Names() {
-		l, err := keeper.Read(o.net.NodeDir(name))
+		l, err := participants.Read(o.net.NodeDir(name))
 		o.must(err)
 		lists = append(lists, l)
 	}

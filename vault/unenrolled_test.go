@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
+	"holdfast/vault/replica/history"
 )
 
 // beforeEntry returns options with which f is called once, just before the first entry is signed.

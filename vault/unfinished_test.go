@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
 

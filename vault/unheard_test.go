@@ -11,13 +11,13 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/segments"
 )
 
@@ -130,7 +130,7 @@ func isMember(ch ledger.Charter, operator string) bool {
 func TestRenewedMembersAreNotReliedOn(t *testing.T) {
 	t.Parallel()
 	const size = 8 << 10
-	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *nodeconfig.Config) { c.RepairRate = 1 }})
 	m := createOn(t, n, 0)
 	dir := t.TempDir()
 	clienttest.WriteRandom(t, filepath.Join(dir, "file"), size)
@@ -150,7 +150,7 @@ func TestRenewedMembersAreNotReliedOn(t *testing.T) {
 func TestRescueExcusesOnlyTheLost(t *testing.T) {
 	t.Parallel()
 	const size = 8 << 10
-	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 5, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
+	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 5, Node: func(_ string, c *nodeconfig.Config) { c.RepairRate = 1 }})
 	m := createOn(t, n, 0)
 	dir := t.TempDir()
 	clienttest.WriteRandom(t, filepath.Join(dir, "file"), size)

@@ -11,9 +11,9 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/node"
 	"holdfast/testnet"
+	"holdfast/vault/clienttest"
 )
 
 // What a restore could not read the members hear of, so that they read for themselves.

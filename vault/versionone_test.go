@@ -12,17 +12,17 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/lookup"
 	"holdfast/vault/vaulttest"
 )
 

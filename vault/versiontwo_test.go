@@ -17,7 +17,7 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/guardian"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 	"holdfast/vault/visit"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
-	"holdfast/vault/requests"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/requests"
 )
 
 // reviewer notes what it is shown, and gives one answer.

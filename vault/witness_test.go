@@ -8,7 +8,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Two runs die as they hand out their certificates, each to one member. The first entry then reaches

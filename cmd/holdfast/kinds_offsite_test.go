@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/vault/datakind"
+	"holdfast/vault/datakind"
 )
 
 // recoverFromCopy takes every kind from an off-site copy with bad blocks: as files, through the Python reader, and into a new vault.

@@ -18,17 +18,17 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/bucket"
-	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucket/tablestore"
+	"holdfast/bucket"
+	"holdfast/bucket/table"
+	"holdfast/bucket/tablestore"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/gateway/bucketpast"
+	"holdfast/gateway/bucketvault"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/gateway/bucketpast"
-	"holdfast/internal/gateway/bucketvault"
-	"holdfast/internal/vault/datakind"
+	"holdfast/testnet/stories/shoptest"
+	"holdfast/vault/datakind"
 )
 
 // everyKind is a vault with one item of each kind of data. Each item has segments of its own.

@@ -13,7 +13,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/notify/mailtest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -27,7 +27,7 @@ func TestMail(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, "starts the program many times")
 	post := mailtest.Start(t)
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Node: func(name string, c *settings.Config) {
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Node: func(name string, c *nodeconfig.Config) {
 		if strings.HasSuffix(name, "1") || strings.HasSuffix(name, "2") {
 			c.Notify = post.Route()
 		}

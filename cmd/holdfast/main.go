@@ -3,7 +3,7 @@ package main
 import (
 	"os"
 
-	"holdfast/cmd/holdfast/internal/root"
+	"holdfast/cmd/holdfast/root"
 )
 
 func main() {

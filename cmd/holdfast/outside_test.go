@@ -10,7 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"holdfast/internal/vault/offsite/remote/remotetest"
+	"holdfast/offsite/remote/remotetest"
 )
 
 // startProvider returns the command that serves a bucket with locks until the test ends.

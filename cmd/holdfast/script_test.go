@@ -15,7 +15,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/vault/vaulttest"
@@ -68,7 +68,7 @@ func TestScripts(t *testing.T) {
 			"await": awaitFile, "gateway": awaitGateway, "s3": requestS3, "moment": noteMoment,
 			"provider": startProvider(t), "webhook": startWebhook, "until": repeatUntil, "oldvault": createOldVault(t),
 			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
-				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
+				vaulttest.Unpack(t, "../../vault/carry/restic/testdata/repository.tar.zst", ts.MkAbs("."))
 			},
 			"version1": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/testdata/version-1.tar.zst", ts.MkAbs("."))

@@ -14,10 +14,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/settings"
+	"holdfast/recovery/settings"
 	"holdfast/vault"
 	"holdfast/vault/local"
 )

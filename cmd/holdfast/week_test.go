@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/clitest"
-	"holdfast/cmd/holdfast/internal/root"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/clitest"
+	"holdfast/cmd/holdfast/root"
 	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
 )

@@ -10,12 +10,12 @@ import (
 	"strconv"
 	"strings"
 
-	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/ledger/pack"
 )
 
 // dirs is where a vault's files are:

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 
-	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
+	"holdfast/ledger/pack"
 )
 
 // This file holds where a file is found that may have been packed: see packing.go.

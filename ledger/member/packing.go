@@ -6,10 +6,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
+	"holdfast/ledger/pack"
 )
 
 // This file holds which files are packed, and in what order: the pack is flushed, then the index names

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/internal/format/pack"
+	"holdfast/ledger/pack"
 )
 
 // packs enters into the index which files the packs have, so that they are read like the others.

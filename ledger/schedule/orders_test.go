@@ -11,10 +11,10 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/order"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
+	"holdfast/node/order"
 )
 
 // For a longer run: go test ./ledger/schedule -run TestOrders -estates 2000

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // Five of 40 operators exaggerate their space. One of them certifies the nodes of 19 honest ones,

@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -75,7 +75,7 @@ func TestPlacesAreShared(t *testing.T) {
 		t.Run(c.what, func(t *testing.T) {
 			b := nodetest.NewBench(t, 4)
 			dir := t.TempDir()
-			b.Shelf.Policy = nodetest.PolicyIn(t, dir, settings.Config{}, b.Clock.Now)
+			b.Shelf.Policy = nodetest.PolicyIn(t, dir, nodeconfig.Config{}, b.Clock.Now)
 			b.Ledgers.Policy = b.Shelf.Policy
 			b.Stores().Book.MaxVaults, b.Stores().MaxLedgers = 32, 32
 			fill := func(a *brings) (n int) {

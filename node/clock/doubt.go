@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // This file holds the one rule of when a node does not believe its own clock.
@@ -66,7 +66,7 @@ func NewWatch(dir string, now func() time.Time, others func() (int, time.Duratio
 	}
 	w.wall, w.passed = w.read()
 	w.slept = w.asleep()
-	text, err := settings.ReadFile(w.path, clockLimit)
+	text, err := nodeconfig.ReadFile(w.path, clockLimit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read clock: %w", err)
 	}

@@ -5,9 +5,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/placement/relays"
 )
 
 // This file holds the one rule of when a node can be stopped.

@@ -15,10 +15,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/members"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
 	"holdfast/node/release"
-	"holdfast/node/settings"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -55,7 +55,7 @@ func newDraining(t *testing.T) *draining { return drainingOn(t, nodetest.NewBenc
 
 func drainingOn(t *testing.T, b *nodetest.Bench) *draining {
 	d := &draining{Bench: b, folder: t.TempDir(), named: slices.Repeat([]ident.PublicKey{keeps}, len(b.Vault.Members))}
-	d.orders = nodetest.PolicyIn(t, d.folder, settings.Config{}, d.Clock.Now)
+	d.orders = nodetest.PolicyIn(t, d.folder, nodeconfig.Config{}, d.Clock.Now)
 	d.Shelf.Policy = d.orders
 	d.who = &nodetest.FakeWitnesses{Vault: d.Vault}
 	d.Drainer = &Drainer{DrainerConfig: DrainerConfig{
@@ -297,9 +297,9 @@ func TestDrainWaitsForAMissingVolume(t *testing.T) {
 func withoutIndex(t *testing.T, b *nodetest.Bench) store.Key {
 	path := b.AddDisk("two")
 	key := b.MustPut(b.Session(), nodetest.Segment(t, 50_000, 1), 0)
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumePause, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumePause, Name: "two"}))
 	must(t, os.Remove(filepath.Join(path, "index.db")))
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeResume, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume, Name: "two"}))
 	return key
 }
 
@@ -325,15 +325,15 @@ func TestDrainFindsWhatAnOldIndexLacks(t *testing.T) {
 	t.Parallel()
 	d := newDraining(t)
 	index := filepath.Join(d.Bench.AddDisk("two"), "index.db")
-	change := func(do settings.VolumeVerb) { must(t, d.Bench.Change(settings.VolumeChange{Do: do, Name: "two"})) }
-	change(settings.VolumePause)
+	change := func(do nodeconfig.VolumeVerb) { must(t, d.Bench.Change(nodeconfig.VolumeChange{Do: do, Name: "two"})) }
+	change(nodeconfig.VolumePause)
 	old, err := os.ReadFile(index)
 	must(t, err)
-	change(settings.VolumeResume)
+	change(nodeconfig.VolumeResume)
 	key := d.Bench.MustPut(d.Bench.Session(), nodetest.Segment(t, 50_000, 1), 0)
-	change(settings.VolumePause)
+	change(nodeconfig.VolumePause)
 	must(t, os.WriteFile(index, old, 0o600))
-	change(settings.VolumeResume)
+	change(nodeconfig.VolumeResume)
 	must(t, d.Stores().Book.Forget(key))
 	d.left = 1
 	d.drain(d.Clock.Now())

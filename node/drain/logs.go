@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/volume"
+	"holdfast/store/logs"
 )
 
 // This file holds how logs count for a drain and for a stop. No ledger knows of them, and no steward moves them.

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/logkeeper"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
+	"holdfast/node/upkeep"
+	"holdfast/store/logs"
 )
 
 // The gateway is dead, so its log is never covered. One member is down at first.
@@ -25,7 +25,7 @@ func TestDrainWaitsForLogs(t *testing.T) {
 	g := d.Gateway("device", ledger.Full)
 	must(t, g.Append(ctx, g.Log(1), 0, []byte("record")))
 	down, given := d.Vault.Members[3].Node.Public(), make(chan string, 8)
-	k := &logkeeper.Keeper{
+	k := &upkeep.LogKeeper{
 		Volume: d.Bench.Volume, Charters: d.Charters, Self: d.Bench.Keys.Cert, Intent: d.orders.Intent, Wait: time.Hour, Now: d.Clock.Now, Log: d.Bench.Log,
 		Give: func(_ context.Context, _ ledger.Chain, node ident.PublicKey, _ logs.Name, file []byte) error {
 			if node == down {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/members"
@@ -16,6 +15,7 @@ import (
 	"holdfast/node/release"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/partial"
 	"holdfast/store"
 )
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"holdfast/internal/dev/seeded"
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -24,6 +23,7 @@ import (
 	"holdfast/node/release"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/notice/partial"
 	"holdfast/store"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/release"
-	"holdfast/node/settings"
+	"holdfast/p2p/notice/partial"
 )
 
 // This file holds what a Giver remembers over a restart. Only the node writes it.
@@ -31,7 +31,7 @@ type giverFile struct {
 }
 
 func readGiverFile(dir string) (f giverFile, err error) {
-	text, err := settings.ReadOptional(filepath.Join(dir, giverName), giverLimit)
+	text, err := nodeconfig.ReadOptional(filepath.Join(dir, giverName), giverLimit)
 	if err != nil || text == nil {
 		return f, err
 	}

@@ -5,15 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/partial"
-	"holdfast/internal/handover"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/clock"
 	"holdfast/node/repair"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/p2p/notice/partial"
+	"holdfast/placement"
 )
 
 // This file holds how a Giver foresees what the stewards will move. It plays their rule.
@@ -106,7 +105,7 @@ func (p *movePlan) move(s *shard) bool {
 	}
 	holders := v.rows[s.key.Segment]
 	for holders[s.key.Index] == self { // this node's earlier rows go first
-		m, ok := handover.Next(custody.Segment{CID: s.key.Segment, Code: s.code, RowSize: s.size}, v.nodes, v.placed(holders), drains)
+		m, ok := placement.NextHandover(custody.Segment{CID: s.key.Segment, Code: s.code, RowSize: s.size}, v.nodes, v.placed(holders), drains)
 		if !ok {
 			return false
 		}

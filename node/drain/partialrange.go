@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/partial"
 	"holdfast/node/book"
 	"holdfast/node/volume"
+	"holdfast/p2p/notice/partial"
 	"holdfast/store"
 )
 

@@ -14,7 +14,7 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/node/members"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // ErrReceipt says that a file holds no receipt of a drain, or one that proves
@@ -103,7 +103,7 @@ func markResumed(path string, shards int64) error {
 
 // VerifyReceipt reads a receipt and verifies all of it.
 func VerifyReceipt(path string) (Receipt, error) {
-	text, err := settings.ReadFile(path, maxDrainReceipt)
+	text, err := nodeconfig.ReadFile(path, maxDrainReceipt)
 	if err != nil {
 		return Receipt{}, fmt.Errorf("read receipt of a drain: %w", err)
 	}

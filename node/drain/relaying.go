@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
 	"holdfast/p2p"
+	"holdfast/placement/relays"
 )
 
 // This file holds what it means for stopping and leaving that other nodes are reached through this one.

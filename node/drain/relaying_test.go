@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
 	"holdfast/p2p"
+	"holdfast/placement/relays"
 )
 
 func behind(node ident.PublicKey, through ...p2p.Node) relays.Dependent {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/sites"
 	"holdfast/ledger/custody"
+	"holdfast/placement/sites"
 )
 
 // warnOfSites names the zones whose loss the vault's layout would survive, but some of its data would not: now, or

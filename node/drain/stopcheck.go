@@ -10,7 +10,6 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
@@ -20,6 +19,7 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement/relays"
 	"holdfast/store"
 )
 

@@ -21,8 +21,8 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/findings"
 	"holdfast/node/members"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
@@ -333,17 +333,17 @@ func TestCanStopWithAnOldIndex(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
 	index := filepath.Join(b.AddDisk("two"), "index.db")
-	change := func(do settings.VolumeVerb) { must(t, b.Change(settings.VolumeChange{Do: do, Name: "two"})) }
-	change(settings.VolumePause)
+	change := func(do nodeconfig.VolumeVerb) { must(t, b.Change(nodeconfig.VolumeChange{Do: do, Name: "two"})) }
+	change(nodeconfig.VolumePause)
 	old, err := os.ReadFile(index)
 	must(t, err)
-	change(settings.VolumeResume)
+	change(nodeconfig.VolumeResume)
 	b.MustPut(b.Session(), nodetest.Segment(t, 50_000, 1), 0)
 	silent := []ledger.Member{ledgertest.NewMember("second node").Listed()}
 	_, want := checkStopWith(t, b, b.Vault.Members, silent)
-	change(settings.VolumePause)
+	change(nodeconfig.VolumePause)
 	must(t, os.WriteFile(index, old, 0o600))
-	change(settings.VolumeResume)
+	change(nodeconfig.VolumeResume)
 	if can, got := checkStopWith(t, b, b.Vault.Members, silent); can || !reflect.DeepEqual(got, want) {
 		t.Errorf("can stop %v: %+v, with a current index %+v", can, got, want)
 	}

@@ -5,11 +5,11 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/node/repair"
-	"holdfast/p2p/placement"
+	"holdfast/p2p/notice/partial"
+	"holdfast/placement"
 )
 
 // This file holds what a node remembers of the findings that members share.

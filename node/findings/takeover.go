@@ -10,8 +10,8 @@ import (
 	"holdfast/ledger/member"
 	"holdfast/node/repair"
 	"holdfast/node/volume"
-	"holdfast/p2p/placement"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement"
 )
 
 // Members audit in rounds of their own, so that one finds a holder gone hours after another.

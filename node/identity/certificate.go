@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // The files of a node's folder, beside node.toml.
@@ -71,7 +71,7 @@ func readPrivateKeys(dir string) (k Keyring, err error) {
 func ReadCertificate(dir string) (ledger.NodeCertificate, ident.Signed, error) {
 	var signed ident.Signed
 	path := filepath.Join(dir, CertificateName)
-	data, err := settings.ReadFile(path, certificateMax)
+	data, err := nodeconfig.ReadFile(path, certificateMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ledger.NodeCertificate{}, signed, fmt.Errorf("%w: %s", ErrNoCertificate, dir)
 	}
@@ -134,14 +134,14 @@ func writeCertificate(dir string, signed ident.Signed) error {
 // Recertify gives a node a certificate for the same keys with the next serial and a new time,
 // and returns it. A node that is running takes it as after Install.
 func Recertify(dir string, operator ident.PrivateKey, operatorName string, now func() time.Time) (cert ledger.NodeCertificate, err error) {
-	config, err := settings.ReadConfig(dir)
+	config, err := nodeconfig.ReadConfig(dir)
 	if err != nil {
 		return cert, fmt.Errorf("renew certificate: %w", err)
 	}
-	switch unlock, locked := settings.LockFolder(dir); {
+	switch unlock, locked := nodeconfig.LockFolder(dir); {
 	case locked == nil:
 		defer func() { err = errors.Join(err, unlock()) }()
-	case !errors.Is(locked, settings.ErrRunning): // a running node's lock keeps its keys from being replaced just as well
+	case !errors.Is(locked, nodeconfig.ErrRunning): // a running node's lock keeps its keys from being replaced just as well
 		return cert, fmt.Errorf("renew certificate: %w", locked)
 	}
 	k, err := ReadKeys(dir)

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/internal/format/armour"
+	"holdfast/internal/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // labelCertificate is the label of the text (RFC 7468) around a node's certificate.
@@ -57,7 +57,7 @@ func Install(dir, path string, now time.Time) (ledger.NodeCertificate, error) {
 }
 
 func install(dir string, text []byte, now time.Time) (ledger.NodeCertificate, error) {
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	if err != nil {
 		return ledger.NodeCertificate{}, err
 	}
@@ -83,7 +83,7 @@ func parseCertificate(text []byte) (cert ledger.NodeCertificate, signed ident.Si
 
 // fits judges a certificate whose signature is right against the node's keys and the
 // certificate that it has.
-func fits(dir string, c settings.Config, cert ledger.NodeCertificate, now time.Time) error {
+func fits(dir string, c nodeconfig.Config, cert ledger.NodeCertificate, now time.Time) error {
 	node, vote, err := readPublicKeys(dir)
 	if err != nil {
 		return err

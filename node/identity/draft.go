@@ -14,7 +14,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // LongCertificateLife is ten years, so that the operator's key can be put away.
@@ -25,8 +25,8 @@ type DraftConfig struct {
 	Dir         string
 	OperatorKey string // a file, which is made if it is missing; keep it outside Dir
 	Name        string // the operator's
-	// Config needs Network and Capacity. Zone defaults to Name, Listen to [settings.FreeListen].
-	Config settings.Config
+	// Config needs Network and Capacity. Zone defaults to Name, Listen to [nodeconfig.FreeListen].
+	Config nodeconfig.Config
 	Now    func() time.Time
 }
 
@@ -36,7 +36,7 @@ type DraftConfig struct {
 type Draft struct {
 	Keyring
 	Operator ident.PrivateKey
-	Config   settings.Config // may be completed before Commit, except for Network and Zone
+	Config   nodeconfig.Config // may be completed before Commit, except for Network and Zone
 
 	dir    string
 	now    func() time.Time
@@ -48,7 +48,7 @@ type Draft struct {
 func Begin(c DraftConfig) (*Draft, error) {
 	c.Name = typed.Name(c.Name)
 	d := &Draft{Config: c.Config, dir: c.Dir, now: c.Now}
-	d.Config.Zone, d.Config.Admin = cmp.Or(c.Config.Zone, c.Name), cmp.Or(c.Config.Admin, settings.DefaultAdmin)
+	d.Config.Zone, d.Config.Admin = cmp.Or(c.Config.Zone, c.Name), cmp.Or(c.Config.Admin, nodeconfig.DefaultAdmin)
 	if err := d.begin(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("make node: %w", err), d.Discard())
 	}
@@ -60,7 +60,7 @@ func (d *Draft) begin(c DraftConfig) (err error) {
 		return ErrName
 	}
 	if len(d.Config.Listen) == 0 {
-		if d.Config.Listen, err = settings.FreeListen(); err != nil {
+		if d.Config.Listen, err = nodeconfig.FreeListen(); err != nil {
 			return err
 		}
 	}
@@ -68,11 +68,11 @@ func (d *Draft) begin(c DraftConfig) (err error) {
 		return err
 	}
 	made := missing(c.OperatorKey)
-	for _, name := range []string{NodeKeyName, voteKeyName, CertificateName, settings.VolumeName, settings.LockName} {
+	for _, name := range []string{NodeKeyName, voteKeyName, CertificateName, nodeconfig.VolumeName, nodeconfig.LockName} {
 		made = append(made, missing(filepath.Join(c.Dir, name))...)
 	}
 	slices.SortFunc(made, func(a, b string) int { return len(b) - len(a) })
-	if d.unlock, err = settings.LockFolder(c.Dir); err != nil {
+	if d.unlock, err = nodeconfig.LockFolder(c.Dir); err != nil {
 		return err
 	}
 	if err := checkNoNode(c.Dir); err != nil { // another process was faster, and all is its own
@@ -122,13 +122,13 @@ func (d *Draft) Commit() error {
 		err = errors.New("the draft has ended")
 	}
 	if err == nil {
-		err = createVolume(filepath.Join(d.dir, settings.VolumeName), d.Cert.Node, d.Cert.Vote, d.now())
+		err = createVolume(filepath.Join(d.dir, nodeconfig.VolumeName), d.Cert.Node, d.Cert.Vote, d.now())
 	}
 	if err == nil {
 		err = writeCertificate(d.dir, d.Signed)
 	}
 	if err == nil {
-		err = settings.WriteConfig(d.dir, d.Config)
+		err = nodeconfig.WriteConfig(d.dir, d.Config)
 	}
 	if err != nil {
 		return fmt.Errorf("make node: %w", err)
@@ -148,12 +148,12 @@ func (d *Draft) Keep() error {
 // Discard ends the draft and removes what it has made, and nothing that was there before. A folder stays if
 // something else was put into it. After Commit or Keep it does nothing, so it can be deferred.
 func (d *Draft) Discard() (err error) {
-	made, lock := d.made, filepath.Join(d.dir, settings.LockName)
+	made, lock := d.made, filepath.Join(d.dir, nodeconfig.LockName)
 	if checkNoNode(d.dir) != nil { // node.toml was written, although Commit failed
 		made = nil
 	}
 	for _, path := range made {
-		if info, gone := os.Lstat(path); gone == nil && path != lock && (!info.IsDir() || path == filepath.Join(d.dir, settings.VolumeName)) {
+		if info, gone := os.Lstat(path); gone == nil && path != lock && (!info.IsDir() || path == filepath.Join(d.dir, nodeconfig.VolumeName)) {
 			err = errors.Join(err, linkguard.RemoveAll(path))
 		}
 	}

@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"holdfast/ledger/ledgertest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 func draftConfig(top string) DraftConfig {
 	return DraftConfig{
 		Dir: filepath.Join(top, "data", "node"), OperatorKey: filepath.Join(top, "home", "operator.key"), Name: "bakery", Now: ledgertest.Start,
-		Config: settings.Config{Network: "test-x", Capacity: 1 << 30, Listen: []string{"/ip4/127.0.0.1/tcp/0"}},
+		Config: nodeconfig.Config{Network: "test-x", Capacity: 1 << 30, Listen: []string{"/ip4/127.0.0.1/tcp/0"}},
 	}
 }
 
@@ -31,11 +31,11 @@ func begin(t *testing.T, c DraftConfig) *Draft {
 func TestDiscardedDraftLeavesNothing(t *testing.T) {
 	top := t.TempDir()
 	d := begin(t, draftConfig(top))
-	if _, err := Begin(draftConfig(top)); !errors.Is(err, settings.ErrRunning) {
+	if _, err := Begin(draftConfig(top)); !errors.Is(err, nodeconfig.ErrRunning) {
 		t.Errorf("a second draft in the folder: %v", err)
 	}
 	d.Config.Bootstrap = []string{"nonsense"}
-	if err := d.Commit(); !errors.Is(err, settings.ErrConfig) {
+	if err := d.Commit(); !errors.Is(err, nodeconfig.ErrConfig) {
 		t.Error(err)
 	}
 	if err := d.Discard(); err != nil {
@@ -77,7 +77,7 @@ func TestRenewalsKeepTenYears(t *testing.T) {
 		t.Fatal(err)
 	}
 	renewed, err := Recertify(c.Dir, d.Operator, c.Name, c.Now)
-	if err := errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, settings.VolumeName))); err != nil {
+	if err := errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, nodeconfig.VolumeName))); err != nil {
 		t.Fatal(err)
 	}
 	replaced, err := Renew(c.Dir, d.Operator, c.Name, c.Now)

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -30,7 +30,7 @@ var (
 // InitConfig is what `node init` is told.
 type InitConfig struct {
 	Dir          string
-	Config       settings.Config
+	Config       nodeconfig.Config
 	Operator     ident.PrivateKey
 	OperatorName string
 	Now          func() time.Time
@@ -52,7 +52,7 @@ func initNode(c InitConfig) (cert ledger.NodeCertificate, err error) {
 	if err := checkNew(c.Config); err != nil {
 		return cert, err
 	}
-	unlock, err := settings.LockFolder(c.Dir)
+	unlock, err := nodeconfig.LockFolder(c.Dir)
 	if err != nil {
 		return cert, err
 	}
@@ -67,24 +67,24 @@ func initNode(c InitConfig) (cert ledger.NodeCertificate, err error) {
 	if cert, err = makeVolume(c, ledger.NodeCertificate{Node: node.Public()}, createVolume); err != nil {
 		return cert, err
 	}
-	return cert, settings.WriteConfig(c.Dir, c.Config)
+	return cert, nodeconfig.WriteConfig(c.Dir, c.Config)
 }
 
 // checkNoNode returns ErrNodeExists unless it is certain that a folder holds no node. It also refuses one that awaits a move.
 func checkNoNode(dir string) error {
-	if _, err := os.Lstat(filepath.Join(dir, settings.ConfigName)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(filepath.Join(dir, nodeconfig.ConfigName)); !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(fmt.Errorf("%w: %s", ErrNodeExists, dir), err)
 	}
 	return CheckNoMove(dir)
 }
 
 // checkNew judges the configuration of a node that is to be made.
-func checkNew(c settings.Config) error {
+func checkNew(c nodeconfig.Config) error {
 	if err := c.Validate(); err != nil {
 		return err
 	}
-	if c.Capacity < settings.MinCapacity {
-		return fmt.Errorf("%w: capacity %d is below %d bytes", settings.ErrConfig, c.Capacity, int64(settings.MinCapacity))
+	if c.Capacity < nodeconfig.MinCapacity {
+		return fmt.Errorf("%w: capacity %d is below %d bytes", nodeconfig.ErrConfig, c.Capacity, int64(nodeconfig.MinCapacity))
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func makeVolume(c InitConfig, old ledger.NodeCertificate, maker volumeMaker) (le
 	if err != nil {
 		return cert, err
 	}
-	return cert, maker(filepath.Join(c.Dir, settings.VolumeName), old.Node, vote.Public(), c.Now())
+	return cert, maker(filepath.Join(c.Dir, nodeconfig.VolumeName), old.Node, vote.Public(), c.Now())
 }
 
 func createVolume(dir string, node, vote ident.PublicKey, now time.Time) error {

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -37,11 +37,11 @@ func wantWhole(t *testing.T, dir string, cert ledger.NodeCertificate) {
 	if err != nil || k.Cert != cert {
 		t.Errorf("keys: %v\n%+v\n%+v", err, k.Cert, cert)
 	}
-	m, err := disk.ReadMarker(filepath.Join(dir, settings.VolumeName))
+	m, err := disk.ReadMarker(filepath.Join(dir, nodeconfig.VolumeName))
 	if err != nil || m.Node != cert.Node || m.Vote != cert.Vote {
 		t.Errorf("marker %+v, %v", m, err)
 	}
-	if _, err := settings.ReadConfig(dir); err != nil {
+	if _, err := nodeconfig.ReadConfig(dir); err != nil {
 		t.Error(err)
 	}
 }
@@ -67,9 +67,9 @@ func TestInitRefusals(t *testing.T) {
 		edit func(*InitConfig)
 		want error
 	}{
-		"capacity": {func(c *InitConfig) { c.Config.Capacity = settings.MinCapacity - 1 }, settings.ErrConfig},
-		"network":  {func(c *InitConfig) { c.Config.Network = "" }, settings.ErrConfig},
-		"admin":    {func(c *InitConfig) { c.Config.Admin = "0.0.0.0:1" }, settings.ErrConfig},
+		"capacity": {func(c *InitConfig) { c.Config.Capacity = nodeconfig.MinCapacity - 1 }, nodeconfig.ErrConfig},
+		"network":  {func(c *InitConfig) { c.Config.Network = "" }, nodeconfig.ErrConfig},
+		"admin":    {func(c *InitConfig) { c.Config.Admin = "0.0.0.0:1" }, nodeconfig.ErrConfig},
 		"name":     {func(c *InitConfig) { c.OperatorName = "\n" }, ErrName},
 	} {
 		dir := t.TempDir()
@@ -78,7 +78,7 @@ func TestInitRefusals(t *testing.T) {
 		if _, err := Init(config); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if _, err := settings.ReadConfig(dir); !errors.Is(err, settings.ErrNoNode) {
+		if _, err := nodeconfig.ReadConfig(dir); !errors.Is(err, nodeconfig.ErrNoNode) {
 			t.Errorf("%s: a node was made: %v", name, err)
 		}
 	}
@@ -89,14 +89,14 @@ func TestInitOverData(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"ledger", "book.db", "photos", "shards/ab"} {
 		dir := t.TempDir()
-		must(t, os.MkdirAll(filepath.Join(dir, settings.VolumeName, name), 0o700))
+		must(t, os.MkdirAll(filepath.Join(dir, nodeconfig.VolumeName, name), 0o700))
 		if _, err := Init(initConfig(dir)); !errors.Is(err, ErrVolumeInUse) && !errors.Is(err, disk.ErrVolumeExists) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	dir := t.TempDir()
 	m := disk.Marker{Volume: disk.VolumeID{9}, Node: ledgertest.Key("x").Public(), Vote: ledgertest.Key("y").Public(), Created: 1}
-	must(t, disk.Create(filepath.Join(dir, settings.VolumeName), m))
+	must(t, disk.Create(filepath.Join(dir, nodeconfig.VolumeName), m))
 	if _, err := Init(initConfig(dir)); !errors.Is(err, ErrVolumeInUse) && !errors.Is(err, disk.ErrVolumeExists) {
 		t.Error(err)
 	}
@@ -104,7 +104,7 @@ func TestInitOverData(t *testing.T) {
 
 // steps are the files of a node in the order in which Init, and Renew, write them. A
 // crash leaves a beginning of them.
-var steps = []string{NodeKeyName, voteKeyName, CertificateName, "volume/shards", "volume/tmp", "volume/quarantine", "volume/index.db", "volume/holdfast-volume", settings.ConfigName}
+var steps = []string{NodeKeyName, voteKeyName, CertificateName, "volume/shards", "volume/tmp", "volume/quarantine", "volume/index.db", "volume/holdfast-volume", nodeconfig.ConfigName}
 
 func TestInitAfterCrash(t *testing.T) {
 	t.Parallel()
@@ -146,9 +146,9 @@ func TestRenew(t *testing.T) {
 	if _, err := testRenew(dir); !errors.Is(err, ErrVolumeInUse) {
 		t.Error("over a volume that is there:", err)
 	}
-	marker := filepath.Join(dir, settings.VolumeName, disk.MarkerName)
+	marker := filepath.Join(dir, nodeconfig.VolumeName, disk.MarkerName)
 	must(t, os.Remove(marker))
-	must(t, os.Mkdir(filepath.Join(dir, settings.VolumeName, settings.LedgerName), 0o700))
+	must(t, os.Mkdir(filepath.Join(dir, nodeconfig.VolumeName, nodeconfig.LedgerName), 0o700))
 	if _, err := testRenew(dir); !errors.Is(err, ErrVolumeInUse) {
 		t.Error("over a ledger:", err)
 	}
@@ -160,7 +160,7 @@ func TestRenew(t *testing.T) {
 		}
 	}
 	wantKey(voteKeyName, true)
-	must(t, os.RemoveAll(filepath.Join(dir, settings.VolumeName)))
+	must(t, os.RemoveAll(filepath.Join(dir, nodeconfig.VolumeName)))
 	if _, err := Renew(dir, ledgertest.Key("another"), "example", ledgertest.Start); !errors.Is(err, ErrKeyFile) {
 		t.Error("by another operator:", err)
 	}
@@ -178,7 +178,7 @@ func TestRenew(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(keys, ".vote.key.1.tmp"), []byte("half a key"), 0o600))
 	must(t, SweepKeys(dir))
 	wantKeyFiles(t, dir)
-	if _, err := testRenew(t.TempDir()); !errors.Is(err, settings.ErrNoNode) {
+	if _, err := testRenew(t.TempDir()); !errors.Is(err, nodeconfig.ErrNoNode) {
 		t.Error("without a node:", err)
 	}
 }
@@ -193,7 +193,7 @@ func TestRenewAfterCrash(t *testing.T) {
 		old := testInit(t, dir)
 		oldCertificate, err := os.ReadFile(filepath.Join(dir, CertificateName))
 		must(t, err)
-		must(t, os.RemoveAll(filepath.Join(dir, settings.VolumeName)))
+		must(t, os.RemoveAll(filepath.Join(dir, nodeconfig.VolumeName)))
 		_, err = testRenew(dir)
 		must(t, err)
 		for _, name := range order[done+1:] {
@@ -261,7 +261,7 @@ func TestRecertify(t *testing.T) {
 	if _, err := Recertify(dir, ledgertest.Key("another"), "x", later); !errors.Is(err, ErrKeyFile) {
 		t.Error(err)
 	}
-	if _, err := Recertify(t.TempDir(), ledgertest.Key("operator"), "x", later); !errors.Is(err, settings.ErrNoNode) {
+	if _, err := Recertify(t.TempDir(), ledgertest.Key("operator"), "x", later); !errors.Is(err, nodeconfig.ErrNoNode) {
 		t.Error(err)
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"holdfast/internal/system/keyfile"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // What can be wrong with a key file.
@@ -97,7 +97,7 @@ func ReadKeyFile(path string, kind KeyKind) (ident.PrivateKey, string, error) {
 	if guard == keyfile.Exposed {
 		return ident.PrivateKey{}, "", fmt.Errorf("read key %s: %w (mode %o; want 600)", path, ErrKeyMode, mode)
 	}
-	text, err := settings.ReadFile(path, keyFileLimit)
+	text, err := nodeconfig.ReadFile(path, keyFileLimit)
 	if err != nil {
 		return ident.PrivateKey{}, "", fmt.Errorf("read key: %w", err)
 	}

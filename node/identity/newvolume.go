@@ -13,9 +13,9 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // ErrVolumeInUse says that a volume was to be replaced that is not lost.
@@ -35,10 +35,10 @@ func Renew(dir string, operator ident.PrivateKey, operatorName string, now func(
 }
 
 func renew(c InitConfig) (cert ledger.NodeCertificate, err error) {
-	if c.Config, err = settings.ReadConfig(c.Dir); err != nil {
+	if c.Config, err = nodeconfig.ReadConfig(c.Dir); err != nil {
 		return cert, err
 	}
-	unlock, err := settings.LockFolder(c.Dir)
+	unlock, err := nodeconfig.LockFolder(c.Dir)
 	if err != nil {
 		return cert, err
 	}
@@ -110,7 +110,7 @@ func CheckVacant(dir string) error {
 	}
 	for _, e := range entries {
 		switch name := e.Name(); {
-		case name == "shards", name == "tmp", name == "quarantine", name == "trash", name == "index.db", name == "lost+found", name == health.ReserveName:
+		case name == "shards", name == "tmp", name == "quarantine", name == "trash", name == "index.db", name == "lost+found", name == probe.ReserveName:
 		case strings.HasPrefix(name, "."+disk.MarkerName+".") && strings.HasSuffix(name, ".tmp"):
 		default:
 			return fmt.Errorf("%w: %s is in the way", ErrVolumeInUse, filepath.Join(dir, name))

@@ -9,13 +9,13 @@ import (
 
 	"holdfast/internal/dev/powercut"
 	"holdfast/ledger/ledgertest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 func TestANewVoteKeyForLostLedgersSurvivesAPowerCut(t *testing.T) {
 	disk := powercut.New(t)
 	testInit(t, disk.Dir)
-	if err := os.WriteFile(filepath.Join(disk.Dir, settings.VolumeName, settings.LedgerMark), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(disk.Dir, nodeconfig.VolumeName, nodeconfig.LedgerMark), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	disk.FlushAll()

@@ -14,7 +14,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -25,7 +25,7 @@ import (
 
 // replacement returns how the volume is made that takes the place of what is there now.
 func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {
-	volume := filepath.Join(dir, settings.VolumeName)
+	volume := filepath.Join(dir, nodeconfig.VolumeName)
 	_, err := disk.ReadMarker(volume)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, disk.ErrMarker) {
 		return nil, err
@@ -33,8 +33,8 @@ func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {
 	if err == nil && !lostLedgers(volume) {
 		return nil, fmt.Errorf("%w and intact: %s", ErrVolumeInUse, volume)
 	}
-	if err == nil || holdsAny(filepath.Join(volume, "shards")) || holdsAny(filepath.Join(volume, settings.LogsName)) {
-		node, vote, unproved := member.Whose(filepath.Join(volume, settings.LedgerName))
+	if err == nil || holdsAny(filepath.Join(volume, "shards")) || holdsAny(filepath.Join(volume, nodeconfig.LogsName)) {
+		node, vote, unproved := member.Whose(filepath.Join(volume, nodeconfig.LedgerName))
 		if unproved == nil && node == old.Node && vote == old.Vote {
 			return nil, fmt.Errorf("%w, only its marker is lost: start the node to recreate it: %s", ErrVolumeInUse, volume)
 		}
@@ -51,8 +51,8 @@ func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {
 
 // lostLedgers reports whether a volume had ledgers and has none.
 func lostLedgers(volume string) bool {
-	_, err := os.Lstat(filepath.Join(volume, settings.LedgerMark))
-	return err == nil && !holdsAny(filepath.Join(volume, settings.LedgerName))
+	_, err := os.Lstat(filepath.Join(volume, nodeconfig.LedgerMark))
+	return err == nil && !holdsAny(filepath.Join(volume, nodeconfig.LedgerName))
 }
 
 // holdsAny reports whether there is anything in a folder. Trouble is taken for something.
@@ -68,7 +68,7 @@ func keepShards(dir string, node, vote ident.PublicKey, now time.Time) error {
 	if m, err := disk.ReadMarker(dir); err == nil && m.Node == node && m.Vote == vote && !lostLedgers(dir) {
 		return nil
 	}
-	ledgers := filepath.Join(dir, settings.LedgerName)
+	ledgers := filepath.Join(dir, nodeconfig.LedgerName)
 	if holdsAny(ledgers) {
 		if err := linkguard.Rename(ledgers, fmt.Sprintf("%s.lost-%d", ledgers, now.Unix())); err != nil {
 			return err
@@ -81,7 +81,7 @@ func keepShards(dir string, node, vote ident.PublicKey, now time.Time) error {
 	if err := disk.Remark(dir, marker); err != nil {
 		return err
 	}
-	if err := linkguard.Remove(filepath.Join(dir, settings.LedgerMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := linkguard.Remove(filepath.Join(dir, nodeconfig.LedgerMark)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return atomicfile.SyncDirIfAble(dir)

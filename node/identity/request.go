@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/internal/format/armour"
+	"holdfast/internal/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // This file holds how a node asks for a certificate of an operator whose key is kept
@@ -27,11 +27,11 @@ var ErrRequest = errors.New("not a request for a node's certificate")
 // certificate: the operator's key is not needed. The node runs once it has the
 // certificate that Request asks for. If it is interrupted, the same call again finishes
 // it.
-func Prepare(dir string, config settings.Config, now func() time.Time) (err error) {
+func Prepare(dir string, config nodeconfig.Config, now func() time.Time) (err error) {
 	if err := checkNew(config); err != nil {
 		return fmt.Errorf("prepare node: %w", err)
 	}
-	unlock, err := settings.LockFolder(dir)
+	unlock, err := nodeconfig.LockFolder(dir)
 	if err != nil {
 		return fmt.Errorf("prepare node: %w", err)
 	}
@@ -42,7 +42,7 @@ func Prepare(dir string, config settings.Config, now func() time.Time) (err erro
 	return nil
 }
 
-func prepare(dir string, config settings.Config, now time.Time) error {
+func prepare(dir string, config nodeconfig.Config, now time.Time) error {
 	if err := checkNoNode(dir); err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func prepare(dir string, config settings.Config, now time.Time) error {
 	if err := prepareVolume(dir, node.Public(), config.Network, now, createVolume); err != nil {
 		return err
 	}
-	return settings.WriteConfig(dir, config)
+	return nodeconfig.WriteConfig(dir, config)
 }
 
 // prepareVolume makes a vote key, if there is none, and a volume for it.
@@ -62,18 +62,18 @@ func prepareVolume(dir string, node ident.PublicKey, name string, now time.Time,
 	if err != nil {
 		return err
 	}
-	return maker(filepath.Join(dir, settings.VolumeName), node, vote.Public(), now)
+	return maker(filepath.Join(dir, nodeconfig.VolumeName), node, vote.Public(), now)
 }
 
 // PrepareVolume gives a node, which does not run, a new and empty volume in place of
 // one that is lost, as Renew does, but for the certificate: until it has the one that
 // Request asks for, the node does not run.
 func PrepareVolume(dir string, now func() time.Time) (err error) {
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	if err != nil {
 		return fmt.Errorf("prepare volume: %w", err)
 	}
-	unlock, err := settings.LockFolder(dir)
+	unlock, err := nodeconfig.LockFolder(dir)
 	if err != nil {
 		return fmt.Errorf("prepare volume: %w", err)
 	}
@@ -109,7 +109,7 @@ func Request(dir string, now func() time.Time) (ledger.NodeRequest, []byte, erro
 }
 
 func request(dir string, now time.Time) (r ledger.NodeRequest, text []byte, err error) {
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	if err == nil {
 		err = CheckNoMove(dir)
 	}

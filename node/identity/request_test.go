@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/armour"
+	"holdfast/internal/armour"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // prepared is a node whose operator is elsewhere.
@@ -114,7 +114,7 @@ func TestPrepareVolume(t *testing.T) {
 	if err := PrepareVolume(dir, ledgertest.Start); !errors.Is(err, ErrVolumeInUse) {
 		t.Error("a volume that is there:", err)
 	}
-	must(t, os.RemoveAll(filepath.Join(dir, settings.VolumeName)))
+	must(t, os.RemoveAll(filepath.Join(dir, nodeconfig.VolumeName)))
 	must(t, PrepareVolume(dir, ledgertest.Start))
 	if _, err := ReadKeys(dir); !errors.Is(err, ErrUnfinished) {
 		t.Error("before the certificate:", err)

@@ -11,8 +11,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/p2p/ledgerrpc"
 )
 
@@ -165,10 +165,10 @@ func TestRefusalsOfTheLedger(t *testing.T) {
 func TestVoteKeysWhereVaultsAreListed(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
-	b.Ledgers.Policy = nodetest.Policy(t, settings.Config{}, b.Clock.Now)
+	b.Ledgers.Policy = nodetest.Policy(t, nodeconfig.Config{}, b.Clock.Now)
 	_, err := b.Ledgers.Accept(t.Context(), b.Vault.Signed)
 	must(t, err)
-	b.Ledgers.Policy = nodetest.Policy(t, settings.Config{Vaults: settings.VaultsListed}, b.Clock.Now)
+	b.Ledgers.Policy = nodetest.Policy(t, nodeconfig.Config{Vaults: nodeconfig.VaultsListed}, b.Clock.Now)
 	for what, vault := range map[string]ident.CID{"a new vault": {}, "an unknown vault": nodetest.VaultA} {
 		if _, err := b.Ledgers.Key(t.Context(), vault, [16]byte{1}); !errors.Is(err, ledger.ErrForbidden) {
 			t.Errorf("%s: %v", what, err)

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/p2p/notice/eviction"
 )
 
 // This file holds when a guardian is told that an operator evicts a vault, and in what words.

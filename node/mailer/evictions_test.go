@@ -5,9 +5,9 @@ package mailer
 import (
 	"testing"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/notice/eviction"
 )
 
 func TestGuardiansHearOfAnEviction(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"holdfast/internal/format/language"
+	"holdfast/internal/language"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/p2p/mailrpc"

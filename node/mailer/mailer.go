@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
 	"holdfast/internal/notify"
 	"holdfast/ledger/member"
 	"holdfast/p2p/mailrpc"
+	"holdfast/placement/margin"
 )
 
 const (

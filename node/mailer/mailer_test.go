@@ -14,14 +14,14 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/language"
 	"holdfast/internal/ident"
+	"holdfast/internal/language"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
 	"holdfast/p2p/mailrpc"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 )
 
 const anna = "anna@example.org"

@@ -3,8 +3,8 @@ package mailer
 import (
 	"time"
 
-	"holdfast/internal/margin"
 	"holdfast/internal/notify"
+	"holdfast/placement/margin"
 )
 
 // This file holds when a guardian is told of a vault's margin, and in what words.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
+	"holdfast/placement/margin"
 )
 
 func TestGuardiansHearOfTheMargin(t *testing.T) {

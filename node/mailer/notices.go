@@ -10,10 +10,10 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
+	"holdfast/placement/margin"
 )
 
 // This file holds the rule of what a guardian is told, and when.

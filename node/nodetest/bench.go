@@ -22,7 +22,7 @@ import (
 	"holdfast/node/ledgerserver"
 	"holdfast/node/members"
 	"holdfast/node/metrics"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/shardserver"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
@@ -91,7 +91,7 @@ func newBench(t testing.TB, dir string, v *ledgertest.Vault, member int, capacit
 	}
 	var err error
 	b.Volume, err = volume.Open(t.Context(), volume.Config{
-		Dir: dir, Keys: b.Keys, Volumes: settings.NewVolumeList(dir, settings.Config{Capacity: capacity}),
+		Dir: dir, Keys: b.Keys, Volumes: nodeconfig.NewVolumeList(dir, nodeconfig.Config{Capacity: capacity}),
 		Audits: audit.Rules{Every: audit.DefaultEvery, RepairAfter: audit.DefaultRepair, Vetting: audit.RealVetting, Now: b.Clock.Now},
 		Doubt:  mustWatch(t, dir, b.Clock.Now).Doubt, Meters: b.Meters, Now: b.Clock.Now, Stopwatch: b.Clock.Now, Log: b.Log,
 	})
@@ -146,7 +146,7 @@ func Verified(t testing.TB, s ident.Signed) ledger.NodeCertificate {
 }
 
 // Dir returns the folder of the main volume.
-func (b *Bench) Dir() string { return filepath.Join(b.Home, settings.VolumeName) }
+func (b *Bench) Dir() string { return filepath.Join(b.Home, nodeconfig.VolumeName) }
 
 // format makes an empty volume.
 func (b *Bench) format() {

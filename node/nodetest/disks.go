@@ -5,14 +5,14 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
 	"holdfast/store"
 	"holdfast/store/storetest"
 )
 
 // Change does with a volume of the bench's node what its operator wants.
-func (b *Bench) Change(ch settings.VolumeChange) error {
+func (b *Bench) Change(ch nodeconfig.VolumeChange) error {
 	return b.Volume.Change(b.T.Context(), ch)
 }
 
@@ -21,11 +21,11 @@ func (b *Bench) AddDisk(name string) string {
 	b.T.Helper()
 	c := goodConfig()
 	c.Capacity = Capacity
-	if _, err := os.Lstat(filepath.Join(b.Home, settings.ConfigName)); err != nil {
-		must(b.T, settings.WriteConfig(b.Home, c))
+	if _, err := os.Lstat(filepath.Join(b.Home, nodeconfig.ConfigName)); err != nil {
+		must(b.T, nodeconfig.WriteConfig(b.Home, c))
 	}
 	path := filepath.Join(b.Home, name)
-	must(b.T, b.Change(settings.VolumeChange{Do: settings.VolumeAdd, Name: name, Path: path, Capacity: 2 * Capacity}))
+	must(b.T, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeAdd, Name: name, Path: path, Capacity: 2 * Capacity}))
 	return path
 }
 
@@ -46,11 +46,11 @@ func (b *Bench) Spread(s *Session, other string) (onMain, onOther storetest.Segm
 	b.T.Helper()
 	onOther = Segment(b.T, 100_000, 1)
 	b.MustPut(s, onOther, 0) // more is free there
-	must(b.T, b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: other}))
+	must(b.T, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: other}))
 	onMain = Segment(b.T, 100_000, 2)
 	b.MustPut(s, onMain, 0)
-	must(b.T, b.Change(settings.VolumeChange{Do: settings.VolumeResume, Name: other}))
-	if b.State(other).Shards != 1 || b.State(settings.MainVolume).Shards != 1 {
+	must(b.T, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume, Name: other}))
+	if b.State(other).Shards != 1 || b.State(nodeconfig.MainVolume).Shards != 1 {
 		b.T.Fatalf("%+v", b.Volume.Status(b.T.Context()))
 	}
 	return onMain, onOther

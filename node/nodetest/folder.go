@@ -10,17 +10,17 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 )
 
 // SomeNode is a well-formed bootstrap address in a documentation range.
 const SomeNode = "/ip4/192.0.2.1/tcp/4710/p2p/12D3KooWAedwHhuSiqSzFCoDw7FmjaVyk8SjaCDSysupczA2VLAC"
 
-func goodConfig() settings.Config {
-	return settings.Config{
+func goodConfig() nodeconfig.Config {
+	return nodeconfig.Config{
 		Network: "test-net", Zone: "rack 1", Listen: []string{"/ip4/127.0.0.1/tcp/0", "/ip6/::1/tcp/4710"},
-		Bootstrap: []string{SomeNode, "/dns4/node.example/tcp/1/p2p/x"}, Capacity: 1 << 30, Admin: settings.DefaultAdmin,
+		Bootstrap: []string{SomeNode, "/dns4/node.example/tcp/1/p2p/x"}, Capacity: 1 << 30, Admin: nodeconfig.DefaultAdmin,
 	}
 }
 
@@ -42,13 +42,13 @@ func Init(t testing.TB, dir string) ledger.NodeCertificate {
 }
 
 // Policy returns the policy of a new node whose operator has set nothing but c.
-func Policy(t testing.TB, c settings.Config, now func() time.Time) *policy.Policy {
+func Policy(t testing.TB, c nodeconfig.Config, now func() time.Time) *policy.Policy {
 	t.Helper()
 	return PolicyIn(t, t.TempDir(), c, now)
 }
 
 // PolicyIn is Policy with the node in dir, where a test can change the operator's files.
-func PolicyIn(t testing.TB, dir string, c settings.Config, now func() time.Time) *policy.Policy {
+func PolicyIn(t testing.TB, dir string, c nodeconfig.Config, now func() time.Time) *policy.Policy {
 	t.Helper()
 	Init(t, dir)
 	keys, err := identity.ReadKeys(dir)

@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/store/logs"
 	"holdfast/store/storetest"
 )
 

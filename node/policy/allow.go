@@ -17,7 +17,7 @@ import (
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 	"holdfast/node/book"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // This file holds the one rule of which vaults a node takes shards of, and how many
@@ -53,17 +53,17 @@ type allowLine struct {
 	// The vault's ID. Required.
 	Vault string `toml:"vault"`
 	// The space that the vault may use on this node. Default: unlimited.
-	Quota settings.Size `toml:"quota,omitzero"`
+	Quota nodeconfig.Size `toml:"quota,omitzero"`
 	// From then on the node takes nothing new of the vault. Default: no end.
 	Until time.Time `toml:"until,omitempty"`
 }
 
 // readAllowances reads allow.toml. A file that is not there holds none.
 func readAllowances(path string) (allowances, error) {
-	return readAllowancesWith(settings.ReadOptional, path)
+	return readAllowancesWith(nodeconfig.ReadOptional, path)
 }
 
-// readToRewrite is settings.ReadOptional for a text that root may then hand to the node's user.
+// readToRewrite is nodeconfig.ReadOptional for a text that root may then hand to the node's user.
 func readToRewrite(path string, limit int64) ([]byte, error) {
 	text, err := typed.ReadToCopy(path, limit)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -116,7 +116,7 @@ func (a allowances) list() []Allowance {
 func (a allowances) text() (string, error) {
 	var f allowFile
 	for _, one := range a.list() {
-		f.Vaults = append(f.Vaults, allowLine{one.Vault.String(), settings.Size(one.Quota), one.Until})
+		f.Vaults = append(f.Vaults, allowLine{one.Vault.String(), nodeconfig.Size(one.Quota), one.Until})
 	}
 	var b bytes.Buffer
 	err := toml.NewEncoder(&b).Encode(f)
@@ -134,7 +134,7 @@ func (a allowances) write(dir string) error {
 	if old, err := readToRewrite(path, allowLimit); err == nil && len(old) > 0 {
 		if was, err := parseAllowances(typed.Text(old)); err == nil {
 			before, _ := was.text() // as it was encoded above
-			kept := settings.MergeTOML(typed.Text(old), before, after, "vault")
+			kept := nodeconfig.MergeTOML(typed.Text(old), before, after, "vault")
 			if now, err := parseAllowances(kept); err == nil && maps.EqualFunc(now, a, Allowance.equal) {
 				text = kept
 			}
@@ -149,7 +149,7 @@ func (a Allowance) equal(b Allowance) bool {
 
 // Allowances lists what the node in dir gives to single vaults, by vault.
 func Allowances(dir string) ([]Allowance, error) {
-	if _, err := settings.ReadConfig(dir); err != nil {
+	if _, err := nodeconfig.ReadConfig(dir); err != nil {
 		return nil, err
 	}
 	a, err := readAllowances(filepath.Join(dir, allowName))
@@ -168,7 +168,7 @@ func Disallow(dir string, vault ident.CID) error {
 }
 
 func changeAllowances(dir string, change func(a allowances)) error {
-	if _, err := settings.ReadConfig(dir); err != nil {
+	if _, err := nodeconfig.ReadConfig(dir); err != nil {
 		return err
 	}
 	a, err := readAllowancesWith(readToRewrite, filepath.Join(dir, allowName))

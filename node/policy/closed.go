@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/p2p/network"
 	"holdfast/p2p/shardrpc"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/network"
 )
 
 type fixedList struct{ list *network.List }

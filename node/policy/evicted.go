@@ -3,8 +3,8 @@ package policy
 import (
 	"fmt"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/shardrpc"
 )
 

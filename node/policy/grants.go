@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/internal/format/armour"
+	"holdfast/internal/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"

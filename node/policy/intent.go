@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
 )
 
@@ -73,7 +73,7 @@ func (i Intent) Announced(now time.Time) (p2p.State, time.Time) {
 // readIntent reads the operator's word. A file that is not there says nothing.
 func readIntent(path string) (Intent, error) {
 	var i Intent
-	text, err := settings.ReadOptional(path, intentLimit)
+	text, err := nodeconfig.ReadOptional(path, intentLimit)
 	if err != nil || text == nil {
 		return i, err
 	}
@@ -134,7 +134,7 @@ func CancelDrain(dir string) error {
 }
 
 func changeIntent(dir string, change func(i *Intent)) error {
-	if _, err := settings.ReadConfig(dir); err != nil {
+	if _, err := nodeconfig.ReadConfig(dir); err != nil {
 		return err
 	}
 	path := filepath.Join(dir, intentName)

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"math"
 
-	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
+	"holdfast/internal/prose"
 	"holdfast/node/volume"
+	"holdfast/p2p/network"
 	"holdfast/p2p/shardrpc"
 )
 

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -25,7 +25,7 @@ import (
 // files, which need no listener and no password. Nil is an operator who has said
 // nothing.
 type Policy struct {
-	config   settings.Config
+	config   nodeconfig.Config
 	now      func() time.Time
 	log      *slog.Logger
 	Announce func(ctx context.Context) error // repeat to the others what the node announces
@@ -34,11 +34,11 @@ type Policy struct {
 	Evictions func(vault ident.CID) eviction.Notice // the operator's notices; nil for none
 	Changes   *bg.Changes                           // is told of a new intent; may be nil
 
-	roster      *settings.Watched[Roster]
-	allowed     *settings.Watched[allowances]
-	granted     *settings.Watched[allowances]
-	intent      *settings.Watched[Intent]
-	certificate *settings.Watched[certificate]
+	roster      *nodeconfig.Watched[Roster]
+	allowed     *nodeconfig.Watched[allowances]
+	granted     *nodeconfig.Watched[allowances]
+	intent      *nodeconfig.Watched[Intent]
+	certificate *nodeconfig.Watched[certificate]
 
 	closed *closed // nil in an open network
 
@@ -61,30 +61,30 @@ type certificate struct {
 
 // Load reads the operator's files of the node in dir. The caller sets Announce and Renew before
 // the first Reload.
-func Load(dir string, config settings.Config, keys identity.Keyring, now func() time.Time, log *slog.Logger) (o *Policy, err error) {
+func Load(dir string, config nodeconfig.Config, keys identity.Keyring, now func() time.Time, log *slog.Logger) (o *Policy, err error) {
 	o = &Policy{config: config, now: now, log: log, shown: certificate{keys.Cert, keys.Signed}}
-	if o.roster, err = settings.Watch(RosterPath(dir, config), ReadAdmission, log); err != nil {
+	if o.roster, err = nodeconfig.Watch(RosterPath(dir, config), ReadAdmission, log); err != nil {
 		return nil, err
 	}
-	if o.allowed, err = settings.Watch(filepath.Join(dir, allowName), readAllowances, log); err != nil {
+	if o.allowed, err = nodeconfig.Watch(filepath.Join(dir, allowName), readAllowances, log); err != nil {
 		return nil, err
 	}
-	if o.granted, err = settings.Watch(filepath.Join(dir, grantsName), readGrants(keys.Cert.Operator), log); err != nil {
+	if o.granted, err = nodeconfig.Watch(filepath.Join(dir, grantsName), readGrants(keys.Cert.Operator), log); err != nil {
 		return nil, err
 	}
-	if o.intent, err = settings.Watch(filepath.Join(dir, intentName), readIntent, log); err != nil {
+	if o.intent, err = nodeconfig.Watch(filepath.Join(dir, intentName), readIntent, log); err != nil {
 		return nil, err
 	}
 	read := func(string) (certificate, error) {
 		cert, signed, err := identity.ReadCertificate(dir)
 		return certificate{cert, signed}, err
 	}
-	o.certificate, err = settings.Watch(filepath.Join(dir, identity.CertificateName), read, log)
+	o.certificate, err = nodeconfig.Watch(filepath.Join(dir, identity.CertificateName), read, log)
 	return o, err
 }
 
 // RosterPath is "" where everybody is admitted.
-func RosterPath(dir string, c settings.Config) string {
+func RosterPath(dir string, c nodeconfig.Config) string {
 	if c.Roster == "" || filepath.IsAbs(c.Roster) {
 		return c.Roster
 	}
@@ -221,7 +221,7 @@ func (o *Policy) Quota(vault ident.CID) (int64, error) {
 	}
 	one, ok := o.allowance(vault)
 	switch {
-	case !ok && o.config.Vaults == settings.VaultsListed:
+	case !ok && o.config.Vaults == nodeconfig.VaultsListed:
 		return 0, fmt.Errorf("%w: this node accepts only the vaults that its operator has listed", shardrpc.ErrForbidden)
 	case !ok:
 		return o.config.VaultQuota, nil

@@ -17,9 +17,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
 )
@@ -33,11 +33,11 @@ type office struct {
 	renewed []ident.Signed
 }
 
-func newOffice(t *testing.T, edit func(*settings.Config)) *office {
+func newOffice(t *testing.T, edit func(*nodeconfig.Config)) *office {
 	t.Helper()
 	o := &office{dir: t.TempDir(), clock: ledgertest.Start()}
 	nodetest.Init(t, o.dir)
-	c, err := settings.ReadConfig(o.dir)
+	c, err := nodeconfig.ReadConfig(o.dir)
 	must(t, err)
 	if edit != nil {
 		edit(&c)
@@ -59,7 +59,7 @@ func (o *office) look(t *testing.T) {
 // SPEC: allow.toml overrides a grant, and a grant overrides node.toml.
 func TestQuotaOfAVault(t *testing.T) {
 	t.Parallel()
-	o := newOffice(t, func(c *settings.Config) { c.Vaults, c.VaultQuota = settings.VaultsListed, 5 })
+	o := newOffice(t, func(c *nodeconfig.Config) { c.Vaults, c.VaultQuota = nodeconfig.VaultsListed, 5 })
 	refused := func(vault ident.CID) bool {
 		_, err := o.orders.Quota(vault)
 		return errors.Is(err, shardrpc.ErrForbidden)
@@ -188,7 +188,7 @@ func TestIntent(t *testing.T) {
 			t.Errorf("%.10q: %v", reason, err)
 		}
 	}
-	if err := policy.Pause(t.TempDir(), o.clock.Add(time.Hour), "", o.clock); !errors.Is(err, settings.ErrNoNode) {
+	if err := policy.Pause(t.TempDir(), o.clock.Add(time.Hour), "", o.clock); !errors.Is(err, nodeconfig.ErrNoNode) {
 		t.Error("no node:", err)
 	}
 	must(t, os.WriteFile(filepath.Join(o.dir, policy.IntentName), []byte("{"), 0o600))

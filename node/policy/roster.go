@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
 )
 
@@ -54,7 +54,7 @@ type rosterFile struct {
 // readRoster reads a roster. A file that is not there is an error: it does not mean
 // that everybody is admitted, nor that nobody is.
 func readRoster(path string) (Roster, error) {
-	text, err := settings.ReadFile(path, rosterLimit)
+	text, err := nodeconfig.ReadFile(path, rosterLimit)
 	if err != nil {
 		return Roster{}, fmt.Errorf("%w: %w", ErrRoster, err)
 	}

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/nodetest"
 	"holdfast/store"
+	"holdfast/store/logs"
 	"holdfast/store/storetest"
 )
 

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/logs"
 	"holdfast/ledger"
 	"holdfast/node/nodetest"
 	"holdfast/store"
+	"holdfast/store/logs"
 )
 
 // coveredLog stores a log, and returns the shard that covers it.

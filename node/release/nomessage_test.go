@@ -18,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -27,6 +26,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/upkeep"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"

@@ -7,10 +7,10 @@ import (
 
 	"github.com/zeebo/blake3"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/logs"
 )
 
 // ofLogs is the verbs of logs and of builds, aimed at a shard that is there. They are sent in the order of their names.

@@ -14,8 +14,8 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/node/book"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/store"
 )
 
@@ -63,7 +63,7 @@ func afterKill(b *nodetest.Bench, written bool) *nodetest.Bench {
 		must(b.T, b.Stores().Book.Flush())
 	}
 	dir := b.T.TempDir()
-	must(b.T, os.CopyFS(filepath.Join(dir, settings.VolumeName), os.DirFS(b.Dir())))
+	must(b.T, os.CopyFS(filepath.Join(dir, nodeconfig.VolumeName), os.DirFS(b.Dir())))
 	again := nodetest.NewBenchAt(b.T, dir, len(b.Vault.Members))
 	again.Clock.Set(b.Clock.Now())
 	must(b.T, again.Stores().Reconcile(b.T.Context()))

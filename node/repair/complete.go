@@ -5,7 +5,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // This file holds the rule of when a segment is completed: it lacks only rows that have never had a holder.

@@ -8,7 +8,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 func after(v View, d time.Duration) View {

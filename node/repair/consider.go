@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // concern is a segment for which the plan's steward has something to do.

@@ -5,5 +5,5 @@
 // as a node. It does not know why a holder counts as gone (node/audit does), nor who may
 // put a shard (node does); a shard that it has moved counts only when a quorum of the
 // vault's members holds the new holder's receipt. It stands on ledger/custody,
-// p2p/placement and erasure.
+// placement and erasure.
 package repair

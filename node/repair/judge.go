@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // This file holds the rule of which shards are lost.

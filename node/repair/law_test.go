@@ -11,7 +11,7 @@ import (
 	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // drawn is a random vault with the plain facts that a slow, obvious model judges.

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // This file holds the rule of whose turn it is to take a shard over.

@@ -3,9 +3,9 @@ package repair
 import (
 	"slices"
 
-	"holdfast/internal/handover"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
+	"holdfast/placement"
 )
 
 // This file holds what a steward does, and a member allows, for holders that drain in part.
@@ -28,11 +28,11 @@ func (p *planner) offered(s custody.Segment) (rows []int) {
 }
 
 // nextHandover returns the move that a segment may make, of which no row is missing.
-func (p *planner) nextHandover(s custody.Segment) (handover.Move, bool) {
+func (p *planner) nextHandover(s custody.Segment) (placement.Handover, bool) {
 	if len(p.Partial) == 0 || !p.well(s) {
-		return handover.Move{}, false
+		return placement.Handover{}, false
 	}
-	return handover.Next(s, p.nodes, p.placed(s), p.Partial)
+	return placement.NextHandover(s, p.nodes, p.placed(s), p.Partial)
 }
 
 // considerOffers is consider for a whole segment.

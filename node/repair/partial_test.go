@@ -10,11 +10,10 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/dev/seeded"
-	"holdfast/internal/format/partial"
-	"holdfast/internal/handover"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/p2p/notice/partial"
+	"holdfast/placement"
 )
 
 // crowd is a vault in which several nodes drain in part at once. Each member has a ledger of its own, and hears of
@@ -153,7 +152,7 @@ func (c *crowd) isUnconfirmed(t Task) bool {
 		s, _ := c.ledger(func(move *crowdMove) bool { return move.counted[m] }).Find(t.Segment.CID)
 		answers = append(answers, holders(s))
 	}
-	confirmed, disputed := handover.Agreement(holders(t.Segment), answers, len(c.members)-c.faults())
+	confirmed, disputed := placement.HandoverAgreement(holders(t.Segment), answers, len(c.members)-c.faults())
 	return !confirmed || disputed
 }
 

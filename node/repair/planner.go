@@ -6,7 +6,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // planner is a view with what is worked out once for all segments.

@@ -5,7 +5,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // room reports whether some operator may take one more shard of a segment of which

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // memberGrace is the grace by which members judge, by default.

@@ -4,10 +4,10 @@ import (
 	"iter"
 	"time"
 
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/p2p/notice/partial"
+	"holdfast/placement"
 )
 
 // Custody is who holds what of one vault: a *custody.Map.

@@ -10,7 +10,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // views is a vault whose members see different things: each honest one reaches some of the

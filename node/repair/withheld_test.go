@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement"
 )
 
 // withholding is a site with one node that proves groups and serves no whole row.

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
 	"holdfast/ledger"
 	"holdfast/node/repair"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/store/diskshare"
 )
 
 // This file holds the rule of when a node builds a row for a device, and from which nodes.

@@ -15,16 +15,15 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
-	"holdfast/internal/format/freeing"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/network"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
+	"holdfast/p2p/network"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/logs"
 	"holdfast/store/storetest"
 )
 
@@ -75,7 +74,7 @@ func newStreet(t *testing.T, capacity int64, users int) *street {
 		}
 		st.shops = append(st.shops, sh)
 	}
-	b.Shelf.Policy = nodetest.PolicyIn(t, st.folder, settings.Config{}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.PolicyIn(t, st.folder, nodeconfig.Config{}, b.Clock.Now)
 	b.Shelf.Policy.Follow(st)
 	return st
 }
@@ -294,7 +293,7 @@ func TestTheOnlyUserFillsANode(t *testing.T) {
 func TestFreeingTakesHalfOfWhatIsLeft(t *testing.T) {
 	t.Parallel()
 	st, ctx := newStreet(t, 20<<20, 2), t.Context()
-	large, marked := st.shops[0].vaults[0], freeing.Mark(ctx)
+	large, marked := st.shops[0].vaults[0], logs.MarkFreeing(ctx)
 	wantErr(t, "new data", st.fill(ctx, large.Session()), shardrpc.ErrKeptRoom)
 	must(t, st.put(ctx, st.shops[1].vaults[0].Session(), 1200<<10))
 
@@ -323,5 +322,5 @@ func TestARefusedGatewayAppendsToFreeSpace(t *testing.T) {
 	}
 	data := make([]byte, l.ForFreeing)
 	wantErr(t, "content", g.Append(ctx, g.Log(1), 0, data[:100]), logs.ErrFull)
-	must(t, g.Append(freeing.Mark(ctx), g.Log(1), 0, data))
+	must(t, g.Append(logs.MarkFreeing(ctx), g.Log(1), 0, data))
 }

@@ -8,15 +8,14 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/format/freeing"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
-	"holdfast/internal/node/logstore"
 	"holdfast/node/book"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/store/diskshare"
+	"holdfast/store/logs"
+	"holdfast/store/logstore"
 )
 
 // closing is one request to make a shard of a log.
@@ -77,7 +76,7 @@ func (s *session) reserveForClose(ctx context.Context, p *volume.Stores, c closi
 	case !s.admitted || !s.Policy.TakesShards():
 		return nil, logs.ErrLeaving
 	}
-	return s.reserve(freeing.Mark(ctx), p, c.key, c.rowSize, diskshare.Append) // no deletion counts without its commit
+	return s.reserve(logs.MarkFreeing(ctx), p, c.key, c.rowSize, diskshare.Append) // no deletion counts without its commit
 }
 
 // closeLog stores the shard, and notes it if it begins with the whole log.

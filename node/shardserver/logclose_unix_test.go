@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/format/logs"
 	"holdfast/ledger"
 	"holdfast/node/nodetest"
+	"holdfast/store/logs"
 	"holdfast/store/storetest"
 )
 

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
-	"holdfast/internal/node/logstore"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/diskshare"
+	"holdfast/store/logs"
+	"holdfast/store/logstore"
 )
 
 // TakeLog implements shardrpc.LogSession. A session without a grant is open only to nodes of operators that some

@@ -8,16 +8,15 @@ import (
 	"slices"
 	"sync"
 
-	"holdfast/internal/format/freeing"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
-	"holdfast/internal/node/logstore"
 	"holdfast/node/book"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store/disk"
+	"holdfast/store/diskshare"
+	"holdfast/store/logs"
+	"holdfast/store/logstore"
 )
 
 var _ shardrpc.LogSession = (*session)(nil)
@@ -105,7 +104,7 @@ func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logsto
 		return err
 	}
 	needed := own + 2*more.Bytes
-	if !freeing.Marked(ctx) { // else the commit's room would use up what a small node grants for deletions
+	if !logs.IsFreeing(ctx) { // else the commit's room would use up what a small node grants for deletions
 		needed += commitRoom
 	}
 	release, err := s.reserveNew(ctx, p, needed, more.Files > 0, diskshare.Append)

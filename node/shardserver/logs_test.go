@@ -12,15 +12,15 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/store/logs"
 )
 
 func wantErr(t *testing.T, what string, got, want error) {
@@ -55,7 +55,7 @@ func order(t *testing.T, b *nodetest.Bench, by ident.PrivateKey, device ident.Pu
 
 func drain(t *testing.T, b *nodetest.Bench) {
 	dir := t.TempDir()
-	b.Shelf.Policy = nodetest.PolicyIn(t, dir, settings.Config{}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.PolicyIn(t, dir, nodeconfig.Config{}, b.Clock.Now)
 	must(t, policy.Drain(dir, b.Clock.Now()))
 	must(t, b.Shelf.Policy.Reload(t.Context()))
 }
@@ -70,8 +70,8 @@ func TestLifeOfALog(t *testing.T) {
 	wantErr(t, "other bytes", g.Append(ctx, n, 0, data[1:9]), logs.ErrDiverged)
 	wantErr(t, "a gap", g.Append(ctx, n, int64(len(data))+1, data[:1]), logs.ErrDiverged)
 	wantLog(t, g, n, data)
-	if used := b.Stores().Book.Used(b.Vault.ID(), g.Lane).Bytes; used != int64(len(data)) || b.State(settings.MainVolume).Used < used {
-		t.Errorf("%d bytes are charged, and %d used", used, b.State(settings.MainVolume).Used)
+	if used := b.Stores().Book.Used(b.Vault.ID(), g.Lane).Bytes; used != int64(len(data)) || b.State(nodeconfig.MainVolume).Used < used {
+		t.Errorf("%d bytes are charged, and %d used", used, b.State(nodeconfig.MainVolume).Used)
 	}
 
 	c, segment := nodetest.Closing(t, data, "end")
@@ -219,7 +219,7 @@ func TestTakeover(t *testing.T) {
 func TestLogsWithinAQuota(t *testing.T) {
 	t.Parallel()
 	b, ctx := nodetest.NewBench(t, 4), t.Context()
-	b.Shelf.Policy = nodetest.Policy(t, settings.Config{VaultQuota: 4 << 20}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.Policy(t, nodeconfig.Config{VaultQuota: 4 << 20}, b.Clock.Now)
 	g, piece := b.Gateway("device", ledger.Full), make([]byte, 256<<10)
 	var data []byte
 	for range 4 {
@@ -251,7 +251,7 @@ func TestLogsWithinTheCapacity(t *testing.T) {
 	g := b.Gateway("device", ledger.Full)
 	must(t, g.Append(ctx, g.Log(1), 0, []byte("x")))
 	must(t, b.Volume.Close())
-	file := filepath.Join(b.Dir(), settings.LogsName, b.Vault.ID().Hex(), "*", g.Log(1).String()+"_at_*")
+	file := filepath.Join(b.Dir(), nodeconfig.LogsName, b.Vault.ID().Hex(), "*", g.Log(1).String()+"_at_*")
 	paths, err := filepath.Glob(file)
 	must(t, err)
 	for _, number := range []uint64{2, 3} {

@@ -3,12 +3,11 @@ package shardserver
 import (
 	"context"
 
-	"holdfast/internal/format/freeing"
-	"holdfast/internal/format/logs"
-	"holdfast/internal/node/diskshare"
 	"holdfast/node/policy"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/diskshare"
+	"holdfast/store/logs"
 )
 
 // This file holds which room a shard may take on a disk that the seats of a store share, and of the room that
@@ -44,7 +43,7 @@ func (s *session) write(ctx context.Context, size int64, purpose diskshare.Purpo
 	if s.steward() {
 		return policy.Write{Steward: s.peer, Use: policy.Repair, Size: size}
 	}
-	frees := freeing.Marked(ctx) || purpose == diskshare.Close
+	frees := logs.IsFreeing(ctx) || purpose == diskshare.Close
 	if frees && s.mayFree() {
 		return policy.Write{Use: policy.Freeing, Size: size}
 	}

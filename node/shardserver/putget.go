@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/metrics"
@@ -15,6 +14,7 @@ import (
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/store/diskshare"
 )
 
 var (

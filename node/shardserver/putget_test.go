@@ -13,8 +13,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/book"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"
 )
@@ -64,7 +64,7 @@ func TestVaultQuota(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
 	g := nodetest.Segment(t, 400_000, 1)
-	b.Shelf.Policy = nodetest.Policy(t, settings.Config{VaultQuota: int64(len(g.Rows[0]))}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.Policy(t, nodeconfig.Config{VaultQuota: int64(len(g.Rows[0]))}, b.Clock.Now)
 	b.MustPut(b.Session(), g, 0)
 	key, cred := b.Device("another", ledger.Append)
 	s, err := b.Open(key.Public(), cred)

@@ -9,9 +9,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/node/shardserver"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
@@ -95,7 +95,7 @@ func TestStewardsAreBoundByTheVaultsQuota(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
 	g := nodetest.Segment(t, 400_000, 1)
-	b.Shelf.Policy = nodetest.Policy(t, settings.Config{VaultQuota: int64(len(g.Rows[0]))}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.Policy(t, nodeconfig.Config{VaultQuota: int64(len(g.Rows[0]))}, b.Clock.Now)
 	s := b.StewardSession(certified, certified)
 	for range 2 {
 		must(t, nodetest.Put(t.Context(), s, later, g, 0))
@@ -108,7 +108,7 @@ func TestStewardsAreBoundByTheVaultsQuota(t *testing.T) {
 func TestRefusedVaultHasNoFreeSpace(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
-	b.Shelf.Policy = nodetest.Policy(t, settings.Config{Vaults: settings.VaultsListed}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.Policy(t, nodeconfig.Config{Vaults: nodeconfig.VaultsListed}, b.Clock.Now)
 	if info, err := b.Session().Info(t.Context()); err != nil || info.Free != 0 {
 		t.Errorf("%+v, %v", info, err)
 	}
@@ -195,7 +195,7 @@ func TestReplacedMembersAreNoStewards(t *testing.T) {
 func TestDrainingNodeClaimsNothingAnew(t *testing.T) {
 	t.Parallel()
 	b, dir := nodetest.NewBench(t, 4), t.TempDir()
-	b.Shelf.Policy = nodetest.PolicyIn(t, dir, settings.Config{}, b.Clock.Now)
+	b.Shelf.Policy = nodetest.PolicyIn(t, dir, nodeconfig.Config{}, b.Clock.Now)
 	s, g := b.StewardSession(certified, certified), nodetest.Segment(t, 40_000, 1)
 	must(t, nodetest.Put(t.Context(), s, later, g, 1))
 	sign := func() error {

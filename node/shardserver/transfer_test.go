@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/traffic"
 	"holdfast/p2p/shardrpc"
 )
@@ -20,7 +20,7 @@ func TestOneSubnetLeavesTransfers(t *testing.T) {
 	b := nodetest.NewBench(t, 4)
 	g := nodetest.Segment(t, 1000, 1)
 	b.MustPut(b.Session(), g, 0)
-	*b.Throttle = *traffic.NewThrottle([]settings.Limit{{Up: settings.LeastRate}}, b.Clock.Now)
+	*b.Throttle = *traffic.NewThrottle([]nodeconfig.Limit{{Up: nodeconfig.LeastRate}}, b.Clock.Now)
 	key, shown := b.Device("thief", ledger.Append)
 	b.Sources = map[ident.PublicKey]string{key.Public(): "198.51.100.0/24"}
 	thief, err := b.Open(key.Public(), shown)

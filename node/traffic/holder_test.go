@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/node/audit"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
@@ -68,7 +68,7 @@ func TestOwnLimitsAreNoSilence(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	l := Holder{Holder: oneAnswer{}, Throttle: NewThrottle([]settings.Limit{{Down: 1}}, time.Now), Class: ClassAudit}
+	l := Holder{Holder: oneAnswer{}, Throttle: NewThrottle([]nodeconfig.Limit{{Down: 1}}, time.Now), Class: ClassAudit}
 	challenges := make([]shardrpc.Challenge, shardrpc.MaxChallenges)
 	if outcomes, err := l.Audit(ctx, challenges); !errors.Is(err, audit.ErrNotAsked) || outcomes != nil {
 		t.Errorf("%v, %v", outcomes, err)

@@ -8,14 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // Relayed bytes come in and go out, so the tighter of both limits sets their pace.
 func TestRelayedBytesObeyBothLimits(t *testing.T) {
-	for _, limit := range []settings.Limit{{Up: 1 << 20}, {Down: 1 << 20}, {Up: 1 << 20, Down: 2 << 20}} {
+	for _, limit := range []nodeconfig.Limit{{Up: 1 << 20}, {Down: 1 << 20}, {Up: 1 << 20, Down: 2 << 20}} {
 		synctest.Test(t, func(t *testing.T) {
-			throttle, begun := NewThrottle([]settings.Limit{limit}, time.Now), time.Now()
+			throttle, begun := NewThrottle([]nodeconfig.Limit{limit}, time.Now), time.Now()
 			for range 320 {
 				if err := throttle.Relay(t.Context(), 32<<10); err != nil {
 					t.Fatal(err)

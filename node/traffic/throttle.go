@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p/rpc"
 )
 
@@ -43,12 +43,12 @@ type Throttle struct {
 
 // Direction is one of the two.
 type Direction struct {
-	limit   func() settings.Rate // the one that holds now, 0 for none
+	limit   func() nodeconfig.Rate // the one that holds now, 0 for none
 	moved   map[Class]*atomic.Int64
 	limiter *rate.Limiter
 
 	mu      sync.Mutex
-	rate    settings.Rate    // that the limiter has
+	rate    nodeconfig.Rate  // that the limiter has
 	moving  int64            // transfers under way
 	from    map[string]int64 // the same by subnet
 	devices int64            // those of them that belong to backups and restores
@@ -64,10 +64,10 @@ const (
 )
 
 // NewThrottle makes the throttle for the limits of a configuration.
-func NewThrottle(limits []settings.Limit, now func() time.Time) *Throttle {
-	toward := func(pick func(l settings.Limit) settings.Rate) *Direction {
+func NewThrottle(limits []nodeconfig.Limit, now func() time.Time) *Throttle {
+	toward := func(pick func(l nodeconfig.Limit) nodeconfig.Rate) *Direction {
 		d := &Direction{
-			limit:   func() settings.Rate { return tightest(limits, now, pick) },
+			limit:   func() nodeconfig.Rate { return tightest(limits, now, pick) },
 			moved:   map[Class]*atomic.Int64{},
 			from:    map[string]int64{},
 			limiter: rate.NewLimiter(rate.Inf, throttlePiece),
@@ -78,8 +78,8 @@ func NewThrottle(limits []settings.Limit, now func() time.Time) *Throttle {
 		return d
 	}
 	return &Throttle{
-		Up:   toward(func(l settings.Limit) settings.Rate { return l.Up }),
-		Down: toward(func(l settings.Limit) settings.Rate { return l.Down }),
+		Up:   toward(func(l nodeconfig.Limit) nodeconfig.Rate { return l.Up }),
+		Down: toward(func(l nodeconfig.Limit) nodeconfig.Rate { return l.Down }),
 	}
 }
 
@@ -101,7 +101,7 @@ func (t *Throttle) Relay(ctx context.Context, bytes int) error {
 }
 
 // tightest returns the smallest limit that holds now, by local time.
-func tightest(limits []settings.Limit, now func() time.Time, pick func(l settings.Limit) settings.Rate) (least settings.Rate) {
+func tightest(limits []nodeconfig.Limit, now func() time.Time, pick func(l nodeconfig.Limit) nodeconfig.Rate) (least nodeconfig.Rate) {
 	if len(limits) == 0 {
 		return 0
 	}

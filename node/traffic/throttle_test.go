@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p/rpc"
 )
 
@@ -28,7 +28,7 @@ func TestThrottleKeepsToTheLimit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const limit, each, transfers = 1 << 20, 2 << 20, 5
-		th := NewThrottle([]settings.Limit{{Up: limit, Down: limit}}, time.Now)
+		th := NewThrottle([]nodeconfig.Limit{{Up: limit, Down: limit}}, time.Now)
 		for _, move := range []func() error{
 			func() error {
 				_, err := io.Copy(io.Discard, struct{ io.Reader }{th.Down.Reader(t.Context(), ClassPut, bytes.NewReader(make([]byte, each)))})
@@ -61,8 +61,8 @@ func TestThrottleKeepsToTheLimit(t *testing.T) {
 func TestThrottledTransfersMeetTheirDeadlines(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		for _, limit := range []settings.Rate{settings.LeastRate, 1 << 20} {
-			th := NewThrottle([]settings.Limit{{Down: limit}}, time.Now)
+		for _, limit := range []nodeconfig.Rate{nodeconfig.LeastRate, 1 << 20} {
+			th := NewThrottle([]nodeconfig.Limit{{Down: limit}}, time.Now)
 			var all sync.WaitGroup
 			for subnet := ""; ; subnet += "." {
 				done, err := th.Down.Begin(subnet, ClassGet)
@@ -101,7 +101,7 @@ func TestThrottleByTheHour(t *testing.T) {
 		start, err := time.ParseInLocation("15:04:05", "06:59:00", time.Local)
 		must(t, err)
 		now := func() time.Time { return start.Add(time.Since(began)) }
-		th := NewThrottle([]settings.Limit{{From: "07:00", To: "08:00", Up: 1 << 20}}, now)
+		th := NewThrottle([]nodeconfig.Limit{{From: "07:00", To: "08:00", Up: 1 << 20}}, now)
 		w := th.Up.Writer(t.Context(), ClassGet, io.Discard)
 		write := func(n int) time.Duration {
 			at := time.Now()
@@ -128,7 +128,7 @@ func TestThrottleByTheHour(t *testing.T) {
 func TestThrottleEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		th := NewThrottle([]settings.Limit{{Up: settings.LeastRate, Down: settings.LeastRate}}, time.Now)
+		th := NewThrottle([]nodeconfig.Limit{{Up: nodeconfig.LeastRate, Down: nodeconfig.LeastRate}}, time.Now)
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		_, err := th.Up.Writer(ctx, ClassGet, io.Discard).Write(make([]byte, 10<<20))
@@ -144,8 +144,8 @@ func TestThrottleEnds(t *testing.T) {
 // The larger a limit the more transfers are let in, up to the largest that can be written.
 func TestLargeLimitsLetMoreIn(t *testing.T) {
 	t.Parallel()
-	for _, limit := range []settings.Rate{1 << 30, math.MaxInt64} {
-		th := NewThrottle([]settings.Limit{{Up: limit}}, time.Now)
+	for _, limit := range []nodeconfig.Rate{1 << 30, math.MaxInt64} {
+		th := NewThrottle([]nodeconfig.Limit{{Up: limit}}, time.Now)
 		for i := range 1000 {
 			if _, err := th.Up.Begin("", ClassGet); err != nil {
 				t.Fatalf("transfer %d at %d bytes a second: %v", i, limit, err)
@@ -161,31 +161,31 @@ func TestLimitOfTheDay(t *testing.T) {
 		must(t, err)
 		return v
 	}
-	limits := []settings.Limit{
+	limits := []nodeconfig.Limit{
 		{From: "07:00", To: "22:00", Up: 2 << 20, Down: 4 << 20},
 		{From: "12:00", To: "13:00", Up: 1 << 20},
 		{From: "23:30", To: "00:30", Down: 3 << 20},
 		{Down: 8 << 20},
 	}
-	for clock, want := range map[string][2]settings.Rate{
+	for clock, want := range map[string][2]nodeconfig.Rate{
 		"06:59:59": {0, 8 << 20}, "07:00:00": {2 << 20, 4 << 20}, "12:30:00": {1 << 20, 4 << 20}, "21:59:59": {2 << 20, 4 << 20},
 		"22:00:00": {0, 8 << 20}, "23:30:00": {0, 3 << 20}, "00:29:59": {0, 3 << 20}, "00:30:00": {0, 8 << 20},
 	} {
 		now := func() time.Time { return at(clock) }
-		up := tightest(limits, now, func(l settings.Limit) settings.Rate { return l.Up })
-		down := tightest(limits, now, func(l settings.Limit) settings.Rate { return l.Down })
+		up := tightest(limits, now, func(l nodeconfig.Limit) nodeconfig.Rate { return l.Up })
+		down := tightest(limits, now, func(l nodeconfig.Limit) nodeconfig.Rate { return l.Down })
 		if up != want[0] || down != want[1] {
 			t.Errorf("at %s: up %d, down %d; want %v", clock, up, down, want)
 		}
 	}
-	if !(settings.Limit{From: "05:00", To: "05:00", Up: 1 << 20}).AppliesAt(at("17:00:00")) {
+	if !(nodeconfig.Limit{From: "05:00", To: "05:00", Up: 1 << 20}).AppliesAt(at("17:00:00")) {
 		t.Error("from an hour to the same one is the whole day")
 	}
 }
 
 func TestRepairLeavesRoomForARestore(t *testing.T) {
-	for _, limit := range []settings.Rate{32 << 10, 1 << 20} {
-		up := NewThrottle([]settings.Limit{{Up: limit}}, time.Now).Up
+	for _, limit := range []nodeconfig.Rate{32 << 10, 1 << 20} {
+		up := NewThrottle([]nodeconfig.Limit{{Up: limit}}, time.Now).Up
 		fill := func(c Class) (taken int) {
 			for ; taken < 1000; taken++ {
 				if _, err := up.Begin(strings.Repeat("a", taken+1), c); err != nil {

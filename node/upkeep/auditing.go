@@ -11,17 +11,17 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bg"
-	"holdfast/internal/format/partial"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
 	"holdfast/node/members"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
-	"holdfast/node/settings"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/partial"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -70,7 +70,7 @@ type AuditorConfig struct {
 const auditStagger = 10 * time.Second
 
 // NewAuditor returns an Auditor that is idle until Run is called.
-func NewAuditor(config AuditorConfig, c settings.Config) *Auditor {
+func NewAuditor(config AuditorConfig, c nodeconfig.Config) *Auditor {
 	a := &Auditor{AuditorConfig: config}
 	every := c.AuditEvery.Or(audit.DefaultEvery)
 	samples := c.AuditSamples

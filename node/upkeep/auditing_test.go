@@ -12,8 +12,8 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/audit"
 	"holdfast/node/identity"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -22,7 +22,7 @@ import (
 func TestOwnCertificateIsTheNewest(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	orders := nodetest.PolicyIn(t, dir, settings.Config{}, ledgertest.Start)
+	orders := nodetest.PolicyIn(t, dir, nodeconfig.Config{}, ledgertest.Start)
 	a := &Auditor{AuditorConfig: AuditorConfig{Node: orders.Certificate().Node, Policy: orders}}
 	for serial := int64(2); serial < 5; serial++ {
 		_, err := identity.Recertify(dir, ledgertest.Key("operator"), "example", ledgertest.Start)
@@ -84,7 +84,7 @@ func TestOldRecordDrainsNoHolder(t *testing.T) {
 	board := b.Stores().Board
 	board.Transfer(node, true) // these two make it a holder that the board knows
 	must(t, board.Lost(vault, node, custody.Shard{Segment: ident.SumDagCBOR([]byte("any"))}))
-	a := &Auditor{AuditorConfig: AuditorConfig{Volume: b.Volume, Policy: nodetest.Policy(t, settings.Config{}, b.Clock.Now)}}
+	a := &Auditor{AuditorConfig: AuditorConfig{Volume: b.Volume, Policy: nodetest.Policy(t, nodeconfig.Config{}, b.Clock.Now)}}
 	state := func(n p2p.Node) ledger.HolderState {
 		n.Certificate.Node = node
 		a.Observe(t.Context(), []p2p.Node{n})

@@ -10,8 +10,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"
@@ -33,9 +33,9 @@ func TestEventsStartAnAudit(t *testing.T) {
 	t.Cleanup(client.Close)
 	a := NewAuditor(AuditorConfig{
 		Volume: b.Volume, Node: b.Keys.Cert.Node, Shelf: b.Shelf, Holders: client, Throttle: b.Throttle, Log: b.Log,
-		Policy: nodetest.Policy(t, settings.Config{}, b.Clock.Now), Doubt: func() error { return nil }, Dialled: unreachable,
+		Policy: nodetest.Policy(t, nodeconfig.Config{}, b.Clock.Now), Doubt: func() error { return nil }, Dialled: unreachable,
 		Known: func() []p2p.Node { return nodes }, OnEvent: func(ident.CID) { calls++ },
-	}, settings.Config{})
+	}, nodeconfig.Config{})
 	a.networks.After = func(time.Duration) <-chan time.Time { return nil } // each look waits for its audits
 	audits := func() bool {
 		calls = 0

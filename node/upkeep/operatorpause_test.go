@@ -20,8 +20,8 @@ import (
 	"holdfast/node/repair"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/placement"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement"
 )
 
 // signer is a new holder that proves every shard, and signs the receipt that it is given.

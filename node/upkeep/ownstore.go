@@ -1,10 +1,10 @@
 package upkeep
 
 import (
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/store/seats"
 )
 
 // This file holds why repair does not wait in a store of one's own. The waits spare lines and strangers' disks, and a

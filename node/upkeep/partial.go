@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/handover"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/members"
 	"holdfast/node/repair"
+	"holdfast/placement"
 )
 
 // followPartial notes which stewards ignore partial drains. It drops the offers from a view where their shards would be
@@ -57,7 +57,7 @@ func (s *survey) confirmHandovers(ctx context.Context, in seen, tasks []repair.T
 			for _, h := range t.Segment.Held {
 				own = append(own, in.custody.Holders()[h].Node)
 			}
-			confirmed, disputed := handover.Agreement(own, append(answers[t.Segment.CID], own), charter.Quorum())
+			confirmed, disputed := placement.HandoverAgreement(own, append(answers[t.Segment.CID], own), charter.Quorum())
 			if waits := s.disputes.waits(segmentOf{charter.ID(), t.Segment.CID}, disputed, s.Now()); confirmed && !waits {
 				kept = append(kept, t)
 			}

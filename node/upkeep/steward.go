@@ -16,8 +16,8 @@ import (
 	"holdfast/node/findings"
 	"holdfast/node/identity"
 	"holdfast/node/members"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/repair"
-	"holdfast/node/settings"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p"
@@ -95,7 +95,7 @@ const (
 )
 
 // RepairRulesOf returns what is configured, or its defaults.
-func RepairRulesOf(c settings.Config) RepairRules {
+func RepairRulesOf(c nodeconfig.Config) RepairRules {
 	rate := c.RepairRate
 	if rate == 0 {
 		rate = DefaultRepairRate

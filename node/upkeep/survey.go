@@ -20,7 +20,7 @@ import (
 	"holdfast/node/repair"
 	"holdfast/node/volume"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // survey is one look of a steward at its vaults. It searches for operators only if something is to

@@ -23,8 +23,8 @@ import (
 	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/placement"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement"
 )
 
 // around is who is there, for a test.

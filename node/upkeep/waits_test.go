@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/node/repair"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // A segment waits while it gets no better, and from anew when it has.

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // This file holds what an operator is told to do about a volume that is paused, or whose disk
@@ -31,7 +31,7 @@ func mendOr(step string, ifLost remedy.Remedy) string {
 
 // ReasonOf is what is said about a volume that is paused. One whose disk has a fault is there.
 func ReasonOf(why error) string {
-	if f := (*health.Fault)(nil); errors.As(why, &f) {
+	if f := (*probe.Fault)(nil); errors.As(why, &f) {
 		return f.Error()
 	}
 	return why.Error()
@@ -52,15 +52,15 @@ func CauseOf(why error) string {
 		return "its path has another user's link, which root does not follow"
 	}
 	switch kindOf(why) {
-	case health.Still:
+	case probe.Still:
 		return "its disk is stalled"
-	case health.ReadOnly:
+	case probe.ReadOnly:
 		return "its disk is read-only"
-	case health.Full:
+	case probe.Full:
 		return "its disk has no room left"
-	case health.Denied:
+	case probe.Denied:
 		return "the node's user may not write to its disk"
-	case health.Failing:
+	case probe.Failing:
 		return "its disk reports errors"
 	}
 	if errors.Is(why, fs.ErrNotExist) {
@@ -69,16 +69,16 @@ func CauseOf(why error) string {
 	return "it cannot be opened"
 }
 
-func kindOf(why error) health.Kind {
-	if f := (*health.Fault)(nil); errors.As(why, &f) {
+func kindOf(why error) probe.Kind {
+	if f := (*probe.Fault)(nil); errors.As(why, &f) {
 		return f.Kind
 	}
-	return health.KindOf(why)
+	return probe.KindOf(why)
 }
 
 // AdviceOnOther says what to do about a volume besides the main one.
 func AdviceOnOther(why error) string {
-	if why != nil && (errors.As(why, new(*health.Fault)) || health.KindOf(why) != 0) {
+	if why != nil && (errors.As(why, new(*probe.Fault)) || probe.KindOf(why) != 0) {
 		return AdviceOn(why)
 	}
 	return mendOr("mount its disk again, or: holdfast node volume resume NAME", remedy.RemoveVolume("if the disk is lost for good", "NAME"))
@@ -101,19 +101,19 @@ func AdviceOn(why error) string {
 		return linkguard.Advice
 	}
 	switch kindOf(why) {
-	case health.Still:
+	case probe.Still:
 		return "look at the system's log (dmesg), the disk and its cable; the node resumes when the disk responds again"
-	case health.ReadOnly:
+	case probe.ReadOnly:
 		return "look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again"
-	case health.Full:
+	case probe.Full:
 		const room = "make room on the disk: bytes (df) or inodes (df -i), whichever is used up; "
 		if errors.Is(why, store.ErrPaused) {
 			return room + "the node tries again by itself"
 		}
 		return room + "stored data is still served"
-	case health.Denied:
+	case probe.Denied:
 		return "make the user that the node runs as the owner of the volume's folder and its contents (chown -R)"
-	case health.Failing:
+	case probe.Failing:
 		return "look at the system's log (dmesg) and at the disk's health (smartctl); the node tries again by itself"
 	}
 	if errors.Is(why, fs.ErrNotExist) {

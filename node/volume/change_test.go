@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 )
 
 // What is changed by hand, or by somebody else, while a volume is changed is not undone.
@@ -16,25 +16,25 @@ func TestVolumeChangesMeet(t *testing.T) {
 	dir := t.TempDir()
 	testInit(t, dir)
 	two := filepath.Join(t.TempDir(), "two")
-	_, err := ChangeOffline(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeAdd, Name: "two", Path: two, Capacity: settings.MinCapacity})
+	_, err := ChangeOffline(t.Context(), dir, nodeconfig.VolumeChange{Do: nodeconfig.VolumeAdd, Name: "two", Path: two, Capacity: nodeconfig.MinCapacity})
 	must(t, err)
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	must(t, err)
-	list := settings.NewVolumeList(dir, c)
-	must(t, settings.SetCapacity(dir, 2*c.Capacity))
-	must(t, builder{dir: dir}.change(list, settings.VolumeChange{Do: settings.VolumeDrain, Name: settings.MainVolume}))
+	list := nodeconfig.NewVolumeList(dir, c)
+	must(t, nodeconfig.SetCapacity(dir, 2*c.Capacity))
+	must(t, builder{dir: dir}.change(list, nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: nodeconfig.MainVolume}))
 	if kept, err := Configured(dir); err != nil || kept[0].Capacity != 2*c.Capacity || kept[0].State != StateDraining {
 		t.Errorf("%+v, %v", kept, err)
 	}
-	if err := (builder{dir: dir}).change(settings.NewVolumeList(dir, c), settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"}); !errors.Is(err, settings.ErrNowhereToMove) {
+	if err := (builder{dir: dir}).change(nodeconfig.NewVolumeList(dir, c), nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: "two"}); !errors.Is(err, nodeconfig.ErrNowhereToMove) {
 		t.Error("both at once:", err)
 	}
-	must(t, builder{dir: dir}.change(list, settings.VolumeChange{Do: settings.VolumeResume, Name: settings.MainVolume}))
-	must(t, builder{dir: dir}.change(list, settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"}))
-	resumed := builder{dir: dir, empty: func(settings.VolumeConfig) (bool, error) {
-		return true, builder{dir: dir}.change(list, settings.VolumeChange{Do: settings.VolumeResume, Name: "two"})
+	must(t, builder{dir: dir}.change(list, nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume, Name: nodeconfig.MainVolume}))
+	must(t, builder{dir: dir}.change(list, nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: "two"}))
+	resumed := builder{dir: dir, empty: func(nodeconfig.VolumeConfig) (bool, error) {
+		return true, builder{dir: dir}.change(list, nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume, Name: "two"})
 	}}
-	if err := resumed.change(list, settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}); !errors.Is(err, settings.ErrVolumeHolds) {
+	if err := resumed.change(list, nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two"}); !errors.Is(err, nodeconfig.ErrVolumeHolds) {
 		t.Error("one that takes shards again:", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/pool"
@@ -24,14 +24,14 @@ import (
 // A volume that was emptied does not come back: its marker is gone, and what node.toml
 // names is a marker's ID.
 type disks struct {
-	settings *settings.VolumeList
+	settings *nodeconfig.VolumeList
 	pool     *pool.Pool
 	main     *disk.Disk
 	node     ident.PublicKey
 	vote     ident.PublicKey
 	probes   *Probes
 	now      func() time.Time
-	open     func(ctx context.Context, v settings.VolumeConfig, id disk.VolumeID) (*disk.Disk, error)
+	open     func(ctx context.Context, v nodeconfig.VolumeConfig, id disk.VolumeID) (*disk.Disk, error)
 	free     func(dir string, u store.Usage) int64
 	changed  func() // called when one is there that was not, or was removed
 	log      *slog.Logger
@@ -52,7 +52,7 @@ func (d *disks) follow(ctx context.Context) error {
 		errs = append(errs, d.followOne(ctx, v))
 	}
 	for _, name := range slices.Collect(maps.Keys(d.away)) {
-		if !slices.ContainsFunc(wanted, func(v settings.VolumeConfig) bool { return v.Name == name }) {
+		if !slices.ContainsFunc(wanted, func(v nodeconfig.VolumeConfig) bool { return v.Name == name }) {
 			errs = append(errs, d.leave(name, errRemoved), d.pool.Forget(name))
 			delete(d.away, name)
 			d.changed()
@@ -66,9 +66,9 @@ var (
 	errOperator = fmt.Errorf("%w: requested by its operator", store.ErrPaused)
 )
 
-func (d *disks) followOne(ctx context.Context, v settings.VolumeConfig) error {
-	draining := v.State == settings.VolumeDraining
-	if v.Name == settings.MainVolume {
+func (d *disks) followOne(ctx context.Context, v nodeconfig.VolumeConfig) error {
+	draining := v.State == nodeconfig.VolumeDraining
+	if v.Name == nodeconfig.MainVolume {
 		d.main.Resize(v.Capacity)
 		return d.pool.SetDraining(v.Name, draining)
 	}
@@ -83,7 +83,7 @@ func (d *disks) followOne(ctx context.Context, v settings.VolumeConfig) error {
 	}
 	open := d.there[v.Name]
 	switch {
-	case v.State == settings.VolumePaused:
+	case v.State == nodeconfig.VolumePaused:
 		return d.leave(v.Name, errOperator)
 	case open == nil:
 		return d.enter(ctx, v)
@@ -110,7 +110,7 @@ func (d *disks) rest(name string, why error) error {
 }
 
 // wake takes such a volume into use again.
-func (d *disks) wake(v settings.VolumeConfig) error {
+func (d *disks) wake(v nodeconfig.VolumeConfig) error {
 	if !d.resting[v.Name] {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (d *disks) wake(v settings.VolumeConfig) error {
 }
 
 // enter opens a volume. That it cannot be opened is no error: it is away.
-func (d *disks) enter(ctx context.Context, v settings.VolumeConfig) error {
+func (d *disks) enter(ctx context.Context, v nodeconfig.VolumeConfig) error {
 	opened, err := d.openOne(ctx, v)
 	if err != nil {
 		return d.leave(v.Name, err)
@@ -128,7 +128,7 @@ func (d *disks) enter(ctx context.Context, v settings.VolumeConfig) error {
 	return d.attach(v, opened)
 }
 
-func (d *disks) attach(v settings.VolumeConfig, open *disk.Disk) error {
+func (d *disks) attach(v nodeconfig.VolumeConfig, open *disk.Disk) error {
 	if err := d.pool.Attach(v.Name, open); err != nil {
 		delete(d.there, v.Name)
 		return errors.Join(err, open.Close())
@@ -139,7 +139,7 @@ func (d *disks) attach(v settings.VolumeConfig, open *disk.Disk) error {
 	return nil
 }
 
-func (d *disks) openOne(ctx context.Context, v settings.VolumeConfig) (*disk.Disk, error) {
+func (d *disks) openOne(ctx context.Context, v nodeconfig.VolumeConfig) (*disk.Disk, error) {
 	id, err := v.MarkerID()
 	if err != nil {
 		return nil, err

@@ -13,8 +13,8 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/book"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -89,7 +89,7 @@ func TestDiskEmptied(t *testing.T) {
 	}
 	b.WantShard(s, onMain)
 	// Its operator says that it is lost: only now its shards are missing.
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two", Lost: true}))
 	if _, err := nodetest.ReadAll(s, onTwo, 0); !errors.Is(err, store.ErrNotFound) {
 		t.Error("get of what is lost:", err)
 	}
@@ -133,9 +133,9 @@ func TestDiskWithoutIndexIsNotDrained(t *testing.T) {
 	b := nodetest.NewBench(t, 4)
 	path := b.AddDisk("two")
 	b.Spread(b.Session(), "two")
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumePause, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumePause, Name: "two"}))
 	must(t, os.Remove(filepath.Join(path, "index.db")))
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: "two"}))
 	must(t, b.Volume.Drain(t.Context()))
 	if v := b.State("two"); v.State != volume.StateDraining {
 		t.Errorf("with a shard on it: %+v", v)
@@ -155,21 +155,21 @@ func TestOldIndexHidesNoShard(t *testing.T) {
 			dir := t.TempDir()
 			b := nodetest.NewBenchAt(t, dir, 4)
 			index := filepath.Join(b.AddDisk("two"), "index.db")
-			do := func(change settings.VolumeChange) error { change.Name = "two"; return b.Change(change) }
-			must(t, do(settings.VolumeChange{Do: settings.VolumePause}))
+			do := func(change nodeconfig.VolumeChange) error { change.Name = "two"; return b.Change(change) }
+			must(t, do(nodeconfig.VolumeChange{Do: nodeconfig.VolumePause}))
 			old, err := os.ReadFile(index)
-			must(t, errors.Join(err, do(settings.VolumeChange{Do: settings.VolumeResume})))
+			must(t, errors.Join(err, do(nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume})))
 			s := b.Session()
 			_, onTwo := b.Spread(s, "two")
-			must(t, do(settings.VolumeChange{Do: settings.VolumePause}))
+			must(t, do(nodeconfig.VolumeChange{Do: nodeconfig.VolumePause}))
 			must(t, os.WriteFile(index, old, 0o600))
-			must(t, do(settings.VolumeChange{Do: settings.VolumeDrain}))
-			remove := settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}
+			must(t, do(nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain}))
+			remove := nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two"}
 			switch finds {
 			case "reconciliation":
 				must(t, b.Volume.Reconcile(t.Context()))
 			case "removal":
-				if err := do(remove); !errors.Is(err, settings.ErrVolumeHolds) {
+				if err := do(remove); !errors.Is(err, nodeconfig.ErrVolumeHolds) {
 					t.Fatal("removed with a shard:", err)
 				}
 			default:
@@ -196,24 +196,24 @@ func TestDrainDisk(t *testing.T) {
 	b.AddDisk("two")
 	s := b.Session()
 	onMain, onTwo := b.Spread(s, "two")
-	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}); !errors.Is(err, settings.ErrVolumeHolds) {
+	if err := b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two"}); !errors.Is(err, nodeconfig.ErrVolumeHolds) {
 		t.Error("removed with a shard:", err)
 	}
-	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}); !errors.Is(err, settings.ErrVolumeThere) {
+	if err := b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two", Lost: true}); !errors.Is(err, nodeconfig.ErrVolumeThere) {
 		t.Error("lost while it is there:", err)
 	}
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"}))
-	if err := b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: settings.MainVolume}); !errors.Is(err, settings.ErrNowhereToMove) {
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: "two"}))
+	if err := b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: nodeconfig.MainVolume}); !errors.Is(err, nodeconfig.ErrNowhereToMove) {
 		t.Error("both drained:", err)
 	}
-	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}); !errors.Is(err, settings.ErrVolumeHolds) {
+	if err := b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two"}); !errors.Is(err, nodeconfig.ErrVolumeHolds) {
 		t.Error("removed before it was empty:", err)
 	}
 	must(t, b.Volume.Close())
 
-	config, err := settings.ReadConfig(dir)
+	config, err := nodeconfig.ReadConfig(dir)
 	must(t, err)
-	b.Volume.Volumes = settings.NewVolumeList(dir, config)
+	b.Volume.Volumes = nodeconfig.NewVolumeList(dir, config)
 	b.Volume, err = volume.Open(t.Context(), b.Volume.Config)
 	must(t, err)
 	b.Shelf.Volume = b.Volume
@@ -225,7 +225,7 @@ func TestDrainDisk(t *testing.T) {
 	if v := b.State("two"); v.State != volume.StateDrained {
 		t.Errorf("%+v", v)
 	}
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two"}))
 	b.WantShard(s, onMain)
 	b.WantShard(s, onTwo)
 	if all := b.Volume.Status(t.Context()); len(all) != 1 || all[0].Shards != 2 {
@@ -241,11 +241,11 @@ func TestPauseDisk(t *testing.T) {
 	path := b.AddDisk("two")
 	s := b.Session()
 	_, onTwo := b.Spread(s, "two")
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumePause, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumePause, Name: "two"}))
 	if _, err := nodetest.ReadAll(s, onTwo, 0); !errors.Is(err, shardrpc.ErrPaused) || b.State("two").State != volume.StatePaused {
 		t.Error(err, b.State("two"))
 	}
-	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}); !errors.Is(err, settings.ErrVolumeThere) {
+	if err := b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two", Lost: true}); !errors.Is(err, nodeconfig.ErrVolumeThere) {
 		t.Error("lost although it is only paused:", err)
 	}
 	// Nobody has it open.
@@ -256,7 +256,7 @@ func TestPauseDisk(t *testing.T) {
 	d, err := disk.Open(t.Context(), disk.Config{Dir: path, Capacity: 1, Volume: id})
 	must(t, err)
 	must(t, d.Close())
-	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeResume, Name: "two"}))
+	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeResume, Name: "two"}))
 	b.WantShard(s, onTwo)
 }
 
@@ -266,8 +266,8 @@ func TestDiskIsNotLostWithTheMainOne(t *testing.T) {
 	b := nodetest.NewBench(t, 4)
 	path := b.AddDisk("two")
 	must(t, os.Rename(b.Dir(), b.Dir()+".away"))
-	lose := settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}
-	if err := b.Change(lose); !errors.Is(err, settings.ErrVolumeThere) {
+	lose := nodeconfig.VolumeChange{Do: nodeconfig.VolumeRemove, Name: "two", Lost: true}
+	if err := b.Change(lose); !errors.Is(err, nodeconfig.ErrVolumeThere) {
 		t.Fatal("lost while it is there:", err)
 	}
 	must(t, os.Rename(path, path+".away"))
@@ -278,9 +278,9 @@ func TestDiskIsNotLostWithTheMainOne(t *testing.T) {
 func TestLaterMarkerIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	later := wire.MustEncode(map[string]any{"v": 2, "volume": "of another type", "new": 1})
-	for _, name := range []string{"two", settings.MainVolume} {
+	for _, name := range []string{"two", nodeconfig.MainVolume} {
 		b := nodetest.NewBench(t, 4)
-		marker := filepath.Join(map[string]string{"two": b.AddDisk("two"), settings.MainVolume: b.Dir()}[name], disk.MarkerName)
+		marker := filepath.Join(map[string]string{"two": b.AddDisk("two"), nodeconfig.MainVolume: b.Dir()}[name], disk.MarkerName)
 		b.Spread(b.Session(), "two")
 		must(t, errors.Join(b.Volume.Close(), os.WriteFile(marker, later, 0o600)))
 		var err error

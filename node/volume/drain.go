@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
 )
 
@@ -17,7 +17,7 @@ const DrainEvery = time.Minute
 func (v *Volume) Drain(ctx context.Context) error {
 	var errs []error
 	for _, one := range v.Volumes.All() {
-		if one.State == settings.VolumeDraining {
+		if one.State == nodeconfig.VolumeDraining {
 			errs = append(errs, v.drainOne(ctx, one.Name))
 		}
 	}
@@ -28,7 +28,7 @@ func (v *Volume) drainOne(ctx context.Context, name string) error {
 	began, tried := v.Now(), 0
 	wanted := func() bool {
 		one, err := v.Volumes.Get(name)
-		return err == nil && one.State == settings.VolumeDraining
+		return err == nil && one.State == nodeconfig.VolumeDraining
 	}
 	var left bool
 	err := v.Use(ctx, func(p *Stores) (err error) {

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // Reopen opens the stores as a running node does when its volume is paused.
@@ -28,7 +28,7 @@ func (v *Volume) Report(e disk.Event) { v.losses.report(e) }
 
 // Stall begins a write to the disk of dir that hangs until ends is closed.
 func (v *Probes) Stall(dir string, ends <-chan struct{}) {
-	v.probes[dir] = health.NewProbe(func() error { <-ends; return nil })
+	v.probes[dir] = probe.NewProbe(func() error { <-ends; return nil })
 	_ = v.try(dir, time.Second)
 }
 

@@ -12,20 +12,20 @@ import (
 
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/book"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // stall makes the disk of a volume stand still, until the function that it returns is called.
 func stall(b *nodetest.Bench, dir string) (thaw func()) {
 	ends := make(chan struct{})
 	b.Volume.Probes.Stall(dir, ends)
-	time.Sleep(health.Patience)
+	time.Sleep(probe.Patience)
 	return func() { close(ends); synctest.Wait() }
 }
 
@@ -107,8 +107,8 @@ func TestMarkerIsMended(t *testing.T) {
 			must(b.T, os.WriteFile(filepath.Join(b.Dir(), disk.MarkerName), []byte("garbage"), 0o600))
 		}, true},
 		"lost":        {func(b *nodetest.Bench) { must(b.T, os.Remove(filepath.Join(b.Dir(), disk.MarkerName))) }, true},
-		"no ledgers":  {func(b *nodetest.Bench) { loseMarkerAnd(b, settings.LedgerName) }, false},
-		"no database": {func(b *nodetest.Bench) { loseMarkerAnd(b, settings.LedgerName+"/member.db") }, false},
+		"no ledgers":  {func(b *nodetest.Bench) { loseMarkerAnd(b, nodeconfig.LedgerName) }, false},
+		"no database": {func(b *nodetest.Bench) { loseMarkerAnd(b, nodeconfig.LedgerName+"/member.db") }, false},
 		"all is gone": {func(b *nodetest.Bench) { b.Wipe() }, false},
 		"another vote key": {func(b *nodetest.Bench) {
 			must(b.T, os.Truncate(filepath.Join(b.Dir(), disk.MarkerName), 0))

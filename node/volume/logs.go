@@ -7,18 +7,18 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
-	"holdfast/internal/node/logstore"
 	"holdfast/ledger"
 	"holdfast/node/book"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
+	"holdfast/store/diskshare"
+	"holdfast/store/logstore"
 )
 
 // openLogs charges the logs to the book, and so to quotas and usage figures, and to the main volume's capacity.
 func (v *Volume) openLogs(p *Stores) (*logstore.Store, error) {
 	return logstore.Open(logstore.Config{
-		Dir: filepath.Join(p.dir, settings.LogsName), Shards: p.Shelf, Listed: v.Listed, Now: v.Now, Stopwatch: v.Stopwatch,
+		Dir: filepath.Join(p.dir, nodeconfig.LogsName), Shards: p.Shelf, Listed: v.Listed, Now: v.Now, Stopwatch: v.Stopwatch,
 		GapWait: logstore.GapWait,
 		Charge: func(vault ident.CID, device ident.PublicKey, change logstore.Load) {
 			p.logged.Add(change.Bytes)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"holdfast/ledger/member"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
 )
 
@@ -19,7 +19,7 @@ import (
 // an older one and another node's have no such ledgers. It is done when the node starts and not
 // under one that runs, whose volume may just be being emptied.
 func (v *Volume) mendMarker(dir string, why error) (m disk.Marker, err error) {
-	node, vote, err := member.Whose(filepath.Join(dir, settings.LedgerName))
+	node, vote, err := member.Whose(filepath.Join(dir, nodeconfig.LedgerName))
 	if err != nil || node != v.Keys.Cert.Node || vote != v.Keys.Cert.Vote {
 		return m, why
 	}
@@ -37,7 +37,7 @@ func (v *Volume) mendMarker(dir string, why error) (m disk.Marker, err error) {
 // mendMarker makes the damaged marker of another volume anew: it has shards alone, each of
 // which proves itself, and node.toml says which volume is there. A disk that was emptied has
 // no marker, and not a damaged one.
-func (d *disks) mendMarker(v settings.VolumeConfig, id disk.VolumeID) (m disk.Marker, err error) {
+func (d *disks) mendMarker(v nodeconfig.VolumeConfig, id disk.VolumeID) (m disk.Marker, err error) {
 	if err := disk.Remark(v.Path, disk.Marker{Volume: id, Node: d.node, Vote: d.vote, Created: d.now().Unix()}); err != nil {
 		return m, fmt.Errorf("%w: %w", disk.ErrMarker, err)
 	}

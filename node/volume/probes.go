@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // This file holds the rule of when the disk of a volume is left alone.
@@ -27,7 +27,7 @@ type Probes struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
-	probes map[string]*health.Probe
+	probes map[string]*probe.Probe
 	said   map[string]string // what the log was told
 }
 
@@ -43,19 +43,19 @@ const (
 
 // NewProbes returns probes that know of no fault yet.
 func NewProbes(log *slog.Logger) *Probes {
-	return &Probes{log: log, probes: map[string]*health.Probe{}, said: map[string]string{}}
+	return &Probes{log: log, probes: map[string]*probe.Probe{}, said: map[string]string{}}
 }
 
 // of returns the probe of the volume in a folder: it writes where a volume has what is on its
 // way, so that nothing is written if the volume is not there.
-func (v *Probes) of(dir string) *health.Probe {
+func (v *Probes) of(dir string) *probe.Probe {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	p := v.probes[dir]
 	if p == nil {
-		p = health.NewProbe(func() error {
+		p = probe.NewProbe(func() error {
 			v.relieve(dir)
-			return health.WriteSmall(filepath.Join(dir, "tmp"))
+			return probe.WriteSmall(filepath.Join(dir, "tmp"))
 		})
 		v.probes[dir] = p
 	}
@@ -63,7 +63,7 @@ func (v *Probes) of(dir string) *health.Probe {
 }
 
 // Fault returns why the disk of a volume takes no writes, nil if it does.
-func (v *Probes) Fault(dir string) *health.Fault {
+func (v *Probes) Fault(dir string) *probe.Fault {
 	if v == nil {
 		return nil
 	}
@@ -81,7 +81,7 @@ func (v *Probes) trouble(dir string) error {
 
 // still returns store.ErrPaused while the disk of a volume stands still.
 func (v *Probes) still(dir string) error {
-	if f := v.Fault(dir); f != nil && f.Kind == health.Still {
+	if f := v.Fault(dir); f != nil && f.Kind == probe.Still {
 		return fmt.Errorf("%w: %w", store.ErrPaused, f)
 	}
 	return nil
@@ -94,8 +94,8 @@ func (v *Probes) ready(dir string) error {
 		return nil
 	}
 	err := v.try(dir, openPatience)
-	var f *health.Fault
-	if err == nil || errors.As(err, &f) && f.Kind == health.Full {
+	var f *probe.Fault
+	if err == nil || errors.As(err, &f) && f.Kind == probe.Full {
 		return nil
 	}
 	return fmt.Errorf("%w: %w", store.ErrPaused, err)
@@ -104,8 +104,8 @@ func (v *Probes) ready(dir string) error {
 // try writes to the disk of a volume, and once more if it was full and there was a reserve.
 func (v *Probes) try(dir string, wait time.Duration) error {
 	err := v.of(dir).Try(wait)
-	var f *health.Fault
-	if !errors.As(err, &f) || f.Kind != health.Full {
+	var f *probe.Fault
+	if !errors.As(err, &f) || f.Kind != probe.Full {
 		return err
 	}
 	if !v.giveUpReserve(dir) {
@@ -117,19 +117,19 @@ func (v *Probes) try(dir string, wait time.Duration) error {
 // MakeRoomToStart gives up the main volume's reserve if its disk is full. A node calls it before its first write
 // to its folder, which usually lies on that disk.
 func (v *Probes) MakeRoomToStart(nodeDir string) {
-	v.relieve(filepath.Join(nodeDir, settings.VolumeName))
+	v.relieve(filepath.Join(nodeDir, nodeconfig.VolumeName))
 }
 
 // relieve gives up the reserve of a volume on which a small write may still fit, but no database can grow.
 func (v *Probes) relieve(dir string) {
-	if FreeOnDisk(dir) < health.ReserveSize || InodesOnDisk(dir) < inodesToStart {
+	if FreeOnDisk(dir) < probe.ReserveSize || InodesOnDisk(dir) < inodesToStart {
 		v.giveUpReserve(dir)
 	}
 }
 
 // giveUpReserve removes the reserve of a volume, and reports whether there was one.
 func (v *Probes) giveUpReserve(dir string) bool {
-	freed, failed := health.UseReserve(dir)
+	freed, failed := probe.UseReserve(dir)
 	if failed != nil {
 		v.log.Warn("cannot free the reserved space of a full disk", "folder", dir, "error", failed)
 	}
@@ -160,16 +160,16 @@ func (v *Probes) reserve(dir string) {
 	if _, err := os.Lstat(filepath.Join(dir, disk.MarkerName)); err != nil {
 		return
 	}
-	if v == nil || FreeOnDisk(dir) < ReservedBytes+2*health.ReserveSize || InodesOnDisk(dir) < 32*ReservedInodes {
+	if v == nil || FreeOnDisk(dir) < ReservedBytes+2*probe.ReserveSize || InodesOnDisk(dir) < 32*ReservedInodes {
 		return
 	}
-	if err := health.KeepReserve(dir); err != nil {
+	if err := probe.KeepReserve(dir); err != nil {
 		v.log.Debug("cannot reserve disk space", "folder", dir, "error", err)
 	}
 }
 
 // tell tells the log of a new fault, and of its end.
-func (v *Probes) tell(ctx context.Context, dir string, f *health.Fault) {
+func (v *Probes) tell(ctx context.Context, dir string, f *probe.Fault) {
 	text := ""
 	if f != nil {
 		text = f.Error()
@@ -192,9 +192,9 @@ func (v *Volume) ProbeDisks(ctx context.Context) error {
 	var dirs []string
 	for _, one := range v.Volumes.All() {
 		switch {
-		case one.Name == settings.MainVolume:
-			dirs = append(dirs, filepath.Join(v.Dir, settings.VolumeName))
-		case one.State != settings.VolumePaused:
+		case one.Name == nodeconfig.MainVolume:
+			dirs = append(dirs, filepath.Join(v.Dir, nodeconfig.VolumeName))
+		case one.State != nodeconfig.VolumePaused:
 			dirs = append(dirs, one.Path)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"holdfast/node/settings"
-	"holdfast/store/health"
+	"holdfast/node/nodeconfig"
+	"holdfast/store/probe"
 )
 
 // smallDisk mounts a small file system with a volume's reserve on it.
@@ -24,7 +24,7 @@ func smallDisk(t *testing.T) (dir string, probes *Probes) {
 	}
 	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
 	must(t, os.Mkdir(filepath.Join(dir, "tmp"), 0o700))
-	must(t, health.KeepReserve(dir))
+	must(t, probe.KeepReserve(dir))
 	probes = NewProbes(slog.New(slog.DiscardHandler))
 	must(t, probes.trouble(dir))
 	return dir, probes
@@ -61,7 +61,7 @@ func TestNearlyFullDiskGivesUpItsReserve(t *testing.T) {
 	dir, probes := smallDisk(t)
 	must(t, os.WriteFile(filepath.Join(dir, "foreign"), make([]byte, FreeOnDisk(dir)-16<<10), 0o600))
 	must(t, probes.ready(dir))
-	if free := FreeOnDisk(dir); free < health.ReserveSize {
+	if free := FreeOnDisk(dir); free < probe.ReserveSize {
 		t.Errorf("%d bytes are free", free)
 	}
 }
@@ -78,7 +78,7 @@ func TestAStartFreesTheReserveOnlyOfAFullDisk(t *testing.T) {
 		},
 	} {
 		dir, probes := smallDisk(t)
-		must(t, os.Symlink(".", filepath.Join(dir, settings.VolumeName)))
+		must(t, os.Symlink(".", filepath.Join(dir, nodeconfig.VolumeName)))
 		before := FreeOnDisk(dir)
 		probes.MakeRoomToStart(dir)
 		if FreeOnDisk(dir) != before {

@@ -13,14 +13,14 @@ import (
 
 	"holdfast/store"
 	"holdfast/store/disk"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // A full disk gives up its reserve, and gets one again when there is room.
 func TestReserveIsGivenUp(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	reserve := filepath.Join(dir, health.ReserveName)
+	reserve := filepath.Join(dir, probe.ReserveName)
 	v := NewProbes(slog.New(slog.DiscardHandler))
 	v.probeAll(t.Context(), []string{dir})
 	if hasEntries(dir) {
@@ -31,7 +31,7 @@ func TestReserveIsGivenUp(t *testing.T) {
 	if !hasEntries(reserve) {
 		t.Fatal("there is none")
 	}
-	v.probes[dir] = health.NewProbe(func() error {
+	v.probes[dir] = probe.NewProbe(func() error {
 		if hasEntries(reserve) {
 			return &fs.PathError{Op: "write", Path: dir, Err: syscall.ENOSPC}
 		}
@@ -41,7 +41,7 @@ func TestReserveIsGivenUp(t *testing.T) {
 	if hasEntries(reserve) || v.Fault(dir) != nil {
 		t.Errorf("it was kept: %v", v.Fault(dir))
 	}
-	v.probes[dir] = health.NewProbe(func() error { return nil })
+	v.probes[dir] = probe.NewProbe(func() error { return nil })
 	v.probeAll(t.Context(), []string{dir})
 	if !hasEntries(reserve) {
 		t.Error("it was not made again")
@@ -49,7 +49,7 @@ func TestReserveIsGivenUp(t *testing.T) {
 	// Without a reserve a full disk is opened all the same; a read-only one is not.
 	for errno, opens := range map[syscall.Errno]bool{syscall.ENOSPC: true, syscall.EROFS: false} {
 		must(t, os.RemoveAll(reserve))
-		v.probes[dir] = health.NewProbe(func() error { return errno })
+		v.probes[dir] = probe.NewProbe(func() error { return errno })
 		if err := v.ready(dir); (err == nil) != opens || err != nil && !errors.Is(err, store.ErrPaused) {
 			t.Errorf("%v: %v", errno, err)
 		}

@@ -5,9 +5,9 @@ package volume
 import (
 	"testing"
 
-	"holdfast/internal/node/diskshare"
 	"holdfast/internal/system/memory"
 	"holdfast/ledger/member"
+	"holdfast/store/diskshare"
 )
 
 // A large vault on a small machine goes on taking backups in its own store. Any other node keeps its limit.

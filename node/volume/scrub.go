@@ -17,7 +17,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/node/book"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
 )
 
@@ -118,7 +118,7 @@ func (s *Scrubber) recall(ctx context.Context) error {
 		return nil
 	}
 	return s.Volume.Use(ctx, func(p *Stores) error {
-		text, err := settings.ReadFile(filepath.Join(p.dir, scrubName), scrubLimit)
+		text, err := nodeconfig.ReadFile(filepath.Join(p.dir, scrubName), scrubLimit)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("read %s: %w", scrubName, err)
 		}

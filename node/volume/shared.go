@@ -7,10 +7,10 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
-	"holdfast/internal/node/logstore"
 	"holdfast/store"
 	"holdfast/store/disk"
+	"holdfast/store/diskshare"
+	"holdfast/store/logstore"
 )
 
 // This file holds how the volumes of a store's seat draw on the accounts that they share with the other seats.

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
+	"holdfast/store/seats"
 )
 
 // What is left on the disk for the ledgers and the book: shards do not get it.
@@ -76,7 +76,7 @@ const emptyDatabase = 32 << 10
 // besideShards is what the databases of a volume have grown to. It counts as used: with many
 // small backups it is more than their shards.
 func besideShards(dir string) (n int64) {
-	for _, name := range []string{"index.db", BookName, boardName, filepath.Join(settings.LedgerName, "member.db")} {
+	for _, name := range []string{"index.db", BookName, boardName, filepath.Join(nodeconfig.LedgerName, "member.db")} {
 		if fi, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			n += max(0, fi.Size()-emptyDatabase)
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store/pool"
 )
 
@@ -21,7 +21,7 @@ func (v *Volume) Status(ctx context.Context) []Status {
 	states := map[string]pool.State{}
 	why := v.Use(ctx, func(p *Stores) error {
 		for _, s := range p.Shelf.States(ctx) {
-			if s.Name == settings.MainVolume {
+			if s.Name == nodeconfig.MainVolume {
 				s.Usage.Used += p.logged.Load()
 			}
 			states[s.Name] = s
@@ -30,8 +30,8 @@ func (v *Volume) Status(ctx context.Context) []Status {
 	})
 	all := []Status{}
 	for _, one := range v.Volumes.All() {
-		if one.Name == settings.MainVolume {
-			one.Path = filepath.Join(v.Dir, settings.VolumeName)
+		if one.Name == nodeconfig.MainVolume {
+			one.Path = filepath.Join(v.Dir, nodeconfig.VolumeName)
 		}
 		s, known := states[one.Name]
 		if !known {
@@ -50,19 +50,19 @@ func (v *Volume) Status(ctx context.Context) []Status {
 	return all
 }
 
-func statusOf(v settings.VolumeConfig, s pool.State) Status {
+func statusOf(v nodeconfig.VolumeConfig, s pool.State) Status {
 	out := Status{
 		Name: v.Name, Path: v.Path, ID: v.ID, State: StateServing, Capacity: v.Capacity,
 		Used: s.Usage.Used, Trash: s.Usage.Trashed, Damaged: s.Usage.Damaged, Free: s.Free, Shards: s.Usage.Shards,
 	}
 	switch {
-	case v.State == settings.VolumePaused:
+	case v.State == nodeconfig.VolumePaused:
 		out.State, out.Reason = StatePaused, "requested by its operator"
 	case s.Away != nil:
 		out.State, out.Reason, out.Err = StatePaused, ReasonOf(s.Away), s.Away
-	case v.State == settings.VolumeDraining && s.Usage.Shards == 0 && s.Usage.Trashed == 0 && !s.Stale:
+	case v.State == nodeconfig.VolumeDraining && s.Usage.Shards == 0 && s.Usage.Trashed == 0 && !s.Stale:
 		out.State = StateDrained
-	case v.State == settings.VolumeDraining:
+	case v.State == nodeconfig.VolumeDraining:
 		out.State = StateDraining
 	}
 	return out

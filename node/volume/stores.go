@@ -11,16 +11,16 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/node/logstore"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/member"
 	"holdfast/node/audit"
 	"holdfast/node/book"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 	"holdfast/store/disk"
+	"holdfast/store/logstore"
 	"holdfast/store/pool"
 )
 
@@ -66,7 +66,7 @@ const BookName = "book.db"
 // openStores opens the volume of a node. If it is not there, or belongs to another
 // node or vote key, the error is store.ErrPaused and nothing was written.
 func (v *Volume) openStores(ctx context.Context, starting bool) (*Stores, error) {
-	dir := filepath.Join(v.Dir, settings.VolumeName)
+	dir := filepath.Join(v.Dir, nodeconfig.VolumeName)
 	marker, err := disk.ReadMarker(dir)
 	if err != nil && starting {
 		marker, err = v.mendMarker(dir, err)
@@ -100,7 +100,7 @@ func (p *Stores) failed() error {
 }
 
 func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.VolumeID) (err error) {
-	if p.first, err = v.openDisk(ctx, p, settings.MainVolume, disk.Config{Dir: dir, Capacity: v.Volumes.Current().Capacity, Volume: id, Beside: p.logged.Load}); err != nil {
+	if p.first, err = v.openDisk(ctx, p, nodeconfig.MainVolume, disk.Config{Dir: dir, Capacity: v.Volumes.Current().Capacity, Volume: id, Beside: p.logged.Load}); err != nil {
 		return err
 	}
 	if err := v.openPool(ctx, p); err != nil {
@@ -112,7 +112,7 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 	p.room = v.roomIn(dir)
 	p.Book.Doubt, p.Book.Room, p.Book.Changes = v.Doubt, p.room.forBook(), v.Changes
 	p.Member, err = v.openMember(dir, p.room.forLedgers(member.Config{
-		Dir: filepath.Join(dir, settings.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
+		Dir: filepath.Join(dir, nodeconfig.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
 		Doubt: v.Doubt, BySource: p.Book.BySource, Ordered: v.Ordered,
 	}))
 	if err != nil {
@@ -155,15 +155,15 @@ func (v *Volume) openDisk(ctx context.Context, p *Stores, name string, c disk.Co
 // there is no error.
 func (v *Volume) openPool(ctx context.Context, p *Stores) error {
 	p.Shelf = pool.New()
-	if err := p.Shelf.Add(pool.Volume{Name: settings.MainVolume, Free: p.mainFree}); err != nil {
+	if err := p.Shelf.Add(pool.Volume{Name: nodeconfig.MainVolume, Free: p.mainFree}); err != nil {
 		return err
 	}
-	if err := p.Shelf.Attach(settings.MainVolume, p.first); err != nil {
+	if err := p.Shelf.Attach(nodeconfig.MainVolume, p.first); err != nil {
 		return err
 	}
 	p.disks = &disks{
 		settings: v.Volumes, pool: p.Shelf, main: p.first, node: v.Keys.Cert.Node, vote: v.Keys.Cert.Vote, probes: v.Probes, now: v.Now, log: v.Log,
-		open: func(ctx context.Context, one settings.VolumeConfig, id disk.VolumeID) (*disk.Disk, error) {
+		open: func(ctx context.Context, one nodeconfig.VolumeConfig, id disk.VolumeID) (*disk.Disk, error) {
 			return v.openDisk(ctx, p, one.Name, disk.Config{Dir: one.Path, Capacity: one.Capacity, Volume: id})
 		},
 		free:    p.freeIn,
@@ -178,7 +178,7 @@ func (v *Volume) openPool(ctx context.Context, p *Stores) error {
 // again from the files: this node then serves what they prove, and votes no more
 // under its key.
 func (v *Volume) openMember(volume string, c member.Config) (*member.Store, error) {
-	mark := filepath.Join(volume, settings.LedgerMark)
+	mark := filepath.Join(volume, nodeconfig.LedgerMark)
 	_, err := os.Lstat(mark)
 	made := err == nil
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

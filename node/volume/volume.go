@@ -12,13 +12,13 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
-	"holdfast/internal/node/diskshare"
 	"holdfast/ledger"
 	"holdfast/node/audit"
 	"holdfast/node/identity"
 	"holdfast/node/metrics"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/store"
+	"holdfast/store/diskshare"
 )
 
 // Volume is the main disk that a node offers, and with it the others, which are closed
@@ -47,7 +47,7 @@ type Volume struct {
 type Config struct {
 	Dir      string // the node's folder
 	Keys     identity.Keyring
-	Volumes  *settings.VolumeList
+	Volumes  *nodeconfig.VolumeList
 	Probes   *Probes                                          // nil: disks are not probed
 	Audits   audit.Rules                                      // of the board
 	Doubt    func() error                                     // of this machine's clock
@@ -162,7 +162,7 @@ func (v *Volume) Paused() error {
 }
 
 func (v *Volume) stands() error {
-	return v.Probes.still(filepath.Join(v.Dir, settings.VolumeName))
+	return v.Probes.still(filepath.Join(v.Dir, nodeconfig.VolumeName))
 }
 
 // pause takes stores out of use, and closes them when nobody uses them any more.

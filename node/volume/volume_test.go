@@ -12,8 +12,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodeconfig"
 	"holdfast/node/nodetest"
-	"holdfast/node/settings"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
@@ -252,7 +252,7 @@ func TestLostLedger(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, b.Volume.Close())
-	ledgers := filepath.Join(b.Dir(), settings.LedgerName)
+	ledgers := filepath.Join(b.Dir(), nodeconfig.LedgerName)
 	must(t, os.RemoveAll(ledgers))
 	for _, folder := range []bool{false, true} {
 		v, err := volume.Open(t.Context(), b.Volume.Config)
@@ -276,7 +276,7 @@ func TestLostDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, b.Volume.Close())
-	found, err := filepath.Glob(filepath.Join(b.Dir(), settings.LedgerName, "*.db"))
+	found, err := filepath.Glob(filepath.Join(b.Dir(), nodeconfig.LedgerName, "*.db"))
 	if err != nil || len(found) != 1 {
 		t.Fatal(found, err)
 	}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/rpc"
 )
 

@@ -1,10 +1,10 @@
 package ledgerrpc
 
 import (
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/notice/eviction"
 )
 
 // What the tests outside of the package look at.

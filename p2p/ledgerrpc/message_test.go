@@ -16,11 +16,11 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/rpc"
 )
 

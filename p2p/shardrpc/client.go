@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"context"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
+	"holdfast/store/logs"
 )
 
 // Client asks holders. It is safe for concurrent use.

@@ -3,9 +3,9 @@ package shardrpc
 import (
 	"errors"
 
-	"holdfast/internal/format/logs"
 	"holdfast/p2p/rpc"
 	"holdfast/store"
+	"holdfast/store/logs"
 )
 
 // The refusals of a holder. Those that a shelf knows are the shelf's own, so that a

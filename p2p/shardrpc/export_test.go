@@ -6,9 +6,9 @@ import (
 	"bytes"
 
 	"holdfast/erasure"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
+	"holdfast/store/logs"
 )
 
 // What the tests outside of the package look at.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/rpc"
 )
 

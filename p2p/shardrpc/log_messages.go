@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"holdfast/erasure"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
+	"holdfast/store/logs"
 )
 
 // The verbs for logs.

@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/format/freeing"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
+	"holdfast/store/logs"
 )
 
 // remoteLogs is a logs.Holder over the wire. Each call is one request.
@@ -51,7 +50,7 @@ func (h remoteLogs) send(ctx context.Context, m spanRequest, p []byte) error {
 
 // Append implements logs.Holder.
 func (h remoteLogs) Append(ctx context.Context, n logs.Name, offset int64, p []byte) error {
-	return h.send(ctx, spanRequest{Op: opAppend, Log: nameOf(n), Off: uint64(offset), N: uint64(len(p)), Frees: freeing.Marked(ctx)}, p)
+	return h.send(ctx, spanRequest{Op: opAppend, Log: nameOf(n), Off: uint64(offset), N: uint64(len(p)), Frees: logs.IsFreeing(ctx)}, p)
 }
 
 func (h remoteLogs) handover(ctx context.Context, n logs.Name, file []byte) error {

@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/format/freeing"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
+	"holdfast/store/logs"
 )
 
 // LogSession is a Session that also keeps logs; see logs.Holder for what its methods promise. Names and spans
@@ -60,7 +59,7 @@ func receiveLog(ctx context.Context, x *rpc.Exchange, s LogSession, request []by
 		return err
 	}
 	if m.Frees {
-		ctx = freeing.Mark(ctx)
+		ctx = logs.MarkFreeing(ctx)
 	}
 	if err := x.Expect(logBounds, m.N); err != nil {
 		return err

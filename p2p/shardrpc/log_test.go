@@ -6,11 +6,11 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"
+	"holdfast/store/logs"
 )
 
 // A node without logs answers as the released versions do. The verbs themselves are tested in node/shardserver.

@@ -19,11 +19,11 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/dev/leaktest"
 	_ "holdfast/internal/dev/seeded"
-	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"
+	"holdfast/store/logs"
 )
 
 func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }

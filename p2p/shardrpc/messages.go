@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/rpc"
 )
 

@@ -11,12 +11,12 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/erasure"
-	"holdfast/internal/format/freeing"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
 	"holdfast/store"
+	"holdfast/store/logs"
 )
 
 // remote is a Holder over the wire.
@@ -51,7 +51,7 @@ func (h remote) Put(ctx context.Context, nonce Nonce, index int, descriptor, row
 	if err := checkRow(index, descriptor, row); err != nil {
 		return err
 	}
-	m := putRequest{Op: opPut, Nonce: nonce, Index: uint64(index), Descriptor: descriptor, Frees: freeing.Marked(ctx)}
+	m := putRequest{Op: opPut, Nonce: nonce, Index: uint64(index), Descriptor: descriptor, Frees: logs.IsFreeing(ctx)}
 	return h.ask(ctx, opPut, func(c *rpc.Call) error { return c.Ask(refusals, m, nil, row) })
 }
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/format/freeing"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
+	"holdfast/store/logs"
 )
 
 // A short request can have a node verify a chain of charters, or look for thousands of shards. Such requests take
@@ -117,7 +117,7 @@ func (v *visit) put(ctx context.Context, x *rpc.Exchange, request []byte) error 
 		return err
 	}
 	if m.Frees {
-		ctx = freeing.Mark(ctx)
+		ctx = logs.MarkFreeing(ctx)
 	}
 	if err := v.session.Put(ctx, m.Nonce, int(m.Index), m.Descriptor, x.Row()); err != nil {
 		return err

@@ -1,7 +1,7 @@
 package disk
 
 import (
-	"holdfast/internal/system/direct"
+	"holdfast/internal/system/directio"
 	"holdfast/store"
 )
 
@@ -10,11 +10,11 @@ import (
 const bufferSize = 512<<10 + store.GroupSize
 
 // newBuffer makes a buffer whose first byte is aligned.
-func newBuffer() *[bufferSize]byte { return (*[bufferSize]byte)(direct.Buffer(bufferSize)) }
+func newBuffer() *[bufferSize]byte { return (*[bufferSize]byte)(directio.Buffer(bufferSize)) }
 
 // longBuffer returns one for a large payload while some are free, and nil otherwise.
 func (d *Disk) longBuffer(payload int64) (buf []byte, giveBack func()) {
-	if payload < direct.LongSize {
+	if payload < directio.LongSize {
 		return nil, func() {}
 	}
 	return d.long.Borrow()

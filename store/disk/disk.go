@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/system/direct"
+	"holdfast/internal/system/directio"
 	"holdfast/internal/system/mapped"
 	"holdfast/store"
 )
@@ -61,7 +61,7 @@ type Disk struct {
 	stale   atomic.Bool
 	temp    atomic.Uint64 // the last number given out for a name in tmp/
 	buffers sync.Pool     // of *[bufferSize]byte
-	long    direct.Pool
+	long    directio.Pool
 
 	surveyed atomic.Bool
 

@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/direct"
+	"holdfast/internal/system/directio"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
@@ -34,7 +34,7 @@ func (osFiles) create(path string) (file, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &direct.File{File: f}, nil
+	return &directio.File{File: f}, nil
 }
 
 func (osFiles) link(from, to string) error   { return linkguard.Link(from, to) }

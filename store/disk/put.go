@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"holdfast/internal/format/logs"
 	"holdfast/store"
-	"holdfast/store/health"
+	"holdfast/store/logs"
+	"holdfast/store/probe"
 )
 
 // Put implements store.Shelf. A crash at any moment leaves the shard whole or not
@@ -36,7 +36,7 @@ func (d *Disk) Put(ctx context.Context, key store.Key, descriptor []byte, r io.R
 func (d *Disk) unwritable(err error) error {
 	var path *fs.PathError
 	var link *os.LinkError
-	if !errors.As(err, &path) && !errors.As(err, &link) || errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrPaused) || health.KindOf(err) == 0 {
+	if !errors.As(err, &path) && !errors.As(err, &link) || errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrPaused) || probe.KindOf(err) == 0 {
 		return err
 	}
 	return fmt.Errorf("%w: the disk is not writable: %w", store.ErrFull, err)

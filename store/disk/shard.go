@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/system/direct"
+	"holdfast/internal/system/directio"
 	"holdfast/store"
 )
 
@@ -123,7 +123,7 @@ type shard struct {
 	disk    *Disk
 	key     store.Key // of the place
 	file    *os.File
-	data    direct.Reader // of file
+	data    directio.Reader // of file
 	head    header
 	payload *store.Payload // nil until first used
 	aside   bool           // the file is in quarantine, and known to be damaged

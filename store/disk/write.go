@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/system/direct"
+	"holdfast/internal/system/directio"
 	"holdfast/store"
 )
 
@@ -83,7 +83,7 @@ func (s *stream) fill() error {
 // drain writes the whole blocks of what was passed on, and moves the rest to the
 // front: memory and file stay aligned to blocks.
 func (s *stream) drain() error {
-	whole := s.passed / direct.BlockSize * direct.BlockSize
+	whole := s.passed / directio.BlockSize * directio.BlockSize
 	if _, err := s.w.Write(s.buf[:whole]); err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"holdfast/store"
-	"holdfast/store/health"
+	"holdfast/store/probe"
 )
 
 // This file holds the rule of which volume a shard goes to.
@@ -233,7 +233,7 @@ func (l places) clear(ctx context.Context, key store.Key) error {
 		func(s Shelf) error { return s.Erase(ctx, key) },
 	} {
 		err := l.all(f)
-		if err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrPaused) && health.KindOf(err) == 0 {
+		if err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrPaused) && probe.KindOf(err) == 0 {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"holdfast/testnet"
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 // friendRound is an owner with a store, and a friend whom it reaches through the line.

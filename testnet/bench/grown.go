@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 	"holdfast/vault"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 // handshake is the round trips of TCP and TLS.

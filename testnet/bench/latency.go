@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
-	"holdfast/vault/snapshot"
 )
 
 const (

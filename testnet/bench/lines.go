@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 // The merchant's line, and the sizes of what is measured over it.
@@ -70,7 +70,7 @@ func (b *bench) lines(ctx context.Context, dir string) error {
 func (b *bench) overLine(ctx context.Context, dir string, part Part, p linePart) error {
 	l := &lineRound{part: part, line: line.New()}
 	defer l.line.Close()
-	c := testnet.Config{Nodes: p.nodes, Front: l.front, Node: func(_ string, c *settings.Config) { c.BuildShards = true }}
+	c := testnet.Config{Nodes: p.nodes, Front: l.front, Node: func(_ string, c *nodeconfig.Config) { c.BuildShards = true }}
 	return b.withNodes(ctx, dir, c, func(r *round) error {
 		l.round = r
 		l.client.env = []string{"HOLDFAST_GRACE=250ms", "HOLDFAST_SEND_ONCE=auto"}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 // measureMount measures from the start of mount until all folders of the newest snapshot are listed.

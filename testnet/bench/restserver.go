@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 // restServer is restic with `rclone serve restic` behind the line.

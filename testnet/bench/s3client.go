@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/gateway/s3/s3conn"
+	"holdfast/gateway/s3/s3conn"
 	"holdfast/s3key"
 )
 

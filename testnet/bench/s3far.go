@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"math/rand/v2"
 	"strconv"
 
-	"holdfast/internal/bucket"
-	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/gateway/bucketvault"
+	"holdfast/bucket"
+	"holdfast/bucket/tablestore"
+	"holdfast/gateway/bucketvault"
 	"holdfast/vault/local"
 )
 

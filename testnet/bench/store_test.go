@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/node/ownstore"
+	"holdfast/node/ownstore"
 )
 
 // TestStore runs the parts at a tiny scale, beside the peers that are installed.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/internal/node/ownstore"
+	"holdfast/node/ownstore"
 )
 
 // loneMachine is a client with a store of its own, in one folder.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/testnet/internal/line"
+	"holdfast/testnet/line"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 // alonePage is what is left to type of the page, with the test's folders in place of its mount points.

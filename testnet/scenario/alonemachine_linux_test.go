@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 // unprivileged is the user and group of a lone machine.

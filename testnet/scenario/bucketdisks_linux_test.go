@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/bucket"
-	"holdfast/internal/bucket/tablestore"
+	"holdfast/bucket"
+	"holdfast/bucket/tablestore"
+	"holdfast/gateway/bucketvault"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/gateway/bucketvault"
 	"holdfast/testnet"
 	"holdfast/vault/local"
 	"holdfast/vault/vaulttest"

@@ -14,7 +14,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/node"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -128,10 +128,10 @@ func TestOperatorLeaves(t *testing.T) {
 func TestRollingRestartRepairsNothing(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()
-	patient := func(name string, c *settings.Config) {
+	patient := func(name string, c *nodeconfig.Config) {
 		soakPace(name, c)
-		c.RepairAfter = settings.Duration(time.Minute)    // far above what a restart takes anywhere
-		c.AuditEvery = settings.Duration(5 * time.Second) // and nobody is called silent who is only slow
+		c.RepairAfter = nodeconfig.Duration(time.Minute)    // far above what a restart takes anywhere
+		c.AuditEvery = nodeconfig.Duration(5 * time.Second) // and nobody is called silent who is only slow
 	}
 	network, code := sized(0)
 	network.Node = patient

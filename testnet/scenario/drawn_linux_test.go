@@ -18,9 +18,9 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 var (
@@ -160,7 +160,7 @@ func (p plan) build(t *testing.T) *drawn {
 			host = s.Behind(street.RandomPorts)
 		} else {
 			host = public(n.families)
-			host.Firewall(settings.DefaultPort, !n.open)
+			host.Firewall(nodeconfig.DefaultPort, !n.open)
 		}
 		d.shops = append(d.shops, newTill(t, fmt.Sprint("shop", i), host))
 	}
@@ -264,7 +264,7 @@ func (d *drawn) apply() {
 		d.stop(d.who)
 		d.start(d.who)
 	case flips:
-		m.host.Firewall(settings.DefaultPort, d.nodes[d.who].open)
+		m.host.Firewall(nodeconfig.DefaultPort, d.nodes[d.who].open)
 	case moves:
 		m.host.Move()
 	case relocates:

@@ -9,19 +9,19 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/bucket/tablestore"
+	"holdfast/bucket/tablestore"
+	"holdfast/gateway/bucketpast"
+	"holdfast/gateway/bucketvault"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/gateway/bucketpast"
-	"holdfast/internal/gateway/bucketvault"
-	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
+	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
-	"holdfast/vault/forget"
-	lanes "holdfast/vault/history"
-	"holdfast/vault/keep"
+	"holdfast/vault/deletion/forget"
+	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/local"
+	lanes "holdfast/vault/replica/history"
 )
 
 // ageingVault is a bucketStory whose nodes and machines share a clock that can skip ahead.
@@ -90,7 +90,7 @@ func TestBackupsHoldTheStartOfEachMonth(t *testing.T) {
 	v.setLongPast(longpast.Default().Encode())
 	v.setLongPast(nil) // as an earlier program does
 	v.session(func(s *vault.Session) {
-		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
 		must(t, err)
 		for i, want := range []bool{false, true, true} {
 			if why := c.Later[made[i].CID].Why; strings.Contains(why, "hold is missing") != want {

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/bucket"
-	"holdfast/internal/bucket/tablestore"
+	"holdfast/bucket"
+	"holdfast/bucket/tablestore"
 	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 const (

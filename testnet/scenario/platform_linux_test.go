@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/format/prose"
+	"holdfast/internal/prose"
 )
 
 // The platform's start page works as typed, and shows real output.

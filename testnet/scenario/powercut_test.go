@@ -15,10 +15,10 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/addressbook"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/p2p"
+	"holdfast/p2p/network/addressbook"
 	"holdfast/testnet"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/ipfs/go-cid"
 	"github.com/multiformats/go-multihash"
 
-	"holdfast/internal/bucket/tablestore"
+	"holdfast/bucket/tablestore"
+	"holdfast/gateway/ipfs"
+	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/gateway/ipfs"
-	"holdfast/internal/gateway/ipfs/dag"
 	"holdfast/testnet"
 )
 
@@ -59,7 +59,7 @@ func tellRootStory(t *testing.T, dir string) (film, site, open storedRoot) {
 	s.open("office", tablestore.Config{})
 	film, _ = s.importBlock("../film", 400_000)
 	s.commit()
-	site, replaced := s.importCAR("site.car", contentOf(t, "../../internal/gateway/ipfs/testdata/kubo.car"))
+	site, replaced := s.importCAR("site.car", contentOf(t, "../../gateway/ipfs/testdata/kubo.car"))
 	open, unpinned := s.importBlock("gone", 10)
 	_, err = ipfs.Queue(t.Context(), s.store, ipfs.Pin{Root: open.cid, Name: "unfinished"}, replaced.ID)
 	must(t, err)

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/node/identity"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -36,10 +36,10 @@ func TestOperatorIsTakenOffTheRoster(t *testing.T) {
 		must(t, os.Rename(roster+".new", roster))
 	}
 	var once sync.Once
-	closed := func(name string, c *settings.Config) {
+	closed := func(name string, c *nodeconfig.Config) {
 		once.Do(func() { write(1, 2, 3, 4) }) // their keys are there
 		soakPace(name, c)
-		c.Admission, c.Roster = settings.AdmissionRoster, roster
+		c.Admission, c.Roster = nodeconfig.AdmissionRoster, roster
 	}
 	w := newWorld(t, Config{Dir: dir, Network: testnet.Config{Nodes: 4, Node: closed}, Seed: newSeed(t)})
 	w.complete(t)

@@ -22,7 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"holdfast/internal/gateway/s3"
+	"holdfast/gateway/s3"
 )
 
 // This file sends requests to a gateway, each only once, and records them as histories.

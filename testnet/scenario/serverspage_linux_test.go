@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 // localSSH runs a command in the home to which a link beside the script leads.

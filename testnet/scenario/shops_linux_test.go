@@ -16,10 +16,10 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
-	"holdfast/internal/network/invitation"
-	"holdfast/internal/node/nodehost"
+	"holdfast/node/nodehost"
+	"holdfast/p2p/network/invitation"
 	"holdfast/testnet"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 // TestFiveShops types the manual's page, with the default configuration and so with production timers.

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 // This file holds a shop's computer: a host of the street with its own home, crontab and power switch.

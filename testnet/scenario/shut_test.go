@@ -16,7 +16,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/node"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -49,7 +49,7 @@ func (f *forwarding) open(t *testing.T) {
 
 func (f *forwarding) pass(ctx context.Context, c net.Conn) {
 	defer c.Close()
-	config, err := settings.ReadConfig(f.dir)
+	config, err := nodeconfig.ReadConfig(f.dir)
 	if err != nil {
 		return // it is being made
 	}
@@ -83,7 +83,7 @@ func TestNodesBehindClosedRouters(t *testing.T) {
 		t.Cleanup(func() { r.close() })
 		routers[name] = r
 	}
-	announce := func(name string, c *settings.Config) {
+	announce := func(name string, c *nodeconfig.Config) {
 		soakPace(name, c)
 		if r := routers[name]; r != nil {
 			_, port, _ := net.SplitHostPort(r.outside)

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -33,13 +33,13 @@ const (
 )
 
 // soakPace makes nodes find and repair within seconds what takes them days elsewhere.
-func soakPace(_ string, c *settings.Config) {
-	c.RepairAfter = settings.Duration(3 * time.Second)
-	c.RepairTurn = settings.Duration(5 * time.Second)
-	c.AuditEvery = settings.Duration(2 * time.Second)
+func soakPace(_ string, c *nodeconfig.Config) {
+	c.RepairAfter = nodeconfig.Duration(3 * time.Second)
+	c.RepairTurn = nodeconfig.Duration(5 * time.Second)
+	c.AuditEvery = nodeconfig.Duration(2 * time.Second)
 	c.AuditSamples = 2_000_000 // some groups in every round
-	c.InventoryEvery = settings.Duration(4 * time.Second)
-	c.ScrubEvery = settings.Duration(20 * time.Second)
+	c.InventoryEvery = nodeconfig.Duration(4 * time.Second)
+	c.ScrubEvery = nodeconfig.Duration(20 * time.Second)
 }
 
 // Soaked is what a soak did.

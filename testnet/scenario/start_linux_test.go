@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 )
 
 // This file compares four start pages with what the program does in the story of startstory_linux_test.go.

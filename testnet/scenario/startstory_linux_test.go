@@ -18,9 +18,9 @@ import (
 
 	"holdfast/internal/notify"
 	"holdfast/internal/notify/mailtest"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
-	"holdfast/testnet/internal/street"
+	"holdfast/testnet/street"
 	"holdfast/vault/local"
 )
 
@@ -99,10 +99,10 @@ func (w *town) joinQuickly(inviter, name string) *till {
 
 func (w *town) startNode(m *till, mail notify.Config) {
 	dir := filepath.Join(m.home(), ".local/share/holdfast/node")
-	c, err := settings.ReadConfig(dir)
+	c, err := nodeconfig.ReadConfig(dir)
 	must(w.t, err)
 	c.Notify = mail
-	must(w.t, settings.WriteConfig(dir, c))
+	must(w.t, nodeconfig.WriteConfig(dir, c))
 	w.aside(m, 0, "node service install")
 }
 
@@ -274,7 +274,7 @@ func (w *town) storePhoto(m *till, photo string) {
 func (w *town) bakeryBurns(lost *till) {
 	const photo = "the shop window"
 	w.storePhoto(lost, photo)
-	must(w.t, copyFile("../../internal/gateway/ipfs/testdata/kubo.car", filepath.Join(lost.dir, "site.car"), 0o600))
+	must(w.t, copyFile("../../gateway/ipfs/testdata/kubo.car", filepath.Join(lost.dir, "site.car"), 0o600))
 	w.aside(lost, 0, "import car site.car")
 	lost.switchOff()
 

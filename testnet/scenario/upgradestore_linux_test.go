@@ -10,9 +10,9 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/version"
 	"holdfast/node"
+	"holdfast/store/seats"
 )
 
 // A store of an earlier release is upgraded under backups and S3 writes, and each release's clients use the other's

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/node"
-	"holdfast/node/settings"
+	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 )
 
@@ -38,8 +38,8 @@ func walk(t *testing.T, dir string, f func(path string, info fs.FileInfo)) {
 func TestLostVolumeIsRebuilt(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()
-	patient := func(_ string, c *settings.Config) { // a steward looks every 20th of repair_after
-		c.RepairAfter, c.RepairTurn = settings.Duration(100*time.Second), settings.Duration(time.Hour)
+	patient := func(_ string, c *nodeconfig.Config) { // a steward looks every 20th of repair_after
+		c.RepairAfter, c.RepairTurn = nodeconfig.Duration(100*time.Second), nodeconfig.Duration(time.Hour)
 	}
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Capacity: 256 << 20, Node: patient}, Seed: newSeed(t)})
 	const name = "node-2"

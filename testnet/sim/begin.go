@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // maxMembers is how many operators vote in a vault, and so repair it, at most.

@@ -14,18 +14,18 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 func TestCarryingIsNoBackup(t *testing.T) {
@@ -64,7 +64,7 @@ func TestCarryingIsNoBackup(t *testing.T) {
 	if err != nil || len(got) != 2 || got[0].ID != second.ID() || got[1].Last.Unix() != 30 || got[0].Every+got[1].Every != 0 {
 		t.Errorf("sources %+v, %v", got, err)
 	}
-	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 3}})
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 3}})
 	if err != nil || len(choice.Leave) != 0 {
 		t.Errorf("%d leave, although a replacement takes no place of its own: %v", len(choice.Leave), err)
 	}
@@ -272,7 +272,7 @@ func TestStolenKeyCarriesForNoOtherDevice(t *testing.T) {
 	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
 		t.Fatal(err)
 	}
-	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
 	if err != nil || len(choice.Leave) != 0 {
 		t.Errorf("%d true backups go: %v", len(choice.Leave), err)
 	}

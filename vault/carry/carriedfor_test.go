@@ -10,15 +10,15 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
-	"holdfast/vault/snapshot"
 )
 
 func TestDeviceFilterFollowsReplacements(t *testing.T) {
@@ -43,7 +43,7 @@ func TestDeviceFilterFollowsReplacements(t *testing.T) {
 		t.Errorf("copied, present, skipped: %v", got)
 	}
 	for device, want := range map[string]int{"web": 2, s.Device().String(): 0} {
-		c, err := s.Forget.Choose(ctx, forget.Forget{Filter: catalog.Filter{Devices: []string{device}}, Policy: keep.Policy{Last: 1}})
+		c, err := s.Forget.Choose(ctx, forget.Forget{Filter: catalog.Filter{Devices: []string{device}}, Policy: retention.Policy{Last: 1}})
 		if err != nil || len(c.Leave) != want {
 			t.Errorf("a policy for %s lets %d go, want %d: %v", device, len(c.Leave), want, err)
 		}

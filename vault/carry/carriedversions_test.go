@@ -11,15 +11,15 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
-	"holdfast/vault/snapshot"
 )
 
 // runCopy returns how many snapshots were copied, present and skipped.
@@ -179,7 +179,7 @@ func TestCopyKeepsTwoVaultsSeriesApart(t *testing.T) {
 	}
 	expect := func(what string, s *vault.Session, series, leaving int) {
 		t.Helper()
-		c, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+		c, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
 		sources := map[[16]byte]bool{}
 		for _, snap := range c.Judged {
 			sources[snap.Link.Entry.Source] = true

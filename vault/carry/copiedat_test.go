@@ -9,10 +9,10 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
 

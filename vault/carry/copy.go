@@ -9,11 +9,11 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // ErrSameVault says that a copy's source and destination are one vault.

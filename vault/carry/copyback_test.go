@@ -11,13 +11,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/snapshot"
 )
 
 func TestCopyAfterATheft(t *testing.T) {

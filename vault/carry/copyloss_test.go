@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/vault/carry"
+	"holdfast/vault/clienttest"
 )
 
 func TestTheFirstBackupAfterAMoveIsComparedWithTheLastCopy(t *testing.T) {

@@ -11,11 +11,11 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 func TestCopyTellsAThirdVaultsRewriteApart(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // StaleTags is an earlier copy, and what has since happened to the tags of its source only.

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/vault"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // This file holds the rule of how requests, vetoes, holds and deletions change a rewrite.

@@ -8,10 +8,10 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
 )
 
 // A stolen device can call any tree a compaction, which raises no count of rewrites.

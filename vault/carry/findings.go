@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/sweep"
+	"holdfast/internal/sweep"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // Finding is what one snapshot has of the excluded files.

@@ -14,10 +14,10 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/local"
-	"holdfast/vault/snapshot"
 )
 
 func TestMoreExcludedChunksThanFitGiveTheSamePlan(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds the rule of how a move carries a snapshot with lost files.

@@ -17,13 +17,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
+	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/replica/history"
 )
 
 // moving is two vaults, of which each step opens new sessions.

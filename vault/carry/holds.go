@@ -11,7 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // This file holds the rule of how holds follow a replacement.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // findLeftover marks the requested snapshots that share a segment which an earlier run has retired. One run

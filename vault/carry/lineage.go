@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // lineage has the entries of some vaults by ID, deleted ones too.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 const (

@@ -8,14 +8,14 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/vault/clienttest"
 	"holdfast/ledger"
+	"holdfast/snapshot"
+	"holdfast/snapshot/retention"
 	"holdfast/vault"
 	"holdfast/vault/carry"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
-	"holdfast/vault/forget"
-	"holdfast/vault/keep"
-	"holdfast/vault/snapshot"
 )
 
 func TestThiefDisplacesNoCopyOfARevokedDevice(t *testing.T) {
@@ -36,7 +36,7 @@ func TestThiefDisplacesNoCopyOfARevokedDevice(t *testing.T) {
 		defer from.Close()
 		defer to.Close()
 		runCopy(t, from, to, carry.Selection{})
-		choice, err := to.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+		choice, err := to.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
 		if err != nil || len(choice.Leave) != leaving {
 			t.Fatalf("%d copies leave, want %d: %v", len(choice.Leave), leaving, err)
 		}
@@ -75,7 +75,7 @@ func TestRevocationCoversWhatAnotherDeviceHasRewritten(t *testing.T) {
 		t.Helper()
 		runCopy(t, from, to, carry.Selection{})
 		for name, s := range map[string]*vault.Session{"source": from, "destination": to} {
-			choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+			choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
 			if err != nil || len(choice.Leave) != leaving {
 				t.Errorf("%d leave the %s, want %d: %v", len(choice.Leave), name, leaving, err)
 			}

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // Action is what a rewrite does about a snapshot.

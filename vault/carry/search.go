@@ -8,9 +8,9 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // mostRemembered bounds the folders that a search keeps in memory.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds the rule of which series a copy belongs to.

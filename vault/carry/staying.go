@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"holdfast/vault"
-	"holdfast/vault/history"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/replica/history"
 )
 
 // ErrLeaving says that a snapshot on which a run has counted will not stay.

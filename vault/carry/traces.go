@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/seal"
+	"holdfast/vault/local/statefile"
 )
 
 // Only a snapshot that names a file shows what its content is. A rewrite that deletes those and leaves the

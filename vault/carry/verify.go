@@ -12,11 +12,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds the rule of when a snapshot may go for its replacement.

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // This file holds how a person accepts the sudden losses of a source: by a tag record whose change names the source in

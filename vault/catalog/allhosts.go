@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/poll"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/poll"
 )
 
 // AllHosts is a restore of the newest snapshot of every host and source, each host into its own folder.

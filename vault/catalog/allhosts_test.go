@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/snapshot"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // threeSources are two sources of the host db, and between them in time one of the host web.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"holdfast/seal"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // oneEmptyFile stores a snapshot that has one tree object and no data.

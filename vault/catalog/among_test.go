@@ -9,8 +9,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 func TestLatestOf(t *testing.T) {

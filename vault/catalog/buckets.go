@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // ErrOnlyBuckets says that a vault without snapshots is not empty.

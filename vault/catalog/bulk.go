@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // A stolen device can add more descriptions of snapshots than fit into memory. Once it is revoked, a list

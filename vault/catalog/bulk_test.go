@@ -13,9 +13,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/replicatest"
-	"holdfast/vault/snapshot"
 )
 
 // addSnapshot adds a snapshot of one path to a device's lane, an hour after the last, and caches its body.

@@ -12,11 +12,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault/content"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // Catalog lists, selects and opens a vault's snapshots, as of the last Sync.

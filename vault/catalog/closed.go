@@ -7,11 +7,11 @@ import (
 
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/seal"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
+	"holdfast/snapshot"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // This file holds the rule of what a snapshot that cannot be opened stops: itself, and

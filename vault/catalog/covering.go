@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // mostCovering bounds the work for one machine, as patterns times bytes of paths: a stolen device chooses both.

@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/replicatest"
-	"holdfast/vault/snapshot"
 )
 
 // A stolen device names very deep paths. Work for each folder above them would take hours,

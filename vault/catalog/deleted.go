@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // hides reports whether a snapshot is left out unopened: it was deleted, or another one is named.

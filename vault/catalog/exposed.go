@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // ObjectHoldTerm is how long an exposed object is held. A plain hold stops only routine expiry.

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 	"holdfast/seal"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // This file holds the rules that need no replica, and so serve snapshots found on disks as well.

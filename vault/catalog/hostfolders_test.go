@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // No device gets at another's folder by what it calls its host.

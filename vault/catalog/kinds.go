@@ -4,7 +4,7 @@ import (
 	"path"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/datakind"
+	"holdfast/vault/datakind"
 )
 
 // Kind says whether it is a backup, or has objects from put. A closed one counts as a backup.

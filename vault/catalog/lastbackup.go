@@ -9,9 +9,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // Source is what one device backs up together, with its newest backup.

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/replicatest"
 )
 

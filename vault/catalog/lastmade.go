@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // Latest is the name of the newest complete snapshot that matches.

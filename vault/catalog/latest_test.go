@@ -11,9 +11,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // TestLatestIsHighest: of two snapshots of a device the later one has the higher entry, also

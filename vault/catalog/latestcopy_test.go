@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 func TestLatestNeverChoosesBetweenMachinesByACopysTime(t *testing.T) {

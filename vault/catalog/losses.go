@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/loss"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of which sudden losses of backups are open. Each backup repeats those of its source, so only

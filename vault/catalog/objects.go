@@ -10,12 +10,12 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/snapshot"
 	"holdfast/vault/content"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // ErrIntegrity says that bytes were rejected.

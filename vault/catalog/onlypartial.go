@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // OnlyPartial returns the newest partial snapshot of each source whose backup has never been

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // A machine that was lost before its first backup was whole has only partial snapshots. They are

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // This file holds the rule of which snapshot is the newer one.

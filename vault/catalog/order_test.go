@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 func certifiedAt(lane ident.PublicKey, height, second int64, info snapshot.Snapshot) Snapshot {

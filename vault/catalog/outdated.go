@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // Data is one snapshot, opened for reading.

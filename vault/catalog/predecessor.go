@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/internal/vault/loss"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of which snapshot a backup is compared with, to notice a loss.

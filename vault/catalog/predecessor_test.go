@@ -8,10 +8,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 func TestKinshipUnderAnotherHostName(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault/content"
 	"holdfast/vault/object"
-	"holdfast/vault/snapshot"
 )
 
 // View is one snapshot opened for reading. The caller closes it.

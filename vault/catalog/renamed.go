@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // This file decides whether backups under different host names come from one machine, and so form one series.

@@ -13,9 +13,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/replicatest"
-	"holdfast/vault/snapshot"
 )
 
 // A machine that gets another name, once or for each backup, goes on with its sources: none is

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"holdfast/internal/vault/statefile"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/local/statefile"
 )
 
 // This file holds the list of the losses that a restore on this machine has answered. Accepting one of them teaches nothing.

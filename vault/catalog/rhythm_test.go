@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // A source is late by its own rhythm, and no night, weekend, first day of trying out or past

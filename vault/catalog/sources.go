@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // names reports whether a path, as it is typed, stands for one that was backed up. A relative

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // A path chooses the snapshots whose sources can hold it: those above it, and those in it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // spelled returns a typed path as the sources of the snapshots spell it: see snapshot.Snapshot.Spell. This

@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
 )
 
 // Superseded adds to o.Leave the paths of one of Snapshots that newer ones in its folder supply. Writing them would

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // mostRetags bounds how often one device adds or removes a tag of one snapshot.

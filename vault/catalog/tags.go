@@ -11,8 +11,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of which tags a snapshot has.

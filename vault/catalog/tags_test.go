@@ -13,8 +13,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
-	"holdfast/vault/history"
-	"holdfast/vault/snapshot"
+	"holdfast/snapshot"
+	"holdfast/vault/replica/history"
 )
 
 // tagVault is a vault in which devices whose names begin with "admin" have full rights.

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/recorded"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
+	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/poll"
 )
 
 // Changer makes the owner's changes to the charter.
@@ -352,7 +352,7 @@ func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned
 // freezeAndAppend takes a successor through freeze, votes and acks. When the owner's lane moves
 // meanwhile it begins again.
 func (chg *Changer) freezeAndAppend(ctx context.Context, owner ident.PrivateKey, p Planned) error {
-	recorded.Note(chg.Home.VaultDir(chg.Profile.Name), p.next.CID())
+	local.NoteRecorded(chg.Home.VaultDir(chg.Profile.Name), p.next.CID())
 	var failed error
 	for round := range maxRounds {
 		begun, limit := time.Now(), chg.transferLimit(round)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/statefile"
+	"holdfast/vault/local/statefile"
 )
 
 func (chg *Changer) declinedFile() statefile.File {

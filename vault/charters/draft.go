@@ -9,15 +9,15 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/recorded"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 	"holdfast/seal"
-	"holdfast/vault/poll"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/poll"
 )
 
 // successor makes the charter that a change asks for, without new vote keys. What is so
@@ -278,7 +278,7 @@ func (chg *Changer) askFor(ctx context.Context, owner ident.PrivateKey, successo
 	if err != nil {
 		return ident.CID{}, err
 	}
-	recorded.Note(chg.Home.VaultDir(chg.Profile.Name), signed.CID())
+	local.NoteRecorded(chg.Home.VaultDir(chg.Profile.Name), signed.CID())
 	_, err = chg.Council().Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Request(ctx, chg.Vault(), signed, successor) })
 	return signed.CID(), err
 }

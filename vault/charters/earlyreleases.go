@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/releases"
+	"holdfast/store/seats"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/releases"
 )
 
 // This file holds the rule of when a store's owner can give a seat away. A member takes a release of an earlier charter

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/advice"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 )
@@ -53,7 +52,7 @@ func (chg *Changer) warnOfHolders(next ledger.Charter, c Change) {
 func (chg *Changer) howToExpel(next ledger.Charter, operator ident.PublicKey) string {
 	next.Admitted = slices.DeleteFunc(slices.Clone(next.Admitted), func(o ident.PublicKey) bool { return o == operator })
 	if len(next.Guardians) == 0 && chg.Chain().Waiting(next, chg.Council().Now()).Check() != nil {
-		return "ending that " + advice.NeedsGuardians
+		return "ending that " + NeedsGuardians
 	}
 	return fmt.Sprintf("to end that: holdfast vault change --remove-operator %s --phrase-file FILE", operator)
 }

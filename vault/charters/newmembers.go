@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule that a new member has the vote key that its charter names. It neither freezes

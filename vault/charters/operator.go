@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
-	"holdfast/vault/history"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 var (

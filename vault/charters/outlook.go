@@ -6,8 +6,8 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/requests"
 )
 
 // Outlook is what a change would do if it were made now.

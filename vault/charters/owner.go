@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"holdfast/seal"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // BeginOwner makes the session one that may write to the owner's lane: the words are

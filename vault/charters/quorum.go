@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule that a change which visibly lacks a quorum freezes no one, and what a change says that fails

@@ -10,10 +10,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 var (

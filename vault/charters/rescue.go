@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/recorded"
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault/poll"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/poll"
 )
 
 // ErrBeyondRescue says that too few members have kept their votes for the vault to go on.
@@ -228,7 +228,7 @@ func (chg *Changer) LossOf(ctx context.Context, m ledger.Member) (ledger.LossPro
 // enactRescue takes a rescue that has passed through freeze, votes and acks of the members
 // that have kept their votes.
 func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k requests.Case) error {
-	recorded.Note(chg.Home.VaultDir(chg.Profile.Name), k.Request.Successor)
+	local.NoteRecorded(chg.Home.VaultDir(chg.Profile.Name), k.Request.Successor)
 	whole := chg.Charter()
 	e := ledger.Entry{Kind: ledger.KindRescue}
 	losses, err := ledger.VerifyLosses(k.Request.Losses, whole)

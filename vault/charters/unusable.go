@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule that an owner who names a new operator learns if it cannot take shards.

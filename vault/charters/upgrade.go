@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/seal"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
 )
 
 var (

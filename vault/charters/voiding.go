@@ -8,7 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // This file holds the rule that no open request becomes void unannounced. A request counts only under

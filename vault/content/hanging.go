@@ -12,7 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of when a holder hangs.

@@ -13,9 +13,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

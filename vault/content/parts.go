@@ -8,9 +8,9 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

@@ -7,8 +7,6 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/returning"
-	"holdfast/internal/vault/spool"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/object"
@@ -30,7 +28,7 @@ type Fetcher struct {
 	ledger fan.LongLock
 
 	kept    *keptSegments // see keptCopies
-	shared  *spool.Spool  // see ShareSegments
+	shared  *object.Spool // see ShareSegments
 	hanging hanging
 	unread  unread
 }
@@ -62,7 +60,7 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 			Keys: fet.Profile.Keys, Identities: fet.identities(), Places: x.Places, Counters: counters, FalsePlace: fet.Accuse,
 		})
 	}
-	holder = returning.In(fet.Releases, fet.Options.Now).Awaiting(holder)
+	holder = ReturningIn(fet.Releases, fet.Options.Now).Awaiting(holder)
 	return object.ReaderConfig{
 		Keys: fet.Profile.Keys, Identities: fet.identities(),
 		Places: x.Places, Locate: func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) },

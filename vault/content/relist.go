@@ -9,9 +9,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

@@ -4,8 +4,8 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/spool"
 	"holdfast/ledger"
+	"holdfast/vault/object"
 )
 
 // This file gives the reader of a snapshot what it needs for the pieces of databases.
@@ -15,7 +15,7 @@ import (
 func (fet *Fetcher) ShareSegments() (end func()) {
 	fet.ledger.Lock()
 	defer fet.ledger.Unlock()
-	shared, before := spool.New(fet.History.Dir), fet.shared
+	shared, before := object.NewSpool(fet.History.Dir), fet.shared
 	fet.shared = shared
 	return func() {
 		fet.ledger.Lock()
@@ -26,11 +26,11 @@ func (fet *Fetcher) ShareSegments() (end func()) {
 }
 
 // newSpool returns the spool for one reader. The caller holds the ledger's lock.
-func (fet *Fetcher) newSpool() *spool.Spool {
+func (fet *Fetcher) newSpool() *object.Spool {
 	if fet.shared != nil {
 		return fet.shared.Share()
 	}
-	return spool.New(fet.History.Dir)
+	return object.NewSpool(fet.History.Dir)
 }
 
 // inSet returns an object.ReaderConfig.Prefers for the segments of a reference set.

@@ -8,11 +8,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault/history"
+	"holdfast/snapshot"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
-	"holdfast/vault/snapshot"
 )
 
 // Stored is the stored data of one snapshot. It implements snapshot.Source. The caller closes it.

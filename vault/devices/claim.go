@@ -15,10 +15,10 @@ import (
 	"holdfast/p2p/rpc"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/lookup"
+	"holdfast/vault/replica/poll"
 )
 
 // ClaimOptions is how a machine that has nothing but a kit comes to a profile.

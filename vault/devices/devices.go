@@ -10,12 +10,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/charters"
-	"holdfast/vault/history"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/lookup"
 )
 
 // Registry enrols and revokes a vault's devices.

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/p2p"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Fallback turns to the pointer that a kit names when the known addresses do not lead to its vault.

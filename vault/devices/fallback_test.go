@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/lookup"
+	"holdfast/vault/replica/poll"
 )
 
 func TestPointerIsFollowedOnlyIfOtherNodesMayHelp(t *testing.T) {

@@ -3,7 +3,7 @@ package devices
 import (
 	"fmt"
 
-	"holdfast/internal/format/armour"
+	"holdfast/internal/armour"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/local"

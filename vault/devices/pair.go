@@ -8,9 +8,9 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/p2p"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // ErrNotForPair says that a device must not be shared: the backups of one machine would pass for a thief's on the other.

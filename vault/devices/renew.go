@@ -8,7 +8,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // ErrEnded says that a grant which has ended was to be renewed without a new end.

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"holdfast/internal/accesskeys"
+	"holdfast/bucket/accesskeys"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/vault/local"

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/accesskeys"
+	"holdfast/bucket/accesskeys"
 	"holdfast/vault/local"
 )
 

@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/charters"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
+	"holdfast/vault/replica/history"
 )
 
 // rotateAfter has new data go to a recipient that a revoked device cannot open, if it was

@@ -11,7 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 )
 
 // ErrUnnamed says that shares do not tell which vault they belong to.

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 )
 
 // Unfinished is an entry that members have voted for and that no quorum has certified: its

@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // DeviceUse is a device with what the nodes say, now, that it uses.

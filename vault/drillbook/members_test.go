@@ -16,7 +16,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // book is a member that shows whatever it was given.

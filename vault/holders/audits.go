@@ -10,7 +10,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // AskAudits asks the members, and waits for a quorum, what their audits have found, with a

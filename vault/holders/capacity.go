@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // Fill returns how many bytes of data, before redundancy, the nodes that are up can take before a full node costs

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/networkrpc"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/networkrpc"
 )
 
 // This file holds the rule of what an owner is advised to do when operators leave. The advice is

@@ -1,3 +1,3 @@
 // Package holders finds the nodes of a vault's operators and selects those that get new shards, weighted
-// by the members' audits. The placement rule itself is in p2p/placement. It sends no shard.
+// by the members' audits. The placement rule itself is in placement. It sends no shard.
 package holders

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/eviction"
 )
 
 // EndKind is what sort of thing runs out.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/format/prose"
+	"holdfast/internal/prose"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 	"holdfast/vault/object"
 )
 

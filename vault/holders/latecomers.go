@@ -7,10 +7,10 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
+	"holdfast/vault/replica/straggler"
 )
 
 // This file holds how a commit begins without the nodes that hang, and takes them in when they answer after all.

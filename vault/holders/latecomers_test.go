@@ -14,8 +14,6 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/clienttest"
-	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -23,6 +21,8 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/clienttest"
+	"holdfast/vault/replica/straggler"
 )
 
 // oneHangs is a network in which one node opens no stream and shows no life once it hangs. All others

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // Breaches says, in a line for each, who holds more shards of a segment than may be lost

@@ -6,8 +6,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

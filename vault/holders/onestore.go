@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/format/seats"
 	"holdfast/ledger"
+	"holdfast/store/seats"
 )
 
 // IsOneStore reports whether all members of a charter are seats of one store. It looks at no disk.

@@ -11,10 +11,10 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
-// Placer says which node is to hold which shard, by the rule of p2p/placement, for
+// Placer says which node is to hold which shard, by the rule of placement, for
 // one commit.
 type Placer struct {
 	seed       [32]byte

@@ -8,7 +8,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 )
 
 // NodesUpPromptly is NodesUp without waiting for nodes that hang, if the others are enough for a commit.

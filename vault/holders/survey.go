@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/p2p"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
 )
 
 // Selector finds the nodes that are up and selects the holders of new shards.

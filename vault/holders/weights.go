@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 	"holdfast/vault/local"
 )
 

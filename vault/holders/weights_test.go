@@ -13,7 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/placement"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/replicatest"

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/internal/system/jsonfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/memory"
@@ -91,7 +91,7 @@ func (b Book) write(job, file string, v any) error {
 	if err := linkguard.MkdirAll(filepath.Join(b.dir, job), 0o700); err != nil {
 		return err
 	}
-	return jsonfile.Save(jsonfile.File{Path: filepath.Join(b.dir, job, file)}, v)
+	return atomicfile.SaveJSON(atomicfile.JSONFile{Path: filepath.Join(b.dir, job, file)}, v)
 }
 
 // CheckName returns ErrNameTaken if the name is in use for a job of another file. The two would

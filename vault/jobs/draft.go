@@ -15,7 +15,6 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/tomlfile"
-	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
 )
 
@@ -124,5 +123,5 @@ func (d Draft) Save() error {
 	if err := atomicfile.WriteOwned(path, []byte(d.text), mode); err != nil {
 		return err
 	}
-	return trust.Check(d.File)
+	return linkguard.CheckTrusted(d.File)
 }

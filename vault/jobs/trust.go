@@ -5,12 +5,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/system/trust"
+	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
 
 // ErrWritable refuses a file that would let another user run commands as this one.
-var ErrWritable = trust.ErrWritable
+var ErrWritable = linkguard.ErrWritable
 
 const fileLimit = 1 << 20
 
@@ -19,7 +19,7 @@ const fileLimit = 1 << 20
 //
 // SPEC: If the file's folder is gone or another user can write to it, `notify.exec` runs in `HOLDFAST_HOME`
 func AlarmDir(file, home string) string {
-	if dir := filepath.Dir(file); trust.Check(file) == nil || trust.Check(dir) == nil { // Windows accepts a file in any folder
+	if dir := filepath.Dir(file); linkguard.CheckTrusted(file) == nil || linkguard.CheckTrusted(dir) == nil { // Windows accepts a file in any folder
 		return dir
 	}
 	return home
@@ -33,7 +33,7 @@ func readTrusted(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	if err := trust.Check(path); err != nil {
+	if err := linkguard.CheckTrusted(path); err != nil {
 		return nil, fmt.Errorf("%s is refused: %w", path, err)
 	}
 	return typed.ReadFile(path, fileLimit)

@@ -1,6 +1,6 @@
 package local
 
-import "holdfast/internal/format/armour"
+import "holdfast/internal/armour"
 
 // Labels of the texts (RFC 7468) in which machines hand each other what is no secret.
 const (

@@ -8,7 +8,7 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
+	"holdfast/vault/local/statefile"
 )
 
 // ErrMoved says that a vault's name has passed to another vault since a command opened it.

@@ -8,7 +8,7 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
+	"holdfast/vault/local/statefile"
 )
 
 // cacheTag tells backup programs that a folder can be left out (bford.info/cachedir).

@@ -4,10 +4,10 @@ import (
 	"log/slog"
 	"time"
 
-	"holdfast/internal/format/terms"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/addressbook"
+	"holdfast/internal/prose"
 	"holdfast/p2p"
+	"holdfast/p2p/network/addressbook"
 )
 
 // Options are what the program around a session decides.
@@ -18,7 +18,7 @@ type Options struct {
 	Bootstrap []string         // more addresses than the profile has
 
 	// Terms chooses the wording of the warnings that name the parts of a network. It may be nil.
-	Terms terms.Choice
+	Terms prose.Terms
 	// Stored is told of each snapshot and each commit of the buckets that the session has made final. It may be nil.
 	Stored func(vault ident.CID)
 

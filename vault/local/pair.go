@@ -3,7 +3,7 @@ package local
 import (
 	"fmt"
 
-	"holdfast/internal/format/armour"
+	"holdfast/internal/armour"
 )
 
 const labelPair = "HOLDFAST SECRET GATEWAY PAIR"

@@ -9,10 +9,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/local/statefile"
 )
 
 // Profile is all that a machine keeps of one vault: which vault it is, what this

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
+	"holdfast/vault/local/statefile"
 )
 
 // A create or join saves the profile last. One that was killed leaves a folder without it, whose name is

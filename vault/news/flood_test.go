@@ -16,7 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 const checkEvery = 15 * time.Minute

@@ -3,7 +3,6 @@ package news
 import (
 	"slices"
 
-	"holdfast/internal/vault/ignorebook"
 	"holdfast/ledger"
 )
 
@@ -12,7 +11,7 @@ const NewsIgnoreFile NewsKind = "ignore_file"
 
 // ofIgnoreFiles lists those news, the newest first.
 func (feed *Feed) ofIgnoreFiles() (all []News) {
-	for _, c := range slices.Backward(ignorebook.In(feed.Home.VaultDir(feed.Profile.Name)).Changes()) {
+	for _, c := range slices.Backward(IgnoreBookIn(feed.Home.VaultDir(feed.Profile.Name)).Changes()) {
 		all = append(all, News{ID: "ignore/" + c.ID, Kind: NewsIgnoreFile, Time: ledger.Time(c.Time), Charter: feed.Charter(), Text: c.String()})
 	}
 	return all

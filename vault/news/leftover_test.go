@@ -8,10 +8,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/replica/releases"
 )
 
 // twoDeadlines is a request that deleted a snapshot on day 2 and freed a leftover on day 8, which is now.

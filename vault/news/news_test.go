@@ -12,11 +12,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
-	"holdfast/vault/releases"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/releases"
 	"holdfast/vault/replica/replicatest"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
 )
 
 // told is a chronicle of a vault in which a request to delete has come so far.

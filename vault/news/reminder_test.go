@@ -11,10 +11,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 // noStanding is a member that does not say until when it undoes a release.

@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 )
 
 // Without members' deadlines a withheld release looks final. Neither acknowledging that nor a first look

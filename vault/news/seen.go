@@ -10,10 +10,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/local"
+	"holdfast/vault/local/statefile"
 	"holdfast/vault/replica"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // The owner's key enrols a device again and again, and asks for a deletion while the watcher mails that.

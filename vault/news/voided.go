@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // voidedAt reports whether a request became void while it waited, and when; the time is zero if no charter

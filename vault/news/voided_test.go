@@ -9,7 +9,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // A request that a charter has voided is news of its own. One that had ended before is not.

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // An expiry passes at once, so a thief can collect its certificate unseen and hand it in after the owner has

@@ -9,9 +9,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
-	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/replica/straggler"
 )
 
 // delivery is one segment's rows on their way to n holders: all at once, or in stages.

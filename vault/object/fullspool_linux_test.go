@@ -8,10 +8,9 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/pieces"
-	"holdfast/internal/vault/pieces/piecestest"
-	"holdfast/internal/vault/spool"
 	"holdfast/p2p/shardrpc"
+	"holdfast/snapshot/pieces"
+	"holdfast/snapshot/pieces/piecestest"
 )
 
 func TestDiskThatFillsWhileSegmentsAreSpooled(t *testing.T) {
@@ -30,7 +29,7 @@ func TestDiskThatFillsWhileSegmentsAreSpooled(t *testing.T) {
 	shrink := sync.OnceValue(func() error { return syscall.Mount("", dir, "", syscall.MS_REMOUNT, fmt.Sprint("size=", 16<<10)) })
 	r := n.reader(func(c *ReaderConfig) {
 		holder := c.Holder
-		c.Spool, c.Holder = spool.New(dir), func(node ident.PublicKey) shardrpc.Holder {
+		c.Spool, c.Holder = NewSpool(dir), func(node ident.PublicKey) shardrpc.Holder {
 			if err := shrink(); err != nil {
 				t.Error(err)
 			}

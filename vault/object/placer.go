@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/replica/straggler"
 )
 
 // Placer says who is to hold what. Its calls never overlap.

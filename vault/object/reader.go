@@ -8,11 +8,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
-	"holdfast/internal/vault/spool"
-	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/index"
+	"holdfast/vault/replica/straggler"
 )
 
 // ReaderConfig says where a reader finds things and with what it opens them.
@@ -49,7 +48,7 @@ type ReaderConfig struct {
 	Related []ident.CID
 
 	// Spool takes the segments of a database's pieces, and is closed with the reader. Nil reads them like other chunks.
-	Spool *spool.Spool
+	Spool *Spool
 	// Prefers reports whether a segment is one of those that the writer has counted on for its pieces. May be nil.
 	Prefers func(segment ident.CID) bool
 

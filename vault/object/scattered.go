@@ -6,9 +6,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/pieces"
-	"holdfast/internal/vault/spool"
 	"holdfast/seal"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault/index"
 )
 
@@ -87,7 +86,7 @@ func (r *Reader) spoolFor(ctx context.Context, rows []byte) (release func()) {
 
 // wantsOf returns the segments of some rows in the order of their first use, and the sizes of their sections.
 // Whole chunks count only for a shared spool, since the next snapshot has most of them too.
-func (r *Reader) wantsOf(ctx context.Context, rows []byte) (wants []spool.Want, sealed map[ident.CID]int64) {
+func (r *Reader) wantsOf(ctx context.Context, rows []byte) (wants []SpoolWant, sealed map[ident.CID]int64) {
 	var order []ident.CID
 	costs, sealed, isShared := map[ident.CID]int64{}, map[ident.CID]int64{}, r.cfg.Spool.IsShared()
 	for row := range slices.Chunk(rows, rowSize) {
@@ -111,7 +110,7 @@ func (r *Reader) wantsOf(ctx context.Context, rows []byte) (wants []spool.Want, 
 	for _, segment := range order {
 		t, err := r.locate(segment)
 		if err == nil && r.maySpool(t, sealed[segment]) {
-			wants = append(wants, spool.Want{Segment: segment, Size: t.size(), Cost: costs[segment], Worth: r.worthOf(t)})
+			wants = append(wants, SpoolWant{Segment: segment, Size: t.size(), Cost: costs[segment], Worth: r.worthOf(t)})
 		}
 	}
 	return wants, sealed
@@ -131,7 +130,7 @@ func (r *Reader) worthOf(t *target) int64 {
 }
 
 // fill fetches a segment through the cache, whose buffers bound the memory, and hands its section to the spool.
-func (r *Reader) fill(ctx context.Context, c *spool.Copy, sealed int64) error {
+func (r *Reader) fill(ctx context.Context, c *SpooledCopy, sealed int64) error {
 	ctx, leave, err := r.enter(ctx)
 	if err != nil {
 		c.Abandon()

@@ -4,8 +4,8 @@ import (
 	"context"
 	"io"
 
-	"holdfast/internal/vault/pieces"
 	"holdfast/seal"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault/index"
 )
 

@@ -12,10 +12,9 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/pieces"
-	"holdfast/internal/vault/pieces/piecestest"
-	"holdfast/internal/vault/spool"
 	"holdfast/seal"
+	"holdfast/snapshot/pieces"
+	"holdfast/snapshot/pieces/piecestest"
 	"holdfast/vault/index"
 )
 
@@ -65,7 +64,7 @@ func (n *nights) backUp(files ...[]byte) night {
 // restore reads a night's first file with a new reader whose spool is in a folder, and returns the bytes fetched.
 func (n *nights) restore(of night, want []byte, dir string) (fetched int64, _ error) {
 	r := n.reader(func(c *ReaderConfig) {
-		c.Spool, c.Prefers, c.CacheSegments = spool.New(dir), func(s ident.CID) bool { return of.refers[s] }, 1
+		c.Spool, c.Prefers, c.CacheSegments = NewSpool(dir), func(s ident.CID) bool { return of.refers[s] }, 1
 		c.Locate = func(segment ident.CID) (Location, error) {
 			l, err := n.locate(segment)
 			if slices.Contains(n.lost, segment) {

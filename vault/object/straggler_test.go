@@ -9,8 +9,8 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
-	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/replica/straggler"
 )
 
 // deaf are nodes that answer no probe. All others do at once.

@@ -11,11 +11,11 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
-	"holdfast/internal/vault/pieces"
-	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
+	"holdfast/snapshot/pieces"
 	"holdfast/vault/index"
+	"holdfast/vault/replica/straggler"
 )
 
 // WriterConfig says what a commit is made with.

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

@@ -11,9 +11,9 @@ import (
 	"holdfast/ledger/witness"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -12,7 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc/pipenet"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // oneSuccessor is a member of a vault with two charters.

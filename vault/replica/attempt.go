@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // What can become of an entry that is offered, besides that it is final or that too few

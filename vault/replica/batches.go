@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 const (

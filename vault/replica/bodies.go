@@ -13,10 +13,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // bodiesAtOnce is how many bodies are on their way from the members.

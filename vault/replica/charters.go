@@ -12,10 +12,10 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/lookup"
+	"holdfast/vault/replica/poll"
 )
 
 // The charters of a vault, from the first to the one in force, as this machine has

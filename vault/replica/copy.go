@@ -7,7 +7,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Rows gives a vault's shards from files, in the place of its holders. A *disks.Shelf is one.

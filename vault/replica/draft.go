@@ -6,9 +6,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/vault/local/statefile"
 )
 
 // Draft is an entry before it is certified. It is on disk before the first member

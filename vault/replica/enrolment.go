@@ -7,12 +7,12 @@ import (
 	"iter"
 	"slices"
 
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/local"
-	"holdfast/vault/lookup"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/lookup"
+	"holdfast/vault/replica/poll"
 )
 
 // takeEnrolment brings this machine's profile up to what the owner's lane says of it:

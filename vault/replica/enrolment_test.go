@@ -9,9 +9,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // A thief of the words enrols a device again, with other keys than the vault has: it goes on with

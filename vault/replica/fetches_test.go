@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 func snapshotsIn(s *slowVault) (links []history.Link) {

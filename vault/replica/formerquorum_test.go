@@ -15,7 +15,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // oneLane is a member that hands out the links of one lane.

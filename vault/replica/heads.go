@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/statefile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/local/statefile"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // remembered is what this machine has once seen as the heads. It is no cache: it

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // introducerLimit is short, since the caller has another way.

@@ -3,9 +3,9 @@ package replica
 import (
 	"strconv"
 
-	"holdfast/internal/vault/statefile"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/vault/local/statefile"
+	"holdfast/vault/replica/poll"
 )
 
 // Members show a full ledger only by refusing an entry, so the device notes that entry's height. The

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/p2p"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Line is this machine's way to the nodes. Work that has begun waits while it is cut. It is

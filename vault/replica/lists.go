@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 // lists is what the members show beside their heads. Without a cache it reaches back to the vault's first day.

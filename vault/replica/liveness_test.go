@@ -15,7 +15,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/index"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // What one member is asked for in one Sync. The next one goes on behind what has come by then.

@@ -13,7 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/index"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // laterPlacement is a member's receipt for one shard that it got at a time.

@@ -9,16 +9,15 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/ondemand"
-	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
-	"holdfast/vault/releases"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/releases"
+	"holdfast/vault/replica/straggler"
 )
 
 // shardStreams is how many requests a holder is sent at once: a little below the 32 that it takes of one peer.
@@ -107,7 +106,7 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 }
 
 func (rep *Replica) openHost(ctx context.Context, cfg p2p.Config) (err error) {
-	if err := ondemand.Start(ctx, cfg.Network); err != nil {
+	if err := p2p.StartOnDemand(ctx, cfg.Network); err != nil {
 		return err
 	}
 	if shared := rep.Options.Shared; shared != nil {

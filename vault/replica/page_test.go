@@ -9,7 +9,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 // page makes so many links of a lane, as a member hands them out, and lets a test change

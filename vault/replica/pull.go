@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // errUnproved says of a member that it names entries which it does not show.

@@ -3,8 +3,8 @@ package replica
 import (
 	"context"
 
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 const releasesContext = "holdfast 2026-12 releases of a vault in the cache v1"

@@ -13,7 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/index"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // movers are four members, of whom one may lie, with the moves that each shows.

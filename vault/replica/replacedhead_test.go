@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 )
 
 // certified has the honest stores certify an entry at an attempt, and hands the certificate to nobody.

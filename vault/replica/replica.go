@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
+	"holdfast/vault/replica/straggler"
 )
 
 // Replica is this machine's verified copy of a vault's ledger, with its connection to the members.

@@ -13,7 +13,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Members whose disks have to wake up are slow, and vote: a vault is not called one that takes no

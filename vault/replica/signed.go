@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
-	"holdfast/internal/vault/statefile"
 	"holdfast/ledger"
-	"holdfast/vault/history"
+	"holdfast/vault/local/statefile"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of which entries of its own lane a device believes. Whoever has copied its

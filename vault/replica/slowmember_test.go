@@ -18,7 +18,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // drip is how long the wire lets the largest answer take.

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // HasCertificate reports whether an entry is in the history, with a certificate of at least that attempt.

@@ -15,9 +15,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
+	"holdfast/vault/replica/history"
 )
 
 // cachedLane is a machine with the ledger of a vault in its cache: an enrolment, and

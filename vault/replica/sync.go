@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // AskHeads asks all members of the newest charter for their heads with a fresh nonce.

@@ -8,7 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of when an interrupted snapshot is not offered again. Holders let go of its

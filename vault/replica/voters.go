@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/denial"
+	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
 )
 
 // ErrVotesLost says that so many members have lost their votes that no quorum is left

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // OfBuckets returns the segments that bucket commits of all lanes introduce: at least those that a commit needs

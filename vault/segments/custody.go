@@ -8,9 +8,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/ledger/custody"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // Custody says who holds what of the vault: every segment that the entries introduce and

@@ -9,10 +9,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // A new machine learns of moves before it reads any snapshot. An operator that has claimed a shard for

@@ -7,9 +7,9 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // SnapshotBody returns the parsed body of a snapshot entry.

@@ -6,9 +6,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // Lenders returns the entries of other lanes that introduce segments of a reference set. The history knows their

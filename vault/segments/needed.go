@@ -7,8 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of which bodies a client reads. Most entries of an old vault are deleted

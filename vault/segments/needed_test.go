@@ -12,8 +12,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/replicatest"
 	"holdfast/vault/segments"
 )

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // ReferenceSet resolves a snapshot's reference set, on which so many deltas stand.

@@ -6,8 +6,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // This file finds the entries that introduce some numbers. Each body that is read tells its own numbers, and

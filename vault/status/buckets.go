@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/internal/vault/buckets/commits"
-	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
-	"holdfast/vault/history"
+	"holdfast/vault/buckets/bucketview"
+	"holdfast/vault/buckets/commits"
+	"holdfast/vault/datakind"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

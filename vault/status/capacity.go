@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
+	"holdfast/store/seats"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

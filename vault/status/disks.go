@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
+	"holdfast/store/seats"
 	"holdfast/vault/holders"
 )
 

@@ -4,16 +4,15 @@ import (
 	"context"
 	"time"
 
-	"holdfast/internal/format/eviction"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/evicting"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // Ends lists the operators that leave, and what runs out soon or has run out, the earliest first. It knows the nodes that have
@@ -69,18 +68,18 @@ func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now 
 		shelves[m.Node] = insp.Holder(m.Node)
 	}
 	council, members := insp.Council(), insp.Charter().Members
-	infos, heard := make(chan []poll.Answer[shardrpc.Info], 1), make(chan []evicting.Answer, 1)
+	infos, heard := make(chan []poll.Answer[shardrpc.Info], 1), make(chan []holders.EvictionAnswer, 1)
 	go func() {
-		heard <- evicting.Ask(ctx, insp.LedgerClient, insp.Vault(), members, council.Promptly(evicting.Patience(members, endsLimit)))
+		heard <- holders.AskEvictions(ctx, insp.LedgerClient, insp.Vault(), members, council.Promptly(holders.EvictionPatience(members, endsLimit)))
 	}()
 	go func() {
-		infos <- poll.Gather(ctx, asked, council.Promptly(evicting.Patience(asked, endsLimit)), func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
+		infos <- poll.Gather(ctx, asked, council.Promptly(holders.EvictionPatience(asked, endsLimit)), func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
 			return shelves[m.Node].Info(ctx)
 		})
 	}()
 	return func() []holders.End {
 		answers := <-infos
-		return append(allowanceEnds(answers, draining, now), evicting.Ends(council, append(<-heard, noticesIn(answers)...))...)
+		return append(allowanceEnds(answers, draining, now), holders.EvictionEnds(council, append(<-heard, noticesIn(answers)...))...)
 	}
 }
 
@@ -96,9 +95,9 @@ func whomToAsk(ch ledger.Charter, nodes []p2p.Node) (asked []ledger.Member, drai
 	return asked, draining
 }
 
-func noticesIn(answers []poll.Answer[shardrpc.Info]) (all []evicting.Answer) {
+func noticesIn(answers []poll.Answer[shardrpc.Info]) (all []holders.EvictionAnswer) {
 	for _, a := range answers {
-		all = append(all, evicting.Answer{Member: a.Member, Value: eviction.Answer{Own: a.Value.Eviction}, Err: a.Err})
+		all = append(all, holders.EvictionAnswer{Member: a.Member, Value: eviction.Answer{Own: a.Value.Eviction}, Err: a.Err})
 	}
 	return all
 }

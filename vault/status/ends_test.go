@@ -6,15 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/format/eviction"
-	"holdfast/internal/vault/evicting"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
+	"holdfast/p2p/notice/eviction"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 func TestWhichGrantsAreTold(t *testing.T) {
@@ -52,7 +51,7 @@ func TestADrainingNodeTellsOfItsEvictionOnly(t *testing.T) {
 	}
 	info := shardrpc.Info{Until: now.Add(time.Hour), Eviction: eviction.Notice{Ends: ledger.Millis(now.Add(ledger.Notice))}}
 	answers := []poll.Answer[shardrpc.Info]{{Member: asked[0], Value: info}}
-	ends := append(allowanceEnds(answers, draining, now), evicting.Ends(poll.Council{Now: ledgertest.Start}, noticesIn(answers))...)
+	ends := append(allowanceEnds(answers, draining, now), holders.EvictionEnds(poll.Council{Now: ledgertest.Start}, noticesIn(answers))...)
 	if len(ends) != 1 || ends[0].Kind != holders.EndEviction {
 		t.Errorf("the ends are %+v", ends)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"holdfast/internal/vault/steps"
+	"holdfast/internal/steps"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
 )

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
+	"holdfast/placement/holdings"
 	"holdfast/vault/holders"
 	"holdfast/vault/segments"
 )

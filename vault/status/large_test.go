@@ -17,10 +17,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // largeHistory is what a machine knows of a vault of so many entries in ten lanes, which

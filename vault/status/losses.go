@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/margin"
-	"holdfast/internal/network/addressbook"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/network/addressbook"
+	"holdfast/placement/holdings"
+	"holdfast/placement/margin"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica"
 )

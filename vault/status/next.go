@@ -6,10 +6,10 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/placement/holdings"
+	"holdfast/vault/buckets/bucketview"
+	"holdfast/vault/replica/poll"
 )
 
 // StepKind is what the owner should do next. The command line and the web page each have words for it.

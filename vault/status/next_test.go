@@ -5,8 +5,8 @@ package status
 import (
 	"testing"
 
-	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/vault/poll"
+	"holdfast/vault/buckets/bucketview"
+	"holdfast/vault/replica/poll"
 )
 
 func TestOnlyAGatewayThatDoesNotRunIsToBeStarted(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/advice"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/poll"
+	"holdfast/vault/charters"
+	"holdfast/vault/replica/poll"
 )
 
 // minRoom is what a node must have left for a small backup. A quota is seldom used to its last byte.
@@ -19,7 +19,7 @@ const minRoom = 4 << 10
 func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
 	st.Voters, st.Frozen = insp.VotersWithout(gone), insp.Frozen(gone)
 	st.Voters.Able -= st.Frozen
-	st.irreplaceable = advice.RefusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
+	st.irreplaceable = charters.RefusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
 }
 
 // HasQuorum reports whether enough members answer for a change of the charter. Frozen ones count.

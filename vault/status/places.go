@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
+	"holdfast/placement/holdings"
 )
 
 // This file holds how the seats of one person's store count. They fail together, so they count as disks of one machine.

@@ -12,11 +12,11 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/dev/seeded"
-	"holdfast/internal/format/seats"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
+	"holdfast/placement/holdings"
+	"holdfast/store/seats"
 )
 
 // household puts the four shards of one segment on seats of the given disks. Disk 0 is another operator's machine.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger/custody"
+	"holdfast/placement/holdings"
 )
 
 // This file tells a loss from an absence. Shards are lost if their holder answers and cannot show them. They are

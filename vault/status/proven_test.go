@@ -11,12 +11,12 @@ import (
 
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/advice"
-	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/poll"
+	"holdfast/vault/charters"
+	"holdfast/vault/content"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 )
 
 // Data is called gone exactly if it stays unreadable when the silent holders are back, and then no step waits for it.
@@ -59,7 +59,7 @@ func TestGoneIsWhatNoReturnBringsBack(t *testing.T) {
 
 func TestWhatAnUndoBringsBackIsNotGone(t *testing.T) {
 	b := newRollBed(t, 3)
-	b.returning = returning.Of(map[ident.CID]time.Time{b.ref(0, 0).Segment: time.Now().Add(-time.Minute)}, time.Now)
+	b.returning = content.ReturningOf(map[ident.CID]time.Time{b.ref(0, 0).Segment: time.Now().Add(-time.Minute)}, time.Now)
 	for segment, wantGone := range []int{0, 1} {
 		for i := range 4 {
 			b.shelf(i).gone[b.ref(segment, i)] = true
@@ -101,7 +101,7 @@ func TestRefusesReplacement(t *testing.T) {
 		for _, m := range v.Charter.Members[:silent] {
 			nodes = append(nodes, m.Node)
 		}
-		if got := advice.RefusesReplacement(chain, nodes, ledger.Time(v.Charter.Created).Add(time.Hour)); got != want {
+		if got := charters.RefusesReplacement(chain, nodes, ledger.Time(v.Charter.Created).Add(time.Hour)); got != want {
 			t.Errorf("%d silent: refused is %v", silent, got)
 		}
 	}

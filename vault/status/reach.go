@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
+	"holdfast/placement/relays"
 	"holdfast/vault/holders"
 )
 

@@ -12,11 +12,11 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
+	"holdfast/placement/relays"
 )
 
 // street is a random network in which some nodes depend on relays. Not every relay holds shards.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/placement/holdings"
 	"holdfast/vault/holders"
 )
 

@@ -12,8 +12,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/history"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 )
 
 // read is a check that finds every fault of the shelves.

@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"holdfast/internal/format/partial"
-	"holdfast/internal/handover"
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
-	"holdfast/p2p/placement"
+	"holdfast/p2p/notice/partial"
+	"holdfast/placement"
 	"holdfast/vault/segments"
 )
 
@@ -128,7 +127,7 @@ func (e *evening) even(s custody.Segment, holders []custody.Holder, size int64) 
 	for _, i := range e.givers {
 		from := &e.nodes[i]
 		e.closed[from.Node] = partial.Whole()
-		m, ok := handover.Next(s, e.nodes, placed, e.closed)
+		m, ok := placement.NextHandover(s, e.nodes, placed, e.closed)
 		e.closed[from.Node] = partial.Drain{Active: true}
 		if to := &e.nodes[m.To]; ok && to.Space-size >= from.Space+size {
 			placed[m.Row], from.Space, to.Space = m.To, from.Space+size, to.Space-size

@@ -11,12 +11,12 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/returning"
-	"holdfast/internal/vault/steps"
+	"holdfast/internal/steps"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/poll"
+	"holdfast/vault/content"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 
@@ -58,12 +58,12 @@ type rollCall struct {
 	descriptors func(ctx context.Context, segments []ident.CID) (map[ident.CID]erasure.Descriptor, error)
 	pause       func(ctx context.Context) // before a holder that is busy is asked again
 	everyFile   bool                      // see lookForFiles
-	returning   returning.Segments
+	returning   content.Returning
 }
 
 // rollCall is the session's own, which asks each holder for so many groups.
 func (insp *Inspector) rollCall(samples int) rollCall {
-	undone := returning.In(insp.Releases, insp.Options.Now)
+	undone := content.ReturningIn(insp.Releases, insp.Options.Now)
 	reach := undone.Awaiting(insp.Holder)
 	return rollCall{
 		vault: insp.Vault(), samples: samples, pause: pauseBusy, returning: undone,

@@ -11,11 +11,11 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/content"
 )
 
 // rollBed is a vault of segments whose holders are shelves in memory.
@@ -28,7 +28,7 @@ type rollBed struct {
 	accused []shardrpc.Ref
 
 	everyFile bool
-	returning returning.Segments
+	returning content.Returning
 }
 
 // fakeShelf says that it has what the map says, but for what a test took away.

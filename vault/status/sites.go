@@ -1,8 +1,8 @@
 package status
 
 import (
-	"holdfast/internal/sites"
 	"holdfast/ledger/custody"
+	"holdfast/placement/sites"
 )
 
 // weighSites judges the loss of each zone. A node that answers is in the zone that it names now.

@@ -11,21 +11,21 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
-	"holdfast/internal/sites"
-	"holdfast/internal/vault/buckets/bucketview"
-	"holdfast/internal/vault/holdings"
-	"holdfast/internal/vault/returning"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/p2p/mailrpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/placement/holdings"
+	"holdfast/placement/relays"
+	"holdfast/placement/sites"
+	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
+	"holdfast/vault/content"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 
@@ -97,7 +97,7 @@ type Status struct {
 	charter ledger.Charter
 	servers servers
 
-	returning returning.Segments // of which a missing shard proves no loss yet
+	returning content.Returning // of which a missing shard proves no loss yet
 
 	irreplaceable bool // see Step
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // Verdict answers whether a vault is safe, and if it is not, says what is worst. It is

@@ -11,10 +11,10 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
 	"holdfast/vault/holders"
-	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // status is what a session makes of what the holders have shown.

@@ -9,15 +9,15 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/network/relays"
-	"holdfast/internal/vault/datakind"
-	"holdfast/internal/vault/holdings"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
+	"holdfast/placement/holdings"
+	"holdfast/placement/relays"
 	"holdfast/vault/catalog"
-	"holdfast/vault/history"
+	"holdfast/vault/datakind"
 	"holdfast/vault/holders"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 

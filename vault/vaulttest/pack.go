@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/format/pack"
+	"holdfast/ledger/pack"
 	"holdfast/store/disk"
 )
 

@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
 )
 
 // bodyReader is a member that is asked for bodies. *ledgerrpc.Member is one.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/longpast"
 )
 
 // Rule is something that a charter sets.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
-	"holdfast/vault/poll"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/poll"
 )
 
 // Confirm opens a guardian's envelope in the vault's newest charter, and tells all

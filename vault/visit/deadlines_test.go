@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
+	"holdfast/vault/replica/poll"
 )
 
 // noStanding is a member that does not say until when it undoes a release.

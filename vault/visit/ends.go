@@ -5,10 +5,9 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
-	"holdfast/internal/vault/evicting"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/requests"
 )
 
 // Ends lists the certificates that run out soon or have run out. Only a device is told of allowances and grants.
@@ -29,13 +28,13 @@ func (v *Visit) Evictions(ctx context.Context) []holders.End {
 			others = append(others, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(ch, c)})
 		}
 	}
-	var answers []evicting.Answer
-	for _, some := range fan.Map([][]ledger.Member{ch.Members, others}, fan.All, func(asked []ledger.Member) []evicting.Answer {
-		return evicting.Ask(ctx, v.finder.Client, ch.ID(), asked, evicting.Patience(asked, evictionsLimit))
+	var answers []holders.EvictionAnswer
+	for _, some := range fan.Map([][]ledger.Member{ch.Members, others}, fan.All, func(asked []ledger.Member) []holders.EvictionAnswer {
+		return holders.AskEvictions(ctx, v.finder.Client, ch.ID(), asked, holders.EvictionPatience(asked, evictionsLimit))
 	}) {
 		answers = append(answers, some...)
 	}
-	return evicting.Ends(v.council, answers)
+	return holders.EvictionEnds(v.council, answers)
 }
 
 // Departures lists the members that leave.

@@ -7,9 +7,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/releases"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/releases"
 )
 
 // Unknown stands for a size that could not be read.

@@ -14,13 +14,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/vault/longpast"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
-	"holdfast/vault/history"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/deletion/longpast"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
+	"holdfast/vault/replica/history"
 )
 
 // shownBodies is a member's store, asked for bodies. Spoil may change an answer.

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
+	"holdfast/vault/replica/history"
 )
 
 func TestOnlyTheFirstBodyComesFromEveryMember(t *testing.T) {

@@ -11,11 +11,11 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 // floodedReleases is a member whose earlier certificates take up all the time that a visit has.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"holdfast/vault/guardian"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 )
 
 // OpenGuarded is Open for a guardian. If her store has the vault, its addresses are tried too and

@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/releases"
 )
 
 // unusual is releases.Set.Unusual for a visitor, who keeps no lanes.

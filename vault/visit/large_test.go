@@ -13,8 +13,8 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/requests/requeststest"
 )
 
 // A guardian hears of an expiry that the words request and of a large one, and of no other. A device finds the same.

@@ -3,10 +3,10 @@ package visit
 import (
 	"context"
 
-	"holdfast/internal/margin"
-	"holdfast/internal/margin/marginrpc"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
+	"holdfast/placement/margin"
+	"holdfast/placement/margin/marginrpc"
 )
 
 // Margin asks the members after how many more losses backups stop and the data is gone. The report has no level if

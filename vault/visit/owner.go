@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/lookup"
+	"holdfast/vault/replica/lookup"
 )
 
 // OpenAsOwner is Open for the owner, who needs no device to veto or undo. If the lookup names no

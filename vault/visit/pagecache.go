@@ -6,8 +6,8 @@ import (
 
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/wire"
-	"holdfast/vault/history"
 	"holdfast/vault/local"
+	"holdfast/vault/replica/history"
 )
 
 // The lane of a device that has stopped never changes, and each look at the news reads all of it. So the pages of

@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/local"
-	"holdfast/vault/requests/requeststest"
 )
 
 // pageCounter counts the requests for more than a head.

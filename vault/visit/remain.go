@@ -6,8 +6,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/replica/history"
 )
 
 // This file holds the rule of what a request deletes and what would remain. It is pure.

@@ -14,8 +14,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/requests/requeststest"
 )
 
 // lister is a pretender that can go on after any of its cases.

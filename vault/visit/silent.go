@@ -7,10 +7,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 // laneReader is a member that is asked for lanes. *ledgerrpc.Member is one.

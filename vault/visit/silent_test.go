@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/history"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/replica/history"
 )
 
 // The words can replace f members. With f liars, these set the time of a certificate. They must not

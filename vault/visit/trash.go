@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/vault/requests"
+	"holdfast/vault/deletion/requests"
 )
 
 // Trash returns the vault's trash. It warns as Cases does.

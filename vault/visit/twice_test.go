@@ -9,9 +9,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
 )
 
 // looks is how often a test asks for what must not depend on the order of a map.

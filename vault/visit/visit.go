@@ -10,13 +10,13 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
-	"holdfast/vault/history"
-	"holdfast/vault/lookup"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/lookup"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 // Visit is a vault as somebody sees it who has no device in it: a guardian. It opens

@@ -13,11 +13,11 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
-	"holdfast/vault/releases"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/releases"
 )
 
 // One member that shows nonsense does not keep a guardian from seeing requests, and from a veto.

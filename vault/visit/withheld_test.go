@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/requests"
-	"holdfast/vault/requests/requeststest"
 )
 
 // expiry is a vault in which a full device holds the certificate of a routine expiry that no member has seen.

@@ -9,7 +9,7 @@ import (
 func TestOnlyHoldingsDecidesWhatCanBeRead(t *testing.T) {
 	counts := regexp.MustCompile(`[<>]=? seats\.Readable| seats\.Readable [<>]|ledger\.Withstands\(`)
 	for name, source := range programSources(t) {
-		if found := counts.FindString(source); found != "" && !strings.HasPrefix(name, "internal/vault/holdings/") {
+		if found := counts.FindString(source); found != "" && !strings.HasPrefix(name, "placement/holdings/") {
 			t.Errorf("%s has %q; ask package holdings", name, found)
 		}
 	}

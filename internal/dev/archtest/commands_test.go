@@ -42,7 +42,7 @@ func TestOnlyRootExecutesACommandLine(t *testing.T) {
 			found = append(found, name)
 		}
 	}
-	if !slices.Equal(found, []string{"cmd/holdfast/internal/root/root.go"}) {
+	if !slices.Equal(found, []string{"cmd/holdfast/root/root.go"}) {
 		t.Errorf("%q call SetArgs, and only root may; call the other command's function instead", found)
 	}
 }

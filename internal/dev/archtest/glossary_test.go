@@ -33,11 +33,11 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 
 // unprinted are the enumerations that are no states for a user: those of formats and protocols, which their
 // specifications list, values of flags and names of commands, and those that only choose a sentence or a style.
-const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/network/announce.Role internal/network/keeprpc.operation internal/bucket.Document internal/bucket.VersionID
-	internal/vault/offsite/destination.Cause internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
-	cmd/holdfast/internal/cli.compat internal/node/evict.Action node/settings.VolumeVerb node/settings.VolumeState cmd/holdfast/internal/app/overview.Act
-	cmd/holdfast/internal/app/move.Answer cmd/holdfast/internal/offsitecmd.branchFlag
-	internal/margin.Mend internal/remedy.Kind internal/format/seats.Cause internal/vault/situation.Fault internal/alarm/health.Part internal/alarm/health.Outlet cmd/holdfast/internal/app/ui.inputKind cmd/holdfast/internal/app/ui.tone cmd/holdfast/internal/app/ui.setupStep internal/dev/powercut.op vault.Outcome`
+const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb p2p/network.kind p2p/reach.Role p2p/friendrpc.operation bucket.Document bucket.VersionID
+	offsite/destination.Cause gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
+	cmd/holdfast/cli.compat node/evict.Action node/nodeconfig.VolumeVerb node/nodeconfig.VolumeState web/overview.Act
+	app/move.Answer cmd/holdfast/offsitecmd.branchFlag
+	placement/margin.Mend internal/remedy.Kind store/seats.Cause health/situation.Fault health.Part health.Outlet web.inputKind web.tone web.setupStep internal/dev/powercut.op vault.Outcome`
 
 // enumerations returns the program's string constants that have a named type, by its folder and name.
 // Untyped ones whose names begin with State count as the type State.

@@ -19,10 +19,10 @@ func TestImportersStaySmall(t *testing.T) {
 		pkg, name string
 		mostKiB   int64
 	}{
-		{"cmd/holdfast/internal/cli", "App", 2400},
+		{"cmd/holdfast/cli", "App", 2400},
 		{"vault", "Session", 2250},
 		{"p2p", "Host", 750},
-		{"internal/bucket/tablestore", "Store", 1250},
+		{"bucket/tablestore", "Store", 1250},
 	} {
 		source := fmt.Sprintf("package importer\nimport p %q\nfunc F(*p.%s) {}\n", module+"/"+c.pkg, c.name)
 		if kib := archiveSize(t, source) >> 10; kib > c.mostKiB {

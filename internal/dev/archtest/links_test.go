@@ -14,13 +14,13 @@ var unguarded = regexp.MustCompile(`\bos\.(OpenFile|Create|CreateTemp|WriteFile|
 
 // mayBeUnguarded lists the beginnings of the paths whose code may use such calls.
 var mayBeUnguarded = []string{
-	"internal/system/linkguard/", "internal/system/lockfile/", "internal/system/pinned/",
+	"internal/system/linkguard/", "internal/system/lockfile/", "internal/system/linkguard/",
 	// These are tests, tools and demonstrations, which work in folders of their own.
-	"internal/dev/", "testnet/", "cmd/holdfast/internal/years/", "cmd/holdfast/internal/labcmd/", "internal/bucket/tablestore/memvault/",
+	"internal/dev/", "testnet/", "testnet/stories/years/", "cmd/holdfast/labcmd/", "bucket/tablestore/memvault/",
 	// This opens /dev/fuse.
-	"vault/mount/available.go",
+	"vault/view/mount/available.go",
 	// These judge a folder once, and then work inside it.
-	"vault/snapshot/", "cmd/holdfast/internal/putback/",
+	"snapshot/", "recovery/putback/",
 }
 
 // Root must follow no link that another user has planted, so the program changes files through package linkguard.

@@ -49,7 +49,7 @@ func wantIndependent(t *testing.T, part []Pattern, tree Pattern) {
 
 func TestVaultNeedsNothingOfTheGateway(t *testing.T) {
 	library := Pattern(module)
-	wantIndependent(t, append(vaultSide(), library), "internal/gateway/...")
+	wantIndependent(t, append(vaultSide(), library), "gateway/...")
 }
 
 func TestAlarmsStandAboveTheVault(t *testing.T) {

@@ -11,7 +11,7 @@ func TestCommandPackagesAreSmall(t *testing.T) {
 	const most = 40
 	files := map[string]int{}
 	for name := range readFiles(t, ".go") {
-		if strings.HasPrefix(name, "cmd/holdfast/") && path.Dir(name) != "cmd/holdfast/internal/app/ui" {
+		if strings.HasPrefix(name, "cmd/holdfast/") && path.Dir(name) != "web" {
 			files[path.Dir(name)]++
 		}
 	}

@@ -19,8 +19,8 @@ var (
 
 // ownSockets are the files that bypass package sockets, with the reason.
 var ownSockets = map[string]string{
-	"p2p/gateway/upnp.go":                             "its library opens sockets too, so gateway.Find asks sockets.IsReal first",
-	"cmd/holdfast/internal/access/recover_pointer.go": "it looks up a text record, and no address",
+	"p2p/portmap/upnp.go":                    "its library opens sockets too, so gateway.Find asks sockets.IsReal first",
+	"cmd/holdfast/access/recover_pointer.go": "it looks up a text record, and no address",
 }
 
 // isForTests reports whether a file belongs to tests, or to the networks of real processes.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"holdfast/internal/node/nodehost"
+	"holdfast/node/nodehost"
 )
 
 // scripts are what dpkg runs around an installation or a removal.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/node/nodehost"
+	"holdfast/node/nodehost"
 )
 
 func put(t *testing.T, path, text string) {

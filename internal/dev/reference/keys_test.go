@@ -10,11 +10,11 @@ import (
 func TestConfigurationReference(t *testing.T) {
 	tree := os.DirFS("../../..")
 	for _, file := range []struct{ part, dir, name string }{
-		{"node.toml", "node/settings", "Config"},
+		{"node.toml", "node/nodeconfig", "Config"},
 		{"notify", "internal/notify", "Config"},
 		{"roster", "node/policy", "rosterFile"},
 		{"allow.toml", "node/policy", "allowFile"},
-		{"s3-keys.toml", "internal/accesskeys", "document"},
+		{"s3-keys.toml", "bucket/accesskeys", "document"},
 	} {
 		table, err := Keys(tree, file.dir, file.name)
 		if err != nil {

@@ -5,8 +5,8 @@ import (
 	"io"
 	"os"
 
-	"holdfast/internal/system/direct"
-	"holdfast/internal/system/pinned"
+	"holdfast/internal/system/directio"
+	"holdfast/internal/system/linkguard"
 )
 
 // Files from largeSize on go past the page cache. Their buffers keep the source going during a flush.
@@ -16,7 +16,7 @@ const largeSize, largeBuffers = 16 << 20, 6
 // It first removes what killed writers of the same path have left. A link at path is replaced, and package linkguard
 // judges those above it.
 func WriteStream(path string, size int64, fill func(io.Writer) error) error {
-	return pinned.At(path, func(path string) error { return writeStream(path, size, fill) })
+	return linkguard.PinPath(path, func(path string) error { return writeStream(path, size, fill) })
 }
 
 func writeStream(path string, size int64, fill func(io.Writer) error) error {
@@ -39,7 +39,7 @@ func writeStream(path string, size int64, fill func(io.Writer) error) error {
 }
 
 func fillLarge(f *os.File, fill func(io.Writer) error) error {
-	w, flushed := flushing{direct.NewWriter(f, largeBuffers), direct.NewWriteBack(f.Sync)}, make(chan error)
+	w, flushed := flushing{directio.NewWriter(f, largeBuffers), directio.NewWriteBack(f.Sync)}, make(chan error)
 	go func() { flushed <- w.back.Run() }()
 	err := fill(w)
 	err = cmp.Or(w.to.Finish(), err)
@@ -48,8 +48,8 @@ func fillLarge(f *os.File, fill func(io.Writer) error) error {
 }
 
 type flushing struct {
-	to   *direct.Writer
-	back *direct.WriteBack
+	to   *directio.Writer
+	back *directio.WriteBack
 }
 
 func (w flushing) Write(p []byte) (int, error) {

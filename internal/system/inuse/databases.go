@@ -11,7 +11,7 @@ import (
 	"sync"
 	"syscall"
 
-	"holdfast/internal/format/sqlitefile"
+	"holdfast/internal/sqlitefile"
 )
 
 // SQLite is the Product of a database that is one file.

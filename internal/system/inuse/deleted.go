@@ -8,7 +8,7 @@ import (
 	"slices"
 	"syscall"
 
-	"holdfast/internal/format/sqlitefile"
+	"holdfast/internal/sqlitefile"
 )
 
 // This file finds databases by the paths that their files had. A program goes on writing to a deleted file, so all that

@@ -3,7 +3,7 @@ package memory
 import (
 	"strings"
 
-	"holdfast/internal/format/prose"
+	"holdfast/internal/prose"
 )
 
 // Mark is the kernel's counts of kills for memory at the start of a process. If the process leaves its work

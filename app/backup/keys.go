@@ -1,0 +1,68 @@
+package backup
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/system/atomicfile"
+	"holdfast/node/nodehost"
+	"holdfast/p2p/network/pass"
+	"holdfast/recovery/keptkit"
+	"holdfast/snapshot"
+	"holdfast/store/seats"
+	"holdfast/vault"
+	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+)
+
+// KeyPlaces returns the absolute paths of this user's files and folders that hold secret keys. In a snapshot, they
+// would give each of its readers this machine's rights in the network and in other vaults.
+//
+// SPEC: It leaves out the folders in which holdfast keeps keys, unless such a folder is itself named as a source.
+func KeyPlaces(h local.Home) (places []string) {
+	all := []string{nodehost.DefaultDir()}
+	if h.Dir != "" {
+		for _, name := range keyNames() {
+			all = append(all, filepath.Join(h.Dir, name))
+		}
+	}
+	for _, place := range all {
+		if whole, err := filepath.Abs(place); err == nil && place != "" {
+			places = append(places, whole)
+		}
+	}
+	return places
+}
+
+// keyNames returns the entries of a home that hold secret keys.
+func keyNames() []string {
+	return []string{
+		keptkit.Dir(local.Home{}), filepath.Dir(guardian.StoreIn("").KeyPath()), seats.HomeDir(""),
+		"operator.key", "vaults", "joining", "offsite", "invitations", pass.Folder,
+	}
+}
+
+// otherHomes describes the homes that this process does not use. Each may have the default folder of a node.
+//
+// SPEC: The same entries, and `node`, are left out of any other folder that has a profile at `vaults/NAME/profile`.
+func otherHomes() snapshot.Homes {
+	return snapshot.Homes{KeyNames: append(keyNames(), "node"), IsProfile: local.IsProfile}
+}
+
+// noteKeys returns those of the paths that no backup has left out before, and remembers them in the vault's cache.
+func noteKeys(s *vault.Session, paths []string) (fresh []string) {
+	const limit = 1 << 20
+	file := filepath.Join(s.History.Dir, "keys-left-out")
+	text, _ := local.ReadLimited(file, limit) // without it, they are named once more
+	known := strings.Split(string(text), "\x00")
+	for _, path := range paths {
+		if !slices.Contains(known, path) {
+			fresh = append(fresh, path)
+		}
+	}
+	if len(fresh) > 0 {
+		_ = atomicfile.WriteOwned(file, []byte(strings.Join(append(known, fresh...), "\x00")), 0o600) // likewise
+	}
+	return fresh
+}

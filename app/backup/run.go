@@ -1,0 +1,119 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"path/filepath"
+
+	"holdfast/app/backup/servers"
+	"holdfast/health/lossalarm"
+	"holdfast/node/nodehost"
+	"holdfast/recovery/keptkit"
+	"holdfast/snapshot"
+	"holdfast/snapshot/database"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+// Request says what to back up. With only its paths or its stream, it has the safe defaults.
+type Request struct {
+	// Backup has the sources, the caller's own exclusions, and what follows the progress. Run fills in the rest.
+	vault.Backup
+
+	PlainSQLite bool     // SQLite databases are read like any other file
+	WithoutDump []string // databases at or below these paths may be torn, and the backup still succeeds
+
+	Job     *jobs.Job // that makes the backup; nil for one by hand
+	Pending []string  // jobs that run right after this one, so that their dumps count already
+
+	Events func(Event) // is called by one goroutine at a time; may be nil
+}
+
+// Result describes a snapshot that is stored. Its Outcome says whether the backup is a success.
+type Result struct {
+	vault.Result
+	// NewKeys are those of Notes.Keys that no earlier backup of this vault has left out, as far as this machine knows.
+	NewKeys []string
+	// Undumped are the running servers whose files the snapshot has, and that no job dumps. They need not be torn.
+	Undumped []jobs.Server
+}
+
+// Event is one of the types below.
+type Event interface{ event() }
+
+// Warning is what a person should know although the backup goes on, or has succeeded.
+type Warning struct{ Text string }
+
+// Stalled names a mount that has not answered. It also comes before an error.
+type Stalled struct{ Path string }
+
+func (Warning) event() {}
+func (Stalled) event() {}
+
+func (req Request) emit(e Event) {
+	if req.Events != nil {
+		req.Events(e)
+	}
+}
+
+func (req Request) warn(format string, args ...any) { req.emit(Warning{fmt.Sprintf(format, args...)}) }
+
+// Run makes a snapshot in a session whose Begin has been called. An error says that there is none.
+func Run(ctx context.Context, s *vault.Session, req Request) (Result, error) {
+	b := req.Selection(s.Home, s)
+	b.Archive.Stalled = func(path string) { req.emit(Stalled{path}) }
+	req.copyDatabases(s, &b.Archive)
+
+	var markers servers.Markers
+	dumps := req.dumps(s)
+	b.Archive.Seen = markers.Watch()
+	b.Archive.AcceptTorn = dumps.Accepts
+
+	guard := req.carrySettings(s, &b)
+	stored, err := s.Backup(ctx, b)
+	if err != nil {
+		return Result{}, err
+	}
+	guard.accept()
+	lossalarm.WarnAfter(ctx, s, stored, req.warn)
+	return Result{Result: stored, NewKeys: noteKeys(s, stored.Notes.Keys), Undumped: dumps.Lacking(markers)}, nil
+}
+
+// DryRun is vault.DryRun with the rules of Run. The session may be nil.
+func DryRun(ctx context.Context, h local.Home, s *vault.Session, req Request) (vault.Result, error) {
+	return vault.DryRun(ctx, s, req.Selection(h, s))
+}
+
+// Selection returns the request's backup with all rules that decide which files it takes, for a walk that only counts
+// them. Without a session, no file is known to be the kit.
+func (req Request) Selection(h local.Home, s *vault.Session) vault.Backup {
+	b := req.Backup
+	b.Archive.Home, b.Archive.Node = h.Dir, nodehost.DefaultDir()
+	b.Archive.Keys.Places = KeyPlaces(h)
+	b.Archive.Keys.Homes = otherHomes()
+	if s != nil {
+		b.Archive.Network = s.Charter().Network
+		kit := keptkit.NewMatcher(h, s.Profile)
+		b.Archive.Keys.Kit = kit
+		if b.Stream != nil && !b.Object {
+			b.Stream = kit.Guard(path.Base(b.Name), b.Stream)
+		}
+	}
+	return b
+}
+
+func (req Request) copyDatabases(s *vault.Session, o *snapshot.ArchiveOptions) {
+	copies := &database.Folder{Path: filepath.Join(s.History.Dir, "databases"), KeepLocks: o.KeepLocks}
+	if err := copies.Clear(); err != nil { // Begin has made this the only backup
+		req.warn("copies of databases are left from an earlier backup: %v", err)
+	}
+	if !req.PlainSQLite {
+		o.CopyDatabase, o.DatabaseAtRest = copies.Copy, copies.AtRest
+	}
+}
+
+func (req Request) dumps(s *vault.Session) *servers.Dumps {
+	return &servers.Dumps{Home: s.Home.Dir, Job: req.Job, Pending: req.Pending, Declined: req.WithoutDump, Now: s.Options.Now}
+}

@@ -1,0 +1,20 @@
+package access
+
+import (
+	"errors"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/p2p"
+	"holdfast/vault/replica/poll"
+)
+
+// WithBootstrapHint gives the next step if a kit or the guardians' shares have led to no node. The usual one,
+// network mend, needs a machine that has the vault already.
+func WithBootstrapHint(err error) error {
+	reachedNone := errors.Is(err, poll.ErrNetwork) || errors.Is(err, p2p.ErrUnreachable)
+	if !reachedNone || errors.As(err, new(exit.Hinted)) || exit.Explain(err).Exit != exit.Network {
+		return err
+	}
+	return exit.WithHint(err, exit.Network, "check this machine's connection; if the nodes have moved or were replaced, "+
+		"ask any operator for the line of holdfast node address, and add --bootstrap LINE")
+}

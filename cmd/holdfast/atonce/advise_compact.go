@@ -1,0 +1,118 @@
+package atonce
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/cmd/holdfast/progress"
+	"holdfast/internal/prose"
+	"holdfast/internal/visible"
+	"holdfast/vault/carry"
+	"holdfast/vault/carry/compact"
+	"holdfast/vault/catalog"
+	"holdfast/vault/deletion/requests"
+)
+
+// This file holds when compact is the next command, and with which limit.
+
+// Values of compact --max-unused, in percent.
+const (
+	DefaultMaxUnused = 50
+	leastMaxUnused   = 100 * compact.LeastUnused
+)
+
+// repackable advises a compaction that gains something and has room. The lowest limit finds all that any limit would.
+// The default is preferred, since it copies less. The higher limits need the least room.
+func (v *adviser) repackable(ctx context.Context) (bool, error) {
+	widest, err := v.planCompaction(ctx, leastMaxUnused)
+	if err != nil {
+		return false, err
+	}
+	if advised, err := v.unreleased(ctx, widest); advised || err != nil {
+		return advised, err
+	}
+	v.noteBlocked(widest)
+	if widest.Freed() < worthFreeing {
+		return false, nil
+	}
+	if waits, err := v.noteRetention(ctx, widest); waits || err != nil {
+		return false, err
+	}
+	for _, limit := range []int{DefaultMaxUnused, leastMaxUnused, 75, 90} {
+		plan := widest
+		if limit != leastMaxUnused {
+			if plan, err = v.planCompaction(ctx, limit); err != nil {
+				return false, err
+			}
+		}
+		if plan.Freed() >= worthFreeing && v.lackOfRoom(plan.Send) == "" {
+			v.app.Say("%s; next: %v", mixedText(plan), withKit(v.kitFile, compactArgs(limit)...))
+			return true, nil
+		}
+	}
+	v.obstacles = append(v.obstacles, fmt.Sprintf("%s; separating them first needs %s; delete other files there, or a whole backup; next: holdfast store free",
+		mixedText(widest), v.lackOfRoom(widest.Send)))
+	return false, nil
+}
+
+func (v *adviser) planCompaction(ctx context.Context, percent int) (*compact.Plan, error) {
+	return compact.New(progress.WithSteps(ctx, v.app), v.session, float64(percent)/100)
+}
+
+func compactArgs(percent int) []string {
+	if percent == DefaultMaxUnused {
+		return []string{"compact", "--now"}
+	}
+	return []string{"compact", "--now", "--max-unused", fmt.Sprintf("%d%%", percent)}
+}
+
+func mixedText(p *compact.Plan) string {
+	return "about " + prose.FormatSize(p.Freed()) + " of deleted data is stored together with data that stays"
+}
+
+// unreleased advises to delete what several deleted snapshots have shared, if their trash has emptied by itself.
+func (v *adviser) unreleased(ctx context.Context, p *compact.Plan) (bool, error) {
+	pending, err := p.Pending(ctx, v.session)
+	if err != nil || pending.Bytes < worthFreeing {
+		return false, err
+	}
+	cases, err := v.session.Requests.CurrentCases(ctx)
+	if _, found := requests.Leftover(cases); err != nil || !found {
+		v.obstacles = append(v.obstacles, prose.FormatSize(pending.Bytes)+" of deleted backups goes with the next deletion")
+		return false, err
+	}
+	v.app.Say("deleted backups still take %s; to move that to the trash: holdfast release run; then %v",
+		prose.FormatSize(pending.Bytes), withKit(v.kitFile, "store", "free"))
+	return true, nil
+}
+
+// noteBlocked notes the deleted data that no compaction on this machine can free.
+func (v *adviser) noteBlocked(p *compact.Plan) {
+	blocked := p.With(carry.Holds, carry.Unknown)
+	for _, st := range blocked[:min(len(blocked), mostListed)] {
+		v.obstacles = append(v.obstacles, fmt.Sprintf("snapshot %.8s may keep deleted data: %s", st.Snapshot.ID(), prose.OneLine(st.Why.Error())))
+	}
+	for _, other := range p.Others {
+		if other.Freed() < worthFreeing {
+			continue
+		}
+		next := "on that machine, run holdfast compact"
+		if other.Revoked {
+			next = "it is revoked, so only deleting its backups frees that"
+		}
+		v.obstacles = append(v.obstacles, fmt.Sprintf("the backups of %s keep about %s of deleted data; %s", visible.Text(other.Device), prose.FormatSize(other.Freed()), next))
+	}
+}
+
+// noteRetention reports whether the snapshots that a compaction would replace have to stay anyway.
+func (v *adviser) noteRetention(ctx context.Context, p *compact.Plan) (bool, error) {
+	var old []catalog.Snapshot
+	for _, st := range p.With(compact.Repack, carry.Replaced, carry.Drop) {
+		old = append(old, st.Snapshot)
+	}
+	d, err := sortByWaits(ctx, v.session, "snapshot", old)
+	if d.Staying > 0 {
+		v.obstacles = append(v.obstacles, fmt.Sprintf("%s, but %s; after that, run: holdfast store free", mixedText(p), d.stayingText()))
+	}
+	return d.Staying > 0, err
+}

@@ -1,0 +1,72 @@
+package backupcmd
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"holdfast/app/backup"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/health"
+	"holdfast/internal/notify"
+	"holdfast/internal/system/inuse"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/visible"
+	"holdfast/snapshot"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+var errTorn = errors.New("saved, but a database may be torn: it was written while it was read, and there is no consistent copy of it")
+
+// tellTornDatabases names the databases that fail the backup, and returns that failure; nil if there are none.
+func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
+	failed := r.Notes.FailedDatabases()
+	if len(failed) == 0 {
+		return nil
+	}
+	var paths, quoted []string
+	for _, db := range failed {
+		a.Warn("%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
+		paths = append(paths, visible.Name(db.Path))
+		quoted = append(quoted, shell.Quote(db.OnDisk))
+	}
+	values := strings.Join(quoted, " --without-dump ")
+	decline := "add --without-dump " + values + " to this command"
+	if req.Job != nil {
+		decline = "holdfast config change " + req.Job.Name + " --without-dump " + values
+	}
+	hint := cureOf(failed[0], req, r.Undumped) + "; if you need no sound copy: " + decline
+	return exit.WithHint(notify.WithCause(errTorn, first(paths, len(paths))), exit.Unread, hint)
+}
+
+// cureOf says how the next backup gets a sound copy of a database.
+func cureOf(db snapshot.TornDatabase, req backup.Request, undumped []jobs.Server) string {
+	switch {
+	case db.Product == inuse.SQLite && req.PlainSQLite:
+		return "turn the setting sqlite on"
+	case db.Product == inuse.SQLite:
+		return "remove the cause that is named above, or stop its program during the backup"
+	}
+	if i := slices.IndexFunc(undumped, func(s jobs.Server) bool { return s.Dir == db.OnDisk }); i >= 0 {
+		return health.HowToDump(undumped[i])
+	}
+	return health.HowToDump(jobs.Server{})
+}
+
+// tellUndumped names the running servers whose files were taken. A job's note stands until its next run.
+func tellUndumped(a *cli.App, h local.Home, job *jobs.Job, undumped []jobs.Server) {
+	if job == nil {
+		for _, s := range undumped {
+			a.Say("%s is running in %s, and a copy of its files may not start; back up a dump of it, and exclude the folder", s.Product, cli.FileName(s.Dir))
+		}
+		return
+	}
+	for _, s := range undumped {
+		a.Say("%s", health.OfServer(job.Name, s))
+	}
+	if err := jobs.OpenBook(h.Dir).SetUndumped(job.Name, undumped); err != nil {
+		a.Warn("job %s: %v", job.Name, err)
+	}
+}

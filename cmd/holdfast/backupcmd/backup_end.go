@@ -1,0 +1,76 @@
+package backupcmd
+
+import (
+	"cmp"
+	"fmt"
+
+	"holdfast/app/backup"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/prose"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+)
+
+// tellSources says what a backup, or its dry run, has found wrong with its sources. The error is about the unread ones.
+func tellSources(a *cli.App, r vault.Result, ifEmpty string) error {
+	for _, p := range r.Snapshot.Emptied {
+		if !isUnread(p, r.Unread) || len(r.Notes.Stalled) == 0 {
+			a.Warn("%s held files in the last snapshot and holds none now", cli.FileName(p))
+		}
+	}
+	if r.Snapshot.Stats.Files == 0 && len(r.Snapshot.Emptied) == 0 {
+		a.Warn("there was no file to back up%s; %s", prose.Mark(len(r.Notes.Keys) > 0, ", because no backup stores secret keys or the recovery kit"), ifEmpty)
+	}
+	tellNotes(a, r.Notes)
+	tellChanged(a, r.Snapshot.Stats, r.Notes.Changed)
+	tellTorn(a, r.Notes)
+	tellVanished(a, r.Snapshot.Stats, r.Notes)
+	tellLateStalls(a, r)
+	return tellUnreadFile(a, r.Snapshot.Stats, r.Unread)
+}
+
+// backupEnd chooses the exit code of a backup that was acknowledged, by its outcome alone.
+func backupEnd(a *cli.App, req backup.Request, r backup.Result) error {
+	unread := tellSources(a, r.Result, "the snapshot is empty")
+	torn := tellTornDatabases(a, req, r)
+	switch r.Outcome() {
+	case vault.OutcomeUnread, vault.OutcomeTorn:
+		failure := cmp.Or(unread, torn)
+		if len(r.Snapshot.Emptied) == 0 && r.Durability.MinShards >= r.Durability.Safe {
+			return jobs.UnreadError{Err: failure}
+		}
+		return failure
+	case vault.OutcomeEmptied:
+		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
+	case vault.OutcomeThin:
+		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
+	case vault.OutcomeAway:
+		a.Warn("%s", awayText(a, r.Result))
+	}
+	return nil
+}
+
+// awayText says what is still to be placed, and whether that happens by itself.
+func awayText(a *cli.App, r vault.Result) string {
+	if a.ErrHidesNetwork() {
+		return "some spare data is still to be written, and the snapshot is safe until then; holdfast status says what the disks need"
+	}
+	d, why := r.Durability, ""
+	switch down := r.Refused.Others(r.Silent); len(down) {
+	case 0:
+	case 1:
+		why = " (" + down[0] + " does not answer)"
+	default:
+		why = " (" + prose.Some(down) + " do not answer)"
+	}
+	why += prose.Mark(len(r.Refused) > 0, " ("+r.Refused.String()+")")
+	by := "the network does it by itself"
+	if len(r.Full) > 0 {
+		why, by = why+" (no room at "+prose.Some(r.Full)+")", "holdfast status says what that takes"
+	}
+	piped := fmt.Sprintf("%s still to be placed%s; %s, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
+		prose.Plural(d.Missing, "shard"), why, by, d.MinShards, d.N, d.K)
+	return a.ErrWords(piped, "some spare data is still to be placed"+why+"; "+by+", and the snapshot is safe until then")
+}

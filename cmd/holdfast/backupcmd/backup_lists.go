@@ -1,0 +1,102 @@
+package backupcmd
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/backupflags"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/typed"
+	"holdfast/snapshot"
+)
+
+// PathsFrom returns what is to be backed up, and which of it comes from a list only. Exact are
+// the paths of lists that were read already.
+func PathsFrom(a *cli.App, args, files []string, exact ...string) (paths, listed []string, err error) {
+	if _, err := os.Lstat("-"); err != nil && slices.Contains(args, "-") {
+		return nil, nil, exit.Usagef("-: standard input needs a name: --stdin-name NAME stores it, --files-from - reads paths from it")
+	}
+	if slices.Contains(args, "") {
+		return nil, nil, exit.Usagef("a PATH is empty (is a shell variable not set?); for the current folder, use .")
+	}
+	paths, listed = slices.Concat(args, exact), exact
+	named := slices.Clone(args)
+	var empty []string
+	for _, name := range files {
+		p, err := backupflags.ReadList(a, name, backupflags.PathLimits())
+		if err != nil {
+			return nil, nil, exit.Usagef("--files-from: %w", err)
+		}
+		more := listedPaths(p, func(path string) bool {
+			_, err := os.Lstat(path)
+			return err == nil
+		})
+		// Zero bytes would cut lines in UTF-16 into names of one letter, among them "/".
+		if slices.Contains(more, "\n") {
+			return nil, nil, exit.Usagef("--files-from: %s has both lines and zero bytes: %w", name, typed.ErrEncoding)
+		}
+		if a.LikeRestic() {
+			more = globbed(more)
+		}
+		if len(more) == 0 {
+			empty = append(empty, name)
+		}
+		paths = append(paths, more...)
+		for _, path := range more {
+			if strings.HasSuffix(path, "/") { // what a link leads to is meant
+				named = append(named, path)
+			} else {
+				listed = append(listed, path)
+			}
+		}
+	}
+	if len(empty) > 0 && len(paths) > 0 { // with no path at all, the backup is refused
+		a.Warn("--files-from: %s names no path; only the other paths are backed up", strings.Join(empty, ", "))
+	}
+	if len(listed) == 0 {
+		return paths, nil, nil
+	}
+	given, err := snapshot.AbsolutePaths(named)
+	if err != nil {
+		return nil, nil, err
+	}
+	if listed, err = snapshot.AbsolutePaths(listed); err != nil {
+		return nil, nil, err
+	}
+	slices.Sort(given)
+	return paths, slices.DeleteFunc(listed, func(path string) bool {
+		_, found := slices.BinarySearch(given, path)
+		return found
+	}), nil
+}
+
+// listedPaths reads a path a line, or paths that end with a zero byte each, as find -print0
+// writes them. A line is a path as it stands if there is such a file, whatever it begins or
+// ends with. Else spaces and quotes around it do not count, and one that begins with # is a
+// comment.
+func listedPaths(p []byte, exists func(string) bool) []string {
+	text := typed.Text(p)
+	if strings.Contains(text, "\x00") {
+		return slices.DeleteFunc(strings.Split(string(p), "\x00"), func(name string) bool { return name == "" })
+	}
+	var out []string
+	for _, line := range typed.Lines(text) {
+		plain := strings.TrimSpace(line)
+		switch {
+		case line != "" && exists(line):
+			out = append(out, line)
+		case plain == "" || plain[0] == '#' && !exists(plain):
+		case !exists(plain) && quoted(plain) && exists(plain[1:len(plain)-1]):
+			out = append(out, plain[1:len(plain)-1])
+		default:
+			out = append(out, plain)
+		}
+	}
+	return out
+}
+
+func quoted(s string) bool {
+	return len(s) > 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0]
+}

@@ -1,0 +1,25 @@
+package backupcmd
+
+import (
+	"holdfast/app/setup"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+// nameSmallChunks names the setting once for each job, and once for plain backups, where a person may read it.
+func nameSmallChunks(a *cli.App, h local.Home, r vault.Result) {
+	if !r.SmallChunksUnused || a.Quiet || a.JSON {
+		return
+	}
+	job, step := "", "add --small-chunks to this command"
+	for _, tag := range r.Snapshot.Tags {
+		if name, ok := jobs.NameInTag(tag); ok {
+			job, step = name, "run: holdfast config change "+name+" --small-chunks"
+		}
+	}
+	if setup.NoteSmallChunksNamed(h, job) {
+		a.Say("this backup has a database. %s To turn them on, %s", setup.SmallChunksOffer, step)
+	}
+}

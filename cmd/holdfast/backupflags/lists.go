@@ -1,0 +1,111 @@
+package backupflags
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/typed"
+	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/vault/guardian"
+)
+
+// ReadList refuses a list that an earlier one has used up, as happens to a pipe under any of its names.
+// It also refuses a file with a key: lines that match nothing are printed.
+func ReadList(a *cli.App, name string, limits ListLimits) ([]byte, error) {
+	p, from, err := readListFile(a, name, limits)
+	switch {
+	case HoldsSecret(p):
+		return nil, fmt.Errorf("%s holds recovery words, a share or a key, and is not a list; to leave a file out of the backup, use --exclude", name)
+	case err != nil || from == nil:
+	case len(p) > 0:
+		a.Lists = append(a.Lists, from)
+	case slices.ContainsFunc(a.Lists, func(earlier fs.FileInfo) bool { return os.SameFile(earlier, from) }):
+		err = fmt.Errorf("%s: standard input or a pipe can hold only one list; put the other in a file", name)
+	}
+	return p, err
+}
+
+var (
+	// secretLine is the line of a kit or a key file that has the secret, even a damaged one.
+	secretLine = regexp.MustCompile(`(?mi)^\s*(phrase:(\s+[a-z]+){12}|(secret:|holdfast-key: \w+)\s+[a-z0-9+/]{40})`)
+	// pathLine is a line with a path or a pattern, whose parts may be in the word list.
+	pathLine = regexp.MustCompile(`(?m)^.*[/\\*].*$`)
+)
+
+// HoldsSecret reports whether a file begins with a kit, the 24 words, a share or a key.
+func HoldsSecret(p []byte) bool {
+	const head = 16 << 10
+	text := typed.Scanned(typed.Letter(p[:min(len(p), head)]))
+	if _, err := guardian.ParseCode(text); err == nil || secretLine.MatchString(text) {
+		return true
+	}
+	e, err := seal.ParsePhrase(pathLine.ReplaceAllString(text, ""))
+	// The checksum has 8 bits, and may fit names that repeat a few words, such as image1.raw.
+	const leastDistinct = 18
+	return err == nil && len(slices.Compact(slices.Sorted(strings.FieldsSeq(e.Phrase())))) >= leastDistinct
+}
+
+// readListFile also returns which file it has read; nil if that is unknown.
+func readListFile(a *cli.App, name string, limits ListLimits) (p []byte, from fs.FileInfo, err error) {
+	in := a.In
+	switch {
+	case name != "-":
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, nil, err
+		}
+		defer f.Close()
+		in = f
+	case a.ListRead:
+		return nil, nil, errors.New("standard input can hold only one list; put the other in a file")
+	default:
+		a.ListRead = true
+	}
+	if f, ok := in.(*os.File); ok {
+		from, _ = f.Stat()
+	}
+	if p, err = ReadLimited(in, limits); err != nil {
+		err = fmt.Errorf("%s: %w", name, err)
+	}
+	return p, from, err
+}
+
+// Excludes compiles the patterns of flags and files, for Exclude and AsTyped of snapshot.ArchiveOptions.
+func Excludes(a *cli.App, f BackupFlags) (applied, asTyped *snapshot.Matcher, err error) {
+	exact := slices.Clone(f.Exclude)
+	inFile := map[string][]string{}
+	for _, name := range f.ExcludeFiles {
+		if inFile[name], err = ReadPatterns(a, "exclude-file", name); err != nil {
+			return nil, nil, err
+		}
+		exact = append(exact, inFile[name]...)
+	}
+	folded := slices.Clone(f.Iexclude)
+	for _, name := range f.Restic.IexcludeFiles {
+		if inFile[name], err = ReadPatterns(a, "iexclude-file", name); err != nil {
+			return nil, nil, err
+		}
+		folded = append(folded, inFile[name]...)
+	}
+	if applied, err = compileExcludes(exact, folded); err == nil {
+		asTyped, err = f.Order.asTyped(inFile)
+	}
+	return applied, asTyped, err
+}
+
+// compileExcludes reads patterns as they are typed on this machine, in the current folder.
+func compileExcludes(exact, folded []string) (*snapshot.Matcher, error) {
+	m, err := snapshot.Excluding(exact, folded)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	return m, nil
+}

@@ -1,0 +1,62 @@
+package backupflags
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/snapshot"
+)
+
+// ReadFrom turns the values of --read-from into snapshot.ArchiveOptions.ReadFrom for a backup of some paths.
+// It does not look for the snapshots, which a hook may still have to make.
+func ReadFrom(values, paths []string) (map[string]string, error) {
+	if len(values) == 0 {
+		return nil, nil
+	}
+	paths, err := snapshot.AbsolutePaths(paths)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]string{}
+	for _, value := range values {
+		live, folder, err := parseReadFrom(value, paths)
+		switch {
+		case err != nil:
+			return nil, err
+		case all[live] != "":
+			return nil, exit.Usagef("--read-from names two snapshots of %s", live)
+		case !slices.ContainsFunc(paths, func(path string) bool { return isWithin(path, live) }):
+			return nil, exit.Usagef("--read-from %s: no path of the backup is %s or lies in it; add it to the paths", value, live)
+		}
+		all[live] = folder
+	}
+	return all, nil
+}
+
+func parseReadFrom(value string, paths []string) (live, folder string, err error) {
+	live, folder, isPair := strings.Cut(value, "=")
+	if !isPair {
+		live, folder = paths[0], value
+	}
+	switch {
+	case live == "" || folder == "":
+		return "", "", exit.Usagef("--read-from %q names no folder; give SNAPSHOT or LIVE=SNAPSHOT", value)
+	case !isPair && len(paths) > 1:
+		return "", "", exit.Usagef("--read-from %s: the backup has several paths, so say which folder this is a snapshot of: LIVE=%[1]s", value)
+	}
+	both, err := snapshot.AbsolutePaths([]string{live, folder})
+	if err != nil {
+		return "", "", err
+	}
+	if len(both) == 1 {
+		return "", "", exit.Usagef("--read-from %s: that is the path itself; give the live folder as the path, and its snapshot here", value)
+	}
+	return both[0], both[1], nil
+}
+
+func isWithin(path, folder string) bool {
+	const separator = string(filepath.Separator)
+	return strings.HasPrefix(path+separator, strings.TrimSuffix(folder, separator)+separator)
+}

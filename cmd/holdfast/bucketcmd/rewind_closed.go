@@ -1,0 +1,58 @@
+package bucketcmd
+
+import (
+	"strings"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/gateway/bucketaccess"
+	"holdfast/gateway/bucketpast"
+	"holdfast/internal/prose"
+)
+
+// closedAccess is what a rewind does not open again.
+type closedAccess struct {
+	Policy  bool   `json:"policy"`
+	Block   bool   `json:"public_access_block"`
+	ACL     bool   `json:"bucket_acl"`       // or the bucket's owner
+	Objects int64  `json:"objects"`          // versions and unfinished uploads with a narrower ACL
+	Reopen  string `json:"reopen,omitempty"` // the command that opens it, unless the rewind is still to come
+
+	Opens []string `json:"opens"` // what that command would do, also to what the owner has closed
+}
+
+// closedAccess returns nil if nothing stays closed.
+func (r rewind) closedAccess(p bucketpast.Plan, dry bool) *closedAccess {
+	if p.Closed == (bucketaccess.Closed{}) {
+		return nil
+	}
+	c := &closedAccess{Policy: p.Closed.Policy, Block: p.Closed.Block, ACL: p.Closed.ACL, Objects: p.Closed.Objects}
+	c.Opens = p.Closed.Openings()
+	if !dry || p.Empty() { // after an empty plan, no rewind follows that could print it
+		c.Reopen = r.reopenCommand(p)
+	}
+	return c
+}
+
+func (r rewind) reopenCommand(p bucketpast.Plan) string {
+	r.Reopen = true
+	r.MissingAt = undoTo(p)
+	r.DropLocked = false
+	r.Expose = false
+	return r.again() + prose.Mark(r.yes, " --yes")
+}
+
+func (r rewind) printClosed(a *cli.App, p bucketpast.Plan, dry bool) {
+	if p.Exposed > 0 && dry && !r.Expose {
+		a.Warn("the bucket is more open than at that time, and %s would be too; close it first, or the rewind needs --allow-exposure",
+			prose.Plural(int(p.Exposed), "object"))
+	}
+	c := r.closedAccess(p, dry)
+	if c == nil || a.JSON {
+		return
+	}
+	a.Printf("left closed, since a rewind opens nothing: %s\n", p.Closed.Parts())
+	if c.Reopen != "" {
+		a.Printf("--reopen opens all of that, also what you have closed on purpose:\n  %s\n", strings.Join(c.Opens, "\n  "))
+		a.PrintHint("only if you want all of that%s: %s", prose.Mark(c.Objects > 0, " (add --dry-run --list to see the objects first)"), c.Reopen)
+	}
+}

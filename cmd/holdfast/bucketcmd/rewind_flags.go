@@ -1,0 +1,155 @@
+package bucketcmd
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/bucket"
+	"holdfast/bucket/changes"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/column"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/gateways"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+)
+
+// maxPrefixBytes limits a list of prefixes, which reaches the gateway in one message.
+const maxPrefixBytes = 32 << 20
+
+func (r *rewind) addFlags(c *cobra.Command) {
+	fl := c.Flags()
+	fl.StringVar(&r.to, "to", "", "a `time`, such as '2026-03-01 14:30:00', or a duration before now, such as 2h")
+	fl.StringVar(&r.since, "since", "", "in place of --to: undo only the changes from this `time` on, and keep all others")
+	fl.StringVar(&r.until, "until", "", "with --since: only the changes up to the end of this `time` (default: now); with --missing --reopen: when the objects were missing")
+	fl.StringArrayVar(&r.keys, "key", nil, "with --since: only the changes by the access key with this `ID` or name; can be repeated")
+	fl.BoolVar(&r.Missing, "missing", false, "only bring back objects that are missing now, and change no other")
+	fl.BoolVar(&r.Reopen, "reopen", false, "only give back the access that this rewind has left closed, and change no content")
+	fl.StringVar(&r.listFile, "prefixes", "", "a `file` with one BUCKET/PREFIX/ on each line, or - for standard input")
+	fl.BoolVar(&r.List, "list", false, "name each object that changes")
+	fl.BoolVar(&r.yes, "yes", false, "do not ask for confirmation")
+	fl.BoolVarP(&r.dry, "dry-run", "n", false, "only show what would change")
+	fl.BoolVar(&r.DropLocked, "drop-locked", false, "also remove versions that are locked now; holds keep their data")
+	fl.BoolVar(&r.Expose, "allow-exposure", false, "bring objects back although the bucket's settings stay, and are more open than then")
+	fl.BoolVar(&r.Incomplete, "allow-incomplete", false, "go on although nodes that may have writes from before that time do not answer")
+}
+
+// read turns what was typed into the request.
+func (r *rewind) read(a *cli.App, arg string) (err error) {
+	if r.name, r.prefix, err = bucketAndPrefix(arg); err != nil {
+		return err
+	}
+	r.Bucket = r.name + prose.Mark(r.prefix != "", "/"+r.prefix)
+	if err := r.readTimes(a.Clock()); err != nil {
+		return err
+	}
+	switch {
+	case bucket.Internal(r.name) && (r.keepsLaterWork() || r.listFile != ""):
+		return exit.Usagef("%s can only be rewound as a whole, with --to", r.name)
+	case r.listFile == "":
+		return nil
+	case r.prefix != "":
+		return exit.Usagef("with --prefixes, give only the bucket's name: %s", r.name)
+	}
+	if err := r.readPrefixes(a); err != nil {
+		return exit.Usagef("--prefixes: %w", err)
+	}
+	return nil
+}
+
+func (r *rewind) readTimes(now time.Time) (err error) {
+	switch {
+	case r.to != "" && r.since != "":
+		return exit.Usagef("--to and --since cannot be used together; the end of a span is --until")
+	case r.since != "":
+		chosen, err := gateways.ReadChoice(r.since, r.until, r.keys, now)
+		r.Undo = &chosen
+		return err
+	case r.reopensMissing() && r.until == "":
+		return exit.Usagef("--missing with --reopen needs --until TIME, at which the objects were missing; the rewind has printed it")
+	case r.reopensMissing() && len(r.keys) == 0:
+		if r.MissingAt, err = typed.ParsePast(r.until, now); err != nil {
+			return exit.Usagef("--until: %w", err)
+		}
+	case r.until != "" || len(r.keys) > 0:
+		return exit.Usagef("--until and --key need --since TIME in place of --to")
+	case r.to == "":
+		return exit.Usagef("--to is needed: a time, or a duration before now; or --since, to undo only some changes")
+	}
+	if r.To, err = typed.ParsePast(r.to, now); err != nil {
+		return exit.Usagef("--to: %w", err)
+	}
+	return nil
+}
+
+func (r *rewind) readPrefixes(a *cli.App) error {
+	in, size := a.In, 0
+	if r.listFile != "-" {
+		f, err := os.Open(r.listFile)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		in = f
+	}
+	misfit := func(value string) error { return fmt.Errorf("%.100q does not have the form %s/PREFIX/", value, r.name) }
+	list := column.List{Warn: func(line int, text string) { a.Warn("--prefixes: line %d: %s", line, text) }}
+	list.Check = func(value string) error {
+		if !strings.HasSuffix(value, "/") {
+			return misfit(value)
+		}
+		return nil
+	}
+	err := list.Each(in, func(_ int, value string) error {
+		prefix, inside := strings.CutPrefix(strings.TrimPrefix(value, "s3://"), r.name+"/")
+		if !inside || !bucket.ValidPrefix(prefix) {
+			return misfit(value)
+		}
+		if size += len(value); size > maxPrefixBytes {
+			return fmt.Errorf("the list is longer than %s; split it", prose.FormatSize(maxPrefixBytes))
+		}
+		r.Prefixes = append(r.Prefixes, prefix)
+		return nil
+	})
+	slices.Sort(r.Prefixes)
+	r.Prefixes = slices.Compact(r.Prefixes)
+	return err
+}
+
+func (r rewind) keepsLaterWork() bool { return r.Undo != nil || r.Missing || r.Reopen }
+
+func (r rewind) reopensMissing() bool { return r.Reopen && r.Missing && r.to != "" }
+
+func flagTime(t time.Time) string { return t.Local().Format(time.RFC3339) }
+
+// command returns a command for the same objects.
+func (r rewind) command(flags string) string {
+	return "holdfast bucket rewind " + shell.Quote(r.Bucket) + prose.Mark(r.listFile != "", " --prefixes "+shell.Quote(r.listFile)) + flags
+}
+
+func spanFlags(c changes.Choice) string {
+	flags := " --since " + flagTime(c.Since) + " --until " + flagTime(c.Until)
+	for _, key := range c.Keys {
+		flags += " --key " + shell.Quote(key)
+	}
+	return flags
+}
+
+// again returns this command with times that do not move.
+func (r rewind) again() string {
+	when := " --to " + flagTime(r.To)
+	if r.Undo != nil {
+		when = spanFlags(*r.Undo)
+	}
+	if r.reopensMissing() {
+		when += " --until " + flagTime(r.MissingAt)
+	}
+	return r.command(when) + prose.Mark(r.Missing, " --missing") + prose.Mark(r.Reopen, " --reopen") + prose.Mark(r.Expose, " --allow-exposure") +
+		prose.Mark(r.DropLocked, " --drop-locked") + prose.Mark(r.Incomplete, " --allow-incomplete")
+}

@@ -1,0 +1,80 @@
+package bucketcmd
+
+import (
+	"encoding/json"
+
+	"holdfast/bucket/changes"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/gateways"
+	"holdfast/gateway/bucketpast"
+	"holdfast/internal/prose"
+	"holdfast/internal/typed"
+)
+
+// rewindKeyMessage is printed by bucket rewind for each conflict, and with --list for each object or setting that changes.
+type rewindKeyMessage struct {
+	Bucket   string    `json:"bucket"`
+	Key      string    `json:"key"`
+	Setting  bool      `json:"setting,omitempty"`         // key is the name of a setting
+	Action   string    `json:"action"`                    // back, changed, gone, other or none
+	Conflict string    `json:"conflict,omitempty"`        // changed_again, changed_between or irreversible
+	Time     *cli.Time `json:"time,omitzero"`             // with --since: of the conflicting change, or else of the last one that is undone
+	KeyID    string    `json:"access_key_id,omitempty"`   // of that change
+	KeyName  string    `json:"access_key_name,omitempty"` // unless the key is a derived one
+}
+
+func (rewindKeyMessage) MessageType() string { return "bucket_rewind_key" }
+
+// printItems returns what has ended the lines.
+func (r rewind) printItems(a *cli.App, lines *json.Decoder) error {
+	for {
+		var item bucketpast.Item
+		if err := lines.Decode(&item); err != nil {
+			return err
+		}
+		action, words := actionOf(item.Kind)
+		name := item.Key + prose.Mark(item.Setting, " (of the bucket)")
+		switch {
+		case a.JSON:
+			a.Emit(rewindKeyMessage{
+				r.name, item.Key, item.Setting, action, string(item.Conflict), cli.TimeIfSet(item.Time), item.Author.ID, item.Author.Name,
+			})
+		case item.Conflict == "":
+			a.Printf("%-10s  %s\n", words, name)
+		default:
+			a.Printf("%-10s  %s\n", "conflict", name)
+			for _, line := range prose.Fold(conflictText(item), "", 76) {
+				a.Printf("    %s\n", line)
+			}
+		}
+	}
+}
+
+func actionOf(effect changes.Kind) (action, words string) {
+	switch effect {
+	case "":
+		return "none", ""
+	case changes.Added:
+		return "back", "bring back"
+	case changes.Deleted:
+		return "gone", "remove"
+	case changes.Replaced, changes.Metadata:
+		return "changed", "set back"
+	}
+	return "other", string(effect)
+}
+
+func conflictText(item bucketpast.Item) string {
+	other := "the change of " + typed.FormatTime(item.Time) + " by " + gateways.AuthorText(item.Author)
+	switch {
+	case item.Conflict == changes.Irreversible && item.Setting:
+		return "the bucket and its object lock stay, and versioning can only be suspended"
+	case item.Conflict == changes.Irreversible:
+		return "stays, since the parts of its earlier content were replaced"
+	case item.Conflict == changes.ChangedBetween:
+		return "goes back only to " + other
+	case item.Time.IsZero():
+		return "keeps a change that was made during the rewind"
+	}
+	return "keeps " + other
+}

@@ -1,0 +1,145 @@
+package carrycmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/progress"
+	"holdfast/gateway/bucketcopy"
+	"holdfast/gateway/bucketvault"
+	"holdfast/internal/prose"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/datakind"
+	"holdfast/vault/replica/poll"
+)
+
+// bucketCopy is one run of copy --buckets.
+type bucketCopy struct {
+	*cli.App
+	copyFlags
+	from     *bucketcopy.Source
+	contents bucketcopy.Contents
+}
+
+func copyBuckets(ctx context.Context, a *cli.App, f copyFlags) error {
+	if len(f.Refs) > 0 || f.Filter.Chooses() || f.Filter.Objects || f.join {
+		return exit.Usagef("--buckets copies buckets and pins alone; copy snapshots and objects in a run of their own")
+	}
+	defer cli.CollectSooner()()
+	s, st, err := a.SyncedToRead(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+	if err != nil {
+		return err
+	}
+	c := bucketCopy{App: a, copyFlags: f}
+	if c.from, err = bucketcopy.Open(ctx, s, st, time.Time{}); err != nil {
+		return err
+	}
+	defer c.from.Close()
+	if c.contents, err = bucketcopy.Survey(ctx, c.from, bucketcopy.Choice{}); err != nil {
+		return err
+	}
+	r, err := c.run(ctx, s)
+	if err != nil {
+		return err
+	}
+	kinds := datakind.NewReport()
+	countSnapshots(kinds, all, nil, "a run with --objects in place of --buckets copies them")
+	r.Fill(kinds, c.contents)
+	c.print(r, kinds)
+	return c.end(r, s, st)
+}
+
+func (c bucketCopy) run(ctx context.Context, from *vault.Session) (r bucketcopy.Result, err error) {
+	c.Vault = c.to
+	to, st, err := c.SyncedToRead(ctx)
+	if err != nil {
+		return r, fmt.Errorf("--to: %w", err)
+	}
+	if err = c.checkDestination(from, to); err == nil && c.dryRun {
+		r, err = c.plan(ctx, to, st)
+	}
+	if _ = to.Close(); err != nil || c.dryRun { // it has written caches only
+		return r, err
+	}
+	o, err := c.PromptOptions()
+	if err != nil {
+		return r, err
+	}
+	config := bucketvault.Config{Home: to.Home, Name: to.Name(), Options: o, Program: "holdfast " + cli.Version()}
+	defer progress.Fetching(ctx, c.App, from.Received)()
+	return bucketcopy.Copy(ctx, c.from, config, bucketcopy.Options{Lost: func(l bucketcopy.Loss) {
+		c.Warn("%s %s is not copied: %v", l.Kind().Singular(), l.Name(), l.Err)
+	}})
+}
+
+func (c bucketCopy) checkDestination(from, to *vault.Session) error {
+	if from.Vault() == to.Vault() {
+		return exit.Usagef("--to: %w", carry.ErrSameVault)
+	}
+	limit := func(s *vault.Session) time.Duration { return time.Duration(s.Charter().StrictHolds) * time.Second }
+	for _, l := range c.contents.Locks {
+		if l.Weakened(c.from.Now, limit(from), limit(to)) {
+			c.Warn("compliance mode in bucket %s gets shorter strict holds in vault %s, or none; "+
+				"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT",
+				l.Bucket, to.Name(), to.Name())
+		}
+	}
+	return nil
+}
+
+func (c bucketCopy) plan(ctx context.Context, to *vault.Session, st poll.Standing) (bucketcopy.Result, error) {
+	there, err := bucketcopy.Open(ctx, to, st, time.Time{})
+	if err != nil {
+		return bucketcopy.Result{}, fmt.Errorf("--to: %w", err)
+	}
+	defer there.Close()
+	return bucketcopy.Plan(ctx, c.from, there, bucketcopy.Choice{})
+}
+
+func (c bucketCopy) print(r bucketcopy.Result, kinds datakind.Report) {
+	summary := copySummaryMessage{DryRun: c.dryRun, Kinds: kinds}
+	for _, b := range r.Buckets {
+		summary.BytesRead += b.Bytes
+		switch {
+		case b.Refused != nil:
+			c.Warn("bucket %s is not copied: %v", b.Name, b.Refused)
+		case c.JSON:
+			c.Emit(copyBucketMessage{b.Name, b.Written, b.Removed, b.Lost, b.Bytes})
+		default:
+			c.Printf("%s  %d new or changed, %d removed, %d lost  %s\n", b.Name, b.Written, b.Removed, b.Lost, prose.FormatSize(b.Bytes))
+		}
+	}
+	if c.JSON {
+		c.Emit(summary)
+	}
+	has, read := "has", "read"
+	if c.dryRun {
+		has, read = "would have", "to read"
+	}
+	c.Say("the copy %s %s; %s %s", has, cmp.Or(kinds.Handled(), "no bucket objects and no IPFS roots"),
+		prose.FormatSize(summary.BytesRead), read)
+	tellOmissions(c.App, kinds)
+}
+
+func (c bucketCopy) end(r bucketcopy.Result, from *vault.Session, st poll.Standing) error {
+	switch n := r.Failures(); {
+	case n > 0:
+		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(int(n), "item")), exit.Unread,
+			"the warnings say why; the same command tries only these again")
+	case c.from.Doubt != nil:
+		return exit.AwaitNodes(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Name(), c.from.Doubt),
+			exit.Network, "run the same command when more nodes answer; holdfast status names the silent ones")
+	}
+	return c.Written(partlyKnown(from, st), "free disk space and run the same command again")
+}

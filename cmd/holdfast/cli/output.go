@@ -1,0 +1,212 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/prose"
+	"holdfast/internal/visible"
+	"holdfast/vault/failure"
+	"holdfast/vault/replica/denial"
+)
+
+// Printf writes a result, unless a job was to be silent. Nothing but results goes to standard
+// output.
+func (a *App) Printf(format string, args ...any) {
+	if !a.Silent {
+		a.wrote(Writef(a.Out, format, args...))
+	}
+}
+
+// wrote remembers that a full disk has cut the results. Without standard output nobody wants them.
+func (a *App) wrote(err error) {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		a.cut.Store(true)
+	}
+}
+
+var ErrCut = errors.New("the output is incomplete: no disk space is left for standard output")
+
+// Written is the end of a command whose results somebody works with. Hint says how to get them.
+func (a *App) Written(end error, hint string) error {
+	if !a.cut.Load() {
+		return end
+	}
+	return exit.WithHint(errors.Join(ErrCut, end), exit.Full, hint)
+}
+
+// PrintFile writes a whole text file: as it is into a pipe, line by line on a terminal.
+func (a *App) PrintFile(text string) error {
+	if !Terminal(a.Out) {
+		_, err := io.WriteString(a.Out, text)
+		return err
+	}
+	for line := range strings.Lines(text) {
+		a.Printf("%s\n", strings.TrimSuffix(line, "\n"))
+	}
+	return nil
+}
+
+// PrintHint writes a line of results that may name a command.
+func (a *App) PrintHint(format string, args ...any) {
+	a.Printf("%s\n", a.Hints.Complete(fmt.Sprintf(format, args...)))
+}
+
+// PrintSentence writes a line that a terminal would break in the middle of a word.
+func (a *App) PrintSentence(text string) {
+	text = prose.Wrap(visible.Text(a.Hints.Complete(text)), a.Width())
+	for line := range strings.Lines(text + "\n") {
+		a.Printf("%s\n", strings.TrimSuffix(line, "\n"))
+	}
+}
+
+// Width returns the columns of the terminal that shows results; 0 for a pipe, or if it does not say.
+func (a *App) Width() int { return widthOf(a.Out) }
+
+// OutputMode returns the mode of the file that takes results; 0 if they go to none.
+func (a *App) OutputMode() fs.FileMode {
+	if f, ok := a.Out.(*os.File); ok {
+		if info, err := f.Stat(); err == nil {
+			return info.Mode()
+		}
+	}
+	return 0
+}
+
+// Tell writes a line to standard error, even for a quiet command.
+func (a *App) Tell(text string) {
+	a.toldCount.Add(1)
+	writeFolded(a.Err, text)
+}
+
+// ToldCount is the number of warnings and status lines so far. Progress bars watch it, so that they erase none.
+func (a *App) ToldCount() int64 { return a.toldCount.Load() }
+
+// Say writes a status line for a person, unless none is wanted.
+func (a *App) Say(format string, args ...any) {
+	if !a.Quiet && !a.JSON {
+		a.Tell("holdfast: " + a.Hints.Complete(fmt.Sprintf(format, args...)))
+	}
+}
+
+// Warn writes what a person should know although the command goes on.
+func (a *App) Warn(format string, args ...any) {
+	if a.JSON {
+		a.EmitErr(warningMessage{a.complete(fmt.Sprintf(format, args...))})
+		return
+	}
+	text := fmt.Sprintf(format, args...)
+	for _, arg := range args {
+		if err, ok := arg.(error); ok {
+			text = a.reword(a.withoutNodes(text, err), err)
+		}
+	}
+	a.Tell("warning: " + a.complete(failure.Shorten(prose.OneLine(text), 400)))
+}
+
+// complete makes the commands in a text work as they are printed.
+func (a *App) complete(text string) string {
+	if a.Listing != "" {
+		text = strings.ReplaceAll(text, "holdfast snapshots", a.Listing)
+	}
+	return a.Hints.Complete(text)
+}
+
+// Aside sends results to standard error until end is called, for a preparation whose results are not the command's.
+func (a *App) Aside() (end func()) {
+	out := a.Out
+	a.Out = a.Err
+	return func() { a.Out = out }
+}
+
+// Buffered runs a function that prints many lines. A terminal gets each at once.
+func (a *App) Buffered(run func()) {
+	if out := a.Out; !Terminal(out) {
+		w := bufio.NewWriterSize(out, 64<<10)
+		a.Out = w
+		defer func() { a.Out = out; a.wrote(w.Flush()) }()
+	}
+	run()
+}
+
+// Fail says what went wrong in two lines, and returns the exit code.
+func (a *App) Fail(err error) int {
+	a.Outcome.Failure = err
+	e := exit.Explain(err)
+	e.Exit.Code = a.exitCode(e.Exit)
+	if a.Reported {
+		return e.Exit.Code
+	}
+	e.Hint = a.hintForDisks(err)
+	if more := new(MoreHint); errors.As(err, more) {
+		e.Hint += "; " + more.Text
+	}
+	e.Message, e.Hint = a.complete(e.Message), a.complete(e.Hint)
+	var stuck StuckError
+	isStuck := errors.As(err, &stuck)
+	if a.JSON {
+		a.EmitErr(errorMessage{
+			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways,
+			Error: errorDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: e.Hint, Message: e.Message},
+		})
+		return e.Exit.Code
+	}
+	if isStuck && !a.Quiet {
+		stuck.Write(func(format string, args ...any) { Writef(a.Err, format, args...) })
+	}
+	// Another failure beside a wait is still an error.
+	var waiting Waiting
+	if errors.As(err, &waiting) && !isStuck && waiting.Error() == err.Error() {
+		a.Tell("waiting: " + prose.OneLine(cmp.Or(waiting.Text, e.Message)))
+		a.Tell("next: " + prose.OneLine(e.Hint))
+		return e.Exit.Code
+	}
+	if a.Everyday || a.ErrHidesNetwork() {
+		e.Message = a.Hints.Complete(a.reword(exit.Explain(err).Message, err))
+	}
+	a.Tell("error: " + failure.Shorten(prose.OneLine(e.Message), errorRoom(e.Exit, err)))
+	a.Tell("hint: " + prose.OneLine(e.Hint))
+	return e.Exit.Code
+}
+
+// errorRoom is how many bytes of an error are shown. It is less where the text may quote a whole file, or lists
+// every address that was dialled.
+func errorRoom(k exit.Kind, err error) int {
+	quotesInput := k.Name == exit.Usage.Name || k.Name == exit.Config.Name
+	if quotesInput || denial.Silence(err) && !denial.In(err) {
+		return 400
+	}
+	return 2000
+}
+
+// warningMessage is printed by any command, on standard error, for a problem that does not stop it.
+type warningMessage struct {
+	Message string `json:"message"`
+}
+
+func (warningMessage) MessageType() string { return "warning" }
+
+// errorMessage is printed by any command that fails, as the last line on standard error.
+type errorMessage struct {
+	Code    int         `json:"code"` // the exit code
+	Message string      `json:"message"`
+	Error   errorDetail `json:"error"`
+	WaysOn  []Way       `json:"ways_on,omitempty"` // what can be done if too few members vote
+}
+
+func (errorMessage) MessageType() string { return "exit_error" }
+
+type errorDetail struct {
+	Code    string `json:"code"`  // the name of the exit code, such as E_FULL
+	Class   string `json:"class"` // permanent or temporary
+	Hint    string `json:"hint"`  // the next step
+	Message string `json:"message"`
+}

@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/vault/failure"
+)
+
+// This file holds the one rule for the words of a person who has no network: on a terminal, and without --verbose, a
+// command about his own store speaks of disks and data. JSON and pipes keep the terms of a network.
+
+// SetOwnStore says whether the command is about one person's store, with no other machine in it. Opening a vault sets
+// it too. It also holds for the commands that run this one, since they report its error.
+func (a *App) SetOwnStore(isOwn bool) {
+	for app := a; app != nil; app = app.outer {
+		app.ownStore.Store(isOwn)
+	}
+}
+
+// OutHidesNetwork reports whether results speak only of disks and data.
+func (a *App) OutHidesNetwork() bool { return a.hidesNetwork() && Terminal(a.Out) }
+
+// ErrHidesNetwork is OutHidesNetwork for status lines, warnings, errors and hints.
+func (a *App) ErrHidesNetwork() bool { return a.hidesNetwork() && Terminal(a.Err) }
+
+func (a *App) hidesNetwork() bool { return a.ownStore.Load() && !a.wantsDetails() }
+
+func (a *App) wantsDetails() bool {
+	if a.JSON || a.Verbose > 0 {
+		return true
+	}
+	return a.outer != nil && a.outer.wantsDetails()
+}
+
+// OutTerms chooses the wording of a result.
+func (a *App) OutTerms(network, disks string) string {
+	return chooseTerms(a.OutHidesNetwork(), network, disks)
+}
+
+// ErrTerms chooses the wording of a status line, a warning, an error or a hint.
+func (a *App) ErrTerms(network, disks string) string {
+	return chooseTerms(a.ErrHidesNetwork(), network, disks)
+}
+
+func chooseTerms(hidesNetwork bool, network, disks string) string {
+	if hidesNetwork {
+		return disks
+	}
+	return network
+}
+
+// sessionWarnings returns the functions that word and print the warnings of a session. Without the names of nodes and
+// segments, many warnings read the same, so each of those is printed once.
+func (a *App) sessionWarnings() (choose prose.Terms, warn func(string)) {
+	var isPrinted sync.Map // by the wording for disks
+	choose = func(network, disks string) string {
+		if !a.ErrHidesNetwork() {
+			return network
+		}
+		isPrinted.LoadOrStore(disks, new(atomic.Bool))
+		return disks
+	}
+	return choose, func(text string) {
+		if printed, isTracked := isPrinted.Load(text); !isTracked || !printed.(*atomic.Bool).Swap(true) {
+			a.Warn("%s", text)
+		}
+	}
+}
+
+// reword words the errors that a message quotes for a person.
+func (a *App) reword(message string, err error) string {
+	if a.ErrHidesNetwork() {
+		return failure.RewordForDisks(message, err)
+	}
+	return failure.Reword(message, err)
+}
+
+// hintForDisks returns the hint of an error. The owner of a store is sent to his disks, where others wait for nodes.
+func (a *App) hintForDisks(err error) string {
+	plan := exit.PlanOf(err)
+	at := slices.IndexFunc(plan, func(r remedy.Remedy) bool { return r.Kind == exit.NodesReturn || r.Kind == exit.AwaitQuorum })
+	if at < 0 || !a.ErrHidesNetwork() {
+		return exit.Explain(err).Hint
+	}
+	plan[at].Text, plan[at].Command = "{command} says what the disks need; then run the same command again", remedy.Command{"status"}
+	return plan.String()
+}

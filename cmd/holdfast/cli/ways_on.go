@@ -1,0 +1,242 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/health/situation"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/internal/system/shell"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/oldvault"
+	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/status"
+)
+
+// waysOn is what can be done about a vault in which too few members vote. Whether the silent ones are
+// gone for good is known only to their operators.
+type waysOn struct {
+	silent []string // empty if all answer, and too many have lost their votes
+	store  situation.Store
+	Ways   []Way
+
+	ordered remedy.Command // set if the one way is a rescue that need not wait
+	frozen  bool           // an unfinished change will still stop backups when the silent ones are back
+}
+
+// Way is one way to get backups going again in a vault without a quorum.
+type Way struct {
+	Name  string `json:"way"` // new_vault, rescue or new_disk
+	Text  string `json:"text"`
+	Steps []step `json:"steps"`
+}
+
+// step is a command, or with Text alone something to do by hand.
+type step struct {
+	Text    string `json:"text,omitempty"`
+	Command string `json:"command,omitempty"`
+}
+
+// WaysOnFor returns none while enough members voted in the last Sync. It works on a closed session too.
+func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
+	v := s.Voters()
+	if len(s.Heard()) == 0 || v.Accept() || oldvault.Is(s.Home, s.Name()) {
+		return w, false
+	}
+	w.silent = s.StandingOf(s.Heard()).Silent
+	for _, lost := range v.Lost {
+		if i := slices.Index(w.silent, lost.Name); i >= 0 {
+			w.silent = slices.Delete(w.silent, i, i+1)
+		}
+	}
+	if len(w.silent) == 0 && v.MayLose() >= 0 {
+		return w, false
+	}
+	slices.Sort(w.silent)
+	w.frozen = v.LacksAnswers() && v.StoppedBy(s.Frozen(nil))
+	w.store = situation.Of(s.Home.Dir, s.Charter()).Heard(v, poll.Standing{})
+	if w.store.IsBehindCopy() { // a move from the seats would lack the newest backups
+		return w, false
+	}
+	if w.store.HasFault() {
+		w.Ways = []Way{wayByNewDisk(w.store)}
+		return w, true
+	}
+	canRescue := len(w.silent) == 0 && v.Able >= ledger.RescueQuorum(v.Members)
+	if canRescue && needsNoWait(w.store, s.Charter()) {
+		w.ordered = situation.ChangeVault("--renew", "--now").With("--vault", s.Name())
+		w.Ways = []Way{{Name: "rescue", Text: "The seats on a new disk need their votes.", Steps: []step{{Command: w.ordered.String()}}}}
+		return w, true
+	}
+	w.Ways = []Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
+	return w, true
+}
+
+// wayByNewVault names the flag that a vault on the remaining operators alone would need.
+func wayByNewVault(s *vault.Session, answering int) Way {
+	const enough = 4 // operators, as in setup
+	w := Way{Name: "new_vault", Text: "A move carries everything into a new vault, which takes backups at once."}
+	if answering < 2 {
+		w.Steps = append(w.Steps, step{Text: "A vault needs the nodes of two operators. If there is only one, start another first."})
+	}
+	if !s.Rights().CanRead() {
+		w.Steps = append(w.Steps,
+			step{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
+			step{Command: "holdfast recover --name " + freeName(s, s.Name()+"-read") + " --phrase-file KIT"})
+	}
+	command := "holdfast vault move --vault " + s.Name()
+	if s.Rights().CanRead() && !s.Rights().CanAppend() { // a recovered machine has no jobs yet
+		command = "holdfast setup --move --vault " + s.Name()
+	}
+	w.Steps = append(w.Steps, step{Command: command + prose.Mark(answering < enough, " --allow-few-operators")})
+	return w
+}
+
+func wayByRescue(s *vault.Session, kept int, silent bool) Way {
+	ch := s.Charter()
+	w := Way{Name: "rescue"}
+	if needed := ledger.RescueQuorum(len(ch.Members)); kept < needed {
+		w.Text = fmt.Sprintf("Saved node keys do not help now: a rescue needs %d operators that still have their votes, and has %d.", needed, kept)
+		return w
+	}
+	w.Text = "A rescue makes this vault writable again. It waits " + exactSpan(ch.RescueWait()) + prose.Mark(len(ch.Guardians) > 0, " after the guardians' approval") + "."
+	if silent {
+		w.Steps = []step{
+			{Text: "It needs the saved node keys. Each of those operators restores the node's folder, without volume/, and runs:"},
+			{Command: "holdfast node resume --dir DIR --new-volume --operator FILE"},
+			{Command: "holdfast node run --dir DIR"},
+		}
+	}
+	w.Steps = append(w.Steps,
+		step{Text: "The owner requests the rescue, and after the wait completes it, with:"},
+		step{Command: "holdfast vault change --renew --phrase-file KIT --vault " + s.Name()})
+	return w
+}
+
+// freeName returns a name that no vault on this machine has: the wanted one, or that with a number.
+func freeName(s *vault.Session, wanted string) string {
+	const room = 56 // of 64 bytes
+	wanted = wanted[:min(len(wanted), room)]
+	name := wanted
+	for i := 2; s.Home.Taken(name); i++ {
+		name = fmt.Sprintf("%s-%d", wanted, i)
+	}
+	return name
+}
+
+// AnsweringAddress returns where this machine reaches a member that has answered.
+func AnsweringAddress(s *vault.Session) string {
+	return shell.Quote(append(s.AnsweringAddrs(), "ADDR")[0])
+}
+
+// exactSpan writes whole seconds as a flag takes them.
+func exactSpan(d time.Duration) string {
+	switch {
+	case d%(24*time.Hour) == 0:
+		return fmt.Sprintf("%dd", d/(24*time.Hour))
+	case d%time.Hour == 0:
+		return fmt.Sprintf("%dh", d/time.Hour)
+	}
+	return fmt.Sprintf("%ds", d/time.Second)
+}
+
+// Plan sums the ways up, for a hint or an alarm.
+func (w waysOn) Plan() remedy.Plan {
+	hasNoOperators := w.store.Alone || w.store.Elsewhere
+	switch {
+	case w.store.HasFault(), hasNoOperators && len(w.silent) > 0:
+		return w.store.Next()
+	case w.ordered != nil:
+		return remedy.Plan{{Kind: situation.FinishReplace, Text: "finish replacing the disk", Command: w.ordered}}
+	}
+	text := "carry everything into a new vault with {command}"
+	if len(w.silent) > 0 {
+		text = "if " + w.gone() + ", " + text + prose.Mark(len(w.Ways[1].Steps) > 0, ", or rescue this vault with the saved node keys")
+	}
+	move := remedy.Remedy{Kind: situation.KindOf(status.StepMove), Text: text + "; holdfast status prints the commands", Command: remedy.Command{"vault", "move"}}
+	if w.frozen {
+		return append(w.store.Plan(status.Step{Kind: status.StepBringBack, Names: w.silent, ThenFinish: true}), move)
+	}
+	return remedy.Plan{move}
+}
+
+func (w waysOn) gone() string {
+	return "the nodes of " + prose.Some(w.silent) + " are gone for good"
+}
+
+// Write prints the ways for a terminal of 80 columns. A command stays on one line, so that it can be copied.
+func (w waysOn) Write(printf func(format string, args ...any)) {
+	paragraph := func(indent, text string) {
+		for line := range strings.Lines(prose.Wrap(text, 79-len(indent))) {
+			printf("%s%s\n", indent, strings.TrimSuffix(line, "\n"))
+		}
+	}
+	if w.store.Alone || w.store.Elsewhere { // the verdict or the hint has the one way
+		return
+	}
+	if w.store.HasFault() {
+		paragraph("", "The vault takes no backups while "+w.store.Cause()+".")
+	} else if len(w.silent) > 0 {
+		paragraph("", "If "+w.gone()+", these are the ways on:")
+	} else {
+		paragraph("", "Too few operators have their votes for a backup. The ways on:")
+	}
+	for _, one := range w.Ways {
+		paragraph("  ", one.Text)
+		for _, s := range one.Steps {
+			if s.Command != "" {
+				printf("      %s\n", s.Command)
+			} else {
+				paragraph("    ", s.Text)
+			}
+		}
+	}
+}
+
+// StuckError is a failure for lack of a quorum, with the ways on.
+type StuckError struct {
+	error
+	waysOn
+}
+
+func (e StuckError) Unwrap() error { return e.error }
+
+// withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains, or the kept room.
+func (a *App) withWaysOn(s *vault.Session, err error) error {
+	if err != nil && exit.PlanOf(err).Has(situation.AllowVault) {
+		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Vault().String())...)
+	}
+	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Voters().MayLose() < 0
+	if !rescueWaits && !errors.Is(err, poll.ErrNoQuorum) && !errors.Is(err, poll.ErrTooFewNodes) && !errors.Is(err, replica.ErrVotesLost) {
+		return err
+	}
+	w, stuck := a.WaysOnFor(s)
+	if !stuck {
+		return err
+	}
+	e := exit.Explain(err)
+	if w.store.HasFault() {
+		return exit.WithRemedy(StuckError{fmt.Errorf("%s: %w", w.store.Cause(), err), w}, e.Exit, w.Plan()...)
+	}
+	if w.ordered != nil {
+		return exit.WithRemedy(StuckError{err, w}, e.Exit, w.Plan()...)
+	}
+	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
+		return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint)
+	}
+	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
+		e.Hint = "stored data can be restored" // the vault would refuse new vote keys
+	}
+	if errors.Is(err, ledger.ErrFrozen) && s.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
+		e.Hint = "stored data can be restored"
+	}
+	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Plan{{Text: e.Hint}}, w.Plan()...)...)
+}

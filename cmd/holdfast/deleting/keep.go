@@ -1,0 +1,35 @@
+package deleting
+
+import (
+	"fmt"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/ledger"
+	"holdfast/snapshot/retention"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+)
+
+const hintAppoint = "appoint guardians: holdfast vault change --guardian A.pub --guardian B.pub --threshold 2 --phrase-file FILE"
+
+// KeepRules is what a job's forget would do, in its vault as this machine has last seen it.
+type KeepRules struct {
+	Policy  retention.Policy
+	Hold    bool
+	Charter ledger.Charter
+}
+
+// Check fails if the rules cannot do in this vault what they say.
+func (r KeepRules) Check(j jobs.Job) error {
+	const stale = "; if the vault was changed on another machine, run holdfast status first"
+	switch expires := r.Charter.Expiry != (ledger.Expiry{}); {
+	case !expires && len(r.Charter.Guardians) == 0:
+		return exit.WithHint(fmt.Errorf("job %s: its keep rules can never delete, because the vault has neither guardians nor routine expiry", j.Name),
+			exit.Config, "remove keep from "+j.File+", or "+hintAppoint+stale)
+	case expires && r.Hold && !r.Charter.Upgraded():
+		return exit.WithHint(fmt.Errorf("job %s: keep.hold: %w", j.Name, vault.ErrNoHolds), exit.Config, HintUpgrade+stale)
+	}
+	return nil
+}
+
+const HintUpgrade = "holdfast vault change --upgrade --phrase-file FILE"

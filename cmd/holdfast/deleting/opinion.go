@@ -1,0 +1,63 @@
+package deleting
+
+import (
+	"fmt"
+	"strings"
+
+	"holdfast/cmd/holdfast/announce"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/health/newstext"
+	"holdfast/internal/prose"
+	"holdfast/ledger"
+	"holdfast/vault/deletion/requests"
+)
+
+func ShortOf(stance ledger.Stance) string {
+	if stance == ledger.Approve {
+		return "approve a request, as a guardian"
+	}
+	return "veto a request"
+}
+
+func LongOf(stance ledger.Stance) string {
+	if stance == ledger.Approve {
+		return "Shows what the request would do, asks on a terminal, and signs your approval. When enough guardians\n" +
+			"have approved, the cooling-off period begins, during which any of them can still veto."
+	}
+	return "Signs your veto. One guardian's veto ends a request. In a vault without guardians, the owner and\n" +
+		"every device with full rights can veto; a request that only renews vote keys needs the owner's veto.\n" +
+		"With guardians and version 2 of the rules, the owner can veto deletions too.\n" +
+		"The owner's words (--phrase-file) work on any machine, also a revoked or a new one."
+}
+
+func printOpinion(a *cli.App, k requests.Case, ch ledger.Charter, m opinionMessage) {
+	stance, kept := m.Stance, m.Members
+	if stance == ledger.Approve && k.MayBeSubstitute() {
+		a.Warn("not all past requests could be read, so the short ID may have meant an earlier one. You approved %s: compare that with the person who asked you, and veto it if it differs", k.ID())
+	}
+	if a.JSON {
+		a.Emit(m)
+		return
+	}
+	past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
+	stored := fmt.Sprintf(": %d of %d %s have it", kept, k.Members, a.OutWords("members", "operators"))
+	a.Printf("%s request %s (%s)%s\n", past, k.ID()[:8], announce.ForOut(a, newstext.Subject(k)), a.OutTerms(stored, ""))
+	if all := newstext.Wanted(k, ch); len(all) > 0 && stance == ledger.Approve {
+		a.Say("you approved: %s; if you did not mean to, veto the request", strings.Join(all, ", "))
+	}
+}
+
+func printUndone(a *cli.App, k requests.Case, releases int) {
+	if a.JSON {
+		a.Emit(undoneMessage{Request: k.ID(), Releases: releases})
+		return
+	}
+	a.Printf("undid %s of request %s; its snapshots are back\n", a.OutWords(prose.Plural(releases, "release"), "the deletion"), k.ID()[:8])
+	SayAfterUndo(a)
+}
+
+// SayAfterUndo follows an undo, which asks the members and no holder.
+func SayAfterUndo(a *cli.App) {
+	a.Say("%s", a.ErrWords("shards in the trash are not audited or repaired; run holdfast check on one of the vault's devices in an hour, when all holders have taken them back",
+		"data in the trash is not repaired; in an hour, check it on one of the vault's machines: holdfast check"))
+}

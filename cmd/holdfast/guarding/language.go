@@ -1,0 +1,24 @@
+package guarding
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/recovery/paper"
+)
+
+func LanguageFlag(c *cobra.Command, tag *string) {
+	c.Flags().StringVar(tag, "language", paper.English, "language of the pages for printing: "+strings.Join(paper.Languages(), ", "))
+}
+
+func LanguageOf(tag string) (paper.Language, error) {
+	l, err := paper.LoadLanguage(cmp.Or(tag, paper.English))
+	if errors.Is(err, paper.ErrLanguage) {
+		err = exit.Usagef("--language: %w", err)
+	}
+	return l, err
+}

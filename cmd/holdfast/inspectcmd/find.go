@@ -1,0 +1,192 @@
+package inspectcmd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/prose"
+	"holdfast/snapshot"
+	"holdfast/vault/catalog"
+	"holdfast/vault/view/past"
+)
+
+type findFlags struct {
+	pastFlags
+	style               nodeStyle
+	query               past.Query
+	ignoreCase, reverse bool
+}
+
+func FindCommand(a *cli.App, remains Remains) *cobra.Command {
+	var f findFlags
+	c := &cobra.Command{
+		Use: "find PATTERN...", Short: "search all snapshots for files by name, time and size", GroupID: cli.GroupMerchant,
+		Long: "Searches the snapshots, newest first, and prints each match as SNAP:PATH, which restore and dump take.\n" +
+			"Patterns are those of backup --exclude: a name matches at any depth, a leading slash starts at the\n" +
+			"root, ** spans folders, and a folder brings its content. Quote them, or the shell expands them.\n" +
+			"A name also matches as it is shown, with its brackets and accents.",
+		Example: "  holdfast find 'invoice*.pdf' --modified 2026-03 --unique\n  holdfast find '*' --min-size 1GB --snapshot latest --long\n" +
+			"  holdfast find 'invoice*.pdf' --offsite /media/usb-monday --phrase-file kit.txt",
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.read(args); err != nil {
+				return err
+			}
+			return remains.Read(c, func(ctx context.Context, found Found) error {
+				ask := func(q *inquiry) error { return q.find(ctx, f) }
+				if found != nil {
+					return inquireOf(ctx, a, found, ask)
+				}
+				return inquire(ctx, a, ask)
+			})
+		},
+	}
+	f.add(c)
+	f.style.add(c)
+	remains.AddFlags(c)
+	fl, m := c.Flags(), &f.query.Modified
+	fl.StringArrayVarP(&f.refs, "snapshot", "s", nil, "search only this snapshot; may be repeated")
+	fl.BoolVarP(&f.ignoreCase, "ignore-case", "i", false, "ignore case in patterns")
+	fl.BoolVarP(&f.reverse, "reverse", "R", false, "begin with the oldest snapshot")
+	fl.BoolVar(&f.query.Unique, "unique", false, "show each version of a path only once")
+	fl.VarP(&periodFlag{first: &m.First}, "oldest", "O", "only entries modified from this time on")
+	fl.VarP(&periodFlag{last: &m.Last}, "newest", "N", "only entries modified up to the end of this time")
+	fl.Var(&periodFlag{first: &m.First, last: &m.Last}, "modified", "only entries modified in this day, month or year, such as 2026-03")
+	fl.Func("min-size", "only files of at least this `size`, such as 10MB", setSize(&f.query.MinSize))
+	fl.Func("max-size", "only files of at most this `size`", setSize(&f.query.MaxSize))
+	fl.Func("type", "only entries of this `type`: file, dir, symlink, fifo, socket, char or block", f.setType)
+	return c
+}
+
+func setSize(to **int64) func(string) error {
+	return func(text string) error {
+		n, err := cli.ParseSize(text)
+		*to = &n
+		return err
+	}
+}
+
+func (f *findFlags) setType(text string) error {
+	for letter, t := range map[string]snapshot.Type{
+		"f": snapshot.File, "d": snapshot.Dir, "l": snapshot.Symlink, "p": snapshot.Fifo, "s": snapshot.Socket, "c": snapshot.Char, "b": snapshot.Block,
+	} {
+		if text == letter || text == string(t) {
+			f.query.Type = t
+			return nil
+		}
+	}
+	return exit.Usagef("use file, dir, symlink, fifo, socket, char or block")
+}
+
+func (f *findFlags) read(patterns []string) (err error) {
+	q := &f.query
+	if len(patterns) == 0 {
+		return exit.Usagef("a pattern is needed, such as '*.pdf', or '*' for every name")
+	}
+	if q.MinSize != nil && q.MaxSize != nil && *q.MinSize > *q.MaxSize {
+		return exit.Usagef("--min-size is larger than --max-size, so nothing could match")
+	}
+	var exact, folded []string
+	for _, p := range patterns {
+		if p = snapshot.Typed(p); snapshot.IsAbsolute(p) && p[0] != '/' {
+			p = snapshot.PathIn(p) // of Windows, on another system
+		}
+		exact = append(exact, p)
+	}
+	if f.ignoreCase {
+		exact, folded = nil, exact
+	}
+	if q.Names, err = snapshot.NewMatcher(exact, folded); err != nil {
+		return exit.UsageError(err)
+	}
+	return checkPeriod(q.Modified, "--oldest", "--newest")
+}
+
+func (q *inquiry) find(ctx context.Context, f findFlags) error {
+	f.filter.Objects = true
+	snaps, err := q.choose(ctx, f.pastFlags)
+	if err != nil {
+		return err
+	}
+	if !f.reverse {
+		slices.Reverse(snaps)
+	}
+	p := matchPrinter{App: q.App, style: f.style, array: q.JSON && q.LikeRestic()}
+	q.Buffered(func() { q.reader.Find(ctx, snaps, f.query, p.print) })
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case p.array && p.in == nil:
+		q.Printf("[]\n")
+	case p.array:
+		p.endGroup("]\n")
+	case q.JSON:
+		q.Emit(findSummaryMessage{Hits: p.total, Snapshots: len(snaps), Complete: q.isComplete(), Unmatched: f.query.Names.Unmatched()})
+	}
+	for _, pattern := range f.query.Names.Unmatched() {
+		q.Warn("the pattern %s matched nothing", pattern)
+	}
+	q.Say("%d found in %d of %s", p.total, p.groups, prose.Plural(len(snaps), "snapshot"))
+	return nil
+}
+
+// matchMessage is printed by find for each match.
+type matchMessage struct {
+	placedEntry
+	Snapshot     string   `json:"snapshot"`
+	SnapshotTime cli.Time `json:"snapshot_time,omitzero"`
+}
+
+func (matchMessage) MessageType() string { return "match" }
+
+// findSummaryMessage is printed by find at its end.
+type findSummaryMessage struct {
+	Hits      int      `json:"hits"`
+	Snapshots int      `json:"snapshots_count"`
+	Complete  bool     `json:"complete"`            // everything could be read
+	Unmatched []string `json:"unmatched,omitempty"` // patterns that matched no name
+}
+
+func (findSummaryMessage) MessageType() string { return "summary" }
+
+// matchPrinter prints matches as they come, also in restic's form, which is one array.
+type matchPrinter struct {
+	*cli.App
+	style               nodeStyle
+	array               bool
+	in                  *catalog.Snapshot
+	hits, total, groups int
+}
+
+func (p *matchPrinter) print(s *catalog.Snapshot, m past.Match) {
+	switch {
+	case !p.array:
+	case p.in == nil:
+		p.Printf(`[{"matches":[`)
+	case p.in != s:
+		p.endGroup(`,{"matches":[`)
+	default:
+		p.Printf(",")
+	}
+	if p.in != s {
+		p.in, p.hits, p.groups = s, 0, p.groups+1
+	}
+	p.hits, p.total = p.hits+1, p.total+1
+	switch {
+	case p.array:
+		p.EmitElement(placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)})
+	case p.JSON:
+		p.Emit(matchMessage{placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)}, s.ID(), cli.Time(s.When())})
+	default:
+		p.Printf("%s  ", snaps.TimeText(p.App, s.When()))
+		printEntry(p.App, s.ID()[:8]+":"+m.Path, m.Node, p.style)
+	}
+}
+
+func (p *matchPrinter) endGroup(next string) {
+	p.Printf(`],"hits":%d,"snapshot":%q}`+next, p.hits, p.in.ID())
+}

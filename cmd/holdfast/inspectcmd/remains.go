@@ -1,0 +1,57 @@
+package inspectcmd
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/ident"
+	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/view/past"
+)
+
+// Remains lets a command read an off-site copy, or the disks of dead nodes, in the place of the vault's nodes.
+type Remains interface {
+	AddFlags(c *cobra.Command)
+	// Read calls use with what the flags name, or with nil if they name nothing.
+	Read(c *cobra.Command, use func(context.Context, Found) error) error
+}
+
+// Found is the snapshots of a copy or of disks.
+type Found interface {
+	// Resolve finds a snapshot by its ID, or the latest one that matches.
+	Resolve(ref string, f catalog.Filter) (catalog.Snapshot, error)
+	// Candidates returns the snapshots that match, and the closed ones that may.
+	Candidates(f catalog.Filter) []catalog.Snapshot
+	// HasDoubt reports whether Resolve or Candidates may have missed snapshots. Remains.Read then fails at its end.
+	HasDoubt() bool
+	// Open opens a snapshot for reading what is at a path.
+	Open(ctx context.Context, snap catalog.Snapshot, at string) catalog.Data
+	// NotInside adds the next step to the error of a path that a snapshot lacks. Other errors pass unchanged.
+	NotInside(ctx context.Context, err error, snap catalog.Snapshot, at string) error
+}
+
+// inquireOf is inquire for a copy or for disks.
+func inquireOf(ctx context.Context, a *cli.App, found Found, ask func(*inquiry) error) error {
+	q := &inquiry{App: a, found: found, told: map[string][]string{}}
+	q.reader = past.Reader{Failed: q.failed, Open: func(ctx context.Context, snap catalog.Snapshot) (past.Data, error) {
+		return unmeasured{found.Open(ctx, snap, "/")}, nil
+	}}
+	return q.end(ctx, ask(q))
+}
+
+// isComplete reports whether all snapshots were found and read.
+func (q *inquiry) isComplete() bool {
+	hasDoubt := q.found != nil && q.found.HasDoubt()
+	return q.failure == nil && !hasDoubt
+}
+
+// unmeasured is a snapshot that can be searched. Only stats asks for sizes, and it needs the vault's nodes.
+type unmeasured struct{ catalog.Data }
+
+func (unmeasured) SizeOf(ident.PublicKey, seal.Kind, seal.ChunkID) (stored, coded int64, err error) {
+	return 0, 0, errors.ErrUnsupported
+}

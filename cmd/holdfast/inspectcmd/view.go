@@ -1,0 +1,65 @@
+package inspectcmd
+
+import (
+	"context"
+	"errors"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/snapshot"
+	"holdfast/vault/catalog"
+)
+
+var errStale = errors.New("the bucket may have objects that could not be found")
+
+// opened is a snapshot or a bucket that is open for reading.
+type opened struct {
+	snapshot.Source
+	Snapshot catalog.Snapshot
+}
+
+// end returns the error of a command that has read all that it wanted.
+func (v opened) end() error {
+	if v.Snapshot.Doubt != nil {
+		return snaps.StaleBucket(errStale)
+	}
+	return nil
+}
+
+// view opens a snapshot for reading what is at sub, or else the bucket. The function that it returns closes everything.
+func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter, bucket snaps.BucketFlags) (opened, func(), error) {
+	s, st, err := a.SyncedToRead(ctx)
+	if err != nil {
+		return opened{}, nil, err
+	}
+	if bucket.Name != "" {
+		b, err := bucket.Open(ctx, a, s, st)
+		if err != nil {
+			s.Close()
+			return opened{}, nil, err
+		}
+		return opened{b.Lend(), b.Snapshot}, func() { b.Close(); s.Close() }, nil
+	}
+	snap, err := snaps.ToRead(ctx, s, ref, sub, f)
+	if err == nil && ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(f.Paths) == 0 {
+		restorecmd.TellOthers(ctx, a, s, snap)
+	}
+	if err == nil {
+		snaps.TellUnmatchedChoices(ctx, s, f, a.Warn)
+		var v *catalog.View
+		if v, err = s.Catalog.Read(ctx, snap, nil); err == nil {
+			return opened{v, snap}, func() { v.Close(); s.Close() }, nil
+		}
+	}
+	s.Close()
+	return opened{}, nil, err
+}
+
+// withRef returns the arguments of ls or dump, of which --bucket takes the place of the first.
+func withRef(bucket snaps.BucketFlags, args []string) []string {
+	if bucket.Name == "" {
+		return args
+	}
+	return append([]string{catalog.Latest}, args...)
+}

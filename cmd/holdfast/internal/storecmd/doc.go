@@ -1,3 +1,0 @@
-// Package storecmd is holdfast store: it lists, adds and replaces the disks of this machine's own store, and runs and
-// stops its nodes. The rules are in internal/node/ownstore.
-package storecmd

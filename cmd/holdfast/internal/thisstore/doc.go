@@ -1,3 +1,0 @@
-// Package thisstore is what commands share about this machine's own store: the flag --store, starting its nodes on
-// demand, its service, and its errors. The rules are in internal/node/ownstore.
-package thisstore

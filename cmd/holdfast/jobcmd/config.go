@@ -1,0 +1,198 @@
+package jobcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/unattended"
+	"holdfast/vault/jobs"
+)
+
+const envConfig = unattended.EnvConfig
+
+const configHelp = `holdfast.toml describes backups as named jobs. Only run, config, schedule and doctor read the
+jobs; watch and drill read [notify].
+
+  [notify]
+  mail = "anna@example.org"
+
+  [jobs.shop]
+  paths = ["/srv/shop"]
+  exclude = ["*.tmp"]
+  schedule = "daily 03:30"
+  keep = { daily = 7, monthly = 12, hold = true }
+
+A job has paths, or a command (a list of words) with stdin-name. Other keys: schedule, tags, before,
+after, files-from, exclude, iexclude, exclude-file, exclude-caches, exclude-if-present,
+ignore-file, one-file-system, allow-empty, force and metrics-textfile.
+
+schedule takes times such as "mon-fri 03:30, 15:30", a cron expression, or a list of these.
+keep has forget's rules without "keep-", and hold. notify has the route flags of watch,
+and in a job ping-start, ping-success and ping-failure. vault, host, timeout, retry-lock, the
+limits and notify may also stand at the top, for all jobs. Relative paths begin at the file's folder.`
+
+func ConfigCommand(a *cli.App) *cobra.Command {
+	c := cli.Group(&cobra.Command{
+		Use: "config", Short: "show, check and change the jobs of holdfast.toml", GroupID: cli.GroupMerchant, Long: configHelp,
+		Example: "  holdfast config check\n  holdfast config show --origin",
+	})
+	ConfigFlag(c)
+	c.AddCommand(configShow(a), configCheck(a), configChange(a))
+	return c
+}
+
+// ConfigFlag adds the flag that FindJobs reads.
+func ConfigFlag(c *cobra.Command) {
+	c.PersistentFlags().String("config", "", "file with the jobs (default: $"+envConfig+", or "+jobs.FileName+" in holdfast's home folder)")
+}
+
+// jobFiles are the configuration's path and the records of its jobs.
+type jobFiles struct {
+	Config string
+	book   jobs.Book
+}
+
+// FindJobs also makes the home folder absolute for this process and its hooks: a job runs in its file's folder.
+func FindJobs(c *cobra.Command) (jobFiles, error) { return findJobsAt(c.Flag("config").Value.String()) }
+
+func findJobsAt(named string) (jobFiles, error) {
+	h, err := cli.Home()
+	if err != nil {
+		return jobFiles{}, err
+	}
+	path := cmp.Or(named, os.Getenv(envConfig), filepath.Join(h.Dir, jobs.FileName))
+	return jobFiles{cli.Absolute(path), jobs.OpenBook(cli.Absolute(h.Dir))},
+		errors.Join(os.Setenv(cli.EnvHome, cli.Absolute(h.Dir)), os.Setenv(cli.EnvCache, cli.Absolute(h.Cache)))
+}
+
+func absent(path string) bool {
+	_, err := os.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// withJobs makes a verb of a function on the jobs that the arguments name, or on all.
+func withJobs(a *cli.App, do func(*cobra.Command, jobs.Book, []jobs.Job) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, names []string) error {
+		f, err := FindJobs(c)
+		if err != nil {
+			return err
+		}
+		all, err := LoadJobs(f.Config, names)
+		if err != nil {
+			return err
+		}
+		return a.Written(do(c, f.book, all), "free some space and run the command again")
+	}
+}
+
+func LoadJobs(path string, names []string) (all []jobs.Job, err error) {
+	config, err := jobs.Load(path)
+	if err == nil {
+		all, err = config.Select(names...)
+	}
+	hint := "correct the file, then run holdfast config check; holdfast config --help lists the keys"
+	switch {
+	case err == nil:
+		return all, nil
+	case errors.Is(err, fs.ErrNotExist):
+		hint = "create the file, or name another with --config; holdfast config --help shows an example"
+	case errors.Is(err, jobs.ErrWritable):
+		hint = "check its commands, then let only this user write to it and its folders, as with chown and chmod go-w"
+	case errors.Is(err, jobs.ErrNoJob):
+		hint = "name one of these; for a job that is gone: holdfast schedule remove JOB"
+	}
+	return nil, exit.WithHint(err, exit.Config, hint)
+}
+
+// override puts the environment above the file, and flags above both.
+func override(a *cli.App, j jobs.Job, flags map[string]string) {
+	if env, own := os.Getenv(cli.EnvVault), j.Value("vault"); env != "" && own != "" && env != own && a.Vault == "" {
+		a.Warn("job %s: %s=%s replaces the vault %s of the file", j.Name, cli.EnvVault, env, own)
+	}
+	j.Override("vault", os.Getenv(cli.EnvVault), "environment: "+cli.EnvVault)
+	for name, value := range flags {
+		j.Override(name, value, "flag: --"+name)
+	}
+}
+
+// overridesOf returns the values of the given flags that replace a job's keys, by the keys' names.
+func overridesOf(a *cli.App, c *cobra.Command) map[string]string {
+	given := map[string]string{}
+	for name, value := range map[string]string{
+		"vault": a.Vault, "retry-lock": a.Wait.String(), "limit-upload": fmt.Sprintf("%dB", a.Up), "limit-download": fmt.Sprintf("%dB", a.Down),
+	} {
+		if c.Flags().Changed(name) {
+			given[name] = value
+		}
+	}
+	if f := c.Flag("allow-empty"); f != nil && f.Changed {
+		given[f.Name] = f.Value.String()
+	}
+	return given
+}
+
+func configShow(a *cli.App) *cobra.Command {
+	var origin bool
+	c := &cobra.Command{
+		Use: "show [JOB...]", Short: "print the settings with which jobs run", Example: "  holdfast config show shop --origin",
+		Long: "A flag goes before the environment, the job, the top of the file and the default, in this order.\n" +
+			"Of a URL only the host is printed.",
+		RunE: withJobs(a, func(c *cobra.Command, _ jobs.Book, all []jobs.Job) error {
+			for _, j := range all {
+				override(a, j, overridesOf(a, c))
+				printJobSettings(a, j, origin)
+			}
+			return nil
+		}),
+	}
+	c.Flags().BoolVar(&origin, "origin", false, "show where each value comes from")
+	a.LineFlags(c)
+	return c
+}
+
+// settingMessage is printed by config show for each setting of each job.
+type settingMessage struct {
+	Job    string `json:"job"`
+	Key    string `json:"key"`
+	Value  any    `json:"value"`  // a boolean, a string or a list of strings
+	Origin string `json:"origin"` // the flag, variable or place in the file; or "default"
+}
+
+func (settingMessage) MessageType() string { return "setting" }
+
+func printJobSettings(a *cli.App, j jobs.Job, origin bool) {
+	if !a.JSON {
+		a.Printf("[jobs.%s]\n", j.Name)
+	}
+	for _, s := range j.Settings() {
+		switch line := s.Key() + " = " + settingText(s.Shown()); {
+		case a.JSON:
+			a.Emit(settingMessage{j.Name, s.Key(), s.Shown(), s.Origin})
+		case origin:
+			a.Printf("%-44s # %s\n", line, s.Origin)
+		default:
+			a.Printf("%s\n", line)
+		}
+	}
+}
+
+func settingText(value any) string {
+	list, ok := value.([]string)
+	if !ok {
+		return fmt.Sprintf("%#v", value)
+	}
+	for i := range list {
+		list[i] = strconv.Quote(list[i])
+	}
+	return "[" + strings.Join(list, ", ") + "]"
+}

@@ -1,0 +1,69 @@
+package jobcmd
+
+import (
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/health"
+	"holdfast/internal/system/shell"
+	"holdfast/node"
+	"holdfast/vault/jobs"
+)
+
+func (e *examination) jobs(c *cobra.Command) {
+	f, err := FindJobs(c)
+	if err != nil {
+		e.failed("configuration", err)
+		return
+	}
+	stopped := e.timers(c.Context())
+	if absent(f.Config) && !c.Flags().Changed("config") && os.Getenv(envConfig) == "" {
+		e.note(node.Skipped, "configuration", "holdfast config --help shows how to schedule backups", "there is no %s", f.Config)
+	} else {
+		e.configuration(c, f)
+	}
+	for _, s := range f.book.Look(e.a.Clock()) {
+		e.runs(s, slices.Contains(stopped, s.Name))
+	}
+}
+
+func (e *examination) configuration(c *cobra.Command, f jobFiles) {
+	all, err := LoadJobs(f.Config, nil)
+	if err != nil {
+		e.failed("configuration", err)
+	}
+	e.backedUpKeys(all) // before a job's check changes the working folder
+	for _, j := range all {
+		if j.Value("vault") == "" {
+			j.Override("vault", os.Getenv(cli.EnvVault), "environment: "+cli.EnvVault)
+		}
+		if err := checkJob(c.Context(), e.a, f.book, j); err != nil {
+			e.failed("configuration", err)
+			continue
+		}
+		e.good("configuration", "job %s is valid", j.Name)
+		e.unheld(c.Context(), j)
+		switch s, _ := f.book.State(j.Name, e.a.Clock()); {
+		case j.Schedule.String() == s.Schedule.String():
+		case j.Schedule.IsZero():
+			e.note(node.Dubious, "schedule", "holdfast schedule remove "+j.Name, "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)
+		default:
+			e.note(node.Dubious, "schedule", "holdfast schedule install "+j.Name+" --config "+shell.Quote(j.File), "the schedule %q of job %s is not installed", j.Schedule, j.Name)
+		}
+	}
+}
+
+// runs checks a job's past runs, and that its timer will find it again. Stopped says that the timer has a finding.
+func (e *examination) runs(s jobs.State, stopped bool) {
+	switch _, err := LoadJobs(s.File, []string{s.Name}); {
+	case s.Alarm() != "":
+		e.note(node.Bad, "schedule", health.JobNext(s), "%s", health.JobText(s))
+	case err != nil && !s.Schedule.IsZero():
+		e.failed("schedule", err)
+	case !stopped:
+		e.good("schedule", "%s", health.JobText(s))
+	}
+}

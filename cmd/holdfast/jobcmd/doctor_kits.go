@@ -1,0 +1,66 @@
+package jobcmd
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/health/doctor"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/mounts"
+	"holdfast/internal/system/shell"
+	"holdfast/node"
+	"holdfast/recovery/keptkit"
+	"holdfast/vault"
+	"holdfast/vault/local"
+)
+
+func findKits(ctx context.Context, h local.Home) doctor.Kits {
+	dirs := []string{cli.Absolute(h.Dir), cli.Absolute(".")}
+	if dir, err := os.UserHomeDir(); err == nil {
+		dirs = append(dirs, cli.Absolute(dir))
+	}
+	return doctor.FindKits(ctx, h, dirs...)
+}
+
+func (e *examination) kits() {
+	for _, path := range e.onDisk.Found {
+		e.note(node.Dubious, "kit", kitHint(e.home, path), "%s holds a vault's recovery words, which give a thief all of its data", path)
+	}
+	if len(e.onDisk.Unread) > 0 {
+		e.note(node.Skipped, "kit", "", "not searched: %s", prose.Some(e.onDisk.Unread))
+	}
+	if len(e.onDisk.Found) == 0 {
+		e.good("kit", "none under a usual name in the home folder or the current one")
+	}
+}
+
+// kitHint advises no deletion on another disk, which may be the stick with the owner's copy.
+func kitHint(h local.Home, path string) string {
+	if !mounts.Shared(filepath.Dir(path), h.Dir) {
+		return "it may be the only copy: take it or its disk away from this machine"
+	}
+	return "it may be the only copy: print it or copy it off this machine, and only then: rm " + shell.Quote(path)
+}
+
+// storedKits names the files of the vault's kit that its own snapshots have. Only new words cure that for certain: a
+// reader may have taken the old ones, and holds and off-site copies keep what a rewrite takes out.
+func (e *examination) storedKits(ctx context.Context, s *vault.Session) {
+	if s.CheckRead() != nil {
+		return
+	}
+	search := doctor.StoredKitSearch{
+		Catalog: s.Catalog, Kit: keptkit.NewMatcher(e.home, s.Profile), Paths: slices.Concat(keptkit.Paths(e.home), e.onDisk.Found),
+	}
+	found, err := search.Run(ctx)
+	for _, kit := range found {
+		hint := "get a new kit, after which the old words open no new backup: holdfast vault move"
+		e.note(node.Dubious, "kit", hint, "the recovery kit is in %s, most recently %.8s, so each machine that may read can take over the vault: %s",
+			prose.Plural(len(kit.Snapshots), "snapshot"), kit.Snapshots[len(kit.Snapshots)-1], kit.Path)
+	}
+	if err != nil && ctx.Err() == nil {
+		e.note(node.Skipped, "kit", "", "not all snapshots were searched for the kit: %v", err)
+	}
+}

@@ -1,0 +1,84 @@
+package jobcmd
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"time"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/offsite/destination"
+	"holdfast/vault/jobs"
+)
+
+// This file holds the rule for a copy's disk that a job's hooks mount and unmount. The after hook may also restart
+// a service, so only its author can say where in it the copy is updated.
+//
+// SPEC: A job updates the copies after its `after` hook, so that no stopped service waits for an upload.
+
+// stopBeforeHook is how long an after hook waits for a run to let go of a disk. That usually takes under a second.
+const stopBeforeHook = 5 * time.Second
+
+// hookedDisks follows the disks of a vault's copies through one run of a job.
+type hookedDisks struct {
+	*cli.App
+	job   jobs.Job
+	vault string // its name; empty if there is nothing to follow
+	book  destination.Book
+
+	atStart, atBackup []string // the IDs of the copies whose disks were there
+	backedUp          time.Time
+}
+
+func watchDisks(a *cli.App, j jobs.Job) *hookedDisks {
+	d := &hookedDisks{App: a, job: j}
+	h, noHome := cli.Home()
+	p, noVault := jobProfile(j)
+	if noHome == nil && noVault == nil && j.Value("after") != "" { // the backup reports those errors
+		d.vault, d.book = p.Name, destination.Open(h, p)
+		d.atStart = d.present()
+	}
+	return d
+}
+
+func (d *hookedDisks) present() (ids []string) {
+	if d.vault == "" {
+		return nil
+	}
+	records, _ := d.book.List() // status tells of those that cannot be read
+	for _, r := range records {
+		if r.Address.IsFolder() && !unattended.IsAway(r.Address.Folder()) {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}
+
+// release comes before the after hook. Another run, such as the hourly check's, may have found a disk that the before
+// hook has mounted, and would keep it from being unmounted.
+func (d *hookedDisks) release(ctx context.Context) {
+	d.atBackup = d.present()
+	if slices.ContainsFunc(d.atBackup, func(id string) bool { return !slices.Contains(d.atStart, id) }) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBeforeHook)
+		defer cancel()
+		_ = d.book.Stop(ctx) // the hook reports a disk that stays busy
+	}
+	d.backedUp = d.Clock()
+}
+
+// warnOfMissed names each copy that the after hook has taken away without a run.
+func (d *hookedDisks) warnOfMissed() {
+	now := d.present()
+	for _, id := range d.atBackup {
+		r, err := d.book.Load(id)
+		if err != nil || slices.Contains(now, id) || !r.Attempt.Before(d.backedUp) {
+			continue
+		}
+		line := shell.Words("holdfast", "offsite", "run", r.Address.String(), "--vault", d.vault, "--max-time", "10m")
+		d.Warn("the off-site copy %s was not updated, because the after hook of job %s has unmounted its disk first", r.Address, d.job.Name)
+		d.Warn("in that hook, start your services first, and put this line before the unmounting: %s", line+prose.Mark(runtime.GOOS != "windows", " || true"))
+	}
+}

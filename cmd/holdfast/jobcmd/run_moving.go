@@ -1,0 +1,77 @@
+package jobcmd
+
+import (
+	"context"
+	"errors"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/typed"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+	"holdfast/vault/oldvault"
+)
+
+// This file holds the rule of where a job writes while its vault is being moved.
+
+// unfinishedMove returns the move out of a job's vault, if the new vault may take backups.
+func unfinishedMove(j jobs.Job) (h local.Home, old local.Profile, m oldvault.Move, found bool) {
+	h, noHome := cli.Home()
+	old, noVault := jobProfile(j)
+	if noHome == nil && noVault == nil { // otherwise the backup says why
+		m, found = oldvault.Unfinished(h, old.Vault)
+	}
+	return h, old, m, found
+}
+
+// awaitedProfile returns the vault whose nodes a job waits for. During a move, the old one may never answer.
+func awaitedProfile(j jobs.Job) (local.Profile, error) {
+	if h, _, m, found := unfinishedMove(j); found {
+		return h.Load(m.NewName)
+	}
+	return jobProfile(j)
+}
+
+// followMove gives a job the new vault of an unfinished move, if the old one takes no backups. Release is nil if it has
+// not. Otherwise it ends the job's hold on the old vault's lock, which keeps the switch from renaming the new one.
+//
+// SPEC: Only while the old vault takes no backups from this machine, jobs write to the new one.
+func followMove(ctx context.Context, a *cli.App, j jobs.Job) (release func(), _ error) {
+	h, old, _, found := unfinishedMove(j)
+	if !found || takesBackups(ctx, a, h, old.Name) {
+		return nil, nil
+	}
+	wait, _ := typed.ParseDuration(j.Value("retry-lock"), typed.Minutes) // the backup reports a wrong one
+	unlock, err := h.Lock(ctx, old.Name, local.Options{Wait: wait})
+	if errors.Is(err, local.ErrBusy) || errors.Is(err, context.Canceled) {
+		return nil, err
+	}
+	if err != nil { // the switch has renamed the folder
+		return nil, nil //nolint:nilerr // the job's own vault is the new one now
+	}
+	_, _, m, found := unfinishedMove(j)
+	if !found {
+		unlock()
+		return nil, nil
+	}
+	j.Override("vault", m.NewName, "the unfinished move")
+	a.Warn("job %s backs up into the new vault %s, because vault %s takes no backups; until the move is finished, a recovery needs both kits",
+		j.Name, m.NewName, m.Name)
+	return unlock, nil
+}
+
+// takesBackups reports whether this machine may write to a vault, and a quorum of its members votes now.
+func takesBackups(ctx context.Context, a *cli.App, h local.Home, name string) bool {
+	o := a.Options()
+	o.Warn = func(string) {} // the backup has its own warnings
+	s, err := vault.Open(ctx, h, name, o)
+	if err != nil {
+		return false
+	}
+	defer s.Close()
+	if !s.Rights().CanAppend() {
+		return false
+	}
+	_, _ = s.Sync(ctx) // any failure but a lack of votes is for the backup to report
+	return s.Voters().Accept()
+}

@@ -1,0 +1,33 @@
+//go:build slow
+
+package jobcmd
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"holdfast/health/situation"
+	"holdfast/p2p"
+	"holdfast/vault/replica/poll"
+)
+
+func TestFailureIsWordedForTheOwner(t *testing.T) {
+	var lost []error
+	for i := range 238 {
+		lost = append(lost, fmt.Errorf("segment %08x: %w", i, poll.ErrNoQuorum))
+	}
+	for begin, err := range map[string]error{
+		"the vault's operators cannot be reached; first: ":   fmt.Errorf("ask for heads: %w: %w", poll.ErrNetwork, p2p.ErrUnreachable),
+		"too few of the vault's operators can take a backup": errors.Join(lost...),
+		"the dump has failed":                                errors.New("the dump has failed"),
+	} {
+		if text := failureText(err, false); !strings.HasPrefix(text, begin) || len(text) > 300 {
+			t.Errorf("%q", text)
+		}
+		if text := failureText(err, true); situation.SpeaksOfNetwork(text) {
+			t.Errorf("the owner of a store reads %q", text)
+		}
+	}
+}

@@ -1,0 +1,207 @@
+package jobcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/announce"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/system/timer"
+	"holdfast/vault/jobs"
+)
+
+func ScheduleCommand(a *cli.App) *cobra.Command {
+	c := cli.Group(&cobra.Command{
+		Use: "schedule", Short: "run the jobs of holdfast.toml at their times", GroupID: cli.GroupMerchant,
+		Example: "  holdfast schedule install\n  holdfast schedule list",
+	})
+	ConfigFlag(c)
+	c.AddCommand(scheduleInstall(a), scheduleList(a), scheduleCheck(a), scheduleRemove(a))
+	return c
+}
+
+func scheduleList(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "list this machine's jobs with their last and next runs, and its other timers", Args: cli.Exactly(0), Example: "  holdfast schedule list",
+		RunE: func(c *cobra.Command, _ []string) error {
+			f, err := FindJobs(c)
+			if err != nil {
+				return err
+			}
+			listJobs(a, f.book.Look(a.Clock()))
+			if err := listOtherTimers(c.Context(), a); err != nil {
+				return err
+			}
+			if absent(f.Config) {
+				return nil
+			}
+			all, err := LoadJobs(f.Config, nil)
+			for _, j := range all {
+				s, _ := f.book.State(j.Name, a.Clock())
+				warnUninstalled(a, j, s)
+			}
+			return err
+		},
+	}
+}
+
+func listJobs(a *cli.App, all []jobs.State) {
+	if len(all) == 0 {
+		a.Say("no job has run or is installed on this machine; next: holdfast schedule install")
+	}
+	if !a.JSON {
+		announce.PrintJobs(a, all)
+		return
+	}
+	for _, s := range all {
+		a.Emit(announce.JobMessageOf(s))
+	}
+}
+
+// timerMessage is printed by schedule list for each timer of watch install and drill install.
+type timerMessage struct {
+	Unit      string `json:"unit"`
+	Scheduler string `json:"scheduler"`
+}
+
+func (timerMessage) MessageType() string { return "timer" }
+
+func listOtherTimers(ctx context.Context, a *cli.App) error {
+	all, err := unattended.Find(ctx, "holdfast-", os.Geteuid() != 0)
+	for _, t := range all {
+		switch {
+		case !unattended.IsTimer(t.Name):
+		case a.JSON:
+			a.Emit(timerMessage{t.Name, string(t.Scheduler)})
+		default:
+			a.Printf("timer %s is installed (scheduler %s)\n", t.Name, string(t.Scheduler))
+		}
+	}
+	return err
+}
+
+func scheduleCheck(a *cli.App) *cobra.Command {
+	var exitCode bool
+	c := &cobra.Command{
+		Use: "check", Short: "send the alarms of failed, killed and missed runs", Args: cli.Exactly(0), Example: "  holdfast schedule check --exit-code",
+		Long: "Sends each alarm that was not delivered yet, and repeats it daily. That needs neither the network\n" +
+			"of nodes nor a readable holdfast.toml. Then sends the news of the jobs' vaults, such as requests\n" +
+			"to delete, and updates all off-site copies. holdfast schedule install makes this run every hour.\n" +
+			"It first runs the after hook of a job that a power cut has stopped between its hooks.\n" +
+			"A job that has failed because too few nodes answered is started once more when enough do.",
+		RunE: func(c *cobra.Command, _ []string) error {
+			f, err := FindJobs(c)
+			if err != nil {
+				return err
+			}
+			a.Silent = a.Twice
+			finishKilledJobs(c.Context(), a, f.book)
+			all := f.book.Look(a.Clock())
+			listJobs(a, all)
+			for i, s := range all {
+				all[i] = withCurrentRoutes(s, f.Config)
+				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.book, all[i]))
+			}
+			awake := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return thisstore.Rests(a, s.Vault) })
+			err = errors.Join(err, forwardNews(c.Context(), a, f.book, awake...))
+			if retryJobs(c.Context(), a, f.book, all) {
+				all = f.book.Look(a.Clock())
+			}
+			if copyAfterCheck(c.Context(), a, f.book, awake); err != nil {
+				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again: it sends the rest")
+			}
+			if exitCode {
+				return announce.JobAttention(all)
+			}
+			return nil
+		},
+	}
+	c.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 8 if a job has failed or was missed")
+	return c
+}
+
+func scheduleRemove(a *cli.App) *cobra.Command {
+	var all bool
+	c := &cobra.Command{
+		Use: "remove JOB...", Short: "remove the timers of jobs and end their alarms; snapshots stay", Example: "  holdfast schedule remove shop",
+		RunE: func(c *cobra.Command, names []string) error {
+			if all == (len(names) > 0) {
+				return exit.Usagef("name the jobs to remove, or give --all")
+			}
+			f, err := FindJobs(c)
+			if err != nil {
+				return err
+			}
+			for _, name := range names {
+				if _, known := f.book.State(name, a.Clock()); !known {
+					return exit.WithHint(fmt.Errorf("job %q is not installed and has not run", name), exit.Usage, "holdfast schedule list shows the jobs")
+				}
+			}
+			for _, s := range f.book.Look(a.Clock()) {
+				if all || slices.Contains(names, s.Name) {
+					err = errors.Join(err, removeJob(c.Context(), a, f.book, s))
+				}
+			}
+			return err
+		},
+	}
+	c.Flags().BoolVar(&all, "all", false, "remove all jobs of this machine")
+	return c
+}
+
+// removeMessage is printed by schedule remove for each job.
+type removeMessage struct {
+	Job string `json:"job"`
+}
+
+func (removeMessage) MessageType() string { return "schedule_remove" }
+
+func removeJob(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) error {
+	if s.Unread != nil && s.Scheduler == "" {
+		a.Warn("the records of job %s cannot be read; if it has the timer %s, remove that by hand", s.Name, JobUnit(s.Name, homeSuffix()))
+	}
+	if err := removeJobTimers(ctx, book, s); err != nil {
+		return err
+	}
+	if err := book.Remove(s.Name); err != nil {
+		return err
+	}
+	if a.JSON {
+		a.Emit(removeMessage{s.Name})
+	}
+	a.Say("job %s is no longer scheduled or watched", s.Name)
+	return nil
+}
+
+// removeJobTimers removes a job's timer and, with a scheduler's last job, its hourly check.
+func removeJobTimers(ctx context.Context, book jobs.Book, s jobs.State) error {
+	last := !slices.ContainsFunc(book.Look(s.Now), func(o jobs.State) bool { return o.Name != s.Name && o.Scheduler == s.Scheduler && o.User == s.User })
+	return removeNamedTimers(ctx, s, append(formerSuffixes(s), homeSuffix()), last)
+}
+
+func removeNamedTimers(ctx context.Context, s jobs.State, suffixes []string, checkToo bool) (err error) {
+	remove := func(name string) error {
+		t, err := unattended.Named(name, s.User)
+		if with := timer.Scheduler(s.Scheduler); err == nil && with.Valid() {
+			return with.Remove(ctx, t)
+		}
+		return err
+	}
+	for _, suffix := range suffixes {
+		if err = errors.Join(err, remove(JobUnit(s.Name, suffix))); checkToo {
+			err = errors.Join(err, remove(CheckUnit(suffix)))
+		}
+	}
+	if err != nil {
+		return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again")
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package labcmd
+
+import (
+	"context"
+	"math/rand/v2"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/testnet/scenario"
+)
+
+func testnetSoak(a *cli.App) *cobra.Command {
+	var config scenario.SoakConfig
+	c := &cobra.Command{
+		Use: "soak", Short: "inject random faults, and verify that no acknowledged backup is lost", Args: cli.Exactly(0),
+		Long: "Starts 8 nodes of 8 operators and runs random backups and restores while injecting faults. Nodes\n" +
+			"are killed, suspended, wiped, filled, corrupted and replaced; disks fail; clocks are wrong;\n" +
+			"links are slow or cut, or split the network; clients are killed and caches lost. Each round of\n" +
+			"faults (\"season\") affects at most half of the nodes, and the network must then repair itself.\n" +
+			"Every acknowledged backup must be readable throughout, and each node must report its faults and\n" +
+			"no others.\n\n" +
+			"Every step is printed, and the same seed makes the same choices. Disk and link faults need root\n" +
+			"on Linux. The folder is kept if --dir is given or the run fails.",
+		Example: "  holdfast testnet soak --duration 10m\n  holdfast testnet soak --dir /tmp/soak --duration 1h --seed 42",
+		RunE: func(c *cobra.Command, _ []string) error {
+			var err error
+			if config.Program, err = os.Executable(); err != nil {
+				return err
+			}
+			if !c.Flags().Changed("seed") {
+				config.Seed = rand.Uint64()
+			}
+			return soak(c.Context(), a, config)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&config.Dir, "dir", "", "an empty folder for the network and the test data (default: a temporary one)")
+	cli.SpanFlag(c, &config.Duration, "duration", time.Minute, "how long to inject faults before the final restore, such as 10m")
+	f.Uint64Var(&config.Seed, "seed", 0, "random seed (default: a new one for each run)")
+	return c
+}
+
+func soak(ctx context.Context, a *cli.App, config scenario.SoakConfig) error {
+	keep := config.Dir != ""
+	if !keep {
+		dir, err := os.MkdirTemp("", "holdfast-soak-")
+		if err != nil {
+			return err
+		}
+		config.Dir = dir
+	}
+	ctx, stop := untilOrphaned(ctx)
+	defer stop()
+	config.Log = func(text string) {
+		if a.JSON {
+			a.Emit(soakStepMessage{text})
+			return
+		}
+		a.Printf("%s\n", text)
+	}
+	done, err := scenario.Soak(ctx, config)
+	if err != nil {
+		a.Say("the files of this run are kept in %s", config.Dir)
+		return err
+	}
+	if a.JSON {
+		a.Emit(soakSummaryMessage{
+			Seed: config.Seed, Steps: done.Steps, Backups: done.Backups, Restores: done.Restores, Harmed: done.Harmed, Seasons: done.Seasons,
+			Splits: done.Splits, Left: done.Left, ClientsKilled: done.Killed, Refused: done.Refused, Snapshots: done.Snapshots,
+		})
+	} else {
+		a.Printf("seed %d: %d steps, %d backups (%d killed, %d refused), %d restores, nodes harmed %d times: all %d acknowledged snapshots read back\n",
+			config.Seed, done.Steps, done.Backups, done.Killed, done.Refused, done.Restores, done.Harmed, done.Snapshots)
+	}
+	if keep {
+		return nil
+	}
+	return removeAll(config.Dir)
+}

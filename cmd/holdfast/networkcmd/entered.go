@@ -1,0 +1,175 @@
+package networkcmd
+
+import (
+	"fmt"
+	"strings"
+
+	"holdfast/app/site"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/prose"
+	"holdfast/node/peers"
+	"holdfast/node/wayin"
+	"holdfast/p2p"
+	"holdfast/p2p/network"
+)
+
+const createdKind, joinedKind = "network_created", "network_joined"
+
+// enteredMessage is printed by network create, with the type "network_created", and by network join, with the type
+// "network_joined", once this machine takes part. An error follows it if the node could not be started.
+type enteredMessage struct {
+	kind string
+
+	Network     string       `json:"network"`
+	ID          string       `json:"network_id"`
+	Name        string       `json:"name"`
+	Fingerprint string       `json:"fingerprint"`
+	Role        string       `json:"role"`            // operator or merchant
+	Quota       int64        `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
+	InvitedBy   *nameJSON    `json:"invited_by,omitempty"`
+	Node        *enteredNode `json:"node,omitempty"` // a merchant has none
+}
+
+func (m enteredMessage) MessageType() string { return m.kind }
+
+type enteredNode struct {
+	Dir         string   `json:"dir"`
+	Offered     int64    `json:"offered"`                // bytes
+	OperatorKey string   `json:"operator_key,omitempty"` // the file, unless it has been put away
+	Service     string   `json:"service,omitempty"`
+	Running     bool     `json:"running"`
+	Reach       string   `json:"reach,omitempty"`  // open, partly, relayed, shut or unknown
+	Relays      []string `json:"relays,omitempty"` // the names of their operators
+}
+
+func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
+	if a.JSON {
+		a.Emit(enteredMessageOf(kind, e, o))
+	} else {
+		printSummary(a, kind, e, o)
+	}
+	if !e.Self.Operator {
+		return
+	}
+	switch size := prose.FormatSize(e.Config.Capacity); {
+	case e.Config.Capacity == o.config.Capacity:
+	case e.Again:
+		a.Warn("the node exists, and goes on offering %s; to change that, set capacity in its node.toml", size)
+	default:
+		a.Warn("the disk of %s has no room for %s, so the node offers %s; to add a disk: holdfast node volume add PATH --size SIZE", o.dir, o.size, size)
+	}
+	if e.Running != nil {
+		if advice := reachAdvice(*e.Running); advice != "" {
+			a.Warn("%s", advice)
+		}
+	}
+	if e.OperatorKey != "" {
+		a.Say("the node runs without the operator key: move that file to a safe place, away from this machine")
+	}
+}
+
+func printSummary(a *cli.App, kind string, e site.Entered, o *offerFlags) {
+	verb := "joined"
+	if kind == createdKind {
+		verb = "created"
+	}
+	a.Printf("%s network %s as %s %s, fingerprint %s\n", verb, e.List.Name(), roleOf(e.Self), e.Self.Name, e.Self.Fingerprint())
+	if by, ok := e.List.Participant(e.Self.InvitedBy); ok {
+		a.Printf("invited by    %s, fingerprint %s\n", by.Name, by.Fingerprint())
+	}
+	if !e.Self.Operator {
+		a.Printf("may store     %s\n", quotaText(e.Self.Quota))
+		return
+	}
+	a.Printf("offering      %s in %s\n", prose.FormatSize(e.Config.Capacity), cli.FileName(o.dir))
+	if e.OperatorKey != "" {
+		a.Printf("operator key  %s\n", cli.FileName(e.OperatorKey))
+	}
+	if o.service.Name != "" {
+		a.Printf("service       %s (%s)\n", o.service.Name, o.service.Scheduler)
+	}
+	if e.Running != nil {
+		a.PrintSentence("the node runs; " + reachVerdict(*e.Running))
+	} else if o.noService {
+		a.Printf("the node is not started\n")
+	}
+}
+
+func enteredMessageOf(kind string, e site.Entered, o *offerFlags) enteredMessage {
+	by, _ := e.List.Participant(e.Self.InvitedBy)
+	m := enteredMessage{
+		kind: kind, Network: e.List.Name(), ID: e.List.ID().String(), Name: e.Self.Name, Fingerprint: e.Self.Fingerprint(),
+		Role: roleOf(e.Self), Quota: e.Self.Quota, InvitedBy: inviterJSON(by),
+	}
+	if e.Self.Operator {
+		m.Node = &enteredNode{Dir: o.dir, Offered: e.Config.Capacity, OperatorKey: e.OperatorKey, Service: o.service.Name, Running: e.Running != nil}
+	}
+	if e.Running != nil {
+		m.Node.Reach, m.Node.Relays = e.Running.State, relaysOf(*e.Running)
+	}
+	return m
+}
+
+// startFirst is the step before any other while the node does not run.
+func startFirst(e site.Entered) string {
+	return prose.Mark(e.Self.Operator && e.Running == nil, "start the node with holdfast node run; then ")
+}
+
+func relaysOf(r site.Reach) (names []string) {
+	for _, relay := range r.Relays {
+		names = append(names, relay.Operator)
+	}
+	return names
+}
+
+func reachVerdict(r site.Reach) string {
+	switch state := wayin.State(r.State); {
+	case state == wayin.Open:
+		return "others reach it directly"
+	case state == wayin.Relayed:
+		return "others reach it through " + strings.Join(relaysOf(r), " and ")
+	case state == wayin.Partly:
+		return fmt.Sprintf("only %d of %d other nodes reach it", r.Reached, r.Asked)
+	case state == wayin.Shut:
+		return "others cannot reach it, so it gets no data"
+	case r.Alone:
+		return "whether others reach it shows when a second node joins"
+	}
+	return "no other node has tried to reach it yet"
+}
+
+// reachAdvice is empty if there is nothing to do.
+func reachAdvice(r site.Reach) string {
+	port := "the node's port"
+	if ports, _ := p2p.ListenPorts(peers.BareAddrs(r.Addrs)); len(ports) > 0 {
+		port = fmt.Sprintf("TCP port %d", ports[0])
+	}
+	switch state, scope := wayin.State(r.State), site.ScopeOf(r.Addrs); {
+	case state == wayin.Open, state == wayin.Relayed:
+		return ""
+	case scope == site.Machine:
+		return `the node listens only on loopback, so no other machine can reach it; set listen = ["/ip4/0.0.0.0/tcp/4710"] in node.toml, and restart it`
+	case r.Alone && scope == site.Local:
+		return "this machine seems to be behind a router (NAT), and the first node needs an open port: unless all participants share this local network or a VPN, " +
+			"forward " + port + " to this machine, set announce in node.toml to the router's public address, and restart the node"
+	case r.Alone:
+		return ""
+	case state == wayin.Unknown:
+		return "the other nodes do not answer yet; holdfast node doctor looks for the cause"
+	}
+	return "open " + port + " in the firewall and forward it in the router, or ask an operator with an open port to keep its node running as a relay; holdfast node doctor tries again"
+}
+
+func roleOf(p network.Participant) string {
+	if p.Operator {
+		return "operator"
+	}
+	return "merchant"
+}
+
+func quotaText(quota int64) string {
+	if quota == 0 {
+		return "any amount"
+	}
+	return prose.FormatSize(quota) + " on each node"
+}

@@ -1,0 +1,123 @@
+package networkcmd
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/app/site"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/prose"
+	"holdfast/internal/typed"
+	"holdfast/node/participants"
+)
+
+// invitationMessage is printed by network invite.
+type invitationMessage struct {
+	Code     string   `json:"code"` // the line to send; it is a secret
+	Name     string   `json:"name"`
+	Merchant bool     `json:"merchant"`
+	Quota    int64    `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
+	Expires  cli.Time `json:"expires,omitzero"`
+	Scope    string   `json:"scope"` // from where its addresses work: machine, local or internet
+}
+
+func (invitationMessage) MessageType() string { return "network_invitation" }
+
+func networkInvite(a *cli.App) *cobra.Command {
+	var dir, quota, expires string
+	var merchant, withdraw bool
+	var open opening
+	c := &cobra.Command{
+		Use: "invite NAME", Short: "print an invitation for a new participant", Args: cli.Exactly(1),
+		Long: "Prints one line to send. It admits one participant, under this name, and anyone who has it can use\n" +
+			"it. This node must run when it is used. An operator gives disk space, invites, votes on removals and\n" +
+			"may store any amount. With --merchant, the participant runs no node, and stores up to its quota.",
+		Example: "  holdfast network invite books\n  holdfast network invite kiosk --merchant --quota 50GB --expires 2d\n" +
+			"  holdfast network invite kiosk --withdraw",
+		RunE: func(c *cobra.Command, args []string) error {
+			if withdraw {
+				return withdrawInvitations(c.Context(), a, dir, args[0])
+			}
+			t, err := termsOf(args[0], merchant, quota, expires)
+			if err != nil {
+				return err
+			}
+			if err := open.apply(c.Context(), a); err != nil {
+				return err
+			}
+			s, err := speakerOf(c.Context(), dir)
+			if err != nil {
+				return err
+			}
+			inv, err := s.Invite(c.Context(), t)
+			if err != nil {
+				return orderRefused(s, err)
+			}
+			printInvitation(a, s, t, inv)
+			return a.Written(nil, "free disk space and run the same command again")
+		},
+	}
+	thisnode.DirFlag(c, &dir)
+	open.flags(c)
+	c.Flags().BoolVar(&merchant, "merchant", false, "invite a participant that stores, and runs no node")
+	cli.SizeFlag(c.Flags(), &quota, "quota", "", "with --merchant: how much it may store on each node, such as 50GB (default: no limit)")
+	c.Flags().StringVar(&expires, "expires", "7d", "how long the invitation lasts, such as 2d, or its last day")
+	c.Flags().BoolVar(&withdraw, "withdraw", false, "withdraw this node's unused invitations for the name, and make no new one")
+	return c
+}
+
+func termsOf(name string, merchant bool, quota, expires string) (t participants.Terms, err error) {
+	t = participants.Terms{Name: typed.Name(name), Merchant: merchant}
+	if err := cli.PlainName("NAME", t.Name); err != nil {
+		return t, err
+	}
+	if t.Life, err = cli.ParseLife(expires, time.Now()); err != nil {
+		return t, err
+	}
+	if t.Life <= 0 {
+		return t, exit.Usagef("--expires: %s leaves no time to use the invitation", expires)
+	}
+	if quota == "" {
+		return t, nil
+	}
+	if !merchant {
+		return t, exit.Usagef("--quota needs --merchant: operators have no quota")
+	}
+	if t.Quota, err = cli.ParseQuota(quota); err == nil && t.Quota == 0 {
+		err = exit.Usagef("--quota: %s would let the merchant store nothing; for no limit, leave the flag out", quota)
+	}
+	return t, err
+}
+
+func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Invitation) {
+	if a.JSON {
+		a.Emit(invitationMessage{inv.Line, t.Name, t.Merchant, t.Quota, cli.Time(inv.Expires), string(inv.Scope)})
+	} else {
+		a.Printf("%s\n", inv.Line)
+	}
+	switch {
+	case warnOfStoreScope(a, s, inv.Scope):
+	case inv.Scope == site.Machine:
+		a.Warn("the invitation works only on this machine: the node listens on loopback; change listen in node.toml, restart the node, and invite again")
+	case inv.Shut:
+		a.Warn("other nodes cannot reach this one, so the invitation will probably fail; run holdfast node doctor, or ask another operator to invite")
+	case inv.Scope == site.Local:
+		a.Warn("the invitation works only in this local network or VPN: the node has no public address and no relay with one; " +
+			"for others, forward its port, set announce in node.toml, restart the node, and invite again")
+	}
+	if t.Merchant && t.Quota == 0 {
+		a.Warn("without --quota, this merchant may fill all nodes")
+	}
+	for _, p := range inv.SameName {
+		a.Warn("%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s",
+			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE"), p.Fingerprint())
+	}
+	a.Say("send this line to %s alone; it works once, until %s, while this node runs", t.Name, typed.FormatTime(inv.Expires))
+	a.Say("they run: holdfast network join CODE%s", prose.Mark(!t.Merchant, " --offer 500GB"))
+	if !t.Merchant && isLoneStore(s) {
+		a.Say("a network needs three others; one friend can keep a whole copy instead, with holdfast offsite keep DIR --offer SIZE")
+	}
+}

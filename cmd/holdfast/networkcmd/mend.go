@@ -1,0 +1,128 @@
+package networkcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/app/site"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/ident"
+	"holdfast/internal/prose"
+	"holdfast/node/nodehost"
+	"holdfast/p2p"
+	"holdfast/p2p/network/invitation"
+	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+)
+
+// mendedMessage is printed by network mend once this machine knows the node's new address.
+type mendedMessage struct {
+	Network  string `json:"network"`
+	Operator string `json:"operator"` // of the node that has moved
+	Node     bool   `json:"node"`     // this machine's own node knows the address too
+}
+
+func (mendedMessage) MessageType() string { return "network_mended" }
+
+func networkMend(a *cli.App) *cobra.Command {
+	var dir string
+	c := &cobra.Command{
+		Use: "mend LINE", Short: "tell this machine the new address of a node", Args: cobra.ArbitraryArgs,
+		Long: "LINE is what holdfast node address has printed on the node that has moved, a file that holds it, or -\n" +
+			"for standard input. Paste it once on each machine. Its node, its vaults and its guardian then use the\n" +
+			"new address, without a restart. The address is taken only if that node answers there.",
+		Example: "  holdfast network mend hfinv1...",
+		RunE: func(c *cobra.Command, args []string) error {
+			s, err := siteOf(dir)
+			if err != nil {
+				return err
+			}
+			e, err := readLine(c.Context(), a, args, "paste the line and press Enter")
+			if errors.Is(err, invitation.ErrNone) {
+				return exit.WithHint(err, exit.Usage, "give the line that holdfast node address has printed on the node that has moved")
+			}
+			if err != nil {
+				return err
+			}
+			addrs, err := e.Address()
+			if err != nil {
+				return err
+			}
+			m, err := s.Mend(c.Context(), ident.PublicKey(e.Contents[:len(ident.PublicKey{})]), addrs, vaultAddrs(s.Home))
+			if stranger := errors.Is(err, site.ErrUnknownNode); err == nil || stranger {
+				if theirs, ok := mendSudoUser(c.Context(), a, e); ok && stranger {
+					m, err = site.Mended(theirs), nil
+				}
+			}
+			if errors.Is(err, site.ErrUnknownNode) {
+				return exit.WithHint(err, exit.NoVault, prose.Mark(nodehost.Installed() && os.Geteuid() != 0,
+					"for the package's node, run the command with sudo; ")+"on a new machine, run: holdfast recover --bootstrap LINE")
+			}
+			if errors.Is(err, p2p.ErrUnreachable) {
+				return exit.WithHint(err, exit.Network, "ask its operator whether the node runs and its port is open; "+
+					"behind a router, the line needs the router's new address: holdfast node address IP")
+			}
+			if err != nil {
+				return err
+			}
+			printMended(a, mendedMessage(m))
+			return nil
+		},
+	}
+	thisnode.DirFlag(c, &dir)
+	return c
+}
+
+// vaultAddrs returns the addresses in a home's profiles and guarded vaults. What cannot be read adds none.
+func vaultAddrs(home string) (all []string) {
+	h := local.Home{Dir: home}
+	names, _ := h.Names()
+	for _, name := range names {
+		p, _ := h.Load(name)
+		all = append(all, p.Bootstrap...)
+	}
+	guarded, _ := guardian.StoreIn(home).List()
+	for _, g := range guarded {
+		all = append(all, g.Bootstrap...)
+	}
+	return all
+}
+
+// mendSudoUser repeats the command as the user who has typed sudo, so that root opens none of that user's files.
+func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m mendedMessage, ok bool) {
+	user := os.Getenv("SUDO_USER")
+	if user == "" || user == "root" {
+		return m, false
+	}
+	program, lost := os.Executable()
+	line, long := e.Line()
+	c := exec.CommandContext(ctx, "runuser", "-u", user, "--", program, "network", "mend", "--json", line)
+	c.Env = append(os.Environ(), "SUDO_USER=")
+	out, err := c.Output()
+	if err = cmp.Or(lost, long, err, json.Unmarshal(out, &m)); err != nil && c.ProcessState.ExitCode() != exit.NoVault.Code {
+		a.Warn("the vaults and guardian of the user %s are not mended (%v); run the command again without sudo", user, err)
+	}
+	return m, err == nil
+}
+
+func printMended(a *cli.App, m mendedMessage) {
+	switch {
+	case a.JSON:
+		a.Emit(m)
+	case m.Node:
+		a.Printf("found %s of network %s; this machine's node, vaults and guardian now use its new address\n", m.Operator, m.Network)
+	default:
+		a.Printf("found %s of network %s; this machine's vaults and guardian now use its new address\n", m.Operator, m.Network)
+	}
+	if !m.Node && nodehost.Installed() && os.Geteuid() != 0 {
+		a.Say("for the package's node, run the command again with sudo")
+	}
+}

@@ -1,0 +1,80 @@
+package networkcmd
+
+import (
+	"holdfast/app/site"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/p2p/network"
+)
+
+// statusMessage is printed by network status.
+type statusMessage struct {
+	Network      string            `json:"network"`
+	ID           string            `json:"network_id"`
+	Operators    int               `json:"operators"` // that are not removed
+	Reachable    int               `json:"reachable"` // of these
+	Merchants    int               `json:"merchants"` // that are not removed
+	Majority     int               `json:"votes_needed"`
+	Participants []participantJSON `json:"participants"`
+}
+
+func (statusMessage) MessageType() string { return "network_status" }
+
+type nameJSON struct {
+	Name        string `json:"name"`
+	Fingerprint string `json:"fingerprint"`
+}
+
+// inviterJSON is nil for the zero participant, which has invited the founder.
+func inviterJSON(p network.Participant) *nameJSON {
+	if p.Key.IsZero() {
+		return nil
+	}
+	return &nameJSON{p.Name, p.Fingerprint()}
+}
+
+type participantJSON struct {
+	Name        string     `json:"name"`
+	Fingerprint string     `json:"fingerprint"`
+	Key         string     `json:"key"`
+	Role        string     `json:"role"`  // operator or merchant
+	State       string     `json:"state"` // current, departed (all its nodes are leaving) or removed
+	Self        bool       `json:"self"`
+	Since       cli.Time   `json:"since,omitzero"`
+	InvitedBy   *nameJSON  `json:"invited_by,omitempty"` // the founder has none
+	Quota       int64      `json:"quota,omitempty"`      // a merchant's bytes on each node; 0 for no limit
+	Votes       []nameJSON `json:"removal_votes,omitempty"`
+	Nodes       []nodeJSON `json:"nodes,omitempty"`
+}
+
+type nodeJSON struct {
+	Node    string `json:"node"`
+	Reach   string `json:"reach"`             // open, partly, relayed, shut or unknown; silent if it has not answered
+	Through string `json:"through,omitempty"` // the operators of its relays, in words
+	Version string `json:"version,omitempty"`
+	Offered int64  `json:"offered"` // bytes; 0 if it is silent
+	Used    int64  `json:"used"`
+	Leaving bool   `json:"leaving"`
+	Refusal string `json:"refusal,omitempty"` // the reason, if it counts as silent because it has refused
+}
+
+func statusMessageOf(v site.View) statusMessage {
+	c := censusOf(v.Rows)
+	m := statusMessage{
+		Network: v.List.Name(), ID: v.List.ID().String(), Majority: v.List.Majority(),
+		Operators: c.operators, Reachable: c.operators - len(c.unreachable), Merchants: c.merchants,
+	}
+	for _, r := range v.Rows {
+		p := participantJSON{
+			Name: r.Name, Fingerprint: r.Fingerprint(), Key: r.Key.String(), Role: roleOf(r.Participant), State: string(r.State),
+			Self: r.Self, Since: cli.Time(r.Since), InvitedBy: inviterJSON(r.Inviter), Quota: r.Quota,
+		}
+		for _, voter := range r.Voters {
+			p.Votes = append(p.Votes, nameJSON{voter.Name, voter.Fingerprint()})
+		}
+		for _, n := range r.Asked {
+			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal})
+		}
+		m.Participants = append(m.Participants, p)
+	}
+	return m
+}

@@ -1,0 +1,64 @@
+package releasecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/replica"
+)
+
+func holdObjectsCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "objects", Short: "protect the objects of earlier releases from routine expiry", Args: cli.Exactly(0),
+		Long: "Releases before 0.4.0 stored all objects of one name as versions of each other. This gives them a\n" +
+			"hold of 100 years, as every command does that writes on a device with full rights.",
+		Example: "  holdfast hold objects",
+		RunE: func(c *cobra.Command, _ []string) error {
+			s, err := a.OpenToAdd(c.Context())
+			if err != nil {
+				return err
+			}
+			defer s.Close()
+			if err := holdObjects(c.Context(), s); err != nil {
+				return err
+			}
+			a.Say("no object can expire; holdfast hold list shows the holds")
+			return nil
+		},
+	}
+}
+
+// holdObjects fails unless every object is safe from routine expiry afterwards.
+func holdObjects(ctx context.Context, s *vault.Session) error {
+	if _, err := s.Begin(ctx); err != nil {
+		return err
+	}
+	if s.Rights() != ledger.Full {
+		return fmt.Errorf("%w: holding the objects of all devices needs full rights", replica.ErrNoRight)
+	}
+	exposed, err := s.Catalog.ExposedObjects(ctx, s.DeviceLanes())
+	switch {
+	case err != nil || len(exposed) == 0:
+		return err
+	case !s.Charter().Upgraded():
+		return explainHold(vault.ErrNoHolds)
+	}
+	return exit.WithHint(errors.New("some objects have got no hold"), exit.Failed, "run the same command again when the cause above is gone")
+}
+
+// holdObjectsFirst comes before a deletion, and waits for the lock only if an object is exposed.
+func holdObjectsFirst(ctx context.Context, a *cli.App, s *vault.Session) {
+	exposed, _ := s.Catalog.ExposedObjects(ctx, s.DeviceLanes()) // the choice of snapshots reports a failure
+	if len(exposed) > 0 && s.Rights() == ledger.Full {
+		if _, err := s.Begin(ctx); err != nil {
+			a.Warn("routine expiry can delete objects that an earlier release has stored, and they cannot be held now: %v", err)
+		}
+	}
+}

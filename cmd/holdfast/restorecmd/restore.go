@@ -1,0 +1,295 @@
+package restorecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"holdfast/cmd/holdfast/access"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/progress"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/typed"
+	"holdfast/recovery/settings"
+	"holdfast/snapshot"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/restore"
+)
+
+// RestoreFlags are how a restore was typed.
+type RestoreFlags struct {
+	filter           catalog.Filter
+	Options          snapshot.RestoreOptions
+	include, exclude []string
+	overwrite        *string  // nil unless it was typed
+	Named            []string // by --use-snapshot
+	OverwriteInUse   bool
+	OneVersion       bool // history restores it, which takes no patterns
+	AllHosts         bool
+	First            []string
+	passes           []*snapshot.Matcher // of first
+	Report           string
+	ReportAll        bool // without --report, the target gets a report of every file
+	at               string
+	bucket, versions string
+	fromTrash        bool
+	keys             access.KeyFlags // who takes snapshots out of the trash
+
+	moreInclude, moreExclude morePatterns
+	byName                   bool
+	isFolder                 bool // the target is never a file's path
+
+	// Before may refuse a restore of all hosts before it has read any file's data. It may be nil.
+	Before func(context.Context, restore.Source, catalog.AllHosts) error
+}
+
+// TargetHelp describes --target.
+const TargetHelp = "the folder to restore into; for a single file, also its path"
+
+func RestoreCommand(a *cli.App) *cobra.Command {
+	var f RestoreFlags
+	c := &cobra.Command{
+		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", GroupID: cli.GroupRecovery, Args: cli.Between(0, 1),
+		Long: "Restores the files of SNAP under DIR, with their full paths; with SNAP:PATH, only the content of\n" +
+			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
+			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
+			"that differ are fetched.\n\n" +
+			"Without --overwrite or --delete, a file that may have changed since the snapshot is kept and named, and\n" +
+			"the exit code is 3; a terminal asks. What exists then also gains no access for group or others.\n" +
+			"If latest follows a sudden loss, nothing is replaced or deleted until you name a snapshot by its ID.\n\n" +
+			"For a single file, the target can be a file, or a new path with that file's name or extension.\n" +
+			"End a new path with / to get a folder. A file that --include picks replaces only one of its own\n" +
+			"name. A link in the file's place is never followed; --overwrite always replaces it.\n\n" +
+			"\"latest\" is the newest complete snapshot of this machine. If it has none that matches\n" +
+			"and exactly one other machine has, that machine's is used; if several have, choose one with\n" +
+			"--device. latest:PATH is the newest snapshot that can contain PATH. The first line of the output\n" +
+			"names the machine. --all-hosts restores the newest snapshot of every host and source, each host\n" +
+			"into its own folder.\n\n" +
+			"Patterns begin at PATH: with latest:/srv/shop, --include /photos means /srv/shop/photos.\n\n" +
+			"Owners and groups are restored by name, or by number if this machine does not know the name.\n" +
+			"Existing parent folders of the restored paths keep their mode, owner and times.\n\n" +
+			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
+			"excluded. Snapshots from restic or version 0.1.0 do not record exclusions: repeat the backup's --exclude\n" +
+			"for them, or give --nothing-excluded. --dry-run lists what would be removed.\n\n" +
+			"A restore that would change the files of a running database server, or of an open SQLite database,\n" +
+			"writes nothing and exits with 11. Stop the program, or leave the database out with --exclude.\n\n" +
+			"--from-trash changes the vault: it first undoes the whole request that deleted the snapshot.\n" +
+			"All snapshots of that request come back, and stay even if the restore then fails.\n\n" +
+			"--bucket NAME takes the place of SNAP, and restores that bucket's objects as files; an argument then\n" +
+			"names a folder in it. With --at, the bucket is restored as it was at that second. --versions locked\n" +
+			"adds the locked versions below delete markers, and those that a rewind has dropped.",
+		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --overwrite if-changed\n" +
+			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore\n" +
+			"  holdfast restore --bucket photos --target /srv/photos",
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if f.bucket+f.versions != "" {
+				args, err = f.readBucket(args)
+			} else if len(args) == 0 && f.at != "" {
+				args = []string{catalog.Latest}
+			}
+			if err := cmp.Or(err, cli.Exactly(1)(c, args)); err != nil {
+				return err
+			}
+			if err := f.readRestic(a); err != nil {
+				return err
+			}
+			if err := f.Read(args[0]); err != nil {
+				return err
+			}
+			return Restore(c.Context(), a, args[0], f)
+		},
+	}
+	a.LineFlags(c)
+	f.addFlags(c)
+	return c
+}
+
+func (f *RestoreFlags) addFlags(c *cobra.Command) {
+	snaps.FilterFlags(c, &f.filter)
+	f.WorstDayFlags(c)
+	fl, o := c.Flags(), &f.Options
+	fl.StringVarP(&o.Target, "target", "t", "", TargetHelp)
+	fl.StringArrayVarP(&f.include, "include", "i", nil, "restore only what matches this pattern, beginning at PATH")
+	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
+	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
+	fl.BoolVar(&o.NothingExcluded, "nothing-excluded", false, "with --delete: the backup had no exclusions, although its snapshot does not record that")
+	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
+	fl.BoolVar(&f.AllHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
+	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
+	fl.StringVar(&f.bucket, "bucket", "", "restore the objects of this bucket, in place of a snapshot")
+	fl.StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: none)")
+	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
+	f.keys.Add(c)
+	fl.BoolVar(&o.Sparse, "sparse", false, "make holes of long runs of zeros, so that they take no room")
+	fl.BoolVar(&f.byName, "ownership-by-name", false, "restore owners by their names (the default, except with --compat restic)")
+	f.moreInclude.add(fl, "include")
+	f.moreExclude.add(fl, "exclude")
+}
+
+// WorstDayFlags adds the flags that restore and recover share.
+func (f *RestoreFlags) WorstDayFlags(c *cobra.Command) {
+	fl := c.Flags()
+	fl.StringArrayVar(&f.First, "first", nil, "restore what matches this pattern before the rest; repeat in order of importance")
+	fl.StringArrayVarP(&f.exclude, "exclude", "e", nil, "skip what matches this pattern, beginning at PATH")
+	fl.StringArrayVar(&f.Named, "use-snapshot", nil, "in a restore of all hosts, take the snapshot with this `ID` in place of the newest of its source; can be repeated")
+	f.OverwriteFlags(fl)
+	fl.BoolVar(&f.Options.Partial, "partial", false, "also write damaged files, with zeros where data is missing, and list the byte ranges")
+	fl.StringVar(&f.Report, "report", "", "write the state of every file to this file, as JSON lines")
+}
+
+// OverwriteFlags adds the flags for existing files.
+func (f *RestoreFlags) OverwriteFlags(fl *pflag.FlagSet) {
+	fl.Var(overwriteFlag{&f.overwrite}, "overwrite", "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never; without it, changed files are kept")
+	fl.BoolVar(&f.OverwriteInUse, "overwrite-in-use", false, overwriteInUseHelp)
+	fl.VarPF(verifyFlag{&f.Options}, "verify", "", "also read every written file again; --verify=false compares existing files only by size and date").NoOptDefVal = "true"
+}
+
+// HasOverwrite reports whether --overwrite was typed.
+func (f *RestoreFlags) HasOverwrite() bool { return f.overwrite != nil }
+
+// Read checks the flags.
+func (f *RestoreFlags) Read(arg string) error {
+	o := &f.Options
+	if o.Target == "" {
+		return exit.Usagef("--target is needed: the folder to restore into")
+	}
+	if err := snaps.NeedPath(arg); err != nil {
+		return err
+	}
+	if f.AllHosts && typed.Ref(arg) != catalog.Latest {
+		return exit.Usagef("--all-hosts works only with latest, not with %q", arg)
+	}
+	if f.AllHosts && o.Delete {
+		return exit.Usagef("--delete cannot be used with --all-hosts: %w", restore.ErrDeleteHosts)
+	}
+	if slices.ContainsFunc(f.Named, func(id string) bool { return typed.Ref(id) == catalog.Latest }) {
+		return exit.Usagef("--use-snapshot needs the ID of a snapshot, not latest")
+	}
+	if len(f.Named) > 0 && !f.AllHosts {
+		return exit.Usagef("--use-snapshot needs --all-hosts; otherwise give the ID as SNAP")
+	}
+	var err error
+	if f.HasOverwrite() {
+		if o.Overwrite, err = snapshot.ParseOverwrite(*f.overwrite); err != nil {
+			return exit.UsageError(err)
+		}
+		o.KeepOlder = false
+	}
+	if o.Include, err = restore.Patterns(f.include, f.moreInclude.folded...); err == nil {
+		o.Exclude, err = restore.Patterns(f.exclude, f.moreExclude.folded...)
+	}
+	if f.Report != "" && o.DryRun {
+		return exit.Usagef("--report cannot be used with --dry-run, which writes nothing")
+	}
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	if err := f.readRewind(arg); err != nil {
+		return err
+	}
+	return f.readFirst()
+}
+
+func Restore(ctx context.Context, a *cli.App, arg string, f RestoreFlags) error {
+	if err := f.CheckTarget(a, !f.AllHosts); err != nil {
+		return err
+	}
+	s, st, err := a.SyncedToRead(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	progress.SayMissing(a, st)
+	if f.bucket != "" {
+		return restoreBucket(ctx, a, s, st, arg, f)
+	}
+	return RestoreIn(ctx, a, s, st, arg, f)
+}
+
+// RestoreIn restores from the network of an open vault.
+func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing, arg string, f RestoreFlags) error {
+	if err := f.setTime(s.Options.Now()); err != nil { // by the members' clocks
+		return err
+	}
+	src := RestoreSource{Source: restore.FromCatalog(s.Catalog), network: s, standing: st}
+	src.Opened = func(snap catalog.Snapshot) {
+		s.Catalog.WarnEmptied(snap)
+		s.Catalog.WarnLoss(ctx, snap)
+	}
+	src.Machines = func() []settings.Machine {
+		all, _ := settings.Read(ctx, s.Catalog, f.filter.At) // they only mark a replaced machine
+		return all
+	}
+	if !f.AllHosts {
+		src.Typed = arg
+	}
+	trash := restore.Trash{Catalog: s.Catalog, Requests: s.Requests, Filter: f.filter, AllHosts: f.AllHosts}
+	trash.Ref, trash.Path = snaps.SplitRef(arg)
+	return RestoreFrom(a, src, f, func(r *Restoring) error {
+		switch {
+		case f.fromTrash:
+			if err := r.undoDeletion(ctx, s, trash); err != nil {
+				return err
+			}
+		case len(f.passes) > 0:
+			r.Run.NoteTrashed(ctx, trash)
+		default:
+			defer r.Run.NoteTrashed(ctx, trash)
+		}
+		if f.AllHosts {
+			return r.everything(ctx, s)
+		}
+		return r.withMeantPath(ctx, s, arg, r.named(ctx, s, arg))
+	})
+}
+
+func (r *Restoring) named(ctx context.Context, s *vault.Session, arg string) error {
+	ref, sub := snaps.SplitRef(arg)
+	snap, err := snaps.ToRead(ctx, s, ref, sub, r.flags.filter)
+	if err != nil {
+		return err
+	}
+	if !r.JSON {
+		r.Printf("%s\n", Whose(snap))
+	}
+	if ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(r.flags.filter.Paths) == 0 {
+		TellOthers(ctx, r.App, s, snap)
+	}
+	if f := r.flags.filter; len(f.Hosts) > 1 || len(f.Tags) > 1 { // one of them is enough for a match
+		snaps.TellUnmatchedFilter(ctx, s, f, r.Warn)
+	}
+	return r.Single(ctx, snap, sub, ref == catalog.Latest)
+}
+
+// Whose says which device made a snapshot, and when. The host is what the device says.
+func Whose(snap catalog.Snapshot) string {
+	return fmt.Sprintf("snapshot %s of device %s, host %s, made at %s", snap.ID()[:8], snap.Device, snap.Info.Host, typed.FormatTime(snap.When()))
+}
+
+// everything restores the newest snapshot of every host and source.
+func (r *Restoring) everything(ctx context.Context, s *vault.Session) error {
+	if !s.Rights().CanRead() {
+		return snaps.ErrMayNotRead()
+	}
+	if s.Catalog.OnlyBuckets() {
+		return poll.Absent("a snapshot", fmt.Errorf("%w: %w", catalog.ErrNoSnapshot, catalog.ErrOnlyBuckets), s.Doubt())
+	}
+	hosts, err := s.Catalog.AllHosts(ctx, r.flags.filter)
+	if err != nil {
+		return err
+	}
+	snaps.TellUnmatchedFilter(ctx, s, r.flags.filter, r.Warn)
+	defer r.tellLeftOut(ctx, s, hosts)
+	hosts, err = r.flags.Using(ctx, r.App, r.Source, hosts, func(id string) (catalog.Snapshot, error) { return s.Catalog.Resolve(ctx, id, catalog.Filter{}) })
+	if err != nil {
+		return err
+	}
+	return r.Hosts(ctx, hosts)
+}

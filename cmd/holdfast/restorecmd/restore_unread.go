@@ -1,0 +1,39 @@
+package restorecmd
+
+import (
+	"path"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/prose"
+	"holdfast/snapshot"
+	"holdfast/vault/catalog"
+)
+
+// TellUnread says what a snapshot lacks of what was wanted from it, for the backup could not read
+// it: the last backup before a disk has failed lacks most, and earlier ones have it.
+func TellUnread(a *cli.App, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) {
+	if snap.Info.Partial {
+		a.Warn("snapshot %.8s is partial: it lacks what its backup had not finished yet; holdfast snapshots lists the others", snap.ID())
+	}
+	if snap.Omits(sub) {
+		a.Warn("snapshot %.8s lacks the content of %s: it was excluded from the backup", snap.ID(), sub)
+	}
+	if count, first := snap.Info.UnreadIn(sub, o); count > 0 {
+		a.Warn("snapshot %.8s lacks %s that the backup could not read, such as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), prose.Plural(int(count), "item"), first.Path, first.Error)
+	} else if _, more := snap.Info.Missing(); more {
+		a.Warn("snapshot %.8s may lack files here: the backup could not read more items than it names; earlier ones may have them: holdfast snapshots", snap.ID())
+	} else if first, found := snap.Info.UnreadAround(sub, o); found {
+		a.Warn("snapshot %.8s may lack files that match --include: the backup could not read %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), first.Path, first.Error)
+	}
+}
+
+// tellLink says that what was named is a link in the snapshot, and where its files are.
+func tellLink(a *cli.App, snap catalog.Snapshot, sub, target string) {
+	if target == "" {
+		return
+	}
+	if !path.IsAbs(target) {
+		target = path.Join(path.Dir(sub), target)
+	}
+	a.Warn("%s is a link in the snapshot, and only the link was restored; its target, if it was backed up, is %.8s:%s", sub, snap.ID(), target)
+}

@@ -1,0 +1,74 @@
+package servecmd
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"holdfast/bucket/accesskeys"
+	"holdfast/bucket/tablestore"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/gateway"
+)
+
+// This file holds how the commands for keys and tokens reach the vault. Their change is in force on this machine before that.
+
+// vaultTime is how long they wait for the vault.
+const vaultTime = 15 * time.Second
+
+// share brings a removal, a revocation or a lift to the vault, or says that the vault lacks it.
+func share(ctx context.Context, a *cli.App, c gateway.Config) {
+	ctx, cancel := context.WithTimeout(ctx, vaultTime)
+	defer cancel()
+	const notYet = "this change is in force on this machine, but is not in the vault yet"
+	switch err := gateway.ShareRevocations(ctx, c); {
+	case err == nil:
+	case errors.Is(err, tablestore.ErrNoTable):
+		a.Warn(notYet + "; the first start of the gateway stores it there")
+	case errors.Is(err, gateway.ErrOtherVersion):
+		a.Warn(notYet + ", because the gateway is of an earlier release; restart it with this program")
+	case errors.Is(err, tablestore.ErrStandby), errors.Is(err, tablestore.ErrOtherWriter):
+		a.Warn(notYet + ", because another gateway writes; repeat the command on that machine, unless both share their key file")
+	default:
+		a.Warn(notYet + ", so other gateways and copies lack it; this machine's gateway stores it there as soon as it can write; " +
+			"holdfast status says why it cannot")
+	}
+}
+
+// readdKey adds a key that has existed before, and lifts its removal if there was one.
+func readdKey(ctx context.Context, a *cli.App, c gateway.Config, k accesskeys.Key) error {
+	fetching, stopFetching := context.WithTimeout(ctx, vaultTime)
+	defer stopFetching()
+	unread := gateway.FetchRevocations(fetching, c, k)
+	locking, stopLocking := context.WithTimeout(ctx, keyLockTime)
+	defer stopLocking()
+	lifted, err := accesskeys.Readd(locking, c.Home.AccessKeyFile(c.Name), k)
+	if err != nil {
+		return explainKeys(err)
+	}
+	if unread != nil {
+		a.Warn("the vault cannot be read; if this key was removed on another machine, it stays refused until you repeat this command")
+	}
+	if lifted {
+		a.Say("this key had been removed, and works again; the derived keys that were revoked stay refused")
+		share(ctx, a, c)
+	}
+	return nil
+}
+
+// listed returns the keys or tokens of a file that work, with all their revocations, and warns of the others.
+func listed(a *cli.App, c gateway.Config, file string) ([]accesskeys.Key, error) {
+	set, err := accesskeys.Load(file)
+	if err != nil {
+		return nil, err
+	}
+	book, err := accesskeys.LoadBook(c.BookFile())
+	if err != nil {
+		return nil, err
+	}
+	working, removed := book.Bind(set)
+	for _, k := range removed {
+		a.Warn("%s (%s) is refused: it was removed, although %s still has it", k.Name, k.ID, file)
+	}
+	return working.All(), nil
+}

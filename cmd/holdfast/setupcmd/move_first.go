@@ -1,0 +1,290 @@
+package setupcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"holdfast/app/move"
+	"holdfast/app/setup"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+	"holdfast/vault/oldvault"
+)
+
+// This file holds how today's files go before the history, in vault move and in setup, when the old vault has no quorum.
+
+const (
+	moveFlag       = "move"
+	todoUnfinished = "move_unfinished"
+)
+
+// backUpFirst runs the jobs of the old vault, which find the new one by themselves.
+func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
+	all := m.jobsOfOld()
+	m.goesFirst = len(all) > 0
+	if m.ofSetup { // it has run them
+		return !m.unsaved
+	}
+	if len(all) == 0 {
+		m.say("The old vault takes no backups, and this machine has no job. To save files while the history is carried, run this beside the move:")
+		m.line("  holdfast backup PATH --vault %s", m.move.NewName)
+		return true
+	}
+	m.say("The old vault takes no backups, so today's files go before the history.")
+	for _, j := range all {
+		err := m.runJob(ctx, j)
+		if err == nil || ctx.Err() != nil {
+			continue
+		}
+		switch exit.Explain(err).Exit {
+		case exit.Busy, exit.Unread, exit.Below: // its timer runs it, or its snapshot is saved
+			m.Warn("job %s: %v", j.Name, err)
+		default:
+			m.Warn("job %s has NOT saved today's files: %v", j.Name, err)
+			m.unsaved = true
+			m.todo("run_job", "Job "+j.Name+" has failed. Fix the cause that is named above, and run:", m.command("run", j.Name))
+		}
+	}
+	return !m.unsaved
+}
+
+// jobsOfOld returns the old vault's jobs in holdfast.toml, and those of other files that have run.
+func (m *mover) jobsOfOld() (all []jobs.Job) {
+	files := []string{m.draft.File}
+	for _, ran := range jobs.OpenBook(m.home.Dir).Look(m.Clock()) {
+		if ran.Vault == m.move.Old.String() && ran.File != "" && !slices.Contains(files, ran.File) {
+			files = append(files, ran.File)
+		}
+	}
+	for _, file := range files {
+		d, _ := jobs.OpenDraft(file) // the job's alarm reports a file that cannot be read
+		for _, j := range d.Jobs {
+			name, _ := m.home.Find(j.Value("vault"))
+			if p, err := m.home.Load(name); err == nil && p.Vault == m.move.Old {
+				all = append(all, j)
+			}
+		}
+	}
+	return all
+}
+
+// startMove is setup's first step if the vault takes no backups. It makes the new vault, and leaves the history to
+// finishMove. Done says that a dry run has ended.
+//
+// SPEC: Nodes may be merely off, so `setup` never starts a move unasked.
+func (s *session) startMove(ctx context.Context, paths []string) (done bool, _ error) {
+	h, err := cli.Home()
+	if err != nil || s.from.Address != "" || len(s.store) > 0 {
+		return false, err
+	}
+	found, err := move.Find(move.Config{Home: h}, cmp.Or(s.Vault, s.name, s.VaultRef()), true)
+	if err != nil && s.mayMove {
+		return false, exit.WithHint(err, exit.Explain(err).Exit, "--move needs a vault that this machine may read; first run holdfast recover --phrase-file KIT")
+	}
+	if err != nil {
+		return false, nil //nolint:nilerr // setup makes a vault, or reports the same error
+	}
+	m := s.mover()
+	m.retry = s.typed(paths).With("--" + moveFlag)
+	if wanted, err := s.wantsMove(ctx, m, found, paths); !wanted || err != nil {
+		return false, err
+	}
+	if err := s.checkBeforeMove(ctx, paths); err != nil {
+		return false, err
+	}
+	m.kit = s.kit
+	if err := m.explain(ctx, m.begin(ctx, found.Name, paths)); err != nil || s.timers.Dry {
+		return true, err
+	}
+	s.adopt(m)
+	s.carried = true
+	if m.move.Stage == move.Moved {
+		s.left = append(s.left, m.forSetup...)
+	} else {
+		s.moving = m
+	}
+	return false, nil
+}
+
+// mover returns a move that takes the flags which both commands have.
+func (s *session) mover() *mover {
+	m := &mover{session: &session{App: s.App, flags: s.flags, cmd: s.cmd}, ofSetup: true}
+	m.phrase = ""
+	for i, t := range waitingTimes {
+		m.times[i] = prose.Mark(s.given(t.flag), s.times[i]) // the others are the old vault's
+	}
+	if s.given("strict-holds") {
+		m.strict = fmt.Sprintf("%.0fs", s.strictLimit.Seconds())
+	}
+	return m
+}
+
+// adopt leaves setup a machine that has its vault, and drops the flags that the move has used.
+func (s *session) adopt(m *mover) {
+	s.formerKit, s.phrase, s.name, s.kit, s.Vault = s.phrase, "", "", "", m.name
+	s.guardians, s.operators = nil, nil
+	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
+		s.cmd.Flag(used).Changed = false
+	}
+}
+
+// typed returns this command line, without the flags that a hint adds. A placeholder stands for a value that may be secret.
+func (s *session) typed(paths []string) remedy.Command {
+	line := append(remedy.Command{"setup"}, paths...)
+	s.cmd.Flags().Visit(func(f *pflag.Flag) {
+		list, isList := f.Value.(pflag.SliceValue)
+		switch {
+		case slices.Contains([]string{moveFlag, leaveHistoryFlag, "allow-few-operators"}, f.Name):
+		case f.Name == "webhook", f.Name == offsiteFlag:
+			line = line.With("--"+f.Name, "ADDRESS")
+		case isList:
+			for _, value := range list.GetSlice() {
+				line = line.With("--"+f.Name, value)
+			}
+		case f.NoOptDefVal == "":
+			line = line.With("--"+f.Name, f.Value.String())
+		case f.Value.String() == "true":
+			line = line.With("--" + f.Name)
+		}
+	})
+	return line
+}
+
+// wantsMove goes on with a move that the owner has begun, and otherwise offers one if a recovered vault has no quorum.
+func (s *session) wantsMove(ctx context.Context, m *mover, found *move.Move, paths []string) (bool, error) {
+	p, _ := found.Home.Load(found.Name) // the switch may have been cut off between two names
+	g, err := ledger.ReadGrant(p.Grant)
+	isReader := err == nil && !g.Rights.CanAppend()
+	_, isBegun := oldvault.Unfinished(found.Home, found.Old)
+	switch {
+	case found.Stage == move.Switching:
+		return true, nil
+	case !isReader && !s.mayMove:
+		return false, nil
+	case isBegun:
+		return true, nil
+	}
+	st, stopped := s.stoppageOf(ctx, found.Home, found.Name)
+	if !stopped {
+		if s.mayMove {
+			s.Say("vault %s has not lost its quorum, so it is not moved", found.Name)
+		}
+		return false, ctx.Err()
+	}
+	isFew := st.Able < setup.EnoughOperators
+	refusal := exit.WithRemedy(errors.New(st.String()), exit.Network, st.Ways(s.typed(paths), isFew)...)
+	switch {
+	case st.MustJoin:
+		return false, refusal
+	case s.mayMove:
+		return true, nil
+	case !s.asks(true):
+		return false, refusal
+	}
+	s.say("The vault %s can be read, but %s. If the nodes of %s are only off, have them started. If they are gone for good, "+
+		"this machine can back up into a new vault with a new kit, and then carry the history there.%s",
+		found.Name, st, prose.Some(st.Silent), prose.Mark(isFew, " That vault may have fewer than 4 operators, and so less protection."))
+	if wanted, err := s.confirmOr(ctx, "Are they gone for good, and does this machine replace a lost one? Then move", "no"); !wanted {
+		return false, cmp.Or(err, refusal)
+	}
+	m.few, s.takeOver = m.few || isFew, true
+	return true, nil
+}
+
+// stoppageOf finds none in a vault that cannot be reached at all: setup reports that.
+func (s *session) stoppageOf(ctx context.Context, h local.Home, name string) (_ move.Stoppage, stopped bool) {
+	v, err := vault.Open(ctx, h, name, s.Options())
+	if err != nil {
+		return move.Stoppage{}, false
+	}
+	defer v.Close()
+	if _, err := v.Sync(ctx); err != nil {
+		return move.Stoppage{}, false
+	}
+	return move.StoppageOf(ctx, v)
+}
+
+// begin makes the new vault and shows its kit. It finishes a switch that was cut off.
+func (m *mover) begin(ctx context.Context, name string, paths []string) error {
+	config, err := m.config()
+	if err != nil {
+		return err
+	}
+	if !m.timers.Dry {
+		unlock, err := m.lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+	}
+	if m.move, err = move.Find(config, name, true); err != nil {
+		return err
+	}
+	if m.move.Stage == move.Switching {
+		return m.proceed(ctx)
+	}
+	m.name = m.move.Name
+	m.unlisted, _ = setup.SourcesOf(paths, nil) // they are checked, and the kit must lie outside them
+	if err := m.choose(); err != nil {
+		return err
+	}
+	return m.move.Begin(ctx)
+}
+
+// finishMove carries the history after setup's first backups. It waits with that while the lost machine's jobs are not resumed.
+func (s *session) finishMove(ctx context.Context, hasJobs bool) error {
+	m := s.moving
+	if m == nil {
+		return nil
+	}
+	if !hasJobs && s.awaitsJobs() {
+		s.todo(todoUnfinished, "The history is not carried yet, because today's files go first. Setup goes on with it once a job exists. To carry it now:",
+			s.command("vault", "move", "--vault", s.name))
+		return nil
+	}
+	m.unsaved, m.draft = !s.saved, s.draft
+	if err := m.explain(ctx, m.proceed(ctx)); err != nil {
+		s.todo(todoUnfinished, "The move is not finished. Until it is, jobs back up into the new vault, and a recovery needs both kits.")
+		return err
+	}
+	s.left, s.moving, s.Vault = append(s.left, m.forSetup...), nil, s.name
+	return nil
+}
+
+// awaitsJobs reports whether a lost machine had jobs that are neither resumed nor declined.
+func (s *session) awaitsJobs() bool {
+	record, _ := s.lostBook().Load() // recallStep has reported that
+	for _, l := range record.Machines {
+		for _, item := range l.Open(s.settingsHere()) {
+			if len(item.Jobs) > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// writtenVault returns this machine's name for the vault that takes its backups.
+func (s *session) writtenVault() string {
+	if s.moving != nil {
+		return s.moving.move.Target()
+	}
+	return s.name
+}
+
+// isOldKit reports whether a kit is that of the vault which a move has replaced by another. Setup is then repeated as it was typed.
+func isOldKit(h local.Home, k local.Kit, now local.Profile) bool {
+	m, found := oldvault.Finished(h, k.Vault)
+	return found && m.KitShown && m.New == now.Vault
+}

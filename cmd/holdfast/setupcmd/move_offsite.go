@@ -1,0 +1,341 @@
+package setupcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"holdfast/app/move"
+	"holdfast/app/setup"
+	"holdfast/cmd/holdfast/access"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/fromcopy"
+	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/internal/system/shell"
+	"holdfast/offsite/destination"
+	"holdfast/recovery/download"
+	"holdfast/recovery/offline"
+	"holdfast/recovery/room"
+	"holdfast/store/seats"
+)
+
+// This file holds vault move --from-offsite: a new vault, and with --store a new store, from an off-site copy.
+
+const (
+	fromOffsiteFlag = "from-offsite"
+	olderFlag       = "older-vault"
+)
+
+// defineFromOffsite adds the flags that name the copy, for setup and vault move.
+func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
+	f.from.Add(fl, fromOffsiteFlag, "the vault's disks or nodes are gone: fill a new vault from the off-site copy at this `address`")
+	f.from.AddAsOf(fl)
+	f.defineBranches(fl)
+	f.from.AddNoRoomCheck(fl)
+	fl.StringVar(&f.from.CopyTo, "copy-to", "", "with --"+fromOffsiteFlag+": keep the download in this `folder` (default: the cache, until the end)")
+}
+
+// defineLeftOut adds the flags that the review of a move advises, each with a condition in front of its help.
+func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
+	fl.StringArrayVar(&f.leave, "leave", nil, condition+"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
+	fl.StringArrayVar(&f.skip, "skip", nil, condition+"do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
+	fl.BoolVar(&f.leaveHistory, leaveHistoryFlag, false, "in a move: switch even if there is no room for the history, which then stays in the old vault")
+}
+
+// checkFromOffsite refuses the flags that mean nothing without a copy.
+func (m *mover) checkFromOffsite() error {
+	if m.from.Address != "" && m.late {
+		return exit.Usagef("--late cannot be used with --%s", fromOffsiteFlag)
+	}
+	if m.from.Address == "" && m.older {
+		return exit.Usagef("--%s needs --%s", olderFlag, fromOffsiteFlag)
+	}
+	needsCopy := len(m.store)+len(m.shares) > 0 || m.oldKit+m.from.CopyTo != "" || m.startOver
+	if m.from.Address == "" && needsCopy {
+		return exit.Usagef("--store, --start-over, --phrase-file, --share and --copy-to need --%s", fromOffsiteFlag)
+	}
+	return cmp.Or(m.from.Check(m.cmd.Flags()), m.checkBranches())
+}
+
+// moveFromCopy is run for a copy. A download in the cache goes when the move is finished.
+func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
+	if err := m.planNewStore(); err != nil {
+		return err
+	}
+	again := m.again || m.givesUp() // the vault of a finished move has died too
+	key, name, err := m.keyOfCopy(ctx, config, again)
+	if err != nil {
+		return err
+	}
+	if m.copy, ctx, err = fromcopy.Open(ctx, m.App, m.from, key); err != nil {
+		return err
+	}
+	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.from.Branch, move.Answer(m.from.OtherBranch)
+	config.CopyAt = m.copy.Address
+	if !m.copy.AsOf.IsZero() {
+		config.WholeCopy = m.copy.Whole
+	}
+	if name == "" {
+		name = m.copy.VaultName(ctx, key)
+	}
+	if m.move, err = move.FindOfCopy(config, name, again); err == nil {
+		err = m.checkKitIsNewest()
+	}
+	if err == nil {
+		if failed := m.copy.FindUnarrived(ctx, config.Home.Cache); failed != nil && ctx.Err() == nil {
+			m.Warn("cannot tell whether a newer backup has begun to reach the copy: %v", failed)
+		}
+		err = fromcopy.ExplainBranch(m.copy.Explain(m.proceed(ctx)))
+	}
+	if m.move != nil && m.move.Stage == move.Moved && m.from.CopyTo == "" {
+		return errors.Join(err, m.copy.Discard())
+	}
+	m.copy.Close()
+	return err
+}
+
+// errUnfinished is the result of a move that has carried all of a copy whose first upload, or newest one, has not finished.
+func (m *mover) errUnfinished() error {
+	if m.copy == nil {
+		return nil
+	}
+	const done = "the new vault has what had arrived, but lacks the newest backups"
+	if err := m.copy.Unfinished.Err(done); err != nil || len(m.copy.Unarrived) == 0 {
+		return err
+	}
+	return exit.WithHint(fmt.Errorf("%s: %w", done, download.ErrUnarrived), exit.Lost,
+		"keep the old copy and its kit, and the old disks if you have them; holdfast recover --offsite with --list shows what the copy has of those backups")
+}
+
+// checkKitIsNewest comes before anything is made. Setup and a repeated move only warn: their owner has seen the data.
+//
+// SPEC: The command refuses a kit if the copy also holds a newer vault whose first upload has finished.
+func (m *mover) checkKitIsNewest() error {
+	isChosen := m.older || m.again || m.ofSetup || m.move.Created() || m.move.HasOld()
+	if next := m.copy.Successor; isChosen || next.Began.IsZero() || next.IsUnfinished {
+		return nil
+	}
+	return exit.WithHint(errors.New("nothing was made, because this kit may be outdated and bring old data back"), exit.WrongPhrase,
+		"give the newer vault's kit; if that vault is a mistake, an intruder's or another machine's, add --"+olderFlag)
+}
+
+// setInterimAside lets the filled vault take the place of one that a gateway has begun while the copy could not be asked.
+func (m *mover) setInterimAside() (todo []todoJSON) {
+	names, _ := m.home.Names() // the move has listed them
+	for _, name := range names {
+		asked, found, _ := destination.AskedOf(m.home, name) // a damaged note proves nothing
+		isInterim := found && asked.Earlier && asked.Address.SamePlace(m.copy.Address)
+		if name == m.name || !isInterim {
+			continue
+		}
+		if err := m.home.SetAside(name, true); err != nil {
+			m.Warn("the gateway needs --vault %s from now on: %v", m.name, err)
+		}
+		todo = append(todo, todoJSON{"restart", "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
+			[]string{"holdfast bucket list --vault " + name}})
+	}
+	return todo
+}
+
+// keyOfCopy names the vault by this machine's profile, if that may read and no kit is given.
+func (m *mover) keyOfCopy(ctx context.Context, config move.Config, again bool) (key offline.Config, name string, _ error) {
+	if m.oldKit == "" && len(m.shares) == 0 {
+		if own, err := move.Find(config, m.VaultRef(), again); err == nil && own.MayRead() {
+			return offline.Config{Vault: own.Old}, own.Name, nil
+		}
+	}
+	s, err := access.ReadSecrets(ctx, m.App, m.oldKit, m.shares)
+	return offline.Config{Vault: s.Kit.Vault, Entropy: s.Kit.Entropy, Shares: s.Shares}, cmp.Or(m.name, s.Kit.Name), err
+}
+
+// planNewStore checks the folders of --store, and writes nothing.
+func (m *mover) planNewStore() error {
+	if err := m.planStore(); err != nil {
+		return err
+	}
+	if m.own.Adopted {
+		return exit.WithHint(errors.New("the folders of --store hold a store already"), exit.Usage,
+			"name an empty folder; if that store still works: holdfast recover --phrase-file KIT --store DIR")
+	}
+	return nil
+}
+
+// makeNewStore makes the store of --store, which the questions about the new vault need.
+func (m *mover) makeNewStore(ctx context.Context) (err error) {
+	if len(m.store) == 0 {
+		return nil
+	}
+	if m.timers.Dry {
+		m.say("\nThe new store would be made in %s.", prose.Some(m.store))
+		return errPlanned
+	}
+	if m.givesUp() {
+		store, err := thisstore.Of(m.App)
+		if err == nil {
+			err = store.GiveUp(ctx, nil)
+		}
+		if err != nil {
+			return thisstore.Explain(err)
+		}
+		m.say("\nThe old store is set aside.")
+		m.dead = seats.Layout{}
+	}
+	if m.addrs, err = m.store.Apply(ctx, m.App); err != nil {
+		return err
+	}
+	return thisstore.Start(ctx)
+}
+
+// checkSameTime refuses to take a finished move for one that has read the copy as of another time.
+func (m *mover) checkSameTime() error {
+	if m.move.AsOf.Equal(m.copy.AsOf) {
+		return nil
+	}
+	return exit.WithHint(fmt.Errorf("nothing was carried now, because vault %s was already filled from the copy as of another time", m.name), exit.Usage,
+		"to go on with that vault: holdfast setup PATH; to fill a further one: holdfast vault move --again with the same --from-offsite, --as-of and kit")
+}
+
+// announceCopy says what the move has to download, and warns of what an earlier run has carried.
+func (m *mover) announceCopy(s move.Survey) error {
+	if m.copy == nil {
+		return nil
+	}
+	if err := m.reviewBranches(s); err != nil {
+		return err
+	}
+	if m.move.Created() && !m.move.AsOf.Equal(m.copy.AsOf) && !m.copy.AsOf.IsZero() {
+		m.Warn("snapshots that an earlier run has carried stay in the new vault, also if they were uploaded after that time; check holdfast snapshots afterwards")
+	}
+	if m.copy.AsOf.IsZero() && (!m.move.Created() || !m.move.AsOf.IsZero()) {
+		m.say("That is the copy's newest state. After a break-in, add --as-of with a time before it; holdfast recover --offsite with --list shows the uploads.")
+	}
+	if d := s.Deleted; m.copy.AsOf.IsZero() && d != m.toldDeleted {
+		m.toldDeleted = d
+		m.Warn("left out as deleted, although the copy still has their data: %s and %s; if an intruder deleted them, "+
+			"add --as-of with a time before the break-in; holdfast recover --offsite with --list shows the uploads",
+			prose.Plural(d.Snapshots, "snapshot"), prose.Plural(d.States, "bucket state"))
+	}
+	m.move.AsOf = m.copy.AsOf
+	m.needed = slices.DeleteFunc(m.copy.Segments(), s.IsReleased)
+	if err := m.copy.Announce(fromcopy.Data, m.copy.CostOf(m.needed), 0); err != nil {
+		return err
+	}
+	stored := m.copy.SizeWithout(s.IsReleased) * seats.Count / seats.Readable
+	m.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
+	if m.move.Created() || len(m.skip) > 0 { // it needs an unknown part of that
+		return nil
+	}
+	return m.from.CheckRoom(append(m.roomInStore(stored), m.copy.RoomFor(m.copy.CostOf(m.needed))))
+}
+
+// roomInStore divides the bytes of a vault among the seats of the store that --store makes.
+func (m *mover) roomInStore(stored int64) (needs []room.Need) {
+	if len(m.store) == 0 { // other machines may share the load
+
+		return nil
+	}
+	for _, seat := range m.own.Seats {
+		if path := m.own.FolderOf(seat).Path; path != "" {
+			needs = append(needs, room.Need{For: "the new store", Path: path, Bytes: stored / seats.Count, Usable: seats.RoomForBackups})
+		}
+	}
+	return needs
+}
+
+// concludeCopy is the end of a move from a copy.
+func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
+	m.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.name)
+	if m.move.HasOld() {
+		m.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
+		if len(m.store) == 0 {
+			m.say("If the old vault's nodes have backups that never reached the copy, add them with: holdfast vault move --late")
+		}
+	}
+	m.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
+	todo := m.setInterimAside()
+	add := func(kind, text string, items ...string) {
+		todo = append(todo, todoJSON{kind, text, prose.ListOf(items)})
+	}
+	for _, text := range undone {
+		add("fix_switch", "Fix this: "+text+".")
+	}
+	if len(m.charter.Guardians) > 0 {
+		add("tell_guardians", "Ask each guardian to confirm their share of the new vault:", "holdfast guardian confirm")
+	}
+	if len(r.Behind.Devices) > 1 || len(r.Behind.Devices) > 0 && m.move.HasOld() {
+		add("join_device", "Each other machine that used the old vault must join the new one:", "holdfast vault join --phrase-file NEW-KIT")
+	}
+	if r.Behind.Past && !m.move.HasOld() {
+		add("new_keys", "The secrets of the buckets' access keys were not in the copy. A gateway that gets its keys from variables or a file "+
+			"needs only its start, and removed or revoked keys stay refused. Otherwise make new keys:", "holdfast s3 key add NAME")
+	}
+	if r.Behind.Past {
+		add("close_again", "The copy knows nothing after its last update. If you have closed a bucket or ended a key since then, do that again.")
+	}
+	if pending, _ := m.lostBook().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
+		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")
+	}
+	switch {
+	case m.ofSetup || destination.Any(m.home, m.name): // setup offers one itself
+	case m.copy.Address.IsFriend():
+		add("offsite", "Give the new vault its copy. Ask your friend for the line of holdfast offsite keep --new-line, then:", "holdfast offsite add LINE")
+	default:
+		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))
+	}
+	add("keep_old", "Keep the old copy at least until the new vault's copy is complete, because only it may have your newest backups. Keep the old kit as long as the old copy exists.")
+	return todo
+}
+
+// startFromCopy is setup's first step with --from-offsite. It runs the move with the flags that both commands have,
+// and leaves setup a machine that has its vault. Done says that a dry run has ended.
+func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool, _ error) {
+	if s.from.Address == "" {
+		if s.from.CopyTo != "" {
+			return false, exit.Usagef("--copy-to needs --%s", fromOffsiteFlag)
+		}
+		if len(s.leave)+len(s.skip) > 0 && !s.mayMove {
+			return false, exit.Usagef("--leave and --skip need --%s or --%s", fromOffsiteFlag, moveFlag)
+		}
+		return false, cmp.Or(s.from.Check(s.cmd.Flags()), s.checkBranches())
+	}
+	if err := s.checkBeforeMove(ctx, paths); err != nil {
+		return false, err
+	}
+	m := s.mover()
+	m.oldKit = s.phrase
+	if err := m.explain(ctx, m.run(ctx)); err != nil || s.timers.Dry {
+		return true, err
+	}
+	s.adopt(m)
+	s.typedKey, s.copyLacks = m.copy.TypedKey, m.errUnfinished()
+	s.left, s.carried = append(s.left, m.forSetup...), len(m.forSetup) > 0
+	return false, nil
+}
+
+// checkBeforeMove finds the mistakes that would otherwise end setup after the long part.
+func (s *session) checkBeforeMove(ctx context.Context, paths []string) error {
+	sources, err := setup.SourcesOf(paths, nil)
+	if err == nil && sources.FirstEmpty() != "" {
+		err = fmt.Errorf("%s holds no data, and a snapshot without it would become the vault's newest", sources.FirstEmpty())
+	}
+	if err != nil {
+		restore := remedy.Command{"recover"}
+		if s.from.Address != "" {
+			restore = restore.With("--offsite", s.from.Address)
+		}
+		return exit.WithHint(err, exit.Usage, "restore your files first: "+restore.With("--phrase-file", "KIT", "--target", "DIR").String())
+	}
+	if len(s.revoke) > 0 {
+		return exit.Usagef("--revoke cannot be used with --%s or a move: no old machine belongs to the new vault", fromOffsiteFlag)
+	}
+	if err := s.checkFlags(ctx); err != nil || s.kit == "" {
+		return err
+	}
+	return sources.CheckKit(s.kit)
+}

@@ -1,0 +1,170 @@
+package setupcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/ident"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/ledger"
+	"holdfast/recovery/paper"
+	"holdfast/vault/jobs"
+)
+
+// state is how a step has ended.
+type state string
+
+const (
+	stateDone    state = "done"
+	statePresent state = "present" // an earlier run, or another command, has done it
+	stateSkipped state = "skipped"
+	stateFailed  state = "failed"
+)
+
+// report is what the steps have found and left.
+type report struct {
+	id      ident.CID
+	charter ledger.Charter
+	full    bool     // this machine may read and delete
+	saved   bool     // every job has a snapshot
+	idle    bool     // the timers are installed, and their scheduler does not run
+	broken  []string // the steps that have failed, apart from the backup
+	left    []todoJSON
+}
+
+func (s *session) step(name string, st state, format string, args ...any) {
+	if s.JSON {
+		s.Emit(stepMessage{Step: name, State: st, Message: fmt.Sprintf(format, args...)})
+	}
+	if !s.brief || !isRoutine(name, st) {
+		s.say(format, args...)
+	}
+}
+
+// failed reports a step whose failure does not stop the others. Cure are commands that fix the cause.
+func (s *session) failed(name, verdict string, err error, cure ...string) {
+	s.step(name, stateFailed, "%s: %s", verdict, prose.Cut(prose.OneLine(jobs.Redact(err.Error())), 400))
+	s.broken = append(s.broken, name)
+	s.todo("fix_"+name, verdict+". Fix the cause that is named above, and run setup again.", cure...)
+}
+
+func (s *session) todo(kind, text string, items ...string) {
+	s.left = append(s.left, todoJSON{kind, text, prose.ListOf(items)})
+}
+
+// namedConfig returns holdfast.toml if it is not in its usual place.
+func (s *session) namedConfig() string {
+	if s.draft.File == filepath.Join(s.home.Dir, jobs.FileName) {
+		return ""
+	}
+	return s.draft.File
+}
+
+// command returns a command line of this program that reads the same holdfast.toml.
+func (s *session) command(words ...string) string {
+	if file := s.namedConfig(); file != "" {
+		words = append(words, "--config", shell.Quote(file))
+	}
+	return strings.Join(append([]string{"holdfast"}, words...), " ")
+}
+
+// conclude prints the summary, also after a failure: the kit has to be printed in any case.
+func (s *session) conclude(err error) error {
+	s.left = append(s.papersLeft(), s.left...)
+	if err == nil && len(s.broken) > 0 {
+		verdict := "your files are backed up, but"
+		if len(s.jobNames) == 0 {
+			verdict = "no job backs up this machine, and"
+		}
+		err = exit.WithHint(errors.New(verdict+" these steps have failed: "+strings.Join(s.broken, ", ")), exit.Attention,
+			"fix the cause and run the same command again: it does only what is missing")
+	}
+	err = cmp.Or(err, s.copyLacks)
+	if s.JSON {
+		s.Emit(endMessage{
+			Name: s.name, Vault: s.id.String(), Complete: err == nil, Saved: s.saved, Config: s.draft.File,
+			Jobs: prose.ListOf(s.jobNames), Todo: append([]todoJSON{}, s.left...),
+		})
+		return err
+	}
+	if s.brief && s.saved {
+		s.say("The first snapshot of %s is saved.", prose.Some(s.sources.Paths))
+	} else {
+		s.line("")
+	}
+	isOpen := func(t todoJSON) bool {
+		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss || t.Kind == todoUnfinished
+	}
+	if err == nil && !slices.ContainsFunc(s.left, isOpen) {
+		s.say("Setup is complete. To check on your backups: holdfast status")
+	} else {
+		s.say("Setup is NOT complete.")
+	}
+	if s.showsStoreOnTerminal() {
+		s.showNextSteps()
+		return err
+	}
+	if len(s.left) > 0 {
+		s.say("\nWhat you still have to do:")
+	}
+	s.showTodo(s.left)
+	return err
+}
+
+func (s *session) showTodo(all []todoJSON) {
+	for i, t := range all {
+		s.say("%d. %s", i+1, t.Message)
+		for _, item := range t.Items {
+			s.line("     %s", item)
+		}
+	}
+}
+
+// papersLeft says what to do with the kit and the cards, by the files that are there now. It asks no node.
+func (s *session) papersLeft() []todoJSON {
+	p, err := s.home.Load(s.writtenVault())
+	if err != nil || p.Vault != s.written.Vault {
+		return nil
+	}
+	charter := s.charter
+	if !s.id.Defined() {
+		charter, _ = p.FirstCharter() // the vault was not opened, and that error is reported
+	}
+	return s.papersOf(charter)
+}
+
+func (s *session) papersOf(charter ledger.Charter) (all []todoJSON) {
+	if files := s.written.Files(); len(files) > 0 {
+		what := "the kit"
+		if files[0] == paper.PagePath(s.written.File) {
+			what = "the kit's page"
+		}
+		all = append(all,
+			todoJSON{"print_kit", "Print " + what + ", and keep it in another building:", files[:1]},
+			todoJSON{"delete_kit", "Then remove these secret files with \"holdfast vault paper --printed\":", files})
+	}
+	if cards := s.written.Cards(s.name, charter); len(cards) > 0 {
+		all = append(all, todoJSON{"hand_out_cards", "Give each guardian their card, which says what to do:", cards})
+	}
+	return all
+}
+
+// announcePapers ends the step kit. The first backup can take hours, and the kit must not wait for it.
+func (s *session) announcePapers(st state, verdict string) {
+	left := s.papersLeft()
+	if s.JSON {
+		s.Emit(stepMessage{"kit", st, verdict, left})
+	}
+	if s.showsCaption() { // see backupCaption
+		return
+	}
+	s.say("%s Do this now, while setup goes on:", verdict)
+	s.showTodo(left)
+	s.line("")
+}

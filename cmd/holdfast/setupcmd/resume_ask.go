@@ -1,0 +1,208 @@
+package setupcmd
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"holdfast/internal/notify"
+	"holdfast/internal/prose"
+	"holdfast/internal/typed"
+	"holdfast/internal/visible"
+	"holdfast/recovery/resume"
+	"holdfast/recovery/settings"
+)
+
+// This file holds the dialogue about a lost machine's settings.
+
+const rehearsal = "This is a rehearsal, so nothing is taken over."
+
+// The answers about an item.
+const (
+	answerYes   = "yes"
+	answerLater = "later"
+	answerNever = "never"
+	answerNone  = "none" // for a value
+)
+
+// offerMachine shows what is open of the record's machine at an index. Only a person can accept any of it.
+func (s *session) offerMachine(ctx context.Context, index int, l resume.Lost) (err error) {
+	open := l.Open(s.settingsHere())
+	if !s.asks(true) { // setup is about to make jobs for the typed paths, which may be all that is open
+		open = slices.DeleteFunc(open, s.isAboutToBeMade)
+	}
+	if len(open) == 0 {
+		return nil
+	}
+	s.introduce(l, open)
+	if !s.asks(true) {
+		for _, item := range open {
+			s.showItem(item)
+		}
+		s.line("")
+		return nil
+	}
+	if !l.IsGone() {
+		if l.Replaced, err = s.confirmOr(ctx, "Is "+l.Name()+" gone for good, and does this machine replace it?", "no"); err != nil {
+			return err
+		}
+		if !l.Replaced {
+			s.step(resumeStepName, stateSkipped, rehearsal)
+			return nil
+		}
+		if err := s.lostBook().Update(func(r *resume.Record) { r.Machines[index].Replaced = true }); err != nil {
+			return err
+		}
+	}
+	for _, item := range open {
+		if err := s.offerItem(ctx, item, l.Drafted); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isAboutToBeMade reports whether the job and the routes that the flags describe do all that an item did.
+func (s *session) isAboutToBeMade(item resume.Item) bool {
+	planned := settings.Settings{Notify: settings.RoutesOf(s.tell)}
+	if s.needsJob() {
+		j := s.newJob()
+		keys := s.defaultKeys().With("paths", j.Paths...).With("exclude", j.Exclude...)
+		if j.IgnoreFile != "" {
+			keys = keys.With("ignore-file", j.IgnoreFile)
+		}
+		planned.Jobs = []settings.Job{{Keys: keys}}
+	}
+	return item.IsDoneBy(planned, s.answeredKeys()...)
+}
+
+func (s *session) introduce(l resume.Lost, open []resume.Item) {
+	s.say("\nThe machine %s%s last stored something on %s. It had: %s.", l.Name(), prose.Mark(l.Revoked, ", which is revoked,"),
+		typed.FormatTime(l.Last), resume.Titles(open))
+	if l.Drafted {
+		s.say("The vault lacks its settings, so these jobs are drafted from its snapshots. Its commands, schedules, alarm routes, off-site copies and access keys are unknown.")
+	} else {
+		s.say("These settings date from %s. After a break-in, a thief may have written them; --as-of TIME shows earlier ones.", typed.FormatTime(l.Changed))
+	}
+}
+
+func (s *session) showItem(item resume.Item) {
+	s.line("")
+	for _, line := range item.Lines() {
+		s.line("  %s", line)
+	}
+}
+
+// showReviewed shows in a dry run what --resume would take over.
+func (s *session) showReviewed() {
+	items := slices.DeleteFunc(resume.ItemsOf(s.reviewed.Settings), func(item resume.Item) bool { return slices.Contains(s.decline, item.ID) })
+	if len(items) == 0 {
+		return
+	}
+	s.say("\nTo be resumed from %s: %s.", s.reviewedFile, resume.Titles(items))
+	for _, item := range items {
+		s.showItem(item)
+	}
+}
+
+func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool) error {
+	if item.Omitted > 0 {
+		return nil
+	}
+	s.showItem(item)
+	answer := answerLater
+	err := s.ask(ctx, "Resume "+item.Title+"? Type yes, later or never", &answer, func(text string) error {
+		if !slices.Contains([]string{answerYes, "y", answerLater, "no", "n", answerNever}, strings.ToLower(text)) {
+			return errors.New("type yes, later or never")
+		}
+		return nil
+	})
+	switch answer = strings.ToLower(answer); {
+	case err != nil:
+		return err
+	case answer == answerNever:
+		s.step(resumeStepName, stateSkipped, "Declined: %s.", item.Title)
+		return s.finish(item.ID)
+	case answer != answerYes && answer != "y":
+		return nil
+	}
+	if len(item.Jobs) > 0 && item.Jobs[0].Stream() != "" {
+		if loaded, err := s.confirmOr(ctx, "Have you loaded its last dump into the database?", "no"); !loaded {
+			s.step(resumeStepName, stateSkipped, "Load it first, or the dump of an empty database would become the newest.")
+			return err
+		}
+	}
+	if len(item.Jobs) > 0 {
+		j := item.Jobs[0]
+		j.Keys, err = s.askSecrets(ctx, j.Keys)
+		item.Jobs = []settings.Job{j}
+	} else {
+		item.Notify, err = s.askSecrets(ctx, s.withFlaggedRoutes(item.Notify))
+	}
+	if err != nil {
+		return err
+	}
+	return s.resumeItem(ctx, item, drafted)
+}
+
+// askSecrets asks for the values of accepted keys that have not travelled, and for files with secrets that are gone.
+func (s *session) askSecrets(ctx context.Context, keys settings.Keys) (_ settings.Keys, err error) {
+	for _, k := range keys {
+		var answer string
+		switch {
+		case k.Withheld:
+			s.say("The value of %s was not stored, because it may hold a secret.%s", k.Name,
+				prose.Mark(len(k.Values) > 0, " It began with "+visible.Text(strings.Join(k.Values, " "))))
+			answer, err = s.askWithheld(ctx, k.Name)
+		case k.IsRoute() && strings.HasSuffix(k.Name, "-file") && checkSecretFile(strings.Join(k.Values, "")) != nil:
+			err = s.ask(ctx, "A file with the secret for "+k.Name+", or Enter for later", &answer, checkSecretFile)
+			answer = prose.Mark(answer != "", typedPath(answer))
+		}
+		switch {
+		case err != nil:
+			return nil, err
+		case answer == answerNone:
+			keys = keys.Without(k.Name)
+		case answer != "" && k.Name == "command":
+			keys = keys.With(k.Name, commandWords(answer)...)
+		case answer != "":
+			keys = keys.With(k.Name, answer)
+		}
+	}
+	return keys, nil
+}
+
+// askWithheld reads a value without echo. It is empty if the owner leaves it for later.
+func (s *session) askWithheld(ctx context.Context, key string) (answer string, err error) {
+	isURL := key == "notify.webhook" || strings.HasPrefix(key, "notify.ping-")
+	for {
+		err = s.AskHidden(ctx, "Type it, "+answerNone+" to do without, or Enter for later", func(text string) error {
+			answer = strings.TrimSpace(text)
+			return nil
+		})
+		if err != nil || !isURL || answer == "" || answer == answerNone {
+			return answer, err
+		}
+		if notify.CheckURL(answer) == nil {
+			return answer, nil
+		}
+		s.say("That is no URL. It begins with https://.")
+	}
+}
+
+func checkSecretFile(file string) error {
+	return notify.Config{PasswordFile: prose.Mark(file != "", typedPath(file))}.CheckFiles()
+}
+
+// commandWords returns the program and arguments for a typed line. Where bash is there, a pipe cannot hide a failed dump.
+func commandWords(line string) []string {
+	if !strings.ContainsAny(line, "|&;<>()$`'\"*?~") && !strings.Contains(strings.Fields(line)[0], "=") {
+		return strings.Fields(line)
+	}
+	if _, err := exec.LookPath("bash"); err == nil {
+		return []string{"bash", "-o", "pipefail", "-c", line}
+	}
+	return []string{"sh", "-c", line}
+}

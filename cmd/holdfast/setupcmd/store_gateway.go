@@ -1,0 +1,279 @@
+package setupcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/app/move"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/fromcopy"
+	"holdfast/cmd/holdfast/offsitecmd"
+	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/internal/ident"
+	"holdfast/internal/system/shell"
+	"holdfast/offsite/destination"
+	"holdfast/offsite/remote"
+	"holdfast/recovery/keptkit"
+	"holdfast/vault/deletion/longpast"
+	"holdfast/vault/local"
+	"holdfast/vault/replica"
+)
+
+// gatewayVault is the name of the vault that serve s3 --store makes.
+const gatewayVault = "store"
+
+// offsiteTime is how long a start waits for the provider of an off-site copy.
+const offsiteTime = time.Minute
+
+// churnTimes are the waiting times of --churn.
+var churnTimes = map[int]string{retention: "0", trash: "10min", expiry: "2h"}
+
+// GatewayVault gives the machine a vault in a store, as setup --yes does, but no job and no service.
+type GatewayVault struct{ s *session }
+
+// NewGatewayVault returns one with setup's defaults.
+func NewGatewayVault() GatewayVault {
+	s := &session{cmd: &cobra.Command{}}
+	s.define(s.cmd)
+	s.cmd.Flags().BoolVar(&s.churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, the long past and the alarm for losses")
+	s.cmd.Flags().BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
+	s.cmd.Flags().BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
+	return GatewayVault{s}
+}
+
+// Flags lends setup's flags for a new vault to another command, and returns their names.
+func (g GatewayVault) Flags(c *cobra.Command) []string {
+	names := []string{"long-past", "keep-monthly", "keep-yearly", "strict-holds", "churn", offsiteFlag, offsiteKeyFlag, offsiteLocksFlag, offsiteNoLocksFlag, destination.FurtherFlag}
+	for _, t := range waitingTimes {
+		names = append(names, t.flag)
+	}
+	for _, name := range names {
+		c.Flags().AddFlag(g.s.cmd.Flag(name))
+	}
+	return names
+}
+
+// Make makes the vault unless the machine has it, and reports whether it is for data that churns. With a kit it joins
+// that kit's vault. It leaves standard output to the gateway.
+func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Folders, words *local.Kit) (churns bool, err error) {
+	if !a.JSON {
+		defer a.Divert()()
+	}
+	s := g.s
+	s.App, s.store, s.words = a, folders, words
+	s.yes, s.noSchedule = true, true
+	s.presetChurn()
+	if err := folders.PrepareVolume(a); err != nil {
+		return false, err
+	}
+	if err := s.read(ctx, nil); err != nil {
+		return false, err
+	}
+	if move.IsFilling(s.home) {
+		return false, exit.WithHint(errors.New("the store is not yet filled from the off-site copy, so nothing is served"), exit.Usage,
+			"let holdfast vault move --from-offsite finish; if it was interrupted, run it again")
+	}
+	if err := s.findVault(ctx); err != nil {
+		return false, err
+	}
+	if s.start == startExisting {
+		err = s.recallGatewayVault(ctx)
+	} else {
+		err = s.makeGatewayVault(ctx)
+	}
+	if err != nil {
+		return false, err
+	}
+	if err := s.checkNewCopy(); err != nil {
+		return false, err
+	}
+	if err := s.addGatewayCopy(ctx); err != nil {
+		return false, err
+	}
+	return s.churns(), nil
+}
+
+// checkNewCopy goes by the vault, because a start may leave out the --churn with which that was made.
+func (s *session) checkNewCopy() error {
+	if s.offsite.address == "" || s.charter.Retention > 0 {
+		return nil
+	}
+	p, err := s.home.Load(s.name)
+	if err != nil {
+		return err
+	}
+	known, _ := destination.Open(s.home, p).List() // a copy whose record cannot be read is added anew
+	return s.offsite.check(!s.offsite.isAmong(known))
+}
+
+// addGatewayCopy leaves the copying to the gateway. A provider that is away does not keep it from serving.
+//
+// A copy that a gateway was started with is an alarm until it is added, and each run tries again.
+func (s *session) addGatewayCopy(ctx context.Context) error {
+	if s.offsite.address == "" {
+		return nil
+	}
+	p, err := s.home.Load(s.name)
+	if err != nil {
+		return err
+	}
+	book := destination.Open(s.home, p)
+	if err := s.askForCopy(book); err != nil {
+		s.Warn("the request for an off-site copy cannot be saved: %v", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, offsiteTime)
+	defer cancel()
+	if err = s.offsite.destination().VetAsked(ctx, s.App, s.home, p); err == nil {
+		o := s.offsite.options()
+		o.NoCopy = true
+		err = s.addCopy(ctx, o)
+	}
+	if err != nil {
+		s.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, offsitecmd.NoteNotAdded(book, err)))
+	} else if s.offsite.further {
+		s.Warn("remove --%s now: with it, a start on a lost volume would serve empty buckets", destination.FurtherFlag)
+	}
+	return nil
+}
+
+func (f offsiteFlags) destination() fromcopy.Destination {
+	address, _ := remote.ParseAddress(f.address) // check has accepted it
+	return fromcopy.Destination{Address: address, KeyFile: f.keyFile, Line: f.line}
+}
+
+// askForCopy notes the copy before it is tried, so that no crash and no start without the flag forgets it.
+// A restart does not end the alarm about an earlier vault.
+func (s *session) askForCopy(book destination.Book) error {
+	if known, _ := book.List(); s.offsite.isAmong(known) {
+		return nil
+	}
+	asked := s.askedCopy()
+	if before, found, _ := book.Asked(); found && before.Address.SamePlace(asked.Address) { // a damaged note is replaced
+		asked.Further = asked.Further || before.Further
+		asked.Earlier = before.Earlier && !asked.Further
+	}
+	return book.Ask(asked)
+}
+
+func (s *session) askedCopy() destination.Asked {
+	f := s.offsite
+	asked := destination.Asked{Address: f.destination().Address, Line: f.line, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
+	asked.WayBack = "holdfast vault move --from-offsite " + shell.Quote(f.address)
+	if f.keyFile != "" && f.keyFile != "-" {
+		asked.KeyFile = f.keyFile
+		asked.WayBack += " --key-file " + shell.Quote(f.keyFile)
+	}
+	for _, folder := range s.store {
+		asked.WayBack += " --store " + shell.Quote(cli.Absolute(folder))
+	}
+	asked.WayBack += " --yes --phrase-file - < KIT"
+	return asked
+}
+
+// checkFirstStart comes before anything is made. A destination that cannot be asked is asked again before its copy is added.
+//
+// SPEC: A first start refuses if its destination holds a vault already.
+func (s *session) checkFirstStart(ctx context.Context) error {
+	if s.offsite.address == "" {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, offsiteTime/2)
+	defer cancel()
+	switch err := s.offsite.destination().CheckEarlier(limited, s.App, s.home, ident.CID{}); {
+	case err == nil || ctx.Err() != nil:
+	case !errors.Is(err, fromcopy.ErrEarlier):
+		s.Warn("the buckets begin empty, and it is not known yet whether the off-site copy holds an earlier vault: %v", err)
+	case s.offsite.further:
+		s.Warn("%v; a further one begins empty, as --%s says", err, destination.FurtherFlag)
+	default:
+		return exit.WithHint(fmt.Errorf("this store is empty, but %w, so nothing was made", err), exit.Usage, s.askedCopy().HintEarlier())
+	}
+	return ctx.Err()
+}
+
+// presetChurn changes the defaults. A flag for the trash or the expiry still decides.
+func (s *session) presetChurn() {
+	if !s.churn {
+		return
+	}
+	s.pastPreset = longpast.Rule{}
+	for i, text := range churnTimes {
+		if !s.given(waitingTimes[i].flag) {
+			s.times[i] = text
+		}
+	}
+}
+
+func (s *session) makeGatewayVault(ctx context.Context) error {
+	if s.start == startNew {
+		if s.churn && s.span(retention) > 0 { // the vault would lose the long past, and not be one that churns
+			return exit.Usagef("--churn and --retention exclude each other")
+		}
+		if err := s.checkTimes(); err != nil {
+			return err
+		}
+		if err := s.checkFirstStart(ctx); err != nil {
+			return err
+		}
+		if err := cmp.Or(s.checkNewKit(s.kit), s.showStore(ctx), s.settleTimes(ctx)); err != nil {
+			return err
+		}
+		s.say("%s", s.spaceText())
+	}
+	unlock, err := s.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if s.churn && s.start == startNew {
+		if err := s.store.ApplyForChurn(ctx, s.App); err != nil {
+			return err
+		}
+	}
+	if err := s.vaultStep(ctx); err != nil {
+		return err
+	}
+	return s.openSteps(ctx)
+}
+
+// recallGatewayVault is all that a later start does. It asks no node, so that the gateway starts also without them.
+func (s *session) recallGatewayVault(ctx context.Context) error {
+	p, err := s.home.Load(s.name)
+	if err != nil {
+		return err
+	}
+	if s.charter, err = p.FirstCharter(); err != nil {
+		return err
+	}
+	if known, err := replica.Cached(s.home, s.name); err == nil { // the cache may have been emptied
+		s.charter = known.Chain().Current()
+	}
+	s.warnOfLateTimes(s.charter)
+	isMoved := move.SourceOf(s.home, p.Vault).Vault.Defined()
+	if isMoved && s.churn && s.charter.Retention == 0 && !thisstore.EndsUploads(s.home) { // the move has made a plain store
+		if err := s.store.ApplyForChurn(ctx, s.App); err != nil {
+			s.Warn("the store frees space more slowly than --churn promises: %v", err)
+		}
+	}
+	if kit := keptkit.Find(s.home, p.Vault); len(kit.Files) > 0 {
+		if isMoved {
+			s.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it as long as the old off-site copy exists")
+		}
+		s.Warn("the kit is still in %s, and is lost with this machine; print it, then: holdfast vault paper --printed", kit.Page())
+	}
+	return nil
+}
+
+// churns reports whether --churn was given for a vault that has no retention, which is the mark of such a vault.
+func (s *session) churns() bool {
+	if s.churn && s.charter.Retention > 0 {
+		s.Warn("vault %s has a retention, so there is no effect from --churn; data that churns needs a store of its own", s.name)
+	}
+	return s.churn && s.charter.Retention == 0
+}

@@ -1,0 +1,103 @@
+package setupcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/app/setup"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/mounts"
+	"holdfast/p2p/network/pass"
+)
+
+// storeFolderJSON is a folder of this machine's own store.
+type storeFolderJSON struct {
+	Path  string `json:"path"`
+	Disk  int    `json:"disk"` // folders on one device have the same number
+	Seats int    `json:"seats"`
+}
+
+func (s *session) storeJSON() (all []storeFolderJSON) {
+	for _, f := range s.own.Folders {
+		all = append(all, storeFolderJSON{f.Path, f.Disk, len(s.own.In(f))})
+	}
+	return all
+}
+
+// showStore says beforehand what a store protects from, and what a dead disk will take.
+func (s *session) showStore(context.Context) error {
+	if s.givesUp() {
+		s.showStartOver()
+	}
+	s.showDisks()
+	for _, f := range s.own.Folders {
+		if mounts.IsVolatile(f.Path) {
+			s.Warn("%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
+		}
+	}
+	if home := cli.Absolute(s.home.Dir); mounts.IsVolatile(home) {
+		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
+	}
+	if len(s.people) == 0 && !s.brief {
+		s.say("To survive the loss of this machine, add an off-site copy later, or move the vault into a network.")
+	}
+	return nil
+}
+
+func (s *session) showDisks() {
+	if s.brief && s.own.New && len(s.own.Folders) == 1 {
+		s.say("Your data will be kept in %s, encrypted and at twice its size. "+
+			"It survives mistakes and bad sectors, but not the loss of that disk.", s.own.Folders[0].Path)
+		return
+	}
+	s.say("Your data will be kept on this machine, encrypted and at twice its size, in:")
+	for _, f := range s.storeJSON() {
+		share := s.OutWords(fmt.Sprintf("%-7s", prose.Plural(f.Seats, "seat")), fmt.Sprintf("%-9s", thisstore.Share(f.Seats)))
+		s.line("  disk %d  %s  %s", f.Disk, share, f.Path)
+	}
+	s.say("%s", thisstore.PromiseOf(s.own.Layout, s.OutWords))
+}
+
+const threeWays = `There are three ways to start:
+  alone, on your own disks:  holdfast setup PATH --store DIR
+  found a network:           holdfast network create NAME --name YOU --offer 1TB
+  join one, by invitation:   holdfast network join CODE`
+
+// errNowhere ends a set-up on a machine that has neither a store nor a network.
+func errNowhere() error {
+	return exit.WithHint(errors.New("this machine has no place for backups yet"), exit.Usage,
+		"to start alone on your own disks: holdfast setup PATH --store DIR; to found a network: holdfast network create; "+
+			"to join one: holdfast network join CODE; for an open network, add --bootstrap ADDR")
+}
+
+// offerWays lets a person on an empty machine choose how to start. Starting alone goes on at once.
+func (s *session) offerWays(ctx context.Context) error {
+	names, _ := s.home.Names() // findVault reports that
+	_, noNetwork := pass.Open(s.home.Dir)
+	isEmpty := len(names) == 0 && errors.Is(noNetwork, pass.ErrNone) && setup.LastKit(s.home).Kit == nil
+	hasChosen := len(s.store)+len(s.bootstrap) > 0 || s.phrase != ""
+	if !s.asks(isEmpty && !hasChosen) {
+		return nil
+	}
+	for line := range strings.SplitSeq(threeWays, "\n") {
+		s.line("%s", line)
+	}
+	var folder string
+	err := s.ask(ctx, "To start alone, type a folder on another disk; Enter stops", &folder, func(text string) (err error) {
+		if text != "" {
+			_, err = thisstore.Folders{typedPath(text)}.Plan(s.App)
+		}
+		return err
+	})
+	if err != nil || folder == "" {
+		return cmp.Or(err, errNowhere())
+	}
+	s.store = thisstore.Folders{typedPath(folder)}
+	return nil
+}

@@ -1,0 +1,76 @@
+package statuscmd
+
+import (
+	"time"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/health"
+	"holdfast/health/situation"
+	"holdfast/internal/prose"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/status"
+)
+
+// This file holds what check and whatif say to a person who has disks and no network.
+
+// headlineFor is Headline in the words of the command's reader.
+func headlineFor(a *cli.App, f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
+	store := a.Situation()
+	hasNoOneToAsk := store.Alone && f.Verdict() == status.VerdictNoBackups
+	if !a.OutHidesNetwork() && !hasNoOneToAsk {
+		return Headline(f, st, ch, standing)
+	}
+	next := func(step status.Step) string { return "; next: " + store.Plan(step).String() }
+	switch f.Verdict() {
+	case status.VerdictSafe, status.VerdictEmpty, status.VerdictDeleted, status.VerdictWrong:
+		return Headline(f, st, ch, standing)
+	case status.VerdictReduced:
+		return health.SafeLabel(st) + "every byte can be read, but some spare data is missing; " + health.Margin(st) + next(st.NextForShards(ch, standing))
+	case status.VerdictUnknown:
+		why := a.NewestFound(standing)
+		if health.DoubtsBuckets(f) {
+			why = health.WhyBucketsUnknown(f, st)
+		}
+		return "not known to be safe: " + why + next(st.NextForDoubt(f, standing))
+	case status.VerdictNoBackups:
+		facts := health.Facts{Charter: ch, Standing: standing, Status: st, Store: store}
+		return "not safe: " + facts.RefusesBackups() + next(st.NextForBackups(standing))
+	case status.VerdictLost:
+		return "not safe: some data cannot be read now" + prose.Mark(len(st.Rescue.From) > 0, "; "+health.InCopy(st)) + next(st.NextForShards(ch, standing))
+	case status.VerdictDoubtful:
+		return "not safe: it is in doubt whether all data can be read; next: holdfast check --read-data"
+	}
+	return "not safe: " + everyByte(st) + " can be read, but too much spare data is missing" +
+		prose.Mark(!f.Accepts, ", and no backup is possible") + next(st.NextForShards(ch, standing))
+}
+
+// printEffort stands for the counts of segments, shards and chunks.
+func printEffort(a *cli.App, h vault.Health, took time.Duration) {
+	if h.Missing > 0 {
+		a.Printf("the place of %s of files is not known\n", prose.Plural(int(h.Missing), "part"))
+	}
+	a.Printf("%s read; took %s\n", prose.FormatSize(h.Read), prose.FormatSpan(took))
+}
+
+// printTroubledDisks names the folders that lack some of their data, behind a label.
+func printTroubledDisks(a *cli.App, label string, st status.Status) {
+	var names []string
+	for _, h := range st.Holders {
+		if health.Trouble(h) != "" {
+			names = append(names, h.Name)
+		}
+	}
+	if len(names) > 0 {
+		a.PrintSentence(label + " " + foldersOf(a.Situation(), names...))
+	}
+}
+
+// foldersOf names the folders of some seats. Only the store's own machine knows them.
+func foldersOf(store situation.Store, seats ...string) string {
+	if paths := store.Holding(seats...).Paths(); len(paths) > 0 {
+		return prose.Some(paths)
+	}
+	return "a disk of the store"
+}

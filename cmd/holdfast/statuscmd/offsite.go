@@ -1,0 +1,89 @@
+package statuscmd
+
+import (
+	"time"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/health"
+	"holdfast/internal/system/shell"
+	"holdfast/offsite/destination"
+	"holdfast/offsite/remote"
+	"holdfast/placement/holdings"
+	"holdfast/vault/status"
+)
+
+// copyJSON is an off-site copy, as this machine last saw it.
+type copyJSON struct {
+	Address     string    `json:"address"`
+	Survives    bool      `json:"survives"` // the loss of this machine
+	Text        string    `json:"text"`
+	Complete    *cli.Time `json:"complete,omitzero"`     // it has every commit up to then
+	LockedUntil *cli.Time `json:"locked_until,omitzero"` // root on this machine cannot destroy it before then
+	Uncommitted bool      `json:"uncommitted"`           // it lacks writes to buckets from before complete, which were in no commit
+}
+
+func copiesJSON(all []holdings.Copy, now time.Time) (out []copyJSON) {
+	for _, c := range all {
+		out = append(out, copyJSON{
+			c.Address, c.Cover() == holdings.Survives, health.CopyText(c, now), cli.TimeIfSet(c.Complete), cli.TimeIfSet(c.LockedUntil), c.Uncommitted,
+		})
+	}
+	return out
+}
+
+func printCopies(a *cli.App, all []holdings.Copy, now time.Time) {
+	for _, c := range all {
+		a.PrintSentence("off-site: the copy at " + a.OutWords(unnamedPlace(c), c.Place()) + " " + health.CopyText(c, now))
+	}
+}
+
+// unnamedPlace names a copy for a pipe, which gets a friend's host.
+func unnamedPlace(c holdings.Copy) string {
+	at, err := remote.ParseAddress(c.Address)
+	if err != nil || !at.IsFriend() {
+		return c.Address
+	}
+	return destination.Settings{Address: at}.Place()
+}
+
+// recoverableFrom lists the addresses of the copies that have, or may have, data that the nodes have lost.
+func recoverableFrom(st status.Status) (addresses []string) {
+	for _, c := range st.Rescue.From {
+		addresses = append(addresses, c.Address)
+	}
+	return addresses
+}
+
+// rescue is what the off-site copies would change about a loss.
+type rescue struct {
+	copies []holdings.Copy
+	best   holdings.Copy
+	helps  bool // data would be lost at the nodes, and the best copy would survive
+	now    time.Time
+}
+
+func rescueOf(copies []holdings.Copy, loss status.Loss) rescue {
+	best, helps := health.Fallback(copies, loss)
+	return rescue{copies, best, helps, loss.After.Asked}
+}
+
+// whole reports whether a copy helps that has all that the vault has now.
+func (r rescue) whole() bool { return r.helps && !r.best.Behind }
+
+// verdict takes the place of the nodes' own, if a copy helps.
+func (r rescue) verdict(a *cli.App) string {
+	asOf := "as of " + health.Moment(r.best.AsOf, r.now)
+	if r.whole() {
+		return "every byte would survive, but only in the off-site copy, " + asOf + "; " + r.next(a)
+	}
+	return "not safe: the off-site copy would survive, " + asOf + ", and what was stored since then would be lost; next: holdfast offsite run"
+}
+
+// next has no friend's name as an argument, since an empty machine does not know it.
+func (r rescue) next(a *cli.App) string {
+	address := shell.Quote(r.best.Address)
+	if r.best.Name != "" {
+		address = a.OutWords(address, "ADDRESS; the kit has that address of "+r.best.Name)
+	}
+	return "it comes back with: holdfast recover --phrase-file KIT --offsite " + address
+}

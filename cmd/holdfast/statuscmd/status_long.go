@@ -1,0 +1,154 @@
+package statuscmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/cmd/holdfast/announce"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/guarding"
+	"holdfast/health"
+	"holdfast/health/newstext"
+	"holdfast/health/situation"
+	"holdfast/internal/concern"
+	"holdfast/internal/prose"
+	"holdfast/ledger"
+	"holdfast/vault/replica/poll"
+)
+
+// printLong is the form for a pipe, and for --verbose.
+func printLong(a *cli.App, v statusView, verbose bool) {
+	standing, st := v.Standing, v.Status
+	findings := st.Findings(standing)
+	first, last := Headline(findings, st, v.Charter, standing), safety(findings, st, v.Charter, standing)
+	first = forThisVault(v.Facts, first)
+	details := verbose || !v.Store.Alone // of operators and shards
+	a.PrintSentence(first)
+	if v.ShowsMargin() {
+		a.PrintSentence("margin: " + v.Margin.Margin.String())
+	}
+	printCopies(a, v.Copies, v.Now)
+	printRelayCost(a, st)
+	for _, c := range v.concerns {
+		if line := v.longLine(c); line != "" {
+			a.PrintSentence(line)
+		}
+	}
+	announce.PrintQuietJobs(a, v.Jobs)
+	if v.waysOn != nil {
+		v.waysOn(a.Printf)
+	}
+	printTable(a, st, verbose) // scripts read its columns
+	printSources(a, v.Sources, st.Asked, verbose)
+	if st.Buckets != nil {
+		a.Printf("buckets: %s\n", bucketSummary(st.Buckets))
+	}
+	printLongPast(a, v.LongPast)
+	a.PrintKinds("covers", st.Kinds())
+	a.Printf("vault %s   %s\n", v.Name, v.Vault)
+	a.Printf("%s\n", a.NewestFound(standing))
+	printSilent(a, standing)
+	a.Printf("%s\n", guarding.GuardedBy(v.Charter))
+	PrintHeard(a, v.Charter, v.Cases)
+	guarding.PrintShares(a, v.Charter, st)
+	guarding.PrintTold(a, st.Told)
+	a.Printf("%s\n", deletion(v.Charter, details))
+	printDrills(a, v.Drills, verbose)
+	printSpace(a, v)
+	if !details {
+		if st.Places != nil {
+			printSpread(a, st)
+		}
+		return
+	}
+	PrintHolders(a, st)
+	if last != first {
+		a.PrintHint("%s", forEnds(v.Facts, last))
+	}
+}
+
+// forThisVault fits the next step of a first line to this machine's store, or to a closed network.
+func forThisVault(f health.Facts, line string) string {
+	c := f.Headline()
+	if f.Store.Alone && c.Next != "" {
+		return c.Subject + "; next: " + c.Next
+	}
+	if general := health.StepText(f.Status.Next(f.Standing)); c.Next != "" && strings.HasSuffix(line, general) {
+		return strings.TrimSuffix(line, general) + c.Next
+	}
+	return line
+}
+
+// forEnds fits the next step of a line to an operator that leaves, or has evicted the vault.
+func forEnds(f health.Facts, line string) string {
+	step := f.Status.Next(f.Standing)
+	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && f.PlanForEnds(step) != nil {
+		return start + f.StepText(step)
+	}
+	return line
+}
+
+func printSilent(a *cli.App, standing poll.Standing) {
+	for _, name := range standing.Down() {
+		a.Printf("  silent: %s\n", name)
+	}
+	for _, o := range standing.Refused {
+		a.Printf("  refuses: %s: %s\n", o.Name, o.Reason)
+	}
+	for _, name := range standing.Unproved {
+		a.Printf("  claims entries that it does not provide: %s\n", name)
+	}
+}
+
+// longLine words a concern as scripts know it. It is empty if the long form has the concern in its details: the
+// first line, the tables, the warnings or the news.
+func (v statusView) longLine(c concern.Concern) string {
+	if k, ok := v.request(c); ok {
+		why := prose.Mark(k.Why != "", " ("+k.Why+")")
+		return "ATTENTION: " + newstext.Asked(k, v.Charter) + why + "; " + newstext.WhoMayVeto(k, v.Charter)
+	}
+	if isEvent(c) || slices.Contains(health.VerdictKinds(), c.Kind) {
+		return ""
+	}
+	switch c.Kind {
+	case health.Blind, health.SourceOverdue, health.SourceEmpty, health.OperatorAway, health.OperatorTrouble, health.HistoryWithheld,
+		health.VotedTwice, health.SignedTwice, health.WeakRelays, health.KeysUnconfirmed, health.GuardiansUntold, health.NarrowSpread,
+		health.UnreadEvents:
+		return ""
+	case health.DrillFailed, health.DrillOverdue, health.JobUnknown, health.RunsOut, health.OperatorLeaving:
+		return "ATTENTION: " + c.Subject + "; " + c.Next
+	case health.ChangeDue:
+		return "network: a change is due, and can wait until the kit is at hand: " + v.DueText() + "; then: " + c.Next
+	}
+	if !c.NeedsPerson() {
+		return "note: " + c.String()
+	}
+	return "ATTENTION: " + c.String()
+}
+
+// deletion says what it takes to delete early, and who can say no.
+func deletion(ch ledger.Charter, withMembers bool) string {
+	begin := "deletion: it takes"
+	if ch.Retention > 0 {
+		begin = fmt.Sprintf("deletion: nothing before %s; then it takes", prose.FormatSpan(time.Duration(ch.Retention)*time.Second))
+	}
+	cooling := prose.FormatSpan(ch.Terms().Cooling)
+	who := fmt.Sprintf("%d of %d guardians, then %s in which any one of them can veto", ch.Threshold, len(ch.Guardians), cooling)
+	if len(ch.Guardians) == 0 {
+		who = fmt.Sprintf("the recovery words, then %s in which the owner and every full device can veto", cooling)
+	}
+	text, expiry := begin+" "+who, "no request"
+	if withMembers {
+		text, expiry = fmt.Sprintf("%s, and %d of %d members", text, ch.Quorum(), len(ch.Members)), "only the members"
+	}
+	if e := ch.Expiry; e != (ledger.Expiry{}) {
+		text += fmt.Sprintf("; routine expiry needs %s, after %s with %d newer snapshots",
+			expiry, prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer)
+	}
+	if skips := situation.SkippedWaits(ch); skips != "" {
+		text += "; but " + skips
+	}
+	return text
+}

@@ -1,0 +1,38 @@
+package thisstore
+
+import (
+	"fmt"
+
+	"holdfast/internal/prose"
+	"holdfast/placement/holdings"
+	"holdfast/store/seats"
+)
+
+// PromiseOf says what a store survives, with the disks as they are mounted now.
+func PromiseOf(l seats.Layout, choice prose.Terms) string {
+	l, unsure := l.AsMounted()
+	text := promiseText(holdings.PromiseOf(l), choice)
+	if len(unsure) == 0 {
+		return text
+	}
+	return "The system does not say which disk holds " + prose.Some(unsure) + ", so the folders count as one disk. " + text
+}
+
+// Share says how much of a store so many seats are.
+func Share(seatCount int) string {
+	return [seats.Count + 1]string{"none", "a quarter", "half", "three quarters", "all"}[seatCount]
+}
+
+func promiseText(p holdings.Promise, choice prose.Terms) string {
+	if p.DisksMayFail == 0 {
+		return fmt.Sprintf("It survives mistakes and bad sectors, but not the loss of disk %d or of this machine. To add a disk later: holdfast store add DIR", p.Weakest)
+	}
+	disks, backups := "one disk", "If a disk with "+choice.Of("2 seats", "half of the store")+" dies, backups stop until you replace it, which takes the kit."
+	if p.DisksMayFail > 1 {
+		disks = "any two disks"
+	}
+	if p.BackupsGoOn {
+		backups = "Backups go on without one disk."
+	}
+	return "It survives mistakes and the loss of " + disks + ", but not of this machine. " + backups
+}

@@ -1,0 +1,152 @@
+package unattended
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/notify"
+	"holdfast/internal/system/shell"
+	"holdfast/vault/jobs"
+)
+
+// EnvConfig names holdfast.toml.
+const EnvConfig = jobs.EnvConfig
+
+// RouteFlags adds the flags that have the names of the keys of [notify].
+func RouteFlags(c *cobra.Command, t *notify.Config) {
+	f := c.Flags()
+	f.StringVar(&t.Exec, "exec", "", "shell command to run for each event")
+	f.StringVar(&t.Webhook, "webhook", "", "URL of a chat service's webhook, or any other to which each event is sent as JSON")
+	f.StringVar(&t.SecretFile, "webhook-secret-file", "", "file with the signing secret of a DingTalk or Feishu robot")
+	f.StringSliceVar(&t.Mail, "mail", nil, "mail address to notify; can be repeated")
+	f.StringVar(&t.SMTP, "smtp", notify.DefaultSMTP, "mail server as HOST:PORT; TLS on port 465, elsewhere STARTTLS if offered")
+	f.StringVar(&t.MailFrom, "mail-from", "", "sender address (default: --smtp-user if that is an address, or holdfast@ this machine)")
+	f.StringVar(&t.SMTPUser, "smtp-user", "", "user name for the mail server; needs --smtp-password-file")
+	f.StringVar(&t.PasswordFile, "smtp-password-file", "", "file with the password for the mail server")
+}
+
+// ShellFor runs the commands of a file's [notify] tables; without a file, in the current folder.
+func ShellFor(file string) notify.Shell {
+	return func(ctx context.Context, command string) *exec.Cmd {
+		c := shell.Command(ctx, command)
+		if h, err := cli.Home(); file != "" && err == nil {
+			c.Dir = jobs.AlarmDir(file, h.Dir)
+		}
+		return c
+	}
+}
+
+// RoutesOf returns the command, webhook and mailboxes of a table.
+func RoutesOf(s jobs.Setup) []notify.Route { return s.Notify.Config().Routes(ShellFor(s.File)) }
+
+// AddRoutes appends the routes that are not in the list yet.
+func AddRoutes(list, more []notify.Route) []notify.Route {
+	for _, r := range more {
+		if !slices.ContainsFunc(list, func(have notify.Route) bool { return have.Name == r.Name }) {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// Origin is embedded in every message that goes out on a route.
+type Origin struct {
+	Vault     string `json:"vault"`                // its ID; empty if unknown
+	VaultName string `json:"vault_name,omitempty"` // on the sending machine
+	Machine   string `json:"machine"`              // that sends the message
+}
+
+// OriginOf names a vault, given by its ID, and this machine.
+func OriginOf(vault string) Origin {
+	o := Origin{Vault: vault, Machine: cli.Hostname()}
+	if h, err := cli.Home(); err == nil && vault != "" {
+		o.VaultName, _ = h.Find(vault) // a guardian's machine has no name for it
+	}
+	return o
+}
+
+// Wrap returns an event for a route. Line is what a command or a plain webhook receives.
+func (o Origin) Wrap(kind string, open bool, text string, line cli.Message) notify.Message {
+	var b bytes.Buffer
+	_ = cli.WriteMessage(&b, line) // a buffer takes all
+	m := notify.Message{Kind: kind, Open: open, Text: text, Vault: o.Vault, Machine: o.Machine, JSON: bytes.TrimSpace(b.Bytes())}
+	if o.VaultName != "" {
+		m.Vault = o.VaultName + " (" + o.Vault + ")"
+	}
+	return m
+}
+
+// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test, job_test and route_changed.
+type EventMessage struct {
+	ID      string   `json:"id"`
+	Kind    string   `json:"kind"`
+	Who     string   `json:"who"`
+	Open    bool     `json:"open"`
+	Message string   `json:"message"`
+	Time    cli.Time `json:"time,omitzero"`
+	Job     string   `json:"job,omitempty"`
+	Origin
+}
+
+func (EventMessage) MessageType() string { return "news" }
+
+func (m EventMessage) Wrapped() notify.Message { return m.Wrap(m.Kind, m.Open, m.Message, m) }
+
+// TestMessage is the test of a job's routes, or with an empty name of other routes.
+func TestMessage(vault, job string) notify.Message {
+	now := time.Now()
+	m := EventMessage{
+		ID: fmt.Sprint("test/", now.UnixMilli()), Kind: "test", Who: cli.Hostname(), Time: cli.Time(now), Job: job, Origin: OriginOf(vault),
+		Message: cli.Hostname() + ": test message; alarms will arrive this way",
+	}
+	if job != "" {
+		m.ID, m.Kind, m.Message = fmt.Sprintf("job_test/%s/%d", job, now.UnixMilli()), "job_test", cli.Hostname()+": test message of job "+job
+	}
+	return m.Wrapped()
+}
+
+// RouteChange tells a job's earlier routes where its alarms go from now on.
+func RouteChange(vault, job string, to []notify.Route) notify.Message {
+	var labels []string
+	for _, r := range to {
+		labels = append(labels, r.Label)
+	}
+	now := time.Now()
+	return EventMessage{
+		ID: fmt.Sprintf("route_changed/%s/%d", job, now.UnixMilli()), Kind: "route_changed", Who: cli.Hostname(), Time: cli.Time(now), Job: job,
+		Origin: OriginOf(vault), Message: fmt.Sprintf("%s: the alarm route of job %s is being changed to: %s. "+
+			"If you do not expect that, check who uses this machine.", cli.Hostname(), job, strings.Join(labels, ", ")),
+	}.Wrapped()
+}
+
+// SendTest sends a message on every route, and says which have accepted it.
+func SendTest(ctx context.Context, a *cli.App, routes []notify.Route, m notify.Message) (failed error) {
+	for _, r := range routes {
+		if err := r.Send(ctx, m); err != nil {
+			failed = errors.Join(failed, err)
+		} else {
+			a.Say("%s has accepted a test message", r.Label)
+		}
+	}
+	return failed
+}
+
+// TestInstalled tests the routes of a new timer. A failure is only a warning: the timer does its
+// work anyway, and sends what is due once the route works. Again is the command that repeats the test.
+func TestInstalled(ctx context.Context, a *cli.App, routes []notify.Route, m notify.Message, again string) {
+	for i, r := range routes {
+		if err := SendTest(ctx, a, routes[i:i+1], m); err != nil {
+			a.Warn("the test message FAILED: %v", err)
+			a.Warn("the timer is installed, but no alarm arrives by %s; fix that, then: %s", r.Label, again)
+		}
+	}
+}

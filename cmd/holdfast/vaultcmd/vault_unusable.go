@@ -1,0 +1,28 @@
+package vaultcmd
+
+import (
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/vault/holders"
+)
+
+// ShowLeftOut names the operators that a new vault cannot use, each with the reason.
+func ShowLeftOut(a *cli.App, all []holders.Unusable) {
+	for _, u := range all {
+		a.Warn("%s is left out: %s", u.Who(), u.Why.Text())
+	}
+}
+
+// emitUnusable gives scripts the operators for which a command has failed.
+func emitUnusable(a *cli.App, all []holders.Unusable) {
+	if a.JSON && len(all) > 0 {
+		a.EmitErr(unusableMessage{unusableOf(all)})
+	}
+}
+
+func unusableOf(all []holders.Unusable) []unusableJSON {
+	out := []unusableJSON{}
+	for _, u := range all {
+		out = append(out, unusableJSON{Operator: u.Operator.String(), Name: u.Name, Reason: u.Why, Message: u.Why.Text()})
+	}
+	return out
+}

@@ -1,0 +1,68 @@
+package vaultcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/health/newstext"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/charters"
+)
+
+const (
+	strictHoldsHelp = "how far ahead a strict hold may end, such as 10y; at most 30y"
+	guardedHelp     = "require the guardians' approval for each new member or admitted operator"
+)
+
+// versionHint adds the next step to the errors of a charter's version.
+func versionHint(err error) error {
+	switch {
+	case errors.Is(err, charters.ErrNoApprovers):
+		return exit.WithHint(err, exit.Usage, "name the guardians as well: --guardian FILE.pub --guardian FILE.pub")
+	case errors.Is(err, charters.ErrVersionOne):
+		return exit.WithHint(err, exit.Forbidden, "run the same command with --upgrade")
+	case errors.Is(err, charters.ErrOldProgram):
+		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; {command}, or --remove-operator, takes an operator out of the vault")
+	}
+	return err
+}
+
+// waitHint says who must do what before a pending change passes.
+func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Changed) error {
+	if !errors.Is(err, charters.ErrWaits) {
+		return err
+	}
+	k, unknown := s.Requests.Case(ctx, out.Request.Hex())
+	if unknown != nil || !k.State.Open() || k.Request.Rescues() && s.Voters().MayLose() < 0 { // that failure lists the ways on
+		return err
+	}
+	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newstext.WaitsFor(k, s.Charter()))}
+	switch due, cools := k.CoolsUntil(s.Charter()); {
+	case cools && k.State == ledger.StateCooling && out.Needs != ledger.NeedsCooling:
+		return exit.WithHint(err, exit.Forbidden, "run the same command again on "+typed.FormatTime(due)+"; "+newstext.Veto(k, s.Charter()))
+	case out.Needs == ledger.NeedsCooling:
+		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: "+
+			"holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", out.Charter.ID()))
+	case out.Needs == ledger.NeedsApprovals:
+		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again as soon as %d guardians have run: holdfast guardian approve %.8s --key FILE --vault %s --bootstrap ADDR",
+			out.Charter.Threshold, out.Request.Hex(), out.Charter.ID()))
+	}
+	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newstext.WhoMayVeto(k, s.Charter()))
+}
+
+// versionSettings says in one line which version a charter has, and what it sets.
+func versionSettings(c ledger.Charter) string {
+	if !c.Upgraded() {
+		return "charter version 1: no holds and no guarded membership; to get them: holdfast vault change --upgrade --phrase-file KIT"
+	}
+	guarded := "off"
+	if c.GuardedMembers {
+		guarded = "on"
+	}
+	return fmt.Sprintf("charter version %d   %s   guarded membership is %s", c.V, newstext.StrictHoldsText(c), guarded)
+}

@@ -1,0 +1,148 @@
+package vaulttext
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"holdfast/bucket/roots"
+	"holdfast/cmd/holdfast/access"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/progress"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/prose"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/datakind"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
+)
+
+// Claimed says what a machine has come to, and how sure it is of the newest head.
+func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed, rights ledger.Rights, messageType string) error {
+	s, err := vault.Open(ctx, h, got.Profile.Name, a.Options())
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	has, err := ContentOf(ctx, a, s, got.Standing)
+	if err != nil {
+		return err
+	}
+	access.HintsAbout(a, got.Profile)
+	a.WarnStanding(got.Standing)
+	PrintClaimed(a, got, has, rights, messageType)
+	next := "holdfast snapshots, holdfast restore latest --target DIR"
+	switch {
+	case !rights.CanRead():
+		next = "holdfast backup PATH"
+	case s.Catalog.OnlyBuckets():
+		next = snaps.HintRestoreBucket
+	case !rights.CanAppend(): // it has no snapshots of its own
+		next = "holdfast snapshots, holdfast restore latest --all-hosts --target DIR"
+	}
+	a.Say("this machine has rights %q; next: %s", rights, next)
+	return nil
+}
+
+// claimedMessage is printed by recover, with the type "recover", and by vault join, with the type "vault_join", when this machine has access.
+type claimedMessage struct {
+	kind string
+
+	Name      string          `json:"name"` // of the vault on this machine
+	Vault     string          `json:"vault"`
+	Network   string          `json:"network"`
+	Rights    ledger.Rights   `json:"rights"`
+	Snapshots int             `json:"snapshots"`
+	Buckets   []string        `json:"buckets,omitempty"`
+	Kinds     datakind.Report `json:"kinds"` // what was found; with --target, what is restored
+
+	Freshness          string      `json:"freshness"` // how sure it is that no newer snapshot exists
+	Answers            int         `json:"answers"`   // members that answered
+	Members            int         `json:"members"`
+	Silent             []string    `json:"silent"`               // members that did not answer
+	Refused            denial.List `json:"refused,omitempty"`    // members that answer and refuse
+	ClockOffsetSeconds float64     `json:"clock_offset_seconds"` // by which this machine's clock is ahead of the members'
+}
+
+func (m claimedMessage) MessageType() string { return m.kind }
+
+func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Rights, messageType string) {
+	st := got.Standing
+	if a.JSON {
+		a.Emit(claimedMessage{
+			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
+			Kinds:     has.Kinds,
+			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Down()), Refused: st.Refused, ClockOffsetSeconds: st.Clock.Seconds(),
+		})
+		return
+	}
+	a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
+	a.Printf("%s\n", a.NewestFound(st))
+	a.Printf("%s\n", has.found)
+	printBuckets(a, has.Buckets, rights)
+	a.SayOmissions(has.Kinds)
+	progress.SayMissing(a, st)
+}
+
+// printBuckets names the buckets, and the commands that bring them back.
+func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
+	if len(names) == 0 {
+		return
+	}
+	a.Printf("%s: %s\n", prose.Plural(len(names), "bucket"), prose.Some(names))
+	if i := slices.IndexFunc(names, func(name string) bool { return name != roots.Bucket }); i >= 0 {
+		a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[i])
+	}
+	if slices.Contains(names, roots.Bucket) {
+		a.Say("holdfast ipfs pins lists the IPFS roots; to get one: holdfast export car CID --output FILE")
+	}
+	if rights.CanWriteBuckets() {
+		a.Say("to replace their gateway with this machine: holdfast serve s3 --take-over --phrase-file KIT")
+		return
+	}
+	a.Say("to serve them for reading: holdfast serve s3 --read-only")
+	a.Say("to replace their gateway with this machine: holdfast vault join --name gateway --rights gateway --phrase-file KIT")
+	a.Say("and then: holdfast serve s3 --vault gateway --take-over --phrase-file KIT")
+}
+
+// Content is what a vault holds.
+type Content struct {
+	Snapshots int
+	Buckets   []string
+	Kinds     datakind.Report
+
+	found string // names all kinds, whatever is restored
+}
+
+// ContentOf looks into a vault whose last Sync has given st.
+func ContentOf(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (Content, error) {
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true, Objects: true})
+	if err != nil {
+		return Content{}, err
+	}
+	snapshots, objects := catalog.CountKinds(all)
+	has := Content{Snapshots: int(snapshots), Kinds: datakind.NewReport()}
+	has.Kinds.Handle(datakind.Snapshots, snapshots)
+	has.Kinds.Handle(datakind.Objects, objects)
+	has.Buckets = snaps.CountBuckets(ctx, a, s, st, has.Kinds)
+	has.found = cmp.Or(has.Kinds.Handled(), datakind.Snapshots.Count(0))
+	return has, nil
+}
+
+// OnlySnapshots notes that a recovery restores no other kind of data.
+func (c Content) OnlySnapshots() {
+	for kind, how := range map[datakind.Kind]string{
+		datakind.Objects:        "holdfast snapshots --objects lists them, and holdfast get CID gets one",
+		datakind.BucketObjects:  "to get them: " + snaps.HintRestoreBucket,
+		datakind.LockedVersions: "to get them: holdfast restore --bucket NAME --versions locked --target DIR",
+		datakind.IPFSRoots:      "to get one: holdfast export car CID --output FILE",
+	} {
+		if of := c.Kinds.Of(kind); of.LeftOut != "" || *of.Count > 0 {
+			of.Count, of.LeftOut = nil, how
+		}
+	}
+}

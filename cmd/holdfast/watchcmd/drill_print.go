@@ -1,0 +1,175 @@
+package watchcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/health"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/ledger"
+	"holdfast/recovery/drill"
+	"holdfast/snapshot"
+	"holdfast/vault/datakind"
+)
+
+// mostDrillFailures is how many paths a person is shown; --json has more.
+const mostDrillFailures = 20
+
+func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
+	if out.Standing.Members > 0 {
+		a.WarnStanding(out.Standing)
+	}
+	if store := a.Situation(); len(out.Failing) > 0 && store.Alone {
+		a.Warn("some spare data could not be read from %s; holdfast status shows the margin", prose.Some(store.Holding(out.Failing...).Paths()))
+	} else if len(out.Failing) > 0 {
+		a.Warn("shards were not sent by %s; holdfast status shows the margin", strings.Join(out.Failing, ", "))
+	}
+	if out.NotEntered != nil {
+		a.Warn("the report is not in the %s: %v", a.ErrTerms("ledger", "vault"), out.NotEntered)
+	}
+	if a.JSON {
+		a.Emit(drillMessageOf(plan, out))
+		return
+	}
+	for _, f := range out.Failures[:min(len(out.Failures), mostDrillFailures)] {
+		a.Warn("not restored: %s: %v", failedPath(f), f.Err)
+	}
+	if more := out.Failed - mostDrillFailures; more > 0 {
+		a.Warn("not restored: %d more", more)
+	}
+	if out.Result != ledger.DrillPassed {
+		a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), health.DrillFailure(out.Result))
+		return
+	}
+	a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),
+		prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), drilled(out), prose.FormatSpan(out.Took))
+	a.PrintKinds("chosen from", out.Kinds)
+	if plan.Guardians != nil {
+		a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
+	}
+	sources := cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots")
+	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", sources, prose.FormatSpan(out.Estimate))
+	if out.NotEntered == nil {
+		a.Say("the signed report is in the %s", a.ErrTerms("ledger", "vault"))
+	}
+}
+
+func failedPath(f drill.Failure) string {
+	switch f.Bucket {
+	case "":
+		return fmt.Sprintf("%s of snapshot %.8s, device %s", cli.FileName(f.Path), f.Snapshot, f.Device)
+	case drill.AllBuckets:
+		return "the buckets"
+	}
+	return fmt.Sprintf("%s of bucket %s", cli.FileName(f.Path), f.Bucket)
+}
+
+// drilled counts the snapshots, objects from put and buckets of a drill.
+func drilled(out drill.Outcome) string {
+	var all []string
+	if len(out.Snapshots) > 0 {
+		all = append(all, prose.Plural(len(out.Snapshots), "snapshot"))
+	}
+	if hasObjects(out) {
+		all = append(all, datakind.Objects.Plural())
+	}
+	if len(out.Buckets) > 0 {
+		all = append(all, prose.Plural(len(out.Buckets), "bucket"))
+	}
+	return strings.Join(all, " and ")
+}
+
+func hasObjects(out drill.Outcome) bool {
+	return slices.ContainsFunc(out.Kinds, func(c datakind.Coverage) bool {
+		return c.Kind == datakind.Objects && c.Count != nil && *c.Count > 0
+	})
+}
+
+// drillMessage is printed by drill at its end.
+type drillMessage struct {
+	Passed           bool               `json:"passed"`
+	Result           ledger.DrillResult `json:"result"`
+	Entered          bool               `json:"entered"` // the report is in the ledger
+	All              bool               `json:"all"`
+	Sample           int                `json:"sample"` // 0 for all files
+	AsGuardians      bool               `json:"as_guardians"`
+	Snapshots        []string           `json:"snapshots"`
+	Buckets          []string           `json:"buckets,omitempty"`
+	Kinds            datakind.Report    `json:"kinds,omitempty"` // what the files were chosen from
+	FilesRestored    int64              `json:"files_restored"`
+	BytesRestored    int64              `json:"bytes_restored"`
+	TotalFiles       int64              `json:"total_files"`
+	TotalBytes       int64              `json:"total_bytes"`
+	Failed           int64              `json:"failed"`
+	Failures         []drillFailure     `json:"failures"`          // may be fewer than failed
+	FailingOperators []string           `json:"failing_operators"` // that did not send their shards
+	Seconds          float64            `json:"seconds"`
+	Estimate         *float64           `json:"estimate_seconds,omitempty"` // for a full restore; only if the drill passed
+}
+
+func (drillMessage) MessageType() string { return "drill" }
+
+type drillFailure struct {
+	cli.Path
+	Snapshot string `json:"snapshot"`
+	Device   string `json:"device"`
+	Error    string `json:"error"`
+	Bucket   string `json:"bucket,omitempty"` // in place of snapshot; * for all of them
+}
+
+func drillMessageOf(plan drill.Plan, out drill.Outcome) drillMessage {
+	m := drillMessage{
+		Passed: out.Result == ledger.DrillPassed, Result: out.Result, Entered: out.NotEntered == nil,
+		All: plan.Sample == 0, Sample: plan.Sample, AsGuardians: plan.Guardians != nil, Snapshots: []string{}, Buckets: out.Buckets,
+		Kinds: out.Kinds, FilesRestored: out.Files, BytesRestored: out.Bytes, TotalFiles: out.TotalFiles, TotalBytes: out.TotalBytes,
+		Failed: out.Failed, Failures: []drillFailure{}, FailingOperators: append([]string{}, out.Failing...), Seconds: out.Took.Seconds(),
+	}
+	for _, snap := range out.Snapshots {
+		m.Snapshots = append(m.Snapshots, snap.ID())
+	}
+	for _, f := range out.Failures {
+		m.Failures = append(m.Failures, drillFailure{cli.PathOf(f.Path), f.Snapshot, f.Device, f.Err.Error(), f.Bucket})
+	}
+	if m.Passed {
+		m.Estimate = new(out.Estimate.Seconds())
+	}
+	return m
+}
+
+func damagedDatabaseHint(e *drill.DatabaseError) string {
+	const cause = "the database was damaged when it was backed up; "
+	if e.Sound == "" {
+		return cause + "no sound one was found in an earlier snapshot, so repair it; its versions: holdfast history " + shell.Quote(e.Path)
+	}
+	return cause + "to get it from an earlier snapshot: holdfast restore " + shell.Quote(e.Sound[:8]+":"+e.Path) + " --target restored"
+}
+
+// drillError gives a failed drill its exit code and hint, where those of a restore do not fit.
+func drillError(out drill.Outcome, err error) error {
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("the drill failed: %w", err)
+	var damaged *drill.DatabaseError
+	switch {
+	case errors.As(err, &damaged):
+		return exit.WithHint(err, exit.Integrity, damagedDatabaseHint(damaged))
+	case errors.Is(err, snapshot.ErrFull):
+		return exit.WithHint(err, exit.Full, "choose a --scratch folder with more room, and run the drill again")
+	case out.Result == ledger.DrillScratch:
+		return exit.WithHint(err, exit.Failed, "choose a --scratch folder that this user can write, and run the drill again")
+	case errors.Is(err, errExecTimeout):
+		return exit.WithHint(err, exit.Failed, "find out why the command hangs, or give it more time with --exec-timeout")
+	case out.Result == ledger.DrillCommand:
+		return exit.WithHint(err, exit.Failed, "the files were restored, and the command rejected them; see its output above")
+	case out.Result == ledger.DrillData && exit.Explain(err).Exit == exit.Failed:
+		return exit.WithHint(err, exit.Integrity, "run holdfast check --read-data")
+	}
+	return err
+}

@@ -1,0 +1,90 @@
+package ipfs
+
+import (
+	"context"
+	"strings"
+
+	"github.com/ipfs/go-cid"
+
+	"holdfast/bucket"
+	"holdfast/bucket/table"
+	"holdfast/gateway/ipfs/dag"
+)
+
+// Publish makes the blocks of a complete DAG public, all at once, and keeps them as a pin does.
+func Publish(ctx context.Context, s table.Store, root cid.Cid) (size Size, err error) {
+	var keys []string
+	name := rootText(root)
+	flush := func() error {
+		batch := keys
+		keys = nil
+		return update(ctx, s, func(e editor) error {
+			for _, key := range batch {
+				if err := e.set(key, ""); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	err = keep(ctx, s, func() error {
+		size, err = Measure(ctx, Blocks(s), root, dag.Limits{}, func(b dag.Block) error {
+			if !dag.Inline(b.CID) {
+				keys = append(keys, publicRows+hashText(b.CID)+"/"+name)
+			}
+			if len(keys) < batchRows {
+				return nil
+			}
+			return flush()
+		})
+		if err != nil {
+			return err
+		}
+		return flush()
+	}, func(e editor) error { return e.set(publishedRows+name, root.String()) })
+	return size, err
+}
+
+// Unpublish withdraws a root at once, or returns ErrNotPublished. Blocks that another published root has stay public.
+func Unpublish(ctx context.Context, s table.Store, root cid.Cid) error {
+	return update(table.MakingRoom(ctx), s, func(e editor) error {
+		name := rootText(root)
+		if o, err := find(e.Bucket, publishedRows+name); err != nil {
+			return err
+		} else if o == nil {
+			return ErrNotPublished
+		}
+		if err := e.set(releasedRows+name, ""); err != nil {
+			return err
+		}
+		return e.remove(publishedRows + name)
+	})
+}
+
+// Public returns the blocks of published roots. All others are absent: their rows are not even looked up.
+func Public(r table.Reader) dag.Source { return source{r, findPublic} }
+
+func findPublic(b *bucket.Bucket, c cid.Cid) (*bucket.Object, error) {
+	for q := (bucket.Query{Prefix: publicRows + hashText(c) + "/", Max: 4}); ; {
+		page, err := b.List(q)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range page.Items {
+			if mark, err := find(b, publishedKey(o.Key)); err != nil {
+				return nil, err
+			} else if mark != nil {
+				return findBlock(b, c)
+			}
+		}
+		if !page.Truncated {
+			return nil, nil
+		}
+		q = page.Next
+	}
+}
+
+// publishedKey returns the key of the mark without which one of the publicRows has no effect.
+func publishedKey(public string) string {
+	return publishedRows + public[strings.LastIndexByte(public, '/')+1:]
+}

@@ -1,0 +1,98 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+	"holdfast/vault/jobs"
+)
+
+func (f Facts) ofJobs() []concern.Concern {
+	all := OfJobs(slices.DeleteFunc(slices.Clone(f.Jobs), f.lossExplainsJob))
+	for i, c := range all {
+		all[i].Wait = waitIf(slices.Contains(f.CatchingUp, c.Key))
+	}
+	return all
+}
+
+func (f Facts) ofKeepRules() (all []concern.Concern) {
+	const most = 100 // a change strands 7 by default, and one command should delete them all
+	for _, s := range f.Jobs {
+		if len(s.Stranded) == 0 {
+			continue
+		}
+		next := "holdfast forget"
+		for _, id := range s.Stranded[:min(len(s.Stranded), most)] {
+			next += fmt.Sprintf(" %.8s", id)
+		}
+		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or %s",
+			s.Name, prose.Plural(len(s.Stranded), "snapshot"), f.either("operators", "disks"))
+		next += " --apply --phrase-file KIT; the job's next run then ends this alarm"
+		if s.Reconfigured {
+			next = "the job's settings have changed since, so first let its present rules decide: holdfast run " + s.Name
+		}
+		all = append(all, warning(KeepRulesStuck, s.Name, subject, next))
+	}
+	return all
+}
+
+// OfJobs lists the jobs that have failed, were missed or cannot be checked. The key is the job's name.
+func OfJobs(states []jobs.State) (all []concern.Concern) {
+	for _, s := range states {
+		if s.Alarm() != "" {
+			all = append(all, critical(concern.Kind("job_"+s.Result()), s.Name, JobText(s), JobNext(s)))
+		}
+	}
+	return all
+}
+
+// JobNext says what ends a job's alarm.
+func JobNext(s jobs.State) string {
+	if s.Unread != nil {
+		return "repair that file, or start anew with holdfast schedule remove " + s.Name + " and holdfast schedule install"
+	}
+	run := "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
+	if s.AfterDue {
+		return run + " --finish && " + run
+	}
+	return run
+}
+
+// JobText says in one sentence how a job's last run ended, and when the next one is due.
+func JobText(s jobs.State) string {
+	at := func(t time.Time) string { return typed.FormatTime(t) }
+	text := "job " + cmp.Or(s.Name, "without a name")
+	switch s.Result() {
+	case jobs.Unknown:
+		return text + " cannot be checked: " + prose.OneLine(s.Unread.Error())
+	case jobs.Missed:
+		text += " MISSED its run of " + at(s.Due())
+	case jobs.Failed:
+		text += " FAILED at " + at(s.Ended) + ": " + s.Error
+	case jobs.Waiting:
+		text += " has not run yet"
+	case jobs.Running:
+		return text + " is running since " + at(s.Started)
+	case jobs.OK:
+		text += " succeeded at " + at(s.Ended)
+	}
+	if s.AfterDue {
+		text += "; its after hook may not have run"
+	}
+	if s.Open {
+		text += "; running since " + at(s.Started)
+	}
+	switch alarm := s.Alarm() != ""; {
+	case alarm && !s.Succeeded.IsZero():
+		text += "; last success " + at(s.Succeeded)
+	case !alarm && !s.Schedule.IsZero():
+		text += fmt.Sprintf("; next run %s (%s, scheduler %s)", at(s.Due()), s.Schedule, s.Scheduler)
+	}
+	return text
+}

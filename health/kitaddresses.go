@@ -1,0 +1,30 @@
+package health
+
+import (
+	"holdfast/internal/concern"
+	"holdfast/internal/prose"
+	"holdfast/recovery/keptkit"
+)
+
+// ofKitAddresses tells of a paper kit that may not find the vault. The kit of a store names its disks.
+func (f Facts) ofKitAddresses() []concern.Concern {
+	if f.Store.Alone || f.Status.Places != nil {
+		return nil
+	}
+	return OfEntrances(f.Entrances)
+}
+
+// OfEntrances returns the note on a kit whose addresses are outdated; nil if they are not.
+func OfEntrances(e keptkit.Entrances) []concern.Concern {
+	if len(e.Better) == 0 {
+		return nil
+	}
+	subject, brief := "no address in the paper kit leads to the vault any more", "no address in the paper kit works any more"
+	if n := e.Working; n > 0 {
+		subject = "the addresses in the paper kit lead to only " + prose.Plural(n, "node")
+		brief = "the paper kit leads to only " + prose.Plural(n, "node")
+	}
+	c := note(KitOutdated, subject, "print a new one: holdfast vault paper --phrase-file KIT --page FILE")
+	c.Brief = brief
+	return []concern.Concern{c}
+}

@@ -1,0 +1,42 @@
+package newstext
+
+import (
+	"bytes"
+	"fmt"
+	"time"
+
+	"holdfast/internal/prose"
+	"holdfast/ledger"
+	"holdfast/vault/deletion/longpast"
+)
+
+// versionChanges lists how the version and its settings differ between two charters.
+func versionChanges(before, after ledger.Charter) (all []string) {
+	if ledger.Upgrades(before, after) {
+		all = append(all, fmt.Sprintf("the vault is upgraded to version %d, which older programs cannot read", after.V))
+	}
+	if before.StrictHolds != after.StrictHolds {
+		all = append(all, StrictHoldsText(after))
+	}
+	if rule, ok := longpast.Stated(after); ok && !bytes.Equal(before.LongPast, after.LongPast) {
+		all = append(all, "the long past is "+rule.String())
+	}
+	if before.GuardedMembers != after.GuardedMembers {
+		all = append(all, approvalText(after))
+	}
+	return all
+}
+
+func StrictHoldsText(c ledger.Charter) string {
+	if c.StrictHolds == 0 {
+		return "no new strict holds"
+	}
+	return "strict holds up to " + prose.FormatSpan(time.Duration(c.StrictHolds)*time.Second)
+}
+
+func approvalText(c ledger.Charter) string {
+	if c.GuardedMembers {
+		return "new operators need the guardians' approval"
+	}
+	return "new operators need no approval"
+}

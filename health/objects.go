@@ -1,0 +1,28 @@
+package health
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/prose"
+	"holdfast/vault"
+)
+
+// ObjectsExposed says that objects of an earlier release have no hold yet.
+const ObjectsExposed concern.Kind = "objects_exposed"
+
+func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, error) {
+	exposed, err := s.Catalog.ExposedObjects(ctx, s.DeviceLanes())
+	if len(exposed) == 0 {
+		return nil, err
+	}
+	c := concern.Concern{
+		Kind: ObjectsExposed, Severity: concern.Note, Next: "run holdfast hold objects on a device with full rights",
+		Subject: fmt.Sprintf("routine expiry can delete %s with objects that an earlier release has stored", prose.Plural(len(exposed), "snapshot")),
+	}
+	if !s.Charter().Upgraded() {
+		c.Next = "run holdfast vault change --upgrade --phrase-file KIT, and then holdfast hold objects"
+	}
+	return []concern.Concern{c}, nil
+}

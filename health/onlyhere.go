@@ -1,0 +1,55 @@
+package health
+
+import (
+	"slices"
+
+	"holdfast/recovery/keptkit"
+	"holdfast/vault"
+	"holdfast/vault/replica/history"
+	"holdfast/vault/status"
+)
+
+// This file holds when sound data is still not called safe, because this machine could take it along.
+
+// KitCondition qualifies every promise while the disk with this machine's keys may have the only kit.
+const KitCondition = "this holds only once the kit is printed"
+
+// findKit notes whether the vault's only kit may be on this machine, and what that means for a store's margin.
+func findKit(s *vault.Session, st *status.Status) {
+	find := keptkit.Find
+	if hasMadeVault(s) { // to any other machine, a kit has been brought from elsewhere
+		find = keptkit.FindAll
+	}
+	st.OnlyHere.Kit = len(find(s.Home, s.Vault()).Files) > 0
+	if st.Places != nil {
+		st.Places.NeedsKitCopy = st.OnlyHere.Kit && len(s.Charter().Guardians) == 0
+	}
+}
+
+// hasMadeVault reports whether no other device was enrolled before this one.
+func hasMadeVault(s *vault.Session) bool {
+	own := s.History.Grants[s.Profile.Device.Public()]
+	return !slices.ContainsFunc(s.History.Devices(), func(d history.Device) bool { return d.Grant.Issued < own.Issued })
+}
+
+// IsCalledSafe reports whether a good verdict may have the word. It follows CountCopies.
+//
+// SPEC: No verdict says "safe" while the only kit may lie on this machine, or while every node runs on it and no copy counts.
+func IsCalledSafe(st status.Status) bool {
+	return st.OnlyHere == status.OnlyHere{} && !needsStore(st)
+}
+
+func needsStore(st status.Status) bool { return st.Places != nil && st.Places.NeedsMachine }
+
+// SafeLabel begins a good verdict.
+func SafeLabel(st status.Status) string {
+	switch {
+	case IsCalledSafe(st):
+		return "safe: "
+	case needsStore(st): // its margin says so
+		return ""
+	case st.OnlyHere.Nodes:
+		return "all nodes on this machine: "
+	}
+	return "kit still here: "
+}

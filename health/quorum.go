@@ -1,0 +1,29 @@
+package health
+
+import (
+	"slices"
+
+	"holdfast/health/situation"
+	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
+	"holdfast/vault/status"
+)
+
+// This file holds the rule that no concern advises a change while the vault lacks the quorum for it.
+
+// LacksQuorum reports whether too few members answer for an ordinary change.
+func (f Facts) LacksQuorum() bool { return f.hasData() && !f.Status.HasQuorum() }
+
+// withoutIdleChanges leaves out the notes that only propose a change, until one can pass.
+func (f Facts) withoutIdleChanges(all []concern.Concern) []concern.Concern {
+	proposals := []concern.Kind{ChangeDue, ReplacementsSpent, GrowthWaits, LongPastOff, ObjectsExposed}
+	return slices.DeleteFunc(all, func(c concern.Concern) bool { return f.LacksQuorum() && slices.Contains(proposals, c.Kind) })
+}
+
+// quorumFirst takes the place of a change that cannot pass now.
+func quorumFirst() remedy.Remedy {
+	return remedy.Remedy{
+		Kind: situation.KindOf(status.StepRetry), Command: remedy.Command{"status"},
+		Text: "too few operators vote for any change of the vault; {command} says what to do first",
+	}
+}

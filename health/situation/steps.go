@@ -1,0 +1,176 @@
+package situation
+
+import (
+	"fmt"
+	"slices"
+
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/vault/replica"
+	"holdfast/vault/status"
+)
+
+// This file holds the remedies that follow from a step alone.
+
+// ChangeVault returns the command that changes the vault's rules.
+func ChangeVault(flags ...string) remedy.Command {
+	return remedy.Command{"vault", "change"}.With(flags...).With("--phrase-file", "KIT")
+}
+
+func inNetwork(s status.Step) remedy.Plan {
+	switch {
+	case len(s.Folders) > 0:
+		return append(plugIn(s.Folders), Replace("if it is dead", s.Folders[0], "NEW"))
+	case len(s.Full) > 0:
+		return only(MakeRoomOnDisk, "delete other files on the disk with "+prose.Some(s.Full)+", or move to a larger one",
+			remedy.Command{"store", "replace", s.Full[0], "NEW"}, s.Full...)
+	}
+	switch {
+	case s.ThenFinish: // the general words name the command that ends the change
+	case onlyLacksVolumes(s):
+		return remedy.Plan{mountVolume(s.Partial)}
+	case isAnnounced(s):
+		return remedy.Plan{{Kind: KindOf(status.StepBringBack), Names: s.Names,
+			Text: "wait for " + prose.Some(s.Names) + ", whose absence was announced, as for a move; if it lasts, ask the operator"}}
+	}
+	r := remedy.Remedy{Kind: KindOf(s.Kind), Names: s.Names, Destroys: s.Kind == status.StepListLost}
+	r.Text, r.Command = wordsOf(s)
+	if s.Kind == status.StepReplace && s.Irreplaceable {
+		r.Kind = BringBackOrMove
+	}
+	return remedy.Plan{r}
+}
+
+// isAnnounced reports whether a step is only about servers that have announced their absence.
+func isAnnounced(s status.Step) bool {
+	isUnexplained := func(name string) bool {
+		return !slices.ContainsFunc(s.Servers, func(down status.Server) bool { return down.Operator == name })
+	}
+	return len(s.Servers) > 0 && !slices.ContainsFunc(s.Names, isUnexplained) &&
+		!slices.ContainsFunc(s.Servers, func(down status.Server) bool { return !down.Announced })
+}
+
+func onlyLacksVolumes(s status.Step) bool {
+	return len(s.Partial) > 0 && len(s.Partial) == len(s.Names)
+}
+
+// mountVolume is the remedy for operators whose nodes answer, but lack a volume. Repair waits for that volume.
+func mountVolume(operators []string) remedy.Remedy {
+	return remedy.Remedy{
+		Kind: KindOf(status.StepBringBack), Names: operators, Command: remedy.RemoveVolume("", "NAME").Command,
+		Text: "ask " + prose.Some(operators) + " to mount the volume that holdfast node status names; if its disk is lost, the operator runs",
+	}
+}
+
+// UnlessElsewhere adds to a plan for lost data that the vault's other machines may have copies which are unknown here.
+func UnlessElsewhere(plan remedy.Plan) remedy.Plan {
+	return withSearch(plan, remedy.Remedy{Kind: KindOf(status.StepOtherCopy), Text: ifElsewhere, Command: remedy.Command{"offsite", "run"}})
+}
+
+const ifElsewhere = "if another machine keeps an off-site copy, run {command} there"
+
+func wordsOf(s status.Step) (text string, _ remedy.Command) {
+	names := prose.Some(s.Names)
+	switch s.Kind {
+	case status.StepBackup:
+		return "", remedy.Command{"backup", "PATH"}
+	case status.StepCheck:
+		return "", remedy.Command{"check", "--read-data"}
+	case status.StepListLost:
+		return "no repair can bring it back; {command} names what is lost; back that up again, and delete the damaged snapshots to end the alarm",
+			remedy.Command{"check", "--read-data"}
+	case status.StepFromCopy:
+		return "put it back from the off-site copy", remedy.Command{"offsite", "run"}
+	case status.StepFetchCopy:
+		return "plug in the disk with the off-site copy " + names + ", then", remedy.Command{"offsite", "run"}
+	case status.StepOtherCopy:
+		return ifElsewhere + "; if none does, holdfast check --read-data names what is lost", remedy.Command{"offsite", "run"}
+	case status.StepMakeRoom:
+		return "repair has no room, so ask " + names + " for more space", nil
+	case status.StepMove:
+		return "too few operators have their votes to rescue this vault, so move to a new one", remedy.Command{"vault", "move"}
+	case status.StepBackupAgain:
+		return "run {command} again; if it fails, its error names the limit", remedy.Command{"backup"}
+	case status.StepChangeCode:
+		return "", ChangeVault("--code", s.Code.String())
+	case status.StepCertify:
+		return "have " + names + " renew their nodes' certificates", remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"}
+	case status.StepMoreSpace:
+		return "ask the operators for more space; {command} shows whether this device's quota is used up", remedy.Command{"vault", "device", "list"}
+	case status.StepFinishChange:
+		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
+	case status.StepRenewVotes:
+		return prose.Mark(len(s.Outdated) > 0, remedy.Here+", "+replica.UnlessRebuilt(s.Outdated)), ChangeVault("--renew")
+	case status.StepReplace:
+		return orReplace(s)
+	case status.StepAddServer:
+		return bringBack(s) + "; if that server is gone for good, its operator adds another, or the owner admits a new operator",
+			ChangeVault("--admit", "NEW")
+	case status.StepStartGateway:
+		return "run holdfast serve s3 on the gateway's machine; if that is gone", remedy.Command{"serve", "s3", "--take-over", "--phrase-file", "KIT"}
+	case status.StepAskOperators:
+		return "ask the operators whether nodes are away or were restored from old images", nil
+	case status.StepRetry:
+		return "try again when more operators answer", nil
+	case status.StepAskReader:
+		return "run {command} on a device that may read", remedy.Command{"status"}
+	case status.StepWait:
+		return "give the network time to repair, or hasten it", remedy.Command{"repair"}
+	}
+	return bringBack(s) + prose.Mark(s.ThenFinish, "; "+ThenFinish()), nil
+}
+
+// ThenFinish follows the words that bring operators back, in a vault that an unfinished change has stopped too.
+func ThenFinish() string {
+	return "backups are stopped by an interrupted change too, so when they are back, the owner runs: " + ChangeVault("--renew").String()
+}
+
+func bringBack(s status.Step) string {
+	text := "bring back " + prose.Some(s.Names) + Where(s.Servers)
+	if len(s.Relays) == 0 {
+		return text
+	}
+	return fmt.Sprintf("%s (%s can be reached only through the relay of %s)", text, prose.Some(s.Behind), prose.Some(s.Relays))
+}
+
+// Where follows the names of operators with the hosts of their servers that are down. It is empty if none is known.
+func Where(servers []status.Server) string {
+	var hosts []string
+	for _, s := range servers {
+		if s.Address != "" {
+			hosts = append(hosts, prose.Mark(len(servers) > 1, s.Operator+" ")+"at "+s.Address)
+		}
+	}
+	return prose.Mark(len(hosts) > 0, " ("+prose.Some(hosts)+")")
+}
+
+// Revive returns the ways to a member that spend no replacement. Its command rebuilds a server from its saved keys.
+func Revive(s status.Step) remedy.Remedy {
+	if onlyLacksVolumes(s) {
+		return mountVolume(s.Partial)
+	}
+	return remedy.Remedy{
+		Kind: KindOf(status.StepBringBack), Names: s.Names, Command: remedy.NewVolume("").Command,
+		Text: bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + remedy.Here +
+			"; if it then finds no other node, its operator runs holdfast network mend LINE, with a line of holdfast node address from another node",
+	}
+}
+
+// IfGoneForGood begins the words of a step that replaces a member. It follows Revive.
+func IfGoneForGood(s status.Step) string { return "if " + toReplace(s) + " is gone for good, " }
+
+func toReplace(s status.Step) string {
+	if len(s.Names) == 0 {
+		return "OLD"
+	}
+	return s.Names[0]
+}
+
+// orReplace ends with the way to another operator that this vault allows.
+func orReplace(s status.Step) (string, remedy.Command) {
+	first := Revive(s).String() + "; " + IfGoneForGood(s)
+	if s.Irreplaceable {
+		return first + "the owner runs {command}, since this vault refuses to replace it", remedy.Command{"vault", "move"}
+	}
+	return first + "the owner runs", ChangeVault("--replace", toReplace(s)+"=NEW")
+}

@@ -1,0 +1,96 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/health/situation"
+	"holdfast/internal/concern"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/vault/failure"
+	"holdfast/vault/replica"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
+)
+
+const hintRetry = "try again when more operators answer"
+
+// Text completes "cannot check".
+func (p Part) Text() string {
+	switch p {
+	case PartRequests:
+		return "for deletion requests"
+	case PartData:
+		return "the stored data"
+	case PartSources:
+		return "when each source was last backed up"
+	case PartReports:
+		return "for sudden losses and a gateway's faults"
+	case PartDrills, PartTrash:
+	}
+	return "the " + string(p)
+}
+
+// ofUnchecked returns one concern for all that could not be checked, which has one cause as a rule.
+func (f Facts) ofUnchecked() []concern.Concern {
+	if c := f.Headline(); f.hasData() && c.Kind == Blind {
+		return []concern.Concern{c}
+	}
+	var parts []string
+	var cause error
+	for _, p := range Parts() {
+		if err := f.Unchecked[p]; err != nil {
+			if parts = append(parts, p.Text()); cause == nil {
+				cause = err
+			}
+		}
+	}
+	if cause == nil {
+		return nil
+	}
+	why, next := f.explain(cause)
+	c := warning(Blind, "", fmt.Sprintf("cannot check %s in vault %s: %s", strings.Join(parts, ", nor "), f.Name, why), "").With(next...)
+	if f.Unchecked[PartRequests] != nil {
+		c.Severity = concern.Critical
+		if !f.hasData() {
+			c.Subject = fmt.Sprintf("vault %s cannot be checked: %s; a request to delete would go unnoticed", f.Name, why)
+		}
+	}
+	c.Wait = concern.Patience
+	return []concern.Concern{c}
+}
+
+// hintNetwork is the step when no operator may have answered.
+const hintNetwork = "check this machine's network, and ask the operators whether their nodes run; then: holdfast watch --once"
+
+// orCopies returns the remedies for a vault that cannot be read.
+func (f Facts) orCopies(plan ...remedy.Remedy) remedy.Plan {
+	return situation.WithCopies(plan, f.Store.Leads())
+}
+
+// explain says in the owner's words why a check has failed, and what to do.
+func (f Facts) explain(cause error) (why string, next remedy.Plan) {
+	switch {
+	case errors.Is(cause, replica.ErrNoRight):
+		return "this machine was revoked, or its grant has ended",
+			remedy.Plan{{Text: "holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"}}
+	case f.Store.Alone && f.Store.HasFault(), (f.Store.Alone || f.Store.Elsewhere) && errors.Is(cause, poll.ErrNetwork):
+		why, plan := f.Store.Unreachable(cause)
+		if f.Standing.Answers == 0 {
+			return why, f.orCopies(plan...)
+		}
+		return why, plan
+	case !errors.Is(cause, poll.ErrNetwork):
+		text := f.either(failure.Text(cause), failure.RewordForDisks(cause.Error(), cause))
+		return failure.Shorten(prose.Gist(text), 300), remedy.Plan{{Text: "fix that cause, then: holdfast watch --once"}}
+	case denial.In(cause):
+		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(remedy.Remedy{Text: denial.Next(cause)})
+	case f.Standing.Answers == 0:
+		return "too few of its operators answer", f.orCopies(remedy.Remedy{Text: hintNetwork + f.WatchFlags})
+	case len(f.Standing.Silent) > 0:
+		return "too few of its operators answer", f.planFor(f.Status.BringBack(f.Standing.Silent))
+	}
+	return "too few of its operators answer", remedy.Plan{{Text: hintRetry}}
+}

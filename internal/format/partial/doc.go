@@ -1,3 +1,0 @@
-// Package partial is what a node announces while it drains in part: which of its shards it offers to
-// others. It does not know who may take them (internal/handover does). It stands on ident.
-package partial

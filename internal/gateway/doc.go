@@ -1,5 +1,0 @@
-// Package gateway assembles the process that serves a vault's buckets: the store, the doors that clients
-// use, health and metrics, and the control channel through which other commands of this machine reach the
-// store. It knows no rule of buckets or of the ledger, and prints nothing. It stands on internal/gateway/bucketvault,
-// internal/gateway/s3 and internal/gateway/ipfs.
-package gateway

@@ -1,3 +1,0 @@
-// Package reach knows how one machine is reached by TCP outside any network of nodes: its endpoints, its listener, and the
-// port that its router forwards. It does not know who connects, or what is spoken. It stands on net and p2p/gateway.
-package reach

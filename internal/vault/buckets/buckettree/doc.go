@@ -1,4 +1,0 @@
-// Package buckettree shows the objects of a bucket as the tree of a snapshot, so that whatever restores,
-// mounts or lists snapshots does the same for buckets. It decides which file name a key gets. It stands on
-// internal/bucket and vault/snapshot, and does not know whether the table comes from a network or from disks.
-package buckettree

@@ -1,0 +1,33 @@
+package snapshot
+
+import (
+	"holdfast/internal/ident"
+	"holdfast/snapshot/loss"
+)
+
+// MaxLosses is how many sudden losses a snapshot names.
+const MaxLosses = 8
+
+// Loss is a sudden loss in a source.
+type Loss struct {
+	Before string      `cbor:"before"`         // the ID of the original of the last snapshot before it
+	Path   []byte      `cbor:"path,omitempty"` // one of Paths; empty for all together
+	Change loss.Change `cbor:"change"`
+	// Emptied says that the path, or a disk below it, is in Snapshot.Emptied. The loss ends when the files return.
+	Emptied bool `cbor:"emptied,omitempty"`
+	// Back is when a backup found its files again, in milliseconds. It is set only in Snapshot.Returned.
+	Back int64 `cbor:"back,omitempty"`
+}
+
+// Is reports whether two records are of the same loss.
+func (l Loss) Is(other Loss) bool {
+	return l.Before == other.Before && string(l.Path) == string(other.Path) && l.Change.Gone == other.Change.Gone
+}
+
+// ID names the loss in an answer.
+func (l Loss) ID() string { return l.Change.ID(l.Before + string(l.Path)) }
+
+func (l Loss) invalid() bool {
+	c := l.Change
+	return len(l.Before) != 2*ident.HashSize || min(c.Before.Items, c.Before.Bytes, c.After.Items, c.After.Bytes, c.Gone, c.GoneBytes) < 0
+}

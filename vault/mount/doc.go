@@ -1,3 +1,0 @@
-// Package mount serves a tree.Tree as a read-only FUSE file system on Linux and macOS. It does not
-// know how snapshots are chosen or read. It stands on vault/tree and go-fuse.
-package mount

@@ -1,3 +1,0 @@
-// Package treetest builds a tree.Tree of snapshots in memory, for the tests of what serves it. It knows
-// no keys and no network. It stands on vault/tree and vault/snapshot.
-package treetest

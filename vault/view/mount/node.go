@@ -1,0 +1,115 @@
+//go:build linux || darwin
+
+package mount
+
+import (
+	"context"
+	"hash/maphash"
+	"syscall"
+	"time"
+
+	"github.com/hanwen/go-fuse/v2/fs"
+	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
+
+	"holdfast/vault/view/tree"
+)
+
+// node is an entry that the kernel knows.
+type node struct {
+	fs.Inode
+	t     *tree.Tree
+	entry tree.Entry
+	seed  maphash.Seed
+	top   uint64 // the inode number of its snapshot's folder
+
+	shared bool // other users are admitted
+}
+
+// The library finds methods by assertion, so a wrong signature would go unnoticed.
+var _ interface {
+	fs.NodeLookuper
+	fs.NodeGetattrer
+	fs.NodeAccesser
+	fs.NodeReadlinker
+	fs.NodeStatfser
+	fs.NodeGetxattrer
+	fs.NodeListxattrer
+	fs.NodeOpener
+	fs.NodeOpendirHandler
+} = (*node)(nil)
+
+// lifetime is how long the kernel may remember what a node has answered. Snapshots never change.
+func (n *node) lifetime() time.Duration {
+	if n.entry.Snapshot == nil {
+		return time.Second
+	}
+	return time.Hour
+}
+
+// number returns a child's inode number. Hard links within a snapshot share one, and a name that has come
+// to mean another snapshot gets a new one.
+func (n *node) number(e tree.Entry) uint64 {
+	id := struct {
+		in             uint64
+		name, snapshot string
+		link           [32]byte
+	}{in: n.StableAttr().Ino, name: e.Name}
+	if e.Node.Linked() {
+		id.in, id.name, id.link = n.top, "", e.Node.HardLinkKey()
+	} else if s := e.Follow().Snapshot; s != nil && n.entry.Snapshot == nil {
+		id.snapshot = s.ID()
+	}
+	return maphash.Comparable(n.seed, id)>>1 + 2 // 0, 1 and the highest are reserved
+}
+
+// Lookup implements fs.NodeLookuper.
+func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
+	ctx, done := request(ctx)
+	defer done()
+	e, err := n.t.Lookup(ctx, n.entry, name)
+	if err != nil {
+		return nil, errno(ctx, err)
+	}
+	e.Name = name // a snapshot has two names in ids, and a folder cannot have hard links
+	child, number := &node{t: n.t, entry: e, seed: n.seed, top: n.top, shared: n.shared}, n.number(e)
+	if n.entry.Snapshot == nil {
+		child.top = number
+	}
+	child.describe(&out.Attr)
+	out.SetEntryTimeout(n.lifetime())
+	out.SetAttrTimeout(child.lifetime())
+	return n.NewInode(ctx, child, fs.StableAttr{Mode: kind(e), Ino: number}), 0
+}
+
+// Getattr implements fs.NodeGetattrer.
+func (n *node) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
+	n.describe(&out.Attr)
+	out.SetTimeout(n.lifetime())
+	return 0
+}
+
+// Access implements fs.NodeAccesser. The kernel asks only in a private mount, whose user reads everything.
+func (n *node) Access(_ context.Context, mask uint32) syscall.Errno {
+	switch {
+	case mask&unix.W_OK != 0:
+		return syscall.EROFS
+	case mask&unix.X_OK != 0 && !n.entry.IsDir() && n.entry.Node.Mode&0o111 == 0:
+		return syscall.EACCES
+	}
+	return 0
+}
+
+// Readlink implements fs.NodeReadlinker.
+func (n *node) Readlink(context.Context) ([]byte, syscall.Errno) {
+	if len(n.entry.Node.Target) >= unix.PathMax {
+		return nil, syscall.ENAMETOOLONG
+	}
+	return n.entry.Node.Target, 0
+}
+
+// Statfs implements fs.NodeStatfser.
+func (n *node) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
+	out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
+	return 0
+}

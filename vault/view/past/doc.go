@@ -1,0 +1,7 @@
+// Package past answers questions across snapshots: where a file is, which versions it had, what changed,
+// and what takes space. It reads tree objects only, never file content, and does not choose snapshots or
+// print. It stands on vault/catalog and snapshot.
+//
+// A tree may come from a stolen device, so depth and work are limited for each snapshot. A snapshot or
+// folder that cannot be read is reported to Reader.Failed, and the others are still read.
+package past

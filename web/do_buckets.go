@@ -1,0 +1,74 @@
+package web
+
+import (
+	"cmp"
+	"context"
+)
+
+func bucketActions() []action {
+	return []action{
+		{Name: "start-gateway", Tab: "buckets", Form: startGatewayForm, Do: startGateway},
+		{Name: "make-bucket", Tab: "buckets", Form: makeBucketForm, Do: makeBucket},
+		{Name: "add-key", Tab: "buckets", Form: addKeyForm, Do: addKey},
+		{Name: "remove-key", Tab: "buckets", Form: removeKeyForm, Do: removeKey},
+		{Name: "rewind", Tab: "buckets", Form: rewindForm, Preview: previewRewind, Do: rewind},
+		{Name: "undo-changes", Tab: "buckets", Form: undoChangesForm, Preview: previewUndoChanges, Do: undoChanges},
+	}
+}
+
+func addKeyForm(o *order) form {
+	if missing := o.noGateway(o.Vault); missing.Tone != "" {
+		return form{Obstacle: missing}
+	}
+	level := input{Kind: inputOne, Name: "level", Label: say("key_level")}
+	for _, l := range keyLevels() {
+		key := "key_" + l.name
+		level.Options = append(level.Options, option{l.actions.String(), say(key), say(key + "_about"), l.name == "write"})
+	}
+	return form{Fields: []input{ask(inputText, "name", "key_name"), ask(inputText, "bucket", "key_bucket").optional(), level}}
+}
+
+// keyAdded has the fields of s3_key_added that the page shows.
+type keyAdded struct {
+	ID       string `json:"access_key_id"`
+	Secret   string `json:"secret_access_key"`
+	Endpoint string `json:"endpoint"`
+	Region   string `json:"region"`
+}
+
+func (k keyAdded) lines() []copyLine {
+	return []copyLine{
+		{say("key_id"), k.ID}, {say("key_secret"), k.Secret}, {say("key_endpoint"), k.Endpoint}, {say("key_region"), k.Region},
+	}
+}
+
+func addKey(_ context.Context, o *order) (report, error) {
+	heard, err := o.run("s3", "key", "add", "--allow="+o.get("level")+":"+cmp.Or(o.get("bucket"), "*"), "--", o.get("name"))
+	k := decoded[keyAdded](heard, "s3_key_added")
+	if k == nil {
+		return o.failed(heard, err)
+	}
+	return report{
+		concern: concern{Tone: good, Text: say("key_added", "name", o.get("name")), Next: say("key_added_next")},
+		Lines:   k.lines(),
+	}, nil
+}
+
+func removeKeyForm(o *order) form {
+	all, _ := o.keysOf(o.Vault) // the tab says why
+	if len(all) == 0 {
+		return obstacle(say("keys_none"))
+	}
+	which := input{Kind: inputOne, Name: "id", Label: say("keys")}
+	for _, k := range all {
+		which.Options = append(which.Options, option{Value: k.ID, Label: say("as_is", "text", k.Name), About: say("as_is", "text", k.ID)})
+	}
+	return form{Fields: []input{which}}
+}
+
+func removeKey(_ context.Context, o *order) (report, error) {
+	if heard, err := o.run("s3", "key", "remove", "--", o.get("id")); err != nil {
+		return o.failed(heard, err)
+	}
+	return succeed(say("key_removed"), say("key_removed_id", "id", o.get("id")))
+}

@@ -1,0 +1,91 @@
+package web
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/p2p/friendrpc"
+	"holdfast/p2p/reach"
+)
+
+func friendForm(*order) form {
+	announce, listen := ask(inputText, "announce", "friend_announce").optional(), ask(inputText, "listen", "friend_listen").optional()
+	announce.Folded, listen.Folded = true, true
+	return form{Fields: []input{
+		ask(inputText, "name", "friend_name"), ask(inputText, "folder", "friend_folder"), ask(inputNumber, "offer", "friend_offer").preset("500"),
+		ask(inputText, "host-name", "host_name").optional(), announce, listen,
+	}}
+}
+
+func friendsFolder(o *order) string { return withHome(strings.Trim(o.get("folder"), `"`)) }
+
+func previewFriendsCopy(_ context.Context, o *order) (report, error) {
+	if !filepath.IsAbs(friendsFolder(o)) {
+		return refuse(say("restore_relative"))
+	}
+	plan := concern{Tone: still, Text: say("friend_plan", "name", o.get("name"), "offer", o.get("offer"), "folder", friendsFolder(o))}
+	return report{concern: plan, Points: []phrase{say("friend_service"), say("friend_no_login")}}, nil
+}
+
+func keepFriendsCopy(_ context.Context, o *order) (report, error) {
+	flags := o.flags("name", "host-name", "announce", "listen")
+	return o.runKeep(slices.Concat([]string{"--offer=" + o.get("offer") + "GB"}, flags, []string{"--", friendsFolder(o)}))
+}
+
+func newLineForm(o *order) form {
+	if o.get("name") == "" {
+		return obstacle(say("kept_choose"))
+	}
+	return form{Fields: []input{{Kind: inputCheck, Name: "sure", Label: say("friend_line_sure", "name", o.get("name"))}}}
+}
+
+func makeNewLine(_ context.Context, o *order) (report, error) {
+	return o.runKeep(append(o.flags("name"), "--new-line"))
+}
+
+// keepLine has the fields of keep_line that the page shows.
+type keepLine struct {
+	Line      string   `json:"line"`
+	Addresses []string `json:"addresses"` // the farthest reaching first
+}
+
+// runKeep runs holdfast offsite keep, and shows its line and its warnings. An offer for a space that has a line gives no other.
+func (o *order) runKeep(args []string) (report, error) {
+	defer o.kept.expire()
+	heard, err := o.run(append([]string{"offsite", "keep"}, args...)...)
+	if err != nil {
+		return o.failed(heard, err)
+	}
+	name := o.get("name")
+	r := report{concern: concern{Tone: good, Text: say("friend_offer_changed", "name", name), Buttons: []link{o.button("keep-line", "name", name)}}}
+	if m := decoded[keepLine](heard, "keep_line"); m != nil {
+		r.concern = concern{Tone: good, Text: say("shop_send", "name", name), Next: say("friend_send_next", "span", friendrpc.LineLife)}
+		r.Points, r.Lines = m.limits(), []copyLine{{say("friend_line", "name", name), m.Line}}
+	}
+	for _, warning := range o.task.snapshot().Lines {
+		r.Points = append(r.Points, say("as_is", "text", warning))
+	}
+	return r, nil
+}
+
+// limits says from where the line cannot be used, or why it may stop working.
+func (m keepLine) limits() []phrase {
+	var all []reach.Endpoint
+	for _, text := range m.Addresses {
+		if at, err := reach.ParseEndpoint(text); err == nil {
+			all = append(all, at)
+		}
+	}
+	switch {
+	case len(all) == 0:
+	case all[0].Scope() == reach.Machine:
+		return []phrase{say("friend_scope_machine")}
+	case all[0].Scope() == reach.Local:
+		return []phrase{say("friend_scope_local", "address", all[0].String())}
+	case reach.MayChange(all):
+		return []phrase{say("friend_may_change", "address", all[0].String())}
+	}
+	return nil
+}

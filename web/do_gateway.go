@@ -1,0 +1,64 @@
+package web
+
+import "context"
+
+// noGateway has no tone while a gateway serves the vault on this machine.
+func (s *Server) noGateway(v *vaultState) concern {
+	if s.askEndpoint(context.Background(), v.name) != "" { // it reads only local files
+		return concern{}
+	}
+	return concern{Tone: still, Text: say("gateway_none"), Next: say("gateway_none_next"), Buttons: []link{v.button("start-gateway")}}
+}
+
+func startGatewayForm(o *order) form {
+	if endpoint := o.askEndpoint(context.Background(), o.Vault.name); endpoint != "" {
+		return obstacle(say("gateway_runs", "address", endpoint))
+	}
+	listen := ask(inputText, "listen", "gateway_listen").optional()
+	listen.Folded = true
+	return form{Fields: []input{listen}}
+}
+
+// gatewayService has the field of s3_service that the page shows.
+type gatewayService struct {
+	Lasting bool `json:"lasting"`
+}
+
+// startGateway installs no service over an existing one, whose flags would be lost.
+func startGateway(ctx context.Context, o *order) (r report, err error) {
+	installed, err := o.resumeGateway(ctx, o.Vault.name)
+	if err != nil {
+		return o.failed(nil, err)
+	}
+	if !installed {
+		heard, err := o.run(append([]string{"s3", "service", "install"}, o.flags("listen")...)...)
+		service := decoded[gatewayService](heard, "s3_service")
+		if service == nil || err != nil {
+			return o.failed(heard, err)
+		}
+		if !service.Lasting {
+			r.Points = []phrase{say("gateway_not_lasting")}
+		}
+		if first := decoded[keyAdded](heard, "s3_key_added"); first != nil {
+			r.Next = say("gateway_first_key")
+			r.Lines = first.lines()
+		}
+	}
+	r.Tone = good
+	r.Text = say("gateway_runs", "address", o.askEndpoint(ctx, o.Vault.name))
+	r.Buttons = []link{o.Vault.button("make-bucket"), o.Vault.button("add-key")}
+	return r, nil
+}
+
+func makeBucketForm(o *order) form {
+	return form{Obstacle: o.noGateway(o.Vault), Fields: []input{ask(inputText, "name", "bucket_name")}}
+}
+
+func makeBucket(_ context.Context, o *order) (report, error) {
+	name := o.get("name")
+	if heard, err := o.run("bucket", "create", "--", name); err != nil {
+		return o.failed(heard, err)
+	}
+	done := concern{Tone: good, Text: say("bucket_made", "name", name), Buttons: []link{o.Vault.button("add-key", "bucket", name)}}
+	return report{concern: done}, nil
+}

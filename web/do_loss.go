@@ -1,0 +1,97 @@
+package web
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/bucket/roots"
+	"holdfast/health/lossalarm"
+	"holdfast/web/overview"
+)
+
+// suddenLossOf finds the loss that a concern is about.
+func suddenLossOf(f overview.Facts, key string) (overview.SuddenLoss, bool) {
+	i := slices.IndexFunc(f.Losses, func(l overview.SuddenLoss) bool { return l.Key == key })
+	if i < 0 {
+		return overview.SuddenLoss{}, false
+	}
+	return f.Losses[i], true
+}
+
+func lossText(l overview.SuddenLoss) phrase {
+	place := say("source_name", "host", l.Host, "paths", l.Paths)
+	if l.Bucket == roots.Bucket {
+		place = say("sudden_pins")
+	} else if l.Bucket != "" {
+		place = say("sudden_bucket", "name", l.Bucket)
+	}
+	return say("sudden_loss", "place", place)
+}
+
+func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
+	l, ok := suddenLossOf(f, c.Key)
+	if !ok {
+		return nil
+	}
+	row := concern{Tone: bad, Text: lossText(l), Next: say("sudden_gone"), Buttons: []link{v.button("accept-loss", "loss", l.Key, "id", l.ID)}}
+	if l.Before.IsZero() {
+		return []concern{row}
+	}
+	switch {
+	case l.Rewritten:
+		row.Next = say("sudden_rewritten", "time", l.Before)
+	case l.Kept:
+		row.Next = say("sudden_kept", "time", l.Before)
+	default:
+		row.Next = say("sudden_expires", "time", l.Before)
+	}
+	back := v.url + "/restore?" + url.Values{"snapshot": {l.Snapshot}, "path": {l.Inside}}.Encode()
+	if l.OnlyMissing {
+		back = v.doURL("rewind", "bucket", l.Bucket, "to", l.Before.Format(time.RFC3339), "missing", "yes")
+	} else if l.Bucket != "" {
+		back = v.doURL("rewind", "bucket", l.Bucket, "to", l.Before.Format(time.RFC3339))
+	}
+	row.Buttons = append([]link{{URL: back, Text: say("sudden_back")}}, row.Buttons...)
+	return []concern{row}
+}
+
+func lossForm(o *order) form {
+	return factsForm(o, func(f overview.Facts) form {
+		l, ok := suddenLossOf(f, o.get("loss"))
+		if !ok {
+			return obstacle(say("sudden_none"))
+		}
+		sure := input{Kind: inputCheck, Name: "sure", Label: say("sudden_sure"), About: lossText(l)}
+		return form{Fields: []input{sure, ask(inputCheck, "always", "sudden_always").optional()}}
+	})
+}
+
+func acceptLoss(_ context.Context, o *order) (report, error) {
+	l, ok := suddenLossOf(o.know(o.Vault).Facts, o.get("loss"))
+	if !ok {
+		return refuse(say("sudden_none"))
+	}
+	if id := o.get("id"); id != "" && id != l.ID {
+		return refuse(say("sudden_grown"))
+	}
+	args := []string{"loss", "accept", l.Newest}
+	if l.Bucket != "" {
+		args = append(args[:2], strings.Fields(lossalarm.BucketFlag(l.Bucket))...)
+	}
+	args = append(args, "--only", l.ID)
+	if o.get("always") != "" {
+		args = append(args, "--always")
+	}
+	heard, err := o.run(args...)
+	if err != nil {
+		return o.failed(heard, err)
+	}
+	points := []phrase{lossText(l)}
+	if l.Change.Routine() > 0 && o.get("always") == "" {
+		points = append(points, say("sudden_taught"))
+	}
+	return report{concern: concern{Tone: good, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: points}, nil
+}

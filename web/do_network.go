@@ -1,0 +1,87 @@
+package web
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/app/site"
+	"holdfast/p2p/network/pass"
+)
+
+// hasJoined is false on a recovered machine, which knows the network and takes no part in it.
+func (s *Server) hasJoined() bool {
+	n, err := pass.Open(s.cfg.Home.Dir)
+	return err == nil && !n.Self.IsZero()
+}
+
+func createForm(o *order) form {
+	if o.hasJoined() && o.get("network") == "" { // an interrupted creation can be repeated
+		return obstacle(say("create_joined"))
+	}
+	listen := ask(inputText, "listen", "join_listen").optional()
+	listen.Folded = true
+	return form{Fields: []input{
+		ask(inputText, "network", "create_network"), ask(inputText, "name", "create_name"),
+		ask(inputNumber, "offer", "join_offer").preset("500"), ask(inputText, "host-name", "host_name").optional(), listen,
+	}}
+}
+
+func createNetwork(_ context.Context, o *order) (report, error) {
+	defer o.network.expire()
+	network := strings.ToLower(strings.Join(strings.Fields(o.get("network")), "-"))
+	heard, err := o.run(slices.Concat([]string{"network", "create", "--dir=" + o.cfg.NodeDir, "--offer=" + o.get("offer") + "GB"},
+		o.flags("name", "host-name", "listen"), []string{"--", network})...)
+	if err != nil {
+		return o.failed(heard, err)
+	}
+	done := concern{Tone: good, Text: say("create_done", "network", network), Next: say("create_done_next")}
+	done.Buttons = []link{o.button("invite"), {URL: o.root() + "/setup", Text: say("welcome_setup")}}
+	return report{concern: done}, nil
+}
+
+func inviteForm(o *order) form {
+	if !o.hasNode() && !o.hasStore() {
+		return obstacle(say("no_node"))
+	}
+	return form{Fields: []input{
+		ask(inputText, "name", "shop_name"),
+		{Kind: inputOne, Name: "role", Label: say("shop_role"), Options: []option{
+			{"operator", say("shop_operator"), say("shop_operator_about"), true},
+			{"merchant", say("shop_merchant"), say("shop_merchant_about"), false},
+		}},
+		ask(inputNumber, "quota", "shop_quota").preset("50").optional(),
+	}}
+}
+
+// invitationMessage has the fields of network_invitation that the page shows.
+type invitationMessage struct {
+	Code    string     `json:"code"`
+	Name    string     `json:"name"`
+	Expires time.Time  `json:"expires"`
+	Scope   site.Scope `json:"scope"`
+}
+
+func inviteShop(_ context.Context, o *order) (report, error) {
+	args := []string{"network", "invite"}
+	if o.hasNode() { // else a seat of the store invites
+		args = append(args, "--dir="+o.cfg.NodeDir)
+	}
+	if o.get("role") == "merchant" {
+		if args = append(args, "--merchant"); o.get("quota") != "" {
+			args = append(args, "--quota="+o.get("quota")+"GB")
+		}
+	}
+	heard, err := o.run(append(args, "--", o.get("name"))...)
+	inv := decoded[invitationMessage](heard, "network_invitation")
+	if inv == nil {
+		return o.failed(heard, err)
+	}
+	done := concern{Tone: good, Text: say("shop_send", "name", inv.Name), Next: say("shop_send_next", "time", inv.Expires)}
+	r := report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}
+	if inv.Scope == site.Machine || inv.Scope == site.Local {
+		r.Tone, r.Points = watch, []phrase{say("shop_scope_" + string(inv.Scope))}
+	}
+	return r, nil
+}

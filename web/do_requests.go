@@ -1,0 +1,140 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"holdfast/ledger"
+	"holdfast/web/overview"
+)
+
+// requestForm shows the request that the address names. Without one, it is about the whole trash.
+func requestForm(o *order) form {
+	return factsForm(o, func(f overview.Facts) form {
+		if o.get("request") == "" {
+			return form{}
+		}
+		i := slices.IndexFunc(f.Requests, func(r overview.Request) bool { return r.ID == o.get("request") })
+		if i < 0 || !f.Requests[i].State.Open() && !f.Requests[i].InTrash {
+			return obstacle(say("error_request_ended"))
+		}
+		return form{Body: requestViewOf(o.Vault, f, f.Requests[i])}
+	})
+}
+
+// adviceOn says what an open request waits for, and how it is stopped or completed.
+func adviceOn(v *vaultState, f overview.Facts, r overview.Request) (next phrase, buttons []link) {
+	var names []string
+	for _, g := range f.Guardians {
+		names = append(names, g.Name)
+	}
+	if next = say("next_veto_guardian", "names", names); len(names) == 0 {
+		next, buttons = say("next_veto_owner"), []link{v.button("veto", "request", r.ID)}
+	}
+	switch {
+	case r.Kind != ledger.RequestCharter:
+	case r.State == ledger.StatePassed:
+		next, buttons = say("next_finish", "veto", next), append([]link{v.button("finish", "request", r.ID)}, buttons...)
+	case r.State == ledger.StateCooling:
+		next = say("next_cooling", "time", r.Cooled, "veto", next)
+	case len(r.Approvals) < f.Threshold:
+		next = say("next_approvals", "n", f.Threshold-len(r.Approvals), "veto", next)
+	}
+	return next, buttons
+}
+
+// requestName says which request a result is about; nothing if the address names none.
+func (o *order) requestName() phrase {
+	if o.get("request") == "" {
+		return phrase{}
+	}
+	return say("done_request", "id", short(o.get("request")))
+}
+
+func finishChange(_ context.Context, o *order) (report, error) {
+	return o.change("--", o.get("request"))
+}
+
+func vetoRequest(_ context.Context, o *order) (report, error) {
+	if heard, err := o.runWithKit("release", "veto", "--", o.get("request")); err != nil {
+		return o.failed(heard, err)
+	}
+	return succeed(say("veto_done"), o.requestName())
+}
+
+func undoDeletion(_ context.Context, o *order) (report, error) {
+	args := []string{"trash", "undo", "--all"}
+	if id := o.get("request"); id != "" {
+		args = []string{"trash", "undo", "--", id}
+	}
+	if heard, err := o.run(args...); err != nil {
+		return o.failed(heard, err)
+	}
+	return succeed(say("undo_done"), o.requestName())
+}
+
+// newsEvent has the fields of the message news that the page needs.
+type newsEvent struct {
+	ID      string `json:"id"`
+	Message string `json:"message"`
+}
+
+// wordedEvent adds how a person at this machine reads the event.
+type wordedEvent struct {
+	newsEvent
+	Plain   string `json:"plain"`
+	Covered bool   `json:"covered"` // the line of another event tells of it
+}
+
+// news runs holdfast news, and reports all events but those that were previewed. They are also its Body.
+func (o *order) news(flags ...string) (report, error) {
+	var events []newsEvent
+	r := report{concern: concern{Tone: still, Text: say("news_list")}}
+	shown, _ := o.Previewed.Body.([]newsEvent)
+	out := &output{task: o.task, heard: transcript{}, each: func(kind string, line []byte) {
+		var e wordedEvent
+		if kind != "news" || json.Unmarshal(line, &e) != nil {
+			return
+		}
+		if !e.Covered && !slices.Contains(shown, e.newsEvent) {
+			events, r.Points = append(events, e.newsEvent), append(r.Points, say("as_is", "text", wholeText(cmp.Or(e.Plain, e.Message))))
+		}
+	}}
+	errs := &output{task: o.task, heard: transcript{}}
+	if err := o.execute(o.vaultName(), "", out, errs, append([]string{"news"}, flags...)); err != nil {
+		maps.Copy(out.heard, errs.heard)
+		return o.failed(out.heard, err)
+	}
+	r.Body = events
+	return r, nil
+}
+
+// previewNews shows all events, since all of them are acknowledged together.
+func previewNews(_ context.Context, o *order) (report, error) {
+	r, err := o.news()
+	if r.Tone != bad && len(r.Points) == 0 {
+		r.Text = say("news_none")
+	}
+	return r, err
+}
+
+// acknowledgeNews refuses if an event has come since the preview. One that comes in the last moment is shown in the result.
+func acknowledgeNews(_ context.Context, o *order) (report, error) {
+	switch r, err := o.news(); {
+	case err != nil || r.Tone == bad:
+		return r, err
+	case len(r.Points) > 0:
+		return refuse(say("preview_outdated", "back", say("back")))
+	}
+	r, err := o.news("--seen")
+	if err != nil || r.Tone == bad {
+		return r, err
+	}
+	if r.Tone, r.Text = good, say("news_done"); len(r.Points) > 0 {
+		r.Tone, r.Next = watch, say("news_late")
+	}
+	return r, nil
+}

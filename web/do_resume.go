@@ -1,0 +1,139 @@
+package web
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/health"
+	"holdfast/health/lossalarm"
+	"holdfast/ledger"
+	"holdfast/p2p/network/invitation"
+	"holdfast/web/overview"
+)
+
+// recoveredVault returns the vault of a machine that has one, and may only read it.
+func (s *Server) recoveredVault() *vaultState {
+	names, _ := s.names() // setup says why they cannot be read
+	if len(names) != 1 {
+		return nil
+	}
+	p, _ := s.cfg.Home.Load(names[0])
+	if g, err := ledger.ReadGrant(p.Grant); err != nil || g.Rights.CanAppend() {
+		return nil
+	}
+	return s.vault(names[0])
+}
+
+func resumeForm(o *order) form {
+	return factsForm(o, func(f overview.Facts) form {
+		var paths []string
+		for _, src := range f.Sources {
+			paths = append(paths, slices.DeleteFunc(slices.Clone(src.AllPaths), func(p string) bool { return !isFolder(p) })...)
+		}
+		slices.Sort(paths)
+		folders := input{Kind: inputLines, Name: "paths", Label: say("step_folders"), About: say("resume_folders")}
+		fields := []input{
+			folders.preset(strings.Join(slices.Compact(paths), "\n")), ask(inputTime, "hour", "daily_hour").preset(defaultHour).optional(),
+		}
+		if old := ask(inputMany, "device", "resume_old").optional(); len(deviceOptions(f)) > 0 {
+			old.Options = deviceOptions(f)
+			fields = append(fields, old)
+		}
+		if !o.hasJoined() {
+			offer := ask(inputNumber, "offer", "resume_offer").preset("500")
+			offer.Folded = true
+			fields = append(fields, ask(inputLines, "line", "resume_line").optional(), offer)
+		}
+		return form{Fields: fields}
+	})
+}
+
+func previewResumption(_ context.Context, o *order) (report, error) {
+	paths, f := linesOf(o.get("paths")), o.know(o.Vault).Facts
+	if i := slices.IndexFunc(paths, func(p string) bool { return !isFolder(p) }); i >= 0 {
+		return refuse(say("resume_no_folder", "path", paths[i]))
+	}
+	if hasStopped(f) {
+		return refuse(say("backups_stopped_recovered", "names", f.Next.Names))
+	}
+	r := report{concern: concern{Tone: still, Text: say("resume_effect", "paths", paths)}}
+	if o.get("line") != "" {
+		inv, err := networkInvitation(o.get("line"))
+		if err != nil {
+			return r, err
+		}
+		if r.Points = []phrase{say("join_invited", "network", inv.Network, "name", inv.Name)}; inv.Kind == invitation.Operator {
+			r.Points = append(r.Points, say("resume_operator", "offer", o.get("offer")))
+		}
+	}
+	r.Points = append(r.Points, leftBehind(f, paths)...)
+	for _, d := range deviceOptions(f) {
+		if slices.Contains(o.Values["device"], d.Value) {
+			r.Points = append(r.Points, say("revoke_effect", "name", d.Label))
+		} else {
+			r.Points = append(r.Points, say("resume_keeps", "name", d.Label))
+		}
+	}
+	if o.Values.Has("device") {
+		r.Points = append(r.Points, voided(f)...)
+	}
+	return r, nil
+}
+
+// leftBehind names each path of the earlier backups that lies in none of the folders.
+func leftBehind(f overview.Facts, folders []string) (points []phrase) {
+	for _, src := range f.Sources {
+		for _, path := range src.AllPaths {
+			holds := func(folder string) bool {
+				inside, err := filepath.Rel(folder, path)
+				return err == nil && filepath.IsLocal(inside)
+			}
+			if !slices.ContainsFunc(folders, holds) {
+				points = append(points, say("resume_left_out", "path", path, "host", src.Host))
+			}
+		}
+	}
+	return points
+}
+
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return filepath.IsAbs(path) && err == nil && info.IsDir()
+}
+
+// resumeBackups locks the old machines out before the first backup, so that they cannot read it. It can be repeated.
+func resumeBackups(_ context.Context, o *order) (report, error) {
+	if inv, err := networkInvitation(o.get("line")); err == nil {
+		if joined := o.join(o.task, o.get("line"), inv.Kind == invitation.Operator, o.get("offer"), ""); joined.Tone == bad {
+			return report{concern: joined}, nil
+		}
+	}
+	flags := []string{"--config=" + o.cfg.JobsFile, "--language=" + o.Language}
+	for _, key := range o.Values["device"] {
+		switch heard, err := o.runWithKit("vault", "device", "revoke", "--", key); {
+		case heard.exitName() == "E_NO_RIGHT": // as for a machine that is revoked already; setup fails unless it is
+			flags = append(flags, "--revoke="+key)
+		case err != nil:
+			return o.failed(heard, err)
+		}
+	}
+	a := answers{Paths: linesOf(o.get("paths")), Hour: o.get("hour")}
+	heard, err := o.runWithKit(a.args(flags...)...)
+	end := decoded[setupEnd](heard, "setup")
+	if err != nil || end == nil || !end.Complete {
+		result := setupResult(o.task, heard, end, err)
+		result.Tone = bad // so that it can be repeated
+		return report{concern: result}, nil
+	}
+	o.forgetVault(o.Vault)
+	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(lossalarm.SuddenLoss) }) {
+		return report{concern: concern{Tone: watch, Text: say("setup_after_loss")}, Body: todoView{Todo: end.Todo}}, nil
+	}
+	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(health.NotResumed) }) {
+		return report{concern: concern{Tone: watch, Text: say("setup_not_resumed")}, Body: todoView{Todo: end.Todo}}, nil
+	}
+	return report{concern: concern{Tone: good, Text: say("setup_done")}, Body: todoView{Todo: end.Todo}}, nil
+}

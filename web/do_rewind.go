@@ -1,0 +1,144 @@
+package web
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"holdfast/bucket/table"
+	"holdfast/internal/webpage"
+)
+
+// rewindForm takes the bucket as a text, since one that was deleted is in no list.
+func rewindForm(*order) form {
+	return withRewindChoices(ask(inputText, "bucket", "rewind_bucket"), ask(inputText, "to", "rewind_to"), ask(inputCheck, "missing", "rewind_missing").optional())
+}
+
+func withRewindChoices(fields ...input) form {
+	f := form{Fields: fields}
+	for _, in := range []input{ask(inputCheck, "drop-locked", "rewind_locked"), ask(inputCheck, "allow-incomplete", "rewind_incomplete")} {
+		in.Optional, in.Folded = true, true
+		f.Fields = append(f.Fields, in)
+	}
+	return f
+}
+
+// rewound has the fields of bucket_rewind that the page shows.
+type rewound struct {
+	To                  time.Time `json:"to"`
+	Undo                time.Time `json:"undo_to"`
+	Back, Changed, Gone struct{ Objects, Bytes int64 }
+	Others, Locked      int64
+	Existed, Complete   bool
+	Access              bool
+	Prefix              string
+
+	Since, Until time.Time
+	UndoSince    time.Time `json:"undo_since"`
+	UndoUntil    time.Time `json:"undo_until"`
+	Conflicts    int
+	named        conflictList
+}
+
+func (o *order) rewind(flags ...string) (*rewound, transcript, error) {
+	for _, name := range []string{"missing", "drop-locked", "allow-incomplete"} {
+		if o.get(name) != "" {
+			flags = append(flags, "--"+name)
+		}
+	}
+	var named conflictList
+	out, errs := &output{task: o.task, heard: transcript{}, each: named.hear}, &output{task: o.task, heard: transcript{}}
+	err := o.execute(o.vaultName(), "", out, errs, slices.Concat([]string{"bucket", "rewind"}, flags, []string{"--", o.get("bucket")}))
+	maps.Copy(out.heard, errs.heard)
+	m := decoded[rewound](out.heard, "bucket_rewind")
+	if m != nil {
+		m.named = named
+	}
+	return m, out.heard, err
+}
+
+func (m rewound) points() []phrase {
+	var all []phrase
+	add := func(key string, objects, bytes int64) {
+		if objects > 0 {
+			all = append(all, say(key, "n", int(objects), "size", webpage.Size(bytes)))
+		}
+	}
+	add("rewind_back", m.Back.Objects, m.Back.Bytes)
+	add("rewind_changed", m.Changed.Objects, m.Changed.Bytes)
+	add("rewind_gone", m.Gone.Objects, m.Gone.Bytes)
+	add("rewind_others", m.Others, 0)
+	add("rewind_unlocked", m.Locked, 0)
+	if m.Access {
+		all = append(all, say("rewind_access"))
+	}
+	return append(all, m.conflicts()...)
+}
+
+func (m rewound) conflicts() []phrase {
+	if m.Conflicts == 0 {
+		return nil
+	}
+	return append([]phrase{say("rewind_conflicts", "n", m.Conflicts)}, m.named...)
+}
+
+// obstacle names the choice that a planned rewind still needs, if any.
+func (m rewound) obstacle(o *order) phrase {
+	switch {
+	case m.Locked > 0 && o.get("drop-locked") == "":
+		return say("rewind_needs_locked", "choice", say("rewind_locked"))
+	case !m.Complete && o.get("allow-incomplete") == "":
+		return say("rewind_needs_incomplete", "choice", say("rewind_incomplete"))
+	}
+	return phrase{}
+}
+
+func previewRewind(_ context.Context, o *order) (report, error) {
+	m, heard, err := o.rewind("--dry-run", "--to="+o.get("to"))
+	switch {
+	case m == nil:
+		return o.failed(heard, err)
+	case m.obstacle(o).Key != "":
+		return refuse(m.obstacle(o))
+	case len(m.points()) == 0 && o.get("missing") != "":
+		return refuse(say("changes_nothing"))
+	case len(m.points()) == 0:
+		return refuse(say("rewind_same", "bucket", o.get("bucket"), "time", m.To))
+	}
+	plan := say("rewind_plan", "bucket", o.get("bucket"), "time", m.To)
+	r := report{concern: concern{Tone: watch, Text: plan, Next: say("rewind_plan_next")}}
+	if o.get("missing") != "" {
+		r.Text, r.Next = say("changes_plan", "bucket", o.get("bucket")), say("changes_plan_next")
+	}
+	if r.Points, r.Body = m.points(), m.To; !m.Existed && m.Prefix == "" {
+		r.Points = append(r.Points, say("rewind_removes_bucket"))
+	}
+	return r, nil
+}
+
+// rewind takes the time of the preview: a duration would mean a later one by now.
+func rewind(_ context.Context, o *order) (report, error) {
+	to, _ := o.Previewed.Body.(time.Time)
+	m, heard, err := o.rewind("--yes", "--to="+to.Format(time.RFC3339))
+	if m == nil {
+		return o.failed(heard, err)
+	}
+	if o.get("missing") != "" {
+		return m.result(o, say("rewind_missing_done", "bucket", o.get("bucket"))), nil
+	}
+	return m.result(o, say("rewind_done", "bucket", o.get("bucket"), "time", m.To)), nil
+}
+
+func (m rewound) result(o *order, verdict phrase) report {
+	done := concern{Tone: good, Text: verdict}
+	if !m.UndoSince.IsZero() {
+		undo := o.Vault.doURL("undo-changes", "bucket", o.get("bucket"), "key", table.ByRewind, "since", fieldTime(m.UndoSince), "until", fieldTime(m.UndoUntil))
+		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
+	}
+	if !m.Undo.IsZero() {
+		undo := o.Vault.doURL("rewind", "bucket", o.get("bucket"), "to", m.Undo.Format(time.RFC3339))
+		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
+	}
+	return report{concern: done, Points: m.conflicts()}
+}

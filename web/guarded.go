@@ -1,0 +1,200 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"holdfast/app/invite"
+	"holdfast/health/situation"
+	"holdfast/internal/ident"
+	"holdfast/p2p/network/invitation"
+	"holdfast/vault/guardian"
+	"holdfast/vault/holders"
+	"holdfast/vault/visit"
+	"holdfast/web/overview"
+)
+
+const (
+	docketEvery = 30 * time.Second
+	learnEvery  = 10 * time.Second
+	lineEvery   = 3 * time.Second // while two people are on the telephone
+)
+
+// ward is a guarded vault as the pages use it: see overview.Guarded.
+type ward interface {
+	Look(context.Context) (overview.Docket, error)
+	Do(ctx context.Context, act overview.Act, id string) (overview.Acted, error)
+	SetMail(ctx context.Context, address, language string) error
+	Mail(context.Context, visit.MailOrder) (visit.MailState, error)
+}
+
+// wardState is what the server knows of one guarded vault.
+type wardState struct {
+	ward
+	docket     slot[overview.Docket]
+	assistance slot[invite.Assistance]
+}
+
+// guarded is an entry of the guardian's store, with what is known of it.
+type guarded struct {
+	guardian.Guarded
+	*wardState
+	url string
+}
+
+func (s *Server) people() invite.Machine { return invite.Machine{Home: s.cfg.Home} }
+
+// wards lists the guarded vaults, and has accepted invitations followed up. With an error it lists the others.
+func (s *Server) wards() (all []guarded, damaged error) {
+	s.learned.ask(s, question[[]invite.Learned]{every: learnEvery, work: func(ctx context.Context) ([]invite.Learned, error) {
+		return s.people().Learn(ctx, false)
+	}}, 0)
+	stored, damaged := s.listWards()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, g := range stored {
+		if s.guarding[g.Vault] == nil {
+			s.guarding[g.Vault] = &wardState{ward: s.openWard(g.Vault)}
+		}
+		all = append(all, guarded{g, s.guarding[g.Vault], s.root() + "/guard/" + url.PathEscape(g.Name)})
+	}
+	return all, damaged
+}
+
+// inWard gives a handler the guarded vault that the path names.
+func (s *Server) inWard(h func(http.ResponseWriter, *http.Request, guarded)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		all, err := s.wards()
+		at := slices.IndexFunc(all, func(g guarded) bool { return g.Name == r.PathValue("vault") })
+		if at < 0 {
+			s.refuse(w, r, http.StatusNotFound, say("no_such_vault"), err)
+			return
+		}
+		h(w, r, all[at])
+	}
+}
+
+// kind names a group of tasks in one vault.
+func kind(what string, vault ident.CID) string { return what + " " + vault.String() }
+
+// knownDocket is the last look at a guarded vault.
+type knownDocket struct {
+	answer[overview.Docket]
+	Current bool
+}
+
+func (s *Server) docketOf(g guarded) knownDocket {
+	a := g.docket.ask(s, question[overview.Docket]{every: docketEvery, work: g.Look}, 0)
+	age := s.now().Sub(a.Value.At)
+	return knownDocket{a, a.Have && a.Err == nil && age >= 0 && age < currentFor}
+}
+
+// verdict says that nothing waits only if that is known now.
+func (k knownDocket) verdict(vault string) (v verdictView) {
+	d, evictions := k.Value, evictionRows(k.Value.Evictions)
+	switch {
+	case k.Err != nil:
+		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: nextForUnchecked(situation.Store{}, k.Err)}, mark{watch, say("mark_unknown")}
+	case !k.Current:
+		v.concern, v.Mark = concern{Tone: still, Text: say("guard_checking")}, mark{still, say("mark_checking")}
+	case len(d.Open) > 0:
+		v.concern, v.Mark = concern{Tone: bad, Text: say("guard_waits", "n", len(d.Open)), Next: say("guard_advice")}, mark{bad, say("mark_waits", "n", len(d.Open))}
+	case slices.ContainsFunc(d.Trash, isRequested):
+		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_trash"), Next: say("guard_trash_advice")}, mark{watch, say("mark_attention")}
+	case len(evictions) > 0:
+		v.concern, v.Mark, evictions = evictions[0], mark{evictions[0].Tone, say("mark_attention")}, evictions[1:]
+	case len(d.Doubts) > 0:
+		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_doubt"), Next: say("next_unseen")}, mark{watch, say("mark_unknown")}
+	default:
+		v.concern, v.Mark = concern{Tone: good, Text: say("guard_quiet"), Next: say("guard_role", "vault", vault, "need", d.Threshold, "names", d.Guardians)}, mark{good, say("mark_quiet")}
+	}
+	if !k.Current {
+		return v
+	}
+	v.Also = append(v.Also, evictions...)
+	if len(d.Doubts) > 0 && v.Text.Key != "guard_doubt" {
+		v.Also = append(v.Also, concern{Tone: watch, Text: say("guard_doubt")})
+	}
+	switch {
+	case d.KeyErr != nil:
+		v.Also = append(v.Also, concern{Tone: bad, Text: say("guard_no_key")})
+	case !d.Serves:
+		v.Also = append(v.Also, concern{Tone: watch, Text: say("guard_not_serving")})
+	}
+	return v
+}
+
+func evictionRows(ends []holders.End) (rows []concern) {
+	for _, e := range ends {
+		row := concern{Tone: watch, Text: say("guard_eviction", "name", e.Name, "date", dayOf(e.At)), Next: say("guard_eviction_advice")}
+		if e.Over {
+			row = concern{Tone: bad, Text: say("guard_evicted", "name", e.Name), Next: say("guard_evicted_advice")}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// wardPage is a page under one of a guarded vault's tabs.
+func (s *Server) wardPage(g guarded, k knownDocket, tab string, body any) page {
+	p := page{Template: tab, Title: say("guard_title", "vault", g.Name), Body: body, Place: g.url, Live: 2 * liveQuick}
+	for _, t := range []struct {
+		name, path string
+		text       phrase
+	}{{"docket", "/", say("requests")}, {"mail", "/mail", say("tab_mail")}, {"assist", "/recovery", say("tab_assist")}} {
+		p.Tabs = append(p.Tabs, link{URL: g.url + t.path, Text: t.text, Current: t.name == tab})
+	}
+	p.Age = ageOf(k.Value.At, s.now(), k.Have, k.Current)
+	p.Age.Busy, p.Age.CheckURL = k.Busy, g.url+"/check"
+	return p
+}
+
+func (s *Server) checkWard(w http.ResponseWriter, r *http.Request, g guarded) {
+	g.docket.expire()
+	s.goBack(w, r)
+}
+
+type guardianView struct {
+	Vaults  []wardRow
+	Pending []invite.Accepted
+	Trouble []string
+	Outcome *taskView
+}
+
+type wardRow struct {
+	Name, URL string
+	Verdict   verdictView
+}
+
+// showGuardian lists the guarded vaults and the accepted invitations, and takes a new one.
+func (s *Server) showGuardian(w http.ResponseWriter, r *http.Request) {
+	all, damaged := s.wards()
+	view := guardianView{Pending: s.people().Pending(), Outcome: s.latest("accept")}
+	for _, err := range []error{damaged, s.learned.peek().Err} {
+		if err != nil {
+			view.Trouble = append(view.Trouble, causeOf(err))
+		}
+	}
+	for _, g := range all {
+		view.Vaults = append(view.Vaults, wardRow{g.Name, g.url + "/", s.docketOf(g).verdict(g.Name)})
+	}
+	title := say("side_guarded")
+	if len(all) == 0 {
+		title = say("welcome_guard")
+	}
+	s.render(w, r, page{Template: "guardian", Title: title, Body: view, Place: s.root() + "/guard", Live: liveQuick})
+}
+
+func (s *Server) acceptInvitation(w http.ResponseWriter, r *http.Request) {
+	text := r.PostFormValue("line")
+	s.act(w, r, taskKey{kind: "accept"}, say("accept_working"), func(ctx context.Context, _ *task) (concern, error) {
+		e, err := invitation.Open([]byte(text))
+		if err == nil {
+			_, err = s.people().Accept(ctx, e, "")
+		}
+		return concern{}, err
+	})
+}

@@ -1,0 +1,126 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"net/http"
+	"regexp"
+	"slices"
+	"time"
+
+	"holdfast/vault/jobs"
+)
+
+type jobsView struct {
+	Jobs   []jobView
+	File   string
+	Unread phrase // that the file cannot be read; zero if it can
+	Why    string // in the words of the parser
+}
+
+type jobView struct {
+	jobs.State
+	Mark  mark
+	Paths []string
+	Edits []link
+	Next  time.Time // zero without an installed schedule
+	Cause string    // of its alarm
+	Log   []jobs.Logged
+	Task  *taskView // its last run from this page
+}
+
+// recordedJobs returns the jobs that have run or are installed, and may be of a vault.
+func (s *Server) recordedJobs(v *vaultState) []jobs.State {
+	p, unread := s.cfg.Home.Load(v.name)
+	return slices.DeleteFunc(jobs.OpenBook(s.cfg.Home.Dir).Look(s.now()), func(j jobs.State) bool {
+		return unread == nil && j.Vault != "" && j.Vault != p.Vault.String()
+	})
+}
+
+// loadJobs reads the jobs file, which may be missing or empty.
+func (s *Server) loadJobs() (jobs.Config, error) {
+	config, err := jobs.Load(s.cfg.JobsFile)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, jobs.ErrEmpty) {
+		return config, nil
+	}
+	return config, err
+}
+
+// faultyLine finds a line's number in the text of an error, since jobs.Load keeps only the redacted text.
+var faultyLine = regexp.MustCompile(`: line (\d+)\b`)
+
+func (s *Server) sayJobsUnread(err error) phrase {
+	if found := faultyLine.FindStringSubmatch(err.Error()); found != nil {
+		return say("jobs_unread_line", "file", s.cfg.JobsFile, "line", found[1])
+	}
+	return say("jobs_unread", "file", s.cfg.JobsFile)
+}
+
+// jobsOf adds the jobs of the file that have not run yet.
+func (s *Server) jobsOf(v *vaultState) jobsView {
+	view := jobsView{File: s.cfg.JobsFile}
+	for _, j := range s.recordedJobs(v) {
+		view.Jobs = append(view.Jobs, s.jobViewOf(j))
+	}
+	config, err := s.loadJobs()
+	if err != nil {
+		view.Unread, view.Why = s.sayJobsUnread(err), foreign(err.Error())
+	}
+	for _, j := range config.Jobs {
+		i := slices.IndexFunc(view.Jobs, func(known jobView) bool { return known.Name == j.Name })
+		if name, unknown := s.cfg.Home.Find(j.Value("vault")); i < 0 && (unknown != nil || name == v.name) {
+			i, view.Jobs = len(view.Jobs), append(view.Jobs, s.jobViewOf(jobs.State{Name: j.Name, Now: s.now(), Setup: jobs.Setup{File: j.File}}))
+		}
+		if i >= 0 {
+			view.Jobs[i].Paths = slices.Concat(j.Values("paths"), j.Values("stdin-name"))
+			view.Jobs[i].Edits = jobButtons(v, j)
+		}
+	}
+	slices.SortFunc(view.Jobs, func(a, b jobView) int { return cmp.Compare(a.Name, b.Name) })
+	return view
+}
+
+func (s *Server) jobViewOf(j jobs.State) jobView {
+	view := jobView{State: j, Mark: mark{still, say("job_" + string(j.Result()))}, Cause: cmp.Or(causeOf(j.Unread), j.Error), Task: s.task(taskKey{"job", j.Name})}
+	view.Log = jobs.OpenBook(s.cfg.Home.Dir).Log(j.Name)
+	view.Open = j.Open || view.Task != nil && view.Task.Running
+	switch {
+	case j.Alarm() != "":
+		view.Mark.Tone = bad
+	case view.Open:
+		view.Mark.Word = say("job_running")
+	case j.Result() == jobs.OK:
+		view.Mark.Tone = good
+	}
+	if !j.Schedule.IsZero() {
+		view.Next = j.Due()
+	}
+	return view
+}
+
+func (s *Server) showJobs(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	p := vaultPage(v, "jobs", "jobs", s.jobsOf(v))
+	p.Live = liveQuick
+	s.render(w, r, p)
+}
+
+func (s *Server) startJob(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	all := s.jobsOf(v).Jobs
+	i := slices.IndexFunc(all, func(j jobView) bool { return j.Name == r.PostFormValue("job") })
+	if i < 0 {
+		s.refuse(w, r, http.StatusNotFound, say("no_such_job"), nil)
+		return
+	}
+	j, t := all[i], &task{view: taskView{Title: say("job_run")}}
+	s.start(taskKey{"job", j.Name}, t, func(context.Context) concern {
+		defer v.changed()
+		if err := s.runProgram(t, "run", "--config="+cmp.Or(j.File, s.cfg.JobsFile), "--", j.Name); err != nil {
+			t.log(err.Error())
+			return concern{Tone: bad, Text: say("job_run_failed")}
+		}
+		return concern{Tone: good, Text: say("job_run_done")}
+	})
+	http.Redirect(w, r, v.url+"/jobs", http.StatusSeeOther)
+}

@@ -1,0 +1,90 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"holdfast/internal/webpage"
+	"holdfast/node"
+)
+
+const (
+	nodeEvery = 5 * time.Second
+	nodeLimit = 10 * time.Second
+)
+
+type nodeView struct {
+	verdictView
+	Status  *node.Status // nil unless the node has just answered
+	Used    float64      // percent
+	Network participantsView
+	Actions []link
+}
+
+func (s *Server) hasNode() bool {
+	_, err := os.Stat(filepath.Join(s.cfg.NodeDir, "node.toml"))
+	return s.cfg.NodeDir != "" && err == nil
+}
+
+func (s *Server) nodeView(wait time.Duration) nodeView {
+	// With the period in the key, an answer from long ago is dropped instead of shown.
+	key := s.now().Truncate(currentFor).String()
+	a := s.node.ask(s, question[node.Status]{key, nodeEvery, func(ctx context.Context) (node.Status, error) {
+		ctx, cancel := context.WithTimeout(ctx, nodeLimit)
+		defer cancel()
+		return s.askNode(ctx, s.cfg.NodeDir)
+	}}, wait)
+	var view nodeView
+	switch {
+	case a.Err != nil:
+		view.concern, view.Mark, view.Cause = concern{Tone: bad, Text: say("node_down"), Next: say("next_node")}, mark{bad, say("mark_stopped")}, causeOf(a.Err)
+		return view
+	case !a.Have:
+		view.concern, view.Mark = concern{Tone: still, Text: say("node_asking")}, mark{still, say("mark_checking")}
+		return view
+	}
+	view.Status, view.Used = &a.Value, webpage.Part(a.Value.Used, a.Value.Capacity)
+	view.concern, view.Mark = concern{Tone: good, Text: say("node_well", "n", len(a.Value.Vaults)), Next: say("next_none")}, mark{good, say("mark_running")}
+	for _, alert := range a.Value.Alerts {
+		if a.Value.Drain != nil && a.Value.State == node.StateDraining && alert.Category == "state" {
+			continue // leavingRows says it, with a button
+		}
+		c := concern{Tone: still, Text: say("as_is", "text", plainly(alert.Text)), Next: say("as_is", "text", alert.Hint)}
+		if alert.Severity != node.Info {
+			if c.Tone = watch; alert.Severity == node.Critical {
+				c.Tone = bad
+			}
+			if view.Tone != bad {
+				view.concern, view.Mark = concern{Tone: c.Tone, Text: say("node_attention"), Next: say("next_node")}, mark{c.Tone, say("mark_attention")}
+			}
+		}
+		view.Also = append(view.Also, c)
+	}
+	if len(view.Also) > 0 && view.Tone == good {
+		view.Next = phrase{}
+	}
+	return view
+}
+
+func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
+	if !s.hasNode() {
+		s.refuse(w, r, http.StatusNotFound, say("no_node"), nil)
+		return
+	}
+	view := s.nodeView(patience)
+	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
+	if view.Status != nil && view.Status.Drain != nil {
+		p := s.leavingProgress()
+		p.Drain = *view.Status.Drain
+		top, waits := s.leavingRows(p)
+		if view.Actions, view.Also = nil, append(waits, view.Also...); view.Tone != bad {
+			view.concern = top
+		} else {
+			view.Also = append([]concern{top}, view.Also...)
+		}
+	}
+	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: liveSlow})
+}

@@ -1,0 +1,197 @@
+package overview
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/app/space"
+	"holdfast/health"
+	"holdfast/health/situation"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/failure"
+	"holdfast/vault/holders"
+	"holdfast/vault/local"
+	"holdfast/vault/replica/denial"
+	"holdfast/vault/status"
+)
+
+const mostWarnings = 20
+
+// gathering fills Facts from one session.
+type gathering struct {
+	Facts
+	s       *vault.Session
+	isAlone bool       // the vault has only this machine's store
+	mu      sync.Mutex // of Warnings
+}
+
+// Gather asks the members and holders now, as holdfast status does, and keeps the result for Recall.
+func (v Vault) Gather(ctx context.Context) (Facts, error) {
+	g := &gathering{}
+	g.isAlone = situation.OfProfile(v.Home, v.Name).Alone
+	s, standing, err := v.synced(ctx, local.Options{Warn: g.warn, Terms: g.choose})
+	if err != nil {
+		return Facts{}, err
+	}
+	for _, doubt := range standing.Doubts() {
+		g.warn(g.choose(doubt, "too few disks have answered to be sure that no newer snapshot exists"))
+	}
+	g.s = s
+	found := health.Gather(ctx, s, standing)
+	if err = found.Unchecked[health.PartData]; err == nil {
+		found.Note(health.PartSources, g.addSnapshots(ctx, found.Sources))
+		found.Note(health.PartTrash, g.addTrash(ctx))
+		g.addRequests(ctx, found)
+		g.addPeople(found.Status)
+		g.addData(found)
+		g.Space = space.OfDisks(ctx, s.Home.Dir, found.Disks)
+		g.addConcerns(found)
+		g.addLosses(ctx, found)
+		if v.News != nil {
+			g.News = v.News(ctx, s)
+		}
+	}
+	s.Close()
+	if err = cmp.Or(context.Cause(ctx), err); err != nil {
+		return Facts{}, err
+	}
+	_ = v.keep(s.Profile, g.Facts) // without it, the next start only shows nothing at first
+	return g.Facts, nil
+}
+
+func (g *gathering) addData(found health.Facts) {
+	st := found.Status
+	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
+	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
+	g.Places, g.Voters = st.Places, st.Voters
+	g.OnlyHere = st.OnlyHere
+	if found.ShowsMargin() {
+		g.Margin = found.Margin
+	}
+	if found.ShowsRoom() {
+		g.Room = st.Capacity
+	}
+	g.Handover, g.Copies = found.Handover, found.Copies
+	if b := st.Buckets; b != nil && !b.Deleted {
+		g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}
+	}
+	for _, e := range found.Drills.Entries {
+		g.Drills = append(g.Drills, Drill{
+			Key: health.DrillKey(e), Device: cmp.Or(e.Device, e.By.Short()), Result: e.Result, Time: ledger.Time(e.Time),
+			Estimate: time.Duration(e.Estimate) * time.Second, Overdue: e.Overdue(found.Drills.Now),
+		})
+	}
+}
+
+func (g *gathering) addConcerns(found health.Facts) {
+	g.Concerns, g.LacksQuorum = found.Concerns(), found.LacksQuorum()
+	g.Relayed, g.Relays = found.Relayed()
+	g.Entrance, g.Idle = found.Status.Reach.Entrance, found.Idle
+	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)
+	for _, e := range found.Ends {
+		names := &g.Ending
+		switch e.Kind {
+		case holders.EndDeparture:
+			names = &g.Leaving
+		case holders.EndEviction:
+			names = &g.Evicting
+		}
+		if !slices.Contains(*names, e.Name) {
+			*names = append(*names, e.Name)
+		}
+	}
+	for _, item := range found.Due {
+		g.Due = append(g.Due, Due{item.Kind, item.Name})
+	}
+	for _, p := range health.Parts() {
+		if err := found.Unchecked[p]; err != nil {
+			g.Unseen = append(g.Unseen, p)
+			g.warn(g.choose(failure.Reword(err.Error(), err), failure.RewordForDisks(err.Error(), err)))
+		}
+	}
+}
+
+// choose takes the wording for the owner of a store, or else that for a network.
+func (g *gathering) choose(network, disks string) string {
+	if g.isAlone {
+		return disks
+	}
+	return network
+}
+
+func (g *gathering) warn(text string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.Warnings) < mostWarnings && !slices.Contains(g.Warnings, text) {
+		g.Warnings = append(g.Warnings, text)
+	}
+}
+
+func operatorsOf(st status.Status) (all []Operator) {
+	for _, h := range st.Holders {
+		key, name := partyOf(h, st.Places)
+		i := slices.IndexFunc(all, func(o Operator) bool { return o.Key == key })
+		if i < 0 {
+			i, all = len(all), append(all, Operator{Key: key, Name: name})
+		}
+		o := &all[i]
+		o.Shards, o.Missing = o.Shards+h.Shards, o.Missing+h.Missing
+		o.Silent, o.Doubted = o.Silent || h.Err != nil, o.Doubted || h.Doubted || h.Scant
+		o.Refuses = o.Refuses || denial.Reason(h.Err) != ""
+	}
+	return all
+}
+
+func (g *gathering) addSnapshots(ctx context.Context, sources []catalog.Source) error {
+	all, err := g.s.Catalog.Snapshots(ctx, catalog.Filter{})
+	if err != nil {
+		return err
+	}
+	now, kept := g.s.Options.Now(), g.s.History.Kept()
+	g.Snapshots, g.Sources, g.Growth = len(all), calendars(sources, all, now), growth(all)
+	for _, snap := range slices.Backward(all) {
+		if k := kept[snap.Link.CID]; ledger.Time(k.Until).After(now) {
+			held := snapshotOf(snap, ledger.Time(k.Until))
+			held.Strict = ledger.Time(k.StrictUntil).After(now)
+			g.Holds = append(g.Holds, held)
+		}
+	}
+	return nil
+}
+
+func (g *gathering) addPeople(st status.Status) {
+	ch := g.s.Charter()
+	g.Rights, g.Threshold, g.Terms = g.s.Rights(), int(ch.Threshold), ch.Terms()
+	for _, d := range g.s.History.Devices() {
+		g.Devices = append(g.Devices, Device{
+			Name: d.Grant.Name, Key: d.Grant.Device.String(), Rights: d.Grant.Rights, Last: d.Last,
+			Revoked: d.Revoked, This: d.Grant.Device == g.s.Device(),
+		})
+	}
+	for _, earlier := range g.s.Chain().Since(g.s.Vault()) {
+		for _, one := range earlier.Guardians {
+			if key := one.Key.String(); !slices.Contains(g.Served, key) {
+				g.Served = append(g.Served, key)
+			}
+		}
+	}
+	for _, one := range ch.Guardians {
+		guardian := Guardian{Name: one.Name}
+		for _, c := range st.Guardians {
+			if c.Key == one.Key && c.Counts() {
+				guardian.Confirmed = c.Time
+			}
+		}
+		for _, told := range st.Told.Guardians {
+			if told.Key == one.Key {
+				guardian.ToldBy = told.Operators
+			}
+		}
+		g.Guardians = append(g.Guardians, guardian)
+	}
+}

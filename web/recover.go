@@ -1,0 +1,204 @@
+package web
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"holdfast/app/invite"
+	"holdfast/internal/fan"
+	"holdfast/internal/system/linkguard"
+	"holdfast/ledger"
+	"holdfast/p2p/network/invitation"
+	"holdfast/vault/guardian"
+)
+
+// recovery is the guardians' lines that this machine has answered.
+type recovery struct {
+	mu     sync.Mutex
+	lines  []helperLine
+	looked slot[struct{}]
+}
+
+// helperLine is a line and what is known of it, without the share.
+type helperLine struct {
+	invite.Requested
+	Trouble phrase
+	line    string
+}
+
+func (c *recovery) all() []helperLine {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.lines)
+}
+
+// askHelper answers a line, and notes the result. A line that fails at its first use is not kept.
+func (s *Server) askHelper(ctx context.Context, text string, isNew bool) error {
+	e, err := invitation.Open([]byte(text))
+	if err == nil {
+		text, err = e.Line()
+	}
+	if err != nil {
+		return err
+	}
+	got, err := s.people().Request(ctx, e)
+	got.Share = guardian.Contribution{} // the command fetches it again
+	c := &s.recovery
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch at := slices.IndexFunc(c.lines, func(l helperLine) bool { return l.line == text }); {
+	case at >= 0 && err != nil:
+		c.lines[at].Trouble = explain(err)
+	case at >= 0:
+		c.lines[at] = helperLine{Requested: got, line: text}
+	case isNew && err == nil:
+		c.lines = append(c.lines, helperLine{Requested: got, line: text})
+	}
+	return err
+}
+
+type recoverView struct {
+	ByGuardians     bool
+	Helpers         []helperLine
+	Arrived, Needed int
+	Target          string
+	Done            bool
+	Outcome         *taskView
+}
+
+func (s *Server) showRecover(w http.ResponseWriter, r *http.Request) {
+	home, _ := os.UserHomeDir() // without one, the user types the whole path
+	view := recoverView{ByGuardians: r.URL.Query().Has("guardians"), Helpers: s.recovery.all(), Target: filepath.Join(home, "recovered"), Outcome: s.latest("recover")}
+	var waiting []string
+	for _, l := range view.Helpers {
+		if view.Needed = max(view.Needed, l.Needed); l.Arrived {
+			view.Arrived++
+		} else {
+			waiting = append(waiting, l.line)
+		}
+	}
+	run := s.task(taskKey{kind: "recover"})
+	if view.Done = run != nil && run.Result.Text.Key == "recover_done"; len(waiting) > 0 && !view.Done {
+		s.recovery.looked.ask(s, question[struct{}]{every: lineEvery, work: func(ctx context.Context) (struct{}, error) {
+			fan.Map(waiting, 4, func(line string) error { return s.askHelper(ctx, line, false) }) // each line shows its trouble
+			return struct{}{}, nil
+		}}, 0)
+	}
+	s.render(w, r, page{Template: "recover", Title: say("welcome_recover"), Body: view, Place: s.root() + "/start", Live: liveQuick, Tabs: []link{
+		{URL: s.root() + "/recover", Text: say("recover_by_kit"), Current: !view.ByGuardians},
+		{URL: s.root() + "/recover?guardians", Text: say("recover_by_guardians"), Current: view.ByGuardians},
+	}})
+}
+
+func (s *Server) addHelper(w http.ResponseWriter, r *http.Request) {
+	text := r.PostFormValue("line")
+	s.act(w, r, taskKey{"recover", "line"}, say("act_working"), func(ctx context.Context, _ *task) (concern, error) {
+		return concern{}, s.askHelper(ctx, text, true)
+	})
+}
+
+// recoverByKit gives the words to the command on its standard input.
+func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
+	target, kit, file, place := field(r, "target"), r.PostFormValue("kit"), strings.Trim(field(r, "file"), `"`), field(r, "place")
+	disks := pathsIn(r.PostFormValue("disks"))
+	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
+		args := []string{"--phrase-file=-"}
+		if strings.TrimSpace(kit) == "" {
+			if _, err := os.Stat(file); err != nil { // words in the wrong field must not become an argument
+				return refusal(say("recover_no_kit"))
+			}
+			args[0] = "--phrase-file=" + file
+		}
+		for _, disk := range disks {
+			if !filepath.IsAbs(disk) {
+				return refusal(say("restore_relative"))
+			}
+			args = append(args, "--store="+disk)
+		}
+		switch {
+		case len(strings.Fields(place)) > 1:
+			return refusal(say("recover_bad_place"))
+		case strings.HasPrefix(place, "/"), isAddressLine(place):
+			args = append(args, "--bootstrap="+place)
+		case place != "":
+			args = append(args, "--pointer="+place)
+		}
+		return s.recoverInto(t, target, kit, args), nil
+	})
+}
+
+// isAddressLine reports whether a text is the line of holdfast node address, which holds no secret.
+func isAddressLine(text string) bool {
+	e, err := invitation.Open([]byte(text))
+	return err == nil && e.Kind == invitation.Address
+}
+
+// recoverByGuardians gives the lines to the command in private files.
+func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
+	target := field(r, "target")
+	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
+		dir, err := linkguard.MkdirTemp("", "holdfast-lines-")
+		if err != nil {
+			return concern{}, err
+		}
+		defer linkguard.RemoveAll(dir)
+		var args []string
+		for i, l := range slices.DeleteFunc(s.recovery.all(), func(l helperLine) bool { return !l.Arrived }) {
+			file := filepath.Join(dir, fmt.Sprint(i))
+			if err := linkguard.WriteFile(file, []byte(l.line), 0o600); err != nil {
+				return concern{}, err
+			}
+			args = append(args, "--guardian="+file)
+		}
+		if len(args) == 0 {
+			return refusal(say("exit_shares"))
+		}
+		return s.recoverInto(t, target, "", args), nil
+	})
+}
+
+// recoveredMessage has the field of the message recover that the page shows.
+type recoveredMessage struct {
+	Answers   int    `json:"answers"`
+	Members   int    `json:"members"`
+	Freshness string `json:"freshness"`
+}
+
+func (s *Server) recoverInto(t *task, target, input string, args []string) concern {
+	if !filepath.IsAbs(target) {
+		return concern{Tone: bad, Text: say("restore_relative")}
+	}
+	heard, err := s.converse(t, input, append([]string{"recover", "--target=" + target}, args...)...)
+	found := decoded[recoveredMessage](heard, "recover")
+	switch code := heard.exitName(); {
+	case found == nil:
+		return failed(t, heard, say("recover_failed"), err)
+	case code == "E_SOURCE_UNREAD":
+		return concern{Tone: watch, Text: say("recover_partly", "target", target), Next: say("recover_partly_next")}
+	case code == "E_DATA_LOST":
+		t.change(func(v *taskView) { v.Unfolded = true }) // the hint names the copies
+		return concern{Tone: bad, Text: say("restore_gone"), Next: say("recover_rest", "target", target)}
+	case code == "E_DATA_OUT_OF_REACH":
+		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("recover_repeat")}
+	case err != nil:
+		return failed(t, heard, say("restore_failed"), err)
+	}
+	done := concern{Tone: good, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
+	if found.Freshness != ledger.FreshProven.String() {
+		done.Tone, done.Next = watch, say("recover_unsure")
+	}
+	v := s.recoveredVault()
+	if v != nil {
+		done.Buttons = []link{v.button("resume"), v.button("move")}
+	}
+	if v != nil && found.Answers < ledger.Quorum(found.Members) && !s.isAlone(v) {
+		done.Tone, done.Next, done.Buttons = watch, say("recover_no_quorum"), []link{{URL: v.url, Text: say("tab_overview")}}
+	}
+	return done
+}

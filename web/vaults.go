@@ -1,0 +1,107 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/vault/view/tree"
+	"holdfast/web/overview"
+)
+
+const (
+	checkEvery = 3 * time.Minute  // while a page is looked at
+	retryEvery = 30 * time.Second // after a failure
+	currentFor = 10 * time.Minute // older facts are shown as history only
+)
+
+// vaultState is what the server knows of one vault.
+type vaultState struct {
+	library
+	name, url string
+	recalled  func() (overview.Facts, bool)
+
+	facts   slot[overview.Facts]
+	loss    slot[overview.Loss]
+	tree    slot[*tree.Tree]
+	history slot[overview.History]
+	stored  slot[overview.Stored]
+	changes slot[overview.Changes]
+}
+
+func (s *Server) vaultURL(name string) string { return s.root() + "/vault/" + url.PathEscape(name) }
+
+func (s *Server) vault(name string) *vaultState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.vaults[name] == nil {
+		l := s.open(name)
+		s.vaults[name] = &vaultState{library: l, name: name, url: s.vaultURL(name), recalled: sync.OnceValues(l.Recall)}
+	}
+	return s.vaults[name]
+}
+
+// forgetVault drops all that is known under a name, which now means another vault.
+func (s *Server) forgetVault(v *vaultState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if delete(s.vaults, v.name); v.tree.peek().Value != nil {
+		v.tree.peek().Value.Close()
+	}
+}
+
+// inVault gives a handler the vault that the path names.
+func (s *Server) inVault(h func(http.ResponseWriter, *http.Request, *vaultState)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		names, err := s.names()
+		if !slices.Contains(names, r.PathValue("vault")) {
+			s.refuse(w, r, http.StatusNotFound, say("no_such_vault"), err)
+			return
+		}
+		h(w, r, s.vault(r.PathValue("vault")))
+	}
+}
+
+// knowledge is the last facts of a vault, and how far they can be trusted.
+type knowledge struct {
+	overview.Facts
+	Have    bool
+	Current bool // this process has found them a moment ago, and has not failed since
+	Busy    bool
+	Err     error
+}
+
+// know returns the last facts at once, and has them renewed if they are old.
+func (s *Server) know(v *vaultState) knowledge {
+	a := v.facts.ask(s, question[overview.Facts]{every: renewal(v.facts.peek().Err), work: v.Gather}, 0)
+	k := knowledge{Facts: a.Value, Have: a.Have, Busy: a.Busy, Err: a.Err}
+	age := s.now().Sub(k.At)
+	if k.Current = a.Have && a.Err == nil && age >= 0 && age < currentFor; !a.Have {
+		k.Facts, k.Have = v.recalled()
+	}
+	return k
+}
+
+func renewal(failed error) time.Duration {
+	if failed != nil {
+		return retryEvery
+	}
+	return checkEvery
+}
+
+// changed has everything asked again.
+func (v *vaultState) changed() {
+	v.facts.expire()
+	v.loss.expire()
+	v.tree.expire()
+	v.history.expire()
+	v.stored.expire()
+	v.changes.expire()
+}
+
+func (s *Server) checkAgain(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	v.changed()
+	s.goBack(w, r)
+}
