@@ -16,12 +16,12 @@
 //
 // Greeting, dialling and the DHT depend on each other through one Host: the DHT admits
 // peers by their hello, and peers are found through the DHT. Parts that need only streams
-// are subpackages, and what lies below streams is in internal/p2p.
+// are subpackages, and so is what lies below streams: conn, admit and unixsock.
 //
 // # Files
 //
 //   - Assembly: host, config, timing, work.
-//   - Connections: transport, assemble, forced, stream, handle, local.
+//   - Connections: transport, assemble, forced, stream, handle, local, ondemand.
 //   - Limits: limits, source, dialguard.
 //   - Finding nodes: hello, greet, join, directory, nodes, survey, search.
 //   - DHT: dht, guard, records, shelf, publish, provide, hint.

@@ -18,7 +18,7 @@ import (
 	"holdfast/p2p/unixsock"
 )
 
-// This file holds which streams move their bytes to a Unix socket. Package local says how they do.
+// This file holds which streams move their bytes to a Unix socket. Package unixsock says how they do.
 
 // localSuffix names the variant of a protocol that begins with the offer of a socket.
 const localSuffix = "/local"

@@ -4,4 +4,7 @@
 // not know how to reach a node, what a shard holds, or what has failed; whoever
 // calls it does. It stands on BLAKE3 and integers alone: it reads no clock and
 // draws no random numbers.
+//
+// NextHandover is the rule of which shard of a partial drain moves, and to which node. Stewards, members, the draining
+// node's forecast and the advice of status all use it.
 package placement

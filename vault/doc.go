@@ -1,6 +1,21 @@
-// Package vault opens a Session and does what a merchant does with it: create a vault, back up, and
-// check. It does not verify the ledger, code or carry bytes, or print. It assembles the packages below
-// it, none of which calls back up; docs/contributing/architecture.md lists them in order. A backup reads from top to bottom in backup.go.
+// Package vault opens a Session and does what a merchant does with it: create a vault, back up, and check. It does not
+// verify the ledger, code or carry bytes, or print. It assembles the packages in its folder. A backup reads from top to
+// bottom in backup.go.
 //
-// Most files here are tests: they run the whole client against real nodes, so they belong to no layer.
+// Most files here are tests, which run the whole client against real nodes.
+//
+// # What a crash during a commit leaves
+//
+//	a row has reached a node's tmp/   a temporary file, removed at start
+//	the row is acknowledged           the shard; index and book are reconciled with the files
+//	segments are placed               provisional shards, kept for 9 days; a receipt promises 8
+//	the entry is signed               a draft, which the lane's next run offers again if holders have its shards
+//	a member has voted                its lock; split votes are resolved at the next attempt
+//	one member has the certificate    the next reader or writer spreads it
+//	a quorum has it                   a final snapshot; local caches can be rebuilt
+//
+// A checkpoint is such a commit, which is made while reading continues. Its tree has whole files only, but it
+// introduces every segment placed so far, so unfinished files are not sent again. Without a quorum it is retried until
+// reading ends. The next run compares files with the checkpoints of up to three interrupted runs, then with the last
+// complete snapshot.
 package vault

@@ -2,7 +2,11 @@
 // server, no administrator, and no minority of either can destroy them.
 //
 // The packages in internal read flags, call the library, print its results as text or JSON, and choose the
-// exit code. Rules about data and safety belong in vault, node and ledger. docs/contributing/architecture.md lists the packages.
+// exit code. Rules about data and safety belong in vault, node and ledger.
 //
 // The scripts in testdata/script run the commands against real node processes.
+//
+// Package root builds the tree of commands, and alone executes a command line. Each package whose name ends in cmd has
+// one group of commands, and the others have what several of them share. One command that runs another calls its
+// function, such as offsitecmd.Add. Package internal/dev/archtest lists which may do so.
 package main

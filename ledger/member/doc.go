@@ -50,6 +50,27 @@
 // though a head that is not final can be. A member that was away catches up through
 // [Store.Adopt].
 //
+// # The states of a release
+//
+// releasestate.go holds every change of a release's state, and reads no clock or database. These are the main
+// transitions; TestReleaseTransitions lists all of them.
+//
+//	consented  to trash      by the certificate, which also starts a release there
+//	trash      to permanent  when the trash time is over, or an order ends it
+//	trash      to signed     by an undo in time
+//	trash      to held       by an undo that must wait, or one of another release of the request
+//	trash      to refuted    by an entry under a later charter that contradicts it
+//	held       to signed     by the undo
+//	held       to permanent  when no quorum is possible; so does signed
+//	signed     to undone     by the undo's certificate; so do trash and held
+//
+// A member that cannot know a release's age starts it as permanent, and still waits for the trash time. The tests apply
+// every event to every reachable state, with a clock that jumps both ways, and check these rules:
+//
+//   - A member lets holders erase only when the release is permanent, its trash time is over, and the clock is trusted.
+//   - A member never lets holders erase while the release is held, signed, undone or refuted. No event leaves undone.
+//   - A member signs an undo only if it came in time, and never for a permanent release.
+//
 // # Mutexes
 //
 // A call that needs several of these takes them from top to bottom. A plain read needs none.

@@ -7,7 +7,7 @@ import (
 
 // This file holds the state machine of one release at one member. It reads no clock and no database: the
 // other files find out what has happened, call an event, and store the result. None of them assigns to a field.
-// The diagram is in docs/contributing/architecture.md.
+// The package's comment lists the main transitions.
 
 // releaseState is how far a release has come at this member. The zero value is a release that it has not
 // heard of. Times are in ms on this member's clock, or undated. The fields are stored: see releaseRecord.

@@ -100,7 +100,7 @@ func reachableStates() []releaseState {
 	return eachTransition(func(releaseState, releaseEvent, releaseState) {})
 }
 
-// phaseOf names a state as the diagram in docs/contributing/architecture.md does.
+// phaseOf names a state as the package's comment does.
 func phaseOf(s releaseState) string {
 	switch {
 	case s.Undone:

@@ -1,5 +1,8 @@
 // Package logs names the append-only files that nodes keep for a gateway, and says what a node does with
 // them. To a node they are opaque bytes. The gateway, the protocol and the node all use these types.
+//
+// MarkFreeing marks the writes that a device makes in order to free space: compaction, rewrites, and deletions in
+// buckets.
 package logs
 
 import (

@@ -12,6 +12,20 @@
 // live outside the collector's heap, which would otherwise grow to twice their size. What grows with the
 // data is the index of the commit that is open: a Checkpoint ends it.
 //
+// A Spool keeps sealed segments in temporary files without names, so that a reader of scattered pieces fetches each
+// segment once. It may lose any of them at any time.
+//
+// # Reading
+//
+// Data rows are slices of the segment. So a small read fetches only a verified range, and a healthy read on a fast line
+// needs no decoding. Below 40 MiB a second, a long segment comes in stripes of 512 KiB, each from the k holders that
+// would send it soonest. The uplinks of all n then add up.
+//
+// A tree that has grown over many backups lies in as many small segments. A restore announces its files ahead, and the
+// reader fetches up to 80 of their segments at once. It first searches a file that it will replace for chunks, and
+// announces only the rest. Directories come from the cache. After four misses there, the reader fetches all small
+// metadata segments of the snapshot's reference set, up to 64 MiB.
+//
 // # Why one package
 //
 // Writer and Reader are the two directions of one segment layout. They share that layout,

@@ -79,7 +79,7 @@ func KnowsEveryRemedy(t *testing.T, known []remedy.Kind) {
 // declaredRemedies returns a file for each constant of remedy.Kind and of status.StepKind.
 func declaredRemedies(t *testing.T) map[remedy.Kind]string {
 	t.Helper()
-	const module = "../../.." // from a package beside this one
+	const module = "../../.." // from a package of a command, or a story
 	constants := map[string]*regexp.Regexp{
 		"":                regexp.MustCompile(`remedy\.Kind(?: += |\()"(\w+)"`),
 		"internal/remedy": regexp.MustCompile(` Kind += "(\w+)"`),

@@ -57,7 +57,7 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		"access", "backupcmd", "cli", "deleting", "guardiancmd", "guarding", "inspectcmd", "jobcmd", "recovercmd",
 		"releasecmd", "restorecmd", "setupcmd", "statuscmd", "watchcmd",
 	} {
-		eachText(t, "cmd/holdfast/internal/"+everyday+"/*.go", []string{"WithHint", "Usagef"}, check)
+		eachText(t, "cmd/holdfast/"+everyday+"/*.go", []string{"WithHint", "Usagef"}, check)
 	}
 }
 
@@ -68,7 +68,7 @@ func technicalErrors() []string {
 
 // eachText visits the sentences in some files of the module; with calls, only those in the arguments of these functions.
 func eachText(t *testing.T, glob string, calls []string, visit func(where, text string)) {
-	files, err := filepath.Glob(filepath.Join("..", "..", "..", "..", filepath.FromSlash(glob)))
+	files, err := filepath.Glob(filepath.Join("..", "..", "..", filepath.FromSlash(glob)))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no file matches %s: %v", glob, err)
 	}

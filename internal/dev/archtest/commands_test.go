@@ -3,19 +3,29 @@ package archtest
 import (
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// A command's package imports another's only if docs/contributing/architecture.md says that it runs that command.
+// runs has the commands that run others.
+var runs = map[string][]string{
+	"setupcmd":   {"vaultcmd", "jobcmd", "watchcmd", "offsitecmd"},
+	"storecmd":   {"vaultcmd", "setupcmd"},
+	"offsitecmd": {"vaultcmd"},
+	"jobcmd":     {"backupcmd", "releasecmd", "offsitecmd", "watchcmd"},
+	"servecmd":   {"offsitecmd"},
+	"recovercmd": {"inspectcmd", "restorecmd"},
+	"inspectcmd": {"restorecmd"},
+	"labcmd":     {"servecmd"},
+}
+
+// A command's package imports another's only if it runs that command.
 func TestCommandsDoNotImportEachOther(t *testing.T) {
 	var want []string
-	page := readFiles(t, ".md")["docs/contributing/architecture.md"]
-	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+cmd)` \\|(.*)").FindAllStringSubmatch(page, -1) {
-		for _, other := range regexp.MustCompile(`\w+cmd`).FindAllString(row[2], -1) {
-			want = append(want, row[1]+" runs "+other)
+	for command, others := range runs {
+		for _, other := range others {
+			want = append(want, command+" runs "+other)
 		}
 	}
 	slices.Sort(want)
@@ -30,7 +40,7 @@ func TestCommandsDoNotImportEachOther(t *testing.T) {
 			}
 		}
 		if got := slices.Sorted(maps.Keys(found)); !slices.Equal(got, want) {
-			t.Errorf("the imports say:\n%q\nand docs/contributing/architecture.md:\n%q", got, want)
+			t.Errorf("the imports say:\n%q\nand the list of this test:\n%q", got, want)
 		}
 	})
 }

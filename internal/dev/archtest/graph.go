@@ -3,7 +3,6 @@ package archtest
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"slices"
@@ -49,49 +48,6 @@ func goList(ctx context.Context, dir, goos string, args ...string) (string, erro
 	return string(out), nil
 }
 
-// Check compares the graph with the table, and returns what is wrong, sorted: an
-// import that is not allowed, a package without a row, and a row or an entry that
-// stands for no package.
-func (g Graph) Check(module string, t Table) []string {
-	names := make(map[string]string) // full path to path within the module
-	for pkg := range g {
-		if pkg == module {
-			names[pkg] = "."
-		} else if name, ok := strings.CutPrefix(pkg, module+"/"); ok {
-			names[pkg] = name
-		}
-	}
-	var wrong []string
-	for pkg, name := range names {
-		row, ok := t.row(name)
-		if !ok {
-			wrong = append(wrong, name+" has no row")
-			continue
-		}
-		for _, imported := range g[pkg] {
-			if other, ok := names[imported]; ok && !t.allows(row, other) && !isFixture(name) {
-				wrong = append(wrong, fmt.Sprintf("%s imports %s, which row %s does not allow", name, other, row.Package))
-			}
-		}
-	}
-	wrong = append(wrong, t.stale(slices.Collect(maps.Values(names)))...)
-	slices.Sort(wrong)
-	return wrong
-}
-
-// stale lists the patterns that stand for none of the packages.
-func (t Table) stale(names []string) []string {
-	var wrong []string
-	for _, row := range t {
-		for _, p := range append([]Pattern{row.Package}, row.May...) {
-			if p != everyPackage && !slices.ContainsFunc(names, p.Match) {
-				wrong = append(wrong, fmt.Sprintf("row %s: there is no package %s", row.Package, p))
-			}
-		}
-	}
-	return wrong
-}
-
 // Importers lists the packages outside the homes, which are paths of the graph, that directly
 // import a package whose path begins with prefix.
 func (g Graph) Importers(prefix string, homes ...string) []string {
@@ -110,16 +66,9 @@ func (g Graph) Importers(prefix string, homes ...string) []string {
 func Within(closure []string, trees ...string) []string {
 	var found []string
 	for _, pkg := range closure {
-		if slices.ContainsFunc(trees, func(tree string) bool { return Pattern(tree + "/...").Match(pkg) }) {
+		if slices.ContainsFunc(trees, func(tree string) bool { return strings.HasPrefix(pkg+"/", tree+"/") }) {
 			found = append(found, pkg)
 		}
 	}
 	return found
-}
-
-// isFixture reports whether a package only supports tests.
-func isFixture(pkg string) bool { return strings.HasSuffix(pkg, "test") }
-
-func matches(patterns []Pattern, pkg string) bool {
-	return slices.ContainsFunc(patterns, func(p Pattern) bool { return p.Match(pkg) })
 }

@@ -6,55 +6,6 @@ import (
 	"testing"
 )
 
-func sampleTable(t *testing.T) Table {
-	table, err := ParseTable(strings.NewReader(sampleDocument))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return table
-}
-
-// sampleGraph obeys the sample table.
-func sampleGraph() Graph {
-	return Graph{
-		"m/top":         {"fmt", "m/low", "m/mid", "m/mid/x"},
-		"m/mid":         {"m/low", "example.com/else"},
-		"m/mid/x":       {"m/low"},
-		"m/mid/special": {"fmt"},
-		"m/low":         nil,
-		"m/other":       nil,
-	}
-}
-
-func TestCheck(t *testing.T) {
-	for what, c := range map[string]struct {
-		change func(Graph)
-		want   []string
-	}{
-		"obedient": {func(Graph) {}, nil},
-		"upwards": {func(g Graph) { g["m/low"] = []string{"fmt", "m/top"} },
-			[]string{"low imports top, which row low does not allow"}},
-		"a special row is stricter": {func(g Graph) { g["m/mid/special"] = []string{"m/low"} },
-			[]string{"mid/special imports low, which row mid/special does not allow"}},
-		"within a row": {func(g Graph) { g["m/mid/x"] = []string{"m/mid"} }, nil},
-		"a fixture":    {func(g Graph) { g["m/mid/midtest"] = []string{"m/top"} }, nil},
-		"into a special row": {func(g Graph) { g["m/mid/x"] = []string{"m/mid/special"} },
-			[]string{"mid/x imports mid/special, which row mid/... does not allow"}},
-		"a package without a row": {func(g Graph) { g["m/new"] = nil; g["m"] = nil },
-			[]string{". has no row", "new has no row"}},
-		"a row without a package": {func(g Graph) { delete(g, "m/other") },
-			[]string{"row other: there is no package other"}},
-		"an entry without a package": {func(g Graph) { delete(g, "m/mid"); delete(g, "m/mid/x"); delete(g, "m/mid/special"); g["m/top"] = nil },
-			[]string{"row mid/...: there is no package mid/...", "row mid/special: there is no package mid/special", "row top: there is no package mid/..."}},
-	} {
-		g := sampleGraph()
-		c.change(g)
-		if got := g.Check("m", sampleTable(t)); !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: %q; want %q", what, got, c.want)
-		}
-	}
-}
-
 func TestImporters(t *testing.T) {
 	g := Graph{
 		"m/p2p":      {"github.com/lib/core"},

@@ -2,16 +2,14 @@ package archtest
 
 import (
 	"io/fs"
-	"os"
 	"path/filepath"
 	"runtime"
 	"testing"
 )
 
 const (
-	module   = "holdfast"
-	root     = "../../.."
-	document = root + "/docs/contributing/architecture.md"
+	module = "holdfast"
+	root   = "../../.."
 )
 
 // systems are those that holdfast is built for; each has files of its own.
@@ -55,31 +53,13 @@ func graph(t *testing.T, goos string) Graph {
 	return g
 }
 
-// Packages import only what docs/contributing/architecture.md allows.
-func TestArchitecture(t *testing.T) {
-	f, err := os.Open(document)
-	if err != nil {
-		t.Fatalf("docs/contributing/architecture.md must hold a table headed | package | may import |: %v", err)
-	}
-	defer f.Close()
-	table, err := ParseTable(f)
-	if err != nil {
-		t.Fatalf("docs/contributing/architecture.md: %v", err)
-	}
-	eachSystem(t, func(t *testing.T, goos string) {
-		for _, wrong := range graph(t, goos).Check(module, table) {
-			t.Error(wrong)
-		}
-	})
-}
-
 // libp2p is known below p2p alone.
 func TestLibp2pStaysBelowP2P(t *testing.T) {
 	eachSystem(t, func(t *testing.T, goos string) {
-		below := []string{module + "/p2p", module + "/internal/p2p"}
+		const home = module + "/p2p"
 		// Two libraries for routes and ports have the same maker, and know nothing of libp2p.
-		importers := graph(t, goos).Importers("github.com/libp2p/", append(below, module+"/internal/system/sockets")...)
-		for _, pkg := range append(importers, graph(t, goos).Importers("github.com/libp2p/go-libp2p", below...)...) {
+		importers := graph(t, goos).Importers("github.com/libp2p/", home, module+"/internal/system/sockets")
+		for _, pkg := range append(importers, graph(t, goos).Importers("github.com/libp2p/go-libp2p", home)...) {
 			t.Errorf("%s imports libp2p", pkg)
 		}
 	})
@@ -93,7 +73,7 @@ func TestNodeCannotDecrypt(t *testing.T) {
 		if err != nil {
 			t.Fatalf("package %s cannot be listed; does it exist? %v", node, err)
 		}
-		for _, pkg := range Within(closure, "filippo.io/age", module+"/seal", module+"/vault") {
+		for _, pkg := range Within(closure, "filippo.io/age", module+"/seal", module+"/snapshot", module+"/bucket", module+"/vault") {
 			t.Errorf("%s needs %s", node, pkg)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/dev/effort"
 )
 
-// See "Build time" in docs/contributing/architecture.md.
+// See "Build time" in CONTRIBUTING.md.
 func TestImportersStaySmall(t *testing.T) {
 	effort.Slow(t)
 	for _, c := range []struct {
@@ -40,7 +40,7 @@ func archiveSize(t *testing.T, source string) int64 {
 			t.Fatal(err)
 		}
 	}
-	pkg, err := filepath.Abs("../../../cmd/holdfast/internal/importer")
+	pkg, err := filepath.Abs("../../../cmd/holdfast/importer")
 	check(err)
 	file, overlay := filepath.Join(t.TempDir(), "importer.go"), filepath.Join(t.TempDir(), "overlay.json")
 	replaced, err := json.Marshal(struct{ Replace map[string]string }{map[string]string{filepath.Join(pkg, "importer.go"): file}})

@@ -14,9 +14,9 @@ var unguarded = regexp.MustCompile(`\bos\.(OpenFile|Create|CreateTemp|WriteFile|
 
 // mayBeUnguarded lists the beginnings of the paths whose code may use such calls.
 var mayBeUnguarded = []string{
-	"internal/system/linkguard/", "internal/system/lockfile/", "internal/system/linkguard/",
+	"internal/system/linkguard/", "internal/system/lockfile/",
 	// These are tests, tools and demonstrations, which work in folders of their own.
-	"internal/dev/", "testnet/", "testnet/stories/years/", "cmd/holdfast/labcmd/", "bucket/tablestore/memvault/",
+	"internal/dev/", "testnet/", "cmd/holdfast/labcmd/", "bucket/tablestore/memvault/",
 	// This opens /dev/fuse.
 	"vault/view/mount/available.go",
 	// These judge a folder once, and then work inside it.

@@ -10,15 +10,13 @@ import (
 
 var declared = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Benchmark)[A-Z]\w*)\(`)
 
-// tests returns the names of the tests in a folder of the module and its internal packages.
+// tests returns the names of the tests in a folder of the module.
 func tests(t *testing.T, folder string) map[string]bool {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts, _ := filepath.Glob(filepath.Join(root, folder, "internal", "*", "*.go")) // the same pattern, made longer
-	files = append(files, parts...)
 	names := map[string]bool{}
 	for _, name := range files {
 		text, err := os.ReadFile(name)

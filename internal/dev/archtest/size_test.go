@@ -6,21 +6,21 @@ import (
 	"testing"
 )
 
-// A package of the command has one topic. Its tests count too. The web page is no command, and has files for each of its views.
+// A package of the command has one topic. Its tests count too.
 func TestCommandPackagesAreSmall(t *testing.T) {
-	const most = 40
-	files := map[string]int{}
-	for name := range readFiles(t, ".go") {
-		if strings.HasPrefix(name, "cmd/holdfast/") && path.Dir(name) != "web" {
-			files[path.Dir(name)]++
+	const most = 8500
+	lines := map[string]int{}
+	for name, source := range readFiles(t, ".go") {
+		if strings.HasPrefix(name, "cmd/") {
+			lines[path.Dir(name)] += strings.Count(source, "\n")
 		}
 	}
-	if len(files) == 0 {
-		t.Fatal("cmd/holdfast has no packages")
+	if len(lines) == 0 {
+		t.Fatal("cmd has no packages")
 	}
-	for dir, n := range files {
+	for dir, n := range lines {
 		if n > most {
-			t.Errorf("%s has %d files, and may have %d; split it by topic", dir, n, most)
+			t.Errorf("%s has %d lines, and may have %d; split it by topic", dir, n, most)
 		}
 	}
 }

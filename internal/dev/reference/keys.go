@@ -12,7 +12,7 @@ import (
 func keyTypes() map[string]string {
 	return map[string]string{
 		"string": "text", "VolumeState": "text", "[]string": "list", "bool": "boolean", "*bool": "boolean", "int": "number",
-		"int64": "size", "settings.Size": "size", "Rate": "rate", "Duration": "duration", "Hour": "time of day", "time.Time": "date",
+		"int64": "size", "nodeconfig.Size": "size", "Rate": "rate", "Duration": "duration", "Hour": "time of day", "time.Time": "date",
 	}
 }
 

@@ -27,11 +27,11 @@ This page is generated from the message structs: ` + "`HOLDFAST_WRITE_DOCS=1 go 
 // untyped is the heading of documents that are no message.
 const untyped = "Without a type"
 
-// Messages returns json.md for the packages below cmd/holdfast/internal of a module. It lists each type that has
+// Messages returns json.md for the packages below cmd/holdfast of a module. It lists each type that has
 // a MessageType method, or whose comment begins "NAME is printed by".
 func Messages(tree fs.FS) (string, error) {
 	s := newSource(tree)
-	dirs, _ := fs.Glob(tree, "cmd/holdfast/internal/*") // fails only for a bad pattern
+	dirs, _ := fs.Glob(tree, "cmd/holdfast/*") // fails only for a bad pattern
 	sections := map[string]string{}
 	for _, dir := range dirs {
 		all := s.packageIn(dir).types

@@ -21,8 +21,8 @@ func pageOf(code string) (string, error) {
 		return &fstest.MapFile{Data: []byte(strings.ReplaceAll(text, "'", "`"))}
 	}
 	return Messages(fstest.MapFS{
-		"cmd/holdfast/internal/a/a.go": file("package a\nimport \"holdfast/node\"\n" + code),
-		"node/node.go":                 file("package node\ntype State string\ntype Disk struct { Size int64 'json:\"size\"' // in bytes\n}"),
+		"cmd/holdfast/a/a.go": file("package a\nimport \"holdfast/node\"\n" + code),
+		"node/node.go":        file("package node\ntype State string\ntype Disk struct { Size int64 'json:\"size\"' // in bytes\n}"),
 	})
 }
 

@@ -16,4 +16,10 @@
 //
 // For a user other than root, and on Windows, every function is that of package os. The program
 // changes files through this package alone, which a test in internal/dev/archtest checks.
+//
+// PinFolder and PinPath extend the rule to other calls and programs that take a path. They give the call a path that
+// leads to the opened folder, whatever is renamed meanwhile. Without /proc/self/fd, the folder is judged just before
+// the call, and keeps its ordinary path.
+//
+// CheckTrusted says whether another user can change a file, which matters for one that names commands or secrets.
 package linkguard
