@@ -15,6 +15,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"holdfast/cmd/holdfast-lab/lab"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
@@ -25,7 +26,7 @@ import (
 // it, and so do the test networks that they start.
 func TestMain(m *testing.M) {
 	effort.Patient()
-	testscript.Main(crowded{m}, map[string]func(){"holdfast": main})
+	testscript.Main(crowded{m}, map[string]func(){"holdfast": main, "holdfast-lab": func() { os.Exit(lab.Main()) }})
 }
 
 // crowded runs more scripts at once, since they mostly wait. The program itself must not parse the tests' flags.

@@ -22,7 +22,6 @@ import (
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/testnet"
-	"holdfast/testnet/scenario"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -230,7 +229,6 @@ func Causes() []cause {
 		{testnet.ErrNoNode, Usage, "holdfast testnet status lists the nodes"},
 		{testnet.ErrHarm, Usage, "use kill, stop, wipe, corrupt or fill"},
 		{testnet.ErrNotReady, Network, "see node.log in the node's folder"},
-		{scenario.ErrBroken, Integrity, "this is a bug: keep the folder and the seed and tell the maintainers"},
 		{testnet.ErrDiffers, Integrity, "this is a bug: keep the folder and tell the maintainers"},
 	}...)
 }

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -54,7 +53,7 @@ func DemoCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			signal.Ignore(syscall.SIGPIPE) // whoever reads along may go; the demo cleans up
-			ctx, stop := untilOrphaned(c.Context())
+			ctx, stop := cli.UntilOrphaned(c.Context())
 			defer stop()
 			if s3 {
 				return demoS3(ctx, a, listen)
@@ -98,32 +97,6 @@ func goSource() string {
 	}
 	dir, _ := filepath.EvalSymlinks(filepath.Join(strings.TrimSpace(string(out)), "src"))
 	return dir
-}
-
-// untilOrphaned ends the context when this program's parent is gone: `go run` does
-// not pass signals on, and the demo must not outlive it.
-func untilOrphaned(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	if runtime.GOOS == "windows" {
-		return ctx, cancel
-	}
-	parent := os.Getppid()
-	go func() {
-		tick := time.NewTicker(200 * time.Millisecond)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-				if os.Getppid() != parent {
-					cancel()
-					return
-				}
-			}
-		}
-	}()
-	return ctx, cancel
 }
 
 // story is one run of the demo.
@@ -229,19 +202,5 @@ func (s *story) cleanUp() error {
 	if s.network != nil {
 		err = s.network.Down(ctx)
 	}
-	return errors.Join(err, removeAll(s.dir))
-}
-
-// removeAll removes a tree even where restored folders are read-only.
-func removeAll(dir string) error {
-	if err := os.RemoveAll(dir); err == nil {
-		return nil
-	}
-	filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
-		if d != nil && d.IsDir() {
-			os.Chmod(path, 0o700)
-		}
-		return nil
-	})
-	return os.RemoveAll(dir)
+	return errors.Join(err, testnet.RemoveAll(s.dir))
 }

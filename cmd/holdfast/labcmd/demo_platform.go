@@ -239,7 +239,7 @@ func (d *platformDay) sabotage(ctx context.Context) error {
 	d.attempt(func() error {
 		d.pair[1].kill()
 		d.pair[0].kill()
-		return errors.Join(removeAll(filepath.Join(d.dir, gateway1)), removeAll(filepath.Join(d.dir, gateway2)), d.wipe(ctx, "node-1"))
+		return errors.Join(testnet.RemoveAll(filepath.Join(d.dir, gateway1)), testnet.RemoveAll(filepath.Join(d.dir, gateway2)), d.wipe(ctx, "node-1"))
 	})
 	d.tell("he destroys both gateways' machines, and wipes the disk of one operator")
 	d.attempt(func() error {

@@ -108,7 +108,7 @@ func (s *story) restoreUnderFire(ctx context.Context) error {
 		return err
 	}
 	s.note("node-1 and node-2 have lost everything; the restore was not affected: %d files, %s identical", c.Files, prose.FormatSize(c.Bytes))
-	return removeAll(filepath.Join(s.dir, "during"))
+	return testnet.RemoveAll(filepath.Join(s.dir, "during"))
 }
 
 func (s *story) wipe(ctx context.Context, names ...string) error {
@@ -132,7 +132,7 @@ func (s *story) killTwo(ctx context.Context) error {
 
 func (s *story) loseMachine(context.Context) error {
 	s.note("keys, profile, cache and the 24 words are gone; only the three guardians are left")
-	return errors.Join(removeAll(filepath.Join(s.dir, oldMachine)), removeAll(filepath.Dir(s.kit())))
+	return errors.Join(testnet.RemoveAll(filepath.Join(s.dir, oldMachine)), testnet.RemoveAll(filepath.Dir(s.kit())))
 }
 
 func (s *story) restoreAll(ctx context.Context) error {

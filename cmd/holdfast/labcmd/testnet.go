@@ -18,7 +18,7 @@ func TestnetCommand(a *cli.App) *cobra.Command {
 		Use: "testnet", Short: "run a test network of real node processes on this machine", GroupID: cli.GroupTry,
 		Example: "  holdfast testnet up --nodes 8 --operators 8 --dir /tmp/net\n  holdfast testnet break --dir /tmp/net wipe node-3\n  holdfast testnet heal --dir /tmp/net node-3\n  holdfast testnet down --dir /tmp/net",
 	}
-	c.AddCommand(testnetUp(a), testnetStatus(a), testnetBreak(a), testnetHeal(a), testnetAdd(a), testnetWeb(a), testnetDown(a), testnetBench(a), testnetSoak(a), testnetSim(a))
+	c.AddCommand(testnetUp(a), testnetStatus(a), testnetBreak(a), testnetHeal(a), testnetAdd(a), testnetWeb(a), testnetDown(a))
 	return cli.Group(c)
 }
 

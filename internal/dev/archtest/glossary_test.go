@@ -11,9 +11,9 @@ import (
 )
 
 // plainWords are the names of commands that mean what they do in English, or in any shell.
-const plainWords = `accept add allow approve assist backup bash bench break browse change check completion config confirm copy create demo
+const plainWords = `accept add allow approve assist backup bash break browse change check completion config confirm copy create demo
 	diff dismiss down dump export find fish get heal history import init install invite join leave list ls mail man missing mount paper pause
-	powershell publish put remove renew resize restart restore resume revoke run serve setup show sim soak stats status test ui unpin unpublish up usage verify web zsh`
+	powershell publish put remove renew resize restart restore resume revoke run serve setup show stats status test ui unpin unpublish up usage verify web zsh`
 
 func TestCommandsAreInTheGlossary(t *testing.T) {
 	pages, known := readFiles(t, ".md"), strings.Fields(plainWords)

@@ -16,7 +16,7 @@ var unguarded = regexp.MustCompile(`\bos\.(OpenFile|Create|CreateTemp|WriteFile|
 var mayBeUnguarded = []string{
 	"internal/system/linkguard/", "internal/system/lockfile/",
 	// These are tests, tools and demonstrations, which work in folders of their own.
-	"internal/dev/", "testnet/", "cmd/holdfast/labcmd/", "bucket/tablestore/memvault/",
+	"internal/dev/", "testnet/", "cmd/holdfast/labcmd/", "cmd/holdfast-lab/", "bucket/tablestore/memvault/",
 	// This opens /dev/fuse.
 	"vault/view/mount/available.go",
 	// These judge a folder once, and then work inside it.

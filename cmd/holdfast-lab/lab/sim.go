@@ -1,4 +1,4 @@
-package labcmd
+package lab
 
 import (
 	"context"
@@ -20,7 +20,7 @@ type simFlags struct {
 	code, repairRate, nodeData string
 }
 
-func testnetSim(a *cli.App) *cobra.Command {
+func simCommand(a *cli.App) *cobra.Command {
 	config := sim.Defaults()
 	var f simFlags
 	c := &cobra.Command{
@@ -29,7 +29,7 @@ func testnetSim(a *cli.App) *cobra.Command {
 			"disks, departing operators, lost zones, a software version that destroys data, bit rot and outages.\n" +
 			"The report shows losses, repair traffic and the annual probability of losing a segment, by cause, with\n" +
 			"95 % intervals. The same seed gives the same report. See docs/concepts/sizing.md for the model's limits.",
-		Example: "  holdfast testnet sim --nodes 8 --zones 4\n  holdfast testnet sim --nodes 10000 --zones 50 --years 10 --seed 1\n  holdfast testnet sim --nodes 20 --zone-loss 0 --version-bug 0 --json",
+		Example: "  holdfast-lab sim --nodes 8 --zones 4\n  holdfast-lab sim --nodes 10000 --zones 50 --years 10 --seed 1\n  holdfast-lab sim --nodes 20 --zone-loss 0 --version-bug 0 --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := f.into(&config); err != nil {
 				return err
@@ -37,7 +37,7 @@ func testnetSim(a *cli.App) *cobra.Command {
 			if !c.Flags().Changed("seed") {
 				config.Seed = rand.Uint64()
 			}
-			ctx, stop := untilOrphaned(c.Context())
+			ctx, stop := cli.UntilOrphaned(c.Context())
 			defer stop()
 			return runSim(ctx, a, config)
 		},

@@ -1,7 +1,8 @@
-package labcmd
+package lab
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"os"
 	"time"
@@ -9,10 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/testnet"
 	"holdfast/testnet/scenario"
 )
 
-func testnetSoak(a *cli.App) *cobra.Command {
+func soakCommand(a *cli.App) *cobra.Command {
 	var config scenario.SoakConfig
 	c := &cobra.Command{
 		Use: "soak", Short: "inject random faults, and verify that no acknowledged backup is lost", Args: cli.Exactly(0),
@@ -24,10 +27,10 @@ func testnetSoak(a *cli.App) *cobra.Command {
 			"no others.\n\n" +
 			"Every step is printed, and the same seed makes the same choices. Disk and link faults need root\n" +
 			"on Linux. The folder is kept if --dir is given or the run fails.",
-		Example: "  holdfast testnet soak --duration 10m\n  holdfast testnet soak --dir /tmp/soak --duration 1h --seed 42",
+		Example: "  holdfast-lab soak --duration 10m\n  holdfast-lab soak --dir /tmp/soak --duration 1h --seed 42",
 		RunE: func(c *cobra.Command, _ []string) error {
 			var err error
-			if config.Program, err = os.Executable(); err != nil {
+			if config.Program, err = program(c); err != nil {
 				return err
 			}
 			if !c.Flags().Changed("seed") {
@@ -52,7 +55,7 @@ func soak(ctx context.Context, a *cli.App, config scenario.SoakConfig) error {
 		}
 		config.Dir = dir
 	}
-	ctx, stop := untilOrphaned(ctx)
+	ctx, stop := cli.UntilOrphaned(ctx)
 	defer stop()
 	config.Log = func(text string) {
 		if a.JSON {
@@ -64,7 +67,7 @@ func soak(ctx context.Context, a *cli.App, config scenario.SoakConfig) error {
 	done, err := scenario.Soak(ctx, config)
 	if err != nil {
 		a.Say("the files of this run are kept in %s", config.Dir)
-		return err
+		return withBugHint(err)
 	}
 	if a.JSON {
 		a.Emit(soakSummaryMessage{
@@ -78,5 +81,13 @@ func soak(ctx context.Context, a *cli.App, config scenario.SoakConfig) error {
 	if keep {
 		return nil
 	}
-	return removeAll(config.Dir)
+	return testnet.RemoveAll(config.Dir)
+}
+
+// withBugHint gives a broken promise the exit code of damaged data.
+func withBugHint(err error) error {
+	if errors.Is(err, scenario.ErrBroken) {
+		return exit.WithHint(err, exit.Integrity, "this is a bug: keep the folder and the seed and tell the maintainers")
+	}
+	return err
 }

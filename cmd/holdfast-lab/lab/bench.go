@@ -1,4 +1,4 @@
-package labcmd
+package lab
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/testnet"
 	"holdfast/testnet/bench"
 )
 
@@ -66,7 +67,7 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
 
-func testnetBench(a *cli.App) *cobra.Command {
+func benchCommand(a *cli.App) *cobra.Command {
 	var config bench.Config
 	var size, lineSize string
 	var only []string
@@ -74,7 +75,7 @@ func testnetBench(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "bench", Short: "measure holdfast's speed against this machine's limits", Args: cli.Exactly(0),
 		Long:    benchHelp,
-		Example: "  holdfast testnet bench --quick\n  holdfast testnet bench --only put,get --runs 3 --dir /srv/scratch\n  holdfast testnet bench --only upload,hang",
+		Example: "  holdfast-lab bench --quick\n  holdfast-lab bench --only put,get --runs 3 --dir /srv/scratch\n  holdfast-lab bench --only upload,hang",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if quick {
 				unlessGiven(c, "size", &size, quickSize)
@@ -92,11 +93,11 @@ func testnetBench(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if config.Program, err = os.Executable(); err != nil {
+			if config.Program, err = program(c); err != nil {
 				return err
 			}
 			signal.Ignore(syscall.SIGPIPE) // whoever reads along may go; what was begun is cleaned up
-			ctx, stop := untilOrphaned(c.Context())
+			ctx, stop := cli.UntilOrphaned(c.Context())
 			defer stop()
 			return runBench(ctx, a, config)
 		},
@@ -153,7 +154,7 @@ func runBench(ctx context.Context, a *cli.App, config bench.Config) (err error) 
 	if err != nil {
 		return fmt.Errorf("make scratch folder: %w", err)
 	}
-	defer func() { err = errors.Join(err, removeAll(config.Dir)) }()
+	defer func() { err = errors.Join(err, testnet.RemoveAll(config.Dir)) }()
 	if config.Dir, err = filepath.Abs(config.Dir); err != nil {
 		return err
 	}

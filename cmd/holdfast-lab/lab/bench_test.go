@@ -1,6 +1,6 @@
 //go:build slow
 
-package labcmd
+package lab
 
 import (
 	"bytes"
