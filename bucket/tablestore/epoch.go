@@ -126,7 +126,8 @@ func (e *epoch) serve(ctx context.Context) error {
 	stuck, retry, notBefore := 0, firstRetry, time.Time{}
 	_ = bg.NewLoop("commit the buckets", time.Second, func(context.Context) error { // it ends only with the epoch
 		st := e.journal.Status()
-		if stuck++; !e.restartHelps(st) {
+		stuck++
+		if !e.restartHelps(st) {
 			stuck = 0
 		}
 		if err := e.fault(st, stuck); err != nil {
@@ -156,9 +157,9 @@ func (e *epoch) serve(ctx context.Context) error {
 // fault reports why the epoch must end.
 func (e *epoch) fault(st journal.Status, stuck int) error {
 	switch err := e.journal.Refusal(); {
-	case st.Fenced:
+	case st.Fenced: // a successor has taken over, so nothing more can become durable
 		return fmt.Errorf("%w: the holders have ended this one's epoch", ErrOtherWriter)
-	case e.store.local.damaged.Load():
+	case e.store.local.damaged.Load(): // a restart makes the local copy anew
 		return errDamaged
 	case errors.Is(err, journal.ErrClosed):
 		return err
@@ -171,8 +172,16 @@ func (e *epoch) fault(st journal.Status, stuck int) error {
 // restartHelps is true if a restart is possible, and would not merely repeat the last one. It drops the records in
 // flight, takes new seats, and closes the logs, which frees the space that holders keep for that.
 func (e *epoch) restartHelps(st journal.Status) bool {
-	differs := st.Records > 0 || e.reseat.Load() || e.isMoving() || e.store.now().Sub(e.began) > defaultCommitEvery
-	return st.Stuck && differs
+	switch {
+	case !st.Stuck:
+		return false
+	case st.Records > 0: // this epoch has written, so the last restart has helped
+		return true
+	case e.reseat.Load(), e.isMoving(): // the next epoch would have other seats
+		return true
+	default: // the holders may have changed in a way that the writer cannot see
+		return e.store.now().Sub(e.began) > defaultCommitEvery
+	}
 }
 
 // commitIsDue reports whether there is a reason to commit. It counts as one tick of a lull.
@@ -180,16 +189,22 @@ func (e *epoch) commitIsDue(st journal.Status) bool {
 	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), e.store.now().Sub(e.committed)
 	calmed := e.lull.tick(e.store.now(), st.Uncommitted, e.store.current().replayed())
 	switch {
-	case calmed, e.planned != nil, e.reseat.Load(), e.isMoving():
-	case age >= commitAtLeast:
-	case e.owed && age >= every:
-	case slices.ContainsFunc(st.Gaps, e.mayMend):
-	case st.Tight && st.Uncommitted >= commitWhenTight:
-	case e.store.runsAreBehind():
-	case age >= keysAfter && e.store.keysDiffer():
-	case st.Uncommitted >= e.store.commitAfter():
+	case e.planned != nil: // an earlier commit is not known to be final, and is finished first
+	case e.reseat.Load(), e.isMoving(): // new seats are used only after a commit has named them
+	case slices.ContainsFunc(st.Gaps, e.mayMend): // a node that lacks part of a log gets its row only at a commit
 	case st.Uncommitted > 0 && e.charter != e.store.terms.Load().Charter: // a renewed member may have lost its rows
+	case st.Tight && st.Uncommitted >= commitWhenTight: // closing the logs frees the space that holders keep for that
+	case age >= keysAfter && e.store.keysDiffer(): // a standby compares its access keys with the newest commit's
+
+	// These shorten what a reader must replay.
+	case calmed:
+	case e.store.runsAreBehind():
+	case e.owed && age >= every:
+
+	// These are the schedule. Nodes audit and repair data only once it is committed.
+	case st.Uncommitted >= e.store.commitAfter():
 	case !st.Since.IsZero() && e.store.now().Sub(st.Since) >= every:
+	case age >= commitAtLeast: // even without writes, so that older commits can expire
 	default:
 		return false
 	}
@@ -204,7 +219,7 @@ func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 	if e.planned == nil && (e.journal.Refusal() != nil || e.journal.Status().Since != st.Since) {
 		return nil
 	}
-	if e.planned == nil {
+	if e.planned == nil { // a planned commit has named its seats already
 		e.drawSeat(ctx, st)
 	}
 	if err := e.commit(ctx, false); err != nil {

@@ -32,7 +32,7 @@ type RoomQuery struct {
 // move is a change of seats for the sake of room.
 type move struct{ from, to []Seat }
 
-// roomFinder returns nil if the seats have nowhere to go.
+// roomFinder returns nil if the seats have nowhere to go. In a store of one's own, each seat is bound to its disk.
 func (s *Store) roomFinder() RoomFinder {
 	if finder, ok := s.ledger.(RoomFinder); ok && !s.terms.Load().OwnStore {
 		return finder
@@ -59,7 +59,11 @@ func (e *epoch) proposeMove(ctx context.Context, exchange bool) bool {
 // SPEC: Before a commit, the writer draws one row again if 8 MiB were written since the last draw and no seat is silent.
 func (e *epoch) drawSeat(ctx context.Context, st journal.Status) {
 	e.undrawn += st.Uncommitted
-	if e.undrawn >= exchangeAfter && len(st.Silent) == 0 && !e.isMoving() {
+	switch {
+	case e.undrawn < exchangeAfter: // too little was written to be worth a move's second commit
+	case len(st.Silent) > 0: // that seat may have to be replaced, which comes before room
+	case e.isMoving(): // a draw would replace the move that is proposed
+	default:
 		e.undrawn = 0
 		e.proposeMove(ctx, true)
 	}
@@ -90,8 +94,13 @@ func (m *move) leaves(seats []Seat) bool { return m != nil && slices.Equal(m.fro
 // seatingAfter is seating, and takes a proposed move if all its old and new seats are still usable.
 func (s *Store) seatingAfter(ctx context.Context, before []Seat, m *move) (_ journal.Seating, moved bool, _ error) {
 	next, err := s.seating(ctx, before)
-	if err != nil || !m.leaves(next.Seats) || !m.leaves(before) {
+	switch {
+	case err != nil:
 		return next, false, err
+	case !m.leaves(before): // there is no move, or it was proposed for seats that have changed since
+		return next, false, nil
+	case !m.leaves(next.Seats): // a seat must be replaced anyway, which comes before room
+		return next, false, nil
 	}
 	if roomier, err := s.seating(ctx, m.to); err == nil && slices.Equal(roomier.Seats, m.to) {
 		return roomier, true, nil
@@ -103,13 +112,13 @@ func (s *Store) seatingAfter(ctx context.Context, before []Seat, m *move) (_ jou
 //
 // SPEC: After a move, a log keeps its old seats if those that were left have their whole rows.
 func (e *epoch) staysPut(l *journal.Log, next []Seat) bool {
-	if !e.moved.leaves(l.Seats) || !slices.Equal(e.moved.to, next) {
+	if !e.moved.leaves(l.Seats) || !slices.Equal(e.moved.to, next) { // the seats have changed for another reason than room
 		return false
 	}
 	rows := e.journal.Rows(l.Start.Log)
 	for i, seat := range l.Seats {
 		isWhole := slices.ContainsFunc(rows, func(r journal.Row) bool { return r.Index == i && r.Size == l.Size })
-		if seat != next[i] && !isWhole {
+		if seat != next[i] && !isWhole { // a node that was left gets no further bytes, so its row would stay short
 			return false
 		}
 	}
