@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/typed"
 	"holdfast/snapshot"
 	"holdfast/vault"
-	"holdfast/vault/failure"
 )
 
 // Overwrite says what a restore does with a file that is in the target already.
@@ -96,7 +96,7 @@ func reportOf(id ID, done vault.Restored) Report {
 		Reused: done.Reused, Fetched: done.Fetched, Unmatched: done.Unmatched, MayLack: done.MayLack, Kept: done.Kept, KeptPaths: done.KeptPaths,
 	}
 	for _, f := range done.Failures {
-		r.Failures = append(r.Failures, FileError{f.Path, failure.Mark(f.Err)})
+		r.Failures = append(r.Failures, FileError{f.Path, errkind.Mark(f.Err)})
 	}
 	return r
 }

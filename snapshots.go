@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/vault/catalog"
-	"holdfast/vault/failure"
 )
 
 // Latest names the newest complete snapshot wherever a snapshot is named by a string. The other names are an ID and
@@ -53,7 +53,7 @@ func (v *Vault) Snapshots(ctx context.Context, f Filter) (all []Snapshot, err er
 func describe(snap catalog.Snapshot) Snapshot {
 	info := snap.Info
 	s := Snapshot{
-		ID: ID{snap.Link.CID}, Time: snap.When(), Device: snap.Device, Err: failure.Mark(snap.Closed),
+		ID: ID{snap.Link.CID}, Time: snap.When(), Device: snap.Device, Err: errkind.Mark(snap.Closed),
 		Host: info.Host, Tags: info.Tags, Files: info.Stats.Files, Bytes: info.Stats.Bytes, Partial: info.Partial,
 	}
 	for _, p := range info.Paths {

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/memory"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
 	"holdfast/vault"
-	"holdfast/vault/failure"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/poll"
 )
@@ -71,18 +71,18 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 		profile, err = home.Load(name)
 	}
 	if err != nil {
-		return nil, failure.Mark(fmt.Errorf("open a vault in %s: %w", home.Dir, err))
+		return nil, errkind.Mark(fmt.Errorf("open a vault in %s: %w", home.Dir, err))
 	}
 	if err := memory.Check(); err != nil {
-		return nil, failure.Mark(err)
+		return nil, errkind.Mark(err)
 	}
 	grace, err := local.Grace()
 	if err != nil {
-		return nil, failure.Mark(err)
+		return nil, errkind.Mark(err)
 	}
 	once, err := local.SendOnceFromEnv()
 	if err != nil {
-		return nil, failure.Mark(err)
+		return nil, errkind.Mark(err)
 	}
 	v := &Vault{grace: grace, home: home, name: name, turn: make(chan struct{}, 1)}
 	v.options = local.Options{SendOnce: once, Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()

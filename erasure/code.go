@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/errkind"
 )
 
 // ErrCode says that a code is malformed or breaks the law 2k <= n.
-var ErrCode = errors.New("not a code k/n with 1 <= k, 2k <= n <= 255")
+var ErrCode = errkind.New(errkind.Invalid, "not a code k/n with 1 <= k, 2k <= n <= 255")
 
 // ErrTooFewOperators says that there is no code for so few operators.
 var ErrTooFewOperators = errors.New("at least two operators are needed")

@@ -11,6 +11,7 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
+	"holdfast/internal/errkind"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/buckets/bucketview"
@@ -90,7 +91,7 @@ func (c condition) unwritable() concern.Concern {
 		one.Next = mendDisks + retried
 	}
 	switch {
-	case errors.Is(c.Trouble, tablestore.ErrWaits), errors.Is(failure.Mark(c.Trouble), failure.ErrNoRight):
+	case errors.Is(c.Trouble, tablestore.ErrWaits), errkind.Of(c.Trouble) == errkind.NoRight:
 		one.Next = c.next()
 	case errors.Is(c.Trouble, table.ErrLost), errors.Is(c.Trouble, tablestore.ErrUnusable):
 		one.Next = "waiting does not help; " +

@@ -11,10 +11,10 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketvault"
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
-	"holdfast/vault/failure"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
 )
@@ -92,8 +92,8 @@ func (c Config) gone(ctx context.Context) (operators []ident.PublicKey, err erro
 
 // mayPass reports whether a failure to open the store is the network's.
 func mayPass(err error) bool {
-	marked := failure.Mark(err)
-	return errors.Is(marked, failure.ErrNetwork) || errors.Is(marked, failure.ErrOutOfReach) ||
+	kind := errkind.Of(err)
+	return kind == errkind.Network || kind == errkind.OutOfReach ||
 		errors.Is(err, table.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded)
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
+	"holdfast/internal/errkind"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
@@ -83,7 +84,7 @@ const (
 )
 
 func isFull(err error) bool {
-	return errors.Is(err, table.ErrFull) || errors.Is(failure.Mark(err), failure.ErrFull)
+	return errors.Is(err, table.ErrFull) || errkind.Of(err) == errkind.Full
 }
 
 // causeIn is brief, but spares the owner of a store the nodes that do not answer. Err may be nil.
@@ -98,7 +99,7 @@ func causeIn(ownStore bool, cause string, err error) string {
 // nextFor says what ends a failure of the gateway's own work. Err may be nil.
 func nextFor(store situation.Store, err error) string {
 	var lapse *failure.LapseError
-	switch marked := failure.Mark(err); {
+	switch kind := errkind.Of(err); {
 	case errors.As(err, &lapse) && errors.Is(err, ledger.ErrRevoked):
 		return lapse.Next + "; after joining, start the gateway once with --take-over"
 	case lapse != nil:
@@ -109,9 +110,9 @@ func nextFor(store situation.Store, err error) string {
 		return store.MakeRoom().String() + retried
 	case isFull(err):
 		return "ask the operators for more space" + retried
-	case errors.Is(err, table.ErrLost), errors.Is(marked, failure.ErrLost):
+	case errors.Is(err, table.ErrLost), kind == errkind.Lost:
 		return afterLoss(store, "run holdfast check, and delete or upload again the objects that are lost") + retried
-	case errors.Is(marked, failure.ErrNoRight):
+	case kind == errkind.NoRight:
 		return "enrol the gateway anew with holdfast vault join --name NEW --rights gateway --phrase-file KIT, " +
 			"and start it with --vault NEW --take-over"
 	case err != nil && mayPass(err) && store.Alone:

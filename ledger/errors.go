@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 )
@@ -24,7 +25,7 @@ var (
 	// ErrNotMember says that a voter is no member of the charter.
 	ErrNotMember = errors.New("not a member of the charter")
 	// ErrExpired says that a certificate or grant is not valid at the time asked for.
-	ErrExpired = errors.New("not valid at this time")
+	ErrExpired = errkind.New(errkind.Clock, "not valid at this time")
 	// ErrNoQuorum says that there are fewer votes than the quorum.
 	ErrNoQuorum = errors.New("fewer votes than the quorum")
 )
@@ -58,7 +59,7 @@ var (
 	// ErrBody says that the body is not the one that the entry names.
 	ErrBody = errors.New("body is not the one that the entry names")
 	// ErrRevoked says that a device was revoked: it has no rights, and cannot come back.
-	ErrRevoked = errors.New("the device was revoked")
+	ErrRevoked = errkind.New(errkind.NoRight, "the device was revoked")
 	// ErrHolder says that a node may not hold shards of this vault.
 	ErrHolder = errors.New("holder is not admitted")
 	// ErrPlacement says that shards are placed against the rule of one for each operator.
@@ -76,11 +77,11 @@ var (
 	ErrVoid = errors.New("entry is void under its charter")
 	// ErrFrozen says that the member signs nothing more under this charter but what
 	// belongs to its successor.
-	ErrFrozen = errors.New("frozen for a change of the vault's rules")
+	ErrFrozen = errkind.New(errkind.Network, "frozen for a change of the vault's rules")
 	// ErrSetting says that a charter brings in a time that is too long, or that a strict hold is.
-	ErrSetting = errors.New("longer than a vault may have it")
+	ErrSetting = errkind.New(errkind.Invalid, "longer than a vault may have it")
 	// ErrLowers says that a charter lowers protection and has not waited for it.
-	ErrLowers = errors.New("this lowers protection and has not passed")
+	ErrLowers = errkind.New(errkind.Forbidden, "this lowers protection and has not passed")
 	// ErrQuorumLives says that a rescue is refused because enough members may still have
 	// their votes for an ordinary successor.
 	ErrQuorumLives = errors.New("a quorum of the members may still have its votes")
@@ -91,21 +92,21 @@ var (
 	// ErrUnknownRequest says that the request, or the release, is not known here.
 	ErrUnknownRequest = errors.New("request is not known here")
 	// ErrNotPassed says that a request lacks approvals, or is cooling off.
-	ErrNotPassed = errors.New("request has not passed yet")
+	ErrNotPassed = errkind.New(errkind.Forbidden, "request has not passed yet")
 	// ErrVetoed says that somebody with a say has said no.
-	ErrVetoed = errors.New("request was vetoed")
+	ErrVetoed = errkind.New(errkind.Forbidden, "request was vetoed")
 	// ErrSettled says that a request has come to nothing: it has expired, or another
 	// charter is in force, or its release was taken back.
-	ErrSettled = errors.New("request has expired or is void")
+	ErrSettled = errkind.New(errkind.Forbidden, "request has expired or is void")
 	// ErrNotFree says that a segment is still needed, or is none of this vault's. It
 	// comes in a *SegmentsError.
-	ErrNotFree = errors.New("the data is not free")
+	ErrNotFree = errkind.New(errkind.Forbidden, "the data is not free")
 	// ErrRetention says that the retention of a target is not over.
-	ErrRetention = errors.New("retention is not over")
+	ErrRetention = errkind.New(errkind.Forbidden, "retention is not over")
 	// ErrClockDoubt says that a member does not trust its own clock: all is locked.
-	ErrClockDoubt = errors.New("the clock is in doubt")
+	ErrClockDoubt = errkind.New(errkind.Forbidden, "the clock is in doubt")
 	// ErrTooLate says that a release cannot be taken back any more.
-	ErrTooLate = errors.New("too late to take the release back")
+	ErrTooLate = errkind.New(errkind.Forbidden, "too late to take the release back")
 	// ErrClosing says that an entry refers to a segment that is being released. It
 	// comes in a *SegmentsError.
 	ErrClosing = errors.New("a segment that the entry refers to is being released")

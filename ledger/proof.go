@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 )
@@ -20,8 +21,8 @@ var proofMagic = []byte{0x68, 0x66, 0x72, 0x63, 0x70, 0x74, 0x31, 0x00}
 // program does not know; ErrProof that it is one, and was cut off or altered, or never
 // was true.
 var (
-	ErrNotProof = errors.New("not a receipt of a snapshot")
-	ErrProof    = errors.New("the receipt does not verify")
+	ErrNotProof = errkind.New(errkind.Config, "not a receipt of a snapshot")
+	ErrProof    = errkind.New(errkind.Integrity, "the receipt does not verify")
 )
 
 // Proof is all that it takes to show, offline and without a key, that a quorum of a

@@ -3,6 +3,7 @@ package p2p
 import (
 	"errors"
 
+	"holdfast/internal/errkind"
 	"holdfast/p2p/admit"
 )
 
@@ -10,14 +11,14 @@ import (
 var (
 	// ErrUnreachable says that a node, or the whole network, cannot be reached now:
 	// no address is known, nobody answers, or the connection broke.
-	ErrUnreachable = errors.New("out of reach")
+	ErrUnreachable = errkind.New(errkind.Network, "out of reach")
 	// ErrBusy says that the other side is up, but takes no more streams at the
 	// moment. Trying later helps.
 	ErrBusy = admit.ErrBusy
 	// ErrReset says that the other side ended a stream without an answer.
 	ErrReset = errors.New("the other side ended the stream")
 	// ErrNetwork says that a node belongs to another network.
-	ErrNetwork = errors.New("another network")
+	ErrNetwork = errkind.New(errkind.Config, "another network")
 	// ErrCertificate says that a node has no certificate, or one that is malformed,
 	// forged, or made for another key.
 	ErrCertificate = errors.New("no valid node certificate")
@@ -39,5 +40,5 @@ var (
 	// ErrClosed says that the host has been closed.
 	ErrClosed = errors.New("host is closed")
 	// ErrConfig says that a configuration cannot be used.
-	ErrConfig = errors.New("bad network configuration")
+	ErrConfig = errkind.New(errkind.Config, "bad network configuration")
 )

@@ -3,10 +3,11 @@ package seal
 import (
 	"crypto/sha256"
 	_ "embed"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
+
+	"holdfast/internal/errkind"
 )
 
 // phraseWords is how many words write 256 bits of entropy and 8 of checksum, 11
@@ -20,7 +21,7 @@ var english string
 
 // ErrPhrase says that words are not a recovery phrase. The message around it tells
 // what is wrong and where.
-var ErrPhrase = errors.New("not a recovery phrase")
+var ErrPhrase = errkind.New(errkind.WrongPhrase, "not a recovery phrase")
 
 // Phrase returns the entropy as 24 words with a space between.
 func (e Entropy) Phrase() string {

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/seal"
 )
 
@@ -17,7 +18,7 @@ import (
 
 // ErrDeleteUnsafe says that RestoreOptions.Delete could remove files that the backup never set out to
 // store, or this machine's keys. Nothing was written.
-var ErrDeleteUnsafe = errors.New("deleting is not safe")
+var ErrDeleteUnsafe = errkind.New(errkind.Invalid, "deleting is not safe")
 
 var (
 	errNoSnapshot = errors.New("it is not known what the tree's backup left out; pass the options through Snapshot.Limit")

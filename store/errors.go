@@ -1,6 +1,10 @@
 package store
 
-import "errors"
+import (
+	"errors"
+
+	"holdfast/internal/errkind"
+)
 
 // The refusals of a shelf. Whatever else an operation returns is trouble of the
 // moment (a cancelled context, an I/O error) and says nothing about the shard.
@@ -9,7 +13,7 @@ var (
 	ErrNotFound = errors.New("shard not found")
 
 	// ErrFull: no space. Nothing of the shard was kept.
-	ErrFull = errors.New("no space left for shards")
+	ErrFull = errkind.New(errkind.NodeFull, "no space left for shards")
 
 	// ErrCorrupt: the shard was here and its bytes are not those that were put. It
 	// is no longer served, and the next call may say ErrNotFound.
@@ -17,7 +21,7 @@ var (
 
 	// ErrPaused: the volume is not there (not mounted, or another one is), so
 	// nothing can be said about any shard. It is never to be read as a loss.
-	ErrPaused = errors.New("volume is missing")
+	ErrPaused = errkind.New(errkind.Config, "volume is missing")
 
 	// ErrMismatch: the key, the descriptor and the bytes do not belong together.
 	// Nothing was kept.

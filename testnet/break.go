@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/errkind"
 	"holdfast/node"
 	"holdfast/node/nodeconfig"
 	"holdfast/store/disk"
@@ -29,7 +30,7 @@ const (
 func Harms() []Harm { return []Harm{Kill, Stop, Wipe, Corrupt, Fill} }
 
 // ErrHarm says that there is no such way to break a node.
-var ErrHarm = errors.New("unknown way to break a node")
+var ErrHarm = errkind.New(errkind.Invalid, "unknown way to break a node")
 
 const volumeName = "volume"
 

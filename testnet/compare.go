@@ -3,16 +3,17 @@ package testnet
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"holdfast/internal/errkind"
 )
 
 // ErrDiffers says that two trees are not the same.
-var ErrDiffers = errors.New("the trees differ")
+var ErrDiffers = errkind.New(errkind.Integrity, "the trees differ")
 
 // Compared is what Compare looked at.
 type Compared struct {

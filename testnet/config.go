@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/node/nodeconfig"
 )
 
@@ -54,8 +55,8 @@ const (
 
 // What can be wrong with a test network.
 var (
-	ErrConfig = errors.New("not a network that can be started")
-	ErrExists = errors.New("the folder is not empty")
+	ErrConfig = errkind.New(errkind.Invalid, "not a network that can be started")
+	ErrExists = errkind.New(errkind.Invalid, "the folder is not empty")
 )
 
 // clock is a node's clock.

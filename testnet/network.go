@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/atomicfile"
 )
 
@@ -112,7 +113,7 @@ func (n *Network) save() error {
 }
 
 // ErrNoNetwork says that a folder holds no test network.
-var ErrNoNetwork = errors.New("no test network is in this folder")
+var ErrNoNetwork = errkind.New(errkind.Invalid, "no test network is in this folder")
 
 // Attach takes over a network of real processes that another process has started in
 // dir.
@@ -184,7 +185,7 @@ func (n *Network) Names() []string {
 }
 
 // ErrNoNode says that no node and no operator has a name.
-var ErrNoNode = errors.New("no node or operator of that name")
+var ErrNoNode = errkind.New(errkind.Invalid, "no node or operator of that name")
 
 // Targets turns NAME or operator=NAME into nodes.
 func (n *Network) Targets(target string) ([]string, error) {

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"holdfast/internal/errkind"
 	"holdfast/node"
 )
 
@@ -24,7 +25,7 @@ const (
 )
 
 // ErrNotReady says that nodes were not ready in time.
-var ErrNotReady = errors.New("the network did not become ready in time")
+var ErrNotReady = errkind.New(errkind.Network, "the network did not become ready in time")
 
 // AwaitReady waits until every node that is up serves, also one that has announced that
 // it will be away or gives away what it holds, and knows enough of the others. Those that are dead, held or paused are not waited for.

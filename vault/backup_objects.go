@@ -2,11 +2,11 @@ package vault
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
 	"holdfast/vault/content"
@@ -14,7 +14,7 @@ import (
 )
 
 // ErrTooManyObjects says that one snapshot does not hold so many objects.
-var ErrTooManyObjects = errors.New("too many objects for one snapshot")
+var ErrTooManyObjects = errkind.New(errkind.Invalid, "too many objects for one snapshot")
 
 // objectSource returns the source for a run that stores or carries objects, and otherwise zero.
 func (b Backup) objectSource() (source [16]byte) {

@@ -2,12 +2,12 @@ package vault
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -18,11 +18,11 @@ var (
 	// ErrRestoreIncomplete says that a restore has run to its end, and that the target is not as the source
 	// was: files have failed, were kept or have other names, metadata was refused, or Restore.Latest had a loss.
 	// If data is missing, the error is also object.ErrLost, object.ErrOutOfReach, or both.
-	ErrRestoreIncomplete = errors.New("not everything was restored")
+	ErrRestoreIncomplete = errkind.New(errkind.Incomplete, "not everything was restored")
 	// ErrDatabaseInUse says that a restore would change the files of a database that a program is using. Nothing was written.
 	ErrDatabaseInUse = restore.ErrInUse
 	// ErrNothingMatches says that Restore.Include has selected nothing.
-	ErrNothingMatches = errors.New("nothing matches the patterns, and nothing was restored")
+	ErrNothingMatches = errkind.New(errkind.Invalid, "nothing matches the patterns, and nothing was restored")
 )
 
 // Restore says what to restore of a snapshot, where to, and how. Fields without a comment are those of

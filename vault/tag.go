@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/snapshot"
@@ -15,7 +16,7 @@ import (
 
 // Why tags were not changed.
 var (
-	ErrTagLimit      = errors.New("a snapshot has at most 1,000 tags of 1,024 bytes each")
+	ErrTagLimit      = errkind.New(errkind.Invalid, "a snapshot has at most 1,000 tags of 1,024 bytes each")
 	ErrTagsOverruled = errors.New("another device's change of tags has a later time, and overrules this one")
 )
 

@@ -11,8 +11,8 @@ import (
 	"syscall"
 
 	"holdfast/health/situation"
+	"holdfast/internal/errkind"
 	"holdfast/snapshot"
-	"holdfast/vault/failure"
 	"holdfast/vault/replica/denial"
 	"holdfast/vault/restore"
 	"holdfast/vault/view/tree"
@@ -105,14 +105,14 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 
 // restoreCause says why a restore has stopped, and what to do.
 func restoreCause(store situation.Store, err error) phrase {
-	kind := failure.Mark(err)
-	isUnreached := errors.Is(kind, failure.ErrNetwork) || errors.Is(kind, failure.ErrOutOfReach) || denial.Silence(err)
+	kind := errkind.Of(err)
+	isUnreached := kind == errkind.Network || kind == errkind.OutOfReach || denial.Silence(err)
 	switch {
-	case errors.Is(kind, failure.ErrFull):
+	case kind == errkind.Full:
 		return say("restore_full")
-	case errors.Is(kind, failure.ErrLost):
+	case kind == errkind.Lost:
 		return say("next_check")
-	case errors.Is(kind, failure.ErrNoRight):
+	case kind == errkind.NoRight:
 		return say("exit_no_right")
 	case denial.In(err) && !store.Alone:
 		return say("next_refused")

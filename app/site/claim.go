@@ -2,9 +2,9 @@ package site
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/p2p/network"
@@ -13,7 +13,7 @@ import (
 )
 
 // ErrUnknownOwner says that words belong to no vault of the network.
-var ErrUnknownOwner = errors.New("no vault of this network has these words")
+var ErrUnknownOwner = errkind.New(errkind.WrongPhrase, "no vault of this network has these words")
 
 // Inherits reports whether an owner's vaults should be claimed for a participant: they are claimed by none, by a
 // removed one, or only by a namesake, as of a shop whose machine was lost.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/sockets"
 	"holdfast/internal/typed"
 	"holdfast/node"
@@ -21,7 +22,7 @@ import (
 )
 
 // ErrOtherParticipant refuses an invitation before it is used up for the wrong participant.
-var ErrOtherParticipant = errors.New("the invitation is not for this machine")
+var ErrOtherParticipant = errkind.New(errkind.Invalid, "the invitation is not for this machine")
 
 // Offer describes a node to make. Only Start counts if the folder holds the node already.
 type Offer struct {

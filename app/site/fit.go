@@ -1,13 +1,13 @@
 package site
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/sockets"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
@@ -15,8 +15,8 @@ import (
 
 // What keeps a machine from running a new node. Both are found before an invitation is used.
 var (
-	ErrNoRoom = errors.New("the disk has no room for a node")
-	ErrListen = errors.New("the node cannot listen on that address")
+	ErrNoRoom = errkind.New(errkind.Full, "the disk has no room for a node")
+	ErrListen = errkind.New(errkind.Config, "the node cannot listen on that address")
 )
 
 // fitDisk returns the capacity for an offer, on the disk on which dir is or will be.

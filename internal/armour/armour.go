@@ -3,17 +3,17 @@ package armour
 import (
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 )
 
 // ErrArmour says that a file is not the text that was asked for.
-var ErrArmour = errors.New("not a file of this kind")
+var ErrArmour = errkind.New(errkind.Config, "not a file of this kind")
 
 // MaxText limits what is read of a text.
 const MaxText = 4 << 20

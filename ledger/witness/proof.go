@@ -2,18 +2,18 @@ package witness
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 )
 
 // ErrProof says that a text does not prove that an entry is in a lane's checkpoint.
-var ErrProof = errors.New("not a proof of the entry")
+var ErrProof = errkind.New(errkind.Integrity, "not a proof of the entry")
 
 // Proof is a C2SP tlog-proof: a checkpoint, and the path from one entry to its root.
 type Proof struct {

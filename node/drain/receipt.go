@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
@@ -19,7 +20,7 @@ import (
 
 // ErrReceipt says that a file holds no receipt of a drain, or one that proves
 // nothing.
-var ErrReceipt = errors.New("not a receipt of a drain")
+var ErrReceipt = errkind.New(errkind.Integrity, "not a receipt of a drain")
 
 const (
 	receiptsName    = "receipts"

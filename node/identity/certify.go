@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/armour"
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -17,7 +18,7 @@ const labelCertificate = "HOLDFAST NODE CERTIFICATE"
 
 // ErrCertificateFile says that a file holds no certificate that the node could use: it
 // is malformed, forged, expired, another node's, or not newer than the one it has.
-var ErrCertificateFile = errors.New("not a certificate for this node")
+var ErrCertificateFile = errkind.New(errkind.Config, "not a certificate for this node")
 
 // Certify answers a request: it signs the next certificate, good for life from now on,
 // and returns it with its text. The zone is the operator's to say; none is the one that

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/nodeconfig"
@@ -18,13 +19,13 @@ import (
 // What can stand in the way of a new node or a new volume.
 var (
 	// ErrNodeExists says that a folder already holds a node.
-	ErrNodeExists = errors.New("the folder already holds a node")
+	ErrNodeExists = errkind.New(errkind.Invalid, "the folder already holds a node")
 	// ErrNoCertificate says that a node has no certificate yet: its operator has not
 	// answered its request.
-	ErrNoCertificate = errors.New("the node has no certificate yet")
+	ErrNoCertificate = errkind.New(errkind.Config, "the node has no certificate yet")
 	// ErrUnfinished says that keys and certificate do not belong together: a Renew
 	// was interrupted, and has to be repeated.
-	ErrUnfinished = errors.New("the certificate does not match the node's keys")
+	ErrUnfinished = errkind.New(errkind.Config, "the certificate does not match the node's keys")
 )
 
 // InitConfig is what `node init` is told.

@@ -14,6 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/keyfile"
@@ -24,9 +25,9 @@ import (
 
 // What can be wrong with a key file.
 var (
-	ErrKeyFile = errors.New("not a key file of this kind")
-	ErrKeyMode = errors.New("key file can be read by others")
-	ErrName    = errors.New("a name must have 1 to 64 bytes of printable text")
+	ErrKeyFile = errkind.New(errkind.Config, "not a key file of this kind")
+	ErrKeyMode = errkind.New(errkind.Config, "key file can be read by others")
+	ErrName    = errkind.New(errkind.Invalid, "a name must have 1 to 64 bytes of printable text")
 )
 
 // KeyKind says what a key file holds; a key of one kind is never taken for another.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
@@ -19,7 +20,7 @@ import (
 )
 
 // ErrVolumeInUse says that a volume was to be replaced that is not lost.
-var ErrVolumeInUse = errors.New("the volume is still present")
+var ErrVolumeInUse = errkind.New(errkind.Invalid, "the volume is still present")
 
 // Renew gives a node, which does not run, a new and empty volume in place of one
 // that is lost: with a new vote key, a certificate with the next serial, and a

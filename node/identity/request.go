@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/armour"
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -21,7 +22,7 @@ const labelRequest = "HOLDFAST NODE REQUEST"
 
 // ErrRequest says that a file holds no request for a node's certificate, or one that
 // does not verify.
-var ErrRequest = errors.New("not a request for a node's certificate")
+var ErrRequest = errkind.New(errkind.Config, "not a request for a node's certificate")
 
 // Prepare makes a node in a folder that holds none, as Init does, but for the
 // certificate: the operator's key is not needed. The node runs once it has the

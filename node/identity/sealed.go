@@ -1,10 +1,11 @@
 package identity
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"holdfast/internal/errkind"
 )
 
 // The folder of a node's keys, and its name after `node move` has sealed the node's folder.
@@ -22,10 +23,10 @@ const (
 )
 
 // ErrArriving says that a node is on its way into a folder, and cannot run there yet.
-var ErrArriving = errors.New("a node is moving into this folder, and the move is not finished")
+var ErrArriving = errkind.New(errkind.Config, "a node is moving into this folder, and the move is not finished")
 
 // ErrMoved says that a folder is sealed: its node runs elsewhere, or is on its way there.
-var ErrMoved = errors.New("the node has moved out of this folder")
+var ErrMoved = errkind.New(errkind.Config, "the node has moved out of this folder")
 
 // IsSealed reports whether the node has moved out of dir. Saved keys that are put there do not change that.
 func IsSealed(dir string) bool { return has(dir, SealedKeysName) }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -96,7 +97,7 @@ type Config struct {
 }
 
 // ErrConfig says that node.toml cannot be used.
-var ErrConfig = errors.New("node.toml cannot be used")
+var ErrConfig = errkind.New(errkind.Config, "node.toml cannot be used")
 
 const (
 	// ConfigName is the configuration file in the node's folder.

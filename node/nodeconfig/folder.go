@@ -6,10 +6,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
+
+	"holdfast/internal/errkind"
 )
 
 // ErrNoNode says that a folder holds no node.
-var ErrNoNode = errors.New("no node is in this folder")
+var ErrNoNode = errkind.New(errkind.Invalid, "no node is in this folder")
 
 const (
 	// VolumeName is the folder of the main volume, in the node's folder.

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/lockfile"
 	"holdfast/internal/system/owner"
 )
 
 // ErrRunning says that a node already runs in a folder, or is just being made there.
-var ErrRunning = errors.New("a node is running in this folder")
+var ErrRunning = errkind.New(errkind.NodeRuns, "a node is running in this folder")
 
 // LockName is the lock's file in the node's folder.
 const LockName = "run/lock"

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/ledger"
 	"holdfast/store/disk"
 )
@@ -46,14 +47,14 @@ const MaxVolumes = 64
 
 // What can stand in the way of a change of volumes.
 var (
-	ErrNoVolume      = errors.New("the node has no such volume")
-	ErrVolumeTaken   = errors.New("the node has a volume of that name, path or ID")
-	ErrMainVolume    = errors.New("the main volume holds the ledgers and cannot be paused or removed")
-	ErrVolumeHolds   = errors.New("the volume still holds or accepts shards")
-	ErrVolumeAway    = errors.New("the volume is missing")
-	ErrVolumeThere   = errors.New("the volume is present")
-	ErrNotEmpty      = errors.New("the folder for a volume is not empty")
-	ErrNowhereToMove = errors.New("there is no other volume that accepts shards")
+	ErrNoVolume      = errkind.New(errkind.Invalid, "the node has no such volume")
+	ErrVolumeTaken   = errkind.New(errkind.Invalid, "the node has a volume of that name, path or ID")
+	ErrMainVolume    = errkind.New(errkind.Invalid, "the main volume holds the ledgers and cannot be paused or removed")
+	ErrVolumeHolds   = errkind.New(errkind.Forbidden, "the volume still holds or accepts shards")
+	ErrVolumeAway    = errkind.New(errkind.Forbidden, "the volume is missing")
+	ErrVolumeThere   = errkind.New(errkind.Forbidden, "the volume is present")
+	ErrNotEmpty      = errkind.New(errkind.Invalid, "the folder for a volume is not empty")
+	ErrNowhereToMove = errkind.New(errkind.NodeFull, "there is no other volume that accepts shards")
 )
 
 // AllVolumes returns all volumes, the main one first.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/owner"
@@ -28,7 +29,7 @@ const (
 )
 
 // ErrOpen says that a node is not of a closed network.
-var ErrOpen = errors.New("this node does not belong to a closed network")
+var ErrOpen = errkind.New(errkind.Invalid, "this node does not belong to a closed network")
 
 func copies(dir string) []string {
 	return []string{filepath.Join(dir, Folder, "list"), filepath.Join(dir, Folder, "list.copy")}

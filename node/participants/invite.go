@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -24,7 +25,7 @@ const (
 )
 
 // ErrTerms says that an invitation cannot be made as it was asked for.
-var ErrTerms = errors.New("this invitation cannot be made")
+var ErrTerms = errkind.New(errkind.Invalid, "this invitation cannot be made")
 
 // Terms say whom to invite.
 type Terms struct {

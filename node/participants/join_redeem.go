@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -20,8 +21,8 @@ import (
 
 // Failures besides the inviter's refusals, which package invitation lists.
 var (
-	ErrOtherNetwork = errors.New("this machine already belongs to another network")
-	ErrUnreachable  = errors.New("the inviter's node cannot be reached; try again when it runs")
+	ErrOtherNetwork = errkind.New(errkind.Config, "this machine already belongs to another network")
+	ErrUnreachable  = errkind.New(errkind.Network, "the inviter's node cannot be reached; try again when it runs")
 	// ErrUnfinished says that the invitation may be used up by these keys. Only the same keys can finish the join.
 	ErrUnfinished = errors.New("the join was interrupted; repeat the command")
 )

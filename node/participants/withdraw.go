@@ -1,16 +1,16 @@
 package participants
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/typed"
 )
 
 // ErrNotInvited says that a node has no unused invitation for a name.
-var ErrNotInvited = errors.New("this node has no unused invitation")
+var ErrNotInvited = errkind.New(errkind.Invalid, "this node has no unused invitation")
 
 // Withdraw forgets all unused invitations for a name, and returns how many they were. That is on disk when it returns.
 // Expired ones go too, so that a clock that is set back revives none.

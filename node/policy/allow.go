@@ -12,6 +12,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/tomlfile"
@@ -25,7 +26,7 @@ import (
 // of his, else what node.toml says of every vault.
 
 // ErrAllow says that allow.toml cannot be used.
-var ErrAllow = errors.New("allow.toml cannot be used")
+var ErrAllow = errkind.New(errkind.Config, "allow.toml cannot be used")
 
 const (
 	allowName  = "allow.toml"

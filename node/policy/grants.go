@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/armour"
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
@@ -21,7 +22,7 @@ const labelGrant = "HOLDFAST VAULT GRANT"
 
 // ErrGrant says that a file in the folder of grants holds none, or one that does not
 // verify under the operator's key of this node.
-var ErrGrant = errors.New("not a grant of this node's operator")
+var ErrGrant = errkind.New(errkind.Config, "not a grant of this node's operator")
 
 const (
 	grantsName = "grants" // folder; what ends in .grant is read

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
@@ -22,8 +23,8 @@ import (
 
 // What keeps an absence from being announced.
 var (
-	ErrAway   = errors.New("this absence cannot be announced")
-	ErrReason = errors.New("this reason cannot be announced")
+	ErrAway   = errkind.New(errkind.Invalid, "this absence cannot be announced")
+	ErrReason = errkind.New(errkind.Invalid, "this reason cannot be announced")
 )
 
 const (

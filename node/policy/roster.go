@@ -1,10 +1,10 @@
 package policy
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
@@ -19,7 +19,7 @@ import (
 
 // ErrRoster says that a roster cannot be used: it is malformed, or an operator stands
 // in it with two keys, or under two names.
-var ErrRoster = errors.New("the roster cannot be used")
+var ErrRoster = errkind.New(errkind.Config, "the roster cannot be used")
 
 const (
 	rosterLimit  = 4 << 20

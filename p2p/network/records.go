@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -36,13 +37,13 @@ const (
 var (
 	ErrRecord    = errors.New("a record of the network is malformed or forged")
 	ErrForeign   = errors.New("it belongs to another network")
-	ErrFull      = errors.New("the list of participants has no room for that")
-	ErrStranger  = errors.New("not a participant of this network")
-	ErrRemoved   = errors.New("removed from this network")
-	ErrDeparted  = errors.New("this operator is leaving the network")
-	ErrAmbiguous = errors.New("several participants have that name")
-	ErrLast      = errors.New("the last operator of a network cannot be removed")
-	ErrName      = errors.New("a name must have 1 to 64 bytes of printable text")
+	ErrFull      = errkind.New(errkind.NodeFull, "the list of participants has no room for that")
+	ErrStranger  = errkind.New(errkind.Outsider, "not a participant of this network")
+	ErrRemoved   = errkind.New(errkind.Outsider, "removed from this network")
+	ErrDeparted  = errkind.New(errkind.Outsider, "this operator is leaving the network")
+	ErrAmbiguous = errkind.New(errkind.Invalid, "several participants have that name")
+	ErrLast      = errkind.New(errkind.Invalid, "the last operator of a network cannot be removed")
+	ErrName      = errkind.New(errkind.Invalid, "a name must have 1 to 64 bytes of printable text")
 )
 
 type founding struct {

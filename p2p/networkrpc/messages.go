@@ -1,8 +1,7 @@
 package networkrpc
 
 import (
-	"errors"
-
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/invitation"
@@ -28,8 +27,8 @@ const (
 
 // Refusals besides those of the packages network and invitation.
 var (
-	ErrNoList  = errors.New("the node has lost its list of participants, and is fetching it again")
-	ErrStorage = errors.New("the node cannot write to its disk")
+	ErrNoList  = errkind.New(errkind.Network, "the node has lost its list of participants, and is fetching it again")
+	ErrStorage = errkind.New(errkind.NodeFull, "the node cannot write to its disk")
 )
 
 // refusals is the table of docs/spec/network.md. The first row that an error wraps is sent.

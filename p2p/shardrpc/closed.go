@@ -1,11 +1,15 @@
 package shardrpc
 
-import "errors"
+import (
+	"errors"
+
+	"holdfast/internal/errkind"
+)
 
 // The refusals of a closed network. Each travels as the refusal that it wraps, which is all that older programs see.
 var (
-	ErrUnclaimed     error = &narrowed{1, ErrForbidden, "this network is closed, and no participant has claimed the vault"}
-	ErrRemoved       error = &narrowed{2, ErrForbidden, "the vault's participant was removed from the network"}
+	ErrUnclaimed     error = errkind.With(errkind.NoRight, &narrowed{1, ErrForbidden, "this network is closed, and no participant has claimed the vault"})
+	ErrRemoved       error = errkind.With(errkind.NoRight, &narrowed{2, ErrForbidden, "the vault's participant was removed from the network"})
 	ErrMerchantQuota error = &narrowed{3, ErrQuota, "the merchant's quota is used up"}
 	ErrKeptRoom      error = &narrowed{4, ErrQuota, "the rest of the node is kept for participants that use less"}
 )

@@ -3,6 +3,7 @@ package shardrpc
 import (
 	"errors"
 
+	"holdfast/internal/errkind"
 	"holdfast/p2p/rpc"
 	"holdfast/store"
 	"holdfast/store/logs"
@@ -15,13 +16,13 @@ var (
 	ErrUnknownVault = errors.New("the vault is not known here")
 	ErrNotFound     = store.ErrNotFound
 	ErrFull         = store.ErrFull
-	ErrQuota        = errors.New("the device's quota is used up")
+	ErrQuota        = errkind.New(errkind.Full, "the device's quota is used up")
 	ErrMismatch     = store.ErrMismatch
 	ErrCorrupt      = store.ErrCorrupt
 	ErrPaused       = store.ErrPaused
 	ErrRange        = store.ErrRange
 	ErrClock        = errors.New("the clocks are too far apart")
-	ErrRevoked      = errors.New("the device was revoked")
+	ErrRevoked      = errkind.New(errkind.NoRight, "the device was revoked")
 	ErrReleased     = errors.New("the segment was released, and its shard erased here")
 
 	ErrBusy       = rpc.ErrBusy

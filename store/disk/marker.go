@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
@@ -18,7 +19,7 @@ import (
 
 // ErrVolumeExists says that a volume, or a part of one, is already where a new one
 // was to be made.
-var ErrVolumeExists = errors.New("a volume is already there")
+var ErrVolumeExists = errkind.New(errkind.Invalid, "a volume is already there")
 
 // ErrMarker says that a file is not a volume's marker.
 var ErrMarker = errors.New("not a volume marker")

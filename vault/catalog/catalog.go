@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -96,12 +97,12 @@ type Filter struct {
 
 // What can be wrong when a snapshot is named.
 var (
-	ErrNoSnapshot     = errors.New("no such snapshot")
-	ErrManySnapshots  = errors.New("several snapshot IDs have that prefix")
+	ErrNoSnapshot     = errkind.New(errkind.NotFound, "no such snapshot")
+	ErrManySnapshots  = errkind.New(errkind.Invalid, "several snapshot IDs have that prefix")
 	errNothingMatches = errors.New("no snapshot matches")
 	errAllDeleted     = errors.New("every snapshot was deleted; holdfast status says whether they can be brought back")
 	// ErrOnlyPartial says that there are only checkpoints, which have to be named.
-	ErrOnlyPartial = errors.New("there are only partial snapshots, of backups that were not finished")
+	ErrOnlyPartial = errkind.New(errkind.NotFound, "there are only partial snapshots, of backups that were not finished")
 )
 
 // looksInside reports whether only an open snapshot can match.

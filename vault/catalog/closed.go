@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -20,9 +21,9 @@ import (
 // Why a snapshot is closed to a machine, besides what may be wrong with its bytes.
 var (
 	// ErrIllSealed says that the device that made it is to blame.
-	ErrIllSealed = errors.New("its device encrypted it in a way that the vault's key cannot decrypt")
+	ErrIllSealed = errkind.New(errkind.Integrity, "its device encrypted it in a way that the vault's key cannot decrypt")
 	// ErrOlderKeys says that another machine may open it.
-	ErrOlderKeys = errors.New("the vault's key was changed before it was made, and this machine does not have the new one")
+	ErrOlderKeys = errkind.New(errkind.NoRight, "the vault's key was changed before it was made, and this machine does not have the new one")
 	// ErrNotEnrolled says that nothing but the members' votes vouches for it.
 	ErrNotEnrolled = errors.New("its device is not enrolled in the vault")
 )

@@ -2,17 +2,17 @@ package catalog
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 )
 
 // This file holds the rule of how a choice treats what another machine has signed with this device's key.
 
 // ErrForeign says that a snapshot is a thief's, or that this machine's home folder has been set back.
-var ErrForeign = errors.New("it was made with this device's key, but this machine has no record of that; name its ID if you trust it, or else another's")
+var ErrForeign = errkind.New(errkind.Invalid, "it was made with this device's key, but this machine has no record of that; name its ID if you trust it, or else another's")
 
 // foreignAmong returns a test for what another machine has made with this device's key. It finds none unless
 // this device has carried some of all for others: whatever it signs may then pass for theirs.

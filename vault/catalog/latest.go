@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/snapshot"
@@ -21,7 +22,7 @@ const Latest = "latest"
 // ErrManyDevicesMatch says that the latest snapshot may be that of several devices, and this one
 // has none that it can open. A device can give its snapshots any host and paths: whose is meant is for a
 // person to say.
-var ErrManyDevicesMatch = errors.New("snapshots of several devices match")
+var ErrManyDevicesMatch = errkind.New(errkind.Invalid, "snapshots of several devices match")
 
 // ErrManyCarriedMatch is the ErrManyDevicesMatch that no device's name settles.
 var ErrManyCarriedMatch = fmt.Errorf("%w, which one device has copied or rewritten", ErrManyDevicesMatch)

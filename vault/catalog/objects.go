@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/snapshot"
@@ -19,7 +20,7 @@ import (
 )
 
 // ErrIntegrity says that bytes were rejected.
-var ErrIntegrity = errors.New("bytes do not verify")
+var ErrIntegrity = errkind.New(errkind.Integrity, "bytes do not verify")
 
 // pathOf returns where a snapshot has an object; false if it has none of that name.
 func pathOf(info snapshot.Snapshot, object ident.CID) (path string, ok bool) {

@@ -1,8 +1,9 @@
 package catalog
 
 import (
-	"errors"
 	"slices"
+
+	"holdfast/internal/errkind"
 )
 
 // This file holds the rule of which version of a snapshot a recovery takes.
@@ -42,7 +43,7 @@ func (s Snapshot) outlasts(later Snapshot) bool {
 }
 
 // ErrOriginalClosed says that the latest snapshot is a replacement that does not count yet, and may lack files.
-var ErrOriginalClosed = errors.New("its original is not deleted, and cannot be opened on this machine")
+var ErrOriginalClosed = errkind.New(errkind.Incomplete, "its original is not deleted, and cannot be opened on this machine")
 
 // closedOriginals returns a lookup of the closed snapshot that would be preferred to a replacement if it were open.
 func closedOriginals(all []Snapshot) func(Snapshot) (Snapshot, bool) {

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -10,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
 )
@@ -28,7 +28,7 @@ func names(typed, source string) bool {
 }
 
 // ErrManyPaths says that a relative path of a filter stands for two that were backed up.
-var ErrManyPaths = errors.New("the path is ambiguous")
+var ErrManyPaths = errkind.New(errkind.Invalid, "the path is ambiguous")
 
 // checkPaths returns ErrManyPaths if the snapshots that match do so by different readings of a path.
 func (f Filter) checkPaths(matching []Snapshot) error {

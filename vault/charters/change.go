@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
@@ -72,16 +73,16 @@ type Changed struct {
 // What can become of a change, besides that it is in force.
 var (
 	// ErrWaits says that a change has been asked for and has not passed yet.
-	ErrWaits = errors.New("the change is pending")
+	ErrWaits = errkind.New(errkind.Forbidden, "the change is pending")
 	// ErrUnguarded says that a change lowers protection and can never pass, because the
 	// vault has no guardians.
-	ErrUnguarded = errors.New("protection cannot be lowered without guardians")
+	ErrUnguarded = errkind.New(errkind.Forbidden, "protection cannot be lowered without guardians")
 	// ErrOtherChange says that a change names a request, and asks for a new key that the request lacks.
-	ErrOtherChange = errors.New("the request is for a different change")
+	ErrOtherChange = errkind.New(errkind.Invalid, "the request is for a different change")
 	// ErrNoMember says that somebody is named as a member who is none.
-	ErrNoMember = errors.New("not a member of the vault")
+	ErrNoMember = errkind.New(errkind.Invalid, "not a member of the vault")
 	// ErrNoHolder says that somebody is to be removed whom no charter has admitted.
-	ErrNoHolder = errors.New("not an operator of the vault")
+	ErrNoHolder = errkind.New(errkind.Invalid, "not an operator of the vault")
 )
 
 // maxRounds bounds how often one call begins a change again because the owner's lane has

@@ -2,11 +2,11 @@ package charters
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -22,7 +22,7 @@ import (
 // SPEC: No one else becomes a member until the retention that an order has skipped would have ended.
 
 // ErrEarlyReleases refuses a new member while snapshots are deleted whose retention would still run.
-var ErrEarlyReleases = errors.New("snapshots were deleted before the end of their retention")
+var ErrEarlyReleases = errkind.New(errkind.Forbidden, "snapshots were deleted before the end of their retention")
 
 func (chg *Changer) checkEarlyReleases(ctx context.Context, next ledger.Charter) error {
 	if !seats.IsNetwork(next.Network) || len(chg.newMembers(next)) == 0 {

@@ -1,10 +1,10 @@
 package charters
 
 import (
-	"errors"
 	"slices"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/ledger"
 )
 
@@ -14,7 +14,7 @@ import (
 // SPEC: A change takes no vote key from a server whose certificate is older than the node's last one in the charters, and names another vote key.
 
 // ErrOldServer says that a member's answer came from a server that another one has replaced.
-var ErrOldServer = errors.New("it was rebuilt on another machine, but its old server has answered, and must be stopped")
+var ErrOldServer = errkind.New(errkind.Network, "it was rebuilt on another machine, but its old server has answered, and must be stopped")
 
 // isReplaced reports whether the charters, oldest first, show that a certificate's server has been replaced.
 // A recorded certificate from the future shows only that a clock was wrong.

@@ -3,10 +3,10 @@ package charters
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica/denial"
@@ -16,9 +16,9 @@ import (
 
 var (
 	// ErrNoOperator says that a word names no operator.
-	ErrNoOperator = errors.New("no operator has that name")
+	ErrNoOperator = errkind.New(errkind.Invalid, "no operator has that name")
 	// ErrManyOperators says that a word names more than one.
-	ErrManyOperators = errors.New("several operators have that name")
+	ErrManyOperators = errkind.New(errkind.Invalid, "several operators have that name")
 )
 
 // FindOperator finds an operator by his public key, or, among those of the charter and those

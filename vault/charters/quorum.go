@@ -2,9 +2,9 @@ package charters
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/replica/denial"
@@ -15,7 +15,7 @@ import (
 // after members have frozen. Only a successor ends a freeze: thawing by a timeout could lose a final entry.
 
 // ErrUnfinished says that a change has failed after members froze for it. They vote for no backup until any change succeeds.
-var ErrUnfinished = errors.New("the change is unfinished")
+var ErrUnfinished = errkind.New(errkind.Network, "the change is unfinished")
 
 // CheckQuorum asks the members afresh, and fails with poll.ErrNoQuorum if too few answer for an ordinary change.
 // Members that are frozen already count, so a change can end an unfinished one.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/replica"
@@ -19,10 +20,10 @@ import (
 var (
 	// ErrNoneRenewed says that of the members that have lost their votes none gives a new
 	// key: the charter was not changed.
-	ErrNoneRenewed = errors.New("none of the members that lost their votes provided a new vote key")
+	ErrNoneRenewed = errkind.New(errkind.Network, "none of the members that lost their votes provided a new vote key")
 	// ErrNotRenewed says that some of them gave none. The charter is in force, and the others
 	// are back.
-	ErrNotRenewed = errors.New("a member that lost its votes did not provide a new vote key")
+	ErrNotRenewed = errkind.New(errkind.LowMargin, "a member that lost its votes did not provide a new vote key")
 )
 
 // renewal is what members that have lost their votes have answered.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
@@ -18,7 +19,7 @@ import (
 )
 
 // ErrBeyondRescue says that too few members have kept their votes for the vault to go on.
-var ErrBeyondRescue = errors.New("this vault no longer accepts new data; stored data can be restored from any operator that has it; new backups need a new vault")
+var ErrBeyondRescue = errkind.New(errkind.Forbidden, "this vault no longer accepts new data; stored data can be restored from any operator that has it; new backups need a new vault")
 
 // errOtherSuccessor says that an older successor came into force in place of a rescue. It may name
 // vote keys that are lost, so the change starts again under it.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
@@ -90,7 +91,7 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 }
 
 // ErrNoGateways says that the vault's charter is of version 1.
-var ErrNoGateways = errors.New("the right gateway needs a vault of version 2")
+var ErrNoGateways = errkind.New(errkind.Forbidden, "the right gateway needs a vault of version 2")
 
 // checkRights refuses a right that the members would refuse under a charter.
 func checkRights(ch ledger.Charter, r ledger.Rights) error {
@@ -121,7 +122,7 @@ type Revoked struct {
 
 // ErrNotRotated says that a reader was revoked, and that what is added from now on can
 // still be opened with what it has, or not by all other readers. The same call goes on.
-var ErrNotRotated = errors.New("the device is revoked, but the vault's encryption key has not been changed yet, or has not reached all devices that read")
+var ErrNotRotated = errkind.New(errkind.Network, "the device is revoked, but the vault's encryption key has not been changed yet, or has not reached all devices that read")
 
 // RevokeDevice takes a device's rights, for ever. When it returns, a quorum knows; a
 // member that is away learns of it when it is back. If the device was ever given the

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/p2p"
@@ -25,7 +26,7 @@ type JoinOptions struct {
 }
 
 // ErrNotEnrolled says that the owner's lane does not hold the keys for this machine.
-var ErrNotEnrolled = errors.New("the vault has no keys for this machine")
+var ErrNotEnrolled = errkind.New(errkind.NoRight, "the vault has no keys for this machine")
 
 // Join makes a profile of an invitation: it fetches this machine's enrolment from the
 // vault's ledger, verified from the charter on, and opens what is sealed in it. It
@@ -60,7 +61,7 @@ func Join(ctx context.Context, h local.Home, j JoinOptions) (Claimed, error) {
 }
 
 // ErrMismatch says that a file is about another vault than the one that was named.
-var ErrMismatch = errors.New("the file is about another vault")
+var ErrMismatch = errkind.New(errkind.Integrity, "the file is about another vault")
 
 func joinProfile(ctx context.Context, h local.Home, p local.Profile, o local.Options) (out Claimed, err error) {
 	release, err := h.Hold(ctx, p.Name)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
@@ -15,7 +16,7 @@ import (
 )
 
 // ErrUnnamed says that shares do not tell which vault they belong to.
-var ErrUnnamed = errors.New("no vault ID was given")
+var ErrUnnamed = errkind.New(errkind.Invalid, "no vault ID was given")
 
 // Recovery is what guardians bring to an empty machine.
 type Recovery struct {

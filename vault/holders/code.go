@@ -1,19 +1,19 @@
 package holders
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
 	"holdfast/erasure"
+	"holdfast/internal/errkind"
 	"holdfast/ledger"
 )
 
 var (
 	// ErrCode says that members would refuse every backup with a code.
-	ErrCode = errors.New("the operators accept no backup with this erasure code")
+	ErrCode = errkind.New(errkind.Invalid, "the operators accept no backup with this erasure code")
 	// ErrNoBackups says that the code of the charter in force is such a one.
-	ErrNoBackups = errors.New("no backup is possible")
+	ErrNoBackups = errkind.New(errkind.Config, "no backup is possible")
 )
 
 // CheckCode returns an ErrCode that names codes that would do, if members would refuse every

@@ -1,10 +1,10 @@
 package holders
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/prose"
 	"holdfast/p2p"
 	"holdfast/placement"
@@ -13,7 +13,7 @@ import (
 
 // ErrNoRoom says that enough nodes are up, and that too many of them announce no free space. It comes with
 // object.ErrTooFewHolders.
-var ErrNoRoom = errors.New("nodes are full")
+var ErrNoRoom = errkind.New(errkind.Network, "nodes are full")
 
 // Full names the operators that get no shards because they announce no space.
 func (p *Placer) Full() []string { return p.full }

@@ -2,12 +2,12 @@ package holders
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
 	"holdfast/vault/replica"
@@ -33,7 +33,7 @@ func New(rep *replica.Replica) *Selector {
 
 // ErrCertificates says that too many operators have let their nodes' certificates expire: what
 // is stored can be read, and nothing new is taken.
-var ErrCertificates = errors.New("nothing new can be stored until these operators renew their nodes' certificates")
+var ErrCertificates = errkind.New(errkind.Network, "nothing new can be stored until these operators renew their nodes' certificates")
 
 // survey is who was up when the session last looked around. Who goes down afterwards
 // is found out by whoever sends to them, and replaced.

@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
@@ -25,11 +26,11 @@ type Home struct {
 
 // What can be wrong when a vault is named.
 var (
-	ErrNoVault   = errors.New("no such vault")
-	ErrAmbiguous = errors.New("several vaults on this machine")
-	ErrExists    = errors.New("a vault of that name is already on this machine")
-	ErrBusy      = errors.New("another holdfast is writing to this vault on this machine")
-	ErrName      = errors.New("not a name for a vault: use 1 to 64 letters, digits, dots, dashes and underscores")
+	ErrNoVault   = errkind.New(errkind.NoVault, "no such vault")
+	ErrAmbiguous = errkind.New(errkind.Invalid, "several vaults on this machine")
+	ErrExists    = errkind.New(errkind.Invalid, "a vault of that name is already on this machine")
+	ErrBusy      = errkind.New(errkind.Busy, "another holdfast is writing to this vault on this machine")
+	ErrName      = errkind.New(errkind.Invalid, "not a name for a vault: use 1 to 64 letters, digits, dots, dashes and underscores")
 )
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$`)

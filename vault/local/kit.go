@@ -1,13 +1,13 @@
 package local
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/seal"
@@ -29,7 +29,7 @@ type Kit struct {
 }
 
 // ErrKit says that a file is neither a kit nor words.
-var ErrKit = errors.New("neither a recovery kit nor 24 words")
+var ErrKit = errkind.New(errkind.WrongPhrase, "neither a recovery kit nor 24 words")
 
 // maxKit limits what is read of a kit: 24 words and a few addresses.
 const maxKit = 64 << 10

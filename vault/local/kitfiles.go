@@ -10,15 +10,16 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 )
 
 var (
 	// ErrFileExists says that a file with keys would be replaced.
-	ErrFileExists = errors.New("already exists; name another file")
+	ErrFileExists = errkind.New(errkind.Invalid, "already exists; name another file")
 	// ErrOneFile says that the words alone would replace the kit, which also says where the vault is.
-	ErrOneFile = errors.New("--kit and --phrase-out are one file")
+	ErrOneFile = errkind.New(errkind.Invalid, "--kit and --phrase-out are one file")
 )
 
 // Absent returns ErrFileExists if anything is at path.

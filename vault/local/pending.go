@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
@@ -79,4 +80,4 @@ func (h Home) LoadPending(device ident.PublicKey) (name string, p Profile, err e
 }
 
 // ErrNotInvited says that an invitation is for another machine.
-var ErrNotInvited = errors.New("the invitation is for another machine")
+var ErrNotInvited = errkind.New(errkind.Config, "the invitation is for another machine")

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
@@ -52,7 +53,7 @@ const (
 )
 
 // ErrProfile says that a profile on this machine cannot be used.
-var ErrProfile = errors.New("the profile on this machine is damaged")
+var ErrProfile = errkind.New(errkind.Config, "the profile on this machine is damaged")
 
 func (h Home) profilePath(name string) string { return filepath.Join(h.VaultDir(name), profileName) }
 

@@ -1,14 +1,18 @@
 package object
 
-import "errors"
+import (
+	"errors"
+
+	"holdfast/internal/errkind"
+)
 
 // What a writer may fail with.
 var (
 	// ErrTooFewHolders says that fewer than Enough shards of a segment could be
 	// placed. The reasons of the holders are wrapped beside it.
-	ErrTooFewHolders = errors.New("too few holders took the data")
+	ErrTooFewHolders = errkind.New(errkind.Network, "too few holders took the data")
 	// ErrFull is ErrTooFewHolders where room or quota was what was missing.
-	ErrFull = errors.New("the holders have no room for the data")
+	ErrFull = errkind.New(errkind.Full, "the holders have no room for the data")
 	// ErrTooLarge says that a commit's metadata does not fit into one segment.
 	ErrTooLarge = errors.New("the metadata of the commit is too large")
 	// ErrFlushed says that File or Tree came after Flush, or Finish before it.
@@ -21,17 +25,17 @@ var (
 var (
 	// ErrOutOfReach says that fewer than k shards of a segment can be had now. The
 	// reasons of the holders are wrapped beside it.
-	ErrOutOfReach = errors.New("too few pieces of the data are available now")
+	ErrOutOfReach = errkind.New(errkind.OutOfReach, "too few pieces of the data are available now")
 	// ErrLost says that so many holders have answered that they do not have their
 	// shard, or sent another one, that fewer than k can be left.
-	ErrLost = errors.New("too few pieces of the data are left")
+	ErrLost = errkind.New(errkind.Lost, "too few pieces of the data are left")
 	// ErrIllCoded says that rows which are all right by their CIDs do not belong
 	// together: the segment's writer is to blame, and no holder.
-	ErrIllCoded = errors.New("the data was encoded incorrectly by its writer")
+	ErrIllCoded = errkind.New(errkind.Integrity, "the data was encoded incorrectly by its writer")
 	// ErrUnknownChunk says that no place of a chunk is known.
-	ErrUnknownChunk = errors.New("the place of the data is not known")
+	ErrUnknownChunk = errkind.New(errkind.OutOfReach, "the place of the data is not known")
 	// ErrUnreadable says that every known place of a chunk has failed.
-	ErrUnreadable = errors.New("the data cannot be read from any place")
+	ErrUnreadable = errkind.New(errkind.Integrity, "the data cannot be read from any place")
 	// ErrRows says that bytes are not the rows of a file's content.
 	ErrRows = errors.New("not the rows of a file's content")
 	// ErrClosed says that the reader was closed.

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/local"
@@ -190,7 +191,7 @@ func (rep *Replica) revokedBy(members int) error {
 }
 
 // ErrNoRight says that the device's grant does not cover what was asked.
-var ErrNoRight = errors.New("this device does not have permission to do that")
+var ErrNoRight = errkind.New(errkind.NoRight, "this device does not have permission to do that")
 
 // CheckRead fails on a device that may only add.
 func (rep *Replica) CheckRead() error {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
@@ -19,7 +20,7 @@ import (
 
 // ErrVotesLost says that so many members have lost their votes that no quorum is left
 // under the charter in force: nothing can be added any more before it has a successor.
-var ErrVotesLost = errors.New("too many operators have lost their votes")
+var ErrVotesLost = errkind.New(errkind.Network, "too many operators have lost their votes")
 
 // Voters says which members can vote for the next entry.
 type Voters struct {

@@ -3,7 +3,6 @@ package restore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/system/inuse"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
@@ -25,7 +25,7 @@ import (
 // SPEC: A restore that would add, replace or delete files of a database in use refuses before it writes anything.
 
 // ErrInUse says that a restore was refused for a database that is in use.
-var ErrInUse = errors.New("a database in the target is in use")
+var ErrInUse = errkind.New(errkind.Busy, "a database in the target is in use")
 
 // InUse is such a database.
 type InUse struct {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/vault"
@@ -51,6 +52,17 @@ func All() []Kind {
 		NoRight, Forbidden, Full, Network, OutOfReach, Lost, Integrity, Clock,
 		Usage, Config, Interrupted,
 	}
+}
+
+// kindOf returns the exit for the kind that an error carries. One without a kind has failed.
+func kindOf(err error) Kind {
+	kind := errkind.Of(err)
+	for _, e := range All() {
+		if kind != errkind.None && e.Code == kind.Code {
+			return e
+		}
+	}
+	return Failed
 }
 
 // explained is an error as a person is told of it.
@@ -152,7 +164,7 @@ func explainCause(err error) explained {
 	}
 	for _, c := range Causes() {
 		if errors.Is(err, c.Err) {
-			return planned(err, c.exit, c.planFor(err))
+			return planned(err, kindOf(c.Err), c.planFor(err))
 		}
 	}
 	if message, similar, ok := unknownCommand(err); ok {
@@ -161,7 +173,7 @@ func explainCause(err error) explained {
 	if errors.As(err, new(ofNode)) {
 		return explained{Failed, err.Error(), hintNothingNode, nil}
 	}
-	return planned(err, Failed, remedy.Plan{{Kind: FixCause, Text: HintNothing}})
+	return planned(err, kindOf(err), remedy.Plan{{Kind: FixCause, Text: HintNothing}})
 }
 
 func planned(err error, e Kind, plan remedy.Plan) explained {

@@ -41,9 +41,16 @@ const hintNothingNode = "fix the cause and run the command again"
 
 const hintRestoreFile = "restore this file, and no other, from your copy of the node's folder; the stored data is not affected"
 
+// nodeCause has an exit of its own, since an error of the system means something else at a node.
+type nodeCause struct {
+	Err  error
+	exit Kind
+	Hint string
+}
+
 // nodeCauses go before causes for errors of nodes.
-func nodeCauses() []cause {
-	return []cause{
+func nodeCauses() []nodeCause {
+	return []nodeCause{
 		{syscall.EADDRINUSE, Config, "another program or another copy of this node uses that port: stop it, or change listen or admin in node.toml"},
 		{syscall.EADDRNOTAVAIL, Config, "correct listen or admin in node.toml: this machine does not have that address"},
 		{syscall.EMFILE, Failed, "raise the limit of open files: ulimit -n, or LimitNOFILE= of the service"},

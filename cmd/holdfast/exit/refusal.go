@@ -13,7 +13,7 @@ import (
 func (c cause) planFor(err error) remedy.Plan {
 	own := remedies()[c.Err]
 	if own == nil {
-		own = remedy.Plan{{Text: c.Hint, Destroys: c.exit == Lost}}
+		own = remedy.Plan{{Text: c.Hint, Destroys: kindOf(c.Err) == Lost}}
 	}
 	switch {
 	case !denial.In(err):

@@ -28,7 +28,7 @@ const (
 )
 
 // remedied is a row of Causes whose hint words its remedies.
-func remedied(err error, e Kind) cause { return cause{err, e, remedies()[err].String()} }
+func remedied(err error) cause { return cause{err, remedies()[err].String()} }
 
 // remedies are those for causes of disks, room and quorum. A command that knows the vault's state may choose better ones.
 func remedies() map[error]remedy.Plan {

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/errkind"
 	"holdfast/snapshot"
 	"holdfast/testnet/stories/shoptest"
 	"holdfast/vault"
-	"holdfast/vault/failure"
 )
 
 // The database sorts after another source's file, and after the files of --first: none of them is written.
@@ -43,7 +43,7 @@ func TestAnOpenDatabaseStopsEverySourceBeforeAnyIsWritten(t *testing.T) {
 	}
 	session, snap := openLatest(s)
 	r := vault.Restore{Path: s.Path("srv", "b"), Target: srv + "/b", Overwrite: snapshot.Always}
-	if _, err := session.Restore(t.Context(), snap, r); !errors.Is(failure.Mark(err), failure.ErrBusy) || !errors.Is(err, vault.ErrDatabaseInUse) {
+	if _, err := session.Restore(t.Context(), snap, r); errkind.Of(err) != errkind.Busy || !errors.Is(err, vault.ErrDatabaseInUse) {
 		t.Errorf("the library: %v", err)
 	}
 	r.OverwriteInUse = true

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/base32"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/typed"
 )
 
@@ -30,7 +30,7 @@ const (
 )
 
 // ErrKind says that a line is meant for another command.
-var ErrKind = errors.New("this line is meant for another command")
+var ErrKind = errkind.New(errkind.Invalid, "this line is meant for another command")
 
 // KindError is ErrKind with the kind that the line has.
 type KindError struct{ Got Kind }
@@ -65,10 +65,10 @@ type Envelope struct {
 
 // What can be wrong with a line. No error repeats the line.
 var (
-	ErrNone     = errors.New("this is not an invitation: an invitation begins with " + prefix + version)
-	ErrMistyped = errors.New("the invitation is mistyped or cut short: copy the whole line again")
-	ErrSeveral  = errors.New("the text holds more than one invitation: give only one")
-	ErrVersion  = errors.New("the invitation is of a kind or version that this program does not know: upgrade holdfast")
+	ErrNone     = errkind.New(errkind.Invalid, "this is not an invitation: an invitation begins with "+prefix+version)
+	ErrMistyped = errkind.New(errkind.Invalid, "the invitation is mistyped or cut short: copy the whole line again")
+	ErrSeveral  = errkind.New(errkind.Invalid, "the text holds more than one invitation: give only one")
+	ErrVersion  = errkind.New(errkind.Config, "the invitation is of a kind or version that this program does not know: upgrade holdfast")
 )
 
 const (

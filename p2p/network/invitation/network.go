@@ -2,7 +2,6 @@ package invitation
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -11,16 +10,17 @@ import (
 
 	ma "github.com/multiformats/go-multiaddr"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 )
 
 // An inviter's refusals.
 var (
-	ErrUnknown = errors.New("the inviter's node does not know this invitation, which may have been withdrawn: ask for a new one")
-	ErrUsed    = errors.New("the invitation has been used: ask for a new one")
-	ErrExpired = errors.New("the invitation has expired: ask for a new one")
-	ErrOther   = errors.New("the invitation is for another name or role")
-	ErrInviter = errors.New("the inviter has left the network or was removed: ask another operator for an invitation")
+	ErrUnknown = errkind.New(errkind.Outsider, "the inviter's node does not know this invitation, which may have been withdrawn: ask for a new one")
+	ErrUsed    = errkind.New(errkind.Outsider, "the invitation has been used: ask for a new one")
+	ErrExpired = errkind.New(errkind.Outsider, "the invitation has expired: ask for a new one")
+	ErrOther   = errkind.New(errkind.Outsider, "the invitation is for another name or role")
+	ErrInviter = errkind.New(errkind.Outsider, "the inviter has left the network or was removed: ask another operator for an invitation")
 )
 
 // MaxAddrs limits the addresses in a line.

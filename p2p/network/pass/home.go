@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
@@ -28,9 +29,9 @@ const (
 
 // What can be wrong with a machine's network.
 var (
-	ErrNone    = errors.New("this machine has not joined a closed network")
-	ErrNoPass  = errors.New("this machine has no pass for the network; ask an operator for an invitation")
-	ErrDamaged = errors.New("the network's pass is damaged; remove the file, and ask an operator for a new invitation")
+	ErrNone    = errkind.New(errkind.Config, "this machine has not joined a closed network")
+	ErrNoPass  = errkind.New(errkind.Outsider, "this machine has no pass for the network; ask an operator for an invitation")
+	ErrDamaged = errkind.New(errkind.Config, "the network's pass is damaged; remove the file, and ask an operator for a new invitation")
 )
 
 // Network is the closed network of this machine. It is not safe for concurrent use.

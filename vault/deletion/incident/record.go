@@ -1,20 +1,19 @@
 package incident
 
 import (
-	"errors"
-
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
 
 var (
 	// ErrNotExport says that a file is no export, or of a version that this program does not know.
-	ErrNotExport = errors.New("not an incident export")
+	ErrNotExport = errkind.New(errkind.Config, "not an incident export")
 	// ErrFalse says that an export was altered, or never was true.
-	ErrFalse = errors.New("the export does not verify")
+	ErrFalse = errkind.New(errkind.Integrity, "the export does not verify")
 	// ErrUnsealed says that too few members countersigned an export to rule out that it was
 	// shortened. Each original in it is authentic.
-	ErrUnsealed = errors.New("too few members countersigned the export")
+	ErrUnsealed = errkind.New(errkind.Integrity, "too few members countersigned the export")
 )
 
 const (

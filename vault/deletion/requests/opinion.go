@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -17,15 +18,15 @@ import (
 // What can be wrong with the name of a request.
 var (
 	ErrNoRequest    = errors.New("no such request")
-	ErrManyRequests = errors.New("several request IDs have that prefix")
+	ErrManyRequests = errkind.New(errkind.Invalid, "several request IDs have that prefix")
 	// ErrShortID says that a prefix may have meant a request that members no longer show.
-	ErrShortID = errors.New("this vault has too many past requests to approve one by a short ID")
+	ErrShortID = errkind.New(errkind.Invalid, "this vault has too many past requests to approve one by a short ID")
 	// ErrNothingReleased says that there is nothing to take back.
 	ErrNothingReleased = errors.New("nothing was released")
 	// ErrCarriedOut says that a veto came after the release.
 	ErrCarriedOut = errors.New("the snapshots were already deleted, and a veto does not bring them back")
 	// ErrNoSay says that a key is none that is asked about a request.
-	ErrNoSay = errors.New("this key may not approve or veto the request")
+	ErrNoSay = errkind.New(errkind.NoRight, "this key may not approve or veto the request")
 )
 
 // safePrefix is how many digits of a given ID nobody can give to another request.
@@ -88,7 +89,7 @@ func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
 }
 
 // ErrOwnersVeto says that a device tried to veto a request that only the owner can veto.
-var ErrOwnersVeto = errors.New("a device cannot veto a request that only renews vote keys")
+var ErrOwnersVeto = errkind.New(errkind.NoRight, "a device cannot veto a request that only renews vote keys")
 
 // OnlyOwnerVetoes reports whether devices have no veto of the case: see ledger.Request.OnlyOwnerVetoes.
 func (k Case) OnlyOwnerVetoes(inForce ledger.Charter) bool {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
@@ -19,7 +20,7 @@ import (
 var (
 	ErrNotInTrash = errors.New("not in the trash")
 	// ErrStillDeleted says that the members' answers do not show the undo.
-	ErrStillDeleted = errors.New("the snapshot is still deleted")
+	ErrStillDeleted = errkind.New(errkind.Network, "the snapshot is still deleted")
 )
 
 // Trash is the deleted snapshots of a vault, for a device or a visitor. It decides nothing: the

@@ -2,13 +2,13 @@ package history
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"sort"
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -20,8 +20,8 @@ func (h *History) DeviceName(lane ident.PublicKey) string {
 
 // What can be wrong when a device is named.
 var (
-	ErrNoDevice    = errors.New("no such device")
-	ErrManyDevices = errors.New("several devices have that name")
+	ErrNoDevice    = errkind.New(errkind.Invalid, "no such device")
+	ErrManyDevices = errkind.New(errkind.Invalid, "several devices have that name")
 )
 
 // FindDevice finds a device, enrolled or not, by its key, the beginning of its key, or its

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -21,8 +22,8 @@ import (
 
 // What can be wrong with words.
 var (
-	ErrWrongWords  = errors.New("wrong words")
-	ErrManyVaults  = errors.New("the words open several vaults")
+	ErrWrongWords  = errkind.New(errkind.WrongPhrase, "wrong words")
+	ErrManyVaults  = errkind.New(errkind.NoVault, "the words open several vaults")
 	errNothingHere = errors.New("no operator of a vault with this owner answers")
 )
 

@@ -1,8 +1,9 @@
 package poll
 
 import (
-	"errors"
 	"time"
+
+	"holdfast/internal/errkind"
 )
 
 // How long members are waited for.
@@ -15,10 +16,10 @@ const (
 
 // What can go wrong between a device and the members.
 var (
-	ErrNetwork  = errors.New("network out of reach")
-	ErrNoQuorum = errors.New("too few operators answered")
-	ErrFork     = errors.New("an operator sent data that contradicts the vault's history")
+	ErrNetwork  = errkind.New(errkind.Network, "network out of reach")
+	ErrNoQuorum = errkind.New(errkind.Network, "too few operators answered")
+	ErrFork     = errkind.New(errkind.Integrity, "an operator sent data that contradicts the vault's history")
 )
 
 // ErrTooFewNodes says that a commit cannot be placed: more operators are needed.
-var ErrTooFewNodes = errors.New("too few nodes")
+var ErrTooFewNodes = errkind.New(errkind.Network, "too few nodes")
