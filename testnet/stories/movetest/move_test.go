@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/internal/dev/virtualnet"
 	"holdfast/offsite/destination"
+	"holdfast/recovery/paper"
 	"holdfast/testnet/stories/streettest"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -50,6 +51,8 @@ func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {
 		s.expect(s.owner, 15, words("vault move --late"), "would stay behind")
 
 		usb := s.owner.Path("usb")
+		s.Must(os.Remove(s.owner.Path("kit.txt")))
+		s.Must(os.Remove(paper.PagePath(s.owner.Path("kit.txt"))))
 		s.owner.Run("offsite", "add", usb, "--vault", "shop-old", "--yes", "--no-locks")
 		s.expect(s.owner, 0, words("status --vault shop-old"), "only while its disk is elsewhere", keepOld, "!"+givingUp)
 		s.Must(os.RemoveAll(usb))
@@ -174,6 +177,8 @@ func TestHistoryInACopyKeepsTheOldKitAndTheWayToIt(t *testing.T) {
 		s.expect(s.owner, 0, status, "counts only once the kit is printed", keepOld, "!"+givingUp)
 
 		s.Must(os.Remove(kit))
+		s.expect(s.owner, 0, status, "counts only once the kit is printed", keepOld, "!"+givingUp) // its page has the words too
+		s.Must(os.Remove(paper.PagePath(s.owner.Path("kit.txt"))))
 		for _, hasQuorum := range []bool{false, true} {
 			s.setQuorum(hasQuorum)
 			s.expect(s.owner, 0, status, "keep the old kit, which opens the copy at "+usb, eviction, "!delete all snapshots", "!remove the folder")
