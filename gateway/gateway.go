@@ -243,7 +243,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 func (g *Gateway) notOpen(why string) { g.why.Store(&why) }
 
 func (g *Gateway) keepOpening(ctx context.Context) error {
-	for g.Store() == nil && pause(ctx, retryEvery) {
+	for g.Store() == nil && bg.Sleep(ctx, retryEvery) {
 		if err := g.tryOpen(ctx); err != nil && ctx.Err() == nil {
 			g.fail(err)
 			break
@@ -352,15 +352,4 @@ func (g *Gateway) whenDue(ctx context.Context, s *bucketvault.Store, name string
 			due = g.now().Add(wait)
 		}
 	}, bg.AtOnce())
-}
-
-// pause reports whether d has passed before ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
-	return ctx.Err() == nil
 }

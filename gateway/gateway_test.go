@@ -19,6 +19,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/gateway/bucketvault"
 	"holdfast/gateway/s3"
+	"holdfast/internal/bg"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/reference"
 	"holdfast/ledger"
@@ -112,7 +113,7 @@ func TestGatewayWaitsForTheNetworkAndRunsTasks(t *testing.T) {
 		_, err := network.Heal(ctx, name)
 		check(t, err)
 	}
-	for end := time.Now().Add(4 * time.Minute); !g.Status().Ready; pause(ctx, 50*time.Millisecond) {
+	for end := time.Now().Add(4 * time.Minute); !g.Status().Ready; bg.Sleep(ctx, 50*time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("the network is back: %+v", g.Status())
 		}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
@@ -99,7 +100,7 @@ func (c Config) enter(ctx context.Context) (unlock func(), running *place, err e
 			told = true
 			c.Options.Waits()
 		}
-		if !pause(ctx, lockEvery) {
+		if !bg.Sleep(ctx, lockEvery) {
 			return nil, nil, ctx.Err()
 		}
 	}

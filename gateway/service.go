@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/local"
 )
@@ -32,7 +33,7 @@ func Exclude(ctx context.Context, c Config, stopping bool) (unlock func(), err e
 			return unlock, err
 		case !stopping || time.Since(began) >= c.Options.Wait:
 			return nil, &RunningError{running.Process}
-		case !pause(ctx, lockEvery):
+		case !bg.Sleep(ctx, lockEvery):
 			return nil, ctx.Err()
 		}
 	}

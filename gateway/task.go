@@ -16,6 +16,7 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
+	"holdfast/internal/bg"
 	"holdfast/vault/replica/poll"
 )
 
@@ -90,7 +91,7 @@ func awaitWritable(ctx context.Context, s *bucketvault.Store) error {
 			return now.Trouble
 		case time.Since(began) > writableTime:
 			return fmt.Errorf("%w: %s", ErrNotWritable, now.Why)
-		case !pause(ctx, lockEvery):
+		case !bg.Sleep(ctx, lockEvery):
 			return ctx.Err()
 		}
 	}
@@ -148,7 +149,7 @@ func (c *Client) Close(ctx context.Context) error {
 	go func() {
 		select {
 		case <-ctx.Done():
-			pause(closing, closeTime)
+			bg.Sleep(closing, closeTime)
 			cancel()
 		case <-closing.Done():
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 )
 
@@ -140,7 +141,7 @@ func (h *Host) noteInBook() bool {
 // keepBook exchanges news with the book until the host closes. A peer that keeps changing its word causes one write a minute.
 func (h *Host) keepBook() {
 	var wrote attempt
-	for h.sleep(h.timing.look()) {
+	for bg.Sleep(h.alive, h.timing.look()) {
 		if now := time.Now(); !now.Before(wrote.next) && h.noteInBook() {
 			wrote = wrote.after(now, h.timing)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 )
 
@@ -69,7 +70,7 @@ func (h *Host) dialAndGreet(ctx context.Context, p peer.ID, key ident.PublicKey)
 		if err = h.dial(ctx, p); err != nil {
 			return Node{}, "", err
 		}
-		if n, conn, err = h.sayHello(ctx, p, key); !errors.Is(err, ErrBusy) || try == helloRetries || !h.sleep(h.timing.retryMin) {
+		if n, conn, err = h.sayHello(ctx, p, key); !errors.Is(err, ErrBusy) || try == helloRetries || !bg.Sleep(h.alive, h.timing.retryMin) {
 			return n, conn, err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/p2p/admit"
 	"holdfast/p2p/rpc"
@@ -54,7 +55,7 @@ func (h *Host) closeWhenIdle(c network.Conn) {
 		limit = h.timing.idle
 	}
 	moved, refusals, used := meter.Moved(), h.circuitUse.refusals.Load(), time.Now()
-	for h.sleep(h.timing.idle/4) && !c.IsClosed() {
+	for bg.Sleep(h.alive, h.timing.idle/4) && !c.IsClosed() {
 		movedBefore, refusedBefore := moved, refusals
 		if moved, refusals = meter.Moved(), h.circuitUse.refusals.Load(); moved-movedBefore > idleBytes {
 			used = time.Now()

@@ -12,6 +12,7 @@ import (
 
 	ma "github.com/multiformats/go-multiaddr"
 
+	"holdfast/internal/bg"
 	"holdfast/p2p/portmap"
 )
 
@@ -64,7 +65,7 @@ func (h *Host) mapPorts() {
 		}
 		said = err != nil
 		cancel()
-		if !h.sleep(wait) {
+		if !bg.Sleep(h.alive, wait) {
 			break
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	dht "github.com/libp2p/go-libp2p-kad-dht"
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -44,7 +45,7 @@ func (h *Host) publishLoop() {
 		}
 		every.Stop()
 		if news {
-			if !h.sleep(gap) {
+			if !bg.Sleep(h.alive, gap) {
 				return
 			}
 			gap = min(4*gap, h.timing.publish/10)
@@ -53,18 +54,6 @@ func (h *Host) publishLoop() {
 			return
 		}
 		h.publish(h.alive, news)
-	}
-}
-
-// sleep waits, and reports whether the host is still alive.
-func (h *Host) sleep(d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-h.alive.Done():
-		return false
 	}
 }
 
@@ -171,7 +160,7 @@ func (h *Host) announce(ctx context.Context, d *dht.IpfsDHT, key ident.CID) erro
 func (h *Host) watchOwnAddrs() {
 	way := func() string { return fmt.Sprint(h.direct(), h.own.closedIn(), h.relays()) }
 	var told attempt
-	for last := way(); h.sleep(h.timing.look()); {
+	for last := way(); bg.Sleep(h.alive, h.timing.look()); {
 		h.own.route(defaultRoutes(h.machine))
 		if now := way(); now != last && !time.Now().Before(told.next) {
 			last, told = now, told.after(time.Now(), h.timing)

@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/client"
 	ma "github.com/multiformats/go-multiaddr"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 )
 
@@ -119,7 +120,7 @@ func (h *Host) keepReserved() {
 		}
 		select {
 		case <-h.reservations.wake:
-			h.sleep(h.timing.quiet) // peers decide how often connections come and go
+			bg.Sleep(h.alive, h.timing.quiet) // peers decide how often connections come and go
 		case <-time.After(h.timing.look()):
 		case <-h.alive.Done():
 		}

@@ -1,9 +1,7 @@
 package snapshot
 
 import (
-	"os"
-	"strconv"
-	"strings"
+	mounttable "holdfast/internal/system/mounts"
 )
 
 // servesSnapshots reports whether holdfast mount is at that name. It asks the kernel alone: the mount may
@@ -15,13 +13,5 @@ func (f *folder) servesSnapshots(name string) bool {
 // mountType returns the type of the file system of a name in an opened folder; empty if it is unknown.
 func (f *folder) mountType(name string) string {
 	id, _ := mountID(int(f.self.Fd()), name)
-	table, _ := os.ReadFile("/proc/self/mountinfo") // without it, the mount is like any other
-	for line := range strings.Lines(string(table)) {
-		if strings.HasPrefix(line, strconv.FormatUint(id, 10)+" ") {
-			_, rest, _ := strings.Cut(line, " - ")
-			kind, _, _ := strings.Cut(rest, " ")
-			return kind
-		}
-	}
-	return ""
+	return mounttable.TypeOf(id)
 }

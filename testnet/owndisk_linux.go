@@ -1,7 +1,6 @@
 package testnet
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -56,17 +56,13 @@ func deviceAt(folder string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	f, err := os.Open("/proc/self/mountinfo")
+	found, err := mountinfo.GetMounts(mountinfo.PrefixFilter(folder))
 	if err != nil {
 		return "", err
 	}
-	defer f.Close()
-	folder = strings.ReplaceAll(folder, " ", `\040`)
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		mount, source, _ := strings.Cut(lines.Text(), " - ")
-		where, device := strings.Fields(mount), strings.Fields(source)
-		if len(where) > 4 && len(device) > 1 && where[4] == folder && strings.HasPrefix(device[1], "/dev/loop") {
-			return filepath.Base(device[1]), nil
+	for _, m := range found {
+		if m.Mountpoint == folder && strings.HasPrefix(m.Source, "/dev/loop") {
+			return filepath.Base(m.Source), nil
 		}
 	}
 	return "", fmt.Errorf("%w: no disk is mounted on %s", ErrDisk, folder)

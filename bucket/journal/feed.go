@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/pace"
 	"holdfast/store/logs"
 )
@@ -60,7 +61,7 @@ func (w *Writer) feed(ctx context.Context, b *bench, q *queue) {
 		}
 		if w.appended(b, q, c) == nil {
 			retry = firstRetry
-		} else if pause(ctx, retry) {
+		} else if bg.Sleep(ctx, retry) {
 			retry = min(2*retry, lastRetry)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/store/logs"
@@ -130,7 +131,7 @@ func (w *Writer) Confirm(ctx context.Context) error {
 func (w *Writer) Refusal() error { return *w.refusal.Load() }
 
 func (w *Writer) watch(ctx context.Context) {
-	for pause(ctx, time.Second) {
+	for bg.Sleep(ctx, time.Second) {
 		w.mu.Lock()
 		w.acknowledge()
 		w.review()

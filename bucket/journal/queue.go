@@ -24,17 +24,6 @@ func timeFor(bytes int64) time.Duration {
 	return callTime + time.Duration(bytes/slowRate)*time.Second
 }
 
-// pause waits, and reports whether ctx is still alive.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
-
 // bench is a seating in use.
 type bench struct {
 	Seating

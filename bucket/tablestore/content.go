@@ -9,6 +9,7 @@ import (
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
 	"holdfast/erasure"
+	"holdfast/internal/bg"
 	"holdfast/internal/system/memory"
 	"holdfast/internal/system/ringfile"
 	"holdfast/seal"
@@ -155,7 +156,7 @@ func (s *stream) deliver(g *group, f func(int, []byte) error) error {
 		defer watching.Wait()
 		defer stop()
 		watching.Go(func() {
-			for s.depth > 0 && pause(delivering, slowReader) {
+			for s.depth > 0 && bg.Sleep(delivering, slowReader) {
 				if len(s.turns) == cap(s.turns) {
 					s.dropAhead()
 				}

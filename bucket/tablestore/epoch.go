@@ -264,7 +264,7 @@ func (e *epoch) watch(ctx context.Context) {
 			e.reseat.Store(err == nil && !next.Equal(*present) && present == e.seating.Load())
 		}
 		tick.Reset(e.syncInterval())
-		pause(ctx, followSync)
+		bg.Sleep(ctx, followSync)
 	}
 }
 

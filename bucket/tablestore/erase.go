@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 )
 
 // eraseTries is how often a log is emptied. A client's copy or upload can name it again meanwhile.
@@ -64,7 +65,7 @@ func (s *Store) awaitUploads(ctx context.Context, plan Erasure) {
 	ctx, cancel := context.WithTimeout(ctx, uploadWait)
 	defer cancel()
 	for ctx.Err() == nil && slices.ContainsFunc(s.pins.logs(), func(log uint64) bool { return !plan.spares(log) }) {
-		pause(ctx, time.Second)
+		bg.Sleep(ctx, time.Second)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 )
@@ -68,7 +69,7 @@ func selectHead(ctx context.Context, l Ledger, dir string, only table.Selection,
 		poll := journal.Ask(ctx, q)
 		end, err := s.advance(ctx, h, poll, nil, never)
 		// A record that was on its way casts doubt on the end until it can be read.
-		if err == nil && poll.Verdict(end) == journal.Doubtful && poll.Heard(journal.Lease) && pause(ctx, followTime) {
+		if err == nil && poll.Verdict(end) == journal.Doubtful && poll.Heard(journal.Lease) && bg.Sleep(ctx, followTime) {
 			if later := journal.Ask(ctx, q); len(later.Unheard()) <= len(poll.Unheard()) {
 				end, err = s.advance(ctx, h, later, nil, never)
 			}
@@ -170,7 +171,7 @@ func Inspect(ctx context.Context, l Ledger) (Report, error) {
 	poll := journal.Ask(ctx, h.question(el.Terms, l.Logs, nil, glanceTime))
 	backlog, open := poll.Backlog(), poll.OpenLogs()
 	// A record that is on its way is at some seats only, and is no reason for an alarm.
-	for later, n := poll, 0; later.Confirm(open) && n < laterLooks && poll.Heard(journal.Lease) && pause(ctx, followTime); n++ {
+	for later, n := poll, 0; later.Confirm(open) && n < laterLooks && poll.Heard(journal.Lease) && bg.Sleep(ctx, followTime); n++ {
 		later = journal.Ask(ctx, h.question(el.Terms, l.Logs, nil, glanceTime))
 	}
 	return Report{

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"holdfast/internal/bg"
 )
 
 // This file holds the rule by which the table at the start of a month gets a commit of its own, the opening state.
@@ -107,7 +109,7 @@ func (e *epoch) openMonth(ctx context.Context, g *gate) {
 	for !g.isLifted() {
 		// No write may fall into the second that names the state. By its end the members' month has begun too.
 		if h := s.current(); h.Opens == g.month {
-			pause(ctx, min(h.firstSecond().Sub(s.ledger.Now())+time.Second, openingTime))
+			bg.Sleep(ctx, min(h.firstSecond().Sub(s.ledger.Now())+time.Second, openingTime))
 		}
 		if opened() {
 			return

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/wire"
@@ -69,7 +70,7 @@ func (s *Store) resume(ctx context.Context, el election, h head, r *recovered) (
 	if err == nil {
 		err = s.check(ctx)
 	}
-	if err == nil && !pause(ctx, time.Until(s.notBefore)) {
+	if err == nil && !bg.Sleep(ctx, time.Until(s.notBefore)) {
 		err = ctx.Err()
 	}
 	if err == nil {
@@ -162,7 +163,7 @@ func (s *Store) refuseTwin(ctx context.Context, h head) error {
 	if h.Commit.Lane != s.lane() || h.Writer == s.id || s.wroteLocally(h) || !s.cfg.Owner.IsZero() {
 		return nil
 	}
-	for start := time.Now(); pause(ctx, 0); pause(ctx, journal.Ping/2) {
+	for start := time.Now(); bg.Sleep(ctx, 0); bg.Sleep(ctx, journal.Ping/2) {
 		watched := time.Since(start)
 		poll := journal.Ask(ctx, s.question(h, followTime))
 		// A call that was on its way when the writer died may have arrived in the first second.
@@ -208,7 +209,7 @@ func (s *Store) recover(ctx context.Context, h head, order ident.Signed) (r *rec
 				"log", r.cut.Log, "offset", r.cut.Offset, "unheard", len(unheard))
 			return r, nil
 		}
-		pause(ctx, waitForUnheard)
+		bg.Sleep(ctx, waitForUnheard)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 )
@@ -212,7 +213,7 @@ func (e *epoch) pace(ctx context.Context) error {
 			}
 			return e.commit(ctx, false)
 		})
-		if err == nil || retry > lastPaceRetry || e.life.Err() != nil || e.ending.Load() || errors.Is(err, table.ErrFull) || !pause(ctx, retry) {
+		if err == nil || retry > lastPaceRetry || e.life.Err() != nil || e.ending.Load() || errors.Is(err, table.ErrFull) || !bg.Sleep(ctx, retry) {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 )
 
 // This file holds what the writer tries before it refuses an upload for lack of room.
@@ -35,7 +36,7 @@ func isWithin(t *time.Time, d time.Duration) bool { return t != nil && time.Sinc
 func (e *epoch) seekRoom(ctx context.Context) {
 	s := &e.shortage
 	var proposed *time.Time // nodes that lie about their room must not cause a move each second
-	for pause(ctx, time.Second) {
+	for bg.Sleep(ctx, time.Second) {
 		every, rest := syncEvery, followSync
 		if s.refused.Swap(false) {
 			every, rest = searchValid, 0
@@ -108,7 +109,7 @@ func (u *upload) addOrWait(ctx context.Context, plain []byte) error {
 
 // awaitRoom reports whether content has found room before a deadline.
 func (e *epoch) awaitRoom(ctx context.Context, deadline time.Time) bool {
-	for time.Now().Before(deadline) && e.expectsRoom() && pause(ctx, roomPoll) {
+	for time.Now().Before(deadline) && e.expectsRoom() && bg.Sleep(ctx, roomPoll) {
 		if !e.journal.Status().Tight {
 			return true
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 )
@@ -110,6 +111,6 @@ func (s *Store) CommitLabelled(ctx context.Context, date time.Time) (c Commit, e
 		return err
 	})
 	// No later write may fall into the second that names the state.
-	pause(ctx, min(c.Time.Truncate(time.Second).Sub(s.ledger.Now()), 0)+2*time.Second)
+	bg.Sleep(ctx, min(c.Time.Truncate(time.Second).Sub(s.ledger.Now()), 0)+2*time.Second)
 	return c, err
 }

@@ -14,6 +14,7 @@ import (
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/lockfile"
@@ -258,15 +259,15 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 		} else if s.cfg.Standby {
 			retry = min(retry, lastStandbyRetry)
 		}
-		pause(ctx, retry)
+		bg.Sleep(ctx, retry)
 		retry = min(2*retry, lastRetry)
 	}
-	for (s.showsPast() || s.showsPart()) && pause(ctx, followSync) {
+	for (s.showsPast() || s.showsPart()) && bg.Sleep(ctx, followSync) {
 		_, _ = s.elect(ctx) // it only keeps the device's grant and the nodes' addresses current
 	}
 	var last election
 	var synced time.Time
-	for pause(ctx, followTime) {
+	for bg.Sleep(ctx, followTime) {
 		again := time.Since(synced) >= followSync
 		if again {
 			synced = time.Now()
@@ -382,7 +383,7 @@ func (s *Store) keepSaving(ctx context.Context) {
 		}
 		if err := s.local.save(); err != nil {
 			s.log.Warn("the local copy of the table cannot be saved", "error", err)
-			pause(ctx, firstRetry)
+			bg.Sleep(ctx, firstRetry)
 		}
 	}
 }
@@ -392,15 +393,4 @@ func (s *Store) now() time.Time {
 		return time.Now()
 	}
 	return s.cfg.Now()
-}
-
-// pause waits, and reports whether ctx is still alive.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
 	"holdfast/erasure"
+	"holdfast/internal/bg"
 	"holdfast/seal"
 )
 
@@ -121,7 +122,7 @@ func (t *tracer) followHolders(ctx context.Context, l Ledger, el election, h hea
 			return t.record(ctx, rec.Changes, rec.Sealed)
 		})
 		t.Complete = t.passed || unusable == nil && el.Proven && poll.Verdict(t.at) == journal.Certain
-		if err != nil || t.Complete || look == laterLooks || !poll.Heard(journal.Lease) || !pause(ctx, followTime) {
+		if err != nil || t.Complete || look == laterLooks || !poll.Heard(journal.Lease) || !bg.Sleep(ctx, followTime) {
 			return cmp.Or(err, ctx.Err())
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/table"
+	"holdfast/internal/bg"
 	"holdfast/seal"
 )
 
@@ -48,7 +49,7 @@ func (u *upload) Add(ctx context.Context, plain []byte) error {
 			}
 			u.chunks, u.waiting = u.chunks[:n], u.waiting[:len(u.waiting)-1]
 		}
-		if !errors.Is(err, table.ErrUnavailable) || u.durable < n || time.Now().After(deadline) || !pause(ctx, time.Second) {
+		if !errors.Is(err, table.ErrUnavailable) || u.durable < n || time.Now().After(deadline) || !bg.Sleep(ctx, time.Second) {
 			return err
 		}
 		if n == 0 {

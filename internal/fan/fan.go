@@ -1,11 +1,13 @@
 // Package fan calls one function for many items at the same time, and waits for every call that it has
 // started. Only a Gathering knows contexts and errors: elsewhere the function watches its own, and returns them
-// as part of its result. A LongLock lets such calls take turns. It stands on the standard library.
+// as part of its result. A LongLock lets such calls take turns. It stands on errgroup.
 package fan
 
 import (
 	"iter"
 	"sync"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // All is the limit that lets every call run at once.
@@ -21,19 +23,18 @@ func Each[T any](items []T, limit int, f func(T)) {
 
 // Map is Each with results, which it returns in the order of the items.
 func Map[T, R any](items []T, limit int, f func(T) R) []R {
-	if limit <= All {
-		limit = len(items)
+	var calls errgroup.Group
+	if limit > All {
+		calls.SetLimit(limit)
 	}
-	results, slots := make([]R, len(items)), make(chan struct{}, limit)
-	var calls sync.WaitGroup
+	results := make([]R, len(items))
 	for i, item := range items {
-		slots <- struct{}{}
-		calls.Go(func() {
-			defer func() { <-slots }()
+		calls.Go(func() error {
 			results[i] = f(item)
+			return nil
 		})
 	}
-	calls.Wait()
+	_ = calls.Wait() // no call fails
 	return results
 }
 

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 )
 
 // Plural says "1 shard" and "4 shards".
@@ -24,29 +23,14 @@ func ListOf(list []string) []string {
 	return list
 }
 
-// Wrap breaks a text between words, so that no line is wider than it has to be. A width of 0, as
-// serial consoles and containers report it, leaves the text alone.
+// Wrap is Fold for a paragraph, whose own spacing and line ends are dropped. A width of 0, as serial consoles and
+// containers report it, leaves the text alone.
 func Wrap(text string, width int) string {
 	if width <= 0 {
 		return text
 	}
-	var out strings.Builder
-	at := 0
-	for i, word := range strings.Fields(text) {
-		n := utf8.RuneCountInString(word)
-		switch {
-		case i == 0:
-		case at+1+n > width:
-			out.WriteByte('\n')
-			at = 0
-		default:
-			out.WriteByte(' ')
-			at++
-		}
-		out.WriteString(word)
-		at += n
-	}
-	return out.String()
+	line := strings.Join(strings.Fields(text), " ")
+	return strings.Join(Fold(line, "", width), "\n")
 }
 
 // OneLine joins the lines of what the libraries below say.

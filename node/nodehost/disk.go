@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/node/nodeconfig"
 )
 
@@ -32,7 +33,7 @@ func DiskAway(dir string) bool {
 // AwaitDisk waits until a node's folder is there, and reports false if ctx ends first. It writes nothing.
 func AwaitDisk(ctx context.Context, dir string) bool {
 	for DiskAway(dir) {
-		if !nextLook(ctx) {
+		if !bg.Sleep(ctx, diskLookEvery) {
 			return false
 		}
 	}
@@ -51,7 +52,7 @@ func WhileOnDisk(ctx context.Context, dir string) (context.Context, context.Canc
 
 func watchLock(ctx context.Context, lock string, held fs.FileInfo) error {
 	var away time.Duration
-	for nextLook(ctx) {
+	for bg.Sleep(ctx, diskLookEvery) {
 		found, err := os.Stat(lock)
 		if err != nil {
 			away += diskLookEvery
@@ -62,13 +63,4 @@ func watchLock(ctx context.Context, lock string, held fs.FileInfo) error {
 		}
 	}
 	return nil
-}
-
-func nextLook(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(diskLookEvery):
-		return true
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/system/lockfile"
 	"holdfast/node/nodeconfig"
 	"holdfast/store/seats"
@@ -61,26 +62,16 @@ func await(ctx context.Context, wait time.Duration, ask func() (done bool, err e
 		if !time.Now().Before(end) {
 			return ErrBusy
 		}
-		if !pause(ctx, askEvery) {
+		if !bg.Sleep(ctx, askEvery) {
 			return ctx.Err()
 		}
-	}
-}
-
-// pause reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 
 // nextLook waits for a moment at which the nodes' loops wake too. It reports false if ctx ends first.
 func nextLook(ctx context.Context) bool {
 	now := time.Now()
-	return pause(ctx, now.Truncate(lookEvery).Add(lookEvery).Sub(now))
+	return bg.Sleep(ctx, now.Truncate(lookEvery).Add(lookEvery).Sub(now))
 }
 
 // whileStopped calls work while no process runs some seats. The others go on.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -129,7 +130,7 @@ func (s Store) Obey(ctx context.Context, vault ident.CID) (order.Report, error) 
 		if last = r; idle == idleRounds {
 			return r, fmt.Errorf("the store has not erased everything yet: %s", r.Why)
 		}
-		if !pause(ctx, time.Duration(idle)*lookEvery/2) {
+		if !bg.Sleep(ctx, time.Duration(idle)*lookEvery/2) {
 			return r, ctx.Err()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/store/seats"
@@ -41,7 +42,7 @@ func (s Store) Serve(ctx context.Context) error {
 		if !errors.Is(err, ErrBusy) {
 			return err
 		}
-		if !pause(ctx, lookEvery/4) {
+		if !bg.Sleep(ctx, lookEvery/4) {
 			break
 		}
 	}

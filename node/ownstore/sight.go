@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/system/stall"
 	"holdfast/store/seats"
 )
@@ -56,7 +57,7 @@ func (s Store) hidden(l seats.Layout) (all []seats.Folder) {
 // service time to notice them.
 func (s Store) Hidden(ctx context.Context, l seats.Layout) (all []seats.Folder) {
 	for end := time.Now().Add(noticeWithin); isHeld(s.file(serviceLock)); {
-		if all = s.hidden(l); len(all) == 0 || time.Now().After(end) || !pause(ctx, lookEvery/4) {
+		if all = s.hidden(l); len(all) == 0 || time.Now().After(end) || !bg.Sleep(ctx, lookEvery/4) {
 			return all
 		}
 	}

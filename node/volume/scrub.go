@@ -249,7 +249,8 @@ func (s *Scrubber) read(ctx context.Context, key store.Key) error {
 	if err != nil {
 		return err
 	}
-	return wait(ctx, time.Duration(float64(size)/float64(rate)*float64(time.Second)))
+	bg.Sleep(ctx, time.Duration(float64(size)/float64(rate)*float64(time.Second)))
+	return ctx.Err()
 }
 
 // scrubRate is how many bytes are read in a second: what is configured, or so many that
@@ -283,16 +284,4 @@ func (s *Scrubber) Status(ctx context.Context) ScrubStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.mark.ScrubStatus
-}
-
-// wait waits, or returns ctx's error when that ends.
-func wait(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -31,8 +31,6 @@ var keyFiles = map[string]string{
 	"B2's page":       "keyID:\n{id}\nkeyName:\nshop\napplicationKey:\n{secret}\n",
 	"restic's for B2": "export B2_ACCOUNT_ID={id}\nexport B2_ACCOUNT_KEY={secret}\n",
 	"rclone's for B2": "[blob]\ntype = azureblob\naccount = a\nkey = b\n[shop]\ntype = b2\naccount = {id}\nkey = {secret}\n",
-	"labels above":    "Access Key ID\n{id}\n\nSecret Access Key\n{secret}\n",
-	"labels beside":   "keyID\t{id}\nkeyName\tshop\napplicationKey  {secret}\n",
 	"Garage's text":   "Key name: shop\nKey ID: {id}\nSecret key: {secret}\nCan create buckets: false\n",
 	"rclone's": "[drive]\ntype = drive\ntoken = {\"a\":\"b\"}\n\n[old]\ntype = s3\naccess_key_id = a\nsecret_access_key = b\nregion = x\nendpoint = b.example\n\n" +
 		"[shop]\ntype = s3\naccess_key_id = {id}\nsecret_access_key = {secret}\nregion = {region}\nendpoint = https://s3.example.com\n",

@@ -3,7 +3,6 @@ package remote
 import (
 	"encoding/csv"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -22,33 +21,7 @@ func recordsOf(text string) []record {
 			return rows
 		}
 	}
-	lines := lineRecords(text)
-	if slices.ContainsFunc(lines, record.hasKey) {
-		return lines
-	}
-	return lineRecords(withColons(text))
-}
-
-// withColons adds the colons that a console's page leaves out. A value follows its label on the same line, or on the next.
-func withColons(text string) string {
-	var out strings.Builder
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
-		space := max(0, strings.LastIndexAny(line, " \t"))
-		switch {
-		case isLabel(line):
-			line += ":"
-		case isLabel(line[:space]):
-			line = line[:space] + ":" + line[space:]
-		}
-		out.WriteString(line + "\n")
-	}
-	return out.String()
-}
-
-func isLabel(text string) bool {
-	of := newField(text, "").role()
-	return slices.Contains([]role{accessRole, secretRole}, of) && words.MatchString(text)
+	return lineRecords(text)
 }
 
 // jsonRecords returns the texts of each object of valid JSON, at any depth.
@@ -107,8 +80,6 @@ func rowRecord(header, row []string) (r record) {
 	}
 	return r
 }
-
-var words = regexp.MustCompile(`^[A-Za-z_ \t]+$`)
 
 // lineRecords returns the values of each section. After a colon, a console's page may have the value on the next line.
 func lineRecords(text string) []record {

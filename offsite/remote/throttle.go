@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"holdfast/internal/bg"
 )
 
 // throttleStep is the most that is sent at once under a limit.
@@ -32,10 +34,7 @@ func (t throttle) reader(ctx context.Context, content []byte) io.Reader {
 
 // wait fails only once ctx has ended. The limiter's own wait fails before a deadline, which would look like a fault of the storage.
 func (t throttle) wait(ctx context.Context, n int) error {
-	select {
-	case <-time.After(t.limiter.ReserveN(time.Now(), n).Delay()):
-	case <-ctx.Done():
-	}
+	bg.Sleep(ctx, t.limiter.ReserveN(time.Now(), n).Delay())
 	return ctx.Err()
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/p2p/direct"
 	"holdfast/p2p/reach"
 )
@@ -25,7 +26,7 @@ func (s *Server) Call(ctx context.Context, owners func() []reach.Endpoint) {
 		for _, owner := range owners() {
 			running.Go(func() { s.call(ctx, owner) })
 		}
-		pause(ctx, callEvery)
+		bg.Sleep(ctx, callEvery)
 	}
 }
 
@@ -51,7 +52,7 @@ func (c *Client) awaitCall(ctx context.Context) (*direct.Channel, error) {
 		defer stop()
 		select {
 		case <-c.forward().Asked():
-			pause(ctx, c.config.CallWait)
+			bg.Sleep(ctx, c.config.CallWait)
 		case <-ctx.Done():
 		}
 	})
@@ -68,7 +69,7 @@ func (c *Client) awaitCall(ctx context.Context) (*direct.Channel, error) {
 	for ctx.Err() == nil {
 		conn, err := l.Accept()
 		if err != nil {
-			pause(ctx, acceptPause)
+			bg.Sleep(ctx, acceptPause)
 			continue
 		}
 		caller := callers.add(conn)
@@ -90,7 +91,7 @@ func (c *Client) listen(ctx context.Context) (net.Listener, error) {
 		if err == nil {
 			return l, nil
 		}
-		pause(ctx, relistenEvery)
+		bg.Sleep(ctx, relistenEvery)
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("this machine cannot wait for the friend's call: %w", errors.Unwrap(err))
 		}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/memory"
 	"holdfast/internal/wire"
@@ -72,15 +73,8 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		case errors.Is(err, net.ErrClosed):
 			return err
 		default:
-			pause(ctx, acceptPause)
+			bg.Sleep(ctx, acceptPause)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"holdfast/internal/bg"
 	"holdfast/p2p/direct"
 )
 
@@ -111,7 +112,7 @@ const streamLimit = maxRequests + 4
 // SPEC: The server checks the right again for every request, before the last byte of an upload, and every two seconds.
 func (v *visit) watch(ctx context.Context) {
 	for ctx.Err() == nil && v.progress.silence() < serverSilence {
-		pause(ctx, recheckEvery)
+		bg.Sleep(ctx, recheckEvery)
 		if _, _, err := v.open(MayRead); errors.Is(err, ErrDenied) || errors.Is(err, ErrGone) {
 			return
 		}

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
 	"holdfast/node/nodeconfig"
@@ -230,7 +231,7 @@ func (d *drawn) awaitReach(when string) {
 	for _, a := range fan.Map(append(slices.Clone(d.shops), d.owner), 1, func(m *till) answer {
 		a := m.run("network", "status")
 		for ; !strings.Contains(a.text(), want) && time.Since(began) < foundAgain; a = m.run("network", "status") {
-			rest(d.t.Context(), 3*breath)
+			bg.Sleep(d.t.Context(), 3*breath)
 		}
 		return a
 	}) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/testnet"
 )
 
@@ -79,10 +80,10 @@ func (s *soak) cutLine(ctx context.Context) (what string, during func(*Running) 
 	after := time.Duration(s.random.Int64N(int64(4 * time.Second)))
 	away := time.Second + time.Duration(s.random.Int64N(int64(12*time.Second))).Round(time.Second)
 	return fmt.Sprintf("%s %v", lineIsCut, away), func(*Running) error {
-		rest(ctx, after)
+		bg.Sleep(ctx, after)
 		s.outside.Cut()
 		defer s.outside.Mend()
-		rest(ctx, away)
+		bg.Sleep(ctx, away)
 		return nil
 	}
 }

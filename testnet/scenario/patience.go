@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"holdfast/internal/bg"
 )
 
 // This file holds the rule of how long anything is waited for. A busy machine makes
@@ -65,15 +67,7 @@ func (w *World) repeat(ctx context.Context, ok func(Report) bool, args ...string
 }
 
 // pause waits for a breath.
-func pause(ctx context.Context) { rest(ctx, breath) }
-
-// rest lets a time pass.
-func rest(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
+func pause(ctx context.Context) { bg.Sleep(ctx, breath) }
 
 // rebuilt is how many shards the nodes have rebuilt or moved since they were started.
 func (w *World) rebuilt(ctx context.Context) (n int64) {

@@ -23,6 +23,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"holdfast/gateway/s3"
+	"holdfast/internal/bg"
 )
 
 // This file sends requests to a gateway, each only once, and records them as histories.
@@ -182,7 +183,7 @@ const (
 func (h *history) race(ctx context.Context, random *rand.Rand) {
 	var seen objects
 	var resume int64
-	for calls, unknown := 0, 0; ctx.Err() == nil && calls < maxCalls; rest(ctx, time.Duration(random.IntN(20))*time.Millisecond) {
+	for calls, unknown := 0, 0; ctx.Err() == nil && calls < maxCalls; bg.Sleep(ctx, time.Duration(random.IntN(20))*time.Millisecond) {
 		verbs := []verb{verbGet, verbList, verbGet, verbPut, verbCreate, verbReplace, verbReplace, verbDelete}
 		if unknown == maxUnknown || h.written.Load() < resume {
 			verbs = verbs[:2]

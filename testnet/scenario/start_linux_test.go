@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/dev/effort"
 	"holdfast/testnet/street"
 )
@@ -220,7 +221,7 @@ func (s *telling) enterUntil(m *till, step, pattern string) {
 func (s *telling) await(c typed, pattern string) string {
 	re := regexp.MustCompile(pattern)
 	for p := newPatience(); p.lasts() && !c.isOver() && !re.MatchString(c.screen()); {
-		rest(s.t.Context(), 20*time.Millisecond)
+		bg.Sleep(s.t.Context(), 20*time.Millisecond)
 	}
 	return s.pick(c.screen(), pattern)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/testnet"
 )
 
@@ -142,7 +143,7 @@ func (s *soak) meanwhile(ctx context.Context) (what string, during func(*Running
 	switch p := s.random.IntN(10); {
 	case p < 2:
 		return clientDies, func(run *Running) error {
-			rest(ctx, delay)
+			bg.Sleep(ctx, delay)
 			return run.Kill()
 		}
 	case p < 4:
@@ -155,7 +156,7 @@ func (s *soak) meanwhile(ctx context.Context) (what string, during func(*Running
 			return "", nil
 		}
 		return fmt.Sprintf(", and %s meets %s", name, how), func(*Running) error {
-			rest(ctx, delay)
+			bg.Sleep(ctx, delay)
 			return s.breakNode(ctx, how, name)
 		}
 	case p < 6 && s.outside != nil:

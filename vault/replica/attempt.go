@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/replica/denial"
@@ -219,7 +220,7 @@ func (o *offering) open(ctx context.Context) (reports []ledger.Report, err error
 			o.attempt = o.later()
 		case r.Early == 0:
 			return nil, err
-		case !wait(ctx, earlyWait):
+		case !bg.Sleep(ctx, earlyWait):
 			return nil, err
 		}
 	}
@@ -239,18 +240,6 @@ func (o *offering) later() int64 {
 // must not be signed: a liar would keep it, and raise a member's floor with it during a later run.
 func (o *offering) plausible(attempt int64) bool {
 	return attempt <= ledger.Millis(o.rep.reachedNow())
-}
-
-// wait returns false if the context ends first.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // report is a member's report, as it signed it and as it was verified.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -112,13 +113,13 @@ func (l *liar) at(n int) ledger.LaneHead {
 func truth(_ context.Context, l *liar, q question) (any, error) { return q.answer(l.store) }
 
 func silence(ctx context.Context, _ *liar, _ question) (any, error) {
-	wait(ctx, 5*time.Minute)
+	bg.Sleep(ctx, 5*time.Minute)
 	return nil, ledgerrpc.ErrPaused
 }
 
 func late(d time.Duration, then lie) lie {
 	return func(ctx context.Context, l *liar, q question) (any, error) {
-		wait(ctx, d)
+		bg.Sleep(ctx, d)
 		return then(ctx, l, q)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
 	"holdfast/vault/object"
@@ -74,7 +75,7 @@ func (l *Line) Await(ctx context.Context) (err error) {
 // answer again at once, so for awaySettle after an outage it says yes, after a pause.
 func (l *Line) WasAway(ctx context.Context) bool {
 	if l.settling() {
-		return wait(ctx, awayPause)
+		return bg.Sleep(ctx, awayPause)
 	}
 	return ctx.Err() == nil && !l.InReach(ctx) && l.Await(ctx) == nil
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
@@ -92,7 +93,7 @@ func anyOutage(r *rand.Rand, c *seat) func(context.Context, question) (any, erro
 			_, _ = q.answer(c.store) // the answer is lost
 		}
 		if hangs {
-			wait(ctx, 5*time.Minute)
+			bg.Sleep(ctx, 5*time.Minute)
 		}
 		return nil, ledgerrpc.ErrPaused
 	}

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -52,7 +53,7 @@ func (s slowSeat) tarry(ctx context.Context, d time.Duration) {
 	if !s.slow {
 		d = max(s.v.othersTake, time.Millisecond)
 	}
-	wait(ctx, d)
+	bg.Sleep(ctx, d)
 }
 
 func (s slowSeat) Links(ctx context.Context, _ ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error) {

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -237,7 +238,7 @@ func ask[T any](ctx context.Context, c *seat, q question, answer func(*member.St
 	}
 	var v any
 	err := ledgerrpc.ErrPaused
-	if wait(ctx, now.delay) {
+	if bg.Sleep(ctx, now.delay) {
 		v, err = now.meddle(ctx, q)
 	}
 	var at *ledgerrpc.HeadError

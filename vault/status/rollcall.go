@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/steps"
 	"holdfast/ledger"
@@ -92,12 +93,7 @@ const (
 	busyPause = time.Second
 )
 
-func pauseBusy(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(busyPause):
-	}
-}
+func pauseBusy(ctx context.Context) { bg.Sleep(ctx, busyPause) }
 
 // call asks every holder that must have something for its inventory over a fresh
 // nonce, and for some groups of bytes that nobody can foresee.

@@ -14,6 +14,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/bg"
 	"holdfast/internal/prose"
 	"holdfast/testnet"
 )
@@ -277,9 +278,6 @@ func (d *platformDay) recover(ctx context.Context) error {
 // passSecond returns a whole second in which nothing was written, once it has passed.
 func passSecond(ctx context.Context) string {
 	quiet := time.Now().Truncate(time.Second).Add(time.Second)
-	select {
-	case <-time.After(time.Until(quiet.Add(time.Second))):
-	case <-ctx.Done():
-	}
+	bg.Sleep(ctx, time.Until(quiet.Add(time.Second)))
 	return quiet.UTC().Format(time.RFC3339)
 }

@@ -34,33 +34,36 @@ func put(t *testing.T, root, name, text string) {
 }
 
 const (
-	cgroups = "proc/self/cgroup"
-	mounts  = "proc/self/mountinfo"
-	mountV2 = "30 25 0:26 / /cg rw,nosuid shared:4 - cgroup2 cgroup2 rw\n"
-	mountV1 = "31 25 0:27 / /cpu rw - cgroup cgroup rw,cpu\n32 25 0:28 / /mem rw - cgroup cgroup rw,memory\n"
-	endless = "9223372036854771712\n"
+	cgroups   = "proc/self/cgroup"
+	mountFile = "proc/self/mountinfo"
+	mountV2   = "30 25 0:26 / /cg rw,nosuid shared:4 - cgroup2 cgroup2 rw\n"
+	mountV1   = "31 25 0:27 / /cpu rw - cgroup cgroup rw,cpu\n32 25 0:28 / /mem rw - cgroup cgroup rw,memory\n"
+	endless   = "9223372036854771712\n"
 )
 
 func TestLimitOfCgroups(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has cgroups")
+	}
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  int64
 	}{
 		"none":                     {nil, 0},
-		"v2 endless":               {map[string]string{cgroups: "0::/a\n", mounts: mountV2, "cg/a/memory.max": "max\n"}, 0},
-		"v2 ancestor":              {map[string]string{cgroups: "0::/a/b\n", mounts: mountV2, "cg/a/b/memory.max": "900\n", "cg/a/memory.max": "300\n", "memory.max": "1\n"}, 300},
-		"v2 high":                  {map[string]string{cgroups: "0::/a/b\n", mounts: mountV2, "cg/a/b/memory.max": "900\n", "cg/a/memory.high": "200\n"}, 200},
-		"v2 container":             {map[string]string{cgroups: "0::/\n", mounts: mountV2, "cg/memory.max": "400\n"}, 400},
-		"v2 outside its namespace": {map[string]string{cgroups: "0::/../a\n", mounts: mountV2, "cg/a/memory.max": "400\n"}, 0},
-		"v1 endless":               {map[string]string{cgroups: "4:memory:/a\n", mounts: mountV1, "mem/a/memory.limit_in_bytes": endless}, 0},
+		"v2 endless":               {map[string]string{cgroups: "0::/a\n", mountFile: mountV2, "cg/a/memory.max": "max\n"}, 0},
+		"v2 ancestor":              {map[string]string{cgroups: "0::/a/b\n", mountFile: mountV2, "cg/a/b/memory.max": "900\n", "cg/a/memory.max": "300\n", "memory.max": "1\n"}, 300},
+		"v2 high":                  {map[string]string{cgroups: "0::/a/b\n", mountFile: mountV2, "cg/a/b/memory.max": "900\n", "cg/a/memory.high": "200\n"}, 200},
+		"v2 container":             {map[string]string{cgroups: "0::/\n", mountFile: mountV2, "cg/memory.max": "400\n"}, 400},
+		"v2 outside its namespace": {map[string]string{cgroups: "0::/../a\n", mountFile: mountV2, "cg/a/memory.max": "400\n"}, 0},
+		"v1 endless":               {map[string]string{cgroups: "4:memory:/a\n", mountFile: mountV1, "mem/a/memory.limit_in_bytes": endless}, 0},
 		"v1 beside v2": {map[string]string{
-			cgroups: "4:memory:/a/b\n1:cpu:/c\n0::/\n", mounts: mountV1 + mountV2, "mem/a/b/memory.limit_in_bytes": endless, "mem/a/memory.limit_in_bytes": "500\n",
+			cgroups: "4:memory:/a/b\n1:cpu:/c\n0::/\n", mountFile: mountV1 + mountV2, "mem/a/b/memory.limit_in_bytes": endless, "mem/a/memory.limit_in_bytes": "500\n",
 		}, 500},
 		"v1 container with a hidden ancestor": {map[string]string{
-			cgroups: "4:memory:/docker/x\n", mounts: `32 25 0:28 /docker/x /my\040mem ro - cgroup cgroup rw,memory` + "\n",
+			cgroups: "4:memory:/docker/x\n", mountFile: `32 25 0:28 /docker/x /my\040mem ro - cgroup cgroup rw,memory` + "\n",
 			"my mem/memory.limit_in_bytes": "800\n", "my mem/memory.stat": "rss 1\nhierarchical_memory_limit 600\n",
 		}, 600},
-		"nonsense": {map[string]string{cgroups: "x\n::\n", mounts: " - \n1 2 - cgroup2\n" + mountV2}, 0},
+		"nonsense": {map[string]string{cgroups: "x\n::\n", mountFile: " - \n1 2 - cgroup2\n" + mountV2}, 0},
 	} {
 		if got := ownGroup(machineWith(t, c.files)).limit(); got != c.want {
 			t.Errorf("%s: the limit is %d, want %d", name, got, c.want)

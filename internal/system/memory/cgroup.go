@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/system/mounts"
 )
 
 // noLimit is below the number with which cgroups of version 1 say that there is none.
@@ -30,17 +32,12 @@ func ownGroup(root string) group {
 		}
 	}
 	var found group
-	for line := range strings.Lines(readText(root, "proc/self/mountinfo")) { // a later mount hides an earlier one
-		before, after, _ := strings.Cut(line, " - ")
-		place, kind := strings.Fields(before), strings.Fields(after)
-		if len(place) < 5 || len(kind) < 3 {
-			continue
-		}
-		shown, mount := unescape(place[3]), filepath.Join(root, unescape(place[4]))
-		if v1 != "" && kind[0] == "cgroup" && slices.Contains(strings.Split(kind[2], ","), "memory") {
-			found = found.orBelow(mount, shown, v1)
-		} else if v1 == "" && kind[0] == "cgroup2" {
-			found = found.orBelow(mount, shown, v2)
+	for _, m := range mounts.Parse(readText(root, "proc/self/mountinfo")) { // a later mount hides an earlier one
+		mount := filepath.Join(root, m.Mountpoint)
+		if v1 != "" && m.FSType == "cgroup" && slices.Contains(strings.Split(m.VFSOptions, ","), "memory") {
+			found = found.orBelow(mount, m.Root, v1)
+		} else if v1 == "" && m.FSType == "cgroup2" {
+			found = found.orBelow(mount, m.Root, v2)
 		}
 	}
 	return found
@@ -53,10 +50,6 @@ func (g group) orBelow(mount, shown, path string) group {
 		return g
 	}
 	return group{dir: filepath.Join(mount, below), mount: mount}
-}
-
-func unescape(field string) string {
-	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(field)
 }
 
 // limit returns the tightest limit of the cgroup and its ancestors, or 0. Above memory.high the kernel kills

@@ -3,6 +3,7 @@ package memory
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -16,12 +17,15 @@ const (
 
 func limitedMachine(t *testing.T) string {
 	return machineWith(t, map[string]string{
-		boot: "first\n", vmstat: "oom_kill 7\n", cgroups: "0::/job\n", mounts: mountV2,
+		boot: "first\n", vmstat: "oom_kill 7\n", cgroups: "0::/job\n", mountFile: mountV2,
 		"cg/job/memory.max": "16777216\n", events: "oom 3\noom_kill 2\n",
 	})
 }
 
 func TestCauseOfAKill(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has cgroups")
+	}
 	const certain = "for lack of memory (limit: 16.0 MiB)"
 	for name, c := range map[string]struct {
 		files map[string]string

@@ -1,6 +1,7 @@
 package mounts
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,7 +10,7 @@ import (
 
 // mount is a line of Linux's table of mounts, which proc_pid_mountinfo(5) describes.
 type mount struct {
-	id, parent string
+	id, parent int
 	number     string // MAJOR:MINOR, the same for all mounts of one file system
 	root       string // the folder of the file system that is mounted
 	point      string
@@ -38,15 +39,11 @@ func readTable() table {
 }
 
 func parseTable(text string) (t table) {
-	for line := range strings.Lines(text) {
-		before, after, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " - ")
-		place, system := strings.Split(before, " "), strings.Split(after, " ")
-		if len(place) >= 5 && len(system) >= 3 {
-			t = append(t, mount{
-				id: place[0], parent: place[1], number: place[2], root: unescape(place[3]), point: unescape(place[4]),
-				kind: system[0], source: unescape(system[1]), options: system[2],
-			})
-		}
+	for _, m := range Parse(text) {
+		t = append(t, mount{
+			id: m.ID, parent: m.Parent, number: fmt.Sprintf("%d:%d", m.Major, m.Minor), root: m.Root, point: m.Mountpoint,
+			kind: m.FSType, source: m.Source, options: m.VFSOptions,
+		})
 	}
 	return t
 }
@@ -115,4 +112,14 @@ func PointsBelow(dir string) (points []string) {
 	}
 	slices.Sort(points)
 	return points
+}
+
+// TypeOf returns the type of the file system of the mount with an ID, or "". It touches no disk.
+func TypeOf(id uint64) string {
+	for _, m := range readTable() {
+		if uint64(m.id) == id {
+			return m.kind
+		}
+	}
+	return ""
 }

@@ -1,9 +1,11 @@
 package tree
 
 import (
-	"container/list"
 	"context"
+	"math"
 	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
@@ -27,23 +29,23 @@ type cache[V any] struct {
 	work *bg.Group
 	bulk func(V) int
 
-	mu     sync.Mutex
-	room   int
-	slots  map[key]*slot[V]
-	loaded list.List // of keys, the last used in front
+	mu      sync.Mutex
+	room    int
+	loading map[key]*slot[V]
+	loaded  *simplelru.LRU[key, *slot[V]]
 }
 
 type slot[V any] struct {
 	ready chan struct{} // closed when value or err is set
 	value V
 	err   error
-	place *list.Element // nil while it is loaded
 }
 
 type loader[V any] func(context.Context) (V, error)
 
 func newCache[V any](work *bg.Group, room int, bulk func(V) int) *cache[V] {
-	return &cache[V]{work: work, room: room, bulk: bulk, slots: map[key]*slot[V]{}}
+	loaded, _ := simplelru.NewLRU[key, *slot[V]](math.MaxInt, nil) // the limit is room; only a size below 1 fails
+	return &cache[V]{work: work, room: room, bulk: bulk, loading: map[key]*slot[V]{}, loaded: loaded}
 }
 
 func (c *cache[V]) get(ctx context.Context, k key, load loader[V]) (none V, _ error) {
@@ -61,16 +63,16 @@ func (c *cache[V]) get(ctx context.Context, k key, load loader[V]) (none V, _ er
 func (c *cache[V]) prefetch(k key, load loader[V]) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.slots)-c.loaded.Len() < mostLoading {
+	if len(c.loading) < mostLoading {
 		c.begin(k, load)
 	}
 }
 
 func (c *cache[V]) begin(k key, load loader[V]) *slot[V] {
-	if s := c.slots[k]; s != nil {
-		if s.place != nil {
-			c.loaded.MoveToFront(s.place)
-		}
+	if s, ok := c.loaded.Get(k); ok {
+		return s
+	}
+	if s, ok := c.loading[k]; ok {
 		return s
 	}
 	s := &slot[V]{ready: make(chan struct{})}
@@ -82,7 +84,7 @@ func (c *cache[V]) begin(k key, load loader[V]) *slot[V] {
 		return nil
 	})
 	if started {
-		c.slots[k] = s
+		c.loading[k] = s
 	} else {
 		s.err = ErrClosed
 		close(s.ready)
@@ -94,14 +96,14 @@ func (c *cache[V]) finish(k key, s *slot[V]) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	close(s.ready)
+	delete(c.loading, k)
 	if s.err != nil {
-		delete(c.slots, k)
 		return
 	}
-	s.place = c.loaded.PushFront(k)
-	for c.room -= c.bulk(s.value) + slotBulk; c.room < 0; {
-		oldest := c.loaded.Remove(c.loaded.Back()).(key)
-		c.room += c.bulk(c.slots[oldest].value) + slotBulk
-		delete(c.slots, oldest)
+	c.loaded.Add(k, s)
+	c.room -= c.bulk(s.value) + slotBulk
+	for c.room < 0 {
+		_, oldest, _ := c.loaded.RemoveOldest()
+		c.room += c.bulk(oldest.value) + slotBulk
 	}
 }
